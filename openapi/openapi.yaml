@@ -5690,6 +5690,11 @@ components:
           description: >-
             The file must be unpacked before a VM can start from it: `ova`, `tar`, `zip`, `7z`,
             `gzip`, `bzip2`, `xz` or `zstd`. Absent for other files.
+        nbd_socket:
+          type: string
+          description: >-
+            Path of the Unix socket on which the answering node exports this version through NBD,
+            as `NAME:VERSION@HASH`. Absent in lists, and if `nbd.listen` is empty.
         readers:
           type: array
           description: >-

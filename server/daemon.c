@@ -27,6 +27,7 @@
 #include "server/kv/settings.h"
 #include "server/nat/nat.h"
 #include "server/nat/tunnels.h"
+#include "server/nbd/nbd.h"
 #include "server/node/presence.h"
 #include "transfers/transfers.h"
 
@@ -298,6 +299,11 @@ enum err daemon_open_services(struct daemon *d, struct errmsg *em)
         e = nat_new(d->node, &d->nat, em);
     if (e == ERR_OK)
         e = open_images(d);
+    if (e == ERR_OK && *config_nbd_socket(d->node->config) != '\0')
+        e = nbd_new(d->node,
+                    &(struct disk_modules){d->node->store, d->images, d->leases,
+                                           d->profiles},
+                    &d->nbd, em);
     if (e == ERR_OK)
         e = node_kv_new(d->node, &d->kv);
     if (e == ERR_OK)
@@ -381,6 +387,8 @@ static void log_addresses(const struct daemon *d)
     }
     if (*api_socket(d->api) != '\0')
         log_info(LOG_HTTP, "serving on unix:%s", api_socket(d->api));
+    if (d->nbd != NULL)
+        log_info(LOG_IMAGES, "serving NBD on %s", d->node->config->nbd_listen);
     len = node_p2p_bound(d->node, a, CONFIG_MAX_ADDRS);
     for (size_t i = 0; i < len; i++) {
         addr_format(&a[i], text);
@@ -440,6 +448,7 @@ void daemon_stop(struct daemon *d)
 void daemon_close(struct daemon *d)
 {
     job_queue_close(d->jobs);
+    nbd_close(d->nbd);
     long_polls_check(d, true);
     events_close(d->events);
 }
@@ -455,6 +464,8 @@ void daemon_free(struct daemon *d)
     if (d->events != NULL)
         daemon_close(d);
 
+    nbd_free(d->nbd);
+    d->nbd = NULL;
     member_expiry_free(d->expiry);
     node_channels_free(d->channels);
     node_settings_free(d->settings);

@@ -48,6 +48,7 @@ struct daemon {
     struct copies *copies;
     struct boot_profiles *profiles;
     struct leases *leases;
+    struct nbd *nbd; /* NULL unless nbd.listen is set */
     struct node_kv *kv;
     struct node_settings *settings;
     struct node_channels *channels;
@@ -64,7 +65,7 @@ struct daemon {
 ERR_RESULT enum err daemon_new(const struct config *config, struct daemon **out,
                                struct errmsg *em);
 
-/* Start NAT traversal, images and the keys of the cluster. */
+/* Start NAT traversal, images, the NBD server and the keys of the cluster. */
 ERR_RESULT enum err daemon_open_services(struct daemon *d, struct errmsg *em);
 
 /* Start the HTTP server. Errors as for api_new() and api_start(). */

@@ -42,9 +42,18 @@ static const struct opt get_options[] = {
     {0},
 };
 
+static const struct opt url_options[] = {
+    {"nbd", 0, NULL, OPT_NOTHING,
+     "print the address on the NBD server of the node"},
+    {0},
+};
+
 static const struct opt overlay_options[] = {
+    {"nbd", 0, NULL, OPT_NOTHING, "fail if the VM cannot read through NBD"},
+    {"http", 0, NULL, OPT_NOTHING,
+     "read through HTTP even if NBD is available"},
     {"token", 0, "TOKEN", OPT_NOTHING,
-     "token for the VM, if the node requires a login"},
+     "token for the VM, if HTTP requires a login"},
     {"token-file", 0, "FILE", OPT_FILES,
      "read the token from FILE; \"-\" is standard input"},
     {0},
@@ -131,6 +140,7 @@ static const struct cmd images_subcommands[] = {
              "bytes. To create the disk of a VM, use `firn images overlay`.\n"
              "\n"
              "  qemu-img info \"$(firn images url debian:stable)\"",
+     .options = url_options,
      .min_args = 1,
      .max_args = 2,
      .complete = OPT_IMAGES,
@@ -144,6 +154,11 @@ static const struct cmd images_subcommands[] = {
          "the VM reads them; a read waits up to 10 minutes for other nodes.\n"
          "FILE refers to the image by its hash. An existing file is not\n"
          "replaced.\n"
+         "\n"
+         "The VM reads through NBD if the node is on this host and you can "
+         "open\n"
+         "its NBD socket; the VM then also survives a restart of the node.\n"
+         "Otherwise, or if you give a token, the VM reads through HTTP.\n"
          "\n"
          "  firn images overlay debian:12.4 vm.qcow2",
      .options = overlay_options,

@@ -82,6 +82,22 @@ ERR_RESULT enum err image_base_url(struct cli *c,
 void image_disk_url(struct path *p, const char *base, const json_t *image,
                     const char *timeout);
 
+/* Where the node exports an image through NBD. */
+struct image_nbd {
+    const char *socket; /* borrowed from the image */
+    char export[3 * IMAGE_REF_SIZE];
+};
+
+/* Returns ERR_UNSUPPORTED if the node has no NBD server. */
+ERR_RESULT enum err image_nbd_find(const json_t *image, struct image_nbd *out,
+                                   struct errmsg *em);
+/* Build the nbd+unix URL. The caller clears `p`. */
+void image_nbd_url(struct path *p, const struct image_nbd *nbd);
+/* Check that this user can open the export on this host. The errors are
+ * ERR_ACCESS and ERR_UNREACHABLE. */
+ERR_RESULT enum err image_nbd_check(const struct image_nbd *nbd,
+                                    struct errmsg *em);
+
 /* Print a warning if the node has detected an archive, or if the name `file`
  * suggests one. `file` may be "". */
 void image_warn_if_archive(const struct cli *c, const json_t *image,

@@ -1,5 +1,5 @@
-/* firn images overlay: create an empty qcow2 file whose backing file is the URL
- * of an image. The file has four parts, each aligned to a qcow2 cluster:
+/* firn images overlay: create an empty qcow2 file whose backing file is the NBD or
+ * HTTP address of an image. The file has four parts, each aligned to a qcow2 cluster:
  *
  *     header, with the backing format and the backing file name
  *     refcount table, with one entry
@@ -29,8 +29,8 @@
 #define BACKING_MAX 1023
 #define DISK_MAX ((UINT64_C(32) << 20) / 8 * L1_ENTRY_SPAN)
 
-/* Seconds for which qemu waits for a read; the node waits as long for its peers. With
- * qemu's default of 5, a restart of the source causes disk errors. */
+/* Seconds for which qemu waits for an HTTP read, or for the NBD server to return; the node
+ * waits as long for its peers. With qemu's defaults, a restart causes disk errors. */
 #define READ_TIMEOUT_S 600
 
 struct overlay {
@@ -42,6 +42,8 @@ struct overlay {
     struct path url;  /* without the token */
     bool is_loopback; /* the address is on this host */
     struct addr here; /* that address, if `is_loopback` */
+    bool has_nbd;
+    struct path nbd_url; /* if `has_nbd` */
     char *backing;
 };
 
@@ -89,8 +91,21 @@ static enum err check_access(struct cli *c, struct overlay *v,
     return e;
 }
 
-/* Driver options can be part of a backing file name only in the JSON form. qemu
- * completes a read only after its read-ahead has arrived, so read-ahead is
+/* Driver options can be part of a backing file name only in the JSON form. Releases `options`. */
+static enum err set_backing(struct overlay *v, json_t *options,
+                            struct errmsg *em)
+{
+    v->backing = json_dumps(options, JSON_COMPACT);
+    json_decref(options);
+    if (v->backing == NULL)
+        return ERR_NOMEM;
+    if (strlen("json:") + strlen(v->backing) <= BACKING_MAX)
+        return ERR_OK;
+    err_set(em, "The URL of the image is too long for a qcow2 file.");
+    return ERR_TOO_LARGE;
+}
+
+/* qemu completes a read only after its read-ahead has arrived, so read-ahead is
  * disabled; the node reads ahead itself. */
 static enum err make_backing(struct overlay *v, struct errmsg *em)
 {
@@ -124,14 +139,87 @@ static enum err make_backing(struct overlay *v, struct errmsg *em)
                         "timeout", READ_TIMEOUT_S, "readahead", 0, "sslverify",
                         has_tls && v->is_loopback ? json_false() : NULL);
     path_clear(&p);
-    v->backing = json_dumps(options, JSON_COMPACT);
-    json_decref(options);
-    if (v->backing == NULL)
-        return ERR_NOMEM;
-    if (strlen("json:") + strlen(v->backing) <= BACKING_MAX)
-        return ERR_OK;
-    err_set(em, "The URL of the image is too long for a qcow2 file.");
-    return ERR_TOO_LARGE;
+    return set_backing(v, options, em);
+}
+
+static enum err use_http(struct cli *c, struct overlay *v, const json_t *image,
+                         struct errmsg *em)
+{
+    enum err e = image_base_url(c, v->base, em);
+
+    if (e == ERR_OK)
+        e = check_access(c, v, image, em);
+    if (e != ERR_OK)
+        return e;
+    image_disk_url(&v->url, v->base, image, NULL);
+    return make_backing(v, em);
+}
+
+/* As in check_access(), the request makes the node keep the disk until the VM starts. */
+static void start_lease(struct cli *c, const json_t *image)
+{
+    struct http_reply reply = {0};
+    struct path p;
+
+    image_disk_url(&p, "", image, "0.1");
+    (void)!http_send(c->http,
+                     &(struct http_request){.method = "HEAD",
+                                            .path = path_text(&p),
+                                            .stall_s = API_STALL_S},
+                     &reply, NULL);
+    http_reply_clear(&reply);
+    path_clear(&p);
+}
+
+static enum err use_nbd(struct cli *c, struct overlay *v, const json_t *image,
+                        struct errmsg *em)
+{
+    struct image_nbd nbd;
+    enum err e = image_nbd_find(image, &nbd, em);
+
+    if (e == ERR_OK && !http_is_here(c->http, &(struct addr){0})) {
+        err_set(em, "NBD works only on the host of the node.");
+        e = ERR_UNSUPPORTED;
+    }
+    if (e == ERR_OK)
+        e = image_nbd_check(&nbd, em);
+    if (e != ERR_OK)
+        return e;
+    start_lease(c, image);
+    v->has_nbd = true;
+    image_nbd_url(&v->nbd_url, &nbd);
+    /* The JSON output also has the HTTP address, unless the node has none. */
+    if (c->json && image_base_url(c, v->base, NULL) == ERR_OK)
+        image_disk_url(&v->url, v->base, image, NULL);
+    else
+        image_nbd_url(&v->url, &nbd);
+    return set_backing(v,
+                       json_pack("{s:{s:s, s:{s:s, s:s}, s:s, s:i}}", "file",
+                                 "driver", "nbd", "server", "type", "unix",
+                                 "path", nbd.socket, "export", nbd.export,
+                                 "reconnect-delay", READ_TIMEOUT_S),
+                       em);
+}
+
+static enum err choose_backing(struct cli *c, const struct opts *o,
+                               struct overlay *v, const json_t *image,
+                               struct errmsg *em)
+{
+    struct errmsg why = {0};
+    enum err e;
+
+    if (opts_has(o, "nbd"))
+        return use_nbd(c, v, image, em);
+    if (opts_has(o, "http") || v->token != NULL)
+        return use_http(c, v, image, em);
+    e = use_nbd(c, v, image, &why);
+    if (v->has_nbd) {
+        err_set(em, "%s", why.text);
+        return e;
+    }
+    if (e != ERR_UNSUPPORTED)
+        cli_note(c, "%s\nThe overlay uses HTTP instead.", why.text);
+    return use_http(c, v, image, em);
 }
 
 /* ---- the file ---- */
@@ -236,16 +324,21 @@ static enum err print_overlay(struct cli *c, struct overlay *v,
 
     cli_note(c, "Created %s, an overlay of %s:%s.", v->file, name, version);
     image_warn_if_archive(c, image, "");
-    if (!v->is_loopback && http_login(c->http)->pin[0] != '\0')
+    if (v->has_nbd)
+        cli_note(
+            c, "It reads through NBD, so the user of qemu needs access to %s.",
+            api_str(image, "nbd_socket"));
+    else if (!v->is_loopback && http_login(c->http)->pin[0] != '\0')
         cli_note(
             c,
             "Warning: qemu accepts only a certificate that this host trusts. "
             "Set http.tls_cert on the node, or run a node on this host.");
     if (!c->json)
         return ERR_OK;
-    result = json_pack("{s:s, s:s, s:s, s:s, s:s}", "name", name, "version",
-                       version, "hash", api_str(image, "hash"), "url",
-                       path_text(&v->url), "backing_format", v->driver);
+    result = json_pack("{s:s, s:s, s:s, s:s, s:s, s:s*}", "name", name,
+                       "version", version, "hash", api_str(image, "hash"),
+                       "url", path_text(&v->url), "backing_format", v->driver,
+                       "nbd_url", v->has_nbd ? path_text(&v->nbd_url) : NULL);
     e = result != NULL ? cli_print_json(result) : ERR_NOMEM;
     json_decref(result);
     return e;
@@ -292,23 +385,23 @@ enum err cmd_images_overlay(struct cli *c, const struct opts *o,
     if (e == ERR_OK)
         e = read_token(o, token, em);
     v.token = *token != '\0' ? token : NULL;
+    if (e == ERR_OK && opts_has(o, "nbd") &&
+        (opts_has(o, "http") || v.token != NULL)) {
+        err_set(em, "--nbd cannot be combined with --http or a token.");
+        e = ERR_INVALID;
+    }
     if (e == ERR_OK)
         e = image_find(c, &ref, &image, em);
     if (e == ERR_OK)
         e = read_disk(&v, image, em);
     if (e == ERR_OK)
-        e = image_base_url(c, v.base, em);
+        e = choose_backing(c, o, &v, image, em);
     if (e == ERR_OK)
-        e = check_access(c, &v, image, em);
-    if (e == ERR_OK) {
-        image_disk_url(&v.url, v.base, image, NULL);
-        e = make_backing(&v, em);
-        if (e == ERR_OK)
-            e = write_overlay(&v, em);
-        if (e == ERR_OK)
-            e = print_overlay(c, &v, image);
-        path_clear(&v.url);
-    }
+        e = write_overlay(&v, em);
+    if (e == ERR_OK)
+        e = print_overlay(c, &v, image);
+    path_clear(&v.url);
+    path_clear(&v.nbd_url);
     free(v.backing);
     json_decref(image);
     return cli_result(e, em, "images overlay %s", opts_arg(o, 0));

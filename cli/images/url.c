@@ -106,34 +106,58 @@ static bool needs_login(const struct cli *c, const char *base)
     return !is_open;
 }
 
-static enum err print_url(struct cli *c, const json_t *image, struct errmsg *em)
+/* Clears `p`. */
+static enum err print_url(struct cli *c, const json_t *image, struct path *p)
 {
-    const char *name = api_str(image, "name");
-    const char *version = api_str(image, "version");
+    enum err e = ERR_OK;
+    json_t *v;
+
+    if (path_text(p) == NULL) {
+        e = ERR_NOMEM;
+    } else if (c->json) {
+        v = json_pack("{s:s, s:s, s:s, s:s}", "name", api_str(image, "name"),
+                      "version", api_str(image, "version"), "hash",
+                      api_str(image, "hash"), "url", path_text(p));
+        e = v != NULL ? cli_print_json(v) : ERR_NOMEM;
+        json_decref(v);
+    } else {
+        term_line(stdout, path_text(p));
+    }
+    path_clear(p);
+    return e;
+}
+
+static enum err print_http_url(struct cli *c, const json_t *image,
+                               struct errmsg *em)
+{
     char base[IMAGE_BASE_SIZE];
     struct path p;
-    json_t *v;
     enum err e = image_base_url(c, base, em);
 
     if (e != ERR_OK)
         return e;
     image_disk_url(&p, base, image, NULL);
-    if (path_text(&p) == NULL) {
-        e = ERR_NOMEM;
-    } else if (c->json) {
-        v = json_pack("{s:s, s:s, s:s, s:s}", "name", name, "version", version,
-                      "hash", api_str(image, "hash"), "url", path_text(&p));
-        e = v != NULL ? cli_print_json(v) : ERR_NOMEM;
-        json_decref(v);
-    } else {
-        term_line(stdout, path_text(&p));
-    }
-    path_clear(&p);
+    e = print_url(c, image, &p);
     if (e == ERR_OK && needs_login(c, base))
         cli_note(c, "This node requires a login: insert NAME:TOKEN@ after "
                     "\"//\". Create a token with\n"
                     "firn token new NAME --scope images:read");
     return e;
+}
+
+static enum err print_nbd_url(struct cli *c, const json_t *image,
+                              struct errmsg *em)
+{
+    struct image_nbd nbd;
+    struct path p;
+    enum err e = image_nbd_find(image, &nbd, em);
+
+    if (e != ERR_OK)
+        return e;
+    if (!http_is_here(c->http, &(struct addr){0}))
+        cli_note(c, "This address works only on the host of the node.");
+    image_nbd_url(&p, &nbd);
+    return print_url(c, image, &p);
 }
 
 enum err cmd_images_url(struct cli *c, const struct opts *o, struct errmsg *em)
@@ -145,7 +169,8 @@ enum err cmd_images_url(struct cli *c, const struct opts *o, struct errmsg *em)
     if (e == ERR_OK)
         e = image_find(c, &ref, &image, em);
     if (e == ERR_OK)
-        e = print_url(c, image, em);
+        e = opts_has(o, "nbd") ? print_nbd_url(c, image, em)
+                               : print_http_url(c, image, em);
     json_decref(image);
     return cli_result(e, em, "images url %s", opts_arg(o, 0));
 }

@@ -37,8 +37,8 @@ _firn()
         images\ add) kind=files; options=" --os --arch --description --label --url --node --json --quiet --verbose --help " ;;
         images\ ls) kind=images; options=" --os --arch --label --format --url --node --json --quiet --verbose --help " ;;
         images\ get) kind=images; options=" --output --force --keep --detach --peer --priority --max-rate --timeout --url --node --json --quiet --verbose --help " ;;
-        images\ url) kind=images; options=" --url --node --json --quiet --verbose --help " ;;
-        images\ overlay) kind=images; options=" --token --token-file --url --node --json --quiet --verbose --help " ;;
+        images\ url) kind=images; options=" --nbd --url --node --json --quiet --verbose --help " ;;
+        images\ overlay) kind=images; options=" --nbd --http --token --token-file --url --node --json --quiet --verbose --help " ;;
         images\ promote) kind=images; options=" --url --node --json --quiet --verbose --help " ;;
         images\ copies) kind=images; options=" --where --spread --url --node --json --quiet --verbose --help " ;;
         images\ prefetch) kind=images; options=" --on --all --priority --deadline --url --node --json --quiet --verbose --help " ;;

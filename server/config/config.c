@@ -466,6 +466,27 @@ static void add_default_socket(struct config_addrs *listen)
         listen->socket[0] = '\0';
 }
 
+/* Beside that directory, packaging/tmpfiles.conf creates one whose files belong to the group
+ * firn-images. */
+static enum err add_default_nbd(struct config *c)
+{
+    const char *dir = getenv("RUNTIME_DIRECTORY");
+    char images[CONFIG_SOCKET_SIZE - sizeof "/nbd.sock"], *address;
+
+    if (dir == NULL || *dir != '/' ||
+        snprintf(images, sizeof images, "%s-images", dir) >=
+            (int)sizeof images ||
+        access(images, W_OK) != 0)
+        return ERR_OK;
+    if (asprintf(&address, SOCKET_PREFIX "%s/nbd.sock", images) < 0) {
+        config_clear(c);
+        return ERR_NOMEM;
+    }
+    free(c->nbd_listen);
+    c->nbd_listen = address;
+    return ERR_OK;
+}
+
 enum err config_init(struct config *c)
 {
     memset(c, 0, sizeof *c);
@@ -482,7 +503,7 @@ enum err config_init(struct config *c)
         }
     }
     add_default_socket(&c->http_listen);
-    return ERR_OK;
+    return add_default_nbd(c);
 }
 
 void config_clear(struct config *c)
@@ -918,10 +939,38 @@ static enum err check_provisioning(const struct config *c, struct errmsg *em)
     return ERR_INVALID;
 }
 
+const char *config_nbd_socket(const struct config *c)
+{
+    size_t len = strlen(SOCKET_PREFIX);
+
+    return strncmp(c->nbd_listen, SOCKET_PREFIX, len) == 0 ? c->nbd_listen + len
+                                                           : "";
+}
+
+static enum err check_nbd(const struct config *c, struct errmsg *em)
+{
+    const char *path = config_nbd_socket(c);
+
+    if (*c->nbd_listen == '\0')
+        return ERR_OK;
+    if (*path != '/' || strlen(path) >= CONFIG_SOCKET_SIZE)
+        err_set(em,
+                "nbd.listen must be unix: followed by an absolute path of at "
+                "most %d bytes",
+                CONFIG_SOCKET_SIZE - 1);
+    else if (strcmp(path, c->http_listen.socket) == 0)
+        err_set(em, "nbd.listen and http.listen must use different sockets");
+    else
+        return ERR_OK;
+    return ERR_INVALID;
+}
+
 enum err config_check(const struct config *c, struct errmsg *em)
 {
     enum err e = check_exposure(c, em);
 
+    if (e == ERR_OK)
+        e = check_nbd(c, em);
     if (e == ERR_OK)
         e = check_labels(&c->node_labels, em);
     if (e == ERR_OK)

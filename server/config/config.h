@@ -87,6 +87,9 @@ struct config {
     uint64_t http_max_upload_bytes;
     uint64_t http_max_json_bytes;
 
+    char *nbd_listen; /* see config_nbd_socket() */
+    uint64_t nbd_max_connections;
+
     uint64_t audit_max_bytes;
 
     uint64_t events_history;
@@ -233,6 +236,9 @@ void config_warn_unexpanded(const struct config *c, struct config_warnings *w);
 
 /* Check the constraints between settings, after all sources are read. */
 ERR_RESULT enum err config_check(const struct config *c, struct errmsg *em);
+
+/* The path in nbd.listen, or "" if the NBD server is off. */
+const char *config_nbd_socket(const struct config *c);
 
 /* The value of a number; `field` is in a struct config. */
 uint64_t config_number(const struct setting *s, const void *field);

@@ -124,6 +124,14 @@ const struct setting config_settings[] = {
     SIZE("http.max_json_bytes", http_max_json_bytes, "64KiB", KIB, 16 * MIB,
          "maximum size of a JSON request body"),
 
+    TEXT("nbd.listen", nbd_listen, "",
+         "unix:/PATH, the socket of the read-only NBD server; if empty, the "
+         "server is off. Anyone who can open the socket can read all images. "
+         "For the systemd service, the default is "
+         "unix:/run/firn-images/nbd.sock"),
+    INT("nbd.max_connections", nbd_max_connections, "1024", 1, 100000,
+        "maximum number of NBD connections; a VM needs one for each disk"),
+
     SIZE("audit.max_bytes", audit_max_bytes, "32MiB", 64 * KIB, 64 * GIB,
          "maximum size of the audit log (`firn audit`). When the log reaches "
          "this size, the oldest records are deleted"),

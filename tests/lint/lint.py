@@ -37,11 +37,12 @@ ARROWS: dict[str, set[str]] = {
     "server/node": {*P2P, "server/config", "server/auth"},
     "server/nat": NODE,
     "server/kv": {*NODE, "images", "raft"},
+    "server/nbd": {*NODE, "images"},
     "server/http": NODE,
     "server/daemon.h": {*NODE, "server/http"},  # the struct that handlers read
     "server/api": {*NODE, "images", "raft", "server/kv", "server/http",
-                   "server/daemon.h"},
-    "server": {*NODE, "images", "raft", "server/kv", "server/nat",
+                   "server/nbd", "server/daemon.h"},
+    "server": {*NODE, "images", "raft", "server/kv", "server/nat", "server/nbd",
                "server/http", "server/daemon.h", "server/api"},
     "lib": NODE,
     "cli": {*LOW, "store"},  # store/backup.h: a directory, not a node

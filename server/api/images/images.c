@@ -76,6 +76,22 @@ static json_t *json_reader(const struct node *n, const struct lease_reader *r)
                      "read", json_time(r->read_ms));
 }
 
+static enum err add_nbd_socket(struct buf *out, const struct config *config)
+{
+    json_t *path;
+    char *text;
+    enum err e;
+
+    if (*config_nbd_socket(config) == '\0')
+        return ERR_OK;
+    path = json_text(config_nbd_socket(config));
+    text = json_dumps(path, JSON_ENCODE_ANY);
+    e = text != NULL ? buf_printf(out, ",\"nbd_socket\":%s", text) : ERR_NOMEM;
+    free(text);
+    json_decref(path);
+    return e;
+}
+
 static enum err add_readers(struct buf *out, const struct http_job *job,
                             const struct image *im)
 {
@@ -364,7 +380,9 @@ static void reply_image(struct call *c)
         image_reply_err(c, &get->job);
         return;
     }
-    e = add_presence(&get->text, &get->presence);
+    e = add_nbd_socket(&get->text, c->config);
+    if (e == ERR_OK)
+        e = add_presence(&get->text, &get->presence);
     if (e == ERR_OK)
         e = buf_add_u8(&get->text, '\n');
     if (e != ERR_OK) {

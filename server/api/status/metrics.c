@@ -342,6 +342,24 @@ static void add_images(struct metrics *m, const struct stats_job *s)
     metrics_add(m, "{result=\"used\"} %" PRIu64, s->profiles.prefetches_used);
 }
 
+static void add_nbd(struct metrics *m, const struct nbd_stats *s)
+{
+    metrics_gauge(m, "firn_nbd_connections", "Open NBD connections.",
+                  s->connections);
+    metrics_counter(m, "firn_nbd_refused_total",
+                    "NBD connections refused because of nbd.max_connections.",
+                    s->refused);
+    metrics_family(m, "firn_nbd_requests_total", "counter",
+                   "Answered NBD requests, by result.");
+    metrics_add(m, "{result=\"ok\"} %" PRIu64, s->requests);
+    metrics_add(m, "{result=\"error\"} %" PRIu64, s->errors);
+    metrics_counter(m, "firn_nbd_waits_total",
+                    "NBD requests that had to wait for data from peers.",
+                    s->waits);
+    metrics_counter(m, "firn_nbd_read_bytes_total",
+                    "Bytes read by NBD clients, including zeros.", s->bytes);
+}
+
 static void add_log(struct metrics *m)
 {
     metrics_family(m, "firn_log_lines_total", "counter",
@@ -889,6 +907,7 @@ static void answered(struct call *c)
     add_limits(&m, &s->limits);
     metrics_docs(&m, &s->docs);
     add_images(&m, s);
+    add_nbd(&m, &s->nbd);
     metrics_peers(&m, s);
     metrics_members(&m, &s->members);
     metrics_keys(&m, s);

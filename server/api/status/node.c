@@ -215,6 +215,7 @@ void stats_run(void *arg)
     docs_get_stats(n->docs, &stats->docs);
     copies_get_stats(daemon->copies, &stats->copies);
     boot_profiles_get_stats(daemon->profiles, &stats->profiles);
+    nbd_get_stats(daemon->nbd, &stats->nbd);
     consensus_get_info(node_kv_consensus(daemon->kv), &stats->keys);
     if (stats->keys.write == ERR_OK)
         err_set(&stats->keys_missing, "%s", stats->keys.why);

@@ -13,6 +13,7 @@
 #include "server/api/cluster/member_status.h"
 #include "server/api/status/health.h"
 #include "server/http/job.h"
+#include "server/nbd/nbd.h"
 #include "store/store.h"
 #include "transfers/transfers.h"
 
@@ -33,6 +34,7 @@ struct stats_job {
     struct docs_stats docs;
     struct copies_stats copies;
     struct boot_profiles_stats profiles;
+    struct nbd_stats nbd;
     struct consensus_info keys; /* without `servers` */
     struct errmsg keys_missing; /* why keys are unavailable, or "" */
     struct provision_status join;
