@@ -23,7 +23,8 @@
 
 #define READ_TIMEOUT_S 600
 #define PROBE_MS 3000
-#define BATCH_MAX 64 /* requests of the kernel between two passes over the connections */
+#define BATCH_MAX                                                              \
+    64 /* requests of the kernel between two passes over the connections */
 
 static void fs_init(void *arg, struct fuse_conn_info *conn)
 {
@@ -189,11 +190,13 @@ static enum err serve(struct fs *fs, struct fuse_session *session, int signals,
         (void)requests_run(fs->requests, (const int[]){-1, -1});
     if (errnum == 0)
         return ERR_OK;
-    err_set(em, "The connection to the kernel has failed: %s.", strerror(errnum));
+    err_set(em, "The connection to the kernel has failed: %s.",
+            strerror(errnum));
     return ERR_IO;
 }
 
-static enum err cmd_mount(struct cli *c, const struct opts *o, struct errmsg *em)
+static enum err cmd_mount(struct cli *c, const struct opts *o,
+                          struct errmsg *em)
 {
     bool is_shared = opts_has(o, "owner") || opts_has(o, "group") ||
                      opts_has(o, "allow-other");
@@ -217,7 +220,8 @@ static enum err cmd_mount(struct cli *c, const struct opts *o, struct errmsg *em
     if (e == ERR_OK)
         e = mount_point_attach(path, is_shared, &fs_ops, &fs, &session, em);
     if (e == ERR_OK) {
-        cli_note(c, "The images are mounted at %s until this command ends.", path);
+        cli_note(c, "The images are mounted at %s until this command ends.",
+                 path);
         notify_ready();
         e = serve(&fs, session, signals, em);
     }
@@ -233,7 +237,8 @@ static enum err cmd_mount(struct cli *c, const struct opts *o, struct errmsg *em
 static const struct opt mount_options[] = {
     {"owner", 0, "USER", OPT_NOTHING, "let this user read the images"},
     {"group", 0, "GROUP", OPT_NOTHING, "let this group read the images"},
-    {"allow-other", 0, NULL, OPT_NOTHING, "let all local users read the images"},
+    {"allow-other", 0, NULL, OPT_NOTHING,
+     "let all local users read the images"},
     {"timeout", 0, "SECONDS", OPT_NOTHING,
      "fail a read that has waited this long (600)"},
     {0},
@@ -244,14 +249,17 @@ const struct cmd mount_commands[] = {
      .synopsis = "DIR",
      .summary = "show the images as read-only files",
      .help =
-         "Mount the images at DIR with FUSE. Each version is a read-only sparse\n"
+         "Mount the images at DIR with FUSE. Each version is a read-only "
+         "sparse\n"
          "file DIR/NAME/VERSION, which the node downloads as it is read.\n"
          "Channels and `latest` are symbolic links. An open file keeps its\n"
-         "content even if its version is removed, and reads wait while the node\n"
+         "content even if its version is removed, and reads wait while the "
+         "node\n"
          "restarts. A token needs only the scope images:read.\n"
          "\n"
          "By default, only the user who runs the command can read the files.\n"
-         "The command runs until Ctrl-C, SIGTERM or `umount DIR`. Files that are\n"
+         "The command runs until Ctrl-C, SIGTERM or `umount DIR`. Files that "
+         "are\n"
          "open when it ends become unreadable, so stop their VMs first.",
      .options = mount_options,
      .min_args = 1,

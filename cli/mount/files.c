@@ -13,9 +13,10 @@
 #include "base/ranges.h"
 #include "cli/mount/fs.h"
 
-#define RENEW_MS 20000       /* the node drops a mark after 60 s */
-#define UNMARK_MS 2000       /* a mark that cannot be removed expires anyway */
-#define ZEROS_FRESH_MS 1000  /* more zeros become known while the node fetches the image */
+#define RENEW_MS 20000 /* the node drops a mark after 60 s */
+#define UNMARK_MS 2000 /* a mark that cannot be removed expires anyway */
+#define ZEROS_FRESH_MS                                                         \
+    1000 /* more zeros become known while the node fetches the image */
 /* How long the node waits for a peer before the request is repeated. It must be shorter than
  * API_STALL_S, and it bounds how long the node works for a read that was abandoned. */
 #define NODE_WAIT_S "20"
@@ -257,7 +258,8 @@ static int read_window(struct fs_seek *s, const json_t *response)
         return request_reject(&s->request);
     for (size_t i = 0; i < json_array_size(zeros); i++) {
         const json_t *item = json_array_get(zeros, i);
-        struct range zero = {api_u64(item, "begin", 0), api_u64(item, "end", 0)};
+        struct range zero = {api_u64(item, "begin", 0),
+                             api_u64(item, "end", 0)};
 
         if (zero.begin < previous || zero.end <= zero.begin || zero.end > end)
             return request_reject(&s->request);

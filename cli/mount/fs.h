@@ -35,10 +35,11 @@ struct fs_inode {
 struct fs {
     struct requests *requests;
     uint64_t read_timeout_ms;
-    struct fs_inode root; /* its owner, group and read permissions apply to all inodes */
-    struct map inodes;    /* key -> struct fs_inode, without the root */
-    struct list dirs;     /* the open directories */
-    struct list files;    /* the open files */
+    struct fs_inode
+        root; /* its owner, group and read permissions apply to all inodes */
+    struct map inodes; /* key -> struct fs_inode, without the root */
+    struct list dirs;  /* the open directories */
+    struct list files; /* the open files */
 };
 
 /* ---- names.c ---- */

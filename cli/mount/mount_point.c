@@ -74,10 +74,11 @@ static enum err check_device(struct errmsg *em)
         err_set(em, "FUSE is not available, because " DEVICE " is missing.\n"
                     "Run `modprobe fuse`, or give the container this device.");
     else
-        err_set(em,
-                "Cannot open " DEVICE ": %s.\n"
-                "Run the command as root, or give this user access to the device.",
-                strerror(errno));
+        err_set(
+            em,
+            "Cannot open " DEVICE ": %s.\n"
+            "Run the command as root, or give this user access to the device.",
+            strerror(errno));
     return ERR_IO;
 }
 
@@ -92,15 +93,17 @@ enum err mount_point_prepare(const char *dir, char out[static PATH_MAX],
         return ERR_IO;
     }
     if (errnum == 0 && is_firn_mount(out)) {
-        if (statfs(out, &fs) == 0 || (errno != ENOTCONN && errno != ECONNABORTED)) {
+        if (statfs(out, &fs) == 0 ||
+            (errno != ENOTCONN && errno != ECONNABORTED)) {
             err_set(em, "Another `firn mount` already serves %s.", dir);
             return ERR_EXISTS;
         }
         if (!detach_mount(out)) {
-            err_set(em,
-                    "An earlier mount at %s was not unmounted. Run `sudo umount "
-                    "-l %s`.",
-                    dir, dir);
+            err_set(
+                em,
+                "An earlier mount at %s was not unmounted. Run `sudo umount "
+                "-l %s`.",
+                dir, dir);
             return ERR_IO;
         }
     }
@@ -119,7 +122,8 @@ enum err mount_point_attach(const char *path, bool is_shared,
     char program[] = "firn", own[] = OPTIONS, shared[] = OPTIONS ",allow_other";
     char *argv[] = {program, is_shared ? shared : own, NULL};
     struct fuse_args args = FUSE_ARGS_INIT(2, argv);
-    struct fuse_session *session = fuse_session_new(&args, ops, sizeof *ops, arg);
+    struct fuse_session *session =
+        fuse_session_new(&args, ops, sizeof *ops, arg);
     int fd;
 
     fuse_opt_free_args(&args);
@@ -129,8 +133,7 @@ enum err mount_point_attach(const char *path, bool is_shared,
     if (fuse_session_mount(session, path) != 0) {
         fuse_session_destroy(session);
         err_set(em, "Cannot mount at %s.\n%s", path,
-                geteuid() == 0
-                    ? "Mounting needs the capability CAP_SYS_ADMIN."
+                geteuid() == 0 ? "Mounting needs the capability CAP_SYS_ADMIN."
                 : is_shared
                     ? "To give other users access, run the command as root, or "
                       "set user_allow_other in /etc/fuse.conf."

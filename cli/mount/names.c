@@ -21,7 +21,8 @@ struct fs_lookup {
     struct request request;
     struct fs *fs;
     char name[FS_NAME_SIZE];
-    char word[FS_NAME_SIZE]; /* a version or channel; "": the image's directory */
+    char word
+        [FS_NAME_SIZE]; /* a version or channel; "": the image's directory */
 };
 
 struct fs_dir {
@@ -29,7 +30,8 @@ struct fs_dir {
     struct list node; /* in fs.dirs */
     struct fs *fs;
     const struct fs_inode *inode;
-    struct buf entries; /* in the kernel's format; an offset is a position here */
+    struct buf
+        entries; /* in the kernel's format; an offset is a position here */
     bool is_loaded;
     bool has_latest;             /* `entries` has this name */
     char previous[FS_NAME_SIZE]; /* the image or version that was added last */
@@ -51,7 +53,8 @@ static bool is_valid_name(const char *text)
 }
 
 /* `word` is "" for a directory, and `hash` is "" unless the inode is a file. */
-static struct hash make_key(const char *name, const char *word, const char *hash)
+static struct hash make_key(const char *name, const char *word,
+                            const char *hash)
 {
     char text[2 * FS_NAME_SIZE + HASH_TEXT_SIZE];
     struct hash key;
@@ -67,7 +70,8 @@ static ino_t inode_number(struct hash key)
     ino_t number;
 
     memcpy(&number, &key, sizeof number);
-    return number / 2 | 2; /* not negative as a signed number, and neither 0 nor the root's */
+    return number / 2 |
+           2; /* not negative as a signed number, and neither 0 nor the root's */
 }
 
 struct fs_inode *fs_inode_get(fuse_req_t req, fuse_ino_t ino)
@@ -193,7 +197,8 @@ static void on_looked_up(struct request *r, int errnum)
     json_t *image = errnum == 0 ? request_parse(r) : NULL;
 
     if (errnum == 0)
-        errnum = is_valid_image(image) ? reply_entry(l, image) : request_reject(r);
+        errnum =
+            is_valid_image(image) ? reply_entry(l, image) : request_reject(r);
     /* ENOSYS would make the kernel stop sending the operation. */
     if (errnum != 0)
         fuse_reply_err(r->req, errnum == ENOSYS ? EIO : errnum);
@@ -226,7 +231,8 @@ void fs_lookup(fuse_req_t req, fuse_ino_t parent, const char *name)
 
 /* ---- listings ---- */
 
-static int add_entry(struct fs_dir *d, const char *name, mode_t type, ino_t number)
+static int add_entry(struct fs_dir *d, const char *name, mode_t type,
+                     ino_t number)
 {
     const struct stat attr = {.st_mode = type, .st_ino = number};
     size_t len = fuse_add_direntry(d->request.req, NULL, 0, name, NULL, 0);
@@ -262,7 +268,8 @@ static int add_image(struct fs_dir *d, const json_t *image)
         return 0;
     snprintf(d->previous, sizeof d->previous, "%s", name);
     if (is_root)
-        return add_entry(d, name, S_IFDIR, inode_number(make_key(name, "", "")));
+        return add_entry(d, name, S_IFDIR,
+                         inode_number(make_key(name, "", "")));
     errnum = add_entry(
         d, name, S_IFREG,
         inode_number(make_key(d->inode->name, name, api_str(image, "hash"))));

@@ -27,7 +27,8 @@ struct requests {
     struct list pending; /* struct request, oldest first */
     struct http *spare[SPARE_MAX];
     size_t spare_len;
-    bool has_changed; /* a request has ended since the last pass over `pending` */
+    bool
+        has_changed; /* a request has ended since the last pass over `pending` */
     bool is_node_down;
     struct errmsg reported; /* the latest message */
     uint64_t reported_ms;
@@ -97,11 +98,12 @@ static enum err start_attempt(struct request *r, struct errmsg *em)
 
     snprintf(r->range, sizeof r->range, "bytes=%" PRIu64 "-%" PRIu64, r->offset,
              r->offset + r->len - 1);
-    r->rq = (struct http_request){.method = r->method != NULL ? r->method : "GET",
-                                  .path = path_text(&r->path),
-                                  .accept = r->len > 0 ? "*/*" : NULL,
-                                  .range = r->len > 0 ? r->range : NULL,
-                                  .stall_s = API_STALL_S};
+    r->rq =
+        (struct http_request){.method = r->method != NULL ? r->method : "GET",
+                              .path = path_text(&r->path),
+                              .accept = r->len > 0 ? "*/*" : NULL,
+                              .range = r->len > 0 ? r->range : NULL,
+                              .stall_s = API_STALL_S};
     http_reply_clear(&r->reply);
     if (e == ERR_OK)
         e = http_begin(h, &r->rq, &r->reply, &r->curl);
@@ -282,7 +284,8 @@ static uint64_t start_due(struct requests *rs, uint64_t now)
         }
         if (r->deadline_ms < next)
             next = r->deadline_ms;
-        if (r->http != NULL || (r->running != NULL && *r->running >= RUNNING_MAX))
+        if (r->http != NULL ||
+            (r->running != NULL && *r->running >= RUNNING_MAX))
             continue;
         if (now < r->due_ms) {
             next = r->due_ms < next ? r->due_ms : next;

@@ -41,7 +41,8 @@ struct request {
     /* Counts the running requests of one open file, to limit them. May be NULL. */
     unsigned *running;
     bool accepts_any_status; /* every response counts as a success */
-    char subject[REQUEST_SUBJECT_SIZE]; /* for messages, as "debian:13"; or "" */
+    char
+        subject[REQUEST_SUBJECT_SIZE]; /* for messages, as "debian:13"; or "" */
 
     fuse_req_t req; /* the kernel's request that waits for this one, or NULL */
     struct http_reply reply;
