@@ -36,6 +36,8 @@ install(FILES ${PROJECT_SOURCE_DIR}/packaging/firnd.service
   DESTINATION lib/systemd/system)
 install(FILES ${PROJECT_SOURCE_DIR}/packaging/sysusers.conf RENAME firn.conf
   DESTINATION lib/sysusers.d)
+install(FILES ${PROJECT_SOURCE_DIR}/packaging/tmpfiles.conf RENAME firn.conf
+  DESTINATION lib/tmpfiles.d)
 install(FILES ${PROJECT_SOURCE_DIR}/packaging/prometheus/firn.rules.yml
   ${PROJECT_SOURCE_DIR}/packaging/grafana/firn.json
   DESTINATION ${CMAKE_INSTALL_DATADIR}/firn)

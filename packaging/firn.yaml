@@ -13,6 +13,10 @@
 #   allowed_hosts: [firn.example]
 #   max_upload_bytes: 0
 
+# nbd:
+#   # The service has this socket by default; "" turns the NBD server off:
+#   listen: unix:/run/firn-images/nbd.sock
+
 # p2p:
 #   listen: [0.0.0.0:8421, "[::]:8421"]
 #   congestion: cubic

@@ -108,7 +108,8 @@ void disk_verify_holes(struct blob *b, uint64_t begin, uint64_t end)
         uint64_t to = x->end < y->end ? x->end : y->end;
 
         if (from < to && !blob_is_checked(b, from, to))
-            e = blob_check(b, from, to);
+            (void)!blob_check(b, from,
+                              to); /* damaged groups are no longer held */
         i += x->end == to;
         k += y->end == to;
     }

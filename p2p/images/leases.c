@@ -438,6 +438,7 @@ static enum err resolve_hash(struct leases *l, struct disk_address *a)
 {
     struct catalogue *c = l->cfg.catalogue;
     struct lease_reader reader;
+    const struct lease *own;
     const struct image *im;
     size_t it = 0;
 
@@ -450,6 +451,16 @@ static enum err resolve_hash(struct leases *l, struct disk_address *a)
         if (hash_equal(&im->hash, &a->hash)) {
             memcpy(a->name, im->name, sizeof a->name);
             memcpy(a->version, im->version, sizeof a->version);
+            return ERR_OK;
+        }
+    }
+    /* An address without a name must also survive the removal of its version. */
+    for (it = 0;
+         *a->name == '\0' && (own = map_next(&l->own, &it, NULL)) != NULL;) {
+        if (hash_equal(&own->address.hash, &a->hash) &&
+            is_current(own->read_ms)) {
+            *a = own->address;
+            a->has_hash = true;
             return ERR_OK;
         }
     }

@@ -17,6 +17,7 @@ import { compareHashes } from './hash.mjs';
 import { placeImages } from './images.mjs';
 import { checkKeyLimits, compareKeys } from './kv.mjs';
 import { machine } from './machine.mjs';
+import { compareNbd } from './nbd.mjs';
 import { compareSmall } from './small.mjs';
 import { compareSources } from './sources.mjs';
 import { compareSwarms } from './swarm.mjs';
@@ -33,6 +34,7 @@ const PARTS = {
   disks: async (o) => `${await compareDisks(o)}\n\n${await compareSwarms(o)}`,
   'disks-bytes': compareDisks,
   'disks-swarm': compareSwarms,
+  nbd: compareNbd,
   transfer: compareTransfers,
   together: compareTogether,
   sources: compareSources,
@@ -52,7 +54,7 @@ const PARTS = {
 };
 
 // Network namespaces and sshd need root.
-const USUAL = Object.keys(PARTS).filter((name) => !/^(paths|images|files|disks)/.test(name));
+const USUAL = Object.keys(PARTS).filter((name) => !/^(paths|images|files|disks|nbd)/.test(name));
 
 const NEED_FILE = ['transfer', 'sources', 'hash', 'upload', 'get'];
 
@@ -101,7 +103,7 @@ async function run() {
       note(`${o.size} random bytes`);
       o.file = writeRandom(join(o.dir, 'content'), o.size);
     }
-    if (o.only.some((name) => name.startsWith('disks')) && !existsSync(join(o.images, 'v3.qcow2'))) {
+    if (o.only.some((name) => /^(disks|nbd)/.test(name)) && !existsSync(join(o.images, 'v3.qcow2'))) {
       note(`building three Debian images in ${o.images}`);
       await command(fileURLToPath(new URL('make-images', import.meta.url)), o.images);
     }

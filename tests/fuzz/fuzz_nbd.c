@@ -12,7 +12,8 @@ static void note_option(struct nbd_parser *p, const struct nbd_option *o,
 {
     struct disk_address a;
 
-    REQUIRE_OK(buf_printf(log, "%u %u %d ", o->type, o->error, o->wants_allocation));
+    REQUIRE_OK(
+        buf_printf(log, "%u %u %d ", o->type, o->error, o->wants_allocation));
     REQUIRE_OK(buf_add(log, o->name.ptr, o->name.len));
     if (o->error != 0 || !nbd_parse_export(o->name, &a))
         return;
@@ -31,7 +32,8 @@ static void note_request(const struct nbd_request *r, struct buf *log)
     REQUIRE_OK(buf_add(log, fields, sizeof fields));
     if (nbd_check_request(r, EXPORT_SIZE, true) != NBD_OK)
         return;
-    REQUIRE(r->len > 0 && r->offset < EXPORT_SIZE && r->offset + r->len <= EXPORT_SIZE);
+    REQUIRE(r->len > 0 && r->offset < EXPORT_SIZE &&
+            r->offset + r->len <= EXPORT_SIZE);
     REQUIRE((r->type == NBD_CMD_READ && r->len <= NBD_READ_MAX) ||
             r->type == NBD_CMD_CACHE || r->type == NBD_CMD_BLOCK_STATUS);
 }
@@ -54,7 +56,8 @@ static enum err parse_all(struct slice in, size_t piece, struct buf *log)
             else
                 note_option(&p, &m.option, log);
         }
-        REQUIRE(e == ERR_PROTO || (e == ERR_AGAIN && cursor_left(&c) < NBD_MESSAGE_MAX));
+        REQUIRE(e == ERR_PROTO ||
+                (e == ERR_AGAIN && cursor_left(&c) < NBD_MESSAGE_MAX));
         used = arrived - cursor_left(&c);
     }
     return e;
@@ -70,7 +73,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
     in = fuzz_after((struct slice){data, len}, 1);
     buf_init(&at_once, SIZE_MAX);
     buf_init(&in_pieces, SIZE_MAX);
-    REQUIRE(parse_all(in, SIZE_MAX, &at_once) == parse_all(in, data[0] + 1u, &in_pieces));
+    REQUIRE(parse_all(in, SIZE_MAX, &at_once) ==
+            parse_all(in, data[0] + 1u, &in_pieces));
     REQUIRE(fuzz_equal(fuzz_bytes(&at_once), fuzz_bytes(&in_pieces)));
     buf_clear(&at_once);
     buf_clear(&in_pieces);

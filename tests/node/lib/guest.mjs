@@ -14,7 +14,7 @@ import { join } from 'node:path';
 
 import { guard } from './scope.mjs';
 
-const PROGRAMS = ['qemu-system-x86_64', 'qemu-img', 'nbdkit'];
+const PROGRAMS = ['qemu-system-x86_64', 'qemu-img'];
 
 export function guestMissing() {
   for (const program of PROGRAMS) {
