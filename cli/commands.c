@@ -43,6 +43,7 @@ static const struct {
     {get_commands, NULL},
     {blobs_commands, NULL},
     {images_commands, NULL},
+    {mount_commands, NULL},
     {transfers_commands, "Downloads"},
     {limits_commands, NULL},
     {status_commands, "Nodes"},

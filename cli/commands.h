@@ -54,6 +54,7 @@ extern const struct cmd images_commands[];
 extern const struct cmd kv_commands[];
 extern const struct cmd limits_commands[];
 extern const struct cmd login_commands[];
+extern const struct cmd mount_commands[];
 extern const struct cmd node_commands[];
 extern const struct cmd nodes_commands[];
 extern const struct cmd peers_commands[];

@@ -1621,6 +1621,58 @@ paths:
         "503": {$ref: "#/components/responses/Problem"}
         "504": {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
+  /api/v1/images/{name}/{version}/zeros:
+    parameters:
+      - {$ref: "#/components/parameters/ImageName"}
+      - {$ref: "#/components/parameters/ImageVersion"}
+    get:
+      operationId: getImageZeros
+      security: [{token: ["images:read"]}]
+      tags: [images]
+      summary: List the verified zeros of an image
+      description: |
+        Lists the byte ranges from `offset` to `end` that this node has verified to be zeros. A
+        client need not read them. The request fetches nothing, so more ranges can appear while
+        the node downloads the image. To continue, repeat the request with `end` as the offset.
+      parameters:
+        - name: hash
+          in: query
+          required: true
+          description: The content, as for the disk of the image.
+          schema: {$ref: "#/components/schemas/Hash"}
+        - name: offset
+          in: query
+          description: The first byte to cover.
+          schema: {type: integer, minimum: 0, default: 0}
+      responses:
+        "200":
+          description: The ranges, in ascending order.
+          headers:
+            X-Request-Id: {$ref: "#/components/headers/RequestId"}
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [zeros, end]
+                properties:
+                  zeros:
+                    type: array
+                    items:
+                      type: object
+                      required: [begin, end]
+                      properties:
+                        begin: {type: integer, minimum: 0}
+                        end: {type: integer, minimum: 1, description: The first byte after the range.}
+                  end:
+                    type: integer
+                    minimum: 1
+                    description: >-
+                      The first byte that the response does not cover. It can be beyond the end
+                      of the image.
+              example: {zeros: [{begin: 16384, end: 1048576}], end: 1073741824}
+        "400": {$ref: "#/components/responses/Problem"}
+        "404": {$ref: "#/components/responses/Problem"}
+        default: {$ref: "#/components/responses/Problem"}
   /api/v1/images/{name}/{version}/placement:
     parameters:
       - {$ref: "#/components/parameters/ImageName"}

@@ -22,12 +22,12 @@
 #define NODE_WAIT_S "20"
 
 struct fs_file {
-    struct request mark;
+    struct fs_request mark;
     struct list node; /* in fs.files */
     struct fs *fs;
     struct fs_inode inode; /* a copy, because the mark can outlive the inode */
     char client[17];       /* identifies the mark */
-    unsigned running;      /* see struct request */
+    unsigned running;      /* see struct fs_request */
 
     /* The verified zeros within `window`, as the node reported them at `zeros_ms`. */
     struct ranges zeros;
@@ -36,7 +36,7 @@ struct fs_file {
 };
 
 struct fs_seek {
-    struct request request;
+    struct fs_request request;
     struct fs_file *file;
     uint64_t at; /* the result is not before this offset */
     bool wants_hole;
@@ -47,7 +47,7 @@ static struct fs_file *file_of(const struct fuse_file_info *fi)
     return (struct fs_file *)(uintptr_t)fi->fh;
 }
 
-static void address_file(struct request *r, const struct fs_file *f,
+static void address_file(struct fs_request *r, const struct fs_file *f,
                          const char *route)
 {
     snprintf(r->subject, sizeof r->subject, "%s:%s", f->inode.name,
@@ -79,7 +79,7 @@ static void prepare_mark(struct fs_file *f, const char *method, fuse_req_t req,
     path_query(&f->mark.path, "client", f->client);
 }
 
-static void free_file(struct request *mark, int errnum)
+static void free_file(struct fs_request *mark, int errnum)
 {
     struct fs_file *f = LIST_ENTRY(mark, struct fs_file, mark);
 
@@ -96,14 +96,14 @@ static void close_file(struct fs_file *f)
 }
 
 /* An older node may be upgraded while the file is open, so no error ends the renewals. */
-static void renew_mark(struct request *mark, int errnum)
+static void renew_mark(struct fs_request *mark, int errnum)
 {
     prepare_mark(LIST_ENTRY(mark, struct fs_file, mark), "PUT", NULL,
                  REQUEST_FOREVER, renew_mark);
     request_send(mark, RENEW_MS);
 }
 
-static void on_opened(struct request *mark, int errnum)
+static void on_opened(struct fs_request *mark, int errnum)
 {
     struct fs_file *f = LIST_ENTRY(mark, struct fs_file, mark);
     const struct fuse_file_info fi = {
@@ -160,7 +160,7 @@ void fs_close_files(struct fs *fs)
 /* ---- reading ---- */
 
 /* A short reply would tell the kernel that the file ends there. */
-static void on_read(struct request *r, int errnum)
+static void on_read(struct fs_request *r, int errnum)
 {
     if (errnum == 0 && (r->reply.status != 206 || r->reply.body.len != r->len))
         errnum = request_reject(r);
@@ -177,7 +177,7 @@ void fs_read(fuse_req_t req, fuse_ino_t ino, size_t size, off_t offset,
 {
     struct fs_file *f = file_of(fi);
     off_t left = f->inode.attr.st_size - offset;
-    struct request *r;
+    struct fs_request *r;
 
     if (left <= 0 || size == 0) {
         fuse_reply_buf(req, NULL, 0);
@@ -271,7 +271,7 @@ static int read_window(struct fs_seek *s, const json_t *response)
     return 0;
 }
 
-static void on_zeros(struct request *r, int errnum)
+static void on_zeros(struct fs_request *r, int errnum)
 {
     struct fs_seek *s = LIST_ENTRY(r, struct fs_seek, request);
     struct fs_file *f = s->file;

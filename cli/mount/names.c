@@ -18,7 +18,7 @@
 #define FILE_ATTR_S 3600.0 /* the attributes of a file never change */
 
 struct fs_lookup {
-    struct request request;
+    struct fs_request request;
     struct fs *fs;
     char name[FS_NAME_SIZE];
     char word
@@ -26,7 +26,7 @@ struct fs_lookup {
 };
 
 struct fs_dir {
-    struct request request;
+    struct fs_request request;
     struct list node; /* in fs.dirs */
     struct fs *fs;
     const struct fs_inode *inode;
@@ -191,7 +191,7 @@ static int reply_entry(const struct fs_lookup *l, const json_t *image)
     return 0;
 }
 
-static void on_looked_up(struct request *r, int errnum)
+static void on_looked_up(struct fs_request *r, int errnum)
 {
     struct fs_lookup *l = LIST_ENTRY(r, struct fs_lookup, request);
     json_t *image = errnum == 0 ? request_parse(r) : NULL;
@@ -314,7 +314,7 @@ static void finish_listing(struct fs_dir *d, int errnum)
     request_clear(&d->request);
 }
 
-static void on_page(struct request *r, int errnum)
+static void on_page(struct fs_request *r, int errnum)
 {
     struct fs_dir *d = LIST_ENTRY(r, struct fs_dir, request);
     json_t *page = errnum == 0 ? request_parse(r) : NULL;

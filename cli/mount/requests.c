@@ -24,7 +24,7 @@
 struct requests {
     struct http *node;
     CURLM *multi;
-    struct list pending; /* struct request, oldest first */
+    struct list pending; /* struct fs_request, oldest first */
     struct http *spare[SPARE_MAX];
     size_t spare_len;
     bool
@@ -37,7 +37,7 @@ struct requests {
 /* ---- messages ---- */
 
 /* Many requests fail for the same reason, so messages are limited. */
-static void report(struct request *r, bool is_final, struct errmsg *em)
+static void report(struct fs_request *r, bool is_final, struct errmsg *em)
 {
     struct requests *rs = r->owner;
     uint64_t now = clock_mono_ms(), pause_ms = is_final ? 0 : NEXT_REPORT_MS;
@@ -65,7 +65,7 @@ static void note_node_state(struct requests *rs, enum err e)
         rs->is_node_down = e != ERR_OK;
 }
 
-int request_reject(struct request *r)
+int request_reject(struct fs_request *r)
 {
     struct errmsg em;
 
@@ -74,7 +74,7 @@ int request_reject(struct request *r)
     return EIO;
 }
 
-json_t *request_parse(const struct request *r)
+json_t *request_parse(const struct fs_request *r)
 {
     json_t *v = NULL;
 
@@ -90,7 +90,7 @@ static void drop_spares(struct requests *rs)
         http_free(rs->spare[--rs->spare_len]);
 }
 
-static enum err start_attempt(struct request *r, struct errmsg *em)
+static enum err start_attempt(struct fs_request *r, struct errmsg *em)
 {
     struct requests *rs = r->owner;
     struct http *h = rs->spare_len > 0 ? rs->spare[--rs->spare_len] : NULL;
@@ -126,7 +126,7 @@ static enum err start_attempt(struct request *r, struct errmsg *em)
     return ERR_OK;
 }
 
-static enum err end_attempt(struct request *r, CURLcode result,
+static enum err end_attempt(struct fs_request *r, CURLcode result,
                             struct errmsg *em)
 {
     struct requests *rs = r->owner;
@@ -185,21 +185,21 @@ static int classify_status(const struct http_reply *reply)
                : EIO;
 }
 
-static void stop_request(struct request *r)
+static void stop_request(struct fs_request *r)
 {
     if (r->http != NULL)
         (void)!end_attempt(r, CURLE_ABORTED_BY_CALLBACK, NULL);
     list_remove(&r->node);
 }
 
-static void finish_request(struct request *r, int errnum)
+static void finish_request(struct fs_request *r, int errnum)
 {
     stop_request(r);
     r->owner->has_changed = true;
     r->done(r, errnum);
 }
 
-static void retry_later(struct request *r)
+static void retry_later(struct fs_request *r)
 {
     r->backoff_ms = r->backoff_ms == 0 ? BACKOFF_MIN_MS : 2 * r->backoff_ms;
     if (r->backoff_ms > BACKOFF_MAX_MS)
@@ -207,7 +207,7 @@ static void retry_later(struct request *r)
     r->due_ms = clock_mono_ms() + r->backoff_ms;
 }
 
-static void handle_result(struct request *r, enum err e, struct errmsg *em)
+static void handle_result(struct fs_request *r, enum err e, struct errmsg *em)
 {
     int errnum = e != ERR_OK             ? classify_failure(e)
                  : r->accepts_any_status ? 0
@@ -244,7 +244,7 @@ static void collect_results(struct requests *rs)
     while ((msg = curl_multi_info_read(rs->multi, &left)) != NULL) {
         CURLcode result = msg->data.result;
         struct errmsg em = {0};
-        struct request *r;
+        struct fs_request *r;
 
         curl_easy_getinfo(msg->easy_handle, CURLINFO_PRIVATE, &r);
         curl_multi_remove_handle(rs->multi, r->curl);
@@ -256,7 +256,7 @@ static void collect_results(struct requests *rs)
 
 /* ---- scheduling ---- */
 
-static void expire_request(struct request *r)
+static void expire_request(struct fs_request *r)
 {
     struct errmsg em;
 
@@ -274,7 +274,7 @@ static uint64_t start_due(struct requests *rs, uint64_t now)
 
     rs->has_changed = false;
     LIST_FOREACH (it, tmp, &rs->pending) {
-        struct request *r = LIST_ENTRY(it, struct request, node);
+        struct fs_request *r = LIST_ENTRY(it, struct fs_request, node);
         struct errmsg em;
         enum err e;
 
@@ -325,7 +325,7 @@ bool requests_has_pending(const struct requests *rs)
 void requests_abort(struct requests *rs)
 {
     LIST_FOREACH (it, tmp, &rs->pending) {
-        struct request *r = LIST_ENTRY(it, struct request, node);
+        struct fs_request *r = LIST_ENTRY(it, struct fs_request, node);
 
         if (r->req != NULL)
             finish_request(r, ENOTCONN);
@@ -361,7 +361,7 @@ void requests_free(struct requests *rs)
 
 static void on_interrupt(fuse_req_t req, void *arg)
 {
-    struct request *r = arg;
+    struct fs_request *r = arg;
     uint64_t end_ms = clock_mono_ms() + SIGNAL_GRACE_MS;
 
     r->is_interrupted = true;
@@ -369,10 +369,10 @@ static void on_interrupt(fuse_req_t req, void *arg)
         r->deadline_ms = end_ms;
 }
 
-void request_init(struct request *r, struct requests *rs, fuse_req_t req,
+void request_init(struct fs_request *r, struct requests *rs, fuse_req_t req,
                   uint64_t timeout_ms, request_done_fn *done)
 {
-    *r = (struct request){.req = req, .owner = rs, .done = done};
+    *r = (struct fs_request){.req = req, .owner = rs, .done = done};
     r->deadline_ms = timeout_ms == REQUEST_FOREVER
                          ? REQUEST_FOREVER
                          : clock_mono_ms() + timeout_ms;
@@ -380,7 +380,7 @@ void request_init(struct request *r, struct requests *rs, fuse_req_t req,
         fuse_req_interrupt_func(req, on_interrupt, r);
 }
 
-void request_send(struct request *r, uint64_t delay_ms)
+void request_send(struct fs_request *r, uint64_t delay_ms)
 {
     assert(!list_is_linked(&r->node));
     r->due_ms = clock_mono_ms() + delay_ms;
@@ -389,7 +389,7 @@ void request_send(struct request *r, uint64_t delay_ms)
     list_push_back(&r->owner->pending, &r->node);
 }
 
-void request_clear(struct request *r)
+void request_clear(struct fs_request *r)
 {
     stop_request(r);
     path_clear(&r->path);

@@ -19,7 +19,7 @@
 #define REQUEST_SUBJECT_SIZE 208
 
 struct requests;
-struct request;
+struct fs_request;
 
 /* The end of a request. The callback may free `r`, or send it again. `errnum` is:
  *   0          the status is 2xx, and `r->reply` has the response
@@ -30,9 +30,9 @@ struct request;
  *   EINTR      the calling process has received a signal
  *   ENOTCONN   the mount is ending
  *   EIO, ENOMEM */
-typedef void request_done_fn(struct request *r, int errnum);
+typedef void request_done_fn(struct fs_request *r, int errnum);
 
-struct request {
+struct fs_request {
     /* The caller sets these fields before request_send(). */
     const char *method; /* NULL: GET */
     struct path path;   /* owned */
@@ -75,18 +75,18 @@ bool requests_has_pending(const struct requests *rs);
 void requests_abort(struct requests *rs);
 
 /* Prepare a zeroed or cleared request. `timeout_ms` covers all later calls of request_send(). */
-void request_init(struct request *r, struct requests *rs, fuse_req_t req,
+void request_init(struct fs_request *r, struct requests *rs, fuse_req_t req,
                   uint64_t timeout_ms, request_done_fn *done);
 
 /* Queue the request. `done` never runs inside this call. */
-void request_send(struct request *r, uint64_t delay_ms);
+void request_send(struct fs_request *r, uint64_t delay_ms);
 
 /* Returns the JSON object in the response, which the caller releases. Returns NULL if the
  * response is something else. */
-json_t *request_parse(const struct request *r);
+json_t *request_parse(const struct fs_request *r);
 
 /* Print that the response is not what the API specifies. Returns EIO. */
-int request_reject(struct request *r);
+int request_reject(struct fs_request *r);
 
 /* Release the memory of the request. A pending request is cancelled without a call of `done`. */
-void request_clear(struct request *r);
+void request_clear(struct fs_request *r);

@@ -175,6 +175,8 @@ ROUTE("DELETE", V1 "/images/{name}/{version}", "deleteImage", "hash", BODY_NONE,
       SCOPE_IMAGES_WRITE, handle_image_delete)
 ROUTE("GET", V1 "/images/{name}/{version}/disk", "getImageDisk",
       "hash download timeout", BODY_NONE, SCOPE_IMAGES_READ, handle_image_disk)
+ROUTE("GET", V1 "/images/{name}/{version}/zeros", "getImageZeros",
+      "hash offset", BODY_NONE, SCOPE_IMAGES_READ, handle_image_zeros)
 ROUTE("GET", V1 "/images/{name}/{version}/placement", "getImagePlacement", "",
       BODY_NONE, SCOPE_IMAGES_READ, handle_placement_get)
 ROUTE("PUT", V1 "/images/{name}/{version}/placement", "putImagePlacement", "",

@@ -70,6 +70,7 @@ FOREIGN = [
     ("microhttpd.h", r"server/(http|api)/"),
     ("archive", r"server/api/"),
     ("jansson.h", r"server/(http|api)/|cli/|p2p/images/"),
+    ("fuse", r"cli/mount/"),
     ("ldns/", r"server/nat/"),
     ("miniupnpc/", r"server/nat/"),
     ("curl/", r"cli/|server/nat/"),
@@ -80,7 +81,7 @@ SYSTEM = re.compile(
     r"[a-z0-9]*intrin\.h$|arm_neon\.h$|cpuid\.h$|"
     r"(assert|ctype|dirent|endian|errno|fcntl|fenv|float|fnmatch|ftw|getopt|"
     r"grp|iconv|ifaddrs|inttypes|iso646|libgen|limits|locale|malloc|math|"
-    r"netdb|poll|"
+    r"mntent|netdb|poll|"
     r"pthread|pwd|sched|semaphore|setjmp|signal|spawn|stdalign|stdarg|"
     r"stdatomic|stdbool|stddef|stdint|stdio|stdlib|stdnoreturn|string|strings|"
     r"sysexits|syslog|termios|threads|time|unistd|wchar|wctype)\.h$")

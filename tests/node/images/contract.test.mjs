@@ -95,6 +95,12 @@ test('images: disk and placement', async () => {
   await expect(200, 'getImageDisk', `${IMAGE}/disk?hash=${hash}`);
   await refused(404, 'image_not_found', 'getImageDisk', `${IMAGE}/disk?hash=${NOWHERE}`);
   await refused(400, 'invalid_hash', 'getImageDisk', `${IMAGE}/disk?hash=x`);
+  const zeros = await expect(200, 'getImageZeros', `${IMAGE}/zeros?hash=${hash}&offset=5`);
+  assert.deepEqual(zeros.body, { zeros: [], end: 2 ** 30 });
+  await expect(200, 'getImageZeros', `${IMAGE}/zeros?hash=${hash}&offset=999999999999999`);
+  await refused(400, 'invalid_request', 'getImageZeros', `${IMAGE}/zeros?hash=${hash}&offset=-1`);
+  await refused(400, 'invalid_hash', 'getImageZeros', `${IMAGE}/zeros`);
+  await refused(404, 'image_not_found', 'getImageZeros', `${IMAGE}/zeros?hash=${NOWHERE}`);
   await until('the node is a reader', async () =>
     (await expect(200, 'getImage', IMAGE)).body.readers[0]?.node === node.id);
 
