@@ -28,6 +28,8 @@ struct fs_file {
     struct fs_inode inode; /* a copy, because the mark can outlive the inode */
     char client[17];       /* identifies the mark */
     unsigned running;      /* see struct fs_request */
+    /* The node has no marks or leases, and serves content by hash only as a blob. */
+    bool is_node_older;
 
     /* The verified zeros within `window`, as the node reported them at `zeros_ms`. */
     struct ranges zeros;
@@ -109,14 +111,8 @@ static void on_opened(struct fs_request *mark, int errnum)
     const struct fuse_file_info fi = {
         .fh = (uintptr_t)f, .keep_cache = 1, .noflush = 1};
 
-    if (errnum == ENOSYS) {
-        /* An older node has no marks, but it starts a lease for any request of the disk. */
-        mark->method = "HEAD";
-        mark->accepts_any_status = true;
-        address_file(mark, f, "/disk");
-        path_query(&mark->path, "timeout", "1");
-        request_send(mark, 0);
-    } else if (errnum != 0) {
+    f->is_node_older = errnum == ENOSYS;
+    if (errnum != 0 && !f->is_node_older) {
         fuse_reply_err(mark->req, errnum);
         free_file(mark, 0);
     } else if (fuse_reply_open(mark->req, &fi) != 0) {
@@ -193,6 +189,12 @@ void fs_read(fuse_req_t req, fuse_ino_t ino, size_t size, off_t offset,
     r->len = (uint64_t)left < size ? (size_t)left : size;
     r->running = &f->running;
     address_file(r, f, "/disk");
+    if (f->is_node_older) {
+        path_clear(&r->path);
+        path_start(&r->path, "/api/v1/blobs/");
+        path_segment(&r->path, f->inode.hash);
+        path_query(&r->path, "fetch", "peers");
+    }
     path_query(&r->path, "timeout", NODE_WAIT_S);
     request_send(r, 0);
 }

@@ -152,7 +152,7 @@ static bool is_valid_image(const json_t *image)
 static void describe_file(struct stat *attr, const json_t *image)
 {
     uint64_t size = api_u64(image, "size", 0), added_ms;
-    uint64_t allocated = api_u64(image, "allocated", size);
+    uint64_t allocated = api_u64(image, "allocated_size", size);
 
     attr->st_mode = S_IFREG | (attr->st_mode & 0444);
     attr->st_size = (off_t)size;

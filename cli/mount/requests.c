@@ -209,9 +209,7 @@ static void retry_later(struct fs_request *r)
 
 static void handle_result(struct fs_request *r, enum err e, struct errmsg *em)
 {
-    int errnum = e != ERR_OK             ? classify_failure(e)
-                 : r->accepts_any_status ? 0
-                                         : classify_status(&r->reply);
+    int errnum = e != ERR_OK ? classify_failure(e) : classify_status(&r->reply);
 
     note_node_state(r->owner, e);
     if (e == ERR_UNREACHABLE)

@@ -40,7 +40,6 @@ struct fs_request {
     size_t len;         /* of the byte range; 0: the request has no range */
     /* Counts the running requests of one open file, to limit them. May be NULL. */
     unsigned *running;
-    bool accepts_any_status; /* every response counts as a success */
     char
         subject[REQUEST_SUBJECT_SIZE]; /* for messages, as "debian:13"; or "" */
 
