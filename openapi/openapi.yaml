@@ -1414,6 +1414,63 @@ paths:
                   next: {$ref: "#/components/schemas/Next"}
         "400": {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
+  /api/v1/images/{name}:
+    parameters:
+      - {$ref: "#/components/parameters/ImageName"}
+    delete:
+      operationId: deleteOldImages
+      security: [{token: ["images:write"]}]
+      tags: [images]
+      summary: Delete the old versions of an image
+      description: |
+        Deletes each version that is not among the `keep_last` highest, is not `latest`, has no
+        channel, and is not `in_use`. If the current channels cannot be read, nothing is deleted,
+        and the response is `503`.
+      parameters:
+        - name: keep_last
+          in: query
+          required: true
+          schema: {type: integer, minimum: 1, maximum: 100000}
+          example: 3
+        - name: dry_run
+          in: query
+          description: Report what would be deleted, and delete nothing.
+          schema: {type: boolean}
+      responses:
+        "200":
+          description: All versions, from the lowest to the highest.
+          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}}
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [dry_run, items]
+                properties:
+                  dry_run: {type: boolean}
+                  items:
+                    type: array
+                    items:
+                      type: object
+                      required: [name, version, deleted, reasons, channels, in_use]
+                      properties:
+                        name: {$ref: "#/components/schemas/ImageWord"}
+                        version: {$ref: "#/components/schemas/ImageWord"}
+                        deleted: {type: boolean}
+                        reasons:
+                          type: array
+                          description: Why the version stays.
+                          items: {type: string, enum: [last, latest, channel, in_use]}
+                        channels: {type: array, items: {$ref: "#/components/schemas/ImageWord"}}
+                        in_use: {$ref: "#/components/schemas/ImageUsers"}
+              example:
+                dry_run: false
+                items:
+                  - {name: debian, version: "12.3", deleted: true, reasons: [], channels: [], in_use: []}
+                  - {name: debian, version: "12.4", deleted: false, reasons: [last], channels: [], in_use: []}
+        "400": {$ref: "#/components/responses/Problem"}
+        "404": {$ref: "#/components/responses/Problem"}
+        "503": {$ref: "#/components/responses/Problem"}
+        default: {$ref: "#/components/responses/Problem"}
   /api/v1/images/{name}/{version}:
     parameters:
       - {$ref: "#/components/parameters/ImageName"}
@@ -1621,6 +1678,43 @@ paths:
         "503": {$ref: "#/components/responses/Problem"}
         "504": {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
+  /api/v1/images/{name}/{version}/open:
+    parameters:
+      - {$ref: "#/components/parameters/ImageName"}
+      - {$ref: "#/components/parameters/ImageVersion"}
+      - name: hash
+        in: query
+        required: true
+        description: The content, as for `getImageDisk`.
+        schema: {$ref: "#/components/schemas/Hash"}
+      - name: client
+        in: query
+        required: true
+        description: Any string that tells this client from the others on the node.
+        schema: {type: string, minLength: 1, maxLength: 64}
+    put:
+      operationId: openImage
+      security: [{token: ["images:read"]}]
+      tags: [images]
+      summary: Report that a client has the disk of an image open
+      description: |
+        The image is `in_use` on this node for the next 60 seconds. Send the request before the
+        first read, and repeat it every 20 seconds. Meanwhile, reads of the disk do not count as
+        a use of their own.
+      responses:
+        "204": {$ref: "#/components/responses/Done"}
+        "400": {$ref: "#/components/responses/Problem"}
+        "404": {$ref: "#/components/responses/Problem"}
+        default: {$ref: "#/components/responses/Problem"}
+    delete:
+      operationId: closeImage
+      security: [{token: ["images:read"]}]
+      tags: [images]
+      summary: Report that the client has closed the disk
+      responses:
+        "204": {$ref: "#/components/responses/Done"}
+        "400": {$ref: "#/components/responses/Problem"}
+        default: {$ref: "#/components/responses/Problem"}
   /api/v1/images/{name}/{version}/placement:
     parameters:
       - {$ref: "#/components/parameters/ImageName"}
@@ -1655,6 +1749,11 @@ paths:
 
         A node that is connected to half of the nodes or fewer neither replaces other nodes nor
         releases its own replicas.
+
+        `replicas: auto` places all versions of this name by usage, and removes the policy of this
+        version. Each version without a policy of its own gets `minimum` replicas. In addition, a
+        node keeps each version that its VMs use, and each later version that is `latest` or has
+        a channel.
       requestBody:
         required: true
         content:
@@ -1677,6 +1776,11 @@ paths:
       security: [{token: ["images:write"]}]
       tags: [images]
       summary: Remove the placement policy and keep the existing replicas
+      parameters:
+        - name: auto
+          in: query
+          description: Also end placement by usage, for all versions of this name.
+          schema: {type: boolean}
       responses:
         "204": {$ref: "#/components/responses/Done"}
         "400": {$ref: "#/components/responses/Problem"}
@@ -5544,7 +5648,9 @@ components:
         replicas:
           oneOf:
             - {type: integer, minimum: 1, maximum: 1000}
-            - {type: string, enum: [all]}
+            - {type: string, enum: [all, auto]}
+        minimum: {type: integer, minimum: 1, maximum: 1000, description: "Only with `auto`: the replicas of an unused version. The default is 2."}
+        unused_after_s: {type: integer, minimum: 0, maximum: 31622400, description: "Only with `auto`: how long a node keeps a replica after its VMs have stopped using the image. The default is 7 days."}
         where:
           type: [object, "null"]
           additionalProperties: {type: string, maxLength: 255}
@@ -5561,7 +5667,16 @@ components:
       properties:
         replicas:
           type: [integer, string, "null"]
-          description: "`null`: there is no policy; the existing replicas stay."
+          description: "`null`: there is no policy; the existing replicas stay. `auto`: `auto.minimum` applies."
+        auto:
+          type: [object, "null"]
+          description: Placement by usage, which applies to all versions of this name.
+          required: [minimum, unused_after_s, where, spread]
+          properties:
+            minimum: {type: integer}
+            unused_after_s: {type: integer}
+            where: {type: object, additionalProperties: {type: string}}
+            spread: {type: [string, "null"]}
         where: {type: [object, "null"], additionalProperties: {type: string}}
         spread: {type: [string, "null"]}
         wanted: {type: integer, description: "`replicas` as a number; 1 without a policy."}
@@ -5595,7 +5710,25 @@ components:
                   | `none` | the node has no replica, but may be assigned one if other nodes go offline |
               connected: {type: boolean, description: "`false`: the node is offline, and `state` is the last one known."}
               full: {type: boolean, description: The node has no space for more replicas.}
+              usage:
+                type: [string, "null"]
+                description: "Under placement by usage, `used`: VMs on the node use this version; `next`: they use an earlier one."
               reason: {type: string, description: A human-readable explanation of the state.}
+    ImageUsers:
+      type: array
+      description: The nodes on which VMs use the image.
+      items:
+        type: object
+        required: [node, name, open, used]
+        properties:
+          node: {type: string, description: Id of the node.}
+          name: {type: [string, "null"]}
+          open:
+            type: boolean
+            description: >-
+              `true`: an NBD connection or a file of `firn mount` is open. `false`: in the last day,
+              the disk was read over HTTP, or a restart of the node cut off an NBD connection.
+          used: {type: string, format: date-time, description: A recent time at which the image was in use.}
     Drain:
       type: object
       required: [node, state, images, remaining, remaining_bytes, at_risk, items]
@@ -5695,6 +5828,7 @@ components:
           description: >-
             Path of the Unix socket on which the answering node exports this version through NBD,
             as `NAME:VERSION@HASH`. Absent in lists, and if `nbd.listen` is empty.
+        in_use: {$ref: "#/components/schemas/ImageUsers"}
         readers:
           type: array
           description: >-

@@ -448,6 +448,7 @@ void daemon_stop(struct daemon *d)
 void daemon_close(struct daemon *d)
 {
     job_queue_close(d->jobs);
+    leases_stop(d->leases);
     nbd_close(d->nbd);
     long_polls_check(d, true);
     events_close(d->events);

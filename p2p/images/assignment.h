@@ -13,6 +13,11 @@
  * An image without a policy stays on its holders. If those holders are draining, one other node
  * is chosen.
  *
+ * Under placement by usage (usage.h), the nodes that have a demand for the image are chosen too.
+ * They do not take the place of another node, so the ranked replicas never move when VMs start or
+ * stop, and nodes of older releases agree about them. Those nodes do not see a policy that only
+ * placement by usage sets: they fetch nothing, and their replicas stay and count.
+ *
  * Thread: none of its own. No I/O and no clock. */
 #pragma once
 
@@ -29,6 +34,13 @@ enum copies_state {
     COPY_KEPT,   /* the node has a replica and keeps it */
     COPY_WANTED, /* the node is chosen and will fetch a replica */
     COPY_SURPLUS /* the node has a replica but is not chosen */
+};
+
+/* Why a node wants an image under placement by usage. */
+enum demand {
+    DEMAND_NONE,
+    DEMAND_NEXT, /* its VMs use an earlier version */
+    DEMAND_USED  /* its VMs use this version */
 };
 
 /* Replica counts for one version. If the version has a policy, only nodes with the required
@@ -53,6 +65,9 @@ struct assignment_image {
     /* The nodes that report a replica, as distinct indexes into the roster. */
     const size_t *holders;
     size_t holders_len;
+    bool is_auto; /* `policy` is the minimum of placement by usage */
+    /* One enum demand for each node of the roster, or NULL. Requires a policy. */
+    const uint8_t *demand;
 };
 
 /* Whether the draining nodes can be switched off, as far as one image is concerned. */
@@ -69,9 +84,9 @@ enum drain_state {
 struct assignment {
     struct copies_count count; /* `unreported` is 0 */
     size_t sources;  /* online holders, with or without the required labels */
-    size_t chosen;   /* nodes that should hold a replica */
+    size_t chosen;   /* nodes that should hold a replica, demand aside */
     size_t kept;     /* chosen nodes that are online and have a replica */
-    size_t fetching; /* chosen nodes that are online and lack a replica */
+    size_t fetching; /* nodes that are online and will fetch a replica */
     size_t full;     /* nodes that were skipped for lack of space */
     /* The replicas that must be online on nodes that are not draining, and those that are. */
     size_t needed, safe;

@@ -89,14 +89,21 @@ static struct list *find_copies(const struct catalogue *c,
     return map_get(&c->copies, &id);
 }
 
+static void list_id(const struct catalogue_record *r, struct hash *out)
+{
+    catalogue_version_id(r->image.name,
+                         r->kind == ENTRY_COPY ? r->image.version : "", out);
+}
+
 static enum err link_copy(struct catalogue *c, struct catalogue_record *r)
 {
-    struct list *head = find_copies(c, &r->image);
+    struct list *head;
     struct hash id;
 
+    list_id(r, &id);
+    head = map_get(&c->copies, &id);
     if (head == NULL) {
         head = malloc(sizeof *head);
-        catalogue_version_id(r->image.name, r->image.version, &id);
         if (head == NULL || map_set(&c->copies, &id, head) != ERR_OK) {
             free(head);
             return ERR_NOMEM;
@@ -115,7 +122,7 @@ static void unlink_copy(struct catalogue *c, struct catalogue_record *r)
     list_remove(&r->copies);
     if (!list_is_empty(r->copies_head))
         return;
-    catalogue_version_id(r->image.name, r->image.version, &id);
+    list_id(r, &id);
     free(map_remove(&c->copies, &id));
 }
 
@@ -152,7 +159,7 @@ static enum err add_record(struct catalogue *c, const struct hash *id,
     entry_parse_key(r);
     r->known_ms = loop_now_ms(c->cfg.loop);
     e = map_set(&c->by_key, id, r);
-    if (e == ERR_OK && r->kind == ENTRY_COPY)
+    if (e == ERR_OK && (r->kind == ENTRY_COPY || r->kind == ENTRY_LEASE))
         e = link_copy(c, r);
     if (e != ERR_OK) {
         drop_record(c, r);
@@ -164,7 +171,7 @@ static enum err add_record(struct catalogue *c, const struct hash *id,
 
 static bool can_be_guarded(enum entry_kind kind)
 {
-    return kind != ENTRY_POLICY && kind != ENTRY_BOOT;
+    return kind != ENTRY_POLICY && kind != ENTRY_AUTO && kind != ENTRY_BOOT;
 }
 
 /* Update the record of an entry that was read from the document. */
@@ -202,8 +209,10 @@ static enum err update_record(struct catalogue *c, const struct doc_item *item)
     r->is_missing = item->value.len == 0;
     c->has_missing |= r->is_missing;
     /* A node keeps its former value until the new one arrives. Otherwise, each refresh of a node's
-     * entry would briefly move that node's replicas to other nodes. */
-    if (!r->is_missing || r->kind != ENTRY_NODE)
+     * entry would briefly move that node's replicas to other nodes. The same holds for
+     * the entries on which placement by usage depends. */
+    if (!r->is_missing || (r->kind != ENTRY_NODE && r->kind != ENTRY_LEASE &&
+                           r->kind != ENTRY_AUTO))
         r->is_read = entry_parse_value(r, &item->value);
     return ERR_OK;
 }
@@ -873,6 +882,15 @@ const struct catalogue_record *catalogue_policy(const struct catalogue *c,
     return find_key(c, key);
 }
 
+const struct catalogue_record *catalogue_auto_policy(const struct catalogue *c,
+                                                     const char *name)
+{
+    char key[CATALOGUE_KEY_MAX + 1];
+
+    snprintf(key, sizeof key, AUTO_KEY "%s/", name);
+    return find_key(c, key);
+}
+
 void catalogue_node_key(const char *prefix, const struct node_id *node,
                         char out[static CATALOGUE_NODE_KEY_SIZE])
 {
@@ -924,6 +942,24 @@ catalogue_next_copy(const struct catalogue *c, const struct image *im,
             return r;
     }
     return NULL;
+}
+
+const struct catalogue_record *
+catalogue_next_lease(const struct catalogue *c, const char *name,
+                     const struct catalogue_record *previous)
+{
+    const struct list *head, *next;
+    struct hash id;
+
+    if (previous == NULL)
+        catalogue_version_id(name, "", &id);
+    head = previous != NULL ? previous->copies_head : map_get(&c->copies, &id);
+    if (head == NULL)
+        return NULL;
+    next = previous != NULL ? previous->copies.next : head->next;
+    return next != head
+               ? LIST_ENTRY(next, const struct catalogue_record, copies)
+               : NULL;
 }
 
 const struct image *catalogue_content(struct catalogue *c, const char *name,

@@ -10,6 +10,10 @@
 #include "crypto/tree.h"
 #include "images/labels.h"
 #include "images/placement.h"
+#include "images/usage.h"
+
+const char *const lease_use_names[] = {
+    [USE_NONE] = "none", [USE_RECENT] = "recent", [USE_OPEN] = "open"};
 
 void entry_free(struct catalogue_record *r)
 {
@@ -70,6 +74,11 @@ static bool parse_node_key(const char **at, struct catalogue_record *r)
     return take_node(at, &r->node);
 }
 
+static bool parse_name_key(const char **at, struct catalogue_record *r)
+{
+    return take_name(at, r->image.name);
+}
+
 static bool parse_version_key(const char **at, struct catalogue_record *r)
 {
     return take_name(at, r->image.name) && take_name(at, r->image.version);
@@ -103,6 +112,7 @@ static const struct {
                   [ENTRY_COPY] = {COPY_KEY, parse_copy_key},
                   [ENTRY_LEASE] = {LEASE_KEY, parse_lease_key},
                   [ENTRY_DRAIN] = {DRAIN_KEY, parse_node_key},
+                  [ENTRY_AUTO] = {AUTO_KEY, parse_name_key},
                   [ENTRY_BOOT] = {BOOT_KEY, parse_boot_key}};
 
 void entry_parse_key(struct catalogue_record *r)
@@ -210,6 +220,7 @@ static bool parse_node(struct catalogue_record *r, json_t *metadata)
     r->weight =
         (uint8_t)json_integer_value(json_object_get(metadata, "weight"));
     r->is_full = json_is_true(json_object_get(metadata, "full"));
+    r->follows_auto = json_is_true(json_object_get(metadata, "auto"));
     r->full_from = full_from > 0 ? (uint64_t)full_from : 0;
     snprintf(r->day, sizeof r->day, "%s", day != NULL ? day : "");
     return take_labels(r, json_object_get(metadata, "labels"));
@@ -238,6 +249,16 @@ static bool parse_policy(struct catalogue_record *r, json_t *metadata)
            take_labels(r, json_object_get(metadata, "where"));
 }
 
+static bool parse_auto(struct catalogue_record *r, json_t *metadata)
+{
+    json_int_t seconds =
+        json_integer_value(json_object_get(metadata, "unused_after_s"));
+
+    r->unused_after_ms = (uint64_t)seconds * 1000;
+    return seconds >= 0 && seconds <= USAGE_UNUSED_AFTER_MAX_S &&
+           parse_policy(r, metadata) && r->replicas != PLACEMENT_ALL;
+}
+
 static bool parse_copy(struct catalogue_record *r, json_t *metadata)
 {
     const char *hash = json_string_value(json_object_get(metadata, "hash"));
@@ -250,8 +271,16 @@ static bool parse_lease(struct catalogue_record *r, json_t *metadata)
 {
     json_int_t read_ms =
         json_integer_value(json_object_get(metadata, "read_ms"));
+    json_int_t used_ms =
+        json_integer_value(json_object_get(metadata, "used_ms"));
+    const char *use = json_string_value(json_object_get(metadata, "use"));
 
     r->read_ms = (uint64_t)read_ms;
+    r->use =
+        (struct use_report){.used_ms = used_ms > 0 ? (uint64_t)used_ms : 0};
+    for (enum use_kind k = USE_RECENT; k <= USE_OPEN && use != NULL; k++)
+        if (strcmp(use, lease_use_names[k]) == 0)
+            r->use.kind = k;
     return read_ms > 0;
 }
 
@@ -284,7 +313,8 @@ bool entry_parse_value(struct catalogue_record *r, const struct slice *value)
         [ENTRY_IMAGE] = parse_image, [ENTRY_CHANNEL] = parse_channel,
         [ENTRY_NODE] = parse_node,   [ENTRY_POLICY] = parse_policy,
         [ENTRY_COPY] = parse_copy,   [ENTRY_BOOT] = parse_boot,
-        [ENTRY_LEASE] = parse_lease, [ENTRY_DRAIN] = parse_drain};
+        [ENTRY_LEASE] = parse_lease, [ENTRY_DRAIN] = parse_drain,
+        [ENTRY_AUTO] = parse_auto};
     json_t *metadata = value->len > 0 && value->len <= IMAGE_JSON_MAX
                            ? json_loadb((const char *)value->ptr, value->len,
                                         JSON_REJECT_DUPLICATES, NULL)

@@ -12,6 +12,7 @@
 #include "crypto/id.h"
 #include "documents/documents.h"
 #include "images/catalogue.h"
+#include "images/disk_use.h"
 
 #define CATALOGUE_KEY_MAX 400 /* bytes */
 #define IMAGE_KEY "image/"
@@ -23,6 +24,10 @@
 #define BOOT_KEY "boot/"
 #define LEASE_KEY "lease/"
 #define DRAIN_KEY "drain/"
+#define AUTO_KEY "auto/"
+
+/* The values of "use" in the entry of a lease, by enum use_kind. */
+extern const char *const lease_use_names[USE_OPEN + 1];
 
 enum entry_kind {
     ENTRY_OTHER,
@@ -33,6 +38,7 @@ enum entry_kind {
     ENTRY_COPY,   /* a node holds a replica */
     ENTRY_LEASE,  /* a node served this content to a VM; see leases.h */
     ENTRY_DRAIN,  /* a node is taken out of placement; see drain.h */
+    ENTRY_AUTO,   /* all versions of a name are placed by usage; see usage.h */
     ENTRY_BOOT    /* the boot profile of an image */
 };
 
@@ -58,16 +64,20 @@ struct catalogue_record {
      * image, or zero if unknown. */
     struct node_id node;
     uint8_t weight;               /* NODE: see placement.h */
-    size_t replicas;              /* POLICY: the number of replicas */
-    char spread[IMAGE_WORD_SIZE]; /* POLICY */
+    size_t replicas;              /* POLICY, AUTO: the number of replicas */
+    char spread[IMAGE_WORD_SIZE]; /* POLICY, AUTO */
+    uint64_t unused_after_ms;     /* AUTO */
+    bool follows_auto;            /* NODE: the node applies AUTO entries */
     bool is_full;                 /* NODE: no space for more replicas */
     uint64_t full_from; /* NODE: `is_full` applies from this size on; bytes */
     uint32_t epoch;     /* DRAIN: the membership that is drained */
-    struct list copies; /* COPY: in the list of the version's replicas */
-    struct list *copies_head;      /* COPY: the head of that list */
+    /* COPY: in the list of the version's replicas. LEASE: in the list of the name's leases. */
+    struct list copies;
+    struct list *copies_head;      /* the head of that list */
     char day[11];                  /* NODE: date of the entry, "2026-12-24" */
     struct ranges boot;            /* BOOT */
     uint64_t read_ms;              /* LEASE: wall clock */
+    struct use_report use;         /* LEASE */
     char channel[IMAGE_NAME_SIZE]; /* CHANNEL: points to image.version */
 };
 
@@ -80,8 +90,9 @@ struct catalogue {
     struct node_id author; /* the author of this node's entries */
     struct map by_key;     /* the hash of a key -> struct catalogue_record */
     struct map agreed;     /* like `by_key`, for the channels in Raft */
-    struct map
-        copies; /* catalogue_version_id() -> struct list of COPY records */
+    /* catalogue_version_id() -> struct list of COPY records; with the version "", of LEASE
+     * records */
+    struct map copies;
     unsigned agreeing; /* number of calls to catalogue_agreed() */
     struct catalogue_record **images; /* sorted */
     size_t images_len, images_cap;
@@ -151,6 +162,9 @@ bool catalogue_guards(const struct catalogue *c, const struct image *im);
 /* The placement policy of a version, or NULL if it has none. */
 const struct catalogue_record *catalogue_policy(const struct catalogue *c,
                                                 const struct image *im);
+/* The policy that places all versions of this name by usage, or NULL. */
+const struct catalogue_record *catalogue_auto_policy(const struct catalogue *c,
+                                                     const char *name);
 /* Format the key of a node's entry. `prefix` is NODE_KEY or DRAIN_KEY. */
 #define CATALOGUE_NODE_KEY_SIZE (sizeof DRAIN_KEY + NODE_ID_HEX_SIZE)
 void catalogue_node_key(const char *prefix, const struct node_id *node,
@@ -168,6 +182,12 @@ const struct catalogue_record *catalogue_copy(const struct catalogue *c,
 const struct catalogue_record *
 catalogue_next_copy(const struct catalogue *c, const struct image *im,
                     const struct catalogue_record *previous);
+
+/* Iterate in the same way over the leases on any version of this name. An entry whose value has
+ * not arrived is included. */
+const struct catalogue_record *
+catalogue_next_lease(const struct catalogue *c, const char *name,
+                     const struct catalogue_record *previous);
 
 /* The boot profile of this content as byte ranges, or NULL if none is recorded. */
 const struct ranges *catalogue_boot(const struct catalogue *c,

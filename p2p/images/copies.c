@@ -227,21 +227,21 @@ static void publish_node(struct copies *k)
 
     survey_format_day(day, 0);
     if (k->is_publishing || !may_publish(k) ||
-        (r != NULL && r->weight == weight && r->is_full == k->is_full &&
-         r->full_from == k->full_from && strcmp(r->day, day) == 0 &&
-         strcmp(r->labels, k->cfg.labels) == 0))
+        (r != NULL && r->weight == weight && r->follows_auto &&
+         r->is_full == k->is_full && r->full_from == k->full_from &&
+         strcmp(r->day, day) == 0 && strcmp(r->labels, k->cfg.labels) == 0))
         return;
     catalogue_node_key(NODE_KEY, &k->cfg.self, key);
     k->is_publishing = true;
     k->alive++;
-    write_entry(k, key,
-                json_pack("{s:s, s:i, s:b, s:o*, s:o}", "day", day, "weight",
-                          weight, "full", k->is_full, "full_from",
-                          k->full_from > 0
-                              ? json_integer((json_int_t)k->full_from)
-                              : NULL,
-                          "labels", labels_to_json(k->cfg.labels)),
-                on_node_published, k);
+    write_entry(
+        k, key,
+        json_pack("{s:s, s:b, s:i, s:b, s:o*, s:o}", "day", day, "auto", true,
+                  "weight", weight, "full", k->is_full, "full_from",
+                  k->full_from > 0 ? json_integer((json_int_t)k->full_from)
+                                   : NULL,
+                  "labels", labels_to_json(k->cfg.labels)),
+        on_node_published, k);
 }
 
 /* ---- this node's replicas -------------------------------------------------*/
@@ -1191,6 +1191,8 @@ static void reconcile_image(struct copies *k, const struct image *im)
 
     if (im == catalogue_version(k->cfg.catalogue, im->name, im->version))
         count_shortage(k, im, &a.count);
+    if (k->survey.demand_left_ms != UINT64_MAX)
+        schedule_pass(k, loop_now_ms(k->cfg.loop) + k->survey.demand_left_ms);
     if (!is_known) {
         if (!is_chosen && !is_unconfirmed)
             return;
@@ -1567,6 +1569,8 @@ static struct copies_place make_place(const struct copies *k,
                                  .is_origin = survey_is_origin(im, &n->id),
                                  .is_ephemeral = n->is_ephemeral,
                                  .is_draining = n->is_draining,
+                                 .ignores_auto = n->ignores_auto,
+                                 .demand = k->survey.demand[node],
                                  .is_damaged = is_damaged,
                                  .is_guarded = stays,
                                  .is_refused = is_refused};

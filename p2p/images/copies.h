@@ -87,7 +87,7 @@ void copies_keep(struct copies *k, const char *name, const char *version,
 void copies_set_policy(struct copies *k, const struct image *im,
                        const struct placement_policy *policy,
                        catalogue_done_fn *done, void *arg);
-/* Returns false if the version has no policy. The strings in `out` are valid until the
+/* As survey_policy(). The strings in `out` are valid until the
  * next loop iteration. */
 bool copies_get_policy(const struct copies *k, const struct image *im,
                        struct placement_policy *out);
@@ -100,7 +100,8 @@ struct copies_place {
     bool is_full;     /* the node has no free space, so placement skips it */
     bool is_origin;   /* the image was added on this node */
     bool is_excluded; /* the node lacks the labels that the policy requires */
-    bool is_ephemeral, is_draining;
+    bool is_ephemeral, is_draining, ignores_auto;
+    enum demand demand;
     /* The following flags are set only for the local node. */
     bool is_damaged; /* the replica is damaged */
     bool is_guarded; /* the replica is kept regardless of the policy */

@@ -1,6 +1,8 @@
 /* The node's own leases are held in memory and in the file "disk-leases", one per line:
  *
- *     NAME VERSION HASH ADDRESS READ_MS    ADDRESS is "hash" or "name"
+ *     NAME VERSION HASH ADDRESS [USE] READ_MS
+ *
+ * ADDRESS is "hash" or "name". USE stands for the five numbers of struct use_saved.
  *
  * One idempotent pass derives all other state from these leases and from the catalogue. The
  * pass runs after each change and every RECONCILE_MS:
@@ -39,6 +41,9 @@ struct lease {
     /* Earliest time to publish the lease again, by the loop's clock. */
     uint64_t quiet_ms;
     bool has_warned;
+    struct disk_use use;
+    bool
+        has_new_use; /* `use` has changed, and update_use() has not acted yet */
 };
 
 /* A read that waits until its lease is saved. */
@@ -64,6 +69,10 @@ struct leases {
     enum err save_err; /* result of the latest save */
 
     struct timer *timer;
+    struct timer *use_timer; /* runs while a use or a publication is due */
+    uint64_t use_timer_ms;   /* when it fires, by the loop's clock */
+    bool is_publication_due; /* publish_lease() had to wait */
+    bool is_stopping;        /* see leases_stop() */
     struct defer defer;
     size_t calls;      /* running calls to the catalogue and the store */
     bool is_due;       /* another pass follows the running one */
@@ -127,31 +136,59 @@ static void drop_lease(struct leases *l, const struct lease *lease)
 
 /* ---- the file ------------------------------------------------------------ */
 
-static bool parse_line(char *line, struct disk_address *a, uint64_t *read_ms)
+/* The numbers at the end of a line: READ_MS alone, or USE and READ_MS. */
+static bool parse_numbers(char *line, struct use_saved *use, uint64_t *read_ms)
 {
-    char *words[5], *end;
+    uint64_t n[6];
+    size_t len = 0;
+
+    for (char *end; line != NULL && len < sizeof n / sizeof *n;) {
+        n[len++] = strtoull(strsep(&line, " "), &end, 10);
+        if (*end != '\0')
+            return false;
+    }
+    if (len == 6)
+        *use = (struct use_saved){n[0], n[1], n[2], n[3], n[4]};
+    if (line != NULL || (len != 1 && len != 6))
+        return false;
+    *read_ms = n[len - 1];
+    return true;
+}
+
+static bool parse_address(char **line, struct disk_address *a)
+{
+    char *words[4];
 
     for (size_t i = 0; i < sizeof words / sizeof *words; i++)
-        if ((words[i] = strsep(&line, " ")) == NULL)
+        if ((words[i] = strsep(line, " ")) == NULL)
             return false;
     snprintf(a->name, sizeof a->name, "%s", words[0]);
     snprintf(a->version, sizeof a->version, "%s", words[1]);
     a->has_hash = strcmp(words[3], "hash") == 0;
-    *read_ms = strtoull(words[4], &end, 10);
     return image_name_is_valid(words[0]) && image_name_is_valid(words[1]) &&
-           hash_parse(words[2], &a->hash) == ERR_OK && *end == '\0';
+           hash_parse(words[2], &a->hash) == ERR_OK;
 }
 
 static enum err load_lease(char *line, void *arg)
 {
     struct leases *l = arg;
     struct disk_address a;
+    struct use_saved use = {0};
+    struct lease *lease;
     uint64_t read_ms;
 
-    if (!parse_line(line, &a, &read_ms))
+    if (!parse_address(&line, &a) || !parse_numbers(line, &use, &read_ms))
         return ERR_CORRUPT;
-    if (find_lease(l, &a) == NULL && add_lease(l, &a, read_ms) == NULL)
+    if (find_lease(l, &a) != NULL)
+        return ERR_OK;
+    lease = add_lease(l, &a, read_ms);
+    if (lease == NULL)
         return ERR_NOMEM;
+    if (is_current(read_ms)) {
+        lease->use.saved = use;
+        disk_use_resume(&lease->use, clock_wall_ms());
+        lease->has_new_use = disk_use_update(&lease->use, clock_wall_ms());
+    }
     return ERR_OK;
 }
 
@@ -177,11 +214,16 @@ static enum err format_leases(const struct leases *l, struct buf *out)
 
     while (e == ERR_OK && (lease = map_next(&l->own, &it, NULL)) != NULL) {
         const struct disk_address *a = &lease->address;
+        const struct use_saved *u = &lease->use.saved;
         char hash[HASH_TEXT_SIZE];
 
         hash_format(&a->hash, hash);
-        e = buf_printf(out, "%s %s %s %s %" PRIu64 "\n", a->name, a->version,
-                       hash, a->has_hash ? "hash" : "name", lease->read_ms);
+        e = buf_printf(out,
+                       "%s %s %s %s %" PRIu64 " %" PRIu64 " %" PRIu64
+                       " %" PRIu64 " %" PRIu64 " %" PRIu64 "\n",
+                       a->name, a->version, hash, a->has_hash ? "hash" : "name",
+                       u->connections, u->has_handles, u->lost, u->lost_ms,
+                       u->read_ms, lease->read_ms);
     }
     return e;
 }
@@ -224,6 +266,216 @@ static void finish_save(struct work *w)
         free(waiter);
     }
     start_save(l);
+}
+
+/* ---- the use of disks ---------------------------------------------------- */
+
+static void schedule_update(struct leases *l, uint64_t wait_ms)
+{
+    uint64_t now = loop_now_ms(l->cfg.loop);
+
+    if (wait_ms == UINT64_MAX || l->is_closing ||
+        (timer_is_active(l->use_timer) && l->use_timer_ms <= now + wait_ms))
+        return;
+    l->use_timer_ms = now + wait_ms;
+    timer_start(l->use_timer, wait_ms);
+}
+
+/* Save and publish a change of the disk's use. The use also renews the lease. */
+static void update_use(struct leases *l, struct lease *lease)
+{
+    const struct use_report *report = &lease->use.report;
+    uint64_t now = clock_wall_ms();
+
+    if (l->is_stopping)
+        return;
+    lease->has_new_use |= disk_use_update(&lease->use, now);
+    schedule_update(l, disk_use_wait(&lease->use, now));
+    if (!lease->has_new_use)
+        return;
+    lease->has_new_use = false;
+    if (report->used_ms > lease->read_ms)
+        lease->read_ms = report->used_ms;
+    /* After a restart, the store may evict before it has been told about the leases. */
+    if (report->kind == USE_OPEN)
+        store_keep_until(l->cfg.store, &lease->address.hash, now + LEASE_MS);
+    l->changes++;
+    start_save(l);
+    leases_reconcile(l);
+}
+
+static void update_uses(struct timer *t, void *arg)
+{
+    struct leases *l = arg;
+    struct lease *lease;
+
+    for (size_t it = 0; (lease = map_next(&l->own, &it, NULL)) != NULL;)
+        update_use(l, lease);
+    if (l->is_publication_due)
+        leases_reconcile(l);
+    l->is_publication_due = false;
+}
+
+/* A lease whose disk is open stays, whatever the clock does. So does a lease whose timestamp is in
+ * the future, because the clock may not be set yet. */
+static bool has_expired(const struct lease *lease)
+{
+    return lease->use.report.kind != USE_OPEN && !is_current(lease->read_ms) &&
+           lease->read_ms < clock_wall_ms();
+}
+
+/* The lease has expired since leases_acquire() only if the clock has jumped. Returns NULL if memory
+ * runs out. */
+static struct lease *get_lease(struct leases *l, const struct disk_address *a)
+{
+    struct lease *lease = find_lease(l, a);
+
+    return lease != NULL ? lease : add_lease(l, a, clock_wall_ms());
+}
+
+void leases_open(struct leases *l, const struct disk_address *a)
+{
+    struct lease *lease = get_lease(l, a);
+
+    if (lease == NULL)
+        return;
+    disk_use_connect(&lease->use);
+    update_use(l, lease);
+}
+
+void leases_close(struct leases *l, const struct disk_address *a)
+{
+    struct lease *lease = get_lease(l, a);
+
+    if (lease == NULL)
+        return;
+    disk_use_disconnect(&lease->use, clock_wall_ms());
+    update_use(l, lease);
+}
+
+static uint64_t client_number(const char *client)
+{
+    struct hash h;
+    uint64_t n;
+
+    hash_bytes(client, strlen(client), &h);
+    memcpy(&n, h.b, sizeof n);
+    return n | 1;
+}
+
+void leases_renew(struct leases *l, const struct disk_address *a,
+                  const char *client)
+{
+    struct lease *lease = get_lease(l, a);
+
+    if (lease == NULL)
+        return;
+    disk_use_renew(&lease->use, client_number(client), clock_wall_ms());
+    update_use(l, lease);
+}
+
+/* The handle may be under another version with this content; see resolve_hash(). */
+void leases_release(struct leases *l, const struct disk_address *a,
+                    const char *client)
+{
+    struct lease *own = find_lease(l, a), *lease;
+
+    for (size_t it = 0; (lease = map_next(&l->own, &it, NULL)) != NULL;) {
+        if (own != NULL ? lease != own
+                        : !hash_equal(&lease->address.hash, &a->hash))
+            continue;
+        disk_use_release(&lease->use, client_number(client), clock_wall_ms());
+        update_use(l, lease);
+    }
+}
+
+void leases_note_read(struct leases *l, const struct disk_address *a)
+{
+    struct lease *lease = get_lease(l, a);
+
+    if (lease == NULL)
+        return;
+    disk_use_read(&lease->use, clock_wall_ms());
+    update_use(l, lease);
+}
+
+void leases_stop(struct leases *l)
+{
+    struct lease *lease;
+
+    if (l == NULL)
+        return;
+    for (size_t it = 0; (lease = map_next(&l->own, &it, NULL)) != NULL;) {
+        disk_use_settle(&lease->use);
+        update_use(l, lease);
+    }
+    l->is_stopping = true;
+}
+
+/* A version can be leased under two addresses: with its hash and without. Returns the lease of the
+ * same content under the other address, or NULL. */
+static const struct lease *find_twin(const struct leases *l,
+                                     const struct lease *lease)
+{
+    struct disk_address other = lease->address;
+    const struct lease *twin;
+
+    other.has_hash = !other.has_hash;
+    twin = find_lease(l, &other);
+    return twin != NULL && hash_equal(&twin->address.hash, &other.hash) ? twin
+                                                                        : NULL;
+}
+
+static struct use_report joint_report(const struct lease *lease,
+                                      const struct lease *twin)
+{
+    struct use_report r = lease->use.report;
+
+    if (twin != NULL && twin->use.report.kind > r.kind)
+        r.kind = twin->use.report.kind;
+    if (twin != NULL && twin->use.report.used_ms > r.used_ms)
+        r.used_ms = twin->use.report.used_ms;
+    return r;
+}
+
+struct use_report leases_get_use(const struct leases *l,
+                                 const struct disk_address *a)
+{
+    struct lease unused = {.address = *a};
+    const struct lease *lease;
+
+    unused.address.has_hash = true;
+    lease = find_lease(l, &unused.address);
+    if (lease == NULL)
+        lease = &unused;
+    return joint_report(lease, find_twin(l, lease));
+}
+
+const struct disk_address *leases_next_use(const struct leases *l, size_t *it,
+                                           struct use_report *out)
+{
+    const struct lease *lease;
+
+    while ((lease = map_next(&l->own, it, NULL)) != NULL) {
+        const struct lease *twin = find_twin(l, lease);
+
+        *out = joint_report(lease, twin);
+        if (out->kind != USE_NONE && (twin == NULL || lease->address.has_hash))
+            return &lease->address;
+    }
+    return NULL;
+}
+
+static bool is_in_use(const struct hash *hash, void *arg)
+{
+    const struct leases *l = arg;
+    const struct lease *lease;
+
+    for (size_t it = 0; (lease = map_next(&l->own, &it, NULL)) != NULL;)
+        if (lease->use.report.kind != USE_NONE &&
+            hash_equal(&lease->address.hash, hash))
+            return true;
+    return false;
 }
 
 /* ---- the leases of the cluster ------------------------------------------- */
@@ -270,20 +522,25 @@ static void write_entry(struct leases *l, const char *key, const char *json)
     catalogue_write(l->cfg.catalogue, key, json, end_call, l);
 }
 
-/* A version can be leased under two addresses: with its hash and without. Both leases share one
- * catalogue entry, which holds the later timestamp. Each write triggers another pass. A lease is
- * therefore published at most once per QUIET_MS, so that a write without effect does not repeat in
- * a tight loop. */
+/* Twins share one catalogue entry. The entry's timestamps do not go back, so the entry remembers
+ * the use under an earlier lease.
+ *
+ * Each write triggers another pass. A lease is therefore published at most once per QUIET_MS, so
+ * that a write without effect does not repeat in a tight loop. */
 static void publish_lease(struct leases *l, struct lease *lease)
 {
     const struct disk_address *a = &lease->address;
+    const struct lease *twin = find_twin(l, lease);
+    struct use_report use = joint_report(lease, twin);
     const struct catalogue_record *r;
-    char key[CATALOGUE_KEY_MAX + 1], json[48];
+    char key[CATALOGUE_KEY_MAX + 1], json[96];
     char hash[HASH_TEXT_SIZE], self[NODE_ID_HEX_SIZE];
     uint64_t now = loop_now_ms(l->cfg.loop);
     struct hash id;
 
-    if (now < lease->quiet_ms)
+    /* The twin with the later timestamp publishes. */
+    if (twin != NULL && is_current(twin->read_ms) &&
+        twin->read_ms + !a->has_hash > lease->read_ms)
         return;
     hash_format(&a->hash, hash);
     node_id_hex(&l->cfg.self, self);
@@ -291,12 +548,37 @@ static void publish_lease(struct leases *l, struct lease *lease)
              hash, self);
     hash_bytes(key, strlen(key), &id);
     r = map_get(&l->cfg.catalogue->by_key, &id);
-    if (r != NULL && r->is_read && is_current(r->read_ms) &&
-        r->read_ms >= lease->read_ms)
+    if (r != NULL && !r->is_read)
+        r = NULL;
+    if (r != NULL && r->use.used_ms > use.used_ms &&
+        r->use.used_ms <= clock_wall_ms())
+        use.used_ms = r->use.used_ms;
+    if (r != NULL && is_current(r->read_ms) && r->read_ms >= lease->read_ms &&
+        r->use.kind == use.kind && r->use.used_ms == use.used_ms)
         return;
-    snprintf(json, sizeof json, "{\"read_ms\":%" PRIu64 "}", lease->read_ms);
+    if (now < lease->quiet_ms) {
+        l->is_publication_due = true;
+        schedule_update(l, lease->quiet_ms - now);
+        return;
+    }
+    snprintf(json, sizeof json,
+             "{\"read_ms\":%" PRIu64 ",\"used_ms\":%" PRIu64 ",\"use\":\"%s\"}",
+             lease->read_ms, use.used_ms, lease_use_names[use.kind]);
     lease->quiet_ms = now + QUIET_MS;
     write_entry(l, key, json);
+}
+
+/* The entry of an expired lease still shows the node's demand for the image; see usage.h. */
+static bool is_obsolete(const struct leases *l,
+                        const struct catalogue_record *r)
+{
+    const struct catalogue_record *policy =
+        catalogue_auto_policy(l->cfg.catalogue, r->image.name);
+
+    return !is_current(r->read_ms) &&
+           (policy == NULL ||
+            use_report_demand(&r->use, policy->unused_after_ms,
+                              clock_wall_ms()) == 0);
 }
 
 static void publish_leases(struct leases *l)
@@ -308,7 +590,7 @@ static void publish_leases(struct leases *l)
     /* Deletions come first, because a current lease may have the same key as an expired
      * entry. */
     while (l->is_sweep_due && (r = next_entry(l, &it)) != NULL)
-        if (node_id_equal(&r->node, &l->cfg.self) && !is_current(r->read_ms))
+        if (node_id_equal(&r->node, &l->cfg.self) && is_obsolete(l, r))
             write_entry(l, r->key, NULL);
     l->is_sweep_due = false;
     for (it = 0; (lease = map_next(&l->own, &it, NULL)) != NULL;)
@@ -406,9 +688,11 @@ static void expire_leases(struct timer *t, void *arg)
     const struct lease *lease;
     size_t it = 0;
 
-    /* Keep a lease whose timestamp is in the future, because the clock may not be set yet. */
+    if (l->is_stopping)
+        return;
+    update_uses(t, l);
     while ((lease = map_next(&l->own, &it, NULL)) != NULL)
-        if (!is_current(lease->read_ms) && lease->read_ms < clock_wall_ms())
+        if (has_expired(lease))
             drop_lease(l, lease);
     if (l->saving == l->attempted && l->save_err != ERR_OK)
         l->changes++;
@@ -510,7 +794,7 @@ enum err leases_acquire(struct leases *l, struct disk_address *a,
     struct lease_waiter *waiter;
     enum err e;
 
-    if (lease != NULL && !is_current(lease->read_ms) && lease->read_ms < now) {
+    if (lease != NULL && !l->is_stopping && has_expired(lease)) {
         drop_lease(l, lease);
         lease = NULL;
     }
@@ -557,6 +841,8 @@ enum err leases_new(const struct leases_config *cfg, struct leases **out)
     l->defer.fn = start_pass;
     e = timer_new(cfg->loop, expire_leases, l, &l->timer);
     if (e == ERR_OK)
+        e = timer_new(cfg->loop, update_uses, l, &l->use_timer);
+    if (e == ERR_OK)
         e = load_leases(l);
     if (e == ERR_NOMEM) {
         leases_free(l);
@@ -566,6 +852,10 @@ enum err leases_new(const struct leases_config *cfg, struct leases **out)
         log_warn(LOG_IMAGES, "cannot read %s: %s; some leases are lost",
                  l->path, err_text(e));
     timer_start_repeat(l->timer, RECONCILE_MS);
+    if (l->own.len > 0)
+        schedule_update(l, 0);
+    if (cfg->store != NULL)
+        store_protect(cfg->store, is_in_use, l);
     *out = l;
     return ERR_OK;
 }
@@ -578,7 +868,10 @@ void leases_free(struct leases *l)
     if (l == NULL)
         return;
     l->is_closing = true;
+    if (l->cfg.store != NULL)
+        store_protect(l->cfg.store, NULL, NULL);
     timer_free(l->timer);
+    timer_free(l->use_timer);
     loop_defer_cancel(&l->defer);
     while (l->calls > 0 || l->saving != l->attempted)
         loop_run_once(l->cfg.loop, 100);

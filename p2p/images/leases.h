@@ -13,6 +13,10 @@
  *     blob. The tag is LEASE_TAG followed by the hash. Without a cluster, only the reading node
  *     sets the tag.
  *
+ * A lease also records whether VMs use its disk now (disk_use.h). While a disk is in use, its lease
+ * does not expire, and the store neither evicts nor prunes its blob, complete or not. usage.h reads
+ * what the nodes have published about the use of their disks.
+ *
  * Thread: the loop. */
 #pragma once
 
@@ -24,6 +28,7 @@
 #include "crypto/hash.h"
 #include "crypto/id.h"
 #include "images/catalogue.h"
+#include "images/disk_use.h"
 
 #define LEASE_MS (UINT64_C(24) * 3600 * 1000)
 #define LEASE_TAG "image-lease:"
@@ -72,6 +77,33 @@ struct disk_address {
  *   ERR_NOMEM */
 ERR_RESULT enum err leases_acquire(struct leases *l, struct disk_address *a,
                                    catalogue_done_fn *done, void *arg);
+
+/* The next five functions report the use of a disk. `a` must be the result of a successful
+ * leases_acquire(); only leases_release() also accepts any other address. */
+
+/* A connection, such as one of NBD, begins or ends. The calls must be paired. */
+void leases_open(struct leases *l, const struct disk_address *a);
+void leases_close(struct leases *l, const struct disk_address *a);
+/* Create or renew the handle of a client that has no connection; it lapses after USE_HANDLE_MS.
+ * `client` is any string that identifies the client. */
+void leases_renew(struct leases *l, const struct disk_address *a,
+                  const char *client);
+void leases_release(struct leases *l, const struct disk_address *a,
+                    const char *client);
+/* A client has read the disk over HTTP. */
+void leases_note_read(struct leases *l, const struct disk_address *a);
+
+/* Call this when the node begins to stop. Connections that end afterwards were cut off by the
+ * node, so their disks remain in use. `l` may be NULL. */
+void leases_stop(struct leases *l);
+
+/* The use of this content of this version on this node. `a->has_hash` is ignored. */
+struct use_report leases_get_use(const struct leases *l,
+                                 const struct disk_address *a);
+/* Iterate, in no particular order, over the disks that are in use on this node. Each combination of
+ * name, version and hash appears once. Start with *it = 0. Returns NULL at the end. */
+const struct disk_address *leases_next_use(const struct leases *l, size_t *it,
+                                           struct use_report *out);
 
 /* A node of the cluster that has a lease. */
 struct lease_reader {

@@ -27,6 +27,7 @@ struct placement_node {
     uint8_t weight;
     const char *labels; /* one "KEY=VALUE\n" line per label; borrowed */
     bool is_ephemeral, is_draining;
+    bool ignores_auto; /* the node runs a release without placement by usage */
 };
 
 /* Which nodes may hold replicas, and how many replicas are required. */

@@ -6,6 +6,7 @@
 
 #include "base/clock.h"
 #include "images/catalogue_int.h"
+#include "images/usage.h"
 
 /* A node that has not refreshed its entry for this long is ignored. */
 #define FORGET_DAYS 7
@@ -15,6 +16,7 @@ void survey_clear(struct survey *s)
 {
     roster_clear(&s->roster);
     free(s->states);
+    free(s->demand);
     free(s->holders);
 }
 
@@ -55,10 +57,13 @@ static enum err reserve_nodes(struct survey *s, size_t len)
     if (e != ERR_OK || len <= s->cap)
         return e;
     free(s->states);
+    free(s->demand);
     free(s->holders);
     s->states = malloc(len);
+    s->demand = malloc(len);
     s->holders = calloc(len, sizeof *s->holders);
-    s->cap = s->states != NULL && s->holders != NULL ? len : 0;
+    s->cap =
+        s->states != NULL && s->demand != NULL && s->holders != NULL ? len : 0;
     return s->cap == len ? ERR_OK : ERR_NOMEM;
 }
 
@@ -83,6 +88,7 @@ static void add_node(struct survey *s, size_t at, const char *oldest)
         &(struct placement_node){.id = r->node,
                                  .weight = r->weight,
                                  .labels = r->labels,
+                                 .ignores_auto = !r->follows_auto && !is_self,
                                  .is_ephemeral = member.is_ephemeral,
                                  .is_draining =
                                      next != NULL &&
@@ -117,6 +123,8 @@ bool survey_policy(const struct survey *s, const struct image *im,
     const struct catalogue_record *r = catalogue_policy(s->catalogue, im);
 
     if (r == NULL)
+        r = catalogue_auto_policy(s->catalogue, im->name);
+    if (r == NULL)
         return false;
     *out = (struct placement_policy){
         .replicas = r->replicas, .where = r->labels, .spread = r->spread};
@@ -142,6 +150,7 @@ struct assignment survey_image(struct survey *s, const struct image *im)
 {
     const struct catalogue_record *r = NULL;
     struct placement_policy policy;
+    bool follows_usage = usage_survey(s, im);
     struct assignment a;
 
     s->holders_len = 0;
@@ -158,7 +167,9 @@ struct assignment survey_image(struct survey *s, const struct image *im)
             .size = im->allocated,
             .policy = survey_policy(s, im, &policy) ? &policy : NULL,
             .holders = s->holders,
-            .holders_len = s->holders_len},
+            .holders_len = s->holders_len,
+            .is_auto = follows_usage && usage_sets_minimum(s->catalogue, im),
+            .demand = follows_usage ? s->demand : NULL},
         s->states);
     if (a.count.has_policy)
         a.count.unreported = s->unreported;

@@ -45,6 +45,9 @@ struct survey {
     size_t unreported; /* members that are not in the roster */
     /* Results of survey_image(), with space for each node of the roster. */
     uint8_t *states; /* enum copies_state */
+    uint8_t *demand; /* enum demand */
+    /* The milliseconds after which a demand lapses, or UINT64_MAX. */
+    uint64_t demand_left_ms;
     size_t *holders;
     size_t holders_len;
     size_t cap;
@@ -59,7 +62,8 @@ void survey_nodes(struct survey *s);
 /* Decide the placement of one image. */
 struct assignment survey_image(struct survey *s, const struct image *im);
 
-/* Returns false if the version has no policy. */
+/* The version's own policy, or else the minimum of placement by usage. Returns false if there is
+ * neither. */
 bool survey_policy(const struct survey *s, const struct image *im,
                    struct placement_policy *out);
 

@@ -270,6 +270,17 @@ static enum err write_uses(struct job *j, struct db *db)
 
 /* ---- deleting ---------------------------------------------------------------*/
 
+void store_protect(struct store *s, store_protect_fn *fn, void *arg)
+{
+    s->protect = fn;
+    s->protect_arg = arg;
+}
+
+bool cache_is_protected(const struct store *s, const struct hash *h)
+{
+    return s->protect != NULL && s->protect(h, s->protect_arg);
+}
+
 static void next_step(struct cache *c);
 
 static void step_ended(struct job *j)
@@ -812,8 +823,25 @@ static void pruned_read(struct job *j)
         prune_lot(op);
 }
 
+/* remove_unneeded() refuses these blobs anyway, but the response must not list them. */
+static void skip_protected(struct prune_op *op)
+{
+    size_t len = 0;
+
+    for (size_t i = 0; i < op->len; i++) {
+        const struct pruned_row *row = &op->rows[i];
+
+        if (cache_is_protected(op->job.store, &row->hash))
+            count_out(op, 0, row->bytes, row->holes);
+        else
+            op->rows[len++] = *row;
+    }
+    op->len = len;
+}
+
 static void pruned_found(struct job *j)
 {
+    skip_protected(to_prune(j));
     if (j->err != ERR_OK)
         answer_prune(j);
     else

@@ -29,6 +29,9 @@ void cache_free(struct store *s); /* [loop] after its last job has ended */
 /* [loop] A cached blob was opened. This counts as a use once the blob is complete. */
 void cache_note_use(struct store *s, const struct blob *b);
 
+/* [loop] See store_protect(). */
+bool cache_is_protected(const struct store *s, const struct hash *h);
+
 /* [loop] Files of deleted collections, or packs, have gone: look again. */
 void cache_go_on(struct store *s);
 

@@ -14,6 +14,7 @@
 #include "base/clock.h"
 #include "base/ranges.h"
 #include "store/blob_int.h"
+#include "store/cache.h"
 #include "store/doc_refs.h"
 #include "store/list.h"
 #include "store/pack/pack_rows.h"
@@ -867,6 +868,9 @@ static void remove_entered(struct job *j)
     if (j->err == ERR_OK && b != NULL &&
         (!blob_is_complete(b) || op->kind == REMOVE_UNNEEDED) &&
         table_is_used(b))
+        j->err = ERR_BUSY;
+    if (j->err == ERR_OK && op->kind == REMOVE_UNNEEDED &&
+        cache_is_protected(j->store, &op->hash))
         j->err = ERR_BUSY;
     if (j->err != ERR_OK) {
         job_later(j, answer_remove);

@@ -91,6 +91,8 @@ struct store {
     struct list watchers;      /* struct store_watcher */
     store_listener_fn *listener;
     void *listener_arg;
+    store_protect_fn *protect;
+    void *protect_arg;
     store_lost_fn *lost;
     void *lost_arg;
 

@@ -164,6 +164,8 @@ ROUTE("DELETE", V1 "/tags/{name}", "deleteTag", "", BODY_NONE,
 ROUTE("GET", V1 "/images", "listImages",
       "name q os arch format label cursor limit", BODY_NONE, SCOPE_IMAGES_READ,
       handle_image_list)
+ROUTE("DELETE", V1 "/images/{name}", "deleteOldImages", "keep_last dry_run",
+      BODY_NONE, SCOPE_IMAGES_WRITE, handle_image_keep)
 ROUTE("GET", V1 "/images/{name}/{version}", "getImage", "", BODY_NONE,
       SCOPE_IMAGES_READ, handle_image_get)
 ROUTE("PUT", V1 "/images/{name}/{version}", "putImage",
@@ -175,12 +177,16 @@ ROUTE("DELETE", V1 "/images/{name}/{version}", "deleteImage", "hash", BODY_NONE,
       SCOPE_IMAGES_WRITE, handle_image_delete)
 ROUTE("GET", V1 "/images/{name}/{version}/disk", "getImageDisk",
       "hash download timeout", BODY_NONE, SCOPE_IMAGES_READ, handle_image_disk)
+ROUTE("PUT", V1 "/images/{name}/{version}/open", "openImage", "hash client",
+      BODY_NONE, SCOPE_IMAGES_READ, handle_image_open)
+ROUTE("DELETE", V1 "/images/{name}/{version}/open", "closeImage", "hash client",
+      BODY_NONE, SCOPE_IMAGES_READ, handle_image_close)
 ROUTE("GET", V1 "/images/{name}/{version}/placement", "getImagePlacement", "",
       BODY_NONE, SCOPE_IMAGES_READ, handle_placement_get)
 ROUTE("PUT", V1 "/images/{name}/{version}/placement", "putImagePlacement", "",
       BODY_JSON, SCOPE_IMAGES_WRITE, handle_placement_put)
 ROUTE("DELETE", V1 "/images/{name}/{version}/placement", "deleteImagePlacement",
-      "", BODY_NONE, SCOPE_IMAGES_WRITE, handle_placement_delete)
+      "auto", BODY_NONE, SCOPE_IMAGES_WRITE, handle_placement_delete)
 
 ROUTE("GET", V1 "/docs", "listDocs", "cursor limit", BODY_NONE, SCOPE_DOCS_READ,
       handle_doc_list)

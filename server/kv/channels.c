@@ -10,6 +10,8 @@
 #define PREFIX "firn/channels/"
 #define KEY_SIZE (sizeof PREFIX + 2 * IMAGE_NAME_SIZE)
 #define WRITE_MS 10000
+#define READ_MS 5000
+#define READ_PAGE 500
 
 struct node_channels {
     struct node_kv *kv;
@@ -23,13 +25,12 @@ static void begin_keys(void *arg)
 {
 }
 
-static void take_key(const struct kv_entry *e, void *arg)
+static enum err agree(struct catalogue *c, const struct kv_entry *e)
 {
-    const struct node_channels *ch = arg;
     char key[KEY_SIZE], version[IMAGE_NAME_SIZE], *name, *channel;
 
     if (e->key.len >= sizeof key || e->value.len >= sizeof version)
-        return;
+        return ERR_INVALID;
     snprintf(key, sizeof key, "%.*s", (int)e->key.len,
              (const char *)e->key.ptr);
     snprintf(version, sizeof version, "%.*s", (int)e->value.len,
@@ -37,10 +38,15 @@ static void take_key(const struct kv_entry *e, void *arg)
     name = key + strlen(PREFIX);
     channel = strchr(name, '/');
     if (channel == NULL)
-        return;
+        return ERR_INVALID;
     *channel++ = '\0';
-    /* If memory runs out, the catalogue's own entry for the channel stays in effect. */
-    (void)!catalogue_agree(ch->catalogue, name, channel, version);
+    return catalogue_agree(c, name, channel, version);
+}
+
+/* If memory runs out, the catalogue's own entry for the channel stays in effect. */
+static void take_key(const struct kv_entry *e, void *arg)
+{
+    (void)!agree(((struct node_channels *)arg)->catalogue, e);
 }
 
 static void end_keys(void *arg)
@@ -78,6 +84,67 @@ void node_channels_free(struct node_channels *ch)
         return;
     kv_follow_free(ch->keys);
     free(ch);
+}
+
+/* ---- reading from the leader ----------------------------------------------*/
+
+struct channel_read {
+    struct consensus *consensus;
+    struct catalogue *catalogue;
+    char prefix[KEY_SIZE];
+    catalogue_done_fn *done;
+    void *arg;
+};
+
+static void read_page(struct channel_read *x, struct slice after);
+
+static void on_page(enum err e, const struct consensus_result *r,
+                    struct slice entries, void *arg)
+{
+    struct channel_read *x = arg;
+    struct kv_entry entry = {0};
+
+    while (e == ERR_OK && consensus_next_entry(&entries, &entry))
+        if (agree(x->catalogue, &entry) == ERR_NOMEM)
+            e = ERR_NOMEM;
+    if (e == ERR_OK && r->has_more && entry.key.len > 0) {
+        read_page(x, entry.key);
+        return;
+    }
+    x->done(e, x->arg);
+    free(x);
+}
+
+static void read_page(struct channel_read *x, struct slice after)
+{
+    struct consensus_query q = {
+        .is_strong = true, .is_list = true, .limit = READ_PAGE};
+
+    consensus_read(
+        x->consensus, &q,
+        (struct slice){(const uint8_t *)x->prefix, strlen(x->prefix)}, after,
+        READ_MS, on_page, x);
+}
+
+void node_channels_refresh(struct node_channels *ch, const char *name,
+                           catalogue_done_fn *done, void *arg)
+{
+    struct consensus_info info;
+    struct channel_read *x = NULL;
+
+    consensus_get_info(node_kv_consensus(ch->kv), &info);
+    if (info.state != CONSENSUS_NONE)
+        x = malloc(sizeof *x);
+    if (x == NULL) {
+        done(info.state == CONSENSUS_NONE ? ERR_OK : ERR_NOMEM, arg);
+        return;
+    }
+    *x = (struct channel_read){.consensus = node_kv_consensus(ch->kv),
+                               .catalogue = ch->catalogue,
+                               .done = done,
+                               .arg = arg};
+    snprintf(x->prefix, sizeof x->prefix, PREFIX "%s/", name);
+    read_page(x, (struct slice){(const uint8_t *)"", 0});
 }
 
 /* ---- changes --------------------------------------------------------------*/

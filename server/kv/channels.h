@@ -30,6 +30,10 @@ void node_channels_free(struct node_channels *ch);
 void node_channels_set(struct node_channels *ch, const char *name,
                        const char *channel, const char *version,
                        catalogue_done_fn *done, void *arg);
+/* Read the channels of one image from the leader into the catalogue. Without a member list, `done`
+ * runs at once with ERR_OK. The errors are those of consensus_read(). */
+void node_channels_refresh(struct node_channels *ch, const char *name,
+                           catalogue_done_fn *done, void *arg);
 /* Clear the channels that point to a version that is about to be deleted. Otherwise those channels
  * would become valid again if the version were added again later. */
 void node_channels_drop(struct node_channels *ch, const char *name,

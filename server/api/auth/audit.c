@@ -94,7 +94,8 @@ void call_audit(struct call *c)
     const struct caller *who = &c->caller;
     const struct route *r = c->route;
     bool is_refused = c->status == 401 || c->status == 403 || c->status == 429;
-    bool is_change = r != NULL &&
+    /* `firn mount` renews its handles every few seconds; that is part of reading an image. */
+    bool is_change = r != NULL && r->scope != SCOPE_IMAGES_READ &&
                      (c->is_change || strcmp(r->method, "GET") != 0) &&
                      (who->scopes != 0 || c->status < 400);
     char address[CALL_CLIENT_SIZE] = "unix", target[TARGET_SIZE];

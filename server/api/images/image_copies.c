@@ -6,6 +6,7 @@
 
 #include "images/copies.h"
 #include "images/labels.h"
+#include "images/usage.h"
 #include "server/api/images/images.h"
 #include "server/api/routes.h"
 #include "server/http/json.h"
@@ -19,26 +20,19 @@
 struct placement_job {
     struct image_job image; /* the image named in the request URL */
     bool is_delete;
+    bool is_auto; /* the request or the policy is that of placement by usage */
+    uint64_t unused_after_s;
     size_t replicas;
     struct buf where; /* as in struct placement_policy */
     char spread[IMAGE_WORD_SIZE];
     /* ---- */
     bool has_policy;
-    json_t *items;
+    json_t *items, *automatic;
     struct copies_count count;
     char warning[COPIES_TEXT_SIZE]; /* "" if there are enough replicas */
 };
 
 /* ---- on the loop --------------------------------------------------------*/
-
-static const char *name_of(const struct node *n, const struct node_id *id)
-{
-    const struct peer *peer = n->peers != NULL ? peers_get(n->peers, id) : NULL;
-
-    if (node_id_equal(id, &n->key.id))
-        return n->name;
-    return peer != NULL ? peer->name : "";
-}
 
 static bool is_holder(const struct copies_place *p)
 {
@@ -105,20 +99,84 @@ static const char *reason_of(const struct copies_place *p, bool has_policy,
                : "other nodes were selected";
 }
 
-static json_t *json_place(const struct node *n, const struct copies_place *p,
-                          bool has_policy, bool has_source)
+static const char *reason_of_demand(const struct copies_place *p,
+                                    bool has_source)
 {
+    bool is_used = p->demand == DEMAND_USED;
+
+    if (p->state == COPY_KEPT)
+        return is_used ? "VMs on this node use the image, so it keeps a replica"
+                       : "VMs on this node use an earlier version, so it has "
+                         "this version in advance";
+    if (p->state != COPY_WANTED || !has_source)
+        return NULL;
+    return is_used
+               ? "VMs on this node use the image, so it is fetching a replica"
+               : "VMs on this node use an earlier version, so it is fetching "
+                 "this version in advance";
+}
+
+/* The reason under placement by usage, or NULL if the usual reason applies. */
+static const char *reason_of_usage(const struct copies_place *p, bool is_auto,
+                                   bool has_source)
+{
+    if (!p->is_online || p->is_damaged || p->is_refused || p->is_draining ||
+        p->is_excluded || p->is_guarded)
+        return NULL;
+    if (is_auto && p->ignores_auto)
+        return is_holder(p) ? "this node runs an older version of Firn, which "
+                              "keeps its replica regardless of usage"
+                            : "this node runs an older version of Firn, which "
+                              "does not place replicas by usage";
+    if (p->demand != DEMAND_NONE)
+        return reason_of_demand(p, has_source);
+    if (!is_auto)
+        return NULL;
+    if (p->state == COPY_KEPT)
+        return "this node keeps one of the minimum number of replicas";
+    if (p->state == COPY_WANTED)
+        return has_source ? "this node is fetching one of the minimum number "
+                            "of replicas"
+                          : NULL;
+    return p->state == COPY_SURPLUS
+               ? "no VM on this node uses the image; it releases its replica "
+                 "when other nodes have the minimum"
+               : "no VM on this node uses the image, and other nodes keep the "
+                 "minimum";
+}
+
+static json_t *json_place(const struct placement_job *job,
+                          const struct copies_place *p, bool has_source)
+{
+    static const char *const demands[] = {
+        [DEMAND_NONE] = "", [DEMAND_NEXT] = "next", [DEMAND_USED] = "used"};
+    const struct node *n = job->image.job.node;
+    const char *reason = reason_of_usage(p, job->is_auto, has_source);
     static const char *const states[] = {[COPY_KEPT] = "kept",
                                          [COPY_WANTED] = "wanted",
                                          [COPY_SURPLUS] = "surplus",
                                          [COPY_NONE] = "none"};
 
-    return json_pack("{s:o, s:o, s:o, s:s, s:b, s:b, s:s}", "node",
+    if (reason == NULL)
+        reason = reason_of(p, job->has_policy, has_source);
+    return json_pack("{s:o, s:o, s:o, s:s, s:b, s:b, s:o, s:s}", "node",
                      json_node_id(&p->node), "name",
-                     json_text(name_of(n, &p->node)), "labels",
+                     json_text(image_node_name(n, &p->node)), "labels",
                      labels_to_json(p->labels), "state", states[p->state],
                      "connected", (int)p->is_online, "full", (int)p->is_full,
-                     "reason", reason_of(p, has_policy, has_source));
+                     "usage", json_text(demands[p->demand]), "reason", reason);
+}
+
+static json_t *json_automatic(const struct catalogue *c, const char *name)
+{
+    struct usage_policy u;
+
+    if (!usage_get_policy(c, name, &u))
+        return json_null();
+    return json_pack(
+        "{s:o, s:o, s:o, s:o}", "minimum", json_u64(u.minimum.replicas),
+        "unused_after_s", json_u64(u.unused_after_ms / 1000), "where",
+        labels_to_json(u.minimum.where), "spread", json_text(u.minimum.spread));
 }
 
 static enum err read_places(struct placement_job *p, const struct image *im)
@@ -138,6 +196,8 @@ static enum err read_places(struct placement_job *p, const struct image *im)
         if (buf_add(&p->where, policy.where, strlen(policy.where)) != ERR_OK)
             p->has_policy = false;
     }
+    p->is_auto = usage_sets_minimum(p->image.job.daemon->images, im);
+    p->automatic = json_automatic(p->image.job.daemon->images, im->name);
     copies_count(k, im, &p->count);
     if (p->count.is_short)
         copies_describe(im, &p->count, p->warning);
@@ -146,8 +206,7 @@ static enum err read_places(struct placement_job *p, const struct image *im)
         has_source |= is_holder(&at[i]) && at[i].is_online;
     p->items = json_array();
     for (size_t i = 0; i < len && i < PLACES_MAX; i++)
-        p->items = json_push(p->items, json_place(p->image.job.node, &at[i],
-                                                  p->has_policy, has_source));
+        p->items = json_push(p->items, json_place(p, &at[i], has_source));
     free(at);
     return p->items != NULL ? ERR_OK : ERR_NOMEM;
 }
@@ -175,6 +234,18 @@ static void get_run(void *arg)
     catalogue_sync(p->image.job.daemon->images, get_synced, p);
 }
 
+/* The automatic policy replaces the policy of the version in the request. */
+static void on_auto_written(enum err e, void *arg)
+{
+    struct image_job *job = arg;
+
+    if (e == ERR_OK && job_is_open(&job->job))
+        copies_set_policy(job->job.daemon->copies, &job->image, NULL, job_done,
+                          job);
+    else
+        job_finish(&job->job, e);
+}
+
 static void put_synced(enum err e, void *arg)
 {
     struct placement_job *p = arg;
@@ -182,13 +253,20 @@ static void put_synced(enum err e, void *arg)
     struct placement_policy policy = {.replicas = p->replicas,
                                       .where = (const char *)p->where.ptr,
                                       .spread = p->spread};
+    struct usage_policy automatic = {policy, p->unused_after_s * 1000};
     const struct image *im = NULL;
 
     if (e == ERR_OK)
         im = catalogue_find(job->job.daemon->images, job->name, job->word,
                             &job->is_fixed);
-    if (im == NULL)
+    if (im == NULL) {
         job_finish(&job->job, e != ERR_OK ? e : ERR_NOT_FOUND);
+        return;
+    }
+    job->image = *im;
+    if (p->is_auto)
+        usage_set_policy(job->job.daemon->images, im->name,
+                         p->is_delete ? NULL : &automatic, on_auto_written, p);
     else
         copies_set_policy(job->job.daemon->copies, im,
                           p->is_delete ? NULL : &policy, job_done, p);
@@ -207,6 +285,7 @@ static void release_job(void *arg)
 
     buf_clear(&p->where);
     json_decref(p->items);
+    json_decref(p->automatic);
     image_job_release(p);
 }
 
@@ -236,15 +315,16 @@ static void reply_placement(struct call *c)
         return;
     }
     if (p->has_policy) {
-        replicas = p->replicas == PLACEMENT_ALL ? json_string("all")
-                                                : json_u64(p->replicas);
+        replicas = p->is_auto                     ? json_string("auto")
+                   : p->replicas == PLACEMENT_ALL ? json_string("all")
+                                                  : json_u64(p->replicas);
         where = labels_to_json((const char *)p->where.ptr);
     }
     p->items = NULL;
     reply_json(c, 200,
-               json_pack("{s:o, s:o, s:o, s:o, s:o, s:b, s:o, s:o}", "replicas",
-                         replicas, "where", where, "spread",
-                         json_text(p->spread), "wanted",
+               json_pack("{s:o, s:O, s:o, s:o, s:o, s:o, s:b, s:o, s:o}",
+                         "replicas", replicas, "auto", p->automatic, "where",
+                         where, "spread", json_text(p->spread), "wanted",
                          json_u64(p->count.wanted), "online",
                          json_u64(p->count.online), "satisfiable",
                          (int)(p->count.possible >= p->count.wanted), "warning",
@@ -275,19 +355,35 @@ static void reply_policy_changed(struct call *c)
         show_placement(c);
 }
 
-static void read_replicas(struct json_in *in, size_t *out)
+static void read_automatic(struct json_in *in, struct placement_job *p)
+{
+    uint64_t minimum = USAGE_MINIMUM;
+
+    p->is_auto = true;
+    p->unused_after_s = USAGE_UNUSED_AFTER_S;
+    json_in_integer(in, "minimum", 1, REPLICAS_MAX, &minimum);
+    json_in_integer(in, "unused_after_s", 0, USAGE_UNUSED_AFTER_MAX_S,
+                    &p->unused_after_s);
+    p->replicas = (size_t)minimum;
+}
+
+static void read_replicas(struct json_in *in, struct placement_job *p)
 {
     json_t *v = json_in_any(in, "replicas");
+    size_t *out = &p->replicas;
 
-    if (json_is_string(v) && strcmp(json_string_value(v), "all") == 0)
+    if (json_is_string(v) && strcmp(json_string_value(v), "auto") == 0)
+        read_automatic(in, p);
+    else if (json_is_string(v) && strcmp(json_string_value(v), "all") == 0)
         *out = PLACEMENT_ALL;
     else if (json_is_integer(v) && json_integer_value(v) >= 1 &&
              json_integer_value(v) <= REPLICAS_MAX)
         *out = (size_t)json_integer_value(v);
     else
-        json_in_refuse(in, "replicas",
-                       "replicas must be a number from 1 to %d, or \"all\"",
-                       REPLICAS_MAX);
+        json_in_refuse(
+            in, "replicas",
+            "replicas must be a number from 1 to %d, \"all\" or \"auto\"",
+            REPLICAS_MAX);
 }
 
 static void read_where(struct json_in *in, struct buf *out)
@@ -326,7 +422,7 @@ void handle_placement_put(struct call *c)
 
     if (p == NULL || !json_in_open(&in, c))
         return;
-    read_replicas(&in, &p->replicas);
+    read_replicas(&in, p);
     read_where(&in, &p->where);
     spread = json_in_text(&in, "spread");
     if (spread != NULL && strlen(spread) >= sizeof p->spread)
@@ -341,7 +437,7 @@ void handle_placement_delete(struct call *c)
 {
     struct placement_job *p = make_job(c, put_run);
 
-    if (p == NULL)
+    if (p == NULL || !read_flag(c, "auto", &p->is_auto))
         return;
     p->is_delete = true;
     call_run_any(c, reply_policy_changed);

@@ -19,6 +19,7 @@
 struct disk_job {
     struct blob_open_job get;
     struct disk disk;
+    bool is_head;
     bool is_leased; /* any error concerns the blob, not the address */
 };
 
@@ -57,6 +58,8 @@ static void on_resolved(enum err e, void *arg)
     get->has_base = job->disk.has_base;
     get->base = job->disk.base;
     note_read(job);
+    if (!job->is_head)
+        leases_note_read(get->job.daemon->leases, &job->disk.address);
     get->has_holder = !job->disk.is_local && has_holder(get);
     job->is_leased = true;
     blob_open_run(get);
@@ -112,6 +115,7 @@ void handle_image_disk(struct call *c)
         (hash != NULL && !read_hash(c, hash, &job->disk.address.hash)) ||
         !blob_get_prepare(c, &job->get, true))
         return;
+    job->is_head = c->is_head;
     job->disk.address.has_hash = hash != NULL;
     snprintf(job->disk.address.name, IMAGE_NAME_SIZE, "%s", c->args[0]);
     snprintf(job->disk.address.version, IMAGE_NAME_SIZE, "%s", c->args[1]);

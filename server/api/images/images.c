@@ -5,7 +5,9 @@
 #include <string.h>
 #include <strings.h>
 
+#include "images/copies.h"
 #include "images/leases.h"
+#include "images/usage.h"
 #include "peers/peers.h"
 #include "server/api/blobs/blobs.h"
 #include "server/api/cluster/kv.h"
@@ -46,14 +48,65 @@ struct image_list_job {
 
 /* ---- on the loop: an image as JSON ----------------------------------------*/
 
-/* Append the image as a JSON object without its closing brace, which add_presence() adds. */
-static enum err add_image(struct buf *out, struct catalogue *c,
+const char *image_node_name(const struct node *n, const struct node_id *id)
+{
+    const struct peer *peer = n->peers != NULL ? peers_get(n->peers, id) : NULL;
+
+    if (node_id_equal(id, &n->key.id))
+        return n->name;
+    return peer != NULL ? peer->name : "";
+}
+
+static json_t *json_user(const struct node *n, const struct node_id *id,
+                         const struct use_report *use)
+{
+    return json_pack("{s:o, s:o, s:b, s:o}", "node", json_node_id(id), "name",
+                     json_text(image_node_name(n, id)), "open",
+                     use->kind == USE_OPEN, "used", json_time(use->used_ms));
+}
+
+json_t *image_push_users(json_t *users, const struct http_job *job,
+                         const struct image *im)
+{
+    struct disk_address a = {.hash = im->hash};
+    struct image_user user = {0};
+    struct use_report own;
+
+    memcpy(a.name, im->name, sizeof a.name);
+    memcpy(a.version, im->version, sizeof a.version);
+    own = leases_get_use(job->daemon->leases, &a);
+    if (own.kind != USE_NONE)
+        users =
+            json_push(users, json_user(job->node, &job->node->key.id, &own));
+    while (usage_next_user(copies_survey(job->daemon->copies), im, &user))
+        users = json_push(users, json_user(job->node, &user.node, &user.use));
+    return users;
+}
+
+/* Append a member to an object. Takes over the reference to `value`, which may be NULL. */
+static enum err add_member(struct buf *out, const char *name, json_t *value)
+{
+    char *text = json_dumps(value, JSON_COMPACT | JSON_ENCODE_ANY);
+    enum err e =
+        text != NULL ? buf_printf(out, ",\"%s\":%s", name, text) : ERR_NOMEM;
+
+    free(text);
+    json_decref(value);
+    return e;
+}
+
+/* Append the image as a JSON object without its closing brace, which add_presence() adds. The
+ * caller must first call survey_nodes(). */
+static enum err add_image(struct buf *out, const struct http_job *job,
                           const struct image *im)
 {
+    struct catalogue *c = job->daemon->images;
     const char *channel;
     size_t it = 0, n = 0;
     enum err e = buf_add(out, im->json, strlen(im->json) - 1);
 
+    if (e == ERR_OK)
+        e = add_member(out, "in_use", image_push_users(json_array(), job, im));
     if (e == ERR_OK)
         e = buf_printf(out, ",\"conflict\":%s,\"channels\":[",
                        im->is_conflict ? "true" : "false");
@@ -65,31 +118,16 @@ static enum err add_image(struct buf *out, struct catalogue *c,
 
 static json_t *json_reader(const struct node *n, const struct lease_reader *r)
 {
-    const struct peer *peer =
-        n->peers != NULL ? peers_get(n->peers, &r->node) : NULL;
-    const char *name = node_id_equal(&r->node, &n->key.id) ? n->name
-                       : peer != NULL                      ? peer->name
-                                                           : "";
-
     return json_pack("{s:o, s:o, s:o, s:o}", "node", json_node_id(&r->node),
-                     "name", json_text(name), "hash", json_hash(&r->hash),
-                     "read", json_time(r->read_ms));
+                     "name", json_text(image_node_name(n, &r->node)), "hash",
+                     json_hash(&r->hash), "read", json_time(r->read_ms));
 }
 
 static enum err add_nbd_socket(struct buf *out, const struct config *config)
 {
-    json_t *path;
-    char *text;
-    enum err e;
-
     if (*config_nbd_socket(config) == '\0')
         return ERR_OK;
-    path = json_text(config_nbd_socket(config));
-    text = json_dumps(path, JSON_ENCODE_ANY);
-    e = text != NULL ? buf_printf(out, ",\"nbd_socket\":%s", text) : ERR_NOMEM;
-    free(text);
-    json_decref(path);
-    return e;
+    return add_member(out, "nbd_socket", json_text(config_nbd_socket(config)));
 }
 
 static enum err add_readers(struct buf *out, const struct http_job *job,
@@ -98,17 +136,11 @@ static enum err add_readers(struct buf *out, const struct http_job *job,
     json_t *readers = json_array();
     struct lease_reader r;
     size_t it = 0;
-    char *text;
-    enum err e;
 
     while (
         leases_next_reader(job->daemon->leases, im->name, im->version, &it, &r))
         readers = json_push(readers, json_reader(job->node, &r));
-    text = json_dumps(readers, JSON_COMPACT);
-    e = text != NULL ? buf_printf(out, ",\"readers\":%s", text) : ERR_NOMEM;
-    free(text);
-    json_decref(readers);
-    return e;
+    return add_member(out, "readers", readers);
 }
 
 static enum err add_presence(struct buf *out, const struct store_presence *p)
@@ -138,7 +170,8 @@ static void get_synced(enum err e, void *arg)
         return;
     }
     get->image = *im;
-    e = add_image(&get->text, c, im);
+    survey_nodes(copies_survey(get->job.daemon->copies));
+    e = add_image(&get->text, &get->job, im);
     if (e == ERR_OK)
         e = add_readers(&get->text, &get->job, im);
     if (e == ERR_OK)
@@ -186,7 +219,7 @@ static bool matches_filter(const struct image_filter *f, const struct image *im)
 
 static enum err add_item(struct image_list_job *list, const struct image *im)
 {
-    enum err e = add_image(&list->text, list->job.daemon->images, im);
+    enum err e = add_image(&list->text, &list->job, im);
 
     list->hashes[list->len] = im->hash;
     list->ends[list->len++] = list->text.len;
@@ -201,6 +234,7 @@ static enum err add_items(struct image_list_job *list)
     size_t it = 0;
     enum err e = ERR_OK;
 
+    survey_nodes(copies_survey(list->job.daemon->copies));
     if (list->after[0] != '\0' && image_name_split(list->after, name, version))
         it = catalogue_after(c, name, version);
     while (e == ERR_OK && (im = catalogue_next(c, &it)) != NULL) {

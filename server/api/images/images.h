@@ -3,6 +3,7 @@
  * Thread: as each function says. */
 #pragma once
 
+#include <jansson.h>
 #include <stdbool.h>
 
 #include "base/buf.h"
@@ -37,6 +38,12 @@ void *image_job_open(struct call *c, size_t size, job_fn *run, job_fn *release);
 job_fn image_job_release;
 /* [loop] The callback for node_channels_set(); it finishes the job. */
 catalogue_done_fn image_channel_set;
+/* [loop] The name of a node, or "" if it is unknown. */
+const char *image_node_name(const struct node *n, const struct node_id *id);
+/* [loop] Append the nodes on which VMs use the image to the array `users`, as json_push() does. The
+ * caller must first call survey_nodes(). */
+json_t *image_push_users(json_t *users, const struct http_job *job,
+                         const struct image *im);
 /* [http] Reply with the error of a failed job about an image. */
 void image_reply_err(struct call *c, const struct http_job *job);
 

@@ -330,6 +330,14 @@ static void add_images(struct metrics *m, const struct stats_job *s)
                   "Image versions whose policy requires more replicas than the "
                   "nodes can hold.",
                   s->copies.shortage.unsatisfiable);
+    metrics_family(m, "firn_image_in_use", "gauge",
+                   "1 for each image version that VMs on this node have open "
+                   "(open), or have used in the last day without closing it "
+                   "(recent).");
+    for (size_t i = 0; i < s->uses_len; i++)
+        metrics_add(m, "{image=\"%s\",version=\"%s\",state=\"%s\"} 1",
+                    s->uses[i].name, s->uses[i].version,
+                    s->uses[i].is_open ? "open" : "recent");
     metrics_family(m, "firn_image_reads_total", "counter",
                    "Reads of a disk image that was requested by name. A miss "
                    "means that no part of the image was on this node.");

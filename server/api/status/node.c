@@ -9,6 +9,7 @@
 #include "base/clock.h"
 #include "base/feature_level.h"
 #include "crypto/ticket.h"
+#include "images/leases.h"
 #include "server/api/cluster/kv.h"
 #include "server/api/routes.h"
 #include "server/api/status/events.h"
@@ -201,6 +202,32 @@ static enum err add_peers(const struct node *n, struct stats_job *stats)
     return find_top(n, stats);
 }
 
+/* A version appears once, even if VMs use several of its contents. */
+static enum err add_uses(const struct leases *leases, struct stats_job *stats)
+{
+    const struct disk_address *a;
+    struct use_report use;
+    size_t len = 0;
+
+    for (size_t it = 0; leases_next_use(leases, &it, &use) != NULL;)
+        len++;
+    if (len > 0 && (stats->uses = calloc(len, sizeof *stats->uses)) == NULL)
+        return ERR_NOMEM;
+    for (size_t it = 0;
+         len > 0 && (a = leases_next_use(leases, &it, &use)) != NULL;) {
+        struct image_use *u = stats->uses, *end = u + stats->uses_len;
+
+        while (u < end && (strcmp(u->name, a->name) != 0 ||
+                           strcmp(u->version, a->version) != 0))
+            u++;
+        stats->uses_len += u == end;
+        memcpy(u->name, a->name, sizeof u->name);
+        memcpy(u->version, a->version, sizeof u->version);
+        u->is_open |= use.kind == USE_OPEN;
+    }
+    return ERR_OK;
+}
+
 void stats_run(void *arg)
 {
     struct stats_job *stats = arg;
@@ -214,6 +241,8 @@ void stats_run(void *arg)
     limits_get_stats(transfers_limits(n->transfers), &stats->limits);
     docs_get_stats(n->docs, &stats->docs);
     copies_get_stats(daemon->copies, &stats->copies);
+    if (e == ERR_OK)
+        e = add_uses(daemon->leases, stats);
     boot_profiles_get_stats(daemon->profiles, &stats->profiles);
     nbd_get_stats(daemon->nbd, &stats->nbd);
     consensus_get_info(node_kv_consensus(daemon->kv), &stats->keys);
@@ -239,6 +268,7 @@ void stats_run(void *arg)
 void stats_release(void *arg)
 {
     free(((struct stats_job *)arg)->top);
+    free(((struct stats_job *)arg)->uses);
 }
 
 /* ---- http: the node -----------------------------------------------------*/

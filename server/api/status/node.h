@@ -23,6 +23,11 @@ struct peer_traffic {
     struct peer_quality quality;
 };
 
+struct image_use {
+    char name[IMAGE_NAME_SIZE], version[IMAGE_NAME_SIZE];
+    bool is_open;
+};
+
 struct stats_job {
     struct http_job job;
     /* ---- */
@@ -33,6 +38,8 @@ struct stats_job {
     struct relay_stats relay;
     struct docs_stats docs;
     struct copies_stats copies;
+    struct image_use *uses; /* of images on this node */
+    size_t uses_len;
     struct boot_profiles_stats profiles;
     struct nbd_stats nbd;
     struct consensus_info keys; /* without `servers` */

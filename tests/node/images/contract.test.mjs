@@ -118,6 +118,38 @@ test('images: disk and placement', async () => {
   await refused(404, 'image_not_found', 'deleteImagePlacement', nowhere);
 });
 
+test('images: handles, placement by usage, and old versions', async () => {
+  const { body: { hash } } = await expect(200, 'getImage', IMAGE);
+  const open = `${IMAGE}/open?hash=${hash}&client=one`;
+  await expect(204, 'openImage', open);
+  assert.deepEqual((await expect(200, 'getImage', IMAGE)).body.in_use.map((it) => [it.node, it.open]),
+    [[node.id, true]]);
+  await expect(204, 'closeImage', open);
+  await refused(404, 'image_not_found', 'openImage', `${IMAGE}/open?hash=${NOWHERE}&client=one`);
+  for (const id of ['openImage', 'closeImage']) {
+    await refused(400, 'invalid_hash', id, `${IMAGE}/open?client=one`);
+    for (const client of ['', '&client=', `&client=${'x'.repeat(65)}`])
+      await refused(400, 'invalid_request', id, `${IMAGE}/open?hash=${hash}${client}`);
+  }
+
+  const placement = `${IMAGE}/placement`;
+  const { body } = await expect(200, 'putImagePlacement', placement, { json: { replicas: 'auto' } });
+  assert.deepEqual([body.replicas, body.auto],
+    ['auto', { minimum: 2, unused_after_s: 604800, where: {}, spread: null }]);
+  for (const json of [{ replicas: 'auto', minimum: 0 }, { replicas: 'auto', unused_after_s: -1 },
+    { replicas: 2, minimum: 1 }])
+    await refused(400, 'invalid_request', 'putImagePlacement', placement, { json });
+  await refused(400, 'invalid_request', 'deleteImagePlacement', `${placement}?auto=x`);
+  await expect(204, 'deleteImagePlacement', `${placement}?auto=true`);
+  assert.equal((await expect(200, 'getImagePlacement', placement)).body.auto, null);
+
+  await expect(200, 'deleteOldImages', `${IMAGES}/debian?keep_last=1&dry_run=true`);
+  await refused(404, 'image_not_found', 'deleteOldImages', `${IMAGES}/debia?keep_last=1`);
+  for (const query of ['', 'keep_last=0', 'keep_last=-1', 'keep_last=1x', `keep_last=${2 ** 64 + 4096}`,
+    'keep_last=1&dry_run=x'])
+    await refused(400, 'invalid_request', 'deleteOldImages', `${IMAGES}/debian?${query}`);
+});
+
 test('images: the drain of a member', async () => {
   const drain = `/api/v1/cluster/members/${node.id}/drain`;
   const started = await expect(200, 'startDrain', drain);
