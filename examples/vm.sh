@@ -9,7 +9,6 @@
 # IMAGE     a name like debian:12.4
 # ADDRESS   of a disk that is not an image:
 #           http://127.0.0.1:8420/api/v1/blobs/HASH?fetch=peers&timeout=600
-#           or nbd+unix:///?socket=SOCKET, with the SOCKET of block_device.sh
 # FORMAT    of that disk, as qemu calls it: raw (also for ISO files) or qcow2
 # OVERLAY   local file for what is written; made if it does not exist
 # ARGUMENT  more arguments for qemu

@@ -1,17 +1,17 @@
 // The examples run as they are, against real nodes.
 import assert from 'node:assert/strict';
-import { execFile, spawn } from 'node:child_process';
-import { existsSync, writeFileSync } from 'node:fs';
+import { execFile } from 'node:child_process';
+import { writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 
-import { sha256, writeRandom } from '../lib/content.mjs';
+import { writeRandom } from '../lib/content.mjs';
 import { Firnd } from '../lib/firnd.mjs';
 import { expected, Guest, guestMissing, scatter } from '../lib/guest.mjs';
-import { guard, tempDir } from '../lib/scope.mjs';
-import { until } from '../lib/wait.mjs';
+import { startWithNbd } from '../lib/nbd.mjs';
+import { tempDir } from '../lib/scope.mjs';
 
 const root = fileURLToPath(new URL('../../../', import.meta.url));
 const example = (name) => join(root, 'examples', name);
@@ -104,7 +104,7 @@ test('vm.sh starts a machine whose disk is on another node',
 
 test('vm.sh starts a VM from an image by its name', { skip: guestMissing() }, async (t) => {
   const size = 4 << 20;
-  const node = await Firnd.start(t);
+  const node = await startWithNbd(t);
   const dir = tempDir(t);
   const disk = writeRandom(join(dir, 'disk'), size);
   await run(process.env.FIRN, ['images', 'add', 'vm:1', disk], at(node));
@@ -114,35 +114,21 @@ test('vm.sh starts a VM from an image by its name', { skip: guestMissing() }, as
   assert.deepEqual((await guest.ended).sums, expected(disk, reads));
 });
 
-test('vm_libvirt.sh prints what libvirt accepts', async (t) => {
-  const address = 'http://127.0.0.1:8420/api/v1/blobs/ab?fetch=peers&timeout=600';
-  const { stdout } = await run(example('vm_libvirt.sh'),
-    [address, 'raw', '/var/lib/o.qcow2']);
-  assert.match(stdout, /name='api\/v1\/blobs\/ab' query='fetch=peers&amp;timeout=600'/);
-  assert.match(stdout, /<host name='127.0.0.1' port='8420'\/>/);
-  const file = join(tempDir(t), 'vm.xml');
-  writeFileSync(file, stdout);
-  await run('virt-xml-validate', [file, 'domain']).catch((e) => {
-    if (e.code !== 'ENOENT') throw e;
-    t.skip('virt-xml-validate is not installed');
+for (const [protocol, address, ...patterns] of [
+  ['HTTP', 'http://127.0.0.1:8420/api/v1/blobs/ab?fetch=peers&timeout=600',
+    /name='api\/v1\/blobs\/ab' query='fetch=peers&amp;timeout=600'/, /<host name='127.0.0.1' port='8420'\/>/],
+  ['NBD', 'nbd+unix:///debian:12@ab?socket=/run/nbd.sock',
+    /protocol='nbd' name='debian:12@ab'/, /<host transport='unix' socket='\/run\/nbd.sock'\/>/],
+]) {
+  test(`vm_libvirt.sh prints what libvirt accepts, for ${protocol}`, async (t) => {
+    const { stdout } = await run(example('vm_libvirt.sh'),
+      [address, 'raw', '/var/lib/o.qcow2']);
+    for (const pattern of patterns) assert.match(stdout, pattern);
+    const file = join(tempDir(t), 'vm.xml');
+    writeFileSync(file, stdout);
+    await run('virt-xml-validate', [file, 'domain']).catch((e) => {
+      if (e.code !== 'ENOENT') throw e;
+      t.skip('virt-xml-validate is not installed');
+    });
   });
-});
-
-test('block_device.sh serves a disk that is on another node',
-  { skip: guestMissing() }, async (t) => {
-    const { dir, disk, address } = await imageElsewhere(t, 8 << 20);
-    const socket = join(dir, 'nbd');
-    const copy = join(dir, 'copy');
-    const server = guard(spawn(example('block_device.sh'), [address, socket],
-      { stdio: 'inherit' }));
-    t.after(() => server.kill());
-    await until('it listens', () => existsSync(socket));
-    const image = `nbd+unix:///?socket=${socket}`;
-    await run('qemu-img', ['convert', '-f', 'raw', '-O', 'raw', image, copy]);
-    assert.equal(await sha256(copy), await sha256(disk));
-
-    const reads = scatter({ size: 8 << 20, bytes: 1e6, piece: 65536, readers: 2 });
-    const guest = Guest.start(t, { reads,
-      command: [example('vm.sh'), image, 'raw', join(dir, 'overlay')] });
-    assert.deepEqual((await guest.ended).sums, expected(disk, reads));
-  });
+}

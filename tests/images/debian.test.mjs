@@ -1,0 +1,109 @@
+// Real Debian images boot to a login prompt on a host that lacks them. ./boot runs this file.
+// IMAGES is the folder of tests/bench/make-images.
+
+import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
+import { join } from 'node:path';
+import { test } from 'node:test';
+
+import { startService } from '../bench/client.mjs';
+import { createLan, publish } from '../bench/lan.mjs';
+import { MB } from '../bench/runs.mjs';
+import { tempDir } from '../node/lib/scope.mjs';
+import { until } from '../node/lib/wait.mjs';
+
+const BOOT_MS = 600_000;
+const fileOf = (version) => join(process.env.IMAGES, `v${version}.raw`);
+
+/** Each function creates the qcow2 file `overlay`, which reads debian:VERSION from `host`. */
+const OVERLAYS = {
+  nbd: (t, host, version, overlay) => host.firn('images', 'overlay', '--nbd', `debian:${version}`, overlay),
+};
+
+/** Starts a source and `count` hosts. Their speed limit keeps the disk incomplete during the boot. */
+async function startSite(t, count) {
+  const services = [];
+  for (const ns of await createLan(t, 1 + count)) {
+    const args = [`--nbd.listen=unix:${join(tempDir(t), 'nbd.sock')}`];
+    services.push({ ns, ...await startService(t, { ns, cluster: 'boot', args }) });
+  }
+  for (const { node } of services.slice(1)) {
+    await node.connect(services[0].node.peerInNetwork);
+    await until('the nodes are linked', () => node.isLinkedTo(services[0].node.id));
+  }
+  return services;
+}
+
+const limit = (host, rate) => host.node.api('PATCH', '/limits', { json: { download_bytes_per_s: rate } });
+const stateOf = async (host, version) => (await host.node.api('GET', `/images/debian/${version}`)).state;
+
+/** The images have no boot loader, so qemu gets the kernel from the source file. */
+async function startVm(t, way, host, version) {
+  const [overlay, kernel, initrd] = ['overlay', 'vmlinuz', 'initrd.img'].map((name) => join(tempDir(t), name));
+  const debugfs = (command) => String(execFileSync('debugfs', ['-R', command, fileOf(version)], { stdio: 'pipe' }));
+  const [, release] = debugfs('ls /boot').match(/vmlinuz-(\S+)/);
+  debugfs(`dump /boot/vmlinuz-${release} ${kernel}`);
+  debugfs(`dump /boot/initrd.img-${release} ${initrd}`);
+  await OVERLAYS[way](t, host, version, overlay);
+  const qemu = host.ns.spawn('qemu-system-x86_64', ['-accel', 'tcg', '-m', '512', '-nodefaults', '-no-reboot',
+    '-display', 'none', '-serial', 'stdio', '-kernel', kernel, '-initrd', initrd,
+    '-append', 'console=ttyS0 root=/dev/vda rw panic=-1',
+    '-drive', `file=${overlay},format=qcow2,if=virtio`], { stdio: ['ignore', 'pipe', 'pipe'] });
+  t.after(() => qemu.kill('SIGKILL'));
+  const start = performance.now();
+  let output = '';
+  for (const stream of [qemu.stdout, qemu.stderr]) stream.on('data', (d) => { output += d; });
+  /** Returns the seconds since the start. */
+  return async function untilPrinted(pattern) {
+    await until(`the guest prints ${pattern}`, () => {
+      assert.doesNotMatch(output, /I\/O error|EXT4-fs error/);
+      assert.equal(qemu.exitCode, null, output);
+      return pattern.test(output);
+    }, BOOT_MS);
+    return ((performance.now() - start) / 1000).toFixed(1);
+  };
+}
+
+for (const way of Object.keys(OVERLAYS)) {
+  test(`${way}: v1 boots on an empty node that is killed meanwhile`, async (t) => {
+    const [source, host] = await startSite(t, 1);
+    await publish([source, host], 'debian:1', fileOf(1));
+    await limit(host, MB);
+    const untilPrinted = await startVm(t, way, host, 1);
+    for (const moment of [/EXT4-fs \(vda\): mounted/, /Journal Service/]) {
+      const seconds = await untilPrinted(moment);
+      t.diagnostic(`killed after ${seconds} s; the disk was ${await stateOf(host, 1)}`);
+      await host.node.kill9();
+      await host.node.restart({ samePort: true });
+      await limit(host, MB);
+    }
+    const seconds = await untilPrinted(/login: /);
+    t.diagnostic(`login prompt after ${seconds} s and ${(await host.ns.carried() / MB).toFixed(1)} MB`);
+  });
+
+  test(`${way}: v2 boots on a node that has v1, for no more than its transfer costs`, async (t) => {
+    const services = await startSite(t, 2);
+    const [, other, host] = services;
+    await publish(services, 'debian:1', fileOf(1));
+    for (const s of [other, host]) await s.firn('images', 'pin', 'debian:1');
+    for (const s of [other, host]) await until('v1 is complete', async () => await stateOf(s, 1) === 'complete', BOOT_MS);
+    await publish(services, 'debian:2', fileOf(2));
+    const complete = (s) => until('v2 is complete', async () => await stateOf(s, 2) === 'complete', BOOT_MS);
+    const received = (s) => s.node.metric('firn_transfer_wire_bytes_total');
+    const [otherBefore, before] = [await received(other), await received(host)];
+    await other.firn('images', 'pin', 'debian:2');
+    await complete(other);
+    const cost = await received(other) - otherBefore;
+    await other.node.stop();
+
+    await limit(host, MB / 4);
+    const seconds = await (await startVm(t, way, host, 2))(/login: /);
+    const fetched = await received(host) - before;
+    await limit(host, 0);
+    await complete(host);
+    const mb = (bytes) => `${(bytes / MB).toFixed(2)} MB`;
+    t.diagnostic(`login prompt after ${seconds} s and ${mb(fetched)}; complete after ` +
+      `${mb(await received(host) - before)}; a transfer without a VM costs ${mb(cost)}`);
+    assert.ok(fetched <= cost);
+  });
+}
