@@ -10,7 +10,7 @@ import { allocatedBytes, inside } from './runs.mjs';
 
 const execute = promisify(execFile);
 
-/** Starts a node with a Unix socket. The options are those of Firnd.start(). `firn(...args)` runs
+/** Starts a node with a Unix `socket`. The options are those of Firnd.start(). `firn(...args)` runs
  * the client beside the node, in the folder `cwd`, and returns { seconds, out }. `stored()` returns
  * the bytes by which the data directory has grown. */
 export async function startService(scope, { args = [], ns, cwd, ...options } = {}) {
@@ -21,6 +21,7 @@ export async function startService(scope, { args = [], ns, cwd, ...options } = {
   const empty = allocatedBytes(node.dir);
   return {
     node,
+    socket,
     stored: () => allocatedBytes(node.dir) - empty,
     async firn(...words) {
       const [file, ...rest] = inside(ns, process.env.FIRN, `--url=${node.http}`, ...words);
