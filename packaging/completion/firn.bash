@@ -45,6 +45,7 @@ _firn()
         images\ pin) kind=images; options=" --url --node --json --quiet --verbose --help " ;;
         images\ unpin) kind=images; options=" --url --node --json --quiet --verbose --help " ;;
         images\ rm) kind=images; options=" --hash --url --node --json --quiet --verbose --help " ;;
+        mount) kind=files; options=" --owner --group --allow-other --timeout --url --node --json --quiet --verbose --help " ;;
         transfers) kind=nothing; options=" --url --node --json --quiet --verbose --help " ;;
         watch) kind=transfers; options=" --url --node --json --quiet --verbose --help " ;;
         cancel) kind=transfers; options=" --url --node --json --quiet --verbose --help " ;;
@@ -161,6 +162,9 @@ _firn()
         images\ prefetch:--priority) kind=nothing ;;
         images\ prefetch:--deadline) kind=nothing ;;
         images\ rm:--hash) kind=nothing ;;
+        mount:--owner) kind=nothing ;;
+        mount:--group) kind=nothing ;;
+        mount:--timeout) kind=nothing ;;
         limits:--upload) kind=nothing ;;
         limits:--download) kind=nothing ;;
         limits:--priority) kind=nothing ;;
@@ -237,7 +241,7 @@ _firn()
         files)
             compopt -o filenames 2> /dev/null
             mapfile -t COMPREPLY < <(compgen -f -- "$cur") ;;
-        commands) line='send get add ls rm tag tags untag ticket verify providers prune images transfers watch cancel pause resume priority limits schedule status peers peer connect disconnect ban unban ping discovery topology docs kv config cluster access login logout passwd user token node version nodes doctor diag logs events audit backup demo help completion'
+        commands) line='send get add ls rm tag tags untag ticket verify providers prune images mount transfers watch cancel pause resume priority limits schedule status peers peer connect disconnect ban unban ping discovery topology docs kv config cluster access login logout passwd user token node version nodes doctor diag logs events audit backup demo help completion'
             mapfile -t COMPREPLY < <(compgen -W "$line" -- "$cur") ;;
         shells)
             mapfile -t COMPREPLY < <(compgen -W 'bash zsh fish' -- "$cur") ;;
