@@ -1,0 +1,531 @@
+/* The main thread of a read opens the spool, starts the download thread, and unpacks what
+ * that thread appends. The end of the spool is visible to it only after the download has been
+ * verified. Whichever thread fails first stops the other.
+ *
+ * The speed limits belong to the loop. After each piece, the download thread reports its
+ * bytes by mail, and waits until the loop has counted them. */
+#include "server/origin/origin.h"
+
+#include <assert.h>
+#include <errno.h>
+#include <libgen.h>
+#include <limits.h>
+#include <pthread.h>
+#include <stdatomic.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/holes.h"
+#include "base/loop.h"
+#include "base/mailbox.h"
+#include "base/text.h"
+#include "limits/limits.h"
+#include "server/origin/download.h"
+#include "server/origin/request.h"
+#include "server/origin/spool.h"
+#include "server/origin/url.h"
+#include "store/store.h"
+#include "unpack/convert.h"
+#include "unpack/unpack.h"
+
+#define PIECE_MAX ((size_t)1 << 20)   /* bytes between checks of limits and space */
+#define WAKE_BYTES ((size_t)256 << 10) /* that the main thread waits for */
+#define ADD_STEP (UINT64_C(64) << 20) /* bytes of a raw image between checks for a stop */
+
+static_assert(ORIGIN_URL_SIZE == URL_SIZE, "a redacted URL fits");
+static_assert(ORIGIN_ETAG_SIZE == SPOOL_HEADER_SIZE, "an ETag fits");
+
+struct origin {
+    struct origin_config cfg; /* its strings are those below */
+    char *allowed_hosts, *spool_path;
+    struct url url, sums;
+    pthread_t thread;
+    atomic_bool must_stop;
+
+    /* The loop: */
+    struct mailbox *mailbox;
+    struct mail piece_mail, end_mail;
+    struct defer end;
+    struct limit_flow flow;
+    bool is_stopped, is_closing;
+
+    /* The main thread, and the loop after `end_mail`: */
+    struct origin_result result;
+    enum err err;
+    struct errmsg em;
+    int image_fd; /* the input of the conversion; -1 */
+
+    /* The download thread, and the main thread after it has ended: */
+    struct spool spool;
+    enum err download_err;
+    struct errmsg download_em;
+    size_t uncounted; /* bytes received since the last piece */
+
+    pthread_mutex_t lock; /* of all fields below */
+    pthread_cond_t changed;
+    struct origin_progress progress;
+    bool is_verified;
+    size_t reported;   /* bytes that wait to be counted by the loop */
+    size_t piece_size; /* bytes that may be received before the next report */
+    struct addr remote;
+};
+
+static void stop_threads(struct origin *o)
+{
+    pthread_mutex_lock(&o->lock);
+    atomic_store(&o->must_stop, true);
+    pthread_cond_broadcast(&o->changed);
+    pthread_mutex_unlock(&o->lock);
+}
+
+static enum err check_stop(const struct origin *o)
+{
+    return atomic_load(&o->must_stop) ? ERR_CANCELLED : ERR_OK;
+}
+
+/* The store does not know the spool and the temporary files, but they must leave the same
+ * space free as blobs. A promise makes the store evict cached files. */
+static enum err check_space(void *arg)
+{
+    struct origin *o = arg;
+    struct store *store = o->cfg.store;
+
+    if (store_has_room(store, 1))
+        return check_stop(o);
+    if (store_room(store) == 0)
+        return ERR_NO_SPACE;
+    store_promise(store, PIECE_MAX);
+    store_promise(store, -(int64_t)PIECE_MAX);
+    return check_stop(o);
+}
+
+/* ---- the download thread ------------------------------------------------------*/
+
+static enum err on_received(void *arg, size_t len, const struct addr *from)
+{
+    struct origin *o = arg;
+    struct origin_progress *p = &o->progress;
+    bool ends_piece;
+
+    o->uncounted += len;
+    pthread_mutex_lock(&o->lock);
+    p->received_bytes += len;
+    p->total_bytes = o->spool.total;
+    p->spooled_bytes = o->spool.len;
+    if (p->spooled_bytes - p->consumed_bytes >= WAKE_BYTES)
+        pthread_cond_broadcast(&o->changed);
+    ends_piece = o->uncounted >= o->piece_size;
+    if (ends_piece && check_stop(o) == ERR_OK) {
+        o->reported = o->uncounted;
+        o->uncounted = 0;
+        o->remote = *from;
+        mailbox_post(o->mailbox, &o->piece_mail);
+        while (o->reported > 0 && check_stop(o) == ERR_OK)
+            pthread_cond_wait(&o->changed, &o->lock);
+    }
+    pthread_mutex_unlock(&o->lock);
+    return ends_piece ? check_space(o) : check_stop(o);
+}
+
+static struct download_config configure_download(struct origin *o)
+{
+    return (struct download_config){.url = &o->url,
+                                    .policy = &o->cfg.policy,
+                                    .must_stop = &o->must_stop,
+                                    .spool = &o->spool,
+                                    .expected = o->cfg.checksum,
+                                    .max_bytes = o->cfg.max_bytes,
+                                    .on_received = on_received,
+                                    .arg = o};
+}
+
+static void *run_download(void *arg)
+{
+    struct origin *o = arg;
+    struct download_config cfg = configure_download(o);
+
+    o->download_err = download_run(&cfg, &o->result.checksum, &o->download_em);
+    if (o->download_err != ERR_OK) {
+        stop_threads(o);
+        return NULL;
+    }
+    pthread_mutex_lock(&o->lock);
+    o->is_verified = true;
+    o->progress.total_bytes = o->spool.len;
+    o->progress.phase = ORIGIN_UNPACKING;
+    pthread_cond_broadcast(&o->changed);
+    pthread_mutex_unlock(&o->lock);
+    return NULL;
+}
+
+/* ---- the main thread ------------------------------------------------------------*/
+
+static enum err read_spooled(void *arg, void *out, size_t max, size_t *got)
+{
+    struct origin *o = arg;
+    struct origin_progress *p = &o->progress;
+    uint64_t at, left;
+
+    pthread_mutex_lock(&o->lock);
+    at = p->consumed_bytes;
+    while (p->spooled_bytes - at < WAKE_BYTES && !o->is_verified &&
+           check_stop(o) == ERR_OK)
+        pthread_cond_wait(&o->changed, &o->lock);
+    left = p->spooled_bytes - at;
+    *got = left < max ? (size_t)left : max;
+    p->consumed_bytes += *got;
+    pthread_mutex_unlock(&o->lock);
+    return check_stop(o) == ERR_OK ? spool_read(&o->spool, at, out, *got)
+                                   : ERR_CANCELLED;
+}
+
+static enum err write_unpacked(void *arg, const void *bytes, size_t len,
+                               uint64_t offset)
+{
+    struct origin *o = arg;
+    enum err e = o->image_fd >= 0 ? check_space(o) : check_stop(o);
+
+    if (e != ERR_OK)
+        return e;
+    return o->image_fd >= 0 ? holes_write_at(o->image_fd, bytes, len, offset)
+                            : store_add_write(o->result.add, bytes, len);
+}
+
+/* Download and unpack at the same time. */
+static enum err unpack_download(struct origin *o)
+{
+    struct unpack_config cfg = {.read = read_spooled,
+                                .write = write_unpacked,
+                                .arg = o,
+                                .copies = !o->cfg.unpacks && !o->cfg.converts,
+                                .max_bytes = o->cfg.max_bytes};
+    struct unpack_result unpacked = {0};
+    pthread_t download;
+    enum err e;
+
+    pthread_mutex_lock(&o->lock);
+    o->progress.total_bytes = o->spool.total;
+    o->progress.spooled_bytes = o->spool.len;
+    pthread_mutex_unlock(&o->lock);
+    if (pthread_create(&download, NULL, run_download, o) != 0)
+        return ERR_LIMIT;
+    e = unpack_run(&cfg, &unpacked, &o->em);
+    if (e != ERR_OK)
+        stop_threads(o);
+    pthread_join(download, NULL);
+    if (o->download_err != ERR_OK && o->download_err != ERR_CANCELLED) {
+        o->em = o->download_em;
+        return o->download_err;
+    }
+    o->result.compression = unpacked.compression;
+    o->result.size = unpacked.size;
+    return e;
+}
+
+static enum err open_temp(const struct origin *o, int *fd)
+{
+    char path[PATH_MAX];
+
+    snprintf(path, sizeof path, "%s", o->spool_path);
+    return unpack_open_temp(dirname(path), fd);
+}
+
+/* The file is freed step by step, so that the disk never holds the image twice. */
+static enum err add_raw(struct origin *o, int fd)
+{
+    enum err e = ERR_OK;
+    struct stat st;
+
+    if (fstat(fd, &st) != 0)
+        return err_from_errno(errno);
+    o->result.size = (uint64_t)st.st_size;
+    for (uint64_t at = 0; at < o->result.size && e == ERR_OK; at += ADD_STEP) {
+        uint64_t left = o->result.size - at;
+
+        e = check_stop(o);
+        if (e == ERR_OK)
+            e = store_add_read(o->result.add, fd, at,
+                               left < ADD_STEP ? left : ADD_STEP);
+        (void)holes_punch(fd, at, at + ADD_STEP);
+    }
+    return e;
+}
+
+static enum err convert_image(struct origin *o)
+{
+    struct convert_config cfg = {.in = o->image_fd,
+                                 .out = -1,
+                                 .max_bytes = o->cfg.max_bytes,
+                                 .poll = check_space,
+                                 .arg = o};
+    enum err e = open_temp(o, &cfg.out);
+
+    pthread_mutex_lock(&o->lock);
+    o->progress.phase = ORIGIN_CONVERTING;
+    pthread_mutex_unlock(&o->lock);
+    if (e == ERR_OK && ftruncate(cfg.in, (off_t)o->result.size) != 0)
+        e = err_from_errno(errno);
+    if (e == ERR_OK)
+        e = convert_to_raw(&cfg, &o->result.converted_from, &o->em);
+    if (e == ERR_OK && o->result.converted_from != NULL) {
+        close(o->image_fd);
+        o->image_fd = cfg.out;
+    } else if (cfg.out >= 0) {
+        close(cfg.out);
+    }
+    return e == ERR_OK ? add_raw(o, o->image_fd) : e;
+}
+
+static enum err read_file(struct origin *o)
+{
+    enum err e = spool_open(&o->spool, o->spool_path);
+
+    if (e == ERR_OK && o->cfg.converts)
+        e = convert_check_installed(&o->em);
+    if (e == ERR_OK && o->cfg.converts)
+        e = open_temp(o, &o->image_fd);
+    if (e == ERR_OK)
+        e = store_add_begin(o->cfg.store, &o->result.add);
+    if (e == ERR_OK)
+        e = unpack_download(o);
+    if (e == ERR_OK && o->cfg.converts)
+        e = convert_image(o);
+    o->result.downloaded_bytes = o->spool.len;
+    memcpy(o->result.etag, o->spool.etag, sizeof o->result.etag);
+    return e;
+}
+
+static void *run_read(void *arg)
+{
+    struct origin *o = arg;
+
+    o->err = read_file(o);
+    if (o->image_fd >= 0)
+        close(o->image_fd);
+    if (o->err != ERR_OK) {
+        store_add_abort(o->result.add);
+        o->result.add = NULL;
+    }
+    if (o->err == ERR_CANCELLED || o->err == ERR_UNREACHABLE) {
+        /* After a failure, the previous state remains valid. */
+        (void)!spool_save(&o->spool);
+    } else if (o->err != ERR_OK) {
+        spool_remove(o->spool_path);
+    }
+    spool_close(&o->spool);
+    mailbox_post(o->mailbox, &o->end_mail);
+    return NULL;
+}
+
+static void *run_resolve(void *arg)
+{
+    struct origin *o = arg;
+    struct download_config cfg = configure_download(o);
+
+    o->err = download_checksum(&cfg, &o->sums, &o->result.checksum, &o->em);
+    mailbox_post(o->mailbox, &o->end_mail);
+    return NULL;
+}
+
+/* ---- the loop ---------------------------------------------------------------------*/
+
+/* All origins share the limit of one peer. Without memory for the flow, this piece is not
+ * limited. */
+static void count_piece(void *arg)
+{
+    static const struct node_id any_origin;
+    struct origin *o = arg;
+
+    pthread_mutex_lock(&o->lock);
+    if (o->cfg.limits != NULL && o->flow.limits == NULL)
+        (void)!limit_flow_open(o->cfg.limits, &o->flow, LIMIT_DOWN, &any_origin,
+                               &o->remote, o->cfg.limit, count_piece, o);
+    if (o->reported > 0 && limit_take(&o->flow, o->reported)) {
+        size_t size = limit_piece(&o->flow);
+
+        o->piece_size = size < PIECE_MAX ? size : PIECE_MAX;
+        o->reported = 0;
+        pthread_cond_broadcast(&o->changed);
+    }
+    pthread_mutex_unlock(&o->lock);
+}
+
+static void free_origin(struct origin *o)
+{
+    limit_flow_close(&o->flow);
+    loop_defer_cancel(&o->end);
+    mailbox_free(o->mailbox);
+    pthread_cond_destroy(&o->changed);
+    pthread_mutex_destroy(&o->lock);
+    free(o->allowed_hosts);
+    free(o->spool_path);
+    free(o);
+}
+
+static void explain_failure(struct origin *o)
+{
+    if (o->err == ERR_CANCELLED)
+        err_set(&o->em, "the import was stopped");
+    else if (o->err == ERR_NO_SPACE)
+        err_set(&o->em, "the node has no space for the file, on its disk or "
+                        "within its quota");
+    else if (o->err == ERR_TOO_LARGE && *o->em.text == '\0')
+        err_set(&o->em, "the file is larger than blobs.max_size");
+    else if (*o->em.text == '\0')
+        err_set(&o->em, "the node cannot store the file: %s", err_text(o->err));
+}
+
+static void finish_read(struct defer *d)
+{
+    struct origin *o = container_of(d, struct origin, end);
+
+    pthread_join(o->thread, NULL);
+    /* The callback may free the transfer's limit. */
+    limit_flow_close(&o->flow);
+    if (o->err == ERR_OK && o->is_stopped) {
+        store_add_abort(o->result.add);
+        o->err = ERR_CANCELLED;
+    }
+    if (o->err == ERR_OK) {
+        o->cfg.done(ERR_OK, &o->result, "", o->cfg.arg);
+    } else {
+        explain_failure(o);
+        o->cfg.done(o->err, NULL, o->em.text, o->cfg.arg);
+    }
+    free_origin(o);
+}
+
+/* The end is deferred, because a mailbox cannot be freed from its callback. */
+static void on_mail(struct mail *m, void *arg)
+{
+    struct origin *o = arg;
+
+    if (o->is_closing)
+        return;
+    if (m == &o->piece_mail)
+        count_piece(o);
+    else
+        loop_defer(o->cfg.loop, &o->end);
+}
+
+static enum err parse_checked(const char *text,
+                              const struct host_policy *policy, struct url *out,
+                              struct errmsg *em)
+{
+    enum err e = url_parse(text, NULL, out, em);
+
+    if (e == ERR_OK && policy != NULL)
+        e = request_check_host(policy, out, NULL, em);
+    return e;
+}
+
+static bool copy_string(const char *text, char **out)
+{
+    *out = text != NULL ? strdup(text) : NULL;
+    return text == NULL || *out != NULL;
+}
+
+static enum err start_thread(const struct origin_config *cfg,
+                             const char *sums_url, struct origin **out,
+                             struct errmsg *em)
+{
+    struct origin *o = calloc(1, sizeof *o);
+    enum err e;
+
+    if (o == NULL)
+        return ERR_NOMEM;
+    o->cfg = *cfg;
+    o->image_fd = -1;
+    o->end.fn = finish_read;
+    pthread_mutex_init(&o->lock, NULL);
+    pthread_cond_init(&o->changed, NULL);
+    e = parse_checked(cfg->url, &cfg->policy, &o->url, em);
+    if (e == ERR_OK && sums_url != NULL)
+        e = parse_checked(sums_url, &cfg->policy, &o->sums, em);
+    if (e == ERR_OK &&
+        (!copy_string(cfg->policy.allowed_hosts, &o->allowed_hosts) ||
+         !copy_string(cfg->spool, &o->spool_path)))
+        e = ERR_NOMEM;
+    o->cfg.policy.allowed_hosts = o->allowed_hosts;
+    o->cfg.url = o->url.text;
+    o->cfg.spool = o->spool_path;
+    if (e == ERR_OK)
+        e = mailbox_new_loop(cfg->loop, on_mail, o, &o->mailbox);
+    if (e == ERR_OK &&
+        pthread_create(&o->thread, NULL,
+                       sums_url != NULL ? run_resolve : run_read, o) != 0)
+        e = ERR_LIMIT;
+    if (e != ERR_OK) {
+        free_origin(o);
+        return e;
+    }
+    pthread_setname_np(o->thread, "firn-import");
+    *out = o;
+    return ERR_OK;
+}
+
+enum err origin_start(const struct origin_config *cfg, struct origin **out,
+                      struct errmsg *em)
+{
+    assert(cfg->store != NULL && cfg->spool != NULL && cfg->max_bytes > 0);
+    return start_thread(cfg, NULL, out, em);
+}
+
+enum err origin_resolve(const struct origin_config *cfg, const char *sums_url,
+                        struct origin **out, struct errmsg *em)
+{
+    assert(sums_url != NULL);
+    return start_thread(cfg, sums_url, out, em);
+}
+
+void origin_get_progress(const struct origin *o, struct origin_progress *out)
+{
+    pthread_mutex_t *lock = (pthread_mutex_t *)&o->lock;
+
+    pthread_mutex_lock(lock);
+    *out = o->progress;
+    pthread_mutex_unlock(lock);
+}
+
+void origin_stop(struct origin *o)
+{
+    o->is_stopped = true;
+    stop_threads(o);
+}
+
+void origin_close(struct origin *o)
+{
+    if (o == NULL)
+        return;
+    stop_threads(o);
+    pthread_join(o->thread, NULL);
+    o->is_closing = true;
+    (void)mailbox_drain(o->mailbox);
+    store_add_abort(o->result.add);
+    free_origin(o);
+}
+
+void origin_remove_spool(const char *spool)
+{
+    spool_remove(spool);
+}
+
+enum err origin_check_url(const char *url, const struct host_policy *policy,
+                          struct origin_url *out, struct errmsg *em)
+{
+    struct url *u = malloc(sizeof *u);
+    enum err e = u != NULL ? parse_checked(url, policy, u, em) : ERR_NOMEM;
+
+    if (e == ERR_OK && out != NULL) {
+        const char *slash = strrchr(u->path, '/');
+        const char *name = slash != NULL ? slash + 1 : u->path;
+
+        memcpy(out->redacted, u->redacted, sizeof out->redacted);
+        utf8_copy_text(out->name, sizeof out->name, name, strlen(name));
+    }
+    free(u);
+    return e;
+}

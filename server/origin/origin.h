@@ -1,0 +1,135 @@
+/* Reads one URL into the store.
+ *
+ *     download thread:  origin --> checksum --> spool
+ *     unpack thread:    spool --> decoder [--> qemu-img] --> an add of the store
+ *
+ * The spool keeps the bytes as they were downloaded, so that a later read of the same URL
+ * continues where this one stopped. A dropped connection is resumed without the caller.
+ * No message or result contains the credentials or the query of a URL.
+ *
+ * Thread: the loop, for every function and callback that is not marked [any]. */
+#pragma once
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "base/err.h"
+#include "server/origin/checksum.h"
+#include "server/origin/host_rule.h"
+
+struct limit_own;
+struct limits;
+struct loop;
+struct origin;
+struct store;
+struct store_add;
+
+#define ORIGIN_URL_SIZE 8192 /* bytes of the longest URL, with its NUL */
+#define ORIGIN_ETAG_SIZE 256
+#define ORIGIN_NAME_SIZE 256
+
+struct origin_url {
+    char redacted[ORIGIN_URL_SIZE]; /* without credentials, query and fragment */
+    char name[ORIGIN_NAME_SIZE]; /* the last part of the path, decoded; may be "" */
+};
+
+/* [any] Check a URL as far as that is possible without the network. `policy` and `out` may
+ * be NULL.
+ *   ERR_INVALID  it is not an http or https URL
+ *   ERR_ACCESS   the policy refuses its host */
+ERR_RESULT enum err origin_check_url(const char *url,
+                                     const struct host_policy *policy,
+                                     struct origin_url *out, struct errmsg *em);
+
+struct origin_result {
+    /* All content, verified but not yet finished. The callee must pass it to
+     * store_add_finish() or store_add_abort(). NULL after origin_resolve(). */
+    struct store_add *add;
+    /* Of the bytes as downloaded: the expected checksum, or else their SHA-256. */
+    struct checksum checksum;
+    char etag[ORIGIN_ETAG_SIZE]; /* printable ASCII; "": none */
+    const char *compression; /* "gzip", "xz", "zstd", "bzip2"; NULL: not unpacked */
+    const char *converted_from; /* "qcow2", "vmdk", "vhdx"; NULL: not converted */
+    uint64_t downloaded_bytes;  /* the size of the file at the origin */
+    uint64_t size;              /* of the content of `add` */
+};
+
+/* Runs once, never inside another function of this header. `result` is NULL after an error,
+ * and `message` is then a sentence for the user. Both are borrowed for the call, and the
+ * read is freed when the callback returns.
+ *   ERR_CANCELLED    origin_stop() was called; the spool stays
+ *   ERR_UNREACHABLE  the origin does not respond, or fails with 5xx; the spool stays
+ * All other errors remove the spool:
+ *   ERR_ACCESS       the policy refuses a host or a redirect
+ *   ERR_NOT_FOUND    404 or 410, or the sums file does not list the file
+ *   ERR_REFUSED      another status, too many redirects, or an invalid certificate
+ *   ERR_MISMATCH     the checksum is wrong
+ *   ERR_CONFLICT     the file changed at the origin during the download
+ *   ERR_TRUNCATED    the response or the compressed stream ends early
+ *   ERR_PARSE        an HTML page, a damaged stream, an invalid sums file
+ *   ERR_INVALID      the image cannot be converted
+ *   ERR_UNSUPPORTED  qemu-img is not installed
+ *   ERR_TOO_LARGE, ERR_NO_SPACE, ERR_IO, ERR_NOMEM */
+typedef void origin_done_fn(enum err e, const struct origin_result *result,
+                            const char *message, void *arg);
+
+/* Strings are copied. Other pointers are borrowed until the read has ended. */
+struct origin_config {
+    struct loop *loop;
+    const char *url;
+    struct host_policy policy;
+    origin_done_fn *done;
+    void *arg;
+
+    /* Only for origin_start(): */
+    struct store *store;
+    struct checksum checksum; /* of the bytes as downloaded; may be none */
+    /* A file in an existing folder on the disk of the store, which is always used for the
+     * same URL. The files SPOOL.state and SPOOL.state.new belong to it. */
+    const char *spool;
+    bool unpacks;       /* decompress if the magic bytes are known */
+    bool converts;      /* to a raw image; this implies `unpacks` */
+    uint64_t max_bytes; /* of the download and of the result; not 0 */
+    struct limits *limits;   /* the node's speed limits; may be NULL */
+    struct limit_own *limit; /* the transfer's priority and rate; may be NULL */
+};
+
+/* Start a read. After an error `done` does not run.
+ *   errors of origin_check_url(), ERR_NOMEM, ERR_LIMIT */
+ERR_RESULT enum err origin_start(const struct origin_config *cfg,
+                                 struct origin **out, struct errmsg *em);
+
+/* Only look up the checksum of `cfg->url` in the sums file at `sums_url`. The result has
+ * nothing but `checksum`. Errors as of origin_start(). */
+ERR_RESULT enum err origin_resolve(const struct origin_config *cfg,
+                                   const char *sums_url, struct origin **out,
+                                   struct errmsg *em);
+
+enum origin_phase {
+    ORIGIN_DOWNLOADING, /* and unpacking */
+    ORIGIN_UNPACKING,   /* the download is complete */
+    ORIGIN_CONVERTING
+};
+
+struct origin_progress {
+    enum origin_phase phase;
+    uint64_t total_bytes;    /* at the origin; 0: not known */
+    uint64_t spooled_bytes;  /* of them downloaded, also by earlier reads */
+    uint64_t consumed_bytes; /* of them unpacked */
+    uint64_t received_bytes; /* from the network, by this read */
+};
+
+/* Cheap. There is no notification: poll it. */
+void origin_get_progress(const struct origin *o, struct origin_progress *out);
+
+/* Pause or cancel: `done` runs soon, with ERR_CANCELLED unless the read had failed. To
+ * continue, start another read with the same spool after that. */
+void origin_stop(struct origin *o);
+
+/* For shutdown: stop, wait for the threads, and free the read. `done` does not run, and the
+ * spool stays. Not from within `done`. May be NULL. */
+void origin_close(struct origin *o);
+
+/* [any that may block] Remove a spool that no read uses. A successful read leaves its
+ * spool, so that a crash before the result is recorded costs no download. */
+void origin_remove_spool(const char *spool);

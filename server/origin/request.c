@@ -1,0 +1,395 @@
+#include "server/origin/request.h"
+
+#include <curl/curl.h>
+#include <errno.h>
+#include <ifaddrs.h>
+#include <inttypes.h>
+#include <netdb.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/clock.h"
+#include "base/proxy_env.h"
+#include "server/origin/url.h"
+
+#define REDIRECTS_MAX 10
+#define CONNECT_MS 20000
+#define STALL_MS 60000 /* without a byte of the body */
+#define POLL_MS 100    /* interval between checks of `must_stop` */
+#define RECEIVE_BYTES (256L << 10)
+
+/* ---- the rule for hosts -----------------------------------------------------*/
+
+enum err request_check_host(const struct host_policy *policy,
+                            const struct url *url, const struct addr *addr,
+                            struct errmsg *em)
+{
+    struct host_target target = {url->host, url->port, addr};
+    struct ifaddrs *all;
+    struct addr *own;
+    size_t len = 1;
+    enum err e = ERR_NOMEM;
+
+    if (getifaddrs(&all) != 0) {
+        err_set(em, "the addresses of this node cannot be listed: %s",
+                strerror(errno));
+        return ERR_IO;
+    }
+    for (const struct ifaddrs *i = all; i != NULL; i = i->ifa_next)
+        len++;
+    target.own = own = calloc(len, sizeof *own);
+    for (const struct ifaddrs *i = all; i != NULL && own != NULL;
+         i = i->ifa_next) {
+        if (i->ifa_addr != NULL &&
+            addr_from_sockaddr(i->ifa_addr, &own[target.own_len]) == ERR_OK)
+            target.own_len++;
+    }
+    if (own != NULL)
+        e = host_rule_check(policy, &target, em);
+    free(own);
+    freeifaddrs(all);
+    return e;
+}
+
+/* The proxy may choose any address of the host, so all must be permitted. */
+static enum err check_for_proxy(const struct host_policy *policy,
+                                const struct url *url, struct errmsg *em)
+{
+    struct addrinfo hints = {.ai_socktype = SOCK_STREAM}, *all;
+    char name[sizeof url->host];
+    enum err e = ERR_OK;
+
+    /* getaddrinfo() would not take "127.1." for an address, but a proxy may. */
+    memcpy(name, url->host, sizeof name);
+    if (name[strlen(name) - 1] == '.')
+        name[strlen(name) - 1] = '\0';
+    if (getaddrinfo(name, NULL, &hints, &all) != 0)
+        return ERR_OK;
+    for (const struct addrinfo *i = all; i != NULL && e == ERR_OK;
+         i = i->ai_next) {
+        struct addr addr;
+
+        if (addr_from_sockaddr(i->ai_addr, &addr) == ERR_OK)
+            e = request_check_host(policy, url, &addr, em);
+    }
+    freeaddrinfo(all);
+    return e;
+}
+
+/* libcurl does not report in advance whether it will use a proxy, so the choice is made here.
+ * Returns the name of the variable, or NULL. */
+static const char *choose_proxy(const struct url *url)
+{
+    const char *no_proxy = getenv("no_proxy");
+
+    if (no_proxy == NULL || *no_proxy == '\0')
+        no_proxy = getenv("NO_PROXY");
+    return host_bypasses_proxy(no_proxy, url->host)
+               ? NULL
+               : proxy_env_variable(url->is_https);
+}
+
+/* ---- one exchange -------------------------------------------------------------*/
+
+struct request_hop {
+    const struct origin_request *request;
+    const struct url *url;
+    struct url *next; /* filled by a redirect */
+    struct errmsg *em;
+    CURL *curl;
+    const char *proxy; /* the name of its variable; NULL: none */
+    struct addr remote;
+    enum err refusal;   /* of the latest address that the rule refused */
+    struct errmsg reason; /* of `refusal` */
+    bool has_socket, has_head, is_redirect, skips_body;
+    enum err failure; /* of the head or a callback; `em` is set */
+    uint64_t active_ms;
+};
+
+static curl_socket_t open_checked_socket(void *arg, curlsocktype purpose,
+                                         struct curl_sockaddr *to)
+{
+    struct request_hop *h = arg;
+    struct addr addr;
+    enum err e = addr_from_sockaddr(&to->addr, &addr);
+
+    if (e == ERR_OK && h->proxy == NULL)
+        e = request_check_host(h->request->policy, h->url, &addr, &h->reason);
+    if (e != ERR_OK) {
+        h->refusal = e;
+        return CURL_SOCKET_BAD;
+    }
+    h->remote = addr;
+    h->has_socket = true;
+    return socket(to->family, to->socktype | SOCK_CLOEXEC, to->protocol);
+}
+
+static const char *get_header(const struct request_hop *h, const char *name)
+{
+    struct curl_header *header;
+
+    return curl_easy_header(h->curl, name, 0, CURLH_HEADER, -1, &header) ==
+                   CURLHE_OK
+               ? header->value
+               : "";
+}
+
+static enum err take_redirect(struct request_hop *h)
+{
+    const char *location = get_header(h, "Location");
+
+    if (*location == '\0' ||
+        url_parse(location, h->url, h->next, NULL) != ERR_OK) {
+        err_set(h->em, "%s redirects to a URL that is not http or https",
+                h->url->host);
+        return ERR_ACCESS;
+    }
+    if (h->url->is_https && !h->next->is_https &&
+        !h->request->may_leave_https) {
+        err_set(h->em,
+                "%s redirects from https to http, which needs the checksum as "
+                "a value or from a sums file on https",
+                h->url->host);
+        return ERR_ACCESS;
+    }
+    h->is_redirect = h->skips_body = true;
+    return ERR_OK;
+}
+
+static enum err refuse_status(const struct request_hop *h, long status)
+{
+    const char *host = h->url->host;
+
+    if (status == 404 || status == 410) {
+        err_set(h->em, "%s does not have the file (HTTP %ld)", host, status);
+        return ERR_NOT_FOUND;
+    }
+    if (status == 407 && h->proxy != NULL)
+        err_set(h->em, "the proxy in %s needs a valid login (HTTP 407)",
+                h->proxy);
+    else if (status == 401 || status == 403)
+        err_set(h->em, "%s denies access to the file (HTTP %ld)", host, status);
+    else
+        err_set(h->em, "%s responds with HTTP %ld instead of the file", host,
+                status);
+    return status >= 500 || status == 408 || status == 429 ? ERR_UNREACHABLE
+                                                           : ERR_REFUSED;
+}
+
+static enum err take_head(struct request_hop *h)
+{
+    const struct origin_request *r = h->request;
+    struct response_head head = {.remote = h->remote};
+    curl_off_t length = -1;
+
+    h->has_head = true;
+    curl_easy_getinfo(h->curl, CURLINFO_RESPONSE_CODE, &head.status);
+    if ((head.status >= 301 && head.status <= 303) || head.status == 307 ||
+        head.status == 308)
+        return take_redirect(h);
+    if (head.status != 200 &&
+        (r->offset == 0 || (head.status != 206 && head.status != 416)))
+        return refuse_status(h, head.status);
+    h->skips_body = head.status == 416;
+    curl_easy_getinfo(h->curl, CURLINFO_CONTENT_LENGTH_DOWNLOAD_T, &length);
+    head.length = length;
+    head.etag = get_header(h, "ETag");
+    head.last_modified = get_header(h, "Last-Modified");
+    head.content_range = get_header(h, "Content-Range");
+    head.content_type = get_header(h, "Content-Type");
+    return r->on_head != NULL ? r->on_head(r->arg, &head) : ERR_OK;
+}
+
+static size_t take_body(char *bytes, size_t one, size_t len, void *arg)
+{
+    struct request_hop *h = arg;
+
+    if (!h->has_head)
+        h->failure = take_head(h);
+    if (h->failure == ERR_OK && !h->skips_body && len > 0)
+        h->failure = h->request->on_body(h->request->arg, bytes, len);
+    h->active_ms = clock_mono_ms();
+    return h->failure == ERR_OK && !h->skips_body ? len : CURL_WRITEFUNC_ERROR;
+}
+
+static void set_options(struct request_hop *h, const struct url *login)
+{
+    const char *authorities = getenv("SSL_CERT_FILE");
+    CURL *curl = h->curl;
+
+    curl_easy_setopt(curl, CURLOPT_URL, h->url->text);
+    curl_easy_setopt(curl, CURLOPT_PROTOCOLS_STR, "http,https");
+    curl_easy_setopt(curl, CURLOPT_PROXY,
+                     h->proxy != NULL ? getenv(h->proxy) : "");
+    curl_easy_setopt(curl, CURLOPT_NOPROXY, "");
+    /* With HTTP/2, libcurl buffers up to 32 MB, which a crash would lose. */
+    curl_easy_setopt(curl, CURLOPT_HTTP_VERSION, (long)CURL_HTTP_VERSION_1_1);
+    curl_easy_setopt(curl, CURLOPT_USERAGENT, "firn/" FIRN_VERSION);
+    curl_easy_setopt(curl, CURLOPT_CONNECTTIMEOUT_MS, (long)CONNECT_MS);
+    curl_easy_setopt(curl, CURLOPT_BUFFERSIZE, RECEIVE_BYTES);
+    curl_easy_setopt(curl, CURLOPT_NOSIGNAL, 1L);
+    curl_easy_setopt(curl, CURLOPT_OPENSOCKETFUNCTION, open_checked_socket);
+    curl_easy_setopt(curl, CURLOPT_OPENSOCKETDATA, h);
+    curl_easy_setopt(curl, CURLOPT_WRITEFUNCTION, take_body);
+    curl_easy_setopt(curl, CURLOPT_WRITEDATA, h);
+    if (authorities != NULL && *authorities != '\0') {
+        curl_easy_setopt(curl, CURLOPT_CAINFO, authorities);
+        curl_easy_setopt(curl, CURLOPT_PROXY_CAINFO, authorities);
+    }
+    if (login != NULL) {
+        curl_easy_setopt(curl, CURLOPT_USERNAME, login->user);
+        curl_easy_setopt(curl, CURLOPT_PASSWORD, login->password);
+    }
+}
+
+/* CURLOPT_RANGE is not used, because libcurl would then judge the response itself. */
+static bool add_range(const struct origin_request *r, struct curl_slist **list)
+{
+    char line[512];
+
+    if (r->offset == 0)
+        return true;
+    snprintf(line, sizeof line, "Range: bytes=%" PRIu64 "-", r->offset);
+    *list = curl_slist_append(NULL, line);
+    if (*list == NULL || r->if_range == NULL)
+        return *list != NULL;
+    snprintf(line, sizeof line, "If-Range: %s", r->if_range);
+    return curl_slist_append(*list, line) != NULL;
+}
+
+static CURLcode perform_hop(struct request_hop *h, CURLM *multi)
+{
+    const CURLMsg *m;
+    int left;
+
+    h->active_ms = clock_mono_ms();
+    while (curl_multi_perform(multi, &left) == CURLM_OK) {
+        m = curl_multi_info_read(multi, &left);
+        if (m != NULL)
+            return m->data.result;
+        if (atomic_load(h->request->must_stop))
+            return CURLE_ABORTED_BY_CALLBACK;
+        if (clock_mono_ms() - h->active_ms > STALL_MS)
+            return CURLE_OPERATION_TIMEDOUT;
+        curl_multi_poll(multi, NULL, 0, POLL_MS, NULL);
+    }
+    return CURLE_OUT_OF_MEMORY;
+}
+
+/* libcurl's detailed messages are not used, because they may quote a URL. */
+static enum err explain_curl(const struct request_hop *h, CURLcode rc)
+{
+    const char *host = h->url->host, *why = curl_easy_strerror(rc);
+    long errnum = 0, proxy_status = 0;
+
+    curl_easy_getinfo(h->curl, CURLINFO_OS_ERRNO, &errnum);
+    curl_easy_getinfo(h->curl, CURLINFO_HTTP_CONNECTCODE, &proxy_status);
+    if (rc == CURLE_COULDNT_CONNECT && errnum != 0)
+        why = strerror((int)errnum);
+    if (h->has_head) {
+        err_set(h->em, "the download from %s is truncated: the connection %s",
+                host, rc == CURLE_OPERATION_TIMEDOUT ? "stalled" : "was closed");
+        return ERR_TRUNCATED;
+    }
+    if (h->refusal != ERR_OK && !h->has_socket) {
+        err_set(h->em, "%s", h->reason.text);
+        return h->refusal;
+    }
+    if (rc == CURLE_PEER_FAILED_VERIFICATION ||
+        rc == CURLE_SSL_CACERT_BADFILE) {
+        err_set(h->em,
+                "the TLS certificate of %s is not trusted by this node, has "
+                "expired, or is for another name",
+                host);
+        return ERR_REFUSED;
+    }
+    if (proxy_status >= 300) {
+        err_set(h->em, "the proxy in %s does not connect to %s (HTTP %ld)",
+                h->proxy, host, proxy_status);
+        return proxy_status >= 500 ? ERR_UNREACHABLE : ERR_REFUSED;
+    }
+    if (h->proxy != NULL)
+        err_set(h->em, "%s cannot be reached through the proxy in %s: %s", host,
+                h->proxy, why);
+    else
+        err_set(h->em, "%s cannot be reached: %s", host, why);
+    return ERR_UNREACHABLE;
+}
+
+static enum err finish_hop(struct request_hop *h, CURLcode rc)
+{
+    if (rc == CURLE_ABORTED_BY_CALLBACK)
+        return ERR_CANCELLED;
+    if (rc == CURLE_OUT_OF_MEMORY)
+        return ERR_NOMEM;
+    /* The response had no byte of a body. */
+    if (!h->has_head && (rc == CURLE_OK || rc == CURLE_PARTIAL_FILE))
+        h->failure = take_head(h);
+    if (h->failure != ERR_OK || h->skips_body || rc == CURLE_OK)
+        return h->failure;
+    return explain_curl(h, rc);
+}
+
+/* Each exchange has handles of its own, so no connection is reused without a check. */
+static enum err run_hop(struct request_hop *h, const struct url *login)
+{
+    const struct host_policy *policy = h->request->policy;
+    struct curl_slist *headers = NULL;
+    enum err e = request_check_host(policy, h->url, NULL, h->em);
+    CURLM *multi;
+
+    h->proxy = choose_proxy(h->url);
+    if (e == ERR_OK && h->proxy != NULL)
+        e = check_for_proxy(policy, h->url, h->em);
+    if (e != ERR_OK)
+        return e;
+    h->curl = curl_easy_init();
+    multi = curl_multi_init();
+    e = ERR_NOMEM;
+    if (h->curl != NULL && multi != NULL && add_range(h->request, &headers)) {
+        set_options(h, login);
+        curl_easy_setopt(h->curl, CURLOPT_HTTPHEADER, headers);
+        if (curl_multi_add_handle(multi, h->curl) == CURLM_OK)
+            e = finish_hop(h, perform_hop(h, multi));
+        curl_multi_remove_handle(multi, h->curl);
+    }
+    curl_easy_cleanup(h->curl);
+    curl_multi_cleanup(multi);
+    curl_slist_free_all(headers);
+    return e;
+}
+
+/* ---- redirects ----------------------------------------------------------------*/
+
+static enum err follow_redirects(const struct origin_request *r,
+                                 struct url targets[static 2],
+                                 struct errmsg *em)
+{
+    const struct url *url = r->url;
+    bool keeps_login = url->has_login;
+
+    for (size_t i = 0; i <= REDIRECTS_MAX; i++) {
+        struct request_hop h = {r, url, &targets[i % 2], em};
+        enum err e =
+            run_hop(&h, url->has_login ? url : keeps_login ? r->url : NULL);
+
+        if (e == ERR_ACCESS && i > 0)
+            err_wrap(em, "the redirect from %s is refused", r->url->host);
+        if (e != ERR_OK || !h.is_redirect)
+            return e;
+        keeps_login = keeps_login && url_shares_login(url, h.next);
+        url = h.next;
+    }
+    err_set(em, "%s redirects more than %d times", r->url->host, REDIRECTS_MAX);
+    return ERR_REFUSED;
+}
+
+enum err request_run(const struct origin_request *r, struct errmsg *em)
+{
+    struct url *targets = malloc(2 * sizeof *targets);
+    enum err e = targets != NULL ? follow_redirects(r, targets, em) : ERR_NOMEM;
+
+    free(targets);
+    return e;
+}

@@ -1,0 +1,55 @@
+/* One GET request with its redirects, under the rule for hosts.
+ *
+ * The rule is applied to each URL, and to each address before a socket is opened for it. If
+ * the environment names a proxy, the rule is applied to all addresses that the host has on
+ * this node; a name that only the proxy can resolve is passed on.
+ *
+ * Thread: any that may block. The callbacks run in the calling thread. */
+#pragma once
+
+#include <stdatomic.h>
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "base/addr.h"
+#include "base/err.h"
+#include "server/origin/host_rule.h"
+
+struct url;
+
+/* Strings are "" if the header is absent. */
+struct response_head {
+    long status; /* 200; after a request for a range also 206 or 416 */
+    const char *etag, *last_modified, *content_range, *content_type;
+    int64_t length;     /* of the body; -1: not stated */
+    struct addr remote; /* the origin, or the proxy */
+};
+
+struct origin_request {
+    const struct url *url;
+    const struct host_policy *policy;
+    const atomic_bool *must_stop;
+    bool may_leave_https; /* follow a redirect from https to http */
+    uint64_t offset;      /* not 0: request the range from here on */
+    const char *if_range; /* may be NULL */
+    /* An error of a callback ends the request, and is returned. `on_head` may be NULL. */
+    enum err (*on_head)(void *arg, const struct response_head *head);
+    enum err (*on_body)(void *arg, const void *bytes, size_t len);
+    void *arg;
+};
+
+/* Another attempt may succeed after the first two errors.
+ *   ERR_UNREACHABLE  no response, or a status that reports a temporary failure
+ *   ERR_TRUNCATED    the body ended early, or stalled
+ *   ERR_ACCESS, ERR_NOT_FOUND, ERR_REFUSED  as in origin.h
+ *   ERR_CANCELLED, ERR_NOMEM */
+ERR_RESULT enum err request_run(const struct origin_request *r,
+                                struct errmsg *em);
+
+/* host_rule_check() for the host of a URL, with the node's current addresses. `addr` may be
+ * NULL. ERR_ACCESS; other errors if the addresses cannot be listed. */
+ERR_RESULT enum err request_check_host(const struct host_policy *policy,
+                                       const struct url *url,
+                                       const struct addr *addr,
+                                       struct errmsg *em);
