@@ -330,6 +330,14 @@ static void add_images(struct metrics *m, const struct stats_job *s)
                   "Image versions whose policy requires more replicas than the "
                   "nodes can hold.",
                   s->copies.shortage.unsatisfiable);
+    metrics_family(m, "firn_image_in_use", "gauge",
+                   "1 for each image version that VMs on this node have open "
+                   "(open), or have used in the last day without closing it "
+                   "(recent).");
+    for (size_t i = 0; i < s->uses_len; i++)
+        metrics_add(m, "{image=\"%s\",version=\"%s\",state=\"%s\"} 1",
+                    s->uses[i].name, s->uses[i].version,
+                    s->uses[i].is_open ? "open" : "recent");
     metrics_family(m, "firn_image_reads_total", "counter",
                    "Reads of a disk image that was requested by name. A miss "
                    "means that no part of the image was on this node.");
@@ -340,6 +348,24 @@ static void add_images(struct metrics *m, const struct stats_job *s)
                    "(fetched), and those of them that were later used (used).");
     metrics_add(m, "{result=\"fetched\"} %" PRIu64, s->profiles.prefetched);
     metrics_add(m, "{result=\"used\"} %" PRIu64, s->profiles.prefetches_used);
+}
+
+static void add_nbd(struct metrics *m, const struct nbd_stats *s)
+{
+    metrics_gauge(m, "firn_nbd_connections", "Open NBD connections.",
+                  s->connections);
+    metrics_counter(m, "firn_nbd_refused_total",
+                    "NBD connections refused because of nbd.max_connections.",
+                    s->refused);
+    metrics_family(m, "firn_nbd_requests_total", "counter",
+                   "Answered NBD requests, by result.");
+    metrics_add(m, "{result=\"ok\"} %" PRIu64, s->requests);
+    metrics_add(m, "{result=\"error\"} %" PRIu64, s->errors);
+    metrics_counter(m, "firn_nbd_waits_total",
+                    "NBD requests that had to wait for data from peers.",
+                    s->waits);
+    metrics_counter(m, "firn_nbd_read_bytes_total",
+                    "Bytes read by NBD clients, including zeros.", s->bytes);
 }
 
 static void add_log(struct metrics *m)
@@ -889,6 +915,7 @@ static void answered(struct call *c)
     add_limits(&m, &s->limits);
     metrics_docs(&m, &s->docs);
     add_images(&m, s);
+    add_nbd(&m, &s->nbd);
     metrics_peers(&m, s);
     metrics_members(&m, &s->members);
     metrics_keys(&m, s);

@@ -13,6 +13,7 @@
 #include "server/api/cluster/member_status.h"
 #include "server/api/status/health.h"
 #include "server/http/job.h"
+#include "server/nbd/nbd.h"
 #include "store/store.h"
 #include "transfers/transfers.h"
 
@@ -20,6 +21,11 @@
 struct peer_traffic {
     struct node_id id;
     struct peer_quality quality;
+};
+
+struct image_use {
+    char name[IMAGE_NAME_SIZE], version[IMAGE_NAME_SIZE];
+    bool is_open;
 };
 
 struct stats_job {
@@ -32,7 +38,10 @@ struct stats_job {
     struct relay_stats relay;
     struct docs_stats docs;
     struct copies_stats copies;
+    struct image_use *uses; /* of images on this node */
+    size_t uses_len;
     struct boot_profiles_stats profiles;
+    struct nbd_stats nbd;
     struct consensus_info keys; /* without `servers` */
     struct errmsg keys_missing; /* why keys are unavailable, or "" */
     struct provision_status join;
