@@ -4,7 +4,7 @@
 #include <stdlib.h>
 
 /* Checks the variables in the same order as libcurl, which ignores HTTP_PROXY. */
-static const char *find_variable(bool is_https)
+const char *proxy_env_variable(bool is_https)
 {
     static const char *const https[] = {"https_proxy", "HTTPS_PROXY",
                                         "all_proxy", "ALL_PROXY", NULL};
@@ -29,7 +29,7 @@ const char *proxy_env_used(const struct proxy_evidence *e)
 
     if (e->is_unresolved || e->status != 0 ||
         (port != 0 && port != e->url_port))
-        return find_variable(e->is_https);
+        return proxy_env_variable(e->is_https);
     return NULL;
 }
 

@@ -10,6 +10,9 @@
 
 #include "base/addr.h"
 
+/* The name of the variable that holds the proxy for this scheme; NULL: none is set. */
+const char *proxy_env_variable(bool is_https);
+
 /* Details of a failed request. */
 struct proxy_evidence {
     bool is_https;       /* the scheme of the URL */

@@ -170,7 +170,7 @@ static enum err run_qemu_img(const struct convert_config *cfg,
     char program[PATH_MAX], complaint[COMPLAINT_SIZE] = "";
     /* The files may have no names. */
     const char *const argv[] = {
-        program, "convert", "-q", "-f", format, "-O", "raw",
+        program,           "convert",         "-q", "-f", format, "-O", "raw",
         "/proc/self/fd/0", "/proc/self/fd/1", NULL};
     enum err e = find_qemu_img(program, em);
     pid_t parent = getpid(), child;

@@ -13,8 +13,9 @@
 struct decoder_io {
     uint8_t *in, *out;
     size_t in_len, out_len;
-    bool is_last;   /* no input follows `in` */
-    bool has_ended; /* result: a stream is complete, and all its output was returned */
+    bool is_last; /* no input follows `in` */
+    bool
+        has_ended; /* result: a stream is complete, and all its output was returned */
 };
 
 struct decoder {

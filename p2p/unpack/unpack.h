@@ -32,7 +32,8 @@ struct unpack_config {
 };
 
 struct unpack_result {
-    const char *compression; /* as of unpack_detect(); NULL: the input was copied */
+    const char
+        *compression; /* as of unpack_detect(); NULL: the input was copied */
     uint64_t size;
 };
 

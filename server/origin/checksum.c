@@ -209,7 +209,8 @@ static void consider_entry(struct sums_search *s, const struct sums_entry *e,
     s->has_names |= is_named;
     if (is_named && rank == 0)
         return;
-    if (rank > s->rank || (rank == s->rank && e->checksum.type > s->best.type)) {
+    if (rank > s->rank ||
+        (rank == s->rank && e->checksum.type > s->best.type)) {
         s->best = e->checksum;
         s->rank = rank;
         s->is_ambiguous = false;

@@ -16,11 +16,11 @@
 #include "server/origin/spool.h"
 #include "server/origin/url.h"
 
-#define ATTEMPTS 3       /* in a row without a new byte */
-#define OUTAGE_MS 60000  /* of an origin that has sent a part of the file */
-#define SAVE_MS 30000    /* a power failure loses this much of a download */
-#define POLL_MS 50       /* interval between checks of `must_stop` */
-#define SNIFF_BYTES 512  /* that are searched for the beginning of HTML */
+#define ATTEMPTS 3      /* in a row without a new byte */
+#define OUTAGE_MS 60000 /* of an origin that has sent a part of the file */
+#define SAVE_MS 30000   /* a power failure loses this much of a download */
+#define POLL_MS 50      /* interval between checks of `must_stop` */
+#define SNIFF_BYTES 512 /* that are searched for the beginning of HTML */
 #define SUMS_MAX (8u << 20)
 #define PIECE 65536
 
@@ -169,10 +169,10 @@ static void parse_content_range(const char *text, uint64_t *first,
 {
     const char *slash = strchr(text, '/');
 
-    *first = strncasecmp(text, "bytes ", 6) == 0 &&
-                     isdigit((unsigned char)text[6])
-                 ? strtoull(text + 6, NULL, 10)
-                 : 0;
+    *first =
+        strncasecmp(text, "bytes ", 6) == 0 && isdigit((unsigned char)text[6])
+            ? strtoull(text + 6, NULL, 10)
+            : 0;
     if (slash == NULL || !units_parse_count(slash + 1, total))
         *total = 0;
 }
@@ -279,6 +279,7 @@ static enum err request_rest(struct origin_download *d)
 {
     const struct spool *s = d->spool;
     const char *validator = choose_validator(s);
+    char known[SPOOL_HEADER_SIZE] = "";
     struct origin_request r = {
         .url = d->cfg->url,
         .policy = d->cfg->policy,
@@ -289,8 +290,12 @@ static enum err request_rest(struct origin_download *d)
         .on_head = on_file_head,
         .on_body = on_file_body,
         .arg = d};
-    enum err e = request_run(&r, d->em);
+    enum err e;
 
+    if (s->len == 0 && d->cfg->if_none_match != NULL)
+        copy_validator(known, d->cfg->if_none_match);
+    r.if_none_match = *known != '\0' ? known : NULL;
+    e = request_run(&r, d->em);
     if (e == ERR_OK && (d->at < s->len || s->len < s->total)) {
         err_set(d->em, "the download from %s is truncated", r.url->host);
         return ERR_TRUNCATED;
@@ -371,8 +376,8 @@ enum err download_run(const struct download_config *cfg, struct checksum *out,
     enum err e;
 
     if (d == NULL ||
-        gnutls_hash_init(&d->hash,
-                         is_long ? GNUTLS_DIG_SHA512 : GNUTLS_DIG_SHA256) != 0) {
+        gnutls_hash_init(&d->hash, is_long ? GNUTLS_DIG_SHA512
+                                           : GNUTLS_DIG_SHA256) != 0) {
         free(d);
         return ERR_NOMEM;
     }

@@ -22,7 +22,8 @@ struct download_config {
 
     /* Only for download_run(): */
     struct spool *spool;
-    struct checksum expected; /* may be none */
+    struct checksum expected;  /* may be none */
+    const char *if_none_match; /* may be NULL */
     uint64_t max_bytes;
     /* Runs after `len` bytes have arrived and the spool has grown by those that are new. It
      * may wait, to limit the speed. An error ends the download, and is returned. */

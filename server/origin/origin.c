@@ -31,16 +31,18 @@
 #include "unpack/convert.h"
 #include "unpack/unpack.h"
 
-#define PIECE_MAX ((size_t)1 << 20)   /* bytes between checks of limits and space */
+#define PIECE_MAX                                                              \
+    ((size_t)1 << 20) /* bytes between checks of limits and space */
 #define WAKE_BYTES ((size_t)256 << 10) /* that the main thread waits for */
-#define ADD_STEP (UINT64_C(64) << 20) /* bytes of a raw image between checks for a stop */
+#define ADD_STEP                                                               \
+    (UINT64_C(64) << 20) /* bytes of a raw image between checks for a stop */
 
 static_assert(ORIGIN_URL_SIZE == URL_SIZE, "a redacted URL fits");
 static_assert(ORIGIN_ETAG_SIZE == SPOOL_HEADER_SIZE, "an ETag fits");
 
 struct origin {
     struct origin_config cfg; /* its strings are those below */
-    char *allowed_hosts, *spool_path;
+    char *allowed_hosts, *spool_path, *if_none_match;
     struct url url, sums;
     pthread_t thread;
     atomic_bool must_stop;
@@ -137,6 +139,7 @@ static struct download_config configure_download(struct origin *o)
                                     .must_stop = &o->must_stop,
                                     .spool = &o->spool,
                                     .expected = o->cfg.checksum,
+                                    .if_none_match = o->if_none_match,
                                     .max_bytes = o->cfg.max_bytes,
                                     .on_received = on_received,
                                     .arg = o};
@@ -362,6 +365,7 @@ static void free_origin(struct origin *o)
     pthread_mutex_destroy(&o->lock);
     free(o->allowed_hosts);
     free(o->spool_path);
+    free(o->if_none_match);
     free(o);
 }
 
@@ -447,9 +451,11 @@ static enum err start_thread(const struct origin_config *cfg,
         e = parse_checked(sums_url, &cfg->policy, &o->sums, em);
     if (e == ERR_OK &&
         (!copy_string(cfg->policy.allowed_hosts, &o->allowed_hosts) ||
+         !copy_string(cfg->if_none_match, &o->if_none_match) ||
          !copy_string(cfg->spool, &o->spool_path)))
         e = ERR_NOMEM;
     o->cfg.policy.allowed_hosts = o->allowed_hosts;
+    o->cfg.if_none_match = o->if_none_match;
     o->cfg.url = o->url.text;
     o->cfg.spool = o->spool_path;
     if (e == ERR_OK)

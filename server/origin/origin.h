@@ -29,8 +29,10 @@ struct store_add;
 #define ORIGIN_NAME_SIZE 256
 
 struct origin_url {
-    char redacted[ORIGIN_URL_SIZE]; /* without credentials, query and fragment */
-    char name[ORIGIN_NAME_SIZE]; /* the last part of the path, decoded; may be "" */
+    char
+        redacted[ORIGIN_URL_SIZE]; /* without credentials, query and fragment */
+    char name
+        [ORIGIN_NAME_SIZE]; /* the last part of the path, decoded; may be "" */
 };
 
 /* [any] Check a URL as far as that is possible without the network. `policy` and `out` may
@@ -48,10 +50,12 @@ struct origin_result {
     /* Of the bytes as downloaded: the expected checksum, or else their SHA-256. */
     struct checksum checksum;
     char etag[ORIGIN_ETAG_SIZE]; /* printable ASCII; "": none */
-    const char *compression; /* "gzip", "xz", "zstd", "bzip2"; NULL: not unpacked */
-    const char *converted_from; /* "qcow2", "vmdk", "vhdx"; NULL: not converted */
-    uint64_t downloaded_bytes;  /* the size of the file at the origin */
-    uint64_t size;              /* of the content of `add` */
+    const char
+        *compression; /* "gzip", "xz", "zstd", "bzip2"; NULL: not unpacked */
+    const char
+        *converted_from; /* "qcow2", "vmdk", "vhdx"; NULL: not converted */
+    uint64_t downloaded_bytes; /* the size of the file at the origin */
+    uint64_t size;             /* of the content of `add` */
 };
 
 /* Runs once, never inside another function of this header. `result` is NULL after an error,
@@ -60,6 +64,7 @@ struct origin_result {
  *   ERR_CANCELLED    origin_stop() was called; the spool stays
  *   ERR_UNREACHABLE  the origin does not respond, or fails with 5xx; the spool stays
  * All other errors remove the spool:
+ *   ERR_EXISTS       the origin confirms `if_none_match`
  *   ERR_ACCESS       the policy refuses a host or a redirect
  *   ERR_NOT_FOUND    404 or 410, or the sums file does not list the file
  *   ERR_REFUSED      another status, too many redirects, or an invalid certificate
@@ -87,9 +92,11 @@ struct origin_config {
     /* A file in an existing folder on the disk of the store, which is always used for the
      * same URL. The files SPOOL.state and SPOOL.state.new belong to it. */
     const char *spool;
-    bool unpacks;       /* decompress if the magic bytes are known */
-    bool converts;      /* to a raw image; this implies `unpacks` */
-    uint64_t max_bytes; /* of the download and of the result; not 0 */
+    /* The ETag of a version that the caller has already; may be NULL. */
+    const char *if_none_match;
+    bool unpacks;            /* decompress if the magic bytes are known */
+    bool converts;           /* to a raw image; this implies `unpacks` */
+    uint64_t max_bytes;      /* of the download and of the result; not 0 */
     struct limits *limits;   /* the node's speed limits; may be NULL */
     struct limit_own *limit; /* the transfer's priority and rate; may be NULL */
 };

@@ -100,7 +100,7 @@ struct request_hop {
     CURL *curl;
     const char *proxy; /* the name of its variable; NULL: none */
     struct addr remote;
-    enum err refusal;   /* of the latest address that the rule refused */
+    enum err refusal;     /* of the latest address that the rule refused */
     struct errmsg reason; /* of `refusal` */
     bool has_socket, has_head, is_redirect, skips_body;
     enum err failure; /* of the head or a callback; `em` is set */
@@ -161,6 +161,10 @@ static enum err refuse_status(const struct request_hop *h, long status)
 {
     const char *host = h->url->host;
 
+    if (status == 304 && h->request->if_none_match != NULL) {
+        err_set(h->em, "the file on %s has not changed", host);
+        return ERR_EXISTS;
+    }
     if (status == 404 || status == 410) {
         err_set(h->em, "%s does not have the file (HTTP %ld)", host, status);
         return ERR_NOT_FOUND;
@@ -243,19 +247,32 @@ static void set_options(struct request_hop *h, const struct url *login)
     }
 }
 
-/* CURLOPT_RANGE is not used, because libcurl would then judge the response itself. */
-static bool add_range(const struct origin_request *r, struct curl_slist **list)
+static bool add_header(struct curl_slist **list, const char *name,
+                       const char *value)
 {
+    struct curl_slist *longer;
     char line[512];
 
-    if (r->offset == 0)
+    if (value == NULL)
         return true;
-    snprintf(line, sizeof line, "Range: bytes=%" PRIu64 "-", r->offset);
-    *list = curl_slist_append(NULL, line);
-    if (*list == NULL || r->if_range == NULL)
-        return *list != NULL;
-    snprintf(line, sizeof line, "If-Range: %s", r->if_range);
-    return curl_slist_append(*list, line) != NULL;
+    snprintf(line, sizeof line, "%s: %s", name, value);
+    longer = curl_slist_append(*list, line);
+    if (longer != NULL)
+        *list = longer;
+    return longer != NULL;
+}
+
+/* CURLOPT_RANGE is not used, because libcurl would then judge the response itself. */
+static bool add_headers(const struct origin_request *r,
+                        struct curl_slist **list)
+{
+    char range[40];
+
+    if (r->offset == 0)
+        return add_header(list, "If-None-Match", r->if_none_match);
+    snprintf(range, sizeof range, "bytes=%" PRIu64 "-", r->offset);
+    return add_header(list, "Range", range) &&
+           add_header(list, "If-Range", r->if_range);
 }
 
 static CURLcode perform_hop(struct request_hop *h, CURLM *multi)
@@ -289,7 +306,8 @@ static enum err explain_curl(const struct request_hop *h, CURLcode rc)
         why = strerror((int)errnum);
     if (h->has_head) {
         err_set(h->em, "the download from %s is truncated: the connection %s",
-                host, rc == CURLE_OPERATION_TIMEDOUT ? "stalled" : "was closed");
+                host,
+                rc == CURLE_OPERATION_TIMEDOUT ? "stalled" : "was closed");
         return ERR_TRUNCATED;
     }
     if (h->refusal != ERR_OK && !h->has_socket) {
@@ -347,7 +365,7 @@ static enum err run_hop(struct request_hop *h, const struct url *login)
     h->curl = curl_easy_init();
     multi = curl_multi_init();
     e = ERR_NOMEM;
-    if (h->curl != NULL && multi != NULL && add_range(h->request, &headers)) {
+    if (h->curl != NULL && multi != NULL && add_headers(h->request, &headers)) {
         set_options(h, login);
         curl_easy_setopt(h->curl, CURLOPT_HTTPHEADER, headers);
         if (curl_multi_add_handle(multi, h->curl) == CURLM_OK)
@@ -371,8 +389,9 @@ static enum err follow_redirects(const struct origin_request *r,
 
     for (size_t i = 0; i <= REDIRECTS_MAX; i++) {
         struct request_hop h = {r, url, &targets[i % 2], em};
-        enum err e =
-            run_hop(&h, url->has_login ? url : keeps_login ? r->url : NULL);
+        enum err e = run_hop(&h, url->has_login ? url
+                                 : keeps_login  ? r->url
+                                                : NULL);
 
         if (e == ERR_ACCESS && i > 0)
             err_wrap(em, "the redirect from %s is refused", r->url->host);

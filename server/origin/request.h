@@ -32,7 +32,7 @@ struct origin_request {
     const atomic_bool *must_stop;
     bool may_leave_https; /* follow a redirect from https to http */
     uint64_t offset;      /* not 0: request the range from here on */
-    const char *if_range; /* may be NULL */
+    const char *if_range, *if_none_match; /* may be NULL */
     /* An error of a callback ends the request, and is returned. `on_head` may be NULL. */
     enum err (*on_head)(void *arg, const struct response_head *head);
     enum err (*on_body)(void *arg, const void *bytes, size_t len);
@@ -42,7 +42,7 @@ struct origin_request {
 /* Another attempt may succeed after the first two errors.
  *   ERR_UNREACHABLE  no response, or a status that reports a temporary failure
  *   ERR_TRUNCATED    the body ended early, or stalled
- *   ERR_ACCESS, ERR_NOT_FOUND, ERR_REFUSED  as in origin.h
+ *   ERR_EXISTS, ERR_ACCESS, ERR_NOT_FOUND, ERR_REFUSED  as in origin.h
  *   ERR_CANCELLED, ERR_NOMEM */
 ERR_RESULT enum err request_run(const struct origin_request *r,
                                 struct errmsg *em);

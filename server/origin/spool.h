@@ -22,8 +22,8 @@ struct spool {
     int fd;           /* -1: not open */
     uint64_t len;
     /* The owner sets the following fields, and calls spool_save(). */
-    uint64_t total;                        /* bytes at the origin; 0: not known */
-    char etag[SPOOL_HEADER_SIZE];          /* printable ASCII; "": none */
+    uint64_t total;               /* bytes at the origin; 0: not known */
+    char etag[SPOOL_HEADER_SIZE]; /* printable ASCII; "": none */
     char last_modified[SPOOL_HEADER_SIZE]; /* likewise */
 };
 

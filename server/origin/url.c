@@ -12,8 +12,8 @@ static bool get_part(CURLU *u, CURLUPart part, unsigned flags, char *out,
                      size_t size)
 {
     char *text = NULL;
-    bool fits = curl_url_get(u, part, &text, flags) == CURLUE_OK &&
-                strlen(text) < size;
+    bool fits =
+        curl_url_get(u, part, &text, flags) == CURLUE_OK && strlen(text) < size;
 
     snprintf(out, size, "%s", fits ? text : "");
     curl_free(text);

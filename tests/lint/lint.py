@@ -30,11 +30,13 @@ ARROWS: dict[str, set[str]] = {
     "peers": {*LOW, "store", "quic", "discovery"},
     "documents": {*LOW, "store", "quic", "gossip", "blobs", "transfers"},
     "images": {*LOW, "store", "blobs", "transfers", "documents"},
+    "unpack": {"base", "images"},
     "raft": {*LOW, "quic"},
     "relay": {*LOW, "limits", "quic"},
     "server/config": P2P,
     "server/auth": LOW,
     "server/node": {*P2P, "server/config", "server/auth"},
+    "server/origin": {*LOW, "limits", "store", "unpack"},
     "server/nat": NODE,
     "server/kv": {*NODE, "images", "raft"},
     "server/nbd": {*NODE, "images"},
@@ -45,7 +47,7 @@ ARROWS: dict[str, set[str]] = {
     "server": {*NODE, "images", "raft", "server/kv", "server/nat", "server/nbd",
                "server/http", "server/daemon.h", "server/api"},
     "lib": NODE,
-    "cli": {*LOW, "store"},  # store/backup.h: a directory, not a node
+    "cli": {*LOW, "store", "unpack"},  # store/backup.h: a directory, not a node
 }
 
 FOLDER_MAX_FILES = 35  # .c files; subfolders count separately
@@ -57,11 +59,14 @@ FOREIGN = [
     ("raft", r"p2p/raft/"),
     ("sodium", r"p2p/(crypto|quic)/"),
     ("decaf", r"p2p/crypto/"),
-    ("gnutls/", r"(p2p/(crypto|quic)|server/(http|api|nat))/"),
+    ("gnutls/", r"(p2p/(crypto|quic)|server/(http|api|nat|origin))/"),
     ("ngtcp2/", r"p2p/quic/"),
     ("intel-ipsec-mb.h", r"p2p/quic/gcm"),
     ("sqlite3.h", r"p2p/store/"),
-    ("zstd", r"p2p/blobs/"),
+    ("zstd", r"p2p/(blobs|unpack)/"),
+    ("zlib.h", r"p2p/unpack/"),
+    ("lzma.h", r"p2p/unpack/"),
+    ("bzlib.h", r"p2p/unpack/"),
     ("xxhash.h", r"p2p/blobs/"),
     ("avahi-", r"p2p/discovery/"),
     ("ares", r"p2p/discovery/"),
@@ -72,7 +77,7 @@ FOREIGN = [
     ("jansson.h", r"server/(http|api)/|cli/|p2p/images/"),
     ("ldns/", r"server/nat/"),
     ("miniupnpc/", r"server/nat/"),
-    ("curl/", r"cli/|server/nat/"),
+    ("curl/", r"cli/|server/(nat|origin)/"),
 ]
 
 SYSTEM = re.compile(
