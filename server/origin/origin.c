@@ -384,7 +384,7 @@ static void explain_failure(struct origin *o)
 
 static void finish_read(struct defer *d)
 {
-    struct origin *o = container_of(d, struct origin, end);
+    struct origin *o = LIST_ENTRY(d, struct origin, end);
 
     pthread_join(o->thread, NULL);
     /* The callback may free the transfer's limit. */
