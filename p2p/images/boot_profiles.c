@@ -20,14 +20,16 @@
 #define RECORDINGS_MAX 64 /* images that are recorded concurrently */
 #define START_AGAIN_MS 60000
 #define EARLY_MS 10000
+/* A smaller profile was probably recorded for a tool such as nbdinfo, so a larger one replaces it. */
+#define PROBE_BYTES (1u << 20)
 #define STAY_MS (UINT64_C(24) * 3600 * 1000)
 
 /* An image from which a VM is booting. */
 struct recorded_boot {
     struct hash hash;
     struct boot_recorder recorder;
-    uint64_t started_ms; /* when the last transfer started; 0 if none */
-    bool is_known;       /* the catalogue already had a profile */
+    uint64_t started_ms;  /* when the last transfer started; 0 if none */
+    uint64_t known_bytes; /* of the profile that the catalogue already had */
     uint64_t since_ms;
     uint64_t published; /* recorder.count when the profile was last published */
     bool is_retained;   /* the store keeps the disk for STAY_MS */
@@ -52,6 +54,7 @@ static struct recorded_boot *watch_boot(struct boot_profiles *b,
                                         const struct hash *hash)
 {
     struct recorded_boot *w = map_get(&b->images, hash);
+    const struct ranges *known;
 
     if (w != NULL || b->images.len >= RECORDINGS_MAX)
         return w;
@@ -62,7 +65,8 @@ static struct recorded_boot *watch_boot(struct boot_profiles *b,
     }
     w->hash = *hash;
     w->since_ms = loop_now_ms(b->cfg.loop);
-    w->is_known = catalogue_boot(b->cfg.catalogue, hash) != NULL;
+    known = catalogue_boot(b->cfg.catalogue, hash);
+    w->known_bytes = known != NULL ? ranges_count(known) : 0;
     boot_recorder_init(&w->recorder);
     return w;
 }
@@ -129,6 +133,13 @@ static void publish_profile(struct boot_profiles *b,
     buf_clear(&text);
 }
 
+static bool has_better_profile(const struct recorded_boot *w)
+{
+    return w->known_bytes < PROBE_BYTES &&
+           w->recorder.count * TREE_GROUP > w->known_bytes &&
+           w->recorder.count != w->published;
+}
+
 static void on_tick(struct timer *t, void *arg)
 {
     struct boot_profiles *b = arg;
@@ -145,7 +156,7 @@ static void on_tick(struct timer *t, void *arg)
         is_over = boot_recorder_is_over(&w->recorder, now);
         /* Publish once early, so that other nodes benefit soon, and again when the recording
          * ends. */
-        if (!w->is_known && w->published != w->recorder.count &&
+        if (has_better_profile(w) &&
             (is_over || (w->published == 0 && now - w->since_ms >= EARLY_MS))) {
             w->published = w->recorder.count;
             publish_profile(b, w);

@@ -69,7 +69,7 @@ static void on_pulled(enum err e, const struct errmsg *em, void *arg)
     blob_unref(x->blob);
     x->blob = blob_ref(pull_blob(f->pull));
     x->disk.is_local = true;
-    if (x->state == NBD_EXPORT_OPEN && nbd_export_blob(x) == NULL)
+    if (x->state == NBD_EXPORT_IN_USE && nbd_export_blob(x) == NULL)
         retry_or_fail(f, ERR_IO, "the catalogue states a wrong size");
     else
         f->done(f);
@@ -223,18 +223,21 @@ void nbd_export_open(struct nbd_conn *c, const struct disk_address *a)
     disk_resolve(&c->export.disk);
 }
 
-enum err nbd_export_use(struct nbd_conn *c)
+void nbd_export_use(struct nbd_conn *c)
 {
     struct disk *d = &c->export.disk;
 
+    c->export.state = NBD_EXPORT_IN_USE;
+    leases_open(d->modules.leases, &d->address);
     if (!d->is_local)
         disk_note_read(d, 0, 0);
-    return ERR_OK;
 }
 
 void nbd_export_close(struct nbd_conn *c)
 {
     assert(c->calls == 0);
+    if (c->export.state == NBD_EXPORT_IN_USE)
+        leases_close(c->server->modules.leases, &c->export.disk.address);
     nbd_fetch_stop(&c->export.size_fetch);
     blob_unref(c->export.blob);
     c->export = (struct nbd_export){0};

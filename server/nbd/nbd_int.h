@@ -50,7 +50,8 @@ enum nbd_export_state {
     NBD_EXPORT_NONE,
     NBD_EXPORT_OPENING,
     NBD_EXPORT_FAILED,
-    NBD_EXPORT_OPEN
+    NBD_EXPORT_OPEN,
+    NBD_EXPORT_IN_USE
 };
 
 struct nbd_export {
@@ -119,7 +120,7 @@ ERR_RESULT enum err nbd_option_continue(struct nbd_conn *c);
 /* Wakes the connection when the state is NBD_EXPORT_OPEN or NBD_EXPORT_FAILED. */
 void nbd_export_open(struct nbd_conn *c, const struct disk_address *a);
 /* Mark the image as in use until nbd_export_close(). */
-ERR_RESULT enum err nbd_export_use(struct nbd_conn *c);
+void nbd_export_use(struct nbd_conn *c);
 /* No call may be pending. */
 void nbd_export_close(struct nbd_conn *c);
 /* Returns the blob once its size is proven to be that of the export, otherwise NULL. */

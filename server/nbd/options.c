@@ -134,7 +134,8 @@ static enum err reply_export(struct nbd_conn *c)
     }
     timer_stop(c->timeout);
     c->parser.phase = NBD_PHASE_REQUESTS;
-    return nbd_export_use(c);
+    nbd_export_use(c);
+    return ERR_OK;
 }
 
 /* ---- all options --------------------------------------------------------*/

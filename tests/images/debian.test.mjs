@@ -89,7 +89,7 @@ for (const way of Object.keys(OVERLAYS)) {
     for (const s of [other, host]) await until('v1 is complete', async () => await stateOf(s, 1) === 'complete', BOOT_MS);
     await publish(services, 'debian:2', fileOf(2));
     const complete = (s) => until('v2 is complete', async () => await stateOf(s, 2) === 'complete', BOOT_MS);
-    const received = (s) => s.node.metric('firn_transfer_wire_bytes_total');
+    const received = (s) => s.node.metric('firn_transfer_wire_bytes_total{direction="in"}');
     const [otherBefore, before] = [await received(other), await received(host)];
     await other.firn('images', 'pin', 'debian:2');
     await complete(other);

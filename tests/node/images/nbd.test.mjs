@@ -142,7 +142,7 @@ test('missing data is not reported as zeros, and its read waits for the source',
   const client = await NbdClient.open(t, host.socket, 'disk:1');
   const waiting = client.read(0, SIZE);
   assert.deepEqual((await client.request(CMD.status, 0, SIZE)).extents, [[SIZE, 0]]);
-  await source.restart();
+  await source.restart({ samePort: true });
   await source.connect(host.peer);
   assertBytes(await waiting, bytes);
   assert.deepEqual((await client.request(CMD.status, 0, SIZE)).extents, EXTENTS);
@@ -163,7 +163,7 @@ test('a damaged part is fetched again, and other reads continue meanwhile', asyn
   const damaged = client.read(0, 4096);
   await untilMetric(host, 'firn_nbd_waits_total', waits + 1);
   assertBytes(await client.read(8 * MIB, 4096), bytes.subarray(8 * MIB, 8 * MIB + 4096));
-  await source.restart();
+  await source.restart({ samePort: true });
   await source.connect(host.peer);
   assertBytes(await damaged, bytes.subarray(0, 4096));
 });
@@ -195,6 +195,23 @@ test('an export keeps its content when the version is replaced and the node rest
   }
 });
 
+test('an image is in use while a connection is open, and its reads become the boot profile', async (t) => {
+  const node = await startWithNbd(t);
+  const { hash } = await addDisk(t, node);
+  const users = async () => (await node.api('GET', '/images/disk/1')).in_use.map(({ open }) => open);
+  const profile = `/docs/image-catalogue/entries/boot/${hash}/`;
+  await node.api('PUT', profile, { body: '{"groups":[0,1]}' }); // as after nbdinfo
+  await images(node, ['overlay', 'disk:1', join(tempDir(t), 'overlay'), '--nbd']);
+  assert.deepEqual(await users(), []);
+
+  const client = await NbdClient.open(t, node.socket, hash);
+  await client.read(8 * MIB, MIB);
+  await until('the image is in use', async () => `${await users()}` === 'true');
+  client.socket.destroy();
+  await until('the image is not in use', async () => (await users()).length === 0);
+  await until('the profile is replaced', async () => `${await node.api('GET', profile)}` === '{"groups":[512,64]}');
+});
+
 test('qemu reads an overlay across a kill and a stop of a node that has no peer', { skip }, async (t) => {
   const { source, host, file, bytes } = await startPair(t);
   const overlay = `${file}.qcow2`;
@@ -207,9 +224,9 @@ test('qemu reads an overlay across a kill and a stop of a node that has no peer'
     await until('a read waits', async () => await host.metric('firn_nbd_waits_total') > 0);
     if (end === null) break;
     await end();
-    await host.restart();
+    await host.restart({ samePort: true });
   }
-  await source.restart();
+  await source.restart({ samePort: true });
   await source.connect(host.peer);
   assert.equal(await within(STEP_MS, 'qemu-img ends', ended), 0);
   assertBytes(readFileSync(`${file}.copy`), bytes);
