@@ -32,6 +32,8 @@ tags:
     description: Identity, health, settings and metrics
   - name: blobs
     description: Content addressed by hash
+  - name: uploads
+    description: Resumable uploads of blobs and images (tus 1.0)
   - name: collections
     description: Named files and folders
   - name: tags
@@ -623,7 +625,12 @@ paths:
       security: [{token: ["blobs:write"]}]
       tags: [blobs]
       summary: Add a blob that must have this hash
-      description: Content with another hash is refused with `422` and not stored.
+      description: |
+        Content with another hash is refused with `422` and not stored.
+
+        If the request has `Expect: 100-continue`, the node has the blob, and the caller also has
+        the scope `blobs:read`, the node applies the parameters and responds with `200` before the
+        body is sent. This does not apply to a request through another node.
       parameters:
         - {$ref: "#/components/parameters/TagQuery"}
         - {$ref: "#/components/parameters/NameQuery"}
@@ -858,6 +865,185 @@ paths:
                   - {peer: ae58ff8833241ac82d6ff7611046ed67b5072d142c588d0063e942d9a75502b6, state: complete, size: 1073741824, held_bytes: 1073741824, heard: "2026-11-20T10:11:12.345Z"}
         "400": {$ref: "#/components/responses/Problem"}
         "503": {$ref: "#/components/responses/Problem"}
+        default: {$ref: "#/components/responses/Problem"}
+  /api/v1/uploads:
+    get:
+      operationId: listUploads
+      security: [{token: ["blobs:write"]}]
+      tags: [uploads]
+      summary: Unfinished uploads of blobs
+      description: Lists the caller's uploads. A caller with the scope `admin` sees those of all logins.
+      responses:
+        "200": {$ref: "#/components/responses/ResumableUploads"}
+        default: {$ref: "#/components/responses/Problem"}
+    post:
+      operationId: createUpload
+      security: [{token: ["blobs:write"]}]
+      tags: [uploads]
+      summary: Create a resumable upload of a blob
+      description: |
+        The endpoint for clients of [tus 1.0](https://tus.io/protocols/resumable-upload), with the
+        extensions creation, termination and expiration. Only the login that created an upload can
+        continue it. An upload survives a restart of the node, and is deleted after
+        `http.upload_expiry` without progress. A node keeps 256 unfinished uploads, and 64 of one
+        login (`too_many_uploads`).
+      parameters:
+        - {$ref: "#/components/parameters/TusResumable"}
+        - {$ref: "#/components/parameters/UploadLength"}
+        - {$ref: "#/components/parameters/UploadMetadata"}
+        - {$ref: "#/components/parameters/TagQuery"}
+        - {$ref: "#/components/parameters/NameQuery"}
+        - {$ref: "#/components/parameters/NameBase64Query"}
+        - {$ref: "#/components/parameters/KeepQuery"}
+        - {$ref: "#/components/parameters/UploadHash"}
+        - {$ref: "#/components/parameters/UploadAllocated"}
+      responses:
+        "201": {$ref: "#/components/responses/UploadCreated"}
+        "400": {$ref: "#/components/responses/Problem"}
+        "409": {$ref: "#/components/responses/Problem"}
+        "412": {$ref: "#/components/responses/Problem"}
+        "413": {$ref: "#/components/responses/Problem"}
+        "507": {$ref: "#/components/responses/Problem"}
+        default: {$ref: "#/components/responses/Problem"}
+  /api/v1/uploads/{id}:
+    parameters:
+      - {$ref: "#/components/parameters/UploadId"}
+    get:
+      operationId: getUpload
+      security: [{token: ["blobs:write"]}]
+      tags: [uploads]
+      summary: The progress or the result of an upload
+      description: |
+        `HEAD` is the request of tus, and needs `Tus-Resumable`. It ends a `PATCH` that is still
+        running, flushes the received bytes, and reports the offset at which to continue. `GET` does
+        not disturb a `PATCH`, and reports the offset of the latest flush.
+
+        The offset equals the size only when the upload has a `result`. If the last step was
+        interrupted or failed, the offset is one less, and sending the last byte repeats that step.
+      responses:
+        "200": {$ref: "#/components/responses/ResumableUpload"}
+        "404": {$ref: "#/components/responses/Problem"}
+        default: {$ref: "#/components/responses/Problem"}
+    patch:
+      operationId: continueUpload
+      security: [{token: ["blobs:write"]}]
+      tags: [uploads]
+      summary: Send the next bytes of an upload
+      description: |
+        The node keeps the bytes that arrive, even if the connection breaks. A later request takes
+        over the upload from an earlier one, which fails with `409`. The request with the last byte
+        stores the content, and reports the errors of a plain upload.
+
+        The body may use the sparse encoding of plain uploads. Its records then begin at
+        `Upload-Offset`, and `allocated` refers to the rest of the content.
+      parameters:
+        - {$ref: "#/components/parameters/TusResumable"}
+        - {$ref: "#/components/parameters/UploadOffset"}
+      requestBody: {$ref: "#/components/requestBodies/UploadPart"}
+      responses:
+        "204": {$ref: "#/components/responses/UploadContinued"}
+        "400": {$ref: "#/components/responses/Problem"}
+        "404": {$ref: "#/components/responses/Problem"}
+        "409": {$ref: "#/components/responses/Problem"}
+        "412": {$ref: "#/components/responses/Problem"}
+        "413": {$ref: "#/components/responses/Problem"}
+        "415": {$ref: "#/components/responses/Problem"}
+        "422": {$ref: "#/components/responses/Problem"}
+        "507": {$ref: "#/components/responses/Problem"}
+        default: {$ref: "#/components/responses/Problem"}
+    delete:
+      operationId: deleteUpload
+      security: [{token: ["blobs:write"]}]
+      tags: [uploads]
+      summary: Delete an upload and its received bytes
+      description: A stored blob is not affected. A caller with the scope `admin` may delete any upload.
+      responses:
+        "204": {$ref: "#/components/responses/Done"}
+        "404": {$ref: "#/components/responses/Problem"}
+        default: {$ref: "#/components/responses/Problem"}
+  /api/v1/image-uploads:
+    get:
+      operationId: listImageUploads
+      security: [{token: ["images:write"]}]
+      tags: [uploads]
+      summary: Unfinished uploads of images
+      description: Lists the caller's uploads. A caller with the scope `admin` sees those of all logins.
+      responses:
+        "200": {$ref: "#/components/responses/ResumableUploads"}
+        default: {$ref: "#/components/responses/Problem"}
+    post:
+      operationId: createImageUpload
+      security: [{token: ["images:write"]}]
+      tags: [uploads]
+      summary: Create a resumable upload of an image
+      description: |
+        Works like `POST /api/v1/uploads`, and adds the content as
+        `PUT /api/v1/images/{name}/{version}` does. `image` and `version` are required, either in
+        the query or in `Upload-Metadata`.
+      parameters:
+        - {$ref: "#/components/parameters/TusResumable"}
+        - {$ref: "#/components/parameters/UploadLength"}
+        - {$ref: "#/components/parameters/UploadMetadata"}
+        - {name: image, in: query, description: The name of the image., schema: {type: string}, example: debian}
+        - {name: version, in: query, schema: {type: string}, example: "12.4"}
+        - {name: format, in: query, description: Refuse a file of another format., schema: {$ref: "#/components/schemas/ImageFormat"}}
+        - {name: os, in: query, schema: {type: string, maxLength: 64}}
+        - {name: arch, in: query, schema: {type: string, maxLength: 64}}
+        - {name: description, in: query, schema: {type: string, maxLength: 1000}}
+        - {name: labels, in: query, description: "`KEY=VALUE` pairs, separated by commas.", schema: {type: string}}
+        - {$ref: "#/components/parameters/UploadHash"}
+        - {$ref: "#/components/parameters/UploadAllocated"}
+      responses:
+        "201": {$ref: "#/components/responses/UploadCreated"}
+        "400": {$ref: "#/components/responses/Problem"}
+        "409": {$ref: "#/components/responses/Problem"}
+        "412": {$ref: "#/components/responses/Problem"}
+        "413": {$ref: "#/components/responses/Problem"}
+        "507": {$ref: "#/components/responses/Problem"}
+        default: {$ref: "#/components/responses/Problem"}
+  /api/v1/image-uploads/{id}:
+    parameters:
+      - {$ref: "#/components/parameters/UploadId"}
+    get:
+      operationId: getImageUpload
+      security: [{token: ["images:write"]}]
+      tags: [uploads]
+      summary: The progress or the result of an upload
+      description: Works like `GET /api/v1/uploads/{id}`.
+      responses:
+        "200": {$ref: "#/components/responses/ResumableUpload"}
+        "404": {$ref: "#/components/responses/Problem"}
+        default: {$ref: "#/components/responses/Problem"}
+    patch:
+      operationId: continueImageUpload
+      security: [{token: ["images:write"]}]
+      tags: [uploads]
+      summary: Send the next bytes of an upload
+      description: Works like `PATCH /api/v1/uploads/{id}`.
+      parameters:
+        - {$ref: "#/components/parameters/TusResumable"}
+        - {$ref: "#/components/parameters/UploadOffset"}
+      requestBody: {$ref: "#/components/requestBodies/UploadPart"}
+      responses:
+        "204": {$ref: "#/components/responses/UploadContinued"}
+        "400": {$ref: "#/components/responses/Problem"}
+        "404": {$ref: "#/components/responses/Problem"}
+        "409": {$ref: "#/components/responses/Problem"}
+        "412": {$ref: "#/components/responses/Problem"}
+        "413": {$ref: "#/components/responses/Problem"}
+        "415": {$ref: "#/components/responses/Problem"}
+        "422": {$ref: "#/components/responses/Problem"}
+        "507": {$ref: "#/components/responses/Problem"}
+        default: {$ref: "#/components/responses/Problem"}
+    delete:
+      operationId: deleteImageUpload
+      security: [{token: ["images:write"]}]
+      tags: [uploads]
+      summary: Delete an upload and its received bytes
+      description: A stored image is not affected. A caller with the scope `admin` may delete any upload.
+      responses:
+        "204": {$ref: "#/components/responses/Done"}
+        "404": {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
   /api/v1/blob-batch:
     get:
@@ -4313,6 +4499,21 @@ components:
       in: query
       description: Maximum number of entries.
       schema: {type: integer, minimum: 1, maximum: 1000, default: 100}
+    UploadId: {name: id, in: path, required: true, schema: {type: string}, example: 5f03a1c2d4e6f8a05f03a1c2d4e6f8a0}
+    TusResumable: {name: Tus-Resumable, in: header, required: true, schema: {type: string, enum: [1.0.0]}, example: 1.0.0}
+    UploadLength: {name: Upload-Length, in: header, required: true, description: The size of the content., schema: {$ref: "#/components/schemas/Bytes"}, example: 1000}
+    UploadOffset: {name: Upload-Offset, in: header, required: true, description: The offset that the node reported last., schema: {$ref: "#/components/schemas/Bytes"}, example: 0}
+    UploadMetadata:
+      name: Upload-Metadata
+      in: header
+      description: |
+        At most 4096 bytes of `KEY BASE64` pairs, separated by commas. A key that is named like a
+        query parameter sets that parameter, unless the query has it. `filename` sets the file name
+        of a blob. The node keeps other keys for the client.
+      schema: {type: string}
+      example: filename ZGlzay5pbWc=
+    UploadHash: {name: hash, in: query, description: "If the content has another hash, refuse it with `422` and delete the upload.", schema: {type: string}}
+    UploadAllocated: {name: allocated, in: query, description: "The free space that the content needs, if it is sent in the sparse encoding.", schema: {$ref: "#/components/schemas/Bytes"}}
     NameQuery:
       name: name
       in: query
@@ -4370,7 +4571,14 @@ components:
     Link: {description: 'The next page, `rel="next"` (RFC 8288), relative to the requested address.', schema: {type: string}}
     Location: {description: Path of the created resource., required: true, schema: {type: string}}
     State: {description: "`complete` or `partial`.", schema: {type: string, enum: [complete, partial]}}
+    UploadOffset: {description: The offset at which the upload continues. The bytes before it are on disk., required: true, schema: {type: integer}}
+    UploadExpires: {description: When the node deletes the upload unless it continues., required: true, schema: {type: string}}
   requestBodies:
+    UploadPart:
+      required: true
+      content:
+        application/offset+octet-stream: {schema: {type: string, format: binary}}
+        application/vnd.firn.sparse: {schema: {type: string, format: binary}}
     Content:
       required: true
       description: |
@@ -4434,6 +4642,39 @@ components:
               size: {$ref: "#/components/schemas/Bytes"}
               created: {type: boolean}
           example: {hash: af1349b9f5f9a1a6a0404dea36dcc9499bcb25c9adc112b7cc9a93cae41f3262, size: 0, created: true}
+    UploadCreated:
+      description: The upload was created. An upload of 0 bytes is already finished.
+      headers:
+        X-Request-Id: {$ref: "#/components/headers/RequestId"}
+        Upload-Offset: {$ref: "#/components/headers/UploadOffset"}
+        Upload-Expires: {$ref: "#/components/headers/UploadExpires"}
+        Location: {description: "The address of the upload, relative to the requested address.", required: true, schema: {type: string}}
+    UploadContinued:
+      description: The bytes are on disk.
+      headers:
+        X-Request-Id: {$ref: "#/components/headers/RequestId"}
+        Upload-Offset: {$ref: "#/components/headers/UploadOffset"}
+        Upload-Expires: {$ref: "#/components/headers/UploadExpires"}
+    ResumableUpload:
+      description: The upload.
+      headers:
+        X-Request-Id: {$ref: "#/components/headers/RequestId"}
+        Upload-Offset: {$ref: "#/components/headers/UploadOffset"}
+        Upload-Expires: {$ref: "#/components/headers/UploadExpires"}
+        Upload-Length: {description: The size of the content., required: true, schema: {type: integer}}
+        Upload-Metadata: {description: As it was given., schema: {type: string}}
+      content:
+        application/json: {schema: {$ref: "#/components/schemas/ResumableUpload"}}
+    ResumableUploads:
+      description: The uploads.
+      headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}}
+      content:
+        application/json:
+          schema:
+            type: object
+            required: [items]
+            properties:
+              items: {type: array, items: {$ref: "#/components/schemas/ResumableUpload"}}
     DocMade:
       description: "`201`: new on this node. `200`: already on this node."
       headers:
@@ -6223,6 +6464,21 @@ components:
         step_s: {type: integer, minimum: 1, description: Seconds.}
         in: {type: array, maxItems: 1440, items: {$ref: "#/components/schemas/Bytes"}}
         out: {type: array, maxItems: 1440, items: {$ref: "#/components/schemas/Bytes"}}
+    ResumableUpload:
+      type: object
+      required: [id, size, offset, expires, creator, own, query, metadata, result]
+      properties:
+        id: {type: string, pattern: "^[0-9a-f]{32}$"}
+        size: {$ref: "#/components/schemas/Bytes"}
+        offset: {$ref: "#/components/schemas/Bytes"}
+        expires: {$ref: "#/components/schemas/Time"}
+        creator: {type: string, description: "`local`, or `token`, `user` or `member` and the name of the login."}
+        own: {type: boolean, description: The caller created the upload.}
+        query: {type: string, description: "The parameters, including those from the metadata."}
+        metadata: {type: string, description: "`Upload-Metadata` as it was given."}
+        result:
+          description: The response that a plain upload of the blob or image would have received; null until then.
+          type: [object, "null"]
     Problem:
       type: object
       required: [type, title, status, detail, code, hint, instance, request_id, retryable]
@@ -6325,6 +6581,10 @@ components:
         - doc_removes_keys
         - doc_clock
         - too_many_docs
+        - upload_not_found
+        - upload_conflict
+        - upload_version
+        - too_many_uploads
         - precondition_failed
         - too_large
         - uri_too_long

@@ -20,6 +20,8 @@
 #include "server/api/status/events.h"
 #include "server/api/status/health.h"
 #include "server/api/status/history.h"
+#include "server/api/uploads/resumable.h"
+#include "server/api/uploads/tus.h"
 #include "server/http/server.h"
 #include "server/kv/channels.h"
 #include "server/kv/kv.h"
@@ -52,6 +54,7 @@ static void on_tick(struct timer *t, void *arg)
     diag_look(d->diag);
     transfers_tick(d->node->transfers);
     collection_cache_sweep(d->collections);
+    resumables_tick(d->uploads);
     presence_tick(d->presence);
     if (d->expiry != NULL)
         member_expiry_tick(
@@ -87,6 +90,9 @@ enum err daemon_new(const struct config *config, struct daemon **out,
         e = presence_new(d->node, &d->presence);
     if (e == ERR_OK)
         e = collection_cache_new(&d->collections);
+    if (e == ERR_OK)
+        e = resumables_new(d->node->store, d->node->loop, d->node->data_dir,
+                           config->http_upload_expiry_ms, &d->uploads);
     if (e != ERR_OK) {
         daemon_free(d);
         return e;
@@ -347,6 +353,7 @@ static const struct api_hooks hooks = {
     .is_allowed = call_is_allowed,
     .audit = call_audit,
     .login_is_valid = caller_is_valid,
+    .add_options = tus_add_options,
     .unlogged_handler = handle_logs,
     .draining = on_draining,
     .drained = on_drained,
@@ -464,6 +471,7 @@ void daemon_free(struct daemon *d)
     api_free(d->api);
     if (d->events != NULL)
         daemon_close(d);
+    resumables_close(d->uploads);
 
     nbd_free(d->nbd);
     d->nbd = NULL;
@@ -493,5 +501,6 @@ void daemon_free(struct daemon *d)
     nat_free(d->nat);
     tunnels_free(d->tunnels);
     node_close(d->node);
+    resumables_free(d->uploads);
     free(d);
 }

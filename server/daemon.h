@@ -33,6 +33,7 @@ struct daemon {
     struct history *history;
     struct presence *presence;
     struct collection_cache *collections;
+    struct resumables *uploads;
     struct list long_polls; /* struct long_poll */
     struct timer *tick;
     unsigned ticks;

@@ -161,6 +161,13 @@ static const struct advice {
      "Compare `date -u` on both machines and correct the wrong clock. `firn "
      "doctor` checks the clocks."},
     {"too_many_docs", HIDE, "Remove a document with `firn docs rm --forget`."},
+    {"upload_not_found", HIDE,
+     "Run the command again to upload the complete file."},
+    {"upload_conflict", HIDE,
+     "Wait for the other upload of this file, then run the command again."},
+    {"upload_version", HIDE, "Use the same version of `firn` and `firnd`."},
+    {"too_many_uploads", SHOW,
+     "Finish the interrupted uploads, or wait until they expire."},
     {"precondition_failed", SHOW, "Read the current value, then try again."},
     {"too_large", SHOW,
      "`firnd --help-settings` lists the limits that can be raised."},

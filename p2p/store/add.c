@@ -21,6 +21,7 @@
 #include "store/doc_refs.h"
 #include "store/list.h"
 #include "store/sparse/values.h"
+#include "store/staging.h"
 #include "store/store_int.h"
 #include "store/write_behind.h"
 
@@ -42,6 +43,9 @@
  * starts every WRITE_BACK bytes, which makes the flush at the end shorter. A large blob
  * goes on in long runs, which a worker writes while the caller gathers the next one.
  *
+ * A staged add (staging.h) writes to its owner's file instead of blobs/tmp/. If it began
+ * with content in that file, it hashes nothing until the end, and then reads the file.
+ *
  * Of two adds of the same content the second one waits at the gate, and then finds
  * the row of the first. */
 #define ADD_NAME_SIZE 32
@@ -51,6 +55,8 @@
 #define LONG_RUN ((size_t)1 << 20)
 #define LONG_FROM (UINT64_C(4) << 20) /* bytes written before the first one */
 #define LONG_ADDS 8 /* with more open adds, no further one gets long runs */
+
+#define REHASH_STEP (UINT64_C(32) << 20) /* bytes read in one job */
 
 #define CLONE_MIN ((uint64_t)1 << 20) /* bytes; fewer are copied */
 
@@ -77,6 +83,9 @@ struct store_add {
     int data_fd, tree_fd;          /* of the files in blobs/tmp/; -1 */
     char data_name[ADD_NAME_SIZE]; /* "": none there, or no longer */
     char tree_name[ADD_NAME_SIZE];
+    char *staged;     /* the path of `data_fd` for a staged add; else NULL */
+    bool is_unhashed; /* `values` has only a size */
+    bool is_claim;    /* there is no content; see store_add_claim() */
 
     enum row_owner owner; /* of a row that is made for it */
     bool has_expected;
@@ -175,6 +184,7 @@ static void add_drop(struct store_add *a)
     drop_file(a, &a->data_fd, a->data_name);
     drop_file(a, &a->tree_fd, a->tree_name);
     values_clear(&a->values);
+    free(a->staged);
     free(a);
 }
 
@@ -193,6 +203,9 @@ enum err store_add_expect(struct store_add *a, uint64_t bytes)
 {
     uint64_t need = bytes + tree_outboard_size(bytes);
 
+    reduce_promise(a, a->promised);
+    if (bytes == 0)
+        return ERR_OK;
     if (need < bytes || need > store_room(a->store))
         return a->failed = ERR_NO_SPACE;
     a->promised = need;
@@ -259,8 +272,12 @@ static enum err begin_run(struct store_add *a, const void *bytes, size_t len,
                           struct add_run *out)
 {
     uint64_t offset = a->values.size;
-    enum err e = values_feed(&a->values, bytes, len);
+    enum err e = ERR_OK;
 
+    if (a->is_unhashed)
+        a->values.size += len;
+    else
+        e = values_feed(&a->values, bytes, len);
     out->data = holes_count_data(bytes, len, offset);
     if (e == ERR_OK)
         e = finish_behind(a);
@@ -537,6 +554,105 @@ enum err store_add_read(struct store_add *a, int fd, uint64_t offset,
     return a->failed;
 }
 
+/* ---- staged adds ------------------------------------------------------------*/
+
+static enum err read_back(const struct store_add *a, uint8_t *out, size_t len,
+                          uint64_t offset)
+{
+    return pread(a->data_fd, out, len, (off_t)offset) == (ssize_t)len ? ERR_OK
+                                                                      : ERR_IO;
+}
+
+/* The last group returns to the buffer, because runs begin at a group, and because a blob of
+ * one group is stored from memory. */
+static enum err load_staged(struct store_add *a, uint64_t max_len)
+{
+    struct stat st;
+    enum err e = ERR_OK;
+
+    a->data_fd = open(a->staged, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
+    if (a->data_fd < 0 || fstat(a->data_fd, &st) != 0)
+        return err_from_errno(errno);
+    a->size = (uint64_t)st.st_size;
+    if (a->size > max_len) {
+        a->size = max_len;
+        e = blob_set_file_len(a->data_fd, max_len);
+    }
+    if (e != ERR_OK || a->size == 0)
+        return e;
+    e = grow_buffer(a, STORE_INLINE_MAX);
+    if (e != ERR_OK)
+        return e;
+    a->len = (a->size - 1) % TREE_GROUP + 1;
+    a->values.size = a->data_end = a->size - a->len;
+    a->is_unhashed = a->values.size > 0;
+    count_written(a, holes_data_bytes(a->data_fd, 0, a->values.size));
+    return read_back(a, a->buf, a->len, a->values.size);
+}
+
+enum err store_add_resume(struct store *s, const char *path, uint64_t max_len,
+                          struct store_add **out)
+{
+    struct store_add *a;
+    enum err e = store_add_begin(s, &a);
+
+    if (e != ERR_OK)
+        return e;
+    a->staged = strdup(path);
+    e = a->staged != NULL ? load_staged(a, max_len) : ERR_NOMEM;
+    if (e == ERR_OK)
+        *out = a;
+    else
+        store_add_abort(a);
+    return e;
+}
+
+/* The buffer keeps its bytes, and writes them again when it is full. */
+static enum err write_pending(struct store_add *a)
+{
+    enum err e = finish_behind(a);
+
+    if (e == ERR_OK && a->len > 0)
+        e = holes_write_at(a->data_fd, a->buf, a->len, a->values.size);
+    return e == ERR_OK ? blob_set_file_len(a->data_fd, a->size) : e;
+}
+
+enum err store_add_save(struct store_add *a, uint64_t *len_out)
+{
+    assert(a->staged != NULL);
+    if (a->failed == ERR_OK)
+        a->failed = write_pending(a);
+    if (a->failed == ERR_OK)
+        a->failed = store_flush(a->store, a->data_fd);
+    if (a->failed == ERR_OK)
+        *len_out = a->size;
+    return a->failed;
+}
+
+/* Hash the next bytes of the data file, without reading its holes. */
+static enum err rehash_some(struct store_add *a, uint8_t buf[static RUN])
+{
+    struct values *v = &a->values;
+    struct range data = {0};
+    enum err e = ERR_OK;
+
+    for (uint64_t done = 0;
+         e == ERR_OK && v->size < a->size && done < REHASH_STEP; done += RUN) {
+        size_t len;
+
+        if (v->size >= data.end) {
+            if (!holes_next_data(a->data_fd, v->size, a->size, &data))
+                data.begin = a->size;
+            values_skip(v, (data.begin - v->size) / TREE_GROUP);
+        }
+        len = a->size - v->size < RUN ? (size_t)(a->size - v->size) : RUN;
+        e = read_back(a, buf, len, v->size);
+        if (e == ERR_OK)
+            e = values_feed(v, buf, len);
+    }
+    return e;
+}
+
 /* ---- the end of the content -------------------------------------------------*/
 
 /* The blob may end with a hole. A file system without holes has allocated the zeros,
@@ -568,7 +684,7 @@ static enum err end_data(struct store_add *a)
         e = open_data(a);
     if (e == ERR_OK && a->written < a->size)
         e = end_holes(a);
-    return e == ERR_OK ? values_end(&a->values) : e;
+    return e;
 }
 
 static enum err end_hash(struct store_add *a)
@@ -746,12 +862,28 @@ static enum err rename_one(struct store_add *a, char *from, enum file_kind kind)
     return ERR_OK;
 }
 
+/* A link leaves the file to its owner, who can repeat the add after a crash. Some file
+ * systems have no links. */
+static enum err link_staged(struct store_add *a)
+{
+    int blobs = a->store->files.blobs;
+    char name[FILES_NAME_SIZE];
+
+    files_name(&a->added.hash, FILE_DATA, name);
+    (void)unlinkat(blobs, name, 0);
+    if (linkat(AT_FDCWD, a->staged, blobs, name, 0) == 0 ||
+        (errno == EPERM && renameat(AT_FDCWD, a->staged, blobs, name) == 0))
+        return ERR_OK;
+    return err_from_errno(errno);
+}
+
 static enum err rename_files(struct store_add *a)
 {
     enum err e = rename_one(a, a->tree_name, FILE_TREE);
 
     if (e == ERR_OK)
-        e = rename_one(a, a->data_name, FILE_DATA);
+        e = a->staged != NULL ? link_staged(a)
+                              : rename_one(a, a->data_name, FILE_DATA);
     if (e == ERR_OK)
         e = store_flush_dir(a->store, &a->added.hash);
     return e;
@@ -996,16 +1128,26 @@ static void complete_partial(struct store_add *a)
         job_db_read(&a->job, open_blob, blob_opened);
 }
 
+static bool can_claim(struct store_add *a)
+{
+    if (a->size == STORE_ANY_SIZE)
+        a->added.size = a->added.allocated = a->size = a->row.size;
+    return a->has_row && a->row.size == a->size &&
+           (a->row.content != 0 ? a->row.state == ROW_COMPLETE : is_whole(a));
+}
+
 static void row_found(struct job *j)
 {
     struct store_add *a = to_add(j);
 
+    if (j->err == ERR_OK && a->is_claim && !can_claim(a))
+        j->err = ERR_NOT_FOUND;
     if (j->err != ERR_OK) {
         answer_add(j);
     } else if (!a->has_row) {
         a->change = ROW_MADE;
         job_sync(j, publish_files, files_published);
-    } else if (is_whole(a)) {
+    } else if (a->is_claim || is_whole(a)) {
         a->added.allocated -= a->row.hole_bytes;
         keep_complete(a);
     } else {
@@ -1019,7 +1161,7 @@ static void add_entered(struct job *j)
 
     if (j->err != ERR_OK)
         job_later(j, answer_add);
-    else if (a->size <= STORE_INLINE_MAX)
+    else if (a->size <= STORE_INLINE_MAX && !a->is_claim)
         job_db_write(j, put_small, small_put);
     else
         job_db_read(j, find_row, row_found);
@@ -1060,19 +1202,44 @@ static void zeros_hashed(struct job *j)
         job_sync(j, find_hash, add_arrived);
 }
 
+static enum err end_values(struct store_add *a)
+{
+    enum err e = values_end(&a->values);
+
+    return e == ERR_OK && a->values.subtrees_len == 0 ? end_hash(a) : e;
+}
+
 static enum err end_large(struct job *j)
 {
     struct store_add *a = to_add(j);
     enum err e = end_data(a);
 
-    return e == ERR_OK && a->values.subtrees_len == 0 ? end_hash(a) : e;
+    if (a->is_unhashed)
+        values_clear(&a->values);
+    return e == ERR_OK && !a->is_unhashed ? end_values(a) : e;
+}
+
+static enum err rehash_step(struct job *j)
+{
+    struct store_add *a = to_add(j);
+    uint8_t *buf = malloc(RUN);
+    enum err e = buf != NULL ? rehash_some(a, buf) : ERR_NOMEM;
+
+    free(buf);
+    a->is_unhashed = a->values.size < a->size;
+    return e == ERR_OK && !a->is_unhashed ? end_values(a) : e;
 }
 
 static void large_ended(struct job *j)
 {
     struct store_add *a = to_add(j);
 
-    if (j->err == ERR_OK && a->values.subtrees_len > 0)
+    if (j->err == ERR_OK && a->is_unhashed &&
+        atomic_load(&j->store->is_closing))
+        j->err = ERR_CLOSED;
+    if (j->err == ERR_OK && a->is_unhashed)
+        job_work(j, rehash_step, large_ended);
+    else if (j->err == ERR_OK && a->values.subtrees_len > 0)
         values_hash_zeros(&a->values, j, zeros_hashed);
     else
         add_arrived(j);
@@ -1096,11 +1263,19 @@ void store_add_finish(struct store_add *a, const struct hash *expected,
         tag_copy_name(a->tag.name, tag);
     job_init(&a->job, s);
     /* The caller may be the loop, which must not wait for the last writes. */
-    if (e == ERR_OK && a->size > STORE_INLINE_MAX) {
+    if (e == ERR_OK && a->size > STORE_INLINE_MAX && !a->is_claim) {
         job_sync(&a->job, end_large, large_ended);
     } else {
-        a->job.err = e == ERR_OK ? end_hash(a) : e;
+        a->job.err = e == ERR_OK && !a->is_claim ? end_hash(a) : e;
         job_later(&a->job, add_arrived);
     }
     atomic_fetch_sub(&s->adds_open, 1);
+}
+
+void store_add_claim(struct store_add *a, const struct hash *h, uint64_t size)
+{
+    assert(a->size == 0);
+    a->is_claim = true;
+    a->added.hash = a->tag.hash = *h;
+    a->added.size = a->added.allocated = a->size = size;
 }

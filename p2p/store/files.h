@@ -5,6 +5,7 @@
  *     blobs/ab/<hash>.data   content, exactly as long as the blob
  *     blobs/ab/<hash>.tree   hash tree in pre-order (crypto/tree.h)
  *     blobs/packs/           many medium blobs in each file (pack/pack_file.h)
+ *     blobs/uploads/         files of staged adds (staging.h)
  *     blobs/tmp/             unfinished adds; emptied when the store opens
  *
  * Files are 0600, directories 0700. The directory, and blobs/ in it, may be

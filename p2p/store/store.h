@@ -140,9 +140,8 @@ struct store_added {
 /* [any] ERR_NO_SPACE, ERR_IO, ERR_NOMEM, ERR_LIMIT, ERR_CLOSED */
 ERR_RESULT enum err store_add_begin(struct store *s, struct store_add **out);
 
-/* [any] Reserve room for `bytes` bytes, not counting holes; optional.
- * ERR_NO_SPACE: the add must be
- * aborted. */
+/* [any] Reserve room for `bytes` more bytes, not counting holes; optional. This replaces an
+ * earlier reservation. ERR_NO_SPACE: the add must be aborted. */
 ERR_RESULT enum err store_add_expect(struct store_add *a, uint64_t bytes);
 
 /* [any] After an error the add must be aborted: ERR_NO_SPACE, ERR_IO, ERR_TOO_LARGE,
@@ -183,6 +182,11 @@ enum store_keep {
 };
 #define STORE_CACHE_SAFE_MS UINT64_C(3600000)
 void store_add_keep(struct store_add *a, enum store_keep keep);
+
+/* [any] Instead of content: use the complete blob `h` that the store has already. If the store
+ * has no such blob of `size` bytes, store_add_finish() reports ERR_NOT_FOUND. */
+#define STORE_ANY_SIZE UINT64_MAX
+void store_add_claim(struct store_add *a, const struct hash *h, uint64_t size);
 
 /* [any] Make the blob durable. Takes `a`. `done` runs on the loop.
  *   expected  may be NULL. ERR_MISMATCH: the content has another hash, which is in

@@ -58,6 +58,29 @@ ROUTE("GET", V1 "/blobs/{hash}/ticket", "getBlobTicket",
       "format sequence expires named open", BODY_NONE, SCOPE_BLOBS_READ,
       handle_blob_ticket)
 
+ROUTE("GET", V1 "/uploads", "listUploads", "", BODY_NONE, SCOPE_BLOBS_WRITE,
+      handle_tus_list)
+ROUTE("POST", V1 "/uploads", "createUpload",
+      "tag name name_b64 keep hash allocated", BODY_NONE, SCOPE_BLOBS_WRITE,
+      handle_tus_create)
+ROUTE("GET", V1 "/uploads/{id}", "getUpload", "", BODY_NONE, SCOPE_BLOBS_WRITE,
+      handle_tus_get)
+ROUTE("PATCH", V1 "/uploads/{id}", "continueUpload", "", BODY_STREAM,
+      SCOPE_BLOBS_WRITE, handle_tus_patch)
+ROUTE("DELETE", V1 "/uploads/{id}", "deleteUpload", "", BODY_NONE,
+      SCOPE_BLOBS_WRITE, handle_tus_delete)
+ROUTE("GET", V1 "/image-uploads", "listImageUploads", "", BODY_NONE,
+      SCOPE_IMAGES_WRITE, handle_tus_list)
+ROUTE("POST", V1 "/image-uploads", "createImageUpload",
+      "image version format os arch description labels hash allocated",
+      BODY_NONE, SCOPE_IMAGES_WRITE, handle_tus_create)
+ROUTE("GET", V1 "/image-uploads/{id}", "getImageUpload", "", BODY_NONE,
+      SCOPE_IMAGES_WRITE, handle_tus_get)
+ROUTE("PATCH", V1 "/image-uploads/{id}", "continueImageUpload", "", BODY_STREAM,
+      SCOPE_IMAGES_WRITE, handle_tus_patch)
+ROUTE("DELETE", V1 "/image-uploads/{id}", "deleteImageUpload", "", BODY_NONE,
+      SCOPE_IMAGES_WRITE, handle_tus_delete)
+
 ROUTE("GET", V1 "/blob-batch", "getBlobBatch", "hashes sizes", BODY_NONE,
       SCOPE_BLOBS_READ, handle_batch_get)
 ROUTE("POST", V1 "/blob-batch", "addBlobBatch", "keep", BODY_STREAM,

@@ -82,6 +82,7 @@ struct config {
     uint64_t http_idle_timeout_ms;
     uint64_t http_request_timeout_ms;
     uint64_t http_drain_timeout_ms;
+    uint64_t http_upload_expiry_ms;
     struct config_texts http_allowed_hosts;
     struct config_texts http_allowed_origins;
     uint64_t http_max_upload_bytes;

@@ -113,6 +113,10 @@ const struct setting config_settings[] = {
     DURATION(
         "http.drain_timeout", http_drain_timeout_ms, "10s", 0, HOUR,
         "time allowed for running HTTP requests to finish when the node stops"),
+    DURATION("http.upload_expiry", http_upload_expiry_ms, "24h", 1000,
+             720 * HOUR,
+             "delete an unfinished resumable upload after this long without "
+             "progress"),
     TEXTS("http.allowed_hosts", http_allowed_hosts, "",
           "names accepted in the Host header, in addition to localhost and the "
           "addresses of this machine"),

@@ -424,11 +424,15 @@ static void reply_options(struct call *c)
     }
     reply_empty(c, 204);
     reply_header(c, "Allow", allow);
+    if (hooks_of(c)->add_options != NULL)
+        hooks_of(c)->add_options(c);
     if (c->origin != NULL) {
         reply_header(c, "Access-Control-Allow-Methods", allow);
-        reply_header(c, "Access-Control-Allow-Headers",
-                     "Content-Type, Range, Last-Event-ID, If-Match, "
-                     "If-None-Match");
+        reply_header(
+            c, "Access-Control-Allow-Headers",
+            "Content-Type, Range, Last-Event-ID, If-Match, "
+            "If-None-Match, Tus-Resumable, Upload-Length, Upload-Offset, "
+            "Upload-Metadata, X-HTTP-Method-Override");
     }
 }
 
@@ -541,6 +545,18 @@ static bool check_capacity(struct call *c, bool has_capacity)
     return false;
 }
 
+/* tus lets clients that cannot send PATCH or DELETE name the method in a header. */
+static const char *override_method(const struct call *c, const char *method)
+{
+    const char *other = call_header(c, "X-HTTP-Method-Override");
+
+    return other != NULL && strcmp(method, "POST") == 0 &&
+                   call_header(c, "Tus-Resumable") != NULL &&
+                   (strcmp(other, "PATCH") == 0 || strcmp(other, "DELETE") == 0)
+               ? other
+               : method;
+}
+
 static void begin(struct call *c, const char *method, const char *version)
 {
     bool has_capacity = api_call_has_headers(c->api, c->conn);
@@ -552,8 +568,8 @@ static void begin(struct call *c, const char *method, const char *version)
         return;
     if (strcmp(method, "OPTIONS") == 0)
         reply_options(c);
-    else if (!find_route(c, method) || !hooks_of(c)->is_allowed(c) ||
-             !check_content_range(c))
+    else if (!find_route(c, override_method(c, method)) ||
+             !hooks_of(c)->is_allowed(c) || !check_content_range(c))
         return;
     else if (takes_json(c))
         open_json(c);
@@ -667,10 +683,13 @@ static bool linger_continues(struct call *c, size_t len)
 
 /* ---- responding -----------------------------------------------------------*/
 
-static void add_cors(struct call *c)
+/* The headers for tus and CORS, which refusals need too. */
+static void add_common_headers(struct call *c)
 {
     const struct origin_rules rules = rules_of(c);
 
+    if (call_header(c, "Tus-Resumable") != NULL)
+        reply_header(c, "Tus-Resumable", TUS_VERSION);
     /* Vary is needed even without Origin, because a cache may reuse the response for a
      * page. */
     if (rules.origins->len > 0)
@@ -680,7 +699,9 @@ static void add_cors(struct call *c)
     reply_header(c, "Access-Control-Allow-Origin", c->origin);
     reply_header(c, "Access-Control-Expose-Headers",
                  "Location, Link, ETag, X-Request-Id, X-Firn-State, "
-                 "X-Firn-Author");
+                 "X-Firn-Author, Tus-Resumable, Tus-Version, Tus-Extension, "
+                 "Tus-Max-Size, Upload-Length, Upload-Offset, Upload-Metadata, "
+                 "Upload-Expires");
 }
 
 static enum MHD_Result queue_response(struct call *c)
@@ -755,7 +776,7 @@ static enum MHD_Result send_reply(struct call *c)
         MHD_get_response_header(c->response, "Cache-Control") == NULL)
         reply_header(c, "Cache-Control", "private");
     hooks_of(c)->audit(c);
-    add_cors(c);
+    add_common_headers(c);
     if (c->descriptor >= 0 && c->response != NULL)
         return send_with_descriptor(c);
     if (!may_keep_alive(c) || is_qemu(c))
@@ -773,7 +794,7 @@ static enum MHD_Result send_early_reply(struct call *c)
         return send_reply(c);
     }
     if (c->closes) {
-        add_cors(c);
+        add_common_headers(c);
         linger_close(c);
         return MHD_NO;
     }
@@ -785,7 +806,7 @@ static enum MHD_Result send_early_reply(struct call *c)
     if (!has_body)
         return MHD_YES;
     if (c->is_chunked || c->body_len > LINGER_SMALL) {
-        add_cors(c);
+        add_common_headers(c);
         linger_start(c);
     }
     return MHD_YES;
@@ -836,7 +857,7 @@ static enum MHD_Result take_body(struct call *c, const char *data, size_t *len)
         left = *len - c->take(c, data, *len);
     if (c->response != NULL) {
         c->discards = true;
-        add_cors(c);
+        add_common_headers(c);
         linger_start(c);
         left = 0;
     }
@@ -870,9 +891,23 @@ static enum MHD_Result proceed(struct call *c)
     /* A job that processed a piece of the body leaves the call without a reply. */
     if (c->response == NULL && !c->is_waiting)
         handle(c);
+    if (!c->is_waiting && c->on_reply != NULL) {
+        call_fn *on_reply = c->on_reply;
+
+        c->on_reply = NULL;
+        on_reply(c);
+    }
     if (c->is_waiting)
         return MHD_YES;
     return send_reply(c);
+}
+
+/* If a connection is suspended after its headers, libmicrohttpd repeats that callback when
+ * the connection is resumed, and sends "100 Continue" only afterwards. */
+static enum MHD_Result leave_headers(struct call *c)
+{
+    c->is_before_body = c->is_waiting;
+    return c->response != NULL ? send_early_reply(c) : MHD_YES;
 }
 
 /* ---- callbacks of libmicrohttpd -------------------------------------------*/
@@ -922,7 +957,11 @@ enum MHD_Result call_on_request(void *cls, struct MHD_Connection *conn,
         begin(c, method, version);
         if (c->caller.scopes == 0)
             api_call_owes_body(c->api, c->conn, true);
-        return c->response != NULL ? send_early_reply(c) : MHD_YES;
+        return leave_headers(c);
+    }
+    if (c->is_before_body) {
+        resume_after_job(c);
+        return leave_headers(c);
     }
     return *len > 0 ? take_body(c, data, len) : proceed(c);
 }

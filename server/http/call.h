@@ -1,6 +1,7 @@
 /* One HTTP call, from its headers to its response.
  *
- *     headers      the request is checked and routed; a BODY_STREAM handler runs
+ *     headers      the request is checked and routed; a BODY_STREAM handler runs, and
+ *                  may run jobs before the client is told to send the body
  *     body         the body is buffered, or passed to c->take in pieces
  *     end of body  the handler or c->end replies, or runs a job
  *     job          the connection is suspended while the loop runs the job; then
@@ -46,6 +47,9 @@ typedef size_t call_take_fn(struct call *c, const char *bytes, size_t len);
  * http.max_json_bytes. */
 #define JSON_LARGE_MAX (64u << 20)
 
+/* The version of the protocol for resumable uploads. */
+#define TUS_VERSION "1.0.0"
+
 #define CALL_ID_SIZE 32
 
 /* The prefix of a log line about a call, and the pattern by which GET /logs extracts the
@@ -90,7 +94,11 @@ struct call {
     enum subject subject; /* of errors, for call_run() */
     call_fn *finish_good;
     call_fn *finish;
-    bool is_waiting; /* suspended for the job */
+    bool is_waiting;     /* suspended for the job */
+    bool is_before_body; /* that job was started before the body */
+    /* Runs once, when the call has a reply after its body. It may replace the reply, or
+     * discard it and run a job. May be NULL. */
+    call_fn *on_reply;
 
     void *state; /* owned by the handler */
     void (*state_free)(void *state);

@@ -22,8 +22,8 @@
       "values.")                                                               \
     X(PARTIAL_UPLOAD, "partial_upload", 400, false,                            \
       "The node does not accept partial uploads",                              \
-      "Send the complete content again. An interrupted upload cannot be "      \
-      "resumed.")                                                              \
+      "Send the complete content again, or use the resumable uploads of "      \
+      "/api/v1/uploads.")                                                      \
     X(INVALID_HASH, "invalid_hash", 400, false, "The hash is not valid",       \
       "A hash has 64 hex digits or 52 base32 letters.")                        \
     X(INVALID_TICKET, "invalid_ticket", 400, false,                            \
@@ -248,6 +248,19 @@
     X(TOO_MANY_DOCS, "too_many_docs", 409, false,                              \
       "The node has reached its limit of documents",                           \
       "Delete a document that is no longer needed.")                           \
+    X(UPLOAD_NOT_FOUND, "upload_not_found", 404, false,                        \
+      "The upload does not exist",                                             \
+      "Create a new upload, and send the content from its beginning.")         \
+    X(UPLOAD_CONFLICT, "upload_conflict", 409, true,                           \
+      "The upload was continued by another request",                           \
+      "Read the current offset with HEAD, and continue from there.")           \
+    X(UPLOAD_VERSION, "upload_version", 412, false,                            \
+      "The node does not support this version of the upload protocol",         \
+      "Send the header Tus-Resumable: 1.0.0.")                                 \
+    X(TOO_MANY_UPLOADS, "too_many_uploads", 409, false,                        \
+      "The node has reached its limit of unfinished uploads",                  \
+      "Finish or delete an upload. GET /api/v1/uploads and "                   \
+      "/api/v1/image-uploads list them.")                                      \
     X(PRECONDITION_FAILED, "precondition_failed", 412, false,                  \
       "The item is not in the expected state",                                 \
       "Read the item again, then repeat the change with the new ETag in "      \

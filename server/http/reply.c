@@ -22,6 +22,16 @@ static struct MHD_Response *out_of_memory(void)
                                            MHD_RESPMEM_PERSISTENT);
 }
 
+void reply_discard(struct call *c)
+{
+    if (c->response != NULL)
+        MHD_destroy_response(c->response);
+    c->response = NULL;
+    c->status = 0;
+    c->text = NULL;
+    c->text_len = 0;
+}
+
 void reply_response(struct call *c, unsigned status,
                     struct MHD_Response *response)
 {
@@ -29,12 +39,9 @@ void reply_response(struct call *c, unsigned status,
         response = out_of_memory();
         status = 503;
     }
-    if (c->response != NULL)
-        MHD_destroy_response(c->response);
+    reply_discard(c);
     c->response = response;
     c->status = status;
-    c->text = NULL;
-    c->text_len = 0;
     reply_header(c, "X-Request-Id", c->id);
     reply_header(c, "X-Content-Type-Options", "nosniff");
 }

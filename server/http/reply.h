@@ -42,6 +42,9 @@ void reply_invalid(struct call *c, const char *pointer, const char *fmt, ...)
 void reply_err(struct call *c, enum err e, enum subject s,
                const struct errmsg *em);
 
+/* Withdraw the reply, which has not been sent yet. */
+void reply_discard(struct call *c);
+
 /* Add a header to the reply given. */
 void reply_header(struct call *c, const char *name, const char *value);
 

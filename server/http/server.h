@@ -66,6 +66,8 @@ struct api_hooks {
     /* [any] See api_watch_login(). */
     bool (*login_is_valid)(struct api *api, const struct addr *listen,
                            const struct caller *who);
+    /* [http] Add headers to a response to OPTIONS. May be NULL. */
+    void (*add_options)(struct call *c);
     /* Calls of this handler are not written to the debug log. */
     void (*unlogged_handler)(struct call *c);
 

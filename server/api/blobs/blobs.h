@@ -73,6 +73,25 @@ void reply_byte_headers(struct call *c, const char *etag, bool is_complete);
  * fits on the disk. False: replied. */
 bool upload_is_welcome(struct call *c);
 
+/* How the content of an upload is stored. A zeroed struct specifies nothing. */
+struct upload_target {
+    bool has_expected;
+    struct hash expected;
+    char tag[STORE_TAG_MAX + 1]; /* "": none */
+    uint8_t name[STORE_NAME_MAX];
+    size_t name_len; /* 0: none */
+    bool is_cached;
+};
+
+/* Read the target from the query. `hash` is the expected hash, or NULL. False: replied. */
+bool upload_read_target(struct call *c, const char *hash,
+                        struct upload_target *out);
+
+/* [any] Like store_add_finish(). */
+void upload_target_finish(const struct upload_target *target,
+                          struct store_add *add, store_added_fn *done,
+                          void *arg);
+
 /* An upload in progress; other jobs may embed it as their first member. It has no
  * timeout, because a flush can take arbitrarily long. After ERR_MISMATCH, `added.hash`
  * is the hash of the content that arrived. */
@@ -88,9 +107,8 @@ struct upload_job {
             reserved; /* the part of the reserved space that is still unused */
         int channel, fd; /* for the client's descriptor; -1: none */
     } sparse;
-    bool has_expected;
-    struct hash expected;
-    char tag[STORE_TAG_MAX + 1]; /* "": none */
+    struct upload_target target;
+    bool is_part; /* see upload_begin_part() */
     /* Inspects the first piece of the content, and may refuse the upload by replying.
      * May be NULL. */
     void (*begun)(struct call *c, const char *bytes, size_t len);
@@ -113,6 +131,17 @@ dev_t upload_device(const struct call *c);
  * upload_job. NULL: replied. */
 void *upload_begin(struct call *c, size_t size, call_fn *answered);
 
+/* Accept the body, plain or sparse, as the bytes from `offset` of content of `size` bytes, and
+ * reserve space in `add` for the rest of the content. The job does not keep `add`: the caller sets
+ * the member `add` for the duration of each c->take. If `add` is NULL, the bytes are only counted.
+ * `ended` runs after the body instead of the job. NULL: replied. */
+struct upload_job *upload_begin_part(struct call *c, struct store_add *add,
+                                     uint64_t offset, uint64_t size,
+                                     call_fn *ended);
+
+/* Returns whether the request announces the sparse encoding. */
+bool upload_is_sparse(const struct call *c);
+
 /* Store the file name from the query, if there is one. Replies with an error if the
  * name is invalid. */
 void upload_take_name(struct call *c, struct store_add *add);
@@ -123,6 +152,12 @@ void upload_take_keep(struct call *c, struct store_add *add);
 
 /* Check the number of bytes received so far against the limits. False: replied. */
 bool upload_fits(struct call *c, uint64_t size);
+
+/* Check that the store has space for `bytes` more bytes. False: replied. */
+bool upload_has_space(struct call *c, uint64_t bytes);
+
+/* Reply that the content has the hash `actual` instead of the expected one. */
+void upload_reply_mismatch(struct call *c, const struct hash *actual);
 
 /* Reply with an error of store_add_write() and its cause. */
 void upload_reply_failed(struct call *c, enum err e);

@@ -9,7 +9,8 @@
  * its other connections in between.
  *
  * After any failure, also when the client goes away, the add is aborted and leaves
- * nothing on disk. */
+ * nothing on disk. The body of a resumable upload is a part, whose add belongs to
+ * server/api/uploads/. */
 #include "server/api/blobs/blobs.h"
 
 #include <endian.h>
@@ -40,10 +41,11 @@
     (UINT64_C(16) << 20)        /* bytes read from a descriptor at once */
 #define FIRST_BYTES (64u << 10) /* of such a file, for `begun` */
 
-/* Waits until cached files have been evicted. Meanwhile the other job is in c->state. */
+/* Waits until cached files have been evicted. */
 struct upload_room_job {
     struct http_job job;
-    uint64_t bytes; /* beyond the announced ones */
+    struct http_job *upload; /* the call's job, before and after the wait */
+    uint64_t bytes;          /* beyond the announced ones */
 };
 
 /* upload_fits() has checked the settings, so only the system is left as a cause. */
@@ -61,6 +63,33 @@ void upload_reply_failed(struct call *c, enum err e)
 
     explain_failure(e, &em);
     reply_err(c, e, SUBJECT_NODE, &em);
+}
+
+void upload_reply_mismatch(struct call *c, const struct hash *actual)
+{
+    char hash[HASH_TEXT_SIZE];
+
+    hash_format(actual, hash);
+    reply_problem(c, PROBLEM_HASH_MISMATCH, "the content has the hash %s",
+                  hash);
+}
+
+static void apply_target(const struct upload_target *target,
+                         struct store_add *add)
+{
+    if (target->name_len > 0)
+        (void)!store_add_name(add, target->name, target->name_len);
+    if (target->is_cached)
+        store_add_keep(add, STORE_KEEP_CACHE);
+}
+
+void upload_target_finish(const struct upload_target *target,
+                          struct store_add *add, store_added_fn *done,
+                          void *arg)
+{
+    apply_target(target, add);
+    store_add_finish(add, target->has_expected ? &target->expected : NULL,
+                     target->tag[0] != '\0' ? target->tag : NULL, done, arg);
 }
 
 /* ---- on the loop --------------------------------------------------------*/
@@ -90,8 +119,7 @@ static void add_run(void *arg)
     struct store_add *add = u->add;
 
     u->add = NULL;
-    store_add_finish(add, u->has_expected ? &u->expected : NULL,
-                     u->tag[0] != '\0' ? u->tag : NULL, add_done, u);
+    upload_target_finish(&u->target, add, add_done, u);
 }
 
 static void room_run(void *arg)
@@ -157,7 +185,7 @@ bool upload_fits(struct call *c, uint64_t size)
 }
 
 /* Better told before gigabytes are sent than after. */
-static bool has_space(struct call *c, uint64_t bytes)
+bool upload_has_space(struct call *c, uint64_t bytes)
 {
     uint64_t left = store_room(c->daemon->node->store);
 
@@ -172,32 +200,30 @@ static bool has_space(struct call *c, uint64_t bytes)
 
 /* ---- http: room -----------------------------------------------------------*/
 
-static void state_release(void *state)
+static void room_release(void *arg)
 {
-    job_unref(state);
+    job_unref(((struct upload_room_job *)arg)->upload);
 }
 
 static void room_made(struct call *c)
 {
-    enum err e = ((struct upload_room_job *)c->job)->job.err;
+    struct upload_room_job *r = c->job;
 
-    c->job = c->state;
-    c->state = NULL;
-    if (e != ERR_OK)
-        reply_err(c, e, SUBJECT_NODE, NULL);
+    c->job = r->upload;
+    r->upload = NULL;
+    if (r->job.err != ERR_OK)
+        reply_err(c, r->job.err, SUBJECT_NODE, NULL);
 }
 
 /* Suspend the connection until `bytes` more bytes fit, or reply with an error. */
 static void wait_for_room(struct call *c, uint64_t bytes)
 {
-    struct upload_room_job *r;
+    struct http_job *upload = c->job;
+    struct upload_room_job *r = call_job(c, sizeof *r, room_run, room_release);
 
-    c->state = c->job;
-    c->state_free = state_release;
-    c->job = NULL;
-    r = call_job(c, sizeof *r, room_run, NULL);
     if (r == NULL)
         return;
+    r->upload = upload;
     r->job.timeout_ms = 0;
     r->bytes = bytes;
     call_run_any(c, room_made);
@@ -225,10 +251,23 @@ static bool waits_for_room(struct call *c, size_t len)
 bool upload_is_welcome(struct call *c)
 {
     return check_type(c) && upload_fits(c, c->body_len) &&
-           has_space(c, c->body_len);
+           upload_has_space(c, c->body_len);
 }
 
 /* ---- http: the body -----------------------------------------------------*/
+
+/* May `len` more bytes follow? False: replied. */
+static bool is_within_size(struct call *c, uint64_t len)
+{
+    const struct upload_job *u = c->job;
+
+    if (!u->is_part || len <= u->sparse.size - u->size)
+        return true;
+    reply_problem(c, PROBLEM_TOO_LARGE,
+                  "the body exceeds Upload-Length, which is %" PRIu64,
+                  u->sparse.size);
+    return false;
+}
 
 /* Count `len` more bytes of content, of which `stored` may take space. False: replied. */
 static bool count_bytes(struct call *c, uint64_t len, uint64_t stored)
@@ -236,6 +275,8 @@ static bool count_bytes(struct call *c, uint64_t len, uint64_t stored)
     struct upload_job *u = c->job;
     uint64_t *reserved = &u->sparse.reserved;
 
+    if (!is_within_size(c, len))
+        return false;
     u->size += len;
     *reserved -= stored < *reserved ? stored : *reserved;
     return c->response == NULL && upload_fits(c, u->size);
@@ -248,7 +289,7 @@ static void add_bytes(struct call *c, const void *bytes, size_t len)
 
     if (u->size == 0 && u->begun != NULL)
         u->begun(c, bytes, len);
-    if (!count_bytes(c, len, len))
+    if (!count_bytes(c, len, len) || u->add == NULL)
         return;
     e = store_add_write(u->add, bytes, len);
     if (e != ERR_OK)
@@ -258,8 +299,11 @@ static void add_bytes(struct call *c, const void *bytes, size_t len)
 static void add_zeros(struct call *c, uint64_t len)
 {
     struct upload_job *u = c->job;
-    enum err e = count_bytes(c, len, 0) ? store_add_zeros(u->add, len) : ERR_OK;
+    enum err e;
 
+    if (!count_bytes(c, len, 0) || u->add == NULL)
+        return;
+    e = store_add_zeros(u->add, len);
     if (e != ERR_OK)
         upload_reply_failed(c, e);
 }
@@ -279,8 +323,7 @@ static void add_answered(struct call *c)
 
     hash_format(&u->added.hash, hash);
     if (u->job.err == ERR_MISMATCH) {
-        reply_problem(c, PROBLEM_HASH_MISMATCH, "the content has the hash %s",
-                      hash);
+        upload_reply_mismatch(c, &u->added.hash);
         return;
     }
     if (u->job.err != ERR_OK) {
@@ -297,7 +340,12 @@ static void add_answered(struct call *c)
 
 static void end(struct call *c)
 {
-    call_run_any(c, ((struct upload_job *)c->job)->answered);
+    const struct upload_job *u = c->job;
+
+    if (u->is_part)
+        u->answered(c);
+    else
+        call_run_any(c, u->answered);
 }
 
 /* ---- http: the sparse encoding --------------------------------------------*/
@@ -344,7 +392,7 @@ static void end_sparse(struct call *c)
     const struct upload_job *u = c->job;
 
     if (!sparse_is_between_records(&u->sparse.parser) ||
-        (u->sparse.has_size && u->size != u->sparse.size))
+        (u->sparse.has_size && !u->is_part && u->size != u->sparse.size))
         reply_malformed(c);
     else
         end(c);
@@ -432,7 +480,7 @@ static void end_descriptor(struct call *c)
 
 /* ---- http: the start of an upload -------------------------------------------*/
 
-static bool is_sparse(const struct call *c)
+bool upload_is_sparse(const struct call *c)
 {
     const char *coding = call_header(c, "Content-Encoding");
 
@@ -440,8 +488,9 @@ static bool is_sparse(const struct call *c)
 }
 
 /* Read the parameters of the media type. False: replied. */
-static bool prepare_sparse(struct call *c, struct upload_sparse *s)
+static bool prepare_sparse(struct call *c, struct upload_job *u)
 {
+    struct upload_sparse *s = &u->sparse;
     const char *type = call_header(c, "Content-Type");
     uint64_t id;
 
@@ -458,56 +507,83 @@ static bool prepare_sparse(struct call *c, struct upload_sparse *s)
         s->reserved = c->body_len;
     if (sparse_type_number(type, "channel", &id)) {
         c->end = end_descriptor;
-        if (s->has_size && !c->is_forwarded)
+        if (s->has_size && !c->is_forwarded && !u->is_part)
             s->channel = descriptors_take(api_descriptors(c->api), id);
         if (s->channel < 0) {
             refuse_descriptor(c);
             return false;
         }
     }
-    return upload_fits(c, s->size) && has_space(c, s->reserved);
+    return true;
+}
+
+static bool read_name(struct call *c, struct upload_target *out)
+{
+    const char *name = uri_param(&c->uri, "name");
+    const char *base64 = uri_param(&c->uri, "name_b64");
+    uint8_t decoded[URI_MAX];
+    const void *bytes = base64 != NULL ? (const void *)decoded : name;
+    size_t len = name != NULL ? strlen(name) : 0;
+
+    if (bytes == NULL)
+        return true;
+    if (base64 != NULL &&
+        base64_parse(base64, strlen(base64), decoded, &len) != ERR_OK)
+        len = 0;
+    if (store_name_is_valid(bytes, len)) {
+        memcpy(out->name, bytes, len);
+        out->name_len = len;
+    } else if (base64 != NULL) {
+        reply_invalid(
+            c, "?name_b64",
+            "the value must be the base64 encoding of a file name: " FILE_NAME);
+    } else {
+        reply_invalid(c, "?name", "the value must be a file name: " FILE_NAME);
+    }
+    return out->name_len > 0;
+}
+
+static bool read_keep(struct call *c, struct upload_target *out)
+{
+    const char *keep = uri_param(&c->uri, "keep");
+
+    out->is_cached = keep != NULL && strcmp(keep, "cache") == 0;
+    if (keep == NULL || out->is_cached)
+        return true;
+    reply_invalid(c, "?keep", "the value of keep must be \"cache\"");
+    return false;
+}
+
+bool upload_read_target(struct call *c, const char *hash,
+                        struct upload_target *out)
+{
+    *out = (struct upload_target){.has_expected = hash != NULL};
+    return (hash == NULL || read_hash(c, hash, &out->expected)) &&
+           read_new_tag_param(c, out->tag) && read_name(c, out) &&
+           read_keep(c, out);
 }
 
 void upload_take_name(struct call *c, struct store_add *add)
 {
-    const char *name = uri_param(&c->uri, "name");
-    const char *base64 = uri_param(&c->uri, "name_b64");
-    uint8_t bytes[URI_MAX];
-    size_t len;
+    struct upload_target target = {0};
 
-    if (base64 != NULL) {
-        if (base64_parse(base64, strlen(base64), bytes, &len) == ERR_OK &&
-            store_add_name(add, bytes, len) == ERR_OK)
-            return;
-        reply_invalid(
-            c, "?name_b64",
-            "the value must be the base64 encoding of a file name: " FILE_NAME);
-    } else if (name != NULL &&
-               store_add_name(add, name, strlen(name)) != ERR_OK) {
-        reply_invalid(c, "?name", "the value must be a file name: " FILE_NAME);
-    }
+    if (read_name(c, &target))
+        apply_target(&target, add);
 }
 
 void upload_take_keep(struct call *c, struct store_add *add)
 {
-    const char *keep = uri_param(&c->uri, "keep");
+    struct upload_target target = {0};
 
-    if (keep == NULL)
-        return;
-    if (strcmp(keep, "cache") == 0)
-        store_add_keep(add, STORE_KEEP_CACHE);
-    else
-        reply_invalid(c, "?keep", "the value of keep must be \"cache\"");
+    if (read_keep(c, &target))
+        apply_target(&target, add);
 }
 
-void *upload_begin(struct call *c, size_t size, call_fn *answered)
+/* NULL: replied. */
+static void *new_upload(struct call *c, size_t size, call_fn *answered)
 {
-    struct upload_job *u;
-    enum err e;
+    struct upload_job *u = call_job(c, size, add_run, upload_release);
 
-    if (!is_sparse(c) && !upload_is_welcome(c))
-        return NULL;
-    u = call_job(c, size, add_run, upload_release);
     if (u == NULL)
         return NULL;
     u->job.timeout_ms = 0;
@@ -516,10 +592,23 @@ void *upload_begin(struct call *c, size_t size, call_fn *answered)
         .reserved = c->body_len, .channel = -1, .fd = -1};
     c->take = take;
     c->end = end;
-    if (is_sparse(c) && !prepare_sparse(c, &u->sparse))
+    return u;
+}
+
+void *upload_begin(struct call *c, size_t size, call_fn *answered)
+{
+    struct upload_job *u;
+    enum err e;
+
+    if (!upload_is_sparse(c) && !upload_is_welcome(c))
+        return NULL;
+    u = new_upload(c, size, answered);
+    if (u == NULL || (upload_is_sparse(c) && !prepare_sparse(c, u)) ||
+        !upload_fits(c, u->sparse.size) ||
+        (upload_is_sparse(c) && !upload_has_space(c, u->sparse.reserved)))
         return NULL;
     e = store_add_begin(c->daemon->node->store, &u->add);
-    if (e == ERR_OK && u->sparse.reserved > 0)
+    if (e == ERR_OK)
         e = store_add_expect(u->add, u->sparse.reserved);
     if (e == ERR_OK)
         return u;
@@ -527,17 +616,76 @@ void *upload_begin(struct call *c, size_t size, call_fn *answered)
     return NULL;
 }
 
-void handle_upload(struct call *c)
+struct upload_job *upload_begin_part(struct call *c, struct store_add *add,
+                                     uint64_t offset, uint64_t size,
+                                     call_fn *ended)
+{
+    struct upload_job *u = new_upload(c, sizeof *u, ended);
+    enum err e = ERR_OK;
+
+    if (u == NULL)
+        return NULL;
+    u->is_part = true;
+    u->size = offset;
+    u->sparse.reserved = size - offset;
+    if (upload_is_sparse(c) ? !prepare_sparse(c, u) : !check_type(c))
+        return NULL;
+    u->sparse.has_size = true;
+    u->sparse.size = size;
+    if ((!upload_is_sparse(c) && !is_within_size(c, c->body_len)) ||
+        !upload_fits(c, size) ||
+        (add != NULL && !upload_has_space(c, u->sparse.reserved)))
+        return NULL;
+    if (add != NULL)
+        e = store_add_expect(add, u->sparse.reserved);
+    if (e == ERR_OK)
+        return u;
+    reply_err(c, e, SUBJECT_NODE, NULL);
+    return NULL;
+}
+
+static void begin_blob(struct call *c)
 {
     struct upload_job *u = upload_begin(c, sizeof *u, add_answered);
 
-    if (u == NULL)
+    if (u != NULL)
+        (void)upload_read_target(c, c->args[0], &u->target);
+}
+
+static void claim_answered(struct call *c)
+{
+    if (((const struct upload_job *)c->job)->job.err == ERR_NOT_FOUND)
+        begin_blob(c);
+    else
+        add_answered(c);
+}
+
+/* Respond before the body if the node has the blob. */
+static void claim_blob(struct call *c)
+{
+    struct upload_job *u = new_upload(c, sizeof *u, claim_answered);
+    enum err e;
+
+    if (u == NULL || !check_type(c) || !upload_fits(c, c->body_len) ||
+        !upload_read_target(c, c->args[0], &u->target))
         return;
-    u->has_expected = c->args[0] != NULL;
-    if ((u->has_expected && !read_hash(c, c->args[0], &u->expected)) ||
-        !read_new_tag_param(c, u->tag))
+    e = store_add_begin(c->daemon->node->store, &u->add);
+    if (e != ERR_OK) {
+        reply_err(c, e, SUBJECT_NODE, NULL);
         return;
-    upload_take_name(c, u->add);
-    if (c->response == NULL)
-        upload_take_keep(c, u->add);
+    }
+    store_add_claim(u->add, &u->target.expected,
+                    c->is_chunked ? STORE_ANY_SIZE : c->body_len);
+    call_run_any(c, claim_answered);
+}
+
+/* A caller that may not read blobs must prove that it has the content. Otherwise it could
+ * learn of content, and name it, by its hash alone. */
+void handle_upload(struct call *c)
+{
+    if (c->args[0] != NULL && c->expects_100 && !upload_is_sparse(c) &&
+        caller_may_read(&c->caller, ACL_BLOB))
+        claim_blob(c);
+    else
+        begin_blob(c);
 }

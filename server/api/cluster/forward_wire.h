@@ -54,14 +54,20 @@ enum forward_code {
     X(17, RETRY_AFTER, "Retry-After")                                          \
     X(18, FIRN_STATE, "X-Firn-State")                                          \
     X(19, FIRN_HELD_BYTES, "X-Firn-Held-Bytes")                                \
-    X(20, FIRN_AUTHOR, "X-Firn-Author")
+    X(20, FIRN_AUTHOR, "X-Firn-Author")                                        \
+    X(21, TUS_RESUMABLE, "Tus-Resumable")                                      \
+    X(22, TUS_VERSION, "Tus-Version")                                          \
+    X(23, UPLOAD_LENGTH, "Upload-Length")                                      \
+    X(24, UPLOAD_OFFSET, "Upload-Offset")                                      \
+    X(25, UPLOAD_METADATA, "Upload-Metadata")                                  \
+    X(26, UPLOAD_EXPIRES, "Upload-Expires")
 
 enum forward_field {
 #define FORWARD_FIELD_ENUM(number, name, text) FORWARD_##name = (number),
     FORWARD_FIELD_LIST(FORWARD_FIELD_ENUM)
 #undef FORWARD_FIELD_ENUM
 };
-#define FORWARD_FIELD_END 21 /* one more than the highest */
+#define FORWARD_FIELD_END 27 /* one more than the highest */
 
 /* The name of a field, such as "Accept"; NULL for an unknown number. */
 const char *forward_field_name(unsigned field);

@@ -8,6 +8,7 @@
  * Another node writes the response, but a browser attributes it to this node's origin.
  * Therefore only a few header fields are forwarded, and no content type that a browser
  * would execute or render. */
+#include <ctype.h>
 #include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -179,7 +180,17 @@ static const char *inner_target(const struct call *c)
     return p;
 }
 
-/* Prefix the member's path with /nodes/NODE. */
+/* Is this a relative path that cannot leave the folder of the request? */
+static bool is_plain_relative(struct slice s)
+{
+    for (size_t i = 0; i < s.len; i++)
+        if (!isalnum(s.ptr[i]) && s.ptr[i] != '-' &&
+            (s.ptr[i] != '/' || i == 0))
+            return false;
+    return s.len > 0;
+}
+
+/* Prefix the member's absolute path with /nodes/NODE. */
 static void add_location(struct call *c, const struct forward_reply *r)
 {
     struct slice location = r->fields.at[FORWARD_LOCATION];
@@ -190,6 +201,14 @@ static void add_location(struct call *c, const struct forward_reply *r)
              (int)(inner_target(c) - full), full);
     if (location.len > 1 && location.ptr[0] == '/' && location.ptr[1] != '/')
         add_field(c, r, FORWARD_LOCATION, node_prefix);
+    else if (is_plain_relative(location))
+        add_field(c, r, FORWARD_LOCATION, "");
+}
+
+static void add_upload_fields(struct call *c, const struct forward_reply *r)
+{
+    for (unsigned i = FORWARD_TUS_VERSION; i <= FORWARD_UPLOAD_EXPIRES; i++)
+        add_field(c, r, i, "");
 }
 
 /* Add the response's header fields, except for the content type. */
@@ -203,6 +222,7 @@ static void add_fields(struct call *c, const struct forward_reply *r)
 
     for (size_t i = 0; i < sizeof plain / sizeof *plain; i++)
         add_field(c, r, plain[i], "");
+    add_upload_fields(c, r);
     add_disposition(c, r);
     if (c->route->handle == handle_node_call)
         add_location(c, r);
@@ -357,6 +377,12 @@ static size_t take(struct call *c, const char *bytes, size_t len)
     return 0;
 }
 
+static void reply_without_body(struct call *c, const struct forward_reply *r)
+{
+    reply_no_content(c);
+    add_upload_fields(c, r);
+}
+
 static void end(struct call *c)
 {
     struct forward *f = c->state;
@@ -370,7 +396,7 @@ static void end(struct call *c)
         if (r == NULL && how != FORWARD_RUNNING)
             reply_end(c, f);
         else if (r != NULL && r->status == 204)
-            reply_no_content(c);
+            reply_without_body(c, r);
         else if (r != NULL)
             reply_body(c, f, r);
     } while (c->response == NULL && !waits(c, f));

@@ -532,14 +532,17 @@ static enum err read_begin(void *arg, uint64_t at, void *out, size_t len)
 
 /* Most unusable files can be recognized by their first bytes. Refusing those files early saves the
  * client from sending gigabytes. */
-static void check_first_bytes(struct call *c, const char *bytes, size_t len)
+void image_check_first_bytes(struct call *c, const char *bytes, size_t len)
 {
     struct image_begin begin = {bytes, len};
     struct image_format_info f;
     enum image_format declared;
     struct errmsg em = {0};
-    enum err e = image_format_read(
-        read_begin, &begin, c->is_chunked ? INT64_MAX : c->body_len, &f, &em);
+    const struct upload_job *u = c->job;
+    uint64_t size = u->sparse.has_size ? u->sparse.size
+                    : c->is_chunked    ? INT64_MAX
+                                       : c->body_len;
+    enum err e = image_format_read(read_begin, &begin, size, &f, &em);
 
     if (e == ERR_INVALID)
         reply_problem(c, PROBLEM_IMAGE_REFUSED, "%s", em.text);
@@ -549,12 +552,52 @@ static void check_first_bytes(struct call *c, const char *bytes, size_t len)
         refuse_format(c, declared, f.format);
 }
 
+bool image_check_query(struct call *c)
+{
+    enum image_format declared;
+    json_t *metadata;
+
+    if (!image_read_format(c, &declared) ||
+        (metadata = metadata_of_query(c)) == NULL)
+        return false;
+    json_decref(metadata);
+    return true;
+}
+
+static void stored_run(void *arg)
+{
+    struct image_file_job *file = arg;
+
+    store_get(file->up.job.node->store, &file->hash, file_opened, file);
+}
+
+static void on_stored_opened(struct call *c)
+{
+    const struct image_file_job *file = c->job;
+
+    if (file->up.job.err == ERR_NOT_FOUND ||
+        (file->up.job.err == ERR_OK && !blob_is_complete(file->blob)))
+        reply_problem(c, PROBLEM_BLOB_NOT_FOUND,
+                      "the uploaded content is no longer stored");
+    else
+        on_file_uploaded(c);
+}
+
+void image_put_stored(struct call *c, const struct hash *h)
+{
+    struct image_file_job *file =
+        call_job(c, sizeof *file, stored_run, file_release);
+
+    if (file == NULL)
+        return;
+    file->hash = *h;
+    call_run_any(c, on_stored_opened);
+}
+
 void handle_image_put(struct call *c)
 {
     const char *type = call_header(c, "Content-Type");
     struct image_file_job *file;
-    enum image_format declared;
-    json_t *metadata;
 
     if (!image_check_name(c, "?name", c->args[0]) ||
         !image_check_name(c, "?version", c->args[1]))
@@ -565,14 +608,12 @@ void handle_image_put(struct call *c)
         c->end = json_arrived;
         return;
     }
-    if (!image_read_format(c, &declared) ||
-        (metadata = metadata_of_query(c)) == NULL)
+    if (!image_check_query(c))
         return;
-    json_decref(metadata);
     file = upload_begin(c, sizeof *file, on_file_uploaded);
     if (file == NULL)
         return;
-    file->up.begun = check_first_bytes;
+    file->up.begun = image_check_first_bytes;
     file->up.then = file_added;
     file->up.job.release = file_release;
     store_add_keep(file->up.add, STORE_KEEP_CACHE);

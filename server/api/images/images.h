@@ -54,6 +54,14 @@ call_fn image_changed;
 /* [http] Read the query parameter "format". If it is absent, `*out` is IMAGE_FORMAT_COUNT.
  * Returns false if an error response has already been sent. */
 bool image_read_format(struct call *c, enum image_format *out);
+/* [http] The steps of a PUT of a file, for resumable uploads. c->args has the name and the
+ * version. image_check_query() returns false after replying that a parameter is invalid.
+ * image_check_first_bytes() is for `begun` of struct upload_job. image_put_stored() adds the
+ * blob that the caller has uploaded, and replies. */
+bool image_check_query(struct call *c);
+void image_check_first_bytes(struct call *c, const char *bytes, size_t len);
+void image_put_stored(struct call *c, const struct hash *h);
+
 /* [http] Validate a name, version or channel. Returns false if an error response has already
  * been sent. */
 bool image_check_name(struct call *c, const char *pointer, const char *text);

@@ -915,6 +915,6 @@ test('clusters and access', async () => {
 test('every operation was called with good and with bad input', () => {
   // Others are called by contract_docs, contract_images and blobs/collections.test.mjs.
   assert.deepEqual(contract.missing((tags) =>
-    !['docs', 'images', 'collections'].some((tag) => tags.includes(tag))),
+    !['docs', 'images', 'collections', 'uploads'].some((tag) => tags.includes(tag))),
   { good: [], bad: [] });
 });
