@@ -1,0 +1,82 @@
+/* firn images show. */
+#include <stdio.h>
+
+#include "cli/commands.h"
+#include "cli/images/images.h"
+#include "cli/util/human.h"
+#include "cli/util/opts.h"
+#include "cli/util/table.h"
+
+static void print_field(const char *title, const char *text)
+{
+    if (*text == '\0')
+        return;
+    printf(term_is_tty(stdout) ? "%-12s " : "%s\t", title);
+    term_line(stdout, text);
+}
+
+static void print_users(const json_t *image)
+{
+    const json_t *users = json_object_get(image, "in_use"), *user;
+    char text[200];
+    size_t i;
+
+    if (users != NULL && json_array_size(users) == 0)
+        print_field("in use", "no");
+    json_array_foreach(users, i, user)
+    {
+        const char *name = api_str(user, "name");
+
+        snprintf(text, sizeof text, "%.64s: %s",
+                 *name != '\0' ? name : api_str(user, "node"),
+                 json_is_true(json_object_get(user, "open"))
+                     ? "open"
+                     : "used in the last day");
+        print_field("in use", text);
+    }
+}
+
+static void print_image(const json_t *image, const char *ref)
+{
+    static const char *const fields[] = {"hash", "format",      "os",
+                                         "arch", "description", "added"};
+    uint64_t size = api_u64(image, "size", 0);
+    const json_t *value;
+    const char *key;
+    char text[1024];
+
+    print_field("image", ref);
+    for (size_t i = 0; i < sizeof fields / sizeof *fields; i++)
+        print_field(fields[i], api_str(image, fields[i]));
+    human_size_on_disk(size, api_u64(image, "allocated_size", size), text);
+    print_field("size", text);
+    json_object_foreach(json_object_get(image, "labels"), key, value)
+    {
+        snprintf(text, sizeof text, "%s=%s", key,
+                 json_is_string(value) ? json_string_value(value) : "");
+        print_field("label", text);
+    }
+    print_field("origin", api_str(json_object_get(image, "origin"), "url"));
+    image_channels(image, text, sizeof text);
+    print_field("channels", text);
+    print_field("here", api_str(image, "state"));
+    print_users(image);
+}
+
+enum err cmd_images_show(struct cli *c, const struct opts *o, struct errmsg *em)
+{
+    char name[2 * IMAGE_REF_SIZE];
+    json_t *image = NULL;
+    struct image_ref ref;
+    enum err e = image_from_arg(c, o, &ref, &image, em);
+
+    snprintf(name, sizeof name, "%s:%s", ref.name, ref.version);
+    if (e == ERR_OK && c->json)
+        e = cli_print_json(image);
+    else if (e == ERR_OK && c->quiet)
+        term_line(stdout, name);
+    else if (e == ERR_OK)
+        print_image(image, name);
+    json_decref(image);
+    return cli_result(e, em, "images show %s", opts_arg(o, 0));
+}
