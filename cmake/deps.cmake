@@ -41,9 +41,13 @@ if(FIRN_PROGRAMS)
   pkg_check_modules(microhttpd REQUIRED IMPORTED_TARGET libmicrohttpd>=0.9.75)
   pkg_check_modules(jansson REQUIRED IMPORTED_TARGET jansson>=2.14)
   pkg_check_modules(archive REQUIRED IMPORTED_TARGET libarchive>=3.6)
+  pkg_check_modules(zlib REQUIRED IMPORTED_TARGET zlib>=1.2.11)
+  pkg_check_modules(lzma REQUIRED IMPORTED_TARGET liblzma>=5.4)
+  find_package(BZip2 REQUIRED)
   pkg_check_modules(ldns REQUIRED IMPORTED_TARGET ldns>=1.8)
   pkg_check_modules(miniupnpc REQUIRED IMPORTED_TARGET miniupnpc>=2.2)
   pkg_check_modules(curl REQUIRED IMPORTED_TARGET libcurl>=7.88)
+  pkg_check_modules(fuse REQUIRED IMPORTED_TARGET fuse3>=3.14)
 endif()
 
 # For packages that shall run where the shared library is missing or too old.
