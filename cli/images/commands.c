@@ -21,6 +21,7 @@ static const struct opt ls_options[] = {
      "list only images with this label"},
     {"format", 0, "FORMAT", OPT_NOTHING,
      "list only raw, qcow2, vmdk, vhdx or iso"},
+    {"in-use", 0, NULL, OPT_NOTHING, "list only images that VMs use"},
     {0},
 };
 
@@ -64,6 +65,16 @@ static const struct opt copies_options[] = {
      "use only nodes with this label; can be repeated"},
     {"spread", 0, "KEY", OPT_NOTHING,
      "spread replicas by this label, such as rack"},
+    {"min", 0, "N", OPT_NOTHING,
+     "auto: replicas of an unused version; default 2"},
+    {"unused-after", 0, "TIME", OPT_NOTHING,
+     "auto: how long a use counts; default 7d"},
+    {0},
+};
+
+static const struct opt keep_options[] = {
+    {"last", 0, "N", OPT_NOTHING, "keep the N highest versions"},
+    {"dry-run", 'n', NULL, OPT_NOTHING, "show the result, and delete nothing"},
     {0},
 };
 
@@ -110,14 +121,27 @@ static const struct cmd images_subcommands[] = {
          "terminal shows the file size, the virtual disk size if it differs\n"
          "from the file size, the channels, and whether this node has the\n"
          "file. For a sparse file, ALLOCATED is the space that a copy takes.\n"
+         "IN USE names the nodes on which VMs use the version.\n"
          "\n"
          "In a pipe, the tab-separated fields are NAME:VERSION, format, file\n"
          "size and disk size in bytes, os, arch, channels (joined by commas),\n"
-         "state, time, hash, and \"conflict\" or nothing.",
+         "state, time, hash, and \"conflict\" or nothing. --in-use adds the\n"
+         "nodes that use the version, joined by commas.",
      .options = ls_options,
      .max_args = 2,
      .complete = OPT_IMAGES,
      .exec = cmd_images_ls},
+    {.name = "images show",
+     .synopsis = "NAME[:VERSION]",
+     .summary = "show one version and where it is in use",
+     .help =
+         "Show the metadata of a version, and the nodes on which VMs use\n"
+         "it. A disk is \"open\" while it has an NBD connection or an open\n"
+         "file of `firn mount`. A read over HTTP counts for a day.",
+     .min_args = 1,
+     .max_args = 1,
+     .complete = OPT_IMAGES,
+     .exec = cmd_images_show},
     {.name = "images get",
      .synopsis = "NAME[:VERSION]",
      .summary = "write an image to a file",
@@ -179,7 +203,7 @@ static const struct cmd images_subcommands[] = {
      .complete = OPT_IMAGES,
      .exec = cmd_images_promote},
     {.name = "images copies",
-     .synopsis = "NAME:VERSION [N|all|none]",
+     .synopsis = "NAME:VERSION [N|all|auto|none]",
      .summary = "show or set the replicas of an image",
      .help =
          "Show which nodes have a replica and which are due to get one. If N\n"
@@ -193,7 +217,13 @@ static const struct cmd images_subcommands[] = {
          "  firn images copies debian:12.4 3 --where site=berlin --spread "
          "rack\n"
          "\n"
-         "The labels of a node are in its setting node.labels.",
+         "The labels of a node are in its setting node.labels.\n"
+         "\n"
+         "\"auto\" places all versions of NAME by usage. A node whose VMs use\n"
+         "a version keeps a replica, and fetches the next version in advance.\n"
+         "`firn images copies NAME none` ends this.\n"
+         "\n"
+         "  firn images copies debian auto --min 2",
      .options = copies_options,
      .min_args = 1,
      .max_args = 2,
@@ -242,13 +272,30 @@ static const struct cmd images_subcommands[] = {
          "Delete each version, and the channels that point at it, on all\n"
          "nodes of the cluster. If the argument names a channel, only the\n"
          "channel is deleted. Nodes evict the files when they need space. If\n"
-         "a VM has read the version in the past day, the command prints a\n"
-         "warning, and the file is kept until one day after the latest read.",
+         "a VM has the version open or has read it in the past day, the\n"
+         "command names the nodes, and the file is kept until one day after\n"
+         "its latest use.",
      .options = rm_options,
      .min_args = 1,
      .max_args = CMD_MANY,
      .complete = OPT_IMAGES,
      .exec = cmd_images_rm},
+    {.name = "images keep",
+     .synopsis = "NAME --last N",
+     .summary = "delete old versions that are not in use",
+     .help =
+         "Delete the versions of NAME on all nodes, except for the N highest,\n"
+         "the latest, those that a channel points at, and those that VMs use.\n"
+         "If the channels cannot be read, the command deletes nothing and\n"
+         "fails. Each version is listed with the action and its reason; -q\n"
+         "lists only the deleted versions.\n"
+         "\n"
+         "  firn images keep debian --last 3 --dry-run",
+     .options = keep_options,
+     .min_args = 1,
+     .max_args = 1,
+     .complete = OPT_IMAGES,
+     .exec = cmd_images_keep},
     {0},
 };
 

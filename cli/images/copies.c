@@ -1,12 +1,16 @@
 /* firn images copies. */
+#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/units.h"
 #include "cli/commands.h"
 #include "cli/images/images.h"
 #include "cli/util/opts.h"
 #include "cli/util/table.h"
+
+#define DAY_S UINT64_C(86400)
 
 static bool is_online(const json_t *place)
 {
@@ -158,14 +162,44 @@ static enum err read_number(const char *text, json_t **out, struct errmsg *em)
     char *end;
     long n = strtol(text, &end, 10);
 
-    if (strcmp(text, "all") == 0)
-        *out = json_string("all");
+    if (strcmp(text, "all") == 0 || strcmp(text, "auto") == 0)
+        *out = json_string(text);
     else if (*text != '\0' && *end == '\0' && n >= 1 && n <= 1000)
         *out = json_integer(n);
     else
-        err_set(em, "%s: the number of replicas must be 1 to 1000, all or none",
-                text);
+        err_set(
+            em,
+            "%s: the number of replicas must be 1 to 1000, all, auto or none",
+            text);
     return *out != NULL ? ERR_OK : ERR_INVALID;
+}
+
+static enum err read_automatic(const struct opts *o, json_t *body,
+                               struct errmsg *em)
+{
+    const char *time = opts_value(o, "unused-after");
+    uint64_t seconds = 0;
+    unsigned minimum = 0;
+    enum err e = opts_number(o, "min", &minimum, em);
+
+    if (e != ERR_OK)
+        return e;
+    if (minimum > 1000) {
+        err_set(em, "--min takes a number from 1 to 1000");
+        return ERR_INVALID;
+    }
+    if (time != NULL && strcmp(time, "0") != 0 &&
+        (!units_parse_seconds(time, &seconds) || seconds > 365 * DAY_S)) {
+        err_set(em, "--unused-after takes a time like 30m, 12h or 7d, at most "
+                    "365d");
+        return ERR_INVALID;
+    }
+    if (minimum > 0)
+        json_object_set_new(body, "minimum", json_integer(minimum));
+    if (time != NULL)
+        json_object_set_new(body, "unused_after_s",
+                            json_integer((json_int_t)seconds));
+    return ERR_OK;
 }
 
 static enum err set_copies(struct cli *c, const struct opts *o, struct path *p,
@@ -180,31 +214,85 @@ static enum err set_copies(struct cli *c, const struct opts *o, struct path *p,
     body = json_pack("{s:o*, s:o, s:s*}", "replicas", replicas, "where", where,
                      "spread", spread);
     if (e == ERR_OK)
+        e = read_automatic(o, body, em);
+    if (e == ERR_OK)
         e = api_call(c, "PUT", path_text(p), body, out, em);
     json_decref(body);
     return e;
+}
+
+/* Without a version, "none" also ends placement by usage. An older node has no such policy, and
+ * refuses the parameter. */
+static enum err remove_policy(struct cli *c, const struct opts *o,
+                              const struct path *p, const json_t *image,
+                              struct errmsg *em)
+{
+    bool is_name = strchr(opts_arg(o, 0), ':') == NULL &&
+                   image_check_usage(image, NULL) == ERR_OK;
+    struct path with_query;
+    enum err e;
+
+    path_copy(&with_query, p);
+    path_query(&with_query, "auto", is_name ? "true" : NULL);
+    e = api_call(c, "DELETE", path_text(&with_query), NULL, NULL, em);
+    path_clear(&with_query);
+    return e;
+}
+
+static void note_automatic(const struct cli *c, const struct image_ref *ref,
+                           const json_t *placement)
+{
+    const json_t *policy = json_object_get(placement, "auto");
+    uint64_t seconds = api_u64(policy, "unused_after_s", 0);
+    uint64_t unit = seconds % DAY_S == 0  ? DAY_S
+                    : seconds % 3600 == 0 ? 3600
+                    : seconds % 60 == 0   ? 60
+                                          : 1;
+
+    if (!json_is_object(policy))
+        return;
+    cli_note(c,
+             "All versions of %s are placed by usage (--min %" PRIu64
+             " --unused-after %" PRIu64 "%s).%s",
+             ref->name, api_u64(policy, "minimum", 0), seconds / unit,
+             unit == DAY_S  ? "d"
+             : unit == 3600 ? "h"
+             : unit == 60   ? "m"
+                            : "s",
+             strcmp(api_str(placement, "replicas"), "auto") == 0
+                 ? ""
+                 : "\nThe policy of this version replaces the minimum.");
 }
 
 enum err cmd_images_copies(struct cli *c, const struct opts *o,
                            struct errmsg *em)
 {
     const char *number = opts_arg(o, 1);
+    bool is_auto = number != NULL && strcmp(number, "auto") == 0;
     json_t *image = NULL, *placement = NULL;
-    struct image_ref ref;
+    struct image_ref ref = {0};
     struct path p;
-    enum err e = image_from_arg(c, o, &ref, &image, em);
+    enum err e = ERR_INVALID;
 
+    if (!is_auto && (opts_has(o, "min") || opts_has(o, "unused-after")))
+        err_set(em, "--min and --unused-after apply only to \"auto\"");
+    else
+        e = image_from_arg(c, o, &ref, &image, em);
+    if (e == ERR_OK && is_auto)
+        e = image_check_usage(image, em);
     image_path(&p, ref.name, ref.version, "/placement");
     if (e == ERR_OK && number != NULL && strcmp(number, "none") == 0)
-        e = api_call(c, "DELETE", path_text(&p), NULL, NULL, em);
+        e = remove_policy(c, o, &p, image, em);
     else if (e == ERR_OK && number != NULL)
         e = set_copies(c, o, &p, number, &placement, em);
     if (e == ERR_OK && placement == NULL)
         e = api_call(c, "GET", path_text(&p), NULL, &placement, em);
     if (e == ERR_OK)
         e = print_places(c, placement);
-    if (e == ERR_OK)
+    if (e == ERR_OK) {
         warn_about_policy(placement, number != NULL);
+        note_automatic(c, &ref, placement);
+    }
     path_clear(&p);
     json_decref(image);
     json_decref(placement);

@@ -11,6 +11,8 @@
 #include "cli/commands.h"
 #include "cli/util/opts.h"
 
+#define MORE_SIZE 8 /* " +299" */
+
 /* ---- names ---- */
 
 static bool has_control(const char *text, size_t len)
@@ -193,7 +195,60 @@ enum err image_from_arg(struct cli *c, const struct opts *o,
     return e;
 }
 
-/* ---- readers of an image ---- */
+/* ---- fields of an image ---- */
+
+void image_channels(const json_t *image, char *out, size_t size)
+{
+    const json_t *channels = json_object_get(image, "channels"), *v;
+    size_t i, len = 0;
+
+    *out = '\0';
+    json_array_foreach(channels, i, v)
+    {
+        int n = snprintf(out + len, size - len, "%s%s", i > 0 ? "," : "",
+                         json_string_value(v));
+
+        if (n < 0 || (size_t)n >= size - len)
+            break;
+        len += (size_t)n;
+    }
+}
+
+enum err image_check_usage(const json_t *image, struct errmsg *em)
+{
+    if (json_object_get(image, "in_use") != NULL)
+        return ERR_OK;
+    err_set(em, "the node runs an older version of Firn, which does not know "
+                "which images are in use; upgrade the node");
+    return ERR_REFUSED;
+}
+
+bool image_users(const json_t *image, bool is_open_only, char *out, size_t size)
+{
+    const json_t *user;
+    size_t i, more = 0;
+
+    *out = '\0';
+    json_array_foreach(json_object_get(image, "in_use"), i, user)
+    {
+        const char *name = api_str(user, "name");
+        size_t len = strlen(out), room = size - len - MORE_SIZE;
+        int n;
+
+        if (is_open_only && !json_is_true(json_object_get(user, "open")))
+            continue;
+        n = snprintf(out + len, room, "%s%.*s", len > 0 ? ", " : "",
+                     *name != '\0' ? 64 : 10,
+                     *name != '\0' ? name : api_str(user, "node"));
+        if (len > 0 && (size_t)n >= room) {
+            out[len] = '\0';
+            more++;
+        }
+    }
+    if (more > 0)
+        snprintf(out + strlen(out), MORE_SIZE, " +%hu", (unsigned short)more);
+    return *out != '\0';
+}
 
 bool image_readers(const json_t *image, const char *hash, bool is_other,
                    char *out, size_t size)

@@ -59,6 +59,15 @@ ERR_RESULT enum err image_from_arg(struct cli *c, const struct opts *o,
 bool image_readers(const json_t *image, const char *hash, bool is_other,
                    char *out, size_t size);
 
+/* List the nodes on which VMs use the image, joined by commas. Names that do not fit are counted,
+ * as in "a, b +3". `size` must be at least 32. Returns false if the list is empty. */
+bool image_users(const json_t *image, bool is_open_only, char *out,
+                 size_t size);
+/* Returns ERR_REFUSED if the node that sent `image` does not track the use of images. */
+ERR_RESULT enum err image_check_usage(const json_t *image, struct errmsg *em);
+/* List the channels of the image, joined by commas and truncated to `size`. */
+void image_channels(const json_t *image, char *out, size_t size);
+
 /* Suggest a version to follow the latest version of `ref->name`. */
 void image_suggest_version(struct cli *c, const struct image_ref *ref,
                            char out[static IMAGE_REF_SIZE]);
@@ -112,11 +121,13 @@ ERR_RESULT enum err image_source(struct cli *c, struct image_ref *ref,
 cmd_fn cmd_images_add;
 cmd_fn cmd_images_copies;
 cmd_fn cmd_images_get;
+cmd_fn cmd_images_keep;
 cmd_fn cmd_images_ls;
 cmd_fn cmd_images_overlay;
 cmd_fn cmd_images_pin;
 cmd_fn cmd_images_prefetch;
 cmd_fn cmd_images_promote;
 cmd_fn cmd_images_rm;
+cmd_fn cmd_images_show;
 cmd_fn cmd_images_unpin;
 cmd_fn cmd_images_url;

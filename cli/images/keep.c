@@ -51,7 +51,8 @@ static void put_row(struct table *t, const json_t *item, const char *ref,
     }
     table_cell(t, ref);
     table_cell(t, actions[is_dry_run][is_deleted]);
-    table_cell(t, is_deleted ? "older, without a channel, and not in use" : why);
+    table_cell(t,
+               is_deleted ? "older, without a channel, and not in use" : why);
 }
 
 static enum err print_versions(const struct cli *c, const json_t *response,

@@ -22,37 +22,26 @@ static const struct table_column columns[] = {
     {"OS/ARCH", false, 4},
     {"CHANNELS", false, 2},
     {"HERE"},
+    {"IN USE", false, 1},
     {"ADDED", true},
 };
 
 enum { COLUMNS = sizeof columns / sizeof *columns, DIGITS = 12 };
 
+/* The column IN USE is limited to this many bytes; `firn images show` lists all nodes. */
+#define USERS_SHOWN 40
+
 struct image_listing {
     struct cli *c;
     struct image_ref wanted; /* empty parts match everything */
+    bool is_in_use_only;
+    struct errmsg *em;
     struct table table;
     size_t len;
     char before[2 * IMAGE_REF_SIZE]; /* NAME:VERSION of the previous row */
     char conflict[2 * IMAGE_REF_SIZE];
     char unused[DIGITS + 1]; /* hash of the losing side of `conflict` */
 };
-
-static void join_channels(const json_t *image, char *out, size_t size)
-{
-    const json_t *channels = json_object_get(image, "channels"), *v;
-    size_t i, len = 0;
-
-    *out = '\0';
-    json_array_foreach(channels, i, v)
-    {
-        int n = snprintf(out + len, size - len, "%s%s", i > 0 ? "," : "",
-                         json_string_value(v));
-
-        if (n < 0 || (size_t)n >= size - len)
-            break;
-        len += (size_t)n;
-    }
-}
 
 static const char *local_state_text(const json_t *image)
 {
@@ -88,7 +77,7 @@ static void put_row(struct image_listing *l, const json_t *image,
     uint64_t size = api_u64(image, "size", 0);
     uint64_t disk = api_u64(image, "virtual_size", size);
     uint64_t allocated = api_u64(image, "allocated_size", size);
-    char text[HUMAN_SIZE], channels[300];
+    char text[HUMAN_SIZE], channels[300], users[USERS_SHOWN];
     struct table *t = &l->table;
 
     table_cell(t, name);
@@ -101,18 +90,22 @@ static void put_row(struct image_listing *l, const json_t *image,
     human_size(disk, text);
     table_cell(t, disk != size ? text : "");
     table_cellf(t, "%s%s%s", os, *os != '\0' && *arch != '\0' ? "/" : "", arch);
-    join_channels(image, channels, sizeof channels);
+    image_channels(image, channels, sizeof channels);
     table_cell(t, channels);
     table_cell(t, local_state_text(image));
+    (void)image_users(image, false, users, sizeof users);
+    table_cell(t, users);
     when_ago(api_str(image, "added"), text);
     table_cell(t, text);
 }
 
-static void print_fields(const json_t *image, const char *name)
+static void print_fields(const json_t *image, const char *name, bool with_users)
 {
     static const char *const last[] = {"state", "added", "hash"};
     uint64_t size = api_u64(image, "size", 0);
     char channels[IMAGE_REF_SIZE * 16];
+    const json_t *user;
+    size_t n;
 
     term_put(stdout, name);
     printf("\t%s\t%" PRIu64 "\t%" PRIu64 "\t", api_str(image, "format"), size,
@@ -121,14 +114,24 @@ static void print_fields(const json_t *image, const char *name)
     putchar('\t');
     term_put(stdout, api_str(image, "arch"));
     putchar('\t');
-    join_channels(image, channels, sizeof channels);
+    image_channels(image, channels, sizeof channels);
     term_put(stdout, channels);
     for (size_t i = 0; i < sizeof last / sizeof *last; i++) {
         putchar('\t');
         term_put(stdout, api_str(image, last[i]));
     }
-    puts(json_is_true(json_object_get(image, "conflict")) ? "\tconflict"
-                                                          : "\t");
+    fputs(json_is_true(json_object_get(image, "conflict")) ? "\tconflict"
+                                                           : "\t",
+          stdout);
+    json_array_foreach(with_users ? json_object_get(image, "in_use") : NULL, n,
+                       user)
+    {
+        const char *node = api_str(user, "name");
+
+        putchar(n == 0 ? '\t' : ',');
+        term_put(stdout, *node != '\0' ? node : api_str(user, "node"));
+    }
+    putchar('\n');
 }
 
 static enum err on_image(const json_t *image, void *arg)
@@ -139,6 +142,9 @@ static enum err on_image(const json_t *image, void *arg)
 
     if (*l->wanted.version != '\0' && strcmp(version, l->wanted.version) != 0)
         return ERR_OK;
+    if (l->is_in_use_only &&
+        json_array_size(json_object_get(image, "in_use")) == 0)
+        return image_check_usage(image, l->em);
     snprintf(name, sizeof name, "%s:%s", api_str(image, "name"), version);
     l->len++;
     if (l->c->json)
@@ -148,7 +154,7 @@ static enum err on_image(const json_t *image, void *arg)
     else if (l->table.is_tty)
         put_row(l, image, name);
     else
-        print_fields(image, name);
+        print_fields(image, name, l->is_in_use_only);
     memcpy(l->before, name, sizeof name);
     return ferror(stdout) ? ERR_IO : ERR_OK;
 }
@@ -193,7 +199,7 @@ static enum err list_images(struct image_listing *l, const struct opts *o,
 {
     static const char *const filters[] = {"os", "arch", "label"};
     const char *format = opts_value(o, "format");
-    bool has_filter = opts_args(o) > 0 || format != NULL;
+    bool has_filter = opts_args(o) > 0 || format != NULL || l->is_in_use_only;
     char lower[16];
     struct path p;
     enum err e;
@@ -221,7 +227,8 @@ static enum err list_images(struct image_listing *l, const struct opts *o,
 
 enum err cmd_images_ls(struct cli *c, const struct opts *o, struct errmsg *em)
 {
-    struct image_listing l = {.c = c};
+    struct image_listing l = {
+        .c = c, .is_in_use_only = opts_has(o, "in-use"), .em = em};
     enum err e = ERR_INVALID;
 
     if (opts_nth(o, "label", 1) != NULL)

@@ -51,12 +51,43 @@ static enum err find_side(struct cli *c, const struct image_ref *ref,
     return ERR_NOT_FOUND;
 }
 
+/* The names of the nodes that use a version. */
+struct version_use {
+    char open[200], readers[200];
+};
+
+/* `hash` is the side of a conflict, or NULL. `image` lists the open disks of its own side only. */
+static void find_use(const json_t *image, const char *hash,
+                     struct version_use *out)
+{
+    if (hash == NULL || strcmp(hash, api_str(image, "hash")) == 0)
+        (void)image_users(image, true, out->open, sizeof out->open);
+    (void)image_readers(image, hash, false, out->readers, sizeof out->readers);
+}
+
+static void warn_about_use(const struct cli *c, const struct image_ref *ref,
+                           const struct version_use *use)
+{
+    if (*use->open != '\0')
+        cli_note(c, "Warning: %s:%s is in use: VMs have it open on %s.",
+                 ref->name, ref->version, use->open);
+    /* The nodes that have a disk open are among its readers, in another order. */
+    if (strlen(use->readers) > strlen(use->open))
+        cli_note(c,
+                 "Warning: %s:%s may be in use: a VM or another program read "
+                 "it in the last day on %s.",
+                 ref->name, ref->version, use->readers);
+    if (*use->open != '\0' || *use->readers != '\0')
+        cli_note(c, "The version is removed. Its disk stays readable while it "
+                    "is open, and until a day after the latest read.");
+}
+
 static enum err remove_ref(struct cli *c, const struct opts *o,
                            struct image_ref *ref, struct errmsg *em)
 {
     struct image_side side = {.digits = opts_value(o, "hash")};
     json_t *image = NULL;
-    char readers[200] = "";
+    struct version_use use = {0};
     struct path p;
     enum err e = image_ref_check(ref->version, em);
 
@@ -73,8 +104,7 @@ static enum err remove_ref(struct cli *c, const struct opts *o,
         e = find_side(c, ref, &side, em);
     /* Removing only a channel does not affect a VM. */
     if (e == ERR_OK && strcmp(api_str(image, "version"), ref->version) == 0)
-        (void)image_readers(image, side.digits != NULL ? side.hash : NULL,
-                            false, readers, sizeof readers);
+        find_use(image, side.digits != NULL ? side.hash : NULL, &use);
     json_decref(image);
     if (e != ERR_OK)
         return e;
@@ -82,13 +112,8 @@ static enum err remove_ref(struct cli *c, const struct opts *o,
     path_query(&p, "hash", side.digits != NULL ? side.hash : NULL);
     e = api_call(c, "DELETE", path_text(&p), NULL, NULL, em);
     path_clear(&p);
-    if (e == ERR_OK && *readers != '\0')
-        cli_note(
-            c,
-            "Warning: %s:%s may be in use: a VM or another program read it "
-            "in the last day on %s.\nThe version is removed. Its disk stays "
-            "readable until a day after the latest read.",
-            ref->name, ref->version, readers);
+    if (e == ERR_OK)
+        warn_about_use(c, ref, &use);
     return e;
 }
 

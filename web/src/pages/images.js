@@ -76,8 +76,8 @@ async function setReplicas(im) {
     body: html`
       <p>The cluster places the replicas automatically. By default, it replaces a replica after
         its node has been offline for ten minutes.</p>
-      <div class="field"><label for="copies">Number of replicas, or “all”</label>
-        <input id="copies" name="copies" type="text" inputmode="numeric" autocomplete="off"
+      <div class="field"><label for="copies">Number of replicas, “all”, or “auto” to follow usage</label>
+        <input id="copies" name="copies" type="text" autocomplete="off"
           placeholder="no fixed number" value=${of?.replicas ?? ''} autofocus /></div>
       <div class="field"><label for="copies-site">Only on nodes with the label</label>
         <input id="copies-site" name="where" type="text" autocomplete="off"
@@ -88,11 +88,12 @@ async function setReplicas(im) {
   const path = routes.placement(im.name, im.version);
   const wanted = form.copies.trim();
   await attempt('Changing the replicas', async () => {
-    if (!wanted) return call('DELETE', path);
+    if (!wanted) return call('DELETE', of?.replicas === 'auto' ? `${path}?auto=true` : path);
     const where = Object.fromEntries(form.where.split(',').filter((pair) => pair.includes('='))
       .map((pair) => [pair.slice(0, pair.indexOf('=')).trim(), pair.slice(pair.indexOf('=') + 1).trim()]));
     return call('PUT', path, {
-      replicas: wanted === 'all' ? 'all' : Number(wanted),
+      ...wanted === 'auto' && of?.auto,
+      replicas: wanted === 'all' || wanted === 'auto' ? wanted : Number(wanted),
       where: Object.keys(where).length ? where : null,
     });
   });
@@ -183,7 +184,8 @@ function Matrix({ versions }) {
                 <span class="sub muted">${ago(im.added, now.value)}</span></th>
               <td class="num" title=${exact(im.size)}>${size(im.size)}
                 <div class="muted">${onDisk(im.size, im.allocated_size)}</div></td>
-              <td class="num">${kept}${of?.replicas != null && ` of ${of.wanted}`}</td>
+              <td class="num">${kept}${of?.replicas === 'auto' ? ` (auto, at least ${of.wanted})`
+                : of?.replicas != null && ` of ${of.wanted}`}</td>
               ${columns.map(([id, name]) => {
                 const it = of?.items.find((one) => one.node === id);
                 const [mark, words] = it && it.state !== 'none' && !it.connected ? ['×', 'is offline']
