@@ -12,16 +12,27 @@
 
 /* A guest treats its disk as broken after the first error, so a read waits this long. */
 #define WAIT_MS 600000
+/* Each change of a pull costs time in proportion to all pulls. Further requests retry. */
+#define PULLS_MAX 2048
 #define RETRY_FIRST_MS 200
 #define RETRY_MAX_MS 2000
 
 /* ---- waiting for bytes --------------------------------------------------*/
 
+static void forget_pull(void *arg)
+{
+    struct nbd_fetch *f = arg;
+
+    f->pull = NULL;
+    f->conn->server->pulls--;
+}
+
 static void close_pull(struct nbd_fetch *f)
 {
-    if (f->pull != NULL)
-        pull_close(f->pull);
-    f->pull = NULL;
+    if (f->pull == NULL)
+        return;
+    pull_close(f->pull);
+    forget_pull(f);
 }
 
 /* Other errors can pass: directly after a restart, for example, no peer is linked yet. */
@@ -75,33 +86,32 @@ static void on_pulled(enum err e, const struct errmsg *em, void *arg)
         f->done(f);
 }
 
-static void on_pull_gone(void *arg)
-{
-    ((struct nbd_fetch *)arg)->pull = NULL;
-}
-
 static enum err open_pull(struct nbd_fetch *f, uint64_t at, uint64_t end)
 {
     const struct node *n = f->conn->server->node;
     const struct disk *d = &f->conn->export.disk;
     uint64_t now = loop_now_ms(n->loop);
+    enum err e;
 
     if (now >= f->deadline_ms)
         return ERR_TIMEOUT;
     if (n->quic == NULL)
         return ERR_UNREACHABLE;
-    return pull_open(
-        &(struct pull_config){.transfers = n->transfers,
-                              .hash = d->address.hash,
-                              .begin = at != PULL_SIZE ? at : 0,
-                              .end = end,
-                              .timeout_ms = f->deadline_ms - now,
-                              .base = d->has_base ? &d->base : NULL,
-                              .is_patient = true,
-                              .has_holder = true,
-                              .gone = on_pull_gone,
-                              .arg = f},
-        &f->pull);
+    if (f->conn->server->pulls >= PULLS_MAX)
+        return ERR_LIMIT;
+    e = pull_open(&(struct pull_config){.transfers = n->transfers,
+                                        .hash = d->address.hash,
+                                        .begin = at != PULL_SIZE ? at : 0,
+                                        .end = end,
+                                        .timeout_ms = f->deadline_ms - now,
+                                        .base = d->has_base ? &d->base : NULL,
+                                        .is_patient = true,
+                                        .has_holder = true,
+                                        .gone = forget_pull,
+                                        .arg = f},
+                  &f->pull);
+    f->conn->server->pulls += e == ERR_OK;
+    return e;
 }
 
 enum err nbd_fetch_wait(struct nbd_fetch *f, uint64_t at, uint64_t end)

@@ -31,6 +31,7 @@ struct nbd {
     struct timer *pause;     /* resumes accepting after an error */
     struct list connections; /* including closed ones with pending calls */
     uint64_t quiet_ms;       /* no warning is logged before this time */
+    size_t pulls;            /* of all connections */
     struct nbd_stats stats;
 };
 
