@@ -26,7 +26,7 @@ struct fs_file {
     struct list node; /* in fs.files */
     struct fs *fs;
     struct fs_inode inode; /* a copy, because the mark can outlive the inode */
-    char client[17];       /* identifies the mark */
+    uint64_t client;       /* identifies the mark */
     unsigned running;      /* see struct fs_request */
     /* The node has no marks or leases, and serves content by hash only as a blob. */
     bool is_node_older;
@@ -74,11 +74,14 @@ static void reply_read_error(fuse_req_t req, int errnum)
 static void prepare_mark(struct fs_file *f, const char *method, fuse_req_t req,
                          uint64_t timeout_ms, request_done_fn *done)
 {
+    char client[17];
+
+    snprintf(client, sizeof client, "%016" PRIx64, f->client);
     request_clear(&f->mark);
     request_init(&f->mark, f->fs->requests, req, timeout_ms, done);
     f->mark.method = method;
     address_file(&f->mark, f, "/open");
-    path_query(&f->mark.path, "client", f->client);
+    path_query(&f->mark.path, "client", client);
 }
 
 static void free_file(struct fs_request *mark, int errnum)
@@ -90,9 +93,25 @@ static void free_file(struct fs_request *mark, int errnum)
     free(f);
 }
 
+/* Returns another open file with the same inode, or NULL. `f` must not be in the list. */
+static const struct fs_file *find_sibling(const struct fs_file *f)
+{
+    LIST_FOREACH (it, tmp, &f->fs->files) {
+        const struct fs_file *other = LIST_ENTRY(it, struct fs_file, node);
+
+        if (hash_equal(&other->inode.key, &f->inode.key))
+            return other;
+    }
+    return NULL;
+}
+
 static void close_file(struct fs_file *f)
 {
     list_remove(&f->node);
+    if (find_sibling(f) != NULL) {
+        free_file(&f->mark, 0);
+        return;
+    }
     prepare_mark(f, "DELETE", NULL, UNMARK_MS, free_file);
     request_send(&f->mark, 0);
 }
@@ -114,11 +133,10 @@ static void on_opened(struct fs_request *mark, int errnum)
     f->is_node_older = errnum == ENOSYS;
     if (errnum != 0 && !f->is_node_older) {
         fuse_reply_err(mark->req, errnum);
-        free_file(mark, 0);
+        close_file(f);
     } else if (fuse_reply_open(mark->req, &fi) != 0) {
         close_file(f);
     } else {
-        list_push_back(&f->fs->files, &f->node);
         renew_mark(mark, 0);
     }
 }
@@ -127,6 +145,7 @@ static void on_opened(struct fs_request *mark, int errnum)
 void fs_open(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
 {
     struct fs_file *f = calloc(1, sizeof *f);
+    const struct fs_file *sibling;
     uint64_t id;
 
     if (f == NULL || getrandom(&id, sizeof id, 0) != sizeof id) {
@@ -136,7 +155,11 @@ void fs_open(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
     }
     f->fs = fuse_req_userdata(req);
     f->inode = *fs_inode_get(req, ino);
-    snprintf(f->client, sizeof f->client, "%016" PRIx64, id);
+    /* The files of an inode share a mark, because the node keeps only a few for each image. After
+     * the last one is closed, the id changes, so that a late DELETE cannot remove a new mark. */
+    sibling = find_sibling(f);
+    f->client = sibling != NULL ? sibling->client : id;
+    list_push_back(&f->fs->files, &f->node);
     prepare_mark(f, "PUT", req, fs_name_timeout_ms(f->fs), on_opened);
     request_send(&f->mark, 0);
 }

@@ -160,6 +160,26 @@ test('names follow the catalogue, and an open file keeps its content', { skip },
   assertBytes(await readFile(point.path('os/1.9')), second);
 });
 
+test('an image is in use until its last descriptor is closed', { skip }, async (t) => {
+  const node = await startNode(t);
+  for (const version of [1, 2]) await put(node, `os/${version}`, `disk ${version}`);
+  const point = await MountPoint.create(t);
+  const mount = await point.mount(node.apiUrl);
+  const untilUse = (version, expected) => until(`the use of os:${version} is [${expected}]`, async () =>
+    `${(await node.api('GET', `/images/os/${version}`)).in_use.map((use) => use.open)}` === expected);
+  const kept = await open(point.path('os/1'));
+  t.after(() => kept.close().catch(() => {}));
+  const others = await Promise.all(Array.from({ length: 20 }, () => open(point.path('os/1'))));
+  await Promise.all(others.map((file) => file.close()));
+  const brief = await open(point.path('os/2'));
+  await untilUse(2, 'true');
+  await brief.readFile().finally(() => brief.close());
+  await untilUse(2, '');
+  assert.deepEqual((await node.api('GET', '/images/os/1')).in_use.map((use) => use.open), [true]);
+  mount.kill('SIGTERM');
+  await untilUse(1, '');
+});
+
 test('reads wait for the node, and a signal interrupts them', { skip }, async (t) => {
   const node = await startNode(t);
   const { bytes } = await addDisk(t, node);
