@@ -33,6 +33,7 @@ if(TARGET firnd AND TARGET firn AND NOT CMAKE_CROSSCOMPILING AND NOT FIRN_SANITI
 endif()
 
 install(FILES ${PROJECT_SOURCE_DIR}/packaging/firnd.service
+  ${PROJECT_SOURCE_DIR}/packaging/firn-mount.service
   DESTINATION lib/systemd/system)
 install(FILES ${PROJECT_SOURCE_DIR}/packaging/sysusers.conf RENAME firn.conf
   DESTINATION lib/sysusers.d)

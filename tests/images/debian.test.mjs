@@ -9,6 +9,7 @@ import { test } from 'node:test';
 import { startService } from '../bench/client.mjs';
 import { createLan, publish } from '../bench/lan.mjs';
 import { MB } from '../bench/runs.mjs';
+import { MountPoint } from '../node/lib/mount.mjs';
 import { tempDir } from '../node/lib/scope.mjs';
 import { until } from '../node/lib/wait.mjs';
 
@@ -18,6 +19,11 @@ const fileOf = (version) => join(process.env.IMAGES, `v${version}.raw`);
 /** Each function creates the qcow2 file `overlay`, which reads debian:VERSION from `host`. */
 const OVERLAYS = {
   nbd: (t, host, version, overlay) => host.firn('images', 'overlay', '--nbd', `debian:${version}`, overlay),
+  async mount(t, host, version, overlay) {
+    const point = await MountPoint.create(t);
+    await point.mount(`unix:${host.socket}`);
+    execFileSync('qemu-img', ['create', '-q', '-f', 'qcow2', '-F', 'raw', '-b', point.path(`debian/${version}`), overlay]);
+  },
 };
 
 /** Starts a source and `count` hosts. Their speed limit keeps the disk incomplete during the boot. */

@@ -61,3 +61,14 @@ test('systemd finds nothing wrong with it, and it is exposed to little',
     execFileSync('systemd-analyze',
       ['security', '--offline=true', '--threshold=20', '--no-pager', copy]);
   });
+
+test('the unit of the mount is valid, and creates no mount namespace that would hide the mount',
+  { skip: !hasSystemd && 'systemd-analyze is not installed' }, (t) => {
+    const text = readFileSync(new URL('../../../packaging/firn-mount.service', import.meta.url), 'utf8');
+    assert.doesNotMatch(text, /^(Protect|Private|DynamicUser|ProcSubset|\w+Paths=)/m);
+    assert.doesNotMatch(text, /^(Requires|PartOf|BindsTo)=/m, 'the mount must outlive a restart of firnd');
+    const copy = join(tempDir(t), 'firn-mount.service');
+    writeFileSync(copy, text.replace(/^ExecStart=firn/m, `ExecStart=${process.env.FIRN}`));
+    const verified = spawnSync('systemd-analyze', ['verify', copy], { encoding: 'utf8' });
+    assert.deepEqual([verified.status, verified.stderr], [0, '']);
+  });
