@@ -177,6 +177,8 @@ ROUTE("DELETE", V1 "/images/{name}/{version}", "deleteImage", "hash", BODY_NONE,
       SCOPE_IMAGES_WRITE, handle_image_delete)
 ROUTE("GET", V1 "/images/{name}/{version}/disk", "getImageDisk",
       "hash download timeout", BODY_NONE, SCOPE_IMAGES_READ, handle_image_disk)
+ROUTE("GET", V1 "/images/{name}/{version}/zeros", "getImageZeros",
+      "hash offset", BODY_NONE, SCOPE_IMAGES_READ, handle_image_zeros)
 ROUTE("PUT", V1 "/images/{name}/{version}/open", "openImage", "hash client",
       BODY_NONE, SCOPE_IMAGES_READ, handle_image_open)
 ROUTE("DELETE", V1 "/images/{name}/{version}/open", "closeImage", "hash client",
