@@ -704,7 +704,7 @@ size_t catalogue_after(struct catalogue *c, const char *name,
         const struct image *im = &c->images[mid]->image;
         int order = strcmp(im->name, name);
 
-        if (order == 0)
+        if (order == 0 && version != NULL)
             order = image_version_compare(im->version, version);
         if (order <= 0)
             low = mid + 1;
@@ -733,12 +733,11 @@ static const struct image *find_latest(struct catalogue *c, const char *name)
 {
     const struct image *newest = NULL;
 
-    catalogue_sort(c);
-    for (size_t i = c->images_len; i-- > 0;) {
+    for (size_t i = catalogue_after(c, name, NULL); i-- > 0;) {
         const struct image *im = &c->images[i]->image;
 
         if (strcmp(im->name, name) != 0)
-            continue;
+            break;
         if (!image_version_is_prerelease(im->version))
             return catalogue_version(c, name, im->version);
         if (newest == NULL)
@@ -818,6 +817,18 @@ const char *catalogue_next_channel(const struct catalogue *c, size_t *it,
             return r->channel;
     }
     return NULL;
+}
+
+bool catalogue_lacks_channel(const struct catalogue *c, const char *name)
+{
+    const struct catalogue_record *r;
+
+    for (size_t it = 0; (r = map_next(&c->by_key, &it, NULL)) != NULL;)
+        if (r->kind == ENTRY_CHANNEL && r->is_missing &&
+            strcmp(r->image.name, name) == 0 &&
+            get_record(&c->agreed, r->key) == NULL)
+            return true;
+    return false;
 }
 
 /* ---- records by key -------------------------------------------------------*/

@@ -95,7 +95,8 @@ void catalogue_sync(struct catalogue *c, catalogue_done_fn *done, void *arg);
  * conflict, the winning entry comes first. Start with *it = 0. Returns NULL at the end. */
 const struct image *catalogue_next(struct catalogue *c, size_t *it);
 size_t catalogue_len(struct catalogue *c);
-/* The position of the first image after this name and version, for catalogue_next(). */
+/* The position of the first image after this name and version, for catalogue_next(). If `version` is
+ * NULL, the position after all versions of the name. */
 size_t catalogue_after(struct catalogue *c, const char *name,
                        const char *version);
 
@@ -135,6 +136,10 @@ size_t catalogue_choose_base(const struct store_presence *others, size_t len);
  * *it = 0. */
 const char *catalogue_next_channel(const struct catalogue *c, size_t *it,
                                    const struct image *image);
+
+/* Is there a channel of this image whose entry has arrived without its value, and that is not
+ * stored in Raft either? */
+bool catalogue_lacks_channel(const struct catalogue *c, const char *name);
 
 /* ---- writing: `done` runs when the change is on disk and in memory --------*/
 

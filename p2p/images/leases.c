@@ -294,7 +294,8 @@ static void update_use(struct leases *l, struct lease *lease)
     if (!lease->has_new_use)
         return;
     lease->has_new_use = false;
-    if (report->used_ms > lease->read_ms)
+    if (report->used_ms > lease->read_ms ||
+        (report->kind == USE_OPEN && !is_current(lease->read_ms)))
         lease->read_ms = report->used_ms;
     /* After a restart, the store may evict before it has been told about the leases. */
     if (report->kind == USE_OPEN)

@@ -26,29 +26,23 @@ bool usage_next_user(const struct survey *s, const struct image *im,
                      struct image_user *user)
 {
     const struct catalogue_record *r = user->position;
+    uint64_t now = clock_wall_ms();
 
     while ((r = catalogue_next_lease(s->catalogue, im->name, r)) != NULL) {
-        if (r->is_read && hash_equal(&r->image.hash, &im->hash) &&
-            strcmp(r->image.version, im->version) == 0 &&
-            !node_id_equal(&r->node, &s->self_id) &&
-            use_report_is_current(&r->use, clock_wall_ms()) &&
-            is_alive(s, &r->node)) {
-            *user = (struct image_user){r->node, r->use, r};
-            return true;
-        }
+        if (!hash_equal(&r->image.hash, &im->hash) ||
+            strcmp(r->image.version, im->version) != 0 ||
+            node_id_equal(&r->node, &s->self_id) || !is_alive(s, &r->node))
+            continue;
+        if (r->is_read && use_report_is_current(&r->use, now))
+            user->use = r->use;
+        else if (r->is_missing && user->is_cautious)
+            user->use = (struct use_report){USE_RECENT, now};
+        else
+            continue;
+        user->node = r->node;
+        user->position = r;
+        return true;
     }
-    return false;
-}
-
-bool usage_is_incomplete(const struct catalogue *c, const char *name)
-{
-    const struct catalogue_record *r;
-
-    for (size_t it = 0; (r = map_next(&c->by_key, &it, NULL)) != NULL;)
-        if (r->is_missing &&
-            (r->kind == ENTRY_CHANNEL || r->kind == ENTRY_LEASE) &&
-            strcmp(r->image.name, name) == 0)
-            return true;
     return false;
 }
 

@@ -29,19 +29,18 @@ struct catalogue_record;
 
 /* A node on which VMs use an image. */
 struct image_user {
+    /* Set by the caller: also list a node whose latest report has not arrived. */
+    bool is_cautious;
     struct node_id node;
     struct use_report use;
     const struct catalogue_record *position; /* private */
 };
 
 /* Iterate, in no particular order, over the other nodes that use this version with this content.
- * leases_get_use() has the uses of this node. Start with a zeroed `*user`, after survey_nodes().
- * Returns false at the end. The iteration must finish within one loop callback. */
+ * leases_get_use() has the uses of this node. Call survey_nodes() first, and zero the
+ * other fields of `*user`. Returns false at the end. The iteration must finish within one loop callback. */
 bool usage_next_user(const struct survey *s, const struct image *im,
                      struct image_user *user);
-
-/* Has an entry about a channel or a lease of this name arrived without its value? */
-bool usage_is_incomplete(const struct catalogue *c, const char *name);
 
 struct usage_policy {
     struct placement_policy minimum; /* never PLACEMENT_ALL */

@@ -9,7 +9,6 @@
 #include <string.h>
 
 #include "images/copies.h"
-#include "images/usage.h"
 #include "server/api/cluster/kv.h"
 #include "server/api/images/images.h"
 #include "server/api/routes.h"
@@ -80,7 +79,7 @@ static json_t *list_users(const struct keep_job *k, const struct image *im,
 
     survey_nodes(copies_survey(k->job.daemon->copies));
     while (is_same_version(im, side = catalogue_next(c, &it)))
-        users = image_push_users(users, &k->job, side);
+        users = image_push_users(users, &k->job, side, true);
     return users;
 }
 
@@ -120,8 +119,9 @@ static bool knows_enough(struct keep_job *k)
     if (node_has_cluster(d->node) && d->node->cluster.now == NULL &&
         s->roster.len > 1 && !s->roster.has_majority)
         err_set(&k->job.em, "at most half of the nodes are online");
-    else if (usage_is_incomplete(d->images, k->name))
-        err_set(&k->job.em, "a change by another node is still arriving");
+    else if (catalogue_lacks_channel(d->images, k->name))
+        err_set(&k->job.em,
+                "the change of a channel has not arrived completely");
     else
         return true;
     return false;

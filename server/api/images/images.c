@@ -66,10 +66,10 @@ static json_t *json_user(const struct node *n, const struct node_id *id,
 }
 
 json_t *image_push_users(json_t *users, const struct http_job *job,
-                         const struct image *im)
+                         const struct image *im, bool is_cautious)
 {
     struct disk_address a = {.hash = im->hash};
-    struct image_user user = {0};
+    struct image_user user = {.is_cautious = is_cautious};
     struct use_report own;
 
     memcpy(a.name, im->name, sizeof a.name);
@@ -106,7 +106,8 @@ static enum err add_image(struct buf *out, const struct http_job *job,
     enum err e = buf_add(out, im->json, strlen(im->json) - 1);
 
     if (e == ERR_OK)
-        e = add_member(out, "in_use", image_push_users(json_array(), job, im));
+        e = add_member(out, "in_use",
+                       image_push_users(json_array(), job, im, false));
     if (e == ERR_OK)
         e = buf_printf(out, ",\"conflict\":%s,\"channels\":[",
                        im->is_conflict ? "true" : "false");

@@ -41,9 +41,9 @@ catalogue_done_fn image_channel_set;
 /* [loop] The name of a node, or "" if it is unknown. */
 const char *image_node_name(const struct node *n, const struct node_id *id);
 /* [loop] Append the nodes on which VMs use the image to the array `users`, as json_push() does. The
- * caller must first call survey_nodes(). */
+ * caller must first call survey_nodes(). For `is_cautious`, see struct image_user. */
 json_t *image_push_users(json_t *users, const struct http_job *job,
-                         const struct image *im);
+                         const struct image *im, bool is_cautious);
 /* [http] Reply with the error of a failed job about an image. */
 void image_reply_err(struct call *c, const struct http_job *job);
 

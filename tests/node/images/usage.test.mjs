@@ -1,0 +1,228 @@
+// Images in use: who sees them, what keeps them, and placement by usage. The rules that need days
+// are tested in tests/sim/images/test_usage.c. No test calls a node that is expected to fetch or
+// release a replica: it inspects that node's disk.
+
+import assert from 'node:assert/strict';
+import { randomBytes, randomUUID } from 'node:crypto';
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { describe, test } from 'node:test';
+
+import { code, firn, program } from '../lib/cli.mjs';
+import { Firnd } from '../lib/firnd.mjs';
+import { NbdClient, startWithNbd } from '../lib/nbd.mjs';
+import { releasedPrograms } from '../lib/released.mjs';
+import { hasReplica, holdersOf, sql, stateOf } from '../lib/stored.mjs';
+import { onTerminal } from '../lib/terminal.mjs';
+import { until } from '../lib/wait.mjs';
+
+const old = releasedPrograms('6f22737');
+
+const run = (node, args, options) => firn(args, { url: node.url(''), ...options });
+
+async function succeed(node, args, options) {
+  const done = await run(node, args, options);
+  assert.equal(done.code, code.ok, `firn ${args.join(' ')}: ${done.err}`);
+  return done;
+}
+
+const lines = (text) => text.trimEnd().split('\n');
+
+const startNode = (t, name, args = []) =>
+  startWithNbd(t, { cluster: '', discovery: ['exchange'], args: [`--node.name=${name}`, ...args] });
+
+async function formCluster(nodes) {
+  const [founder, ...others] = await Promise.all(nodes);
+  const invitation = (await succeed(founder, ['cluster', 'new', 'lab', '--reusable', '-q'])).out.trim();
+  for (const node of others) await succeed(node, ['cluster', 'join', invitation]);
+  return [founder, ...others];
+}
+
+const pathOf = ({ ref }) => `/images/${ref.replace(':', '/')}`;
+
+async function addImage(node, ref, size = 300_000) {
+  const bytes = randomBytes(size);
+  return { ref, bytes, hash: (await node.api('PUT', pathOf({ ref }), { body: bytes })).hash };
+}
+
+/** Opens the image as a VM does, once the node knows it. Returns a function that closes it. */
+async function startVm(t, node, image) {
+  await until('the node knows the image', async () =>
+    (await node.call('GET', `/api/v1${pathOf(image)}`)).status === 200);
+  const client = await NbdClient.open(t, node.socket, image.ref);
+  return () => client.socket.destroy();
+}
+
+const seesUsers = (node, image, expected) => until(`${image.ref} is used by [${expected}]`, async () =>
+  (await node.api('GET', pathOf(image))).in_use.map((it) => `${it.name} ${it.open ? 'open' : 'recent'}`)
+    .sort().join() === expected);
+
+const explains = (node, { ref }, pattern) => until(`the placement of ${ref} matches ${pattern}`, async () =>
+  pattern.test((await succeed(node, ['images', 'copies', ref])).out));
+
+// The tests mostly wait for timers of the nodes.
+describe('images in use', { concurrency: 4 }, () => {
+  test('all nodes see an open image, also across restarts, until it is closed', async (t) => {
+    const [a, b] = await formCluster([startNode(t, 'a'), startNode(t, 'b')]);
+    const image = await addImage(a, 'base:1');
+    await addImage(a, 'base:2');
+    const unused = (await succeed(a, ['images', 'ls'])).out;
+    await startVm(t, b, image);
+    await seesUsers(a, image, 'b open');
+    assert.equal((await succeed(a, ['images', 'ls'])).out, unused);
+    assert.equal((await succeed(a, ['images', 'ls', '--in-use'])).out, `${unused.split('\n')[0]}\tb\n`);
+    assert.match((await succeed(a, ['images', 'show', 'base:1'])).out, /^in use\tb: open$/m);
+    assert.match((await succeed(a, ['images', 'show', 'base'])).out, /^image\tbase:2$[^]*^in use\tno$/m);
+    const { screen } = await onTerminal([program, 'images', 'ls'], { env: { FIRN_URL: a.url('') } });
+    assert.match(screen, /IN USE[^]*base:1 .* yes +b /);
+    const metrics = async () => String((await b.call('GET', '/metrics')).body);
+    assert.match(await metrics(), /^firn_image_in_use\{image="base",version="1",state="open"\} 1$/m);
+
+    await until('the connection is saved', () => / hash 1 /.test(readFileSync(join(b.dir, 'disk-leases'), 'utf8')));
+    for (const end of ['kill9', 'stop']) {
+      await b[end]();
+      await b.restart({ samePort: true });
+      assert.match(await metrics(), /^firn_image_in_use\{image="base",version="1",state="recent"\} 1$/m);
+      await seesUsers(a, image, 'b recent');
+      const close = await startVm(t, b, image);
+      await seesUsers(a, image, 'b open');
+      if (end === 'stop') close();
+    }
+    await seesUsers(a, image, '');
+    assert.doesNotMatch(await metrics(), /^firn_image_in_use/m);
+  });
+
+  test('a node that stays offline stops counting', async (t) => {
+    const [a, , c] = await formCluster([...'abc'].map((name) => startNode(t, name, ['--images.grace=1s'])));
+    const image = await addImage(a, 'base:1');
+    await startVm(t, c, image);
+    await seesUsers(a, image, 'c open');
+    await c.stop();
+    await seesUsers(a, image, '');
+  });
+
+  test('eviction and prune skip content in use, even a part of a deleted version', async (t) => {
+    const cluster = randomUUID();
+    const [a, b] = await Promise.all([[], ['--store.quota=12MiB']].map((args) => Firnd.start(t, { cluster, args })));
+    await a.connect(b.peer);
+    const [used, unused] = [await addImage(a, 'base:1', 2 << 20), await addImage(a, 'other:1', 4 << 20)];
+    await until('b knows the images', async () => (await b.api('GET', '/images')).items.length === 2);
+    const { id } = await b.api('POST', '/transfers', { json: { hash: used.hash, keep: 'cache', max_bps: 30_000 } });
+    await until('b has a part', async () => (await b.api('GET', pathOf(used))).state === 'partial');
+    await b.api('DELETE', `/transfers/${id}`);
+    const handle = `${pathOf(used)}/open?hash=${used.hash}&client=test`;
+    await b.api('PUT', handle);
+    await b.api('DELETE', pathOf(used));
+    // Only the use itself protects a disk that was last read more than a day ago.
+    await sql(b, 'UPDATE blobs SET used_ms = 1 WHERE lower(hex(hash)) = ?', used.hash);
+
+    for (const flags of [['--dry-run'], [], ['--untagged']])
+      assert.doesNotMatch((await succeed(b, ['prune', '--json', ...flags])).out, new RegExp(used.hash));
+    await b.api('POST', '/transfers', { json: { hash: unused.hash, keep: 'cache' } });
+    await until('b caches the other image', async () => await stateOf(b, unused.hash) === 'complete');
+    await b.api('PUT', handle);
+    await b.addBytes(randomBytes(9 << 20));
+    await until('the unused image is evicted', async () => await stateOf(b, unused.hash) === 'absent');
+    assert.equal(await stateOf(b, used.hash), 'partial');
+  });
+
+  test('keep deletes only older versions without a channel or a user', async (t) => {
+    const [a, b] = await formCluster([startNode(t, 'a'), startNode(t, 'b')]);
+    const images = [];
+    for (const version of ['1', '2', '3', '4', '9', '10', '11-rc1', '11-rc2'])
+      images.push(await addImage(a, `base:${version}`, 20_000));
+    await addImage(a, 'base2:1', 10);
+    await succeed(a, ['images', 'promote', 'base:2', 'stable']);
+    await startVm(t, b, images[2]);
+    await a.call('GET', '/api/v1/images/base/4/disk');
+    await a.call('HEAD', '/api/v1/images/base/9/disk');
+    await seesUsers(a, images[2], 'b open');
+    const listed = async () => lines((await succeed(a, ['images', 'ls', '-q'])).out);
+
+    const keep = ['images', 'keep', 'base', '--last', '2'];
+    assert.equal((await succeed(a, [...keep, '--dry-run', '-q'])).out, 'base:1\nbase:9\n');
+    assert.equal((await listed()).length, 9);
+    assert.deepEqual(lines((await succeed(a, keep)).out), [
+      'base:1\tdeleted\tolder, without a channel, and not in use',
+      'base:2\tkept\tchannel stable',
+      'base:3\tkept\tin use on b',
+      'base:4\tkept\tin use on a',
+      'base:9\tdeleted\tolder, without a channel, and not in use',
+      'base:10\tkept\tthe latest release',
+      'base:11-rc1\tkept\tone of the last 2 versions',
+      'base:11-rc2\tkept\tone of the last 2 versions']);
+    assert.deepEqual(await listed(),
+      ['base:2', 'base:3', 'base:4', 'base:10', 'base:11-rc1', 'base:11-rc2', 'base2:1']);
+    for (const args of [['base'], ['base:2', '--last', '1'], ['base', '--last', '0']])
+      assert.equal((await run(a, ['images', 'keep', ...args])).code, code.usage);
+    assert.match((await succeed(a, ['images', 'rm', 'base:3'])).err,
+      /^Warning: base:3 is in use: VMs have it open on b\.\nThe version is removed/);
+  });
+
+  test('keep deletes nothing while the channels cannot be read', async (t) => {
+    const [a, b] = await formCluster([startNode(t, 'a'), startNode(t, 'b')]);
+    await addImage(b, 'base:1', 10);
+    await addImage(b, 'base:2', 10);
+    await a.stop();
+    const refused = await run(b, ['images', 'keep', 'base', '--last', '1']);
+    assert.notEqual(refused.code, code.ok);
+    assert.match(refused.err, /no version was deleted, because the channels of base cannot be read/);
+    assert.equal((await b.api('GET', '/images')).items.length, 2);
+  });
+
+  test('auto: a user gets its version and the next, and releases both when unused', async (t) => {
+    // The ranking prefers the node with far more space.
+    const [a, b, c] = await formCluster([['a', '1000TiB'], ['b', '1GiB'], ['c', '1GiB']].map(([name, quota]) =>
+      startNode(t, name, ['--images.grace=1s', `--store.quota=${quota}`,
+        `--node.labels=site=${name === 'c' ? 'far' : 'near'}`])));
+    const first = await addImage(a, 'base:1');
+    const set = await succeed(a,
+      ['images', 'copies', 'base', 'auto', '--min', '1', '--unused-after', '1s', '--where', 'site=near']);
+    assert.match(set.err, /All versions of base are placed by usage \(--min 1 --unused-after 1s\)/);
+    const close = await startVm(t, b, first);
+    await startVm(t, c, first);
+    await until('b keeps a replica', () => hasReplica(b, first));
+    await explains(a, first, /^b\tyes\tVMs on this node use the image, so it keeps a replica$/m);
+    await explains(a, first, /^a\tyes\tthis node keeps one of the minimum number of replicas$/m);
+
+    const next = await addImage(a, 'base:2');
+    await until('b has the next version', () => hasReplica(b, next));
+    await explains(a, next, /^b\tyes\t.*earlier version, so it has this version in advance$/m);
+    assert.equal(await stateOf(c, next.hash), 'absent');
+
+    close();
+    for (const image of [first, next])
+      await until('only the minimum is left', async () => (await holdersOf([b, c], image)).length === 0);
+    assert.ok(await hasReplica(a, first) && await hasReplica(a, next));
+
+    await succeed(a, ['images', 'copies', 'base:1', 'none']);
+    assert.equal((await a.api('GET', `${pathOf(first)}/placement`)).replicas, 'auto');
+    await succeed(a, ['images', 'copies', 'base', 'none']);
+    assert.equal((await a.api('GET', `${pathOf(first)}/placement`)).replicas, null);
+    for (const args of [['2', '--min', '1'], ['auto', '--unused-after', 'soon']])
+      assert.equal((await run(a, ['images', 'copies', 'base', ...args])).code, code.usage);
+  });
+
+  test('auto: a released node keeps its replica, and other nodes do not wait for it', { skip: old.skip },
+    async (t) => {
+      const cluster = randomUUID();
+      const start = (name, options) =>
+        Firnd.start(t, { cluster, args: [`--node.name=${name}`, '--images.grace=1s'], ...options });
+      const [released, a, b] = await Promise.all([start('old', { program: old.firnd }), start('a'), start('b')]);
+      for (const [from, to] of [[a, released], [b, released], [a, b]]) await from.connect(to.peer);
+      const first = await addImage(released, 'base:1');
+      await until('a knows the replica', async () =>
+        (await a.api('GET', `${pathOf(first)}/placement`).catch(() => ({}))).online === 1);
+      await succeed(a, ['images', 'copies', 'base', 'auto']);
+      const next = await addImage(a, 'base:2');
+      await until('the new nodes have the minimum', async () => (await holdersOf([a, b], next)).length === 2);
+      await until('one new node completes the minimum', async () => (await holdersOf([a, b], first)).length === 1);
+      await explains(a, first, /^old\tyes\t.*older version of Firn, which keeps its replica/m);
+      assert.deepEqual((await released.api('GET', '/tags')).items.map((tag) => tag.name), ['image:base:1']);
+
+      for (const args of [['copies', 'base', 'auto'], ['keep', 'base', '--last', '1'], ['ls', '--in-use']])
+        assert.match((await run(released, ['images', ...args])).err, /runs an older version of Firn/);
+      await succeed(released, ['images', 'show', 'base:1']);
+      await succeed(released, ['images', 'copies', 'base', 'none']);
+    });
+});
