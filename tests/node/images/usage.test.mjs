@@ -78,7 +78,7 @@ describe('images in use', { concurrency: 4 }, () => {
     const metrics = async () => String((await b.call('GET', '/metrics')).body);
     assert.match(await metrics(), /^firn_image_in_use\{image="base",version="1",state="open"\} 1$/m);
 
-    await until('the connection is saved', () => / hash 1 /.test(readFileSync(join(b.dir, 'disk-leases'), 'utf8')));
+    await until('the connection is saved', () => / (name|hash) 1 /.test(readFileSync(join(b.dir, 'disk-leases'), 'utf8')));
     for (const end of ['kill9', 'stop']) {
       await b[end]();
       await b.restart({ samePort: true });
