@@ -1,0 +1,342 @@
+#include "cli/client/tus.h"
+
+#include <inttypes.h>
+#include <limits.h>
+#include <poll.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/clock.h"
+#include "base/rng.h"
+#include "cli/client/problems.h"
+#include "cli/util/human.h"
+#include "crypto/hash.h"
+
+#define VERSION_HEADER "Tus-Resumable: 1.0.0"
+#define BLOBS "/api/v1/blobs"
+#define IMAGES "/api/v1/images/"
+#define ID_LEN 32
+
+#define STALL_S 60        /* then the connection is presumed dead */
+#define GIVE_UP_MS 60000u /* after the first failure without progress */
+
+/* 32 hex digits are also valid base64. */
+#define METADATA "source %.32s,stamp %.32s"
+#define SOURCE_LEN (sizeof "source " - 1 + 32)
+
+struct tus_client {
+    struct cli *c;
+    const struct tus_file *file;
+    const char *endpoint;
+    char metadata[96];
+    char address[96]; /* of the upload; "": none yet */
+    uint64_t offset;  /* as the node reported it last */
+    struct http_reply *reply;
+    struct errmsg *em;
+};
+
+/* Send a request without a body. `headers` may be NULL. */
+static enum err send_bare(struct tus_client *t, const char *method,
+                          const char *path, const char *const *headers)
+{
+    const struct http_request rq = {.method = method,
+                                    .path = path,
+                                    .headers = headers,
+                                    .stall_s = INFILE_STALL_S,
+                                    .stop = t->file->f->stop};
+
+    http_reply_clear(t->reply);
+    return http_send(t->c->http, &rq, t->reply, t->em);
+}
+
+static void delete_upload(struct tus_client *t)
+{
+    struct errmsg ignored = {0};
+    struct cli c = *t->c;
+
+    (void)!api_call(&c, "DELETE", t->address, NULL, NULL, &ignored);
+}
+
+static bool has_problem(const struct tus_client *t, const char *code)
+{
+    char actual[sizeof t->c->problem];
+
+    problem_read_code(t->reply, actual);
+    return strcmp(actual, code) == 0;
+}
+
+/* ---- finding or creating the upload ---- */
+
+static void hash_text(const char *text, char out[static HASH_TEXT_SIZE])
+{
+    struct hash h;
+
+    hash_bytes(text, strlen(text), &h);
+    hash_format(&h, out);
+}
+
+/* The source identifies the file and the request, and the stamp changes with the content. */
+static bool make_metadata(struct tus_client *t)
+{
+    char host[HOST_NAME_MAX + 1] = "", link[32], name[PATH_MAX] = "";
+    char source[HASH_TEXT_SIZE], stamp[HASH_TEXT_SIZE], times[128], *text;
+    const struct infile *f = t->file->f;
+    struct stat st;
+
+    (void)gethostname(host, sizeof host - 1);
+    snprintf(link, sizeof link, "/proc/self/fd/%d", f->fd);
+    if (readlink(link, name, sizeof name - 1) < 0)
+        snprintf(name, sizeof name, "%s", f->name);
+    if (fstat(f->fd, &st) != 0 ||
+        asprintf(&text, "%s %s %s", host, t->file->path, name) < 0)
+        return false;
+    hash_text(text, source);
+    free(text);
+    snprintf(times, sizeof times, "%" PRIu64 " %ju %jd.%ld %jd.%ld", f->size,
+             (uintmax_t)st.st_ino, (intmax_t)st.st_mtim.tv_sec,
+             st.st_mtim.tv_nsec, (intmax_t)st.st_ctim.tv_sec,
+             st.st_ctim.tv_nsec);
+    hash_text(times, stamp);
+    snprintf(t->metadata, sizeof t->metadata, METADATA, source, stamp);
+    return true;
+}
+
+static bool set_address(struct tus_client *t, const char *id)
+{
+    if (strlen(id) != ID_LEN || strspn(id, "0123456789abcdef") != ID_LEN)
+        return false;
+    snprintf(t->address, sizeof t->address, "%s/%.32s", t->endpoint, id);
+    return true;
+}
+
+/* Set the address if an earlier command left an upload of this file. An upload of its earlier
+ * content is deleted. Returns false if the node has no list of uploads. */
+static bool find_upload(struct tus_client *t)
+{
+    json_t *list = NULL, *item;
+    size_t i;
+
+    if (send_bare(t, "GET", t->endpoint, NULL) != ERR_OK ||
+        t->reply->status != 200 || api_parse(t->reply, &list, NULL) != ERR_OK)
+        return false;
+    json_array_foreach(json_object_get(list, "items"), i, item)
+    {
+        const char *metadata = api_str(item, "metadata");
+
+        if (!json_is_true(json_object_get(item, "own")) ||
+            strncmp(metadata, t->metadata, SOURCE_LEN) != 0 ||
+            !set_address(t, api_str(item, "id")))
+            continue;
+        if (strcmp(metadata, t->metadata) == 0)
+            break;
+        delete_upload(t);
+        t->address[0] = '\0';
+    }
+    json_decref(list);
+    return true;
+}
+
+/* The parameters of the PUT, whose path contains the name and the version of an image. */
+static char *make_creation_path(const struct tus_client *t)
+{
+    const char *path = t->file->path, *query = strchr(path, '?');
+    char image[512] = "", *text;
+
+    if (strncmp(path, IMAGES, strlen(IMAGES)) == 0) {
+        const char *name = path + strlen(IMAGES);
+        int len = (int)strcspn(name, "/");
+
+        snprintf(image, sizeof image, "&image=%.*s&version=%.*s", len, name,
+                 (int)strcspn(name + len + 1, "?"), name + len + 1);
+    }
+    return asprintf(&text, "%s?allocated=%" PRIu64 "%s%s%s", t->endpoint,
+                    t->file->allocated, image, query != NULL ? "&" : "",
+                    query != NULL ? query + 1 : "") >= 0
+               ? text
+               : NULL;
+}
+
+/* Returns false after any failure. The plain upload then reports it, or succeeds: a released
+ * node does not forward the headers of tus, and the number of resumable uploads is limited. */
+static bool create_upload(struct tus_client *t)
+{
+    char length[48], metadata[128], *path = make_creation_path(t);
+    const char *const headers[] = {VERSION_HEADER, length, metadata, NULL};
+    const char *id;
+    enum err e;
+
+    snprintf(length, sizeof length, "Upload-Length: %" PRIu64,
+             t->file->f->size);
+    snprintf(metadata, sizeof metadata, "Upload-Metadata: %s", t->metadata);
+    e = send_bare(t, "POST", path, headers);
+    free(path);
+    id = strrchr(t->reply->location, '/');
+    return e == ERR_OK && t->reply->status == 201 && id != NULL &&
+           set_address(t, id + 1);
+}
+
+/* ---- sending ---- */
+
+static enum err take_offset(struct tus_client *t)
+{
+    if (t->reply->upload_offset <= t->file->f->size) {
+        t->offset = t->reply->upload_offset;
+        return ERR_OK;
+    }
+    err_set(t->em, "the node did not report the progress of the upload; does a "
+                   "proxy remove the header Upload-Offset?");
+    return ERR_PROTO;
+}
+
+static enum err send_rest(struct tus_client *t)
+{
+    char offset[48];
+    const char *const headers[] = {VERSION_HEADER, offset, NULL};
+    struct infile *f = t->file->f;
+    struct http_request rq;
+
+    snprintf(offset, sizeof offset, "Upload-Offset: %" PRIu64, t->offset);
+    infile_seek(f, t->offset);
+    rq = t->file->body(t->file->arg);
+    rq.method = "PATCH";
+    rq.path = t->address;
+    rq.headers = headers;
+    rq.stall_s = STALL_S;
+    http_reply_clear(t->reply);
+    return infile_send(t->c, f, &rq, t->reply, t->em);
+}
+
+/* Replace the body of the reply with the result of the upload. */
+static enum err read_result(struct tus_client *t)
+{
+    enum err e = send_bare(t, "GET", t->address, NULL);
+    json_t *upload = NULL;
+    char *text;
+
+    if (e != ERR_OK || t->reply->status >= 300)
+        return e;
+    e = api_parse(t->reply, &upload, t->em);
+    text = json_dumps(json_object_get(upload, "result"), JSON_COMPACT);
+    t->reply->body.len = 0;
+    if (e == ERR_OK && text != NULL)
+        e = buf_printf(&t->reply->body, "%s", text);
+    free(text);
+    json_decref(upload);
+    return e;
+}
+
+/* ERR_OK: the reply is the result, or a problem. */
+static enum err attempt(struct tus_client *t, bool is_resumed)
+{
+    static const char *const headers[] = {VERSION_HEADER, NULL};
+    uint64_t size = t->file->f->size;
+    enum err e = ERR_OK;
+
+    if (is_resumed) {
+        e = send_bare(t, "HEAD", t->address, headers);
+        /* A response to HEAD has no problem document, but the next request gets one. */
+        if (e == ERR_OK && t->reply->status < 300)
+            e = take_offset(t);
+        else if (e == ERR_OK && t->reply->status > 500 &&
+                 t->reply->status < 505)
+            return ERR_OK;
+        if (e == ERR_OK && t->offset > 0 && t->file->f->count == NULL)
+            cli_note(t->c, "Resuming the upload at %u %%.",
+                     human_percent(t->offset, size));
+    }
+    if (e == ERR_OK && t->offset < size) {
+        e = send_rest(t);
+        if (e != ERR_OK || t->reply->status >= 300)
+            return e;
+    }
+    if (e == ERR_OK)
+        infile_seek(t->file->f, size);
+    return e == ERR_OK ? read_result(t) : e;
+}
+
+/* A proxy, or a node that forwards, reports a broken connection as 502, 503 or 504. */
+static bool is_transient(const struct tus_client *t, enum err e)
+{
+    long status = t->reply->status;
+
+    if (e != ERR_OK)
+        return e == ERR_RESET || e == ERR_TIMEOUT || e == ERR_UNREACHABLE;
+    return (status >= 502 && status <= 504) ||
+           has_problem(t, "upload_conflict");
+}
+
+/* Returns false if the command was interrupted. */
+static bool pause_for(const struct infile *f, uint64_t ms)
+{
+    uint64_t end = clock_mono_ms() + ms;
+
+    while (!interrupt_seen() && (f->stop == NULL || !atomic_load(f->stop))) {
+        if (clock_mono_ms() >= end)
+            return true;
+        (void)poll(NULL, 0, 50);
+    }
+    return false;
+}
+
+static enum err send_with_retries(struct tus_client *t, bool is_resumed)
+{
+    uint64_t deadline_ms = 0, reached = 0;
+    struct backoff backoff;
+    enum err e;
+
+    backoff_init(&backoff, 100, 4000);
+    while (is_transient(t, e = attempt(t, is_resumed))) {
+        if (deadline_ms == 0 || t->offset > reached) {
+            deadline_ms = clock_mono_ms() + GIVE_UP_MS;
+            reached = t->offset;
+            backoff_reset(&backoff);
+            if (t->file->f->count == NULL)
+                cli_note(t->c, "The upload was interrupted; retrying.");
+        }
+        if (clock_mono_ms() >= deadline_ms)
+            break;
+        if (!pause_for(t->file->f, backoff_fail(&backoff, rng_u64())))
+            return ERR_CANCELLED;
+        *t->em = (struct errmsg){0};
+        is_resumed = true;
+    }
+    return e;
+}
+
+enum err tus_upload(struct cli *c, const struct tus_file *file,
+                    struct http_reply *out, struct errmsg *em)
+{
+    bool is_blob = strncmp(file->path, BLOBS, strlen(BLOBS)) == 0, is_resumed;
+    struct tus_client t = {.c = c,
+                           .file = file,
+                           .endpoint = is_blob ? "/api/v1/uploads"
+                                               : "/api/v1/image-uploads",
+                           .reply = out,
+                           .em = em};
+    struct errmsg cause;
+    enum err e = ERR_AGAIN;
+
+    *out = (struct http_reply){0};
+    if (make_metadata(&t) && find_upload(&t)) {
+        is_resumed = t.address[0] != '\0';
+        if (is_resumed || create_upload(&t))
+            e = send_with_retries(&t, is_resumed);
+    }
+    cause = *em;
+    if (e == ERR_AGAIN) {
+        http_reply_clear(out);
+        *em = (struct errmsg){0};
+    } else if (e == ERR_CANCELLED) {
+        err_set(em, "Stopped at %u %%. Run the command again to resume.",
+                human_percent(file->f->done, file->f->size));
+    } else if (e != ERR_OK && is_transient(&t, e)) {
+        err_set(em, "%s\nRun the command again to resume.", cause.text);
+    } else if (file->f->is_unreadable ||
+               (e == ERR_OK && out->status >= 400 && !is_transient(&t, e))) {
+        delete_upload(&t);
+    }
+    return e;
+}
