@@ -426,15 +426,10 @@ static void set_body(struct http *h)
 }
 
 /* Adds one header; on failure the list is freed and NULL. */
-static bool add_header(struct curl_slist **list, const char *name,
-                       const char *value)
+static bool add_line(struct curl_slist **list, const char *line)
 {
-    char line[1024];
-    struct curl_slist *longer;
+    struct curl_slist *longer = curl_slist_append(*list, line);
 
-    if (snprintf(line, sizeof line, "%s: %s", name, value) >= (int)sizeof line)
-        return true; /* an id that long is not worth resuming by */
-    longer = curl_slist_append(*list, line);
     if (longer == NULL) {
         curl_slist_free_all(*list);
         *list = NULL;
@@ -442,6 +437,16 @@ static bool add_header(struct curl_slist **list, const char *name,
     }
     *list = longer;
     return true;
+}
+
+static bool add_header(struct curl_slist **list, const char *name,
+                       const char *value)
+{
+    char line[1024];
+
+    if (snprintf(line, sizeof line, "%s: %s", name, value) >= (int)sizeof line)
+        return true; /* an id that long is not worth resuming by */
+    return add_line(list, line);
 }
 
 static enum err set_headers(struct http *h, struct curl_slist **list)
@@ -472,6 +477,9 @@ static enum err set_headers(struct http *h, struct curl_slist **list)
     if (rq->if_none_match != NULL &&
         !add_header(list, "If-None-Match", rq->if_none_match))
         return ERR_NOMEM;
+    for (size_t i = 0; rq->headers != NULL && rq->headers[i] != NULL; i++)
+        if (!add_line(list, rq->headers[i]))
+            return ERR_NOMEM;
     if (h->login.token[0] != '\0') {
         curl_easy_setopt(h->curl, CURLOPT_HTTPAUTH, CURLAUTH_BEARER);
         curl_easy_setopt(h->curl, CURLOPT_XOAUTH2_BEARER, h->login.token);
@@ -668,20 +676,34 @@ static enum err translate(struct http *h, CURLcode rc, struct errmsg *em)
     }
 }
 
+/* The value is valid until the next call; "" if the response has no such header. */
+static const char *reply_header(const struct http *h, const char *name)
+{
+    struct curl_header *header;
+
+    return curl_easy_header(h->curl, name, 0, CURLH_HEADER, -1, &header) ==
+                   CURLHE_OK
+               ? header->value
+               : "";
+}
+
 static void note_reply(struct http *h)
 {
-    struct curl_header *date;
+    const char *offset = reply_header(h, "Upload-Offset");
     const char *type = NULL;
     curl_off_t wait_s = 0;
     size_t len;
 
+    h->reply->upload_offset =
+        *offset != '\0' ? strtoull(offset, NULL, 10) : HTTP_SIZE_UNKNOWN;
     curl_easy_getinfo(h->curl, CURLINFO_RETRY_AFTER, &wait_s);
     h->reply->retry_after_s = wait_s > 0 ? (unsigned)wait_s : 0;
     h->reply->is_sparse = is_sparse(h->curl);
     h->reply->used_stored_login = h->login.is_stored;
-    if (curl_easy_header(h->curl, "Date", 0, CURLH_HEADER, -1, &date) ==
-        CURLHE_OK)
-        snprintf(h->reply->date, sizeof h->reply->date, "%s", date->value);
+    snprintf(h->reply->date, sizeof h->reply->date, "%s",
+             reply_header(h, "Date"));
+    snprintf(h->reply->location, sizeof h->reply->location, "%s",
+             reply_header(h, "Location"));
     curl_easy_getinfo(h->curl, CURLINFO_RESPONSE_CODE, &h->reply->status);
     curl_easy_getinfo(h->curl, CURLINFO_CONTENT_TYPE, &type);
     if (type == NULL)

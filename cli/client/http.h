@@ -46,7 +46,8 @@ struct http_request {
     const char *accept;        /* NULL: application/json */
     const char *last_event_id; /* NULL or "": not sent, as the next two */
     const char *if_match, *if_none_match;
-    const char *range;    /* "bytes=0-99", or NULL */
+    const char *const *headers; /* further lines, ended by NULL; may be NULL */
+    const char *range;          /* "bytes=0-99", or NULL */
     uint32_t stall_s;     /* give up after so long without a byte; 0: never */
     uint64_t deadline_ms; /* on clock_mono_ms(); 0: none */
     const atomic_bool *stop; /* NULL, or ends the request when it is true */
@@ -57,6 +58,8 @@ struct http_reply {
     char type[64];  /* media type without parameters, "" when not given */
     char date[40];  /* the server's clock as it was sent, "" when it was not */
     bool is_sparse; /* see base/sparse_stream.h; set before `on_size` runs */
+    char location[200];     /* "" when not given */
+    uint64_t upload_offset; /* of tus; HTTP_SIZE_UNKNOWN when not given */
     unsigned retry_after_s; /* 0: not given */
     bool used_stored_login; /* see `is_stored` below */
     struct buf body;        /* what `write` did not take; at most 64 MiB */

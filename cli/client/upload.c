@@ -12,9 +12,12 @@
 #include "base/holes.h"
 #include "base/sparse_stream.h"
 #include "cli/client/local.h"
+#include "cli/client/tus.h"
 
 /* Below this size, the query for the node's methods costs more than it can save. */
 #define ENCODE_MIN (UINT64_C(1) << 20)
+/* Below this size, repeating an upload costs little. */
+#define RESUMABLE_MIN (UINT64_C(32) << 20)
 #define SAMPLED_MIN (UINT64_C(64) << 20)
 #define SAMPLES 128
 #define OPTIONS_PATH "/api/v1/upload-options"
@@ -23,9 +26,11 @@ struct blob_upload {
     struct infile *f;
     bool is_regular;    /* a regular file that is sent from its first byte */
     uint64_t allocated; /* the space that the node is to reserve */
-    uint64_t data_end;  /* no hole begins before this offset */
-    int channel;        /* see server/http/descriptors.h */
-    char type[160];     /* Content-Type */
+    double
+        data_share; /* of the bytes outside holes, those that are not zeros */
+    uint64_t data_end; /* no hole begins before this offset */
+    int channel;       /* see server/http/descriptors.h */
+    char type[160];    /* Content-Type */
 };
 
 /* ---- the sparse encoding ---- */
@@ -181,12 +186,42 @@ static enum err put_descriptor(struct cli *c, struct blob_upload *u,
     if (e != ERR_OK || out->status != 415)
         return e;
     http_reply_clear(out);
-    if (f->count != NULL)
-        atomic_fetch_sub(f->count, f->done);
-    f->done = 0;
     /* The node has moved the position, which both descriptors share. */
-    (void)lseek(f->fd, 0, SEEK_SET);
+    infile_seek(f, 0);
     return ERR_AGAIN;
+}
+
+/* ---- the resumable upload ---- */
+
+/* The node reserves space for the rest of the file. Written zeros are assumed to be spread
+ * evenly. */
+static struct http_request request_rest(void *arg)
+{
+    struct blob_upload *u = arg;
+    struct infile *f = u->f;
+    uint64_t rest = holes_data_bytes(f->fd, f->done, f->size);
+
+    u->allocated = (uint64_t)((double)rest * u->data_share);
+    u->data_end = 0;
+    infile_seek(f, f->done);
+    return sparse_request(u, NULL, NULL);
+}
+
+/* Every node with resumable uploads accepts the sparse encoding. */
+static enum err put_resumable(struct cli *c, struct blob_upload *u,
+                              const char *path, struct http_reply *out,
+                              struct errmsg *em)
+{
+    uint64_t written = holes_data_bytes(u->f->fd, 0, u->f->size);
+    const struct tus_file file = {.f = u->f,
+                                  .path = path,
+                                  .allocated = u->allocated,
+                                  .body = request_rest,
+                                  .arg = u};
+
+    infile_seek(u->f, 0);
+    u->data_share = written > 0 ? (double)u->allocated / (double)written : 0;
+    return tus_upload(c, &file, out, em);
 }
 
 /* ---- choosing the method ---- */
@@ -214,19 +249,23 @@ enum err upload_blob(struct cli *c, struct infile *f, const char *path,
                             .channel = -1};
     struct errmsg ignored = {0};
     json_t *options = NULL;
+    bool is_resumable =
+        u.is_regular && f->size >= RESUMABLE_MIN && path != NULL;
     struct addr here;
     enum err e = ERR_AGAIN;
 
     /* After an error, the plain upload meets the same error and reports it. */
     if (f->size >= ENCODE_MIN)
         (void)!api_call(c, "GET", OPTIONS_PATH, NULL, &options, &ignored);
-    if (offers_sparse(options))
+    if (offers_sparse(options) || is_resumable)
         u.allocated = u.is_regular ? estimate_data(f) : f->size;
-    if (!offers_sparse(options))
-        e = infile_put(c, f, path, out, em);
-    else if (http_is_here(c->http, &here))
+    if (offers_sparse(options) && http_is_here(c->http, &here))
         e = put_descriptor(c, &u, options, path, out, em);
-    if (e == ERR_AGAIN && offers_sparse(options)) {
+    if (e == ERR_AGAIN && is_resumable)
+        e = put_resumable(c, &u, path, out, em);
+    if (e == ERR_AGAIN && !offers_sparse(options)) {
+        e = infile_put(c, f, path, out, em);
+    } else if (e == ERR_AGAIN) {
         struct http_request rq = sparse_request(&u, path, NULL);
 
         e = infile_send(c, f, &rq, out, em);

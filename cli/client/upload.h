@@ -2,11 +2,13 @@
  *
  *   descriptor  the node reads or clones the file itself. The file must be on the file
  *               system of the store, and the user must be allowed to open the Unix socket.
+ *   resumable   for a large regular file: like sparse, but it continues after an
+ *               interruption (tus.h).
  *   sparse      holes and blocks of zeros are not sent (base/sparse_stream.h).
  *   plain       for small files, and for older nodes.
  *
- * The upload is always a request on the client's ordinary connection, so its rights and its
- * entry in the audit log do not depend on the method.
+ * The upload always uses the client's ordinary connection, so it needs the same rights, and
+ * appears in the audit log, whatever the method.
  *
  * Thread: as for struct infile. */
 #pragma once
@@ -14,7 +16,7 @@
 #include "base/err.h"
 #include "cli/util/infile.h"
 
-/* PUT the file to `path`, which is a route that stores a blob. Results are those of
+/* PUT the file to `path`, which is /api/v1/blobs or the path of an image, with any query. Results are those of
  * infile_put(). */
 ERR_RESULT enum err upload_blob(struct cli *c, struct infile *f,
                                 const char *path, struct http_reply *out,

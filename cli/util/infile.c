@@ -68,6 +68,15 @@ void infile_skip(struct infile *f, uint64_t len, bool is_hole)
     count_bytes(f, len);
 }
 
+void infile_seek(struct infile *f, uint64_t offset)
+{
+    /* The unsigned difference also subtracts. */
+    if (f->count != NULL)
+        atomic_fetch_add(f->count, offset - f->done);
+    f->done = offset;
+    (void)lseek(f->fd, (off_t)offset, SEEK_SET);
+}
+
 enum err infile_read(void *arg, void *out, size_t cap, size_t *len_out)
 {
     struct infile *f = arg;
@@ -98,11 +107,12 @@ enum err infile_send(struct cli *c, struct infile *f, struct http_request *rq,
 {
     enum err e;
 
-    rq->method = "PUT";
+    if (rq->method == NULL)
+        rq->method = "PUT";
     rq->stop = f->stop;
     f->em = em;
     progress_start(&f->bar, f->count == NULL && cli_shows_progress(c), f->name,
-                   0, f->size, clock_mono_ms());
+                   f->done, f->size, clock_mono_ms());
     e = http_send(c->http, rq, out, em);
     progress_end(&f->bar);
     return e;

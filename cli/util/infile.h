@@ -46,7 +46,10 @@ ERR_RESULT enum err infile_read(void *arg, void *out, size_t cap,
  * change. */
 void infile_skip(struct infile *f, uint64_t len, bool is_hole);
 
-/* Send `rq` as a PUT of the file, with a progress bar. Results are those of
+/* Continue at `offset` of a regular file that is sent from its first byte. */
+void infile_seek(struct infile *f, uint64_t offset);
+
+/* Send `rq`, by default as a PUT, with a progress bar. Results are those of
  * infile_put(). */
 ERR_RESULT enum err infile_send(struct cli *c, struct infile *f,
                                 struct http_request *rq, struct http_reply *out,
