@@ -167,10 +167,10 @@ static enum err read_number(const char *text, json_t **out, struct errmsg *em)
     else if (*text != '\0' && *end == '\0' && n >= 1 && n <= 1000)
         *out = json_integer(n);
     else
-        err_set(
-            em,
-            "%s: the number of replicas must be 1 to 1000, all, auto or none",
-            text);
+        err_set(em,
+                "%s: the number of replicas must be 1 to 1000, all or none, or "
+                "auto",
+                text);
     return *out != NULL ? ERR_OK : ERR_INVALID;
 }
 

@@ -32,3 +32,30 @@ test('the page copies an address with the hash, and warns before it deletes a di
     await page.getByRole('button', { name: 'Delete', exact: true }).click();
     await page.getByText('No images yet.').waitFor();
   });
+
+test('the page shows placement by usage with its reason, keeps its minimum, and ends it',
+  { skip: missing }, async (t) => {
+    const node = await Firnd.start(t, { args: ['--node.name=attic'] });
+    const placement = '/images/debian/12/placement';
+    await node.api('PUT', '/images/debian/12', { body: 'a disk' });
+    await node.api('PUT', placement, { json: { replicas: 'auto', minimum: 1 } });
+    await node.call('GET', '/api/v1/images/debian/12/disk');
+    await until('the node keeps a replica for its VMs', async () =>
+      (await node.api('GET', placement)).items.some((it) => it.usage === 'used' && it.state === 'kept'));
+    const page = await openPage(await (await openBrowser(t)).newContext(), node.url('/'));
+    await goTo(page, 'Files');
+    await page.getByRole('link', { name: 'Images' }).click();
+    await page.getByText('1 (auto, at least 1)').waitFor();
+    await page.getByTitle('attic: VMs on this node use the image, so it keeps a replica').waitFor();
+
+    for (const [typed, method, minimum] of [['auto', 'PUT', 1], ['', 'DELETE', undefined]]) {
+      await page.getByRole('button', { name: 'More for debian/12' }).click();
+      await page.getByRole('menuitem', { name: 'Replicas…' }).click();
+      await page.getByLabel('Number of replicas').fill(typed);
+      const saved = page.waitForResponse((response) => response.request().method() === method);
+      await page.getByRole('button', { name: 'Save' }).click();
+      assert.ok((await saved).ok());
+      assert.equal((await node.api('GET', placement)).auto?.minimum, minimum);
+    }
+    assertCalm(page);
+  });
