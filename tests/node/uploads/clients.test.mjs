@@ -1,0 +1,167 @@
+// tus-js-client and firn upload through connections that break. FIRN_TUS_BYTES sets the size of
+// the first test.
+
+import assert from 'node:assert/strict';
+import { randomBytes, randomUUID } from 'node:crypto';
+import { createReadStream, statSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { test } from 'node:test';
+
+import { Upload } from 'tus-js-client';
+
+import { code, firn, start } from '../lib/cli.mjs';
+import { sha256, writeRandom } from '../lib/content.mjs';
+import { MIB, writeSparse } from '../lib/disk_image.mjs';
+import { Firnd } from '../lib/firnd.mjs';
+import { pathProxy } from '../lib/path_proxy.mjs';
+import { releasedPrograms } from '../lib/released.mjs';
+import { tempDir } from '../lib/scope.mjs';
+import { fileOf } from '../lib/stored.mjs';
+import { BUFFERED, cuttingProxy, PROXIED, untilWritten, uploadFiles } from '../lib/uploads.mjs';
+import { until } from '../lib/wait.mjs';
+
+const released = releasedPrograms('6f22737');
+const BYTES = Number(process.env.FIRN_TUS_BYTES ?? 0);
+
+/** Resolves to the URL of the finished upload. */
+const tusUpload = (source, options) => new Promise((resolve, reject) => {
+  const upload = new Upload(source, {
+    ...options, retryDelays: [0, 100, 1000, 5000], onError: reject, onSuccess: () => resolve(upload.url),
+  });
+  upload.start();
+});
+
+async function ok(options, ...args) {
+  const got = await firn(args, options);
+  assert.equal(got.code, code.ok, got.err);
+  return got;
+}
+
+const restart = async (node) => {
+  await node.kill9();
+  await node.restart();
+};
+
+// The file is large enough for a resumable upload. Its data precedes its holes, so offsets in the
+// file equal the bytes that were sent.
+const DATA = 16 * MIB;
+const writeDisk = (t) => writeSparse(join(tempDir(t), 'disk'), 40 * MIB,
+  [[0, randomBytes(DATA - 100)], [30 * MIB, randomBytes(100)]]);
+
+const assertSame = async (node, hash, path) =>
+  assert.equal(await sha256(fileOf(node, hash)), await sha256(path));
+
+test('tus-js-client continues after a silent cut and after kill -9 of the node', async (t) => {
+  const node = await Firnd.start(t, { args: [PROXIED] });
+  const size = BYTES || 24 * MIB;
+  const path = join(tempDir(t), 'file');
+  writeRandom(path, size);
+  // In a small upload, the buffers of the kernel would be a large share.
+  const drain = (sent) => BYTES || untilWritten(node, sent - MIB);
+  const proxy = await cuttingProxy(t, node, [
+    { at: size / 3, before: () => drain(size / 3) },
+    { at: 2 * size / 3, before: async () => {
+      await drain(2 * size / 3 - BUFFERED);
+      await restart(node);
+    } },
+  ]);
+  const url = await tusUpload(createReadStream(path),
+    { endpoint: `${proxy.url}/api/v1/uploads`, metadata: { filename: 'file', tag: 'sent' } });
+
+  t.diagnostic(`${proxy.sent} bytes were sent for ${size}`);
+  assert.deepEqual(proxy.cuts, []);
+  assert.ok(proxy.sent <= (BYTES ? 1.05 * size : size + 2 * (BUFFERED + 2 * MIB)), `${proxy.sent}`);
+  const { result } = await (await fetch(url)).json();
+  assert.equal((await node.api('GET', '/tags/sent')).hash, result.hash);
+  await assertSame(node, result.hash, path);
+  assert.equal((await node.api('POST', `/blobs/${result.hash}/verify`)).bad_bytes, 0);
+});
+
+test('firn images add continues after kill -9 of the node, and sends no holes', async (t) => {
+  const node = await Firnd.start(t, { args: [PROXIED] });
+  const path = writeDisk(t);
+  const proxy = await cuttingProxy(t, node, [{ at: 12 * MIB, before: async () => {
+    await untilWritten(node, 11 * MIB);
+    await restart(node);
+  } }]);
+  const { err } = await ok({ url: proxy.url }, 'images', 'add', 'debian:13', path, '--os', 'linux');
+  assert.match(err, /Resuming the upload at \d+ %/);
+  assert.ok(proxy.sent < DATA + BUFFERED + 2 * MIB, `${proxy.sent}`);
+  const { hash, os } = await node.api('GET', '/images/debian/13');
+  assert.equal(os, 'linux');
+  await assertSame(node, hash, path);
+  assert.ok(statSync(fileOf(node, hash)).blocks * 512 < 1.05 * DATA);
+
+  const refused = await firn(['images', 'add', 'debian:13', writeDisk(t)], { url: proxy.url });
+  assert.equal(refused.code, code.failed);
+  assert.match(refused.err, /already exists with different content/);
+  assert.deepEqual((await node.api('GET', '/image-uploads')).items, []);
+});
+
+test('firn add resumes in a later run, unless the file has changed', async (t) => {
+  const node = await Firnd.start(t, { args: [PROXIED] });
+  const proxy = await cuttingProxy(t, node);
+  const path = writeDisk(t);
+  async function interrupt() {
+    proxy.cuts.push({ at: proxy.sent + 12 * MIB, before: async () => {
+      await untilWritten(node, 11 * MIB);
+      child.kill('SIGINT');
+    } });
+    const child = start(['add', path], { url: proxy.url });
+    const { code: exit, err } = await child.done;
+    assert.equal(exit, code.cancelled);
+    assert.match(err, /Stopped at \d+ %\. Run the command again to resume\./);
+  }
+  async function finish() {
+    const before = proxy.sent;
+    await assertSame(node, (await ok({ url: proxy.url }, 'add', '-q', path)).out.trim(), path);
+    assert.deepEqual(uploadFiles(node, '.data'), []);
+    return proxy.sent - before;
+  }
+  await interrupt();
+  assert.ok(await finish() < DATA - 7 * MIB);
+  await interrupt();
+  writeFileSync(path, 'changed', { flag: 'r+' });
+  assert.ok(await finish() > DATA);
+});
+
+async function startPair(t, otherProgram) {
+  const cluster = randomUUID();
+  const nodes = await Promise.all([['a'], ['b', otherProgram]].map(([name, program]) =>
+    Firnd.start(t, { cluster, program, args: [`--node.name=${name}`, PROXIED] })));
+  await nodes[0].connect(nodes[1].peer);
+  for (const [node, other] of [nodes, [...nodes].reverse()]) {
+    await until('both are members', () => node.isLinkedTo(other.id));
+    node.token = (await node.api('POST', '/tokens', { json: { name: 'op', scopes: ['operator'] } })).token;
+  }
+  return nodes;
+}
+
+test('uploads continue through another node, and below the path of a proxy', async (t) => {
+  const [entry, target] = await startPair(t);
+  const bytes = randomBytes(300_000);
+  await tusUpload(bytes, {
+    endpoint: `${await pathProxy(t, entry)}api/v1/nodes/b/api/v1/image-uploads`,
+    headers: { authorization: `Bearer ${entry.token}` },
+    metadata: { image: 'debian', version: '13' },
+    chunkSize: 100_000,
+  });
+  assert.ok((await target.getBytes((await target.api('GET', '/images/debian/13')).hash)).equals(bytes));
+
+  const path = writeDisk(t);
+  const proxy = await cuttingProxy(t, entry, [{ at: 12 * MIB, before: () => untilWritten(target, 11 * MIB) }]);
+  const { out } = await ok({ url: proxy.url, env: { FIRN_TOKEN: entry.token } }, '--node', 'b', 'add', '-q', path);
+  await assertSame(target, out.trim(), path);
+  assert.ok(proxy.sent < DATA + BUFFERED + 2 * MIB, `${proxy.sent}`);
+  proxy.close();
+});
+
+test('firn sends a plain upload to a released node, and through one', { skip: released.skip }, async (t) => {
+  const [recent, old] = await startPair(t, released.firnd);
+  const path = writeDisk(t);
+  for (const [target, ...args] of [[old], [recent, '--node', 'a']]) {
+    const { out } = await ok({ url: old.url(''), env: { FIRN_TOKEN: old.token } }, ...args, 'add', '-q', path);
+    await assertSame(target, out.trim(), path);
+  }
+  assert.deepEqual(uploadFiles(recent), []);
+});
