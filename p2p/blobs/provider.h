@@ -44,6 +44,9 @@ struct blobs_stats {
     uint64_t pulls_active;    /* gauge */
     uint64_t transfers_completed, transfers_failed, transfers_cancelled;
     uint64_t transfers_queued, transfers_running, transfers_paused; /* gauges */
+    uint64_t imports_completed, imports_failed,
+        imports_cancelled;      /* of these */
+    uint64_t import_bytes;      /* received from origins */
     uint64_t transfers_retried; /* attempts that followed a failed one */
     /* Durations of completed transfers in seconds: counts per bucket with the
      * upper bounds of BLOBS_DURATION_BOUNDS, the last without bound. */

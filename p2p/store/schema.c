@@ -224,6 +224,12 @@ static const char version_7[] =
     "ALTER TABLE transfers ADD COLUMN"
     " saved_compression INTEGER NOT NULL DEFAULT 0;"
     "UPDATE transfers SET wire = fetched;" /* earlier transfers saved nothing */
+    "ALTER TABLE transfers ADD COLUMN"     /* of an import, as the next four */
+    " url TEXT NOT NULL DEFAULT '';"
+    "ALTER TABLE transfers ADD COLUMN image TEXT NOT NULL DEFAULT '';"
+    "ALTER TABLE transfers ADD COLUMN checksum TEXT NOT NULL DEFAULT '';"
+    "ALTER TABLE transfers ADD COLUMN etag TEXT NOT NULL DEFAULT '';"
+    "ALTER TABLE transfers ADD COLUMN import_key TEXT NOT NULL DEFAULT '';"
     /* The backup of 6f22737 ignores the layout and would omit the packs. It is the only
      * program that changes this row with UPDATE. */
     "CREATE TRIGGER refuse_old_backup BEFORE UPDATE ON meta"

@@ -495,6 +495,14 @@ struct store_transfer_peer {
     char err[24], error[256]; /* "": none */
 };
 
+/* A transfer from a URL. No field contains credentials, and "" means unknown. */
+struct store_import {
+    char url[1024];  /* "": the transfer is not an import */
+    char image[264]; /* "NAME:VERSION"; "": a plain file */
+    char checksum[136], etag[256];
+    char key[HASH_TEXT_SIZE]; /* equal for imports with the same result */
+};
+
 struct store_transfer {
     uint64_t id;
     struct hash hash;
@@ -509,6 +517,7 @@ struct store_transfer {
     uint64_t wire, saved_zeros, saved_compression;
     char err[24], error[512];
     uint64_t created_ms, started_ms, ended_ms; /* wall clock; 0: not yet */
+    struct store_import import;
     struct store_transfer_peer *peers;
     size_t peers_len; /* at most STORE_TRANSFER_PEERS */
 };

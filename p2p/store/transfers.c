@@ -21,6 +21,15 @@ struct transfer_rows {
 
 /* ---- loading --------------------------------------------------------------*/
 
+static bool read_import(sqlite3_stmt *st, struct store_import *i)
+{
+    return db_column_text(st, 25, i->url, sizeof i->url) &&
+           db_column_text(st, 26, i->image, sizeof i->image) &&
+           db_column_text(st, 27, i->checksum, sizeof i->checksum) &&
+           db_column_text(st, 28, i->etag, sizeof i->etag) &&
+           db_column_text(st, 29, i->key, sizeof i->key);
+}
+
 static bool read_transfer(sqlite3_stmt *st, struct store_transfer *t)
 {
     char hash[HASH_TEXT_SIZE];
@@ -51,7 +60,8 @@ static bool read_transfer(sqlite3_stmt *st, struct store_transfer *t)
            db_column_text(st, 20, t->base, sizeof t->base) &&
            db_column_text(st, 9, t->first, sizeof t->first) &&
            db_column_text(st, 14, t->err, sizeof t->err) &&
-           db_column_text(st, 15, t->error, sizeof t->error);
+           db_column_text(st, 15, t->error, sizeof t->error) &&
+           read_import(st, &t->import);
 }
 
 static enum err read_transfers(struct db *db, struct transfer_rows *r)
@@ -228,6 +238,11 @@ static enum err set_transfer(struct db *db, const struct store_transfer *t)
     db_bind_u64(st, 23, t->wire);
     db_bind_u64(st, 24, t->saved_zeros);
     db_bind_u64(st, 25, t->saved_compression);
+    db_bind_text(st, 26, t->import.url);
+    db_bind_text(st, 27, t->import.image);
+    db_bind_text(st, 28, t->import.checksum);
+    db_bind_text(st, 29, t->import.etag);
+    db_bind_text(st, 30, t->import.key);
     return db_done(db, st);
 }
 

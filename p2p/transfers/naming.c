@@ -68,7 +68,7 @@ void transfer_find_name(struct transfer *t)
 {
     struct naming *n;
 
-    if (t->naming != NULL || t->name[0] != '\0')
+    if (t->naming != NULL || t->name[0] != '\0' || t->import != NULL)
         return;
     n = calloc(1, sizeof *n);
     if (n == NULL)
@@ -86,7 +86,8 @@ void transfer_save_name(struct transfer *t)
     struct naming *n;
 
     /* Without a first byte the blob may have no row yet. */
-    if (!t->is_name_due || t->is_name_saved || t->shown == 0)
+    if (!t->is_name_due || t->is_name_saved || t->shown == 0 ||
+        transfer_lacks_hash(t))
         return;
     n = calloc(1, sizeof *n);
     if (n == NULL)

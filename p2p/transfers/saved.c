@@ -125,6 +125,8 @@ static void write_row(const struct transfer *t, struct store_transfer *row,
         snprintf(row->err, sizeof row->err, "%s", err_name(t->err));
     if (t->has_base)
         hash_format(&t->base, row->base);
+    if (t->import != NULL)
+        row->import = t->import->saved;
     write_first(&t->first, row->first, sizeof row->first);
 }
 
@@ -328,6 +330,12 @@ static enum err read_row(const struct store_transfer *row, struct transfer *t)
     t->started_ms = row->started_ms;
     t->ended_ms = row->ended_ms;
     t->has_row = true;
+    if (row->import.url[0] != '\0') {
+        t->import = calloc(1, sizeof *t->import);
+        if (t->import == NULL)
+            return ERR_NOMEM;
+        t->import->saved = row->import;
+    }
     e = read_first(row->first, &t->first);
     return e == ERR_OK ? read_peers(row, t) : e;
 }

@@ -45,6 +45,19 @@ static void fail_for_good(struct transfer *t, enum err e, const char *doing)
     transfer_end(t, TRANSFER_FAILED, e, &em);
 }
 
+static void release_followers(struct transfer *t);
+
+static void end_or_publish(struct transfer *t)
+{
+    if (t->import == NULL) {
+        transfer_end(t, TRANSFER_COMPLETED, ERR_OK, NULL);
+        return;
+    }
+    /* Publishing may wait for a follower, such as the fetch of a replica. */
+    release_followers(t);
+    transfer_publish_import(t);
+}
+
 static void on_tagged(enum err e, void *arg)
 {
     struct tag_put *put = arg;
@@ -55,7 +68,7 @@ static void on_tagged(enum err e, void *arg)
         return;
     t->tagging = NULL;
     if (e == ERR_OK)
-        transfer_end(t, TRANSFER_COMPLETED, ERR_OK, NULL);
+        end_or_publish(t);
     else
         fail_for_good(t, e, "set the tag");
 }
@@ -112,7 +125,7 @@ static void complete_transfer(struct transfer *t)
         return;
     }
     if (t->tag[0] == '\0') {
-        transfer_end(t, TRANSFER_COMPLETED, ERR_OK, NULL);
+        end_or_publish(t);
         return;
     }
     put = calloc(1, sizeof *put);
@@ -476,7 +489,9 @@ void transfer_run(struct transfer *t)
 {
     if (t->state == TRANSFER_QUEUED)
         begin_attempt(t);
-    if (!t->is_fresh)
+    if (transfer_lacks_hash(t))
+        transfer_run_import(t);
+    else if (!t->is_fresh)
         transfer_look_up(t);
     else if (follow_owner(t))
         return;
@@ -495,6 +510,11 @@ static void fetch_or_wait(struct transfer *t)
                                 "peer was given to fetch it from"};
 
     t->is_fresh = true;
+    if (t->import != NULL &&
+        (t->transfers->quic == NULL || t->transfers->peers.holders == NULL)) {
+        transfer_fail(t, ERR_NOT_FOUND, &em);
+        return;
+    }
     if (t->sources.len == 0 && t->transfers->peers.holders == NULL) {
         transfer_end(t, TRANSFER_FAILED, ERR_NOT_FOUND, &em);
         return;
@@ -580,11 +600,19 @@ static void count_end(struct transfer *t)
     st->duration_sum_s += s;
 }
 
+/* What the log calls the transfer's content. */
+static const char *log_name(const struct transfer *t,
+                            char hash[static HASH_SHORT_SIZE])
+{
+    hash_format_short(&t->hash, hash);
+    return t->import != NULL ? t->import->saved.url : hash;
+}
+
 static void log_end(const struct transfer *t)
 {
-    char h[HASH_SHORT_SIZE];
+    char hash[HASH_SHORT_SIZE];
+    const char *h = log_name(t, hash);
 
-    hash_format_short(&t->hash, h);
     if (t->state == TRANSFER_FAILED)
         log_warn(LOG_BLOBS, "transfer %" PRIu64 " of %s: failed: %s", t->id, h,
                  t->error);
@@ -603,6 +631,8 @@ static void stop_work(struct transfer *t)
     t->fetched = transfer_fetched(t);
     t->copied = transfer_copied(t);
     drop_work(t);
+    if (t->import != NULL)
+        transfer_stop_import(t);
     list_remove(&t->follow_node);
     t->is_fresh = false;
     t->samples_len = 0;
@@ -635,6 +665,8 @@ void transfer_call_ready(struct transfer *t)
 static void finish_stop(struct transfer *t)
 {
     transfer_save(t);
+    if (t->import != NULL && t->state >= TRANSFER_COMPLETED)
+        transfer_end_import(t);
     transfers_notify(t);
     transfer_call_ready(t);
     release_followers(t);
@@ -692,7 +724,8 @@ static bool may_retry(const struct transfer *t, enum err e)
     bool has_hope = is_temporary(e) || may_find_room(t, e);
     bool is_awaited = e != ERR_MISMATCH && pulls_are_patient(t, e);
 
-    if ((is_local_fault(e) && !has_hope) || t->transfers->quic == NULL ||
+    if ((is_local_fault(e) && !has_hope) ||
+        (t->transfers->quic == NULL && t->import == NULL) ||
         t->transfers->is_closing)
         return false;
     if (is_awaited)
@@ -710,9 +743,9 @@ static bool may_retry(const struct transfer *t, enum err e)
 
 static void log_retry(const struct transfer *t, uint64_t pause)
 {
-    char h[HASH_SHORT_SIZE];
+    char hash[HASH_SHORT_SIZE];
+    const char *h = log_name(t, hash);
 
-    hash_format_short(&t->hash, h);
     log_info(LOG_BLOBS,
              "transfer %" PRIu64
              " of %s: attempt %u failed, retrying in %" PRIu64 " ms: %s",
@@ -771,6 +804,21 @@ static void note_room(struct transfer *t)
     t->had_room |= p.had_room;
 }
 
+/* An import that peers cannot supply still has its origin, so the importer decides, and the
+ * attempt does not count. */
+static void fail_import_fetch(struct transfer *t, enum err e,
+                              const struct errmsg *em)
+{
+    t->attempts = 1;
+    if (t->importer == NULL ||
+        t->importer->unavailable(t->importer,
+                                 may_retry(t, e) || is_temporary(e))) {
+        wait_for_retry(t, e, em);
+    } else {
+        transfer_end(t, TRANSFER_FAILED, e, em);
+    }
+}
+
 void transfer_fail(struct transfer *t, enum err e, const struct errmsg *em)
 {
     struct errmsg why = em != NULL ? *em : (struct errmsg){0};
@@ -780,7 +828,9 @@ void transfer_fail(struct transfer *t, enum err e, const struct errmsg *em)
     sources_stop_sparing(&t->sources);
     note_room(t);
     reset_attempts(t, e);
-    if (t->transfers->is_held && !is_local_fault(e))
+    if (t->import != NULL && !transfer_lacks_hash(t) && !is_local_fault(e))
+        fail_import_fetch(t, e, &why);
+    else if (t->import == NULL && t->transfers->is_held && !is_local_fault(e))
         wait_for_endpoint(t, e, &why);
     else if (may_retry(t, e))
         wait_for_retry(t, e, &why);
@@ -812,5 +862,6 @@ void transfer_free(struct transfer *t)
     transfer_forget_row(t);
     sources_clear(&t->sources);
     ranges_clear(&t->first);
+    free(t->import);
     free(t);
 }

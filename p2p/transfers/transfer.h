@@ -43,6 +43,7 @@
 
 struct transfers;
 struct transfer;
+struct transfer_import;
 
 enum transfer_state {
     TRANSFER_QUEUED,
@@ -120,6 +121,8 @@ struct transfer_request {
     size_t spared_len;
     uint64_t spare_ms;
     struct transfer_watcher *watch; /* may be NULL; unused if the start fails */
+    /* Not NULL: an import (transfer_import.h), which has no hash yet; copied. */
+    const struct store_import *import;
 };
 
 enum source_state {
@@ -177,6 +180,9 @@ struct transfer_info {
     unsigned attempts;        /* since the last that made progress */
     uint64_t next_attempt_ms; /* wall clock; QUEUED after a failed attempt */
     size_t requests;          /* in flight */
+    /* NULL: not an import. Borrowed for the call. While an import reads its origin, `hash` is
+     * all zeros, and `size` and `bytes_done` describe the file at the origin. */
+    const struct transfer_import *import;
     size_t sources_len;
     struct transfer_source sources[TRANSFER_MAX_SOURCES];
 };
@@ -212,12 +218,12 @@ struct transfer_patch {
                         others let it; 0: as it is */
 };
 
-/* ERR_NOT_FOUND: no such transfer. ERR_CONFLICT: it has ended, or `position`
- * is set and it is not in the queue. */
+/* ERR_NOT_FOUND: no such transfer. ERR_CONFLICT: it has ended or is being published, or
+ * `position` is set and it is not in the queue. */
 ERR_RESULT enum err transfer_patch(struct transfers *ts, uint64_t id,
                                    const struct transfer_patch *patch);
 
-/* ERR_NOT_FOUND: no such transfer. ERR_CONFLICT: it has ended already. */
+/* ERR_NOT_FOUND: no such transfer. ERR_CONFLICT: it has ended or is being published. */
 ERR_RESULT enum err transfer_cancel(struct transfers *ts, uint64_t id);
 
 /* ERR_NOT_FOUND. `out` is large: allocate it. */

@@ -169,6 +169,7 @@ void transfer_describe(struct transfer *t, struct transfer_info *out)
         .deadline_ms = t->deadline_ms,
         .attempts = t->attempts,
         .next_attempt_ms = t->next_attempt_ms,
+        .import = t->import,
     };
     memcpy(out->name, t->name, sizeof out->name);
     memcpy(out->error, t->error, sizeof out->error);
@@ -202,6 +203,10 @@ void transfer_refresh(struct transfer *t)
 
     if (t->state >= TRANSFER_COMPLETED)
         return;
+    if (transfer_lacks_hash(t)) {
+        transfer_poll_import(t);
+        return;
+    }
     if (t->blob_fetch != NULL) {
         blob_fetch_get_progress(t->blob_fetch, &p);
         now = p.held + transfer_copied(t) - t->copied_before;
@@ -243,10 +248,12 @@ static void sample_data_rate(struct transfer *t, uint64_t data)
 void transfer_sample(struct transfer *t)
 {
     const struct transfer_tally *tally = &t->sources.tally;
-    uint64_t fetched = transfer_fetched(t) - tally->to_copied;
+    uint64_t fetched;
 
-    sample_data_rate(t, transfer_allocated(t));
     transfer_refresh(t);
+    fetched = transfer_fetched(t) - tally->to_copied;
+    sample_data_rate(t,
+                     transfer_lacks_hash(t) ? fetched : transfer_allocated(t));
     transfer_save_name(t);
     if (t->samples_len == TRANSFER_RATE_SAMPLES) {
         memmove(t->samples, t->samples + 1,

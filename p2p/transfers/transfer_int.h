@@ -20,6 +20,7 @@
 #include "store/store.h"
 #include "transfers/sources.h"
 #include "transfers/transfer.h"
+#include "transfers/transfer_import.h"
 #include "transfers/transfers.h"
 
 struct base_copy;
@@ -70,7 +71,7 @@ struct transfers {
     struct map by_id;
     struct map owners; /* hash -> the transfer that fetches it */
     struct transfer_queue queue;
-    bool is_held;      /* no transfer runs, since there is no endpoint */
+    bool is_held;      /* only imports run, since there is no endpoint */
     struct list pulls; /* see pull.c */
     struct read_run read_runs[READ_RUNS];
     size_t next_read_run;
@@ -118,7 +119,9 @@ struct transfer {
     uint64_t deadline_ms;     /* wall clock; 0: none */
     transfer_ready_fn *ready; /* NULL once it has run */
     void *ready_arg;
-    struct transfer_watcher *watch; /* borrowed; NULL: none */
+    struct transfer_watcher *watch;     /* borrowed; NULL: none */
+    struct transfer_import *import;     /* NULL: not an import */
+    struct transfer_importer *importer; /* borrowed; NULL: none */
 
     enum transfer_state state;
     bool has_place;          /* counted as active */
@@ -211,6 +214,19 @@ uint64_t transfer_fetched(const struct transfer *t);
 
 /* The bytes that its root blob occupies so far; 0 if the blob is not open. */
 uint64_t transfer_allocated(const struct transfer *t);
+
+/* ---- imports (transfer_import.c) ----------------------------------------*/
+
+/* Both are false for a transfer that is not an import. */
+bool transfer_lacks_hash(const struct transfer *t);
+bool transfer_is_publishing(const struct transfer *t);
+
+/* Each calls the function of struct transfer_importer with the same verb. */
+void transfer_run_import(struct transfer *t);
+void transfer_poll_import(struct transfer *t);
+void transfer_publish_import(struct transfer *t);
+void transfer_stop_import(struct transfer *t);
+void transfer_end_import(struct transfer *t);
 
 /* ---- the children of a sequence (seq_fetch.c) ---------------------------*/
 

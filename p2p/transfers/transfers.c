@@ -3,7 +3,7 @@
  * At most `max_active` transfers run. The others wait, strictly by priority and
  * then by rank, so one with a low priority may wait as long as there are higher
  * ones. A transfer keeps its rank after a pause, between attempts and over a
- * restart. Without an endpoint none runs.
+ * restart. Without an endpoint only imports run.
  *
  * A transfer that waits for its next attempt is in no list: the timer `alarm`,
  * which rings seldom, looks at all transfers. */
@@ -73,13 +73,26 @@ void queue_remove(struct transfer_queue *q, struct queue_entry *e)
     q->is_counted = false;
 }
 
-struct queue_entry *queue_first(const struct transfer_queue *q)
+static struct queue_entry *first_below(const struct transfer_queue *q,
+                                       size_t priority)
 {
-    for (size_t i = PRIORITIES; i-- > 0;) {
+    for (size_t i = priority; i-- > 0;) {
         if (!list_is_empty(&q->lines[i]))
             return queue_entry_of(q->lines[i].next);
     }
     return NULL;
+}
+
+struct queue_entry *queue_first(const struct transfer_queue *q)
+{
+    return first_below(q, PRIORITIES);
+}
+
+static struct queue_entry *queue_next(const struct transfer_queue *q,
+                                      const struct queue_entry *e)
+{
+    return e->node.next != &q->lines[e->priority] ? queue_entry_of(e->node.next)
+                                                  : first_below(q, e->priority);
 }
 
 /* All at once, since usually many are asked for. */
@@ -237,7 +250,8 @@ static void on_tick(struct timer *timer, void *arg)
         if (t->state != TRANSFER_RUNNING)
             continue;
         transfer_sample(t);
-        if (t->shown != before || t->samples_len == 1)
+        if (t->shown != before || t->samples_len == 1 ||
+            (t->import != NULL && t->import->phase >= IMPORT_UNPACKING))
             transfers_notify(t);
         else if (t->watch != NULL)
             notify_watch(t);
@@ -248,15 +262,20 @@ static void on_tick(struct timer *timer, void *arg)
 
 static bool has_room(const struct transfers *ts)
 {
-    return ts->active_len < ts->cfg.max_active && !ts->is_held &&
-           !ts->is_closing;
+    return ts->active_len < ts->cfg.max_active && !ts->is_closing;
 }
 
+/* The first transfer in the queue that can run. */
 static struct transfer *first_waiting(const struct transfers *ts)
 {
-    struct queue_entry *e = queue_first(&ts->queue);
+    for (struct queue_entry *e = queue_first(&ts->queue); e != NULL;
+         e = queue_next(&ts->queue, e)) {
+        struct transfer *t = LIST_ENTRY(e, struct transfer, turn);
 
-    return e != NULL ? LIST_ENTRY(e, struct transfer, turn) : NULL;
+        if (t->import != NULL ? t->importer != NULL : !ts->is_held)
+            return t;
+    }
+    return NULL;
 }
 
 static void run_first(struct transfers *ts)
@@ -276,7 +295,7 @@ void transfers_enqueue(struct transfer *t)
     struct transfers *ts = t->transfers;
 
     queue_add(&ts->queue, &t->turn);
-    if (!has_room(ts))
+    if (!has_room(ts) || (ts->is_held && t->import == NULL))
         return;
     if (first_waiting(ts) == t)
         run_first(ts);
@@ -306,7 +325,7 @@ void transfers_watch_times(struct transfer *t)
     uint64_t now = loop_now_ms(t->transfers->cfg.loop);
     uint64_t wall = clock_wall_ms();
 
-    if (t->state >= TRANSFER_COMPLETED)
+    if (t->state >= TRANSFER_COMPLETED || transfer_is_publishing(t))
         return;
     if (t->retry_ms != 0)
         transfers_wake_at(t->transfers, t->retry_ms);
@@ -320,7 +339,8 @@ static void check_times(struct transfer *t, uint64_t now, uint64_t wall)
 {
     struct errmsg em = {.text = "the deadline has passed"};
 
-    if (t->deadline_ms != 0 && wall >= t->deadline_ms) {
+    if (t->deadline_ms != 0 && wall >= t->deadline_ms &&
+        !transfer_is_publishing(t)) {
         if (t->error[0] != '\0')
             err_set(&em, "the deadline has passed; last error: %s", t->error);
         transfer_end(t, TRANSFER_FAILED, ERR_TIMEOUT, &em);
@@ -460,6 +480,12 @@ static enum err fill_transfer(struct transfer *t,
         rq->name != NULL && store_name_is_valid(rq->name, strlen(rq->name));
     if (t->is_name_due)
         memcpy(t->name, rq->name, strlen(rq->name));
+    if (rq->import != NULL) {
+        t->import = calloc(1, sizeof *t->import);
+        if (t->import == NULL)
+            return ERR_NOMEM;
+        t->import->saved = *rq->import;
+    }
     e = fill_sources(t, rq);
     return e == ERR_OK ? fill_first(t, rq) : e;
 }
@@ -519,7 +545,13 @@ enum err transfer_start(struct transfers *ts, const struct transfer_request *rq,
     if (rq->watch != NULL)
         attach_watch(t, rq->watch);
     transfers_watch_times(t);
-    transfer_look_up(t);
+    if (t->import == NULL) {
+        transfer_look_up(t);
+        return ERR_OK;
+    }
+    transfer_save(t);
+    transfers_enqueue(t);
+    transfer_call_ready(t);
     return ERR_OK;
 }
 
@@ -569,13 +601,15 @@ enum err transfer_patch(struct transfers *ts, uint64_t id,
 
     if (t == NULL)
         return ERR_NOT_FOUND;
-    if (t->state >= TRANSFER_COMPLETED)
+    if (t->state >= TRANSFER_COMPLETED || transfer_is_publishing(t))
         return ERR_CONFLICT;
     if (p->position > 0 && !list_is_linked(&t->turn.node))
         return ERR_CONFLICT;
     priority = p->has_priority ? p->priority : t->turn.priority;
     limit_own_set(ts->limits, &t->own, priority,
                   p->has_max_bps ? p->max_bps : t->own.bytes_per_s);
+    if (t->importer != NULL)
+        t->importer->limit(t->importer, &t->own);
     if (priority != t->turn.priority)
         set_priority(t, priority);
     if (p->position > 0)
@@ -593,7 +627,7 @@ enum err transfer_cancel(struct transfers *ts, uint64_t id)
 
     if (t == NULL)
         return ERR_NOT_FOUND;
-    if (t->state >= TRANSFER_COMPLETED)
+    if (t->state >= TRANSFER_COMPLETED || transfer_is_publishing(t))
         return ERR_CONFLICT;
     transfer_end(t, TRANSFER_CANCELLED, ERR_CANCELLED, NULL);
     return ERR_OK;

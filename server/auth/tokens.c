@@ -79,7 +79,7 @@ unsigned scope_parse(const char *word)
     if (strcmp(word, "viewer") == 0)
         return reads;
     if (strcmp(word, "operator") == 0)
-        return SCOPE_ALL & ~(unsigned)SCOPE_ADMIN;
+        return SCOPE_OPERATOR;
     if (strcmp(word, "admin") == 0)
         return SCOPE_ALL;
     for (size_t i = 0; i < SCOPES; i++)

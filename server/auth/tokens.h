@@ -25,7 +25,8 @@
     X(DOCS_WRITE, "docs:write", "write, create, share and delete documents")   \
     X(IMAGES_READ, "images:read", "read images and their disks")               \
     X(IMAGES_WRITE, "images:write", "add, change and delete images and disks") \
-    X(ADMIN, "admin", "everything, including tokens and secret keys")
+    X(ADMIN, "admin", "everything, including tokens and secret keys")          \
+    X(IMPORT, "import", "make the node download from any host")
 
 enum scope_number {
 #define SCOPE_ENUM(name, text, help) SCOPE_NUMBER_##name,
@@ -39,7 +40,9 @@ enum scope {
 #define SCOPE_ENUM(name, text, help) SCOPE_##name = 1 << SCOPE_NUMBER_##name,
     SCOPE_LIST(SCOPE_ENUM)
 #undef SCOPE_ENUM
-        SCOPE_ALL = (1 << SCOPES) - 1
+    /* The roles. No role contains `import`: acl_check() derives it from the others. */
+    SCOPE_ALL = ((1 << SCOPES) - 1) & ~SCOPE_IMPORT,
+    SCOPE_OPERATOR = SCOPE_ALL & ~SCOPE_ADMIN
 };
 
 /* The name of one scope, such as "blobs:read". */

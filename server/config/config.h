@@ -141,6 +141,9 @@ struct config {
 
     uint64_t blobs_max_size;
 
+    struct config_texts import_allowed_hosts;
+    uint64_t import_max_bytes, import_lease_ms;
+
     uint64_t workers_threads; /* 0: one for each processor */
 
     uint64_t metrics_max_peers;

@@ -347,6 +347,17 @@ const struct setting config_settings[] = {
         "how long a node may be offline before its replicas are re-created on "
         "other nodes. Surplus replicas are also kept for this long"),
 
+    TEXTS("import.allowed_hosts", import_allowed_hosts, "",
+          "hosts from which operators and forwarded calls may import: names, "
+          "*.DOMAIN, addresses or networks, with an optional port. Nobody "
+          "can import from a loopback, link-local or own address unless it "
+          "is listed"),
+    SIZE("import.max_size", import_max_bytes, "256GiB", 1, INT64_MAX,
+         "maximum size of an imported file, before and after unpacking"),
+    DURATION("import.lease", import_lease_ms, "1m", 3 * SECOND, HOUR,
+             "how long the other members wait for a node that stops during an "
+             "import, before one of them downloads the file"),
+
     SIZE("store.quota", store.quota, "0", 0, INT64_MAX,
          "maximum disk space of all blobs, not counting holes; 0: no limit. "
          "When the quota is reached, the node evicts cached files. If that "

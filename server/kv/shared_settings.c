@@ -22,9 +22,12 @@ static bool is_in(const char *name, const char *const *groups)
 
 bool setting_is_shared(const struct setting *s)
 {
-    static const char *const own[] = {
-        "data_dir",   "node.",   "cluster.", "http.",      "p2p.",
-        "discovery.", "access.", "relay.",   "nbd.listen", NULL};
+    static const char *const own[] = {"data_dir",   "node.",
+                                      "cluster.",   "http.",
+                                      "p2p.",       "discovery.",
+                                      "access.",    "relay.",
+                                      "nbd.listen", "import.allowed_hosts",
+                                      NULL};
 
     return !is_in(s->name, own) || strcmp(s->name, "cluster.expire_after") == 0;
 }

@@ -41,7 +41,8 @@ static enum acl_verdict check_peer(const struct acl_peer *peer,
     if (object->is_value && peer->cluster == ACL_CLUSTER_SECRET &&
         peer->rule == ACCESS_ANYONE && !is_inside(peer) && !object->has_ticket)
         return ACL_DENIED_NON_MEMBER;
-    if (object->kind == ACL_CLUSTER || object->kind == ACL_ROUTE)
+    if (object->kind == ACL_CLUSTER || object->kind == ACL_ROUTE ||
+        object->kind == ACL_URL)
         return is_inside(peer) ? ACL_ALLOWED : ACL_DENIED_NON_MEMBER;
     if (object->kind == ACL_SYSTEM_DOCUMENT && action != ACL_READ &&
         peer->cluster != ACL_CLUSTER_NONE && peer->standing != ACL_MEMBER)
@@ -73,6 +74,8 @@ enum scope acl_scope(enum acl_action action, const struct acl_object *object)
         return is_read ? SCOPE_NODE_READ : SCOPE_NODE_WRITE;
     case ACL_CLUSTER:
         return is_read ? SCOPE_NODE_READ : SCOPE_ADMIN;
+    case ACL_URL:
+        return SCOPE_IMPORT;
     default:
         assert(object->kind == ACL_ROUTE);
         return object->scope;
@@ -84,8 +87,21 @@ enum scope acl_scope(enum acl_action action, const struct acl_object *object)
 static bool can_be_forwarded(enum acl_action action,
                              const struct acl_object *object)
 {
+    if (object->kind == ACL_URL)
+        return object->is_listed_host;
     return action != ACL_GET_KEY && !object->is_local_only &&
            object->kind != ACL_BAN && acl_scope(action, object) != SCOPE_ADMIN;
+}
+
+/* `import` is derived here, so that tokens from before that scope need no change. */
+static unsigned effective_scopes(unsigned scopes,
+                                 const struct acl_object *object)
+{
+    bool is_operator = (scopes & SCOPE_OPERATOR) == SCOPE_OPERATOR;
+
+    if ((scopes & SCOPE_ADMIN) != 0 || (is_operator && object->is_listed_host))
+        return scopes | SCOPE_IMPORT;
+    return scopes;
 }
 
 enum acl_verdict acl_check(const struct acl_who *who, enum acl_action action,
@@ -102,5 +118,7 @@ enum acl_verdict acl_check(const struct acl_who *who, enum acl_action action,
         if (!can_be_forwarded(action, object))
             return ACL_DENIED_FORWARDED;
     }
-    return (who->scopes & needed) == needed ? ACL_ALLOWED : ACL_DENIED_SCOPE;
+    return (effective_scopes(who->scopes, object) & needed) == needed
+               ? ACL_ALLOWED
+               : ACL_DENIED_SCOPE;
 }

@@ -69,7 +69,8 @@ enum acl_kind {
     ACL_AUTHOR,          /* the key pair that signs entries */
     ACL_BAN,             /* a ban on a peer */
     ACL_CLUSTER, /* names, announcements, relays, Raft, forwarded calls */
-    ACL_ROUTE
+    ACL_ROUTE,
+    ACL_URL /* that the node requests for an import */
 };
 
 struct acl_object {
@@ -83,6 +84,8 @@ struct acl_object {
     bool is_beyond_lan;
     /* ACL_JOIN: the invitation was created after the peer's removal */
     bool is_newer_than_removal;
+    /* ACL_URL: the request may reach only the hosts in import.allowed_hosts */
+    bool is_listed_host;
 };
 
 enum acl_verdict {

@@ -716,10 +716,10 @@ void forward_find_caller(struct call *c)
     snprintf(who->name, sizeof who->name, "%s", name != NULL ? name : "");
     snprintf(who->node, sizeof who->node, "%s", node != NULL ? node : "");
     /* Never grant the admin scope, because some handlers reveal secrets to it. */
-    who->scopes =
-        read_scopes(call_header(c, CALLER_SCOPES)) &
-        scope_parse(c->config->access_calls == CALLS_VIEWER ? "viewer"
-                                                            : "operator");
+    who->scopes = read_scopes(call_header(c, CALLER_SCOPES)) &
+                  (c->config->access_calls == CALLS_VIEWER
+                       ? scope_parse("viewer")
+                       : SCOPE_OPERATOR | SCOPE_IMPORT);
 }
 
 /* ---- start and stop -----------------------------------------------------*/

@@ -21,6 +21,7 @@
 #include "server/http/json.h"
 #include "server/http/reply.h"
 #include "store/store.h"
+#include "transfers/transfer_import.h"
 #include "transfers/transfers.h"
 
 #define LIST_STEP 16  /* transfers looked at in one go */
@@ -29,6 +30,7 @@
 /* A transfer with memory of its own, no larger than its sources need. */
 struct transfer_copy {
     char *tag; /* NULL: none */
+    struct transfer_import import;
     struct transfer_info info;
 };
 
@@ -104,6 +106,10 @@ static struct transfer_copy *copy_new(const struct transfer_info *info)
         }
     }
     c->info.tag = c->tag;
+    if (info->import != NULL) {
+        c->import = *info->import;
+        c->info.import = &c->import;
+    }
     return c;
 }
 
@@ -379,6 +385,19 @@ static json_t *json_savings(const struct transfer_info *t)
         t->space_needed <= INT64_MAX ? json_u64(t->space_needed) : json_null());
 }
 
+static json_t *json_import(const struct transfer_import *i)
+{
+    if (i == NULL)
+        return json_null();
+    return json_pack(
+        "{s:o, s:o, s:o, s:o, s:o, s:o, s:o}", "url", json_text(i->saved.url),
+        "image", json_text(i->saved.image), "checksum",
+        json_text(i->saved.checksum), "etag", json_text(i->saved.etag), "phase",
+        json_text(import_phase_name(i->phase)), "waiting_for",
+        i->has_holder ? json_node_id(&i->holder) : json_null(),
+        "bytes_unpacked", json_u64(i->unpacked_bytes));
+}
+
 json_t *json_transfer(const struct transfer_info *t, const char *tag)
 {
     bool has_failure = t->err != ERR_OK && t->state != TRANSFER_CANCELLED;
@@ -401,6 +420,7 @@ json_t *json_transfer(const struct transfer_info *t, const char *tag)
         json_time(t->ended_ms));
 
     out = json_merge(out, json_savings(t));
+    out = json_put(out, "import", json_import(t->import));
     return json_merge(
         out, json_pack("{s:s, s:s, s:o, s:o, s:o, s:i, s:o, s:o, s:o, s:o}",
                        "direction", "download", "priority",

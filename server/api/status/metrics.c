@@ -266,6 +266,14 @@ static void add_blobs(struct metrics *m, const struct blobs_stats *b)
     metrics_add(m, "{result=\"completed\"} %" PRIu64, b->transfers_completed);
     metrics_add(m, "{result=\"failed\"} %" PRIu64, b->transfers_failed);
     metrics_add(m, "{result=\"cancelled\"} %" PRIu64, b->transfers_cancelled);
+    metrics_family(m, "firn_imports_total", "counter",
+                   "Finished imports from a URL, by result.");
+    metrics_add(m, "{result=\"completed\"} %" PRIu64, b->imports_completed);
+    metrics_add(m, "{result=\"failed\"} %" PRIu64, b->imports_failed);
+    metrics_add(m, "{result=\"cancelled\"} %" PRIu64, b->imports_cancelled);
+    metrics_counter(m, "firn_import_bytes_total",
+                    "Bytes that imports received from their origins.",
+                    b->import_bytes);
     metrics_counter(m, "firn_transfer_retries_total",
                     "Retries of transfers after a failed attempt.",
                     b->transfers_retried);
