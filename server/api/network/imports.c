@@ -1,0 +1,278 @@
+/* The routes that start an import from a URL. Afterwards the import is a transfer. */
+#include "server/import/imports.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "server/api/blobs/blobs.h"
+#include "server/api/images/images.h"
+#include "server/api/network/transfers.h"
+#include "server/api/routes.h"
+#include "server/http/json.h"
+#include "server/http/reply.h"
+#include "server/http/server.h"
+#include "server/import/import_request.h"
+#include "server/origin/origin.h"
+
+struct import_job {
+    struct http_job job;
+    char *request; /* see import_request.h */
+    struct transfer_request options;
+    char tag[STORE_TAG_MAX + 1];
+    uint64_t deadline_ms; /* from now; 0: none */
+    /* ---- */
+    json_t *transfer;
+};
+
+/* ---- on the loop --------------------------------------------------------*/
+
+static void on_started(enum err e, uint64_t id, void *arg)
+{
+    struct import_job *start = arg;
+    struct transfer_info *info = NULL;
+
+    if (e == ERR_OK && job_is_open(&start->job)) {
+        info = malloc(sizeof *info);
+        e = info != NULL ? transfer_get(start->job.node->transfers, id, info)
+                         : ERR_NOMEM;
+    }
+    if (e == ERR_OK && info != NULL)
+        start->transfer =
+            json_transfer(info, daemon_transfer_tag(start->job.daemon));
+    free(info);
+    job_finish(&start->job, e);
+}
+
+static void start_run(void *arg)
+{
+    struct import_job *start = arg;
+
+    if (start->deadline_ms != 0)
+        start->options.deadline_ms = clock_wall_ms() + start->deadline_ms;
+    import_start(start->job.daemon->imports, start->request, &start->options,
+                 on_started, start);
+}
+
+static void start_release(void *arg)
+{
+    struct import_job *start = arg;
+
+    free(start->request);
+    json_decref(start->transfer);
+}
+
+/* ---- http: the URLs -------------------------------------------------------*/
+
+static struct decision decide(const struct call *c, bool is_listed_host)
+{
+    return caller_decide_object(
+        &c->caller, ACL_READ,
+        &(struct acl_object){.kind = ACL_URL, .is_listed_host = is_listed_host});
+}
+
+/* A download checks the policy again for each address and each redirect. `out` may be
+ * NULL. */
+static void check_url(struct json_in *in, const char *field, const char *url,
+                      const struct host_policy *policy, struct origin_url *out)
+{
+    struct errmsg em = {0};
+    enum err e = in->failed ? ERR_OK : origin_check_url(url, policy, out, &em);
+
+    if (e == ERR_ACCESS) {
+        in->failed = true;
+        atomic_fetch_add(&api_stats(in->call->api)->refused, 1);
+        reply_problem(in->call, PROBLEM_IMPORT_REFUSED, "%s", em.text);
+    } else if (e != ERR_OK) {
+        json_in_refuse(in, field, "%s", *em.text != '\0' ? em.text : err_text(e));
+    }
+}
+
+static void check_checksum(struct json_in *in, const char *text,
+                           const struct host_policy *policy)
+{
+    struct errmsg em = {0};
+    struct checksum value;
+
+    if (import_is_sums_url(text))
+        check_url(in, "checksum", text, policy, NULL);
+    else if (checksum_parse(text, &value, &em) != ERR_OK)
+        json_in_refuse(in, "checksum", "%s", em.text);
+}
+
+/* ---- http: the request ------------------------------------------------------*/
+
+/* Read the fields of both routes. Returns the request, or NULL after an error. */
+static json_t *read_request(struct json_in *in, bool unpacks,
+                            struct origin_url *parts)
+{
+    const struct call *c = in->call;
+    const struct host_policy policy = {
+        .allowed_hosts = imports_allowed_hosts(c->daemon->imports),
+        .is_listed_only = decide(c, false).verdict != ACL_ALLOWED};
+    const char *url = json_in_text(in, "url");
+    const char *checksum = json_in_text(in, "checksum");
+    const char *convert = json_in_text(in, "convert");
+    const json_t *unpack = json_in_any(in, "unpack");
+
+    if (url == NULL)
+        json_in_refuse(in, "url", "the request must have a URL");
+    check_url(in, "url", url, &policy, parts);
+    if (!in->failed && strlen(parts->redacted) >= STORE_IMPORT_URL_SIZE)
+        json_in_refuse(in, "url",
+                       "the URL must be shorter than %d bytes without its query",
+                       STORE_IMPORT_URL_SIZE);
+    if (checksum != NULL)
+        check_checksum(in, checksum, &policy);
+    if (convert != NULL && strcmp(convert, "raw") != 0)
+        json_in_refuse(in, "convert", "the value must be raw");
+    if (json_is_boolean(unpack))
+        unpacks = json_is_true(unpack);
+    else if (unpack != NULL && !json_is_null(unpack))
+        json_in_refuse(in, "unpack", "the value must be true or false");
+    if (convert != NULL && json_is_false(unpack))
+        json_in_refuse(in, "unpack", "a conversion always unpacks the file");
+    if (in->failed)
+        return NULL;
+    return json_pack("{s:s, s:s*, s:b, s:b, s:b, s:b}", "url", url, "checksum",
+                     checksum, "unpack", (int)(unpacks || convert != NULL),
+                     "convert", (int)(convert != NULL), "listed_only",
+                     (int)policy.is_listed_only, "may_read_blobs",
+                     (int)caller_may_read(&c->caller, ACL_BLOB));
+}
+
+static void start_answered(struct call *c)
+{
+    struct import_job *start = c->job;
+    char location[96];
+
+    snprintf(location, sizeof location, "/api/v1/transfers/%s",
+             start->transfer != NULL
+                 ? json_string_value(json_object_get(start->transfer, "id"))
+                 : "");
+    reply_json(c, 202, json_incref(start->transfer));
+    reply_header(c, "Location", location);
+}
+
+/* Adds the fields of one route to the request, which it takes over and returns. */
+typedef json_t *read_more_fn(struct json_in *in, json_t *request,
+                             const char *file, struct import_job *start);
+
+static void start_import(struct call *c, bool unpacks, read_more_fn *read_more)
+{
+    struct decision d = decide(c, true);
+    struct import_job *start;
+    struct origin_url parts;
+    struct json_in in;
+    json_t *request;
+
+    if (d.verdict != ACL_ALLOWED) {
+        reply_denied(c, d);
+        return;
+    }
+    start = call_job(c, sizeof *start, start_run, start_release);
+    if (start == NULL || !json_in_open(&in, c))
+        return;
+    request = read_request(&in, unpacks, &parts);
+    read_transfer_options(&in, &start->options, &start->deadline_ms);
+    if (!in.failed)
+        request = read_more(&in, request, parts.name, start);
+    start->request = json_dumps(request, JSON_COMPACT);
+    json_decref(request);
+    if (!json_in_end(&in))
+        return;
+    if (start->request == NULL)
+        reply_err(c, ERR_NOMEM, SUBJECT_NODE, NULL);
+    else
+        call_run(c, SUBJECT_TRANSFER, start_answered);
+}
+
+/* ---- http: a file -----------------------------------------------------------*/
+
+static bool cut_extension(char *name, const char *const *extensions)
+{
+    char *dot = strrchr(name, '.');
+
+    for (; *extensions != NULL && dot != NULL && dot != name; extensions++) {
+        if (strcmp(dot + 1, *extensions) == 0) {
+            *dot = '\0';
+            return true;
+        }
+    }
+    return false;
+}
+
+/* "disk.qcow2.xz" becomes "disk.qcow2" or "disk.raw". Returns null for a name that is not
+ * UTF-8. */
+static json_t *name_of_result(const char *file, const json_t *request)
+{
+    static const char *const packed[] = {"gz", "xz", "zst", "bz2", NULL};
+    static const char *const disks[] = {"qcow2", "vmdk", "vhdx", NULL};
+    char name[ORIGIN_NAME_SIZE];
+    json_t *result;
+
+    snprintf(name, sizeof name, "%s", file);
+    if (json_is_true(json_object_get(request, "unpack")))
+        (void)cut_extension(name, packed);
+    if (json_is_true(json_object_get(request, "convert")) &&
+        cut_extension(name, disks))
+        result = json_sprintf("%s.raw", name);
+    else
+        result = json_string(name);
+    return result != NULL ? result : json_string("");
+}
+
+static json_t *read_file(struct json_in *in, json_t *request, const char *file,
+                         struct import_job *start)
+{
+    const char *name = json_in_text(in, "name");
+    const char *tag = json_in_text(in, "tag");
+
+    if (name != NULL && !store_name_is_valid(name, strlen(name)))
+        json_in_refuse(in, "name", "the value must be a file name");
+    if (tag != NULL && !in->failed) {
+        in->failed = !check_new_tag(in->call, "/tag", tag);
+        snprintf(start->tag, sizeof start->tag, "%s", tag);
+        start->options.tag = start->tag;
+        /* Requests with different tags are different imports. */
+        request = json_put(request, "tag", json_string(tag));
+    }
+    return json_put(request, "name",
+                    name != NULL ? json_string(name) : name_of_result(file, request));
+}
+
+void handle_import(struct call *c)
+{
+    start_import(c, false, read_file);
+}
+
+/* ---- http: an image ---------------------------------------------------------*/
+
+static json_t *read_image(struct json_in *in, json_t *request, const char *file,
+                          struct import_job *start)
+{
+    const char *format = json_in_text(in, "format");
+    json_t *replicas = json_object_get(in->root, "replicas");
+    size_t count;
+
+    if (format != NULL && image_format_parse(format) == IMAGE_FORMAT_COUNT)
+        json_in_refuse(in, "format", "the value must be raw, qcow2, vmdk, vhdx or iso");
+    if (replicas != NULL)
+        image_read_replicas(in, &count);
+    return json_merge(
+        request, json_pack("{s:s, s:s, s:s*, s:o, s:O*}", "image", in->call->args[0],
+                           "version", in->call->args[1], "format", format,
+                           "metadata", image_metadata_of_body(in), "replicas",
+                           replicas));
+}
+
+void handle_image_import(struct call *c)
+{
+    if (!image_check_name(c, "?name", c->args[0]) ||
+        !image_check_name(c, "?version", c->args[1]))
+        return;
+    if (strcmp(c->args[1], IMAGE_LATEST) == 0)
+        image_reply_err(c, &(struct http_job){.err = ERR_CONFLICT});
+    else
+        start_import(c, true, read_image);
+}

@@ -1,0 +1,214 @@
+#include "server/import/image_publish.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/clock.h"
+#include "crypto/tree.h"
+#include "images/copies.h"
+#include "server/import/import_request.h"
+#include "server/node/node.h"
+
+/* ---- the file -----------------------------------------------------------*/
+
+enum err image_read_blob(void *arg, uint64_t at, void *out, size_t len)
+{
+    struct blob *b = arg;
+    uint64_t end = at + len;
+    uint8_t *to = out;
+    enum err e = blob_check(b, at / TREE_GROUP,
+                            end / TREE_GROUP + (end % TREE_GROUP != 0));
+
+    while (e == ERR_OK && len > 0) {
+        ssize_t n = blob_copy_out(b, at, to, len);
+
+        if (n <= 0)
+            return ERR_IO;
+        to += n;
+        at += (uint64_t)n;
+        len -= (size_t)n;
+    }
+    return e;
+}
+
+void image_explain_format(enum image_format declared,
+                          enum image_format detected, struct errmsg *em)
+{
+    err_set(em, "the format was given as %s, but the file is %s",
+            image_format_text(declared),
+            detected == IMAGE_RAW ? "of no known format"
+                                  : image_format_text(detected));
+}
+
+enum err image_describe(struct blob *b, enum image_format declared,
+                        const struct node_id *node, json_t *metadata,
+                        struct errmsg *em)
+{
+    char now[CLOCK_RFC3339_SIZE], id[NODE_ID_HEX_SIZE];
+    struct image_format_info f;
+    uint64_t size = blob_size(b, NULL);
+    enum err e = image_format_read(image_read_blob, b, size, &f, em);
+    json_t *more;
+
+    if (e != ERR_OK)
+        return e;
+    if (declared != IMAGE_FORMAT_COUNT && declared != f.format) {
+        image_explain_format(declared, f.format, em);
+        return ERR_INVALID;
+    }
+    clock_rfc3339(clock_wall_ms(), now);
+    node_id_hex(node, id);
+    more = json_pack(
+        "{s:I, s:I, s:s, s:I, s:s*, s:s, s:s}", "size", (json_int_t)size,
+        "allocated_size", (json_int_t)blob_allocated_bytes(b), "format",
+        image_format_text(f.format), "virtual_size",
+        (json_int_t)(f.virtual_size <= INT64_MAX ? f.virtual_size : INT64_MAX),
+        "archive", f.archive, "added", now, "node", id);
+    return json_object_update_new(metadata, more) == 0 ? ERR_OK : ERR_NOMEM;
+}
+
+/* ---- the catalogue --------------------------------------------------------*/
+
+void image_explain_taken(const struct import_request *rq, enum err e,
+                         struct errmsg *em)
+{
+    if (e == ERR_EXISTS)
+        err_set(em,
+                "%s:%s already exists with different content, and a version "
+                "cannot be changed; choose another version",
+                rq->image, rq->version);
+    else
+        err_set(em, "\"%s\" is a channel of %s; choose another version",
+                rq->version, rq->image);
+}
+
+static void finish(enum err e, void *arg)
+{
+    struct image_publish *p = arg;
+
+    if (e != ERR_OK && p->em.text[0] == '\0')
+        err_set(&p->em, "the image cannot be published: %s", err_text(e));
+    json_decref(p->metadata);
+    json_decref(p->origin);
+    p->metadata = p->origin = NULL;
+    p->done(p, e);
+}
+
+/* Returns false after finishing. */
+static bool may_continue(struct image_publish *p, enum err e)
+{
+    if (e == ERR_OK && !p->is_closed)
+        return true;
+    finish(p->is_closed ? ERR_CLOSED : e, p);
+    return false;
+}
+
+static const struct image *find_version(const struct image_publish *p)
+{
+    return catalogue_content(p->catalogue, p->request->image,
+                             p->request->version, &p->hash);
+}
+
+/* The labels of an existing policy stay. */
+static void set_policy(enum err e, void *arg)
+{
+    struct image_publish *p = arg;
+    struct placement_policy policy = {.where = "", .spread = ""};
+    const json_t *replicas;
+    const struct image *im;
+
+    /* ERR_BUSY: another request is adding the same version on this node. */
+    if (!may_continue(p, e == ERR_BUSY ? ERR_OK : e))
+        return;
+    replicas = p->request->replicas;
+    im = find_version(p);
+    if (replicas == NULL || im == NULL) {
+        finish(im != NULL ? ERR_OK : ERR_NOT_FOUND, p);
+        return;
+    }
+    (void)copies_get_policy(p->copies, im, &policy);
+    policy.replicas = json_is_integer(replicas)
+                          ? (size_t)json_integer_value(replicas)
+                          : PLACEMENT_ALL;
+    copies_set_policy(p->copies, im, &policy, finish, p);
+}
+
+static void keep_replica(enum err e, void *arg)
+{
+    struct image_publish *p = arg;
+
+    if (e == ERR_EXISTS || e == ERR_CONFLICT)
+        image_explain_taken(p->request, e, &p->em);
+    if (may_continue(p, e))
+        copies_keep(p->copies, p->request->image, p->request->version, &p->hash,
+                    set_policy, p);
+}
+
+static bool has_origin(const struct image *im)
+{
+    json_t *metadata = im != NULL ? json_loads(im->json, 0, NULL) : NULL;
+    bool has = json_object_get(metadata, "origin") != NULL;
+
+    json_decref(metadata);
+    return has;
+}
+
+static void put_version(enum err e, void *arg)
+{
+    struct image_publish *p = arg;
+    char *text = NULL;
+
+    if (!may_continue(p, e))
+        return;
+    if (has_origin(find_version(p)) ||
+        json_object_set(p->metadata, "origin", p->origin) == 0)
+        text = json_dumps(p->metadata, JSON_COMPACT);
+    if (text == NULL)
+        finish(ERR_NOMEM, p);
+    else
+        catalogue_put(p->catalogue, p->request->image, p->request->version,
+                      &p->hash, text, keep_replica, p);
+    free(text);
+}
+
+static void describe(struct work *w)
+{
+    struct image_publish *p = LIST_ENTRY(w, struct image_publish, work);
+
+    p->err = image_describe(p->blob, image_format_parse(p->request->format),
+                            &p->node->key.id, p->metadata, &p->em);
+}
+
+static void on_described(struct work *w)
+{
+    struct image_publish *p = LIST_ENTRY(w, struct image_publish, work);
+
+    blob_unref(p->blob);
+    --*p->works;
+    if (may_continue(p, p->err))
+        catalogue_sync(p->catalogue, put_version, p);
+}
+
+static void on_opened(enum err e, struct blob *b, void *arg)
+{
+    struct image_publish *p = arg;
+
+    if (e == ERR_OK && p->metadata == NULL)
+        e = ERR_NOMEM;
+    if (!may_continue(p, e)) {
+        blob_unref(b);
+        return;
+    }
+    p->blob = b;
+    p->work = (struct work){.run = describe, .done = on_described};
+    ++*p->works;
+    workers_submit(p->node->workers, &p->work);
+}
+
+void image_publish_start(struct image_publish *p)
+{
+    const json_t *given = p->request->metadata;
+
+    p->metadata = given != NULL ? json_deep_copy(given) : json_object();
+    store_get(p->node->store, &p->hash, on_opened, p);
+}

@@ -1,0 +1,88 @@
+/* What imports.c and import_attempt.c share.
+ *
+ * Thread: the loop. */
+#pragma once
+
+#include <limits.h>
+#include <stdbool.h>
+
+#include "base/list.h"
+#include "base/loop.h"
+#include "base/workers.h"
+#include "server/import/image_publish.h"
+#include "server/import/import_request.h"
+#include "server/import/imports.h"
+#include "server/node/node.h"
+#include "transfers/transfer_import.h"
+
+struct imports {
+    struct imports_config cfg;
+    char *allowed_hosts;
+    struct list imports; /* struct import */
+    size_t works;        /* items that the workers have */
+};
+
+/* An import has at most one pending step, such as a call of the store or a download. A step
+ * outlives the attempt that began it, and the next attempt waits for its end. */
+struct import {
+    struct list node;
+    struct imports *all; /* NULL: the module was freed during a step */
+    struct transfer_importer importer;
+    uint64_t id;
+    char *text; /* of the request */
+    struct import_request request;
+    char *path; /* of its files, without the extension */
+    struct limit_own limit;
+
+    bool is_busy;    /* a step is pending */
+    bool is_stale;   /* the attempt of that step is over */
+    bool is_running; /* the transfer has an attempt */
+    bool has_ended;
+    struct defer wake;
+
+    /* Of the current attempt: */
+    bool has_turn; /* other imports of this node with the same key wait for this one */
+    bool awaits_turn;
+    struct import_lock *lock;
+    struct origin *origin;
+    bool is_resolving;       /* `origin` reads the sums file */
+    uint64_t received_bytes; /* by `origin`, as last reported */
+    struct hash hash;        /* the expected result */
+    enum { FROM_CATALOGUE, FROM_HISTORY, FROM_MEMBER, FROM_ORIGIN } found;
+    bool has_source;
+    struct node_id source;
+    uint64_t revision; /* FROM_MEMBER: of the result */
+    struct hash bases[IMAGE_OTHERS];
+    struct store_presence presence[IMAGE_OTHERS];
+    struct image_publish publish;
+
+    /* Of all attempts: */
+    bool has_waited;      /* for another node */
+    uint64_t missing_ms;  /* since when peers fail to supply the result; 0: they do not */
+    bool skips_catalogue; /* peers cannot supply the version */
+    uint64_t rejected_revision;
+
+    /* Of starting and ending: */
+    struct work work;
+    enum err err;
+    import_started_fn *started;
+    void *started_arg;
+};
+
+#define IMPORT_PATH_SIZE (PATH_MAX + 64)
+void import_path(const struct import *im, const char *extension,
+                 char out[static IMPORT_PATH_SIZE]);
+
+/* Call this first in the callback of a step. Returns false if the attempt is over; `im` must
+ * not be used then. */
+bool import_end_step(struct import *im);
+
+/* ---- import_attempt.c -----------------------------------------------------*/
+
+/* Begin an attempt. No step may be pending. */
+void import_attempt(struct import *im);
+
+/* The functions of struct transfer_importer with the same verb. */
+bool import_poll(struct transfer_importer *i, struct import_progress *out);
+bool import_unavailable(struct transfer_importer *i, bool is_temporary);
+void import_publish(struct transfer_importer *i);

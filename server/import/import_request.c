@@ -1,0 +1,161 @@
+#include "server/import/import_request.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "crypto/cluster.h"
+
+enum err import_request_parse(const char *text, struct import_request *out)
+{
+    struct import_request rq = {.root = json_loads(text, 0, NULL),
+                                .checksum = "",
+                                .name = "",
+                                .image = "",
+                                .version = "",
+                                .format = ""};
+    int unpacks, converts, is_listed_only, may_read_blobs;
+
+    if (json_unpack(rq.root,
+                    "{s:s, s?s, s:b, s:b, s:b, s:b, s?s, s?s, s?s, s?s, s?o, s?o}",
+                    "url", &rq.url, "checksum", &rq.checksum, "unpack", &unpacks,
+                    "convert", &converts, "listed_only", &is_listed_only,
+                    "may_read_blobs", &may_read_blobs, "name", &rq.name, "image",
+                    &rq.image, "version", &rq.version, "format", &rq.format,
+                    "metadata", &rq.metadata, "replicas", &rq.replicas) != 0) {
+        json_decref(rq.root);
+        return ERR_PARSE;
+    }
+    rq.unpacks = unpacks || converts;
+    rq.converts = converts;
+    rq.is_listed_only = is_listed_only;
+    rq.may_read_blobs = may_read_blobs;
+    *out = rq;
+    return ERR_OK;
+}
+
+bool import_is_sums_url(const char *checksum)
+{
+    return strstr(checksum, "://") != NULL;
+}
+
+/* Knowing a checksum must not give access to content. A caller that cannot read blobs
+ * therefore shares only the result of a request that it could have made itself: the same
+ * URL, with its credentials, under the same rule for hosts. */
+enum err import_key(const struct import_request *rq, const char *checksum,
+                    const char *allowed_hosts, const char *secret,
+                    char out[static HASH_TEXT_SIZE])
+{
+    bool by_checksum = rq->may_read_blobs && *checksum != '\0';
+    json_t *parts = json_pack(
+        "[s, s, b, b, s?, b]", checksum, by_checksum ? "" : rq->url,
+        (int)rq->unpacks, (int)rq->converts,
+        rq->may_read_blobs ? NULL : allowed_hosts,
+        (int)(!rq->may_read_blobs && rq->is_listed_only));
+    char *text = json_dumps(parts, JSON_COMPACT);
+    struct hash key;
+
+    json_decref(parts);
+    if (text == NULL)
+        return ERR_NOMEM;
+    cluster_key(secret, "import", text, &key);
+    hash_format(&key, out);
+    free(text);
+    return ERR_OK;
+}
+
+/* ---- the origin of a version ----------------------------------------------*/
+
+static bool may_have_secrets(const char *url)
+{
+    return strpbrk(url, "?@#") != NULL;
+}
+
+static const char *or_null(const char *text)
+{
+    return *text != '\0' ? text : NULL;
+}
+
+static const char *public_sums_url(const struct import_request *rq)
+{
+    return import_is_sums_url(rq->checksum) && !may_have_secrets(rq->checksum) &&
+                   strlen(rq->checksum) < sizeof(struct store_import){0}.url
+               ? rq->checksum
+               : NULL;
+}
+
+json_t *import_origin_json(const struct import_request *rq,
+                           const struct store_import *result)
+{
+    return json_pack("{s:s, s:b, s:s*, s:s*, s:s*, s:b, s:s*}", "url",
+                     result->url, "redacted", (int)may_have_secrets(rq->url),
+                     "etag", or_null(result->etag), "checksum",
+                     or_null(result->checksum), "checksum_url",
+                     public_sums_url(rq), "unpack", (int)rq->unpacks, "convert",
+                     rq->converts ? "raw" : NULL);
+}
+
+void import_adopt(struct store_import *to, const char *url,
+                  const char *checksum, const char *etag)
+{
+    struct checksum parsed;
+    bool is_valid = strcmp(url, to->url) == 0 && strlen(etag) < sizeof to->etag;
+
+    if (to->checksum[0] == '\0' &&
+        checksum_parse(checksum, &parsed, NULL) == ERR_OK)
+        checksum_format(&parsed, to->checksum);
+    for (const char *p = etag; *p != '\0'; p++)
+        is_valid &= *p >= ' ' && *p <= '~';
+    snprintf(to->etag, sizeof to->etag, "%s", is_valid ? etag : "");
+}
+
+static const char *text_of(const json_t *object, const char *name)
+{
+    const char *text = json_string_value(json_object_get(object, name));
+
+    return text != NULL ? text : "";
+}
+
+static enum import_match compare_origin(const struct import_request *rq,
+                                        const json_t *origin,
+                                        const struct store_import *known)
+{
+    const char *checksum = text_of(origin, "checksum");
+    const char *sums = public_sums_url(rq);
+
+    if (json_is_true(json_object_get(origin, "unpack")) != rq->unpacks ||
+        (*text_of(origin, "convert") != '\0') != rq->converts)
+        return IMPORT_UNKNOWN;
+    if (known->checksum[0] != '\0') {
+        if (strcmp(checksum, known->checksum) == 0)
+            return IMPORT_SAME;
+        return strncmp(checksum, known->checksum, strlen("sha256:")) == 0
+                   ? IMPORT_DIFFERENT
+                   : IMPORT_UNKNOWN;
+    }
+    /* A query may select the file, so a URL that has lost it identifies nothing. */
+    if (may_have_secrets(rq->url) ||
+        !json_is_false(json_object_get(origin, "redacted")) ||
+        strcmp(text_of(origin, "url"), known->url) != 0)
+        return IMPORT_UNKNOWN;
+    return *rq->checksum == '\0' ||
+                   (sums != NULL &&
+                    strcmp(text_of(origin, "checksum_url"), sums) == 0)
+               ? IMPORT_SAME
+               : IMPORT_UNKNOWN;
+}
+
+enum import_match import_compare(const struct import_request *rq,
+                                 const struct image *im,
+                                 struct store_import *known)
+{
+    json_t *metadata = json_loads(im->json, 0, NULL);
+    const json_t *origin = json_object_get(metadata, "origin");
+    enum import_match match = compare_origin(rq, origin, known);
+
+    if (match == IMPORT_SAME)
+        import_adopt(known, text_of(origin, "url"), text_of(origin, "checksum"),
+                     text_of(origin, "etag"));
+    json_decref(metadata);
+    return match;
+}
