@@ -1,0 +1,49 @@
+/* Imports from a URL, for `firn add` and `firn images add`.
+ *
+ * Thread: main. */
+#pragma once
+
+#include <jansson.h>
+#include <stdbool.h>
+
+#include "base/err.h"
+#include "cli/util/cli.h"
+
+/* The rows that both commands have in their tables of options. */
+/* clang-format off */
+#define IMPORT_OPTIONS                                                         \
+    {"checksum", 0, "SUM", OPT_NOTHING,                                        \
+     "SHA-256 or SHA-512 of a URL, or its sums file"},                         \
+    {"unpack", 0, NULL, OPT_NOTHING, "decompress gzip, xz, zstd or bzip2"},    \
+    {"convert", 0, "FORMAT", OPT_NOTHING,                                      \
+     "convert a disk to raw, using qemu-img"},                                 \
+    {"detach", 'd', NULL, OPT_NOTHING,                                         \
+     "start the import of a URL, print its id and exit"},                      \
+    {"priority", 0, "LEVEL", OPT_NOTHING,                                      \
+     "for a URL: low, normal, high or critical"},                              \
+    {"max-rate", 0, "RATE", OPT_NOTHING,                                       \
+     "speed limit for a URL, such as 10MB/s"}
+/* clang-format on */
+
+/* Does this argument begin with a scheme and "://", and name no local file? */
+bool import_is_url(const char *arg);
+
+/* Copy the URL without its credentials and its query, for messages. */
+#define IMPORT_URL_SIZE 1024
+void import_redact(const char *url, char out[static IMPORT_URL_SIZE]);
+
+/* Returns ERR_INVALID if an option that needs a URL is given for a file. */
+ERR_RESULT enum err import_refuse_options(const struct opts *o,
+                                          struct errmsg *em);
+
+/* Start an import at the route `path` and, unless --detach is given, follow it to its end.
+ * `body` has the fields that IMPORT_OPTIONS do not cover; it is taken over, and NULL means
+ * that an argument is not UTF-8. The caller releases `*transfer`. Errors are those of
+ * api_call(), follow_transfer() and transfer_result(). */
+ERR_RESULT enum err import_run(struct cli *c, const struct opts *o,
+                               const char *path, const char *url, json_t *body,
+                               json_t **transfer, struct errmsg *em);
+
+/* Print the result of --detach. */
+ERR_RESULT enum err import_print_started(const struct cli *c,
+                                         const json_t *transfer);
