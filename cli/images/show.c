@@ -1,83 +1,82 @@
 /* firn images show. */
-#include <inttypes.h>
 #include <stdio.h>
-#include <string.h>
 
+#include "cli/commands.h"
 #include "cli/images/images.h"
 #include "cli/util/human.h"
 #include "cli/util/opts.h"
 #include "cli/util/table.h"
 
-/* An empty value is omitted. `key` is that of a label, or "". */
-static void put_field(const char *name, const char *key, const char *value)
+static void print_field(const char *title, const char *text)
 {
-    if (*value == '\0')
+    if (*text == '\0')
         return;
-    printf(term_is_tty(stdout) ? "%-15s" : "%s\t", name);
-    term_put(stdout, key);
-    fputs(*key != '\0' ? "=" : "", stdout);
-    term_line(stdout, value);
+    printf(term_is_tty(stdout) ? "%-12s " : "%s\t", title);
+    term_line(stdout, text);
 }
 
-static void put_texts(const json_t *object, const char *const *names)
+static void print_users(const json_t *image)
 {
-    for (; *names != NULL; names++)
-        put_field(*names, "", api_str(object, *names));
-}
-
-static void put_sizes(const json_t *image)
-{
-    static const char *const names[] = {"size", "allocated_size", "virtual_size"};
-    char text[HUMAN_SIZE];
-
-    for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
-        uint64_t size = api_u64(image, names[i], api_u64(image, "size", 0));
-
-        if (term_is_tty(stdout))
-            human_size(size, text);
-        else
-            snprintf(text, sizeof text, "%" PRIu64, size);
-        put_field(names[i], "", text);
-    }
-}
-
-static void put_image(const json_t *image)
-{
-    static const char *const first[] = {"name", "version", "hash", "format", NULL};
-    static const char *const more[] = {"state", "added", "os", "arch",
-                                       "description", NULL};
-    static const char *const origin[] = {"url",          "etag",    "checksum",
-                                         "checksum_url", "convert", NULL};
-    const char *key;
-    json_t *value;
+    const json_t *users = json_object_get(image, "in_use"), *user;
+    char text[200];
     size_t i;
 
-    put_texts(image, first);
-    put_sizes(image);
-    put_texts(image, more);
-    json_array_foreach(json_object_get(image, "channels"), i, value)
+    if (users != NULL && json_array_size(users) == 0)
+        print_field("in use", "no");
+    json_array_foreach(users, i, user)
     {
-        if (json_is_string(value))
-            put_field("channel", "", json_string_value(value));
+        const char *name = api_str(user, "name");
+
+        snprintf(text, sizeof text, "%.64s: %s",
+                 *name != '\0' ? name : api_str(user, "node"),
+                 json_is_true(json_object_get(user, "open"))
+                     ? "open"
+                     : "used in the last day");
+        print_field("in use", text);
     }
+}
+
+static void print_image(const json_t *image, const char *ref)
+{
+    static const char *const fields[] = {"hash", "format",      "os",
+                                         "arch", "description", "added"};
+    uint64_t size = api_u64(image, "size", 0);
+    const json_t *value;
+    const char *key;
+    char text[1024];
+
+    print_field("image", ref);
+    for (size_t i = 0; i < sizeof fields / sizeof *fields; i++)
+        print_field(fields[i], api_str(image, fields[i]));
+    human_size_on_disk(size, api_u64(image, "allocated_size", size), text);
+    print_field("size", text);
     json_object_foreach(json_object_get(image, "labels"), key, value)
     {
-        if (json_is_string(value))
-            put_field("label", key, json_string_value(value));
+        snprintf(text, sizeof text, "%s=%s", key,
+                 json_is_string(value) ? json_string_value(value) : "");
+        print_field("label", text);
     }
-    put_texts(json_object_get(image, "origin"), origin);
+    print_field("origin", api_str(json_object_get(image, "origin"), "url"));
+    image_channels(image, text, sizeof text);
+    print_field("channels", text);
+    print_field("here", api_str(image, "state"));
+    print_users(image);
 }
 
 enum err cmd_images_show(struct cli *c, const struct opts *o, struct errmsg *em)
 {
-    struct image_ref ref;
+    char name[2 * IMAGE_REF_SIZE];
     json_t *image = NULL;
+    struct image_ref ref;
     enum err e = image_from_arg(c, o, &ref, &image, em);
 
+    snprintf(name, sizeof name, "%s:%s", ref.name, ref.version);
     if (e == ERR_OK && c->json)
         e = cli_print_json(image);
+    else if (e == ERR_OK && c->quiet)
+        term_line(stdout, name);
     else if (e == ERR_OK)
-        put_image(image);
+        print_image(image, name);
     json_decref(image);
     return cli_result(e, em, "images show %s", opts_arg(o, 0));
 }
