@@ -1767,6 +1767,37 @@ paths:
         "204": {$ref: "#/components/responses/Done"}
         "400": {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
+  /api/v1/images/{name}/{version}/import:
+    parameters:
+      - {$ref: "#/components/parameters/ImageName"}
+      - {$ref: "#/components/parameters/ImageVersion"}
+    post:
+      operationId: importImage
+      security: [{token: ["images:write"]}]
+      tags: [images]
+      summary: Import a version from a URL
+      description: |
+        As `importFile`, but the file is unpacked by default, and the node publishes the version
+        before the transfer completes. A failed import publishes nothing. If the version was
+        already imported from this URL or with this checksum, the file is not downloaded again.
+      requestBody:
+        required: true
+        content:
+          application/json: {schema: {$ref: "#/components/schemas/ImageImport"}}
+      responses:
+        "202":
+          description: The import is saved, and runs as this transfer.
+          headers:
+            X-Request-Id: {$ref: "#/components/headers/RequestId"}
+            Location: {description: Path of the transfer., schema: {type: string}}
+          content:
+            application/json: {schema: {$ref: "#/components/schemas/Transfer"}}
+        "400": {$ref: "#/components/responses/Problem"}
+        "403": {$ref: "#/components/responses/Problem"}
+        "409": {$ref: "#/components/responses/Problem"}
+        "413": {$ref: "#/components/responses/Problem"}
+        "415": {$ref: "#/components/responses/Problem"}
+        default: {$ref: "#/components/responses/Problem"}
   /api/v1/images/{name}/{version}/placement:
     parameters:
       - {$ref: "#/components/parameters/ImageName"}
@@ -2577,6 +2608,36 @@ paths:
         "413": {$ref: "#/components/responses/Problem"}
         "415": {$ref: "#/components/responses/Problem"}
         "503": {$ref: "#/components/responses/Problem"}
+        default: {$ref: "#/components/responses/Problem"}
+  /api/v1/imports:
+    post:
+      operationId: importFile
+      security: [{token: ["blobs:write"]}]
+      tags: [transfers]
+      summary: Import a file from a URL
+      description: |
+        The node downloads the file as a transfer, which continues after a restart. If another
+        member is importing the same content, the node waits and then fetches the file from its
+        peers. Repeating the request of an unfinished import resumes and returns that import.
+
+        The request also needs the scope `import`, which `admin` implies. An operator or a
+        forwarded request can import only from the hosts in `import.allowed_hosts`.
+      requestBody:
+        required: true
+        content:
+          application/json: {schema: {$ref: "#/components/schemas/FileImport"}}
+      responses:
+        "202":
+          description: The import is saved, and runs as this transfer.
+          headers:
+            X-Request-Id: {$ref: "#/components/headers/RequestId"}
+            Location: {description: Path of the transfer., schema: {type: string}}
+          content:
+            application/json: {schema: {$ref: "#/components/schemas/Transfer"}}
+        "400": {$ref: "#/components/responses/Problem"}
+        "403": {$ref: "#/components/responses/Problem"}
+        "413": {$ref: "#/components/responses/Problem"}
+        "415": {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
   /api/v1/transfers/stats:
     get:
@@ -4822,7 +4883,7 @@ components:
         role: {$ref: "#/components/schemas/Role"}
     Scope:
       type: string
-      enum: ["metrics:read", "node:read", "node:write", "blobs:read", "blobs:write", "docs:read", "docs:write", "images:read", "images:write", "admin"]
+      enum: ["metrics:read", "node:read", "node:write", "blobs:read", "blobs:write", "docs:read", "docs:write", "images:read", "images:write", "admin", "import"]
     ClusterNode:
       type: object
       required: [id, name, self, connected, linked, address, version, labels, free_bytes, state, last_seen, role]
@@ -5854,6 +5915,18 @@ components:
         version: {$ref: "#/components/schemas/ImageWord"}
         hash: {$ref: "#/components/schemas/Hash"}
         size: {type: integer, description: Bytes of the file.}
+        origin:
+          type: object
+          description: The download from which the version was first imported.
+          required: [url]
+          properties:
+            url: {type: string, description: Without credentials and query.}
+            redacted: {type: boolean, description: The URL may have had credentials or a query.}
+            etag: {type: string}
+            checksum: {type: string, description: "Of the file as it was downloaded; computed if the request had none."}
+            checksum_url: {type: string, description: "The sums file, unless its URL had credentials or a query."}
+            unpack: {type: boolean}
+            convert: {type: string}
         format: {$ref: "#/components/schemas/ImageFormat"}
         virtual_size: {type: integer, description: Bytes of the disk that a guest sees.}
         allocated_size: {type: integer, description: "Bytes that a copy occupies, without holes. Absent if an older node added the version."}
@@ -6131,6 +6204,52 @@ components:
         bytes: {$ref: "#/components/schemas/Bytes"}
         rate_bps: {type: integer, minimum: 0, description: Bytes per second.}
         error: {oneOf: [{type: "null"}, {$ref: "#/components/schemas/Failure"}]}
+    FileImport:
+      type: object
+      additionalProperties: false
+      required: [url]
+      properties:
+        url: {type: string, maxLength: 8191, description: "An http or https URL. Its credentials and query are used only for the download."}
+        checksum: {type: string, description: "Of the file as it is downloaded: `sha256:HEX`, `sha512:HEX`, or the URL of a sums file."}
+        unpack: {type: boolean, default: false, description: "Decompress gzip, xz, zstd and bzip2."}
+        convert: {type: string, enum: [raw], description: "Unpack the file, and convert it with `qemu-img`."}
+        priority: {$ref: "#/components/schemas/Priority"}
+        max_bps: {type: integer, minimum: 0, description: "Speed limit in bytes per second; 0: none."}
+        deadline_s: {type: number, minimum: 0.001, maximum: 31622400, description: The import fails if it is not complete after this time.}
+        name: {type: string, description: "File name. The default is taken from the URL."}
+        tag: {$ref: "#/components/schemas/TagName"}
+    ImageImport:
+      type: object
+      additionalProperties: false
+      required: [url]
+      properties:
+        url: {type: string, maxLength: 8191, description: "An http or https URL. Its credentials and query are used only for the download."}
+        checksum: {type: string, description: "Of the file as it is downloaded: `sha256:HEX`, `sha512:HEX`, or the URL of a sums file."}
+        unpack: {type: boolean, default: true, description: "Decompress gzip, xz, zstd and bzip2."}
+        convert: {type: string, enum: [raw], description: "Unpack the file, and convert it with `qemu-img`."}
+        priority: {$ref: "#/components/schemas/Priority"}
+        max_bps: {type: integer, minimum: 0, description: "Speed limit in bytes per second; 0: none."}
+        deadline_s: {type: number, minimum: 0.001, maximum: 31622400, description: The import fails if it is not complete after this time.}
+        format: {type: string, enum: [raw, qcow2, vmdk, vhdx, iso], description: The import fails if the result has another format.}
+        replicas: {oneOf: [{type: integer, minimum: 1, maximum: 1000}, {type: string, enum: [all, auto]}], description: As in `putImagePlacement`.}
+        os: {type: [string, "null"], maxLength: 64}
+        arch: {type: [string, "null"], maxLength: 64}
+        description: {type: [string, "null"], maxLength: 1000}
+        labels: {type: [object, "null"], additionalProperties: {type: [string, "null"]}}
+    Import:
+      type: object
+      description: |
+        Before the phase `fetching`, the transfer's `hash` is all zeros, and its `size` and
+        `bytes_done` describe the file at the origin.
+      required: [url, image, checksum, etag, phase, waiting_for, bytes_unpacked]
+      properties:
+        url: {type: string, description: Without credentials and query.}
+        image: {type: [string, "null"], description: "`NAME:VERSION`; null for a plain file."}
+        checksum: {type: [string, "null"], description: "The expected checksum, or else the SHA-256 of the complete download."}
+        etag: {type: [string, "null"]}
+        phase: {type: [string, "null"], enum: [preparing, waiting, downloading, unpacking, converting, fetching, publishing, null], description: Null unless the transfer is running.}
+        waiting_for: {oneOf: [{type: "null"}, {$ref: "#/components/schemas/NodeId"}], description: The member that is downloading the file.}
+        bytes_unpacked: {$ref: "#/components/schemas/Bytes", description: Downloaded bytes that have been processed.}
     Transfer:
       type: object
       required: [id, hash, format, state, size, bytes_done, bytes_fetched, rate_bps, sources, tag, name, keep, error, created, started, ended, direction, priority, position, max_bps, deadline, attempts, next_attempt, requests, base, bytes_copied, bytes_wire, saved_zeros, saved_compression, remaining_s]
@@ -6149,6 +6268,7 @@ components:
         keep: {type: [string, "null"], enum: [collection, cache, null], description: The value given when the transfer was started.}
         error: {oneOf: [{type: "null"}, {$ref: "#/components/schemas/Failure"}], description: "Why the transfer failed; while `next_attempt` is set, why the last attempt failed."}
         direction: {const: download}
+        import: {oneOf: [{type: "null"}, {$ref: "#/components/schemas/Import"}], description: Null unless the transfer is an import from a URL.}
         priority: {$ref: "#/components/schemas/Priority"}
         position: {type: [integer, "null"], minimum: 1, description: Position in the queue; null if the transfer is not queued.}
         max_bps: {type: integer, minimum: 0, description: "Speed limit in bytes per second; 0: none."}
@@ -6308,6 +6428,7 @@ components:
         - tag_reserved
         - last_replica
         - image_refused
+        - import_refused
         - blob_tagged
         - blob_partial
         - file_missing

@@ -21,6 +21,7 @@
 #include "server/api/status/health.h"
 #include "server/api/status/history.h"
 #include "server/http/server.h"
+#include "server/import/imports.h"
 #include "server/kv/channels.h"
 #include "server/kv/kv.h"
 #include "server/kv/member_expiry.h"
@@ -314,6 +315,10 @@ enum err daemon_open_services(struct daemon *d, struct errmsg *em)
     if (e == ERR_OK)
         e = node_channels_new(d->kv, d->images, &d->channels);
     if (e == ERR_OK)
+        e = imports_new(
+            &(struct imports_config){d->node, d->kv, d->images, d->copies},
+            &d->imports, em);
+    if (e == ERR_OK)
         e = member_expiry_new(d->node, node_kv_consensus(d->kv), &d->expiry);
     return e;
 }
@@ -467,6 +472,7 @@ void daemon_free(struct daemon *d)
 
     nbd_free(d->nbd);
     d->nbd = NULL;
+    imports_free(d->imports);
     member_expiry_free(d->expiry);
     node_channels_free(d->channels);
     node_settings_free(d->settings);

@@ -52,6 +52,7 @@ struct daemon {
     struct node_kv *kv;
     struct node_settings *settings;
     struct node_channels *channels;
+    struct imports *imports;
     struct member_expiry *expiry;
 
     /* Set by daemon_serve(). */

@@ -61,6 +61,8 @@ static const struct advice {
     {"image_not_found", SHOW, "`firn images ls` lists the images."},
     {"image_exists", HIDE,
      "The content of a version never changes. Add a new version."},
+    {"import_refused", SHOW,
+     "An administrator can add the host to the node's import.allowed_hosts."},
     {"image_word_taken", HIDE, "Choose another name."},
     {"image_changes", SHOW, "Specify the version instead of the channel."},
     {"tag_reserved", SHOW,

@@ -13,6 +13,7 @@
 #include "cli/client/upload.h"
 #include "cli/cmd/collections.h"
 #include "cli/cmd/get.h"
+#include "cli/cmd/import.h"
 #include "cli/cmd/peers.h"
 #include "cli/cmd/verify.h"
 #include "cli/commands.h"
@@ -100,6 +101,25 @@ static enum add_method choose_method(const struct opts *o, const char *name)
     return S_ISDIR(st.st_mode) || (S_ISREG(st.st_mode) && opts_has(o, "times"))
                ? ADD_COLLECTION
                : ADD_BLOB;
+}
+
+static enum err add_url(struct cli *c, const struct opts *o, const char *url)
+{
+    char name[IMPORT_URL_SIZE];
+    struct errmsg em = {0};
+    json_t *v = NULL;
+    enum err e =
+        import_run(c, o, "/api/v1/imports", url,
+                   json_pack("{s:s*}", "tag", opts_value(o, "tag")), &v, &em);
+
+    import_redact(url, name);
+    if (e == ERR_OK)
+        e = opts_has(o, "detach") ? import_print_started(c, v)
+                                  : print_added(c, name, v);
+    if (e != ERR_OK)
+        cli_complain_about("add", name, e, &em);
+    json_decref(v);
+    return e;
 }
 
 static enum err add_one(struct cli *c, const struct opts *o, const char *name)
@@ -266,6 +286,7 @@ static size_t count_files(const struct opts *o, size_t first, uint64_t *bytes)
         struct stat st = {0};
 
         if ((stat(opts_arg(o, i), &st) == 0 && !S_ISREG(st.st_mode)) ||
+            import_is_url(opts_arg(o, i)) ||
             choose_method(o, opts_arg(o, i)) != ADD_BLOB)
             break;
         *bytes += (uint64_t)st.st_size;
@@ -283,6 +304,10 @@ static enum err cmd_add(struct cli *c, const struct opts *o, struct errmsg *em)
                     "with --tag");
         return ERR_INVALID;
     }
+    for (size_t i = 0; i < opts_args(o); i++)
+        if (!import_is_url(opts_arg(o, i)) &&
+            import_refuse_options(o, em) != ERR_OK)
+            return cli_result(ERR_INVALID, em, "add %s", opts_arg(o, i));
     for (size_t i = 0; i < opts_args(o) && !is_fatal(e); i += len) {
         uint64_t bytes;
 
@@ -291,7 +316,8 @@ static enum err cmd_add(struct cli *c, const struct opts *o, struct errmsg *em)
             e = add_files(c, o, i, len, bytes);
         } else {
             len = 1;
-            e = add_one(c, o, opts_arg(o, i));
+            e = import_is_url(opts_arg(o, i)) ? add_url(c, o, opts_arg(o, i))
+                                              : add_one(c, o, opts_arg(o, i));
         }
         if (first == ERR_OK)
             first = e;
@@ -829,6 +855,7 @@ static const struct opt add_options[] = {
      "skip unreadable files instead of failing"},
     {"times", 0, NULL, OPT_NOTHING,
      "keep modification times (creates a collection)"},
+    IMPORT_OPTIONS,
     {0},
 };
 
@@ -876,7 +903,11 @@ const struct cmd blobs_commands[] = {
          "Store each file on the node and print its hash and name. A folder\n"
          "becomes a collection with a single hash. \"-\" reads standard\n"
          "input. Files are streamed, so they can have any size. Content that\n"
-         "the node already has takes no additional space.",
+         "the node already has takes no additional space.\n"
+         "\n"
+         "If PATH is an http or https URL, the node downloads the file, and\n"
+         "continues if firn is interrupted. SUM is sha256:HEX, sha512:HEX, or\n"
+         "the URL of a file such as SHA512SUMS.",
      .options = add_options,
      .min_args = 1,
      .max_args = CMD_MANY,

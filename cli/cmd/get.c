@@ -116,9 +116,8 @@ static json_t *request_json(const struct opts *o, const struct fetch_params *f)
     return NULL;
 }
 
-/* Add --priority, --max-rate and --deadline to the request. */
-static enum err add_scheduling(const struct opts *o, json_t *rq,
-                               struct errmsg *em)
+enum err fetch_add_scheduling(const struct opts *o, json_t *rq,
+                              struct errmsg *em)
 {
     const char *priority = opts_value(o, "priority");
     const char *rate = opts_value(o, "max-rate");
@@ -155,7 +154,7 @@ static enum err fetch_start(struct cli *c, const struct opts *o,
     }
     if (opts_has(o, "priority") || opts_has(o, "max-rate") ||
         opts_has(o, "deadline"))
-        e = add_scheduling(o, rq, em);
+        e = fetch_add_scheduling(o, rq, em);
     if (e == ERR_OK)
         e = api_call(c, "POST", "/api/v1/transfers", rq, out, em);
     json_decref(rq);

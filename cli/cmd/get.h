@@ -84,3 +84,7 @@ uint64_t fetch_held_bytes(struct cli *c, const char *hash);
 ERR_RESULT enum err fetch_run(struct cli *c, const struct opts *o,
                               const struct fetch_params *f, json_t **out,
                               struct errmsg *em);
+
+/* Add --priority, --max-rate and --deadline to the request of a transfer. ERR_INVALID */
+ERR_RESULT enum err fetch_add_scheduling(const struct opts *o, json_t *rq,
+                                         struct errmsg *em);

@@ -232,7 +232,8 @@ const struct cmd tokens_commands[] = {
          "  admin         do everything, including creating tokens\n"
          "  metrics:read  node:read  node:write  blobs:read  blobs:write\n"
          "  docs:read  docs:write  images:read  images:write\n"
-         "                read or write one part of the API",
+         "                read or write one part of the API\n"
+         "  import        with a write scope, import from a URL on any host",
      .min_args = 1,
      .max_args = CMD_MANY,
      .group = token_subcommands},

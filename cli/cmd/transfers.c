@@ -65,6 +65,10 @@ void transfer_read(const json_t *v, struct transfer_view *out)
         .attempts = api_u64(v, "attempts", 0),
         .next_attempt = api_str(v, "next_attempt"),
     };
+    if (json_is_object(json_object_get(v, "import")))
+        out->import = json_object_get(v, "import");
+    if (out->import != NULL && out->hash[strspn(out->hash, "0")] == '\0')
+        out->hash = "";
     read_id(v, out->id, sizeof out->id);
     if (json_is_object(error))
         out->error = api_str(error, "detail");
@@ -218,6 +222,21 @@ static void estimate_size(const struct follow *what, struct transfer_view *t)
     t->done = data;
 }
 
+/* The bar of an import names the phase, and starts again for unpacking. */
+static void show_phase(struct transfer_watch *w, struct transfer_view *t)
+{
+    const char *phase = api_str(t->import, "phase");
+    const char *slash = strrchr(w->what->label, '/');
+    char label[PROGRESS_LABEL];
+
+    snprintf(label, sizeof label, "%.12s %.50s",
+             *phase != '\0' ? phase : t->state,
+             slash != NULL ? slash + 1 : w->what->label);
+    term_clean(label, w->bar.label, sizeof w->bar.label);
+    if (strcmp(phase, "unpacking") == 0)
+        t->done = api_u64(t->import, "bytes_unpacked", t->done);
+}
+
 /* Store and display the new state of the transfer. Other data is skipped,
  * because a newer node may send more kinds of events. */
 static enum err on_event(const struct sse_event *ev, void *arg)
@@ -236,6 +255,8 @@ static enum err on_event(const struct sse_event *ev, void *arg)
     w->last = v;
     w->is_over = transfer_is_over(&t);
     estimate_size(w->what, &t);
+    if (t.import != NULL)
+        show_phase(w, &t);
     /* Only the node knows which bytes were zeros or came from a base. */
     progress_report(&w->bar, t.rate,
                     transfer_left(&t, &left_s) ? left_s : PROGRESS_UNKNOWN);
@@ -466,18 +487,21 @@ static void put_attempts(struct table *t, const struct transfer_view *tr)
 static void put_row(struct table *t, const struct transfer_view *tr)
 {
     bool is_normal = strcmp(tr->priority, "normal") == 0;
+    const char *phase = api_str(tr->import, "phase");
+    const char *what =
+        *tr->hash != '\0' ? tr->hash : api_str(tr->import, "url");
 
     table_cell(t, tr->id);
-    table_cell(t, tr->state);
+    table_cell(t, *phase != '\0' ? phase : tr->state);
     table_cell(t, is_normal ? "" : tr->priority);
     put_size(t, tr);
     put_savings(t, tr);
     put_rate(t, tr);
     put_number(t, tr->position);
     put_attempts(t, tr);
-    if (*tr->error != '\0')
+    if (*tr->error != '\0' || *tr->hash == '\0')
         t->last_width = ERROR_WIDTH;
-    table_cell(t, *tr->error != '\0' ? tr->error : tr->hash);
+    table_cell(t, *tr->error != '\0' ? tr->error : what);
 }
 
 static void put_fields(struct table *t, const struct transfer_view *tr)
@@ -636,9 +660,11 @@ static enum err cmd_watch(struct cli *c, const struct opts *o,
 const struct cmd transfers_commands[] = {
     {.name = "transfers",
      .synopsis = "",
-     .summary = "list downloads from other nodes",
+     .summary = "list downloads from other nodes and URLs",
      .help =
-         "List running, waiting and finished transfers.\n"
+         "List running, waiting and finished transfers. For an import from a\n"
+         "URL, a terminal shows the phase, and the URL until the hash is\n"
+         "known.\n"
          "\n"
          "TRANSFERRED is the number of bytes that crossed the network. ZEROS,\n"
          "COMPRESSION and BASE show how much each of them saved. A narrow\n"

@@ -15,7 +15,7 @@
 /* Strings are borrowed from the JSON and never NULL. */
 struct transfer_view {
     char id[64];
-    const char *hash;
+    const char *hash; /* "" while an import does not know it */
     const char *state;
     const char *error;      /* the message, or "" */
     const char *error_code; /* "" when there is none */
@@ -31,6 +31,7 @@ struct transfer_view {
     const char *priority;
     uint64_t position;        /* in the queue, from 1; 0: not queued */
     uint64_t attempts;        /* attempts since the latest progress */
+    const json_t *import;     /* NULL unless the transfer is an import */
     const char *next_attempt; /* a timestamp, or "" if no retry is pending */
 };
 

@@ -2,7 +2,8 @@
  *
  * check_version() first ensures that the version is new or has the same
  * content. A local file is then uploaded. Any other argument is resolved as in
- * `firn get`, fetched to the node if necessary, and added by its hash. */
+ * `firn get`, fetched to the node if necessary, and added by its hash. A URL is
+ * imported by the node. */
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
@@ -14,6 +15,7 @@
 #include "cli/client/resolve.h"
 #include "cli/client/upload.h"
 #include "cli/cmd/get.h"
+#include "cli/cmd/import.h"
 #include "cli/commands.h"
 #include "cli/images/images.h"
 #include "cli/util/human.h"
@@ -32,6 +34,9 @@ struct add_request {
     uint64_t size;            /* or SIZE_UNKNOWN */
     struct resolved resolved; /* valid unless `is_file` */
     char labels[4096];        /* "KEY=VALUE,KEY=VALUE" */
+    const char *url;          /* or NULL; `file` is then `public_url` */
+    char public_url[IMPORT_URL_SIZE];
+    json_t *replicas; /* of --copies, or NULL */
 };
 
 /* Accepts "KEY=VALUE", or several such pairs separated by commas. */
@@ -72,6 +77,24 @@ static enum err read_labels(const struct opts *o, struct add_request *w,
     return ERR_OK;
 }
 
+static enum err read_copies(const struct opts *o, struct add_request *w,
+                            struct errmsg *em)
+{
+    const char *text = opts_value(o, "copies");
+    unsigned n = 0;
+
+    if (text == NULL)
+        return ERR_OK;
+    if (strcmp(text, "all") == 0 || strcmp(text, "auto") == 0)
+        w->replicas = json_string(text);
+    else if (opts_number(o, "copies", &n, em) == ERR_OK && n <= 1000)
+        w->replicas = json_integer(n);
+    else
+        err_set(em, "--copies %s: the value must be 1 to 1000, all or auto",
+                text);
+    return w->replicas != NULL ? ERR_OK : ERR_INVALID;
+}
+
 /* Read the file's size, so that a conflict is detected before the upload. */
 static enum err read_file(struct add_request *w, struct errmsg *em)
 {
@@ -81,11 +104,6 @@ static enum err read_file(struct add_request *w, struct errmsg *em)
     w->is_file = strcmp(w->file, "-") == 0;
     if (w->is_file)
         return ERR_OK;
-    if (strstr(w->file, "://") != NULL) {
-        err_set(em, "this is a URL; download the file first: curl -fLO %s",
-                w->file);
-        return ERR_INVALID;
-    }
     if (stat(w->file, &st) != 0) {
         if (errno == ENOENT || errno == ENAMETOOLONG || errno == ENOTDIR)
             return ERR_OK;
@@ -111,6 +129,11 @@ static enum err read_args(struct cli *c, const struct opts *o,
     char version[IMAGE_REF_SIZE];
     enum err e;
 
+    if (import_is_url(end)) {
+        w->url = end;
+        import_redact(end, w->public_url);
+        end = w->public_url;
+    }
     if (last == 1 && strchr(name, ':') == NULL && strchr(end, ':') != NULL &&
         access(name, F_OK) == 0) {
         err_set(em, "the name comes first: firn images add %s %s", end, name);
@@ -328,7 +351,55 @@ static enum err put_hash(struct cli *c, const struct opts *o,
     return e;
 }
 
+/* ---- importing a URL ---- */
+
+/* With --detach, `*out` is the transfer instead of the image. */
+static enum err import_url(struct cli *c, const struct opts *o,
+                           const struct add_request *w, json_t **out,
+                           struct errmsg *em)
+{
+    bool keeps = opts_has(o, "no-unpack");
+    struct path p;
+    enum err e;
+
+    if (keeps && (opts_has(o, "unpack") || opts_has(o, "convert"))) {
+        err_set(em,
+                "--no-unpack cannot be combined with --unpack or --convert");
+        return ERR_INVALID;
+    }
+    image_path(&p, w->ref.name, w->ref.version, "/import");
+    e = import_run(
+        c, o, path_text(&p), w->url,
+        json_pack("{s:b, s:s*, s:s*, s:s*, s:s*, s:o, s:O*}", "unpack", !keeps,
+                  "format",
+                  opts_has(o, "convert") ? NULL : format_from_name(w->file),
+                  "os", opts_value(o, "os"), "arch", opts_value(o, "arch"),
+                  "description", opts_value(o, "description"), "labels",
+                  labels_json(w->labels), "replicas", w->replicas),
+        out, em);
+    path_clear(&p);
+    if (e != ERR_OK || opts_has(o, "detach"))
+        return e;
+    json_decref(*out);
+    *out = NULL;
+    return image_query(c, &w->ref, out, em);
+}
+
 /* ---- the result of add ---- */
+
+static enum err set_copies(struct cli *c, const struct add_request *w,
+                           struct errmsg *em)
+{
+    json_t *body = json_pack("{s:O}", "replicas", w->replicas);
+    struct path p;
+    enum err e;
+
+    image_path(&p, w->ref.name, w->ref.version, "/placement");
+    e = api_call(c, "PUT", path_text(&p), body, NULL, em);
+    path_clear(&p);
+    json_decref(body);
+    return e;
+}
 
 /* A VM cannot boot from a compressed file. */
 static bool is_compressed(const char *file)
@@ -380,7 +451,8 @@ static enum err print_added(const struct cli *c, const struct add_request *w,
     cli_note(c, "%s, %s%s%s", api_str(image, "format"), text,
              disk != size ? ", virtual size " : "",
              disk != size ? disk_text : "");
-    image_warn_if_archive(c, image, w->file);
+    /* The name of a URL may be that of a file that the node has unpacked. */
+    image_warn_if_archive(c, image, w->url != NULL ? "" : w->file);
     if (image_readers(image, api_str(image, "hash"), true, readers,
                       sizeof readers))
         cli_note(c,
@@ -395,8 +467,16 @@ static enum err add_image(struct cli *c, const struct opts *o,
                           struct add_request *w, json_t **out,
                           struct errmsg *em)
 {
-    enum err e = read_file(w, em);
+    enum err e;
 
+    if (w->url != NULL) {
+        w->size = SIZE_UNKNOWN;
+        e = check_version(c, w, em);
+        return e == ERR_OK ? import_url(c, o, w, out, em) : e;
+    }
+    e = import_refuse_options(o, em);
+    if (e == ERR_OK)
+        e = read_file(w, em);
     if (e == ERR_OK && !w->is_file)
         e = find_blob(c, w, em);
     if (e == ERR_OK)
@@ -418,9 +498,15 @@ enum err cmd_images_add(struct cli *c, const struct opts *o, struct errmsg *em)
     if (e == ERR_OK)
         e = read_args(c, o, &w, em);
     if (e == ERR_OK)
-        e = add_image(c, o, &w, &image, em);
+        e = read_copies(o, &w, em);
     if (e == ERR_OK)
-        e = print_added(c, &w, image);
+        e = add_image(c, o, &w, &image, em);
+    if (e == ERR_OK && w.replicas != NULL && w.url == NULL)
+        e = set_copies(c, &w, em);
+    if (e == ERR_OK)
+        e = opts_has(o, "detach") ? import_print_started(c, image)
+                                  : print_added(c, &w, image);
+    json_decref(w.replicas);
     json_decref(w.resolved.peers);
     json_decref(image);
     return cli_result(e, em, "images add %s", opts_arg(o, 0));

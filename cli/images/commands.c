@@ -1,6 +1,7 @@
 /* The options and help of `firn images`. */
 
 #include "cli/commands.h"
+#include "cli/cmd/import.h"
 #include "cli/images/images.h"
 #include "cli/util/opts.h"
 
@@ -10,6 +11,9 @@ static const struct opt add_options[] = {
     {"description", 0, "TEXT", OPT_NOTHING, "description of the version"},
     {"label", 'l', "KEY=VALUE", OPT_NOTHING,
      "additional metadata; can be repeated"},
+    {"copies", 0, "N", OPT_NOTHING, "number of replicas, all or auto"},
+    IMPORT_OPTIONS,
+    {"no-unpack", 0, NULL, OPT_NOTHING, "keep a compressed URL as it is"},
     {0},
 };
 
@@ -102,6 +106,10 @@ static const struct cmd images_subcommands[] = {
          "Add FILE as a version of an image. FILE is a local file, \"-\" for\n"
          "standard input, or a tag, file name or hash that the node knows. A\n"
          "file that is on another node is fetched first.\n"
+         "\n"
+         "If FILE is an http or https URL, the node downloads and unpacks it,\n"
+         "once for the cluster, and continues if firn is interrupted. SUM is\n"
+         "sha256:HEX, sha512:HEX, or the URL of a file such as SHA512SUMS.\n"
          "\n"
          "The content of a version never changes. A file whose name ends in\n"
          ".qcow2, .vmdk, .vhdx or .iso must have that format and must not\n"

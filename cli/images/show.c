@@ -41,7 +41,7 @@ static void print_image(const json_t *image, const char *ref)
     static const char *const fields[] = {"hash", "format",      "os",
                                          "arch", "description", "added"};
     uint64_t size = api_u64(image, "size", 0);
-    const json_t *value;
+    const json_t *origin = json_object_get(image, "origin"), *value;
     const char *key;
     char text[1024];
 
@@ -56,7 +56,9 @@ static void print_image(const json_t *image, const char *ref)
                  json_is_string(value) ? json_string_value(value) : "");
         print_field("label", text);
     }
-    print_field("origin", api_str(json_object_get(image, "origin"), "url"));
+    print_field("origin", api_str(origin, "url"));
+    print_field("etag", api_str(origin, "etag"));
+    print_field("checksum", api_str(origin, "checksum"));
     image_channels(image, text, sizeof text);
     print_field("channels", text);
     print_field("here", api_str(image, "state"));

@@ -501,9 +501,10 @@ struct store_transfer_peer {
 };
 
 /* A transfer from a URL. No field contains credentials, and "" means unknown. */
+#define STORE_IMPORT_URL_SIZE 1024
 struct store_import {
-    char url[1024];  /* "": the transfer is not an import */
-    char image[264]; /* "NAME:VERSION"; "": a plain file */
+    char url[STORE_IMPORT_URL_SIZE]; /* "": the transfer is not an import */
+    char image[264];                 /* "NAME:VERSION"; "": a plain file */
     char checksum[136], etag[256];
     char key[HASH_TEXT_SIZE]; /* equal for imports with the same result */
 };

@@ -132,6 +132,7 @@ void transfer_import_set_phase(struct transfer_importer *i,
                                enum import_phase phase)
 {
     assert(i->transfer->state == TRANSFER_RUNNING);
+    transfer_refresh(i->transfer);
     i->shown->phase = phase;
     i->shown->has_holder &= phase == IMPORT_WAITING;
     transfers_notify(i->transfer);
@@ -178,7 +179,7 @@ void transfer_import_fail(struct transfer_importer *i, enum err e,
     struct transfer *t = i->transfer;
 
     if (e == ERR_UNREACHABLE && t->state == TRANSFER_RUNNING &&
-        transfer_lacks_hash(t))
+        transfer_lacks_hash(t) && (t->fetched > 0 || t->is_restored))
         transfer_fail(t, e, em);
     else
         transfer_end(t, TRANSFER_FAILED, e, em);
@@ -186,16 +187,17 @@ void transfer_import_fail(struct transfer_importer *i, enum err e,
 
 const struct store_import *transfers_find_import(struct transfers *ts,
                                                  const char *key,
-                                                 uint64_t since_ms,
-                                                 struct hash *hash)
+                                                 struct hash *hash,
+                                                 uint64_t *ended_ms)
 {
     for (struct list *it = ts->transfers.prev; it != &ts->transfers;
          it = it->prev) {
         const struct transfer *t = LIST_ENTRY(it, struct transfer, node);
 
         if (t->import != NULL && t->state == TRANSFER_COMPLETED &&
-            t->ended_ms >= since_ms && strcmp(t->import->saved.key, key) == 0) {
+            strcmp(t->import->saved.key, key) == 0) {
             *hash = t->hash;
+            *ended_ms = t->ended_ms;
             return &t->import->saved;
         }
     }

@@ -96,14 +96,15 @@ void transfer_import_found(struct transfer_importer *i, const struct hash *hash,
                            const struct node_id *source,
                            const struct hash *base);
 void transfer_import_complete(struct transfer_importer *i);
-/* ERR_UNREACHABLE is retried while the transfer runs and has attempts left. */
+/* ERR_UNREACHABLE is retried if the origin has sent data before, or after a restart, when the
+ * network may not be ready. Otherwise the URL is probably wrong. */
 void transfer_import_fail(struct transfer_importer *i, enum err e,
                           const struct errmsg *em);
 
-/* Find the latest import with this key that completed at or after `since_ms` (wall clock).
+/* Find the latest import that completed with this key; `*ended_ms` is wall clock.
  * Returns NULL if the history has none. The result is borrowed until control returns to
  * the loop. */
 const struct store_import *transfers_find_import(struct transfers *ts,
                                                  const char *key,
-                                                 uint64_t since_ms,
-                                                 struct hash *hash);
+                                                 struct hash *hash,
+                                                 uint64_t *ended_ms);

@@ -23,7 +23,7 @@ _firn()
     case $cmd in
         send) kind=files; options=" --tag --exclude --skip-unreadable --times --url --node --json --quiet --verbose --help " ;;
         get) kind=sources; options=" --output --peer --base --tag --sequence --timeout --priority --max-rate --deadline --detach --force --keep --url --node --json --quiet --verbose --help " ;;
-        add) kind=files; options=" --tag --exclude --skip-unreadable --times --url --node --json --quiet --verbose --help " ;;
+        add) kind=files; options=" --tag --exclude --skip-unreadable --times --checksum --unpack --convert --detach --priority --max-rate --url --node --json --quiet --verbose --help " ;;
         ls) kind=nothing; options=" --state --tag --url --node --json --quiet --verbose --help " ;;
         rm) kind=things; options=" --force --url --node --json --quiet --verbose --help " ;;
         tag) kind=things; options=" --url --node --json --quiet --verbose --help " ;;
@@ -34,7 +34,7 @@ _firn()
         providers) kind=things; options=" --timeout --url --node --json --quiet --verbose --help " ;;
         prune) kind=nothing; options=" --dry-run --untagged --url --node --json --quiet --verbose --help " ;;
         images) kind=images-commands; options=" --url --node --json --quiet --verbose --help " ;;
-        images\ add) kind=files; options=" --os --arch --description --label --url --node --json --quiet --verbose --help " ;;
+        images\ add) kind=files; options=" --os --arch --description --label --copies --checksum --unpack --convert --detach --priority --max-rate --no-unpack --url --node --json --quiet --verbose --help " ;;
         images\ ls) kind=images; options=" --os --arch --label --format --in-use --url --node --json --quiet --verbose --help " ;;
         images\ show) kind=images; options=" --url --node --json --quiet --verbose --help " ;;
         images\ get) kind=images; options=" --output --force --keep --detach --peer --priority --max-rate --timeout --url --node --json --quiet --verbose --help " ;;
@@ -140,6 +140,10 @@ _firn()
         get:--deadline) kind=nothing ;;
         add:--tag|add:-t) kind=tags ;;
         add:--exclude) kind=files ;;
+        add:--checksum) kind=nothing ;;
+        add:--convert) kind=nothing ;;
+        add:--priority) kind=nothing ;;
+        add:--max-rate) kind=nothing ;;
         ls:--state|ls:-s) kind=nothing ;;
         ls:--tag|ls:-t) kind=tags ;;
         providers:--timeout) kind=nothing ;;
@@ -147,6 +151,11 @@ _firn()
         images\ add:--arch) kind=nothing ;;
         images\ add:--description) kind=nothing ;;
         images\ add:--label|images\ add:-l) kind=nothing ;;
+        images\ add:--copies) kind=nothing ;;
+        images\ add:--checksum) kind=nothing ;;
+        images\ add:--convert) kind=nothing ;;
+        images\ add:--priority) kind=nothing ;;
+        images\ add:--max-rate) kind=nothing ;;
         images\ ls:--os) kind=nothing ;;
         images\ ls:--arch) kind=nothing ;;
         images\ ls:--label|images\ ls:-l) kind=nothing ;;

@@ -183,6 +183,8 @@ ROUTE("PUT", V1 "/images/{name}/{version}/open", "openImage", "hash client",
       BODY_NONE, SCOPE_IMAGES_READ, handle_image_open)
 ROUTE("DELETE", V1 "/images/{name}/{version}/open", "closeImage", "hash client",
       BODY_NONE, SCOPE_IMAGES_READ, handle_image_close)
+ROUTE("POST", V1 "/images/{name}/{version}/import", "importImage", "",
+      BODY_JSON, SCOPE_IMAGES_WRITE, handle_image_import)
 ROUTE("GET", V1 "/images/{name}/{version}/placement", "getImagePlacement", "",
       BODY_NONE, SCOPE_IMAGES_READ, handle_placement_get)
 ROUTE("PUT", V1 "/images/{name}/{version}/placement", "putImagePlacement", "",
@@ -236,6 +238,8 @@ ROUTE("GET", V1 "/transfers", "listTransfers",
       handle_transfer_list)
 ROUTE("POST", V1 "/transfers", "startTransfer", "", BODY_JSON,
       SCOPE_BLOBS_WRITE, handle_transfer_start)
+ROUTE("POST", V1 "/imports", "importFile", "", BODY_JSON, SCOPE_BLOBS_WRITE,
+      handle_import)
 ROUTE("GET", V1 "/transfers/stats", "getTransferStats", "", BODY_NONE,
       SCOPE_NODE_READ, handle_transfer_stats)
 ROUTE("GET", V1 "/transfers/{id}", "getTransfer", "", BODY_NONE,

@@ -90,6 +90,9 @@
     X(IMAGE_REFUSED, "image_refused", 422, false,                              \
       "The file cannot be used as an image",                                   \
       "Correct the problem that `detail` describes, then add the file again.") \
+    X(IMPORT_REFUSED, "import_refused", 403, false,                            \
+      "The node may not import from this host",                                \
+      "Add the host to import.allowed_hosts in the node's configuration.")     \
     X(TRANSFER_NOT_FOUND, "transfer_not_found", 404, false,                    \
       "The transfer does not exist",                                           \
       "GET /api/v1/transfers lists the current and recent transfers.")         \

@@ -6,6 +6,7 @@
 #include "base/clock.h"
 #include "crypto/tree.h"
 #include "images/copies.h"
+#include "images/usage.h"
 #include "server/import/import_request.h"
 #include "server/node/node.h"
 
@@ -109,6 +110,32 @@ static const struct image *find_version(const struct image_publish *p)
                              p->request->version, &p->hash);
 }
 
+/* The automatic policy replaces the policy of the version. */
+static void remove_policy(enum err e, void *arg)
+{
+    struct image_publish *p = arg;
+    const struct image *im;
+
+    if (!may_continue(p, e))
+        return;
+    im = find_version(p);
+    if (im != NULL)
+        copies_set_policy(p->copies, im, NULL, finish, p);
+    else
+        finish(ERR_NOT_FOUND, p);
+}
+
+static void set_automatic(struct image_publish *p)
+{
+    struct usage_policy policy = {
+        .minimum = {.replicas = USAGE_MINIMUM, .where = "", .spread = ""},
+        .unused_after_ms = USAGE_UNUSED_AFTER_S * UINT64_C(1000)};
+
+    (void)usage_get_policy(p->catalogue, p->request->image, &policy);
+    usage_set_policy(p->catalogue, p->request->image, &policy, remove_policy,
+                     p);
+}
+
 /* The labels of an existing policy stay. */
 static void set_policy(enum err e, void *arg)
 {
@@ -124,6 +151,11 @@ static void set_policy(enum err e, void *arg)
     im = find_version(p);
     if (replicas == NULL || im == NULL) {
         finish(im != NULL ? ERR_OK : ERR_NOT_FOUND, p);
+        return;
+    }
+    if (json_is_string(replicas) &&
+        strcmp(json_string_value(replicas), "auto") == 0) {
+        set_automatic(p);
         return;
     }
     (void)copies_get_policy(p->copies, im, &policy);

@@ -55,6 +55,14 @@ static void fail(struct import *im, enum err e, const char *message)
     transfer_import_fail(&im->importer, e, &em);
 }
 
+static void use_earlier(struct import *im, enum import_source found)
+{
+    import_adopt(known(im), im->earlier.url, im->earlier.checksum,
+                 im->earlier.etag);
+    im->found = found;
+    transfer_import_found(&im->importer, &im->hash, NULL, NULL);
+}
+
 /* ---- fetching from peers --------------------------------------------------*/
 
 static void on_bases(enum err e, void *arg)
@@ -135,10 +143,10 @@ bool import_poll(struct transfer_importer *i, struct import_progress *out)
     if (im->origin == NULL || im->is_resolving || im->is_stale)
         return false;
     origin_get_progress(im->origin, &p);
-    *out = (struct import_progress){
-        .total_bytes = p.total_bytes,
-        .done_bytes = p.spooled_bytes,
-        .received_bytes = p.received_bytes - im->received_bytes};
+    *out = (struct import_progress){.total_bytes = p.total_bytes,
+                                    .done_bytes = p.spooled_bytes,
+                                    .received_bytes =
+                                        p.received_bytes - im->received_bytes};
     im->received_bytes = p.received_bytes;
     i->shown->phase = phases[p.phase];
     i->shown->unpacked_bytes = p.consumed_bytes;
@@ -175,6 +183,10 @@ static void on_downloaded(enum err e, const struct origin_result *r,
         store_add_abort(e == ERR_OK ? r->add : NULL);
         return;
     }
+    if (e == ERR_EXISTS && im->is_conditional) {
+        use_earlier(im, FROM_ORIGIN);
+        return;
+    }
     if (e != ERR_OK) {
         /* The next attempt continues the download, so other nodes must not begin one. */
         if (e == ERR_UNREACHABLE && im->importer.shown->unpacked_bytes > 0) {
@@ -208,6 +220,8 @@ static void download(struct import *im)
     cfg.max_bytes = n->config->import_max_bytes;
     cfg.limits = transfers_limits(n->transfers);
     cfg.limit = &im->limit;
+    if (im->is_conditional && im->earlier.etag[0] != '\0')
+        cfg.if_none_match = im->earlier.etag;
     if (has_checksum(im))
         e = checksum_parse(known(im)->checksum, &cfg.checksum, &em);
     if (e == ERR_OK)
@@ -228,7 +242,8 @@ static void download(struct import *im)
 static bool check_catalogue(struct import *im)
 {
     bool is_version;
-    const struct image *image = find_image(im, im->request.version, &is_version);
+    const struct image *image =
+        find_image(im, im->request.version, &is_version);
     enum import_match match = IMPORT_UNKNOWN;
     struct errmsg em = {0};
 
@@ -270,9 +285,11 @@ static void on_lock(const struct import_claim *claim, void *arg)
         im->found = FROM_MEMBER;
         im->revision = claim->revision;
         im->source = claim->node;
-        im->has_source = !node_id_equal(&claim->node, &im->all->cfg.node->key.id);
+        im->has_source =
+            !node_id_equal(&claim->node, &im->all->cfg.node->key.id);
         fetch(im);
-    } else if (!shown->has_holder || !node_id_equal(&shown->holder, &claim->node)) {
+    } else if (!shown->has_holder ||
+               !node_id_equal(&shown->holder, &claim->node)) {
         im->has_waited = shown->has_holder = true;
         shown->holder = claim->node;
         transfer_import_set_phase(&im->importer, IMPORT_WAITING);
@@ -288,7 +305,8 @@ static void take_lock(struct import *im)
                                      .self = n->key.id,
                                      .key = known(im)->key,
                                      .lease_ms = n->config->import_lease_ms,
-                                     .accepts_earlier = has_checksum(im) || im->has_waited,
+                                     .accepts_earlier =
+                                         has_checksum(im) || im->has_waited,
                                      .rejected_revision = im->rejected_revision,
                                      .changed = on_lock,
                                      .arg = im},
@@ -298,46 +316,38 @@ static void take_lock(struct import *im)
         fail(im, e, "");
 }
 
-/* Without a checksum, an earlier result is valid if it is the version, or if it was
- * downloaded after this import was requested. */
-static const struct store_import *find_earlier(struct import *im)
-{
-    bool is_version;
-    const struct image *image = find_image(im, im->request.version, &is_version);
-    struct transfers *ts = im->all->cfg.node->transfers;
-    const struct store_import *earlier =
-        transfers_find_import(ts, known(im)->key, 0, &im->hash);
-
-    if (has_checksum(im) ||
-        (earlier != NULL && image != NULL && hash_equal(&image->hash, &im->hash)))
-        return earlier;
-    return transfers_find_import(ts, known(im)->key, im->importer.created_ms,
-                                 &im->hash);
-}
-
 static void on_probed(enum err e, void *arg)
 {
     struct import *im = arg;
-    const struct store_import *earlier;
 
     if (!import_end_step(im))
         return;
-    earlier = e == ERR_OK ? find_earlier(im) : NULL;
+    im->is_conditional &= e == ERR_OK;
+    if (e == ERR_OK && !im->is_conditional)
+        use_earlier(im, FROM_HISTORY);
+    else
+        take_lock(im);
+}
+
+/* Without a checksum, an earlier result is valid if it is the version, or if its import ended
+ * after this one was requested. Otherwise the origin must confirm its ETag. */
+static void check_history(struct import *im)
+{
+    bool is_version;
+    const struct image *image =
+        find_image(im, im->request.version, &is_version);
+    uint64_t ended_ms;
+    const struct store_import *earlier = transfers_find_import(
+        im->all->cfg.node->transfers, known(im)->key, &im->hash, &ended_ms);
+
     if (earlier == NULL) {
         take_lock(im);
         return;
     }
-    import_adopt(known(im), earlier->url, earlier->checksum, earlier->etag);
-    im->found = FROM_HISTORY;
-    transfer_import_found(&im->importer, &im->hash, NULL, NULL);
-}
-
-static void check_history(struct import *im)
-{
-    if (find_earlier(im) == NULL) {
-        take_lock(im);
-        return;
-    }
+    im->earlier = *earlier;
+    im->is_conditional =
+        !has_checksum(im) && ended_ms <= im->importer.created_ms &&
+        (image == NULL || !hash_equal(&image->hash, &im->hash));
     im->is_busy = true;
     store_probe(im->all->cfg.node->store, &im->hash, on_probed, im);
 }
@@ -355,9 +365,9 @@ static bool has_rival(const struct import *im)
 
 static void take_turn(struct import *im)
 {
-    enum err e = import_key(&im->request, known(im)->checksum,
-                            im->all->allowed_hosts,
-                            node_cluster_secret(im->all->cfg.node), known(im)->key);
+    enum err e =
+        import_key(&im->request, known(im)->checksum, im->all->allowed_hosts,
+                   node_cluster_secret(im->all->cfg.node), known(im)->key);
 
     if (e != ERR_OK) {
         fail(im, e, "");
@@ -425,7 +435,7 @@ static void on_synced(enum err e, void *arg)
 
 void import_attempt(struct import *im)
 {
-    im->awaits_turn = im->has_source = false;
+    im->awaits_turn = im->has_source = im->is_conditional = false;
     if (!has_checksum(im))
         known(im)->checksum[0] = '\0';
     im->is_busy = true;

@@ -22,6 +22,8 @@ struct imports {
     size_t works;        /* items that the workers have */
 };
 
+enum import_source { FROM_CATALOGUE, FROM_HISTORY, FROM_MEMBER, FROM_ORIGIN };
+
 /* An import has at most one pending step, such as a call of the store or a download. A step
  * outlives the attempt that began it, and the next attempt waits for its end. */
 struct import {
@@ -41,14 +43,18 @@ struct import {
     struct defer wake;
 
     /* Of the current attempt: */
-    bool has_turn; /* other imports of this node with the same key wait for this one */
+    bool
+        has_turn; /* other imports of this node with the same key wait for this one */
     bool awaits_turn;
     struct import_lock *lock;
     struct origin *origin;
     bool is_resolving;       /* `origin` reads the sums file */
     uint64_t received_bytes; /* by `origin`, as last reported */
     struct hash hash;        /* the expected result */
-    enum { FROM_CATALOGUE, FROM_HISTORY, FROM_MEMBER, FROM_ORIGIN } found;
+    enum import_source found;
+    /* `hash` is a local result, which is valid if the origin still has this ETag. */
+    bool is_conditional;
+    struct store_import earlier;
     bool has_source;
     struct node_id source;
     uint64_t revision; /* FROM_MEMBER: of the result */
@@ -57,8 +63,9 @@ struct import {
     struct image_publish publish;
 
     /* Of all attempts: */
-    bool has_waited;      /* for another node */
-    uint64_t missing_ms;  /* since when peers fail to supply the result; 0: they do not */
+    bool has_waited; /* for another node */
+    uint64_t
+        missing_ms; /* since when peers fail to supply the result; 0: they do not */
     bool skips_catalogue; /* peers cannot supply the version */
     uint64_t rejected_revision;
 
@@ -69,6 +76,7 @@ struct import {
     void *started_arg;
 };
 
+/* The path of the file of this import with this extension. Thread: any. */
 #define IMPORT_PATH_SIZE (PATH_MAX + 64)
 void import_path(const struct import *im, const char *extension,
                  char out[static IMPORT_PATH_SIZE]);

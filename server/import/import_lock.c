@@ -22,6 +22,7 @@ struct import_lock {
     bool is_due;         /* a key has changed since the latest read began */
     bool is_downloading; /* reported to the owner */
     bool must_delete;
+    bool has_read; /* any result from now on is newer than this lock object */
     uint64_t revision; /* of this node's latest write; 0: none */
     uint64_t seen_ms;  /* when another node last had the lock; 0: never */
 };
@@ -50,9 +51,9 @@ bool import_claim_parse(struct slice value, struct import_claim *out)
     bool is_valid;
 
     *out = (struct import_claim){0};
-    is_valid = json_unpack(v, "{s:s, s?s, s?s, s?s, s?s}", "node", &node, "hash",
-                           &hash, "url", &url, "checksum", &checksum, "etag",
-                           &etag) == 0 &&
+    is_valid = json_unpack(v, "{s:s, s?s, s?s, s?s, s?s}", "node", &node,
+                           "hash", &hash, "url", &url, "checksum", &checksum,
+                           "etag", &etag) == 0 &&
                node_id_parse(node, &out->node, NULL) == ERR_OK &&
                (hash == NULL || hash_parse(hash, &out->hash) == ERR_OK) &&
                copy_text(url, o->url, sizeof o->url) &&
@@ -161,7 +162,8 @@ static void take(struct import_lock *l, uint64_t revision)
     write_key(l,
               (struct kv_command){.kind = KV_PUT,
                                   .value = slice_of(value),
-                                  .condition = revision != 0 ? KV_REVISION : KV_ABSENT,
+                                  .condition =
+                                      revision != 0 ? KV_REVISION : KV_ABSENT,
                                   .revision = revision,
                                   .ttl_ms = l->cfg.lease_ms},
               on_taken);
@@ -173,7 +175,7 @@ static bool is_usable(const struct import_lock *l, const struct import_claim *c)
     if (!c->is_complete)
         return !node_id_equal(&c->node, &l->cfg.self);
     return !l->is_downloading && c->revision != l->cfg.rejected_revision &&
-           (l->cfg.accepts_earlier || l->seen_ms != 0);
+           (l->cfg.accepts_earlier || l->has_read);
 }
 
 static void on_read(enum err e, const struct consensus_result *r,
@@ -193,7 +195,9 @@ static void on_read(enum err e, const struct consensus_result *r,
     is_valid = consensus_next_entry(&entries, &entry) &&
                import_claim_parse(entry.value, &claim);
     claim.revision = entry.revision;
-    if (!is_valid || !is_usable(l, &claim)) {
+    is_valid = is_valid && is_usable(l, &claim);
+    l->has_read = true;
+    if (!is_valid) {
         take(l, entry.revision);
     } else if (l->is_downloading) {
         download(l);
@@ -278,9 +282,9 @@ void import_lock_complete(struct import_lock *l, const struct hash *hash,
     if (l == NULL)
         return;
     hash_format(hash, hex);
-    value = format_claim(l, json_pack("{s:s, s:s, s:s, s:s}", "hash", hex, "url",
-                                      origin->url, "checksum", origin->checksum,
-                                      "etag", origin->etag));
+    value = format_claim(l, json_pack("{s:s, s:s, s:s, s:s}", "hash", hex,
+                                      "url", origin->url, "checksum",
+                                      origin->checksum, "etag", origin->etag));
     if (value != NULL)
         write_key(l,
                   (struct kv_command){.kind = KV_PUT,

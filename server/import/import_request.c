@@ -16,13 +16,14 @@ enum err import_request_parse(const char *text, struct import_request *out)
                                 .format = ""};
     int unpacks, converts, is_listed_only, may_read_blobs;
 
-    if (json_unpack(rq.root,
-                    "{s:s, s?s, s:b, s:b, s:b, s:b, s?s, s?s, s?s, s?s, s?o, s?o}",
-                    "url", &rq.url, "checksum", &rq.checksum, "unpack", &unpacks,
-                    "convert", &converts, "listed_only", &is_listed_only,
-                    "may_read_blobs", &may_read_blobs, "name", &rq.name, "image",
-                    &rq.image, "version", &rq.version, "format", &rq.format,
-                    "metadata", &rq.metadata, "replicas", &rq.replicas) != 0) {
+    if (json_unpack(
+            rq.root,
+            "{s:s, s?s, s:b, s:b, s:b, s:b, s?s, s?s, s?s, s?s, s?o, s?o}",
+            "url", &rq.url, "checksum", &rq.checksum, "unpack", &unpacks,
+            "convert", &converts, "listed_only", &is_listed_only,
+            "may_read_blobs", &may_read_blobs, "name", &rq.name, "image",
+            &rq.image, "version", &rq.version, "format", &rq.format, "metadata",
+            &rq.metadata, "replicas", &rq.replicas) != 0) {
         json_decref(rq.root);
         return ERR_PARSE;
     }
@@ -47,11 +48,11 @@ enum err import_key(const struct import_request *rq, const char *checksum,
                     char out[static HASH_TEXT_SIZE])
 {
     bool by_checksum = rq->may_read_blobs && *checksum != '\0';
-    json_t *parts = json_pack(
-        "[s, s, b, b, s?, b]", checksum, by_checksum ? "" : rq->url,
-        (int)rq->unpacks, (int)rq->converts,
-        rq->may_read_blobs ? NULL : allowed_hosts,
-        (int)(!rq->may_read_blobs && rq->is_listed_only));
+    json_t *parts =
+        json_pack("[s, s, b, b, s?, b]", checksum, by_checksum ? "" : rq->url,
+                  (int)rq->unpacks, (int)rq->converts,
+                  rq->may_read_blobs ? NULL : allowed_hosts,
+                  (int)(!rq->may_read_blobs && rq->is_listed_only));
     char *text = json_dumps(parts, JSON_COMPACT);
     struct hash key;
 
@@ -78,8 +79,9 @@ static const char *or_null(const char *text)
 
 static const char *public_sums_url(const struct import_request *rq)
 {
-    return import_is_sums_url(rq->checksum) && !may_have_secrets(rq->checksum) &&
-                   strlen(rq->checksum) < sizeof(struct store_import){0}.url
+    return import_is_sums_url(rq->checksum) &&
+                   !may_have_secrets(rq->checksum) &&
+                   strlen(rq->checksum) < STORE_IMPORT_URL_SIZE
                ? rq->checksum
                : NULL;
 }

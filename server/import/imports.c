@@ -282,7 +282,8 @@ static enum err describe(const struct import_request *rq,
     if (e == ERR_OK)
         memcpy(out->url, url->redacted, strlen(url->redacted) + 1);
     if (*rq->image != '\0')
-        snprintf(out->image, sizeof out->image, "%s:%s", rq->image, rq->version);
+        snprintf(out->image, sizeof out->image, "%s:%s", rq->image,
+                 rq->version);
     if (checksum_parse(rq->checksum, &checksum, NULL) == ERR_OK)
         checksum_format(&checksum, out->checksum);
     free(url);
@@ -316,13 +317,13 @@ void import_start(struct imports *all, const char *request,
         uint64_t id = same->id;
 
         /* This fails only if the import is about to complete. */
-        (void)!transfer_patch(ts, id,
-                             &(struct transfer_patch){
-                                 .has_paused = true,
-                                 .has_priority = rq.has_priority,
-                                 .priority = rq.priority,
-                                 .has_max_bps = true,
-                                 .max_bps = rq.max_bps});
+        (void)!transfer_patch(
+            ts, id,
+            &(struct transfer_patch){.has_paused = true,
+                                     .has_priority = rq.has_priority,
+                                     .priority = rq.priority,
+                                     .has_max_bps = true,
+                                     .max_bps = rq.max_bps});
         done(ERR_OK, id, arg);
         return;
     }
@@ -331,7 +332,8 @@ void import_start(struct imports *all, const char *request,
         e = describe(&im->request, &shown);
     if (e == ERR_OK) {
         /* An image is a cached file until it has been accepted. */
-        rq.keep = *shown.image != '\0' ? TRANSFER_KEEP_CACHE : TRANSFER_KEEP_BLOBS;
+        rq.keep =
+            *shown.image != '\0' ? TRANSFER_KEEP_CACHE : TRANSFER_KEEP_BLOBS;
         rq.import = &shown;
         im->started = done;
         im->started_arg = arg;
@@ -349,7 +351,7 @@ void import_start(struct imports *all, const char *request,
 
 static void restore(struct imports *all, const char *folder, const char *file)
 {
-    char path[IMPORT_PATH_SIZE + NAME_MAX], *text = NULL, *end;
+    char path[IMPORT_PATH_SIZE + NAME_MAX + 1], *text = NULL, *end;
     uint64_t id = strtoull(file, &end, 10);
     struct import *im = NULL;
 
@@ -399,7 +401,8 @@ static void restore_all(struct imports *all)
 
 static enum err join_hosts(struct imports *all, struct errmsg *em)
 {
-    const struct config_texts *hosts = &all->cfg.node->config->import_allowed_hosts;
+    const struct config_texts *hosts =
+        &all->cfg.node->config->import_allowed_hosts;
     struct buf text;
     enum err e = ERR_OK;
 

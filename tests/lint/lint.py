@@ -40,12 +40,15 @@ ARROWS: dict[str, set[str]] = {
     "server/nat": NODE,
     "server/kv": {*NODE, "images", "raft"},
     "server/nbd": {*NODE, "images"},
+    "server/import": {*NODE, "images", "raft", "server/kv", "server/origin"},
     "server/http": NODE,
     "server/daemon.h": {*NODE, "server/http"},  # the struct that handlers read
     "server/api": {*NODE, "images", "raft", "server/kv", "server/http",
+                   "server/import", "server/origin",
                    "server/nbd", "server/daemon.h"},
     "server": {*NODE, "images", "raft", "server/kv", "server/nat", "server/nbd",
-               "server/http", "server/daemon.h", "server/api"},
+               "server/http", "server/daemon.h", "server/api",
+               "server/import"},
     "lib": NODE,
     "cli": {*LOW, "store", "unpack"},  # store/backup.h: a directory, not a node
 }
@@ -74,7 +77,7 @@ FOREIGN = [
     ("systemd/", r"server/[^/]*$"),
     ("microhttpd.h", r"server/(http|api)/"),
     ("archive", r"server/api/"),
-    ("jansson.h", r"server/(http|api)/|cli/|p2p/images/"),
+    ("jansson.h", r"server/(http|import|api)/|cli/|p2p/images/"),
     ("fuse", r"cli/mount/"),
     ("ldns/", r"server/nat/"),
     ("miniupnpc/", r"server/nat/"),

@@ -15,6 +15,7 @@
 #include "server/api/status/events.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
+#include "server/import/import_lock.h"
 #include "server/kv/kv.h"
 
 #define WRITE_MS 10000
@@ -39,6 +40,14 @@ struct kv_job {
 static struct slice slice_of_text(const char *s)
 {
     return (struct slice){(const uint8_t *)s, strlen(s)};
+}
+
+/* The keys of imports contain hashes and URLs, which the scopes of this API do not cover. */
+static bool is_hidden(const uint8_t *key, size_t len)
+{
+    size_t prefix = strlen(IMPORT_KEY_PREFIX);
+
+    return len >= prefix && memcmp(key, IMPORT_KEY_PREFIX, prefix) == 0;
 }
 
 void kv_describe_missing(const struct daemon *daemon, struct errmsg *em)
@@ -381,7 +390,8 @@ static void reply_value(struct call *c)
 
     if (job->job.err != ERR_OK) {
         reply_kv_err(c, &job->job);
-    } else if (!consensus_next_entry(&entries, &e)) {
+    } else if (!consensus_next_entry(&entries, &e) ||
+               is_hidden(e.key.ptr, e.key.len)) {
         reply_problem(c, PROBLEM_KV_NOT_FOUND, "%.200s", job->key);
     } else {
         reply_text(c, 200, "application/octet-stream",
@@ -413,7 +423,8 @@ static void reply_list(struct call *c)
         return;
     }
     while (consensus_next_entry(&entries, &e))
-        items = json_push(items, json_entry(&e));
+        if (!is_hidden(e.key.ptr, e.key.len))
+            items = json_push(items, json_entry(&e));
     if (job->result.has_more) {
         json_decref(next);
         next = json_stringn((const char *)e.key.ptr, e.key.len);
@@ -493,11 +504,12 @@ static bool has_cluster(const struct daemon *daemon)
     return info.state != CONSENSUS_NONE;
 }
 
-static bool begins_with(const struct kv_change *c, const char *prefix)
+static bool is_selected(const struct kv_change *c, const char *prefix)
 {
     size_t len = strlen(prefix);
 
-    return c->key_len >= len && memcmp(c->bytes, prefix, len) == 0;
+    return c->key_len >= len && memcmp(c->bytes, prefix, len) == 0 &&
+           !is_hidden(c->bytes, c->key_len);
 }
 
 /* ---- on the loop: long poll -----------------------------------------------*/
@@ -524,7 +536,7 @@ static bool gather_changes(struct kv_changes_job *job)
     c = node_kv_after(kv, job->since, &job->is_lost);
     for (; c != NULL && bytes < CHANGES_BYTES; c = node_kv_next(kv, c)) {
         job->next = c->head.number;
-        if (!begins_with(c, job->prefix))
+        if (!is_selected(c, job->prefix))
             continue;
         bytes += c->key_len + c->value_len;
         job->items = json_push(job->items, json_change(c));
@@ -618,7 +630,7 @@ static void send_changes(struct kv_watcher *w)
                          json_pack("{s:s}", "reason",
                                    "changes were lost; read the keys again"));
     for (; c != NULL; c = node_kv_next(kv, c))
-        if (begins_with(c, s->prefix) &&
+        if (is_selected(c, s->prefix) &&
             !send_frame(s, c->head.number, "key", json_change(c)))
             return;
 }

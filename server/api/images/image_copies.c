@@ -367,14 +367,13 @@ static void read_automatic(struct json_in *in, struct placement_job *p)
     p->replicas = (size_t)minimum;
 }
 
-static void read_replicas(struct json_in *in, struct placement_job *p)
+bool image_read_replicas(struct json_in *in, size_t *out)
 {
     json_t *v = json_in_any(in, "replicas");
-    size_t *out = &p->replicas;
 
     if (json_is_string(v) && strcmp(json_string_value(v), "auto") == 0)
-        read_automatic(in, p);
-    else if (json_is_string(v) && strcmp(json_string_value(v), "all") == 0)
+        return true;
+    if (json_is_string(v) && strcmp(json_string_value(v), "all") == 0)
         *out = PLACEMENT_ALL;
     else if (json_is_integer(v) && json_integer_value(v) >= 1 &&
              json_integer_value(v) <= REPLICAS_MAX)
@@ -384,6 +383,7 @@ static void read_replicas(struct json_in *in, struct placement_job *p)
             in, "replicas",
             "replicas must be a number from 1 to %d, \"all\" or \"auto\"",
             REPLICAS_MAX);
+    return false;
 }
 
 static void read_where(struct json_in *in, struct buf *out)
@@ -422,7 +422,8 @@ void handle_placement_put(struct call *c)
 
     if (p == NULL || !json_in_open(&in, c))
         return;
-    read_replicas(&in, p);
+    if (image_read_replicas(&in, &p->replicas))
+        read_automatic(&in, p);
     read_where(&in, &p->where);
     spread = json_in_text(&in, "spread");
     if (spread != NULL && strlen(spread) >= sizeof p->spread)

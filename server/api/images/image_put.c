@@ -10,14 +10,13 @@
 #include <string.h>
 #include <strings.h>
 
-#include "base/clock.h"
-#include "crypto/tree.h"
 #include "images/copies.h"
 #include "server/api/blobs/blobs.h"
 #include "server/api/images/images.h"
 #include "server/api/routes.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
+#include "server/import/image_publish.h"
 #include "server/kv/channels.h"
 
 #define TEXT_MAX 1000 /* bytes of a description */
@@ -189,7 +188,7 @@ static void read_labels(struct json_in *in, json_t *metadata)
     (void)json_object_set(metadata, "labels", labels);
 }
 
-static json_t *metadata_of_body(struct json_in *in)
+json_t *image_metadata_of_body(struct json_in *in)
 {
     json_t *metadata = json_object();
 
@@ -208,7 +207,7 @@ void handle_image_patch(struct call *c)
 
     if (patch == NULL || !json_in_open(&in, c))
         return;
-    metadata = metadata_of_body(&in);
+    metadata = image_metadata_of_body(&in);
     patch->json = json_dumps(metadata, JSON_COMPACT);
     json_decref(metadata);
     if (!json_in_end(&in))
@@ -221,35 +220,13 @@ void handle_image_patch(struct call *c)
 
 /* ---- http: adding a local file --------------------------------------------*/
 
-/* Read verified bytes of a blob for image_format_read(). */
-static enum err read_bytes(void *arg, uint64_t at, void *out, size_t len)
-{
-    struct blob *b = arg;
-    uint64_t end = at + len;
-    uint8_t *to = out;
-    enum err e = blob_check(b, at / TREE_GROUP,
-                            end / TREE_GROUP + (end % TREE_GROUP != 0));
-
-    while (e == ERR_OK && len > 0) {
-        ssize_t n = blob_copy_out(b, at, to, len);
-
-        if (n <= 0)
-            return ERR_IO;
-        to += n;
-        at += (uint64_t)n;
-        len -= (size_t)n;
-    }
-    return e;
-}
-
 static void refuse_format(struct call *c, enum image_format declared,
                           enum image_format detected)
 {
-    reply_problem(c, PROBLEM_IMAGE_REFUSED,
-                  "the format was given as %s, but the file is %s",
-                  image_format_text(declared),
-                  detected == IMAGE_RAW ? "of no known format"
-                                        : image_format_text(detected));
+    struct errmsg em = {0};
+
+    image_explain_format(declared, detected, &em);
+    reply_problem(c, PROBLEM_IMAGE_REFUSED, "%s", em.text);
 }
 
 /* Add the file's size and format to the metadata. Returns false if an error response has
@@ -257,34 +234,15 @@ static void refuse_format(struct call *c, enum image_format declared,
 static bool read_file(struct call *c, struct blob *b,
                       enum image_format declared, json_t *metadata)
 {
-    char now[CLOCK_RFC3339_SIZE];
-    struct image_format_info f;
     struct errmsg em = {0};
-    uint64_t size = blob_size(b, NULL);
-    enum err e = image_format_read(read_bytes, b, size, &f, &em);
+    enum err e =
+        image_describe(b, declared, &c->daemon->node->key.id, metadata, &em);
 
-    if (e == ERR_INVALID) {
+    if (e == ERR_INVALID)
         reply_problem(c, PROBLEM_IMAGE_REFUSED, "%s", em.text);
-        return false;
-    }
-    if (e != ERR_OK) {
+    else if (e != ERR_OK)
         reply_err(c, e, SUBJECT_BLOB, &em);
-        return false;
-    }
-    if (declared != IMAGE_FORMAT_COUNT && declared != f.format) {
-        refuse_format(c, declared, f.format);
-        return false;
-    }
-    clock_rfc3339(clock_wall_ms(), now);
-    json_put(metadata, "size", json_u64(size));
-    json_put(metadata, "allocated_size", json_u64(blob_allocated_bytes(b)));
-    json_put(metadata, "format", json_string(image_format_text(f.format)));
-    json_put(metadata, "virtual_size", json_u64(f.virtual_size));
-    if (f.archive != NULL)
-        json_put(metadata, "archive", json_string(f.archive));
-    json_put(metadata, "added", json_string(now));
-    json_put(metadata, "node", json_node_id(&c->daemon->node->key.id));
-    return true;
+    return e == ERR_OK;
 }
 
 /* Add the blob to the catalogue. Takes over the caller's reference to `metadata`. */
@@ -396,7 +354,7 @@ static bool is_json_sent_as_form(const struct call *c, struct blob *b)
         size == 0 || size > c->config->http_max_json_bytes)
         return false;
     text = malloc(size);
-    if (text != NULL && read_bytes(b, 0, text, size) == ERR_OK)
+    if (text != NULL && image_read_blob(b, 0, text, size) == ERR_OK)
         doc = json_loadb(text, size, 0, NULL);
     is_request = json_object_get(doc, "hash") != NULL ||
                  json_object_get(doc, "version") != NULL;
@@ -444,7 +402,7 @@ static void on_hash_opened(struct call *c)
                       "the file must be complete on this node");
     } else if (image_read_format(c, &declared) && json_in_open(&in, c)) {
         /* json_arrived() has already validated the body. */
-        metadata = metadata_of_body(&in);
+        metadata = image_metadata_of_body(&in);
         json_decref(in.root);
         take_blob(file);
         put_blob(c, b, declared, metadata);
@@ -494,7 +452,7 @@ static void json_arrived(struct call *c)
     else if (is_hash && hash_parse(hash_text, &hash) != ERR_OK)
         json_in_refuse(&in, "hash", "the value must be a hash");
     else if (is_hash)
-        json_decref(metadata_of_body(&in));
+        json_decref(image_metadata_of_body(&in));
     else
         snprintf(version, sizeof version, "%s", version_text);
     if (!json_in_end(&in))

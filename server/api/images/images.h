@@ -12,6 +12,8 @@
 #include "server/http/call.h"
 #include "store/store.h"
 
+struct json_in;
+
 /* A job about one image, identified by its name and a word: a version, a channel or
  * "latest". */
 struct image_job {
@@ -57,3 +59,10 @@ bool image_read_format(struct call *c, enum image_format *out);
 /* [http] Validate a name, version or channel. Returns false if an error response has already
  * been sent. */
 bool image_check_name(struct call *c, const char *pointer, const char *text);
+
+/* [http] Read the fields os, arch, description and labels as a patch for catalogue_put(). Returns
+ * a new reference. */
+json_t *image_metadata_of_body(struct json_in *in);
+/* [http] Read the field `replicas` of a placement. Returns true if it is "auto"; `*out` is then
+ * unchanged. */
+bool image_read_replicas(struct json_in *in, size_t *out);

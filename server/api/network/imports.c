@@ -15,7 +15,7 @@
 #include "server/import/import_request.h"
 #include "server/origin/origin.h"
 
-struct import_job {
+struct import_start_job {
     struct http_job job;
     char *request; /* see import_request.h */
     struct transfer_request options;
@@ -29,7 +29,7 @@ struct import_job {
 
 static void on_started(enum err e, uint64_t id, void *arg)
 {
-    struct import_job *start = arg;
+    struct import_start_job *start = arg;
     struct transfer_info *info = NULL;
 
     if (e == ERR_OK && job_is_open(&start->job)) {
@@ -46,7 +46,7 @@ static void on_started(enum err e, uint64_t id, void *arg)
 
 static void start_run(void *arg)
 {
-    struct import_job *start = arg;
+    struct import_start_job *start = arg;
 
     if (start->deadline_ms != 0)
         start->options.deadline_ms = clock_wall_ms() + start->deadline_ms;
@@ -56,7 +56,7 @@ static void start_run(void *arg)
 
 static void start_release(void *arg)
 {
-    struct import_job *start = arg;
+    struct import_start_job *start = arg;
 
     free(start->request);
     json_decref(start->transfer);
@@ -68,7 +68,8 @@ static struct decision decide(const struct call *c, bool is_listed_host)
 {
     return caller_decide_object(
         &c->caller, ACL_READ,
-        &(struct acl_object){.kind = ACL_URL, .is_listed_host = is_listed_host});
+        &(struct acl_object){.kind = ACL_URL,
+                             .is_listed_host = is_listed_host});
 }
 
 /* A download checks the policy again for each address and each redirect. `out` may be
@@ -84,7 +85,8 @@ static void check_url(struct json_in *in, const char *field, const char *url,
         atomic_fetch_add(&api_stats(in->call->api)->refused, 1);
         reply_problem(in->call, PROBLEM_IMPORT_REFUSED, "%s", em.text);
     } else if (e != ERR_OK) {
-        json_in_refuse(in, field, "%s", *em.text != '\0' ? em.text : err_text(e));
+        json_in_refuse(in, field, "%s",
+                       *em.text != '\0' ? em.text : err_text(e));
     }
 }
 
@@ -119,9 +121,10 @@ static json_t *read_request(struct json_in *in, bool unpacks,
         json_in_refuse(in, "url", "the request must have a URL");
     check_url(in, "url", url, &policy, parts);
     if (!in->failed && strlen(parts->redacted) >= STORE_IMPORT_URL_SIZE)
-        json_in_refuse(in, "url",
-                       "the URL must be shorter than %d bytes without its query",
-                       STORE_IMPORT_URL_SIZE);
+        json_in_refuse(
+            in, "url",
+            "the URL must be shorter than %d bytes without its query",
+            STORE_IMPORT_URL_SIZE);
     if (checksum != NULL)
         check_checksum(in, checksum, &policy);
     if (convert != NULL && strcmp(convert, "raw") != 0)
@@ -143,7 +146,7 @@ static json_t *read_request(struct json_in *in, bool unpacks,
 
 static void start_answered(struct call *c)
 {
-    struct import_job *start = c->job;
+    struct import_start_job *start = c->job;
     char location[96];
 
     snprintf(location, sizeof location, "/api/v1/transfers/%s",
@@ -156,12 +159,12 @@ static void start_answered(struct call *c)
 
 /* Adds the fields of one route to the request, which it takes over and returns. */
 typedef json_t *read_more_fn(struct json_in *in, json_t *request,
-                             const char *file, struct import_job *start);
+                             const char *file, struct import_start_job *start);
 
 static void start_import(struct call *c, bool unpacks, read_more_fn *read_more)
 {
     struct decision d = decide(c, true);
-    struct import_job *start;
+    struct import_start_job *start;
     struct origin_url parts;
     struct json_in in;
     json_t *request;
@@ -223,7 +226,7 @@ static json_t *name_of_result(const char *file, const json_t *request)
 }
 
 static json_t *read_file(struct json_in *in, json_t *request, const char *file,
-                         struct import_job *start)
+                         struct import_start_job *start)
 {
     const char *name = json_in_text(in, "name");
     const char *tag = json_in_text(in, "tag");
@@ -238,7 +241,8 @@ static json_t *read_file(struct json_in *in, json_t *request, const char *file,
         request = json_put(request, "tag", json_string(tag));
     }
     return json_put(request, "name",
-                    name != NULL ? json_string(name) : name_of_result(file, request));
+                    name != NULL ? json_string(name)
+                                 : name_of_result(file, request));
 }
 
 void handle_import(struct call *c)
@@ -249,21 +253,22 @@ void handle_import(struct call *c)
 /* ---- http: an image ---------------------------------------------------------*/
 
 static json_t *read_image(struct json_in *in, json_t *request, const char *file,
-                          struct import_job *start)
+                          struct import_start_job *start)
 {
     const char *format = json_in_text(in, "format");
     json_t *replicas = json_object_get(in->root, "replicas");
     size_t count;
 
     if (format != NULL && image_format_parse(format) == IMAGE_FORMAT_COUNT)
-        json_in_refuse(in, "format", "the value must be raw, qcow2, vmdk, vhdx or iso");
+        json_in_refuse(in, "format",
+                       "the value must be raw, qcow2, vmdk, vhdx or iso");
     if (replicas != NULL)
-        image_read_replicas(in, &count);
-    return json_merge(
-        request, json_pack("{s:s, s:s, s:s*, s:o, s:O*}", "image", in->call->args[0],
-                           "version", in->call->args[1], "format", format,
-                           "metadata", image_metadata_of_body(in), "replicas",
-                           replicas));
+        (void)image_read_replicas(in, &count);
+    return json_merge(request, json_pack("{s:s, s:s, s:s*, s:o, s:O*}", "image",
+                                         in->call->args[0], "version",
+                                         in->call->args[1], "format", format,
+                                         "metadata", image_metadata_of_body(in),
+                                         "replicas", replicas));
 }
 
 void handle_image_import(struct call *c)

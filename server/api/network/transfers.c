@@ -573,6 +573,19 @@ static void read_base(struct json_in *in, const char *hash,
     out->request.base = &out->base;
 }
 
+void read_transfer_options(struct json_in *in, struct transfer_request *out,
+                           uint64_t *deadline_ms)
+{
+    double deadline_s = 0;
+
+    out->has_priority = true;
+    out->priority = PRIORITY_NORMAL;
+    read_priority(in, json_in_text(in, "priority"), &out->priority);
+    json_in_integer(in, "max_bps", 0, BUCKET_MAX_RATE, &out->max_bps);
+    json_in_number(in, "deadline_s", 0.001, 366.0 * 86400, &deadline_s);
+    *deadline_ms = (uint64_t)(deadline_s * 1000);
+}
+
 static void read_start(struct json_in *in, struct transfer_start_job *out)
 {
     struct transfer_request *rq = &out->request;
@@ -581,13 +594,9 @@ static void read_start(struct json_in *in, struct transfer_start_job *out)
     json_t *peers = json_in_array(in, "peers");
     const char *format = json_in_text(in, "format");
     const char *base = json_in_text(in, "base");
-    double deadline_s = 0;
 
-    read_priority(in, json_in_text(in, "priority"), &rq->priority);
+    read_transfer_options(in, rq, &out->deadline_ms);
     read_keep(in, json_in_text(in, "keep"), &rq->keep);
-    json_in_integer(in, "max_bps", 0, BUCKET_MAX_RATE, &rq->max_bps);
-    json_in_number(in, "deadline_s", 0.001, 366.0 * 86400, &deadline_s);
-    out->deadline_ms = (uint64_t)(deadline_s * 1000);
     read_ranges(in, json_in_array(in, "ranges"), out);
     read_tag(in, json_in_text(in, "tag"), out);
     if (in->failed)
@@ -623,8 +632,6 @@ void handle_transfer_start(struct call *c)
     }
     start->request.sources = start->sources;
     start->request.first = start->first;
-    start->request.has_priority = true;
-    start->request.priority = PRIORITY_NORMAL;
     if (!json_in_open(&in, c))
         return;
     read_start(&in, start);

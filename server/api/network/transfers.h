@@ -8,6 +8,8 @@
 #include "server/http/call.h"
 #include "transfers/transfer.h"
 
+struct json_in;
+
 /* A transfer as openapi/openapi.yaml describes it; `tag` is daemon_transfer_tag().
  * Returns a new reference, or NULL if memory ran out. */
 json_t *json_transfer(const struct transfer_info *t, const char *tag);
@@ -17,3 +19,8 @@ void handle_uploads(struct call *c);
 
 /* Read the transfer id from the request path. False: an error was replied. */
 bool read_transfer_id(struct call *c, uint64_t *out);
+
+/* Read the fields `priority`, `max_bps` and `deadline_s`. `*deadline_ms` is relative to the
+ * start of the transfer, or 0. */
+void read_transfer_options(struct json_in *in, struct transfer_request *out,
+                           uint64_t *deadline_ms);

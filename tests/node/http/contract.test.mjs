@@ -912,6 +912,20 @@ test('clusters and access', async () => {
   await good(204, 'leaveCluster', path);
 });
 
+test('imports', async () => {
+  // The node refuses its own address, so this import sends no request.
+  const url = node.url('/file').replace('127.0.0.1', 'localhost');
+  const path = '/api/v1/imports';
+  await expect(202, 'importFile', path, { json: { url, tag: 'imported', priority: 'low' } });
+  await refused(403, 'import_refused', 'importFile', path, { json: { url: node.url('/file') } });
+  for (const json of [{ url: null }, { url: 'file' }, { url: 'ftp://localhost/file' },
+    { url: url + 'x'.repeat(1024) }, { checksum: 'md5:00' }, { checksum: 'ftp://localhost/SUMS' },
+    { unpack: 'yes' }, { convert: 'vdi' }, { convert: 'raw', unpack: false }, { name: 'a/b' },
+    { max_bps: -1 }, { replicas: 1 }]) {
+    await refused(400, 'invalid_request', 'importFile', path, { json: { url, ...json } });
+  }
+});
+
 test('every operation was called with good and with bad input', () => {
   // Others are called by contract_docs, contract_images and blobs/collections.test.mjs.
   assert.deepEqual(contract.missing((tags) =>

@@ -171,6 +171,18 @@ test('images: the drain of a member', async () => {
   }
 });
 
+test('images: import', async () => {
+  // The node refuses its own address, so this import sends no request.
+  const url = node.url('/disk.raw').replace('127.0.0.1', 'localhost');
+  const path = `${IMAGES}/debian/13/import`;
+  await expect(202, 'importImage', path, { json: { url, replicas: 'auto', os: 'linux' } });
+  await refused(409, 'image_word_taken', 'importImage', `${IMAGES}/debian/latest/import`, { json: { url } });
+  await refused(400, 'invalid_request', 'importImage', `${IMAGES}/a%20b/1/import`, { json: { url } });
+  for (const json of [{ replicas: 0 }, { format: 'exe' }, { labels: 1 }, { tag: 'a' }]) {
+    await refused(400, 'invalid_request', 'importImage', path, { json: { url, ...json } });
+  }
+});
+
 test('every operation was called with good and with bad input', () => {
   assert.deepEqual(contract.missing((tags) => tags.includes('images')), { good: [], bad: [] });
 });

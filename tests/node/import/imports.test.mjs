@@ -1,0 +1,208 @@
+// An import on one node: the client, the transfer, restarts and repetitions.
+
+import assert from 'node:assert/strict';
+import { rmSync, utimesSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { after, before, test } from 'node:test';
+
+import { code, firn, start } from '../lib/cli.mjs';
+import { noise } from '../lib/content.mjs';
+import { Contract } from '../lib/contract.mjs';
+import { Firnd } from '../lib/firnd.mjs';
+import {
+  LISTED, noNginx, startImport, startNginx, sum, untilClean, untilEnded, untilTransfer, xz,
+} from '../lib/imports.mjs';
+import { Scope } from '../lib/scope.mjs';
+import { onTerminal } from '../lib/terminal.mjs';
+import { until } from '../lib/wait.mjs';
+
+const options = { skip: noNginx };
+const scope = new Scope();
+const contract = new Contract();
+const disk = Buffer.concat([noise(100_000), Buffer.alloc(1 << 20)]);
+let nginx, node, packed;
+
+const run = (args, at = node) => firn(args, { url: at.url('') });
+const untilDownloading = (at, { id }) =>
+  untilTransfer(at, id, 'bytes arrive', (transfer) => transfer.bytes_done > 0);
+const imports = async (at, result) => Number(new RegExp(
+  `^firn_imports_total\\{result="${result}"\\} (\\d+)$`, 'm').exec((await at.call('GET', '/metrics')).body)[1]);
+
+before(async () => {
+  if (noNginx) return;
+  [nginx, node] = await Promise.all([startNginx(scope), Firnd.start(scope, { args: [LISTED] })]);
+  packed = xz(disk);
+});
+after(() => scope.close());
+
+test('images add publishes a URL with its origin, and a repetition needs no origin', options, async () => {
+  const url = nginx.put('debian.raw.xz', packed);
+  const checksum = sum(packed, 'sha512');
+  const sums = nginx.put('SHA512SUMS', `${checksum.slice(7)}  debian.raw.xz\n`);
+  const args = ['images', 'add', 'debian:13', url, '--checksum', sums, '--copies', '3', '--os', 'linux'];
+  const added = await run(args);
+  assert.deepEqual([added.code, added.out], [code.ok, 'debian:13\n'], added.err);
+  assert.doesNotMatch(added.err, /Warning/);
+  assert.ok(disk.equals(await node.api('GET', '/images/debian/13/disk')));
+  assert.equal((await node.api('GET', '/images/debian/13/placement')).replicas, 3);
+
+  const image = await node.api('GET', '/images/debian/13');
+  contract.checkData('Image', image);
+  assert.equal(image.os, 'linux');
+  assert.match(image.origin.etag, /^".+"$/);
+  const shown = (await run(['images', 'show', 'debian:13'])).out;
+  assert.ok(shown.includes(`origin\t${url}\netag\t${image.origin.etag}\nchecksum\t${checksum}\n`), shown);
+
+  for (const name of ['debian.raw.xz', 'SHA512SUMS']) rmSync(join(nginx.root, name));
+  for (const again of [args, args.slice(0, 4), args.with(5, checksum)]) {
+    const { code: status, out, err } = await run(again);
+    assert.deepEqual([status, out], [code.ok, 'debian:13\n'], err);
+  }
+  const other = await run(args.with(5, sum('other', 'sha512')));
+  assert.equal(other.code, code.failed);
+  assert.match(other.err, /debian:13 already exists with different content/);
+  assert.equal((await nginx.responses('debian.raw.xz')).length, 1);
+  assert.deepEqual((await node.api('GET', '/images/debian/13')).origin, image.origin);
+  await untilClean(node);
+});
+
+test('a wrong checksum or format publishes nothing, and is counted', options, async () => {
+  const url = nginx.put('bad.qcow2', disk);
+  const failed = await imports(node, 'failed');
+  const wrong = await run(['images', 'add', 'bad:1', url, '--checksum', sum('other')]);
+  assert.equal(wrong.code, code.mismatch, wrong.err);
+  assert.match(wrong.err, /checksum/);
+  const format = await run(['images', 'add', 'bad:1', url]);
+  assert.match(format.err, /the format was given as qcow2/);
+  assert.equal((await node.call('GET', '/api/v1/images/bad/1')).status, 404);
+  assert.equal(await imports(node, 'failed'), failed + 2);
+  await untilClean(node);
+});
+
+test('a version is compared by content if a query may have selected it', options, async () => {
+  const url = nginx.put('query.raw', noise(1000));
+  const add = (query) => run(['images', 'add', 'query:1', url + query]);
+  assert.equal((await add('?v=1')).code, code.ok);
+  nginx.put('query.raw', noise(1001));
+  assert.equal((await add('?v=1')).code, code.ok);
+  for (const query of ['?v=2', '']) assert.match((await add(query)).err, /different content/);
+});
+
+test('options choose unpacking and replicas, and some need a URL', options, async () => {
+  const url = nginx.put('kept.raw.xz', packed);
+  const kept = await run(['images', 'add', 'kept:1', url, '--no-unpack', '--copies', 'auto']);
+  assert.match(kept.err, /is compressed/);
+  assert.equal((await node.api('GET', '/images/kept/1')).size, packed.length);
+  assert.equal((await node.api('GET', '/images/kept/1/placement')).replicas, 'auto');
+
+  const file = join(nginx.root, 'kept.raw.xz');
+  assert.equal((await run(['images', 'add', 'local:1', file, '--copies', 'all'])).code, code.ok);
+  assert.equal((await node.api('GET', '/images/local/1/placement')).replicas, 'all');
+  for (const args of [['images', 'add', 'x:1', file, '--checksum', sum(packed)],
+    ['images', 'add', 'x:1', url, '--copies', '0'], ['images', 'add', 'x:1', url, '--convert', 'vdi'],
+    ['images', 'add', 'x:1', url, '--unpack', '--no-unpack'], ['add', file, '--detach'],
+    ['add', url, '--convert', 'vdi']])
+    assert.equal((await run(args)).code, code.usage, args.join(' '));
+});
+
+test('firn add stores a URL as a named file, and asks the origin only for changes', options, async () => {
+  const notes = noise(1000);
+  const file = xz(notes);
+  const url = nginx.put('notes.txt.xz', file);
+  const add = async (args) => {
+    const { code: status, out, err } = await run(args);
+    assert.equal(status, code.ok, err);
+    assert.equal(out.slice(64), `  ${url}\n`);
+    return out.slice(0, 64);
+  };
+  const hash = await add(['add', url]);
+  assert.ok(file.equals(await node.getBytes(hash)));
+  assert.equal(await add(['add', url, '--tag', 'notes']), hash);
+  assert.equal((await node.api('GET', '/tags/notes')).hash, hash);
+
+  const checked = ['add', url, '--unpack', '--checksum', sum(file)];
+  const unpacked = await add(checked);
+  assert.ok(notes.equals(await node.getBytes(unpacked)));
+  assert.equal((await node.api('GET', '/resolve?what=notes.txt')).matches[0].hash, unpacked);
+  assert.equal(await add(checked), unpacked);
+  assert.deepEqual((await nginx.responses('notes.txt.xz')).map((r) => r.status), [200, 304, 200]);
+
+  await node.api('DELETE', `/blobs/${hash}?force=true`);
+  assert.equal(await add(['add', url]), hash);
+  nginx.put('notes.txt.xz', 'changed');
+  utimesSync(join(nginx.root, 'notes.txt.xz'), 1, 1);
+  assert.equal(String(await node.getBytes(await add(['add', url]))), 'changed');
+});
+
+test('an import is listed, limited, paused, queued and cancelled as a transfer', options, async (t) => {
+  const own = await Firnd.start(t, { args: [LISTED, '--transfers.max_concurrent=1'] });
+  const bytes = noise(8_000_000);
+  const url = nginx.put('large', bytes);
+  const args = ['add', url, '--detach', '--max-rate', '20KB/s', '--priority', 'high'];
+  const first = { id: (await run(args, own)).out.trim() };
+  const running = await untilDownloading(own, first);
+  contract.checkData('Transfer', running);
+  assert.deepEqual([running.size, running.priority, running.max_bps, running.name, running.import.phase],
+    [bytes.length, 'high', 20_000, 'large', 'downloading']);
+  const listed = await onTerminal([process.env.FIRN, 'transfers'],
+    { columns: 160, env: { FIRN_URL: own.url('') } });
+  assert.match(listed.screen, /downloading .*\/large/);
+
+  const second = { id: (await run(['images', 'add', 'large:1', url, '--no-unpack', '--detach',
+    '--max-rate', '20KB/s', '--priority', 'low', '--checksum', sum(bytes)], own)).out.trim() };
+  assert.equal((await own.api('GET', `/transfers/${second.id}`)).position, 1);
+  assert.equal((await own.api('PATCH', `/transfers/${first.id}`, { json: { state: 'paused' } })).state, 'paused');
+  await untilDownloading(own, second);
+  await own.api('DELETE', `/transfers/${second.id}`);
+
+  // The same request resumes the import, here without a limit.
+  const done = await run(['add', url, '--json'], own);
+  assert.equal(done.code, code.ok, done.err);
+  const transfer = JSON.parse(done.out);
+  assert.deepEqual([transfer.id, transfer.import.checksum], [first.id, sum(bytes)]);
+  assert.ok(bytes.equals(await own.getBytes(transfer.hash)));
+  assert.equal((await nginx.responses('large')).filter((r) => r.status === 206).length, 1);
+  assert.equal((await own.call('GET', '/api/v1/images/large/1')).status, 404);
+  assert.deepEqual([await imports(own, 'completed'), await imports(own, 'cancelled')], [1, 1]);
+  await untilClean(own);
+});
+
+test('the node finishes an import without its client, after a stop and after kill -9', options, async (t) => {
+  const own = await Firnd.start(t, { args: [LISTED, '--p2p.enabled=false'] });
+  const bytes = noise(20_000_000);
+  nginx.put('resumed.raw', bytes);
+  for (const [version, end] of [['1', () => own.stop()], ['2', () => own.kill9()]]) {
+    const client = start(['images', 'add', `resumed:${version}`,
+      nginx.url(`slow/resumed.raw?v=${version}`)], { url: own.url('') });
+    const { id } = await until('bytes arrive', async () => (await own.api('GET', '/transfers')).items
+      .find((one) => one.state === 'running' && one.bytes_done > 0));
+    client.kill('SIGINT');
+    const { code: status, err } = await client.done;
+    assert.equal(status, code.cancelled);
+    assert.ok(err.includes(`firn cancel ${id}`), err);
+    await end();
+    writeFileSync(join(own.dir, 'imports', '99.spool'), 'left by a crash');
+    await own.restart();
+    const ended = await untilEnded(own, { id });
+    assert.equal(ended.state, 'completed', ended.error?.detail);
+    assert.equal((await own.api('GET', `/images/resumed/${version}`)).origin.checksum, sum(bytes));
+    await untilClean(own);
+  }
+});
+
+test('an import whose request is lost fails with a reason', options, async (t) => {
+  const own = await Firnd.start(t, { args: [LISTED] });
+  const lost = await startImport(own, undefined, { url: nginx.put('lost', noise(8_000_000)), max_bps: 1000 });
+  await own.stop();
+  rmSync(join(own.dir, 'imports'), { recursive: true });
+  await own.restart();
+  assert.match((await untilEnded(own, lost)).error.detail, /start the import again/);
+});
+
+test('concurrent imports on one node share a download', options, async () => {
+  const json = { url: nginx.put('twice.xz', xz(noise(1000))) };
+  json.checksum = sum(Buffer.from(await (await fetch(json.url)).arrayBuffer()));
+  const started = await Promise.all(['a', 'b', 'c'].map((v) => startImport(node, `twice/${v}`, json)));
+  for (const one of started) assert.equal((await untilEnded(node, one)).state, 'completed');
+  assert.equal((await nginx.responses('twice.xz')).length, 2);
+});
