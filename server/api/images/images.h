@@ -43,9 +43,9 @@ catalogue_done_fn image_channel_set;
 /* [loop] The name of a node, or "" if it is unknown. */
 const char *image_node_name(const struct node *n, const struct node_id *id);
 /* [loop] Append the nodes on which VMs use the image to the array `users`, as json_push() does. The
- * caller must first call survey_nodes(). */
+ * caller must first call survey_nodes(). For `is_cautious`, see struct image_user. */
 json_t *image_push_users(json_t *users, const struct http_job *job,
-                         const struct image *im);
+                         const struct image *im, bool is_cautious);
 /* [http] Reply with the error of a failed job about an image. */
 void image_reply_err(struct call *c, const struct http_job *job);
 
@@ -56,6 +56,14 @@ call_fn image_changed;
 /* [http] Read the query parameter "format". If it is absent, `*out` is IMAGE_FORMAT_COUNT.
  * Returns false if an error response has already been sent. */
 bool image_read_format(struct call *c, enum image_format *out);
+/* [http] The steps of a PUT of a file, for resumable uploads. c->args has the name and the
+ * version. image_check_query() returns false after replying that a parameter is invalid.
+ * image_check_first_bytes() is for `begun` of struct upload_job. image_put_stored() adds the
+ * blob that the caller has uploaded, and replies. */
+bool image_check_query(struct call *c);
+void image_check_first_bytes(struct call *c, const char *bytes, size_t len);
+void image_put_stored(struct call *c, const struct hash *h);
+
 /* [http] Validate a name, version or channel. Returns false if an error response has already
  * been sent. */
 bool image_check_name(struct call *c, const char *pointer, const char *text);

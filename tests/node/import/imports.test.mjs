@@ -200,9 +200,9 @@ test('an import whose request is lost fails with a reason', options, async (t) =
 });
 
 test('concurrent imports on one node share a download', options, async () => {
-  const json = { url: nginx.put('twice.xz', xz(noise(1000))) };
-  json.checksum = sum(Buffer.from(await (await fetch(json.url)).arrayBuffer()));
+  const file = xz('imported twice');
+  const json = { url: nginx.put('twice.xz', file), checksum: sum(file) };
   const started = await Promise.all(['a', 'b', 'c'].map((v) => startImport(node, `twice/${v}`, json)));
   for (const one of started) assert.equal((await untilEnded(node, one)).state, 'completed');
-  assert.equal((await nginx.responses('twice.xz')).length, 2);
+  assert.equal((await nginx.responses('twice.xz')).length, 1);
 });
