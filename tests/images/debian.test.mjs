@@ -30,7 +30,7 @@ const OVERLAYS = {
 async function startSite(t, count) {
   const services = [];
   for (const ns of await createLan(t, 1 + count)) {
-    const args = [`--nbd.listen=unix:${join(tempDir(t), 'nbd.sock')}`];
+    const args = [`--nbd.listen=unix:${join(tempDir(t, '/tmp'), 'nbd.sock')}`];
     services.push({ ns, ...await startService(t, { ns, cluster: 'boot', args }) });
   }
   for (const { node } of services.slice(1)) {

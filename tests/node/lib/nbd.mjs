@@ -20,7 +20,7 @@ const string = (text) => Buffer.concat([pack([4, text.length]), Buffer.from(text
 
 /** Like Firnd.start(). The node has `socket`, and `nbd(name)` returns the URL of an export. */
 export async function startWithNbd(scope, { args = [], ...options } = {}) {
-  const socket = join(tempDir(scope), 'nbd.sock');
+  const socket = join(tempDir(scope, '/tmp'), 'nbd.sock');
   const node = await Firnd.start(scope, { ...options, args: [`--nbd.listen=unix:${socket}`, ...args] });
   return Object.assign(node, { socket, nbd: (name) => `nbd+unix:///${name}?socket=${socket}` });
 }
