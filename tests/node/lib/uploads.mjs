@@ -34,7 +34,10 @@ export async function cuttingProxy(t, node, cuts = []) {
   const proxy = { sent: 0, cuts, isDown: false };
   const sockets = new Set();
   const server = createServer((client) => {
-    if (proxy.isDown) return void client.destroy();
+    if (proxy.isDown) {
+      client.destroy();
+      return;
+    }
     const upstream = connect(new URL(node.url('')).port, '127.0.0.1');
     let isCut = false;
     for (const [socket, other] of [[client, upstream], [upstream, client]]) {
@@ -57,6 +60,7 @@ export async function cuttingProxy(t, node, cuts = []) {
     for (const event of ['drain', 'close']) upstream.on(event, () => isCut || client.resume());
   }).listen(0, '127.0.0.1');
   await once(server, 'listening');
+  // Open uploads would delay the node's shutdown.
   proxy.close = () => sockets.forEach((socket) => socket.destroy());
   t.after(() => {
     server.close();

@@ -123,6 +123,7 @@ test('firn add resumes in a later run, unless the file has changed', async (t) =
   await interrupt();
   writeFileSync(path, 'changed', { flag: 'r+' });
   assert.ok(await finish() > DATA);
+  proxy.close();
 });
 
 async function startPair(t, otherProgram) {

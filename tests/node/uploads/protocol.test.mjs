@@ -7,6 +7,7 @@ import { test } from 'node:test';
 
 import { Contract } from '../lib/contract.mjs';
 import { Firnd } from '../lib/firnd.mjs';
+import { setPassword } from '../lib/login.mjs';
 import { answers, Raw } from '../lib/raw.mjs';
 import { fileOf } from '../lib/stored.mjs';
 import { BUFFERED, untilWritten, uploadFiles } from '../lib/uploads.mjs';
@@ -61,8 +62,16 @@ async function assertStored(node, tus, path, bytes) {
   return result;
 }
 
-const newToken = async (node, name, ...scopes) =>
-  (await node.api('POST', '/tokens', { json: { name, scopes } })).token;
+/** Returns a token for each scope, named like it. Afterwards, the node requires a login. */
+async function requireTokens(node, ...scopes) {
+  const tokens = [];
+  for (const scope of scopes) {
+    const json = { name: scope.replace(':', '-'), scopes: [scope] };
+    tokens.push((await node.api('POST', '/tokens', { json })).token);
+  }
+  await setPassword(node);
+  return tokens;
+}
 
 test('an upload in parts has the name, tag and holes of a plain one', async (t) => {
   const node = await Firnd.start(t);
@@ -144,6 +153,7 @@ test('a new request takes over from a connection that is still open', async (t) 
   assert.ok(offset >= 5 * MiB - BUFFERED && offset <= 5 * MiB, `${offset}`);
   await raw.send(Buffer.alloc(1000, 1));
   await until('the old request is refused', () => raw.text.startsWith('HTTP/1.1 409'));
+  raw.close();
   await tus.patch(204, path, offset, bytes.subarray(offset));
   await assertStored(node, tus, path, bytes);
 });
@@ -242,10 +252,9 @@ test('an image gets the checks and the metadata of a plain upload', async (t) =>
 
 test('only the creator continues an upload, and an administrator may delete it', async (t) => {
   const node = await Firnd.start(t);
-  const [own, other, images] = [await newToken(node, 'own', 'blobs:write'),
-    await newToken(node, 'other', 'operator'), await newToken(node, 'images', 'images:write')];
+  const [own, other, images, root] = await requireTokens(node, 'blobs:write', 'operator', 'images:write', 'admin');
   const path = await client(node, '', own).create(2);
-  const [stranger, admin] = [client(node, '', other), client(node)];
+  const [stranger, admin] = [client(node, '', other), client(node, '', root)];
   for (const tus of [stranger, admin]) {
     assert.equal((await tus.head(path)).status, 404);
     await tus.patch(404, path, 0, 'xx');
@@ -253,7 +262,7 @@ test('only the creator continues an upload, and an administrator may delete it',
   await stranger.get(path, 404);
   await stranger.delete(path, 404);
   assert.deepEqual(await stranger.list(), []);
-  assert.deepEqual((await admin.list()).map((u) => [u.creator, u.own]), [['token own', false]]);
+  assert.deepEqual((await admin.list()).map((u) => [u.creator, u.own]), [['token blobs-write', false]]);
   await admin.delete(path);
 
   await client(node, '', images).list(403);
@@ -277,7 +286,8 @@ test('uploads are limited in space and number', async (t) => {
 
   await Promise.all(Array.from({ length: 64 }, () => tus.create(1)));
   assert.equal((await tus.post(409, 1)).body.code, 'too_many_uploads');
-  await client(node, '', await newToken(node, 'other', 'blobs:write')).create(1);
+  const [other] = await requireTokens(node, 'blobs:write');
+  await client(node, '', other).create(1);
 });
 
 test('an abandoned upload expires', async (t) => {
@@ -291,7 +301,6 @@ test('an abandoned upload expires', async (t) => {
 
 test('a PUT of a stored hash is answered before its body, if the caller may read it', async (t) => {
   const node = await Firnd.start(t);
-  const writer = await newToken(node, 'writer', 'blobs:write');
   /** Returns the first response. After "100 Continue", `body` is sent for the second one. */
   async function put(target, body, token) {
     const raw = await Raw.open(node.http);
@@ -312,10 +321,13 @@ test('a PUT of a stored hash is answered before its body, if the caller may read
     const [blob] = (await node.blobs({ tag: 't' })).items;
     assert.deepEqual([blob.hash, blob.names], [hash, ['n']]);
     assert.deepEqual(await put(hash, bytes.subarray(1)), [true, 422]);
-    assert.deepEqual(await put(hash, randomBytes(size), writer), [true, 422]);
     await node.remove(hash, { force: true });
     assert.deepEqual(await put(hash, bytes), [true, 201]);
   }
+  const { hash } = await node.addBytes('secret');
+  const [writer, operator] = await requireTokens(node, 'blobs:write', 'operator');
+  assert.deepEqual(await put(hash, Buffer.from('guess!'), writer), [true, 422]);
+  assert.deepEqual(await put(hash, Buffer.from('secret'), operator), [false, 200]);
 });
 
 test('every operation was called with good and with bad input', () => {

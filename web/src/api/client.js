@@ -36,6 +36,8 @@ function localProblem(code, detail, hint = '') {
 const noAnswer = () => localProblem('unreachable', 'The node is not responding.',
   'Check that firnd is running. This page reconnects automatically.');
 
+export const stopped = () => localProblem('cancelled', 'Stopped.');
+
 // Pages of other sites cannot send it: with the cookie alone a node changes nothing.
 const ownPage = { 'X-Firn-Page': '1' };
 
@@ -76,7 +78,7 @@ async function problemOf(response) {
  * @param {Record<string, string>} [headers]
  * @param {RequestCache} [cache]
  */
-async function send(method, path, body, headers, cache = 'default') {
+export async function send(method, path, body, headers, cache = 'default') {
   /** @type {Record<string, string>} */
   const allHeaders = { Accept: 'application/json', ...ownPage, ...headers };
   /** @type {RequestInit} */
@@ -215,10 +217,12 @@ const unreadable = () => localProblem('unreadable', 'The browser cannot read the
  * @param {string} path
  * @param {Blob} file
  * @param {(bytes: number) => void} onProgress
+ * @param {string} [method]
+ * @param {Record<string, string>} [headers]
  * @returns {{ done: Promise<{ hash: string, created: boolean, hashes?: string[] }>,
  *   abort: () => void }}
  */
-export function upload(path, file, onProgress) {
+export function upload(path, file, onProgress, method = 'POST', headers = {}) {
   const request = new XMLHttpRequest();
   const done = new Promise((resolve, reject) => {
     const parsed = () => {
@@ -235,11 +239,11 @@ export function upload(path, file, onProgress) {
     };
     request.onerror = async () =>
       reject((await isReadable(file)) ? noAnswer() : unreadable());
-    request.onabort = () => reject(localProblem('cancelled', 'Stopped.'));
+    request.onabort = () => reject(stopped());
   });
-  request.open('POST', path);
-  request.setRequestHeader('Content-Type', 'application/octet-stream');
-  for (const [name, value] of Object.entries(ownPage)) request.setRequestHeader(name, value);
+  request.open(method, path);
+  const allHeaders = { 'Content-Type': 'application/octet-stream', ...ownPage, ...headers };
+  for (const [name, value] of Object.entries(allHeaders)) request.setRequestHeader(name, value);
   request.send(file);
   return { done, abort: () => request.abort() };
 }

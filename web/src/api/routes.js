@@ -39,6 +39,7 @@ import { machinePath } from '../lib/machine.js';
  * @property {(filter?: Query) => Path<Rest.EventPoll>} events
  * @property {(filter?: Query) => Path<Page<Rest.Blob>>} blobs
  * @property {(options?: Query) => string} blobBatch
+ * @property {(options?: Query) => Path<{ items: Rest.ResumableUpload[] }>} resumableUploads
  * @property {(hash: string, options?: Query) => Path<never, null>} blob
  * @property {(hash: string, options?: Query) => Path<Share>} blobTicket
  * @property {(id: string) => Path<never, null>} share
@@ -137,6 +138,7 @@ export const routes = /** @type {Routes} */ ({
   events: (filter = {}) => `${base}/events${query(filter)}`,
   blobs: (filter = {}) => `${base}/blobs${query(filter)}`,
   blobBatch: (options = {}) => `${base}/blob-batch${query(options)}`,
+  resumableUploads: (options = {}) => `${base}/uploads${query(options)}`,
   blob: (hash, options = {}) => `${base}/blobs/${part(hash)}${query(options)}`,
   blobTicket: (hash, options = {}) =>
     `${base}/blobs/${part(hash)}/ticket${query(options)}`,

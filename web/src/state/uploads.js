@@ -2,6 +2,7 @@
 // files are sent first, then the list of them.
 import { signal } from '@preact/signals';
 import { asProblem, call, upload } from '../api/client.js';
+import { uploadFile } from '../api/resumable.js';
 import { routes } from '../api/routes.js';
 /** @import { Signal } from '@preact/signals' */
 /** @import { Problem } from '../api/client.js' */
@@ -24,6 +25,7 @@ import { routes } from '../api/routes.js';
  * @property {number} size of all files together
  * @property {'waiting' | 'running' | 'done' | 'failed' | 'cancelled'} state
  * @property {number} done bytes
+ * @property {boolean} [isInterrupted] the upload continues when the node responds again
  * @property {(() => void) | null} abort
  * @property {Problem | null} problem
  * @property {{ hash: string, created: boolean } | null} result
@@ -127,11 +129,11 @@ export async function addDropped(dropped) {
 
 // ---- sending ----------------------------------------------------------------
 
-/** @typedef {(bytes: number) => void} OnProgress */
+/** @typedef {(bytes: number, isInterrupted?: boolean) => void} OnProgress */
 
 /** @type {(u: Upload, onProgress: OnProgress) => ReturnType<typeof upload>} */
 const sendFile = (u, onProgress) =>
-  upload(routes.blobs({ name: u.name }), u.files[0].file, onProgress);
+  uploadFile({ name: u.name }, u.files[0].file, onProgress);
 
 /**
  * The order of `firn add`: a folder precedes its contents. The hash of a
@@ -192,17 +194,17 @@ function sendFolder(u, onProgress) {
     isAborted = true;
     running.forEach((stop) => stop());
   };
-  /** `size` is that of the content in `body`. @type {(path: string, body: Blob, size: number) =>
-   *   ReturnType<typeof upload>['done']} */
-  async function send(path, body, size) {
+  /** `size` is that of the content in the request. @type {(start: (count: OnProgress) =>
+   *   ReturnType<typeof upload>, size: number) => ReturnType<typeof upload>['done']} */
+  async function send(start, size) {
     let mine = 0;
-    /** @param {number} bytes */
-    const count = (bytes) => {
+    /** @type {OnProgress} */
+    const count = (bytes, isInterrupted) => {
       sent += Math.min(bytes, size) - mine;
       mine = Math.min(bytes, size);
-      onProgress(sent);
+      onProgress(sent, isInterrupted);
     };
-    const one = upload(path, body, count);
+    const one = start(count);
     running.add(one.abort);
     try {
       return await one.done;
@@ -221,8 +223,8 @@ function sendFolder(u, onProgress) {
   /** @param {UploadFile} one */
   async function sendSingle({ path, file }) {
     try {
-      const to = routes.blobs({ name: file.name, keep: 'cache' });
-      addEntry(path, (await send(to, file, file.size)).hash);
+      const query = { name: file.name, keep: 'cache' };
+      addEntry(path, (await send((count) => uploadFile(query, file, count), file.size)).hash);
     } catch (error) {
       if (asProblem(error).code !== 'unreadable') throw error;
       skipped.add(path);
@@ -231,7 +233,8 @@ function sendFolder(u, onProgress) {
   /** @param {UploadFile[]} files */
   async function sendBatch(files) {
     try {
-      const { hashes } = await send(routes.blobBatch({ keep: 'cache' }), batchBody(files),
+      const { hashes } = await send(
+        (count) => upload(routes.blobBatch({ keep: 'cache' }), batchBody(files), count),
         files.reduce((sum, { file }) => sum + file.size, 0));
       files.forEach(({ path }, i) => addEntry(path, hashes?.[i]));
     } catch (error) {
@@ -275,16 +278,16 @@ function startWaiting() {
 /** @param {Upload} u */
 async function startUpload(u) {
   const { id } = u;
-  const { done, abort } = (u.isFolder ? sendFolder : sendFile)(u, (bytes) =>
-    changeUpload(id, { done: bytes }));
+  const { done, abort } = (u.isFolder ? sendFolder : sendFile)(u, (bytes, isInterrupted) =>
+    changeUpload(id, { done: bytes, isInterrupted }));
   changeUpload(id, { state: 'running', abort });
   try {
     const result = await done;
-    changeUpload(id, { state: 'done', done: u.size, result, files: [] });
+    changeUpload(id, { state: 'done', done: u.size, result, files: [], isInterrupted: false });
   } catch (error) {
     const problem = asProblem(error);
     const state = problem.code === 'cancelled' ? 'cancelled' : 'failed';
-    changeUpload(id, { state, problem });
+    changeUpload(id, { state, problem, isInterrupted: false });
   }
   startWaiting();
 }

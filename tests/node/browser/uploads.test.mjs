@@ -1,0 +1,53 @@
+// The page resumes the upload of a large file.
+import assert from 'node:assert/strict';
+import { join } from 'node:path';
+import { test } from 'node:test';
+
+import { missing, openBrowser, openPage } from '../lib/browser.mjs';
+import { sha256, writeRandom } from '../lib/content.mjs';
+import { Firnd } from '../lib/firnd.mjs';
+import { tempDir } from '../lib/scope.mjs';
+import { fileOf } from '../lib/stored.mjs';
+import { cuttingProxy, PROXIED, untilWritten, uploadFiles } from '../lib/uploads.mjs';
+import { until } from '../lib/wait.mjs';
+
+const MiB = 1 << 20;
+
+test('an interrupted upload continues, also in a new page, and Stop deletes it', { skip: missing }, async (t) => {
+  const node = await Firnd.start(t, { args: [PROXIED] });
+  const proxy = await cuttingProxy(t, node);
+  const context = await (await openBrowser(t)).newContext();
+  const path = join(tempDir(t), 'disk.img');
+  writeRandom(path, 32 * MiB);
+  const open = () => openPage(context, `${proxy.url}/#/files`);
+  /** Adds the file, and takes the node off the network after 12 MiB more. */
+  async function interrupt(page, written) {
+    proxy.cuts.push({ at: proxy.sent + 12 * MiB, before: async () => {
+      await untilWritten(node, written);
+      proxy.isDown = true;
+      proxy.close();
+    } });
+    await page.getByLabel('Add files').setInputFiles(path);
+    await page.locator('.upload .state', { hasText: 'Reconnecting' }).waitFor();
+  }
+
+  const first = await open();
+  await interrupt(first, 11 * MiB);
+  await first.close();
+  proxy.isDown = false;
+  const page = await open();
+  await interrupt(page, 19 * MiB);
+  proxy.isDown = false;
+  await page.locator('.upload[data-state=done]').waitFor();
+  assert.ok(proxy.sent < 44 * MiB, `${proxy.sent} bytes`);
+  const [{ hash, names }] = (await node.blobs()).items;
+  assert.deepEqual(names, ['disk.img']);
+  assert.equal(await sha256(fileOf(node, hash)), await sha256(path));
+
+  proxy.cuts.push({ at: proxy.sent + MiB, before: () => new Promise(() => {}) });
+  await page.getByLabel('Add files').setInputFiles(path);
+  await until('the upload hangs', () => proxy.cuts.length === 0);
+  await page.getByRole('button', { name: 'Stop uploading disk.img' }).click();
+  await until('the upload is deleted', () => uploadFiles(node, '.data').length === 0);
+  proxy.close();
+});
