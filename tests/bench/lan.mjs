@@ -21,6 +21,9 @@ export async function createLan(scope, count) {
   for (const [i, host] of hosts.entries()) {
     const ends = [[host, host.links[0].name], [hosts.bridge, `port${i + 1}`]];
     for (const [ns, device] of ends) await tc(ns, 'qdisc', 'add', 'dev', device, ...LIMIT);
+    /** Changes the rate at which the host sends, as in "2mbit". */
+    host.setRate = (rate) => tc(host, 'qdisc', 'change', 'dev', host.links[0].name,
+      'root', 'tbf', 'rate', rate, 'burst', '16k', 'latency', '50ms');
     host.carried = async () => {
       let bytes = 0;
       for (const [ns, device] of ends) {

@@ -89,7 +89,7 @@ for (const way of Object.keys(OVERLAYS)) {
 
   test(`${way}: v2 boots on a node that has v1, for no more than its transfer costs`, async (t) => {
     const services = await startSite(t, 2);
-    const [, other, host] = services;
+    const [source, other, host] = services;
     await publish(services, 'debian:1', fileOf(1));
     for (const s of [other, host]) await s.firn('images', 'pin', 'debian:1');
     for (const s of [other, host]) await until('v1 is complete', async () => await stateOf(s, 1) === 'complete', BOOT_MS);
@@ -102,10 +102,12 @@ for (const way of Object.keys(OVERLAYS)) {
     const cost = await received(other) - otherBefore;
     await other.node.stop();
 
-    await limit(host, MB / 4);
+    // A read cancels the bulk requests. Under a speed limit, that also discards bytes that have
+    // already arrived, so this test slows the link instead.
+    await source.ns.setRate('2mbit');
     const seconds = await (await startVm(t, way, host, 2))(/login: /);
     const fetched = await received(host) - before;
-    await limit(host, 0);
+    await source.ns.setRate('200mbit');
     await complete(host);
     const mb = (bytes) => `${(bytes / MB).toFixed(2)} MB`;
     t.diagnostic(`login prompt after ${seconds} s and ${mb(fetched)}; complete after ` +

@@ -342,6 +342,20 @@ test('a token with the scope images:read is sufficient', { skip }, async (t) => 
   await assert.rejects(readFile(point.path('disk/1')), { code: 'EACCES' });
 });
 
+test('the images of another member are read through --node', { skip }, async (t) => {
+  const [entry, member] = await Promise.all([1, 2].map(() => startNode(t, { cluster: '' })));
+  await entry.api('POST', '/cluster', { json: {} });
+  const { code: invitation } = await entry.api('POST', '/cluster/invitations', { json: {} });
+  await member.api('POST', '/cluster/join', { json: { code: invitation } });
+  await until('the member is linked', () => entry.isLinkedTo(member.id));
+  const { bytes } = await addDisk(t, member);
+  const token = await firn(['token', 'new', '-q', 'vm', '--scope', 'images:read'], { url: entry.apiUrl });
+  const point = await MountPoint.create(t);
+  await point.mount(entry.url(''), ['mount', '--node', member.id], { FIRN_TOKEN: token.out.trim() });
+  assertBytes(await readFile(point.path('disk/latest')), bytes);
+  assert.equal((await dataRanges(point, 'disk/1')).length, SMALL.length);
+});
+
 test('errors name the cause and the remedy', { skip }, async (t) => {
   const fake = await startFake(t);
   const point = await MountPoint.create(t);
