@@ -22,7 +22,7 @@
 #include "cli/mount/mount_point.h"
 
 #define READ_TIMEOUT_S 600
-#define PROBE_MS 3000
+#define PROBE_MS 10000
 #define BATCH_MAX                                                              \
     64 /* requests of the kernel between two passes over the connections */
 

@@ -39,7 +39,7 @@ async function succeed(point, ...command) {
 
 /** A node whose `apiUrl` stays the same across restarts. */
 async function startNode(t, options = {}) {
-  const url = `unix:${join(tempDir(t), 'api.sock')}`;
+  const url = `unix:${join(tempDir(t, '/tmp'), 'api.sock')}`;
   const node = await Firnd.start(t, { ...options, args: [`--http.listen=127.0.0.1:0,${url}`] });
   return Object.assign(node, { apiUrl: url });
 }
@@ -140,7 +140,7 @@ test('names follow the catalogue, and an open file keeps its content', { skip },
   assert.equal((await lstat(point.path('os/stable'))).size, 3);
 
   const kept = await open(point.path('os/stable'));
-  t.after(() => kept.close());
+  t.after(() => kept.close().catch(() => {}));
   const { ino } = await kept.stat();
   await images(node, ['promote', 'os:1.10', 'stable']);
   assert.equal(await readFile(point.path('os/stable'), 'utf8'), 'ten');
@@ -256,8 +256,7 @@ for i in range(60):
 os.read(fd, 1)`, join(point.dir, 'slow/1')]);
   await until('many reads wait', () => fake.waiting >= 32);
   assert.equal(await succeed(point, 'head', '-c', '3', join(point.dir, 'fast/1')), '\x07\x07\x07');
-  await until('the mark of the closed file is removed', () =>
-    fake.marks.includes('DELETE'));
+  await until('the mark of the closed file is removed', () => fake.marks.includes('DELETE'));
   assert.equal((await readdir(point.path())).length, 3000);
 
   mount.kill('SIGTERM');
@@ -349,7 +348,8 @@ test('the images of another member are read through --node', { skip }, async (t)
   await member.api('POST', '/cluster/join', { json: { code: invitation } });
   await until('the member is linked', () => entry.isLinkedTo(member.id));
   const { bytes } = await addDisk(t, member);
-  const token = await firn(['token', 'new', '-q', 'vm', '--scope', 'images:read'], { url: entry.apiUrl });
+  const token = await firn(['token', 'new', '-q', 'vm', '--scope', 'images:read,node:read'],
+    { url: entry.apiUrl });
   const point = await MountPoint.create(t);
   await point.mount(entry.url(''), ['mount', '--node', member.id], { FIRN_TOKEN: token.out.trim() });
   assertBytes(await readFile(point.path('disk/latest')), bytes);

@@ -24,7 +24,7 @@ export class MountPoint {
   /** `dir` is the mount point inside the namespace. */
   static async create(scope) {
     const point = new MountPoint();
-    const outer = tempDir(scope);
+    const outer = tempDir(scope, '/tmp'); // other users must reach it
     chmodSync(outer, 0o755);
     point.dir = join(outer, 'the images');
     mkdirSync(point.dir);
