@@ -108,7 +108,7 @@ describe('images in use', { concurrency: 4 }, () => {
     const [used, unused] = [await addImage(a, 'base:1', 2 << 20), await addImage(a, 'other:1', 4 << 20)];
     await until('b knows the images', async () => (await b.api('GET', '/images')).items.length === 2);
     const { id } = await b.api('POST', '/transfers', { json: { hash: used.hash, keep: 'cache', max_bps: 30_000 } });
-    await until('b has a part', async () => (await b.api('GET', pathOf(used))).state === 'partial');
+    await until('b has a part', async () => (await b.api('GET', `/transfers/${id}`)).bytes_done > 0);
     await b.api('DELETE', `/transfers/${id}`);
     const handle = `${pathOf(used)}/open?hash=${used.hash}&client=test`;
     await b.api('PUT', handle);
