@@ -504,6 +504,15 @@ struct store_transfer_peer {
     char err[24], error[256]; /* "": none */
 };
 
+/* A transfer from a URL. No field contains credentials, and "" means unknown. */
+#define STORE_IMPORT_URL_SIZE 1024
+struct store_import {
+    char url[STORE_IMPORT_URL_SIZE]; /* "": the transfer is not an import */
+    char image[264];                 /* "NAME:VERSION"; "": a plain file */
+    char checksum[136], etag[256];
+    char key[HASH_TEXT_SIZE]; /* equal for imports with the same result */
+};
+
 struct store_transfer {
     uint64_t id;
     struct hash hash;
@@ -518,6 +527,7 @@ struct store_transfer {
     uint64_t wire, saved_zeros, saved_compression;
     char err[24], error[512];
     uint64_t created_ms, started_ms, ended_ms; /* wall clock; 0: not yet */
+    struct store_import import;
     struct store_transfer_peer *peers;
     size_t peers_len; /* at most STORE_TRANSFER_PEERS */
 };
