@@ -1920,16 +1920,6 @@ paths:
     parameters:
       - {$ref: "#/components/parameters/ImageName"}
       - {$ref: "#/components/parameters/ImageVersion"}
-      - name: hash
-        in: query
-        required: true
-        description: The content, as for `getImageDisk`.
-        schema: {$ref: "#/components/schemas/Hash"}
-      - name: client
-        in: query
-        required: true
-        description: Any string that tells this client from the others on the node.
-        schema: {type: string, minLength: 1, maxLength: 64}
     put:
       operationId: openImage
       security: [{token: ["images:read"]}]
@@ -1939,6 +1929,17 @@ paths:
         The image is `in_use` on this node for the next 60 seconds. Send the request before the
         first read, and repeat it every 20 seconds. Meanwhile, reads of the disk do not count as
         a use of their own.
+      parameters:
+        - name: hash
+          in: query
+          required: true
+          description: The content, as for `getImageDisk`.
+          schema: {$ref: "#/components/schemas/Hash"}
+        - name: client
+          in: query
+          required: true
+          description: Any string that tells this client from the others on the node.
+          schema: {type: string, minLength: 1, maxLength: 64}
       responses:
         "204": {$ref: "#/components/responses/Done"}
         "400": {$ref: "#/components/responses/Problem"}
@@ -1949,6 +1950,17 @@ paths:
       security: [{token: ["images:read"]}]
       tags: [images]
       summary: Report that the client has closed the disk
+      parameters:
+        - name: hash
+          in: query
+          required: true
+          description: The content, as for `getImageDisk`.
+          schema: {$ref: "#/components/schemas/Hash"}
+        - name: client
+          in: query
+          required: true
+          description: Any string that tells this client from the others on the node.
+          schema: {type: string, minLength: 1, maxLength: 64}
       responses:
         "204": {$ref: "#/components/responses/Done"}
         "400": {$ref: "#/components/responses/Problem"}
