@@ -15,12 +15,18 @@ export async function compareUploads({ dir, file, size, pairs }) {
     const copy = join(dir, 'copy');
     note('upload: one blob again and again');
 
-    const upload = async () => {
+    const upload = async (path, ...options) => {
       const seconds = await command('curl', '-sS', '--fail-with-body',
-        '-o', '/dev/null', '-T', file, firnd.url('/api/v1/blobs'));
+        '-o', '/dev/null', '-T', file, ...options, firnd.url(`/api/v1/${path}`));
       const { items } = await firnd.blobs();
       for (const { hash } of items) await firnd.remove(hash);
       return seconds;
+    };
+    const resumable = async () => {
+      const { headers } = await firnd.call('POST', '/api/v1/uploads',
+        { headers: { 'tus-resumable': '1.0.0', 'upload-length': size } });
+      return upload(headers.get('location'), '-X', 'PATCH', '-H', 'Tus-Resumable: 1.0.0',
+        '-H', 'Upload-Offset: 0', '-H', 'Content-Type: application/offset+octet-stream');
     };
     const copied = async (flush) => {
       let seconds = await command('cp', file, copy);
@@ -30,7 +36,8 @@ export async function compareUploads({ dir, file, size, pairs }) {
       return seconds;
     };
     const r = await inTurn(pairs, {
-      'curl -T': upload,
+      'curl -T': () => upload('blobs'),
+      'resumable upload': resumable,
       'cp, b3sum': () => copied(false),
       'cp, sync, b3sum': () => copied(true),
     });
@@ -40,6 +47,6 @@ export async function compareUploads({ dir, file, size, pairs }) {
     return table(`A file of ${size} bytes into the store`,
       ['', 'wall time, s', 'times Firn\'s'],
       [['`curl -T` to Firn: hashed, on disk', spread(f), '1.00'],
-        row('cp, b3sum'), row('cp, sync, b3sum')]);
+        row('resumable upload'), row('cp, b3sum'), row('cp, sync, b3sum')]);
   });
 }
