@@ -1,0 +1,151 @@
+// Who may import, what an import reveals, and whose results it accepts.
+
+import assert from 'node:assert/strict';
+import { randomUUID } from 'node:crypto';
+import { readdirSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { after, before, test } from 'node:test';
+
+import { code, firn } from '../lib/cli.mjs';
+import { noise } from '../lib/content.mjs';
+import { Firnd } from '../lib/firnd.mjs';
+import {
+  LISTED, noNginx, startImport, startNginx, sum, untilClean, untilEnded, untilTransfer,
+} from '../lib/imports.mjs';
+import { startCluster } from '../lib/kv.mjs';
+import { PASSWORD } from '../lib/login.mjs';
+import { Scope } from '../lib/scope.mjs';
+import { until } from '../lib/wait.mjs';
+
+const options = { skip: noNginx };
+const scope = new Scope();
+let nginx, alder, birch;
+
+const bearer = (token) => ({ authorization: `Bearer ${token}` });
+const newToken = async (node, scopes) =>
+  (await node.api('POST', '/tokens', { json: { name: randomUUID(), scopes } })).token;
+
+/** Require a login, and send the owner token with each call that has no other. */
+async function requireLogin(node) {
+  const owner = await until('the owner token is written', () => {
+    try {
+      return readFileSync(join(node.dir, 'owner'), 'utf8').split('\n')[1];
+    } catch {
+      return false;
+    }
+  });
+  const call = node.call.bind(node);
+  node.call = (method, path, more) =>
+    call(method, path, { ...more, headers: { ...bearer(owner), ...more?.headers } });
+  await node.api('PUT', '/users/admin', { json: { password: PASSWORD, role: 'admin' } });
+}
+
+before(async () => {
+  if (noNginx) return;
+  [nginx, [alder, birch]] = await Promise.all([startNginx(scope),
+    startCluster(scope, 2, { options: { args: [LISTED, '--log.level=debug'] } })]);
+  await Promise.all([alder, birch].map(requireLogin));
+});
+after(() => scope.close());
+
+test('each role imports only from its hosts, directly and forwarded', options, async () => {
+  const listed = nginx.put('role.raw', 'a disk');
+  // An accepted import of this name fails later, because it resolves to a protected address.
+  const unlisted = listed.replace('127.0.0.1', 'localhost');
+  const ok = undefined;
+  const rows = [
+    [['admin'], ok, ok, ok, 'import_refused'],
+    [['import', 'images:write', 'blobs:write', 'node:read'], ok, ok, ok, 'import_refused'],
+    [['operator'], ok, 'import_refused', ok, 'import_refused'],
+    [['images:write', 'blobs:write', 'node:read'], ...Array(4).fill('scope_missing')],
+    [['viewer', 'import'], ...Array(4).fill('scope_missing')],
+  ];
+  for (const [scopes, ...expected] of rows) {
+    const headers = bearer(await newToken(alder, scopes));
+    for (const route of ['/imports', '/images/role/1/import']) {
+      const codes = [];
+      for (const prefix of ['', `/nodes/${birch.id}/api/v1`]) {
+        for (const url of [listed, unlisted]) {
+          const { status, body } = await alder.call('POST', `/api/v1${prefix}${route}`, { json: { url }, headers });
+          assert.equal(status, body.code ? 403 : 202);
+          codes.push(body.code);
+        }
+      }
+      assert.deepEqual(codes, expected, `${scopes} at ${route}`);
+    }
+  }
+  const headers = bearer(await newToken(alder, ['operator']));
+  const sums = await alder.call('POST', '/api/v1/imports', { json: { url: listed, checksum: unlisted }, headers });
+  assert.equal(sums.body.code, 'import_refused');
+  const shared = await firn(['config', 'set', '--all', 'import.allowed_hosts=*'],
+    { url: alder.url(''), env: { FIRN_TOKEN: await newToken(alder, ['admin']) } });
+  assert.match(shared.err, /cannot be shared/);
+});
+
+test('a checksum alone does not give access to content', options, async () => {
+  const secret = 'a private disk';
+  const checksum = sum(secret);
+  const url = `${nginx.put('private.raw', secret)}?sig=1`;
+  await untilEnded(alder, await startImport(alder, undefined, { url, checksum, unpack: true }));
+
+  const other = nginx.put('other.raw', 'another disk');
+  for (const node of [alder, birch]) {
+    const env = { FIRN_TOKEN: await newToken(node, ['import', 'images:read', 'images:write']) };
+    const add = (...args) => firn(['images', 'add', ...args], { url: node.url(''), env });
+    const stolen = await add('stolen:1', other, '--checksum', checksum);
+    assert.equal(stolen.code, code.mismatch, stolen.err);
+    const own = await add(`own:${node.id}`, other);
+    assert.equal(own.code, code.ok, own.err);
+  }
+  const shared = await untilEnded(birch, await startImport(birch, 'shared/1', { url: other, checksum }));
+  assert.equal(shared.state, 'completed', shared.error?.detail);
+});
+
+test('credentials and queries are kept only until the import ends', options, async () => {
+  const bytes = noise(8_000_000);
+  const hide = (url) => `${url.replace('//', '//hunter2user:hunter2pass@')}?hunter2key=hunter2value`;
+  const url = hide(nginx.put('secret.raw', bytes));
+  const checksum = hide(nginx.put('SUMS', `${sum(bytes).slice(7)}  secret.raw\n`));
+  const seen = [];
+  async function collect() {
+    for (const node of [alder, birch]) {
+      for (const path of ['/transfers', '/images', '/cluster/kv', '/logs?limit=1000', '/audit',
+        '/events?since=0&wait=0', '/diag', '/diag/errors'])
+        seen.push(await node.api('GET', path));
+      seen.push(node.log);
+    }
+  }
+
+  const started = await startImport(alder, 'secret/1', { url, checksum, max_bps: 1000 });
+  await untilTransfer(alder, started.id, 'bytes arrive', (transfer) => transfer.bytes_done > 0);
+  await collect();
+  await alder.api('PATCH', `/transfers/${started.id}`, { json: { max_bps: 0 } });
+  assert.equal((await untilEnded(alder, started)).state, 'completed');
+  const env = { FIRN_TOKEN: await newToken(alder, ['admin']) };
+  for (const args of [['add', hide(nginx.url('missing'))], ['add', url], ['images', 'add', 'secret', url],
+    ['add', hide(nginx.url('x').replace('http', 'ftp'))], ['--node', birch.id, 'images', 'add', 'secret:2', url]]) {
+    const { out, err } = await firn(args, { url: alder.url(''), env });
+    seen.push(out, err);
+  }
+  await Promise.all([alder, birch].map(untilClean));
+  await collect();
+  for (const one of seen) assert.doesNotMatch(Buffer.isBuffer(one) ? String(one) : JSON.stringify(one), /hunter2/);
+
+  assert.equal((await alder.api('GET', '/images/secret/1')).origin.url, nginx.url('secret.raw'));
+  await Promise.all([alder.stop(), birch.stop()]);
+  for (const { dir } of [alder, birch]) {
+    for (const file of readdirSync(dir, { recursive: true, withFileTypes: true }).filter((f) => f.isFile()))
+      assert.ok(!readFileSync(join(file.parentPath ?? file.path, file.name)).includes('hunter2'), file.name);
+  }
+});
+
+test('the origin that a neighbour has recorded is not trusted', options, async (t) => {
+  const [neighbour, node] = await Promise.all([0, 1].map(() => Firnd.start(t, { cluster: '', args: [LISTED] })));
+  const url = nginx.put('trusted.raw', 'as the neighbour claims');
+  await untilEnded(neighbour, await startImport(neighbour, 'trusted/1', { url }));
+  await node.connect(neighbour.peer);
+  await until('the version arrives', async () => (await node.call('GET', '/api/v1/images/trusted/1')).status === 200);
+  nginx.put('trusted.raw', 'the real content');
+  const ended = await untilEnded(node, await startImport(node, 'trusted/1', { url }));
+  assert.match(ended.error.detail, /already exists with different content/);
+});
