@@ -1969,6 +1969,26 @@ paths:
     parameters:
       - {$ref: "#/components/parameters/ImageName"}
       - {$ref: "#/components/parameters/ImageVersion"}
+    get:
+      operationId: getImageImport
+      security: [{token: ["images:read"]}]
+      tags: [images]
+      summary: Show this node's latest import of a version
+      description: Unlike `getTransfer`, this operation does not need `blobs:read`.
+      parameters:
+        - name: id
+          in: query
+          description: Show this import of the version instead.
+          schema: {$ref: "#/components/schemas/TransferId"}
+      responses:
+        "200":
+          description: The transfer of the import.
+          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}}
+          content:
+            application/json: {schema: {$ref: "#/components/schemas/Transfer"}}
+        "400": {$ref: "#/components/responses/Problem"}
+        "404": {$ref: "#/components/responses/Problem"}
+        default: {$ref: "#/components/responses/Problem"}
     post:
       operationId: importImage
       security: [{token: ["images:write"]}]

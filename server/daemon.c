@@ -323,7 +323,7 @@ enum err daemon_open_services(struct daemon *d, struct errmsg *em)
     if (e == ERR_OK)
         e = imports_new(
             &(struct imports_config){d->node, d->kv, d->images, d->copies},
-            &d->imports, em);
+            &d->imports);
     if (e == ERR_OK)
         e = member_expiry_new(d->node, node_kv_consensus(d->kv), &d->expiry);
     return e;

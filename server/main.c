@@ -17,6 +17,7 @@
 #include "server/config/config.h"
 #include "server/daemon.h"
 #include "server/http/server.h"
+#include "server/import/imports.h"
 #include "server/kv/shared_settings.h"
 #include "server/node/node.h"
 #include "server/signals.h"
@@ -222,7 +223,7 @@ static enum err read_settings(struct config *c, struct options *o, int argc,
         c->has_tokens = access_has_tokens(dir) || users_exist(dir);
         e = config_check(c, em);
     }
-    return e;
+    return e == ERR_OK ? imports_check_config(c, em) : e;
 }
 
 /* If the program starts with its standard streams closed, the first files that it opens

@@ -3,12 +3,15 @@
 #include <ctype.h>
 #include <stdio.h>
 #include <string.h>
+#include <time.h>
 #include <unistd.h>
 
 #include "cli/cmd/get.h"
 #include "cli/cmd/transfers.h"
 #include "cli/util/opts.h"
 #include "cli/util/table.h"
+
+#define POLL_NS 200000000
 
 bool import_is_url(const char *arg)
 {
@@ -56,10 +59,10 @@ static enum err start(struct cli *c, const struct opts *o, const char *path,
         return ERR_INVALID;
     }
     if (json_object_update_new(
-            body, json_pack("{s:s, s:s*, s:s*, s:o*}", "url", url, "checksum",
-                            opts_value(o, "checksum"), "convert", convert,
-                            "unpack",
-                            opts_has(o, "unpack") ? json_true() : NULL)) != 0) {
+            body,
+            json_pack("{s:s, s:s*, s:s*, s:o*}", "url", url, "checksum",
+                      opts_value(o, "checksum"), "convert", convert, "unpack",
+                      opts_has(o, "unpack") ? json_true() : NULL)) != 0) {
         err_set(em, "an argument is not UTF-8 text");
         return ERR_INVALID;
     }
@@ -74,7 +77,31 @@ static enum err start(struct cli *c, const struct opts *o, const char *path,
     return e;
 }
 
-static enum err follow(struct cli *c, json_t **transfer, struct errmsg *em)
+/* For a login that may not read transfers. `route` is that of an image's import. */
+static enum err poll_import(struct cli *c, const char *route, const char *id,
+                            json_t **last, struct errmsg *em)
+{
+    struct transfer_view t;
+    struct path p;
+    enum err e;
+
+    path_start(&p, route);
+    path_query(&p, "id", id);
+    err_set(em, "%s", "");
+    while ((e = api_call(c, "GET", path_text(&p), NULL, last, em)) == ERR_OK) {
+        transfer_read(*last, &t);
+        if (transfer_is_over(&t))
+            break;
+        json_decref(*last);
+        *last = NULL;
+        nanosleep(&(struct timespec){.tv_nsec = POLL_NS}, NULL);
+    }
+    path_clear(&p);
+    return e;
+}
+
+static enum err follow(struct cli *c, const char *route, json_t **transfer,
+                       struct errmsg *em)
 {
     const json_t *import = json_object_get(*transfer, "import");
     const char *image = api_str(import, "image");
@@ -83,19 +110,24 @@ static enum err follow(struct cli *c, json_t **transfer, struct errmsg *em)
     enum err e;
 
     transfer_read(*transfer, &t);
-    e = follow_transfer(
-        c,
-        &(struct follow){.id = t.id,
-                         .label = *image != '\0' ? image : api_str(import, "url")},
-        &last, em);
+    e = follow_transfer(c,
+                        &(struct follow){.id = t.id,
+                                         .label = *image != '\0'
+                                                      ? image
+                                                      : api_str(import, "url")},
+                        &last, em);
+    if (e == ERR_REFUSED && *image != '\0')
+        e = poll_import(c, route, t.id, &last, em);
     if (e == ERR_CANCELLED)
         err_set(em,
                 "The node continues the import. Follow it with `firn watch "
                 "%s`, or stop it with `firn cancel %s`.",
                 t.id, t.id);
     else if (e != ERR_OK)
-        err_wrap(em, "the node has started the transfer %s, but its progress "
-                     "cannot be read", t.id);
+        err_wrap(em,
+                 "the node has started the transfer %s, but its progress "
+                 "cannot be read",
+                 t.id);
     if (e != ERR_OK)
         return e;
     json_decref(*transfer);
@@ -111,7 +143,8 @@ enum err import_run(struct cli *c, const struct opts *o, const char *path,
     enum err e = start(c, o, path, url, body, transfer, em);
 
     json_decref(body);
-    return e != ERR_OK || opts_has(o, "detach") ? e : follow(c, transfer, em);
+    return e != ERR_OK || opts_has(o, "detach") ? e
+                                                : follow(c, path, transfer, em);
 }
 
 enum err import_print_started(const struct cli *c, const json_t *transfer)

@@ -203,3 +203,15 @@ const struct store_import *transfers_find_import(struct transfers *ts,
     }
     return NULL;
 }
+
+uint64_t transfers_find_image_import(struct transfers *ts, const char *image)
+{
+    for (struct list *it = ts->transfers.prev; it != &ts->transfers;
+         it = it->prev) {
+        const struct transfer *t = LIST_ENTRY(it, struct transfer, node);
+
+        if (t->import != NULL && strcmp(t->import->saved.image, image) == 0)
+            return t->id;
+    }
+    return 0;
+}

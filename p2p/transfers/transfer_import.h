@@ -108,3 +108,6 @@ const struct store_import *transfers_find_import(struct transfers *ts,
                                                  const char *key,
                                                  struct hash *hash,
                                                  uint64_t *ended_ms);
+
+/* The id of the latest import of "NAME:VERSION", or 0 if there is none. */
+uint64_t transfers_find_image_import(struct transfers *ts, const char *image);

@@ -206,6 +206,8 @@ ROUTE("PUT", V1 "/images/{name}/{version}/open", "openImage", "hash client",
       BODY_NONE, SCOPE_IMAGES_READ, handle_image_open)
 ROUTE("DELETE", V1 "/images/{name}/{version}/open", "closeImage", "hash client",
       BODY_NONE, SCOPE_IMAGES_READ, handle_image_close)
+ROUTE("GET", V1 "/images/{name}/{version}/import", "getImageImport", "id",
+      BODY_NONE, SCOPE_IMAGES_READ, handle_image_import_get)
 ROUTE("POST", V1 "/images/{name}/{version}/import", "importImage", "",
       BODY_JSON, SCOPE_IMAGES_WRITE, handle_image_import)
 ROUTE("GET", V1 "/images/{name}/{version}/placement", "getImagePlacement", "",

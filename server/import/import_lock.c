@@ -27,6 +27,12 @@ struct import_lock {
     uint64_t seen_ms;  /* when another node last had the lock; 0: never */
 };
 
+/* A call that outlasts the lease could not protect a download. */
+static uint64_t timeout_ms(const struct import_lock *l)
+{
+    return l->cfg.lease_ms < CALL_MS ? l->cfg.lease_ms : CALL_MS;
+}
+
 static struct slice slice_of(const char *text)
 {
     return (struct slice){(const uint8_t *)text, strlen(text)};
@@ -87,7 +93,8 @@ static void write_key(struct import_lock *l, struct kv_command command,
                       consensus_done_fn *done)
 {
     command.key = slice_of(l->key);
-    consensus_write(node_kv_consensus(l->cfg.kv), &command, CALL_MS, done, l);
+    consensus_write(node_kv_consensus(l->cfg.kv), &command, timeout_ms(l), done,
+                    l);
 }
 
 static void free_lock(struct import_lock *l)
@@ -220,7 +227,7 @@ static void on_timer(struct timer *t, void *arg)
     l->is_due = false;
     consensus_read(node_kv_consensus(l->cfg.kv),
                    &(struct consensus_query){.is_strong = true},
-                   slice_of(l->key), slice_of(""), CALL_MS, on_read, l);
+                   slice_of(l->key), slice_of(""), timeout_ms(l), on_read, l);
 }
 
 static void on_change(struct kv_watcher *w)

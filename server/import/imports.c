@@ -10,8 +10,6 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "base/io.h"
-#include "base/log.h"
 #include "base/statefile.h"
 #include "server/import/import_int.h"
 #include "server/import/import_lock.h"
@@ -399,7 +397,18 @@ static void restore_all(struct imports *all)
     transfers_fail_detached_imports(all->cfg.node->transfers, &lost);
 }
 
-static enum err join_hosts(struct imports *all, struct errmsg *em)
+enum err imports_check_config(const struct config *c, struct errmsg *em)
+{
+    enum err e = ERR_OK;
+
+    for (size_t i = 0; i < c->import_allowed_hosts.len && e == ERR_OK; i++)
+        e = host_list_check(c->import_allowed_hosts.at[i], em);
+    if (e != ERR_OK)
+        err_wrap(em, "import.allowed_hosts");
+    return e;
+}
+
+static enum err join_hosts(struct imports *all)
 {
     const struct config_texts *hosts =
         &all->cfg.node->config->import_allowed_hosts;
@@ -412,15 +421,10 @@ static enum err join_hosts(struct imports *all, struct errmsg *em)
     if (e == ERR_OK)
         e = buf_add_u8(&text, '\0');
     all->allowed_hosts = (char *)text.ptr;
-    if (e == ERR_OK)
-        e = host_list_check(all->allowed_hosts, em);
-    if (e != ERR_OK)
-        err_wrap(em, "import.allowed_hosts");
     return e;
 }
 
-enum err imports_new(const struct imports_config *cfg, struct imports **out,
-                     struct errmsg *em)
+enum err imports_new(const struct imports_config *cfg, struct imports **out)
 {
     struct imports *all = calloc(1, sizeof *all);
     enum err e;
@@ -429,7 +433,7 @@ enum err imports_new(const struct imports_config *cfg, struct imports **out,
         return ERR_NOMEM;
     all->cfg = *cfg;
     list_init(&all->imports);
-    e = join_hosts(all, em);
+    e = join_hosts(all);
     if (e != ERR_OK) {
         imports_free(all);
         return e;

@@ -12,6 +12,7 @@
 #include "transfers/transfer.h"
 
 struct catalogue;
+struct config;
 struct copies;
 struct imports;
 struct node;
@@ -24,11 +25,14 @@ struct imports_config {
     struct copies *copies;
 };
 
+/* [any] Validate import.allowed_hosts. ERR_PARSE */
+ERR_RESULT enum err imports_check_config(const struct config *c,
+                                         struct errmsg *em);
+
 /* Continue the imports that a restart interrupted, and remove all other files of the folder.
- *   ERR_PARSE  import.allowed_hosts is invalid
- *   ERR_NOMEM */
+ * ERR_NOMEM */
 ERR_RESULT enum err imports_new(const struct imports_config *cfg,
-                                struct imports **out, struct errmsg *em);
+                                struct imports **out);
 
 /* Call this before freeing the modules of the config, and not from a callback of the loop.
  * Unfinished imports continue after the next start. May be NULL. */
@@ -39,7 +43,7 @@ const char *imports_allowed_hosts(const struct imports *all);
 
 /* Start an import. The caller has validated and authorized `request` (import_request.h). Of
  * `options`, the tag, the priority, the speed limit and the deadline apply. If an unfinished
- * import has the same request and tag, that one is resumed and reported instead.
+ * import has the same request, that one is resumed and reported instead.
  *
  * `done` runs once, possibly inside the call. On success the import is on disk. Errors are
  * those of transfer_start() and of writing a file. */

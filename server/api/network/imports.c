@@ -1,4 +1,4 @@
-/* The routes that start an import from a URL. Afterwards the import is a transfer. */
+/* The routes of imports from a URL. Once it has started, an import is a transfer. */
 #include "server/import/imports.h"
 
 #include <stdio.h>
@@ -14,22 +14,25 @@
 #include "server/http/server.h"
 #include "server/import/import_request.h"
 #include "server/origin/origin.h"
+#include "transfers/transfer_import.h"
 
-struct import_start_job {
+struct import_call_job {
     struct http_job job;
     char *request; /* see import_request.h */
     struct transfer_request options;
     char tag[STORE_TAG_MAX + 1];
-    uint64_t deadline_ms; /* from now; 0: none */
+    uint64_t deadline_ms;            /* from now; 0: none */
+    char image[2 * IMAGE_NAME_SIZE]; /* to look up, instead of all the above */
+    uint64_t id;                     /* of one of its imports; 0: the latest */
     /* ---- */
     json_t *transfer;
 };
 
 /* ---- on the loop --------------------------------------------------------*/
 
-static void on_started(enum err e, uint64_t id, void *arg)
+static void describe_transfer(enum err e, uint64_t id, void *arg)
 {
-    struct import_start_job *start = arg;
+    struct import_call_job *start = arg;
     struct transfer_info *info = NULL;
 
     if (e == ERR_OK && job_is_open(&start->job)) {
@@ -40,23 +43,38 @@ static void on_started(enum err e, uint64_t id, void *arg)
     if (e == ERR_OK && info != NULL)
         start->transfer =
             json_transfer(info, daemon_transfer_tag(start->job.daemon));
+    if (e == ERR_OK && info != NULL && start->id != 0 &&
+        (info->import == NULL ||
+         strcmp(info->import->saved.image, start->image) != 0))
+        e = ERR_NOT_FOUND;
     free(info);
     job_finish(&start->job, e);
 }
 
 static void start_run(void *arg)
 {
-    struct import_start_job *start = arg;
+    struct import_call_job *start = arg;
 
     if (start->deadline_ms != 0)
         start->options.deadline_ms = clock_wall_ms() + start->deadline_ms;
     import_start(start->job.daemon->imports, start->request, &start->options,
-                 on_started, start);
+                 describe_transfer, start);
 }
 
-static void start_release(void *arg)
+static void get_run(void *arg)
 {
-    struct import_start_job *start = arg;
+    struct import_call_job *get = arg;
+    struct transfers *ts = get->job.node->transfers;
+
+    describe_transfer(
+        ERR_OK,
+        get->id != 0 ? get->id : transfers_find_image_import(ts, get->image),
+        get);
+}
+
+static void release_job(void *arg)
+{
+    struct import_call_job *start = arg;
 
     free(start->request);
     json_decref(start->transfer);
@@ -146,7 +164,7 @@ static json_t *read_request(struct json_in *in, bool unpacks,
 
 static void start_answered(struct call *c)
 {
-    struct import_start_job *start = c->job;
+    struct import_call_job *start = c->job;
     char location[96];
 
     snprintf(location, sizeof location, "/api/v1/transfers/%s",
@@ -159,12 +177,12 @@ static void start_answered(struct call *c)
 
 /* Adds the fields of one route to the request, which it takes over and returns. */
 typedef json_t *read_more_fn(struct json_in *in, json_t *request,
-                             const char *file, struct import_start_job *start);
+                             const char *file, struct import_call_job *start);
 
 static void start_import(struct call *c, bool unpacks, read_more_fn *read_more)
 {
     struct decision d = decide(c, true);
-    struct import_start_job *start;
+    struct import_call_job *start;
     struct origin_url parts;
     struct json_in in;
     json_t *request;
@@ -173,7 +191,7 @@ static void start_import(struct call *c, bool unpacks, read_more_fn *read_more)
         reply_denied(c, d);
         return;
     }
-    start = call_job(c, sizeof *start, start_run, start_release);
+    start = call_job(c, sizeof *start, start_run, release_job);
     if (start == NULL || !json_in_open(&in, c))
         return;
     request = read_request(&in, unpacks, &parts);
@@ -226,7 +244,7 @@ static json_t *name_of_result(const char *file, const json_t *request)
 }
 
 static json_t *read_file(struct json_in *in, json_t *request, const char *file,
-                         struct import_start_job *start)
+                         struct import_call_job *start)
 {
     const char *name = json_in_text(in, "name");
     const char *tag = json_in_text(in, "tag");
@@ -253,7 +271,7 @@ void handle_import(struct call *c)
 /* ---- http: an image ---------------------------------------------------------*/
 
 static json_t *read_image(struct json_in *in, json_t *request, const char *file,
-                          struct import_start_job *start)
+                          struct import_call_job *start)
 {
     const char *format = json_in_text(in, "format");
     json_t *replicas = json_object_get(in->root, "replicas");
@@ -280,4 +298,29 @@ void handle_image_import(struct call *c)
         image_reply_err(c, &(struct http_job){.err = ERR_CONFLICT});
     else
         start_import(c, true, read_image);
+}
+
+static void get_answered(struct call *c)
+{
+    reply_json(c, 200,
+               json_incref(((struct import_call_job *)c->job)->transfer));
+    reply_header(c, "Cache-Control", "no-store");
+}
+
+/* The routes of transfers need blobs:read, which a client that only adds images may lack. */
+void handle_image_import_get(struct call *c)
+{
+    struct import_call_job *get =
+        call_job(c, sizeof *get, get_run, release_job);
+    const char *id = uri_param(&c->uri, "id");
+
+    if (get == NULL || !image_check_name(c, "?name", c->args[0]) ||
+        !image_check_name(c, "?version", c->args[1]))
+        return;
+    snprintf(get->image, sizeof get->image, "%s:%s", c->args[0], c->args[1]);
+    if (id != NULL && !parse_transfer_id(c, id, &get->id))
+        reply_invalid(c, "?id",
+                      "the value must be the id of a transfer of this node");
+    else
+        call_run(c, SUBJECT_TRANSFER, get_answered);
 }

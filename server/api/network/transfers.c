@@ -641,8 +641,7 @@ void handle_transfer_start(struct call *c)
 
 /* ---- http: get, patch, cancel -------------------------------------------*/
 
-/* False: the text is not the id of a transfer of this node. */
-static bool parse_id(const struct call *c, const char *text, uint64_t *out)
+bool parse_transfer_id(const struct call *c, const char *text, uint64_t *out)
 {
     struct event_since id;
 
@@ -655,7 +654,7 @@ static bool parse_id(const struct call *c, const char *text, uint64_t *out)
 
 bool read_transfer_id(struct call *c, uint64_t *out)
 {
-    if (parse_id(c, c->args[0], out))
+    if (parse_transfer_id(c, c->args[0], out))
         return true;
     reply_problem(c, PROBLEM_TRANSFER_NOT_FOUND,
                   "this node has no transfer '%.60s'", c->args[0]);
@@ -761,7 +760,7 @@ static bool read_cursor(struct call *c, struct transfer_list_job *list)
 {
     const char *text = uri_param(&c->uri, "cursor");
 
-    if (text == NULL || parse_id(c, text, &list->before))
+    if (text == NULL || parse_transfer_id(c, text, &list->before))
         return true;
     reply_invalid(
         c, "?cursor",

@@ -17,6 +17,9 @@ json_t *json_transfer(const struct transfer_info *t, const char *tag);
 /* List the uploads to peers, newest first (peer_uploads.c). */
 void handle_uploads(struct call *c);
 
+/* False: the text is not the id of a transfer of this node. */
+bool parse_transfer_id(const struct call *c, const char *text, uint64_t *out);
+
 /* Read the transfer id from the request path. False: an error was replied. */
 bool read_transfer_id(struct call *c, uint64_t *out);
 

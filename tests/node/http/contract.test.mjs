@@ -42,7 +42,7 @@ async function deafPort() {
 
 before(async () => {
   [node, other, far] = await Promise.all([
-    Firnd.start(scope), Firnd.start(scope),
+    Firnd.start(scope, { args: ['--import.allowed_hosts=localhost'] }), Firnd.start(scope),
     // It does not come back by itself when it was forgotten.
     Firnd.start(scope, { args: ['--peers.reconnect=false'] }),
   ]);
@@ -913,8 +913,7 @@ test('clusters and access', async () => {
 });
 
 test('imports', async () => {
-  // The node refuses its own address, so this import sends no request.
-  const url = node.url('/file').replace('127.0.0.1', 'localhost');
+  const url = node.url('/version').replace('127.0.0.1', 'localhost');
   const path = '/api/v1/imports';
   await expect(202, 'importFile', path, { json: { url, tag: 'imported', priority: 'low' } });
   await refused(403, 'import_refused', 'importFile', path, { json: { url: node.url('/file') } });

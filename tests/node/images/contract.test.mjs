@@ -22,7 +22,7 @@ const { expect, refused } = contract.calls(() => node);
 const bytes = (body) => ({ body, headers: { 'content-type': 'application/octet-stream' } });
 
 before(async () => {
-  node = await Firnd.start(scope);
+  node = await Firnd.start(scope, { args: ['--import.allowed_hosts=localhost'] });
 });
 after(() => scope.close());
 
@@ -172,10 +172,13 @@ test('images: the drain of a member', async () => {
 });
 
 test('images: import', async () => {
-  // The node refuses its own address, so this import sends no request.
-  const url = node.url('/disk.raw').replace('127.0.0.1', 'localhost');
+  const url = node.url('/version').replace('127.0.0.1', 'localhost');
   const path = `${IMAGES}/debian/13/import`;
-  await expect(202, 'importImage', path, { json: { url, replicas: 'auto', os: 'linux' } });
+  await refused(404, 'transfer_not_found', 'getImageImport', path);
+  const { body: { id } } = await expect(202, 'importImage', path, { json: { url, replicas: 'auto', os: 'linux' } });
+  for (const query of ['', `?id=${id}`]) assert.equal((await expect(200, 'getImageImport', path + query)).body.id, id);
+  await refused(404, 'transfer_not_found', 'getImageImport', `${IMAGES}/debian/14/import?id=${id}`);
+  await refused(400, 'invalid_request', 'getImageImport', `${path}?id=x`);
   await refused(409, 'image_word_taken', 'importImage', `${IMAGES}/debian/latest/import`, { json: { url } });
   await refused(400, 'invalid_request', 'importImage', `${IMAGES}/a%20b/1/import`, { json: { url } });
   for (const json of [{ replicas: 0 }, { format: 'exe' }, { labels: 1 }, { tag: 'a' }]) {

@@ -1,6 +1,7 @@
 // Who may import, what an import reveals, and whose results it accepts.
 
 import assert from 'node:assert/strict';
+import { spawnSync } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -50,7 +51,6 @@ after(() => scope.close());
 
 test('each role imports only from its hosts, directly and forwarded', options, async () => {
   const listed = nginx.put('role.raw', 'a disk');
-  // An accepted import of this name fails later, because it resolves to a protected address.
   const unlisted = listed.replace('127.0.0.1', 'localhost');
   const ok = undefined;
   const rows = [
@@ -82,6 +82,13 @@ test('each role imports only from its hosts, directly and forwarded', options, a
   assert.match(shared.err, /cannot be shared/);
 });
 
+test('--check-config refuses an invalid list of hosts', () => {
+  const { status, stderr } = spawnSync(process.env.FIRND,
+    ['--check-config', '--data_dir=/nonexistent', '--import.allowed_hosts=example.org,10.0.0.0/99']);
+  assert.notEqual(status, 0);
+  assert.match(String(stderr), /import\.allowed_hosts: .*10\.0\.0\.0\/99/);
+});
+
 test('a checksum alone does not give access to content', options, async () => {
   const secret = 'a private disk';
   const checksum = sum(secret);
@@ -107,10 +114,12 @@ test('credentials and queries are kept only until the import ends', options, asy
   const url = hide(nginx.put('secret.raw', bytes));
   const checksum = hide(nginx.put('SUMS', `${sum(bytes).slice(7)}  secret.raw\n`));
   const seen = [];
+  const since = new Map();
+  for (const node of [alder, birch]) since.set(node, (await node.api('GET', '/events?wait=0')).next);
   async function collect() {
     for (const node of [alder, birch]) {
       for (const path of ['/transfers', '/images', '/cluster/kv', '/logs?limit=1000', '/audit',
-        '/events?since=0&wait=0', '/diag', '/diag/errors'])
+        `/events?since=${since.get(node)}&wait=0`, '/diag', '/diag/errors'])
         seen.push(await node.api('GET', path));
       seen.push(node.log);
     }
@@ -129,6 +138,7 @@ test('credentials and queries are kept only until the import ends', options, asy
   }
   await Promise.all([alder, birch].map(untilClean));
   await collect();
+  assert.ok(seen.some((one) => one.events?.some((event) => event.data.import)), 'the events are included');
   for (const one of seen) assert.doesNotMatch(Buffer.isBuffer(one) ? String(one) : JSON.stringify(one), /hunter2/);
 
   assert.equal((await alder.api('GET', '/images/secret/1')).origin.url, nginx.url('secret.raw'));

@@ -139,7 +139,9 @@ test('a released member reads an imported version, and learns no credentials',
     const url = nginx.put('disk.raw', 'a disk');
     const json = { url: `${url.replace('//', '//user:hunter2@')}?sig=hunter2`, checksum: sum('a disk') };
     // The released node forwards the scopes of its caller, which do not contain `import`.
-    const started = await old.api('POST', `/nodes/${node.id}/api/v1/images/disk/1/import`, { json });
+    const { token } = await old.api('POST', '/tokens', { json: { name: 'ci', scopes: ['operator'] } });
+    const started = await old.api('POST', `/nodes/${node.id}/api/v1/images/disk/1/import`,
+      { json, headers: { authorization: `Bearer ${token}` } });
     await completed([node], [started]);
     await until('the released node has the version', async () =>
       (await old.call('GET', '/api/v1/images/disk/1')).status === 200);

@@ -140,6 +140,39 @@ TEST(acl, bans_and_the_keys_of_authors_need_a_direct_caller)
     CHECK(acl_check(&who, ACL_GET_KEY, &author) == ACL_DENIED_FORWARDED);
 }
 
+TEST(acl, imports_need_their_scope_or_a_listed_host)
+{
+    /* Direct to any host, direct to a listed host, and both forwarded. */
+    static const struct {
+        const char *scope;
+        bool is_allowed[4];
+    } rows[] = {
+        {"admin", {true, true, false, true}},
+        {"import", {true, true, false, true}},
+        {"operator", {false, true, false, true}},
+        {"viewer", {false, false, false, false}},
+        {"images:write", {false, false, false, false}},
+    };
+    const struct acl_peer member = {ACL_CLUSTER_LIST, ACCESS_MEMBERS,
+                                    ACL_MEMBER, false};
+    const struct acl_peer outsider = {ACL_CLUSTER_LIST, ACCESS_ANYONE,
+                                      ACL_NON_MEMBER, false};
+
+    for (size_t i = 0; i < LEN(rows); i++) {
+        for (size_t k = 0; k < 4; k++) {
+            const struct acl_object url = {.kind = ACL_URL,
+                                           .is_listed_host = k % 2 == 1};
+            struct acl_who who = {k >= 2 ? &member : NULL, true,
+                                  scope_parse(rows[i].scope)};
+
+            CHECK((acl_check(&who, ACL_READ, &url) == ACL_ALLOWED) ==
+                  rows[i].is_allowed[k]);
+            who.peer = &outsider;
+            CHECK(acl_check(&who, ACL_READ, &url) == ACL_DENIED_NON_MEMBER);
+        }
+    }
+}
+
 TEST(acl, a_forwarded_caller_never_exceeds_its_peer)
 {
     for (size_t i = 0; i < LEN(peers); i++) {

@@ -68,8 +68,14 @@ async function again(t) {
   }
 }
 
-/** @type {(t: Rest.Transfer) => boolean} */
-const isLost = (t) => isOver(t) && t.state !== 'completed';
+/**
+ * An import cannot be repeated here, because its listed URL lacks credentials and query.
+ * @type {(t: Rest.Transfer) => boolean}
+ */
+const isLost = (t) => isOver(t) && t.state !== 'completed' && !t.import;
+
+/** An import has no hash until its download ends. @type {(t: Rest.Transfer) => boolean} */
+const hasHash = (t) => !t.import || /[^0]/.test(t.hash);
 
 /** @type {(t: Rest.Transfer, state: 'running' | 'paused', doing: string) => Promise<boolean>} */
 const setState = (t, state, doing) => changeTransfer(t, { state }, doing);
@@ -153,7 +159,7 @@ const transferActions = (t) => [
     { label: 'Limit the speed…', run: () => limitSpeed(t) }, ...queueActions(t),
   ]),
   ...(isLost(t) ? [{ label: 'Try again', run: () => again(t) }] : []),
-  { label: 'Copy hash', run: () => copy(t.hash, 'Hash') },
+  ...(hasHash(t) ? [{ label: 'Copy hash', run: () => copy(t.hash, 'Hash') }] : []),
   ...(curlButtons.value === 'hidden' ? [] : [{
     label: 'Copy curl: watch',
     run: () => copy(curl('GET', `${routes.transfer(t.id)}/events`)
@@ -237,7 +243,7 @@ function speedOf(t) {
 function whenOf(t) {
   if (isOver(t)) return ago(t.ended, now.value);
   const left = secondsLeft(t);
-  return left == null ? '' : `${duration(left)} left`;
+  return left == null ? t.import?.phase ?? '' : `${duration(left)} left`;
 }
 
 /**
@@ -326,7 +332,7 @@ const TransferMore = ({ t }) => html`
   <tr class="transfer-more"><td colspan="6">
     ${!isOver(t) && html`<label class="priority-line">Priority <${Priority} t=${t} /></label>`}
     <p class="facts-line">${factsOf(t)}${terms(t) && ` · ${terms(t)}`}</p>
-    <p class="facts-line"><code class="wrap">${t.hash}</code></p>
+    <p class="facts-line"><code class="wrap">${hasHash(t) && t.hash} ${t.import?.url}</code></p>
     <${Sources} sources=${t.sources ?? []} /></td></tr>`;
 
 /** @param {{ transfer: Rest.Transfer }} props */
@@ -352,7 +358,7 @@ function TransferRows({ transfer: t }) {
           <${Menu} label=${`More for the transfer of ${name}`} items=${transferActions(t)} /></td>
       </tr>
       ${t.error && html`<tr class="trouble"><td colspan="6">
-        <span class="transfer-error">${isOpen ? withNames(t.error.detail) : reasonOf(t.error)}</span></td></tr>`}
+        <span class="transfer-error">${isOpen || t.import ? withNames(t.error.detail) : reasonOf(t.error)}</span></td></tr>`}
       ${isOpen && html`<${TransferMore} t=${t} />`}
     </tbody>`;
 }

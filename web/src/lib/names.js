@@ -3,7 +3,7 @@ import { shortHash, visible } from './format.js';
 
 /**
  * @typedef {{ hash: string, name?: string | null, names?: string[], tag?: string | null,
- *   tags?: string[] }} Named
+ *   tags?: string[], import?: Rest.Transfer['import'] }} Named
  */
 
 /** @type {(it: Named) => string} */
@@ -11,4 +11,5 @@ export const ownName = ({ name, names, tag, tags }) =>
   name || names?.[0] || tag || tags?.[0] || '';
 
 /** @type {(it: Named) => string} */
-export const titleOf = (it) => visible(ownName(it)) || shortHash(it.hash);
+export const titleOf = (it) => visible(it.import?.image || ownName(it) || it.import?.url || '') ||
+  shortHash(it.hash);

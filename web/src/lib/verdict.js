@@ -128,12 +128,13 @@ function ofTransfers({ transfers, now }) {
   const all = transfers ?? [];
   const failed = all.filter((t) => t.state === 'failed' &&
     t.ended && now - Date.parse(t.ended) < recentMs &&
-    !all.some((later) => later.hash === t.hash && later.created > t.created));
+    !all.some((later) => (later.import?.url ?? later.hash) === (t.import?.url ?? t.hash) &&
+      later.created > t.created));
   if (!failed.length) return [];
   return [{
     tone: 'warn', action: 'View transfers', href: '#/transfers/failed',
     text: failed.length === 1
-      ? `${titleOf(failed[0])} could not be fetched: ${reasonOf(failed[0].error)}.`
+      ? `${titleOf(failed[0])} could not be ${failed[0].import ? 'imported' : `fetched: ${reasonOf(failed[0].error)}`}.`
       : `${failed.length} transfers failed within the last hour.`,
   }];
 }
