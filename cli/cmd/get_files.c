@@ -403,8 +403,7 @@ static enum err recheck_space(void *arg, const json_t *transfer,
     query_sizes(g);
     need = sum_need(g);
     g->is_sized = !need.is_partial;
-    need.unstarted =
-        space_stopped(transfer) ? sub_or_zero(need.copy, t.done) : 0;
+    need.unstarted = space_stopped(transfer) ? need.copy : 0;
     return space_check(&g->space, &need, em);
 }
 

@@ -186,7 +186,7 @@ enum err space_check_transfer(void *arg, const json_t *transfer,
     /* Data copied from an older version may share its disk blocks. */
     if (*api_str(transfer, "base") != '\0')
         need.missing = 0;
-    if (space_stopped(transfer) && bytes > t.done)
-        need.unstarted = bytes - t.done;
+    if (space_stopped(transfer))
+        need.unstarted = need.copy;
     return space_check(arg, &need, em);
 }

@@ -21,8 +21,10 @@ struct space_need {
     uint64_t files;   /* in the target */
     uint64_t copy;    /* in the node's store */
     uint64_t missing; /* part of `copy` that the node lacked at space_open() */
-    uint64_t unstarted; /* part of `missing` that no transfer has reserved */
-    bool is_partial;    /* the sizes of some files are unknown */
+    /* Part of `copy` that no transfer has reserved. A failed transfer has reserved nothing, and the
+     * node reports the bytes that it has fetched as free, because they can be evicted. */
+    uint64_t unstarted;
+    bool is_partial; /* the sizes of some files are unknown */
 };
 
 struct space {

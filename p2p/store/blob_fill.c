@@ -259,6 +259,26 @@ static size_t count_data(uint64_t offset, const struct iovec *iov, size_t len)
     return n;
 }
 
+/* The store counts bytes only once they are held, so concurrent writes can all pass
+ * cache_check_room(). That check also takes the earlier part of a cached blob for evictable. The
+ * file's allocation after a write shows both. */
+static enum err check_quota(struct blob *b, int fd)
+{
+    uint64_t left, allocated, counted;
+
+    if (b->store->quota == 0)
+        return ERR_OK;
+    pthread_mutex_lock(&b->lock);
+    left = cache_quota_left(b->store);
+    allocated = holes_allocated(fd);
+    counted = b->held_bytes - b->hole_bytes;
+    pthread_mutex_unlock(&b->lock);
+    return store_exceeds_quota(b->store, allocated) ||
+                   allocated > counted + left
+               ? ERR_NO_SPACE
+               : ERR_OK;
+}
+
 enum err blob_write_data(struct blob *b, uint64_t offset,
                          const struct iovec *iov, size_t len)
 {
@@ -275,9 +295,10 @@ enum err blob_write_data(struct blob *b, uint64_t offset,
         return e;
     e = write_sparse(b, fd, offset, iov, len);
     store_note_write(b->store, e, false);
-    if (e == ERR_OK)
-        ask_write_back(b, fd, data);
-    return e;
+    if (e != ERR_OK || data == 0)
+        return e;
+    ask_write_back(b, fd, data);
+    return check_quota(b, fd);
 }
 
 enum err blob_write_parents(struct blob *b, uint64_t first_index,

@@ -204,6 +204,26 @@ TEST(cache, a_quota_holds_for_adds_of_any_size)
     fixture_close(&f);
 }
 
+TEST(cache, writes_that_are_not_held_yet_count_against_the_quota)
+{
+    struct iovec part = {make_bytes(2 * MIB, 2), 2 * MIB};
+    struct fixture f;
+    struct blob *b;
+    struct hash h;
+
+    open_with_quota(&f, QUOTA);
+    (void)add_made(&f, 5 * MIB, 1);
+    hash_bytes("fetched", 7, &h);
+    b = want_blob(&f, &h);
+    CHECK_OK(blob_set_size(b, 6 * MIB));
+    CHECK_OK(blob_write_data(b, 0, &part, 1));
+    CHECK_OK(blob_write_data(b, 2 * MIB, &part, 1));
+    CHECK_ERR(blob_write_data(b, 4 * MIB, &part, 1), ERR_NO_SPACE);
+    blob_unref(b);
+    free(part.iov_base);
+    fixture_close(&f);
+}
+
 TEST(cache, of_small_blobs_that_come_together_those_fail_that_do_not_fit)
 {
     static const size_t sizes[] = {1000, 16000, 2000};
