@@ -22,7 +22,7 @@
 #define POLL_MS 100
 /* Bytes of heap and stacks. The stacks of qemu's 64 I/O threads alone count 512 MiB. */
 #define CHILD_DATA_MAX ((rlim_t)2 << 30)
-#define COMPLAINT_SIZE 256
+#define COMPLAINT_SIZE 1024
 
 static enum err find_qemu_img(char out[static PATH_MAX], struct errmsg *em)
 {
@@ -153,12 +153,16 @@ static enum err watch_child(const struct convert_config *cfg, int errors,
 
 static enum err explain_failure(const char *complaint, struct errmsg *em)
 {
+    /* Under a system call filter, warnings of libnuma come first. */
+    const char *line = strstr(complaint, "qemu-img: ");
     char text[COMPLAINT_SIZE];
 
     if (strstr(complaint, "No space left") != NULL ||
         strstr(complaint, "quota exceeded") != NULL)
         return ERR_NO_SPACE;
-    utf8_copy_text(text, sizeof text, complaint, strcspn(complaint, "\n"));
+    if (line == NULL)
+        line = complaint;
+    utf8_copy_text(text, sizeof text, line, strcspn(line, "\n"));
     err_set(em, "the conversion failed: %s",
             *text != '\0' ? text : "qemu-img ended without a message");
     return ERR_INVALID;

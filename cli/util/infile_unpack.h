@@ -1,0 +1,28 @@
+/* The options --unpack and --convert for a local file.
+ *
+ * The client does the work, so any node can take the result. The result is a sparse file
+ * without a name, in $TMPDIR or /var/tmp.
+ *
+ * Thread: main. */
+#pragma once
+
+#include <limits.h>
+#include <stdbool.h>
+
+#include "base/err.h"
+#include "cli/util/infile.h"
+
+struct opts;
+
+/* Is one of the two options given? */
+bool infile_unpack_is_wanted(const struct opts *o);
+
+/* Apply the options to a file that was just opened. If they change its content, `f` reads the
+ * result afterwards, and its name is `name`: "disk.qcow2.xz" becomes "disk.qcow2", or
+ * "disk.raw" after a conversion. The caller closes `f`, also after an error.
+ *   ERR_INVALID  an invalid option
+ *   ERR_PARSE    a damaged stream, or an image that cannot be converted
+ *   other errors of unpack_run(), convert_to_raw() and infile_read() */
+ERR_RESULT enum err infile_unpack(const struct cli *c, const struct opts *o,
+                                  struct infile *f, char name[static PATH_MAX],
+                                  struct errmsg *em);
