@@ -33,6 +33,7 @@ struct daemon {
     struct history *history;
     struct presence *presence;
     struct collection_cache *collections;
+    struct resumables *uploads;
     struct list long_polls; /* struct long_poll */
     struct timer *tick;
     unsigned ticks;
@@ -52,6 +53,7 @@ struct daemon {
     struct node_kv *kv;
     struct node_settings *settings;
     struct node_channels *channels;
+    struct imports *imports;
     struct member_expiry *expiry;
 
     /* Set by daemon_serve(). */

@@ -23,7 +23,7 @@ _firn()
     case $cmd in
         send) kind=files; options=" --tag --exclude --skip-unreadable --times --url --node --json --quiet --verbose --help " ;;
         get) kind=sources; options=" --output --peer --base --tag --sequence --timeout --priority --max-rate --deadline --detach --force --keep --url --node --json --quiet --verbose --help " ;;
-        add) kind=files; options=" --tag --exclude --skip-unreadable --times --url --node --json --quiet --verbose --help " ;;
+        add) kind=files; options=" --tag --exclude --skip-unreadable --times --checksum --unpack --convert --detach --priority --max-rate --url --node --json --quiet --verbose --help " ;;
         ls) kind=nothing; options=" --state --tag --url --node --json --quiet --verbose --help " ;;
         rm) kind=things; options=" --force --url --node --json --quiet --verbose --help " ;;
         tag) kind=things; options=" --url --node --json --quiet --verbose --help " ;;
@@ -34,17 +34,20 @@ _firn()
         providers) kind=things; options=" --timeout --url --node --json --quiet --verbose --help " ;;
         prune) kind=nothing; options=" --dry-run --untagged --url --node --json --quiet --verbose --help " ;;
         images) kind=images-commands; options=" --url --node --json --quiet --verbose --help " ;;
-        images\ add) kind=files; options=" --os --arch --description --label --url --node --json --quiet --verbose --help " ;;
-        images\ ls) kind=images; options=" --os --arch --label --format --url --node --json --quiet --verbose --help " ;;
+        images\ add) kind=files; options=" --os --arch --description --label --copies --checksum --unpack --convert --detach --priority --max-rate --no-unpack --url --node --json --quiet --verbose --help " ;;
+        images\ ls) kind=images; options=" --os --arch --label --format --in-use --url --node --json --quiet --verbose --help " ;;
+        images\ show) kind=images; options=" --url --node --json --quiet --verbose --help " ;;
         images\ get) kind=images; options=" --output --force --keep --detach --peer --priority --max-rate --timeout --url --node --json --quiet --verbose --help " ;;
         images\ url) kind=images; options=" --nbd --url --node --json --quiet --verbose --help " ;;
         images\ overlay) kind=images; options=" --nbd --http --token --token-file --url --node --json --quiet --verbose --help " ;;
         images\ promote) kind=images; options=" --url --node --json --quiet --verbose --help " ;;
-        images\ copies) kind=images; options=" --where --spread --url --node --json --quiet --verbose --help " ;;
+        images\ copies) kind=images; options=" --where --spread --min --unused-after --url --node --json --quiet --verbose --help " ;;
         images\ prefetch) kind=images; options=" --on --all --priority --deadline --url --node --json --quiet --verbose --help " ;;
         images\ pin) kind=images; options=" --url --node --json --quiet --verbose --help " ;;
         images\ unpin) kind=images; options=" --url --node --json --quiet --verbose --help " ;;
         images\ rm) kind=images; options=" --hash --url --node --json --quiet --verbose --help " ;;
+        images\ keep) kind=images; options=" --last --dry-run --url --node --json --quiet --verbose --help " ;;
+        mount) kind=files; options=" --owner --group --allow-other --timeout --url --node --json --quiet --verbose --help " ;;
         transfers) kind=nothing; options=" --url --node --json --quiet --verbose --help " ;;
         watch) kind=transfers; options=" --url --node --json --quiet --verbose --help " ;;
         cancel) kind=transfers; options=" --url --node --json --quiet --verbose --help " ;;
@@ -137,6 +140,10 @@ _firn()
         get:--deadline) kind=nothing ;;
         add:--tag|add:-t) kind=tags ;;
         add:--exclude) kind=files ;;
+        add:--checksum) kind=nothing ;;
+        add:--convert) kind=nothing ;;
+        add:--priority) kind=nothing ;;
+        add:--max-rate) kind=nothing ;;
         ls:--state|ls:-s) kind=nothing ;;
         ls:--tag|ls:-t) kind=tags ;;
         providers:--timeout) kind=nothing ;;
@@ -144,6 +151,11 @@ _firn()
         images\ add:--arch) kind=nothing ;;
         images\ add:--description) kind=nothing ;;
         images\ add:--label|images\ add:-l) kind=nothing ;;
+        images\ add:--copies) kind=nothing ;;
+        images\ add:--checksum) kind=nothing ;;
+        images\ add:--convert) kind=nothing ;;
+        images\ add:--priority) kind=nothing ;;
+        images\ add:--max-rate) kind=nothing ;;
         images\ ls:--os) kind=nothing ;;
         images\ ls:--arch) kind=nothing ;;
         images\ ls:--label|images\ ls:-l) kind=nothing ;;
@@ -157,10 +169,16 @@ _firn()
         images\ overlay:--token-file) kind=files ;;
         images\ copies:--where) kind=nothing ;;
         images\ copies:--spread) kind=nothing ;;
+        images\ copies:--min) kind=nothing ;;
+        images\ copies:--unused-after) kind=nothing ;;
         images\ prefetch:--on) kind=nodes ;;
         images\ prefetch:--priority) kind=nothing ;;
         images\ prefetch:--deadline) kind=nothing ;;
         images\ rm:--hash) kind=nothing ;;
+        images\ keep:--last) kind=nothing ;;
+        mount:--owner) kind=nothing ;;
+        mount:--group) kind=nothing ;;
+        mount:--timeout) kind=nothing ;;
         limits:--upload) kind=nothing ;;
         limits:--download) kind=nothing ;;
         limits:--priority) kind=nothing ;;
@@ -237,7 +255,7 @@ _firn()
         files)
             compopt -o filenames 2> /dev/null
             mapfile -t COMPREPLY < <(compgen -f -- "$cur") ;;
-        commands) line='send get add ls rm tag tags untag ticket verify providers prune images transfers watch cancel pause resume priority limits schedule status peers peer connect disconnect ban unban ping discovery topology docs kv config cluster access login logout passwd user token node version nodes doctor diag logs events audit backup demo help completion'
+        commands) line='send get add ls rm tag tags untag ticket verify providers prune images mount transfers watch cancel pause resume priority limits schedule status peers peer connect disconnect ban unban ping discovery topology docs kv config cluster access login logout passwd user token node version nodes doctor diag logs events audit backup demo help completion'
             mapfile -t COMPREPLY < <(compgen -W "$line" -- "$cur") ;;
         shells)
             mapfile -t COMPREPLY < <(compgen -W 'bash zsh fish' -- "$cur") ;;

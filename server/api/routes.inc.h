@@ -58,6 +58,29 @@ ROUTE("GET", V1 "/blobs/{hash}/ticket", "getBlobTicket",
       "format sequence expires named open", BODY_NONE, SCOPE_BLOBS_READ,
       handle_blob_ticket)
 
+ROUTE("GET", V1 "/uploads", "listUploads", "", BODY_NONE, SCOPE_BLOBS_WRITE,
+      handle_tus_list)
+ROUTE("POST", V1 "/uploads", "createUpload",
+      "tag name name_b64 keep hash allocated", BODY_NONE, SCOPE_BLOBS_WRITE,
+      handle_tus_create)
+ROUTE("GET", V1 "/uploads/{id}", "getUpload", "", BODY_NONE, SCOPE_BLOBS_WRITE,
+      handle_tus_get)
+ROUTE("PATCH", V1 "/uploads/{id}", "continueUpload", "", BODY_STREAM,
+      SCOPE_BLOBS_WRITE, handle_tus_patch)
+ROUTE("DELETE", V1 "/uploads/{id}", "deleteUpload", "", BODY_NONE,
+      SCOPE_BLOBS_WRITE, handle_tus_delete)
+ROUTE("GET", V1 "/image-uploads", "listImageUploads", "", BODY_NONE,
+      SCOPE_IMAGES_WRITE, handle_tus_list)
+ROUTE("POST", V1 "/image-uploads", "createImageUpload",
+      "image version format os arch description labels hash allocated",
+      BODY_NONE, SCOPE_IMAGES_WRITE, handle_tus_create)
+ROUTE("GET", V1 "/image-uploads/{id}", "getImageUpload", "", BODY_NONE,
+      SCOPE_IMAGES_WRITE, handle_tus_get)
+ROUTE("PATCH", V1 "/image-uploads/{id}", "continueImageUpload", "", BODY_STREAM,
+      SCOPE_IMAGES_WRITE, handle_tus_patch)
+ROUTE("DELETE", V1 "/image-uploads/{id}", "deleteImageUpload", "", BODY_NONE,
+      SCOPE_IMAGES_WRITE, handle_tus_delete)
+
 ROUTE("GET", V1 "/blob-batch", "getBlobBatch", "hashes sizes", BODY_NONE,
       SCOPE_BLOBS_READ, handle_batch_get)
 ROUTE("POST", V1 "/blob-batch", "addBlobBatch", "keep", BODY_STREAM,
@@ -177,10 +200,14 @@ ROUTE("DELETE", V1 "/images/{name}/{version}", "deleteImage", "hash", BODY_NONE,
       SCOPE_IMAGES_WRITE, handle_image_delete)
 ROUTE("GET", V1 "/images/{name}/{version}/disk", "getImageDisk",
       "hash download timeout", BODY_NONE, SCOPE_IMAGES_READ, handle_image_disk)
+ROUTE("GET", V1 "/images/{name}/{version}/zeros", "getImageZeros",
+      "hash offset", BODY_NONE, SCOPE_IMAGES_READ, handle_image_zeros)
 ROUTE("PUT", V1 "/images/{name}/{version}/open", "openImage", "hash client",
       BODY_NONE, SCOPE_IMAGES_READ, handle_image_open)
 ROUTE("DELETE", V1 "/images/{name}/{version}/open", "closeImage", "hash client",
       BODY_NONE, SCOPE_IMAGES_READ, handle_image_close)
+ROUTE("POST", V1 "/images/{name}/{version}/import", "importImage", "",
+      BODY_JSON, SCOPE_IMAGES_WRITE, handle_image_import)
 ROUTE("GET", V1 "/images/{name}/{version}/placement", "getImagePlacement", "",
       BODY_NONE, SCOPE_IMAGES_READ, handle_placement_get)
 ROUTE("PUT", V1 "/images/{name}/{version}/placement", "putImagePlacement", "",
@@ -234,6 +261,8 @@ ROUTE("GET", V1 "/transfers", "listTransfers",
       handle_transfer_list)
 ROUTE("POST", V1 "/transfers", "startTransfer", "", BODY_JSON,
       SCOPE_BLOBS_WRITE, handle_transfer_start)
+ROUTE("POST", V1 "/imports", "importFile", "", BODY_JSON, SCOPE_BLOBS_WRITE,
+      handle_import)
 ROUTE("GET", V1 "/transfers/stats", "getTransferStats", "", BODY_NONE,
       SCOPE_NODE_READ, handle_transfer_stats)
 ROUTE("GET", V1 "/transfers/{id}", "getTransfer", "", BODY_NONE,

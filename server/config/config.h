@@ -82,6 +82,7 @@ struct config {
     uint64_t http_idle_timeout_ms;
     uint64_t http_request_timeout_ms;
     uint64_t http_drain_timeout_ms;
+    uint64_t http_upload_expiry_ms;
     struct config_texts http_allowed_hosts;
     struct config_texts http_allowed_origins;
     uint64_t http_max_upload_bytes;
@@ -140,6 +141,9 @@ struct config {
     bool images_prefetch;
 
     uint64_t blobs_max_size;
+
+    struct config_texts import_allowed_hosts;
+    uint64_t import_max_bytes, import_lease_ms;
 
     uint64_t workers_threads; /* 0: one for each processor */
 

@@ -95,6 +95,12 @@ test('images: disk and placement', async () => {
   await expect(200, 'getImageDisk', `${IMAGE}/disk?hash=${hash}`);
   await refused(404, 'image_not_found', 'getImageDisk', `${IMAGE}/disk?hash=${NOWHERE}`);
   await refused(400, 'invalid_hash', 'getImageDisk', `${IMAGE}/disk?hash=x`);
+  const zeros = await expect(200, 'getImageZeros', `${IMAGE}/zeros?hash=${hash}&offset=5`);
+  assert.deepEqual(zeros.body, { zeros: [], end: 2 ** 30 });
+  await expect(200, 'getImageZeros', `${IMAGE}/zeros?hash=${hash}&offset=999999999999999`);
+  await refused(400, 'invalid_request', 'getImageZeros', `${IMAGE}/zeros?hash=${hash}&offset=-1`);
+  await refused(400, 'invalid_hash', 'getImageZeros', `${IMAGE}/zeros`);
+  await refused(404, 'image_not_found', 'getImageZeros', `${IMAGE}/zeros?hash=${NOWHERE}`);
   await until('the node is a reader', async () =>
     (await expect(200, 'getImage', IMAGE)).body.readers[0]?.node === node.id);
 
@@ -162,6 +168,18 @@ test('images: the drain of a member', async () => {
     for (const id of ['x', `58${'66'.repeat(31)}`]) {
       await refused(404, 'cluster_not_found', operation, `/api/v1/cluster/members/${id}/drain`);
     }
+  }
+});
+
+test('images: import', async () => {
+  // The node refuses its own address, so this import sends no request.
+  const url = node.url('/disk.raw').replace('127.0.0.1', 'localhost');
+  const path = `${IMAGES}/debian/13/import`;
+  await expect(202, 'importImage', path, { json: { url, replicas: 'auto', os: 'linux' } });
+  await refused(409, 'image_word_taken', 'importImage', `${IMAGES}/debian/latest/import`, { json: { url } });
+  await refused(400, 'invalid_request', 'importImage', `${IMAGES}/a%20b/1/import`, { json: { url } });
+  for (const json of [{ replicas: 0 }, { format: 'exe' }, { labels: 1 }, { tag: 'a' }]) {
+    await refused(400, 'invalid_request', 'importImage', path, { json: { url, ...json } });
   }
 });
 
