@@ -53,7 +53,8 @@ if(FIRN_PROGRAMS)
   firn_folder(server/api firn_server_http firn_server_import firn_server_nbd firn_server_kv PkgConfig::archive)
   add_library(firn_daemon STATIC server/daemon.c server/signals.c)
   target_link_libraries(firn_daemon PUBLIC firn_server_api firn_server_nat PkgConfig::systemd)
-  firn_folder(cli firn_store PkgConfig::fuse PkgConfig::curl PkgConfig::jansson EXCEPT main.c)
+  firn_folder(cli firn_store firn_unpack PkgConfig::fuse PkgConfig::curl PkgConfig::jansson
+    EXCEPT main.c)
 
   firn_program(firnd server/main.c firn_daemon)
   firn_program(firn cli/main.c firn_cli)

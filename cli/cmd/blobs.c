@@ -20,6 +20,7 @@
 #include "cli/util/cli.h"
 #include "cli/util/human.h"
 #include "cli/util/infile.h"
+#include "cli/util/infile_unpack.h"
 #include "cli/util/opts.h"
 #include "cli/util/pool.h"
 #include "cli/util/table.h"
@@ -82,6 +83,21 @@ static enum err add_file(struct cli *c, const char *name, const char *tag,
     return e;
 }
 
+static enum err add_unpacked(struct cli *c, const struct opts *o,
+                             const char *name, json_t **out, struct errmsg *em)
+{
+    char new_name[PATH_MAX];
+    struct infile f;
+    enum err e = infile_open(&f, name, em);
+
+    if (e == ERR_OK)
+        e = infile_unpack(c, o, &f, new_name, em);
+    if (e == ERR_OK)
+        e = send_file(c, &f, opts_value(o, "tag"), out, em);
+    infile_close(&f);
+    return e;
+}
+
 enum add_method { ADD_BLOB, ADD_COLLECTION, ADD_EXCLUDED, ADD_UNREADABLE };
 
 /* Choose how an argument is stored. For ADD_UNREADABLE, errno has the
@@ -137,6 +153,8 @@ static enum err add_one(struct cli *c, const struct opts *o, const char *name)
         return ERR_OK;
     if (method == ADD_COLLECTION)
         e = collection_add(c, o, &name, 1, &v, &em);
+    else if (infile_unpack_is_wanted(o))
+        e = add_unpacked(c, o, name, &v, &em);
     else
         e = add_file(c, name, opts_value(o, "tag"), NULL, &v, &em);
     if (e == ERR_OK)
@@ -286,12 +304,24 @@ static size_t count_files(const struct opts *o, size_t first, uint64_t *bytes)
         struct stat st = {0};
 
         if ((stat(opts_arg(o, i), &st) == 0 && !S_ISREG(st.st_mode)) ||
-            import_is_url(opts_arg(o, i)) ||
+            import_is_url(opts_arg(o, i)) || infile_unpack_is_wanted(o) ||
             choose_method(o, opts_arg(o, i)) != ADD_BLOB)
             break;
         *bytes += (uint64_t)st.st_size;
     }
     return i - first;
+}
+
+static enum err check_path_options(const struct opts *o, const char *name,
+                                   struct errmsg *em)
+{
+    if (infile_unpack_is_wanted(o) &&
+        choose_method(o, name) == ADD_COLLECTION) {
+        err_set(em, "--unpack and --convert apply only to single files, "
+                    "without --times");
+        return ERR_INVALID;
+    }
+    return import_refuse_options(o, em);
 }
 
 static enum err cmd_add(struct cli *c, const struct opts *o, struct errmsg *em)
@@ -306,7 +336,7 @@ static enum err cmd_add(struct cli *c, const struct opts *o, struct errmsg *em)
     }
     for (size_t i = 0; i < opts_args(o); i++)
         if (!import_is_url(opts_arg(o, i)) &&
-            import_refuse_options(o, em) != ERR_OK)
+            check_path_options(o, opts_arg(o, i), em) != ERR_OK)
             return cli_result(ERR_INVALID, em, "add %s", opts_arg(o, i));
     for (size_t i = 0; i < opts_args(o) && !is_fatal(e); i += len) {
         uint64_t bytes;

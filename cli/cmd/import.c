@@ -33,7 +33,7 @@ void import_redact(const char *url, char out[static IMPORT_URL_SIZE])
 enum err import_refuse_options(const struct opts *o, struct errmsg *em)
 {
     static const char *const names[] = {"checksum", "detach", "priority",
-                                        "max-rate", "unpack", "convert"};
+                                        "max-rate"};
 
     for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
         if (opts_has(o, names[i])) {
@@ -56,10 +56,10 @@ static enum err start(struct cli *c, const struct opts *o, const char *path,
         return ERR_INVALID;
     }
     if (json_object_update_new(
-            body, json_pack("{s:s, s:s*, s:s*, s:o*}", "url", url, "checksum",
-                            opts_value(o, "checksum"), "convert", convert,
-                            "unpack",
-                            opts_has(o, "unpack") ? json_true() : NULL)) != 0) {
+            body,
+            json_pack("{s:s, s:s*, s:s*, s:o*}", "url", url, "checksum",
+                      opts_value(o, "checksum"), "convert", convert, "unpack",
+                      opts_has(o, "unpack") ? json_true() : NULL)) != 0) {
         err_set(em, "an argument is not UTF-8 text");
         return ERR_INVALID;
     }
@@ -83,19 +83,22 @@ static enum err follow(struct cli *c, json_t **transfer, struct errmsg *em)
     enum err e;
 
     transfer_read(*transfer, &t);
-    e = follow_transfer(
-        c,
-        &(struct follow){.id = t.id,
-                         .label = *image != '\0' ? image : api_str(import, "url")},
-        &last, em);
+    e = follow_transfer(c,
+                        &(struct follow){.id = t.id,
+                                         .label = *image != '\0'
+                                                      ? image
+                                                      : api_str(import, "url")},
+                        &last, em);
     if (e == ERR_CANCELLED)
         err_set(em,
                 "The node continues the import. Follow it with `firn watch "
                 "%s`, or stop it with `firn cancel %s`.",
                 t.id, t.id);
     else if (e != ERR_OK)
-        err_wrap(em, "the node has started the transfer %s, but its progress "
-                     "cannot be read", t.id);
+        err_wrap(em,
+                 "the node has started the transfer %s, but its progress "
+                 "cannot be read",
+                 t.id);
     if (e != ERR_OK)
         return e;
     json_decref(*transfer);

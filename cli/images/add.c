@@ -20,6 +20,7 @@
 #include "cli/images/images.h"
 #include "cli/util/human.h"
 #include "cli/util/infile.h"
+#include "cli/util/infile_unpack.h"
 #include "cli/util/opts.h"
 #include "cli/util/table.h"
 
@@ -31,6 +32,7 @@ struct add_request {
     struct image_ref ref;
     const char *file;         /* as typed */
     bool is_file;             /* `file` is a local file or standard input */
+    bool is_unpacked;         /* --unpack or --convert */
     uint64_t size;            /* or SIZE_UNKNOWN */
     struct resolved resolved; /* valid unless `is_file` */
     char labels[4096];        /* "KEY=VALUE,KEY=VALUE" */
@@ -115,7 +117,7 @@ static enum err read_file(struct add_request *w, struct errmsg *em)
         return ERR_INVALID;
     }
     w->is_file = true;
-    if (S_ISREG(st.st_mode))
+    if (S_ISREG(st.st_mode) && !w->is_unpacked)
         w->size = (uint64_t)st.st_size;
     return ERR_OK;
 }
@@ -244,15 +246,21 @@ static enum err send_file(struct cli *c, const struct opts *o,
                           struct errmsg *em)
 {
     static const char *const metadata[] = {"os", "arch", "description"};
+    char new_name[PATH_MAX];
     struct http_reply reply;
     struct infile f;
     struct path p;
     enum err e = infile_open(&f, w->file, em);
 
-    if (e != ERR_OK)
+    if (e == ERR_OK)
+        e = infile_unpack(c, o, &f, new_name, em);
+    if (e != ERR_OK) {
+        infile_close(&f);
         return e;
+    }
     image_path(&p, w->ref.name, w->ref.version, "");
-    path_query(&p, "format", format_from_name(w->file));
+    path_query(&p, "format",
+               opts_has(o, "convert") ? NULL : format_from_name(f.name));
     for (size_t i = 0; i < sizeof metadata / sizeof *metadata; i++)
         path_query(&p, metadata[i], opts_value(o, metadata[i]));
     path_query(&p, "labels", w->labels[0] != '\0' ? w->labels : NULL);
@@ -451,8 +459,9 @@ static enum err print_added(const struct cli *c, const struct add_request *w,
     cli_note(c, "%s, %s%s%s", api_str(image, "format"), text,
              disk != size ? ", virtual size " : "",
              disk != size ? disk_text : "");
-    /* The name of a URL may be that of a file that the node has unpacked. */
-    image_warn_if_archive(c, image, w->url != NULL ? "" : w->file);
+    /* The name may be that of a file that has been unpacked. */
+    image_warn_if_archive(c, image,
+                          w->url != NULL || w->is_unpacked ? "" : w->file);
     if (image_readers(image, api_str(image, "hash"), true, readers,
                       sizeof readers))
         cli_note(c,
@@ -477,6 +486,13 @@ static enum err add_image(struct cli *c, const struct opts *o,
     e = import_refuse_options(o, em);
     if (e == ERR_OK)
         e = read_file(w, em);
+    if (e == ERR_OK && w->is_unpacked && !w->is_file) {
+        err_set(em,
+                "there is no file %s; --unpack and --convert need a local file "
+                "or a URL",
+                w->file);
+        return ERR_INVALID;
+    }
     if (e == ERR_OK && !w->is_file)
         e = find_blob(c, w, em);
     if (e == ERR_OK)
@@ -491,7 +507,7 @@ static enum err add_image(struct cli *c, const struct opts *o,
 
 enum err cmd_images_add(struct cli *c, const struct opts *o, struct errmsg *em)
 {
-    struct add_request w = {0};
+    struct add_request w = {.is_unpacked = infile_unpack_is_wanted(o)};
     json_t *image = NULL;
     enum err e = read_labels(o, &w, em);
 

@@ -57,25 +57,10 @@ static enum err read_image(void *arg, uint64_t at, void *out, size_t len)
     return pread(*fd, out, len, (off_t)at) == (ssize_t)len ? ERR_OK : ERR_IO;
 }
 
-/* image_format_read() takes these formats for raw, and does not check them. */
-static const char *find_unchecked_format(int fd)
-{
-    char head[68] = "";
-
-    if (pread(fd, head, sizeof head, 0) < 0)
-        return NULL;
-    if (memcmp(head, "conectix", 8) == 0)
-        return "VHD";
-    if (memcmp(head + 64, "\x7f\x10\xda\xbe", 4) == 0)
-        return "VDI";
-    return memcmp(head, "QED", 4) == 0 ? "QED" : NULL;
-}
-
 static enum err check_input(const struct convert_config *cfg,
                             struct image_format_info *info, struct errmsg *em)
 {
     char limit[UNITS_TEXT_SIZE];
-    const char *other;
     int fd = cfg->in;
     struct stat st;
     enum err e;
@@ -85,12 +70,9 @@ static enum err check_input(const struct convert_config *cfg,
     e = image_format_read(read_image, &fd, (uint64_t)st.st_size, info, em);
     if (e != ERR_OK)
         return e;
-    other = info->archive != NULL ? info->archive : find_unchecked_format(fd);
-    if (other != NULL) {
-        err_set(em,
-                "the format of the file is %s; only qcow2, VMDK and VHDX can "
-                "be converted",
-                other);
+    if (info->archive != NULL) {
+        err_set(em, "the file is an archive (%s), not a disk image",
+                info->archive);
         return ERR_INVALID;
     }
     if (info->virtual_size > cfg->max_bytes) {

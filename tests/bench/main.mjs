@@ -15,6 +15,7 @@ import { compareGets } from './get.mjs';
 import { compareSmallGets } from './gets.mjs';
 import { compareHashes } from './hash.mjs';
 import { placeImages } from './images.mjs';
+import { compareImports } from './import.mjs';
 import { checkKeyLimits, compareKeys } from './kv.mjs';
 import { machine } from './machine.mjs';
 import { compareNbd } from './nbd.mjs';
@@ -35,6 +36,7 @@ const PARTS = {
   'disks-bytes': compareDisks,
   'disks-swarm': compareSwarms,
   nbd: compareNbd,
+  import: compareImports,
   transfer: compareTransfers,
   together: compareTogether,
   sources: compareSources,
@@ -54,7 +56,7 @@ const PARTS = {
 };
 
 // Network namespaces and sshd need root.
-const USUAL = Object.keys(PARTS).filter((name) => !/^(paths|images|files|disks|nbd)/.test(name));
+const USUAL = Object.keys(PARTS).filter((name) => !/^(paths|images|import|files|disks|nbd)/.test(name));
 
 const NEED_FILE = ['transfer', 'sources', 'hash', 'upload', 'get'];
 
@@ -103,7 +105,7 @@ async function run() {
       note(`${o.size} random bytes`);
       o.file = writeRandom(join(o.dir, 'content'), o.size);
     }
-    if (o.only.some((name) => /^(disks|nbd)/.test(name)) && !existsSync(join(o.images, 'v3.qcow2'))) {
+    if (o.only.some((name) => /^(import|disks|nbd)/.test(name)) && !existsSync(join(o.images, 'v3.qcow2'))) {
       note(`building three Debian images in ${o.images}`);
       await command(fileURLToPath(new URL('make-images', import.meta.url)), o.images);
     }

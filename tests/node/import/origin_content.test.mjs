@@ -10,7 +10,7 @@ import { code, firn } from '../lib/cli.mjs';
 import { MIB } from '../lib/disk_image.mjs';
 import { assertLeavesNothing, compress, digest, failure, file, imported, startImporter, startOrigin }
   from '../lib/origin.mjs';
-import { tempDir } from '../lib/scope.mjs';
+import { scoped, tempDir } from '../lib/scope.mjs';
 import { SmallDisk } from '../lib/small_disk.mjs';
 import { until } from '../lib/wait.mjs';
 
@@ -53,7 +53,7 @@ test('each format is unpacked into a sparse blob, also from several streams', as
 
     assert.ok(raw.equals(await imported(node, { url, checksum, unpack: true })), tool);
   }
-  for (const blob of (await node.blobs()).items) assert.ok(blob.allocated_size < MIB, JSON.stringify(blob));
+  for (const blob of (await node.blobs()).items) assert.ok(blob.allocated_bytes < MIB, JSON.stringify(blob));
 
   const packed = compress('gzip', 'text');
   const page = Buffer.from('<!DOCTYPE html>');
@@ -117,7 +117,7 @@ test('the download, the unpacked size and the memory of a decoder are limited', 
 });
 
 test('an import beyond the quota fails and leaves nothing', async (t) => {
-  const { node, serve } = await start(t, { args: ['--storage.quota=2MiB'] });
+  const { node, serve } = await start(t, { args: ['--store.quota=2MiB'] });
 
   assert.match(await failure(node, { url: serve(randomBytes(4 * MIB)) }), /no space/);
   await assertLeavesNothing(node);
@@ -125,16 +125,16 @@ test('an import beyond the quota fails and leaves nothing', async (t) => {
   assert.ok(sparse.equals(await imported(node, { url: serve(sparse) })));
 });
 
-test('an import that fills the disk fails and leaves nothing', async (t) => {
-  const small = SmallDisk.create(t, 32 * MIB);
+test('an import that fills the disk fails and leaves nothing', (t) => scoped(async (scope) => {
+  const small = SmallDisk.create(scope, 32 * MIB);
   if (!small) return t.skip('needs root');
-  const { node, serve } = await start(t, { dir: join(small.dir, 'data') });
+  const { node, serve } = await start(scope, { dir: join(small.dir, 'data') });
 
   assert.match(await failure(node, { url: serve(randomBytes(32 * MIB)) }), /no space/);
   await assertLeavesNothing(node);
   const raw = disk();
   assert.ok(raw.equals(await imported(node, { url: serve(raw) })));
-});
+}));
 
 test('qemu-img converts an image, but never one that refers to another file', { skip: noQemu }, async (t) => {
   const { node, serve } = await start(t, { args: ['--import.max_size=8MiB'] });
@@ -142,7 +142,8 @@ test('qemu-img converts an image, but never one that refers to another file', { 
   const qcow2 = convert(t, raw, 'qcow2', '-c');
 
   for (const [bytes, expected] of [[overlay(t), /has a backing file/], [qcow2.subarray(0, 300_000), /truncated/],
-    [convert(t, Buffer.alloc(9 * MIB), 'qcow2'), /larger than the limit/], [convert(t, raw, 'vdi'), /is VDI/]])
+    [convert(t, Buffer.alloc(9 * MIB), 'qcow2'), /larger than the limit/],
+    [compress('xz', compress('gzip', qcow2)), /is an archive \(gzip\)/]])
     assert.match(await failure(node, { url: serve(bytes), convert: 'raw' }), expected);
   await assertLeavesNothing(node);
   for (const bytes of [compress('zstd', qcow2), convert(t, raw, 'vmdk'), raw])

@@ -12,7 +12,7 @@ const CUT = 400_000;
 
 const rangesOf = (origin, path) => origin.requests.filter(({ url }) => url === path).map(({ range }) => range);
 const hasReceived = (node, { id }, bytes) => until(`${bytes} bytes are downloaded`,
-  async () => (await node.transfer(id)).done_bytes === bytes);
+  async () => (await node.transfer(id)).bytes_done === bytes);
 
 test('a dropped connection is resumed, with or without support by the origin', async (t) => {
   const origin = await startOrigin(t);
@@ -56,8 +56,7 @@ test('kill -9, a stop and a pause lose no downloaded byte', async (t) => {
   await node.stop();
   await node.restart();
   await hasReceived(node, transfer, cuts[2]);
-  await node.api('POST', `/transfers/${transfer.id}/pause`);
-  await node.api('POST', `/transfers/${transfer.id}/resume`);
+  for (const state of ['paused', 'running']) await node.api('PATCH', `/transfers/${transfer.id}`, { json: { state } });
   assert.ok(raw.equals(await contentOf(node, transfer)));
   assert.deepEqual(origin.requests.map((r) => [r.range, r['if-range']]),
     [[undefined, undefined], ...cuts.map((cut) => [`bytes=${cut}-`, '"1"'])]);
