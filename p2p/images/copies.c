@@ -107,8 +107,9 @@ struct copies {
     struct copies_shortage shortage; /* result of the last complete pass */
     struct copies_shortage counted;  /* accumulated by the running pass */
     bool is_full, is_publishing;
-    uint64_t
-        full_from; /* the smallest image that did not fit; allocated bytes */
+    /* In allocated bytes: the smallest image that did not fit, and the smallest that the node
+     * refuses. */
+    uint64_t unfit, full_from;
     bool is_closing;
     size_t fetching;
     size_t alive; /* running calls to the store and catalogue */
@@ -200,10 +201,9 @@ static bool is_nearly_full(const struct copies *k)
  * it is nearly full. */
 static void note_full(struct copies *k, uint64_t size)
 {
-    if (is_nearly_full(k))
-        size = 0;
-    if (!k->is_full || size < k->full_from)
-        k->full_from = size;
+    if (!k->is_full || size < k->unfit)
+        k->unfit = size;
+    k->full_from = is_nearly_full(k) ? 0 : k->unfit;
     k->is_full = true;
 }
 
@@ -211,11 +211,10 @@ static void note_full(struct copies *k, uint64_t size)
  * so that placement does not flap. */
 static void check_full(struct copies *k)
 {
-    if (!k->is_full || is_nearly_full(k) ||
-        store_room(k->cfg.store) / 21 * 20 <= k->full_from)
+    if (!k->is_full || is_nearly_full(k))
         return;
-    k->is_full = false;
-    k->full_from = 0;
+    k->is_full = store_room(k->cfg.store) / 21 * 20 <= k->unfit;
+    k->full_from = k->is_full ? k->unfit : 0;
 }
 
 static void publish_node(struct copies *k)
