@@ -36,7 +36,7 @@ void import_redact(const char *url, char out[static IMPORT_URL_SIZE])
 enum err import_refuse_options(const struct opts *o, struct errmsg *em)
 {
     static const char *const names[] = {"checksum", "detach", "priority",
-                                        "max-rate", "unpack", "convert"};
+                                        "max-rate"};
 
     for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
         if (opts_has(o, names[i])) {

@@ -22,7 +22,7 @@
 #define POLL_MS 100
 /* Bytes of heap and stacks. The stacks of qemu's 64 I/O threads alone count 512 MiB. */
 #define CHILD_DATA_MAX ((rlim_t)2 << 30)
-#define COMPLAINT_SIZE 256
+#define COMPLAINT_SIZE 1024
 
 static enum err find_qemu_img(char out[static PATH_MAX], struct errmsg *em)
 {
@@ -57,25 +57,10 @@ static enum err read_image(void *arg, uint64_t at, void *out, size_t len)
     return pread(*fd, out, len, (off_t)at) == (ssize_t)len ? ERR_OK : ERR_IO;
 }
 
-/* image_format_read() takes these formats for raw, and does not check them. */
-static const char *find_unchecked_format(int fd)
-{
-    char head[68] = "";
-
-    if (pread(fd, head, sizeof head, 0) < 0)
-        return NULL;
-    if (memcmp(head, "conectix", 8) == 0)
-        return "VHD";
-    if (memcmp(head + 64, "\x7f\x10\xda\xbe", 4) == 0)
-        return "VDI";
-    return memcmp(head, "QED", 4) == 0 ? "QED" : NULL;
-}
-
 static enum err check_input(const struct convert_config *cfg,
                             struct image_format_info *info, struct errmsg *em)
 {
     char limit[UNITS_TEXT_SIZE];
-    const char *other;
     int fd = cfg->in;
     struct stat st;
     enum err e;
@@ -85,12 +70,9 @@ static enum err check_input(const struct convert_config *cfg,
     e = image_format_read(read_image, &fd, (uint64_t)st.st_size, info, em);
     if (e != ERR_OK)
         return e;
-    other = info->archive != NULL ? info->archive : find_unchecked_format(fd);
-    if (other != NULL) {
-        err_set(em,
-                "the format of the file is %s; only qcow2, VMDK and VHDX can "
-                "be converted",
-                other);
+    if (info->archive != NULL) {
+        err_set(em, "the file is an archive (%s), not a disk image",
+                info->archive);
         return ERR_INVALID;
     }
     if (info->virtual_size > cfg->max_bytes) {
@@ -153,12 +135,16 @@ static enum err watch_child(const struct convert_config *cfg, int errors,
 
 static enum err explain_failure(const char *complaint, struct errmsg *em)
 {
+    /* Under a system call filter, warnings of libnuma come first. */
+    const char *line = strstr(complaint, "qemu-img: ");
     char text[COMPLAINT_SIZE];
 
     if (strstr(complaint, "No space left") != NULL ||
         strstr(complaint, "quota exceeded") != NULL)
         return ERR_NO_SPACE;
-    utf8_copy_text(text, sizeof text, complaint, strcspn(complaint, "\n"));
+    if (line == NULL)
+        line = complaint;
+    utf8_copy_text(text, sizeof text, line, strcspn(line, "\n"));
     err_set(em, "the conversion failed: %s",
             *text != '\0' ? text : "qemu-img ended without a message");
     return ERR_INVALID;
