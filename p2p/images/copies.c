@@ -24,9 +24,10 @@
 #define EMPTY_TICK_MS 60000
 #define RETRY_FIRST_MS 2000
 #define RETRY_MAX_MS 600000
-/* After a write to the catalogue fails, for example because the disk is full, no entry is
- * written for this long. */
-#define QUIET_MS 30000
+/* After a write to the catalogue fails, no entry is written for a while. The first pause is short,
+ * because a transfer that fails for lack of space fills the store only briefly. */
+#define QUIET_FIRST_MS 1000
+#define QUIET_MAX_MS 30000
 #define FETCHES 4 /* concurrent transfers */
 #define SLICE 200 /* images checked per loop iteration */
 /* Interval between probes, which check that the files of replicas still exist. */
@@ -102,8 +103,9 @@ struct copies {
         next_pass_ms; /* when another pass must start; 0 if none is needed */
     uint64_t fingerprint; /* membership_fingerprint() at the last pass */
     uint64_t quiet_ms;    /* no entry is written before this time */
-    uint64_t probe_ms;    /* when the next replicas are probed */
-    size_t probe_it;      /* iterator of `own` for the next probe */
+    struct backoff quiet;
+    uint64_t probe_ms;               /* when the next replicas are probed */
+    size_t probe_it;                 /* iterator of `own` for the next probe */
     struct copies_shortage shortage; /* result of the last complete pass */
     struct copies_shortage counted;  /* accumulated by the running pass */
     bool is_full, is_publishing;
@@ -150,12 +152,15 @@ static bool may_publish(const struct copies *k)
     return loop_now_ms(k->cfg.loop) >= k->quiet_ms;
 }
 
-/* Account for a finished write. After a failure, writing pauses for QUIET_MS. */
+/* Account for a finished write. After a failure, writing pauses. */
 static void end_publish(struct copies *k, enum err e)
 {
     k->alive--;
-    if (e != ERR_OK && e != ERR_CANCELLED) {
-        k->quiet_ms = loop_now_ms(k->cfg.loop) + QUIET_MS;
+    if (e == ERR_OK) {
+        backoff_reset(&k->quiet);
+    } else if (e != ERR_CANCELLED && may_publish(k)) {
+        k->quiet_ms =
+            loop_now_ms(k->cfg.loop) + backoff_fail(&k->quiet, rng_u64());
         schedule_tick(k, k->quiet_ms);
     }
 }
@@ -1692,6 +1697,7 @@ enum err copies_new(const struct copies_config *cfg, struct copies **out)
     if (k == NULL)
         return ERR_NOMEM;
     k->cfg = *cfg;
+    backoff_init(&k->quiet, QUIET_FIRST_MS, QUIET_MAX_MS);
     list_init(&k->removals);
     map_init(&k->own, HASH_SIZE, SIZE_MAX);
     k->survey = (struct survey){.loop = cfg->loop,
