@@ -48,7 +48,8 @@ export async function cuttingProxy(t, node, cuts = []) {
     client.on('data', async (bytes) => {
       proxy.sent += bytes.length;
       if (isCut) return;
-      if (!(proxy.sent >= proxy.cuts[0]?.at)) {
+      // A small request on another connection must not take the cut that is meant for the upload.
+      if (!(proxy.sent >= proxy.cuts[0]?.at) || client.bytesRead < 100_000) {
         if (!upstream.write(bytes) && !upstream.destroyed) client.pause();
         return;
       }
