@@ -39,10 +39,9 @@ export function compareImports(o) {
     const root = join(dir, 'files');
     const names = Object.keys(FILES).filter((name) => name.includes(o.path));
     mkdirSync(root);
-    for (const name of names) {
-      note(`compressing ${name}`);
-      await bash(`${FILES[name].pack} <"$1" >"$2"`, join(o.images, 'v1.raw'), join(root, name));
-    }
+    note(`compressing ${names.join(' and ')}`);
+    await Promise.all(names.map((name) =>
+      bash(`${FILES[name].pack} <"$1" >"$2"`, join(o.images, 'v1.raw'), join(root, name))));
     await bash('cd "$1" && sha512sum v1.* >SHA512SUMS', root);
     const nginx = await startNginx(scope, join(dir, 'nginx'), root, '/SHA512SUMS');
 
