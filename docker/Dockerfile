@@ -9,6 +9,7 @@ FROM $BASE AS build
 WORKDIR /src
 COPY scripts/install-deps scripts/
 RUN scripts/install-deps build
+RUN apt-get install -q -y --no-install-recommends ca-certificates
 COPY . .
 RUN scripts/build run && \
     DESTDIR=/out cmake --install build/run --prefix /usr --strip
@@ -29,6 +30,8 @@ RUN --mount=type=bind,from=build,source=/packages,target=/packages \
         -o 'Dpkg::Options::=--path-exclude=/usr/share/locale/*' </packages && \
     rm -rf /var/lib/apt/lists/* /var/cache/apt/* /var/cache/debconf/*-old \
         /var/lib/dpkg/*-old /var/log/*
+# For imports from https URLs. The package would bring OpenSSL with it.
+COPY --from=build /etc/ssl/certs/ca-certificates.crt /etc/ssl/certs/
 COPY --from=build /out/usr/bin /usr/bin
 
 # Group 0 owns the data, so that any user id works: Docker gives this group to one

@@ -127,7 +127,10 @@ test('an import beyond the quota fails and leaves nothing', async (t) => {
 
 test('an import that fills the disk fails and leaves nothing', (t) => scoped(async (scope) => {
   const small = SmallDisk.create(scope, 32 * MIB);
-  if (!small) return t.skip('needs root');
+  if (!small) {
+    t.skip('needs root');
+    return;
+  }
   const { node, serve } = await start(scope, { dir: join(small.dir, 'data') });
 
   assert.match(await failure(node, { url: serve(randomBytes(32 * MIB)) }), /no space/);

@@ -6,7 +6,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 
-import { HOST, noHost } from '../lib/login.mjs';
+import { HOST, noHost, setPassword } from '../lib/login.mjs';
 import { digest, failure, file, imported, redirect, startImporter, startOrigin } from '../lib/origin.mjs';
 import { tempDir } from '../lib/scope.mjs';
 
@@ -78,6 +78,24 @@ test('a proxy gets only requests that the rule permits', async (t) => {
   assert.deepEqual(await imported(node, { url: 'http://origin.invalid/a' }), content);
   assert.deepEqual(proxy.requests.map(({ url }) => url), ['http://origin.invalid/b', 'http://origin.invalid/a']);
   assert.equal(other.connections, 0);
+});
+
+test('an operator cannot leave the listed hosts through a redirect or a sums file', async (t) => {
+  const proxy = await startOrigin(t);
+  const node = await startImporter(t, 'listed.invalid', { env: { http_proxy: proxy.url } });
+  const { token } = await node.api('POST', '/tokens', { json: { name: 'operator', scopes: ['operator'] } });
+  // Until a password is set, every local caller is an administrator.
+  await setPassword(node);
+  const call = node.call.bind(node);
+  node.call = (method, path, more) => call(method, path, { ...more, headers: { authorization: `Bearer ${token}` } });
+  const [url, away] = ['a', 'b'].map((path) => `http://listed.invalid/${path}`);
+  proxy.serve('/a', file(content));
+  proxy.serve('/b', redirect('http://other.invalid/a'));
+
+  for (const json of [{ url: away }, { url, checksum: away }, { url, checksum: 'http://other.invalid/a' }])
+    assert.match(await failure(node, json), /other\.invalid is not in import\.allowed_hosts/);
+  assert.deepEqual(proxy.requests.map((request) => request.url), [away, away]);
+  assert.deepEqual(await imported(node, { url }), content);
 });
 
 test('only http and https are used, and redirects end', async (t) => {

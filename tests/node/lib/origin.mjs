@@ -9,6 +9,7 @@ import https from 'node:https';
 import { join } from 'node:path';
 
 import { Firnd } from './firnd.mjs';
+import { untilEnded } from './imports.mjs';
 import { until } from './wait.mjs';
 
 export const digest = (bytes, type = 'sha256') => createHash(type).update(bytes).digest('hex');
@@ -77,7 +78,7 @@ export const startImport = (node, json) => node.api('POST', '/imports', { json }
 
 /** Waits for the end of an import that must succeed, and returns its content. */
 export async function contentOf(node, { id }) {
-  const transfer = await node.ended(id);
+  const transfer = await untilEnded(node, { id });
   assert.equal(transfer.state, 'completed', JSON.stringify(transfer.error));
   return node.getBytes(transfer.hash);
 }
@@ -88,7 +89,7 @@ export const imported = async (node, json) => contentOf(node, await startImport(
 export async function failure(node, json) {
   const { status, body } = await node.call('POST', '/api/v1/imports', { json });
   if (status >= 400) return body.detail;
-  const transfer = await node.ended(body.id);
+  const transfer = await untilEnded(node, body);
   assert.equal(transfer.state, 'failed', JSON.stringify(json));
   return transfer.error.detail;
 }
