@@ -151,7 +151,7 @@ test('an invalid image is refused with a suggested fix', async () => {
   await refused(code.usage, /\. is a folder/, 'add', 'page:1', '.');
   await refused(code.notFound, /there is no file none\.img, either locally or on the node/,
     'add', 'page:1', 'none.img');
-  await refused(code.usage, /curl -fLO https:/, 'add', 'page:1', 'https://example.com/a.img');
+  await refused(code.usage, /http or https/, 'add', 'page:1', 'ftp://origin.invalid/a.img');
   assert.doesNotMatch(await done('ls', '-q'), /page|layer/);
 });
 
