@@ -273,15 +273,22 @@ static void row_written(struct job *j)
     step_done(j);
 }
 
+static void row_followed(struct job *j)
+{
+    j->store->rows_behind--;
+    row_written(j);
+}
+
 /* Locked; unlocks. */
 static void start_row(struct blob *b)
 {
     begin_step(b);
+    b->store->rows_behind++;
     describe_row(b);
     b->keep_with_held = false;
     b->keep_held_version = b->held_version;
     pthread_mutex_unlock(&b->lock);
-    job_db_write(&b->keep, put_row, row_written);
+    job_db_write(&b->keep, put_row, row_followed);
 }
 
 static void count_flush(struct store *s, int by)

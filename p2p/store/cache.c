@@ -591,6 +591,7 @@ static enum err query_rows(struct store *s, const char *query, bool flag,
 struct usage_op {
     struct job job;
     struct store_usage usage;
+    unsigned waits;
     store_usage_fn *done;
     void *arg;
 };
@@ -623,6 +624,23 @@ static void answer_usage(struct job *j)
     op_free(op);
 }
 
+static enum err write_nothing(struct job *j, struct db *db)
+{
+    return ERR_OK;
+}
+
+/* The row of a blob follows its handle by up to two writes: the one that was running when the blob
+ * became complete, and the next. Wait for those, so that a completed transfer is counted. */
+static void await_rows(struct job *j)
+{
+    struct usage_op *op = LIST_ENTRY(j, struct usage_op, job);
+
+    if (j->err == ERR_OK && j->store->rows_behind > 0 && op->waits++ < 2)
+        job_db_write(j, write_nothing, await_rows);
+    else
+        job_work(j, find_usage, answer_usage);
+}
+
 void store_get_usage(struct store *s, store_usage_fn *done, void *arg)
 {
     struct usage_op *op = op_new(s, sizeof *op);
@@ -636,7 +654,7 @@ void store_get_usage(struct store *s, store_usage_fn *done, void *arg)
     if (op->job.err != ERR_OK)
         job_later(&op->job, answer_usage);
     else
-        job_work(&op->job, find_usage, answer_usage);
+        await_rows(&op->job);
 }
 
 /* ---- blobs that nobody needs -----------------------------------------------*/

@@ -78,6 +78,7 @@ struct store {
     size_t idle_len; /* a packed blob counts once for each group */
     size_t max_idle;
     struct list stale;   /* struct blob whose row could not be written */
+    size_t rows_behind;  /* handles whose row is being brought up to date */
     struct timer *retry; /* of the stale ones */
     struct op_spares spares;
     struct blob *empty;        /* the blob without bytes */
