@@ -5,6 +5,7 @@ import { rmSync, utimesSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 
+import { assertCalm, missing, openBrowser, openPage } from '../lib/browser.mjs';
 import { code, firn, start } from '../lib/cli.mjs';
 import { noise } from '../lib/content.mjs';
 import { Contract } from '../lib/contract.mjs';
@@ -176,6 +177,7 @@ test('the node finishes an import without its client, after a stop and after kil
       nginx.url(`slow/resumed.raw?v=${version}`)], { url: own.url('') });
     const { id } = await until('bytes arrive', async () => (await own.api('GET', '/transfers')).items
       .find((one) => one.state === 'running' && one.bytes_done > 0));
+    await until('the client follows the import', async () => await own.metric('firn_http_sse_clients') > 0);
     client.kill('SIGINT');
     const { code: status, err } = await client.done;
     assert.equal(status, code.cancelled);
@@ -205,4 +207,16 @@ test('concurrent imports on one node share a download', options, async () => {
   const started = await Promise.all(['a', 'b', 'c'].map((v) => startImport(node, `twice/${v}`, json)));
   for (const one of started) assert.equal((await untilEnded(node, one)).state, 'completed');
   assert.equal((await nginx.responses('twice.xz')).length, 1);
+});
+
+test('the dashboard names an import and its error', { skip: noNginx || missing }, async (t) => {
+  const running = await startImport(node, 'page/1', { url: nginx.put('page', noise(8_000_000)), max_bps: 1000 });
+  const failed = await untilEnded(node, await startImport(node, undefined, { url: nginx.url('absent.iso') }));
+  const page = await openPage(await (await openBrowser(t)).newContext(), node.url('/#/transfers'));
+  const row = ({ id }) => page.locator(`tbody[data-id="${id}"]`);
+  await row(running).getByText('page:1').waitFor();
+  await page.goto(node.url('/#/transfers/failed'));
+  await row(failed).getByText(failed.error.detail).waitFor();
+  assert.equal(await row(failed).getByRole('button', { name: 'Try again' }).count(), 0);
+  assertCalm(page);
 });
