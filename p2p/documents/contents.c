@@ -185,7 +185,8 @@ static enum err ask_small(struct content_want *w, const struct node_id *from)
 
     node_addr_init(&at, from);
     partners_find_addrs(w->doc, &at);
-    e = smalls_get(w->doc->docs->cfg.transfers, &w->hash, &at, on_small, w);
+    e = smalls_get(w->doc->docs->cfg.transfers, &w->hash, &at,
+                   w->doc->shared != NULL, on_small, w);
     if (e == ERR_OK)
         doc_hold(w->doc);
     return e;

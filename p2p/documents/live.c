@@ -467,6 +467,7 @@ struct intake_batch {
     struct work work;
     struct doc *doc;
     int64_t number;
+    bool is_system;
     struct entry_rules rules;
     uint64_t latest_us; /* as in struct db_set */
     struct intake_item *at[INTAKE_BATCH];
@@ -524,7 +525,8 @@ static bool is_good(const struct intake_item *it)
 }
 
 /* The content goes into the same commit as the entry. */
-static enum err store_content(struct db *db, struct intake_item *it)
+static enum err store_content(struct db *db, struct intake_item *it,
+                              bool is_system)
 {
     bool is_held;
     enum err e;
@@ -535,7 +537,7 @@ static enum err store_content(struct db *db, struct intake_item *it)
     if (e == ERR_OK && is_held)
         it->content.len = 0;
     return e == ERR_OK ? doc_put_content(db, &it->entry.hash, it->content.ptr,
-                                         it->content.len)
+                                         it->content.len, is_system)
                        : e;
 }
 
@@ -573,7 +575,7 @@ static enum err store_items(struct db *db, void *arg)
 
         if (!is_good(it))
             continue;
-        e = store_content(db, it);
+        e = store_content(db, it, b->is_system);
         if (e == ERR_OK)
             e = db_set_put(&at, &it->entry, &it->put);
     }
@@ -659,6 +661,7 @@ static void start_batch(struct doc *doc)
     b->work = (struct work){.run = check_items, .done = on_checked};
     b->doc = doc;
     b->number = doc->row.number;
+    b->is_system = doc->shared != NULL;
     b->room = (struct doc_room){.few = CLEAR_MAX};
     b->rules = (struct entry_rules){.doc = doc->row.id,
                                     .now_us = docs_now_us(doc->docs),

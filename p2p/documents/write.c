@@ -324,6 +324,7 @@ static struct write_batch *new_batch(struct write_job *j)
         return NULL;
     }
     b->job = j;
+    b->step.is_system = doc->shared != NULL;
     b->number = ++doc->writer.batches;
     j->taken += len;
     return b;

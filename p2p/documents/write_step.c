@@ -532,7 +532,8 @@ static enum err write_one(struct db *db, struct write_step *s, size_t i)
     enum err e = ERR_OK;
 
     if (w->content == DOC_BYTES)
-        e = doc_put_content(db, &entry->hash, w->bytes.ptr, w->bytes.len);
+        e = doc_put_content(db, &entry->hash, w->bytes.ptr, w->bytes.len,
+                            s->is_system);
     if (e == ERR_OK)
         e = s->is_latest ? doc_put_newest(db, s->doc, entry, &put)
                          : doc_put(db, s->doc, entry, true, &put);

@@ -42,6 +42,7 @@ struct write_keep {
 
 struct write_step {
     int64_t doc;
+    bool is_system;             /* set by the caller; see doc_put_content() */
     struct key doc_key, author; /* private copies */
     struct doc_write *writes;   /* borrowed */
     struct doc_entry *entries;  /* one for each; keys are borrowed from it */

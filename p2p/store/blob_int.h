@@ -190,6 +190,7 @@ struct small {
     enum row_owner owner;   /* of a new row; then, that of the row */
     uint64_t used_ms;       /* of a new row */
     bool is_value;          /* of a document */
+    bool is_system;         /* see STORE_SYSTEM_RESERVE */
     enum row_change change; /* the result */
 };
 

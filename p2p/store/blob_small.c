@@ -33,6 +33,17 @@ static struct put_op *to_put(struct job *j)
     return LIST_ENTRY(j, struct put_op, job);
 }
 
+/* Only rows of documents may use the reserve, because cache_reserve_left() counts only those. */
+static bool take_space(struct db *db, const struct small *sm)
+{
+    if (sm->is_system && sm->owner == ROW_DOCS && sm->len <= db->reserve_left)
+        db->reserve_left -= sm->len;
+    else if (sm->len > db->quota_left || (!db->has_min_free && !sm->is_value))
+        return false;
+    db->quota_left -= sm->len < db->quota_left ? sm->len : db->quota_left;
+    return true;
+}
+
 enum err small_put_row(struct db *db, struct small *sm)
 {
     struct row old, new = {.size = sm->len,
@@ -57,11 +68,9 @@ enum err small_put_row(struct db *db, struct small *sm)
     if (is_there && old.state == ROW_COMPLETE && old.content != 0 &&
         sm->location == 0)
         return ERR_OK;
-    db->is_refused = db->has_room && (sm->len > db->quota_left ||
-                                      (!db->has_min_free && !sm->is_value));
+    db->is_refused = db->has_room && !take_space(db, sm);
     if (!db->has_room || db->is_refused)
         return ERR_NO_SPACE;
-    db->quota_left -= sm->len;
     sm->change = is_there ? ROW_FILLED : ROW_MADE;
     new.content = sm->location;
     e = new.content == 0 ? row_add_content(db, sm->bytes, sm->len, &new.content)
@@ -204,6 +213,19 @@ void store_put_small_cached(struct store *s, const struct hash *h,
                        .len = len,
                        .owner = ROW_CACHED,
                        .used_ms = clock_wall_ms()};
+
+    start_put(s, &sm, done, arg);
+}
+
+void store_put_small_system(struct store *s, const struct hash *h,
+                            const void *bytes, size_t len, store_done_fn *done,
+                            void *arg)
+{
+    struct small sm = {.hash = *h,
+                       .bytes = bytes,
+                       .len = len,
+                       .owner = ROW_FETCHED,
+                       .is_system = true};
 
     start_put(s, &sm, done, arg);
 }

@@ -98,17 +98,23 @@ static uint64_t used_bytes(struct store *s, uint64_t *cached)
     return (used > 0 ? (uint64_t)used : 0) + dead;
 }
 
+static int64_t quota_balance(struct store *s)
+{
+    uint64_t cached;
+
+    return (int64_t)s->quota - (int64_t)used_bytes(s, &cached) -
+           atomic_load(&s->room.promised);
+}
+
 /* Bytes that content may still take, what is promised aside; negative: too many are
  * promised. */
 static int64_t balance(struct store *s)
 {
     int64_t disk = room_balance(&s->room), quota;
-    uint64_t cached;
 
     if (s->quota == 0)
         return disk;
-    quota = (int64_t)s->quota - (int64_t)used_bytes(s, &cached) -
-            atomic_load(&s->room.promised);
+    quota = quota_balance(s);
     return quota < disk ? quota : disk;
 }
 
@@ -169,6 +175,17 @@ uint64_t cache_quota_left(struct store *s)
     return s->quota + cached > used ? s->quota + cached - used : 0;
 }
 
+uint64_t cache_reserve_left(struct store *s)
+{
+    uint64_t taken = s->db.tally.bytes_contents - s->db.tally.holes_contents;
+    uint64_t cached, used = used_bytes(s, &cached);
+    uint64_t excess = used > s->quota ? used - s->quota : 0;
+
+    if (s->quota != 0 && excess < taken)
+        taken = excess;
+    return taken < STORE_SYSTEM_RESERVE ? STORE_SYSTEM_RESERVE - taken : 0;
+}
+
 uint64_t store_room(struct store *s)
 {
     uint64_t cached;
@@ -184,6 +201,11 @@ bool store_has_room(struct store *s, uint64_t bytes)
     int64_t left = balance(s);
 
     return left >= 0 && (uint64_t)left >= bytes;
+}
+
+bool store_is_limited_by_quota(struct store *s)
+{
+    return s->quota != 0 && quota_balance(s) < room_balance(&s->room);
 }
 
 bool store_exceeds_quota(const struct store *s, uint64_t bytes)

@@ -47,6 +47,8 @@ ERR_RESULT enum err cache_check_room(struct store *s, uint64_t bytes);
 
 /* [any] Bytes that the quota leaves for content, with those of by-products. */
 uint64_t cache_quota_left(struct store *s);
+/* The bytes of STORE_SYSTEM_RESERVE that are left. Thread: the store thread. */
+uint64_t cache_reserve_left(struct store *s);
 
 /* [any, with stats_lock] The bytes that all blobs take, without holes. */
 uint64_t cache_allocated(const struct store *s);

@@ -556,6 +556,7 @@ static enum err begin_batch(struct store *s)
     enum err e = try_begin(&s->db);
 
     s->db.quota_left = cache_quota_left(s);
+    s->db.reserve_left = cache_reserve_left(s);
     s->db.has_min_free = room_check(&s->room, 0) == ERR_OK;
     return e;
 }

@@ -336,10 +336,11 @@ struct db {
     bool in_tx;
     bool has_room; /* for content, as of the transaction's begin */
     uint64_t quota_left;
-    bool has_min_free;    /* the same, but not for values of documents */
-    uint64_t quota_saved; /* quota_left as of the savepoint */
-    bool is_refused;      /* a setting refused content; the disk is all right */
-    bool sync_failed;     /* a flush failed: the state of the disk is unknown */
+    bool has_min_free;     /* the same, but not for values of documents */
+    uint64_t reserve_left; /* of STORE_SYSTEM_RESERVE */
+    uint64_t quota_saved;  /* quota_left as of the savepoint */
+    bool is_refused;  /* a setting refused content; the disk is all right */
+    bool sync_failed; /* a flush failed: the state of the disk is unknown */
     struct doc_work *docs; /* what a step gathers: doc_int.h */
 };
 

@@ -150,9 +150,11 @@ ERR_RESULT enum err doc_take_back(struct db *db, int64_t doc,
                                   struct slice key);
 
 /* Store content of at most STORE_INLINE_MAX bytes that the caller has hashed. Call it
- * before doc_put() of the entry that names it, in the same step. ERR_TOO_LARGE. */
+ * before doc_put() of the entry that names it, in the same step. For `is_system`, see
+ * STORE_SYSTEM_RESERVE. ERR_TOO_LARGE. */
 ERR_RESULT enum err doc_put_content(struct db *db, const struct hash *h,
-                                    const void *bytes, size_t len);
+                                    const void *bytes, size_t len,
+                                    bool is_system);
 
 /* Append `len` bytes, the whole content, of one that is kept in the database.
  * ERR_NOT_FOUND: it is in a file, or not here. */

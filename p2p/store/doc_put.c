@@ -282,14 +282,15 @@ static enum err note_fill(struct doc_work *w, const struct small *sm)
 }
 
 enum err doc_put_content(struct db *db, const struct hash *h, const void *bytes,
-                         size_t len)
+                         size_t len, bool is_system)
 {
     struct doc_work *w = db->docs;
     struct small sm = {.hash = *h,
                        .bytes = bytes,
                        .len = len,
                        .owner = ROW_DOCS,
-                       .is_value = true};
+                       .is_value = true,
+                       .is_system = is_system};
     enum err e;
 
     if (len == 0)

@@ -124,6 +124,15 @@ void store_put_small_cached(struct store *s, const struct hash *h,
                             const void *bytes, size_t len, store_done_fn *done,
                             void *arg);
 
+/* A full node must still take part in the cluster. Small values of system documents are therefore
+ * exempt from the quota and from min_free, as long as either the values of all documents or the
+ * excess over the quota stay within this many bytes. */
+#define STORE_SYSTEM_RESERVE (UINT64_C(64) << 20)
+/* [loop] As store_put_small(), for a value that an entry of a system document names. */
+void store_put_small_system(struct store *s, const struct hash *h,
+                            const void *bytes, size_t len, store_done_fn *done,
+                            void *arg);
+
 /* ---- adding -------------------------------------------------------------*/
 
 /* An add hashes and writes one blob as its bytes arrive, under a temporary name until
@@ -587,6 +596,8 @@ bool store_has_room(struct store *s, uint64_t bytes);
 
 /* [any] Returns whether this much content exceeds the quota even in an empty store. */
 bool store_exceeds_quota(const struct store *s, uint64_t bytes);
+/* [any] Does the quota leave less space than the disk does? */
+bool store_is_limited_by_quota(struct store *s);
 
 /* [loop] Wait until by-products were deleted for that. ERR_NO_SPACE: there are not enough
  * of them. */

@@ -182,12 +182,15 @@ static void on_stored(enum err e, void *arg)
 void small_store(struct small_fetch *s, const void *bytes, size_t len)
 {
     struct smalls *all = owner(s);
+    struct store *store = all->transfers->cfg.store;
 
     all->stats.bytes += len;
     all->storing++;
     enter_store(s);
-    store_put_small(all->transfers->cfg.store, &s->hash, bytes, len, on_stored,
-                    s);
+    if (s->is_system)
+        store_put_small_system(store, &s->hash, bytes, len, on_stored, s);
+    else
+        store_put_small(store, &s->hash, bytes, len, on_stored, s);
 }
 
 /* ---- wishes -------------------------------------------------------------*/
@@ -213,8 +216,8 @@ static enum err new_small(struct smalls *all, const struct hash *h,
 }
 
 enum err smalls_get(struct transfers *ts, const struct hash *h,
-                    const struct node_addr *from, smalls_done_fn *done,
-                    void *arg)
+                    const struct node_addr *from, bool is_system,
+                    smalls_done_fn *done, void *arg)
 {
     struct smalls *all = ts->smalls;
     struct small_fetch *first = map_get(&all->by_hash, h);
@@ -233,6 +236,7 @@ enum err smalls_get(struct transfers *ts, const struct hash *h,
             free_small(s);
         return e;
     }
+    s->is_system = is_system;
     s->done = done;
     s->arg = arg;
     all->stats.waiting++;

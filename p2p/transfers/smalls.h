@@ -33,9 +33,10 @@ typedef void smalls_done_fn(enum err e, const struct hash *h, void *arg);
 /* Fetch a blob from a peer, unless it is held. `from` is copied; more of its
  * addresses are found as for transfers (transfers_peers.find). ERR_LIMIT:
  * SMALLS_MAX_WAITING wait already; ERR_CLOSED: transfers_free() is under
- * way; ERR_NOMEM: `done` will not run. */
+ * way; ERR_NOMEM: `done` will not run. For `is_system`, see
+ * store_put_small_system(). */
 ERR_RESULT enum err smalls_get(struct transfers *ts, const struct hash *h,
-                               const struct node_addr *from,
+                               const struct node_addr *from, bool is_system,
                                smalls_done_fn *done, void *arg);
 
 /* Other peers may have this blob: its fetch ends with ERR_AGAIN when its peer

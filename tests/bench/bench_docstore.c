@@ -143,7 +143,7 @@ static enum err put_content(struct db *db, struct doc_entry *e, uint64_t i)
 
     fill(bytes, CONTENT, ~i);
     hash_bytes(bytes, CONTENT, &e->hash);
-    return doc_put_content(db, &e->hash, bytes, CONTENT);
+    return doc_put_content(db, &e->hash, bytes, CONTENT, false);
 }
 
 static enum err put_step(struct db *db, void *arg)

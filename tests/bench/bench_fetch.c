@@ -320,7 +320,8 @@ static void get_each(struct node *n, const struct hash *root,
     h = (const struct hash *)(const void *)blob_data(b);
     missing = opt.children;
     for (uint64_t i = 0; i < opt.children; i++)
-        if (smalls_get(n->transfers, &h[i], from, on_small, NULL) != ERR_OK)
+        if (smalls_get(n->transfers, &h[i], from, false, on_small, NULL) !=
+            ERR_OK)
             die("cannot ask for a child");
     while (missing > 0)
         loop_run_once(n->loop, 100);

@@ -95,7 +95,7 @@ static enum err batch_step(struct db *db, void *arg)
         struct doc_entry entry = entry_of(&it);
         struct doc_put out;
 
-        e = doc_put_content(db, &entry.hash, text, strlen(text));
+        e = doc_put_content(db, &entry.hash, text, strlen(text), false);
         if (e == ERR_OK)
             e = doc_put(db, l->row.number, &entry, true, &out);
     }

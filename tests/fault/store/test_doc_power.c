@@ -42,7 +42,7 @@ static enum err write_batch(struct db *db, void *arg)
         struct doc_entry entry = entry_of(&it);
         struct doc_put out;
 
-        e = doc_put_content(db, &entry.hash, text, strlen(text));
+        e = doc_put_content(db, &entry.hash, text, strlen(text), false);
         if (e == ERR_OK)
             e = doc_put(db, b->doc, &entry, true, &out);
     }

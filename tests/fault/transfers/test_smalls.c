@@ -48,7 +48,7 @@ static void on_done(enum err e, const struct hash *h, void *arg)
 static void want(const struct hash *h, void *arg)
 {
     waiting++;
-    if (smalls_get(b.transfers, h, &a.at, on_done, arg) != ERR_OK) {
+    if (smalls_get(b.transfers, h, &a.at, false, on_done, arg) != ERR_OK) {
         CHECK(arg == NULL);
         waiting--;
     }

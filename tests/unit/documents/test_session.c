@@ -161,7 +161,7 @@ static enum err put_value(struct db *db, struct doc_node *n, void *arg)
     (void)arg;
     hash_bytes("value", 5, &e.hash);
     CHECK_OK(entry_sign(&e, &n->world->doc, &n->world->author));
-    err = doc_put_content(db, &e.hash, "value", 5);
+    err = doc_put_content(db, &e.hash, "value", 5, false);
     return err == ERR_OK ? doc_put(db, n->doc, &e, true, &put) : err;
 }
 

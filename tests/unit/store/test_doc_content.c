@@ -21,7 +21,7 @@ static enum err write_step(struct db *db, void *arg)
     enum err e = ERR_OK;
 
     if (w->text != NULL)
-        e = doc_put_content(db, &entry.hash, w->text, strlen(w->text));
+        e = doc_put_content(db, &entry.hash, w->text, strlen(w->text), false);
     return e == ERR_OK ? doc_put(db, w->doc, &entry, w->owns, &w->out) : e;
 }
 
@@ -88,6 +88,52 @@ TEST(doc_content, goes_after_the_last_entry_that_names_it)
     check_text(&f, &new, "new");
     check_doc(&f, a);
     CHECK_EQ_U64(blobs_of(&f), 1);
+    fixture_close(&f);
+}
+
+#define RESERVE_VALUES (STORE_SYSTEM_RESERVE / STORE_INLINE_MAX)
+
+struct flood {
+    int64_t doc;
+    uint64_t next, end;
+};
+
+static enum err flood_step(struct db *db, void *arg)
+{
+    static char text[STORE_INLINE_MAX + 1];
+    struct flood *fl = arg;
+    enum err e = ERR_OK;
+
+    for (; fl->next < fl->end && e == ERR_OK; fl->next++) {
+        char key[32];
+        struct item it;
+        struct doc_entry entry;
+
+        snprintf(key, sizeof key, "%08u", (unsigned)fl->next);
+        snprintf(text, sizeof text, "%*s", STORE_INLINE_MAX, key);
+        it = text_item(1, key, 1, text);
+        entry = entry_of(&it);
+        e = doc_put_content(db, &entry.hash, text, STORE_INLINE_MAX, true);
+        if (e == ERR_OK)
+            e = doc_put(db, fl->doc, &entry, true, &(struct doc_put){0});
+    }
+    return e;
+}
+
+TEST(doc_content, of_system_documents_exceeds_the_quota_only_by_the_reserve)
+{
+    struct flood fl = {0};
+    struct fixture f;
+
+    fixture_open(&f);
+    fl.doc = make_doc(&f, 1);
+    store_set_room(f.store, 1, 0, STORE_LRU);
+    while (fl.end < RESERVE_VALUES) {
+        fl.end += RESERVE_VALUES / 16;
+        CHECK_OK(step(&f, STORE_WRITE, flood_step, &fl));
+    }
+    fl.end++;
+    CHECK_ERR(step(&f, STORE_WRITE, flood_step, &fl), ERR_NO_SPACE);
     fixture_close(&f);
 }
 

@@ -37,7 +37,7 @@ static enum err write_run(struct db *db, void *arg)
         struct doc_entry entry = entry_of(&it);
         struct doc_put out;
 
-        e = doc_put_content(db, &entry.hash, text, strlen(text));
+        e = doc_put_content(db, &entry.hash, text, strlen(text), false);
         if (e == ERR_OK)
             e = doc_put(db, r->doc, &entry, true, &out);
     }
