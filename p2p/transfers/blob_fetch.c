@@ -340,13 +340,15 @@ static void shrink_room(struct blob_fetch *bf)
 
 static void finish_without_room(struct blob_fetch *bf)
 {
+    struct store *s = bf->cfg.transfers->cfg.store;
     struct errmsg em = {0};
 
     err_set(&em,
             "no space left on the device: %" PRIu64 " of %" PRIu64
-            " bytes remain to be fetched, but the free space is only %" PRIu64,
-            bytes_to_come(bf), bf->size,
-            store_room(bf->cfg.transfers->cfg.store));
+            " bytes remain to be fetched, but the free space is only %" PRIu64
+            "%s",
+            bytes_to_come(bf), bf->size, store_room(s),
+            store_is_limited_by_quota(s) ? " because of store.quota" : "");
     finish_fetch(bf, ERR_NO_SPACE, &em);
 }
 

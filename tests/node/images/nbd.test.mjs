@@ -191,7 +191,7 @@ describe('the NBD server', { concurrency: 2 }, () => {
     const { host } = await startPair(t, ['--store.quota=1MiB']);
     const client = await NbdClient.open(t, host.socket, 'disk:1');
     assert.equal((await client.request(CMD.read, 0, SIZE)).error, EIO);
-    await until('the log has the reason', () => /cannot fetch a part of disk:1: .*(quota|space)/.test(host.log));
+    await until('the log has the reason', () => /cannot fetch a part of disk:1: .*store\.quota/.test(host.log));
   });
 
   test('without p2p, data that was lost to a hole is an error and not zeros', async (t) => {
