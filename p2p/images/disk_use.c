@@ -44,10 +44,6 @@ void disk_use_resume(struct disk_use *u, uint64_t now_ms)
 void disk_use_connect(struct disk_use *u)
 {
     u->connections++;
-    if (u->saved.lost > 0) {
-        u->saved.lost--;
-        u->has_changed = true;
-    }
 }
 
 void disk_use_disconnect(struct disk_use *u, uint64_t now_ms)

@@ -5,9 +5,10 @@
  *     a handle (`firn mount`)              open           the same, or USE_HANDLE_MS after the
  *                                                         latest renewal of the handle
  *     a read over HTTP without a handle    recently used  a day after that read
- *     a connection that a restart cut off  recently used  a new connection replaces it, or a day
+ *     a connection that a restart cut off  recently used  a day after the restart
  *
- * The last rule exists because qemu reconnects only when its guest reads the disk again.
+ * The last rule exists because qemu reconnects only when its guest reads the disk again. A new
+ * connection does not end that day, because it may belong to another client.
  *
  * The owner reports events, and then calls disk_use_update(). Times are those of the wall clock,
  * because they are saved. A time that lies as far in the future as it may lie in the past has

@@ -126,7 +126,7 @@ TEST(usage, a_read_over_http_counts_for_a_day)
     CHECK(update(&d) == USE_NONE);
 }
 
-TEST(usage, restarts_leave_no_gap_until_each_vm_has_reconnected)
+TEST(usage, a_cut_off_connection_counts_for_a_day_whatever_other_clients_do)
 {
     struct disk d = {.now_ms = EPOCH_MS};
 
@@ -137,13 +137,15 @@ TEST(usage, restarts_leave_no_gap_until_each_vm_has_reconnected)
         restart(&d);
         CHECK(wait_ms(&d, 5 * USE_HOUR_MS) == USE_RECENT);
     }
-    for (size_t vm = 0; vm < 2; vm++) {
+    for (size_t client = 0; client < 3; client++) {
         CHECK(update(&d) == USE_RECENT);
         disk_use_connect(&d.use);
         CHECK(wait_ms(&d, MINUTE_MS) == USE_OPEN);
         disk_use_disconnect(&d.use, d.now_ms);
         wait_ms(&d, USE_CLOSE_MS);
     }
+    CHECK(wait_ms(&d, 14 * USE_HOUR_MS) == USE_RECENT);
+    wait_ms(&d, USE_HOUR_MS);
     CHECK(update(&d) == USE_NONE);
 }
 
