@@ -1630,9 +1630,19 @@ paths:
             application/json:
               schema:
                 type: object
-                required: [dry_run, items]
+                required: [dry_run, items, unreported]
                 properties:
                   dry_run: {type: boolean}
+                  unreported:
+                    type: array
+                    description: The nodes that cannot report which images they use now.
+                    items:
+                      type: object
+                      required: [node, name, reason]
+                      properties:
+                        node: {$ref: "#/components/schemas/NodeId"}
+                        name: {type: string}
+                        reason: {type: string, enum: [offline, old_version, no_report]}
                   items:
                     type: array
                     items:
@@ -1650,6 +1660,7 @@ paths:
                         in_use: {$ref: "#/components/schemas/ImageUsers"}
               example:
                 dry_run: false
+                unreported: []
                 items:
                   - {name: debian, version: "12.3", deleted: true, reasons: [], channels: [], in_use: []}
                   - {name: debian, version: "12.4", deleted: false, reasons: [last], channels: [], in_use: []}

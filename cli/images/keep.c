@@ -85,6 +85,31 @@ static enum err print_versions(const struct cli *c, const json_t *response,
     return e;
 }
 
+/* Warnings go to standard error even with --quiet and --json. */
+static void warn_about_unreported(const json_t *response)
+{
+    const json_t *node;
+    size_t i;
+
+    fflush(stdout);
+    json_array_foreach(json_object_get(response, "unreported"), i, node)
+    {
+        const char *name = api_str(node, "name");
+        const char *reason = api_str(node, "reason");
+        struct errmsg em = {0};
+
+        err_set(&em,
+                "warning: %s %s, so its VMs may use versions that are not "
+                "listed as in use.",
+                *name != '\0' ? name : api_str(node, "node"),
+                strcmp(reason, "offline") == 0 ? "is offline"
+                : strcmp(reason, "old_version") == 0
+                    ? "runs an older version of Firn"
+                    : "has not reported yet");
+        cli_complain(ERR_OK, &em);
+    }
+}
+
 static enum err read_args(const struct opts *o, struct image_ref *ref,
                           unsigned *last, struct errmsg *em)
 {
@@ -118,6 +143,8 @@ static enum err delete_old(struct cli *c, const char *name, unsigned last,
     if (e == ERR_OK)
         e = c->json ? cli_print_json(response)
                     : print_versions(c, response, last, is_dry_run);
+    if (e == ERR_OK)
+        warn_about_unreported(response);
     path_clear(&p);
     json_decref(response);
     return e;

@@ -27,7 +27,7 @@ struct keep_job {
     bool is_dry_run;
     /* ---- */
     char version[IMAGE_NAME_SIZE]; /* the one that was judged last, or "" */
-    json_t *items;
+    json_t *items, *unreported;
 };
 
 /* ---- on the loop --------------------------------------------------------*/
@@ -127,6 +127,38 @@ static bool knows_enough(struct keep_job *k)
     return false;
 }
 
+static json_t *push_unreported(json_t *list, const struct node *n,
+                               const struct node_id *id, const char *reason)
+{
+    return json_push(
+        list, json_pack("{s:o, s:o, s:s}", "node", json_node_id(id), "name",
+                        json_text(node_name_of(n, id)), "reason", reason));
+}
+
+/* The nodes whose use of images may be unknown. Call survey_nodes() first. */
+static json_t *list_unreported(const struct daemon *d)
+{
+    const struct roster *r = &copies_survey(d->copies)->roster;
+    struct node *n = d->node;
+    const struct cluster_member *m;
+    json_t *list = json_array();
+
+    for (size_t i = 0; i < r->len; i++)
+        if (!r->status[i].is_online || r->nodes[i].ignores_auto)
+            list = push_unreported(list, n, &r->nodes[i].id,
+                                   r->status[i].is_online ? "old_version"
+                                                          : "offline");
+    for (size_t it = 0;
+         n->cluster.now != NULL &&
+         (m = members_next(n->cluster.now->members, &it)) != NULL;)
+        if (roster_find(r, &m->id) == ROSTER_NONE &&
+            !node_id_equal(&m->id, &n->key.id))
+            list = push_unreported(list, n, &m->id,
+                                   node_is_online(n, &m->id) ? "no_report"
+                                                             : "offline");
+    return list;
+}
+
 /* ERR_NOT_FOUND means that another client has deleted the version. */
 static void continue_job(enum err e, void *arg)
 {
@@ -164,6 +196,8 @@ static void on_synced(enum err e, void *arg)
         e = ERR_CLOSED;
     if (e == ERR_OK && !knows_enough(k))
         e = ERR_UNREACHABLE;
+    if (e == ERR_OK && (k->unreported = list_unreported(k->job.daemon)) == NULL)
+        e = ERR_NOMEM;
     if (e != ERR_OK) {
         job_finish(&k->job, e);
         return;
@@ -197,7 +231,10 @@ static void keep_run(void *arg)
 
 static void keep_release(void *arg)
 {
-    json_decref(((struct keep_job *)arg)->items);
+    struct keep_job *k = arg;
+
+    json_decref(k->items);
+    json_decref(k->unreported);
 }
 
 /* ---- http ---------------------------------------------------------------*/
@@ -208,8 +245,8 @@ static void reply_kept(struct call *c)
 
     if (k->job.err == ERR_OK)
         reply_json(c, 200,
-                   json_pack("{s:b, s:O}", "dry_run", (int)k->is_dry_run,
-                             "items", k->items));
+                   json_pack("{s:b, s:O, s:O}", "dry_run", (int)k->is_dry_run,
+                             "items", k->items, "unreported", k->unreported));
     else if (k->job.err == ERR_NOT_FOUND)
         reply_problem(c, PROBLEM_IMAGE_NOT_FOUND, "there is no image %s",
                       k->name);
