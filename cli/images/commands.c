@@ -229,7 +229,8 @@ static const struct cmd images_subcommands[] = {
          "\n"
          "\"auto\" places all versions of NAME by usage. A node whose VMs use\n"
          "a version keeps a replica, and fetches the next version in advance.\n"
-         "`firn images copies NAME none` ends this.\n"
+         "`firn images copies NAME none` ends this. Each command replaces\n"
+         "the whole policy: options that you omit take their defaults.\n"
          "\n"
          "  firn images copies debian auto --min 2",
      .options = copies_options,

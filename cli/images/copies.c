@@ -189,9 +189,10 @@ static enum err read_automatic(const struct opts *o, json_t *body,
         return ERR_INVALID;
     }
     if (time != NULL && strcmp(time, "0") != 0 &&
-        (!units_parse_seconds(time, &seconds) || seconds > 365 * DAY_S)) {
-        err_set(em, "--unused-after takes a time like 30m, 12h or 7d, at most "
-                    "365d");
+        (strpbrk(time, "smhd") == NULL ||
+         !units_parse_seconds(time, &seconds) || seconds > 365 * DAY_S)) {
+        err_set(em, "--unused-after takes a time with a unit, like 30m, 12h or "
+                    "7d, at most 365d");
         return ERR_INVALID;
     }
     if (minimum > 0)
