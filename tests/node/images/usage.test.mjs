@@ -62,10 +62,10 @@ const explains = (node, { ref }, pattern) => until(`the placement of ${ref} matc
 
 // The tests mostly wait for timers of the nodes.
 describe('images in use', { concurrency: 4 }, () => {
-  test('all nodes see an open image, also across restarts, until it is closed', async (t) => {
+  test('all nodes see an open image until it is closed, and a connection that a restart cut off', async (t) => {
     const [a, b] = await formCluster([startNode(t, 'a'), startNode(t, 'b')]);
     const image = await addImage(a, 'base:1');
-    await addImage(a, 'base:2');
+    const other = await addImage(a, 'base:2');
     const unused = (await succeed(a, ['images', 'ls'])).out;
     await startVm(t, b, image);
     await seesUsers(a, image, 'b open');
@@ -88,8 +88,32 @@ describe('images in use', { concurrency: 4 }, () => {
       await seesUsers(a, image, 'b open');
       if (end === 'stop') close();
     }
-    await seesUsers(a, image, '');
-    assert.doesNotMatch(await metrics(), /^firn_image_in_use/m);
+    await until('both cut-off connections are saved', () =>
+      / (name|hash) \d+ 0 2 /.test(readFileSync(join(b.dir, 'disk-leases'), 'utf8')));
+    const closeOther = await startVm(t, b, other);
+    await seesUsers(a, other, 'b open');
+    closeOther();
+    await seesUsers(a, other, '');
+    assert.doesNotMatch(await metrics(), /^firn_image_in_use\{image="base",version="2"/m);
+    await seesUsers(a, image, 'b recent');
+  });
+
+  test('a node above its quota receives the catalogue and reports its use', async (t) => {
+    const [a, b] = await formCluster([startNode(t, 'a'), startNode(t, 'b')]);
+    const first = await addImage(b, 'base:1', 2 << 20);
+    await b.stop();
+    const missed = await addImage(a, 'base:2', 10);
+    const full = await startWithNbd(t,
+      { dir: b.dir, cluster: '', discovery: ['exchange'], args: ['--node.name=b', '--store.quota=1MiB'] });
+    await full.connect(a.peer);
+    for (const image of [first, missed, await addImage(a, 'base:3', 10)]) {
+      await until('b knows the image', async () => (await full.call('GET', `/api/v1${pathOf(image)}`)).status === 200);
+    }
+    await startVm(t, full, first);
+    await seesUsers(a, first, 'b open');
+    await full.api('POST', '/docs', { json: { name: 'mine' } });
+    assert.equal((await full.call('PUT', '/api/v1/docs/mine/entries/key', { body: randomBytes(10) })).status, 507);
+    await full.stop();
   });
 
   test('a node that stays offline stops counting', async (t) => {
@@ -99,6 +123,8 @@ describe('images in use', { concurrency: 4 }, () => {
     await seesUsers(a, image, 'c open');
     await c.stop();
     await seesUsers(a, image, '');
+    await until('keep warns', async () =>
+      /warning: c is offline, so its VMs may use/.test((await run(a, ['images', 'keep', 'base', '--last', '1', '-q'])).err));
   });
 
   test('eviction and prune skip content in use, even a part of a deleted version', async (t) => {
@@ -199,7 +225,7 @@ describe('images in use', { concurrency: 4 }, () => {
     assert.equal((await a.api('GET', `${pathOf(first)}/placement`)).replicas, 'auto');
     await succeed(a, ['images', 'copies', 'base', 'none']);
     assert.equal((await a.api('GET', `${pathOf(first)}/placement`)).replicas, null);
-    for (const args of [['2', '--min', '1'], ['auto', '--unused-after', 'soon']])
+    for (const args of [['2', '--min', '1'], ['auto', '--unused-after', 'soon'], ['auto', '--unused-after', '7']])
       assert.equal((await run(a, ['images', 'copies', 'base', ...args])).code, code.usage);
   });
 
@@ -219,6 +245,8 @@ describe('images in use', { concurrency: 4 }, () => {
       await until('one new node completes the minimum', async () => (await holdersOf([a, b], first)).length === 1);
       await explains(a, first, /^old\tyes\t.*older version of Firn, which keeps its replica/m);
       assert.deepEqual((await released.api('GET', '/tags')).items.map((tag) => tag.name), ['image:base:1']);
+      assert.match((await succeed(a, ['images', 'keep', 'base', '--last', '2'])).err,
+        /warning: old runs an older version of Firn, so its VMs may use/);
 
       for (const args of [['copies', 'base', 'auto'], ['keep', 'base', '--last', '1'], ['ls', '--in-use']])
         assert.match((await run(released, ['images', ...args])).err, /runs an older version of Firn/);
