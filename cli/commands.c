@@ -42,6 +42,7 @@ static const struct {
     {collections_commands, "Files and images"},
     {get_commands, NULL},
     {blobs_commands, NULL},
+    {uploads_commands, NULL},
     {images_commands, NULL},
     {mount_commands, NULL},
     {transfers_commands, "Downloads"},

@@ -63,6 +63,7 @@ extern const struct cmd status_commands[];
 extern const struct cmd tokens_commands[];
 extern const struct cmd topology_commands[];
 extern const struct cmd transfers_commands[];
+extern const struct cmd uploads_commands[];
 
 /* These commands are outside the file that has their table. */
 cmd_fn cmd_cluster_prepare;

@@ -979,7 +979,8 @@ paths:
       description: |
         Works like `POST /api/v1/uploads`, and adds the content as
         `PUT /api/v1/images/{name}/{version}` does. `image` and `version` are required, either in
-        the query or in `Upload-Metadata`.
+        the query or in `Upload-Metadata`. The status is 409 if `version` is a channel or `latest`,
+        or if it exists with another size or `hash`.
       parameters:
         - {$ref: "#/components/parameters/TusResumable"}
         - {$ref: "#/components/parameters/UploadLength"}
@@ -5892,6 +5893,15 @@ components:
             documents: {$ref: "#/components/schemas/StoragePart", description: Blobs kept while a document refers to them.}
             collections: {$ref: "#/components/schemas/StoragePart", description: Blobs kept while their collection is on this node.}
             partial: {$ref: "#/components/schemas/StoragePart", description: Incomplete blobs.}
+        uploads:
+          type: object
+          description: |
+            The unfinished resumable uploads of all logins. They count towards `quota` and reduce
+            `free`, but are not part of `used`.
+          required: [count, allocated]
+          properties:
+            count: {type: integer, minimum: 0}
+            allocated: {$ref: "#/components/schemas/Bytes", description: The disk space of their received parts.}
     PruneRequest:
       type: object
       additionalProperties: false

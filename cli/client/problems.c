@@ -169,7 +169,7 @@ static const struct advice {
      "Wait for the other upload of this file, then run the command again."},
     {"upload_version", HIDE, "Use the same version of `firn` and `firnd`."},
     {"too_many_uploads", SHOW,
-     "Finish the interrupted uploads, or wait until they expire."},
+     "Finish the interrupted uploads, or delete them with `firn uploads rm`."},
     {"precondition_failed", SHOW, "Read the current value, then try again."},
     {"too_large", SHOW,
      "`firnd --help-settings` lists the limits that can be raised."},
@@ -213,7 +213,8 @@ static const struct advice {
      "No connected node has the value now; use --timeout to wait longer."},
     {"no_space", SHOW,
      "`firn prune` deletes cached files, and `firn rm` deletes the files that "
-     "you name."},
+     "you name. `firn uploads ls` lists unfinished uploads, which also take "
+     "space."},
     {"storage_failed", SHOW, "Check the disk that holds data_dir."},
 };
 

@@ -159,8 +159,9 @@ static char *make_creation_path(const struct tus_client *t)
                : NULL;
 }
 
-/* Returns false after any failure. The plain upload then reports it, or succeeds: a released
- * node does not forward the headers of tus, and the number of resumable uploads is limited. */
+/* Returns false after any failure. Unless the catalogue refused the image, the plain upload then
+ * reports the failure, or succeeds: a released node does not forward the headers of tus, and the
+ * number of resumable uploads is limited. */
 static bool create_upload(struct tus_client *t)
 {
     char length[48], metadata[128], *path = make_creation_path(t);
@@ -324,6 +325,9 @@ enum err tus_upload(struct cli *c, const struct tus_file *file,
         is_resumed = t.address[0] != '\0';
         if (is_resumed || create_upload(&t))
             e = send_with_retries(&t, is_resumed);
+        else if (has_problem(&t, "image_exists") ||
+                 has_problem(&t, "image_word_taken"))
+            return ERR_OK;
     }
     cause = *em;
     if (e == ERR_AGAIN) {

@@ -184,6 +184,8 @@ static void print_storage(const json_t *storage)
 {
     const json_t *by = json_object_get(storage, "by");
     const json_t *cached = json_object_get(by, "cache");
+    const json_t *uploads = json_object_get(storage, "uploads");
+    uint64_t unfinished = api_u64(uploads, "count", 0);
     /* An older node stores no holes, and reports only the content bytes. */
     uint64_t cache = api_u64(cached, "allocated", api_u64(cached, "bytes", 0));
     char used[HUMAN_SIZE], free_bytes[HUMAN_SIZE], text[HUMAN_SIZE];
@@ -192,11 +194,15 @@ static void print_storage(const json_t *storage)
                used);
     human_size(api_u64(storage, "free", 0), free_bytes);
     printf("storage    %s used, %s free\n", used, free_bytes);
-    if (cache == 0)
-        return;
     human_size(cache, text);
-    printf("           %s of that is cache, evicted when space is needed\n",
-           text);
+    if (cache > 0)
+        printf("           %s of that is cache, evicted when space is needed\n",
+               text);
+    human_size(api_u64(uploads, "allocated", 0), text);
+    if (unfinished > 0)
+        printf("           %s more in %" PRIu64
+               " unfinished upload%s; see `firn uploads ls`\n",
+               text, unfinished, unfinished == 1 ? "" : "s");
 }
 
 static enum err print_json(const struct status *s)

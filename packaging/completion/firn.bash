@@ -1,7 +1,7 @@
 # bash completion for firn; made by `firn completion bash`
 _firn()
 {
-    local groups=' images docs kv config cluster user token '
+    local groups=' uploads images docs kv config cluster user token '
     # By blanks only: bash's own words end at the colons of a URL.
     local line=${COMP_LINE:0:COMP_POINT} cmd='' kind=commands i
     local cur prev options=' --url --node --json --quiet --help --version '
@@ -33,6 +33,9 @@ _firn()
         verify) kind=things; options=" --url --node --json --quiet --verbose --help " ;;
         providers) kind=things; options=" --timeout --url --node --json --quiet --verbose --help " ;;
         prune) kind=nothing; options=" --dry-run --untagged --url --node --json --quiet --verbose --help " ;;
+        uploads) kind=uploads-commands; options=" --url --node --json --quiet --verbose --help " ;;
+        uploads\ ls) kind=nothing; options=" --url --node --json --quiet --verbose --help " ;;
+        uploads\ rm) kind=nothing; options=" --url --node --json --quiet --verbose --help " ;;
         images) kind=images-commands; options=" --url --node --json --quiet --verbose --help " ;;
         images\ add) kind=files; options=" --os --arch --description --label --copies --checksum --unpack --convert --detach --priority --max-rate --no-unpack --url --node --json --quiet --verbose --help " ;;
         images\ ls) kind=images; options=" --os --arch --label --format --in-use --url --node --json --quiet --verbose --help " ;;
@@ -255,7 +258,7 @@ _firn()
         files)
             compopt -o filenames 2> /dev/null
             mapfile -t COMPREPLY < <(compgen -f -- "$cur") ;;
-        commands) line='send get add ls rm tag tags untag ticket verify providers prune images mount transfers watch cancel pause resume priority limits schedule status peers peer connect disconnect ban unban ping discovery topology docs kv config cluster access login logout passwd user token node version nodes doctor diag logs events audit backup demo help completion'
+        commands) line='send get add ls rm tag tags untag ticket verify providers prune uploads images mount transfers watch cancel pause resume priority limits schedule status peers peer connect disconnect ban unban ping discovery topology docs kv config cluster access login logout passwd user token node version nodes doctor diag logs events audit backup demo help completion'
             mapfile -t COMPREPLY < <(compgen -W "$line" -- "$cur") ;;
         shells)
             mapfile -t COMPREPLY < <(compgen -W 'bash zsh fish' -- "$cur") ;;

@@ -345,8 +345,8 @@
       "The value has not reached this node yet",                               \
       "Check the connections with GET /api/v1/peers, or raise ?timeout.")      \
     X(NO_SPACE, "no_space", 507, true, "The node is out of storage space",     \
-      "Delete blobs, free space on the disk of data_dir, or raise "            \
-      "store.quota.")                                                          \
+      "Delete blobs or unfinished uploads, free space on the disk of "         \
+      "data_dir, or raise store.quota.")                                       \
     X(STORAGE_FAILED, "storage_failed", 500, false,                            \
       "The node cannot read or write its storage",                             \
       "Search the node's log for the request id, and check the disk of "       \

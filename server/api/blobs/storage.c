@@ -3,6 +3,7 @@
 
 #include "server/api/blobs/blobs.h"
 #include "server/api/routes.h"
+#include "server/api/uploads/resumable.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
 #include "store/store.h"
@@ -13,7 +14,7 @@ struct storage_job {
     /* ---- */
     struct store_usage usage;
     struct store_stats stats;
-    uint64_t free;
+    uint64_t free, uploads;
 };
 
 struct prune_job {
@@ -35,6 +36,7 @@ static void usage_found(enum err e, const struct store_usage *u, void *arg)
         s->usage = *u;
         s->free = store_room(s->job.node->store);
         store_get_stats(s->job.node->store, &s->stats);
+        s->uploads = resumables_unfinished(s->job.daemon->uploads);
     }
     job_finish(&s->job, e);
 }
@@ -107,15 +109,18 @@ static void storage_answered(struct call *c)
                            "documents", json_part(&u->documents), "collections",
                            json_part(&u->collections), "partial",
                            json_part(&u->partial));
+    json_t *uploads =
+        json_pack("{s:o, s:o}", "count", json_u64(s->uploads), "allocated",
+                  json_u64(resumables_allocated(c->daemon->uploads)));
 
     reply_json(c, 200,
-               json_pack("{s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o}", "used",
-                         json_u64(all.bytes), "allocated",
+               json_pack("{s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o}",
+                         "used", json_u64(all.bytes), "allocated",
                          json_u64(all.allocated), "free", json_u64(s->free),
                          "quota", json_u64(s->stats.quota), "min_free",
                          json_u64(s->stats.min_free), "disk",
                          json_u64(s->stats.disk_total), "blobs",
-                         json_part(&all), "by", by));
+                         json_part(&all), "by", by, "uploads", uploads));
 }
 
 void handle_storage(struct call *c)

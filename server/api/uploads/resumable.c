@@ -43,6 +43,7 @@ struct resumable {
     struct list node; /* not linked: the upload is deleted */
     struct resumables *table;
     atomic_uint refs;
+    atomic_bool is_abandoned;
     struct upload_spec spec;
     struct upload_state state;
     struct list queue; /* struct upload_request; the first one is running */
@@ -76,6 +77,11 @@ void resumable_unref(struct resumable *u)
 const struct upload_spec *resumable_spec(const struct resumable *u)
 {
     return &u->spec;
+}
+
+void resumable_abandon(struct resumable *u)
+{
+    atomic_store(&u->is_abandoned, true);
 }
 
 struct upload_state resumable_state(const struct resumable *u)
@@ -423,11 +429,34 @@ void resumable_submit(struct upload_request *r)
 
 /* ---- loop: the table ------------------------------------------------------*/
 
-struct resumable *resumables_next(struct resumables *all, struct resumable *u)
+uint64_t resumables_allocated(const struct resumables *all)
+{
+    return upload_files_allocated(all->dir);
+}
+
+static struct resumable *next_upload(struct resumables *all,
+                                     struct resumable *u)
 {
     struct list *next = u != NULL ? u->node.next : all->all.next;
 
     return next != &all->all ? LIST_ENTRY(next, struct resumable, node) : NULL;
+}
+
+struct resumable *resumables_next(struct resumables *all, struct resumable *u)
+{
+    do
+        u = next_upload(all, u);
+    while (u != NULL && atomic_load(&u->is_abandoned));
+    return u;
+}
+
+size_t resumables_unfinished(struct resumables *all)
+{
+    size_t len = 0;
+
+    for (struct resumable *u = NULL; (u = resumables_next(all, u)) != NULL;)
+        len += u->state.result == NULL;
+    return len;
 }
 
 static bool is_idle(const struct resumable *u)
@@ -464,8 +493,7 @@ static enum err make_place(struct resumables *all, const char *creator)
     struct resumable *oldest = NULL;
     size_t len = 0, own = 0;
 
-    for (struct resumable *u = NULL; (u = resumables_next(all, u)) != NULL;
-         len++) {
+    for (struct resumable *u = NULL; (u = next_upload(all, u)) != NULL; len++) {
         if (!u->state.is_stored)
             own += strcmp(u->spec.creator, creator) == 0;
         else if (is_idle(u) && (oldest == NULL ||
@@ -502,7 +530,8 @@ void resumables_tick(struct resumables *all)
 
         if (!is_idle(u))
             continue;
-        if (clock_wall_ms() >= u->state.expires_ms)
+        if (atomic_load(&u->is_abandoned) ||
+            clock_wall_ms() >= u->state.expires_ms)
             start_upkeep(u, UPLOAD_DELETE);
         else if (u->add != NULL &&
                  clock_mono_ms() >= u->used_ms + SLEEP_AFTER_MS)
@@ -551,7 +580,7 @@ void resumables_close(struct resumables *all)
     all->is_closed = true;
     while (all->steps > 0)
         loop_run_once(all->loop, 10);
-    for (struct resumable *u = NULL; (u = resumables_next(all, u)) != NULL;)
+    for (struct resumable *u = NULL; (u = next_upload(all, u)) != NULL;)
         if (u->add != NULL && save_add(u, &u->state) == ERR_OK)
             close_add(u);
 }

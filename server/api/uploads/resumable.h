@@ -46,12 +46,22 @@ ERR_RESULT enum err resumables_add(struct resumables *all,
                                    struct upload_spec *spec,
                                    struct resumable **out);
 
-/* The upload after `u`, or the first one if `u` is NULL. It is borrowed. NULL: no more. */
+/* The number of uploads that have no result yet. */
+size_t resumables_unfinished(struct resumables *all);
+
+/* [any that may block] The disk space of the unfinished uploads, in bytes. */
+uint64_t resumables_allocated(const struct resumables *all);
+
+/* The upload after `u`, or the first one if `u` is NULL. It is borrowed. Abandoned uploads are
+ * skipped. NULL: no more. */
 struct resumable *resumables_next(struct resumables *all, struct resumable *u);
 
 struct resumable *resumable_ref(struct resumable *u); /* [any] */
 void resumable_unref(struct resumable *u);            /* [any] May be NULL. */
 const struct upload_spec *resumable_spec(const struct resumable *u); /* [any] */
+
+/* [any] Give up an upload that cannot succeed. resumables_tick() deletes it once it is idle. */
+void resumable_abandon(struct resumable *u);
 
 /* The state after the latest request. The upload owns `result`. */
 struct upload_state resumable_state(const struct resumable *u);

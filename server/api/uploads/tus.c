@@ -1,6 +1,6 @@
 /* The routes of resumable uploads: tus 1.0 with creation, termination and expiration.
  *
- *     POST     check the parameters -> UPLOAD_CREATE
+ *     POST     check the parameters -> for an image: check the catalogue -> UPLOAD_CREATE
  *     HEAD     find -> UPLOAD_SETTLE
  *     PATCH    find -> UPLOAD_OPEN -> the body, with UPLOAD_SAVE at intervals -> UPLOAD_END
  *              -> for a complete image: image_put_stored() -> UPLOAD_CONCLUDE
@@ -50,6 +50,8 @@ struct tus_job {
     struct upload_request request; /* has a reference on its upload */
     struct upload_spec spec;       /* to create or to find */
     bool is_admin;                 /* uploads of other creators are found too */
+    char image[IMAGE_NAME_SIZE], version[IMAGE_NAME_SIZE]; /* to create */
+    bool is_image_refused;
     json_t *items;
 };
 
@@ -125,6 +127,43 @@ static void create_run(void *arg)
         job_finish(&j->job, e);
 }
 
+/* The errors of catalogue_put() that can be known without the content. */
+static enum err check_catalogue(const struct tus_job *j)
+{
+    const struct upload_target *target = &j->request.target;
+    bool is_version = false;
+    const struct image *im = catalogue_find(j->job.daemon->images, j->image,
+                                            j->version, &is_version);
+
+    if (strcmp(j->version, IMAGE_LATEST) == 0 || (im != NULL && !is_version))
+        return ERR_CONFLICT;
+    if (im != NULL &&
+        (im->size != j->spec.length ||
+         (target->has_expected && !hash_equal(&im->hash, &target->expected))))
+        return ERR_EXISTS;
+    return ERR_OK;
+}
+
+static void on_catalogue_synced(enum err e, void *arg)
+{
+    struct tus_job *j = arg;
+
+    if (e == ERR_OK)
+        e = check_catalogue(j);
+    j->is_image_refused = e != ERR_OK;
+    if (e == ERR_OK)
+        create_run(j);
+    else
+        job_finish(&j->job, e);
+}
+
+static void create_image_run(void *arg)
+{
+    struct tus_job *j = arg;
+
+    catalogue_sync(j->job.daemon->images, on_catalogue_synced, j);
+}
+
 static struct resumable *next_visible(const struct tus_job *j,
                                       struct resumable *u)
 {
@@ -180,7 +219,9 @@ static void reply_job_failed(struct call *c, const struct tus_job *j)
 {
     const struct upload_request *r = &j->request;
 
-    if (j->job.err == ERR_NOT_FOUND)
+    if (j->is_image_refused)
+        image_reply_err(c, &j->job);
+    else if (j->job.err == ERR_NOT_FOUND)
         reply_problem(c, PROBLEM_UPLOAD_NOT_FOUND,
                       "the upload has expired, was deleted, or belongs to "
                       "another login");
@@ -425,11 +466,11 @@ static bool use_query(struct call *c, const char *query,
 }
 
 /* Merge the query and the metadata of the request. False: replied. */
-static bool read_parameters(struct call *c, struct upload_spec *spec)
+static bool read_parameters(struct call *c, struct upload_spec *spec,
+                            struct upload_target *target)
 {
     const char *metadata = call_header(c, "Upload-Metadata");
     const char *given = strchr(c->target, '?');
-    struct upload_target target;
     struct buf query;
     enum err e;
 
@@ -447,10 +488,22 @@ static bool read_parameters(struct call *c, struct upload_spec *spec)
                       "Upload-Metadata must be at most %d bytes of \"KEY "
                       "BASE64\" pairs, separated by commas",
                       TUS_METADATA_MAX);
-    return c->response == NULL && use_query(c, spec->query, &target);
+    return c->response == NULL && use_query(c, spec->query, target);
 }
 
 /* ---- http: the end of a body ----------------------------------------------*/
+
+/* Give up the upload if the response says that its content is gone, that its labels are too
+ * large or that it is no usable image, or if the client will never learn its address.
+ *
+ * A conflict in the catalogue ends when the other entry is deleted. Moreover, tus clients retry
+ * after status 409, and would send all bytes again if the upload had disappeared. */
+static void abandon_if_hopeless(struct call *c)
+{
+    if (c->status == 404 || c->status == 413 || c->status == 422 ||
+        c->route->handle == handle_tus_create)
+        resumable_abandon(((struct tus_call *)c->state)->upload);
+}
 
 /* Record the response of the image routes, and respond in the manner of tus instead. */
 static void on_image_reply(struct call *c)
@@ -458,8 +511,10 @@ static void on_image_reply(struct call *c)
     struct upload_request *r;
     char *result;
 
-    if (c->status >= 300)
+    if (c->status >= 300) {
+        abandon_if_hopeless(c);
         return;
+    }
     result = strndup(c->text, c->text_len);
     reply_discard(c);
     r = new_request(c, UPLOAD_CONCLUDE);
@@ -510,13 +565,18 @@ static void on_created(struct call *c)
 
 void handle_tus_create(struct call *c)
 {
-    struct tus_job *j = check_version(c) ? begin_call(c, create_run) : NULL;
+    job_fn *run = is_for_images(c) ? create_image_run : create_run;
+    struct tus_job *j = check_version(c) ? begin_call(c, run) : NULL;
     const char *allocated;
     uint64_t needed;
 
     if (j == NULL || !read_bytes_header(c, "Upload-Length", &j->spec.length) ||
-        !read_parameters(c, &j->spec))
+        !read_parameters(c, &j->spec, &j->request.target))
         return;
+    if (is_for_images(c)) {
+        snprintf(j->image, sizeof j->image, "%s", c->args[0]);
+        snprintf(j->version, sizeof j->version, "%s", c->args[1]);
+    }
     allocated = uri_param(&c->uri, "allocated");
     needed = j->spec.length;
     if ((allocated == NULL ||
@@ -564,6 +624,12 @@ static void end_body(struct call *c)
     end_writing(c);
 }
 
+static void check_first_bytes(struct call *c, const char *bytes, size_t len)
+{
+    image_check_first_bytes(c, bytes, len);
+    abandon_if_hopeless(c);
+}
+
 static void begin_body(struct call *c)
 {
     struct tus_call *t = c->state;
@@ -580,7 +646,7 @@ static void begin_body(struct call *c)
     if (body == NULL)
         return;
     if (spec->is_image)
-        body->begun = image_check_first_bytes;
+        body->begun = check_first_bytes;
     t->take = c->take;
     t->save_ms = clock_mono_ms() + SAVE_INTERVAL_MS;
     c->take = take_piece;

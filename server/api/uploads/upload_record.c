@@ -192,3 +192,20 @@ void upload_records_load(const char *dir, upload_record_fn *fn, void *arg)
     if (d != NULL)
         closedir(d);
 }
+
+uint64_t upload_files_allocated(const char *dir)
+{
+    DIR *d = opendir(dir);
+    const struct dirent *entry;
+    uint64_t bytes = 0;
+    struct stat st;
+
+    if (d == NULL)
+        return 0;
+    while ((entry = readdir(d)) != NULL)
+        if (strstr(entry->d_name, ".data") != NULL &&
+            fstatat(dirfd(d), entry->d_name, &st, 0) == 0)
+            bytes += (uint64_t)st.st_blocks * 512;
+    closedir(d);
+    return bytes;
+}

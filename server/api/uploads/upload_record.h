@@ -57,3 +57,6 @@ typedef void upload_record_fn(struct upload_spec *spec,
 
 /* Pass each record in `dir` to `fn`, and delete the files that belong to no valid record. */
 void upload_records_load(const char *dir, upload_record_fn *fn, void *arg);
+
+/* The disk space of the data files in `dir`, in bytes. */
+uint64_t upload_files_allocated(const char *dir);

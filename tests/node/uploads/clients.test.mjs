@@ -13,6 +13,7 @@ import { code, firn, start } from '../lib/cli.mjs';
 import { sha256, writeRandom } from '../lib/content.mjs';
 import { MIB, writeSparse } from '../lib/disk_image.mjs';
 import { Firnd } from '../lib/firnd.mjs';
+import { setPassword } from '../lib/login.mjs';
 import { pathProxy } from '../lib/path_proxy.mjs';
 import { releasedPrograms } from '../lib/released.mjs';
 import { tempDir } from '../lib/scope.mjs';
@@ -96,6 +97,49 @@ test('firn images add continues after kill -9 of the node, and sends no holes', 
   assert.equal(refused.code, code.failed);
   assert.match(refused.err, /already exists with different content/);
   assert.deepEqual((await node.api('GET', '/image-uploads')).items, []);
+
+  await node.api('PUT', '/images/debian/stable', { json: { version: '13' } });
+  const before = proxy.sent;
+  assert.equal((await firn(['images', 'add', 'debian:stable', path], { url: proxy.url })).code, code.failed);
+  assert.ok(proxy.sent - before < MIB, 'a refusal at the creation sends no content');
+});
+
+test('firn shows, lists and deletes unfinished uploads', async (t) => {
+  const node = await Firnd.start(t, { args: ['--store.quota=4MiB'] });
+  const options = { url: node.url('') };
+  const tus = { 'tus-resumable': '1.0.0' };
+  const ids = [];
+  for (const target of ['uploads?tag=t&name=a.img', 'image-uploads?image=debian&version=13']) {
+    const created = await node.call('POST', `/api/v1/${target}`, { headers: { ...tus, 'upload-length': 2 * MIB } });
+    const location = created.headers.get('location');
+    await node.call('PATCH', `/api/v1/${location}`, { body: randomBytes(MIB),
+      headers: { ...tus, 'upload-offset': 0, 'content-type': 'application/offset+octet-stream' } });
+    ids.push(location.slice(-32));
+  }
+  const { uploads } = await node.api('GET', '/storage');
+  assert.ok(uploads.count === 2 && uploads.allocated >= 2 * MIB, JSON.stringify(uploads));
+  assert.match((await ok(options, 'status')).out, /MiB more in 2 unfinished uploads; see `firn uploads ls`/);
+  const path = join(tempDir(t), 'file');
+  writeRandom(path, 3 * MIB);
+  assert.match((await firn(['add', path], options)).err, /`firn\s+uploads\s+ls`/);
+
+  const rows = (await ok(options, 'uploads', 'ls')).out.trim().split('\n').map((line) => line.split('\t'));
+  assert.deepEqual(rows.map((row) => row.toSpliced(3, 2)),
+    ['a.img', 'debian:13'].map((name, i) => [ids[i], `${MIB}`, `${2 * MIB}`, name]));
+  await ok(options, 'uploads', 'rm', ...ids);
+  assert.deepEqual((await node.api('GET', '/storage')).uploads, { count: 0, allocated: 0 });
+  assert.doesNotMatch((await ok(options, 'status')).out, /unfinished/);
+  await ok(options, 'add', path);
+
+  // A login may have the scope of only one kind of upload.
+  const tokens = await Promise.all(['blobs', 'images'].map((name) =>
+    node.api('POST', '/tokens', { json: { name, scopes: [`${name}:write`] } })));
+  await setPassword(node);
+  for (const { token } of tokens) {
+    const limited = { ...options, env: { FIRN_TOKEN: token } };
+    assert.equal((await ok(limited, 'uploads', 'ls', '-q')).out, '');
+    assert.match((await firn(['uploads', 'rm', ids[0]], limited)).err, /no such upload/);
+  }
 });
 
 test('firn add resumes in a later run, unless the file has changed', async (t) => {

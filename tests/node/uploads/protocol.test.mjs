@@ -236,16 +236,25 @@ test('an image gets the checks and the metadata of a plain upload', async (t) =>
     await tus.post(400, 1, query);
   const mislabelled = await tus.create(bytes.length, '?image=debian&version=14&format=qcow2');
   assert.equal((await tus.patch(422, mislabelled, 0, bytes)).body.code, 'image_refused');
-  await tus.delete(mislabelled);
   await tus.delete(mislabelled, 404);
   await tus.get(mislabelled, 404);
+  await until('the refused upload is deleted', () => uploadFiles(node, `${mislabelled.slice(-32)}.json`).length === 0);
+
+  await node.api('PUT', '/images/debian/stable', { json: { version: '13' } });
+  for (const [size, query, code] of [
+    [3, 'stable', 'image_word_taken'], [3, 'latest', 'image_word_taken'], [3, '13', 'image_exists'],
+    [bytes.length, `13&hash=${(await node.addBytes('other')).hash}`, 'image_exists'],
+  ]) assert.equal((await tus.post(409, size, `?image=debian&version=${query}`)).body.code, code);
+  assert.deepEqual(await tus.list(), []);
+  await tus.delete(await tus.create(bytes.length, `?image=debian&version=13&hash=${result.hash}`));
 
   // A client that missed the refusal must not take the upload for finished.
-  const other = await tus.create(3, '?image=debian&version=13');
+  const other = await tus.create(3, '?image=debian&version=15');
+  await node.api('PUT', '/images/debian/15', { json: { hash: result.hash } });
   assert.equal((await tus.patch(409, other, 0, 'abc')).body.code, 'image_exists');
   assert.equal(await tus.offset(other), 2);
   assert.equal((await tus.patch(409, other, 2, 'c')).body.code, 'image_exists');
-  await node.api('DELETE', '/images/debian/13');
+  await node.api('DELETE', '/images/debian/15');
   await tus.patch(204, other, 2, 'c');
   await assertStored(node, tus, other, Buffer.from('abc'));
 });

@@ -97,7 +97,7 @@ declare namespace Rest {
   type StoragePart = { "blobs": number; "bytes": Bytes; "allocated"?: Bytes };
   type History = { "span": "10m" | "24h" | "1y"; "from": string | null; "step_s": number; "in": HistorySeries; "out": HistorySeries; "stored": HistorySeries; "peers": HistorySeries };
   type HistorySeries = (number | null)[];
-  type Storage = { "used": Bytes; "allocated"?: Bytes; "free": Bytes; "quota": Bytes; "min_free": Bytes; "disk": Bytes; "blobs": StoragePart; "by": { "kept": StoragePart; "cache": StoragePart; "documents": StoragePart; "collections": StoragePart; "partial": StoragePart } };
+  type Storage = { "used": Bytes; "allocated"?: Bytes; "free": Bytes; "quota": Bytes; "min_free": Bytes; "disk": Bytes; "blobs": StoragePart; "by": { "kept": StoragePart; "cache": StoragePart; "documents": StoragePart; "collections": StoragePart; "partial": StoragePart }; "uploads"?: { "count": number; "allocated": Bytes } };
   type PruneRequest = { "dry_run"?: boolean; "untagged"?: boolean };
   type Pruned = { "blobs": number; "bytes": Bytes; "allocated"?: Bytes; "items": (Blob)[] };
   type Match = { "hash": Hash; "format": Format; "size": number | null; "state": "complete" | "partial" | "absent"; "held_bytes": Bytes; "allocated_bytes"?: Bytes; "tags": (TagName)[]; "names": FileNames; "added": Time | null; "peers"?: (string)[] };
