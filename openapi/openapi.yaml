@@ -1997,7 +1997,8 @@ paths:
       description: |
         As `importFile`, but the file is unpacked by default, and the node publishes the version
         before the transfer completes. A failed import publishes nothing. If the version was
-        already imported from this URL or with this checksum, the file is not downloaded again.
+        already imported from this URL, or with this checksum and file name, the file is not
+        downloaded again.
       requestBody:
         required: true
         content:

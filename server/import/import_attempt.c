@@ -366,7 +366,7 @@ static bool has_rival(const struct import *im)
 static void take_turn(struct import *im)
 {
     enum err e =
-        import_key(&im->request, known(im)->checksum, im->all->allowed_hosts,
+        import_key(&im->request, known(im), im->all->allowed_hosts,
                    node_cluster_secret(im->all->cfg.node), known(im)->key);
 
     if (e != ERR_OK) {

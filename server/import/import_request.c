@@ -40,19 +40,31 @@ bool import_is_sums_url(const char *checksum)
     return strstr(checksum, "://") != NULL;
 }
 
-/* Knowing a checksum must not give access to content. A caller that cannot read blobs
+/* `url` has no query. */
+static const char *file_name(const char *url)
+{
+    const char *slash = strrchr(url, '/');
+
+    return slash != NULL ? slash + 1 : url;
+}
+
+/* Mirrors keep the name of a file. Another name with the same checksum is probably a
+ * mistake, which only a download reveals.
+ *
+ * Knowing a checksum must not give access to content. A caller that cannot read blobs
  * therefore shares only the result of a request that it could have made itself: the same
  * URL, with its credentials, under the same rule for hosts. */
-enum err import_key(const struct import_request *rq, const char *checksum,
-                    const char *allowed_hosts, const char *secret,
-                    char out[static HASH_TEXT_SIZE])
+enum err import_key(const struct import_request *rq,
+                    const struct store_import *known, const char *allowed_hosts,
+                    const char *secret, char out[static HASH_TEXT_SIZE])
 {
+    const char *checksum = known->checksum;
     bool by_checksum = rq->may_read_blobs && *checksum != '\0';
-    json_t *parts =
-        json_pack("[s, s, b, b, s?, b]", checksum, by_checksum ? "" : rq->url,
-                  (int)rq->unpacks, (int)rq->converts,
-                  rq->may_read_blobs ? NULL : allowed_hosts,
-                  (int)(!rq->may_read_blobs && rq->is_listed_only));
+    json_t *parts = json_pack("[s, s, b, b, s?, b]", checksum,
+                              by_checksum ? file_name(known->url) : rq->url,
+                              (int)rq->unpacks, (int)rq->converts,
+                              rq->may_read_blobs ? NULL : allowed_hosts,
+                              (int)(!rq->may_read_blobs && rq->is_listed_only));
     char *text = json_dumps(parts, JSON_COMPACT);
     struct hash key;
 
@@ -130,7 +142,10 @@ static enum import_match compare_origin(const struct import_request *rq,
         return IMPORT_UNKNOWN;
     if (known->checksum[0] != '\0') {
         if (strcmp(checksum, known->checksum) == 0)
-            return IMPORT_SAME;
+            return strcmp(file_name(text_of(origin, "url")),
+                          file_name(known->url)) == 0
+                       ? IMPORT_SAME
+                       : IMPORT_UNKNOWN;
         return strncmp(checksum, known->checksum, strlen("sha256:")) == 0
                    ? IMPORT_DIFFERENT
                    : IMPORT_UNKNOWN;

@@ -37,12 +37,13 @@ ERR_RESULT enum err import_request_parse(const char *text,
 /* Is `checksum` the URL of a sums file? */
 bool import_is_sums_url(const char *checksum);
 
-/* Compute the name under which imports share a result. `checksum` is the resolved value or
- * "". The key does not reveal the URL to anyone who lacks the cluster's `secret`.
+/* Compute the name under which imports share a result. `known` has the public URL, and the
+ * resolved checksum or "". The key does not reveal the URL to anyone who lacks the cluster's
+ * `secret`.
  * ERR_NOMEM */
 ERR_RESULT enum err import_key(const struct import_request *rq,
-                               const char *checksum, const char *allowed_hosts,
-                               const char *secret,
+                               const struct store_import *known,
+                               const char *allowed_hosts, const char *secret,
                                char out[static HASH_TEXT_SIZE]);
 
 /* The member `origin` of a version's metadata, or NULL if out of memory. */

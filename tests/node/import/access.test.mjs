@@ -95,7 +95,7 @@ test('a checksum alone does not give access to content', options, async () => {
   const url = `${nginx.put('private.raw', secret)}?sig=1`;
   await untilEnded(alder, await startImport(alder, undefined, { url, checksum, unpack: true }));
 
-  const other = nginx.put('other.raw', 'another disk');
+  const other = nginx.put('private.raw', 'another disk');
   for (const node of [alder, birch]) {
     const env = { FIRN_TOKEN: await newToken(node, ['import', 'images:read', 'images:write']) };
     const add = (...args) => firn(['images', 'add', ...args], { url: node.url(''), env });

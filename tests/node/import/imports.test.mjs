@@ -209,6 +209,17 @@ test('concurrent imports on one node share a download', options, async () => {
   assert.equal((await nginx.responses('twice.xz')).length, 1);
 });
 
+test('a checksum shares a result only with a URL that has the same file name', options, async () => {
+  const add = (image, url) => run(['images', 'add', image, url, '--checksum', sum('old disk')]);
+  assert.equal((await add('stale:1', nginx.put('old.raw', 'old disk'))).code, code.ok);
+  for (const image of ['stale:1', 'stale:2']) {
+    assert.equal((await add(image, nginx.put('new.raw', 'new disk'))).code, code.mismatch);
+    assert.match((await add(image, nginx.url('absent.raw'))).err, /HTTP 404/);
+  }
+  assert.equal((await add('stale:2', nginx.url('mirror/old.raw?sig=1'))).code, code.ok);
+  assert.equal((await nginx.responses('old.raw')).length, 1);
+});
+
 test('the dashboard names an import and its error', { skip: noNginx || missing }, async (t) => {
   const running = await startImport(node, 'page/1', { url: nginx.put('page', noise(8_000_000)), max_bps: 1000 });
   const failed = await untilEnded(node, await startImport(node, undefined, { url: nginx.url('absent.iso') }));
