@@ -1,5 +1,6 @@
 #include "server/import/image_publish.h"
 
+#include <ctype.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -203,12 +204,40 @@ static void put_version(enum err e, void *arg)
     free(text);
 }
 
+/* A disk may begin with '<' too, but its first sector is not text. */
+static bool is_markup(const char *head, size_t len)
+{
+    for (size_t i = 0; i < len; i++)
+        if ((unsigned char)head[i] < ' ' && !isspace((unsigned char)head[i]))
+            return false;
+    return head[strspn(head, "\xef\xbb\xbf \t\r\n")] == '<';
+}
+
+/* Any bytes are a valid raw image, including what a server sends instead of the file. */
+static enum err check_download(struct blob *b, struct errmsg *em)
+{
+    char head[512 + 1] = "";
+    uint64_t size = blob_size(b, NULL);
+    size_t len = size < sizeof head ? (size_t)size : sizeof head - 1;
+    enum err e = len > 0 ? image_read_blob(b, 0, head, len) : ERR_OK;
+
+    if (e != ERR_OK || (len > 0 && !is_markup(head, len)))
+        return e;
+    err_set(em,
+            "the downloaded file is %s, not a disk image; the URL may be "
+            "wrong, or need a login",
+            len == 0 ? "empty" : "an HTML or XML page");
+    return ERR_INVALID;
+}
+
 static void describe(struct work *w)
 {
     struct image_publish *p = LIST_ENTRY(w, struct image_publish, work);
 
-    p->err = image_describe(p->blob, image_format_parse(p->request->format),
-                            &p->node->key.id, p->metadata, &p->em);
+    p->err = check_download(p->blob, &p->em);
+    if (p->err == ERR_OK)
+        p->err = image_describe(p->blob, image_format_parse(p->request->format),
+                                &p->node->key.id, p->metadata, &p->em);
 }
 
 static void on_described(struct work *w)

@@ -220,6 +220,17 @@ test('a checksum shares a result only with a URL that has the same file name', o
   assert.equal((await nginx.responses('old.raw')).length, 1);
 });
 
+test('a web page or an empty file does not become an image', options, async () => {
+  for (const [name, bytes, reason] of [['login.html', '\n<h1>Log in</h1>', /an HTML or XML page/],
+    ['login.xz', xz('<!DOCTYPE html>'), /an HTML or XML page/], ['empty.raw', '', /file is empty/]]) {
+    const refused = await run(['images', 'add', 'web:1', nginx.put(name, bytes)]);
+    assert.equal(refused.code, code.failed, refused.err);
+    assert.match(refused.err, reason);
+  }
+  assert.equal((await node.call('GET', '/api/v1/images/web/1')).status, 404);
+  assert.equal((await run(['images', 'add', 'web:1', nginx.put('boot.raw', '<\0\0')])).code, code.ok);
+});
+
 test('the dashboard names an import and its error', { skip: noNginx || missing }, async (t) => {
   const running = await startImport(node, 'page/1', { url: nginx.put('page', noise(8_000_000)), max_bps: 1000 });
   const failed = await untilEnded(node, await startImport(node, undefined, { url: nginx.url('absent.iso') }));
