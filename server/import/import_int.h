@@ -71,6 +71,7 @@ struct import {
 
     /* Of starting and ending: */
     struct work work;
+    bool is_amending; /* `work` saves a changed request, beside any step */
     enum err err;
     import_started_fn *started;
     void *started_arg;

@@ -91,7 +91,7 @@ static void on_wake(struct defer *d)
 {
     struct import *im = LIST_ENTRY(d, struct import, wake);
 
-    if (im->is_busy)
+    if (im->is_busy || (im->has_ended && im->is_amending))
         return;
     if (im->has_ended) {
         /* The store commits in order, so the files outlive the unfinished row. */
@@ -288,16 +288,78 @@ static enum err describe(const struct import_request *rq,
     return e;
 }
 
-static const struct import *find_same(const struct imports *all,
-                                      const char *request)
+/* The request without the members that matter only when the version is published. */
+static json_t *download_of(const char *request)
+{
+    json_t *root = json_loads(request, 0, NULL);
+
+    json_object_del(root, "replicas");
+    json_object_del(root, "metadata");
+    return root;
+}
+
+static bool may_amend(const struct import *im, const char *request)
+{
+    json_t *old = download_of(im->text), *new = download_of(request);
+    bool may =
+        !im->is_amending && im->publish.done == NULL && json_equal(old, new);
+
+    json_decref(old);
+    json_decref(new);
+    return may;
+}
+
+static struct import *find_same(const struct imports *all, const char *request)
 {
     LIST_FOREACH (it, tmp, &all->imports) {
-        const struct import *im = LIST_ENTRY(it, struct import, node);
+        struct import *im = LIST_ENTRY(it, struct import, node);
 
-        if (im->importer.transfer != NULL && strcmp(im->text, request) == 0)
+        if (im->importer.transfer != NULL &&
+            (strcmp(im->text, request) == 0 || may_amend(im, request)))
             return im;
     }
     return NULL;
+}
+
+static void on_amended(struct work *w)
+{
+    struct import *im = LIST_ENTRY(w, struct import, work);
+
+    im->all->works--;
+    im->is_amending = false;
+    if (im->has_ended)
+        wake(im);
+    im->started(im->err, im->id, im->started_arg);
+}
+
+/* Merge `request` into that of the import, and save the result. */
+static void amend(struct import *im, const char *request,
+                  import_started_fn *done, void *arg)
+{
+    json_t *merged = json_loads(im->text, 0, NULL),
+           *more = json_loads(request, 0, NULL);
+    char *text = json_object_update_recursive(merged, more) == 0
+                     ? json_dumps(merged, JSON_COMPACT)
+                     : NULL;
+    struct import_request rq;
+
+    json_decref(merged);
+    json_decref(more);
+    if (text == NULL || import_request_parse(text, &rq) != ERR_OK) {
+        free(text);
+        done(ERR_NOMEM, 0, arg);
+        return;
+    }
+    json_decref(im->request.root);
+    free(im->text);
+    im->request = rq;
+    im->text = text;
+    im->started = done;
+    im->started_arg = arg;
+    im->is_amending = true;
+    im->work = (struct work){.run = save_request, .done = on_amended};
+    im->all->works++;
+    workers_submit(im->all->cfg.node->workers, &im->work);
 }
 
 void import_start(struct imports *all, const char *request,
@@ -305,7 +367,7 @@ void import_start(struct imports *all, const char *request,
                   import_started_fn *done, void *arg)
 {
     struct transfers *ts = all->cfg.node->transfers;
-    const struct import *same = find_same(all, request);
+    struct import *same = find_same(all, request);
     struct transfer_request rq = *options;
     struct store_import shown = {0};
     struct import *im = NULL;
@@ -322,7 +384,10 @@ void import_start(struct imports *all, const char *request,
                                      .priority = rq.priority,
                                      .has_max_bps = true,
                                      .max_bps = rq.max_bps});
-        done(ERR_OK, id, arg);
+        if (strcmp(same->text, request) == 0)
+            done(ERR_OK, id, arg);
+        else
+            amend(same, request, done, arg);
         return;
     }
     e = import_new(all, request, &im);

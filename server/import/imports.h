@@ -43,7 +43,8 @@ const char *imports_allowed_hosts(const struct imports *all);
 
 /* Start an import. The caller has validated and authorized `request` (import_request.h). Of
  * `options`, the tag, the priority, the speed limit and the deadline apply. If an unfinished
- * import has the same request, that one is resumed and reported instead.
+ * import has the same request, that one is resumed and reported instead. Its replicas and
+ * metadata may differ; it adopts those that `request` has.
  *
  * `done` runs once, possibly inside the call. On success the import is on disk. Errors are
  * those of transfer_start() and of writing a file. */

@@ -231,6 +231,23 @@ test('a web page or an empty file does not become an image', options, async () =
   assert.equal((await run(['images', 'add', 'web:1', nginx.put('boot.raw', '<\0\0')])).code, code.ok);
 });
 
+test('a repetition with other replicas or metadata resumes the import and changes it', options, async (t) => {
+  const own = await Firnd.start(t, { args: [LISTED] });
+  const args = ['images', 'add', 'amended:1', nginx.put('amended.raw', noise(8_000_000)), '-d', '--max-rate', '20KB/s'];
+  const id = (await run([...args, '--os', 'linux'], own)).out.trim();
+  await untilDownloading(own, { id });
+  await own.api('PATCH', `/transfers/${id}`, { json: { state: 'paused' } });
+  assert.equal((await run([...args, '--copies', '2', '--label', 'a=b'], own)).out.trim(), id);
+  await own.stop();
+  await own.restart();
+  await own.api('PATCH', `/transfers/${id}`, { json: { max_bps: 0 } });
+  assert.equal((await untilEnded(own, { id })).state, 'completed');
+  assert.equal((await own.api('GET', '/images/amended/1/placement')).replicas, 2);
+  const image = await own.api('GET', '/images/amended/1');
+  assert.deepEqual([image.os, image.labels], ['linux', { a: 'b' }]);
+  await untilClean(own);
+});
+
 test('the dashboard names an import and its error', { skip: noNginx || missing }, async (t) => {
   const running = await startImport(node, 'page/1', { url: nginx.put('page', noise(8_000_000)), max_bps: 1000 });
   const failed = await untilEnded(node, await startImport(node, undefined, { url: nginx.url('absent.iso') }));
