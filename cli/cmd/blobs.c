@@ -128,7 +128,7 @@ static enum err add_url(struct cli *c, const struct opts *o, const char *url)
         import_run(c, o, "/api/v1/imports", url,
                    json_pack("{s:s*}", "tag", opts_value(o, "tag")), &v, &em);
 
-    import_redact(url, name);
+    cli_redact_url(url, name, sizeof name);
     if (e == ERR_OK)
         e = opts_has(o, "detach") ? import_print_started(c, v)
                                   : print_added(c, name, v);

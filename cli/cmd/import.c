@@ -22,17 +22,6 @@ bool import_is_url(const char *arg)
     return p > arg && strncmp(p, "://", 3) == 0 && access(arg, F_OK) != 0;
 }
 
-void import_redact(const char *url, char out[static IMPORT_URL_SIZE])
-{
-    const char *scheme_end = strstr(url, "://");
-    const char *start = scheme_end != NULL ? scheme_end + 3 : url;
-    const char *at = memrchr(start, '@', strcspn(start, "/?#"));
-    const char *host = at != NULL ? at + 1 : start;
-
-    snprintf(out, IMPORT_URL_SIZE, "%.*s%.*s", (int)(start - url), url,
-             (int)strcspn(host, "?#"), host);
-}
-
 enum err import_refuse_options(const struct opts *o, struct errmsg *em)
 {
     static const char *const names[] = {"checksum", "detach", "priority",

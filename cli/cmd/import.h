@@ -28,9 +28,7 @@
 /* Does this argument begin with a scheme and "://", and name no local file? */
 bool import_is_url(const char *arg);
 
-/* Copy the URL without its credentials and its query, for messages. */
-#define IMPORT_URL_SIZE 1024
-void import_redact(const char *url, char out[static IMPORT_URL_SIZE]);
+#define IMPORT_URL_SIZE 1024 /* bytes for a redacted URL */
 
 /* Returns ERR_INVALID if an option that needs a URL is given for a file. */
 ERR_RESULT enum err import_refuse_options(const struct opts *o,

@@ -133,8 +133,12 @@ static enum err read_args(struct cli *c, const struct opts *o,
 
     if (import_is_url(end)) {
         w->url = end;
-        import_redact(end, w->public_url);
+        cli_redact_url(end, w->public_url, sizeof w->public_url);
         end = w->public_url;
+    }
+    if (last == 0 && w->url != NULL) {
+        err_set(em, "the name is missing: firn images add NAME:VERSION URL");
+        return ERR_INVALID;
     }
     if (last == 1 && strchr(name, ':') == NULL && strchr(end, ':') != NULL &&
         access(name, F_OK) == 0) {

@@ -76,13 +76,58 @@ void cli_note_share(const struct cli *c, const json_t *response, const char *id)
                      : "the nodes listed by `firn access`");
 }
 
+/* A password may contain an unencoded '/', '?' or '#'. Its beginning then looks like an
+ * invalid port. */
+static const char *skip_login(const char *start)
+{
+    size_t len = strcspn(start, "/?#"), host = strcspn(start, ":/?#");
+    const char *at = strchr(start, '@');
+    bool has_bad_port =
+        *start != '[' && host < len &&
+        (host + 1 == len ||
+         host + 1 + strspn(start + host + 1, "0123456789") < len);
+
+    if (at == NULL || (at > start + len && !has_bad_port))
+        return start;
+    return (const char *)memrchr(at, '@', strcspn(at, "/?#")) + 1;
+}
+
+void cli_redact_url(const char *url, char *out, size_t size)
+{
+    const char *scheme_end = strstr(url, "://");
+    const char *start = scheme_end != NULL ? scheme_end + 3 : url;
+    const char *host = skip_login(start);
+
+    snprintf(out, size, "%.*s%.*s", (int)(start - url), url,
+             (int)strcspn(host, "?#"), host);
+}
+
+/* A URL in a message ends before white space and the punctuation that precedes it. */
+static void redact_urls(const char *text, char out[static ERRMSG_MAX])
+{
+    const char *mark;
+    size_t at = 0;
+
+    while ((mark = strstr(text, "://")) != NULL) {
+        const char *end = mark + strcspn(mark, " \n");
+        char part[ERRMSG_MAX];
+
+        while (strchr(":;,.\"`)", end[-1]) != NULL)
+            end--;
+        snprintf(part, sizeof part, "%.*s", (int)(end - text), text);
+        cli_redact_url(part, out + at, ERRMSG_MAX - at);
+        at += strlen(out + at);
+        text = end;
+    }
+    snprintf(out + at, ERRMSG_MAX - at, "%s", text);
+}
+
 void cli_complain(enum err e, const struct errmsg *em)
 {
     char text[ERRMSG_MAX];
     char *line, *rest = text;
 
-    snprintf(text, sizeof text, "%s",
-             em->text[0] != '\0' ? em->text : err_text(e));
+    redact_urls(em->text[0] != '\0' ? em->text : err_text(e), text);
     fputs("firn: ", stderr);
     while ((line = strsep(&rest, "\n")) != NULL) {
         term_put(stderr, line);

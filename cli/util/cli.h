@@ -42,8 +42,11 @@ void cli_note(const struct cli *c, const char *fmt, ...)
 void cli_note_share(const struct cli *c, const json_t *response,
                     const char *id);
 
-/* "firn: <message>" on standard error, cleaned; further lines are indented. An
- * empty message is replaced by the text of `e`. */
+/* Copy a URL without its credentials, query and fragment. It need not be valid. */
+void cli_redact_url(const char *url, char *out, size_t size);
+
+/* "firn: <message>" on standard error, cleaned and with its URLs redacted; further
+ * lines are indented. An empty message is replaced by the text of `e`. */
 void cli_complain(enum err e, const struct errmsg *em);
 
 /* The same as "firn: <verb> <argument>: <message>". Changes `em`. */

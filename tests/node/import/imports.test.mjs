@@ -248,6 +248,21 @@ test('a repetition with other replicas or metadata resumes the import and change
   await untilClean(own);
 });
 
+test('an error of the client shows a URL without its credentials and query', options, async () => {
+  const url = nginx.url('x');
+  const hide = (password) => `${url.replace('//', `//bob:${password}@`)}?to=a@b&sig=SECRET`;
+  const nameless = await run(['images', 'add', hide('SECRET')]);
+  assert.ok(nameless.err.includes(`${url}: the name is missing`), nameless.err);
+  for (const secret of ['SECRET', 'SECRET/SECRET', 'SECRET?SECRET', 'SECRET@SECRET'].map(hide)) {
+    for (const args of [['add', secret], ['get', secret], ['send', secret], ['images', 'add', secret],
+      ['images', 'add', secret, 'x:1'], ['images', 'get', secret], ['status', secret]]) {
+      const { code: status, out, err } = await run(args);
+      assert.notEqual(status, code.ok);
+      assert.doesNotMatch(out + err, /SECRET|bob/, `${args.join(' ')}: ${err}`);
+    }
+  }
+});
+
 test('the dashboard names an import and its error', { skip: noNginx || missing }, async (t) => {
   const running = await startImport(node, 'page/1', { url: nginx.put('page', noise(8_000_000)), max_bps: 1000 });
   const failed = await untilEnded(node, await startImport(node, undefined, { url: nginx.url('absent.iso') }));
