@@ -292,15 +292,18 @@ enum err host_rule_check(const struct host_policy *policy,
         find_listing(policy->allowed_hosts, t, has_ip ? &ip : NULL, is_literal);
     if (policy->is_listed_only && !listing.has_host) {
         err_set(em,
-                "%s is not in import.allowed_hosts; other hosts need the scope "
-                "import",
-                t->host);
+                "%s is not in import.allowed_hosts for port %u; other hosts "
+                "and ports need the scope import",
+                t->host, (unsigned)t->port);
         return ERR_ACCESS;
     }
     kind = has_ip && !listing.unlocks ? find_protection(&ip, t) : NULL;
     if (kind == NULL)
         return ERR_OK;
-    err_set(em, "%s %s %s; to import from it, add it to import.allowed_hosts",
-            t->host, is_literal ? "is" : "resolves to", kind);
+    err_set(em,
+            "%s %s %s; to import from it, add it to import.allowed_hosts, "
+            "alone or with port %u",
+            t->host, is_literal ? "is" : "resolves to", kind,
+            (unsigned)t->port);
     return ERR_ACCESS;
 }

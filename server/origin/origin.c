@@ -8,6 +8,7 @@
 
 #include <assert.h>
 #include <errno.h>
+#include <inttypes.h>
 #include <libgen.h>
 #include <limits.h>
 #include <pthread.h>
@@ -58,7 +59,8 @@ struct origin {
     struct origin_result result;
     enum err err;
     struct errmsg em;
-    int image_fd; /* the input of the conversion; -1 */
+    uint64_t free_bytes; /* of the store when the read began */
+    int image_fd;        /* the input of the conversion; -1 */
 
     /* The download thread, and the main thread after it has ended: */
     struct spool spool;
@@ -286,6 +288,7 @@ static enum err read_file(struct origin *o)
 {
     enum err e = spool_open(&o->spool, o->spool_path);
 
+    o->free_bytes = store_room(o->cfg.store);
     if (e == ERR_OK && o->cfg.converts)
         e = convert_check_installed(&o->em);
     if (e == ERR_OK && o->cfg.converts)
@@ -369,13 +372,25 @@ static void free_origin(struct origin *o)
     free(o);
 }
 
+static void explain_no_space(struct origin *o)
+{
+    const struct origin_progress *p = &o->progress;
+
+    err_set(&o->em,
+            "the node has no space for the file, on its disk or within its "
+            "quota: the download has %s%" PRIu64 " bytes%s, and %" PRIu64
+            " bytes are free",
+            p->total_bytes == 0 ? "at least " : "",
+            p->total_bytes == 0 ? p->spooled_bytes : p->total_bytes,
+            o->cfg.unpacks ? " before any unpacking" : "", o->free_bytes);
+}
+
 static void explain_failure(struct origin *o)
 {
     if (o->err == ERR_CANCELLED)
         err_set(&o->em, "the import was stopped");
     else if (o->err == ERR_NO_SPACE)
-        err_set(&o->em, "the node has no space for the file, on its disk or "
-                        "within its quota");
+        explain_no_space(o);
     else if (o->err == ERR_TOO_LARGE && *o->em.text == '\0')
         err_set(&o->em, "the file is larger than blobs.max_size");
     else if (*o->em.text == '\0')

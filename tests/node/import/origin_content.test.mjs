@@ -119,7 +119,8 @@ test('the download, the unpacked size and the memory of a decoder are limited', 
 test('an import beyond the quota fails and leaves nothing', async (t) => {
   const { node, serve } = await start(t, { args: ['--store.quota=2MiB'] });
 
-  assert.match(await failure(node, { url: serve(randomBytes(4 * MIB)) }), /no space/);
+  assert.match(await failure(node, { url: serve(randomBytes(4 * MIB)) }),
+    /no space.* has 4194304 bytes, and 2097152 bytes are free/);
   await assertLeavesNothing(node);
   const sparse = disk();
   assert.ok(sparse.equals(await imported(node, { url: serve(sparse) })));

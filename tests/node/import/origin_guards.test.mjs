@@ -11,7 +11,7 @@ import { digest, failure, file, imported, redirect, startImporter, startOrigin }
 import { tempDir } from '../lib/scope.mjs';
 
 const content = Buffer.from('content');
-const LOOPBACK = /a loopback address; to import from it, add it to import\.allowed_hosts/;
+const LOOPBACK = /a loopback address; to import from it, add it to import\.allowed_hosts, alone or with port \d+/;
 
 test('an unlisted loopback address is refused, also for a redirect and a sums file', async (t) => {
   const [listed, other] = [await startOrigin(t), await startOrigin(t)];
@@ -93,7 +93,7 @@ test('an operator cannot leave the listed hosts through a redirect or a sums fil
   proxy.serve('/b', redirect('http://other.invalid/a'));
 
   for (const json of [{ url: away }, { url, checksum: away }, { url, checksum: 'http://other.invalid/a' }])
-    assert.match(await failure(node, json), /other\.invalid is not in import\.allowed_hosts/);
+    assert.match(await failure(node, json), /other\.invalid is not in import\.allowed_hosts for port 80;/);
   assert.deepEqual(proxy.requests.map((request) => request.url), [away, away]);
   assert.deepEqual(await imported(node, { url }), content);
 });
