@@ -109,6 +109,7 @@ static void print_running(const json_t *v)
     char done[HUMAN_SIZE], size[HUMAN_SIZE] = "?", rate[HUMAN_SIZE];
     char left[HUMAN_SIZE] = "";
     struct transfer_view t;
+    const char *image;
     uint64_t seconds;
     unsigned percent = 0;
 
@@ -121,8 +122,11 @@ static void print_running(const json_t *v)
     }
     if (transfer_left(&t, &seconds))
         human_duration(seconds, left);
-    printf("           %3u%%  %s of %s  %s%s%s  %.12s\n", percent, done, size,
-           rate, *left != '\0' ? "  " : "", left, t.hash);
+    printf("           %3u%%  %s of %s  %s%s%s  %.12s", percent, done, size,
+           rate, *left != '\0' ? "  " : "", left,
+           t.import == NULL ? t.hash : "");
+    image = api_str(t.import, "image");
+    term_line(stdout, *image != '\0' ? image : api_str(t.import, "url"));
 }
 
 static void print_transfers(const struct activity *a, const json_t *stats)

@@ -148,6 +148,7 @@ test('an import is listed, limited, paused, queued and cancelled as a transfer',
   const listed = await onTerminal([process.env.FIRN, 'transfers'],
     { columns: 160, env: { FIRN_URL: own.url('') } });
   assert.match(listed.screen, /downloading .*\/large/);
+  assert.match((await run(['status'], own)).out, /% .*\/large$/m);
 
   const second = { id: (await run(['images', 'add', 'large:1', url, '--no-unpack', '--detach',
     '--max-rate', '20KB/s', '--priority', 'low', '--checksum', sum(bytes)], own)).out.trim() };
