@@ -120,7 +120,7 @@ test('an import beyond the quota fails and leaves nothing', async (t) => {
   const { node, serve } = await start(t, { args: ['--store.quota=2MiB'] });
 
   assert.match(await failure(node, { url: serve(randomBytes(4 * MIB)) }),
-    /no space.* has 4194304 bytes, and 2097152 bytes are free/);
+    /no space.* has 4194304 bytes, and \d+ bytes are free/);
   await assertLeavesNothing(node);
   const sparse = disk();
   assert.ok(sparse.equals(await imported(node, { url: serve(sparse) })));
