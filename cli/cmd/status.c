@@ -109,6 +109,7 @@ static void print_running(const json_t *v)
     char done[HUMAN_SIZE], size[HUMAN_SIZE] = "?", rate[HUMAN_SIZE];
     char left[HUMAN_SIZE] = "";
     struct transfer_view t;
+    const char *image;
     uint64_t seconds;
     unsigned percent = 0;
 
@@ -121,8 +122,11 @@ static void print_running(const json_t *v)
     }
     if (transfer_left(&t, &seconds))
         human_duration(seconds, left);
-    printf("           %3u%%  %s of %s  %s%s%s  %.12s\n", percent, done, size,
-           rate, *left != '\0' ? "  " : "", left, t.hash);
+    printf("           %3u%%  %s of %s  %s%s%s  %.12s", percent, done, size,
+           rate, *left != '\0' ? "  " : "", left,
+           t.import == NULL ? t.hash : "");
+    image = api_str(t.import, "image");
+    term_line(stdout, *image != '\0' ? image : api_str(t.import, "url"));
 }
 
 static void print_transfers(const struct activity *a, const json_t *stats)
@@ -184,6 +188,8 @@ static void print_storage(const json_t *storage)
 {
     const json_t *by = json_object_get(storage, "by");
     const json_t *cached = json_object_get(by, "cache");
+    const json_t *uploads = json_object_get(storage, "uploads");
+    uint64_t unfinished = api_u64(uploads, "count", 0);
     /* An older node stores no holes, and reports only the content bytes. */
     uint64_t cache = api_u64(cached, "allocated", api_u64(cached, "bytes", 0));
     char used[HUMAN_SIZE], free_bytes[HUMAN_SIZE], text[HUMAN_SIZE];
@@ -192,11 +198,15 @@ static void print_storage(const json_t *storage)
                used);
     human_size(api_u64(storage, "free", 0), free_bytes);
     printf("storage    %s used, %s free\n", used, free_bytes);
-    if (cache == 0)
-        return;
     human_size(cache, text);
-    printf("           %s of that is cache, evicted when space is needed\n",
-           text);
+    if (cache > 0)
+        printf("           %s of that is cache, evicted when space is needed\n",
+               text);
+    human_size(api_u64(uploads, "allocated", 0), text);
+    if (unfinished > 0)
+        printf("           %s more in %" PRIu64
+               " unfinished upload%s; see `firn uploads ls`\n",
+               text, unfinished, unfinished == 1 ? "" : "s");
 }
 
 static enum err print_json(const struct status *s)

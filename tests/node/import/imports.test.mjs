@@ -148,6 +148,7 @@ test('an import is listed, limited, paused, queued and cancelled as a transfer',
   const listed = await onTerminal([process.env.FIRN, 'transfers'],
     { columns: 160, env: { FIRN_URL: own.url('') } });
   assert.match(listed.screen, /downloading .*\/large/);
+  assert.match((await run(['status'], own)).out, /% .*\/large$/m);
 
   const second = { id: (await run(['images', 'add', 'large:1', url, '--no-unpack', '--detach',
     '--max-rate', '20KB/s', '--priority', 'low', '--checksum', sum(bytes)], own)).out.trim() };
@@ -207,6 +208,60 @@ test('concurrent imports on one node share a download', options, async () => {
   const started = await Promise.all(['a', 'b', 'c'].map((v) => startImport(node, `twice/${v}`, json)));
   for (const one of started) assert.equal((await untilEnded(node, one)).state, 'completed');
   assert.equal((await nginx.responses('twice.xz')).length, 1);
+});
+
+test('a checksum shares a result only with a URL that has the same file name', options, async () => {
+  const add = (image, url) => run(['images', 'add', image, url, '--checksum', sum('old disk')]);
+  assert.equal((await add('stale:1', nginx.put('old.raw', 'old disk'))).code, code.ok);
+  for (const image of ['stale:1', 'stale:2']) {
+    assert.equal((await add(image, nginx.put('new.raw', 'new disk'))).code, code.mismatch);
+    assert.match((await add(image, nginx.url('absent.raw'))).err, /HTTP 404/);
+  }
+  assert.equal((await add('stale:2', nginx.url('mirror/old.raw?sig=1'))).code, code.ok);
+  assert.equal((await nginx.responses('old.raw')).length, 1);
+});
+
+test('a web page or an empty file does not become an image', options, async () => {
+  for (const [name, bytes, reason] of [['login.html', '\n<h1>Log in</h1>', /an HTML or XML page/],
+    ['login.xz', xz('<!DOCTYPE html>'), /an HTML or XML page/], ['empty.raw', '', /file is empty/]]) {
+    const refused = await run(['images', 'add', 'web:1', nginx.put(name, bytes)]);
+    assert.equal(refused.code, code.failed, refused.err);
+    assert.match(refused.err, reason);
+  }
+  assert.equal((await node.call('GET', '/api/v1/images/web/1')).status, 404);
+  assert.equal((await run(['images', 'add', 'web:1', nginx.put('boot.raw', '<\0\0')])).code, code.ok);
+});
+
+test('a repetition with other replicas or metadata resumes the import and changes it', options, async (t) => {
+  const own = await Firnd.start(t, { args: [LISTED] });
+  const args = ['images', 'add', 'amended:1', nginx.put('amended.raw', noise(8_000_000)), '-d', '--max-rate', '20KB/s'];
+  const id = (await run([...args, '--os', 'linux'], own)).out.trim();
+  await untilDownloading(own, { id });
+  await own.api('PATCH', `/transfers/${id}`, { json: { state: 'paused' } });
+  assert.equal((await run([...args, '--copies', '2', '--label', 'a=b'], own)).out.trim(), id);
+  await own.stop();
+  await own.restart();
+  await own.api('PATCH', `/transfers/${id}`, { json: { max_bps: 0 } });
+  assert.equal((await untilEnded(own, { id })).state, 'completed');
+  assert.equal((await own.api('GET', '/images/amended/1/placement')).replicas, 2);
+  const image = await own.api('GET', '/images/amended/1');
+  assert.deepEqual([image.os, image.labels], ['linux', { a: 'b' }]);
+  await untilClean(own);
+});
+
+test('an error of the client shows a URL without its credentials and query', options, async () => {
+  const url = nginx.url('x');
+  const hide = (password) => `${url.replace('//', `//bob:${password}@`)}?to=a@b&sig=SECRET`;
+  const nameless = await run(['images', 'add', hide('SECRET')]);
+  assert.ok(nameless.err.includes(`${url}: the name is missing`), nameless.err);
+  for (const secret of ['SECRET', 'SECRET/SECRET', 'SECRET?SECRET', 'SECRET@SECRET'].map(hide)) {
+    for (const args of [['add', secret], ['get', secret], ['send', secret], ['images', 'add', secret],
+      ['images', 'add', secret, 'x:1'], ['images', 'get', secret], ['status', secret]]) {
+      const { code: status, out, err } = await run(args);
+      assert.notEqual(status, code.ok);
+      assert.doesNotMatch(out + err, /SECRET|bob/, `${args.join(' ')}: ${err}`);
+    }
+  }
 });
 
 test('the dashboard names an import and its error', { skip: noNginx || missing }, async (t) => {
