@@ -97,9 +97,12 @@ void cli_redact_url(const char *url, char *out, size_t size)
     const char *scheme_end = strstr(url, "://");
     const char *start = scheme_end != NULL ? scheme_end + 3 : url;
     const char *host = skip_login(start);
+    /* A node shows the unprintable bytes of a host as question marks. */
+    size_t len = strspn(host, "?");
 
-    snprintf(out, size, "%.*s%.*s", (int)(start - url), url,
-             (int)strcspn(host, "?#"), host);
+    len = host[len] == '/' ? len : 0;
+    len += strcspn(host + len, "?#");
+    snprintf(out, size, "%.*s%.*s", (int)(start - url), url, (int)len, host);
 }
 
 /* A URL in a message ends before white space and the punctuation that precedes it. */
