@@ -186,10 +186,10 @@ test('the node finishes an import without its client, after a stop and after kil
     await end();
     writeFileSync(join(own.dir, 'imports', '99.spool'), 'left by a crash');
     await own.restart();
+    await untilClean(own); // This reads only the disk, so the node must resume unprompted.
     const ended = await untilEnded(own, { id });
     assert.equal(ended.state, 'completed', ended.error?.detail);
     assert.equal((await own.api('GET', `/images/resumed/${version}`)).origin.checksum, sum(bytes));
-    await untilClean(own);
   }
 });
 
