@@ -1,4 +1,4 @@
-/* What the commands share: references to images, and queries of the catalogue. */
+/* The image commands share these functions, which parse references and query the catalogue. */
 #include "cli/images/images.h"
 
 #include <ctype.h>

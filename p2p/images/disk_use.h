@@ -33,14 +33,14 @@
 
 enum use_kind { USE_NONE, USE_RECENT, USE_OPEN };
 
-/* What a node tells the cluster about a disk. */
+/* A node reports its use of a disk to the cluster in this form. */
 struct use_report {
     enum use_kind kind;
     /* The latest use, or 0. For an open disk, this time is up to USE_REFRESH_MS old. */
     uint64_t used_ms;
 };
 
-/* What survives a restart. */
+/* The node saves these fields across a restart. */
 struct use_saved {
     uint64_t
         connections; /* includes those that ended less than USE_CLOSE_MS ago */

@@ -1,4 +1,4 @@
-/* The functions for the owner of staged files. Those that need an add are in add.c. */
+/* The owner of staged files calls these functions. add.c has the functions that need an add. */
 #include "store/staging.h"
 
 #include <stdlib.h>

@@ -600,7 +600,7 @@ static void count_end(struct transfer *t)
     st->duration_sum_s += s;
 }
 
-/* What the log calls the transfer's content. */
+/* Returns the name of the transfer's content for log messages. */
 static const char *log_name(const struct transfer *t,
                             char hash[static HASH_SHORT_SIZE])
 {

@@ -1,4 +1,4 @@
-// Who may import, what an import reveals, and whose results it accepts.
+// These tests cover the permissions of imports, their secrets, and the sharing of their results.
 
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';

@@ -263,21 +263,21 @@ test('only the creator continues an upload, and an administrator may delete it',
   const node = await Firnd.start(t);
   const [own, other, images, root] = await requireTokens(node, 'blobs:write', 'operator', 'images:write', 'admin');
   const path = await client(node, '', own).create(2);
-  const [stranger, admin] = [client(node, '', other), client(node, '', root)];
-  for (const tus of [stranger, admin]) {
+  const [otherUser, admin] = [client(node, '', other), client(node, '', root)];
+  for (const tus of [otherUser, admin]) {
     assert.equal((await tus.head(path)).status, 404);
     await tus.patch(404, path, 0, 'xx');
   }
-  await stranger.get(path, 404);
-  await stranger.delete(path, 404);
-  assert.deepEqual(await stranger.list(), []);
+  await otherUser.get(path, 404);
+  await otherUser.delete(path, 404);
+  assert.deepEqual(await otherUser.list(), []);
   assert.deepEqual((await admin.list()).map((u) => [u.creator, u.own]), [['token blobs-write', false]]);
   await admin.delete(path);
 
   await client(node, '', images).list(403);
   await client(node, 'Image', own).list(403);
   const image = await client(node, 'Image', other).create(2, '?image=a&version=1');
-  await stranger.patch(404, image.replace('image-', ''), 0, 'xx');
+  await otherUser.patch(404, image.replace('image-', ''), 0, 'xx');
 });
 
 test('uploads are limited in space and number', async (t) => {
