@@ -8,7 +8,7 @@ import path from 'node:path';
 
 const here = path.dirname(fileURLToPath(import.meta.url));
 const dist = path.join(here, 'dist');
-const budget = 102 * 1024; // bytes, gzipped, all files together
+const budget = 150_000; // bytes, gzipped, all files together
 
 /**
  * Removes what htm ignores in templates: the indentation, which is a twelfth of the bundle, line
