@@ -5228,6 +5228,7 @@ components:
         method: {type: string}
         action: {type: string, description: "`operationId` of the request, or a similar name."}
         target: {type: string, description: "The request path, as the client sent it."}
+        object: {type: string, description: "Name of the token, user or file, if `target` does not contain it. The filter `target` also searches this field."}
         request: {type: string, description: "`X-Request-Id` of the response."}
         reason: {type: string}
         count: {type: integer, description: "Number of requests that this line represents, since the previous line about the same caller."}

@@ -109,6 +109,7 @@ struct call {
     int descriptor; /* see call_attach(); -1: none */
     unsigned status;
     bool is_change; /* set by the handler of a GET that must be audited */
+    char audit_object[256]; /* see call_name_object() */
     bool is_audited;
     bool closes; /* the end of the request is uncertain */
 };

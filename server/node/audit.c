@@ -103,6 +103,7 @@ static void add_action(struct audit_text *t, const struct audit_entry *e)
     if (!e->is_login)
         add_member(t, "action", e->action);
     add_member(t, "target", e->target);
+    add_member(t, "object", e->object);
     add_member(t, "request", e->request);
     add_member(t, "reason", e->reason);
 }

@@ -35,6 +35,7 @@ struct audit_entry {
     const char *method;  /* HTTP method */
     const char *action;  /* operationId, or a name like "removeMember" */
     const char *target;  /* the changed object, as the caller named it */
+    const char *object;  /* its name, if `target` lacks that */
     const char *request; /* X-Request-Id */
     const char *reason;  /* free text */
 

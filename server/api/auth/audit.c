@@ -89,6 +89,11 @@ static const char *caller_kind_name(const struct caller *who)
     return NULL;
 }
 
+void call_name_object(struct call *c, const char *name)
+{
+    snprintf(c->audit_object, sizeof c->audit_object, "%s", name);
+}
+
 void call_audit(struct call *c)
 {
     const struct caller *who = &c->caller;
@@ -119,6 +124,7 @@ void call_audit(struct call *c)
                   .method = r != NULL ? r->method : NULL,
                   .action = r != NULL ? r->id : NULL,
                   .target = target,
+                  .object = c->audit_object,
                   .request = c->id,
                   .reason = c->status == 0
                                 ? "the client did not wait for the response"
@@ -152,6 +158,14 @@ static bool field_matches(const json_t *line, const char *member,
     return want == NULL || (text != NULL && strcmp(text, want) == 0);
 }
 
+static bool field_contains(const json_t *line, const char *member,
+                           const char *part)
+{
+    const char *text = json_string_value(json_object_get(line, member));
+
+    return text != NULL && strstr(text, part) != NULL;
+}
+
 /* A token created by `firn login` is named USER@MACHINE. A filter for USER also matches the audit
  * lines of that user's login tokens. */
 static bool has_name(const json_t *line, const char *want)
@@ -165,7 +179,6 @@ static bool has_name(const json_t *line, const char *want)
 
 static bool matches_filter(const struct audit_list *list, const json_t *line)
 {
-    const char *target = json_string_value(json_object_get(line, "target"));
     json_int_t status = json_integer_value(json_object_get(line, "status"));
     bool is_refused = status == 401 || status == 403 || status == 429;
 
@@ -173,7 +186,8 @@ static bool matches_filter(const struct audit_list *list, const json_t *line)
            field_matches(line, "address", list->address) &&
            field_matches(line, "action", list->action) &&
            (list->target == NULL ||
-            (target != NULL && strstr(target, list->target) != NULL)) &&
+            field_contains(line, "target", list->target) ||
+            field_contains(line, "object", list->target)) &&
            (!list->has_refused || is_refused == list->refused);
 }
 

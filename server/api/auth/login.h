@@ -20,6 +20,10 @@ bool call_is_allowed(struct call *c);
  * call is recorded at most once. Defined in audit.c. */
 void call_audit(struct call *c);
 
+/* Record the name of the token or file that the call acts on, because the request path does not
+ * contain it. Call this before the reply. A long name is truncated. */
+void call_name_object(struct call *c, const char *name);
+
 /* [any] True if the caller's login is still valid. For forwarded calls, forward_serve.c
  * performs this check. */
 bool caller_is_valid(struct api *api, const struct addr *listen,

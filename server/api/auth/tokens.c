@@ -108,6 +108,7 @@ static void add_token(struct call *c, const struct access_token *t)
         reply_failure(c, e, t);
         return;
     }
+    call_name_object(c, t->name);
     log_info(LOG_HTTP, "token \"%s\" was created", t->name);
     snprintf(text, sizeof text, "%s%s%s", secret, *pin != '\0' ? "." : "", pin);
     reply_json(c, 201,

@@ -392,6 +392,7 @@ static void login_finished(struct call *c)
         reply_problem(c, PROBLEM_LOGIN_FAILED, "the user was removed");
         return;
     }
+    call_name_object(c, user.name);
     log_info(LOG_HTTP, "login of \"%s\" from %s", user.name, client);
     if (p->machine[0] != '\0')
         reply_token(c, p, &user);

@@ -169,6 +169,7 @@ struct blob_delete_job {
     bool force;
     /* ---- */
     char image[COPIES_REF_SIZE]; /* that needs it; "": none */
+    char name[STORE_NAME_MAX + 1];
 };
 
 struct blob_ticket_job {
@@ -391,14 +392,28 @@ static void on_deleted(enum err e, void *arg)
     job_finish(&del->job, e);
 }
 
+/* The audit log needs the name, which is deleted with the blob. */
+static void delete_row(enum err e, const struct store_item *items, size_t len,
+                       bool more, void *arg)
+{
+    struct blob_delete_job *del = arg;
+
+    if (e == ERR_OK && items->names_len > 0 && job_is_open(&del->job))
+        snprintf(del->name, sizeof del->name, "%.*s", (int)items->names[0].len,
+                 (const char *)items->names[0].ptr);
+    if (del->force)
+        delete_if_allowed(e, items, len, more, del);
+    else if (e == ERR_OK || e == ERR_NOT_FOUND)
+        store_delete(del->job.node->store, &del->hash, false, on_deleted, del);
+    else
+        job_finish(&del->job, e);
+}
+
 static void delete_run(void *arg)
 {
     struct blob_delete_job *del = arg;
 
-    if (del->force)
-        store_stat(del->job.node->store, &del->hash, delete_if_allowed, del);
-    else
-        store_delete(del->job.node->store, &del->hash, false, on_deleted, del);
+    store_stat(del->job.node->store, &del->hash, delete_row, del);
 }
 
 /* The row of a collection does not have the size of its files. */
@@ -692,6 +707,7 @@ static void delete_answered(struct call *c)
 {
     const struct blob_delete_job *del = c->job;
 
+    call_name_object(c, del->name);
     if (del->job.err == ERR_OK)
         reply_no_content(c);
     else if (del->image[0] != '\0' && del->force)
@@ -732,6 +748,7 @@ static void ticket_answered(struct call *c)
         (void)collection_cache_allocated(c->daemon->collections, &ticket.hash,
                                          &ticket.bytes);
     ticket_format(&ticket, text);
+    call_name_object(c, ticket.name);
     reply_json(c, 200,
                json_with_share(json_pack("{s:s}", "ticket", text), &t->share));
 }

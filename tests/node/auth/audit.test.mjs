@@ -37,6 +37,18 @@ test('each change is recorded with its caller, action and status', async (t) => 
   assert.ok(!readFileSync(join(node.dir, 'audit'), 'utf8').includes(hash));
 });
 
+test('a line names the token or file that its path does not name', async (t) => {
+  const node = await Firnd.start(t);
+  await node.api('POST', '/tokens', { json: { name: 'laptop', scopes: ['viewer'] } });
+  const { hash } = await node.api('POST', '/blobs?name=report.pdf', { body: 'firn' });
+  await node.api('GET', `/blobs/${hash}/ticket?named=true`);
+  await node.api('DELETE', `/blobs/${hash}`);
+  const named = async (query) => (await audit(node, query)).map(({ action, object }) => [action, object]);
+  assert.deepEqual(await named('?target=laptop'), [['addToken', 'laptop']]);
+  assert.deepEqual(await named('?target=report'),
+    [['deleteBlob', 'report.pdf'], ['getBlobTicket', 'report.pdf'], ['addBlob', undefined]]);
+});
+
 test('a call is recorded even if its client disconnects before the response', async (t) => {
   const node = await Firnd.start(t);
   const port = node.http.split(':')[1];
