@@ -26,6 +26,7 @@
 
 #define CHECKS_MAX 4
 #define SESSIONS_MAX 1000
+#define LINKS_MAX 8
 #define SESSION_MAX_MS (UINT64_C(30) * 24 * 3600 * 1000)
 
 /* A dummy password hash for unknown users. Checking this hash takes as long as checking a real
@@ -45,6 +46,11 @@ struct login_session {
     uint64_t created_ms, used_ms; /* monotonic */
 };
 
+struct login_link {
+    struct hash code;
+    uint64_t expires_ms; /* monotonic; 0: used */
+};
+
 struct users {
     char path[PATH_MAX + 16];
     atomic_bool any;
@@ -54,6 +60,8 @@ struct users {
     size_t len;
     struct login_session sessions[SESSIONS_MAX];
     size_t sessions_len;
+    struct login_link links[LINKS_MAX]; /* a ring */
+    size_t links_made;
     char code[USERS_CODE_SIZE]; /* the setup code; "" if there is none */
 };
 
@@ -358,24 +366,37 @@ static struct login_session *allocate_session(struct users *u)
     return oldest;
 }
 
+static void make_secret(char out[static SESSION_ID_SIZE], struct hash *hash)
+{
+    uint8_t bytes[32];
+
+    rng_bytes(bytes, sizeof bytes);
+    base64_format(bytes, sizeof bytes, out);
+    explicit_bzero(bytes, sizeof bytes);
+    hash_bytes(out, strlen(out), hash);
+}
+
+/* [lock] */
+static void start_session(struct users *u, const char *name,
+                          char id[static SESSION_ID_SIZE])
+{
+    struct login_session *s = allocate_session(u);
+
+    make_secret(id, &s->id);
+    snprintf(s->user, sizeof s->user, "%s", name);
+    s->created_ms = s->used_ms = clock_mono_ms();
+}
+
 enum err session_new(struct users *u, const char *name, const char *hash,
                      char id[static SESSION_ID_SIZE])
 {
-    uint8_t bytes[32];
     struct user_record *p;
-    struct login_session *s;
     enum err e = ERR_AUTH;
 
-    rng_bytes(bytes, sizeof bytes);
-    base64_format(bytes, sizeof bytes, id);
-    explicit_bzero(bytes, sizeof bytes);
     pthread_mutex_lock(&u->lock);
     p = find_record(u, name);
     if (p != NULL && strcmp(p->hash, hash) == 0) {
-        s = allocate_session(u);
-        hash_bytes(id, strlen(id), &s->id);
-        snprintf(s->user, sizeof s->user, "%s", name);
-        s->created_ms = s->used_ms = clock_mono_ms();
+        start_session(u, name, id);
         e = ERR_OK;
     }
     pthread_mutex_unlock(&u->lock);
@@ -417,7 +438,9 @@ bool session_find(struct users *u, const char *id, uint64_t idle_ms,
     if (s != NULL) {
         if (is_use)
             s->used_ms = now;
-        *out = find_record(u, s->user)->user;
+        *out = strcmp(s->user, USERS_OWNER) == 0
+                   ? (struct user){.name = USERS_OWNER, .role = "admin"}
+                   : find_record(u, s->user)->user;
     }
     pthread_mutex_unlock(&u->lock);
     return s != NULL;
@@ -432,4 +455,37 @@ void session_end(struct users *u, const char *id)
     if (s != NULL)
         drop_session(u, s);
     pthread_mutex_unlock(&u->lock);
+}
+
+/* ---- login links --------------------------------------------------------*/
+
+void login_link_new(struct users *u, uint64_t now_ms,
+                    char code[static LINK_CODE_SIZE])
+{
+    struct login_link link = {.expires_ms = now_ms + LINK_VALID_MS};
+
+    make_secret(code, &link.code);
+    pthread_mutex_lock(&u->lock);
+    u->links[u->links_made++ % LINKS_MAX] = link;
+    pthread_mutex_unlock(&u->lock);
+}
+
+bool login_link_redeem(struct users *u, const char *code, uint64_t now_ms,
+                       char id[static SESSION_ID_SIZE])
+{
+    struct login_link *found = NULL;
+    struct hash given;
+
+    hash_bytes(code, strlen(code), &given);
+    pthread_mutex_lock(&u->lock);
+    for (size_t i = 0; i < LINKS_MAX; i++)
+        if (hash_equal_secret(&u->links[i].code, &given) &&
+            now_ms < u->links[i].expires_ms)
+            found = &u->links[i];
+    if (found != NULL) {
+        found->expires_ms = 0;
+        start_session(u, USERS_OWNER, id);
+    }
+    pthread_mutex_unlock(&u->lock);
+    return found != NULL;
 }

@@ -16,6 +16,8 @@
 #define USER_NAME_SIZE 33
 #define USERS_MAX 100
 #define USERS_FIRST "admin" /* the default user name */
+/* The name of the node's owner in sessions and forwarded calls. No user can have it. */
+#define USERS_OWNER "(owner)"
 
 struct user {
     char name[USER_NAME_SIZE]; /* a-z, 0-9, ".", "_" and "-" */
@@ -86,3 +88,17 @@ ERR_RESULT enum err session_new(struct users *u, const char *name,
 bool session_find(struct users *u, const char *id, uint64_t idle_ms,
                   bool is_use, struct user *out);
 void session_end(struct users *u, const char *id);
+
+/* ---- login links ----------------------------------------------------------*/
+
+/* The code of a login link starts one session of USERS_OWNER, with the role admin. */
+#define LINK_CODE_SIZE SESSION_ID_SIZE
+#define LINK_VALID_MS 600000
+
+/* Create a code. Only the 8 latest codes are valid. `now_ms` is monotonic. */
+void login_link_new(struct users *u, uint64_t now_ms,
+                    char code[static LINK_CODE_SIZE]);
+
+/* Start the session. Returns false if the code is unknown, used or expired. */
+bool login_link_redeem(struct users *u, const char *code, uint64_t now_ms,
+                       char id[static SESSION_ID_SIZE]);

@@ -1,9 +1,16 @@
 #include "server/http/caller.h"
 
 #include <assert.h>
+#include <string.h>
 
 #include "server/http/reply.h"
 #include "server/http/server.h"
+
+bool caller_is_owner(const struct caller *who)
+{
+    return who->kind == CALLER_OWNER ||
+           (who->kind == CALLER_SESSION && strcmp(who->name, USERS_OWNER) == 0);
+}
 
 struct decision caller_decide_object(const struct caller *who,
                                      enum acl_action action,

@@ -34,6 +34,9 @@ struct caller {
     struct acl_peer peer;          /* MEMBER: that node, when the call began */
 };
 
+/* Is the caller the node's owner, directly or in a browser session from a login link? */
+bool caller_is_owner(const struct caller *who);
+
 /* A verdict of acl_check(). A zeroed struct means "allowed". */
 struct decision {
     enum acl_verdict verdict;

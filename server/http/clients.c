@@ -42,6 +42,7 @@ struct clients {
     struct list all;
     size_t len;
     uint64_t warned_ms; /* 0: never */
+    bool is_closed;
 };
 
 /* Blobs, peers and the database need descriptors too. */
@@ -193,8 +194,20 @@ struct client *clients_add(struct clients *cs, int fd,
     p->is_surplus = !make_room(cs, &p->from);
     list_push_back(&cs->all, &p->node);
     cs->len++;
+    if (cs->is_closed)
+        end_client(p);
     pthread_mutex_unlock(&cs->lock);
     return p;
+}
+
+void clients_admit(struct clients *cs, bool admits)
+{
+    pthread_mutex_lock(&cs->lock);
+    cs->is_closed = !admits;
+    LIST_FOREACH (it, tmp, &cs->all)
+        if (cs->is_closed)
+            end_client(LIST_ENTRY(it, struct client, node));
+    pthread_mutex_unlock(&cs->lock);
 }
 
 void clients_remove(struct client *p)

@@ -23,6 +23,9 @@ struct clients;
 ERR_RESULT enum err clients_new(struct api *api, struct clients **out);
 void clients_free(struct clients *cs); /* when none is left; may be NULL */
 
+/* With false, end all connections, and each one that begins from now on. */
+void clients_admit(struct clients *cs, bool admits);
+
 /* A connection begins and ends. NULL: out of memory. */
 struct client *clients_add(struct clients *cs, int fd,
                            const struct sockaddr *from);

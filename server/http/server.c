@@ -28,10 +28,13 @@
 #include "base/loop.h"
 #include "base/mailbox.h"
 #include "base/unix_socket.h"
+#include "server/auth/remote.h"
 #include "server/auth/tokens.h"
+#include "server/http/acceptor.h"
 #include "server/http/call.h"
 #include "server/http/clients.h"
 #include "server/http/descriptors.h"
+#include "server/http/plain_text.h"
 
 #define BACKLOG 1024
 
@@ -41,8 +44,18 @@ struct listener {
     struct api *api;
     struct addr addr; /* 127.0.0.1:0 for the Unix socket */
     struct MHD_Daemon *mhd;
-    struct clients *clients;
-    int fd;
+    struct clients *_Atomic clients;
+    int fd; /* -1 for remote access */
+};
+
+/* The HTTP threads of remote access start when it is first enabled, and run until the node stops.
+ * Calls keep a pointer to `listener.addr`, which is therefore always 0.0.0.0:0. */
+struct remote {
+    struct listener listener;
+    pthread_mutex_t change_lock; /* held during a change, which writes a file */
+    struct acceptor *acceptor;   /* under `change_lock`; NULL: closed */
+    struct addr bound;     /* changed under both locks; zero: closed */
+    struct errmsg problem; /* likewise */
 };
 
 struct api {
@@ -54,6 +67,7 @@ struct api {
     ino_t socket_inode;
     struct errmsg not_bound[CONFIG_MAX_ADDRS + 1];
     size_t not_bound_len;
+    struct remote remote;
     struct access *access;
     struct descriptors *descriptors;
     struct http_tls *tls; /* NULL until the certificate is needed */
@@ -244,6 +258,8 @@ void api_check_logins(struct api *api)
 {
     for (size_t i = 0; i < api->listeners_len; i++)
         clients_check_logins(api->listeners[i].clients);
+    if (api->remote.listener.clients != NULL)
+        clients_check_logins(api->remote.listener.clients);
 }
 
 void api_call_owes_body(struct api *api, struct MHD_Connection *conn, bool owes)
@@ -280,6 +296,8 @@ static void on_connection(void *cls, struct MHD_Connection *conn,
                 ->connect_fd,
             MHD_get_connection_info(conn, MHD_CONNECTION_INFO_CLIENT_ADDRESS)
                 ->client_addr);
+        if (api_is_guarded(l->api, &l->addr))
+            plain_text_detect(conn);
     } else {
         atomic_fetch_sub(&l->api->stats.connections, 1);
         clients_remove(*context);
@@ -291,6 +309,8 @@ void api_sweep(struct api *api)
 {
     for (size_t i = 0; i < api->listeners_len; i++)
         clients_sweep(api->listeners[i].clients);
+    if (api->remote.listener.clients != NULL)
+        clients_sweep(api->remote.listener.clients);
     api_check_logins(api);
     descriptors_sweep(api->descriptors);
 }
@@ -342,6 +362,11 @@ static enum err listener_set_up(int fd, const struct addr *a,
     return addr_from_sockaddr((struct sockaddr *)&name, bound);
 }
 
+static void allow_shared_port(int fd, int is_allowed)
+{
+    setsockopt(fd, SOL_SOCKET, SO_REUSEPORT, &is_allowed, sizeof is_allowed);
+}
+
 /* Bind and listen. `bound` receives the address with its port. The caller closes the
  * descriptor.
  *   ERR_BUSY     the address is in use
@@ -365,6 +390,34 @@ static enum err listener_open(const struct addr *a, int *fd_out,
     }
     *fd_out = fd;
     return ERR_OK;
+}
+
+/* Like listener_open(). Linux binds a wildcard beside a loopback address of the same port only if
+ * both sockets have SO_REUSEPORT; the loopback socket then keeps its connections. The option is
+ * cleared afterwards, so that no other program can share the port. */
+static enum err listener_open_beside(struct api *api, const struct addr *a,
+                                     int *fd_out, struct addr *bound)
+{
+    int fd =
+        socket(a->sa.sa_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+    size_t len = api->listeners_len - api->has_socket;
+    enum err e;
+
+    if (fd < 0)
+        return err_from_errno(errno);
+    for (size_t i = 0; i < len; i++)
+        allow_shared_port(api->listeners[i].fd,
+                          addr_is_loopback(&api->listeners[i].addr));
+    allow_shared_port(fd, true);
+    e = listener_set_up(fd, a, bound);
+    allow_shared_port(fd, false);
+    for (size_t i = 0; i < len; i++)
+        allow_shared_port(api->listeners[i].fd, false);
+    if (e == ERR_OK)
+        *fd_out = fd;
+    else
+        close(fd);
+    return e;
 }
 
 /* ---- stopping -----------------------------------------------------------*/
@@ -396,8 +449,24 @@ static void wait_for_calls(struct api *api)
                  (unsigned long long)api->config->http_drain_timeout_ms);
 }
 
+/* Runs before the other listeners close, because a change uses their descriptors. */
+static void stop_remote(struct remote *r)
+{
+    struct MHD_Daemon *mhd;
+
+    pthread_mutex_lock(&r->change_lock);
+    acceptor_free(r->acceptor);
+    r->acceptor = NULL;
+    mhd = r->listener.mhd;
+    r->listener.mhd = NULL;
+    pthread_mutex_unlock(&r->change_lock);
+    if (mhd != NULL)
+        MHD_stop_daemon(mhd);
+}
+
 static void close_listeners(struct api *api)
 {
+    stop_remote(&api->remote);
     if (api->has_socket)
         unix_socket_remove(api_socket(api), api->socket_inode);
     for (size_t i = 0; i < api->listeners_len; i++) {
@@ -529,7 +598,8 @@ static enum err serve(struct listener *l, struct errmsg *em)
     l->mhd = MHD_start_daemon(
         MHD_USE_EPOLL_INTERNAL_THREAD | MHD_USE_ERROR_LOG |
             MHD_ALLOW_SUSPEND_RESUME | MHD_USE_TURBO |
-            (is_tls ? MHD_USE_TLS : 0),
+            (is_tls ? MHD_USE_TLS : 0) |
+            (l->fd < 0 ? MHD_USE_NO_LISTEN_SOCKET : 0),
         0, on_accept, l->api, call_on_request, NULL, MHD_OPTION_EXTERNAL_LOGGER,
         on_log, NULL, MHD_OPTION_LISTEN_SOCKET, l->fd,
         MHD_OPTION_THREAD_POOL_SIZE, threads > 1 ? threads : 0,
@@ -583,10 +653,12 @@ static enum err listen_on_all(struct api *api, struct errmsg *em)
 
         if (e == ERR_OK) {
             struct listener *l = &api->listeners[api->listeners_len++];
+            struct clients *clients;
 
-            e = clients_new(api, &l->clients);
+            e = clients_new(api, &clients);
             if (e != ERR_OK)
                 return e;
+            l->clients = clients;
             continue;
         }
         api->not_bound[api->not_bound_len++] = why;
@@ -601,6 +673,150 @@ static enum err listen_on_all(struct api *api, struct errmsg *em)
         log_warn(LOG_HTTP, "%s", api->not_bound[i].text);
     return ERR_OK;
 }
+
+/* ---- remote access ------------------------------------------------------*/
+
+/* [change_lock] */
+static void note_remote(struct api *api, struct addr bound,
+                        struct errmsg problem)
+{
+    pthread_mutex_lock(&api->lock);
+    api->remote.bound = bound;
+    api->remote.problem = problem;
+    pthread_mutex_unlock(&api->lock);
+}
+
+/* [change_lock] */
+static enum err start_remote_threads(struct api *api, struct errmsg *em)
+{
+    struct listener *l = &api->remote.listener;
+    struct clients *clients;
+    const char *pin;
+    enum err e = api_tls_pin(api, &pin, em);
+
+    if (e == ERR_OK && l->clients == NULL) {
+        e = clients_new(api, &clients);
+        if (e == ERR_OK)
+            l->clients = clients;
+    }
+    return e == ERR_OK && l->mhd == NULL ? serve(l, em) : e;
+}
+
+/* [change_lock] */
+static enum err open_remote(struct api *api, const struct addr *at,
+                            struct errmsg *em)
+{
+    struct remote *r = &api->remote;
+    char text[ADDR_TEXT_SIZE];
+    struct addr bound;
+    enum err e;
+    int fd = -1;
+
+    assert(r->acceptor == NULL);
+    if (api->config->http_insecure) {
+        err_set(em, "http.insecure is set, so passwords would be sent "
+                    "unencrypted");
+        return ERR_INVALID;
+    }
+    e = start_remote_threads(api, em);
+    if (e != ERR_OK)
+        return e;
+    e = listener_open_beside(api, at, &fd, &bound);
+    if (e != ERR_OK) {
+        addr_format(at, text);
+        err_set(em, "%s: %s", text,
+                e == ERR_BUSY ? "the address is in use" : bind_advice(e));
+        return e;
+    }
+    clients_admit(r->listener.clients, true);
+    e = acceptor_new(fd, r->listener.mhd, &r->acceptor);
+    if (e != ERR_OK)
+        return e;
+    note_remote(api, bound, (struct errmsg){0});
+    addr_format(&bound, text);
+    log_info(LOG_HTTP,
+             "remote access: serving on https://%s/; fingerprint of the "
+             "certificate: %s",
+             text,
+             *http_tls_pin(api->tls) != '\0' ? http_tls_pin(api->tls)
+                                             : "see http.tls_cert");
+    return ERR_OK;
+}
+
+/* [change_lock] A failure must not stop the node, which still serves its other addresses. */
+static void restore_remote(struct api *api)
+{
+    struct errmsg why = {0};
+    struct addr at;
+    enum err e = remote_load(api->context.node->data_dir, &at, &why);
+
+    if (e == ERR_NOT_FOUND)
+        return;
+    if (e == ERR_OK)
+        e = open_remote(api, &at, &why);
+    if (e == ERR_OK)
+        return;
+    if (why.text[0] == '\0')
+        err_set(&why, "%s", err_text(e));
+    log_warn(LOG_HTTP, "remote access is not available: %s", why.text);
+    note_remote(api, (struct addr){0}, why);
+}
+
+/* [change_lock] Closes only the listening socket. */
+static void close_remote(struct api *api)
+{
+    acceptor_free(api->remote.acceptor);
+    api->remote.acceptor = NULL;
+    note_remote(api, (struct addr){0}, (struct errmsg){0});
+}
+
+/* [change_lock] */
+static enum err replace_remote(struct api *api, const struct addr *at,
+                               struct errmsg *em)
+{
+    struct remote *r = &api->remote;
+    enum err e = ERR_OK;
+
+    close_remote(api);
+    if (at != NULL)
+        e = open_remote(api, at, em);
+    if (e == ERR_OK)
+        e = remote_save(api->context.node->data_dir,
+                        at != NULL ? &r->bound : NULL);
+    if (e != ERR_OK) {
+        close_remote(api);
+        restore_remote(api);
+    } else if (at == NULL) {
+        log_info(LOG_HTTP, "remote access is disabled");
+    }
+    if (r->acceptor == NULL && r->listener.clients != NULL)
+        clients_admit(r->listener.clients, false);
+    return e;
+}
+
+enum err api_set_remote(struct api *api, const struct addr *at,
+                        struct errmsg *em)
+{
+    enum err e = ERR_CLOSED;
+
+    pthread_mutex_lock(&api->remote.change_lock);
+    if (!api_is_stopping(api))
+        e = replace_remote(api, at, em);
+    pthread_mutex_unlock(&api->remote.change_lock);
+    return e;
+}
+
+bool api_remote(struct api *api, struct addr *out, struct errmsg *problem)
+{
+    pthread_mutex_lock(&api->lock);
+    *out = api->remote.bound;
+    if (problem != NULL)
+        *problem = api->remote.problem;
+    pthread_mutex_unlock(&api->lock);
+    return out->sa.sa_family != AF_UNSPEC;
+}
+
+/* ---- the server ---------------------------------------------------------*/
 
 static enum err set_up(struct api *api, struct errmsg *em)
 {
@@ -632,6 +848,9 @@ enum err api_new(const struct api_context *context, struct api **out,
     api->context = *context;
     pthread_mutex_init(&api->lock, NULL);
     pthread_cond_init(&api->changed, NULL);
+    api->remote.listener =
+        (struct listener){.api = api, .addr.in.sin_family = AF_INET, .fd = -1};
+    pthread_mutex_init(&api->remote.change_lock, NULL);
     e = set_up(api, em);
     if (e != ERR_OK) {
         api_free(api);
@@ -645,6 +864,9 @@ enum err api_start(struct api *api, struct errmsg *em)
 {
     enum err e = ERR_OK;
 
+    pthread_mutex_lock(&api->remote.change_lock);
+    restore_remote(api);
+    pthread_mutex_unlock(&api->remote.change_lock);
     for (size_t i = 0; i < api->listeners_len && e == ERR_OK; i++)
         e = serve(&api->listeners[i], em);
     return e;
@@ -659,6 +881,8 @@ void api_free(struct api *api)
     assert(api->suspended == 0 && api->running == 0);
     for (size_t i = 0; i < api->listeners_len; i++)
         clients_free(api->listeners[i].clients);
+    clients_free(api->remote.listener.clients);
+    pthread_mutex_destroy(&api->remote.change_lock);
     access_free(api->access);
     descriptors_free(api->descriptors);
     http_tls_free(api->tls);

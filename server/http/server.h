@@ -14,7 +14,7 @@
 /* Counts and durations of HTTP calls, by route and status.
  *
  * Thread: any. */
-#define HTTP_STATS_ROUTES 160 /* all routes, plus one for "no route" */
+#define HTTP_STATS_ROUTES 192 /* all routes, plus one for "no route" */
 
 /* Upper bounds in seconds. The last bucket is unbounded. */
 #define HTTP_STATS_BOUNDS {0.001, 0.005, 0.025, 0.1, 0.5, 2.5, 10, 60}
@@ -110,7 +110,7 @@ void api_sweep(struct api *api);
 void api_stop(struct api *api);
 void api_free(struct api *api); /* not while stopping; may be NULL */
 
-/* [any] The bound addresses, with their actual ports. */
+/* [any] The bound addresses of http.listen, with their actual ports. */
 size_t api_bound(const struct api *api, struct addr *out, size_t max);
 
 /* [any] The path of the Unix socket, or "". */
@@ -119,6 +119,22 @@ const char *api_socket(const struct api *api);
 /* [any] The error message for the address number `at` that could not be bound; NULL
  * after the last one. */
 const char *api_not_bound(const struct api *api, size_t at);
+
+/* ---- remote access ---------------------------------------------------------
+ *
+ * One more guarded listener, which opens and closes at run time. api_start() opens it at the
+ * stored address; see server/auth/remote.h. */
+
+/* [http] Listen at `at` instead of the previous address, and store the choice. NULL closes the
+ * listener and its connections. On failure the previous address stays in effect.
+ *   ERR_BUSY, ERR_ACCESS, ERR_INVALID  the address cannot be opened; `em` says why
+ *   ERR_IO, ERR_NO_SPACE, ERR_LIMIT, ERR_NOMEM */
+ERR_RESULT enum err api_set_remote(struct api *api, const struct addr *at,
+                                   struct errmsg *em);
+
+/* [any] Is the listener open? `problem`, which may be NULL, receives the reason why the stored
+ * address is not open, or "". */
+bool api_remote(struct api *api, struct addr *out, struct errmsg *problem);
 
 /* ---- for the calls ------------------------------------------------------*/
 

@@ -30,23 +30,24 @@
 
 /* ---- the caller ---------------------------------------------------------*/
 
-/* Local access without a login does not extend to other nodes, so forwarding requires
- * a login. */
 static bool has_login(struct call *c)
 {
-    struct caller *who = &c->caller;
-    bool has_token =
-        call_header(c, "Authorization") != NULL && who->kind != CALLER_OWNER;
+    bool has_token = call_header(c, "Authorization") != NULL;
 
-    if (who->kind != CALLER_HERE && who->kind != CALLER_OWNER)
-        return true;
-    call_find_login(c);
-    if (who->kind != CALLER_NOBODY)
+    if (call_find_forwarder(c, &c->caller))
         return call_check_route(c);
     reply_problem(c, PROBLEM_LOGIN_ENDS_HERE, "%s: %s", c->args[0],
                   has_token ? "the token is invalid or has expired"
                             : "the request has no login");
     return false;
+}
+
+/* The name in the audit log of the other node. */
+static const char *forwarded_name(const struct caller *who)
+{
+    if (who->kind == CALLER_HERE)
+        return "(local)";
+    return who->kind == CALLER_OWNER ? USERS_OWNER : who->name;
 }
 
 static void write_scopes(unsigned scopes, char *out, size_t size)
@@ -419,7 +420,7 @@ static void start_forward(struct call *c, struct forward_request r,
     if (!has_login(c))
         return;
     write_scopes(c->caller.scopes & mask, scopes, sizeof scopes);
-    r.caller = slice_of(c->caller.name);
+    r.caller = slice_of(forwarded_name(&c->caller));
     r.scopes = slice_of(scopes);
     e = forward_new(c->daemon->forwards, c, c->args[0], &r, &f);
     if (e == ERR_INVALID) {

@@ -1,0 +1,165 @@
+/* /remote: the addresses at which other machines reach the API. */
+#include <ifaddrs.h>
+#include <net/if.h>
+
+#include "server/api/auth/login.h"
+#include "server/api/routes.h"
+#include "server/http/json.h"
+#include "server/http/reply.h"
+#include "server/http/server.h"
+
+#define DEFAULT_PORT 8420
+#define URLS_MAX 16
+
+json_t *json_listener_url(const struct api *api, const struct addr *listen,
+                          const struct addr *at)
+{
+    char text[ADDR_TEXT_SIZE];
+
+    addr_format(at, text);
+    return json_sprintf("http%s://%s", api_is_guarded(api, listen) ? "s" : "",
+                        text);
+}
+
+static bool is_reachable(const struct ifaddrs *it, const struct addr *listen,
+                         struct addr *out)
+{
+    return it->ifa_addr != NULL && (it->ifa_flags & IFF_UP) != 0 &&
+           addr_from_sockaddr(it->ifa_addr, out) == ERR_OK &&
+           addr_is_v6(out) == addr_is_v6(listen) && !addr_is_loopback(out) &&
+           !(addr_is_v6(out) && IN6_IS_ADDR_LINKLOCAL(&out->in6.sin6_addr));
+}
+
+/* A wildcard stands for the addresses of the machine's interfaces. */
+static json_t *push_urls(const struct api *api, json_t *urls,
+                         const struct addr *listen)
+{
+    struct ifaddrs *all;
+    struct addr a;
+
+    if (!addr_is_wildcard(listen) || getifaddrs(&all) != 0)
+        return json_push(urls, json_listener_url(api, listen, listen));
+    for (const struct ifaddrs *it = all; it != NULL; it = it->ifa_next) {
+        if (!is_reachable(it, listen, &a) || json_array_size(urls) >= URLS_MAX)
+            continue;
+        addr_set_port(&a, addr_port(listen));
+        urls = json_push(urls, json_listener_url(api, listen, &a));
+    }
+    freeifaddrs(all);
+    return urls;
+}
+
+/* The bound addresses of http.listen that are not loopback addresses. */
+static size_t find_configured(const struct api *api,
+                              struct addr out[static CONFIG_MAX_ADDRS])
+{
+    size_t bound = api_bound(api, out, CONFIG_MAX_ADDRS), len = 0;
+
+    for (size_t i = 0; i < bound; i++)
+        if (!addr_is_loopback(&out[i]))
+            out[len++] = out[i];
+    return len;
+}
+
+static void reply_remote(struct call *c)
+{
+    struct addr configured[CONFIG_MAX_ADDRS], opened;
+    size_t len = find_configured(c->api, configured);
+    struct errmsg problem;
+    bool is_open = api_remote(c->api, &opened, &problem);
+    struct http_tls *tls = api_tls(c->api);
+    json_t *urls = json_array();
+
+    if (is_open)
+        urls = push_urls(c->api, urls, &opened);
+    for (size_t i = 0; i < len; i++)
+        urls = push_urls(c->api, urls, &configured[i]);
+    reply_json(c, 200,
+               json_pack("{s:b, s:o, s:o, s:o, s:o, s:o}", "enabled",
+                         is_open || len > 0, "listen",
+                         is_open ? json_address(&opened) : json_null(),
+                         "configured", json_addresses(configured, len), "urls",
+                         urls, "fingerprint",
+                         json_text(tls != NULL ? http_tls_pin(tls) : ""),
+                         "problem", json_text(problem.text)));
+}
+
+void handle_remote(struct call *c)
+{
+    reply_remote(c);
+}
+
+static bool check_owner(struct call *c)
+{
+    if (!caller_is_owner(&c->caller))
+        reply_problem(c, PROBLEM_OWNER_REQUIRED,
+                      "only the owner of the node may change remote access");
+    return caller_is_owner(&c->caller);
+}
+
+/* All IPv4 addresses, at the port of the loopback address. The IPv6 wildcard would include ::1,
+ * where browsers look for http://localhost first. */
+static struct addr default_address(const struct api *api)
+{
+    struct addr a = {.in.sin_family = AF_INET}, local;
+
+    addr_set_port(&a, api_bound(api, &local, 1) == 1 ? addr_port(&local)
+                                                     : DEFAULT_PORT);
+    return a;
+}
+
+/* `*out` is unchanged if the request names no address. */
+static bool read_address(struct call *c, struct addr *out)
+{
+    struct json_in in;
+    const char *text;
+
+    if (!json_in_open(&in, c))
+        return false;
+    text = json_in_text(&in, "listen");
+    if (text != NULL &&
+        (addr_parse(text, out, NULL) != ERR_OK || addr_is_loopback(out)))
+        json_in_refuse(&in, "listen",
+                       "the address must be IP:PORT, such as 0.0.0.0:8420, and "
+                       "not a loopback address");
+    return json_in_end(&in);
+}
+
+static void change_remote(struct call *c, const struct addr *at)
+{
+    struct errmsg em = {0};
+    enum err e = api_set_remote(c->api, at, &em);
+
+    if (e == ERR_BUSY || e == ERR_INVALID || e == ERR_ACCESS)
+        reply_problem(c, PROBLEM_CANNOT_LISTEN, "%s", em.text);
+    else if (e != ERR_OK)
+        reply_err(c, e, SUBJECT_NODE, &em);
+    else
+        reply_remote(c);
+}
+
+void handle_remote_enable(struct call *c)
+{
+    struct addr at = {0}, unused[CONFIG_MAX_ADDRS];
+
+    if (!check_owner(c) || !read_address(c, &at))
+        return;
+    if (!users_any(access_users(api_access(c->api)))) {
+        reply_problem(c, PROBLEM_NO_PASSWORD,
+                      "remote access requires a password");
+    } else if (at.sa.sa_family != AF_UNSPEC) {
+        change_remote(c, &at);
+    } else if (api_remote(c->api, unused, NULL) ||
+               find_configured(c->api, unused) > 0) {
+        reply_remote(c);
+    } else {
+        at = default_address(c->api);
+        change_remote(c, &at);
+    }
+}
+
+void handle_remote_disable(struct call *c)
+{
+    if (check_owner(c))
+        change_remote(c, NULL);
+}
