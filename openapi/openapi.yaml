@@ -3414,6 +3414,7 @@ paths:
           description: Only lines of this level and above.
           schema: {type: string, enum: [debug, info, warn, error], default: debug}
         - {name: subject, in: query, description: Only lines from this component., schema: {$ref: "#/components/schemas/LogSubject"}}
+        - {name: text, in: query, description: "Only lines that contain this string, such as a request id. The case of ASCII letters is ignored.", schema: {type: string, maxLength: 200}, example: 3fa2c1-88}
         - name: since
           in: query
           description: |
@@ -5679,6 +5680,7 @@ components:
         items: {type: array, items: {$ref: "#/components/schemas/LogLine"}}
         next: {type: integer, minimum: 0, description: The `since` of the next request.}
         lost: {type: boolean, description: Lines after `since` are no longer in memory.}
+        subjects: {type: array, items: {$ref: "#/components/schemas/LogSubject"}, description: All subjects that the node has. An older node omits this field and does not accept the parameter `text`.}
     DiagReport:
       type: object
       required: [generated_at, system, failed]
@@ -5845,6 +5847,9 @@ components:
         where: {type: [string, "null"], description: "The file and line, the variable, or the flag. For the source `cluster`, the label."}
         next: {type: [string, "null"], description: The value that applies after the next restart; `null` if it is unchanged.}
         help: {type: string}
+        allowed: {type: string, description: "The valid values, in words."}
+        shareable: {type: boolean, description: "`changeSharedSettings` can set the value."}
+        needs_restart: {type: boolean, description: A changed value takes effect only after a restart.}
     BlobState: {type: string, enum: [complete, partial]}
     Blob:
       type: object

@@ -430,16 +430,31 @@ static enum err wait_for_change(struct kv_lock *l, uint64_t *since,
     return interrupt_seen() ? ERR_CANCELLED : e;
 }
 
+/* "HOST, process PID, node NAME"; the dashboard parses this format. The node is
+ * omitted if the caller may not read its name. */
+static void describe_holder(struct cli *c, char *out, size_t size)
+{
+    struct errmsg ignored = {0};
+    json_t *node = NULL;
+    char host[256] = "";
+    bool has_node =
+        api_call(c, "GET", "/api/v1/node", NULL, &node, &ignored) == ERR_OK;
+
+    (void)!gethostname(host, sizeof host - 1);
+    snprintf(out, size, "%s, process %d%s%s", host, (int)getpid(),
+             has_node ? ", node " : "", api_str(node, "name"));
+    json_decref(node);
+}
+
 static enum err get_lock(struct kv_lock *l, uint64_t until_ms,
                          struct errmsg *em)
 {
-    char host[256] = "", holder[300];
+    char holder[600];
     uint64_t since = 0;
     bool has_said = false;
     enum err e;
 
-    (void)!gethostname(host, sizeof host - 1);
-    snprintf(holder, sizeof holder, "%s, process %d", host, (int)getpid());
+    describe_holder(l->c, holder, sizeof holder);
     while ((e = try_lock(l, holder, em)) == ERR_CONFLICT) {
         em->text[0] = '\0';
         if (!has_said)

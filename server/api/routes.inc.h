@@ -122,8 +122,8 @@ ROUTE("GET", V1 "/discovery", "getDiscovery", "", BODY_NONE, SCOPE_NODE_READ,
 ROUTE("GET", V1 "/topology", "getTopology", "", BODY_NONE, SCOPE_NODE_READ,
       handle_topology)
 
-ROUTE("GET", V1 "/logs", "getLogs", "level subject since limit wait", BODY_NONE,
-      SCOPE_NODE_READ, handle_logs)
+ROUTE("GET", V1 "/logs", "getLogs", "level subject text since limit wait",
+      BODY_NONE, SCOPE_NODE_READ, handle_logs)
 ROUTE("GET", V1 "/diag", "getDiag", "download", BODY_NONE, SCOPE_NODE_READ,
       handle_diag)
 ROUTE("GET", V1 "/diag/tasks", "getDiagTasks", "", BODY_NONE, SCOPE_NODE_READ,

@@ -78,6 +78,17 @@ static json_t *setting_value(const struct setting *s, const void *field,
     }
 }
 
+/* How the setting can be changed. */
+static json_t *json_setting_rules(const struct setting *s)
+{
+    char allowed[ERRMSG_MAX];
+
+    config_allowed(s, allowed, sizeof allowed);
+    return json_pack("{s:s, s:b, s:b}", "allowed", allowed, "shareable",
+                     (int)setting_is_shared(s), "needs_restart",
+                     (int)!setting_is_live(s));
+}
+
 /* `next` is the value that applies after a restart, or NULL if it is unchanged. */
 static json_t *setting(const struct config *c, size_t at, const char *next)
 {
@@ -103,7 +114,7 @@ static json_t *setting(const struct config *c, size_t at, const char *next)
                       s->initial, "source", sources[o->source], "where",
                       o->where, "next", next, "help", s->help);
     buf_clear(&text);
-    return out;
+    return json_merge(out, json_setting_rules(s));
 }
 
 /* Runs on the loop, because settings can change while the node runs. */

@@ -13,9 +13,12 @@
 #include "server/http/json.h"
 #include "server/http/reply.h"
 
+#define TEXT_MAX 200 /* bytes of the string to search for */
+
 struct log_filter {
-    enum log_level level; /* the minimum */
-    int subject;          /* enum log_subject; -1: any */
+    enum log_level level;    /* the minimum */
+    int subject;             /* enum log_subject; -1: any */
+    char text[TEXT_MAX + 1]; /* a substring of the line, in any case */
     struct caller reader;
 };
 
@@ -55,7 +58,7 @@ static bool passes(const struct log_filter *f, const struct log_entry *e)
 {
     return e->level >= f->level &&
            (f->subject < 0 || e->subject == (enum log_subject)f->subject) &&
-           may_read(&f->reader, e);
+           strcasestr(e->text, f->text) != NULL && may_read(&f->reader, e);
 }
 
 /* Find the next line after `*since` that passes the filter. `*since` becomes the
@@ -165,6 +168,7 @@ static json_t *last_lines(const struct log_filter *f, size_t limit,
 static bool read_filter(struct call *c, struct log_filter *out)
 {
     const char *levels[LOG_OFF], *subject = uri_param(&c->uri, "subject");
+    const char *text = uri_param(&c->uri, "text");
     int level;
 
     for (int i = 0; i < LOG_OFF; i++)
@@ -173,6 +177,12 @@ static bool read_filter(struct call *c, struct log_filter *out)
         return false;
     *out = (struct log_filter){
         .level = (enum log_level)level, .subject = -1, .reader = c->caller};
+    if (text != NULL &&
+        snprintf(out->text, sizeof out->text, "%s", text) > TEXT_MAX) {
+        reply_invalid(c, "?text", "the text must not exceed %d bytes",
+                      TEXT_MAX);
+        return false;
+    }
     for (int i = 0; i < LOG_SUBJECT_COUNT && subject != NULL; i++)
         if (strcmp(subject, log_subject_name((enum log_subject)i)) == 0)
             out->subject = i;
@@ -180,6 +190,16 @@ static bool read_filter(struct call *c, struct log_filter *out)
         return true;
     reply_invalid(c, "?subject", "unknown log subject '%.40s'", subject);
     return false;
+}
+
+static json_t *json_subjects(void)
+{
+    json_t *out = json_array();
+
+    for (int i = 0; i < LOG_SUBJECT_COUNT; i++)
+        out =
+            json_push(out, json_string(log_subject_name((enum log_subject)i)));
+    return out;
 }
 
 static void reply_lines(struct call *c, const struct log_filter *f,
@@ -190,8 +210,9 @@ static void reply_lines(struct call *c, const struct log_filter *f,
                               : last_lines(f, limit, &since);
 
     reply_json(c, 200,
-               json_pack("{s:o, s:o, s:b}", "items", items, "next",
-                         json_u64(since), "lost", (int)is_lost));
+               json_pack("{s:o, s:o, s:b, s:o}", "items", items, "next",
+                         json_u64(since), "lost", (int)is_lost, "subjects",
+                         json_subjects()));
 }
 
 static void wait_for_line(struct call *c, const struct log_filter *f,

@@ -588,8 +588,9 @@ test('the log, and a report', async () => {
   assert.equal(body.next, body.items[1].seq);
   const later = await expect(200, 'getLogs', `${API}/logs?since=${body.items[0].seq}`);
   assert.deepEqual(later.body.items[0], body.items[1]);
-  await expect(200, 'getLogs', `${API}/logs?level=warn&subject=store&wait=0.1&since=1`);
-  for (const bad of ['level=all', 'subject=cats', 'since=x', 'limit=0', 'wait=601']) {
+  await expect(200, 'getLogs', `${API}/logs?level=warn&subject=store&text=full&wait=0.1&since=1`);
+  for (const bad of ['level=all', 'subject=cats', 'since=x', 'limit=0', 'wait=601',
+    `text=${'x'.repeat(201)}`]) {
     const { pointer } = await refused(400, 'invalid_request', 'getLogs', `${API}/logs?${bad}`);
     assert.equal(pointer, `?${bad.split('=')[0]}`);
   }

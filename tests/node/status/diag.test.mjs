@@ -23,6 +23,8 @@ test('the log lines of a request can be found by its id', async (t) => {
   const line = items.find(({ request_id }) => request_id === id);
   assert.equal(line.level, 'debug');
   assert.match(line.text, /\/api\/v1\/blobs\/zz: 400/);
+  const text = `REQUEST ${id}:`;
+  assert.deepEqual((await node.api('GET', `/logs?${new URLSearchParams({ text })}`)).items, [line]);
   assert.deepEqual((await node.api('GET', '/logs?level=error')).items, []);
 });
 

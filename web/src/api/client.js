@@ -76,13 +76,13 @@ async function problemOf(response) {
  * @param {string} path
  * @param {unknown} [body] bytes and files are sent as they are, all else as JSON
  * @param {Record<string, string>} [headers]
- * @param {RequestCache} [cache]
+ * @param {RequestInit} [options] for fetch()
  */
-export async function send(method, path, body, headers, cache = 'default') {
+export async function send(method, path, body, headers, options) {
   /** @type {Record<string, string>} */
   const allHeaders = { Accept: 'application/json', ...ownPage, ...headers };
   /** @type {RequestInit} */
-  const init = { method, cache, headers: allHeaders };
+  const init = { method, ...options, headers: allHeaders };
   if (body instanceof Blob || body instanceof Uint8Array) {
     allHeaders['Content-Type'] = 'application/octet-stream';
     init.body = /** @type {BodyInit} */ (body);
@@ -118,10 +118,11 @@ async function jsonOf(response) {
  * @param {Path<Read, Changed>} path
  * @param {unknown} [body]
  * @param {Record<string, string>} [headers]
+ * @param {RequestInit} [options] for fetch()
  * @returns {Promise<Method extends 'GET' ? Read : Changed>}
  */
-export const call = async (method, path, body, headers) =>
-  jsonOf(await send(method, path, body, headers));
+export const call = async (method, path, body, headers, options) =>
+  jsonOf(await send(method, path, body, headers, options));
 
 /**
  * The first `most` bytes of a resource, its size and its version. The browser's
@@ -131,7 +132,7 @@ export const call = async (method, path, body, headers) =>
  */
 export async function callBytes(path, most) {
   const headers = { Accept: '*/*', Range: `bytes=0-${most - 1}` };
-  const response = await send('GET', path, undefined, headers, 'no-store');
+  const response = await send('GET', path, undefined, headers, { cache: 'no-store' });
   const bytes = new Uint8Array(await response.arrayBuffer());
   const range = /\/(\d+)$/.exec(response.headers.get('Content-Range') ?? '');
   return {

@@ -49,8 +49,12 @@ import { machinePath } from '../lib/machine.js';
  * @property {(hash: string) => Path<{ items: Rest.Provider[] }>} blobProviders
  * @property {(node: string) => Path<never, Rest.Transfer>} transfersOf of another node
  * @property {(node: string, filter: Query) => Path<Page<Rest.Blob>>} blobsOf the same
- * @property {() => Path<{ items: Rest.Setting[] }>} config
- * @property {() => Path<never, { at_start: string[] }>} sharedSettings
+ * @property {() => Path<Rest.Settings>} config
+ * @property {() => Path<{ items: Rest.SharedSetting[] }, { at_start: string[] }>} sharedSettings
+ * @property {(filter: Query) => Path<Rest.KeyList>} kvList from the node's own copy
+ * @property {(key: string, options?: Query) => Path<never, Rest.KeyWritten>} kvKey
+ * @property {(filter: Query) => string} kvChanges
+ * @property {(node: string, filter: Query) => Path<Rest.LogLines>} logsOf '': the serving node
  * @property {() => Path<any>} openapi
  * @property {(filter?: Query) => Path<Rest.LogLines>} logs
  * @property {(options?: Query) => string} diag
@@ -151,6 +155,10 @@ export const routes = /** @type {Routes} */ ({
   blobsOf: (node, filter) => `api/v1/nodes/${part(node)}/api/v1/blobs${query(filter)}`,
   config: () => `${base}/config`,
   sharedSettings: () => `${base}/cluster/settings`,
+  kvList: (filter) => `${base}/cluster/kv${query({ ...filter, consistency: 'local' })}`,
+  kvKey: (key, options = {}) => `${base}/cluster/kv/${part(key)}${query(options)}`,
+  kvChanges: (filter) => `${base}/cluster/changes${query(filter)}`,
+  logsOf: (node, filter) => `${node && `api/v1/nodes/${part(node)}/`}api/v1/logs${query(filter)}`,
   openapi: () => 'openapi.json',
   logs: (filter = {}) => `${base}/logs${query(filter)}`,
   diag: (options = {}) => `${base}/diag${query(options)}`,
