@@ -10,28 +10,43 @@ import '@preact/signals';
 import { render } from 'preact';
 import { html } from 'htm/preact';
 import { startState } from './state/index.js';
-import { startLogin, wantedLogin } from './state/login.js';
+import { session, startLogin, wantedLogin } from './state/login.js';
 import { route } from './state/page.js';
 import { DropZone } from './components/uploads.js';
-import { Dialog } from './components/controls.js';
-import { Header, Notices } from './components/header.js';
+import { Dialog, Reason } from './components/controls.js';
+import { Banners, isDrawerOpen, Notices, Sidebar } from './components/header.js';
+import { Access } from './pages/access.js';
 import { Api } from './pages/api.js';
 import { Documents } from './pages/documents.js';
 import { Events } from './pages/events.js';
 import { Files } from './pages/files.js';
 import { Images } from './pages/images.js';
+import { Keys } from './pages/keys.js';
 import { Limits } from './pages/limits.js';
 import { Log } from './pages/log.js';
 import { Login } from './pages/login.js';
 import { Nodes } from './pages/machines.js';
 import { ThisMachine } from './pages/node.js';
 import { Overview } from './pages/overview.js';
+import { Settings } from './pages/settings.js';
 import { Transfers } from './pages/transfers.js';
 
 /** @type {Record<string, () => unknown>} by the names in state/page.js */
 const shown = {
-  overview: Overview, files: Files, images: Images, transfers: Transfers, machines: Nodes,
-  docs: Documents, node: ThisMachine, limits: Limits, events: Events, log: Log, api: Api,
+  overview: Overview,
+  nodes: Nodes,
+  images: Images,
+  files: Files,
+  transfers: Transfers,
+  limits: Limits,
+  keys: Keys,
+  docs: Documents,
+  access: Access,
+  settings: Settings,
+  node: ThisMachine,
+  logs: Log,
+  events: Events,
+  api: Api,
 };
 
 /**
@@ -44,10 +59,15 @@ const skip = (event) => {
   document.getElementById('main')?.focus();
 };
 
+// A page waits for the permissions, so that it sends no request that must fail.
 const App = () => wantedLogin.value ? html`<${Login} />` : html`
-  <a class="skip" href="#main" onClick=${skip}>Skip to content</a>
-  <${Header} />
-  <${shown[route.value.page.name]} />
+  <a class="skip" href="#main" inert=${isDrawerOpen.value} onClick=${skip}>Skip to content</a>
+  <${Sidebar} />
+  <div class="content" inert=${isDrawerOpen.value}>
+    <${Banners} />
+    ${session.value !== undefined && html`<${shown[route.value.page.name]} />`}
+  </div>
+  <${Reason} />
   <${Notices} />
   <${Dialog} />
   <${DropZone} />`;

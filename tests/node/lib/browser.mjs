@@ -1,6 +1,6 @@
 // Headless Chromium, and the errors and warnings that it reports.
 import assert from 'node:assert/strict';
-import { existsSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 
 import { chromium } from 'playwright-core';
 
@@ -45,12 +45,25 @@ export async function openPage(context, url) {
   return page;
 }
 
-/** Go to a page by its link in the head, or by the menu behind the gear. */
+/** Go to a page by its link in the sidebar, or by the menu at the foot of the sidebar. */
 export async function goTo(page, title) {
+  const opener = page.getByRole('button', { name: 'Menu', exact: true });
+  if (await opener.isVisible()) await opener.click();
   const link = page.getByRole('navigation', { name: 'Pages' }).getByRole('link', { name: title });
   if (await link.count()) return link.click();
   await page.getByRole('button', { name: 'More pages and settings' }).click();
   return page.getByRole('menuitem', { name: title }).click();
+}
+
+/** Fails if axe-core finds a serious or critical violation in what the page shows now. */
+export async function assertAccessible(page) {
+  // evaluate() is exempt from the content security policy; a script element is not.
+  if (!await page.evaluate(() => 'axe' in window))
+    await page.evaluate(readFileSync(new URL(import.meta.resolve('axe-core/axe.min.js')), 'utf8'));
+  const { violations } = await page.evaluate(() =>
+    window.axe.run({ resultTypes: ['violations'], preload: false }));
+  assert.deepEqual(violations.filter(({ impact }) => ['serious', 'critical'].includes(impact))
+    .flatMap(({ id, nodes }) => nodes.map((it) => `${id}: ${it.html} ${it.failureSummary}`)), []);
 }
 
 export const assertCalm = (page) => assert.deepEqual(page.complaints, []);
@@ -90,7 +103,7 @@ export const poorContrast = (page) => page.evaluate(() => {
     const text = texts.currentNode.data.trim();
     const element = texts.currentNode.parentElement;
     // Controls that cannot be used are exempt (WCAG 1.4.3).
-    if (!text || !element.checkVisibility() || element.closest(':disabled,noscript'))
+    if (!text || !element.checkVisibility() || element.closest(':disabled,[aria-disabled],noscript'))
       continue;
     const back = ground(element);
     const front = over(rgba(getComputedStyle(element).color), back);

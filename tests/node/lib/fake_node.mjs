@@ -79,6 +79,8 @@ export function eventStream(response) {
   };
 }
 
+const session = { kind: 'local', name: null, scopes: ['admin'], login: null, fingerprint: null };
+
 const storage = {
   used: 3e9, free: 6e9, quota: 1e10, min_free: 1e9, disk: 5e11,
   blobs: { blobs: 3, bytes: 3e9 },
@@ -114,6 +116,7 @@ export async function fakeNode(routes = {}) {
     if (other !== null) return other && answer(response, other);
     // What the page asks for on its own.
     if (url.pathname === '/livez') return answer(response, { type: 'text/plain', text: 'ok' });
+    if (url.pathname === '/api/v1/session') return answer(response, { json: session });
     if (url.pathname === '/api/v1/storage') return answer(response, { json: storage });
     if (['/api/v1/nodes', '/api/v1/providers'].includes(url.pathname))
       return answer(response, { json: { items: [] } });

@@ -21,6 +21,7 @@ import { machinePath } from '../lib/machine.js';
 /**
  * @typedef {object} Routes
  * @property {() => Path<Rest.Session>} session
+ * @property {() => Path<Rest.Session>} shownSession
  * @property {() => Path<Rest.Node>} node
  * @property {() => Path<{ items: Rest.ClusterNode[] }>} nodes at the node that serves the page
  * @property {() => Path<Rest.Storage>} storage
@@ -124,6 +125,7 @@ function entryPath(entry, options) {
 
 export const routes = /** @type {Routes} */ ({
   session: () => 'api/v1/session', // of the node that serves the page
+  shownSession: () => `${base}/session`, // of the node that the page shows
   node: () => `${base}/node`,
   nodes: () => 'api/v1/nodes',
   storage: () => `${base}/storage`,

@@ -1,8 +1,10 @@
 // Small parts that all pages use: icons, buttons, menus, dialogs, fields, charts.
 import { signal } from '@preact/signals';
-import { useEffect, useRef, useState } from 'preact/hooks';
+import { useEffect, useId, useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { html } from 'htm/preact';
+import { asProblem } from '../api/client.js';
 import { visible } from '../lib/format.js';
+import { whyNot } from '../state/login.js';
 import { complain, say } from '../state/page.js';
 /** @import { ComponentChildren } from 'preact' */
 /** @import { Signal } from '@preact/signals' */
@@ -17,9 +19,6 @@ const paths = {
   upload: 'M8 10.5V3M4.8 6L8 2.8 11.2 6M3 13.5h10',
   more: 'M3.4 8h.1M8 8h.1M12.6 8h.1',
   close: 'M4 4l8 8M12 4l-8 8',
-  sun: 'M8 5.2a2.8 2.8 0 100 5.6 2.8 2.8 0 000-5.6zM8 1.5v1.3M8 13.2v1.3M1.5 8h1.3M13.2 8h1.3M3.4 3.4l.9.9M11.7 11.7l.9.9M3.4 12.6l.9-.9M11.7 4.3l.9-.9',
-  moon: 'M13 9.6A5.4 5.4 0 016.4 3a5.4 5.4 0 106.6 6.6z',
-  auto: 'M2.5 3.5h11v7h-11zM6 13.5h4M8 10.5v3',
   plus: 'M8 3.5v9M3.5 8h9',
   minus: 'M3.5 8h9',
   fit: 'M3 6V3h3M10 3h3v3M13 10v3h-3M6 13H3v-3',
@@ -28,6 +27,25 @@ const paths = {
   gear: 'M8 5.8a2.2 2.2 0 100 4.4 2.2 2.2 0 000-4.4zM8 1.8v2M8 12.2v2M1.8 8h2M12.2 8h2M3.6 3.6L5 5M11 11l1.4 1.4M3.6 12.4L5 11M11 5l1.4-1.4',
   down: 'M4 6l4 4 4-4',
   right: 'M6 4l4 4-4 4',
+  left: 'M10 4L6 8l4 4',
+  menu: 'M2.5 4h11M2.5 8h11M2.5 12h11',
+  overview: 'M2.5 2.5h4v5h-4zM9.5 2.5h4v3h-4zM2.5 10.5h4v3h-4zM9.5 8.5h4v5h-4z',
+  nodes: 'M2.5 2.5h11v4.5h-11zM2.5 9h11v4.5h-11zM5 4.75h.1M5 11.25h.1',
+  images: 'M8 2l6 3-6 3-6-3zM2 8l6 3 6-3M2 11l6 3 6-3',
+  folder: 'M2 3.5h4L7.5 5H14v7.5H2z',
+  file: 'M3.5 2H9l3.5 3.5V14h-9zM9 2v3.5h3.5',
+  transfers: 'M5 13V3M2.5 5.5L5 3l2.5 2.5M11 3v10M8.5 10.5L11 13l2.5-2.5',
+  keys: 'M5 8.5a2.5 2.5 0 100 5 2.5 2.5 0 000-5zM7 9l6-6M11 5l2 2',
+  lock: 'M3.5 7h9v6.5h-9zM5.5 7V5a2.5 2.5 0 015 0v2',
+  access: 'M8 2.5a2.5 2.5 0 100 5 2.5 2.5 0 000-5zM3 13.5c0-5 10-5 10 0',
+  settings: 'M2.5 5h11M2.5 11h11M6 3v4M10 9v4',
+  logs: 'M2.5 3.5h11M2.5 6.5h7M2.5 9.5h11M2.5 12.5h5',
+  share: 'M6.5 9.5l3-3M7 4.5l1-1a3 3 0 014.5 4.5l-1 1M9 11.5l-1 1A3 3 0 013.5 8l1-1',
+  send: 'M14 2L2 7l5 2 2 5zM14 2L7 9',
+  trash: 'M2.5 4.5h11M6 4.5v-2h4v2M4 4.5l.5 9h7l.5-9',
+  edit: 'M2.5 13.5l1-3.5L11 2.5 13.5 5 6 12.5z',
+  play: 'M5 3l8 5-8 5z',
+  pause: 'M5.5 3.5v9M10.5 3.5v9',
   warn: 'M8 2.5L14 13H2zM8 6.5v3M8 11.3h.1',
 };
 
@@ -45,6 +63,69 @@ export const Logo = () => html`
     <path d="M12.8 7.6L16 10.4l3.2-2.8M12.8 24.4l3.2-2.8 3.2 2.8" />
   </svg>`;
 
+// ---- buttons and badges -----------------------------------------------------
+
+/**
+ * The attributes of a control that is unavailable for the reason `why`, if any. Unlike `disabled`,
+ * they keep the control focusable, so that the reason reaches keyboards and screen readers.
+ * @param {string | undefined} why
+ */
+export const unavailable = (why) => (why ? { 'aria-disabled': 'true', 'aria-description': why } : {});
+
+/**
+ * A button, or a link if it has `href`. It is disabled if the user lacks `scope`, or if `why`
+ * gives another reason. `kind` holds classes: primary, danger, small, bare. If `onClick` rejects,
+ * a notice reports that `doing` failed. Other properties become attributes.
+ * @param {{ kind?: string, icon?: IconName, scope?: Rest.Scope, why?: string, href?: string,
+ *   doing?: string, onClick?: (event: Event) => unknown, children?: ComponentChildren }} props
+ */
+export function Button({ kind = '', icon, scope, why, href, doing, onClick, children, ...rest }) {
+  const reason = (scope && whyNot(scope)) || why;
+  const isLink = href && !reason;
+  /** @param {Event} event */
+  const click = async (event) => {
+    try {
+      if (reason) event.preventDefault(); // it may be the submit button of a form
+      else await onClick?.(event);
+    } catch (error) {
+      complain(error, doing ?? 'The action');
+    }
+  };
+  return html`
+    <${isLink ? 'a' : 'button'} ...${isLink ? { href } : { type: 'button' }} class=${`button ${kind}`}
+      onClick=${click} ...${unavailable(reason)} ...${rest}>
+      ${icon && html`<${Icon} name=${icon} />`}${children}<//>`;
+}
+
+/** The tooltip that shows why the control under the pointer, or with the focus, is unavailable. */
+export function Reason() {
+  const tip = useRef(/** @type {HTMLElement | null} */ (null));
+  useEffect(() => {
+    /** @param {Event} event */
+    const update = ({ target, type }) => {
+      const control = type !== 'keydown' && target instanceof Element &&
+        target.closest('[aria-disabled][aria-description]');
+      const box = tip.current;
+      box?.togglePopover?.(false);
+      if (!box || !control) return;
+      box.textContent = control.getAttribute('aria-description');
+      box.togglePopover?.(true); // a popover lies above dialogs, and no table clips it
+      const { left, top, bottom } = control.getBoundingClientRect();
+      box.style.left = `${Math.max(8, Math.min(left, innerWidth - box.offsetWidth - 24))}px`;
+      box.style.top = `${bottom + 80 > innerHeight ? top - box.offsetHeight - 6 : bottom + 6}px`;
+    };
+    for (const type of ['pointerover', 'focusin', 'keydown', 'click']) addEventListener(type, update);
+  }, []);
+  return html`<div class="reason" role="tooltip" popover="manual" ref=${tip}></div>`;
+}
+
+/**
+ * A state in a word or two.
+ * @param {{ tone?: '' | 'good' | 'warn' | 'bad' | 'busy', children?: ComponentChildren }} props
+ */
+export const Badge = ({ tone = '', children }) => html`
+  <span class=${`state ${tone}`}>${tone && html`<span class="dot"></span>`}${children}</span>`;
+
 // ---- copying ----------------------------------------------------------------
 
 /**
@@ -58,7 +139,7 @@ function copyBySelection(text) {
   area.readOnly = true;
   area.className = 'offscreen';
   const back = document.activeElement;
-  document.body.append(area);
+  (document.querySelector('dialog[open]') ?? document.body).append(area); // the rest is inert
   area.select();
   const worked = document.execCommand('copy');
   area.remove();
@@ -102,6 +183,13 @@ export function CopyButton({ text, what, label }) {
     </button>`;
 }
 
+/**
+ * A command, ticket or token, shown in full, with a button that copies it.
+ * @param {{ text: string, what?: string }} props
+ */
+export const Command = ({ text, what = 'Command' }) => html`
+  <div class="command"><code>${text}</code><${CopyButton} text=${text} what=${what} /></div>`;
+
 // ---- facts ------------------------------------------------------------------
 
 /**
@@ -130,9 +218,10 @@ export const Bar = ({ percent, label, tone = '' }) => html`
 // ---- menu -------------------------------------------------------------------
 
 /**
- * `isOn` makes it a switch; `hasLine`: a line stands above it.
+ * `isOn` makes it a switch; `hasLine`: a line stands above it. `scope` and `why` are as for
+ * Button.
  * @typedef {{ label: string, run: () => void, danger?: boolean, isOn?: boolean,
- *   hasLine?: boolean }} MenuItem
+ *   hasLine?: boolean, scope?: Rest.Scope, why?: string }} MenuItem
  */
 
 /** @type {Record<string, number>} */
@@ -174,6 +263,7 @@ export function Menu({ label, items, face, icon = 'more', onOpen }) {
   /** @param {KeyboardEvent} event */
   const keys = (event) => {
     if (event.key === 'Escape' && open) {
+      event.stopPropagation(); // a drawer around the menu stays open
       setOpen(false);
       button.current?.focus();
     } else if (event.key === 'Tab') {
@@ -186,7 +276,10 @@ export function Menu({ label, items, face, icon = 'more', onOpen }) {
     }
   };
   /** @param {MenuItem} item */
+  const reasonOf = ({ scope, why }) => (scope && whyNot(scope)) || why;
+  /** @param {MenuItem} item */
   const choose = (item) => {
+    if (reasonOf(item)) return;
     setOpen(false);
     button.current?.focus();
     item.run();
@@ -207,7 +300,7 @@ export function Menu({ label, items, face, icon = 'more', onOpen }) {
               role=${item.isOn == null ? 'menuitem' : 'menuitemcheckbox'}
               aria-checked=${item.isOn == null ? undefined : String(item.isOn)}
               class=${`${item.danger ? 'danger' : ''} ${item.hasLine ? 'with-line' : ''}`}
-              onClick=${() => choose(item)}>${item.label}</button>`)}
+              ...${unavailable(reasonOf(item))} onClick=${() => choose(item)}>${item.label}</button>`)}
         </div>`}
     </div>`;
 }
@@ -217,70 +310,102 @@ export function Menu({ label, items, face, icon = 'more', onOpen }) {
 /**
  * @typedef {object} Question
  * @property {string} title
- * @property {string} confirm
- * @property {unknown} body
+ * @property {unknown} body fields with a `name` form the answer
+ * @property {string} [confirm] the label of the submit button; without it, there is only Close
  * @property {boolean} [danger]
+ * @property {boolean} [isWide]
+ * @property {(answer: Answer, form: FormData) => unknown} [run] performs the action before the
+ *   dialog closes; if it rejects, the dialog shows the error and keeps the input
  */
 /** @typedef {Record<string, string>} Answer the fields of the form by name */
+/** @typedef {Question & { id: number, resolve: (answer: Answer | null) => void }} OpenQuestion */
 
-/** @type {Signal<(Question & { resolve: (answer: Answer | null) => void }) | null>} */
+/** @type {Signal<OpenQuestion | null>} */
 const question = signal(null);
+let nextQuestion = 0;
+/** @type {Element | null} */
+let opener = null;
 
 /**
- * Asks in a modal dialog. Resolves with null when the dialog was cancelled.
+ * Opens a modal dialog, in place of one that is open. Resolves with null if it is cancelled.
  * @type {(content: Question) => Promise<Answer | null>}
  */
 export function ask(content) {
+  if (!document.activeElement?.closest('dialog')) opener = document.activeElement;
+  question.value?.resolve(null);
   return new Promise((resolve) => {
-    question.value = { ...content, resolve };
+    question.value = { ...content, id: nextQuestion++, resolve };
   });
 }
 
-/** @param {Answer | null} value */
-function answerDialog(value) {
+/**
+ * Confirms a destructive action. `lost` says what will be lost.
+ * @type {(content: Pick<Question, 'title' | 'confirm' | 'run'> & { lost: unknown }) =>
+ *   Promise<Answer | null>}
+ */
+export const confirmLoss = ({ lost, ...content }) =>
+  ask({ ...content, danger: true, body: html`<div class="wrap">${lost}</div>` });
+
+/** @param {Answer | null} [answer] */
+export function closeDialog(answer = null) {
   const resolve = question.value?.resolve;
   question.value = null;
-  resolve?.(value);
+  resolve?.(answer);
 }
 
-export function Dialog() {
+/** @param {{ q: OpenQuestion }} props */
+function OpenDialog({ q }) {
   const dialog = useRef(/** @type {HTMLDialogElement | null} */ (null));
-  const q = question.value;
+  const [error, setError] = useState(/** @type {Problem | null} */ (null));
+  const [isBusy, setBusy] = useState(false);
+  useLayoutEffect(() => dialog.current?.showModal(), []);
 
-  useEffect(() => {
-    if (q) dialog.current?.showModal();
-  }, [q]);
-
-  if (!q) return null;
   /** @param {SubmitEvent & { currentTarget: HTMLFormElement }} event */
-  const submit = (event) => {
+  const submit = async (event) => {
     event.preventDefault();
-    /** @type {Answer} */
-    const fields = {};
-    for (const [name, value] of new FormData(event.currentTarget))
-      fields[name] = String(value);
-    answerDialog(fields);
+    if (isBusy || !q.confirm) return;
+    const form = new FormData(event.currentTarget);
+    const answer = Object.fromEntries([...form].map(([name, value]) => [name, String(value)]));
+    setBusy(true);
+    try {
+      await q.run?.(answer, form);
+      if (question.value === q) closeDialog(answer);
+    } catch (failure) {
+      if (question.value === q) setError(asProblem(failure));
+      else complain(failure, q.confirm); // the user has closed the dialog
+    }
+    setBusy(false);
   };
   /** @param {Event} event */
   const cancel = (event) => {
     event.preventDefault();
-    answerDialog(null);
+    closeDialog();
   };
   return html`
-    <dialog ref=${dialog} class="dialog" aria-labelledby="dialog-title"
+    <dialog ref=${dialog} class=${`dialog ${q.isWide ? 'wide' : ''}`} aria-labelledby="dialog-title"
       onCancel=${cancel}>
       <form onSubmit=${submit}>
         <h2 id="dialog-title">${q.title}</h2>
         ${q.body}
+        <${FormErrorText} error=${error} />
         <div class="dialog-actions">
-          <button type="button" class="button" onClick=${() => answerDialog(null)}>
-            Cancel</button>
-          <button type="submit"
-            class=${q.danger ? 'button danger' : 'button primary'}>
-            ${q.confirm}</button>
+          <${Button} onClick=${cancel}>${q.confirm ? 'Cancel' : 'Close'}</${Button}>
+          ${q.confirm && html`<${Button} type="submit" kind=${q.danger ? 'danger' : 'primary'}
+            aria-busy=${isBusy}>${q.confirm}</${Button}>`}
         </div>
       </form>
     </dialog>`;
+}
+
+export function Dialog() {
+  const q = question.value;
+  useLayoutEffect(() => {
+    if (q || !opener) return;
+    // The action may have removed the row that holds the opener.
+    (opener instanceof HTMLElement && opener.isConnected ? opener
+      : document.getElementById('main'))?.focus({ preventScroll: true });
+  }, [q]);
+  return q && html`<${OpenDialog} key=${q.id} q=${q} />`;
 }
 
 // ---- errors -----------------------------------------------------------------
@@ -356,6 +481,27 @@ export function SortHead({ name, label, sorting, onSort, className = '' }) {
  *   (event: { currentTarget: HTMLInputElement | HTMLSelectElement }) => void}
  */
 export const withText = (use) => (event) => use(event.currentTarget.value);
+
+/**
+ * A labelled field: a select if it has `options` ([value, text]), a text area if it has `rows`,
+ * else an input. Other properties become attributes. Use `defaultValue` for an initial value.
+ * @param {{ label: string, hint?: unknown, options?: string[][], rows?: number,
+ *   defaultValue?: string }} props
+ */
+export function Field({ label, hint, options, defaultValue, ...rest }) {
+  const id = useId();
+  const attributes = { id, 'aria-describedby': hint ? `${id}-hint` : undefined, ...rest };
+  return html`
+    <div class="field">
+      <label for=${id}>${label}</label>
+      ${options
+        ? html`<select ...${attributes}>${options.map(([value, text = value]) => html`
+            <option key=${value} value=${value} defaultSelected=${value === defaultValue}>${text}</option>`)}</select>`
+        : html`<${rest.rows ? 'textarea' : 'input'} type=${rest.rows ? undefined : 'text'}
+            autocomplete="off" spellcheck=${false} defaultValue=${defaultValue} ...${attributes} />`}
+      ${hint && html`<p class="hint" id=${`${id}-hint`}>${hint}</p>`}
+    </div>`;
+}
 
 /**
  * A field for a speed limit. `isBare`: it stands in a table whose heads are its label.

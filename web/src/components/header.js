@@ -1,13 +1,15 @@
-// The head of all pages, and the messages at their foot.
+// The sidebar, which is a drawer on a phone, and the banners and notices of all pages.
+import { signal } from '@preact/signals';
+import { useLayoutEffect, useRef } from 'preact/hooks';
 import { html } from 'htm/preact';
 import { visible } from '../lib/format.js';
 import { machine } from '../lib/machine.js';
 import { connection, lostAt } from '../state/events.js';
 import { node } from '../state/node.js';
 import {
-  curlButtons, dismiss, morePages, notices, pages, route, theme, units,
+  curlButtons, dismiss, go, hrefOf, morePages, notices, pages, route, theme, units,
 } from '../state/page.js';
-import { Advice, Icon, Logo, Menu } from './controls.js';
+import { Advice, elementsOf, Icon, Logo, Menu } from './controls.js';
 import { LoginMenu } from './login.js';
 import { MachineMark, MachineMenu } from './machines.js';
 import { Search } from './search.js';
@@ -41,7 +43,7 @@ function GearMenu() {
   /** @type {MenuItem[]} */
   const items = [
     ...morePages.map((page) => ({
-      label: page.title, run: () => { location.hash = page.href; },
+      label: page.title, run: () => go(page.name),
     })),
     {
       label: 'Speeds in bits', isOn: hasBits, hasLine: true,
@@ -53,18 +55,61 @@ function GearMenu() {
       run: () => { curlButtons.value = hasCurl ? 'hidden' : 'shown'; },
     },
   ];
-  return html`<${Menu} label="More pages and settings" icon="gear" items=${items} />`;
+  return html`<${Menu} label="More pages and settings" face="More" items=${items} />`;
 }
+
+/** @type {Record<string, string>} the other pages have an icon of their own name */
+const icons = { files: 'folder' };
 
 function Navigation() {
   const { page } = route.value;
   return html`
     <nav class="pages" aria-label="Pages">
-      ${pages.map((it) => html`
-        <a key=${it.name} href=${it.href}
-          aria-current=${it.name === (page.of ?? page.name) ? 'page' : undefined}>
-          ${it.title}</a>`)}
+      ${pages.map(({ name, title }) => html`
+        <a key=${name} href=${hrefOf(name)} onClick=${closeDrawer}
+          aria-current=${name === (page.of ?? page.name) ? 'page' : undefined}>
+          <${Icon} name=${icons[name] ?? name} />${title}</a>`)}
     </nav>`;
+}
+
+/** While the drawer is open, the rest of the page is inert. */
+export const isDrawerOpen = signal(false);
+
+export function closeDrawer() {
+  isDrawerOpen.value = false;
+}
+addEventListener('hashchange', closeDrawer);
+matchMedia('(max-width: 56rem)').addEventListener('change', closeDrawer); // as in layout.css
+
+export function Sidebar() {
+  const root = useRef(/** @type {HTMLElement | null} */ (null));
+  const wasOpen = useRef(false);
+  const isOpen = isDrawerOpen.value;
+  useLayoutEffect(() => {
+    if (isOpen !== wasOpen.current)
+      elementsOf(root.current, isOpen ? '.pages a' : '.opener')[0].focus();
+    wasOpen.current = isOpen;
+  }, [isOpen]);
+  return html`
+    <header class=${`sidebar ${isOpen ? 'open' : ''}`} ref=${root}
+      onKeyDown=${(/** @type {KeyboardEvent} */ event) => event.key === 'Escape' && closeDrawer()}>
+      <div class="top" inert=${isOpen}>
+        <button type="button" class="button bare opener" aria-label="Menu" aria-controls="rail"
+          aria-expanded=${isOpen} onClick=${() => { isDrawerOpen.value = true; }}>
+          <${Icon} name="menu" /></button>
+        <span class="brand"><${Logo} />Firn</span>
+        <${Connection} />
+        <${MachineMenu} />
+      </div>
+      <div class="scrim" onClick=${closeDrawer}></div>
+      <div class="rail" id="rail">
+        <button type="button" class="button bare closer" aria-label="Close the menu"
+          onClick=${closeDrawer}><${Icon} name="close" /></button>
+        <${Search} />
+        <${Navigation} />
+        <div class="rail-foot"><${LoginMenu} /><${GearMenu} /></div>
+      </div>
+    </header>`;
 }
 
 /** The page of another node has MachineMark. */
@@ -76,19 +121,7 @@ const LostMark = () => !machine && lostAt.value > 0 && html`
     This page reconnects automatically.
   </div>`;
 
-export const Header = () => html`
-  <header class="top">
-    <h1 class="brand"><${Logo} /><span class="brand-name">Firn</span></h1>
-    <${MachineMenu} />
-    <${Navigation} />
-    <span class="spring"></span>
-    <${Search} />
-    <${Connection} />
-    <${GearMenu} />
-    <${LoginMenu} />
-  </header>
-  <${LostMark} />
-  <${MachineMark} />`;
+export const Banners = () => html`<${LostMark} /><${MachineMark} />`;
 
 export const Notices = () => html`
   <div class="notices" role="status" aria-live="polite">

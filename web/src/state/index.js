@@ -6,7 +6,8 @@ import { blobs, blobsChanged } from './blobs.js';
 import { docsChanged } from './documents.js';
 import { connection, logEvent, lostAt, startEvents } from './events.js';
 import { fileChanged } from './file.js';
-import { wantedLogin } from './login.js';
+import { eventListeners } from './loading.js';
+import { loadSession, wantedLogin } from './login.js';
 import { machinesChanged } from './machines.js';
 import { healthChanged, loadNode, node, nodeChanged, nodeProblem } from './node.js';
 import { discoveryChanged, peersChanged } from './peers.js';
@@ -38,6 +39,7 @@ const blobEvents = new Set(['blob_added', 'blob_removed', 'blob_state', 'tag']);
 /** @type {OnEvent} */
 function onEvent(type, data, id) {
   logEvent(type, data, id);
+  for (const listener of eventListeners) listener(type, data);
   if (type === 'transfer') {
     transferChanged(data);
     // No event reports the name of a file, or the files of a collection.
@@ -56,6 +58,7 @@ function onEvent(type, data, id) {
     healthChanged();
   } else if (type === 'reset') {
     loadAll();
+    loadSession();
     healthChanged();
     storageChanged();
     machinesChanged();

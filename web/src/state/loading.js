@@ -1,6 +1,7 @@
 // Reads lists of the node again: regularly while a page shows them, and soon after
 // an event about them.
 import { batch, computed, signal } from '@preact/signals';
+import { useEffect, useMemo } from 'preact/hooks';
 import { asProblem } from '../api/client.js';
 /** @import { Signal } from '@preact/signals' */
 /** @import { Page } from '../api/routes.js' */
@@ -10,6 +11,23 @@ import { asProblem } from '../api/client.js';
 // together.
 const changedMs = 400;
 const pageChangedMs = 250;
+
+/** @type {Set<(type: string, data: any) => void>} */
+export const eventListeners = new Set();
+
+/**
+ * Calls `run` for each event of these types, and for `reset`, which means that events were lost.
+ * Returns the function that unsubscribes.
+ * @type {(types: string[], run: (data: any, type: string) => void) => () => void}
+ */
+export function onEvents(types, run) {
+  /** @type {(type: string, data: any) => void} */
+  const listener = (type, data) => {
+    if (type === 'reset' || types.includes(type)) run(data, type);
+  };
+  eventListeners.add(listener);
+  return () => eventListeners.delete(listener);
+}
 
 /**
  * Calls `load` every `everyMs` while a page uses it. Does nothing in a hidden tab.
@@ -29,6 +47,7 @@ export function poll(load, everyMs) {
     timer = users ? setTimeout(run, ms) : 0;
   };
   async function run() {
+    isStale ||= isReading; // the response under way may predate the caller's change
     if (isReading || document.hidden) return;
     isReading = true;
     isStale = false;
@@ -37,13 +56,15 @@ export function poll(load, everyMs) {
     isReading = false;
     plan(isStale ? changedMs : everyMs);
   }
-  document.addEventListener('visibilitychange', () => {
-    if (!document.hidden && users) run();
-  });
 
+  const start = () => {
+    users++;
+    document.addEventListener('visibilitychange', run);
+  };
   const stop = () => {
-    users--;
-    if (!users) clearTimeout(timer);
+    if (--users) return;
+    clearTimeout(timer);
+    document.removeEventListener('visibilitychange', run);
   };
 
   return {
@@ -57,17 +78,44 @@ export function poll(load, everyMs) {
     now: run,
     /** For useEffect: starts reading, and returns the function that stops it. */
     watch() {
-      users++;
+      start();
       run();
       return stop;
     },
     /** watch() for a list that has just been read. */
     watchLater() {
-      users++;
+      start();
       plan(everyMs);
       return stop;
     },
   };
+}
+
+/**
+ * A hook that keeps the result of `read` current while the component is shown: after the events
+ * in `on`, and every `everyMs` while the tab is visible. `data` is null until it has loaded, and
+ * again when one of `keys` changes. After a failure, `data` keeps its value and `problem` is set.
+ * @template Data
+ * @param {() => Promise<Data>} read
+ * @param {{ on?: string[], everyMs?: number, keys?: unknown[] }} [options]
+ */
+export function useLoad(read, { on = [], everyMs = 10_000, keys = [] } = {}) {
+  const { result, polled } = useMemo(() => {
+    const state = signal({
+      data: /** @type {Data | null} */ (null), problem: /** @type {Problem | null} */ (null),
+    });
+    const load = async () => {
+      try {
+        state.value = { data: await read(), problem: null };
+      } catch (error) {
+        state.value = { data: state.value.data, problem: asProblem(error) };
+      }
+    };
+    return { result: state, polled: poll(load, everyMs) };
+  }, keys);
+  useEffect(polled.watch, [polled]);
+  useEffect(() => onEvents(on, polled.changed), [polled]);
+  return { ...result.value, reload: polled.now };
 }
 
 /**

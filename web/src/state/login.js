@@ -3,6 +3,7 @@
 import { signal } from '@preact/signals';
 import { call, onLoggedOut } from '../api/client.js';
 import { routes } from '../api/routes.js';
+import { machine } from '../lib/machine.js';
 /** @import { Signal } from '@preact/signals' */
 
 // One browser may show several nodes below the paths of a proxy.
@@ -41,10 +42,10 @@ async function requireLogin() {
   if (isAsking || wantedLogin.value) return;
   isAsking = true;
   try {
-    const session = await call('GET', routes.session());
-    if (session.kind === 'nobody') {
+    const caller = await call('GET', routes.session());
+    if (caller.kind === 'nobody') {
       rememberUser('');
-      wantedLogin.value = session;
+      wantedLogin.value = caller;
     }
   } catch {
     // The page already reports lost contact. The next 401 response triggers another attempt.
@@ -65,9 +66,43 @@ export async function logOut() {
   location.reload();
 }
 
+// ---- permissions ------------------------------------------------------------
+
+/**
+ * The caller's login as the shown node sees it; another node may grant less than the role does.
+ * The value is undefined until the response arrives, and null if the request failed.
+ * @type {Signal<Rest.Session | null | undefined>}
+ */
+export const session = signal(undefined);
+
+export async function loadSession() {
+  session.value = await call('GET', routes.shownSession()).catch(() => session.value ?? null);
+  if (session.value?.kind === 'nobody') requireLogin();
+}
+
+/**
+ * Why the user may not do what needs `scope`, as a sentence; '' if the user may. `isLocal` marks
+ * a request that nodes do not forward. If the login is unknown, the node's response decides.
+ * @type {(scope: Rest.Scope, isLocal?: boolean) => string}
+ */
+export function whyNot(scope, isLocal = scope === 'admin') {
+  if (machine && isLocal) return 'This is possible only in the node’s own dashboard.';
+  const scopes = session.value?.scopes;
+  if (!scopes || scopes.includes(scope) || scopes.includes('admin')) return '';
+  if (scope === 'admin' || scope === 'import') return 'This needs the admin role.';
+  return `This needs the ${scope.endsWith('read') ? 'viewer' : 'operator'} role${
+    machine && ', and a node that accepts such requests from other nodes'}.`;
+}
+
 export function startLogin() {
+  loadSession();
   onLoggedOut(requireLogin);
   addEventListener('storage', (event) => {
     if (event.key === key) location.reload();
   });
 }
+
+/** Why requests to other nodes would be refused, as a sentence; '' if they are allowed. */
+export const whyNotForward = () => (!machine && session.value?.kind === 'local' &&
+  !Object(session.value).may_forward
+  ? 'To use other nodes, run “sudo firn dashboard” on this node and open the link.' : '');

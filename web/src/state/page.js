@@ -6,46 +6,49 @@ import { asProblem } from '../api/client.js';
 
 // ---- the address ------------------------------------------------------------
 
-// The part of the address after "#" names the page:
+// The part of the address after "#" names the page, and then what the page shows:
 //
-//     #/  #/files  #/files/HASH  #/images  #/transfers  #/transfers/done
-//     #/machines  #/machines/ID  #/docs  #/docs/ID
-//     #/node  #/limits  #/events  #/log  #/api
+//     #/  #/nodes/ID  #/images/debian/12  #/files/HASH  #/transfers/done
 //
 // Browsers do not send this part, so the node serves one file and "back" works.
 
-/** @typedef {{ name: string, title: string, href: string, of?: string }} Page */
+/** @typedef {{ name: string, title: string, of?: string }} Page */
 
-/** In the head of the page. @type {Page[]} */
-export const pages = [
-  { name: 'overview', title: 'Overview', href: '#/' },
-  { name: 'files', title: 'Files', href: '#/files' },
-  { name: 'transfers', title: 'Transfers', href: '#/transfers' },
-  { name: 'machines', title: 'Nodes', href: '#/machines' },
-  { name: 'docs', title: 'Documents', href: '#/docs' },
-];
+/** The pages of the sidebar. @type {Page[]} */
+export const pages = ['Overview', 'Nodes', 'Images', 'Files', 'Transfers', 'Keys', 'Access',
+  'Settings', 'Logs'].map((title) => ({ name: title.toLowerCase(), title }));
 
-/** In the menu behind the gear. @type {Page[]} */
+/** `of` is the page of the sidebar that each belongs to. @type {Page[]} */
 export const morePages = [
-  { name: 'node', title: 'This node', href: '#/node' },
-  { name: 'limits', title: 'Limits and schedule', href: '#/limits' },
-  { name: 'events', title: 'Events', href: '#/events' },
-  { name: 'log', title: 'Log', href: '#/log' },
-  { name: 'api', title: 'API', href: '#/api' },
+  { name: 'node', title: 'This node', of: 'settings' },
+  { name: 'limits', title: 'Limits and schedule', of: 'transfers' },
+  { name: 'docs', title: 'Documents', of: 'keys' },
+  { name: 'events', title: 'Events', of: 'logs' },
+  { name: 'api', title: 'API' },
 ];
 
-/** `of`: the page in the head that it belongs to. @type {Page[]} */
-const innerPages = [{ name: 'images', title: 'Images', href: '#/images', of: 'files' }];
+/** The names of pages in released versions. */
+const oldNames = new Map([
+  ['topology', 'nodes'], ['peers', 'nodes'], ['machines', 'nodes'], ['log', 'logs']]);
 
-const allPages = [...pages, ...morePages, ...innerPages];
+/** @param {string} name */
+const currentName = (name) => oldNames.get(name) ?? name;
 
-/** Names that pages had before. @type {Record<string, string>} */
-const oldNames = { topology: 'machines', peers: 'machines' };
+/** @param {string} part */
+function decoded(part) {
+  try {
+    return decodeURIComponent(part);
+  } catch {
+    return part; // a "%" that was typed by hand
+  }
+}
 
+/** `parts` follow the page's name. `part` is the first of them, and `id` too if it is an id. */
 function readRoute() {
-  const [, name = '', part = ''] = location.hash.split('/');
-  const page = allPages.find((p) => p.name === (oldNames[name] ?? name)) ?? pages[0];
-  return { page, part, id: /^[0-9a-f]{64}$/.test(part) ? part : '' };
+  const [, name = '', ...parts] = location.hash.split('/').map(decoded);
+  const page = [...pages, ...morePages].find((p) => p.name === currentName(name)) ?? pages[0];
+  const [part = ''] = parts;
+  return { page, parts, part, id: /^[0-9a-f]{64}$/.test(part) ? part : '' };
 }
 
 export const route = signal(readRoute());
@@ -58,14 +61,18 @@ addEventListener('hashchange', () => {
  * outlive their page, and must not request the next page's id as their own.
  * @type {(page: string) => string}
  */
-export const idOn = (page) => (route.value.page.name === page ? route.value.id : '');
+export const idOn = (page) => (route.value.page.name === currentName(page) ? route.value.id : '');
 
-/** @type {(page: string, id?: string) => string} */
-export const hrefOf = (page, id) => `#/${page}${id ? `/${id}` : ''}`;
+/**
+ * A part may contain any character, including "/". Empty parts are omitted.
+ * @type {(page: string, ...parts: (string | null | undefined)[]) => string}
+ */
+export const hrefOf = (page, ...parts) => `#/${page === 'overview' ? ''
+  : [currentName(page), ...parts].flatMap((it) => (it ? encodeURIComponent(it) : [])).join('/')}`;
 
-/** @type {(page: string, id?: string) => void} */
-export function go(page, id) {
-  location.hash = hrefOf(page, id);
+/** @type {(page: string, ...parts: (string | null | undefined)[]) => void} */
+export function go(page, ...parts) {
+  location.hash = hrefOf(page, ...parts);
   route.value = readRoute(); // "hashchange" comes later, and the caller may delete the old id
 }
 

@@ -1,0 +1,2 @@
+// The page Access.
+export { ThisMachine as Access } from './node.js';

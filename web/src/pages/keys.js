@@ -1,0 +1,2 @@
+// The page Keys.
+export { Documents as Keys } from './documents.js';

@@ -1,0 +1,2 @@
+// The page Settings.
+export { ThisMachine as Settings } from './node.js';
