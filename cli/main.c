@@ -9,13 +9,13 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "cli/client/logins.h"
 #include "cli/commands.h"
 #include "cli/util/cli.h"
 #include "cli/util/opts.h"
 #include "cli/util/output.h"
 #include "cli/util/summary.h"
-
-#define DEFAULT_URL "http://127.0.0.1:8420"
+#include "cli/util/table.h"
 
 /* Only before the command. */
 static const struct opt first_options[] = {
@@ -61,6 +61,26 @@ static const char *node_url(const struct line *l)
     return url != NULL && *url != '\0' ? url : NULL;
 }
 
+static enum err choose_node(const struct line *l, struct http **out,
+                            struct errmsg *em)
+{
+    const char *url = node_url(l);
+    char remembered[LOGIN_LINE_SIZE];
+    bool is_remembered = url == NULL && default_node_find(remembered);
+    enum err e;
+
+    if (is_remembered)
+        url = remembered;
+    e = http_new(url != NULL ? url : HTTP_LOCAL_URL, out, em);
+    if (e != ERR_OK)
+        return e;
+    if (is_remembered)
+        http_note_remembered(*out);
+    if (url == NULL)
+        http_may_change(*out);
+    return http_choose_node(*out, last_value(l, "node"));
+}
+
 /* A word too many is most often a file to write to. */
 static void refuse_arg(const struct cmd *cmd, const struct opts *o,
                        struct errmsg *em)
@@ -94,7 +114,6 @@ static enum err run_command(const struct cmd *cmd, const struct line *l,
 {
     const struct opts *o = l->parts[l->len - 1];
     struct cli c = {.json = any_has(l, "json"), .quiet = any_has(l, "quiet")};
-    const char *url = node_url(l);
     enum err e;
 
     if (opts_has(o, "help")) {
@@ -106,11 +125,7 @@ static enum err run_command(const struct cmd *cmd, const struct line *l,
     if (e != ERR_OK)
         return e;
     if (!cmd->is_local)
-        e = http_new(url != NULL ? url : DEFAULT_URL, &c.http, em);
-    if (e == ERR_OK && c.http != NULL && url == NULL)
-        http_may_change(c.http);
-    if (e == ERR_OK && c.http != NULL && last_value(l, "node") != NULL)
-        e = http_choose_node(c.http, last_value(l, "node"));
+        e = choose_node(l, &c.http, em);
     summary_start();
     if (e == ERR_OK)
         e = cmd->exec(&c, o, em);
@@ -149,8 +164,8 @@ static void refuse_command(const struct cmd *group, const char *name,
                 blank, name, nearest->name);
     else
         err_set(em,
-                "there is no command \"%s%s%s\"; `firn help%s%s` lists them",
-                of, blank, name, blank, of);
+                "there is no command \"%s%s%s\"; `firn help %s` lists them",
+                of, blank, name, group != NULL ? of : "--all");
 }
 
 /* The command that the next word names; NULL: help or a version was printed. */
@@ -174,7 +189,7 @@ static enum err find_command(struct line *l, const struct cmd *group,
         if (group != NULL)
             help_command(f, group);
         else
-            help_overview(f);
+            help_overview(f, f == stdout && !term_is_tty(stdout));
         return f == stdout ? ERR_OK : ERR_INVALID;
     }
     *out = cmd_find(group, name);

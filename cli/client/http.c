@@ -29,6 +29,7 @@
 
 #define SOCKET_PREFIX "unix:"
 #define DEFAULT_SOCKET "/run/firn/firn.sock"
+#define FORWARD_PATH "/api/v1/nodes/"
 
 struct http {
     CURL *curl;
@@ -36,6 +37,7 @@ struct http {
     const char *socket; /* in `base`: path of the Unix socket; NULL: none */
     char *node;         /* path of another node behind `base`; NULL: none */
     bool is_default;    /* the user has not named the node */
+    bool is_remembered; /* see http_note_remembered() */
     bool may_change;
     bool is_loopback;              /* then no proxy is asked */
     struct addr here;              /* where that is */
@@ -246,7 +248,8 @@ enum err http_choose_node(struct http *h, const char *name)
     h->node = NULL;
     if (name == NULL)
         return ERR_OK;
-    path_start(&p, "/api/v1/nodes/");
+    http_prefer_socket(h);
+    path_start(&p, FORWARD_PATH);
     path_segment(&p, name);
     h->node = path_text(&p) != NULL ? strdup(path_text(&p)) : NULL;
     path_clear(&p);
@@ -259,6 +262,11 @@ void http_may_change(struct http *h)
     /* The file `owner` may be left from another node that had this address. */
     h->may_change = (h->login.token[0] == '\0' || h->login.is_owner) &&
                     access(DEFAULT_SOCKET, R_OK | W_OK) == 0;
+}
+
+void http_note_remembered(struct http *h)
+{
+    h->is_remembered = true;
 }
 
 void http_free(struct http *h)
@@ -559,6 +567,13 @@ static enum err say_unreachable(const struct http *h, struct errmsg *em)
                 h->socket);
         return ERR_UNREACHABLE;
     }
+    if (h->is_remembered) {
+        err_set(em,
+                "The default node %s does not respond.\nTo use the node on "
+                "this machine again, run `firn use local`.",
+                h->base);
+        return ERR_UNREACHABLE;
+    }
     err_set(em,
             "no node answers at %s; is firnd running? start one with `firnd`",
             h->base);
@@ -729,18 +744,32 @@ static bool wants_login(struct http *h)
     return is;
 }
 
-static void try_socket(struct http *h)
+static void use_socket(struct http *h)
 {
-    char *base;
+    char *base = strdup(SOCKET_PREFIX DEFAULT_SOCKET);
 
-    h->may_change = false;
-    if (!wants_login(h) ||
-        (base = strdup(SOCKET_PREFIX DEFAULT_SOCKET)) == NULL)
+    if (base == NULL)
         return;
     free(h->base);
     h->base = base;
     h->socket = base + strlen(SOCKET_PREFIX);
     h->login = (struct http_login){0};
+}
+
+static void try_socket(struct http *h)
+{
+    h->may_change = false;
+    if (wants_login(h))
+        use_socket(h);
+}
+
+void http_prefer_socket(struct http *h)
+{
+    if (!h->is_default || h->socket != NULL || h->login.token[0] != '\0' ||
+        access(DEFAULT_SOCKET, R_OK | W_OK) != 0)
+        return;
+    h->may_change = false;
+    use_socket(h);
 }
 
 void http_choose_again(struct http *h)
@@ -757,6 +786,9 @@ enum err http_begin(struct http *h, const struct http_request *rq,
 {
     enum err e;
 
+    if (rq->path != NULL &&
+        strncmp(rq->path, FORWARD_PATH, strlen(FORWARD_PATH)) == 0)
+        http_prefer_socket(h);
     if (h->may_change)
         try_socket(h);
     memset(out, 0, sizeof *out);

@@ -12,6 +12,8 @@
 #include "base/buf.h"
 #include "base/err.h"
 
+#define HTTP_LOCAL_URL "http://127.0.0.1:8420"
+
 struct http;
 
 /* Up to `cap` bytes of the body to send; *len_out = 0 at its end. */
@@ -77,7 +79,7 @@ struct http_login {
 /* In `pin`: any certificate will do. */
 #define LOGIN_ANY_PIN "*"
 
-/* The login for the node at `base`: see login.c. `here`: its address on this machine, or
+/* The login for the node at `base`: see logins.h. `here`: its address on this machine, or
  * NULL. Errors as below. */
 ERR_RESULT enum err login_find(const char *base, const struct addr *here,
                                struct http_login *out, struct errmsg *em);
@@ -113,6 +115,13 @@ ERR_RESULT enum err http_new_worker(const struct http *from, struct http **out,
 /* Nobody has said which node: where the one of `base` wants a login, use the Unix socket
  * of this machine's node if the user may. To be called before the first request. */
 void http_may_change(struct http *h);
+
+/* The next requests need the node's owner. After http_may_change(), use the Unix socket if this
+ * user may open it and has no other login. */
+void http_prefer_socket(struct http *h);
+
+/* The URL is the one that `firn login --default` has stored; error messages mention that. */
+void http_note_remembered(struct http *h);
 
 /* Repeat that choice now, for a command that runs longer than the node. Without an earlier
  * http_may_change(), the function does nothing. */

@@ -1,190 +1,21 @@
-/* firn passwd, login, logout and user, and the stored logins.
- *
- * A request uses the first of these logins that exists:
- *
- *     FIRN_TOKEN                 a token, for scripts
- *     FIRN_TOKEN_FILE            a file that contains a token
- *     ~/.config/firn/logins      from `firn login`; lines of "URL TOKEN"
- *     DATA_DIR/owner             for root and the user of a local node */
-#include <limits.h>
+/* firn passwd, login, logout and user. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
 #include <termios.h>
 #include <unistd.h>
 
 #include "base/addr.h"
+#include "cli/access/login.h"
+#include "cli/client/logins.h"
 #include "cli/commands.h"
 #include "cli/util/cli.h"
 #include "cli/util/opts.h"
-#include "cli/util/secret.h"
 #include "cli/util/table.h"
 
 #define SESSION_PATH "/api/v1/session"
 #define USERS_PATH "/api/v1/users"
-#define LOGINS_MAX (256u << 10)
-#define LINE_SIZE 2048
 #define TEXT_SIZE 258 /* a password of 256 bytes, its line end, the NUL */
-
-/* ---- stored logins ------------------------------------------------------*/
-
-static bool logins_path(char out[static PATH_MAX])
-{
-    const char *home = getenv("HOME");
-
-    return home != NULL && *home != '\0' &&
-           snprintf(out, PATH_MAX, "%s/.config/firn/logins", home) < PATH_MAX;
-}
-
-/* Returns the token of a line "URL TOKEN", or NULL if the URL is not `base`. */
-static char *token_of_line(char *line, const char *base)
-{
-    size_t len = strlen(base);
-
-    line[strcspn(line, "\n")] = '\0';
-    return strncmp(line, base, len) == 0 && line[len] == ' ' ? line + len + 1
-                                                             : NULL;
-}
-
-static bool find_stored(const char *base, char out[static LINE_SIZE])
-{
-    char path[PATH_MAX], line[LINE_SIZE];
-    const char *token = NULL;
-    FILE *f = logins_path(path) ? fopen(path, "re") : NULL;
-
-    if (f == NULL)
-        return false;
-    while (token == NULL && fgets(line, sizeof line, f) != NULL)
-        token = token_of_line(line, base);
-    fclose(f);
-    if (token != NULL)
-        memcpy(out, token, strlen(token) + 1);
-    return token != NULL;
-}
-
-static void make_folders(char *path)
-{
-    for (char *p = path + 1; (p = strchr(p, '/')) != NULL; p++) {
-        *p = '\0';
-        (void)mkdir(path, 0700); /* a failure shows when the file is written */
-        *p = '/';
-    }
-}
-
-/* Replaces the stored login for `base`. A NULL `token` removes the login. */
-static enum err store_login(const char *base, const char *token,
-                            struct errmsg *em)
-{
-    char path[PATH_MAX], line[LINE_SIZE], copy[LINE_SIZE];
-    struct buf text;
-    enum err e = ERR_OK;
-    FILE *f;
-
-    if (!logins_path(path)) {
-        err_set(em, "HOME is not set, so the login cannot be stored");
-        return ERR_INVALID;
-    }
-    make_folders(path);
-    buf_init(&text, LOGINS_MAX);
-    f = fopen(path, "re");
-    while (f != NULL && e == ERR_OK && fgets(line, sizeof line, f) != NULL) {
-        memcpy(copy, line, sizeof copy);
-        if (token_of_line(copy, base) == NULL)
-            e = buf_add(&text, line, strlen(line));
-    }
-    if (f != NULL)
-        fclose(f);
-    if (e == ERR_OK && token != NULL)
-        e = buf_printf(&text, "%s %s\n", base, token);
-    if (e == ERR_OK)
-        e = buf_save(&text, path);
-    buf_clear(&text);
-    return e == ERR_OK ? e : cli_result(e, em, "write %s", path);
-}
-
-/* ---- the owner of a local node ------------------------------------------*/
-
-/* Does the listen address in `line` cover `here`? A wildcard covers only its
- * own address family: the same port of the other family may belong to
- * another user. */
-static bool is_address(const char *line, const struct addr *here)
-{
-    struct addr a;
-
-    if (addr_parse(line, &a, NULL) != ERR_OK)
-        return false;
-    return addr_equal(&a, here) ||
-           (addr_is_wildcard(&a) && addr_is_v6(&a) == addr_is_v6(here) &&
-            addr_port(&a) == addr_port(here));
-}
-
-/* The token is sent only to addresses that the node itself wrote into the
- * file. */
-static bool read_owner(const char *dir, const struct addr *here,
-                       char out[static LINE_SIZE])
-{
-    char path[PATH_MAX], line[LINE_SIZE], token[LINE_SIZE];
-    bool is_here = false;
-    FILE *f;
-
-    if (snprintf(path, sizeof path, "%s/owner", dir) >= (int)sizeof path)
-        return false;
-    f = fopen(path, "re");
-    if (f == NULL)
-        return false;
-    if (fgets(line, sizeof line, f) != NULL &&
-        strcmp(line, "firn-owner 1\n") == 0 &&
-        fgets(token, sizeof token, f) != NULL)
-        while (!is_here && fgets(line, sizeof line, f) != NULL) {
-            line[strcspn(line, "\n")] = '\0';
-            is_here = is_address(line, here);
-        }
-    fclose(f);
-    if (is_here)
-        snprintf(out, LINE_SIZE, "%.*s", (int)strcspn(token, "\n"), token);
-    return is_here;
-}
-
-static bool find_owner(const struct addr *here, char out[static LINE_SIZE])
-{
-    const char *home = getenv("HOME"), *dir = getenv("FIRN_DATA_DIR");
-    char own[PATH_MAX] = "";
-
-    if (home != NULL)
-        snprintf(own, sizeof own, "%s/.local/share/firn", home);
-    return (dir != NULL && *dir != '\0' && read_owner(dir, here, out)) ||
-           (*own != '\0' && read_owner(own, here, out)) ||
-           read_owner("/var/lib/firn", here, out);
-}
-
-enum err login_find(const char *base, const struct addr *here,
-                    struct http_login *out, struct errmsg *em)
-{
-    const char *given = getenv("FIRN_TOKEN"), *file = getenv("FIRN_TOKEN_FILE");
-    bool is_private = here != NULL || strncmp(base, "https:", 6) == 0;
-    bool is_socket = strncmp(base, "unix:", 5) == 0;
-    bool is_stored, is_owner;
-    static char from_file[SECRET_SIZE]; /* a pipe can be read only once */
-    char text[LINE_SIZE] = "";
-    enum err e = ERR_OK;
-
-    if (given != NULL && *given != '\0')
-        return login_read(given, is_private, out, em);
-    if (file != NULL && *file != '\0') {
-        if (*from_file == '\0')
-            e = secret_from_file(file, "token", from_file, em);
-        return e == ERR_OK ? login_read(from_file, is_private, out, em) : e;
-    }
-    is_stored = find_stored(base, text);
-    is_owner =
-        !is_stored && here != NULL && !is_socket && find_owner(here, text);
-    e = login_read(text, is_private, out, em);
-    out->is_stored = is_stored;
-    out->is_owner = is_owner;
-    explicit_bzero(text, sizeof text);
-    return e;
-}
 
 /* ---- passwords ----------------------------------------------------------*/
 
@@ -242,15 +73,16 @@ static enum err read_new_password(const char *user, char out[static TEXT_SIZE],
 }
 
 /* Applies the node's rule before the user types a password twice. If the
- * request fails, the request that sets the password reports the reason. */
+ * node refuses this request, the request that sets the password reports the reason. */
 static enum err check_may_set_password(struct cli *c, struct errmsg *em)
 {
     json_t *session = NULL;
     bool is_first, is_refused;
     const char *kind;
+    enum err e = api_call(c, "GET", SESSION_PATH, NULL, &session, em);
 
-    if (api_call(c, "GET", SESSION_PATH, NULL, &session, NULL) != ERR_OK)
-        return ERR_OK;
+    if (e != ERR_OK)
+        return e == ERR_UNREACHABLE || e == ERR_CANCELLED ? e : ERR_OK;
     kind = api_str(session, "kind");
     is_first = strcmp(api_str(session, "login"), "password") != 0;
     is_refused = strcmp(kind, "local") == 0 || strcmp(kind, "nobody") == 0 ||
@@ -271,19 +103,14 @@ static enum err check_may_set_password(struct cli *c, struct errmsg *em)
     return ERR_REFUSED;
 }
 
-static enum err cmd_passwd(struct cli *c, const struct opts *o,
-                           struct errmsg *em)
+enum err password_set(struct cli *c, const char *user, const char *role,
+                      struct errmsg *em)
 {
-    const char *user = opts_arg(o, 0), *role = opts_value(o, "role");
+    struct thing t = {.method = "PUT", .prefix = USERS_PATH "/", .name = user};
     char password[TEXT_SIZE];
-    struct thing t = {.method = "PUT", .prefix = USERS_PATH "/"};
     json_t *body;
-    enum err e;
+    enum err e = read_new_password(user, password, em);
 
-    t.name = user != NULL ? user : "admin";
-    e = check_may_set_password(c, em);
-    if (e == ERR_OK)
-        e = read_new_password(t.name, password, em);
     if (e != ERR_OK)
         return e;
     body = json_pack("{s:s}", "password", password);
@@ -296,6 +123,19 @@ static enum err cmd_passwd(struct cli *c, const struct opts *o,
         json_object_set_new(body, "role", json_string(role));
     e = thing_call(c, &t, body, NULL, em);
     json_decref(body);
+    return e;
+}
+
+static enum err cmd_passwd(struct cli *c, const struct opts *o,
+                           struct errmsg *em)
+{
+    const char *user = opts_args(o) > 0 ? opts_arg(o, 0) : "admin";
+    enum err e;
+
+    http_prefer_socket(c->http);
+    e = check_may_set_password(c, em);
+    if (e == ERR_OK)
+        e = password_set(c, user, opts_value(o, "role"), em);
     if (e == ERR_OK)
         cli_note(c, "This node now requires a login. Log in with a browser or "
                     "with\n`firn login URL`. Tokens stay valid; "
@@ -326,7 +166,8 @@ static enum err confirm_pin(struct cli *c, const struct opts *o,
         "\n\n  %s\n\n",
         http_base(c->http), pin);
     if (isatty(STDIN_FILENO)) {
-        fputs("Does it match the fingerprint in the node's log? [y/N] ",
+        fputs("Does `sudo firn remote status` on the node print the same "
+"fingerprint? [y/N] ",
               stderr);
         if (fgets(answer, sizeof answer, stdin) != NULL &&
             (*answer == 'y' || *answer == 'Y'))
@@ -334,8 +175,8 @@ static enum err confirm_pin(struct cli *c, const struct opts *o,
         err_set(em, "The login was cancelled, and no password was sent.");
         return ERR_CANCELLED;
     }
-    err_set(em, "Compare the fingerprint with the node's log, then pass it "
-                "with --fingerprint.");
+    err_set(em, "Compare the fingerprint with `sudo firn remote status` on the node, "
+ "then pass it with --fingerprint.");
     return ERR_AUTH;
 }
 
@@ -362,8 +203,7 @@ static enum err pin_node(struct cli *c, const struct opts *o,
                 http_base(c->http));
         return ERR_AUTH;
     }
-    e = confirm_pin(c, o, pin, em);
-    return e == ERR_OK ? api_call(c, "GET", SESSION_PATH, NULL, NULL, em) : e;
+    return confirm_pin(c, o, pin, em);
 }
 
 static enum err send_password(struct cli *c, const struct opts *o, json_t **out,
@@ -391,10 +231,25 @@ static enum err send_password(struct cli *c, const struct opts *o, json_t **out,
     return e;
 }
 
+/* The user should not type a password for a node that has none. */
+static enum err check_has_password(struct cli *c, struct errmsg *em)
+{
+    json_t *session = NULL;
+    enum err e = api_call(c, "GET", SESSION_PATH, NULL, &session, em);
+
+    if (e == ERR_OK && strcmp(api_str(session, "login"), "password") != 0) {
+        err_set(em, "No password is set on this node.\nRun `sudo firn passwd` "
+                    "on the node's machine.");
+        e = ERR_CONFLICT;
+    }
+    json_decref(session);
+    return e;
+}
+
 static enum err log_in(struct cli *c, const struct opts *o, struct errmsg *em)
 {
     const char *base = http_base(c->http);
-    char pin[64] = "", token[LINE_SIZE];
+    char pin[64] = "", token[LOGIN_LINE_SIZE];
     struct addr here;
     json_t *made = NULL;
     enum err e;
@@ -410,14 +265,23 @@ static enum err log_in(struct cli *c, const struct opts *o, struct errmsg *em)
     if (e == ERR_AUTH)
         e = pin_node(c, o, pin, em);
     if (e == ERR_OK)
+        e = check_has_password(c, em);
+    if (e == ERR_OK)
         e = send_password(c, o, &made, em);
     if (e != ERR_OK)
         return e;
     snprintf(token, sizeof token, "%s%s%s", api_str(made, "token"),
              *pin != '\0' ? "." : "", pin);
-    e = store_login(base, token, em);
+    e = logins_store(base, token, em);
     explicit_bzero(token, sizeof token);
-    if (e == ERR_OK)
+    if (e == ERR_OK && opts_has(o, "default"))
+        e = default_node_store(base, em);
+    if (e == ERR_OK && opts_has(o, "default"))
+        cli_note(c,
+                 "Logged in as %s. Commands now go to %s; `firn use local` "
+                 "undoes that.",
+                 api_str(made, "name"), base);
+    else if (e == ERR_OK)
         cli_note(c, "Logged in as %s. `firn --url %s` works from now on.",
                  api_str(made, "name"), base);
     json_decref(made);
@@ -427,10 +291,10 @@ static enum err log_in(struct cli *c, const struct opts *o, struct errmsg *em)
 static enum err log_out(struct cli *c, const struct opts *o, struct errmsg *em)
 {
     const char *base = http_base(c->http);
-    char token[LINE_SIZE];
+    char token[LOGIN_LINE_SIZE], chosen[LOGIN_LINE_SIZE];
     enum err e, sent = ERR_OK;
 
-    if (!find_stored(base, token)) {
+    if (!logins_find(base, token)) {
         err_set(em, "no login is stored for %s", base);
         return ERR_NOT_FOUND;
     }
@@ -438,7 +302,12 @@ static enum err log_out(struct cli *c, const struct opts *o, struct errmsg *em)
     explicit_bzero(token, sizeof token);
     if (e == ERR_OK)
         sent = api_call(c, "DELETE", SESSION_PATH, NULL, NULL, em);
-    e = store_login(base, NULL, em);
+    e = logins_store(base, NULL, em);
+    if (e == ERR_OK && default_node_find(chosen) && strcmp(chosen, base) == 0) {
+        e = default_node_store(NULL, em);
+        if (e == ERR_OK)
+            cli_note(c, "Commands now go to the node on this machine.");
+    }
     if (e == ERR_OK && sent != ERR_OK)
         return cli_result(
             sent, em,
@@ -528,6 +397,7 @@ static const struct opt login_options[] = {
     {"user", 'u', "NAME", OPT_NOTHING, "user name (default admin)"},
     {"fingerprint", 0, "TEXT", OPT_NOTHING,
      "accept only this certificate, without a prompt"},
+    {"default", 0, NULL, OPT_NOTHING, "send later commands to this node"},
     {0},
 };
 
@@ -559,11 +429,12 @@ const struct cmd login_commands[] = {
      .summary = "log in to a node with a password",
      .help =
          "Log in to the node at URL and store a token, so that later commands\n"
-         "with --url URL or FIRN_URL need no password. A self-signed\n"
-         "certificate is identified by its fingerprint, which the node writes\n"
-         "to its log.\n"
+         "with --url URL or FIRN_URL need no password. With --default, they\n"
+         "need no URL either; see `firn use`. A self-signed certificate is\n"
+         "identified by its fingerprint, which `sudo firn remote status`\n"
+         "prints on the node.\n"
          "\n"
-         "  firn login https://192.0.2.7:8420\n"
+         "  firn login --default https://192.0.2.7:8420\n"
          "\n"
          "The command prompts for the password or reads it from standard\n"
          "input. Tokens are stored in ~/.config/firn/logins.",
@@ -573,9 +444,21 @@ const struct cmd login_commands[] = {
     {.name = "logout",
      .synopsis = "[URL]",
      .summary = "log out of a node",
-     .help = "Revoke the login on the node at URL and delete the stored token.",
+     .help = "Revoke the login on the node at URL and delete the stored token.\n"
+ "If that node was the default, commands go to the local node again.",
      .max_args = 1,
      .exec = cmd_logout},
+    {.name = "use",
+     .synopsis = "[URL]",
+     .summary = "show or choose the default node",
+     .help =
+         "Send later commands to the node at URL, to which you have logged in.\n"
+         "`firn use local` returns to the node on this machine. Without an\n"
+         "argument, list the nodes and mark the default. --url and FIRN_URL\n"
+         "take precedence over the default.",
+     .max_args = 1,
+     .is_local = true,
+     .exec = cmd_use},
     {.name = "passwd",
      .synopsis = "[USER]",
      .summary = "set the password of a user",
