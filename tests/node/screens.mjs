@@ -1,91 +1,97 @@
-// Pictures of all pages of the dashboard; see `screens`.
-import { mkdirSync } from 'node:fs';
+// Pictures of the pages of the dashboard; see `screens`.
+import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
-import { openBrowser, openPage } from './lib/browser.mjs';
-import { noise } from './lib/content.mjs';
+import { assertAccessible, openBrowser, openPage, overflow } from './lib/browser.mjs';
 import { Firnd } from './lib/firnd.mjs';
+import { copiesOf, serveRecording } from './lib/recording.mjs';
 import { scoped } from './lib/scope.mjs';
-import { until } from './lib/wait.mjs';
+import { startShowcase } from './lib/showcase.mjs';
 
-const MIB = 2 ** 20;
-const options = Object.fromEntries(process.argv.slice(2).map((arg) => arg.replace('--', '').split('=')));
-process.env.FIRND ??= `${options.build ?? process.env.FIRN_BUILD}/firnd`;
-const out = options.out ?? fileURLToPath(new URL('../../build/screens', import.meta.url));
-mkdirSync(out, { recursive: true });
-
-const sites = { home: ['attic', 'cellar', 'garage', 'studio'], berlin: ['b1', 'b2', 'b3', 'b4', 'b5'],
-  office: ['desk', 'rack-a', 'rack-b'] };
-const files = { 'debian-12.qcow2': 24, 'holiday 2026.tar': 17, 'model.bin': 9, 'notes.pdf': 1,
-  'minutes of the meeting about the new machines in the cellar, second part.odt': 2 };
-const sizes = [[1440, 900], [1024, 768], [390, 844]];
-
-let turn = 0;
-/** A file whose content no other one has. */
-const add = (node, name, mib) => {
-  const body = noise(Math.round(mib * MIB));
-  body.writeUInt32LE(++turn);
-  return node.api('PUT', `/blobs?name=${encodeURIComponent(name)}`, { body });
+/** The address of each picture. ":name" stands for an id in the cluster. */
+const addresses = {
+  overview: '/', nodes: '/nodes', 'nodes-one': '/nodes/:node',
+  images: '/images', 'images-one': '/images/debian/13',
+  files: '/files', 'files-one': '/files/:file', 'files-folder': '/files/:folder',
+  transfers: '/transfers', 'transfers-done': '/transfers/done', 'transfers-limits': '/limits',
+  keys: '/keys', 'keys-locks': '/keys/locks', 'keys-docs': '/docs', 'keys-one': '/docs/:doc',
+  access: '/access', settings: '/settings', 'settings-node': '/node',
+  logs: '/logs', events: '/events', api: '/api',
 };
 
-async function network(scope) {
-  const named = Object.entries(sites).flatMap(([site, names]) => names.map((name) => [name, site]));
-  const nodes = {};
-  await Promise.all(named.map(async ([name, site]) => {
-    nodes[name] = await Firnd.start(scope, { cluster: 'screens',
-      args: [`--node.name=${name}`, `--node.labels=site=${site}`] });
-  }));
-  const { attic, cellar, garage, b1 } = nodes;
-  for (const node of Object.values(nodes)) if (node !== attic) await attic.connect(node.peer);
-  for (const [name, mib] of Object.entries(files)) await add(attic, name, mib);
-  for (const version of ['12.4', '12.5']) {
-    const { hash } = await add(attic, `debian-${version}.raw`, 3);
-    await attic.api('PUT', `/images/debian/${version}`, { json: { hash, os: 'linux', arch: 'amd64' } });
-    await attic.api('PUT', `/images/debian/${version}/placement`, { json: { replicas: 3 } });
-  }
-  await attic.api('PUT', '/images/debian/stable', { json: { version: '12.4' } });
-  const taken = (await attic.blobs()).items.find((b) => b.names[0] === 'model.bin');
-  for (const node of [garage, b1]) await node.fetch({ hash: taken.hash, peers: [attic.peer] });
-  const doc = await attic.api('POST', '/docs', { json: { name: 'web servers' } });
-  for (const [key, value] of [['nginx/workers', '4'], ['nginx/site.json', '{"port": 443, "tls": true}'],
-    ['motd', 'Welcome'], ['backup.yaml', 'at: "02:00"\nkeep: 14\n']])
-    await attic.api('PUT', `/docs/${doc.id}/entries/${key}`, { body: value });
-  await attic.fetch({ hash: (await add(cellar, 'photos.zip', 9)).hash, peers: [cellar.peer] });
-  await attic.startTransfer({ hash: '00'.repeat(32), peers: [cellar.peer] });
-  for (const [name, mib, rate] of [['concert.wav', 90, 1], ['backup of the studio.tar', 60, 0.5]])
-    await attic.startTransfer({ hash: (await add(cellar, name, mib)).hash, peers: [cellar.peer],
-      max_bps: rate * MIB });
-  await until('they run', async () => (await attic.api('GET', '/transfers?state=running')).items
-    .every((t) => t.bytes_done > MIB));
-  return { node: attic, file: taken.hash, doc: doc.id, machine: b1.id };
+const options = Object.fromEntries(process.argv.slice(2).map((arg) => arg.replace('--', '').split('=')));
+const list = (name, fallback) => (options[name] ?? fallback)?.split(',') ?? [];
+const build = options.build ?? process.env.FIRN_BUILD;
+process.env.FIRND ??= `${build}/firnd`;
+process.env.FIRN ??= `${build}/firn`;
+const out = options.out ?? fileURLToPath(new URL('../../build/screens', import.meta.url));
+const role = options.role ?? 'admin';
+
+/** "files" selects "files" and "files-one". */
+const wanted = list('only', '').flatMap((only) => (only.startsWith('/')
+  ? [[only.replace(/\W+/g, '-').replace(/^-/, '') || 'overview', only]]
+  : Object.entries(addresses).filter(([name]) => name.startsWith(only))));
+
+/** Nodes get new ids in each run, so a live run replaces the recording. */
+async function openSource(scope, isEmpty) {
+  const file = join(out, `recorded-${isEmpty ? 0 : 7}-${role}.json`);
+  if ('replay' in options && existsSync(file)) return JSON.parse(readFileSync(file, 'utf8'));
+  const { node, tokens, ids } = isEmpty
+    ? { node: await Firnd.start(scope, { cluster: '', args: ['--node.name=atlas'] }) }
+    : await startShowcase(scope);
+  const token = tokens?.[role];
+  const headers = token && { authorization: `Bearer ${token}` };
+  const recorded = { ids, members: (await node.api('GET', '/nodes', { headers })).items, responses: {} };
+  scope.after(() => writeFileSync(file, JSON.stringify(recorded)));
+  return { ...recorded, node, token };
 }
 
+/** Waits until the page has its data, and the topology has stopped moving. */
+async function settle(page) {
+  await page.waitForTimeout(400);
+  await page.waitForFunction(() => !document.querySelector('canvas[data-moving=true]') &&
+    !document.body.innerText.includes('Loading…'), null, { timeout: 8000 }).catch(() => {});
+}
+
+async function takePictures(page, name) {
+  for (const width of list('width', '1440,390').map(Number)) {
+    await page.setViewportSize({ width, height: width < 500 ? 844 : 900 });
+    await settle(page);
+    if (await overflow(page) > 0) page.complaints.push(`wider than ${width} px`);
+    for (const colorScheme of list('scheme', 'light,dark')) {
+      await page.emulateMedia({ colorScheme });
+      const path = join(out, `${name}-${width}-${colorScheme}.png`);
+      await page.screenshot({ path, fullPage: !options.click, animations: 'disabled' });
+      console.log(path);
+    }
+  }
+  await assertAccessible(page).catch((error) => page.complaints.push(...error.actual.slice(0, 5)));
+  for (const complaint of new Set(page.complaints.splice(0))) console.log(`  ${name}: ${complaint}`);
+}
+
+async function visit(browser, source, nodes) {
+  const server = await serveRecording({ ...source, copies: nodes > 7 ? copiesOf(source.members, nodes) : [] });
+  const context = await browser.newContext({ viewport: { width: 1440, height: 900 } });
+  for (const [name, address] of wanted) {
+    if (!nodes && /-(one|folder)$/.test(name)) continue;
+    const page = await openPage(context,
+      `${server.url}/#${address.replace(/:(\w+)/, (_, id) => source.ids[id])}`);
+    for (const label of list('click'))
+      await page.getByRole('button', { name: label }).or(page.getByRole('link', { name: label }))
+        .or(page.getByRole('menuitem', { name: label })).first().click();
+    await takePictures(page, `${name}-${nodes}`);
+    await page.close();
+  }
+  await context.close();
+  await server.close();
+}
+
+mkdirSync(out, { recursive: true });
 await scoped(async (scope) => {
-  const full = await network(scope);
-  const empty = { node: await Firnd.start(scope, { args: ['--node.name=new'] }) };
+  const sources = {};
+  const counts = list('nodes', '0,7,100').map(Number);
+  for (const nodes of counts) sources[!nodes] ??= await openSource(scope, !nodes);
   const browser = await openBrowser(scope);
-  const pages = (of) => ({
-    overview: '', files: 'files', images: 'images', transfers: 'transfers', done: 'transfers/done',
-    machines: 'machines', docs: 'docs', node: 'node', limits: 'limits', events: 'events', log: 'log',
-    api: 'api',
-    ...(of.file && { file: `files/${of.file}`, machine: `machines/${of.machine}`, doc: `docs/${of.doc}` }),
-  });
-  for (const [kind, of] of Object.entries({ full, empty }))
-    for (const [width, height] of sizes)
-      for (const colorScheme of ['light', 'dark']) {
-        const wanted = Object.entries(pages(of))
-          .map(([name, path]) => [`${kind}-${name}-${width}-${colorScheme}.png`, path])
-          .filter(([name]) => name.includes(options.only ?? ''));
-        if (!wanted.length) continue;
-        const context = await browser.newContext({ viewport: { width, height }, colorScheme });
-        const page = await openPage(context, of.node.url('/'));
-        for (const [name, path] of wanted) {
-          await page.goto(of.node.url(`/#/${path}`));
-          await page.waitForTimeout(path.startsWith('machines') ? 900 : 500);
-          await page.screenshot({ path: join(out, name), fullPage: true });
-        }
-        if (page.complaints.length) console.log(page.complaints);
-        await context.close();
-      }
+  for (const nodes of counts) await visit(browser, sources[!nodes], nodes);
 });

@@ -1,0 +1,86 @@
+// Serves the dashboard in web/dist with the responses of a node: live, recorded earlier, or
+// multiplied so that a small cluster looks like a large one.
+
+import { createHash } from 'node:crypto';
+import { request } from 'node:http';
+
+import { fakeNode, problem } from './fake_node.mjs';
+
+const sites = ['berlin', 'lisbon', 'oslo', 'paris', 'vienna'];
+const ID = /[0-9a-f]{64}/;
+
+/** The copies that turn the `members` of a cluster into `count` nodes. Few copies are offline. */
+export function copiesOf(members, count) {
+  const online = members.filter((it) => it.connected && it.role === 'member');
+  const offline = members.find((it) => !it.connected);
+  return Array.from({ length: count - members.length }, (_, i) => {
+    const site = sites[i % sites.length];
+    const name = `${site}-${String(1 + Math.floor(i / sites.length)).padStart(2, '0')}`;
+    const of = (i % 40 === 39 && offline) || online[i % online.length];
+    return { of: of.id, id: createHash('sha256').update(name).digest('hex'), name, site };
+  });
+}
+
+/** In each list, adds an entry for every copy whose original has one. */
+function multiplied(value, copies) {
+  if (Array.isArray(value))
+    return [...value.map((it) => multiplied(it, copies)), ...copies.flatMap(({ of, id, name, site }) =>
+      value.filter((it) => [it?.id, it?.node, it?.to].includes(of)).slice(0, 3).map((it) => ({
+        ...JSON.parse(JSON.stringify(it).replaceAll(of, id)), ...('name' in it && { name }),
+        ...(it.site && { site }), ...(it.labels && { labels: { ...it.labels, site } }),
+      })))];
+  if (value === null || typeof value !== 'object') return value;
+  return Object.fromEntries(Object.entries(value).map(([key, it]) => [key, multiplied(it, copies)]));
+}
+
+/** Moves all times forward, so that a recorded response is as recent as it was. */
+const aged = (text, ms) => text.replace(/\d{4}-\d\d-\d\dT[\d:.]+Z/g,
+  (time) => new Date(Date.parse(time) + ms).toISOString());
+
+function play(response, { status, headers, body, at, isOpen }, copies) {
+  let text = aged(body, Date.now() - at);
+  if (copies.length && !isOpen && headers['content-type']?.startsWith('application/json'))
+    text = JSON.stringify(multiplied(JSON.parse(text), copies));
+  response.writeHead(status, headers);
+  response[isOpen ? 'write' : 'end'](text);
+}
+
+/** Forwards a request to the node. Calls `done` with the response, or with a stream's start. */
+function forward(from, url, token, done) {
+  const headers = { ...from.headers, host: url.host, 'accept-encoding': 'identity',
+    ...(token && { authorization: `Bearer ${token}` }) };
+  delete headers.origin;
+  from.pipe(request(url, { method: from.method, headers }, async (answer) => {
+    const isOpen = answer.headers['content-type']?.startsWith('text/event-stream');
+    const chunks = isOpen ? answer.destroy() && [Buffer.from(':\n\n')]
+      : await answer.toArray().catch(() => null);
+    const kept = Object.entries(answer.headers).filter(([name]) => /^(content-(type|range)|etag)$/.test(name));
+    if (chunks)
+      done({ status: answer.statusCode, headers: Object.fromEntries(kept),
+        body: Buffer.concat(chunks).toString(), at: Date.now(), isOpen });
+  }).on('error', () => {})); // the node stops while the page still polls
+}
+
+/**
+ * With a `node`, records its responses in `responses`; without one, plays them back. Event streams
+ * stay open and silent. Returns the server, as fakeNode() does.
+ */
+export function serveRecording({ node, token, responses, copies = [] }) {
+  return fakeNode({
+    other(from, response, url) {
+      // A request about a copy goes to its original.
+      const path = from.url.replace(/(?<=\/(?:nodes|peers|members)\/)[^/?]+/, (name) =>
+        copies.find((it) => it.id === name || it.name === name)?.of ?? name);
+      const key = `${from.method} ${path}`;
+      if (node) {
+        forward(from, new URL(node.url(path)), token, (it) => play(response, responses[key] = it, copies));
+        return undefined;
+      }
+      if (!responses[key] && Number(url.searchParams.get('wait'))) return undefined; // a long poll
+      const shape = (text) => text.replace(ID, '').split('?')[0];
+      const found = responses[key] ??
+        responses[Object.keys(responses).find((it) => shape(it) === shape(key))];
+      return found ? play(response, found, copies) : problem(404, 'not_recorded', key);
+    },
+  });
+}

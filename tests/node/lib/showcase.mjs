@@ -1,0 +1,104 @@
+// A cluster of seven nodes in which every page of the dashboard has something to show.
+
+import { randomBytes } from 'node:crypto';
+import { mkdirSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+
+import { start } from './cli.mjs';
+import { Firnd } from './firnd.mjs';
+import { cli, keysOf } from './kv.mjs';
+import { PASSWORD, setPassword } from './login.mjs';
+import { tempDir } from './scope.mjs';
+import { until } from './wait.mjs';
+
+const MIB = 2 ** 20;
+const sites = { berlin: ['atlas', 'birch', 'cedar'], lisbon: ['dune', 'elm'], oslo: ['fjord', 'grove'] };
+
+const addFile = (node, name, size) =>
+  node.api('PUT', `/blobs?name=${encodeURIComponent(name)}`, { body: randomBytes(size) });
+
+async function startNodes(scope) {
+  const nodes = await Promise.all(Object.entries(sites).flatMap(([site, names]) =>
+    names.map((name) => Firnd.start(scope, { cluster: '', discovery: ['exchange'],
+      args: [`--node.name=${name}`, `--node.labels=site=${site}`] }))));
+  const code = await cli(nodes[0], 'cluster', 'new', 'production', '--reusable');
+  // The first three become the voters, so that the offline node is none of them.
+  for (const node of nodes.slice(1, 3)) await cli(node, 'cluster', 'join', code);
+  await until('there are three voters', async () => (await keysOf(nodes[0])).voters.length === 3);
+  await Promise.all(nodes.slice(3).map((node) => cli(node, 'cluster', 'join', code)));
+  return nodes;
+}
+
+async function addFiles(scope, [atlas, birch, cedar]) {
+  const dir = tempDir(scope);
+  for (const path of ['2025/beach.jpg', '2025/harbour.jpg', '2026/summit.jpg', 'cover.png', 'index.txt']) {
+    mkdirSync(dirname(join(dir, 'photos', path)), { recursive: true });
+    writeFileSync(join(dir, 'photos', path), randomBytes(path.length * 40_000));
+  }
+  await cli(atlas, 'send', join(dir, 'photos'));
+  await addFile(atlas, 'minutes of the meeting about the new racks in Lisbon, second part.odt', 90_000);
+  const { hash } = await addFile(atlas, 'model.bin', 3 * MIB);
+  await atlas.api('GET', `/blobs/${hash}/ticket`);
+  await birch.fetch({ hash, peers: [atlas.peer] });
+  await atlas.fetch({ hash: (await addFile(cedar, 'report.pdf', MIB)).hash, peers: [cedar.peer] });
+  await atlas.startTransfer({ hash: '00'.repeat(32), peers: [cedar.peer] });
+  return { file: hash, folder: (await atlas.api('GET', '/collections')).items[0].hash };
+}
+
+async function addKeys(scope, [atlas, birch]) {
+  for (const [key, value] of [['app/released', 'v42'], ['app/flags', '{"search": true}'], ['db/primary', 'cedar']])
+    await cli(atlas, 'kv', 'set', key, value);
+  const lock = start(['kv', 'lock', 'backup', '--', 'sleep', '3600'], { url: birch.url('') });
+  scope.after(() => lock.kill());
+  const { id } = await atlas.api('POST', '/docs', { json: { name: 'web servers' } });
+  for (const [key, body] of [['nginx/workers', '4'], ['nginx/site.json', '{"port": 443, "tls": true}'],
+    ['motd', 'Welcome'], ['backup.yaml', 'at: "02:00"\nkeep: 14\n']])
+    await atlas.api('PUT', `/docs/${id}/entries/${key}`, { body });
+  return id;
+}
+
+async function addImage(node, name, version, mib, replicas) {
+  const path = `/images/${name}/${version}`;
+  await node.api('PUT', `${path}?os=linux&arch=amd64`, { body: randomBytes(mib * MIB) });
+  await node.api('PUT', `${path}/placement`, { json: { replicas } });
+  return path;
+}
+
+const limit = (node, json) => node.api('PATCH', '/limits', { json: { exempt_local: false, ...json } });
+
+/** Leaves a rollout and a limited transfer running for several minutes, and grove offline. */
+async function addActivity(nodes) {
+  const [atlas, , , , elm, , grove] = nodes;
+  const paths = [await addImage(atlas, 'debian', '12', 2, 3), await addImage(atlas, 'alpine', '3.20', 1, 7)];
+  await atlas.api('PUT', '/images/debian/stable', { json: { version: '12' } });
+  for (const path of paths)
+    await until(`${path} has its replicas`, async () => {
+      const { online, wanted } = await atlas.api('GET', `${path}/placement`);
+      return online >= wanted;
+    });
+  const debian = await atlas.api('GET', paths[0]);
+  await atlas.api('PUT', `${paths[0]}/open?client=web-1&hash=${debian.hash}`);
+  await grove.stop();
+  for (const [i, node] of nodes.slice(1, -1).entries())
+    await limit(node, { download_bytes_per_s: 60_000 * (i + 1) });
+  await addImage(atlas, 'debian', '13', 24, 'all');
+  await limit(elm, { upload_bytes_per_s: 100_000 });
+  const { hash } = await addFile(elm, 'backup.tar', 24 * MIB);
+  await atlas.startTransfer({ hash, peers: [elm.peer], tag: 'backup.tar' });
+  await until('the transfer has begun', async () =>
+    (await atlas.api('GET', '/transfers?state=running')).items.some((t) => t.bytes_done > MIB / 3));
+}
+
+/** Returns the node that serves the page, a token for each role, and the ids for addresses. */
+export async function startShowcase(scope) {
+  const nodes = await startNodes(scope);
+  const [atlas] = nodes;
+  const ids = { ...await addFiles(scope, nodes), doc: await addKeys(scope, nodes), node: nodes[4].id };
+  await addActivity(nodes);
+  const tokens = {};
+  for (const [role, name] of [['admin', 'terraform'], ['operator', 'ci'], ['viewer', 'grafana']])
+    tokens[role] = await cli(atlas, 'token', 'new', name, '--scope', role);
+  await setPassword(atlas);
+  await setPassword(atlas, PASSWORD, 'maria', 'operator');
+  return { node: atlas, tokens, ids };
+}
