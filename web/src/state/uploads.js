@@ -63,11 +63,18 @@ export const addFiles = (files) =>
     newUpload(file.name, false, [{ path: file.name, file }])));
 
 /**
+ * Chromium turns each backslash of the relative path into a slash. The name of the file is
+ * intact; a backslash in the name of a folder survives only if the folder is dropped.
+ * @type {(file: File) => string}
+ */
+const relativePath = ({ webkitRelativePath: path, name }) => path.slice(0, -name.length) + name;
+
+/**
  * Uploads one folder from the file dialog, which omits empty subfolders.
  * @param {Iterable<File>} files
  */
 export function addFolder(files) {
-  const list = [...files].map((file) => ({ path: file.webkitRelativePath, file }));
+  const list = [...files].map((file) => ({ path: relativePath(file), file }));
   if (list.length) add([newUpload(list[0].path.split('/')[0], true, list)]);
 }
 
@@ -145,6 +152,14 @@ function byPath(a, b) {
   return x < y ? -1 : x > y ? 1 : 0;
 }
 
+/**
+ * As in `firn add`. The node refuses control characters, and `firn get` does not write an entry
+ * that is named like its own incomplete downloads.
+ * @type {(name: string) => boolean}
+ */
+const isValidName = (name) => !/^\.{0,2}$|^(?=\.).+\.firn-part$/s.test(name) &&
+  [...name].every((c) => c >= ' ' && c !== '\x7f');
+
 // The limits of POST /blob-batch are higher, except for the size of one file.
 const batchMax = { fileBytes: 256 << 10, bytes: 2 << 20, files: 200 };
 
@@ -176,8 +191,8 @@ function sendFolder(u, onProgress) {
   /** @type {{ path: string, hash?: string, kind?: string }[]} */
   const entries = [];
   const skipped = new Set(u.skipped);
-  /** The node refuses a collection with a control character in a path. @param {string} path */
-  const isStorable = (path) => [...path].every((c) => c >= ' ' && c !== '\x7f') || !skipped.add(path);
+  /** @param {string} path */
+  const isStorable = (path) => path.split('/').every(isValidName) || !skipped.add(path);
   for (const path of u.emptyFolders.filter(isStorable)) entries.push({ path, kind: 'folder' });
   /** @type {Set<() => void>} */
   const running = new Set();

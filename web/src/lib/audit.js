@@ -1,0 +1,110 @@
+// Turns a line of the audit log into a sentence.
+
+/**
+ * Phrases by action. "$" is the object of the action. Actions that are not listed get a phrase
+ * from their name, such as "verify blob".
+ */
+const phrases = Object.fromEntries(Object.entries({
+  'add $': 'addBlob putBlob putBlobVerified addCollection',
+  'add small files': 'addBlobBatch',
+  'start to upload $': 'createUpload createImageUpload',
+  'continue an upload': 'continueUpload continueImageUpload',
+  'delete an upload': 'deleteUpload deleteImageUpload',
+  'delete $': 'deleteBlob',
+  'verify $': 'verifyBlob',
+  'read $': 'readBlob getBlob readDocument',
+  'share $': 'getBlobTicket shareDoc',
+  'revoke the share of $': 'withdrawTicket deleteShare revokeShare',
+  'set the tag $': 'putTag',
+  'remove the tag $': 'deleteTag',
+  'add or promote the image $': 'putImage',
+  'import the image $': 'importImage',
+  'change the image $': 'patchImage',
+  'delete the image $': 'deleteImage',
+  'delete old versions of $': 'deleteOldImages',
+  'change the replicas of $': 'putImagePlacement deleteImagePlacement',
+  'create a document': 'createDoc',
+  'join a document': 'joinDoc',
+  'delete the document $': 'deleteDoc',
+  'change the document $': 'writeDocEntries putDocPolicy',
+  'set the key $': 'putKey putDocValue',
+  'delete the key $': 'deleteKey deleteDocValue',
+  'renew the key $': 'renewKey',
+  'change the speed limits': 'patchLimits putSchedules',
+  'change shared settings': 'changeSharedSettings',
+  'start a transfer': 'startTransfer importFile',
+  'change a transfer': 'patchTransfer',
+  'cancel a transfer': 'cancelTransfer',
+  'connect to a node': 'addPeer',
+  'ban $': 'banPeer',
+  'unban $': 'unbanPeer',
+  'create the cluster': 'newCluster',
+  'join the cluster': 'joinCluster',
+  'leave the cluster': 'leaveCluster',
+  'remove the node $': 'removeMember expireMember',
+  'drain $': 'startDrain',
+  'stop draining $': 'endDrain',
+  'create an invitation': 'addInvitation',
+  'revoke an invitation': 'deleteInvitation',
+  'change who may read': 'setAccess',
+  'create the token $': 'addToken',
+  'revoke the token $': 'deleteToken',
+  'set the password or role of $': 'putUser',
+  'remove the user $': 'deleteUser',
+  'log in': 'login',
+  'log out': 'logout',
+  'send a request to $': 'getFromNode postToNode putToNode patchAtNode deleteFromNode',
+}).flatMap(([phrase, actions]) => actions.split(' ').map((action) => [action, phrase])));
+
+/** @type {Record<string, string>} */
+const irregular = {
+  set: 'set', read: 'read', put: 'put', send: 'sent', leave: 'left', log: 'logged', stop: 'stopped',
+  ban: 'banned', unban: 'unbanned', cancel: 'cancelled', verify: 'verified', lose: 'lost',
+};
+
+/** @type {(phrase: string) => string} */
+const pastOf = (phrase) => phrase.replace(/^\w+|(?<= or )promote/g,
+  (verb) => irregular[verb] ?? verb.replace(/e?$/, 'ed'));
+
+/** @type {(line: Rest.AuditLine) => 'refused' | 'failed' | ''} */
+export const failureOf = ({ status = 0 }) =>
+  ([401, 403, 429].includes(status) ? 'refused' : status >= 400 ? 'failed' : '');
+
+/** @typedef {(id: string) => string} NameOf the name of a node, file or document, or a short id */
+
+/** @type {(line: Rest.AuditLine, nameOf: NameOf) => string} */
+function actorOf({ by, name, address = '', action, object }, nameOf) {
+  if (action === 'login' && object) return object;
+  if (by === 'peer') return nameOf(name ?? '');
+  if (by === 'member') return `${name || 'A user'} on ${nameOf(address)}`;
+  if (by === 'token') return `Token ${name}`;
+  return name || { local: 'A local user', node: 'This node', others: 'Several clients' }[by ?? ''] ||
+    'An unknown client';
+}
+
+/** @type {(line: Rest.AuditLine, nameOf: NameOf) => string} */
+function objectOf({ object, target = '', action = '' }, nameOf) {
+  // The node has decoded the target, so a name may contain "?" and "&".
+  const [path] = target.split(/\?(?=\w+(?:[=&]|$))/);
+  const param = /[?&](?:name|image|tag)=(.*?)(?:&\w+=|$)/.exec(target)?.[1];
+  const rest = path.replace(/^\/api\/v1\/(cluster\/|access\/)?[^/]*\/?/, '');
+  const [, id, key] = /^([0-9a-f]{64}|[^/]*)(?:\/entries\/(.*))?/s.exec(rest) ?? [];
+  if (object) return object;
+  if (/^(add|put)(Blob|Collection)|Upload$/.test(action)) return param ?? 'a file';
+  if (/Image/.test(action)) return rest.split('/', 2).join(':');
+  if (/(Key|Tag|Token)$/.test(action)) return rest;
+  return `${key ? `${key} in ` : ''}${/^[0-9a-f]{64}$/.test(id) ? nameOf(id) : id}`;
+}
+
+/** "anna revoked the token ci" @type {(line: Rest.AuditLine, nameOf: NameOf) => string} */
+export function sentenceOf(line, nameOf) {
+  const { action, target = '', count } = line;
+  const actor = actorOf(line, nameOf);
+  if (action === 'loseAuditLines') return `${actor} could not write ${count} lines of this log`;
+  if (count) return `${actor} made ${count} more refused ${count === 1 ? 'request' : 'requests'}`;
+  const phrase = !action ? 'send a request' : phrases[action] ??
+    action.replace(/[A-Z]/g, (c) => ` ${c.toLowerCase()}`).replace(/^(get|list) /, 'read the ');
+  const text = failureOf(line) ? `tried to ${phrase}` : pastOf(phrase);
+  const object = target && objectOf(line, nameOf);
+  return `${actor} ${object ? text.replace('$', () => object) : text.replace(/the (\w+) \$| ?\$/, (_, noun) => (noun ? `a ${noun}` : ''))}`;
+}
