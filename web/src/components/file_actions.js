@@ -83,7 +83,7 @@ export const downloadFile = (file) => attempt('Downloading', async () => {
 export const shareFile = (file) => attempt('Sharing', async () => {
   await readContents(file);
   const share = await ticketFor(file);
-  await copy(share.ticket, 'Ticket', shareText(share, file.hash));
+  await copy(share.ticket, 'Ticket', shareText(share));
 });
 
 /** @param {File} file */

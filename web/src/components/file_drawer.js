@@ -44,7 +44,7 @@ function Sharing({ file }) {
     <section aria-labelledby="share-title">
       <h3 id="share-title">Share</h3>
       ${share?.expires || share?.readers === 'anyone' ? html`
-        <p class="muted">${machine ? shareText(share, file.hash) : readersText(share)}</p>
+        <p class="muted">${machine ? shareText(share) : readersText(share)}</p>
         <${Copied} text=${share.ticket} what="Ticket" />
         <details><summary>As a QR code</summary><${QrCode} text=${share.ticket} /></details>
         ${share.expires && !machine && canRevoke.value && html`

@@ -5,18 +5,20 @@
  * @typedef {{ ticket: string, readers?: Rest.ShareReaders, expires?: string | null }} Share
  */
 
+/** @type {(time: string) => string} */
+export const timeText = (time) =>
+  new Date(time).toLocaleString('en-GB', { dateStyle: 'medium', timeStyle: 'short' });
+
 /** @type {(share: Share) => string} */
 export function readersText({ readers, expires }) {
   if (!readers) return '';
-  if (expires)
-    return `Anyone with the ticket can download until ${new Date(expires).toLocaleString('en-GB',
-      { dateStyle: 'medium', timeStyle: 'short' })}.`;
+  if (expires) return `Anyone with the ticket can download until ${timeText(expires)}.`;
   return readers === 'anyone'
     ? 'Anyone with the ticket can download, without a time limit: this node is open to all nodes. ' +
-      'See “firn help access”.'
+      'An admin can change that under Access.'
     : 'Only cluster members can use this ticket, because your role cannot create shares.';
 }
 
-/** readersText(), plus how to revoke the share of `id`. @type {(share: Share, id: string) => string} */
-export const shareText = (share, id) => readersText(share) +
-  (share.expires ? ` An admin can revoke the share with: firn access --withdraw ${id}` : '');
+/** readersText(), plus where to revoke the share. @type {(share: Share) => string} */
+export const shareText = (share) =>
+  readersText(share) + (share.expires ? ' You can revoke the share under Access.' : '');

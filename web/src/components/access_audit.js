@@ -1,0 +1,67 @@
+// The audit log: who changed what, and who was refused.
+import { useState } from 'preact/hooks';
+import { html } from 'htm/preact';
+import { failureOf, sentenceOf } from '../lib/audit.js';
+import { visible } from '../lib/format.js';
+import { call } from '../api/client.js';
+import { routes } from '../api/routes.js';
+import { usePaged } from '../state/lists.js';
+import { useLoad } from '../state/loading.js';
+import { ask, Badge, Button, Fact, Pager, withText } from './controls.js';
+import { FilterField, nodeName, When } from './lists.js';
+import { Card, Empty, Pending, Table } from './page.js';
+/** @import { Columns } from './lists.js' */
+
+const pageSize = 50;
+
+/** The names of documents and of the newest files, by id. */
+async function readNames() {
+  const [docs, files] = await Promise.all([call('GET', routes.docs({ limit: 1000 })),
+    call('GET', routes.files({ limit: 1000, sort: 'added', order: 'desc' }))]);
+  return new Map([...docs.items, ...files.items].map((it) => ['id' in it ? it.id : it.hash, it.name]));
+}
+
+/** @param {Rest.AuditLine} line */
+const showDetails = (line) => ask({
+  title: 'Details', isWide: true,
+  body: html`<dl class="facts">${Object.entries(line).map(([name, value]) => html`
+    <${Fact} name=${name}>${visible(String(value))}<//>`)}</dl>`,
+});
+
+export function Audit() {
+  const [filter, setFilter] = useState({ name: '', target: '', refused: '' });
+  /** @type {(key: string) => (text: string) => void} */
+  const set = (key) => (text) => setFilter((old) => ({ ...old, [key]: text }));
+  const loaded = usePaged((cursor) => call('GET', routes.audit({ limit: pageSize, cursor, ...filter })),
+    { everyMs: 5000, keys: [filter] });
+  const names = useLoad(readNames, { everyMs: 60_000 }).data;
+  /** @param {string} id */
+  const nameOf = (id) => names?.get(id) ?? nodeName(id);
+  /** @type {Columns<Rest.AuditLine>} */
+  const columns = [
+    { title: 'Event', className: 'sentence', cell: (line) => html`${visible(sentenceOf(line, nameOf))}${' '}
+      ${failureOf(line) && html`<${Badge} tone=${failureOf(line) === 'refused' ? 'bad' : 'warn'}>${failureOf(line)}<//>`}` },
+    { title: 'From', cell: ({ by, address = '' }) =>
+      (by === 'member' ? nodeName(address) : address === 'unix' ? 'Unix socket' : visible(address) || '–') },
+    { title: 'Time', cell: (line) => html`<${When} time=${line.time} />` },
+    { cell: (line) => html`<${Button} kind="small" onClick=${() => showDetails(line)}>Details<//>` },
+  ];
+  return html`
+    <${Card} title="Audit log" actions=${html`
+      <div class="filters audit-filters" role="search" aria-label="Audit log">
+        <${FilterField} id="audit-name" label="User or token" text=${filter.name} onText=${set('name')} />
+        <${FilterField} id="audit-target" label="File, image or key" text=${filter.target} onText=${set('target')} />
+        <select aria-label="Result" onChange=${withText(set('refused'))}>
+          <option value="">All events</option>
+          <option value="false">Changes</option>
+          <option value="true">Refusals</option>
+        </select>
+      </div>`}>
+      ${!loaded.data ? html`<${Pending} of=${loaded} what="the audit log" />`
+        : loaded.data.length ? html`<${Table} label="Audit log" rows=${loaded.data} columns=${columns}
+          keyOf=${(/** @type {Rest.AuditLine} */ line) => line.id} />` : html`
+          <${Empty} icon="logs" title=${Object.values(filter).some(Boolean) ? 'No events match.' : 'No events yet.'}>
+            The audit log records every change on this node, and every refused request.<//>`}
+      <${Pager} list=${loaded.list} label="Pages of the audit log" />
+    <//>`;
+}
