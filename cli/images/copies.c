@@ -17,8 +17,7 @@ static bool is_online(const json_t *place)
     return json_is_true(json_object_get(place, "connected"));
 }
 
-/* Returns whether an online node has a replica. */
-static bool has_source(const json_t *placement)
+bool image_has_source(const json_t *placement)
 {
     const json_t *place;
     size_t i;
@@ -43,7 +42,7 @@ static const char *replica_text(const json_t *place, const json_t *placement)
     if (!is_online(place))
         return "offline";
     if (strcmp(state, "wanted") == 0)
-        return has_source(placement) ? "coming" : "missing";
+        return image_has_source(placement) ? "coming" : "missing";
     /* A replica is not shown as surplus while the policy is unmet. */
     return strcmp(state, "kept") == 0 || *api_str(placement, "warning") != '\0'
                ? "yes"

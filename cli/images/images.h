@@ -68,6 +68,14 @@ ERR_RESULT enum err image_check_usage(const json_t *image, struct errmsg *em);
 /* List the channels of the image, joined by commas and truncated to `size`. */
 void image_channels(const json_t *image, char *out, size_t size);
 
+/* Does an online node have a replica? `placement` is a response of .../placement. */
+bool image_has_source(const json_t *placement);
+
+/* Print one line of `firn images show`, unless `text` is "". */
+void image_print_field(const char *title, const char *text);
+/* Print the lines about replicas, running downloads and saved bytes. */
+void image_print_rollout(const json_t *image, const json_t *placement);
+
 /* Suggest a version to follow the latest version of `ref->name`. */
 void image_suggest_version(struct cli *c, const struct image_ref *ref,
                            char out[static IMAGE_REF_SIZE]);

@@ -7,7 +7,7 @@
 #include "cli/util/opts.h"
 #include "cli/util/table.h"
 
-static void print_field(const char *title, const char *text)
+void image_print_field(const char *title, const char *text)
 {
     if (*text == '\0')
         return;
@@ -22,7 +22,7 @@ static void print_users(const json_t *image)
     size_t i;
 
     if (users != NULL && json_array_size(users) == 0)
-        print_field("in use", "no");
+        image_print_field("in use", "no");
     json_array_foreach(users, i, user)
     {
         const char *name = api_str(user, "name");
@@ -32,7 +32,7 @@ static void print_users(const json_t *image)
                  json_is_true(json_object_get(user, "open"))
                      ? "open"
                      : "used in the last day");
-        print_field("in use", text);
+        image_print_field("in use", text);
     }
 }
 
@@ -45,24 +45,43 @@ static void print_image(const json_t *image, const char *ref)
     const char *key;
     char text[1024];
 
-    print_field("image", ref);
+    image_print_field("image", ref);
     for (size_t i = 0; i < sizeof fields / sizeof *fields; i++)
-        print_field(fields[i], api_str(image, fields[i]));
+        image_print_field(fields[i], api_str(image, fields[i]));
     human_size_on_disk(size, api_u64(image, "allocated_size", size), text);
-    print_field("size", text);
+    image_print_field("size", text);
     json_object_foreach(json_object_get(image, "labels"), key, value)
     {
         snprintf(text, sizeof text, "%s=%s", key,
                  json_is_string(value) ? json_string_value(value) : "");
-        print_field("label", text);
+        image_print_field("label", text);
     }
-    print_field("origin", api_str(origin, "url"));
-    print_field("etag", api_str(origin, "etag"));
-    print_field("checksum", api_str(origin, "checksum"));
+    image_print_field("origin", api_str(origin, "url"));
+    image_print_field("etag", api_str(origin, "etag"));
+    image_print_field("checksum", api_str(origin, "checksum"));
     image_channels(image, text, sizeof text);
-    print_field("channels", text);
-    print_field("here", api_str(image, "state"));
+    image_print_field("channels", text);
+    image_print_field("here", api_str(image, "state"));
     print_users(image);
+}
+
+static enum err show_image(struct cli *c, const json_t *image,
+                           const struct image_ref *ref, const char *name,
+                           struct errmsg *em)
+{
+    json_t *placement = NULL;
+    struct path p;
+    enum err e;
+
+    image_path(&p, ref->name, ref->version, "/placement");
+    e = api_call(c, "GET", path_text(&p), NULL, &placement, em);
+    path_clear(&p);
+    if (e == ERR_OK) {
+        print_image(image, name);
+        image_print_rollout(image, placement);
+    }
+    json_decref(placement);
+    return e;
 }
 
 enum err cmd_images_show(struct cli *c, const struct opts *o, struct errmsg *em)
@@ -78,7 +97,7 @@ enum err cmd_images_show(struct cli *c, const struct opts *o, struct errmsg *em)
     else if (e == ERR_OK && c->quiet)
         term_line(stdout, name);
     else if (e == ERR_OK)
-        print_image(image, name);
+        e = show_image(c, image, &ref, name, em);
     json_decref(image);
     return cli_result(e, em, "images show %s", opts_arg(o, 0));
 }

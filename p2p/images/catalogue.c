@@ -210,9 +210,9 @@ static enum err update_record(struct catalogue *c, const struct doc_item *item)
     c->has_missing |= r->is_missing;
     /* A node keeps its former value until the new one arrives. Otherwise, each refresh of a node's
      * entry would briefly move that node's replicas to other nodes. The same holds for
-     * the entries on which placement by usage depends. */
+     * the entries on which placement by usage depends, and a download must not seem to restart. */
     if (!r->is_missing || (r->kind != ENTRY_NODE && r->kind != ENTRY_LEASE &&
-                           r->kind != ENTRY_AUTO))
+                           r->kind != ENTRY_AUTO && r->kind != ENTRY_PROGRESS))
         r->is_read = entry_parse_value(r, &item->value);
     return ERR_OK;
 }

@@ -20,6 +20,7 @@ void entry_free(struct catalogue_record *r)
     free(r->json);
     free(r->description);
     free(r->labels);
+    free(r->progress);
     ranges_clear(&r->boot);
     free(r);
 }
@@ -113,6 +114,7 @@ static const struct {
                   [ENTRY_LEASE] = {LEASE_KEY, parse_lease_key},
                   [ENTRY_DRAIN] = {DRAIN_KEY, parse_node_key},
                   [ENTRY_AUTO] = {AUTO_KEY, parse_name_key},
+                  [ENTRY_PROGRESS] = {PROGRESS_KEY, parse_node_key},
                   [ENTRY_BOOT] = {BOOT_KEY, parse_boot_key}};
 
 void entry_parse_key(struct catalogue_record *r)
@@ -284,6 +286,15 @@ static bool parse_lease(struct catalogue_record *r, json_t *metadata)
     return read_ms > 0;
 }
 
+static bool parse_progress(struct catalogue_record *r, json_t *metadata)
+{
+    if (r->progress == NULL)
+        r->progress = malloc(sizeof *r->progress);
+    if (r->progress != NULL)
+        progress_parse(metadata, r->progress);
+    return r->progress != NULL;
+}
+
 /* The "groups" array consists of pairs: the number of groups that the VM skipped, followed by
  * the number that it read. A group is TREE_GROUP bytes. */
 static bool parse_boot(struct catalogue_record *r, json_t *metadata)
@@ -314,7 +325,7 @@ bool entry_parse_value(struct catalogue_record *r, const struct slice *value)
         [ENTRY_NODE] = parse_node,   [ENTRY_POLICY] = parse_policy,
         [ENTRY_COPY] = parse_copy,   [ENTRY_BOOT] = parse_boot,
         [ENTRY_LEASE] = parse_lease, [ENTRY_DRAIN] = parse_drain,
-        [ENTRY_AUTO] = parse_auto};
+        [ENTRY_AUTO] = parse_auto,   [ENTRY_PROGRESS] = parse_progress};
     json_t *metadata = value->len > 0 && value->len <= IMAGE_JSON_MAX
                            ? json_loadb((const char *)value->ptr, value->len,
                                         JSON_REJECT_DUPLICATES, NULL)

@@ -13,6 +13,7 @@
 #include "documents/documents.h"
 #include "images/catalogue.h"
 #include "images/disk_use.h"
+#include "images/progress.h"
 
 #define CATALOGUE_KEY_MAX 400 /* bytes */
 #define IMAGE_KEY "image/"
@@ -25,6 +26,7 @@
 #define LEASE_KEY "lease/"
 #define DRAIN_KEY "drain/"
 #define AUTO_KEY "auto/"
+#define PROGRESS_KEY "progress/"
 
 /* The values of "use" in the entry of a lease, by enum use_kind. */
 extern const char *const lease_use_names[USE_OPEN + 1];
@@ -39,7 +41,8 @@ enum entry_kind {
     ENTRY_LEASE,  /* a node served this content to a VM; see leases.h */
     ENTRY_DRAIN,  /* a node is taken out of placement; see drain.h */
     ENTRY_AUTO,   /* all versions of a name are placed by usage; see usage.h */
-    ENTRY_BOOT    /* the boot profile of an image */
+    ENTRY_PROGRESS, /* a node's downloads of replicas; see progress.h */
+    ENTRY_BOOT      /* the boot profile of an image */
 };
 
 /* An entry of the document. */
@@ -60,8 +63,8 @@ struct catalogue_record {
     char *json, *description; /* owned; `image` points to them */
     /* Labels of an image or a node, or those that a policy requires. */
     char *labels;
-    /* For NODE, COPY, LEASE and DRAIN, the node named in the key. For IMAGE, the node that added the
-     * image, or zero if unknown. */
+    /* For NODE, COPY, LEASE, DRAIN and PROGRESS, the node named in the key. For IMAGE, the node that
+     * added the image, or zero if unknown. */
     struct node_id node;
     uint8_t weight;               /* NODE: see placement.h */
     size_t replicas;              /* POLICY, AUTO: the number of replicas */
@@ -73,12 +76,13 @@ struct catalogue_record {
     uint32_t epoch;     /* DRAIN: the membership that is drained */
     /* COPY: in the list of the version's replicas. LEASE: in the list of the name's leases. */
     struct list copies;
-    struct list *copies_head;      /* the head of that list */
-    char day[11];                  /* NODE: date of the entry, "2026-12-24" */
-    struct ranges boot;            /* BOOT */
-    uint64_t read_ms;              /* LEASE: wall clock */
-    struct use_report use;         /* LEASE */
-    char channel[IMAGE_NAME_SIZE]; /* CHANNEL: points to image.version */
+    struct list *copies_head;       /* the head of that list */
+    char day[11];                   /* NODE: date of the entry, "2026-12-24" */
+    struct ranges boot;             /* BOOT */
+    uint64_t read_ms;               /* LEASE: wall clock */
+    struct use_report use;          /* LEASE */
+    struct progress_list *progress; /* PROGRESS; owned */
+    char channel[IMAGE_NAME_SIZE];  /* CHANNEL: points to image.version */
 };
 
 struct catalogue {
@@ -165,8 +169,8 @@ const struct catalogue_record *catalogue_policy(const struct catalogue *c,
 /* The policy that places all versions of this name by usage, or NULL. */
 const struct catalogue_record *catalogue_auto_policy(const struct catalogue *c,
                                                      const char *name);
-/* Format the key of a node's entry. `prefix` is NODE_KEY or DRAIN_KEY. */
-#define CATALOGUE_NODE_KEY_SIZE (sizeof DRAIN_KEY + NODE_ID_HEX_SIZE)
+/* Format the key of a node's entry. `prefix` is NODE_KEY, DRAIN_KEY or PROGRESS_KEY. */
+#define CATALOGUE_NODE_KEY_SIZE (sizeof PROGRESS_KEY + NODE_ID_HEX_SIZE)
 void catalogue_node_key(const char *prefix, const struct node_id *node,
                         char out[static CATALOGUE_NODE_KEY_SIZE]);
 /* The entry with that key, or NULL. */

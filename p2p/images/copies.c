@@ -68,6 +68,7 @@ struct own_copy {
     struct transfer_watcher watch;
     struct backoff backoff;
     size_t sources;    /* online holders at the last pass */
+    size_t fetchers;   /* nodes that were fetching at the last pass */
     uint64_t retry_ms; /* NONE: time of the next attempt */
     /* KEPT: when the replica became surplus; 0 if it is not surplus. */
     uint64_t surplus_ms;
@@ -108,7 +109,8 @@ struct copies {
     size_t probe_it;                 /* iterator of `own` for the next probe */
     struct copies_shortage shortage; /* result of the last complete pass */
     struct copies_shortage counted;  /* accumulated by the running pass */
-    bool is_full, is_publishing;
+    struct progress progress;
+    bool is_full, is_publishing, is_reporting;
     /* In allocated bytes: the smallest image that did not fit, and the smallest that the node
      * refuses. */
     uint64_t unfit, full_from;
@@ -540,6 +542,19 @@ static void note_size(struct own_copy *o)
         o->size = space;
 }
 
+/* Describe the replica's latest transfer. Returns false if the transfer is no longer known. */
+static bool get_progress(const struct own_copy *o, struct progress_report *out)
+{
+    struct transfer_info *t = malloc(sizeof *t);
+    bool is_known = t != NULL && transfer_get(o->copies->cfg.transfers,
+                                              o->transfer, t) == ERR_OK;
+
+    if (is_known)
+        *out = progress_of_transfer(t);
+    free(t);
+    return is_known;
+}
+
 static void start_fetch(struct own_copy *o);
 static void hold_replica(struct own_copy *o);
 
@@ -652,6 +667,55 @@ static uint64_t size_of(const struct own_copy *o)
     return im != NULL ? im->allocated : o->size;
 }
 
+static void note_progress(struct own_copy *o)
+{
+    struct copies *k = o->copies;
+    const struct image *im =
+        catalogue_content(k->cfg.catalogue, o->name, o->version, &o->hash);
+    uint64_t now = loop_now_ms(k->cfg.loop);
+    struct progress_report r;
+
+    if (im == NULL || !get_progress(o, &r))
+        return;
+    progress_note(&k->progress, &r, im->size, o->fetchers, now);
+    if (r.state == PROGRESS_RUNNING)
+        schedule_tick(k, now + TICK_MS);
+}
+
+static void on_progress_published(enum err e, void *arg)
+{
+    struct copies *k = arg;
+
+    k->alive--;
+    k->is_reporting = false;
+    progress_written(&k->progress, e == ERR_OK, loop_now_ms(k->cfg.loop));
+    if (k->progress.is_changed)
+        schedule_tick(k, k->progress.due_ms);
+}
+
+static void publish_progress(struct copies *k)
+{
+    uint64_t now = loop_now_ms(k->cfg.loop);
+    char key[CATALOGUE_NODE_KEY_SIZE];
+    struct own_copy *o;
+
+    for (size_t it = 0;
+         k->fetching > 0 && (o = map_next(&k->own, &it, NULL)) != NULL;)
+        if (o->state == OWN_FETCHING)
+            note_progress(o);
+    if (!k->progress.is_changed || k->is_reporting)
+        return;
+    if (now < k->progress.due_ms) {
+        schedule_tick(k, k->progress.due_ms);
+        return;
+    }
+    catalogue_node_key(PROGRESS_KEY, &k->cfg.self, key);
+    k->is_reporting = true;
+    k->alive++;
+    write_entry(k, key, progress_take(&k->progress, now), on_progress_published,
+                k);
+}
+
 static void on_fetch_done(struct transfer_watcher *w, enum err e)
 {
     struct own_copy *o = LIST_ENTRY(w, struct own_copy, watch);
@@ -659,6 +723,7 @@ static void on_fetch_done(struct transfer_watcher *w, enum err e)
 
     assert(o->state == OWN_FETCHING && k->fetching > 0);
     on_fetch_sized(w);
+    note_progress(o);
     k->fetching--;
     o->state = OWN_NONE;
     o->is_admitted = false;
@@ -1211,6 +1276,7 @@ static void reconcile_image(struct copies *k, const struct image *im)
     if (a.sources > o->sources)
         o->retry_ms = 0;
     o->sources = a.sources;
+    o->fetchers = a.fetching;
     /* A damaged replica is repaired even if it is surplus: it may be the last one. */
     o->is_wanted = is_chosen || (o->has_tag && o->state != OWN_KEPT);
     if (o->is_wanted)
@@ -1308,6 +1374,7 @@ static void note_cluster(struct copies *k)
     k->position = 0;
     k->joined_ms = loop_now_ms(k->cfg.loop);
     roster_clear(&k->survey.roster);
+    progress_clear(&k->progress);
     for (size_t it = 0; (o = map_next(&k->own, &it, NULL)) != NULL;) {
         o->was_listed = o->is_wanted = o->is_inherited = false;
         o->surplus_ms = o->retry_ms = 0;
@@ -1384,6 +1451,7 @@ static void continue_pass(struct copies *k)
             k->shortage = k->counted;
             reconcile_replicas(k);
             publish_node(k);
+            publish_progress(k);
             schedule_poll(k);
             return;
         }
@@ -1470,6 +1538,7 @@ static void on_tick(struct timer *t, void *arg)
     if (membership_fingerprint(k) != k->fingerprint)
         copies_reconcile(k);
     publish_node(k);
+    publish_progress(k);
     schedule_poll(k);
 }
 
@@ -1546,6 +1615,24 @@ bool copies_needs_tag(const struct copies *k, const char *tag)
     return !k->has_tags || (o != NULL && is_listed(o));
 }
 
+/* A report can be left from an earlier download, so it counts only if it agrees with the state of
+ * the replica. */
+static bool find_progress(const struct copies *k, const struct image *im,
+                          const struct own_copy *o, struct copies_place *p)
+{
+    const struct progress_report *r =
+        progress_find(k->cfg.catalogue, &p->node, &im->hash);
+
+    if (o != NULL && o->state == OWN_FETCHING &&
+        get_progress(o, &p->progress) &&
+        (r == NULL || !progress_is_retry(r, &p->progress)))
+        return p->state == COPY_WANTED;
+    if (r == NULL || p->state == COPY_NONE)
+        return false;
+    p->progress = *r;
+    return (r->state == PROGRESS_COMPLETED) != (p->state == COPY_WANTED);
+}
+
 static struct copies_place make_place(const struct copies *k,
                                       const struct image *im, size_t node)
 {
@@ -1559,25 +1646,28 @@ static struct copies_place make_place(const struct copies *k,
         is_known && o->has_tag && o->is_wanted && o->state != OWN_KEPT;
     bool stays = is_known && state == COPY_SURPLUS && is_guarded(o);
     bool is_refused = is_known && state == COPY_WANTED && o->is_refused;
+    struct copies_place p;
 
     if (stays)
         state = COPY_KEPT;
     else if (is_refused)
         state = COPY_NONE;
-    return (struct copies_place){.node = n->id,
-                                 .labels = n->labels,
-                                 .state = is_damaged ? COPY_WANTED : state,
-                                 .is_online = status->is_online,
-                                 .is_full = status->is_full &&
-                                            im->allocated >= status->full_from,
-                                 .is_origin = survey_is_origin(im, &n->id),
-                                 .is_ephemeral = n->is_ephemeral,
-                                 .is_draining = n->is_draining,
-                                 .ignores_auto = n->ignores_auto,
-                                 .demand = k->survey.demand[node],
-                                 .is_damaged = is_damaged,
-                                 .is_guarded = stays,
-                                 .is_refused = is_refused};
+    p = (struct copies_place){.node = n->id,
+                              .labels = n->labels,
+                              .state = is_damaged ? COPY_WANTED : state,
+                              .is_online = status->is_online,
+                              .is_full = status->is_full &&
+                                         im->allocated >= status->full_from,
+                              .is_origin = survey_is_origin(im, &n->id),
+                              .is_ephemeral = n->is_ephemeral,
+                              .is_draining = n->is_draining,
+                              .ignores_auto = n->ignores_auto,
+                              .demand = k->survey.demand[node],
+                              .is_damaged = is_damaged,
+                              .is_guarded = stays,
+                              .is_refused = is_refused};
+    p.has_progress = find_progress(k, im, is_known ? o : NULL, &p);
+    return p;
 }
 
 size_t copies_places(struct copies *k, const struct image *im,
@@ -1705,6 +1795,8 @@ enum err copies_new(const struct copies_config *cfg, struct copies **out)
                                 .cluster = cfg->cluster,
                                 .self_id = cfg->self,
                                 .grace_ms = cfg->grace_ms};
+    k->progress =
+        (struct progress){.catalogue = cfg->catalogue, .self = cfg->self};
     e = timer_new(cfg->loop, on_tick, k, &k->timer);
     if (e != ERR_OK) {
         free(k);
@@ -1742,5 +1834,6 @@ void copies_free(struct copies *k)
         free(at);
     map_clear(&k->own);
     survey_clear(&k->survey);
+    progress_clear(&k->progress);
     free(k);
 }

@@ -33,6 +33,7 @@
 #include "crypto/hash.h"
 #include "crypto/id.h"
 #include "images/catalogue.h"
+#include "images/progress.h"
 #include "images/survey.h"
 
 struct copies;
@@ -102,6 +103,9 @@ struct copies_place {
     bool is_excluded; /* the node lacks the labels that the policy requires */
     bool is_ephemeral, is_draining, ignores_auto;
     enum demand demand;
+    /* The running download of a wanted replica, or the completed download of a holder. */
+    bool has_progress;
+    struct progress_report progress;
     /* The following flags are set only for the local node. */
     bool is_damaged; /* the replica is damaged */
     bool is_guarded; /* the replica is kept regardless of the policy */

@@ -145,6 +145,26 @@ static const char *reason_of_usage(const struct copies_place *p, bool is_auto,
                  "minimum";
 }
 
+static json_t *json_progress(const struct copies_place *p)
+{
+    static const char *const errors[PROGRESS_STATES] = {
+        [PROGRESS_NO_SOURCE] = "this node cannot get the file from any holder",
+        [PROGRESS_BAD_DATA] = "the holders sent damaged data",
+        [PROGRESS_DISK_ERROR] = "this node cannot write the file to its disk",
+        [PROGRESS_CANCELLED] = "the transfer was cancelled on this node"};
+    const struct progress_report *r = &p->progress;
+    bool has_failed = progress_has_failed(r->state);
+
+    if (!p->has_progress)
+        return json_null();
+    return json_pack("{s:s, s:s?, s:o, s:o, s:o, s:o, s:o}", "state",
+                     has_failed ? "failed" : progress_state_name(r->state),
+                     "error", errors[r->state], "bytes_done", json_u64(r->done),
+                     "bytes_wire", json_u64(r->wire), "bytes_copied",
+                     json_u64(r->copied), "saved_zeros", json_u64(r->zeros),
+                     "saved_compression", json_u64(r->compression));
+}
+
 static json_t *json_place(const struct placement_job *job,
                           const struct copies_place *p, bool has_source)
 {
@@ -159,12 +179,13 @@ static json_t *json_place(const struct placement_job *job,
 
     if (reason == NULL)
         reason = reason_of(p, job->has_policy, has_source);
-    return json_pack("{s:o, s:o, s:o, s:s, s:b, s:b, s:o, s:s}", "node",
+    return json_pack("{s:o, s:o, s:o, s:s, s:b, s:b, s:o, s:s, s:o}", "node",
                      json_node_id(&p->node), "name",
                      json_text(image_node_name(n, &p->node)), "labels",
                      labels_to_json(p->labels), "state", states[p->state],
                      "connected", (int)p->is_online, "full", (int)p->is_full,
-                     "usage", json_text(demands[p->demand]), "reason", reason);
+                     "usage", json_text(demands[p->demand]), "reason", reason,
+                     "progress", json_progress(p));
 }
 
 static json_t *json_automatic(const struct catalogue *c, const char *name)

@@ -218,10 +218,25 @@ static bool matches_filter(const struct image_filter *f, const struct image *im)
             strcasestr(im->description, f->text) != NULL);
 }
 
+static json_t *json_replicas(struct copies *k, const struct image *im)
+{
+    struct assignment a = survey_image(copies_survey(k), im);
+
+    return json_pack("{s:o, s:o, s:o, s:b}", "wanted",
+                     a.count.has_policy ? json_u64(a.count.wanted)
+                                        : json_null(),
+                     "online", json_u64(a.count.online), "fetching",
+                     json_u64(a.sources > 0 ? a.fetching : 0), "short",
+                     (int)a.count.is_short);
+}
+
 static enum err add_item(struct image_list_job *list, const struct image *im)
 {
     enum err e = add_image(&list->text, &list->job, im);
 
+    if (e == ERR_OK)
+        e = add_member(&list->text, "replicas",
+                       json_replicas(list->job.daemon->copies, im));
     list->hashes[list->len] = im->hash;
     list->ends[list->len++] = list->text.len;
     return e;

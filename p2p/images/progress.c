@@ -1,0 +1,243 @@
+#include "images/progress.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/rng.h"
+#include "images/catalogue_int.h"
+#include "transfers/transfer.h"
+
+#define GAP_MIN_MS 900 /* slightly less than the owner's tick */
+#define GAP_PER_NODE_MS 250
+#define RETRY_MS 30000
+/* The savings of a smaller image are not worth a write. */
+#define REPORTED_MIN_BYTES (1u << 20)
+/* Sums over many nodes must not overflow. */
+#define FIGURE_MAX (UINT64_C(1) << 50)
+
+static const char *const state_names[PROGRESS_STATES] = {
+    [PROGRESS_QUEUED] = "queued",         [PROGRESS_RUNNING] = "running",
+    [PROGRESS_PAUSED] = "paused",         [PROGRESS_COMPLETED] = "completed",
+    [PROGRESS_NO_SOURCE] = "no_source",   [PROGRESS_BAD_DATA] = "bad_data",
+    [PROGRESS_DISK_ERROR] = "disk_error", [PROGRESS_CANCELLED] = "cancelled"};
+
+const char *progress_state_name(enum progress_state s)
+{
+    return state_names[s];
+}
+
+static enum progress_state state_of_failure(enum err e)
+{
+    if (e == ERR_MISMATCH)
+        return PROGRESS_BAD_DATA;
+    return e == ERR_NO_SPACE || e == ERR_IO || e == ERR_READ_ONLY ||
+                   e == ERR_CORRUPT
+               ? PROGRESS_DISK_ERROR
+               : PROGRESS_NO_SOURCE;
+}
+
+static enum progress_state state_of_transfer(const struct transfer_info *t)
+{
+    switch (t->state) {
+    case TRANSFER_QUEUED:
+        return t->next_attempt_ms != 0 ? state_of_failure(t->err)
+                                       : PROGRESS_QUEUED;
+    case TRANSFER_RUNNING:
+        return PROGRESS_RUNNING;
+    case TRANSFER_PAUSED:
+        return PROGRESS_PAUSED;
+    case TRANSFER_COMPLETED:
+        return PROGRESS_COMPLETED;
+    case TRANSFER_CANCELLED:
+        return PROGRESS_CANCELLED;
+    case TRANSFER_FAILED:
+        break;
+    }
+    return state_of_failure(t->err);
+}
+
+struct progress_report progress_of_transfer(const struct transfer_info *t)
+{
+    return (struct progress_report){.hash = t->hash,
+                                    .state = state_of_transfer(t),
+                                    .done = t->bytes_done,
+                                    .wire = t->bytes_wire,
+                                    .copied = t->bytes_copied,
+                                    .zeros = t->saved_zeros,
+                                    .compression = t->saved_compression};
+}
+
+/* ---- reading ------------------------------------------------------------*/
+
+static bool read_figure(const json_t *item, const char *name, uint64_t *out)
+{
+    const json_t *figure = json_object_get(item, name);
+
+    *out = (uint64_t)json_integer_value(figure);
+    return json_is_integer(figure) && *out <= FIGURE_MAX;
+}
+
+static bool parse_report(const json_t *item, struct progress_report *out)
+{
+    const char *hash = json_string_value(json_object_get(item, "hash"));
+    const char *state = json_string_value(json_object_get(item, "state"));
+
+    if (hash == NULL || state == NULL || hash_parse(hash, &out->hash) != ERR_OK)
+        return false;
+    out->state = PROGRESS_QUEUED;
+    while (out->state < PROGRESS_STATES &&
+           strcmp(state, state_names[out->state]) != 0)
+        out->state++;
+    return out->state < PROGRESS_STATES &&
+           read_figure(item, "done", &out->done) &&
+           read_figure(item, "wire", &out->wire) &&
+           read_figure(item, "copied", &out->copied) &&
+           read_figure(item, "zeros", &out->zeros) &&
+           read_figure(item, "compression", &out->compression);
+}
+
+void progress_parse(const json_t *value, struct progress_list *out)
+{
+    const json_t *items = json_object_get(value, "downloads");
+
+    out->len = 0;
+    for (size_t i = 0; i < json_array_size(items) && i < PROGRESS_MAX; i++)
+        out->len += parse_report(json_array_get(items, i), &out->at[out->len]);
+}
+
+static const struct progress_list *find_list(const struct catalogue *c,
+                                             const struct node_id *node)
+{
+    const struct catalogue_record *r =
+        catalogue_node_entry(c, PROGRESS_KEY, node);
+
+    return r != NULL ? r->progress : NULL;
+}
+
+static const struct progress_report *find_report(const struct progress_list *l,
+                                                 const struct hash *hash)
+{
+    for (size_t i = 0; l != NULL && i < l->len; i++)
+        if (hash_equal(&l->at[i].hash, hash))
+            return &l->at[i];
+    return NULL;
+}
+
+const struct progress_report *progress_find(const struct catalogue *c,
+                                            const struct node_id *node,
+                                            const struct hash *hash)
+{
+    return find_report(find_list(c, node), hash);
+}
+
+/* ---- reporting ----------------------------------------------------------*/
+
+bool progress_is_retry(const struct progress_report *old,
+                       const struct progress_report *r)
+{
+    return progress_has_failed(old->state) && r->done <= old->done &&
+           (r->state == PROGRESS_QUEUED || r->state == PROGRESS_RUNNING);
+}
+
+static bool needs_write(const struct progress_report *old,
+                        const struct progress_report *r, uint64_t size)
+{
+    if (old == NULL)
+        return r->state != PROGRESS_COMPLETED || size >= REPORTED_MIN_BYTES;
+    if (r->state != old->state)
+        return !progress_is_retry(old, r);
+    return r->done > old->done + size / 100 ||
+           (r->state == PROGRESS_COMPLETED && r->wire != old->wire);
+}
+
+/* Insert the report at the front. It replaces an earlier report about the same content, or else the
+ * oldest report of a full list. */
+static void put_report(struct progress_list *l, const struct progress_report *r)
+{
+    const struct progress_report *old = find_report(l, &r->hash);
+
+    if (old == NULL && l->len < PROGRESS_MAX)
+        l->len++;
+    memmove(l->at + 1, l->at,
+            (old != NULL ? (size_t)(old - l->at) : l->len - 1) * sizeof *r);
+    l->at[0] = *r;
+}
+
+void progress_note(struct progress *p, const struct progress_report *r,
+                   uint64_t size, size_t fetching, uint64_t now_ms)
+{
+    const struct progress_list *list =
+        p->pending != NULL ? p->pending : find_list(p->catalogue, &p->self);
+    const struct progress_report *old = find_report(list, &r->hash);
+    uint64_t gap_ms = fetching * GAP_PER_NODE_MS, due_ms = now_ms;
+
+    /* Without this rule, more failing downloads than the entry holds would displace each other
+     * forever. */
+    if (old == NULL && list != NULL && list->len == PROGRESS_MAX &&
+        r->done == 0 && list->at[PROGRESS_MAX - 1].state != PROGRESS_COMPLETED)
+        return;
+    if (!needs_write(old, r, size))
+        return;
+    if (p->pending == NULL) {
+        p->pending = calloc(1, sizeof *p->pending);
+        if (p->pending == NULL)
+            return;
+        if (list != NULL)
+            *p->pending = *list;
+    }
+    put_report(p->pending, r);
+    if (p->is_changed)
+        return;
+    /* The nodes of a rollout start together, so a random delay spreads their first writes. */
+    if (gap_ms > GAP_MIN_MS)
+        due_ms += rng_u64() % (gap_ms - GAP_MIN_MS);
+    else
+        gap_ms = GAP_MIN_MS;
+    p->due_ms = due_ms > p->taken_ms + gap_ms ? due_ms : p->taken_ms + gap_ms;
+    p->is_changed = true;
+}
+
+static json_t *json_report(const struct progress_report *r)
+{
+    char hash[HASH_TEXT_SIZE];
+
+    hash_format(&r->hash, hash);
+    return json_pack("{s:s, s:s, s:I, s:I, s:I, s:I, s:I}", "hash", hash,
+                     "state", state_names[r->state], "done",
+                     (json_int_t)r->done, "wire", (json_int_t)r->wire, "copied",
+                     (json_int_t)r->copied, "zeros", (json_int_t)r->zeros,
+                     "compression", (json_int_t)r->compression);
+}
+
+json_t *progress_take(struct progress *p, uint64_t now_ms)
+{
+    json_t *items = json_array();
+
+    p->is_changed = false;
+    p->taken_ms = now_ms;
+    for (size_t i = 0; i < p->pending->len; i++) {
+        if (json_array_append_new(items, json_report(&p->pending->at[i])) !=
+            0) {
+            json_decref(items);
+            return NULL;
+        }
+    }
+    return json_pack("{s:o}", "downloads", items);
+}
+
+void progress_written(struct progress *p, bool is_ok, uint64_t now_ms)
+{
+    if (!is_ok && p->pending != NULL) {
+        p->is_changed = true;
+        p->due_ms = now_ms + RETRY_MS;
+    } else if (!p->is_changed) {
+        progress_clear(p);
+    }
+}
+
+void progress_clear(struct progress *p)
+{
+    free(p->pending);
+    p->pending = NULL;
+    p->is_changed = false;
+}

@@ -1,0 +1,94 @@
+/* The progress of each node's downloads of replicas, and the bytes that those downloads saved.
+ *
+ * A node reports its latest downloads in one entry of the catalogue, so every member knows them
+ * without a request. A node rewrites the entry only if a download has changed its state or advanced
+ * by 1 %. The more nodes download an image, the less often each of them writes, so that a rollout
+ * causes about four writes per second in a cluster of any size. Reports are only displayed; no
+ * decision depends on them.
+ *
+ * Thread: the loop. */
+#pragma once
+
+#include <jansson.h>
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "crypto/hash.h"
+#include "crypto/id.h"
+
+struct catalogue;
+struct transfer_info;
+
+#define PROGRESS_MAX 12 /* reports in a node's entry */
+
+enum progress_state {
+    PROGRESS_QUEUED,
+    PROGRESS_RUNNING,
+    PROGRESS_PAUSED,
+    PROGRESS_COMPLETED,
+    /* In the remaining states, the latest attempt has failed, and the node will try again. */
+    PROGRESS_NO_SOURCE,
+    PROGRESS_BAD_DATA,
+    PROGRESS_DISK_ERROR,
+    PROGRESS_CANCELLED,
+    PROGRESS_STATES
+};
+
+/* One download. All figures are in bytes, and mean the same as in struct transfer_info. */
+struct progress_report {
+    struct hash hash;
+    enum progress_state state;
+    uint64_t done, wire, copied, zeros, compression;
+};
+
+/* The reports of one node, the latest first. */
+struct progress_list {
+    size_t len;
+    struct progress_report at[PROGRESS_MAX];
+};
+
+const char *progress_state_name(enum progress_state s); /* "queued", ... */
+static inline bool progress_has_failed(enum progress_state s)
+{
+    return s > PROGRESS_COMPLETED;
+}
+
+struct progress_report progress_of_transfer(const struct transfer_info *t);
+
+/* Does `r` only show another attempt after the failure in `old`? A failure stays reported until an
+ * attempt makes progress, so that a download that keeps failing causes no further writes. */
+bool progress_is_retry(const struct progress_report *old,
+                       const struct progress_report *r);
+
+/* The latest report of a node about this content, or NULL. The result is valid until the next loop
+ * iteration. */
+const struct progress_report *progress_find(const struct catalogue *c,
+                                            const struct node_id *node,
+                                            const struct hash *hash);
+
+/* Parse the value of an entry, which is untrusted. Malformed reports are skipped. */
+void progress_parse(const json_t *value, struct progress_list *out);
+
+/* This node's unpublished reports. The owner sets the first two fields and zeroes the others. */
+struct progress {
+    struct catalogue *catalogue; /* borrowed */
+    struct node_id self;
+    struct progress_list *pending; /* NULL if the entry is up to date */
+    bool is_changed;               /* since progress_take() */
+    uint64_t taken_ms, due_ms;     /* by the loop's clock */
+};
+
+/* Record the state of a download of `size` bytes, which `fetching` nodes perform at present. The
+ * report is dropped if memory runs out. */
+void progress_note(struct progress *p, const struct progress_report *r,
+                   uint64_t size, size_t fetching, uint64_t now_ms);
+
+/* If `is_changed` is set, the owner calls this function at `due_ms` and writes the result to the
+ * node's entry. Returns a new reference, or NULL if memory runs out. */
+json_t *progress_take(struct progress *p, uint64_t now_ms);
+/* Report the result of that write. */
+void progress_written(struct progress *p, bool is_ok, uint64_t now_ms);
+
+/* Drop the unpublished reports. */
+void progress_clear(struct progress *p);

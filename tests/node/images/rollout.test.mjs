@@ -1,0 +1,84 @@
+// Every member knows the progress and the savings of the other members' downloads of replicas.
+
+import assert from 'node:assert/strict';
+import { randomBytes } from 'node:crypto';
+import { test } from 'node:test';
+
+import { code, firn } from '../lib/cli.mjs';
+import { MIB } from '../lib/disk_image.mjs';
+import { Firnd } from '../lib/firnd.mjs';
+import { until } from '../lib/wait.mjs';
+
+async function succeed(node, args) {
+  const done = await firn(args, { url: node.url('') });
+  assert.equal(done.code, code.ok, `firn ${args.join(' ')}: ${done.err}`);
+  return done.out;
+}
+
+test('a member shows the rollout on a member to which it has no link', async (t) => {
+  const [hub, near, far] = await Promise.all(['hub', 'near', 'far'].map((name) =>
+    Firnd.start(t, { cluster: '', args: [`--node.name=${name}`, '--transfers.compression=always'] })));
+  const invitation = (await succeed(hub, ['cluster', 'new', '--reusable', '--quiet'])).trim();
+  for (const node of [near, far]) await succeed(node, ['cluster', 'join', invitation]);
+  await near.api('PUT', `/bans/${far.id}`);
+
+  const farIn = async (version) => {
+    const { status, body } = await near.call('GET', `/api/v1/images/os/${version}/placement`);
+    return status === 200 ? body.items.find((it) => it.node === far.id) : undefined;
+  };
+  const untilFar = (what, version, holds) => until(what, async () => {
+    const place = await farIn(version);
+    return place?.progress && holds(place.progress, place) && place.progress;
+  });
+  async function rollOut(version, parts) {
+    await hub.api('PUT', `/images/os/${version}`, { body: Buffer.concat(parts) });
+    await hub.api('PUT', `/images/os/${version}/placement`, { json: { replicas: 'all' } });
+  }
+  const shared = randomBytes(2 * MIB);
+
+  await t.test('a running, a paused and a completed download', async () => {
+    await far.api('PATCH', '/limits', { json: { download_bytes_per_s: 20_000 } });
+    await rollOut('1', [shared]);
+    const running = await untilFar('far has a part', '1', (it) => it.state === 'running' && it.bytes_done > 0);
+    assert.ok(running.bytes_done < shared.length);
+    assert.equal((await near.api('GET', '/nodes')).items.find((it) => it.id === far.id).linked, false);
+
+    const { id } = (await far.api('GET', '/transfers')).items.find((it) => it.size === shared.length);
+    await far.api('PATCH', `/transfers/${id}`, { json: { paused: true } });
+    await untilFar('far has paused', '1', (it) => it.state === 'paused');
+    await until('near has its replica', async () => (await near.api('GET', '/images')).items[0].replicas.online === 2);
+    assert.deepEqual((await near.api('GET', '/images')).items[0].replicas,
+      { wanted: 3, online: 2, fetching: 1, short: true });
+    assert.match(await succeed(near, ['images', 'show', 'os:1']), /^replicas\t2 of 3\nfetching\tfar: \d+ %, paused$/m);
+
+    await far.api('PATCH', '/limits', { json: { download_bytes_per_s: 0 } });
+    await far.api('PATCH', `/transfers/${id}`, { json: { paused: false } });
+    const done = await untilFar('far has a replica', '1', (it, place) => place.state === 'kept');
+    assert.deepEqual([done.state, done.bytes_done], ['completed', shared.length]);
+  });
+
+  await t.test('the savings of the next version, also after a restart', async () => {
+    await rollOut('2', [shared, Buffer.alloc(4 * MIB), Buffer.alloc(2 * MIB, 'a line of text\n')]);
+    const reported = await untilFar('far has a replica', '2', (it) => it.state === 'completed');
+    const transfer = (await far.api('GET', '/transfers')).items.find((it) => it.size === 8 * MIB);
+    for (const field of ['bytes_wire', 'bytes_copied', 'saved_zeros', 'saved_compression']) {
+      assert.ok(reported[field] > 0, field);
+      assert.equal(reported[field], transfer[field], field);
+    }
+    assert.match(await succeed(near, ['images', 'show', 'os:2']),
+      /^saved\t[\d.]+ MiB \([\d.]+ MiB from other versions, [\d.]+ MiB of zeros, [\d.]+ MiB by compression\)$/m);
+    await near.restart({ samePort: true });
+    assert.deepEqual(await untilFar('near has read the catalogue', '2', () => true), reported);
+  });
+
+  await t.test('a failed download has a reason', async () => {
+    await far.api('PATCH', '/limits', { json: { download_bytes_per_s: 1000 } });
+    await rollOut('3', [randomBytes(3 * MIB)]);
+    await until('the failure is reported', async () => {
+      const { items } = await far.api('GET', '/transfers');
+      for (const { id } of items.filter((it) => it.size === 3 * MIB && it.state === 'running'))
+        await far.call('DELETE', `/api/v1/transfers/${id}`);
+      return (await farIn('3'))?.progress?.error === 'the transfer was cancelled on this node';
+    });
+  });
+});
