@@ -3470,6 +3470,48 @@ paths:
               schema: {$ref: "#/components/schemas/DiagReport"}
         "400": {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
+  /api/v1/diag/connect-test:
+    post:
+      operationId: testConnection
+      security: [{token: ["node:write"]}]
+      tags: [diag]
+      summary: Test the connection to a known peer
+      description: |
+        Opens a temporary link if the peer has none, and sends four pings. The test takes at most
+        ten seconds and does not pin the peer. The response is `200` for an unreachable peer too.
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              required: [peer]
+              properties:
+                peer: {$ref: "#/components/schemas/NodeId"}
+            example: {peer: ae58ff8833241ac82d6ff7611046ed67b5072d142c588d0063e942d9a75502b6}
+      responses:
+        "200":
+          description: The result of the test.
+          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}}
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/ConnectionTest"}
+              example:
+                peer: ae58ff8833241ac82d6ff7611046ed67b5072d142c588d0063e942d9a75502b6
+                reachable: true
+                path: {kind: ipv4, addr: "192.0.2.7:8421", why: it is the only address known}
+                sent: 4
+                received: 4
+                rtt_ms: 0.42
+                error: null
+        "400": {$ref: "#/components/responses/Problem"}
+        "404": {$ref: "#/components/responses/Problem"}
+        "413": {$ref: "#/components/responses/Problem"}
+        "415": {$ref: "#/components/responses/Problem"}
+        "503": {$ref: "#/components/responses/Problem"}
+        default: {$ref: "#/components/responses/Problem"}
+
   /api/v1/diag/bandwidth-test:
     post:
       operationId: testBandwidth
@@ -5046,7 +5088,7 @@ components:
       additionalProperties: false
       required: [code]
       properties:
-        code: {type: string, description: "The invitation, as printed by `firn cluster invite`."}
+        code: {type: string, description: "The invitation, or the complete command that `firn cluster invite` prints. The node resolves the host names in an invitation."}
         addresses:
           type: array
           maxItems: 3
@@ -5732,6 +5774,19 @@ components:
         swap_bytes: {$ref: "#/components/schemas/Bytes"}
         uptime_s: {type: integer, minimum: 0, description: Seconds since the machine booted.}
         max_open_files: {type: integer, minimum: 0, description: The node's limit on open files.}
+    ConnectionTest:
+      type: object
+      required: [peer, reachable, path, sent, received, rtt_ms, error]
+      properties:
+        peer: {$ref: "#/components/schemas/NodeId"}
+        reachable: {type: boolean, description: The peer answered at least one ping.}
+        path:
+          description: "`null` if no link could be opened."
+          oneOf: [{type: "null"}, {$ref: "#/components/schemas/PeerPath"}]
+        sent: {type: integer, minimum: 0}
+        received: {type: integer, minimum: 0}
+        rtt_ms: {type: [number, "null"], description: The mean round-trip time.}
+        error: {type: [string, "null"], description: Why the link or a ping failed.}
     BandwidthRequest:
       type: object
       required: [peer]

@@ -13,7 +13,6 @@
 #include "cli/util/opts.h"
 #include "cli/util/secret.h"
 #include "cli/util/table.h"
-#include "crypto/invitation.h"
 
 #define CLUSTER_PATH "/api/v1/cluster"
 #define EXPIRES_MAX_S (365 * 86400) /* the limit of the node */
@@ -330,36 +329,6 @@ static void report_join(struct cli *c, bool was_member)
     json_decref(cluster);
 }
 
-/* A node resolves the host names of a prepared invitation only when it joins from its settings.
- * The node reports a malformed code. */
-static enum err add_code_hosts(const char *text, json_t *body,
-                               struct errmsg *em)
-{
-    char host[JOIN_HOST_SIZE + 8], ip[ADDR_TEXT_SIZE];
-    struct join_code code;
-    enum err e = ERR_OK;
-
-    if (join_code_parse(text, &code, NULL) != ERR_OK || code.hosts_len == 0)
-        return ERR_OK;
-    explicit_bzero(code.seed, sizeof code.seed);
-    for (size_t i = 0; i < code.hosts_len && code.addrs_len < JOIN_ADDRS; i++) {
-        snprintf(host, sizeof host, "%s:%u", code.hosts[i].name,
-                 code.hosts[i].port);
-        e = resolve_address(host, &code.addrs[code.addrs_len], em);
-        code.addrs_len += e == ERR_OK;
-    }
-    if (code.addrs_len == 0)
-        return e;
-    json_object_set_new(body, "addresses", json_array());
-    for (size_t i = 0; i < code.addrs_len; i++) {
-        addr_format(&code.addrs[i], ip);
-        json_array_append_new(json_object_get(body, "addresses"),
-                              json_string(ip));
-    }
-    *em = (struct errmsg){0};
-    return ERR_OK;
-}
-
 /* The input may also be the complete command that `firn cluster invite` prints. */
 static enum err read_code(const struct opts *o, json_t **body,
                           struct errmsg *em)
@@ -383,8 +352,7 @@ static enum err read_code(const struct opts *o, json_t **body,
     skip = strncmp(code, command, strlen(command)) == 0 ? strlen(command) : 0;
     *body = json_pack("{s:s}", "code", code + skip);
     if (*body != NULL)
-        return opts_has(o, "address") ? add_addresses(o, *body, em)
-                                      : add_code_hosts(code + skip, *body, em);
+        return add_addresses(o, *body, em);
     err_set(em, "The code is not text. Copy it again.");
     return ERR_INVALID;
 }

@@ -133,6 +133,8 @@ ROUTE("GET", V1 "/diag/errors", "getDiagErrors", "", BODY_NONE, SCOPE_NODE_READ,
 ROUTE("GET", V1 "/diag/services", "getDiagServices", "", BODY_NONE,
       SCOPE_NODE_READ, handle_diag_services)
 
+ROUTE("POST", V1 "/diag/connect-test", "testConnection", "", BODY_JSON,
+      SCOPE_NODE_WRITE, handle_connect_test)
 ROUTE("POST", V1 "/diag/bandwidth-test", "testBandwidth", "", BODY_JSON,
       SCOPE_NODE_WRITE, handle_bandwidth_test)
 ROUTE("GET", V1 "/diag/bandwidth-test", "getBandwidthBytes", "seconds",

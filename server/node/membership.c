@@ -21,6 +21,7 @@
 #include "documents/documents.h"
 #include "peers/peers.h"
 #include "server/node/audit.h"
+#include "server/node/join_targets.h"
 #include "server/node/level.h"
 #include "server/node/node.h"
 
@@ -282,15 +283,21 @@ enum err node_cluster_open(struct node *n, struct errmsg *em)
 
 /* ---- from one cluster to another ----------------------------------------*/
 
+/* An invitation whose host names are being resolved. */
+struct join_lookup {
+    struct join_code code;
+    struct join_targets targets;
+};
+
 struct cluster_change {
     struct node *node;
     struct join_cluster *next; /* the new cluster; NULL when leaving */
     struct node_addr from; /* a member of `next`; len is 0 if there is none */
     struct join_hints *hints; /* from that member; owned; may be NULL */
     bool keeps_documents;
-    /* `timer` and `deadline_ms` are used only when leaving */
-    struct timer *timer;
-    uint64_t deadline_ms;
+    struct join_lookup *lookup; /* owned; may be NULL */
+    struct timer *timer;        /* while this is node_cluster.waiting */
+    uint64_t deadline_ms;       /* of leaving */
     cluster_done_fn *done;
     void *arg;
 };
@@ -300,6 +307,11 @@ static void end_change(struct cluster_change *x, enum err e,
 {
     x->node->cluster.is_changing = false;
     timer_free(x->timer);
+    if (x->lookup != NULL) {
+        join_targets_clear(&x->lookup->targets);
+        explicit_bzero(&x->lookup->code, sizeof x->lookup->code);
+        free(x->lookup);
+    }
     x->done(e, em, x->arg);
     free(x->hints);
     free(x);
@@ -307,9 +319,9 @@ static void end_change(struct cluster_change *x, enum err e,
 
 void node_cluster_close(struct node *n)
 {
-    if (n->cluster.leaving != NULL)
-        end_change(n->cluster.leaving, ERR_CLOSED, &(struct errmsg){0});
-    n->cluster.leaving = NULL;
+    if (n->cluster.waiting != NULL)
+        end_change(n->cluster.waiting, ERR_CLOSED, &(struct errmsg){0});
+    n->cluster.waiting = NULL;
     join_free(n->cluster.join);
     n->cluster.join = NULL;
     free_cluster(n->cluster.now);
@@ -680,16 +692,68 @@ static void choose_join_addrs(const struct node *n, struct join_code *c,
     c->addrs_len = len;
 }
 
-static void reconnect_member(struct cluster_change *x,
-                             const struct join_code *c)
+static void dial_members(struct cluster_change *x, const struct join_code *c,
+                         const struct addr *addrs, size_t len)
 {
     struct node *n = x->node;
 
-    if (c->addrs_len == 0)
+    if (!is_in_cluster(n))
+        join_start(n->cluster.join, n->quic, c, addrs, len, n->name, JOIN_MS,
+                   on_joined, x);
+    else if (!node_id_equal(&c->founder,
+                            members_founder(n->cluster.now->members)))
+        refuse_second_cluster(x);
+    else if (len == 0)
         on_reconnected(ERR_OK, NULL, x);
     else
-        join_start(n->cluster.join, n->quic, c, c->addrs, c->addrs_len, n->name,
+        join_start(n->cluster.join, n->quic, c, addrs, len, n->name,
                    RECONNECT_MS, on_member_response, x);
+}
+
+static void dial_resolved(struct timer *timer, void *arg)
+{
+    struct cluster_change *x = arg;
+    const struct join_targets *t = &x->lookup->targets;
+    struct errmsg em = {0};
+
+    x->node->cluster.waiting = NULL;
+    if (x->node->quic == NULL) {
+        err_set(&em, "Peer-to-peer networking (p2p) is off on this node.");
+        end_change(x, ERR_CLOSED, &em);
+    } else if (t->invited == 0 && !is_in_cluster(x->node)) {
+        err_set(&em,
+                "The host name \"%s\" in the invitation does not resolve to "
+                "another node. Specify the address of a member.",
+                x->lookup->code.hosts[0].name);
+        end_change(x, ERR_PARSE, &em);
+    } else {
+        dial_members(x, &x->lookup->code, t->at,
+                     t->invited < JOIN_DIAL_ADDRS ? t->invited
+                                                  : JOIN_DIAL_ADDRS);
+    }
+}
+
+/* The change may end at once, and the resolver must not be freed within its callback. */
+static void on_resolved(void *arg)
+{
+    struct cluster_change *x = arg;
+
+    timer_start(x->timer, 0);
+}
+
+static void resolve_hosts(struct cluster_change *x, const struct join_code *c)
+{
+    struct node *n = x->node;
+
+    x->lookup = calloc(1, sizeof *x->lookup);
+    if (x->lookup == NULL ||
+        timer_new(n->loop, dial_resolved, x, &x->timer) != ERR_OK) {
+        end_change(x, ERR_NOMEM, &(struct errmsg){0});
+        return;
+    }
+    x->lookup->code = *c;
+    n->cluster.waiting = x;
+    join_targets_collect(&x->lookup->targets, n, c, on_resolved, x);
 }
 
 void cluster_join(struct node *n, const char *code,
@@ -704,19 +768,14 @@ void cluster_join(struct node *n, const char *code,
     if (x == NULL)
         return;
     e = join_code_parse(code, &c, &em);
-    if (e == ERR_OK)
-        choose_join_addrs(n, &c, chosen);
-    if (e != ERR_OK)
+    if (e != ERR_OK) {
         end_change(x, e, &em);
-    else if (is_in_cluster(n) &&
-             node_id_equal(&c.founder,
-                           members_founder(n->cluster.now->members)))
-        reconnect_member(x, &c);
-    else if (is_in_cluster(n))
-        refuse_second_cluster(x);
-    else
-        join_start(n->cluster.join, n->quic, &c, c.addrs, c.addrs_len, n->name,
-                   JOIN_MS, on_joined, x);
+    } else if (c.hosts_len > 0 && chosen->len == 0) {
+        resolve_hosts(x, &c);
+    } else {
+        choose_join_addrs(n, &c, chosen);
+        dial_members(x, &c, c.addrs, c.addrs_len);
+    }
     explicit_bzero(&c, sizeof c);
 }
 
@@ -763,7 +822,7 @@ static void leave_when_linked(struct timer *t, void *arg)
         timer_start(t, LEAVE_POLL_MS);
         return;
     }
-    n->cluster.leaving = NULL;
+    n->cluster.waiting = NULL;
     if (is_cut_off(n))
         log_warn(
             LOG_NODE,
@@ -796,7 +855,7 @@ void cluster_leave(struct node *n, cluster_done_fn *done, void *arg)
         return;
     }
     x->deadline_ms = loop_now_ms(n->loop) + LEAVE_WAIT_MS;
-    n->cluster.leaving = x;
+    n->cluster.waiting = x;
     leave_when_linked(x->timer, x);
 }
 

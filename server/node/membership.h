@@ -34,8 +34,8 @@ struct node_cluster {
     struct provision *provision; /* provision.c; NULL if it is not in use */
     bool is_changing;            /* a create, join or leave is running */
     bool is_superseded; /* the file already describes the next cluster */
-    /* a cluster_leave() call that waits for a link */
-    struct cluster_change *leaving;
+    /* a cluster_leave() that waits for a link, or a cluster_join() that resolves host names */
+    struct cluster_change *waiting;
     struct cluster_file file;
     struct node_compaction compaction;
     struct timer *level_timer; /* used by level.c */
@@ -89,7 +89,8 @@ void cluster_enter(struct node *n, const struct join_result *r,
                    cluster_done_fn *done, void *arg);
 
 /* Join a cluster with an invitation. If `chosen` contains addresses, they replace the invitation's
- * addresses. The default port for `chosen` is the port of the invitation's first address. If this
+ * addresses. The default port for `chosen` is the port of the invitation's first address. Otherwise
+ * the invitation's host names are resolved; ERR_PARSE if that yields no address. If this
  * node is already a member of the invitation's cluster, it only reconnects. In that case, the call
  * succeeds even if no node responds. The errors are those of cluster_new() and join_start(). */
 void cluster_join(struct node *n, const char *code,

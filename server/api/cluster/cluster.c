@@ -24,7 +24,8 @@
 struct cluster_job {
     struct http_job job;
     char name[CLUSTER_NAME_MAX + 1];
-    char code[JOIN_CODE_SIZE]; /* input of join; result of invite */
+    /* The result of invite, or the input of join: a code that may be part of a command. */
+    char code[2 * JOIN_CODE_SIZE];
     uint64_t expires_ms;
     bool is_reusable, is_ephemeral;
     bool keeps_invitations;  /* input of remove */

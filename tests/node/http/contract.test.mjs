@@ -767,6 +767,14 @@ test('nodes', async () => {
     await calls.refused(404, 'node_not_found', id, `${API}/nodes/nobody/x`, { headers });
   }
 
+  const connect = `${API}/diag/connect-test`;
+  const tested = await calls.expect(200, 'testConnection', connect, { json: { peer: there.id } });
+  assert.equal(tested.body.reachable, true);
+  await calls.refused(404, 'peer_not_found', 'testConnection', connect, { json: { peer: near.id } });
+  for (const json of [{}, { peer: 'nobody' }]) {
+    await calls.refused(400, 'invalid_request', 'testConnection', connect, { json });
+  }
+
   const speed = `${API}/diag/bandwidth-test`;
   const rate = await calls.expect(200, 'testBandwidth', speed,
     { json: { peer: there.id, seconds: 1 } });

@@ -37,6 +37,11 @@ import { machinePath } from '../lib/machine.js';
  * @property {(id: string) => Path<never, null>} peerUnban
  * @property {() => Path<{ sources: Rest.DiscoverySource[] }>} discovery
  * @property {() => Path<Rest.Topology>} topology
+ * @property {(options?: Query) => Path<Rest.Cluster, null>} ownCluster of the serving node, as the next three
+ * @property {() => Path<never, null>} clusterJoin
+ * @property {(id: string, options?: Query) =>
+ *   Path<never, { revoked_invitations: Rest.Invitation[] }>} member
+ * @property {(id: string) => Path<Rest.Drain>} memberDrain
  * @property {(filter?: Query) => Path<Rest.EventPoll>} events
  * @property {(filter?: Query) => Path<Page<Rest.Blob>>} blobs
  * @property {(options?: Query) => string} blobBatch
@@ -60,6 +65,8 @@ import { machinePath } from '../lib/machine.js';
  * @property {(filter?: Query) => Path<Rest.LogLines>} logs
  * @property {(options?: Query) => string} diag
  * @property {() => Path<never, Rest.Bandwidth>} bandwidth
+ * @property {() => Path<never, Rest.ConnectionTest>} connectTest
+ * @property {(node: string) => string} diagOf the report of another node, as a download
  * @property {(filter?: Query) => Path<Page<Rest.Image>>} images
  * @property {(name: string, version: string, options?: Query) => Path<Rest.Image, null>} image
  * @property {(name: string, version: string, hash: string) => string} imageDisk
@@ -140,6 +147,10 @@ export const routes = /** @type {Routes} */ ({
   peerBan: (id) => `${base}/peers/${part(id)}/ban`,
   peerUnban: (id) => `${base}/peers/${part(id)}/unban`,
   discovery: () => `${base}/discovery`,
+  ownCluster: (options = {}) => `api/v1/cluster${query(options)}`,
+  clusterJoin: () => 'api/v1/cluster/join',
+  member: (id, options = {}) => `api/v1/cluster/members/${part(id)}${query(options)}`,
+  memberDrain: (id) => `api/v1/cluster/members/${part(id)}/drain`,
   topology: () => `${base}/topology`,
   events: (filter = {}) => `${base}/events${query(filter)}`,
   blobs: (filter = {}) => `${base}/blobs${query(filter)}`,
@@ -164,6 +175,8 @@ export const routes = /** @type {Routes} */ ({
   openapi: () => 'openapi.json',
   logs: (filter = {}) => `${base}/logs${query(filter)}`,
   diag: (options = {}) => `${base}/diag${query(options)}`,
+  connectTest: () => `${base}/diag/connect-test`,
+  diagOf: (node) => `api/v1/nodes/${part(node)}/api/v1/diag?download=`,
   bandwidth: () => `${base}/diag/bandwidth-test`,
   images: (filter = {}) => `${base}/images${query(filter)}`,
   image: (name, version, options = {}) => `${base}/images/${part(name)}/${part(version)}${query(options)}`,
