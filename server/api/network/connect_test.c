@@ -10,6 +10,7 @@
 #include "server/api/routes.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
+#include "server/http/server.h"
 
 #define POLL_MS 50
 #define DIAL_MS 6000
