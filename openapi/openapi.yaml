@@ -3414,6 +3414,7 @@ paths:
           description: Only lines of this level and above.
           schema: {type: string, enum: [debug, info, warn, error], default: debug}
         - {name: subject, in: query, description: Only lines from this component., schema: {$ref: "#/components/schemas/LogSubject"}}
+        - {name: text, in: query, description: "Only lines that contain this string, such as a request id. The case of ASCII letters is ignored.", schema: {type: string, maxLength: 200}, example: 3fa2c1-88}
         - name: since
           in: query
           description: |
@@ -3469,6 +3470,48 @@ paths:
               schema: {$ref: "#/components/schemas/DiagReport"}
         "400": {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
+  /api/v1/diag/connect-test:
+    post:
+      operationId: testConnection
+      security: [{token: ["node:write"]}]
+      tags: [diag]
+      summary: Test the connection to a known peer
+      description: |
+        Opens a temporary link if the peer has none, and sends four pings. The test takes at most
+        ten seconds and does not pin the peer. The response is `200` for an unreachable peer too.
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              required: [peer]
+              properties:
+                peer: {$ref: "#/components/schemas/NodeId"}
+            example: {peer: ae58ff8833241ac82d6ff7611046ed67b5072d142c588d0063e942d9a75502b6}
+      responses:
+        "200":
+          description: The result of the test.
+          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}}
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/ConnectionTest"}
+              example:
+                peer: ae58ff8833241ac82d6ff7611046ed67b5072d142c588d0063e942d9a75502b6
+                reachable: true
+                path: {kind: ipv4, addr: "192.0.2.7:8421", why: it is the only address known}
+                sent: 4
+                received: 4
+                rtt_ms: 0.42
+                error: null
+        "400": {$ref: "#/components/responses/Problem"}
+        "404": {$ref: "#/components/responses/Problem"}
+        "413": {$ref: "#/components/responses/Problem"}
+        "415": {$ref: "#/components/responses/Problem"}
+        "503": {$ref: "#/components/responses/Problem"}
+        default: {$ref: "#/components/responses/Problem"}
+
   /api/v1/diag/bandwidth-test:
     post:
       operationId: testBandwidth
@@ -5045,7 +5088,7 @@ components:
       additionalProperties: false
       required: [code]
       properties:
-        code: {type: string, description: "The invitation, as printed by `firn cluster invite`."}
+        code: {type: string, description: "The invitation, or the complete command that `firn cluster invite` prints. The node resolves the host names in an invitation."}
         addresses:
           type: array
           maxItems: 3
@@ -5228,6 +5271,7 @@ components:
         method: {type: string}
         action: {type: string, description: "`operationId` of the request, or a similar name."}
         target: {type: string, description: "The request path, as the client sent it."}
+        object: {type: string, description: "Name of the token, user or file, if `target` does not contain it. The filter `target` also searches this field."}
         request: {type: string, description: "`X-Request-Id` of the response."}
         reason: {type: string}
         count: {type: integer, description: "Number of requests that this line represents, since the previous line about the same caller."}
@@ -5678,6 +5722,7 @@ components:
         items: {type: array, items: {$ref: "#/components/schemas/LogLine"}}
         next: {type: integer, minimum: 0, description: The `since` of the next request.}
         lost: {type: boolean, description: Lines after `since` are no longer in memory.}
+        subjects: {type: array, items: {$ref: "#/components/schemas/LogSubject"}, description: All subjects that the node has. An older node omits this field and does not accept the parameter `text`.}
     DiagReport:
       type: object
       required: [generated_at, system, failed]
@@ -5729,6 +5774,19 @@ components:
         swap_bytes: {$ref: "#/components/schemas/Bytes"}
         uptime_s: {type: integer, minimum: 0, description: Seconds since the machine booted.}
         max_open_files: {type: integer, minimum: 0, description: The node's limit on open files.}
+    ConnectionTest:
+      type: object
+      required: [peer, reachable, path, sent, received, rtt_ms, error]
+      properties:
+        peer: {$ref: "#/components/schemas/NodeId"}
+        reachable: {type: boolean, description: The peer answered at least one ping.}
+        path:
+          description: "`null` if no link could be opened."
+          oneOf: [{type: "null"}, {$ref: "#/components/schemas/PeerPath"}]
+        sent: {type: integer, minimum: 0}
+        received: {type: integer, minimum: 0}
+        rtt_ms: {type: [number, "null"], description: The mean round-trip time.}
+        error: {type: [string, "null"], description: Why the link or a ping failed.}
     BandwidthRequest:
       type: object
       required: [peer]
@@ -5844,6 +5902,9 @@ components:
         where: {type: [string, "null"], description: "The file and line, the variable, or the flag. For the source `cluster`, the label."}
         next: {type: [string, "null"], description: The value that applies after the next restart; `null` if it is unchanged.}
         help: {type: string}
+        allowed: {type: string, description: "The valid values, in words."}
+        shareable: {type: boolean, description: "`changeSharedSettings` can set the value."}
+        needs_restart: {type: boolean, description: A changed value takes effect only after a restart.}
     BlobState: {type: string, enum: [complete, partial]}
     Blob:
       type: object

@@ -21,6 +21,7 @@ import { machinePath } from '../lib/machine.js';
 /**
  * @typedef {object} Routes
  * @property {() => Path<Rest.Session>} session
+ * @property {() => Path<Rest.Session>} shownSession
  * @property {() => Path<Rest.Node>} node
  * @property {() => Path<{ items: Rest.ClusterNode[] }>} nodes at the node that serves the page
  * @property {() => Path<Rest.Storage>} storage
@@ -36,6 +37,11 @@ import { machinePath } from '../lib/machine.js';
  * @property {(id: string) => Path<never, null>} peerUnban
  * @property {() => Path<{ sources: Rest.DiscoverySource[] }>} discovery
  * @property {() => Path<Rest.Topology>} topology
+ * @property {(options?: Query) => Path<Rest.Cluster, null>} ownCluster of the serving node, as the next three
+ * @property {() => Path<never, null>} clusterJoin
+ * @property {(id: string, options?: Query) =>
+ *   Path<never, { revoked_invitations: Rest.Invitation[] }>} member
+ * @property {(id: string) => Path<Rest.Drain>} memberDrain
  * @property {(filter?: Query) => Path<Rest.EventPoll>} events
  * @property {(filter?: Query) => Path<Page<Rest.Blob>>} blobs
  * @property {(options?: Query) => string} blobBatch
@@ -49,12 +55,18 @@ import { machinePath } from '../lib/machine.js';
  * @property {(hash: string) => Path<{ items: Rest.Provider[] }>} blobProviders
  * @property {(node: string) => Path<never, Rest.Transfer>} transfersOf of another node
  * @property {(node: string, filter: Query) => Path<Page<Rest.Blob>>} blobsOf the same
- * @property {() => Path<{ items: Rest.Setting[] }>} config
- * @property {() => Path<never, { at_start: string[] }>} sharedSettings
+ * @property {() => Path<Rest.Settings>} config
+ * @property {() => Path<{ items: Rest.SharedSetting[] }, { at_start: string[] }>} sharedSettings
+ * @property {(filter: Query) => Path<Rest.KeyList>} kvList from the node's own copy
+ * @property {(key: string, options?: Query) => Path<never, Rest.KeyWritten>} kvKey
+ * @property {(filter: Query) => string} kvChanges
+ * @property {(node: string, filter: Query) => Path<Rest.LogLines>} logsOf '': the serving node
  * @property {() => Path<any>} openapi
  * @property {(filter?: Query) => Path<Rest.LogLines>} logs
  * @property {(options?: Query) => string} diag
  * @property {() => Path<never, Rest.Bandwidth>} bandwidth
+ * @property {() => Path<never, Rest.ConnectionTest>} connectTest
+ * @property {(node: string) => string} diagOf the report of another node, as a download
  * @property {(filter?: Query) => Path<Page<Rest.Image>>} images
  * @property {(name: string, version: string, options?: Query) => Path<Rest.Image, null>} image
  * @property {(name: string, version: string, hash: string) => string} imageDisk
@@ -120,6 +132,7 @@ function entryPath(entry, options) {
 
 export const routes = /** @type {Routes} */ ({
   session: () => 'api/v1/session', // of the node that serves the page
+  shownSession: () => `${base}/session`, // of the node that the page shows
   node: () => `${base}/node`,
   nodes: () => 'api/v1/nodes',
   storage: () => `${base}/storage`,
@@ -134,6 +147,10 @@ export const routes = /** @type {Routes} */ ({
   peerBan: (id) => `${base}/peers/${part(id)}/ban`,
   peerUnban: (id) => `${base}/peers/${part(id)}/unban`,
   discovery: () => `${base}/discovery`,
+  ownCluster: (options = {}) => `api/v1/cluster${query(options)}`,
+  clusterJoin: () => 'api/v1/cluster/join',
+  member: (id, options = {}) => `api/v1/cluster/members/${part(id)}${query(options)}`,
+  memberDrain: (id) => `api/v1/cluster/members/${part(id)}/drain`,
   topology: () => `${base}/topology`,
   events: (filter = {}) => `${base}/events${query(filter)}`,
   blobs: (filter = {}) => `${base}/blobs${query(filter)}`,
@@ -151,9 +168,15 @@ export const routes = /** @type {Routes} */ ({
   blobsOf: (node, filter) => `api/v1/nodes/${part(node)}/api/v1/blobs${query(filter)}`,
   config: () => `${base}/config`,
   sharedSettings: () => `${base}/cluster/settings`,
+  kvList: (filter) => `${base}/cluster/kv${query({ ...filter, consistency: 'local' })}`,
+  kvKey: (key, options = {}) => `${base}/cluster/kv/${part(key)}${query(options)}`,
+  kvChanges: (filter) => `${base}/cluster/changes${query(filter)}`,
+  logsOf: (node, filter) => `${node && `api/v1/nodes/${part(node)}/`}api/v1/logs${query(filter)}`,
   openapi: () => 'openapi.json',
   logs: (filter = {}) => `${base}/logs${query(filter)}`,
   diag: (options = {}) => `${base}/diag${query(options)}`,
+  connectTest: () => `${base}/diag/connect-test`,
+  diagOf: (node) => `api/v1/nodes/${part(node)}/api/v1/diag?download=`,
   bandwidth: () => `${base}/diag/bandwidth-test`,
   images: (filter = {}) => `${base}/images${query(filter)}`,
   image: (name, version, options = {}) => `${base}/images/${part(name)}/${part(version)}${query(options)}`,
