@@ -6183,6 +6183,20 @@ components:
                 type: [string, "null"]
                 description: "Under placement by usage, `used`: VMs on the node use this version; `next`: they use an earlier one."
               reason: {type: string, description: A human-readable explanation of the state.}
+              progress:
+                type: [object, "null"]
+                description: |
+                  The node's download of its replica, as the node last reported it. The figures are those of
+                  a `Transfer`. `null`: the node has reported no download of this version.
+                required: [state, error, bytes_done, bytes_wire, bytes_copied, saved_zeros, saved_compression]
+                properties:
+                  state: {type: string, enum: [queued, running, paused, completed, failed], description: "`failed`: the node will try again."}
+                  error: {type: [string, "null"], description: Why the latest attempt failed.}
+                  bytes_done: {type: integer}
+                  bytes_wire: {type: integer}
+                  bytes_copied: {type: integer}
+                  saved_zeros: {type: integer}
+                  saved_compression: {type: integer}
     ImageUsers:
       type: array
       description: The nodes on which VMs use the image.
@@ -6310,6 +6324,15 @@ components:
             Path of the Unix socket on which the answering node exports this version through NBD,
             as `NAME:VERSION@HASH`. Absent in lists, and if `nbd.listen` is empty.
         in_use: {$ref: "#/components/schemas/ImageUsers"}
+        replicas:
+          type: object
+          description: A summary of the version's placement. Present only in lists.
+          required: [wanted, online, fetching, short]
+          properties:
+            wanted: {type: [integer, "null"], description: "`null`: there is no policy."}
+            online: {type: integer, description: As in `Placement`.}
+            fetching: {type: integer, description: Online nodes that are assigned a replica and have a source for it.}
+            short: {type: boolean, description: Too few replicas are online.}
         readers:
           type: array
           description: >-

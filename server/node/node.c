@@ -240,8 +240,9 @@ _Static_assert(NODE_DOCS_PROTOCOLS == GOSSIP_PROTOCOLS + 2,
 
 static const char *const state_node_keys[] = {"@/", NULL};
 /* The entries of images stay when the node that added them is removed. */
-static const char *const image_node_keys[] = {
-    "node/@/", "drain/@/", "copy/*/*/@/", "lease/*/*/*/@/", NULL};
+static const char *const image_node_keys[] = {"node/@/",        "drain/@/",
+                                              "progress/@/",    "copy/*/*/@/",
+                                              "lease/*/*/*/@/", NULL};
 
 /* The entry of a replica without that of its image would read as a deletion. The node
  * reports its replicas again. */
