@@ -49,6 +49,20 @@ import { machinePath } from '../lib/machine.js';
  * @property {(hash: string, options?: Query) => Path<never, null>} blob
  * @property {(hash: string, options?: Query) => Path<Share>} blobTicket
  * @property {(id: string) => Path<never, null>} share
+ * @property {() => Path<Page<Rest.Share>>} shares
+ * @property {(filter?: Query) => Path<Page<Rest.File> & { total: Rest.FileTotal }>} files
+ * @property {(hash: string, options?: Query) => Path<Rest.File>} file
+ * @property {(hash: string, filter: Query) =>
+ *   Path<Page<Rest.FileEntry> & { root: string, path: string, total: Rest.FileTotal }>} fileEntries
+ * @property {(list: string, id?: string) => Path<{ items: Rest.ResumableUpload[] }>} unfinished
+ * @property {() => Path<{ items: Rest.User[] }>} users
+ * @property {(name: string) => Path<never, null>} user
+ * @property {() => Path<{ items: Rest.Token[] }, { token: string, scopes: string[] }>} tokens
+ * @property {(name: string) => Path<never, null>} token
+ * @property {() => Path<{ items: Rest.Invitation[] }>} invitations
+ * @property {(id: string) => Path<never, null>} invitation
+ * @property {() => Path<Rest.Access, null>} access
+ * @property {(filter: Query) => Path<Page<Rest.AuditLine>>} audit
  * @property {(hash: string) => Path<Rest.BlobStatus>} blobStatus
  * @property {(hash: string) => Path<never, Rest.Verified>} blobVerify
  * @property {(filter: Query) => Path<{ items: { hash: string, peers: string[] }[] }>} providers
@@ -160,6 +174,19 @@ export const routes = /** @type {Routes} */ ({
   blobTicket: (hash, options = {}) =>
     `${base}/blobs/${part(hash)}/ticket${query(options)}`,
   share: (id) => `${base}/access/tickets/${part(id)}`,
+  shares: () => `${base}/shares`,
+  files: (filter = {}) => `${base}/files${query(filter)}`,
+  file: (hash, options = {}) => `${base}/files/${part(hash)}${query(options)}`,
+  fileEntries: (hash, filter) => `${base}/files/${part(hash)}/entries${query(filter)}`,
+  unfinished: (list, id) => `${base}/${list}${id ? `/${part(id)}` : ''}`,
+  users: () => `${base}/users`,
+  user: (name) => `${base}/users/${part(name)}`,
+  tokens: () => `${base}/tokens`,
+  token: (name) => `${base}/tokens/${part(name)}`,
+  invitations: () => `${base}/cluster/invitations`,
+  invitation: (id) => `${base}/cluster/invitations/${part(id)}`,
+  access: () => `${base}/access`,
+  audit: (filter) => `${base}/audit${query(filter)}`,
   blobStatus: (hash) => `${base}/blobs/${part(hash)}/status`,
   blobVerify: (hash) => `${base}/blobs/${part(hash)}/verify`,
   providers: (filter) => `${base}/providers${query(filter)}`,

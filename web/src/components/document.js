@@ -33,7 +33,7 @@ const AboutDoc = ({ doc }) => html`
 async function copyTicket(doc, mode) {
   try {
     const share = await shareDoc(doc, mode);
-    await copy(share.ticket, 'Ticket', shareText(share, doc.id));
+    await copy(share.ticket, 'Ticket', shareText(share));
   } catch (problem) {
     complain(problem, `Sharing ${docName(doc)}`);
   }
