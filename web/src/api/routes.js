@@ -37,6 +37,11 @@ import { machinePath } from '../lib/machine.js';
  * @property {(id: string) => Path<never, null>} peerUnban
  * @property {() => Path<{ sources: Rest.DiscoverySource[] }>} discovery
  * @property {() => Path<Rest.Topology>} topology
+ * @property {(options?: Query) => Path<Rest.Cluster, null>} ownCluster of the serving node, as the next three
+ * @property {() => Path<never, null>} clusterJoin
+ * @property {(id: string, options?: Query) =>
+ *   Path<never, { revoked_invitations: Rest.Invitation[] }>} member
+ * @property {(id: string) => Path<Rest.Drain>} memberDrain
  * @property {(filter?: Query) => Path<Rest.EventPoll>} events
  * @property {(filter?: Query) => Path<Page<Rest.Blob>>} blobs
  * @property {(options?: Query) => string} blobBatch
@@ -44,6 +49,20 @@ import { machinePath } from '../lib/machine.js';
  * @property {(hash: string, options?: Query) => Path<never, null>} blob
  * @property {(hash: string, options?: Query) => Path<Share>} blobTicket
  * @property {(id: string) => Path<never, null>} share
+ * @property {() => Path<Page<Rest.Share>>} shares
+ * @property {(filter?: Query) => Path<Page<Rest.File> & { total: Rest.FileTotal }>} files
+ * @property {(hash: string, options?: Query) => Path<Rest.File>} file
+ * @property {(hash: string, filter: Query) =>
+ *   Path<Page<Rest.FileEntry> & { root: string, path: string, total: Rest.FileTotal }>} fileEntries
+ * @property {(list: string, id?: string) => Path<{ items: Rest.ResumableUpload[] }>} unfinished
+ * @property {() => Path<{ items: Rest.User[] }>} users
+ * @property {(name: string) => Path<never, null>} user
+ * @property {() => Path<{ items: Rest.Token[] }, { token: string, scopes: string[] }>} tokens
+ * @property {(name: string) => Path<never, null>} token
+ * @property {() => Path<{ items: Rest.Invitation[] }>} invitations
+ * @property {(id: string) => Path<never, null>} invitation
+ * @property {() => Path<Rest.Access, null>} access
+ * @property {(filter: Query) => Path<Page<Rest.AuditLine>>} audit
  * @property {(hash: string) => Path<Rest.BlobStatus>} blobStatus
  * @property {(hash: string) => Path<never, Rest.Verified>} blobVerify
  * @property {(filter: Query) => Path<{ items: { hash: string, peers: string[] }[] }>} providers
@@ -60,6 +79,8 @@ import { machinePath } from '../lib/machine.js';
  * @property {(filter?: Query) => Path<Rest.LogLines>} logs
  * @property {(options?: Query) => string} diag
  * @property {() => Path<never, Rest.Bandwidth>} bandwidth
+ * @property {() => Path<never, Rest.ConnectionTest>} connectTest
+ * @property {(node: string) => string} diagOf the report of another node, as a download
  * @property {(filter?: Query) => Path<Page<Rest.Image>>} images
  * @property {(name: string, version: string, options?: Query) => Path<Rest.Image, null>} image
  * @property {(name: string, version: string, hash: string) => string} imageDisk
@@ -140,6 +161,10 @@ export const routes = /** @type {Routes} */ ({
   peerBan: (id) => `${base}/peers/${part(id)}/ban`,
   peerUnban: (id) => `${base}/peers/${part(id)}/unban`,
   discovery: () => `${base}/discovery`,
+  ownCluster: (options = {}) => `api/v1/cluster${query(options)}`,
+  clusterJoin: () => 'api/v1/cluster/join',
+  member: (id, options = {}) => `api/v1/cluster/members/${part(id)}${query(options)}`,
+  memberDrain: (id) => `api/v1/cluster/members/${part(id)}/drain`,
   topology: () => `${base}/topology`,
   events: (filter = {}) => `${base}/events${query(filter)}`,
   blobs: (filter = {}) => `${base}/blobs${query(filter)}`,
@@ -149,6 +174,19 @@ export const routes = /** @type {Routes} */ ({
   blobTicket: (hash, options = {}) =>
     `${base}/blobs/${part(hash)}/ticket${query(options)}`,
   share: (id) => `${base}/access/tickets/${part(id)}`,
+  shares: () => `${base}/shares`,
+  files: (filter = {}) => `${base}/files${query(filter)}`,
+  file: (hash, options = {}) => `${base}/files/${part(hash)}${query(options)}`,
+  fileEntries: (hash, filter) => `${base}/files/${part(hash)}/entries${query(filter)}`,
+  unfinished: (list, id) => `${base}/${list}${id ? `/${part(id)}` : ''}`,
+  users: () => `${base}/users`,
+  user: (name) => `${base}/users/${part(name)}`,
+  tokens: () => `${base}/tokens`,
+  token: (name) => `${base}/tokens/${part(name)}`,
+  invitations: () => `${base}/cluster/invitations`,
+  invitation: (id) => `${base}/cluster/invitations/${part(id)}`,
+  access: () => `${base}/access`,
+  audit: (filter) => `${base}/audit${query(filter)}`,
   blobStatus: (hash) => `${base}/blobs/${part(hash)}/status`,
   blobVerify: (hash) => `${base}/blobs/${part(hash)}/verify`,
   providers: (filter) => `${base}/providers${query(filter)}`,
@@ -164,6 +202,8 @@ export const routes = /** @type {Routes} */ ({
   openapi: () => 'openapi.json',
   logs: (filter = {}) => `${base}/logs${query(filter)}`,
   diag: (options = {}) => `${base}/diag${query(options)}`,
+  connectTest: () => `${base}/diag/connect-test`,
+  diagOf: (node) => `api/v1/nodes/${part(node)}/api/v1/diag?download=`,
   bandwidth: () => `${base}/diag/bandwidth-test`,
   images: (filter = {}) => `${base}/images${query(filter)}`,
   image: (name, version, options = {}) => `${base}/images/${part(name)}/${part(version)}${query(options)}`,
