@@ -6,9 +6,11 @@ import './styles/network.css';
 import './styles/transfers.css';
 import './styles/docs.css';
 import './styles/pages.css';
+import './styles/overview.css';
 import './styles/files.css';
 import '@preact/signals';
 import { render } from 'preact';
+import { useLayoutEffect, useRef } from 'preact/hooks';
 import { html } from 'htm/preact';
 import { startState } from './state/index.js';
 import { session, startLogin, wantedLogin } from './state/login.js';
@@ -60,13 +62,28 @@ const skip = (event) => {
   document.getElementById('main')?.focus();
 };
 
+/** A new page starts at its top, and gets the focus if the link that was followed is gone. */
+function ShownPage() {
+  const { name } = route.value.page;
+  const isFirst = useRef(true);
+  useLayoutEffect(() => {
+    if (!isFirst.current) {
+      scrollTo(0, 0);
+      if (document.activeElement === document.body)
+        document.getElementById('main')?.focus({ preventScroll: true });
+    }
+    isFirst.current = false;
+  }, [name]);
+  return html`<${shown[name]} />`;
+}
+
 // A page waits for the permissions, so that it sends no request that must fail.
 const App = () => wantedLogin.value ? html`<${Login} />` : html`
   <a class="skip" href="#main" inert=${isDrawerOpen.value} onClick=${skip}>Skip to content</a>
   <${Sidebar} />
   <div class="content" inert=${isDrawerOpen.value}>
     <${Banners} />
-    ${session.value !== undefined && html`<${shown[route.value.page.name]} />`}
+    ${session.value !== undefined && html`<${ShownPage} />`}
   </div>
   <${Reason} />
   <${Notices} />

@@ -32,6 +32,7 @@ const paths = {
   overview: 'M2.5 2.5h4v5h-4zM9.5 2.5h4v3h-4zM2.5 10.5h4v3h-4zM9.5 8.5h4v5h-4z',
   nodes: 'M2.5 2.5h11v4.5h-11zM2.5 9h11v4.5h-11zM5 4.75h.1M5 11.25h.1',
   images: 'M8 2l6 3-6 3-6-3zM2 8l6 3 6-3M2 11l6 3 6-3',
+  disk: 'M2 9l2-5.5h8L14 9v3.5H2zM2 9h12M11.5 10.8h.1',
   folder: 'M2 3.5h4L7.5 5H14v7.5H2z',
   file: 'M3.5 2H9l3.5 3.5V14h-9zM9 2v3.5h3.5',
   transfers: 'M5 13V3M2.5 5.5L5 3l2.5 2.5M11 3v10M8.5 10.5L11 13l2.5-2.5',
@@ -232,8 +233,8 @@ export const elementsOf = (root, selector) =>
   [...(root?.querySelectorAll(selector) ?? [])].filter((it) => it instanceof HTMLElement);
 
 /**
- * A button that opens a list of actions. Arrow keys move in it; Escape and a click
- * outside close it. `face` is the text on the button, else it has an icon. `onOpen`
+ * A button that opens a list of actions. Arrow keys and initial letters move in it; Escape
+ * and a click outside close it. `face` is the text on the button, else it has an icon. `onOpen`
  * may read the items.
  * @param {{ label: string, items: MenuItem[], face?: string, icon?: IconName,
  *   onOpen?: () => void }} props
@@ -272,7 +273,11 @@ export function Menu({ label, items, face, icon = 'more', onOpen }) {
       event.preventDefault();
       const all = entries();
       const at = all.findIndex((it) => it === document.activeElement) + steps[event.key];
-      all[(at + all.length) % all.length].focus();
+      all[(at + all.length) % all.length]?.focus();
+    } else if (open && /^\S$/.test(event.key)) {
+      const all = entries();
+      const after = all.findIndex((it) => it === document.activeElement) + 1;
+      [...all.slice(after), ...all].find((it) => it.textContent?.toLowerCase()[0] === event.key)?.focus();
     }
   };
   /** @param {MenuItem} item */

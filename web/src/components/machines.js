@@ -1,27 +1,31 @@
-// The node menu in the header, and the banner shown while viewing another node.
+// The node menu in the sidebar, and the banner shown while viewing another node.
 import { useState } from 'preact/hooks';
 import { html } from 'htm/preact';
 import { call } from '../api/client.js';
 import { routes } from '../api/routes.js';
 import { shortHash, visible } from '../lib/format.js';
 import { addressOf, machine } from '../lib/machine.js';
+import { whyNotForward } from '../state/login.js';
 import { node, nodeProblem } from '../state/node.js';
-import { complain } from '../state/page.js';
+import { complain, hrefOf, route } from '../state/page.js';
 import { Advice, Menu } from './controls.js';
 
-/** @type {(to: string) => void} */
-const show = (to) => location.assign(addressOf(to, location.hash));
+/** The same page of another node, without a file or document that only this node may have. */
+const addressOn = (/** @type {string} */ name) =>
+  addressOf(name, route.value.id ? hrefOf(route.value.page.name) : location.hash);
 
 /**
  * One entry for each node. Nodes with the same name are distinguished by their ids.
  * @param {Rest.ClusterNode[]} all
  */
-const entries = (all) => all.map(({ id, name, self, connected }) => {
+const entries = (all) => [...all].sort((a, b) => Number(b.self) - Number(a.self) ||
+  (a.name ?? '').localeCompare(b.name ?? '', 'en', { numeric: true })).map(({ id, name, self, connected }) => {
   const isUnique = name && all.filter((it) => it.name === name).length === 1;
   return {
     label: visible(name || shortHash(id)) + (isUnique ? '' : ` · ${shortHash(id)}`) +
       (self ? ' (serves this page)' : connected ? '' : ' (offline)'),
-    run: () => show(self ? '' : isUnique ? name : id),
+    why: self ? '' : connected ? whyNotForward() : 'The node is offline.',
+    run: () => location.assign(addressOn(self ? '' : isUnique ? name : id)),
   };
 });
 
@@ -51,7 +55,7 @@ export function MachineMark() {
         ? html`<strong>${isRefused ? '' : 'No contact with '}${name}:</strong> ${
           visible(problem.message)}`
         : html`You are viewing another node: <strong>${name}</strong>.`}
-      ${' '}<a href=${addressOf('', location.hash)}>Back</a>
+      ${' '}<a href=${addressOn('')}>Back</a>
       ${problem && html`<${Advice} of=${problem} />`}
     </div>`;
 }

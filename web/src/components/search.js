@@ -1,5 +1,5 @@
-// The search field in the header. It matches the names of local files, nodes and documents,
-// then files on other nodes. The "/" key focuses it.
+// The search field in the sidebar. It matches the names of nodes, images, files, keys and
+// documents, then files on other nodes. The "/" key focuses it.
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { html } from 'htm/preact';
 import { call } from '../api/client.js';
@@ -8,23 +8,20 @@ import { shortHash, visible } from '../lib/format.js';
 import { addressOf } from '../lib/machine.js';
 import { titleOf } from '../lib/names.js';
 import { setFilter } from '../state/blobs.js';
-import { node } from '../state/node.js';
+import { whyNotForward } from '../state/login.js';
+import { isOlderNode, node } from '../state/node.js';
+import { hrefOf } from '../state/page.js';
 import { elementsOf, withText } from './controls.js';
 
 /** @typedef {{ href: string, kind: string, text: string }} Hit */
 
-const mostFiles = 6;
-const mostOthers = 4;
+const mostHits = 5; // of each kind
+const mostKeys = 200; // searched for a part of their name; the others match by their prefix
 const mostMachines = 32; // queried for each search
 const pauseMs = 200; // after the last keystroke
 
-/** @type {(list: { id: string, name: string | null }[], text: string, page: string, kind: string) => Hit[]} */
-const named = (list, text, page, kind) => list
-  .filter((it) => (it.name ?? '').toLowerCase().includes(text) || it.id.startsWith(text))
-  .slice(0, mostOthers)
-  .map((it) => ({ href: `#/${page}/${it.id}`, kind, text: visible(it.name) || shortHash(it.id) }));
-
 /**
+ * A list that fails to load is skipped; its own page shows the error.
  * @template Item
  * @param {Promise<{ items: Item[] }>} answer
  * @returns {Promise<Item[]>}
@@ -32,48 +29,62 @@ const named = (list, text, page, kind) => list
 const items = (answer) => answer.then((it) => it.items, () => []);
 
 /** @param {string} text */
-const filesCalled = (text) => ({ q: text, limit: mostFiles, sort: 'added', order: 'desc' });
+const filesCalled = (text) => ({ q: text, limit: mostHits, sort: 'added', order: 'desc' });
 
-/**
- * A list that fails to load is skipped; its own page shows the error.
- * @param {string} text
- * @returns {Promise<Hit[]>}
- */
+/** @type {(text: string) => Promise<Hit[]>} */
 async function find(text) {
   const low = text.toLowerCase();
-  const [files, machines, docs] = await Promise.all([
-    items(call('GET', routes.blobs(filesCalled(text)))),
+  const hasKeys = node.value?.cluster?.state === 'member';
+  const [machines, images, files, docs, ...keys] = await Promise.all([
     items(call('GET', routes.nodes())),
+    items(call('GET', routes.images({ q: text }))),
+    items(call('GET', /** @type {typeof routes.files} */ (
+      isOlderNode() ? routes.blobs : routes.files)(filesCalled(text)))),
     items(call('GET', routes.docs({ limit: 1000 }))),
+    ...(hasKeys ? [{ prefix: text, limit: mostHits }, { limit: mostKeys }] : [])
+      .map((filter) => items(call('GET', routes.kvList(filter)))),
   ]);
+  /** @type {(list: { id: string, name: string | null }[], page: string, kind: string) => Hit[]} */
+  const named = (list, page, kind) => list
+    .filter((it) => it.name?.toLowerCase().includes(low) || (low.length > 5 && it.id.startsWith(low)))
+    .map((it) => ({ href: hrefOf(page, it.id), kind, text: visible(it.name) || shortHash(it.id) }));
   return [
-    ...files.map((b) => ({ href: `#/files/${b.hash}`, kind: 'File', text: titleOf(b) })),
-    ...named(machines, low, 'machines', 'Node'), ...named(docs, low, 'docs', 'Document'),
-  ];
+    named(machines, 'nodes', 'Node'),
+    [...new Set(images.map((it) => it.name))]
+      .map((name) => ({ href: hrefOf('images', name), kind: 'Image', text: name })),
+    files.filter((it) => !it.image).map((it) => ({ href: hrefOf('files', it.hash),
+      kind: it.kind === 'folder' ? 'Folder' : 'File', text: titleOf(it) })),
+    [...new Set(keys.flat().map((it) => it.key))].filter((key) => key.toLowerCase().includes(low))
+      .map((key) => ({ href: hrefOf('keys', 'key', key), kind: 'Key', text: visible(key) })),
+    named(docs, 'docs', 'Document'),
+  ].flatMap((hits) => hits.slice(0, mostHits));
 }
 
 /**
- * Files that exist only on other nodes, as links to the dashboards of those nodes.
+ * Files that exist only on other nodes, as links to the dashboards of those nodes. The request
+ * is one that released nodes understand; it also finds replicas, which are left out.
  * @param {string} text
  * @param {Hit[]} here
  * @returns {Promise<Hit[]>}
  */
 async function findElsewhere(text, here) {
+  if (whyNotForward()) return [];
   const others = (await items(call('GET', routes.nodes())))
     .filter((it) => it.connected && it.id !== node.value?.id).slice(0, mostMachines);
   const lists = await Promise.all(others.map(async ({ id, name, self }) =>
     (await items(call('GET', routes.blobsOf(id, filesCalled(text))))).map((b) => ({
-      hash: `#/files/${b.hash}`, text: titleOf(b), kind: `File on ${visible(name) || shortHash(id)}`,
+      hash: hrefOf('files', b.hash), text: titleOf(b), kind: `File on ${visible(name) || shortHash(id)}`,
       at: self ? '' : id,
     }))));
   const known = new Set(here.map((hit) => hit.href));
-  return lists.flat().filter(({ hash }) => !known.has(hash) && known.add(hash))
-    .slice(0, mostFiles).map(({ hash, at, ...hit }) => ({ ...hit, href: addressOf(at, hash) }));
+  return lists.flat()
+    .filter(({ hash, text: title }) => !title.startsWith('image:') && !known.has(hash) && known.add(hash))
+    .slice(0, mostHits).map(({ hash, at, ...hit }) => ({ ...hit, href: addressOf(at, hash) }));
 }
 
 /** @type {(event: KeyboardEvent) => boolean} */
 const isTyping = ({ target }) => target instanceof HTMLElement &&
-  (target.isContentEditable || ['INPUT', 'TEXTAREA', 'SELECT'].includes(target.tagName));
+  target.matches('input:not([type=checkbox]), textarea, select');
 
 /** @param {{ current: HTMLElement | null }} box */
 function useSlash(box) {
@@ -113,20 +124,28 @@ export function Search() {
       if (mine === last.current && more.length) setHits([...found, ...more]);
     }, pauseMs);
   });
-  /** @param {Event} event */
-  const submit = (event) => {
+  /** Enter opens the first result. @param {Event} event */
+  const submit = async (event) => {
     event.preventDefault();
+    const mine = last.current;
+    const [first] = text.trim() ? await find(text.trim()) : [];
+    const hit = first ?? hits?.[0];
+    if (!hit || mine !== last.current) return;
+    close();
+    location.assign(hit.href);
+  };
+  const listFiles = () => {
     setFilter({ q: text.trim(), state: '' });
-    location.hash = '#/files';
     close();
   };
   /** @param {KeyboardEvent} event */
   const keys = (event) => {
     const all = elementsOf(box.current, 'input, a');
     const step = { ArrowDown: 1, ArrowUp: -1 }[event.key];
-    if (event.key === 'Escape') {
+    if (event.key === 'Escape' && text) {
+      event.stopPropagation(); // a drawer stays open
       close();
-      all[0].blur();
+      all[0].focus();
     } else if (step && hits) {
       event.preventDefault();
       const at = all.findIndex((it) => it === document.activeElement);
@@ -142,7 +161,7 @@ export function Search() {
   return html`
     <form class="find" role="search" ref=${box} onSubmit=${submit} onKeyDown=${keys}
       onFocusOut=${leave}>
-      <label class="offscreen" for="find">Search files, nodes and documents</label>
+      <label class="offscreen" for="find">Search nodes, images, files and keys</label>
       <input id="find" type="search" autocomplete="off" placeholder="Search  /" value=${text}
         onInput=${type} />
       ${hits && html`
@@ -152,7 +171,8 @@ export function Search() {
               <span class="find-text">${hit.text}</span>
               <span class="muted">${hit.kind}</span></a></li>`)}
           ${!hits.length && html`<li class="muted">No matches.</li>`}
-          ${hits.length >= mostFiles && html`<li class="muted">Press Enter to list all matching files.</li>`}
+          ${hits.filter((hit) => /^F\w+$/.test(hit.kind)).length >= mostHits && html`
+            <li><a href=${hrefOf('files')} onClick=${listFiles}>All matching files…</a></li>`}
         </ul>`}
     </form>`;
 }

@@ -1,88 +1,76 @@
-// The four tiles of the overview: storage, network, nodes, transfers.
+// The tiles of the overview: nodes, images, files, storage and network.
 import { useEffect } from 'preact/hooks';
 import { html } from 'htm/preact';
-import { count, duration, exact, rate, shortHash, size, visible } from '../lib/format.js';
+import { count, exact, numberText, rate, size } from '../lib/format.js';
 import { storageUsage } from '../lib/verdict.js';
 import { lostAt } from '../state/events.js';
 import { expected } from '../state/machines.js';
 import { hrefOf, units } from '../state/page.js';
 import { storage } from '../state/storage.js';
-import { inState, secondsLeft, stats, transfers, watchStats } from '../state/transfers.js';
-import { ratesOf, TrafficChart } from './chart.js';
+import { stats, watchStats } from '../state/transfers.js';
+import { ratesOf } from './chart.js';
+import { Bar, Icon } from './controls.js';
 /** @import { ComponentChildren } from 'preact' */
+/** @import { IconName } from './controls.js' */
 
-/** @param {{ name: string, href: string, id: string, children?: ComponentChildren }} props */
-const Tile = ({ name, href, id, children }) => html`
-  <section class=${`card tile ${id}-tile`} aria-labelledby=${`tile-${id}`}>
-    <h2 id=${`tile-${id}`}><a href=${href}>${name}</a></h2>
-    ${children ?? html`<p class="muted">Loading…</p>`}
+/**
+ * `figure` is missing while it is unknown.
+ * @param {{ name: string, page: string, icon: IconName, figure?: string, unit?: string,
+ *   children?: ComponentChildren }} props
+ */
+const Tile = ({ name, page, icon, figure, unit, children }) => html`
+  <section class="card tile" aria-label=${name}>
+    <h2><${Icon} name=${icon} /><a href=${hrefOf(page)}>${name}</a></h2>
+    <p class="figure"><strong class="num">${figure ?? '–'}</strong> ${figure && unit}</p>
+    <div class="muted">${figure && children}</div>
   </section>`;
+
+function NodesTile() {
+  const all = expected.value;
+  const online = all?.filter((m) => m.connected).length ?? 0;
+  const sites = new Set(all?.flatMap((m) => Object(m).labels?.site ?? [])).size;
+  return html`
+    <${Tile} name="Nodes" page="nodes" icon="nodes" unit="online"
+      figure=${all && !lostAt.value ? `${online} of ${all.length}` : null}>
+      ${sites ? count(sites, 'site') : all?.length === 1 ? 'No other nodes' : 'No site labels'}</${Tile}>`;
+}
+
+/** @param {{ images: Rest.Image[] | null }} props */
+const ImagesTile = ({ images }) => html`
+  <${Tile} name="Images" page="images" icon="images"
+    figure=${images && numberText(new Set(images.map((it) => it.name)).size)}>
+    ${count(images?.length ?? 0, 'version')}</${Tile}>`;
+
+/** @param {{ total?: Rest.FileTotal }} props */
+const FilesTile = ({ total }) => html`
+  <${Tile} name="Files" page="files" icon="folder" figure=${total && numberText(total.files)}>
+    ${size(total?.bytes)} on this node</${Tile}>`;
 
 function StorageTile() {
   const s = storage.value;
   const { kept, capacity, isFull } = s ? storageUsage(s) : { kept: 0, capacity: 0, isFull: false };
   return html`
-    <${Tile} name="Storage" href=${hrefOf('files')} id="storage">${s && html`
-      <p class="figure"><strong class="num" title=${exact(s.free)}>${size(s.free)}</strong> free</p>
-      <progress class=${`bar ${isFull ? 'bad' : ''}`} max="100" value=${(100 * kept) / (capacity || 1)}
-        aria-label="Storage in use" />
-      <p class="muted">${size(kept)} of ${size(capacity)}${s.quota > 0 && ' (quota)'}</p>`}
-    </${Tile}>`;
+    <${Tile} name="Storage" page="files" icon="disk" figure=${s && size(s.free)} unit="free">
+      <div title=${`${exact(kept)} of ${size(capacity)}${s?.quota ? ' (quota)' : ''}`}>
+        <${Bar} percent=${(100 * kept) / (capacity || 1)} label="Storage in use" tone=${isFull ? 'bad' : ''} />
+      </div></${Tile}>`;
 }
 
 function NetworkTile() {
   useEffect(watchStats, []);
   const s = stats.value;
-  const inBits = units.value === 'bits';
-  /** @param {'in' | 'out'} way */
-  const series = (way) => (s ? ratesOf(s.seconds, way, 120) : []);
-  const [received, sent] = [series('in'), series('out')];
+  /** The mean of some seconds, because limited transfers arrive in bursts. @param {'in' | 'out'} way */
+  const speed = (way) => s && rate(
+    ratesOf(s.seconds, way, 5).reduce((/** @type {number} */ sum, it) => sum + (it ?? 0), 0) / 5,
+    units.value === 'bits');
   return html`
-    <${Tile} name="Network now" href=${hrefOf('transfers')} id="network">${s && html`
-      <p class="figure"><span title="Received">↓ <strong class="num">${
-        rate(received.at(-1) ?? 0, inBits)}</strong></span>${' '}
-        <span title="Sent">↑ <strong class="num">${rate(sent.at(-1) ?? 0, inBits)}</strong></span></p>
-      <${TrafficChart} received=${received} sent=${sent} span="the last 2 minutes" isSmall />`}
-    </${Tile}>`;
+    <${Tile} name="Network" page="transfers" icon="transfers" figure=${speed('in')} unit="in">
+      ${speed('out')} out</${Tile}>`;
 }
 
-const mostDots = 60;
-
-function MachinesTile() {
-  const list = expected.value;
-  const offline = (list ?? []).filter((m) => !m.connected).length;
-  return html`
-    <${Tile} name="Nodes" href=${hrefOf('machines')} id="machines">${list && html`
-      <p class="figure"><strong class="num">${list.length}</strong> ${
-        list.length === 1 ? 'node' : 'nodes'}</p>
-      <ul class="dots" aria-label="Nodes">${list.slice(0, mostDots).map((m) => html`
-        <li key=${m.id}><a class=${`machine-dot ${m.self ? 'self' : m.connected ? '' : 'gone'}`}
-          href=${hrefOf('machines', m.id)}
-          title=${`${visible(m.name) || shortHash(m.id)}${m.connected ? '' : ': offline'}`}>
-          <span class="offscreen">${visible(m.name) || shortHash(m.id)}</span></a></li>`)}</ul>
-      <p class="muted">${lostAt.value ? 'status unknown' : list.length === 1
-        ? 'no other nodes' : offline ? `${offline} offline` : 'all connected'}</p>`}
-    </${Tile}>`;
-}
-
-/** Seconds until all running transfers finish at the current speed; null if unknown. */
-function timeLeft() {
-  const known = inState(['running']).flatMap((t) => secondsLeft(t) ?? []);
-  return known.length ? Math.max(...known) : null;
-}
-
-function TransfersTile() {
-  const running = inState(['running']).length;
-  const waiting = inState(['queued', 'paused']).length;
-  const left = timeLeft();
-  return html`
-    <${Tile} name="Transfers" href=${hrefOf('transfers')} id="transfers">${transfers.value && html`
-      <p class="figure"><strong class="num">${running}</strong> running</p>
-      <p class="muted">${waiting > 0 && `${count(waiting, 'waits', 'wait')}`}${
-        waiting > 0 && left != null && ', '}${left != null && `${duration(left)} left`}${
-        !waiting && left == null && (running ? 'starting' : 'no active transfers')}</p>`}
-    </${Tile}>`;
-}
-
-export const Tiles = () => html`
-  <div class="tiles"><${StorageTile} /><${NetworkTile} /><${MachinesTile} /><${TransfersTile} /></div>`;
+/** @param {{ images: Rest.Image[] | null, total?: Rest.FileTotal }} props */
+export const Tiles = ({ images, total }) => html`
+  <div class="tiles">
+    <${NodesTile} /><${ImagesTile} images=${images} /><${FilesTile} total=${total} />
+    <${StorageTile} /><${NetworkTile} />
+  </div>`;

@@ -55,7 +55,7 @@ const mostPeers = 32; // of a request
  * Fetches what failed or was cancelled anew. Parts that are here stay.
  * @param {Rest.Transfer} t
  */
-async function again(t) {
+export async function again(t) {
   const { hash, format, tag, keep, priority, max_bps, base } = t;
   const peers = t.sources.slice(0, mostPeers).map((s) => s.peer);
   const wishes = Object.entries({ tag, keep, base }).filter(([, value]) => value);

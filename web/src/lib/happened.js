@@ -1,4 +1,4 @@
-// Recent activity: downloads, uploads, new files and connections. It is derived from the
+// Recent activity: downloads, uploads, new files and images, and connections. It is derived from the
 // node's lists, so it is the same in every tab and after a reload.
 import { shortHash, size, visible } from './format.js';
 import { titleOf } from './names.js';
@@ -18,7 +18,7 @@ function ofTransfer(t) {
   const by = isDone && t.size ? `, ${size(t.size)}` : '';
   return {
     key: t.id, at: ms(t.ended), tone: isDone ? 'good' : 'bad', who: titleOf(t),
-    text: isDone ? `was fetched${by}` : `could not be fetched: ${reasonOf(t.error)}`,
+    text: isDone ? `was ${t.import ? 'imported' : 'fetched'}${by}` : `could not be fetched: ${reasonOf(t.error)}`,
     href: isDone ? `#/files/${t.hash}` : '#/transfers/failed',
   };
 }
@@ -26,7 +26,7 @@ function ofTransfer(t) {
 /** @type {(u: Rest.Upload, nameOf: (id: string) => string) => Happening} */
 const ofUpload = (u, nameOf) => ({
   key: u.id, at: ms(u.ended), tone: '', who: visible(nameOf(u.peer)) || shortHash(u.peer),
-  text: `downloaded ${titleOf(u)}`, href: `#/machines/${u.peer}`,
+  text: `downloaded ${titleOf(u)}`, href: `#/nodes/${u.peer}`,
 });
 
 /**
@@ -40,19 +40,27 @@ function ofPeer(p) {
   return {
     key: p.id, at: (!isOn && workedAt) || ms(p.since), tone: isOn ? '' : 'bad',
     who: visible(p.name) || shortHash(p.id), text: isOn ? 'connected' : 'went offline',
-    href: `#/machines/${p.id}`,
+    href: `#/nodes/${p.id}`,
   };
 }
 
-/** @type {(b: Rest.Blob) => Happening} */
+/** @type {(b: Rest.File | Rest.Blob) => Happening} */
 const ofBlob = (b) => ({
   key: b.hash, at: ms(b.added), tone: '', who: titleOf(b), text: 'was added',
   href: `#/files/${b.hash}`,
 });
 
+/** @type {(image: Rest.Image) => Happening} */
+const ofImage = ({ name, version, added }) => ({
+  key: `${name}:${version}`, at: ms(added), tone: '', who: `${name}:${version}`, text: 'was published',
+  href: `#/images/${name}/${version}`,
+});
+
 /** Texts for activities that occur in bursts: for one, two, and more items. */
 const together = [
   ['was added', 'and another were added', 'and others were added'],
+  ['was published', 'and another were published', 'and others were published'],
+  ['went offline', 'and another went offline', 'and others went offline'],
   ['connected', 'and another connected', 'and others connected'],
 ];
 const togetherMs = 600_000;
@@ -72,17 +80,18 @@ function gather(list, it) {
 /**
  * Newest first. Of repeated transfers of one file with one node, only the latest is listed.
  * @param {{ transfers: Rest.Transfer[], uploads: Rest.Upload[], peers: Rest.Peer[],
- *   blobs: Rest.Blob[], nameOf: (id: string) => string }} lists
+ *   blobs: (Rest.File | Rest.Blob)[], images?: Rest.Image[], nameOf: (id: string) => string }} lists
  * @param {number} most
  */
-export function happenings({ transfers, uploads, peers, blobs, nameOf }, most) {
+export function happenings({ transfers, uploads, peers, blobs, images = [], nameOf }, most) {
   const ended = transfers.filter((t) => t.state === 'completed' || t.state === 'failed');
-  const came = new Set(transfers.map((t) => t.hash));
+  const listedOtherwise = new Set([...transfers, ...images].map((it) => it.hash));
   const all = [
     ...ended.filter((t) => t.state === 'failed' || t.bytes_fetched > 0).map(ofTransfer),
     ...uploads.filter((u) => u.state === 'completed' && u.name).map((u) => ofUpload(u, nameOf)),
     ...peers.filter((p) => p.version && (p.state !== 'connecting' || p.last_error)).map(ofPeer),
-    ...blobs.filter((b) => b.state === 'complete' && !came.has(b.hash)).map(ofBlob),
+    ...blobs.filter((b) => b.state === 'complete' && !listedOtherwise.has(b.hash)).map(ofBlob),
+    ...images.map(ofImage),
   ].filter((it) => it.at > 0).sort((a, b) => b.at - a.at);
   const told = new Set();
   return all.filter(({ who, text }) => {

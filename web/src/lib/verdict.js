@@ -1,12 +1,14 @@
-// The status line of the overview: "Healthy", or each problem with an action.
+// The health of the node and its cluster: each problem with its remedy.
 import { count, size, visible } from './format.js';
 import { titleOf } from './names.js';
 /** @import { Part } from './health.js' */
 
 /**
- * `run`: what the button does; without it the button leads to `href`.
- * @typedef {{ tone: 'bad' | 'warn', text: string, action: string, href?: string,
- *   run?: 'startP2p' }} Issue
+ * `text` states the problem, `remedy` what to do, and `details` the node's own words. The link
+ * `action` leads to `href`. `command` is for a remedy that the dashboard cannot apply. `run` is
+ * for one that it can: start p2p, or repeat a transfer.
+ * @typedef {{ tone: 'bad' | 'warn', text: string, remedy: string, details?: string,
+ *   action?: string, href?: string, command?: string, run?: 'startP2p' | Rest.Transfer }} Issue
  */
 
 /**
@@ -15,12 +17,16 @@ import { titleOf } from './names.js';
  * @property {Rest.Node} node
  * @property {Part[] | null} parts
  * @property {Rest.Storage | null} storage
- * @property {Pick<Rest.ClusterNode, 'id' | 'name' | 'self' | 'connected'>[] | null} machines
+ * @property {Member[] | null} machines
+ * @property {Rest.Image[] | null} [images]
  * @property {Rest.Transfer[] | null} transfers
  * @property {number} now in ms
  * @property {string} host at which this browser reaches the node
  */
 
+/** @typedef {Partial<Rest.ClusterNode> & { id: string }} Member */
+
+const leastFree = 16 * 2 ** 20; // bytes; other nodes report no capacity
 const fullShare = 0.95;
 const recentMs = 3600_000;
 const mostNames = 3;
@@ -65,16 +71,21 @@ function listed(names) {
     : `${some.slice(0, -1).join(', ')} and ${some.at(-1)}`;
 }
 
+/** @type {(members: Member[]) => string} */
+const namesOf = (members) => listed(members.map((m) => m.name || m.id.slice(0, 10)));
+
+/** @type {(members: Member[]) => Pick<Issue, 'action' | 'href'>} */
+const viewNodes = (members) =>
+  ({ action: 'View nodes', href: members.length === 1 ? `#/nodes/${members[0].id}` : '#/nodes' });
+
+const viewLog = { action: 'View the log', href: '#/logs' };
+const viewSettings = { action: 'View settings', href: '#/settings' };
+
 /** @type {(known: Known) => Issue[]} */
-function ofP2p({ node }) {
-  if (node.p2p_state === 'failed')
-    return [{ tone: 'bad', text: `This node cannot connect to other nodes: ${
-      visible(node.p2p?.error) || 'networking failed to start'}.`, action: 'View details', href: '#/node' }];
-  if (node.p2p_state === 'stopped')
-    return [{ tone: 'warn', text: 'Peer-to-peer networking is stopped. Other nodes cannot connect.',
-      action: 'Start p2p', run: 'startP2p' }];
-  return [];
-}
+const ofP2p = ({ node }) => (node.p2p_state === 'stopped' ? [{
+  tone: 'warn', text: 'Peer-to-peer networking is stopped.',
+  remedy: 'Other nodes cannot connect until you start it.', run: 'startP2p',
+}] : []);
 
 const loopback = /^(localhost$|127\.|\[::1\])/;
 
@@ -84,43 +95,98 @@ const loopback = /^(localhost$|127\.|\[::1\])/;
  */
 const ofAccess = ({ node, host }) => (node.http_protected === false && !loopback.test(host) &&
   node.http_listening.some((address) => !loopback.test(address)) ? [{
-    tone: 'warn', text: 'No password is set. Anyone who can open this page has full access.',
-    action: 'Set a password', href: '#/node',
+    tone: 'warn', text: 'No password is set.', command: 'sudo firn passwd',
+    remedy: 'Anyone who can open this page has full access. Run this command on the node:',
   }] : []);
 
-/** @type {(known: Known, state: Part['state']) => Issue[]} */
-const ofParts = ({ parts }, state) => (parts ?? [])
-  .filter((part) => part.state === state && !['p2p', 'images'].includes(part.name))
-  .map((part) => ({
-    tone: state === 'failed' ? 'bad' : 'warn', text: `${part.name}: ${visible(part.text)}`,
-    action: 'View details', href: '#/node',
-  }));
+/** @type {(known: Known) => Issue[]} */
+function ofCluster({ node: { cluster } }) {
+  if (cluster?.state === 'removed')
+    return [{ tone: 'bad', text: 'This node was removed from its cluster.',
+      remedy: 'To join again, use a new invitation.', ...viewNodes([]) }];
+  return cluster?.split ? [{ tone: 'warn', text: 'A member refuses this node.', details: cluster.split,
+    remedy: 'Check that both nodes belong to the same cluster.', ...viewNodes([]) }] : [];
+}
 
-/** Too few replicas. @type {(known: Known) => Issue[]} */
-const ofImages = ({ parts }) => (parts ?? [])
-  .filter((part) => part.name === 'images' && part.state !== 'well')
-  .map((part) => ({
-    tone: 'warn', text: `Images: ${visible(part.text)}.`, action: 'View images',
-    href: '#/images',
-  }));
+/** By the name of a component in /readyz. @type {Record<string, Omit<Issue, 'tone'>>} */
+const ofComponent = {
+  loop: { text: 'The node is stalled.', remedy: 'If it does not recover, restart it:',
+    command: 'sudo systemctl restart firnd' },
+  store: { text: 'The node’s storage has an error.', remedy: 'Check the disk and the log.', ...viewLog },
+  join: { text: 'This node has not joined the cluster in its settings.',
+    remedy: 'Check that the invitation in cluster.join is valid.', ...viewSettings },
+  keys: { text: 'Keys cannot be changed.', remedy: 'Check that the voters are online and have free space.',
+    ...viewNodes([]) },
+  p2p: { text: 'This node cannot use its peer-to-peer port.',
+    remedy: 'Free the port, or change the setting p2p.listen.', ...viewSettings },
+  http: { text: 'This node cannot use an HTTP address.',
+    remedy: 'Free the port, or change the setting http.listen.', ...viewSettings },
+  identity: { text: 'Another node has the same identity.', command: 'firnd --new-identity',
+    remedy: 'Stop the copy, and give it its own identity:' },
+};
+
+/** @type {(machines: Member[] | null) => Issue} */
+const noMajority = (machines) => ({
+  tone: 'bad', text: 'The cluster has no majority.', command: 'firn cluster recover',
+  remedy: `Keys and shared settings cannot be changed. Start ${
+    namesOf((machines ?? []).filter((m) => !m.connected && /voter|leader/.test(m.role ?? ''))) ||
+    'the offline voters'}. Only if the voters are permanently lost, run this command on one node:`,
+});
 
 /** @type {(known: Known) => Issue[]} */
-function ofStorage({ storage }) {
-  if (!storage || !storageUsage(storage).isFull) return [];
-  return [{ tone: 'warn', text: `Storage is almost full: ${size(storage.free)} free.`,
-    action: 'View files', href: '#/files' }];
+const ofParts = ({ parts, machines }) => (parts ?? [])
+  .filter(({ name, state }) => state !== 'well' && name !== 'images')
+  .map(({ name, state, text }) => (text.startsWith('no majority') ? noMajority(machines) : {
+    tone: state === 'failed' ? 'bad' : 'warn', details: text,
+    ...ofComponent[name] ?? { text: `Discovery by ${name} has failed.`, ...viewLog,
+      remedy: 'This node may not find other nodes. Check the network and the log.' },
+  }));
+
+/** A rollout is not a problem while it supplies the missing replicas. @type {(known: Known) => Issue[]} */
+function ofImages({ parts, images }) {
+  const remedy = 'Start or add nodes, free disk space, or lower the number of replicas.';
+  // An older node lists no replicas with its images.
+  if (images && !images.some((it) => it.replicas))
+    return (parts ?? []).filter(({ name, state }) => name === 'images' && state !== 'well').map((part) =>
+      ({ tone: 'warn', text: `Images: ${visible(part.text)}.`, remedy, action: 'View images', href: '#/images' }));
+  const short = (images ?? []).filter(({ replicas: it }) => it?.short && !it.fetching);
+  if (!short.length) return [];
+  const [{ name, version, replicas }] = short;
+  return [{
+    tone: short.some((it) => !it.replicas?.online) ? 'bad' : 'warn', remedy, action: 'View images',
+    ...short.length === 1
+      ? { text: `${name}:${version} has ${replicas?.online} of ${count(replicas?.wanted ?? 1, 'replica')}.`,
+        href: `#/images/${name}/${version}` }
+      : { text: `${listed(short.map((it) => `${it.name}:${it.version}`))} have too few replicas.`,
+        href: '#/images' },
+  }];
 }
 
 /** @type {(known: Known) => Issue[]} */
-function ofMachines({ machines }) {
-  const offline = (machines ?? []).filter((m) => !m.connected && !m.self);
-  if (!offline.length) return [];
-  const names = listed(offline.map((m) => m.name || m.id.slice(0, 10)));
-  return [{
-    tone: 'warn', text: `${names} ${offline.length === 1 ? 'is' : 'are'} offline.`,
-    action: 'View nodes',
-    href: offline.length === 1 ? `#/machines/${offline[0].id}` : '#/machines',
-  }];
+const ofStorage = ({ storage }) => (storage && storageUsage(storage).isFull ? [{
+  tone: 'warn', text: `Storage is almost full: ${size(storage.free)} free.`,
+  remedy: `Delete files or old images, or ${storage.quota ? 'raise the setting store.quota' : 'enlarge the disk'}.`,
+  action: 'View files', href: '#/files',
+}] : []);
+
+/** Ephemeral members are expected to disappear. @type {(known: Known) => Issue[]} */
+function ofOffline({ machines }) {
+  const offline = (machines ?? []).filter((m) => !m.connected && !m.self && m.role !== 'ephemeral');
+  return offline.length ? [{
+    tone: 'warn', text: `${namesOf(offline)} ${offline.length === 1 ? 'is' : 'are'} offline.`,
+    remedy: 'Check the network, and start firnd there. Remove a node that will not return.',
+    command: 'sudo systemctl start firnd', ...viewNodes(offline),
+  }] : [];
+}
+
+/** @type {(known: Known) => Issue[]} */
+function ofFullNodes({ machines, node }) {
+  const full = (machines ?? []).filter((m) =>
+    m.connected && m.id !== node.id && (m.free_bytes ?? Infinity) < leastFree);
+  return full.length ? [{
+    tone: 'warn', text: `Storage is almost full on ${namesOf(full)}.`, ...viewNodes(full),
+    remedy: 'Delete files or old images there, or add disk space.',
+  }] : [];
 }
 
 /** @type {(known: Known) => Issue[]} */
@@ -131,20 +197,23 @@ function ofTransfers({ transfers, now }) {
     !all.some((later) => (later.import?.url ?? later.hash) === (t.import?.url ?? t.hash) &&
       later.created > t.created));
   if (!failed.length) return [];
+  const [t] = failed;
   return [{
     tone: 'warn', action: 'View transfers', href: '#/transfers/failed',
-    text: failed.length === 1
-      ? `${titleOf(failed[0])} could not be ${failed[0].import ? 'imported' : `fetched: ${reasonOf(failed[0].error)}`}.`
-      : `${failed.length} transfers failed within the last hour.`,
+    ...failed.length > 1 ? { text: `${failed.length} transfers failed within the last hour.`,
+      remedy: 'Each transfer states its cause, and can be repeated.' }
+      : t.import ? { text: `${titleOf(t)} could not be imported.`, details: t.error?.detail,
+        remedy: 'Check the URL, and import it again.' }
+        : { text: `${titleOf(t)} could not be fetched: ${reasonOf(t.error)}.`, run: t,
+          remedy: `${t.error?.code === 'no_space' ? 'Free disk space'
+            : 'Start a node that has the file'}, and try again.` },
   }];
 }
 
 /** The most severe first. @type {(known: Known) => Issue[]} */
 export const issuesOf = (known) => [
-  ...ofP2p(known), ...ofAccess(known), ...ofParts(known, 'failed'), ...ofStorage(known),
-  ...ofMachines(known), ...ofImages(known), ...ofTransfers(known),
-  ...ofParts(known, 'degraded'),
-];
+  ofP2p, ofAccess, ofCluster, ofParts, ofStorage, ofOffline, ofFullNodes, ofImages, ofTransfers,
+].flatMap((find) => find(known)).sort((a, b) => Number(b.tone === 'bad') - Number(a.tone === 'bad'));
 
 /**
  * "12 nodes, 2 transfers, 52 GiB free"

@@ -1,116 +1,165 @@
-// The first page: whether all is well, what is on its way, and what happened.
+// The first page: the health of the cluster, its problems, the topology and recent activity.
 import { useEffect } from 'preact/hooks';
 import { html } from 'htm/preact';
-import { ago } from '../lib/format.js';
+import { call } from '../api/client.js';
+import { routes } from '../api/routes.js';
+import { ago, count, percent } from '../lib/format.js';
 import { happenings } from '../lib/happened.js';
 import { summaryOf, issuesOf } from '../lib/verdict.js';
-import { newestBlobs, watchNewest } from '../state/blobs.js';
 import { lostAt } from '../state/events.js';
+import { useLoad } from '../state/loading.js';
+import { whyNot } from '../state/login.js';
 import { expected, watchMachines } from '../state/machines.js';
 import {
-  loadNode, node, nodeProblem, now, parts, switchP2p, watchHealth, watchNode,
+  healthProblem, isOlderNode, loadNode, node, nodeProblem, now, parts, switchP2p, watchHealth,
+  watchNode,
 } from '../state/node.js';
-import { complain, hrefOf } from '../state/page.js';
+import { hrefOf } from '../state/page.js';
 import { nameOf, peers, watchPeers } from '../state/peers.js';
 import { storage, watchStorage } from '../state/storage.js';
 import { transfers, uploadsTo, watchUploadsTo } from '../state/transfers.js';
-import { Icon, ProblemBox } from '../components/controls.js';
+import { Advice, Badge, Bar, Button, Command, Icon, ProblemBox } from '../components/controls.js';
+import { Card, Empty, Page } from '../components/page.js';
 import { Tiles } from '../components/tiles.js';
+import { LiveTopology } from '../components/topology_live.js';
 import { TransferForm } from '../components/transfer_form.js';
-import { PauseAll, TransferList } from '../components/transfers.js';
+import { again, PauseAll, TransferList } from '../components/transfers.js';
 import { UploadButtons, UploadList } from '../components/uploads.js';
-/** @import { Issue } from '../lib/verdict.js' */
+/** @import { Issue, Known } from '../lib/verdict.js' */
 
-// ---- the overview reports a healthy cluster -----------------------------------------------------------
+// ---- health -----------------------------------------------------------------
+
+/**
+ * The page claims health only when it has all data that could show a problem.
+ * @param {{ known: Known | null, issues: Issue[] }} props
+ */
+function Verdict({ known, issues: [worst, ...others] }) {
+  if (lostAt.value || nodeProblem.value || (healthProblem.value && !worst))
+    return html`<span class="verdict">Status unknown</span>`;
+  if (worst)
+    return html`<span class="verdict" data-tone=${worst.tone}><${Icon} name="warn" />
+      <strong>Needs attention:</strong> ${others.length
+        ? `${worst.text.slice(0, -1)}, and ${count(others.length, 'more problem')}.` : worst.text}</span>`;
+  return known?.parts && known.machines ? html`
+    <span class="verdict" data-tone="good"><${Icon} name="check" />
+      <strong>Healthy:</strong> ${summaryOf(known)}</span>` : 'Loading…';
+}
 
 /** @param {{ issue: Issue }} props */
-function IssueButton({ issue }) {
-  const start = () => switchP2p(true).catch((error) => complain(error, 'Starting p2p'));
-  return issue.run
-    ? html`<button type="button" class="button small" onClick=${start}>${issue.action}</button>`
-    : html`<a class="button small" href=${issue.href}>${issue.action}</a>`;
-}
+const IssueCard = ({ issue: { tone, text, remedy, details, command, run, action, href } }) => html`
+  <li class=${`card issue ${tone}`}>
+    <h2 data-tone=${tone}><${Icon} name="warn" />${text}</h2>
+    <${Advice} of=${{ hint: remedy, details }} />
+    <div class="action-row">
+      ${command && html`<${Command} text=${command} />`}
+      ${run === 'startP2p' ? html`<${Button} kind="small primary" scope="node:write"
+        doing="Starting p2p" onClick=${() => switchP2p(true)}>Start p2p</${Button}>`
+        : run && html`<${Button} kind="small primary" scope="blobs:write"
+          onClick=${() => again(run)}>Try again</${Button}>`}
+      ${href && html`<${Button} kind="small" href=${href}>${action}</${Button}>`}
+    </div>
+  </li>`;
 
-function Verdict() {
-  const n = node.value;
-  if (nodeProblem.value && !n)
-    return html`<${ProblemBox} problem=${nodeProblem.value} doing="Loading the node"
-      onRetry=${loadNode} />`;
-  if (!n) return html`<p class="verdict muted">Loading…</p>`;
-  if (lostAt.value)
-    return html`<p class="verdict" data-tone="lost">Status unknown</p>`;
-  const known = {
-    node: n, parts: parts.value, storage: storage.value, machines: expected.value,
-    transfers: transfers.value, now: now.value, host: location.hostname,
-  };
-  const issues = issuesOf(known);
-  if (!issues.length)
-    return html`<p class="verdict" data-tone="good"><${Icon} name="check" />
-      <span><strong>Healthy:</strong> ${summaryOf(known)}</span></p>`;
-  return html`
-    <ul class="troubles" aria-label="Problems">
-      ${issues.map((issue, i) => html`
-        <li key=${issue.text} class=${i === 0 ? 'verdict' : ''} data-tone=${issue.tone}>
-          <${Icon} name="warn" /><span>${issue.text}</span>
-          <${IssueButton} issue=${issue} /></li>`)}
-    </ul>`;
-}
+// ---- cards ------------------------------------------------------------------
 
-// ---- what happened ----------------------------------------------------------
+/** Replaces the topology while the node is alone. @param {{ hasImages: boolean, hasFiles: boolean }} props */
+const FirstSteps = ({ hasImages, hasFiles }) => html`
+  <${Card} title="Get started">
+    <ol class="steps">${[
+      { icon: 'nodes', title: 'Connect nodes', action: 'Set up the cluster', href: hrefOf('nodes', 'add'),
+        text: 'The nodes of a cluster share images, files and keys.' },
+      { icon: 'images', title: 'Publish an image', action: 'Go to Images', href: hrefOf('images'),
+        text: 'Upload a VM disk or import it from a URL, and boot it on any node.', isDone: hasImages },
+      { icon: 'folder', title: 'Share a file', action: 'Go to Files', href: hrefOf('files'),
+        text: 'Drop files or folders anywhere on this page.', isDone: hasFiles },
+    ].map(({ icon, title, text, action, href, isDone }) => html`
+      <li><${Icon} name=${icon} /><div><h3>${title}</h3><p class="muted">${text}</p></div>
+        ${isDone ? html`<${Badge} tone="good">Done</${Badge}>`
+          : html`<${Button} href=${href}>${action}</${Button}>`}</li>`)}
+    </ol>
+  </${Card}>`;
 
-const mostHappenings = 9;
+const mostHappenings = 8;
 
-function Happened() {
+/** @param {{ files: (Rest.File | Rest.Blob)[], images: Rest.Image[] }} props */
+function Happened({ files, images }) {
   useEffect(watchUploadsTo, []);
-  useEffect(watchPeers, []);
-  useEffect(watchNewest, []);
   const list = happenings({
     transfers: transfers.value ?? [], uploads: uploadsTo.value ?? [], peers: peers.value ?? [],
-    blobs: newestBlobs.value ?? [], nameOf,
+    blobs: files, images, nameOf,
   }, mostHappenings);
   return html`
-    <section class="card happened-card" aria-labelledby="happened-title">
-      <h2 id="happened-title">Recent activity</h2>
+    <${Card} title="Recent events" actions=${html`<a href=${hrefOf('events')}>All events</a>`}>
       ${list.length ? html`
         <ol class="happened">${list.map((it) => html`
           <li key=${it.key} class=${it.tone}>
             <span class="happened-text"><a href=${it.href}>${it.who}</a> ${it.text}</span>
-            <span class="muted">${ago(new Date(it.at).toISOString(), now.value)}</span></li>`)}</ol>`
-        : html`<p class="muted">No activity yet. Transfers, new files and node connections
-          appear here.</p>`}
-    </section>`;
+            <span class="muted">${ago(new Date(it.at).toISOString(), now.value)
+              .replace(/ \d+ \w+ ago/, ' ago')}</span></li>`)}</ol>`
+        : html`<${Empty} icon="logs" title="No events yet">
+          Transfers, new files and node connections appear here.</${Empty}>`}
+    </${Card}>`;
 }
+
+/** Other nodes fetch these replicas, so this node's transfers omit them. @param {{ images: Rest.Image[] }} props */
+const Rollouts = ({ images }) => images.flatMap(({ name, version, replicas }) => (replicas?.fetching ? html`
+  <p class="rollout-line" key=${`${name}:${version}`}>
+    <a href=${hrefOf('images', name, version)}>Rollout of ${name}:${version}</a>
+    <${Bar} percent=${percent(replicas.online, replicas.wanted)} label=${`Replicas of ${name}:${version}`} />
+    <span class="muted">${replicas.online} of ${count(replicas.wanted ?? 1, 'replica')}, ${
+      replicas.fetching} in progress</span></p>` : []));
 
 // ---- the page ---------------------------------------------------------------
 
-const AddBox = () => html`
-  <section class="card add-card" aria-labelledby="add-title">
-    <div class="card-head">
-      <h2 id="add-title"><${Icon} name="upload" /> Drop files or folders here, or paste a
-        ticket</h2>
-      <span class="spring"></span>
-      <${UploadButtons} />
-    </div>
-    <${TransferForm} isBare />
-    <${UploadList} />
-  </section>`;
+/** @returns {Promise<{ items: (Rest.File | Rest.Blob)[], total?: Rest.FileTotal } | null>} */
+async function readNewestFiles() {
+  if (!node.value || whyNot('blobs:read')) return null;
+  const filter = { limit: 12, sort: 'added', order: 'desc' };
+  return isOlderNode() ? call('GET', routes.blobs(filter)) : call('GET', routes.files(filter));
+}
+
+async function readImages() {
+  /** @type {Rest.Image[]} */
+  const all = [];
+  for (let cursor = whyNot('images:read') ? null : ''; cursor !== null;) {
+    const page = await call('GET', routes.images({ limit: 1000, cursor }));
+    all.push(...page.items);
+    cursor = page.next;
+  }
+  return all;
+}
 
 export function Overview() {
-  useEffect(watchHealth, []);
-  useEffect(watchNode, []);
-  useEffect(watchStorage, []);
-  useEffect(watchMachines, []);
+  for (const watch of [watchHealth, watchNode, watchStorage, watchMachines, watchPeers]) useEffect(watch, []);
+  const { data: images } = useLoad(readImages, { on: ['peer', 'tag'] });
+  const { data: files } = useLoad(readNewestFiles,
+    { on: ['blob_added', 'blob_removed', 'blob_state', 'tag'], everyMs: 30_000, keys: [!node.value] });
+  const known = node.value && {
+    node: node.value, parts: parts.value, storage: storage.value, machines: expected.value, images,
+    transfers: transfers.value, now: now.value, host: location.hostname,
+  };
+  const issues = known && !lostAt.value ? issuesOf(known) : [];
+  const isAlone = expected.value?.length === 1 && !peers.value?.length;
   return html`
-    <main class="overview" id="main" tabindex="-1">
-      <${Verdict} />
-      <${AddBox} />
-      <${Tiles} />
-      <section class="card transfers-card" aria-labelledby="transfers-title">
-        <div class="card-head"><h2 id="transfers-title">Active transfers</h2>
-          <span class="spring"></span><${PauseAll} />
-          <a href=${hrefOf('transfers')}>All transfers</a></div>
+    <${Page} title="Overview" className="overview" actions=${html`<${UploadButtons} />`}
+      about=${html`<${Verdict} known=${known} issues=${issues} />`}>
+      ${!known && nodeProblem.value && html`
+        <${ProblemBox} problem=${nodeProblem.value} doing="Loading the node" onRetry=${loadNode} />`}
+      <${UploadList} />
+      ${issues.length > 0 && html`<ul class="troubles" aria-label="Problems">
+        ${issues.map((issue) => html`<${IssueCard} issue=${issue} />`)}</ul>`}
+      <${Tiles} images=${images} total=${files?.total} />
+      <div class="overview-row">
+        ${isAlone ? html`<${FirstSteps} hasImages=${images?.length} hasFiles=${files?.items.length} />`
+          : html`<${Card} title="Topology" actions=${html`<a href=${hrefOf('nodes')}>All nodes</a>`}>
+            ${expected.value && html`<${LiveTopology} />`}</${Card}>`}
+        <${Happened} files=${files?.items ?? []} images=${images ?? []} />
+      </div>
+      <${Card} title="Active transfers" className="transfers-card"
+        actions=${html`<${PauseAll} /><a href=${hrefOf('transfers')}>All transfers</a>`}>
+        <${Rollouts} images=${images ?? []} />
         <${TransferList} />
-      </section>
-      <${Happened} />
-    </main>`;
+        <${TransferForm} isBare />
+      </${Card}>
+    </${Page}>`;
 }

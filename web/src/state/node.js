@@ -68,3 +68,6 @@ export async function switchP2p(isOn) {
     polledHealth.now();
   }
 }
+
+/** Released versions lack /files and /shares. They also report no feature level. */
+export const isOlderNode = () => node.value?.cluster?.feature_level === undefined;
