@@ -579,10 +579,9 @@ void cache_free(struct store *s)
 
 /* ---- what the blobs are here for -------------------------------------------*/
 
-/* On a worker, with a connection of its own: one query over all rows. */
-static enum err query_rows(struct store *s, const char *query, bool flag,
-                           enum err (*on_row)(sqlite3_stmt *st, void *arg),
-                           void *arg)
+enum err store_query_rows(struct store *s, const char *query, bool flag,
+                          enum err (*on_row)(sqlite3_stmt *st, void *arg),
+                          void *arg)
 {
     sqlite3 *sql = NULL;
     sqlite3_stmt *st = NULL;
@@ -635,7 +634,7 @@ static enum err find_usage(struct job *j)
 {
     struct usage_op *op = LIST_ENTRY(j, struct usage_op, job);
 
-    return query_rows(j->store, USAGE, true, add_usage, &op->usage);
+    return store_query_rows(j->store, USAGE, true, add_usage, &op->usage);
 }
 
 static void answer_usage(struct job *j)
@@ -651,15 +650,19 @@ static enum err write_nothing(struct job *j, struct db *db)
     return ERR_OK;
 }
 
-/* The row of a blob follows its handle by up to two writes: the one that was running when the blob
- * became complete, and the next. Wait for those, so that a completed transfer is counted. */
+bool store_await_rows(struct job *j, unsigned *waits, job_fn *again)
+{
+    if (j->err != ERR_OK || j->store->rows_behind == 0 || (*waits)++ >= 2)
+        return false;
+    job_db_write(j, write_nothing, again);
+    return true;
+}
+
 static void await_rows(struct job *j)
 {
     struct usage_op *op = LIST_ENTRY(j, struct usage_op, job);
 
-    if (j->err == ERR_OK && j->store->rows_behind > 0 && op->waits++ < 2)
-        job_db_write(j, write_nothing, await_rows);
-    else
+    if (!store_await_rows(j, &op->waits, await_rows))
         job_work(j, find_usage, answer_usage);
 }
 
@@ -746,7 +749,8 @@ static enum err find_pruned(struct job *j)
 {
     struct prune_op *op = to_prune(j);
 
-    return query_rows(j->store, UNNEEDED, !op->how.is_untagged, add_pruned, op);
+    return store_query_rows(j->store, UNNEEDED, !op->how.is_untagged,
+                            add_pruned, op);
 }
 
 static void answer_prune(struct job *j)

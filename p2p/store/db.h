@@ -143,6 +143,13 @@ struct store;
                  "ORDER BY added_ms DESC, hash LIMIT ?2")                      \
     X(NAME_LIST, "SELECT name FROM names WHERE hash = ?1 "                     \
                  "ORDER BY added_ms DESC, name")                               \
+    X(SUMMARY_SET,                                                             \
+      "REPLACE INTO summaries SELECT ?1, ?2, ?3, ?4, ?5, ?6, ?7, "             \
+      "?8, ?9 FROM blobs WHERE hash = ?1 "                                     \
+      "EXCEPT SELECT * FROM summaries WHERE hash = ?1")                        \
+    X(SUMMARY_DOUBT,                                                           \
+      "UPDATE summaries SET complete = 0 WHERE EXISTS "                        \
+      "(SELECT 1 FROM children WHERE parent = hash AND child = ?1)")           \
     X(TAG_GET, "SELECT hash, sequence FROM tags WHERE name = ?1")              \
     X(TAG_SET, "REPLACE INTO tags (name, hash, sequence) "                     \
                "VALUES (?1, ?2, ?3)")                                          \

@@ -596,8 +596,13 @@ static enum err list_collections(struct list_request *r, struct db *db)
 
     while (e == ERR_OK && r->len < r->q.limit) {
         struct store_item *item = &r->items[r->len];
+        struct row row;
 
-        e = item_read(db, &at, item);
+        /* A folder that is stored only as a part of another one is not listed. */
+        e = row_get(db, &at, &row);
+        if (e == ERR_OK)
+            e = row.owner != ROW_DOCS ? item_read(db, &at, item)
+                                      : ERR_NOT_FOUND;
         if (e == ERR_OK && item->complete) {
             r->len++;
         } else if (e == ERR_OK) {
@@ -773,6 +778,15 @@ static enum err delete_row(struct remove_op *op, struct db *db,
     return e == ERR_OK ? children_drop(db, &op->hash, &op->had_children) : e;
 }
 
+/* The collections that contain this blob become incomplete. */
+static enum err doubt_summaries(struct db *db, const struct hash *h)
+{
+    sqlite3_stmt *st = db_stmt(db, DB_SUMMARY_DOUBT);
+
+    db_bind_hash(st, 1, h);
+    return db_done(db, st);
+}
+
 static enum err delete_rows(struct job *j, struct db *db)
 {
     struct remove_op *op = to_remove(j);
@@ -780,10 +794,12 @@ static enum err delete_rows(struct job *j, struct db *db)
     struct row row;
     enum err e = row_get(db, &op->hash, &row);
 
-    if (e == ERR_OK && !op->force)
+    if (e == ERR_OK)
         e = refs_find(db, &op->hash, &is_named);
-    if (e != ERR_OK || is_named)
-        return is_named ? ERR_CONFLICT : e;
+    if (e == ERR_OK && is_named)
+        e = op->force ? doubt_summaries(db, &op->hash) : ERR_CONFLICT;
+    if (e != ERR_OK)
+        return e;
     op->size = row.size;
     e = delete_tags(op, db);
     /* Its owner may be another one now. */

@@ -148,11 +148,6 @@ ERR_RESULT enum err name_row_add(struct db *db, const struct hash *h,
 ERR_RESULT enum err name_rows_of(struct db *db, const struct hash *h,
                                  struct slice **out, size_t *len);
 
-/* Copy bytes with all letters in lower case, as far as they are UTF-8. `out`
- * takes NAME_FOLDED_MAX(len) bytes. Any thread. */
-#define NAME_FOLDED_MAX(len) (4 * (len))
-size_t name_fold(const void *name, size_t len, uint8_t *out);
-
 /* ---- files of collections (children.c) -------------------------------------*/
 
 /* A row of the table `children` counts as a reference to the child (doc_refs.h), whether

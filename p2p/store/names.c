@@ -19,6 +19,7 @@
 #include "base/text.h"
 #include "store/blob_int.h"
 #include "store/list.h"
+#include "store/named/named_sql.h"
 #include "store/store_int.h"
 
 #define DIGITS_MIN 8 /* of a hash */
@@ -443,22 +444,67 @@ static const char *const state_filters[] = {
     [STORE_PARTIAL] = "AND state = 0 ",
 };
 
-static void write_query(const struct find_op *op, char *out, size_t size)
-{
-    const char *fits =
-        "AND (starts(b.hash) OR EXISTS (SELECT 1 FROM names n "
-        "WHERE n.hash = b.hash AND fits(n.name)) OR EXISTS (SELECT 1 "
-        "FROM tags t WHERE t.hash = b.hash AND fits(t.name))) ";
-    const char *order = op->q.is_descending ? "DESC" : "ASC";
+/* A file without a name is known by its tag. */
+static const char *const named_keys[] = {
+    [STORE_BY_HASH] = "x''",
+    [STORE_BY_NAME] =
+        "coalesce(fold(coalesce(" NAMED_NAME ", (SELECT min(name) "
+        "FROM tags WHERE hash = b.hash))), x'ffff')",
+    [STORE_BY_SIZE] = "ifnull(" NAMED_SIZE ", 0)",
+    [STORE_BY_ADDED] = "b.added_ms",
+};
 
-    snprintf(out, size,
-             "SELECT hash, key FROM "
-             "(SELECT hash, %s AS key FROM blobs b WHERE owner <> 1 %s%s) "
-             "WHERE ?1 OR (key, hash) %s (?2, ?3) "
-             "ORDER BY key %s, hash %s LIMIT ?4",
-             sort_keys[op->q.sort], state_filters[op->q.state],
-             op->text_len > 0 ? fits : "", op->q.is_descending ? "<" : ">",
-             order, order);
+static const char *const named_filters[] = {
+    [STORE_ANY] = "",
+    [STORE_COMPLETE] = "AND " NAMED_IS_COMPLETE,
+    [STORE_PARTIAL] = "AND NOT " NAMED_IS_COMPLETE,
+};
+
+#define FITS                                                                   \
+    "starts(b.hash) OR EXISTS (SELECT 1 FROM names n "                         \
+    "WHERE n.hash = b.hash AND fits(n.name)) OR EXISTS (SELECT 1 "             \
+    "FROM tags t WHERE t.hash = b.hash AND fits(t.name))"
+
+/* A folder also matches by the names of its top-level entries. */
+#define NAMED_FITS                                                             \
+    FITS " OR (f.name IS NOT NULL AND fits(f.name)) OR (NOT f.single AND "     \
+         "f.hash IN (SELECT parent FROM children WHERE +child IN "             \
+         "(SELECT hash FROM names WHERE fits(name))))"
+
+#define QUERY_SIZE 4096
+
+/* The clauses FROM and WHERE for all matches. */
+static void write_matches(const struct find_op *op, char out[static QUERY_SIZE])
+{
+    if (op->q.is_named)
+        snprintf(out, QUERY_SIZE,
+                 "FROM blobs b INDEXED BY blobs_listed" NAMED_JOIN
+                 "WHERE " NAMED_IS_LISTED " %s %s",
+                 named_filters[op->q.state],
+                 op->text_len > 0 ? "AND (" NAMED_FITS ")" : "");
+    else
+        snprintf(out, QUERY_SIZE, "FROM blobs b WHERE owner <> 1 %s%s",
+                 state_filters[op->q.state],
+                 op->text_len > 0 ? "AND (" FITS ")" : "");
+}
+
+/* In the order of hashes, a page is a range of the index. The result is NULL if memory runs out;
+ * release it with sqlite3_free(). */
+static char *write_query(const struct find_op *op, const char *matches)
+{
+    const char *order = op->q.is_descending ? "DESC" : "ASC";
+    const char *after = op->q.is_descending ? "<" : ">";
+
+    if (op->q.sort == STORE_BY_HASH)
+        return sqlite3_mprintf("SELECT b.hash, x'' %s AND (?1 %s b.hash %s ?3) "
+                               "ORDER BY b.hash %s LIMIT ?4",
+                               matches, op->has_after ? "= 0 AND" : "OR", after,
+                               order);
+    return sqlite3_mprintf(
+        "SELECT hash, key FROM (SELECT b.hash, %s AS key %s) "
+        "WHERE ?1 OR (key, hash) %s (?2, ?3) ORDER BY key %s, hash %s LIMIT ?4",
+        (op->q.is_named ? named_keys : sort_keys)[op->q.sort], matches, after,
+        order, order);
 }
 
 static void bind_after(const struct find_op *op, sqlite3_stmt *st)
@@ -532,14 +578,40 @@ static enum err read_hashes(struct find_op *op, sqlite3_stmt *st)
     return rc == SQLITE_DONE ? ERR_OK : ERR_IO;
 }
 
+static enum err read_totals(struct store_totals *out, sqlite3 *sql,
+                            const char *matches)
+{
+    char *query = sqlite3_mprintf(
+        "SELECT count(*), total(NOT f.single), total(ifnull(f.files, 1)), "
+        "total(" NAMED_SIZE ") %s",
+        matches);
+    sqlite3_stmt *st = NULL;
+    enum err e = ERR_IO;
+
+    if (query != NULL &&
+        sqlite3_prepare_v2(sql, query, -1, &st, NULL) == SQLITE_OK &&
+        sqlite3_step(st) == SQLITE_ROW) {
+        *out =
+            (struct store_totals){db_column_u64(st, 0), db_column_u64(st, 1),
+                                  db_column_u64(st, 2), db_column_u64(st, 3)};
+        e = ERR_OK;
+    }
+    sqlite3_finalize(st);
+    sqlite3_free(query);
+    return e;
+}
+
 static enum err run_query(struct find_op *op, sqlite3 *sql)
 {
     const int flags = SQLITE_UTF8 | SQLITE_DETERMINISTIC;
     sqlite3_stmt *st = NULL;
-    char query[1024];
+    char matches[QUERY_SIZE], *query;
     enum err e = ERR_IO;
 
-    write_query(op, query, sizeof query);
+    write_matches(op, matches);
+    query = write_query(op, matches);
+    if (query == NULL)
+        return ERR_NOMEM;
     if (sqlite3_create_function(sql, "fold", 1, flags, op, sql_fold, NULL,
                                 NULL) == SQLITE_OK &&
         sqlite3_create_function(sql, "fits", 1, flags, op, sql_fits, NULL,
@@ -549,6 +621,9 @@ static enum err run_query(struct find_op *op, sqlite3 *sql)
         sqlite3_prepare_v2(sql, query, -1, &st, NULL) == SQLITE_OK)
         e = read_hashes(op, st);
     sqlite3_finalize(st);
+    sqlite3_free(query);
+    if (e == ERR_OK && op->q.totals != NULL)
+        e = read_totals(op->q.totals, sql, matches);
     return e;
 }
 

@@ -230,6 +230,19 @@ static const char version_7[] =
     "ALTER TABLE transfers ADD COLUMN checksum TEXT NOT NULL DEFAULT '';"
     "ALTER TABLE transfers ADD COLUMN etag TEXT NOT NULL DEFAULT '';"
     "ALTER TABLE transfers ADD COLUMN import_key TEXT NOT NULL DEFAULT '';"
+    "CREATE TABLE summaries (" /* of collections: named/named.h */
+    " hash BLOB PRIMARY KEY,"
+    " name BLOB,"
+    " single INTEGER NOT NULL,"
+    " complete INTEGER NOT NULL,"
+    " files INTEGER NOT NULL,"
+    " bytes INTEGER," /* NULL: unknown */
+    " held INTEGER NOT NULL,"
+    " allocated INTEGER NOT NULL,"
+    " last BLOB NOT NULL"
+    ") WITHOUT ROWID, STRICT;"
+    "CREATE TRIGGER summary_of_deleted AFTER DELETE ON blobs"
+    " BEGIN DELETE FROM summaries WHERE hash = old.hash; END;"
     /* The backup of 6f22737 ignores the layout and would omit the packs. It is the only
      * program that changes this row with UPDATE. */
     "CREATE TRIGGER refuse_old_backup BEFORE UPDATE ON meta"

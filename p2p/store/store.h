@@ -278,7 +278,20 @@ enum store_sort { STORE_BY_HASH, STORE_BY_NAME, STORE_BY_SIZE, STORE_BY_ADDED };
 
 #define STORE_CURSOR_SIZE 2200
 
+/* Sums over files and folders. An unknown size counts as 0. */
+struct store_totals {
+    uint64_t items;   /* files and folders */
+    uint64_t folders; /* among the items */
+    uint64_t files;   /* including those in folders */
+    uint64_t bytes;
+};
+
 struct store_search {
+    /* Search files and folders (named/named.h) instead of blobs. A collection has the size and
+     * the state of its files, and unnamed cached blobs are omitted. */
+    bool is_named;
+    /* With `is_named`: receives the sums of all matches. Borrowed until `done`; may be NULL. */
+    struct store_totals *totals;
     const char *text; /* part of a file name or tag in any case, or the first
                          digits of the hash; "" or NULL: all; copied */
     enum store_sort sort; /* blobs without a name come last */
@@ -294,6 +307,11 @@ typedef void store_found_fn(enum err e, const struct store_item *items,
                             size_t len, const char *cursor, void *arg);
 void store_find(struct store *s, const struct store_search *q,
                 store_found_fn *done, void *arg); /* [loop] */
+
+/* Copy bytes with all letters in lower case, as far as they are UTF-8. `out`
+ * takes NAME_FOLDED_MAX(len) bytes. Any thread. */
+#define NAME_FOLDED_MAX(len) (4 * (len))
+size_t name_fold(const void *name, size_t len, uint8_t *out);
 
 /* [loop] Add file names to blobs. The names are valid, and `at` stays until `done`.
  * Blobs that are not here are left out. */

@@ -116,6 +116,16 @@ void store_step_copy(struct store *s, enum store_access access,
                      store_step_fn *step, store_done_fn *done, void *request,
                      size_t size);
 
+/* Run a long query with a connection of its own; `flag` is its parameter. On a worker. */
+ERR_RESULT enum err
+store_query_rows(struct store *s, const char *query, bool flag,
+                 enum err (*on_row)(sqlite3_stmt *st, void *arg), void *arg);
+
+/* The row of a blob follows its handle by up to two writes: the one that was running when the blob
+ * became complete, and the next. Returns true if `again` runs after such a write, and false if
+ * a query would now count every completed transfer. `*waits` starts at 0. Loop. */
+bool store_await_rows(struct job *j, unsigned *waits, job_fn *again);
+
 /* Start a thread that gets no signals but those that it causes itself. */
 ERR_RESULT enum err store_start_thread(pthread_t *out, const char *name,
                                        void *(*run)(void *arg), void *arg);

@@ -556,7 +556,7 @@ static void list_answered(struct call *c)
                list->next[0] != '\0' ? list->next : NULL);
 }
 
-static bool read_state(struct call *c, enum store_state *out)
+bool read_blob_state(struct call *c, enum store_state *out)
 {
     static const char *const words[] = {"complete", "partial"};
     int word;
@@ -575,7 +575,7 @@ static void list_by_hash(struct call *c)
         call_job(c, sizeof *list, list_run, list_release);
 
     if (list != NULL && read_limit(c, &list->query.limit) &&
-        read_state(c, &list->query.state) &&
+        read_blob_state(c, &list->query.state) &&
         read_hash_cursor(c, &list->query.has_after, &list->query.after) &&
         read_tag_param(c, list->tag))
         call_run(c, SUBJECT_NODE, list_answered);
@@ -593,8 +593,7 @@ static void search_answered(struct call *c)
         list_answered(c);
 }
 
-/* A text parameter into `out`; "" when absent. */
-static bool copy_param(struct call *c, const char *name, char *out, size_t size)
+bool read_text_param(struct call *c, const char *name, char *out, size_t size)
 {
     const char *text = uri_param(&c->uri, name);
     char pointer[16];
@@ -626,9 +625,9 @@ static void list_by_search(struct call *c)
     int sort, order;
 
     if (list == NULL || !read_limit(c, &list->search.limit) ||
-        !read_state(c, &list->search.state) ||
-        !copy_param(c, "q", list->text, sizeof list->text) ||
-        !copy_param(c, "cursor", list->cursor, sizeof list->cursor) ||
+        !read_blob_state(c, &list->search.state) ||
+        !read_text_param(c, "q", list->text, sizeof list->text) ||
+        !read_text_param(c, "cursor", list->cursor, sizeof list->cursor) ||
         !read_enum(c, "sort", sorts, 4, &sort) ||
         !read_enum(c, "order", orders, 2, &order))
         return;

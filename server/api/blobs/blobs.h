@@ -34,6 +34,26 @@ json_t *json_tag_name(char *const *tag);
 /* A file name as a JSON string. U+FFFD replaces each byte that is not valid UTF-8. */
 json_t *json_file_name(const struct slice *name);
 
+/* Read the parameter `state` of a list. False: replied. */
+bool read_blob_state(struct call *c, enum store_state *out);
+/* Copy a parameter to `out`, or "" if it is absent. False: replied. */
+bool read_text_param(struct call *c, const char *name, char *out, size_t size);
+
+/* ---- entries of collections (collections.c) -------------------------------*/
+
+/* Store the bytes in the member `name`. If they are not valid UTF-8 or contain a NUL,
+ * store them as base64 in `name_b64`. */
+json_t *json_put_bytes(json_t *object, const char *name, const char *name_b64,
+                       const struct slice *bytes);
+
+struct entry_page {
+    size_t begin, end;
+};
+
+/* Read `cursor` and `limit` for a list of `len` entries. The cursor is an index, which is stable
+ * because a collection never changes. False: replied. */
+bool read_entry_page(struct call *c, size_t len, struct entry_page *out);
+
 /* ---- the bytes of a blob as a response (blob_get.c) -----------------------*/
 
 /* A response has the complete blob or the ranges of the Range header. */

@@ -67,7 +67,35 @@ void collection_view_unref(struct collection_view *v)
     collection_clear(&v->list);
     free(v->children);
     free(v->metadata);
+    free(atomic_load(&v->order));
     free(v);
+}
+
+static int compare_paths(const void *a, const void *b)
+{
+    const struct manifest_entry *const *x = a, *const *y = b;
+
+    return manifest_compare(&(*x)->path, &(*y)->path);
+}
+
+const struct collection_order *collection_view_order(struct collection_view *v)
+{
+    struct collection_order *order = atomic_load(&v->order), *other = NULL;
+    size_t size = sizeof(const struct manifest_entry *);
+
+    if (order != NULL)
+        return order;
+    order = calloc(1, sizeof *order + v->list.len * size);
+    if (order == NULL)
+        return NULL;
+    for (size_t i = 0; i < v->list.len; i++)
+        if (v->list.entries[i].fault == NULL)
+            order->at[order->len++] = &v->list.entries[i];
+    qsort(order->at, order->len, size, compare_paths);
+    if (atomic_compare_exchange_strong(&v->order, &other, order))
+        return order;
+    free(order);
+    return other;
 }
 
 /* ---- the cache ------------------------------------------------------------*/

@@ -23,7 +23,13 @@
 
 /* ---- views: the names and hashes of the files -----------------------------*/
 
-/* A view is immutable and reference-counted. It holds no blob, so the collection may be
+/* The entries without a fault, in the order of manifest_compare(). */
+struct collection_order {
+    size_t len;
+    const struct manifest_entry *at[];
+};
+
+/* A view is immutable, except for its atomic fields, and reference-counted. It holds no blob, so the collection may be
  * deleted while the view exists. */
 struct collection_view {
     atomic_int refs;
@@ -31,9 +37,10 @@ struct collection_view {
     struct hash
         *children; /* of the files: entry i is a file if i < list.files */
     struct collection list;
-    uint8_t *metadata; /* contains the names */
-    size_t size;       /* bytes of memory */
-    /* The only field that changes: 1 + the index of the last file that was incomplete
+    uint8_t *metadata;                        /* contains the names */
+    size_t size;                              /* bytes of memory */
+    _Atomic(struct collection_order *) order; /* see collection_view_order() */
+    /* 1 + the index of the last file that was incomplete
      * at the latest look-up of all files, or 0. */
     atomic_size_t missing_hint;
 };
@@ -47,6 +54,9 @@ ERR_RESULT enum err collection_view_new(const struct blob *sequence,
                                         struct collection_view **out);
 struct collection_view *collection_view_ref(struct collection_view *v);
 void collection_view_unref(struct collection_view *v); /* may be NULL */
+
+/* Sorts the entries at the first call. The view owns the result. NULL: out of memory. */
+const struct collection_order *collection_view_order(struct collection_view *v);
 
 /* A cache of recently read collections. Parsing 100,000 files takes 50 ms, and a client
  * that reads one page usually reads the next. */

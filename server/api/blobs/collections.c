@@ -249,10 +249,8 @@ void handle_collection_list(struct call *c)
 
 /* ---- one collection --------------------------------------------------------*/
 
-/* Store the bytes in the member `name`. If they are not valid UTF-8 or contain a NUL,
- * store them as base64 in `name_b64`. */
-static json_t *put_bytes(json_t *object, const char *name, const char *name_b64,
-                         const struct slice *bytes)
+json_t *json_put_bytes(json_t *object, const char *name, const char *name_b64,
+                       const struct slice *bytes)
 {
     char *text;
 
@@ -287,9 +285,9 @@ static json_t *json_entry(const struct manifest_entry *e)
     json_t *object = json_pack("{s:s}", "kind", kinds[e->kind]);
     char mode[8], mtime[MANIFEST_TIME_SIZE];
 
-    object = put_bytes(object, "path", "path_b64", &e->path);
+    object = json_put_bytes(object, "path", "path_b64", &e->path);
     if (e->kind == MANIFEST_LINK) {
-        object = put_bytes(object, "target", "target_b64", &e->target);
+        object = json_put_bytes(object, "target", "target_b64", &e->target);
     } else {
         snprintf(mode, sizeof mode, "%04o", e->mode);
         object = json_put(object, "mode", json_string(mode));
@@ -319,12 +317,7 @@ static json_t *json_entries(const struct collection_view *v, size_t begin,
     return items;
 }
 
-struct entry_page {
-    size_t begin, end;
-};
-
-/* The cursor is an entry's index, which is stable because a collection never changes. */
-static bool read_page(struct call *c, size_t len, struct entry_page *out)
+bool read_entry_page(struct call *c, size_t len, struct entry_page *out)
 {
     const char *cursor = uri_param(&c->uri, "cursor");
     size_t limit;
@@ -355,7 +348,7 @@ static void entries_answered(struct call *c)
     struct entry_page page;
     char next[24];
 
-    if (!read_page(c, v->list.len, &page))
+    if (!read_entry_page(c, v->list.len, &page))
         return;
     snprintf(next, sizeof next, "%zu", page.end);
     reply_page_object(
@@ -375,7 +368,7 @@ static void list_entries(struct call *c)
     size_t files = open->view->list.files, end;
     struct entry_page page;
 
-    if (!read_page(c, open->view->list.len, &page))
+    if (!read_entry_page(c, open->view->list.len, &page))
         return;
     end = page.end < files ? page.end : files;
     if (page.begin > end)

@@ -1,0 +1,39 @@
+/* The SQL that defines a named file. In all fragments, `b` is a row of the table blobs, and `f` is
+ * its row of the table summaries, or NULL. Only the store includes this header. */
+#pragma once
+
+#define NAMED_IS_SEQUENCE(h)                                                   \
+    "(EXISTS (SELECT 1 FROM children WHERE parent = " h ") OR "                \
+    "EXISTS (SELECT 1 FROM tags WHERE hash = " h " AND sequence))"
+
+/* A blob stops being a collection if it loses the tag that made it one. */
+#define NAMED_JOIN                                                             \
+    " LEFT JOIN summaries f ON f.hash = b.hash AND " NAMED_IS_SEQUENCE(        \
+        "f.hash") " "
+
+#define NAMED_NAME                                                             \
+    "coalesce((SELECT name FROM names WHERE hash = b.hash "                    \
+    "ORDER BY added_ms DESC, name LIMIT 1), f.name)"
+
+#define NAMED_SIZE "iif(f.hash IS NULL, b.size, f.bytes)"
+
+/* An unnamed cached blob is usually a file whose folder is still being uploaded. */
+#define NAMED_IS_LISTED                                                        \
+    "(b.owner <> 1 AND (b.owner <> 3 OR "                                      \
+    "EXISTS (SELECT 1 FROM names WHERE hash = b.hash) OR "                     \
+    "EXISTS (SELECT 1 FROM tags WHERE hash = b.hash) OR "                      \
+    "EXISTS (SELECT 1 FROM children WHERE parent = b.hash)))"
+
+/* A summary does not change when a file is damaged later. The table children is scanned at most once
+ * for each statement, and only if a partial blob exists. */
+#define NAMED_IS_COMPLETE                                                      \
+    "(b.state > 0 AND (f.hash IS NULL OR (f.complete AND NOT ("                \
+    "EXISTS (SELECT 1 FROM blobs WHERE state = 0) AND f.hash IN "              \
+    "(SELECT parent FROM children WHERE +child IN "                            \
+    "(SELECT hash FROM blobs WHERE state = 0))))))"
+
+/* The table `parents`, with one index look-up for each collection. Its last row is NULL. */
+#define NAMED_WITH_PARENTS                                                     \
+    "WITH RECURSIVE parents(hash) AS (SELECT min(parent) FROM children "       \
+    "UNION ALL SELECT (SELECT min(parent) FROM children "                      \
+    "WHERE parent > parents.hash) FROM parents WHERE hash IS NOT NULL) "
