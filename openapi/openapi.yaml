@@ -3470,6 +3470,48 @@ paths:
               schema: {$ref: "#/components/schemas/DiagReport"}
         "400": {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
+  /api/v1/diag/connect-test:
+    post:
+      operationId: testConnection
+      security: [{token: ["node:write"]}]
+      tags: [diag]
+      summary: Test the connection to a known peer
+      description: |
+        Opens a temporary link if the peer has none, and sends four pings. The test takes at most
+        ten seconds and does not pin the peer. The response is `200` for an unreachable peer too.
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              required: [peer]
+              properties:
+                peer: {$ref: "#/components/schemas/NodeId"}
+            example: {peer: ae58ff8833241ac82d6ff7611046ed67b5072d142c588d0063e942d9a75502b6}
+      responses:
+        "200":
+          description: The result of the test.
+          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}}
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/ConnectionTest"}
+              example:
+                peer: ae58ff8833241ac82d6ff7611046ed67b5072d142c588d0063e942d9a75502b6
+                reachable: true
+                path: {kind: ipv4, addr: "192.0.2.7:8421", why: it is the only address known}
+                sent: 4
+                received: 4
+                rtt_ms: 0.42
+                error: null
+        "400": {$ref: "#/components/responses/Problem"}
+        "404": {$ref: "#/components/responses/Problem"}
+        "413": {$ref: "#/components/responses/Problem"}
+        "415": {$ref: "#/components/responses/Problem"}
+        "503": {$ref: "#/components/responses/Problem"}
+        default: {$ref: "#/components/responses/Problem"}
+
   /api/v1/diag/bandwidth-test:
     post:
       operationId: testBandwidth
@@ -5046,7 +5088,7 @@ components:
       additionalProperties: false
       required: [code]
       properties:
-        code: {type: string, description: "The invitation, as printed by `firn cluster invite`."}
+        code: {type: string, description: "The invitation, or the complete command that `firn cluster invite` prints. The node resolves the host names in an invitation."}
         addresses:
           type: array
           maxItems: 3
@@ -5732,6 +5774,19 @@ components:
         swap_bytes: {$ref: "#/components/schemas/Bytes"}
         uptime_s: {type: integer, minimum: 0, description: Seconds since the machine booted.}
         max_open_files: {type: integer, minimum: 0, description: The node's limit on open files.}
+    ConnectionTest:
+      type: object
+      required: [peer, reachable, path, sent, received, rtt_ms, error]
+      properties:
+        peer: {$ref: "#/components/schemas/NodeId"}
+        reachable: {type: boolean, description: The peer answered at least one ping.}
+        path:
+          description: "`null` if no link could be opened."
+          oneOf: [{type: "null"}, {$ref: "#/components/schemas/PeerPath"}]
+        sent: {type: integer, minimum: 0}
+        received: {type: integer, minimum: 0}
+        rtt_ms: {type: [number, "null"], description: The mean round-trip time.}
+        error: {type: [string, "null"], description: Why the link or a ping failed.}
     BandwidthRequest:
       type: object
       required: [peer]
@@ -6128,6 +6183,20 @@ components:
                 type: [string, "null"]
                 description: "Under placement by usage, `used`: VMs on the node use this version; `next`: they use an earlier one."
               reason: {type: string, description: A human-readable explanation of the state.}
+              progress:
+                type: [object, "null"]
+                description: |
+                  The node's download of its replica, as the node last reported it. The figures are those of
+                  a `Transfer`. `null`: the node has reported no download of this version.
+                required: [state, error, bytes_done, bytes_wire, bytes_copied, saved_zeros, saved_compression]
+                properties:
+                  state: {type: string, enum: [queued, running, paused, completed, failed], description: "`failed`: the node will try again."}
+                  error: {type: [string, "null"], description: Why the latest attempt failed.}
+                  bytes_done: {type: integer}
+                  bytes_wire: {type: integer}
+                  bytes_copied: {type: integer}
+                  saved_zeros: {type: integer}
+                  saved_compression: {type: integer}
     ImageUsers:
       type: array
       description: The nodes on which VMs use the image.
@@ -6255,6 +6324,15 @@ components:
             Path of the Unix socket on which the answering node exports this version through NBD,
             as `NAME:VERSION@HASH`. Absent in lists, and if `nbd.listen` is empty.
         in_use: {$ref: "#/components/schemas/ImageUsers"}
+        replicas:
+          type: object
+          description: A summary of the version's placement. Present only in lists.
+          required: [wanted, online, fetching, short]
+          properties:
+            wanted: {type: [integer, "null"], description: "`null`: there is no policy."}
+            online: {type: integer, description: As in `Placement`.}
+            fetching: {type: integer, description: Online nodes that are assigned a replica and have a source for it.}
+            short: {type: boolean, description: Too few replicas are online.}
         readers:
           type: array
           description: >-
