@@ -1165,6 +1165,181 @@ paths:
         "400": {$ref: "#/components/responses/Problem"}
         "503": {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
+  /api/v1/files:
+    get:
+      operationId: listFiles
+      security: [{token: ["blobs:read"]}]
+      tags: [blobs]
+      summary: List the files and folders on this node
+      description: |
+        One item for each file or folder, with its name and the total size of its files. The list
+        omits the files inside folders, document values, and cached blobs without a name or tag.
+      parameters:
+        - {$ref: "#/components/parameters/Cursor"}
+        - {$ref: "#/components/parameters/Limit"}
+        - name: q
+          in: query
+          description: |
+            Only items whose name or tag contains this string (case-insensitive), or whose hash
+            begins with it.
+          schema: {type: string, maxLength: 255}
+          example: photos
+        - name: sort
+          in: query
+          description: "`hash` is the fastest order for reading all pages; only its first page has `total`."
+          schema: {type: string, enum: [name, size, added, hash], default: name}
+        - name: order
+          in: query
+          schema: {type: string, enum: [asc, desc], default: asc}
+        - name: state
+          in: query
+          description: Only items in this state.
+          schema: {type: string, enum: [complete, partial]}
+        - name: hashes
+          in: query
+          description: |
+            1 to 100 hashes, separated by commas. The response describes those that are on this
+            node, whether or not they are `listed`. Only `holders` applies in addition.
+          schema: {type: string, pattern: "^[0-9a-f]{64}(,[0-9a-f]{64}){0,99}$"}
+        - {$ref: "#/components/parameters/Holders"}
+      responses:
+        "200":
+          description: One page.
+          headers:
+            X-Request-Id: {$ref: "#/components/headers/RequestId"}
+            Link: {$ref: "#/components/headers/Link"}
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [items, next]
+                properties:
+                  items: {type: array, items: {$ref: "#/components/schemas/File"}}
+                  next: {$ref: "#/components/schemas/Next"}
+                  total: {$ref: "#/components/schemas/FileTotal"}
+                  missing: {$ref: "#/components/schemas/Missing"}
+              example:
+                items:
+                  - {hash: 5b6f1a5e0ab5fbbb3cbd9f6c2bb9c1a1f9a8f6d3c6f1e2d1c0b9a8f7e6d5c4b3, name: photos, kind: folder, format: hash_seq, size: 339738624, files: 41, held_bytes: 339738624, allocated_bytes: 339738624, state: complete, cached: false, listed: true, tags: [], added: "2026-11-20T10:11:12.345Z", content: null, image: null, shared_until: null, part_of: null}
+                next: null
+                total: {items: 1, folders: 1, files: 41, bytes: 339738624}
+        "400": {$ref: "#/components/responses/Problem"}
+        default: {$ref: "#/components/responses/Problem"}
+  /api/v1/files/{hash}:
+    parameters:
+      - {$ref: "#/components/parameters/Hash"}
+    get:
+      operationId: getFile
+      security: [{token: ["blobs:read"]}]
+      tags: [blobs]
+      summary: Get the metadata of a file or folder
+      parameters:
+        - {$ref: "#/components/parameters/Holders"}
+      responses:
+        "200":
+          description: The file or folder.
+          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}}
+          content:
+            application/json: {schema: {$ref: "#/components/schemas/File"}}
+        "400": {$ref: "#/components/responses/Problem"}
+        "404": {$ref: "#/components/responses/Problem"}
+        default: {$ref: "#/components/responses/Problem"}
+  /api/v1/files/{hash}/entries:
+    parameters:
+      - {$ref: "#/components/parameters/Hash"}
+    get:
+      operationId: listFolderEntries
+      security: [{token: ["blobs:read"]}]
+      tags: [blobs]
+      summary: List one level of a folder
+      description: |
+        Folders come first, then files and links, each sorted by name. Entries with a `fault`
+        are omitted. `GET /api/v1/collections/{hash}/{path}` downloads a file. A path that is
+        not UTF-8 is given in base64, in a field whose name ends with `_b64`.
+      parameters:
+        - {$ref: "#/components/parameters/Cursor"}
+        - {$ref: "#/components/parameters/Limit"}
+        - {name: path, in: query, description: "The `path` of a folder. The default is `root`.", schema: {type: string}, example: photos/2026}
+        - {name: path_b64, in: query, description: The same in base64., schema: {type: string}}
+        - name: q
+          in: query
+          description: List the files and links at all levels below `path` whose name contains this string (case-insensitive).
+          schema: {type: string, maxLength: 255}
+      responses:
+        "200":
+          description: One page.
+          headers:
+            X-Request-Id: {$ref: "#/components/headers/RequestId"}
+            Link: {$ref: "#/components/headers/Link"}
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [items, next, total]
+                properties:
+                  root: {type: string, description: "The folder that contains all entries, or an empty string."}
+                  root_b64: {type: string}
+                  path: {type: string}
+                  path_b64: {type: string}
+                  items: {type: array, items: {$ref: "#/components/schemas/FolderEntry"}}
+                  next: {$ref: "#/components/schemas/Next"}
+                  total:
+                    type: object
+                    description: Sums over all pages.
+                    required: [items, files, bytes]
+                    properties:
+                      items: {type: integer, minimum: 0}
+                      files: {type: integer, minimum: 0, description: "All files, including those in folders."}
+                      bytes: {type: [integer, "null"], minimum: 0, description: Null while a size is unknown. It may also be null after the first page.}
+              example:
+                root: photos
+                path: photos
+                items:
+                  - {name: "2026", path: photos/2026, kind: folder, size: 339738624, files: 41, held: true}
+                next: null
+                total: {items: 1, files: 41, bytes: 339738624}
+        "400": {$ref: "#/components/responses/Problem"}
+        "404": {$ref: "#/components/responses/Problem"}
+        "409": {$ref: "#/components/responses/Problem"}
+        default: {$ref: "#/components/responses/Problem"}
+  /api/v1/shares:
+    get:
+      operationId: listShares
+      security: [{token: ["blobs:read"]}]
+      tags: [blobs]
+      summary: List the shares of this node, newest first
+      description: Shares of documents are included only with the scope `docs:read`.
+      responses:
+        "200":
+          description: All shares that have not expired.
+          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}}
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [items, next]
+                properties:
+                  items: {type: array, items: {$ref: "#/components/schemas/Share"}}
+                  next: {$ref: "#/components/schemas/Next"}
+              example:
+                items:
+                  - {id: 5b6f1a5e0ab5fbbb3cbd9f6c2bb9c1a1f9a8f6d3c6f1e2d1c0b9a8f7e6d5c4b3, kind: folder, name: photos, size: 339738624, created: "2026-11-20T10:11:12.345Z", expires: "2026-11-27T10:11:12.345Z", downloads: 2}
+                next: null
+        default: {$ref: "#/components/responses/Problem"}
+  /api/v1/shares/{id}:
+    delete:
+      operationId: deleteShare
+      security: [{token: ["blobs:write"]}]
+      tags: [blobs]
+      summary: Revoke a share
+      description: For the share of a document, the scope `docs:write` is required in addition.
+      parameters:
+        - {name: id, in: path, required: true, description: "Hash of the file or folder, or id of the document.", schema: {type: string}, example: 5b6f1a5e0ab5fbbb3cbd9f6c2bb9c1a1f9a8f6d3c6f1e2d1c0b9a8f7e6d5c4b3}
+      responses:
+        "204": {$ref: "#/components/responses/Done"}
+        "400": {$ref: "#/components/responses/Problem"}
+        "404": {$ref: "#/components/responses/Problem"}
+        default: {$ref: "#/components/responses/Problem"}
   /api/v1/collections:
     get:
       operationId: listCollections
@@ -4631,6 +4806,11 @@ components:
       description: Node id, 64 hex digits or 52 base32 letters; or at least the first 8 hex digits of a known one.
       schema: {type: string, pattern: "^([0-9a-f]{8,64}|[a-zA-Z2-7]{52})$"}
       example: ae58ff88
+    Holders:
+      name: holders
+      in: query
+      description: Query the linked nodes for up to 2 seconds, and add `holders` to each item. `limit` must then be at most 100.
+      schema: {type: boolean, default: false}
     Cursor:
       name: cursor
       in: query
@@ -5906,6 +6086,86 @@ components:
         shareable: {type: boolean, description: "`changeSharedSettings` can set the value."}
         needs_restart: {type: boolean, description: A changed value takes effect only after a restart.}
     BlobState: {type: string, enum: [complete, partial]}
+    File:
+      type: object
+      description: A file or folder. A collection whose only entry is a file counts as that file.
+      required: [hash, name, kind, format, size, files, held_bytes, allocated_bytes, state, cached, listed, tags, added, content, image, shared_until, part_of]
+      properties:
+        hash: {$ref: "#/components/schemas/Hash"}
+        name: {type: [string, "null"], description: "The newest file name. Without one: the top-level entries, the image, or a tag."}
+        kind: {type: string, enum: [file, folder]}
+        format: {$ref: "#/components/schemas/Format"}
+        size: {type: [integer, "null"], minimum: 0, description: Total size of the files; null while a size is unknown.}
+        files: {type: [integer, "null"], minimum: 0, description: Number of files; null while it is unknown.}
+        held_bytes: {$ref: "#/components/schemas/Bytes"}
+        allocated_bytes: {$ref: "#/components/schemas/Bytes", description: "The part of `held_bytes` that is not holes."}
+        state: {$ref: "#/components/schemas/BlobState", description: A folder is complete if all of its files are.}
+        cached: {type: boolean, description: The node evicts it when it needs space.}
+        listed: {type: boolean, description: "It appears in `GET /api/v1/files`."}
+        tags: {type: array, items: {$ref: "#/components/schemas/TagName"}}
+        added: {$ref: "#/components/schemas/Time"}
+        content: {oneOf: [{type: "null"}, {$ref: "#/components/schemas/Hash"}], description: The blob with the bytes of a file; null for a folder.}
+        image: {type: [string, "null"], description: "`NAME:VERSION` of the image of which this file is a replica."}
+        shared_until: {type: [string, "null"], format: date-time, description: When its share expires.}
+        part_of: {$ref: "#/components/schemas/PartOf"}
+        holders:
+          type: array
+          description: |
+            The nodes that have it, beginning with this node. Another node counts as a holder of a
+            folder if it reports the folder's list and its last file.
+          items:
+            type: object
+            required: [id, name]
+            properties:
+              id: {$ref: "#/components/schemas/NodeId"}
+              name: {type: string, description: Empty if unknown.}
+        missing: {$ref: "#/components/schemas/Missing"}
+    FileTotal:
+      type: object
+      description: Sums over all matches. An unknown size counts as 0.
+      required: [items, folders, files, bytes]
+      properties:
+        items: {type: integer, minimum: 0}
+        folders: {type: integer, minimum: 0, description: The items that are folders.}
+        files: {type: integer, minimum: 0, description: "All files, including those in folders."}
+        bytes: {$ref: "#/components/schemas/Bytes"}
+    PartOf:
+      type: [object, "null"]
+      description: The folder for which the node stores this blob.
+      required: [hash, name]
+      properties:
+        hash: {$ref: "#/components/schemas/Hash"}
+        name: {type: [string, "null"]}
+    FolderEntry:
+      type: object
+      required: [name, kind, size, files, held]
+      properties:
+        name: {type: string}
+        path: {type: string, description: The full path in the collection.}
+        path_b64: {type: string}
+        kind: {type: string, enum: [file, folder, link]}
+        size: {type: [integer, "null"], minimum: 0, description: "For a folder, the total of its files. Null while a size is unknown."}
+        files: {type: integer, minimum: 0}
+        held: {type: boolean, description: All of its files are complete on this node.}
+        hash: {$ref: "#/components/schemas/Hash", description: Only for a file.}
+        target: {type: string, description: Only for a link.}
+        target_b64: {type: string}
+    Share:
+      type: object
+      required: [id, kind, name, size, created, expires, downloads]
+      properties:
+        id: {type: string, description: "Hash of the file or folder, or id of the document."}
+        kind: {type: string, enum: [file, folder, document]}
+        name: {type: [string, "null"]}
+        size: {type: [integer, "null"], minimum: 0}
+        created: {$ref: "#/components/schemas/Time"}
+        expires: {$ref: "#/components/schemas/Time"}
+        downloads:
+          type: [integer, "null"]
+          minimum: 0
+          description: |
+            The number of nodes that have begun to download it, among the latest 1024 uploads since
+            the node started. Null if those uploads show none and do not cover the whole time.
     Blob:
       type: object
       required: [hash, format, size, state, held_bytes, tags, names, added]
@@ -6647,6 +6907,7 @@ components:
         keep: {type: [string, "null"], enum: [collection, cache, null], description: The value given when the transfer was started.}
         error: {oneOf: [{type: "null"}, {$ref: "#/components/schemas/Failure"}], description: "Why the transfer failed; while `next_attempt` is set, why the last attempt failed."}
         direction: {const: download}
+        part_of: {$ref: "#/components/schemas/PartOf", description: Present only in lists.}
         import: {oneOf: [{type: "null"}, {$ref: "#/components/schemas/Import"}], description: Null unless the transfer is an import from a URL.}
         priority: {$ref: "#/components/schemas/Priority"}
         position: {type: [integer, "null"], minimum: 1, description: Position in the queue; null if the transfer is not queued.}
@@ -6672,6 +6933,7 @@ components:
       properties:
         id: {type: string, pattern: "^[0-9a-f]{6}-[0-9]{1,20}$", description: Valid until the daemon restarts.}
         direction: {const: upload}
+        part_of: {$ref: "#/components/schemas/PartOf", description: Present only in lists.}
         hash: {$ref: "#/components/schemas/Hash"}
         name: {type: [string, "null"], description: Name of the file.}
         peer: {$ref: "#/components/schemas/NodeId"}

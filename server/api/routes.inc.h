@@ -91,6 +91,19 @@ ROUTE("GET", V1 "/blobs/{hash}/providers", "getBlobProviders", "timeout",
 ROUTE("GET", V1 "/providers", "getProviders", "hashes timeout", BODY_NONE,
       SCOPE_BLOBS_READ, handle_providers)
 
+ROUTE("GET", V1 "/files", "listFiles",
+      "cursor limit q sort order state hashes holders", BODY_NONE,
+      SCOPE_BLOBS_READ, handle_file_list)
+ROUTE("GET", V1 "/files/{hash}", "getFile", "holders", BODY_NONE,
+      SCOPE_BLOBS_READ, handle_file_get)
+ROUTE("GET", V1 "/files/{hash}/entries", "listFolderEntries",
+      "cursor limit path path_b64 q", BODY_NONE, SCOPE_BLOBS_READ,
+      handle_file_entries)
+ROUTE("GET", V1 "/shares", "listShares", "", BODY_NONE, SCOPE_BLOBS_READ,
+      handle_share_list)
+ROUTE("DELETE", V1 "/shares/{id}", "deleteShare", "", BODY_NONE,
+      SCOPE_BLOBS_WRITE, handle_share_delete)
+
 ROUTE("GET", V1 "/resolve", "resolve", "what peers", BODY_NONE,
       SCOPE_BLOBS_READ, handle_resolve)
 ROUTE("GET", V1 "/collections", "listCollections", "cursor limit", BODY_NONE,

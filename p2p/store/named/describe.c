@@ -22,7 +22,7 @@ static const char rows_sql[] =
     "SELECT w.i, " NAMED_NAME ", f.single, " NAMED_IS_COMPLETE ", f.files, "
     NAMED_SIZE ", ifnull(f.held, b.held), "
     "ifnull(f.allocated, b.held - b.holes), f.last, "
-    NAMED_IS_SEQUENCE("b.hash") ", b.owner = 3, " NAMED_IS_LISTED ", "
+    NAMED_IS_SEQUENCE ", b.owner = 3, " NAMED_IS_LISTED ", "
     "b.added_ms, "
     "(SELECT group_concat(name, char(10)) FROM tags WHERE hash = b.hash) "
     "FROM wanted w CROSS JOIN blobs b ON b.hash = w.hash" NAMED_JOIN;

@@ -2,14 +2,14 @@
  * its row of the table summaries, or NULL. Only the store includes this header. */
 #pragma once
 
-#define NAMED_IS_SEQUENCE(h)                                                   \
-    "(EXISTS (SELECT 1 FROM children WHERE parent = " h ") OR "                \
-    "EXISTS (SELECT 1 FROM tags WHERE hash = " h " AND sequence))"
+#define NAMED_JOIN " LEFT JOIN summaries f ON f.hash = b.hash "
 
-/* A blob stops being a collection if it loses the tag that made it one. */
-#define NAMED_JOIN                                                             \
-    " LEFT JOIN summaries f ON f.hash = b.hash AND " NAMED_IS_SEQUENCE(        \
-        "f.hash") " "
+#define NAMED_HAS_CHILDREN                                                     \
+    "EXISTS (SELECT 1 FROM children WHERE parent = b.hash)"
+
+#define NAMED_IS_SEQUENCE                                                      \
+    "(f.hash IS NOT NULL OR " NAMED_HAS_CHILDREN " OR "                        \
+    "EXISTS (SELECT 1 FROM tags WHERE hash = b.hash AND sequence))"
 
 #define NAMED_NAME                                                             \
     "coalesce((SELECT name FROM names WHERE hash = b.hash "                    \
@@ -21,8 +21,8 @@
 #define NAMED_IS_LISTED                                                        \
     "(b.owner <> 1 AND (b.owner <> 3 OR "                                      \
     "EXISTS (SELECT 1 FROM names WHERE hash = b.hash) OR "                     \
-    "EXISTS (SELECT 1 FROM tags WHERE hash = b.hash) OR "                      \
-    "EXISTS (SELECT 1 FROM children WHERE parent = b.hash)))"
+    "EXISTS (SELECT 1 FROM tags WHERE hash = b.hash) OR " NAMED_HAS_CHILDREN   \
+    "))"
 
 /* A summary does not change when a file is damaged later. The table children is scanned at most once
  * for each statement, and only if a partial blob exists. */

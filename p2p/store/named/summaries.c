@@ -8,12 +8,20 @@
 
 /* ---- finding ---------------------------------------------------------------*/
 
+/* A collection that was fetched without `keep` has no rows in the table children. Only its tag or
+ * its transfer identifies it, and the deletion of one of its files goes unnoticed. */
 #define UNSUMMARIZED                                                           \
     NAMED_WITH_PARENTS                                                         \
-    "SELECT hash FROM (SELECT hash FROM parents "                              \
-    "UNION SELECT hash FROM tags WHERE sequence) "                             \
-    "JOIN blobs b USING (hash) LEFT JOIN summaries f USING (hash) "            \
-    "WHERE b.state > 0 AND (f.complete IS NULL OR (?1 AND NOT f.complete))"
+    "SELECT b.hash FROM (SELECT hash FROM parents "                            \
+    "UNION SELECT hash FROM summaries "                                        \
+    "UNION SELECT hash FROM tags WHERE sequence "                              \
+    "UNION SELECT hash FROM blobs INDEXED BY blobs_listed WHERE owner <> 1 "   \
+    "AND EXISTS (SELECT 1 FROM transfers WHERE sequence AND keep = '') "       \
+    "AND lower(hex(hash)) IN "                                                 \
+    "(SELECT hash FROM transfers WHERE sequence AND keep = '')) s "            \
+    "CROSS JOIN blobs b ON b.hash = s.hash" NAMED_JOIN                         \
+    "WHERE b.state > 0 AND (f.hash IS NULL OR "                                \
+    "(?1 AND NOT (f.complete AND " NAMED_HAS_CHILDREN ")))"
 
 struct unsummarized_op {
     struct job job;

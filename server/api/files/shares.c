@@ -6,6 +6,7 @@
 #include "base/clock.h"
 #include "blobs/traffic.h"
 #include "documents/documents.h"
+#include "server/api/auth/login.h"
 #include "server/api/files/files.h"
 #include "server/api/files/summarize.h"
 #include "server/api/routes.h"
@@ -25,6 +26,8 @@ struct shares_job {
 struct revoke_job {
     struct http_job job;
     struct hash id;
+    /* ---- */
+    struct store_file file; /* for the audit log */
 };
 
 /* ---- on the loop -----------------------------------------------------------*/
@@ -171,12 +174,27 @@ static bool may_revoke(struct revoke_job *r)
     return job_may(&r->job, ACL_SHARE, ACL_BLOB);
 }
 
+/* The share is revoked even if its name cannot be read. */
+static void on_described(enum err e, void *arg)
+{
+    struct revoke_job *r = arg;
+
+    job_finish(&r->job, job_is_open(&r->job) && may_revoke(r)
+                            ? node_access_revoke(r->job.node, &r->id)
+                            : ERR_ACCESS);
+}
+
 static void revoke_run(void *arg)
 {
     struct revoke_job *r = arg;
 
-    job_finish(&r->job, may_revoke(r) ? node_access_revoke(r->job.node, &r->id)
-                                      : ERR_ACCESS);
+    r->file.summary.hash = r->id;
+    store_describe_files(r->job.node->store, &r->file, 1, on_described, r);
+}
+
+static void revoke_release(void *arg)
+{
+    free(((struct revoke_job *)arg)->file.tags);
 }
 
 /* ---- http ------------------------------------------------------------------*/
@@ -215,8 +233,11 @@ void handle_share_list(struct call *c)
 
 static void revoke_answered(struct call *c)
 {
-    const struct http_job *job = c->job;
+    const struct revoke_job *r = c->job;
+    const struct http_job *job = &r->job;
 
+    if (job->err == ERR_OK && r->file.summary.name[0] != '\0')
+        call_name_object(c, r->file.summary.name);
     if (job->err == ERR_NOT_FOUND)
         reply_problem(c, PROBLEM_TICKET_NOT_FOUND,
                       "If the file is in a shared folder, revoke the share of "
@@ -229,7 +250,7 @@ static void revoke_answered(struct call *c)
 
 void handle_share_delete(struct call *c)
 {
-    struct revoke_job *r = call_job(c, sizeof *r, revoke_run, NULL);
+    struct revoke_job *r = call_job(c, sizeof *r, revoke_run, revoke_release);
 
     if (r != NULL && read_hash(c, c->args[0], &r->id))
         call_run_any(c, revoke_answered);

@@ -5,19 +5,12 @@
 #include <string.h>
 
 #include "blobs/traffic.h"
-#include "server/api/blobs/blobs.h"
+#include "server/api/files/files.h"
 #include "server/api/network/transfers.h"
 #include "server/api/status/events.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
-#include "store/store.h"
 #include "transfers/transfers.h"
-
-/* The store's name for an uploaded file. */
-struct upload_name {
-    struct upload_list_job *list;
-    char *text; /* NULL: unknown */
-};
 
 /* List uploads, newest first. */
 struct upload_list_job {
@@ -26,53 +19,18 @@ struct upload_list_job {
     size_t limit;
     /* ---- */
     struct upload_info *items;
-    struct upload_name *names; /* one for each item */
-    size_t unnamed;            /* pending name queries */
     size_t len;
     bool more;
 };
 
 /* ---- on the loop --------------------------------------------------------*/
 
-static void on_name(enum err e, const struct store_item *items, size_t len,
-                    bool more, void *arg)
-{
-    struct upload_name *name = arg;
-    struct upload_list_job *list = name->list;
-
-    (void)more;
-    if (e == ERR_OK && len == 1 && items[0].names_len > 0 &&
-        job_is_open(&list->job))
-        name->text =
-            strndup((const char *)items[0].names[0].ptr, items[0].names[0].len);
-    if (--list->unnamed == 0)
-        job_finish(&list->job, ERR_OK);
-}
-
-/* Query the store for the names. The last result finishes the job. */
-static void query_names(struct upload_list_job *list)
-{
-    size_t len = list->len;
-
-    if (len == 0) {
-        job_finish(&list->job, ERR_OK);
-        return;
-    }
-    list->unnamed = len;
-    for (size_t i = 0; i < len; i++) {
-        list->names[i].list = list;
-        store_stat(list->job.node->store, &list->items[i].hash, on_name,
-                   &list->names[i]);
-    }
-}
-
 static void uploads_run(void *arg)
 {
     struct upload_list_job *list = arg;
 
     list->items = calloc(list->limit + 1, sizeof *list->items);
-    list->names = calloc(list->limit + 1, sizeof *list->names);
-    if (list->items == NULL || list->names == NULL) {
+    if (list->items == NULL) {
         job_finish(&list->job, ERR_NOMEM);
         return;
     }
@@ -80,32 +38,25 @@ static void uploads_run(void *arg)
                              list->before, list->items, list->limit + 1);
     list->more = list->len > list->limit;
     list->len -= list->more;
-    query_names(list);
+    job_finish(&list->job, ERR_OK);
 }
 
 static void uploads_release(void *arg)
 {
     struct upload_list_job *list = arg;
 
-    for (size_t i = 0; list->names != NULL && i < list->len; i++)
-        free(list->names[i].text);
-    free(list->names);
     free(list->items);
 }
 
 /* ---- http ---------------------------------------------------------------*/
 
-static json_t *json_upload(const struct upload_info *u, const char *text,
-                           const char *boot)
+/* reply_transfer_page() sets the name. */
+static json_t *json_upload(const struct upload_info *u, const char *boot)
 {
-    struct slice name = {(const uint8_t *)text,
-                         text != NULL ? strlen(text) : 0};
-
     return json_pack("{s:o, s:s, s:o, s:o, s:o, s:s, s:o, s:o, s:o, s:o}", "id",
                      json_sprintf("%s-%" PRIu64, boot, u->id), "direction",
-                     "upload", "hash", json_hash(&u->hash), "name",
-                     text != NULL ? json_file_name(&name) : json_null(), "peer",
-                     json_node_id(&u->peer), "state",
+                     "upload", "hash", json_hash(&u->hash), "name", json_null(),
+                     "peer", json_node_id(&u->peer), "state",
                      u->is_running ? "running" : "completed", "bytes",
                      json_u64(u->bytes), "rate_bps", json_u64(u->rate_bps),
                      "started", json_time(u->started_ms), "ended",
@@ -119,13 +70,11 @@ static void uploads_answered(struct call *c)
     char next[40];
 
     for (size_t i = 0; i < list->len; i++)
-        items =
-            json_push(items, json_upload(&list->items[i], list->names[i].text,
-                                         c->daemon->boot));
+        items = json_push(items, json_upload(&list->items[i], c->daemon->boot));
     if (list->more)
         snprintf(next, sizeof next, "%s-%" PRIu64, c->daemon->boot,
                  list->items[list->len - 1].id);
-    reply_page(c, items, list->more ? next : NULL);
+    reply_transfer_page(c, items, list->more ? next : NULL);
 }
 
 static bool read_upload_cursor(struct call *c, struct upload_list_job *list)

@@ -15,6 +15,7 @@
 #include "crypto/ticket.h"
 #include "images/catalogue.h"
 #include "server/api/blobs/blobs.h"
+#include "server/api/files/files.h"
 #include "server/api/routes.h"
 #include "server/api/status/events.h"
 #include "server/api/status/history.h"
@@ -736,7 +737,7 @@ static void list_answered(struct call *c)
     if (list->more)
         snprintf(next, sizeof next, "%s-%" PRIu64, tag,
                  list->items[list->len - 1]->info.id);
-    reply_page(c, items, list->more ? next : NULL);
+    reply_transfer_page(c, items, list->more ? next : NULL);
 }
 
 static bool read_state(struct call *c, struct transfer_list_job *list)

@@ -912,6 +912,11 @@ test('clusters and access', async () => {
   await first.ticket(hash);
   assert.equal((await good(200, 'getAccess', access)).body.tickets[0].id, hash);
   await bad(400, 'invalid_request', 'getAccess', `${access}?x`);
+  assert.equal((await good(200, 'listShares', `${API}/shares`)).body.items[0].id, hash);
+  await bad(400, 'invalid_request', 'listShares', `${API}/shares?x`);
+  await good(204, 'deleteShare', `${API}/shares/${hash}`);
+  await bad(404, 'ticket_not_found', 'deleteShare', `${API}/shares/${hash}`);
+  await first.ticket(hash);
   await good(204, 'withdrawTicket', `${access}/tickets/${hash}`);
   await bad(404, 'ticket_not_found', 'withdrawTicket', `${access}/tickets/${hash}`);
   for (const peers of ['anyone', [second.id], null, 'members']) {
@@ -919,6 +924,21 @@ test('clusters and access', async () => {
   }
   await bad(400, 'invalid_request', 'setAccess', access, { json: { peers: ['x'] } });
   await good(204, 'leaveCluster', path);
+});
+
+test('files and folders', async () => {
+  const files = `${API}/files`;
+  const { hash } = await node.api('POST', '/collections',
+    { json: { entries: [{ path: 'photos/1.jpg', hash: (await node.addBytes(pattern(77))).hash }] } });
+  await expect(200, 'listFiles', `${files}?holders=true`);
+  await expect(200, 'listFiles', `${files}?hashes=${hash},${NOWHERE}`);
+  for (const query of ['cursor=x', 'sort=x', 'hashes=x', 'holders=true&limit=101'])
+    await refused(400, 'invalid_request', 'listFiles', `${files}?${query}`);
+  await expect(200, 'getFile', `${files}/${hash}?holders=true`);
+  await refused(404, 'blob_not_found', 'getFile', `${files}/${NOWHERE}`);
+  await expect(200, 'listFolderEntries', `${files}/${hash}/entries`);
+  await refused(404, 'file_not_found', 'listFolderEntries', `${files}/${hash}/entries?path=x`);
+  await refused(400, 'invalid_request', 'listFolderEntries', `${files}/${hash}/entries?cursor=9`);
 });
 
 test('imports', async () => {

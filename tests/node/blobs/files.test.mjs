@@ -1,0 +1,116 @@
+// Files and folders by name: GET /files, and the entries of a folder.
+import assert from 'node:assert/strict';
+import { after, before, test } from 'node:test';
+
+import { noise } from '../lib/content.mjs';
+import { Contract } from '../lib/contract.mjs';
+import { Firnd } from '../lib/firnd.mjs';
+import { Scope } from '../lib/scope.mjs';
+
+const API = '/api/v1';
+const contract = new Contract();
+const scope = new Scope();
+let node;
+let other;
+let photos; // the hash of a folder
+const { expect } = contract.calls(() => node);
+
+const list = async (query = '') => (await expect(200, 'listFiles', `${API}/files?${query}`)).body;
+const names = async (query) => (await list(query)).items.map((file) => file.name);
+const describe = async (hash, query = '') =>
+  (await expect(200, 'getFile', `${API}/files/${hash}?${query}`)).body;
+const entries = async (hash, query = '') =>
+  (await expect(200, 'listFolderEntries', `${API}/files/${hash}/entries?${query}`)).body;
+
+const addPiece = async (body) => (await node.api('POST', '/blobs?keep=cache', { body })).hash;
+
+/** `files` maps paths to content. */
+async function addFolder(files, query = '', more = []) {
+  const all = [...more];
+  for (const [path, body] of Object.entries(files)) all.push({ path, hash: await addPiece(body) });
+  return (await node.api('POST', `/collections?${query}`, { json: { entries: all } })).hash;
+}
+
+before(async () => {
+  [node, other] = await Promise.all([Firnd.start(scope), Firnd.start(scope)]);
+  photos = await addFolder({
+    'photos/b.jpg': noise(300_000), 'photos/2026/Cat.jpg': 'cat', 'photos/2026/copy.jpg': 'cat',
+    'photos/2026.txt': 'index', 'photos/2026/may/dog.jpg': 'a dog',
+  }, '', [{ path: 'photos/empty', kind: 'folder' }, { path: 'photos/a', kind: 'link', target: 'b.jpg' }]);
+  await addFolder({ 'report.pdf': noise(2000) }, 'name=report.pdf');
+  await node.api('POST', '/blobs?name=Motd.txt', { body: 'hello' });
+  await addPiece('a file whose folder does not exist yet');
+});
+after(() => scope.close());
+
+test('a folder is one item with the size of its files', async () => {
+  const { items, total } = await list();
+  assert.deepEqual(items.map((it) => [it.name, it.kind, it.size, it.files, it.state]), [
+    ['Motd.txt', 'file', 5, 1, 'complete'],
+    ['photos', 'folder', 300_016, 5, 'complete'],
+    ['report.pdf', 'file', 2000, 1, 'complete']]);
+  assert.deepEqual(total, { items: 3, folders: 1, files: 7, bytes: 302_021 });
+  assert.equal((await node.getBytes(items[2].content)).length, 2000);
+});
+
+test('the list is sorted, searched and paged', async () => {
+  assert.deepEqual(await names('sort=size&order=desc'), ['photos', 'report.pdf', 'Motd.txt']);
+  assert.deepEqual(await names('q=OTO'), ['photos']);
+  assert.deepEqual((await list('q=.')).total, { items: 2, folders: 0, files: 2, bytes: 2005 });
+  for (const sort of ['name', 'size', 'added', 'hash']) {
+    for (const order of ['asc', 'desc']) {
+      const query = `sort=${sort}&order=${order}`;
+      const first = await list(`${query}&limit=2`);
+      assert.deepEqual([...first.items.map((it) => it.name), ...await names(`${query}&cursor=${first.next}`)],
+        await names(query), query);
+    }
+  }
+});
+
+test('a folder is listed one level at a time', async () => {
+  const row = (it) => [it.name, it.kind, it.size, it.files];
+  const top = await entries(photos);
+  assert.deepEqual([top.root, top.path], ['photos', 'photos']);
+  assert.deepEqual(top.items.map(row), [['2026', 'folder', 11, 3], ['empty', 'folder', 0, 0],
+    ['2026.txt', 'file', 5, 1], ['a', 'link', 0, 0], ['b.jpg', 'file', 300_000, 1]]);
+  assert.deepEqual(top.total, { items: 5, files: 5, bytes: 300_016 });
+  const first = await entries(photos, 'path=photos/2026&limit=2');
+  assert.deepEqual(first.items.map(row), [['may', 'folder', 5, 1], ['Cat.jpg', 'file', 3, 1]]);
+  assert.deepEqual(first.total, { items: 3, files: 3, bytes: 11 });
+  assert.deepEqual((await entries(photos, `path=photos/2026&cursor=${first.next}`)).items.map(row),
+    [['copy.jpg', 'file', 3, 1]]);
+  assert.deepEqual((await entries(photos, 'path=photos/empty')).items, []);
+  assert.deepEqual((await entries(photos, 'q=cat')).items.map((it) => it.path), ['photos/2026/Cat.jpg']);
+  for (const path of ['photos/20', 'photos/b.jpg', 'photos/a'])
+    assert.equal((await node.call('GET', `/files/${photos}/entries?path=${path}`)).status, 404, path);
+});
+
+test('a downloaded folder and its uploads have its name', async () => {
+  const ticket = await node.ticket(photos, { named: true });
+  await other.fetch({ ticket, keep: 'collection' });
+  const [copy, ...more] = (await other.api('GET', '/files')).items;
+  assert.deepEqual([copy.name, copy.size, copy.state, more], ['photos', 300_016, 'complete', []]);
+  const { items } = await node.api('GET', '/transfers?direction=upload');
+  assert.deepEqual([...new Set(items.map((it) => it.part_of?.name ?? it.name))], ['photos']);
+});
+
+test('a folder that loses a file is partial until the file returns', async () => {
+  const hash = await addFolder({ 'notes/a': 'first note', 'notes/b': 'second note' }, 'name=notes');
+  assert.equal((await describe(hash)).state, 'complete');
+  const [lost] = (await entries(hash)).items;
+  assert.deepEqual((await describe(lost.hash)).part_of, { hash, name: 'notes' });
+  await node.remove(lost.hash, { force: true });
+  assert.deepEqual((await list('state=partial')).items.map((it) => [it.name, it.size, it.held_bytes]),
+    [['notes', null, 11]]);
+  await addPiece('first note');
+  assert.deepEqual(await names('state=partial'), []);
+  await node.remove(hash);
+  assert.deepEqual(await names('q=notes'), []);
+});
+
+test('a collection that was fetched without keep is recognised', async () => {
+  const hash = await addFolder({ 'loose.txt': 'loose' });
+  await other.fetch({ ticket: await node.ticket(hash, { sequence: true }) });
+  const file = await other.api('GET', `/files/${hash}`);
+  assert.deepEqual([file.name, file.kind, file.format, file.size], ['loose.txt', 'file', 'hash_seq', 5]);
+});
