@@ -17,10 +17,10 @@ async function succeed(node, args) {
 
 test('a member shows the rollout on a member to which it has no link', async (t) => {
   const [hub, near, far] = await Promise.all(['hub', 'near', 'far'].map((name) =>
-    Firnd.start(t, { cluster: '', args: [`--node.name=${name}`, '--transfers.compression=always'] })));
+    Firnd.start(t, { cluster: '', args: [`--node.name=${name}`, '--transfers.compression=on'] })));
   const invitation = (await succeed(hub, ['cluster', 'new', '--reusable', '--quiet'])).trim();
   for (const node of [near, far]) await succeed(node, ['cluster', 'join', invitation]);
-  await near.api('PUT', `/bans/${far.id}`);
+  await near.api('POST', `/peers/${far.id}/ban`);
 
   const farIn = async (version) => {
     const { status, body } = await near.call('GET', `/api/v1/images/os/${version}/placement`);
@@ -44,7 +44,7 @@ test('a member shows the rollout on a member to which it has no link', async (t)
     assert.equal((await near.api('GET', '/nodes')).items.find((it) => it.id === far.id).linked, false);
 
     const { id } = (await far.api('GET', '/transfers')).items.find((it) => it.size === shared.length);
-    await far.api('PATCH', `/transfers/${id}`, { json: { paused: true } });
+    await far.api('PATCH', `/transfers/${id}`, { json: { state: 'paused' } });
     await untilFar('far has paused', '1', (it) => it.state === 'paused');
     await until('near has its replica', async () => (await near.api('GET', '/images')).items[0].replicas.online === 2);
     assert.deepEqual((await near.api('GET', '/images')).items[0].replicas,
@@ -52,7 +52,7 @@ test('a member shows the rollout on a member to which it has no link', async (t)
     assert.match(await succeed(near, ['images', 'show', 'os:1']), /^replicas\t2 of 3\nfetching\tfar: \d+ %, paused$/m);
 
     await far.api('PATCH', '/limits', { json: { download_bytes_per_s: 0 } });
-    await far.api('PATCH', `/transfers/${id}`, { json: { paused: false } });
+    await far.api('PATCH', `/transfers/${id}`, { json: { state: 'running' } });
     const done = await untilFar('far has a replica', '1', (it, place) => place.state === 'kept');
     assert.deepEqual([done.state, done.bytes_done], ['completed', shared.length]);
   });

@@ -1,0 +1,132 @@
+// Adding an image from a file or a URL, and the progress of those additions.
+import { useEffect, useState } from 'preact/hooks';
+import { html } from 'htm/preact';
+import { percent, size, visible } from '../lib/format.js';
+import { nextVersion, refOf, wordPattern } from '../lib/images.js';
+import { asProblem, call } from '../api/client.js';
+import { routes } from '../api/routes.js';
+import { dropUpload, imageChanges, imageUploads, ownImports, startUpload } from '../state/images.js';
+import { useLoad } from '../state/loading.js';
+import { whyNot } from '../state/login.js';
+import { go } from '../state/page.js';
+import { isOver, loadTransfers, transfers, watchTransfers } from '../state/transfers.js';
+import { ask, Bar, Button, Field, FormErrorText, withText } from './controls.js';
+import { Card } from './page.js';
+
+/** The attributes of a field for a name, a version or a channel. */
+export const word = { required: true, pattern: wordPattern, title: 'Use letters, digits and . _ - + ~' };
+
+/** @param {string} name */
+export const readVersions = async (name) => (new RegExp(`^${wordPattern}$`).test(name)
+  ? (await call('GET', routes.images({ name, limit: 1000 }))).items : []);
+
+/** "debian-13.raw.xz" gives "debian". @param {string} path */
+const nameOfFile = (path) => /^[a-z]\w*(-[a-z]\w*)*/i.exec(path.split('?')[0].split(/[/\\]/).at(-1) ?? '')?.[0] ?? '';
+
+/** @param {{ given: string }} props */
+function AddForm({ given }) {
+  const [source, setSource] = useState('File');
+  const [path, setPath] = useState('');
+  const [typedName, setName] = useState(/** @type {string | null} */ (given || null));
+  const [typedVersion, setVersion] = useState(/** @type {string | null} */ (null));
+  const name = typedName ?? nameOfFile(path);
+  const last = useLoad(() => readVersions(name), { keys: [name] }).data?.at(-1)?.version;
+  return html`
+    <div class="image-choice" role="radiogroup" aria-label="Source">${['File', 'URL'].map((it) => html`
+      <label class="check"><input type="radio" name="source" value=${it} checked=${source === it}
+        onChange=${withText(setSource)} />${it === 'URL' ? 'Import from a URL' : 'Upload a file'}</label>`)}</div>
+    ${source === 'File' ? html`
+      <${Field} key="file" label="File" name="file" type="file" required onChange=${withText(setPath)}
+        hint="A raw, qcow2, VMDK, VHDX or ISO file. An interrupted upload continues where it stopped." />` : html`
+      <${Field} label="URL" name="url" type="url" required onInput=${withText(setPath)}
+        placeholder="https://example.org/debian-13.raw.xz" hint=${whyNot('import') &&
+          'With this login, the node downloads only from the hosts in its setting import.allowed_hosts.'} />
+      <${Field} label="Checksum (optional)" name="checksum" placeholder="sha256:…, sha512:…, or the address of a sums file" />
+      <${Field} label="After the download" name="then" options=${[['unpack', 'Unpack gzip, xz, zstd or bzip2'],
+        ['raw', 'Unpack, and convert the disk to raw'], ['keep', 'Keep the file as it is']]} />`}
+    <div class="image-fields">
+      <${Field} label="Name" name="name" ...${word} value=${name} onInput=${withText(setName)} placeholder="debian" />
+      <${Field} label="Version" name="version" ...${word} value=${typedVersion ?? nextVersion(last)}
+        onInput=${withText(setVersion)} hint=${last && `The highest version is ${last}.`} />
+      <${Field} label="Replicas" name="replicas" options=${[['', 'No fixed number'], ['2'], ['3'], ['all', 'All nodes']]} />
+      <${Field} label="Description (optional)" name="description" maxlength="1000" />
+    </div>`;
+}
+
+/** @type {(image: import('../state/images.js').NewImage, form: Record<string, string>) => Promise<void>} */
+async function startImport({ name, version, ...options }, { url, checksum, then }) {
+  try {
+    const { id } = await call('POST', routes.imageImport(name, version), {
+      ...options, url, checksum: checksum.trim() || undefined,
+      ...then === 'raw' ? { convert: then } : { unpack: then === 'unpack' },
+    });
+    ownImports.value = [...ownImports.value, id];
+    await loadTransfers();
+  } catch (error) {
+    const problem = asProblem(error);
+    if (problem.code === 'import_refused') {
+      // The detail begins with the refused host, which may be that of the sums file.
+      problem.message = `This node is not allowed to download from ${problem.details.split(' ')[0]}.`;
+      problem.hint = 'Upload the file instead, or add the host to import.allowed_hosts in the node’s configuration file.';
+    }
+    throw problem;
+  }
+}
+
+/** `given` is the name of an image that gets a new version. */
+export const addImage = (given = '') => ask({
+  title: given ? `Add a version of ${given}` : 'Add an image', confirm: 'Add', isWide: true,
+  body: html`<${AddForm} given=${given} />`,
+  async run(form, data) {
+    const { name, version } = form;
+    const image = {
+      name, version, description: form.description || undefined,
+      replicas: Number(form.replicas) || form.replicas || undefined,
+    };
+    const upload = imageUploads.value[refOf(image)];
+    const taken = (await readVersions(name)).flatMap((im) => [im.version, ...im.channels]);
+    if ([...taken, 'latest'].includes(version) || (upload && !upload.problem))
+      throw new Error(`${refOf(image)} is already taken. Choose another version.`);
+    if (form.source === 'URL') await startImport(image, form);
+    else startUpload(image, /** @type {File} */ (data.get('file')));
+    go('images', name, version);
+  },
+});
+
+/** The running and failed additions to the image `name`, or to all images. */
+export function useAdditions(name = '') {
+  useEffect(() => (whyNot('blobs:read') ? undefined : watchTransfers()), []);
+  const imports = (transfers.value ?? []).filter((t) => t.import?.image &&
+    (!isOver(t) || (t.state === 'failed' && ownImports.value.includes(t.id))));
+  useEffect(() => () => {
+    imageChanges.value++; // an import may have ended
+  }, [imports.length]);
+  return [
+    ...Object.entries(imageUploads.value).map(([ref, it]) => ({
+      ref, done: it.done, total: it.file.size, problem: it.problem,
+      phase: it.isInterrupted ? 'reconnecting' : it.done < it.file.size ? 'uploading' : 'storing',
+      retry: () => startUpload(it.image, it.file), stop: () => dropUpload(ref),
+    })),
+    ...imports.map((t) => ({
+      ref: visible(t.import?.image), done: t.bytes_done, total: t.size, phase: t.import?.phase ?? t.state,
+      problem: isOver(t) ? { message: `The import failed: ${t.error?.detail}` } : undefined, retry: undefined,
+      async stop() {
+        ownImports.value = ownImports.value.filter((id) => id !== t.id);
+        if (!isOver(t)) await call('DELETE', routes.transfer(t.id));
+      },
+    })),
+  ].filter(({ ref }) => !name || ref.startsWith(`${name}:`));
+}
+
+/** @param {{ list: ReturnType<typeof useAdditions> }} props */
+export const Additions = ({ list }) => list.length > 0 && html`
+  <${Card} title="Being added">${list.map(({ ref, done, total, phase, problem, retry, stop }) => html`
+    <div key=${ref}>
+      <div class="card-head"><strong class="wrap">${ref}</strong>
+        <span class="spring muted num">${!problem && `${phase}, ${size(done)} of ${size(total)}`}</span>
+        ${problem && retry && html`<${Button} kind="small" onClick=${retry}>Try again<//>`}
+        <${Button} kind="small" scope="images:write" doing="Cancelling" onClick=${stop}
+          aria-label=${`${problem ? 'Dismiss' : 'Cancel'} ${ref}`}>${problem ? 'Dismiss' : 'Cancel'}<//></div>
+      ${problem ? html`<${FormErrorText} error=${problem} />`
+        : html`<${Bar} percent=${percent(done, total)} label=${`Adding ${ref}`} />`}
+    </div>`)}<//>`;

@@ -1,0 +1,74 @@
+// Versions of images, and the state of their replicas in words.
+import { percent, shortHash, visible } from './format.js';
+
+/** @typedef {Rest.Placement['items'][number]} Place */
+
+const prerelease = /(?<![a-z])(alpha|beta|dev|pre|preview|rc|snapshot)(?![a-z])/i;
+
+/** The form of names, versions and channels, for the attribute `pattern`. */
+export const wordPattern = '[A-Za-z0-9][\\w.+~\\-]{0,99}';
+
+/** @type {(im: { name: string, version: string }) => string} */
+export const refOf = (im) => `${im.name}:${im.version}`;
+
+/** @type {(it: { node: string, name: string | null }) => string} */
+export const nodeName = (it) => visible(it.name) || shortHash(it.node);
+
+/** "a, b, c and 4 more". @type {(names: string[], most?: number) => string} */
+export const someOf = (names, most = 3) =>
+  names.slice(0, most).join(', ') + (names.length > most ? ` and ${names.length - most} more` : '');
+
+/**
+ * The version that `latest` names, as in image_name.c. `versions` are in the node's order.
+ * @type {(versions: Rest.Image[]) => Rest.Image | undefined}
+ */
+export function latestOf(versions) {
+  const last = versions.findLast((im) => !prerelease.test(im.version)) ?? versions.at(-1);
+  return versions.find((im) => im.version === last?.version); // the winner of a conflict
+}
+
+/**
+ * The version that follows `last`, as `firn images add` suggests it: "1.9" becomes "1.10", and a
+ * date becomes today's date.
+ * @type {(last?: string, date?: Date) => string}
+ */
+export function nextVersion(last = '', date = new Date()) {
+  const today = new Date(date.getTime() - date.getTimezoneOffset() * 60_000).toISOString().slice(0, 10);
+  const day = /^\d{8}(?!\d)/.test(last) ? today.replaceAll('-', '') : today;
+  if (last === day) return `${last}.2`;
+  if (/^(\d{8}|\d{4}-\d\d-\d\d)(?!\d)/.test(last) && !last.startsWith(day)) return day;
+  const [, head, number, tail] = /^(.*[.+~-]|\D?)(\d+)(.*)$/.exec(last) ?? [];
+  return number ? head + `${BigInt(number) + 1n}`.padStart(number.length, '0') + tail : today;
+}
+
+/** @type {(place: Place) => boolean} */
+const isHolder = ({ state }) => state === 'kept' || state === 'surplus';
+
+/**
+ * One cell of the grid for each node. `tone` is '' for a node that needs no replica, and 'bad' for
+ * a replica that is missing and will not arrive as things stand.
+ * @param {Rest.Placement} placement
+ * @param {number} size of the image
+ */
+export function cellsOf({ items, warning }, size) {
+  const hasSource = items.some((it) => isHolder(it) && it.connected);
+  /** @type {(it: Place, done: number) => [string, string, string?]} tone, words and reason */
+  const describe = (it, done) => {
+    if (it.state === 'none') {
+      if (warning && it.full) return ['bad', 'no space'];
+      return ['', it.connected ? 'none' : 'offline'];
+    }
+    if (!it.connected) return [warning ? 'bad' : 'warn', 'offline'];
+    if (isHolder(it)) return ['good', it.state === 'surplus' && !warning ? 'surplus' : 'complete'];
+    if (!hasSource) return ['bad', 'missing'];
+    if (it.progress?.error) return ['bad', 'failed', it.progress.error];
+    if (it.progress?.state === 'paused') return ['warn', 'paused', 'the transfer is paused on this node'];
+    return ['busy', it.progress?.state === 'running' ? `${done} %` : it.progress?.state ?? 'fetching'];
+  };
+  return items.map((it) => {
+    const done = isHolder(it) ? 100 : percent(it.progress?.bytes_done ?? 0, size || 1) ?? 0;
+    const [tone, words, reason = it.reason] = describe(it, done);
+    return { ...it, name: nodeName(it), tone, words, reason, done };
+  }).sort((a, b) => Number(!a.tone) - Number(!b.tone) ||
+    a.name.localeCompare(b.name, 'en', { numeric: true }));
+}

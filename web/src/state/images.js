@@ -1,0 +1,60 @@
+// The images that this browser uploads, and the imports that it has started. Both continue while
+// another page is shown.
+import { signal } from '@preact/signals';
+import { asProblem, call } from '../api/client.js';
+import { uploadImage } from '../api/resumable.js';
+import { routes } from '../api/routes.js';
+import { refOf } from '../lib/images.js';
+/** @import { Signal } from '@preact/signals' */
+/** @import { Problem } from '../api/client.js' */
+
+/** @typedef {{ name: string, version: string, description?: string, replicas?: number | string }} NewImage */
+/** @typedef {{ image: NewImage, file: File, done: number, abort: () => void,
+ *   isInterrupted?: boolean, problem?: Problem }} ImageUpload */
+
+/** By "NAME:VERSION". @type {Signal<Record<string, ImageUpload>>} */
+export const imageUploads = signal({});
+
+/** The ids of transfers. Their failures are shown until dismissed. @type {Signal<string[]>} */
+export const ownImports = signal([]);
+
+/** Increases when this browser has changed an image. */
+export const imageChanges = signal(0);
+
+/**
+ * Waits for a change of images, and then makes the page reload them.
+ * @type {<Result>(work: Promise<Result>) => Promise<Result>}
+ */
+export const changeImages = (work) => work.finally(() => imageChanges.value++);
+
+/** Stops an upload, or dismisses one that has failed. @param {string} ref */
+export function dropUpload(ref) {
+  const { [ref]: dropped, ...rest } = imageUploads.value;
+  imageUploads.value = rest;
+  dropped?.abort();
+}
+
+/** @type {(image: NewImage, file: File) => Promise<void>} */
+export async function startUpload(image, file) {
+  const { name, version, description, replicas } = image;
+  const ref = refOf(image);
+  /** @param {Partial<ImageUpload>} values */
+  const update = (values) => {
+    const upload = imageUploads.value[ref];
+    if (upload?.abort === abort) imageUploads.value = { ...imageUploads.value, [ref]: { ...upload, ...values } };
+  };
+  const { done, abort } = uploadImage(name, version, { description }, file,
+    (bytes, isInterrupted) => update({ done: bytes, isInterrupted }));
+  imageUploads.value = { ...imageUploads.value, [ref]: { image, file, done: 0, abort } };
+  try {
+    await changeImages(done.then(() => replicas && call('PUT', routes.placement(name, version), { replicas })));
+    dropUpload(ref);
+  } catch (error) {
+    update({ problem: asProblem(error) });
+  }
+}
+
+// Closing the page would stop uploads, so the browser asks first.
+addEventListener('beforeunload', (event) => {
+  if (Object.values(imageUploads.value).some((it) => !it.problem)) event.preventDefault();
+});
