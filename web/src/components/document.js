@@ -8,13 +8,15 @@ import { changedElsewhere } from '../lib/problems.js';
 import { asProblem } from '../api/client.js';
 import { curl, routes } from '../api/routes.js';
 import {
-  deleteKey, docPeers, docProblem, forgetDoc, loadDoc, loadPolicy, policy,
-  policyProblem, putPolicy, putValue, shareDoc, shownDoc, syncNow,
+  deleteKey, docPeers, forgetDoc, loadPolicy, policy,
+  policyProblem, putPolicy, putValue, shareDoc, syncNow,
 } from '../state/documents.js';
+import { whyNot } from '../state/login.js';
 import { now } from '../state/node.js';
 import { complain, go, hrefOf, route, say } from '../state/page.js';
 import { nameOf } from '../state/peers.js';
-import { ask, Copied, copy, CopyButton, Fact, ProblemBox, withText } from './controls.js';
+import { ask, Button, Copied, copy, CopyButton, Fact, ProblemBox, unavailable, withText }
+  from './controls.js';
 
 /** @import { Key } from '../lib/documents.js' */
 /** @import { WriteOptions } from '../state/documents.js' */
@@ -74,18 +76,27 @@ async function removeDoc(doc) {
   }
 }
 
+/** @type {(doc: Rest.Doc | null) => string} */
+export const whyReadOnly = (doc) =>
+  (doc?.capability === 'read' ? 'This node joined the document with a read ticket.' : '');
+
+/** @type {(doc: Rest.Doc) => MenuItem[]} */
+const mainActions = (doc) => [
+  { label: 'Copy read ticket', scope: 'docs:write', run: () => shareToRead(doc) },
+  { label: 'Copy write ticket…', why: whyNot('docs:write', true) || whyReadOnly(doc),
+    run: () => shareToWrite(doc) },
+  { label: 'Remove…', danger: true, scope: 'docs:write', run: () => removeDoc(doc),
+    why: doc.shared ? 'A document of the cluster cannot be removed.' : '' },
+];
+
 /** @type {(doc: Rest.Doc) => MenuItem[]} */
 export const docActions = (doc) => [
-  { label: 'Copy read ticket', run: () => shareToRead(doc) },
-  ...(doc.capability === 'write'
-    ? [{ label: 'Copy write ticket…', run: () => shareToWrite(doc) }] : []),
   { label: 'Copy id', run: () => copy(doc.id, 'Document id') },
   {
     label: 'Copy curl: list keys',
     run: () => copy(curl('GET', routes.docEntries(doc.id)), 'Curl command'),
   },
-  ...(doc.shared ? []
-    : [{ label: 'Remove…', danger: true, run: () => removeDoc(doc) }]),
+  ...mainActions(doc),
 ];
 
 // ---- actions on keys --------------------------------------------------------
@@ -124,10 +135,12 @@ async function unlessOthersGo(entry, confirm, work) {
   return true;
 }
 
-/** @type {(entry: Key, body: File | Uint8Array, options: WriteOptions) => Promise<boolean>} */
-export const saveValue = (entry, body, options) => unlessOthersGo(
-  entry, 'Write, and remove them',
-  (more) => putValue(entry, body, { ...options, ...more }));
+/** @type {import('./key_value.js').Save} */
+export async function saveValue(entry, body, version) {
+  if (!(body instanceof File ? body.size : body.length)) throw new Error('The value must not be empty.');
+  return unlessOthersGo(entry, 'Write, and remove them',
+    (more) => putValue(entry, body, { ...(version ? { version } : { unless: '*' }), ...more }));
+}
 
 /** @param {Key} entry */
 export async function removeKey(entry) {
@@ -151,45 +164,23 @@ export async function removeKey(entry) {
 // ---- numbers ----------------------------------------------------------------
 
 /** @param {{ d: Rest.Doc }} props */
-const DocActions = ({ d }) => html`
-  <div class="action-row">
-    <button type="button" class="button small" onClick=${() => shareToRead(d)}>
-      Copy read ticket</button>
-    ${d.capability === 'write' && html`
-      <button type="button" class="button small" onClick=${() => shareToWrite(d)}>
-        Copy write ticket…</button>`}
-    <${CopyButton} text=${curl('GET', routes.doc(d.id))} what="Curl command" label="curl" />
-    ${!d.shared && html`
-      <button type="button" class="button small" onClick=${() => removeDoc(d)}>Remove…</button>`}
-  </div>`;
-
-export function DocFacts() {
-  const d = shownDoc.value;
-  if (docProblem.value)
-    return html`<${ProblemBox} problem=${docProblem.value}
-      doing="Loading the document" onRetry=${loadDoc} />
-      <p><a href=${hrefOf('docs')}>All documents</a></p>`;
-  if (!d) return html`<p class="muted">Loading…</p>`;
-
-  return html`
-    <div class="card-head">
-      <h2 class="file-name" id="doc-title">${docName(d)}</h2>
-      ${d.shared && html`<span class="state">Cluster</span>`}
-      ${d.capability === 'read' && html`<span class="state">Read only</span>`}
-      ${d.syncing > 0 && html`<span class="state busy">Syncing</span>`}
-      <span class="spring"></span>
-      <a class="button small" href=${hrefOf('docs')}>All documents</a>
-    </div>
-    <dl class="facts tight doc-facts">
-      <${Fact} name="Id"><${Copied} text=${d.id} what="Document id" /></${Fact}>
+export const DocFacts = ({ d }) => html`
+  <section class="card doc-card" aria-label="Document">
+    <dl class="facts doc-facts">
       <${Fact} name="Keys">${numberText(d.entries)}</${Fact}>
       <${Fact} name="Size"><span title=${exact(d.bytes)}>${size(d.bytes)}</span></${Fact}>
       <${Fact} name="Missing values">${numberText(d.missing)}</${Fact}>
       <${Fact} name="Live nodes">${numberText(d.peers)}</${Fact}>
-      <${Fact} name="Last sync">${ago(d.last_sync, now.value)}</${Fact}>
+      <${Fact} name="Last sync">${d.syncing > 0 ? html`<span class="state busy">Syncing</span>`
+        : ago(d.last_sync, now.value)}</${Fact}>
+      <${Fact} name="Id"><${Copied} text=${d.id} what="Document id" /></${Fact}>
     </dl>
-    <${DocActions} d=${d} />`;
-}
+    <div class="action-row">
+      ${mainActions(d).map(({ label, scope, why, run }) => html`
+        <${Button} key=${label} kind="small" scope=${scope} why=${why} onClick=${run}>${label}<//>`)}
+      <${CopyButton} text=${curl('GET', routes.doc(d.id))} what="Curl command" label="curl" />
+    </div>
+  </section>`;
 
 // ---- sync with each peer ----------------------------------------------------
 
@@ -233,8 +224,8 @@ function SyncButton() {
     }
     setBusy(false);
   };
-  return html`<button type="button" class="button small" disabled=${busy}
-    onClick=${run}>${busy ? 'Syncing…' : 'Sync now'}</button>`;
+  return html`<${Button} kind="small" scope="docs:write" aria-busy=${busy}
+    onClick=${run}>${busy ? 'Syncing…' : 'Sync now'}<//>`;
 }
 
 export const DocSyncCard = () => html`
@@ -286,8 +277,8 @@ const ruleText = (rule) => (rule.key != null || rule.key_b64 != null
 /** @param {{ rule: Rest.DocPolicyRule, rest: Rest.DocPolicyRule[] }} props */
 const Rule = ({ rule, rest }) => html`
   <li class="schedule-entry"><span class="file-name">${ruleText(rule)}</span>
-    <button type="button" class="button small" aria-label=${`Remove: ${ruleText(rule)}`}
-      onClick=${() => changePolicy({ except: rest })}>Remove</button></li>`;
+    <${Button} kind="small" scope="docs:write" aria-label=${`Remove: ${ruleText(rule)}`}
+      onClick=${() => changePolicy({ except: rest })}>Remove<//></li>`;
 
 /** @param {{ rules: Rest.DocPolicyRule[] }} props */
 function AddRule({ rules }) {
@@ -309,7 +300,7 @@ function AddRule({ rules }) {
       <input id="rule-text" class="search" type="text" autocomplete="off"
         spellcheck=${false} placeholder="images/" value=${text}
         onInput=${withText(setText)} />
-      <button type="submit" class="button small" disabled=${!text}>Add</button>
+      <${Button} type="submit" kind="small" scope="docs:write" why=${text ? '' : 'Enter a key first.'}>Add<//>
     </form>`;
 }
 
@@ -323,10 +314,10 @@ function Policy() {
   return html`
     <div class="rule-form">
       <label for="policy-fetch">Fetch</label>
-      <select id="policy-fetch" class="narrow" value=${p.fetch}
+      <select id="policy-fetch" class="narrow" value=${p.fetch} ...${unavailable(whyNot('docs:write'))}
         onChange=${withText((text) => changePolicy({ fetch: text === 'nothing' ? text : 'everything' }))}>
-        <option value="everything">everything</option>
-        <option value="nothing">nothing</option></select>
+        ${['everything', 'nothing'].filter((it) => it === p.fetch || !whyNot('docs:write'))
+          .map((it) => html`<option key=${it} value=${it}>${it}</option>`)}</select>
       <span>${rules.length ? 'except' : ''}</span>
     </div>
     ${rules.length > 0 && html`

@@ -1,118 +1,92 @@
-// The settings of the node. Cluster-wide settings can be edited here.
-import { signal } from '@preact/signals';
-import { useEffect, useState } from 'preact/hooks';
+// The parts of the page Settings: its frame, and the dialog that changes a value.
+import { useState } from 'preact/hooks';
 import { html } from 'htm/preact';
 import { visible } from '../lib/format.js';
-import { asProblem, call } from '../api/client.js';
-import { curl, routes } from '../api/routes.js';
+import { asProblem } from '../api/client.js';
+import { machines } from '../state/machines.js';
 import { node } from '../state/node.js';
-import { complain, say } from '../state/page.js';
-import { ask, CopyButton, ProblemBox, withText } from './controls.js';
-/** @import { Signal } from '@preact/signals' */
-/** @import { Problem } from '../api/client.js' */
+import { hrefOf, route, say } from '../state/page.js';
+import { changeSetting } from '../state/settings.js';
+import { ask, Button, closeDialog, Field, FormErrorText, withText } from './controls.js';
+import { Page, Tabs } from './page.js';
+/** @import { Setting } from '../state/settings.js' */
+/** @import { FormError } from './controls.js' */
 
-/** @type {Signal<Rest.Setting[] | null>} */
-const settings = signal(null);
-/** @type {Signal<Problem | null>} */
-const settingsProblem = signal(null);
+const tabs = [{ title: 'Values', href: hrefOf('settings') }, { title: 'This node', href: hrefOf('node') }];
 
-async function loadSettings() {
-  try {
-    settings.value = (await call('GET', routes.config())).items;
-    settingsProblem.value = null;
-  } catch (error) {
-    settingsProblem.value = asProblem(error);
-  }
-}
+/** @param {{ about: string, className?: string, children?: unknown }} props */
+export const SettingsPage = ({ about, className, children }) => html`
+  <${Page} title="Settings" about=${about} className=${className}>
+    <${Tabs} label="Settings" tabs=${tabs} current=${hrefOf(route.value.page.name)} />
+    ${children}
+  <//>`;
 
-const origins = {
-  default: 'by default', cluster: 'from the cluster', file: 'from the file',
-  env: 'from the environment', flag: 'by a flag',
+export const sourceNames = {
+  default: 'Default', cluster: 'Cluster', file: 'File', env: 'Environment', flag: 'Flag',
 };
 
-// ---- a change ---------------------------------------------------------------
-
-const ownNames = /^(data_dir|(node|cluster|http|p2p|discovery|access)\.)/; // local only
-
-/**
- * A value from a file, the environment or a flag overrides the cluster.
- * @type {(of: Rest.Setting) => boolean}
- */
-const canChange = (of) => node.value?.cluster?.state === 'member' && !ownNames.test(of.name) &&
-  (of.source === 'default' || of.source === 'cluster');
-
-const takenMs = 1000; // time for a change to reach all nodes
-
-/** @param {Rest.Setting} of */
-async function change({ name, text, next, help, default: usual }) {
-  const form = await ask({
-    title: name,
-    confirm: 'Change',
-    body: html`
-      <p>${help}</p>
-      <div class="field"><label for="setting">Value</label>
-        <input id="setting" type="text" name="value" autocomplete="off" placeholder=${usual}
-          value=${next ?? text} /></div>
-      <div class="field"><label for="setting-at">Where</label>
-        <select id="setting-at" name="at"><option value="">this node</option>
-          <option value="all">all nodes of the cluster</option></select></div>`,
-  });
-  if (!form) return;
-  const label = form.at ? null : `id=${node.value?.id}`;
-  try {
-    const answer = await call('PATCH', routes.sharedSettings(),
-      { label, values: { [name]: form.value.trim() || null } });
-    say(`${name} ${answer.at_start.length ? 'will change when firnd restarts' : 'was changed'}`);
-    setTimeout(loadSettings, takenMs);
-  } catch (problem) {
-    complain(problem, `Changing ${name}`);
-  }
+/** The nodes that the label of a shared value selects. @param {string | null} label */
+export function targetName(label) {
+  if (!label || label === 'all machines') return 'all nodes';
+  if (!label.startsWith('id=')) return `nodes with ${visible(label)}`;
+  const named = [node.value, ...machines.value ?? []].find((it) => it?.id === label.slice(3));
+  return named ? visible(named.name) : 'a former node';
 }
 
-// ---- the table --------------------------------------------------------------
+/** @param {Setting} setting */
+export const isLocal = ({ source }) => source !== 'default' && source !== 'cluster';
 
-/** @param {{ of: Rest.Setting }} props */
-const SettingRow = ({ of }) => html`
-  <tr class=${of.source === 'default' ? '' : 'is-set'}>
-    <th scope="row"><code>${of.name}</code><span class="sub muted">${of.help}</span></th>
-    <td><code class="wrap">${visible(of.text) || '–'}</code>${of.next && html`
-      <span class="sub muted">${of.next} after a restart</span>`}${canChange(of) && html`
-      ${' '}<button type="button" class="button small" aria-label=${`Change ${of.name}`}
-        onClick=${() => change(of)}>Change</button>`}</td>
-    <td class="second muted">${origins[of.source]}${of.where && html`<br />${visible(of.where)}`}</td>
-  </tr>`;
+/** @typedef {{ setting: Setting, onChanged: () => void }} ChangeProps */
 
-export function SettingsCard() {
-  const [text, setText] = useState('');
-  const [isAll, setAll] = useState(false);
-  useEffect(() => {
-    loadSettings();
-  }, []);
-  const low = text.trim().toLowerCase();
-  const found = (settings.value ?? []).filter((it) =>
-    (isAll || low || it.source !== 'default') && `${it.name} ${it.help}`.toLowerCase().includes(low));
+/** @type {(props: ChangeProps, label: string, value: string | null) => Promise<void>} */
+async function store({ setting: { name }, onChanged }, label, value) {
+  const needsRestart = await changeSetting(name, label, value);
+  say(`${name} was ${value == null ? 'reset' : 'changed'} for ${targetName(label)}`,
+    needsRestart ? 'The change takes effect when firnd restarts.' : '');
+  onChanged();
+}
+
+/** @param {ChangeProps} props */
+function ChangeForm(props) {
+  const { setting } = props;
+  const own = `id=${node.value?.id}`;
+  const members = machines.value ?? [];
+  const labels = [...new Set([own, '', ...setting.shared.map((it) => it.label ?? ''),
+    ...members.flatMap((it) => Object.entries(it.labels ?? {}).map((pair) => pair.join('='))).sort(),
+    ...members.map((it) => `id=${it.id}`)])];
+  /** @param {string} label */
+  const storedFor = (label) => setting.shared.find((it) => (it.label ?? '') === label);
+  // Start with the shared value that this node uses, so that Reset applies to that value.
+  const [label, setLabel] = useState(
+    [own, setting.where ?? own, ''].find(storedFor) ?? own);
+  const [typed, setTyped] = useState(/** @type {string | null} */ (null));
+  const [error, setError] = useState(/** @type {FormError | null} */ (null));
+  const narrower = label ? [] : setting.shared.filter((it) => it.label);
+  const reset = () => store(props, label, null).then(() => closeDialog(), (it) => setError(asProblem(it)));
+
   return html`
-    <section class="card settings-card" aria-labelledby="settings-title">
-      <div class="card-head">
-        <h2 id="settings-title">Settings</h2>
-        <span class="spring"></span>
-        <label class="offscreen" for="settings-search">Search settings</label>
-        <input id="settings-search" class="search" type="search" autocomplete="off"
-          placeholder="Name or description" value=${text} onInput=${withText(setText)} />
-        <button type="button" class="button small" aria-pressed=${String(isAll)}
-          onClick=${() => setAll(!isAll)}>All</button>
-        <${CopyButton} text=${curl('GET', routes.config())} what="Curl command" label="curl" />
-      </div>
-      ${settingsProblem.value && html`<${ProblemBox} problem=${settingsProblem.value}
-        doing="Loading the settings" onRetry=${loadSettings} />`}
-      ${found.length > 0 ? html`
-        <table class="table settings">
-          <caption class="offscreen">Settings</caption>
-          <thead><tr><th scope="col">Setting</th><th scope="col">Value</th>
-            <th scope="col" class="second">Source</th></tr></thead>
-          <tbody>${found.map((it) => html`<${SettingRow} key=${it.name} of=${it} />`)}</tbody>
-        </table>` : settings.value && html`
-        <p class="muted">${low ? 'No settings match.'
-          : 'All settings have their defaults. Select “All” to list them.'}</p>`}
-    </section>`;
+    <p class="muted setting-help">${setting.help}</p>
+    <${Field} label="Apply to" name="label" value=${label} onChange=${withText(setLabel)}
+      options=${labels.map((it) => [it, targetName(it) + (it === own ? ' (this node)' : '')])} />
+    ${setting.needs_restart && html`<p class="note">A change takes effect when firnd restarts.</p>`}
+    ${isLocal(setting) && (label === own || !label.startsWith('id=')) && html`
+      <p class="note warn">${targetName(own)} keeps ${visible(setting.text)}, because its local
+        value (${visible(setting.where) || setting.source}) overrides every shared value.</p>`}
+    ${narrower.length > 0 && html`<p class="note">The values for ${
+      narrower.map((it) => targetName(it.label)).join(', ')} override the value for all nodes.</p>`}
+    ${storedFor(label) && html`<div><${Button} kind="small" onClick=${reset}>
+      Reset for ${targetName(label)}<//></div>`}
+    <${Field} label="Value" name="value" autofocus onInput=${withText(setTyped)}
+      value=${typed ?? storedFor(label)?.value ?? setting.next ?? setting.text}
+      options=${setting.type === 'bool' ? [['true'], ['false']] : undefined}
+      hint=${`${setting.allowed ? `Must be ${setting.allowed}. ` : ''}Default: ${setting.default || 'empty'}.`} />
+    <${FormErrorText} error=${error} />`;
 }
+
+/** The dialog shows the node's error directly below the value. @param {ChangeProps} props */
+export const openChange = (props) => ask({
+  title: props.setting.name,
+  confirm: 'Save',
+  body: html`<${ChangeForm} ...${props} />`,
+  run: ({ label, value }) => store(props, label, value.trim()),
+});

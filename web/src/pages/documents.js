@@ -1,151 +1,91 @@
-// Documents: the list with a form, or one document.
+// Documents: the list, which is a tab of the page Keys, or one document.
 import { useEffect, useState } from 'preact/hooks';
 import { html } from 'htm/preact';
-import { ago, exact, numberText, shortHash, size } from '../lib/format.js';
-import { asProblem } from '../api/client.js';
+import { ago, numberText, size } from '../lib/format.js';
 import { curl, routes } from '../api/routes.js';
 import {
-  addDoc, chooseKey, docs, docsProblem, isDocsCut, listenToDoc, loadAuthors,
-  loadDocs, watchDoc, watchDocs,
+  addDoc, chooseKey, docProblem, docs, docsProblem, isDocsCut, listenToDoc, loadAuthors, loadDoc,
+  loadDocs, shownDoc, watchDoc, watchDocs,
 } from '../state/documents.js';
 import { now } from '../state/node.js';
 import { go, hrefOf, route, say } from '../state/page.js';
 import { watchPeers } from '../state/peers.js';
+import { ask, Badge, Button, Command, CopyButton, Field, Menu } from '../components/controls.js';
 import {
-  copy, CopyButton, FormErrorText, Menu, ProblemBox, withText,
-} from '../components/controls.js';
-import {
-  docActions, DocFacts, docName, DocPolicyCard, DocSyncCard,
+  docActions, DocFacts, docName, DocPolicyCard, DocSyncCard, whyReadOnly,
 } from '../components/document.js';
-import { KeyList, ValueCard } from '../components/document_keys.js';
-
-/** @import { FormError } from '../components/controls.js' */
+import { DocKeys, DocValue } from '../components/document_keys.js';
+import { KeysPage } from '../components/key_list.js';
+import { Card, Empty, Page, Pending, Table } from '../components/page.js';
 
 // ---- the list ---------------------------------------------------------------
 
-/** @param {{ doc: Rest.Doc }} props */
-const DocRow = ({ doc }) => html`
-  <tr data-id=${doc.id}>
-    <th scope="row"><a href=${hrefOf('docs', doc.id)}>${docName(doc)}</a>
-      <span class="sub muted">${doc.name && html`<code>${shortHash(doc.id)}</code>`}
-        ${doc.shared && html`<span title="Replicated to all nodes of the cluster">cluster</span>`}
-        ${doc.capability === 'read' && html`<span>read only</span>`}</span></th>
-    <td class="num">${numberText(doc.entries)}</td>
-    <td class="num" title=${exact(doc.bytes)}>${size(doc.bytes)}</td>
-    <td class="num second">${doc.missing ? html`
-      <span class="state warn">${numberText(doc.missing)}</span>` : '0'}</td>
-    <td class="num extra">${numberText(doc.peers)}</td>
-    <td class="extra">${doc.syncing ? html`<span class="state busy">Syncing</span>`
-      : ago(doc.last_sync, now.value)}</td>
-    <td class="cell-menu"><${Menu} label=${`More for ${docName(doc)}`}
-      items=${docActions(doc)} /></td>
-  </tr>`;
+/**
+ * The nodes themselves write these documents. The other two documents of a cluster are for users.
+ * @param {Rest.Doc} doc
+ */
+const isSystem = ({ shared, name }) => shared && name !== 'cluster-config' && name !== 'metadata';
 
-const NoDocs = () => html`
-  <div class="empty">
-    <p><strong>No documents yet.</strong></p>
-    <p>Create one above, or in a shell:</p>
-    <p><code>firn docs new notes</code></p>
-  </div>`;
+/** @param {Rest.Doc} doc */
+const kindOf = (doc) => (isSystem(doc) ? 'System' : doc.shared ? 'On all nodes'
+  : doc.capability === 'read' ? 'Read only' : '');
 
-function DocList() {
-  const list = docs.value;
-  if (docsProblem.value && !list)
-    return html`<${ProblemBox} problem=${docsProblem.value}
-      doing="Loading the documents" onRetry=${loadDocs} />`;
-  if (!list) return html`<p class="muted">Loading…</p>`;
-  if (!list.length) return html`<${NoDocs} />`;
-  return html`
-    <table class="table docs">
-      <caption class="offscreen">Documents</caption>
-      <thead><tr><th scope="col">Document</th><th scope="col" class="num">Keys</th>
-        <th scope="col" class="num">Size</th>
-        <th scope="col" class="num second" title="Values that have not been fetched yet">Missing</th>
-        <th scope="col" class="num extra" title="Nodes that receive changes immediately">Live nodes</th>
-        <th scope="col" class="extra">Last sync</th>
-        <th scope="col"><span class="offscreen">Actions</span></th></tr></thead>
-      <tbody>${list.map((d) => html`<${DocRow} key=${d.id} doc=${d} />`)}</tbody>
-    </table>
-    ${isDocsCut.value && html`<p class="muted">Showing the first
-      ${numberText(list.length)} documents by name.</p>`}`;
-}
+/** @type {{ title?: string, className?: string, cell: (doc: Rest.Doc) => unknown }[]} */
+const columns = [
+  { title: 'Document', cell: (doc) => html`<a href=${hrefOf('docs', doc.id)}>${docName(doc)}</a>${' '}
+    ${kindOf(doc) && html`<${Badge}>${kindOf(doc)}<//> `}
+    ${doc.missing > 0 && html`<${Badge} tone="warn">${numberText(doc.missing)} not fetched<//>`}` },
+  { title: 'Keys', className: 'num', cell: (doc) => numberText(doc.entries) },
+  { title: 'Size', className: 'num', cell: (doc) => size(doc.bytes) },
+  { title: 'Live nodes', className: 'num extra', cell: (doc) => numberText(doc.peers) },
+  { title: 'Last sync', className: 'num extra',
+    cell: (doc) => (doc.syncing ? html`<${Badge} tone="busy">Syncing<//>` : ago(doc.last_sync, now.value)) },
+  { cell: (doc) => html`<${Menu} label=${`More for ${docName(doc)}`} items=${docActions(doc)} />` },
+];
 
-// ---- the form ---------------------------------------------------------------
-
-/** Creates a document, or joins the one of a ticket. */
-function DocForm() {
-  const [fields, setFields] = useState({ name: '', ticket: '' });
-  const [error, setError] = useState(/** @type {FormError | null} */ (null));
-  const [busy, setBusy] = useState(false);
-  const name = fields.name.trim();
-  const ticket = fields.ticket.trim();
-
-  /** @param {'name' | 'ticket'} field */
-  const type = (field) => withText((text) => {
-    setFields({ ...fields, [field]: text });
-    setError(null);
-  });
-  /** @param {Event} event */
-  const submit = async (event) => {
-    event.preventDefault();
-    if (!name && !ticket)
-      return setError({ message: 'Enter a name, or paste a ticket.' });
-    setBusy(true);
-    try {
-      const doc = await addDoc({ name, ticket });
-      say(`${docName(doc)} was added`);
-      go('docs', doc.id);
-    } catch (problem) {
-      setError(asProblem(problem));
-    }
-    return setBusy(false);
-  };
-  const copyCurl = () => copy(ticket
-    ? curl('POST', routes.docJoin(), { body: { ticket, name } })
-    : curl('POST', routes.docs(), { body: { name: name || 'NAME' } }), 'Curl command');
-
-  return html`
-    <form class="transfer-form" onSubmit=${submit} novalidate>
-      <div class="field">
-        <label for="doc-name">Name on this node</label>
-        <input id="doc-name" type="text" autocomplete="off" placeholder="notes"
-          value=${fields.name} onInput=${type('name')} />
-      </div>
-      <div class="field grow">
-        <label for="doc-ticket">Ticket, to join a document of another node</label>
-        <input id="doc-ticket" type="text" autocomplete="off" spellcheck=${false}
-          placeholder="doc…" value=${fields.ticket} onInput=${type('ticket')} />
-      </div>
-      <div class="form-actions">
-        <button type="submit" class="button primary" disabled=${busy}>
-          ${ticket ? 'Join' : 'Create'}</button>
-        <button type="button" class="button curl" onClick=${copyCurl}
-          title="Copy this request as a curl command">curl</button>
-      </div>
-      <${FormErrorText} error=${error} />
-    </form>`;
-}
-
-// ---- the pages --------------------------------------------------------------
+/** @param {boolean} isJoin */
+const openDocForm = (isJoin) => ask({
+  title: isJoin ? 'Join a document' : 'New document',
+  confirm: isJoin ? 'Join' : 'Create',
+  body: html`
+    ${isJoin && html`<${Field} label="Ticket" id="doc-ticket" name="ticket" placeholder="doc…" required
+      hint="Copy the ticket from the document’s page on another node." />`}
+    <${Field} label="Name on this node" id="doc-name" name="name" placeholder="notes" required=${!isJoin} />`,
+  run: async ({ name, ticket = '' }) => {
+    const doc = await addDoc({ name: name.trim(), ticket: ticket.trim() });
+    say(`${docName(doc)} was added`);
+    go('docs', doc.id);
+  },
+});
 
 function AllDocs() {
   useEffect(watchDocs, []);
+  const [showsSystem, setShowsSystem] = useState(false);
+  const list = docs.value?.filter((doc) => showsSystem || !isSystem(doc));
   return html`
-    <main class="page" id="main" tabindex="-1">
-      <section class="card" aria-labelledby="docs-title">
-        <div class="card-head">
-          <h2 id="docs-title">Documents</h2>
-          <span class="spring"></span>
-          <${CopyButton} text=${curl('GET', routes.docs())} what="Curl command"
-            label="curl" />
-        </div>
-        <p class="muted">A document holds replicated keys, such as the configuration of a program.
-          Every node that has joined it can read and write it, even while disconnected.</p>
-        <${DocForm} />
-        <${DocList} />
-      </section>
-    </main>`;
+    <${KeysPage} tab=${hrefOf('docs')}
+      about="A document holds replicated keys, which nodes can write even while disconnected."
+      actions=${html`
+        <${Button} scope="docs:write" onClick=${() => openDocForm(true)}>Join a document<//>
+        <${Button} kind="primary" icon="plus" scope="docs:write" onClick=${() => openDocForm(false)}>
+          New document<//>`}>
+      <${Card} className="docs" title="Documents" actions=${html`
+        <label class="check"><input type="checkbox" checked=${showsSystem}
+          onChange=${() => setShowsSystem(!showsSystem)} />Show system documents</label>
+        <${CopyButton} text=${curl('GET', routes.docs())} what="Curl command" label="curl" />`}>
+        ${!list ? html`<${Pending} of=${{ problem: docsProblem.value, reload: loadDocs }} what="the documents" />`
+          : list.length ? html`<${Table} label="Documents" rows=${list} columns=${columns}
+            keyOf=${(/** @type {Rest.Doc} */ doc) => doc.id} />`
+          : html`<${Empty} icon="keys" title="No documents yet."
+            actions=${html`<${Command} text="firn docs new notes" />`}>
+            Select “New document”, or run this command.<//>`}
+        ${isDocsCut.value && html`<p class="muted">Showing the first ${
+          numberText(docs.value?.length ?? 0)} documents by name.</p>`}
+      <//>
+    <//>`;
 }
+
+// ---- one document -----------------------------------------------------------
 
 function OneDoc() {
   useEffect(watchDoc, []);
@@ -155,13 +95,19 @@ function OneDoc() {
     chooseKey(null);
     loadAuthors();
   }, []);
+  const doc = shownDoc.value;
   return html`
-    <main class="page doc-page" id="main" tabindex="-1">
-      <section class="card doc-card" aria-label="Document"><${DocFacts} /></section>
-      <${ValueCard} />
-      <${KeyList} />
-      <div class="side"><${DocSyncCard} /><${DocPolicyCard} /></div>
-    </main>`;
+    <${Page} title=${doc ? docName(doc) : 'Document'} about=${doc && kindOf(doc)}
+      back=${{ href: hrefOf('docs'), title: 'All documents' }}
+      actions=${html`<${Button} kind="primary" icon="plus" scope="docs:write" why=${whyReadOnly(doc)}
+        onClick=${() => chooseKey({})}>New key<//>`}>
+      ${doc && !docProblem.value ? html`<${DocFacts} d=${doc} />`
+        : html`<${Pending} of=${{ problem: docProblem.value, reload: loadDoc }} what="the document" />`}
+      <div class="key-browser">
+        <${DocKeys} />
+        <div class="side"><${DocValue} /><${DocSyncCard} /><${DocPolicyCard} /></div>
+      </div>
+    <//>`;
 }
 
 export const Documents = () => (route.value.id

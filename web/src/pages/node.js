@@ -1,4 +1,4 @@
-// This node: identity, health, storage and settings.
+// This node: a tab of Settings with the node's identity, health and storage.
 import { useEffect, useState } from 'preact/hooks';
 import { html } from 'htm/preact';
 import { count, duration, exact, size, visible } from '../lib/format.js';
@@ -10,8 +10,8 @@ import {
 } from '../state/node.js';
 import { complain, hrefOf, say } from '../state/page.js';
 import { storage, watchStorage } from '../state/storage.js';
-import { ask, Copied, CopyButton, Fact, ProblemBox } from '../components/controls.js';
-import { SettingsCard } from '../components/settings.js';
+import { ask, Button, Copied, CopyButton, Fact, ProblemBox } from '../components/controls.js';
+import { SettingsPage } from '../components/settings.js';
 /** @import { Part as HealthPart } from '../lib/health.js' */
 
 // ---- the node ---------------------------------------------------------------
@@ -91,8 +91,8 @@ function P2pSwitch({ state }) {
     setBusy(false);
   };
   return html`
-    <button type="button" class="button small" disabled=${busy} onClick=${press}>
-      ${busy ? 'Please wait…' : isOn ? 'Stop p2p' : 'Start p2p'}</button>`;
+    <${Button} kind="small" scope="node:write" why=${busy ? 'The change is in progress.' : ''}
+      onClick=${press}>${busy ? 'Please wait…' : isOn ? 'Stop p2p' : 'Start p2p'}<//>`;
 }
 
 /** @param {{ part: HealthPart }} props */
@@ -203,8 +203,7 @@ function StorageCard() {
 // ---- the page ---------------------------------------------------------------
 
 export const ThisMachine = () => html`
-  <main class="page node-page" id="main" tabindex="-1">
+  <${SettingsPage} className="node-page" about="The identity, network and storage of this node.">
     <${NodeCard} />
     <div class="side"><${HealthCard} /><${StorageCard} /></div>
-    <${SettingsCard} />
-  </main>`;
+  <//>`;

@@ -1,2 +1,75 @@
-// The page Settings.
-export { ThisMachine as Settings } from './node.js';
+// Settings: every value of the node with its source, and the values that the cluster shares.
+import { useEffect, useState } from 'preact/hooks';
+import { html } from 'htm/preact';
+import { visible } from '../lib/format.js';
+import { curl, routes } from '../api/routes.js';
+import { watchMachines } from '../state/machines.js';
+import { node } from '../state/node.js';
+import { isChanged, isShareable, useSettings } from '../state/settings.js';
+import { Badge, Button, CopyButton, withText } from '../components/controls.js';
+import { Card, Empty, Pending, Table } from '../components/page.js';
+import { isLocal, openChange, SettingsPage, sourceNames, targetName } from '../components/settings.js';
+/** @import { Setting } from '../state/settings.js' */
+
+const appliedMs = 1000; // nodes apply a shared value within this time
+
+/** @param {Setting} setting */
+const valueCell = ({ text, next }) => html`
+  <code class="wrap">${visible(text) || '–'}</code>
+  ${next != null && html`<div><${Badge} tone="warn">${visible(next) || 'empty'} after a restart<//></div>`}`;
+
+/** @param {Setting} setting */
+function sourceCell(setting) {
+  const { source, where, shared } = setting;
+  const isUsed = (/** @type {Rest.SharedSetting} */ it) =>
+    source === 'cluster' && targetName(it.label) === targetName(where);
+  const isOverriding = isLocal(setting) && shared.some((it) => !it.label || it.label === `id=${node.value?.id}`);
+  return html`
+    ${source === 'default' ? html`<span class="muted">Default</span>` : html`
+      <span class="state busy">${sourceNames[source]}</span>${' '}
+      <span class="hint wrap">${source === 'cluster' ? `for ${targetName(where)}` : source !== 'flag' && visible(where)}</span>`}
+    ${isOverriding && html`${' '}<${Badge} tone="warn">Overrides the shared value<//>`}
+    ${shared.filter((it) => !isUsed(it)).map((it) => html`
+      <div class="hint wrap" key=${it.label}><code>${visible(it.value)}</code> for ${targetName(it.label)}</div>`)}`;
+}
+
+export function Settings() {
+  const { items, problem, trouble, why, reload } = useSettings();
+  const [text, setText] = useState('');
+  useEffect(watchMachines, []);
+  const onChanged = () => {
+    reload();
+    setTimeout(reload, appliedMs);
+  };
+  const words = text.toLowerCase().split(/\s+/);
+  const found = items?.filter((it) => {
+    const all = `${it.name} ${it.help} ${it.text} ${sourceNames[it.source]}`.toLowerCase();
+    return words.every((word) => all.includes(word));
+  });
+  /** @type {{ title?: string, cell: (setting: Setting) => unknown }[]} */
+  const columns = [
+    { title: 'Setting', cell: (it) => html`<code>${it.name}</code><div class="hint setting-help">${it.help}</div>` },
+    { title: 'Value', cell: valueCell },
+    { title: 'Source', cell: sourceCell },
+    { cell: (setting) => html`<${Button} kind="small" aria-label=${`Change ${setting.name}`}
+      why=${isShareable(setting) ? why
+        : 'Each node has its own value. Set it in the node’s configuration file, environment or flags.'}
+      onClick=${() => openChange({ setting, onChanged })}>Change<//>` },
+  ];
+  return html`
+    <${SettingsPage} about=${`The values that ${visible(node.value?.name) || 'this node'} uses, and where each comes from.`}>
+      ${trouble && html`<p class="note warn" role="status">The shared settings are not in effect: ${visible(trouble)}.</p>`}
+      <${Card} className="settings" actions=${html`
+        <input class="search" type="search" autocomplete="off" aria-label="Search settings"
+          placeholder="Search settings" value=${text} onInput=${withText(setText)} />
+        <span class="spring"></span>
+        ${items && html`<span class="muted">${items.filter(isChanged).length} of ${items.length} changed</span>`}
+        <${CopyButton} text=${curl('GET', routes.config())} what="Curl command" label="curl" />`}>
+        ${(problem || !found) && html`<${Pending} of=${{ problem, reload }} what="the settings" />`}
+        ${found && (found.length ? html`
+          <${Table} label="Settings" columns=${columns} keyOf=${(/** @type {Setting} */ it) => it.name}
+            rows=${found.sort((a, b) => Number(isChanged(b)) - Number(isChanged(a)))} />`
+          : html`<${Empty} icon="search" title="No setting matches." />`)}
+      <//>
+    <//>`;
+}

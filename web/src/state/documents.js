@@ -7,6 +7,7 @@ import { isSameKey, keyBase64 } from '../lib/documents.js';
 import { pager, poll } from './loading.js';
 import { idOn, route } from './page.js';
 import { nameOf } from './peers.js';
+import { followStream } from './stream.js';
 /** @import { Signal } from '@preact/signals' */
 /** @import { Share } from '../lib/share.js' */
 /** @import { Key } from '../lib/documents.js' */
@@ -320,11 +321,7 @@ export async function deleteKey(entry, { prefix } = {}) {
 
 // ---- its events -------------------------------------------------------------
 
-// A document has an event stream of its own. It is open only while the document is
-// shown, since a browser allows six connections to a node.
-
 const freshMs = 4000;
-const retryMs = 3000;
 const hintTypes = [
   'content_ready', 'sync_started', 'sync_finished', 'neighbor_up',
   'neighbor_down', 'deleted',
@@ -362,41 +359,11 @@ function readAll() {
   if (chosenKey.value?.hash) valueChanged(chosenKey.value);
 }
 
-/** @type {(id: string, onGivenUp: () => void) => EventSource} */
-function openStream(id, onGivenUp) {
-  const source = new EventSource(routes.docEvents(id));
-  for (const type of ['insert_local', 'insert_remote'])
-    source.addEventListener(type, onEntry);
-  for (const type of hintTypes) source.addEventListener(type, onHint);
-  source.addEventListener('reset', readAll);
-  source.onopen = readAll;
-  // A browser does not reconnect after an answer that was not a stream.
-  source.onerror = () => {
-    if (source.readyState === EventSource.CLOSED) onGivenUp();
-  };
-  return source;
-}
-
 /** For useEffect. */
 export function listenToDoc() {
   const id = idOn('docs');
-  /** @type {EventSource | null} */
-  let source = null;
-  let timer = 0;
-  const stop = () => {
-    clearTimeout(timer);
-    source?.close();
-    source = null;
-  };
-  const start = () => {
-    stop();
-    if (document.hidden || !id) return;
-    source = openStream(id, () => { timer = setTimeout(start, retryMs); });
-  };
-  start();
-  document.addEventListener('visibilitychange', start);
-  return () => {
-    document.removeEventListener('visibilitychange', start);
-    stop();
-  };
+  return id ? followStream(routes.docEvents(id), {
+    ...Object.fromEntries(hintTypes.map((type) => [type, onHint])),
+    insert_local: onEntry, insert_remote: onEntry, reset: readAll,
+  }) : undefined;
 }

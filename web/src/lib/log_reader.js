@@ -1,0 +1,112 @@
+// Reads the logs of several nodes, and merges them by time.
+//
+// Each node keeps only its own log. The reader first queries every node once. After that, it sends
+// one request per tick, however many nodes there are, to the node that has waited longest.
+
+/** @typedef {{ level: string, subject: string, text: string }} Filter */
+/** @typedef {Rest.LogLine & { node: string }} Line */
+/** @typedef {(node: string, query: Record<string, string | number>) => Promise<Rest.LogLines>} Read */
+/**
+ * @typedef {object} Source
+ * @property {number} next the cursor
+ * @property {number} dueMs the earliest time of the next request; 0 before the first one
+ * @property {boolean} [isBusy]
+ * @property {boolean} [canSearch] older nodes do not accept the parameter `text`
+ * @property {unknown} [error] of the latest request
+ */
+
+export const tickMs = 250;
+export const mostLines = 500;
+const restMs = 2000; // between two requests to one node
+const failedMs = 15_000;
+const mostRequests = 3; // a browser has six connections to a node, and the page needs some
+
+/**
+ * @param {Filter} filter
+ * @param {Read} read
+ * @param {() => void} onChange
+ */
+export function logReader({ level, subject, text }, read, onChange) {
+  /** @type {Map<string, Source>} */
+  const sources = new Map();
+  let running = 0;
+  let isStopped = false;
+  /** @type {string[]} */
+  let nodes = [];
+  let horizon = ''; // some node has lines before this time that were not read
+
+  const reader = {
+    /** The newest line is first. @type {Line[]} */
+    lines: [],
+    /** @type {string[]} */
+    subjects: [],
+    isCut: false, // older lines exist
+    hasGap: false, // a node overwrote lines before they were read
+    sources,
+    /**
+     * Call this every `tickMs`. While paused, only nodes that were never queried are read.
+     * @type {(ids: string[], isPaused: boolean) => void}
+     */
+    tick(ids, isPaused) {
+      nodes = ids;
+      startNew();
+      const [id] = ids.filter((it) => sources.has(it) && !sourceOf(it).isBusy)
+        .sort((a, b) => sourceOf(a).dueMs - sourceOf(b).dueMs);
+      if (id && !isPaused && running < mostRequests && sourceOf(id).dueMs <= Date.now()) query(id);
+    },
+    stop() {
+      isStopped = true;
+    },
+  };
+
+  /** @param {string} id */
+  function sourceOf(id) {
+    const source = sources.get(id) ?? { next: 0, dueMs: 0 };
+    sources.set(id, source);
+    return source;
+  }
+
+  function startNew() {
+    for (const id of nodes) if (!isStopped && running < mostRequests && !sources.has(id)) query(id);
+  }
+
+  /** Returns true if the node has more lines. @type {(id: string, source: Source) => Promise<boolean>} */
+  async function readMore(id, source) {
+    if (text) source.canSearch ??= 'subjects' in await read(id, { limit: 1 });
+    const isScan = text && !source.canSearch; // the entire log is read, and filtered here
+    const since = source.next || (isScan ? 1 : 0);
+    const limit = since ? 1000 : Math.max(100, Math.ceil(mostLines / nodes.length));
+    const page = await read(id, { level, subject, text: isScan ? '' : text, since, limit });
+    const isFull = page.items.length >= limit;
+    if (!since && isFull && page.items[0].time > horizon) horizon = page.items[0].time;
+    reader.hasGap ||= page.lost && source.next > 0;
+    reader.subjects = page.subjects ?? reader.subjects;
+    source.next = page.next;
+    const all = [...reader.lines, ...page.items.map((line) => ({ ...line, node: id }))
+      .filter((line) => line.text.toLowerCase().includes(text.toLowerCase()))];
+    reader.lines = all.filter((line) => line.time >= horizon)
+      .sort((a, b) => (a.time === b.time ? b.seq - a.seq : a.time < b.time ? 1 : -1)).slice(0, mostLines);
+    reader.isCut ||= horizon !== '' || all.length > mostLines;
+    return since > 0 && isFull;
+  }
+
+  /** @param {string} id */
+  async function query(id) {
+    const source = sourceOf(id);
+    source.isBusy = true;
+    running++;
+    try {
+      source.dueMs = await readMore(id, source) ? Date.now() : Date.now() + restMs;
+      source.error = undefined;
+    } catch (error) {
+      source.dueMs = Date.now() + failedMs;
+      source.error = error;
+    }
+    source.isBusy = false;
+    running--;
+    onChange();
+    startNew();
+  }
+
+  return reader;
+}

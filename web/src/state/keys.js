@@ -1,0 +1,111 @@
+// The consistent keys. They are read from the node's own copy, which is available without a
+// majority. Every write names the revision that it replaces, so a stale copy does no harm.
+import { signal } from '@preact/signals';
+import { call } from '../api/client.js';
+import { routes } from '../api/routes.js';
+import { fromBase64 } from '../lib/documents.js';
+import { pager, useLoad } from './loading.js';
+import { followStream } from './stream.js';
+/** @import { Value } from './documents.js' */
+
+export const ownPrefix = 'firn/'; // shared settings and image channels
+export const lockPrefix = 'locks/';
+const afterOwnKeys = `${ownPrefix}\u{10ffff}`;
+const keysPerPage = 100;
+
+/**
+ * Whether the keys exist and have a majority.
+ * @param {boolean} [isServing] on the node that serves the page, rather than the shown one
+ */
+export const useKeyState = (isServing) => useLoad(
+  async () => (await call('GET', routes.keyState(isServing))).keys, { on: ['peer'], everyMs: 3000 });
+
+/** Why the keys cannot be written; '' if they can. @param {Rest.ClusterKeys | null} keys */
+export function whyNoWrite(keys) {
+  if (!keys) return 'The state of the cluster is not known yet.';
+  if (keys.state === 'none') return 'This needs a cluster. Create or join one under Nodes.';
+  return keys.state === 'no_leader' || keys.state === 'waiting'
+    ? 'This needs a majority of the cluster’s voters. Start the offline nodes.' : '';
+}
+
+/** @type {(item: Rest.Key) => Value} */
+export function valueOf({ value, value_b64: encoded = '', revision }) {
+  const bytes = value == null ? fromBase64(encoded) : new TextEncoder().encode(value);
+  return { bytes, total: bytes.length, version: `"${revision}"` };
+}
+
+export const prefix = signal('');
+export const showsOwnKeys = signal(false);
+
+export const keys = pager(async (cursor) => {
+  /** @param {string | null} key */
+  const isHidden = (key) =>
+    !showsOwnKeys.value && !prefix.value.startsWith(ownPrefix) && key?.startsWith(ownPrefix);
+  /** @type {Rest.Key[]} */
+  const items = [];
+  /** @type {string | null} */
+  let next = cursor;
+  do {
+    /** @type {Rest.KeyList} */
+    const page = await call('GET',
+      routes.kvList({ prefix: prefix.value, cursor: next, limit: keysPerPage - items.length }));
+    items.push(...page.items.filter(({ key }) => !isHidden(key)));
+    next = isHidden(page.next) ? afterOwnKeys : page.next;
+  } while (next === afterOwnKeys && items.length < keysPerPage);
+  return { items, next };
+});
+
+export const locks = pager((cursor) =>
+  call('GET', routes.kvList({ prefix: lockPrefix, cursor, limit: keysPerPage })));
+
+/**
+ * A list that holds the key if it exists. A key sorts before all longer keys that begin with it.
+ * @param {string} key
+ */
+export const oneKey = (key) => pager(async () => {
+  const { items } = await call('GET', routes.kvList({ prefix: key, limit: 1 }));
+  return { items: items.filter((it) => it.key === key), next: null };
+});
+
+/**
+ * For useEffect. `onChange` gets the key that changed, or null if any key may have changed.
+ * @type {(within: string, onChange: (key: string | null) => void) => () => void}
+ */
+export const followKeys = (within, onChange) => followStream(routes.kvChanges({ prefix: within }), {
+  key: ({ data }) => onChange(JSON.parse(data).key),
+  reset: () => onChange(null),
+});
+
+/** Why the dashboard cannot change this key; '' if it can. @param {string} key */
+export function whyNotKey(key) {
+  if (key.startsWith(ownPrefix))
+    return `Keys that begin with ${ownPrefix} are reserved for settings and image channels.`;
+  // A browser resolves these names in a URL, so the request would go to another resource.
+  return /^\.\.?$/.test(key) ? 'A browser cannot address this key. Use “firn kv”.' : '';
+}
+
+/**
+ * Without `version`, the key must not exist. A follower applies a write shortly after the leader,
+ * so this function waits up to two seconds for the node's own copy to contain the write.
+ * @type {(key: string, body: File | Uint8Array, options: { version?: string, ttl: string }) =>
+ *   Promise<void>}
+ */
+export async function putKey(key, body, { version, ttl }) {
+  const { revision } = await call('PUT', routes.kvKey(key, { ttl }), body,
+    version ? { 'If-Match': version } : { 'If-None-Match': '*' });
+  for (let i = 0; i < 20; i++) {
+    const copy = await call('GET', routes.kvList({ prefix: key, limit: 1 })).catch(() => null);
+    if (!copy || copy.revision >= revision) return;
+    await new Promise((resolve) => { setTimeout(resolve, 100); });
+  }
+}
+
+/** Fails if the key has changed since `item` was read. @param {Rest.Key} item */
+export async function deleteKey(item) {
+  try {
+    await call('DELETE', routes.kvKey(item.key), undefined, { 'If-Match': `"${item.revision}"` });
+  } catch (error) {
+    if (Object(error).status !== 412) throw error;
+    throw new Error('The key has changed in the meantime, so it was not deleted.', { cause: error });
+  }
+}

@@ -1,0 +1,55 @@
+// The settings of the shown node, and the values that the cluster shares.
+import { call } from '../api/client.js';
+import { routes } from '../api/routes.js';
+import { machine } from '../lib/machine.js';
+import { useKeyState, whyNoWrite } from './keys.js';
+import { useLoad } from './loading.js';
+import { whyNot } from './login.js';
+
+/**
+ * `shared` holds the values that are stored in the cluster, for whichever nodes.
+ * @typedef {Rest.Setting & { shared: Rest.SharedSetting[] }} Setting
+ */
+
+// For older nodes, which do not report `shareable`.
+const localNames =
+  /^(data_dir|(node|http|p2p|discovery|access|relay)\.|cluster\.(?!expire_after)|nbd\.listen|import\.allowed_hosts)/;
+
+/** @param {Rest.Setting} setting */
+export const isShareable = (setting) => setting.shareable ?? !localNames.test(setting.name);
+
+/** @param {Setting} setting */
+export const isChanged = ({ source, next, shared }) =>
+  source !== 'default' || next != null || shared.length > 0;
+
+/**
+ * Shared values are changed through the node that serves the page, because nodes do not forward
+ * an admin's requests. `why` is the reason that no value can be changed.
+ */
+export function useSettings() {
+  const keys = useKeyState(true).data;
+  const hasKeys = keys != null && keys.state !== 'none' && keys.state !== 'waiting';
+  const own = useLoad(() => call('GET', routes.config()), { everyMs: 5000 });
+  const shared = useLoad(async () => (hasKeys ? (await call('GET', routes.sharedSettings())).items : []),
+    { everyMs: 5000, keys: [hasKeys] });
+  const login = useLoad(async () => (machine ? call('GET', routes.session()) : null), { everyMs: 60_000 });
+  const whyNoAdmin = !machine ? whyNot('admin')
+    : login.data?.scopes.includes('admin') ? '' : 'This needs the admin role.';
+  return {
+    problem: own.problem ?? shared.problem,
+    trouble: own.data?.trouble,
+    /** @type {Setting[] | undefined} */
+    items: own.data?.items.map((it) =>
+      ({ ...it, shared: shared.data?.filter(({ name }) => name === it.name) ?? [] })),
+    why: whyNoAdmin || whyNoWrite(keys),
+    reload: () => Promise.all([own.reload(), shared.reload()]),
+  };
+}
+
+/**
+ * `label` is '' for all nodes, and a null `value` removes the shared value. Resolves with true if
+ * the change needs a restart.
+ * @type {(name: string, label: string, value: string | null) => Promise<boolean>}
+ */
+export const changeSetting = async (name, label, value) => (await call('PATCH', routes.sharedSettings(),
+  { label: label || null, values: { [name]: value } })).at_start.length > 0;
