@@ -71,6 +71,7 @@ import { machinePath } from '../lib/machine.js';
  * @property {(node: string, filter: Query) => Path<Page<Rest.Blob>>} blobsOf the same
  * @property {() => Path<Rest.Settings>} config
  * @property {() => Path<{ items: Rest.SharedSetting[] }, { at_start: string[] }>} sharedSettings
+ * @property {(isServing?: boolean) => Path<Rest.Cluster>} keyState
  * @property {(filter: Query) => Path<Rest.KeyList>} kvList from the node's own copy
  * @property {(key: string, options?: Query) => Path<never, Rest.KeyWritten>} kvKey
  * @property {(filter: Query) => string} kvChanges
@@ -194,7 +195,8 @@ export const routes = /** @type {Routes} */ ({
   transfersOf: (node) => `api/v1/nodes/${part(node)}/api/v1/transfers`,
   blobsOf: (node, filter) => `api/v1/nodes/${part(node)}/api/v1/blobs${query(filter)}`,
   config: () => `${base}/config`,
-  sharedSettings: () => `${base}/cluster/settings`,
+  sharedSettings: () => 'api/v1/cluster/settings', // at the node that serves the page
+  keyState: (isServing) => `${isServing ? 'api/v1' : base}/cluster`,
   kvList: (filter) => `${base}/cluster/kv${query({ ...filter, consistency: 'local' })}`,
   kvKey: (key, options = {}) => `${base}/cluster/kv/${part(key)}${query(options)}`,
   kvChanges: (filter) => `${base}/cluster/changes${query(filter)}`,

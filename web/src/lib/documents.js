@@ -13,7 +13,7 @@ export function toBase64(bytes) {
   return btoa(text).replaceAll('+', '-').replaceAll('/', '_').replace(/=+$/, '');
 }
 
-/** @type {(text: string) => Uint8Array} */
+/** @type {(text: string) => Uint8Array<ArrayBuffer>} */
 export const fromBase64 = (text) => Uint8Array.from(
   atob(text.replaceAll('-', '+').replaceAll('_', '/')), (c) => c.charCodeAt(0));
 

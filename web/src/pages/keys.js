@@ -135,7 +135,7 @@ function AllKeys({ why }) {
         actions=${html`<span class="spring"></span><label class="check"><input type="checkbox"
           checked=${showsOwnKeys.value} onChange=${toggleOwnKeys} />Show system keys</label>`}
         empty=${html`<${Empty} icon="keys" title="No keys yet."
-          actions=${html`<${Command} text="firn kv put app/release v42" />`}>
+          actions=${html`<${Command} text="firn kv set app/release v42" />`}>
           Select “New key”, or run this command on any node.<//>`} />
       ${name && html`<${ChosenKey} key=${name} name=${name} one=${one} why=${why} />`}
       ${part === 'new' && !whyNot('docs:write') && html`
