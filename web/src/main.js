@@ -6,6 +6,7 @@ import './styles/network.css';
 import './styles/transfers.css';
 import './styles/docs.css';
 import './styles/pages.css';
+import './styles/images.css';
 import './styles/overview.css';
 import './styles/files.css';
 import '@preact/signals';

@@ -1,5 +1,5 @@
-// Uploads one file as a blob. A large file is sent as a resumable upload (tus 1.0), which continues
-// after a broken connection, and when the same file is added again after the page was closed.
+// Uploads one file as a blob or an image. A large file is sent as a resumable upload (tus 1.0), which
+// continues after a broken connection, and when the same file is added again after the page was closed.
 import { asProblem, call, send, stopped, upload } from './client.js';
 import { routes } from './routes.js';
 /** @import { Query } from './routes.js' */
@@ -13,17 +13,26 @@ const tus = { 'Tus-Resumable': '1.0.0' };
 const isTransient = ({ code, status }) =>
   ['unreachable', 'cancelled', 'upload_conflict'].includes(code) || (status > 501 && status < 505);
 
+/** @typedef {(bytes: number, isInterrupted?: boolean) => void} OnProgress */
+/** @typedef {ReturnType<typeof upload>} Running */
+
+/** @type {(query: Query, file: File, onProgress: OnProgress) => Running} */
+export const uploadFile = (query, file, onProgress) => uploadTo('POST', routes.blobs(query),
+  routes.resumableUploads(), routes.resumableUploads(query), file, onProgress);
+
+/** @type {(image: string, version: string, query: Query, file: File, onProgress: OnProgress) => Running} */
+export const uploadImage = (image, version, query, file, onProgress) =>
+  uploadTo('PUT', routes.image(image, version, query), routes.resumableImages(),
+    routes.resumableImages({ image, version, ...query }), file, onProgress);
+
 /**
- * @param {Query} query the parameters of the blob
- * @param {File} file
- * @param {(bytes: number, isInterrupted?: boolean) => void} onProgress
- * @returns {ReturnType<typeof upload>}
+ * `method` and `plain` form the request for a small file. A resumable upload is created at
+ * `creation`, and is listed at `list`.
+ * @type {(method: string, plain: string, list: ReturnType<typeof routes.resumableUploads>,
+ *   creation: string, file: File, onProgress: OnProgress) => Running}
  */
-export function uploadFile(query, file, onProgress) {
-  // The addresses are fixed now, because the page may show another node later.
-  const [plain, list, creation] =
-    [routes.blobs(query), routes.resumableUploads(), routes.resumableUploads(query)];
-  if (file.size < resumableMin) return upload(plain, file, onProgress);
+function uploadTo(method, plain, list, creation, file, onProgress) {
+  if (file.size < resumableMin) return upload(plain, file, onProgress, method);
   const metadata = `stamp ${btoa(encodeURIComponent(`${creation} ${file.size} ${file.lastModified}`))}`;
   let address = '';
   let sent = 0;
@@ -68,7 +77,7 @@ export function uploadFile(query, file, onProgress) {
     // A plain upload reports the same error, or works with a released node.
     await open().catch(() => {});
     if (!address && !isAborted) {
-      const whole = upload(plain, file, onProgress);
+      const whole = upload(plain, file, onProgress, method);
       stop = whole.abort;
       return whole.done;
     }

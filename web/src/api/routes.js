@@ -85,6 +85,10 @@ import { machinePath } from '../lib/machine.js';
  * @property {(filter?: Query) => Path<Page<Rest.Image>>} images
  * @property {(name: string, version: string, options?: Query) => Path<Rest.Image, null>} image
  * @property {(name: string, version: string, hash: string) => string} imageDisk
+ * @property {(name: string, version: string) => Path<Rest.Transfer>} imageImport
+ * @property {(options?: Query) => Path<{ items: Rest.ResumableUpload[] }>} resumableImages
+ * @property {(name: string, options: Query) => Path<{ items: { version: string, deleted: boolean }[],
+ *   unreported: { node: string, name: string }[] }>} oldImages
  * @property {(name: string, version: string) => Path<Rest.Placement, Rest.Placement | null>} placement
  * @property {(options?: Query) => Path<never, { hash: string }>} collections
  * @property {(hash: string, options?: Query) =>
@@ -210,6 +214,9 @@ export const routes = /** @type {Routes} */ ({
   images: (filter = {}) => `${base}/images${query(filter)}`,
   image: (name, version, options = {}) => `${base}/images/${part(name)}/${part(version)}${query(options)}`,
   imageDisk: (name, version, hash) => `${base}/images/${part(name)}/${part(version)}/disk${query({ hash })}`,
+  imageImport: (name, version) => `${base}/images/${part(name)}/${part(version)}/import`,
+  resumableImages: (options = {}) => `${base}/image-uploads${query(options)}`,
+  oldImages: (name, options) => `${base}/images/${part(name)}${query(options)}`,
   placement: (name, version) => `${base}/images/${part(name)}/${part(version)}/placement`,
   collections: (options = {}) => `${base}/collections${query(options)}`,
   collection: (hash, options = {}) =>
