@@ -67,6 +67,7 @@ test('a member shows the rollout on a member to which it has no link', async (t)
     }
     assert.match(await succeed(near, ['images', 'show', 'os:2']),
       /^saved\t[\d.]+ MiB \([\d.]+ MiB from other versions, [\d.]+ MiB of zeros, [\d.]+ MiB by compression\)$/m);
+    await near.stop();
     await near.restart({ samePort: true });
     assert.deepEqual(await untilFar('near has read the catalogue', '2', () => true), reported);
   });

@@ -47,7 +47,7 @@ export async function startUpload(image, file) {
     (bytes, isInterrupted) => update({ done: bytes, isInterrupted }));
   imageUploads.value = { ...imageUploads.value, [ref]: { image, file, done: 0, abort } };
   try {
-    await changeImages(done.then(() => replicas && call('PUT', routes.placement(name, version), { replicas })));
+    await changeImages(done.then(() => (replicas ? call('PUT', routes.placement(name, version), { replicas }) : null)));
     dropUpload(ref);
   } catch (error) {
     update({ problem: asProblem(error) });
