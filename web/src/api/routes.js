@@ -71,6 +71,7 @@ import { machinePath } from '../lib/machine.js';
  * @property {(node: string, filter: Query) => Path<Page<Rest.Blob>>} blobsOf the same
  * @property {() => Path<Rest.Settings>} config
  * @property {() => Path<{ items: Rest.SharedSetting[] }, { at_start: string[] }>} sharedSettings
+ * @property {(isServing?: boolean) => Path<Rest.Cluster>} keyState
  * @property {(filter: Query) => Path<Rest.KeyList>} kvList from the node's own copy
  * @property {(key: string, options?: Query) => Path<never, Rest.KeyWritten>} kvKey
  * @property {(filter: Query) => string} kvChanges
@@ -84,6 +85,10 @@ import { machinePath } from '../lib/machine.js';
  * @property {(filter?: Query) => Path<Page<Rest.Image>>} images
  * @property {(name: string, version: string, options?: Query) => Path<Rest.Image, null>} image
  * @property {(name: string, version: string, hash: string) => string} imageDisk
+ * @property {(name: string, version: string) => Path<Rest.Transfer>} imageImport
+ * @property {(options?: Query) => Path<{ items: Rest.ResumableUpload[] }>} resumableImages
+ * @property {(name: string, options: Query) => Path<{ items: { version: string, deleted: boolean }[],
+ *   unreported: { node: string, name: string }[] }>} oldImages
  * @property {(name: string, version: string) => Path<Rest.Placement, Rest.Placement | null>} placement
  * @property {(options?: Query) => Path<never, { hash: string }>} collections
  * @property {(hash: string, options?: Query) =>
@@ -194,7 +199,8 @@ export const routes = /** @type {Routes} */ ({
   transfersOf: (node) => `api/v1/nodes/${part(node)}/api/v1/transfers`,
   blobsOf: (node, filter) => `api/v1/nodes/${part(node)}/api/v1/blobs${query(filter)}`,
   config: () => `${base}/config`,
-  sharedSettings: () => `${base}/cluster/settings`,
+  sharedSettings: () => 'api/v1/cluster/settings', // at the node that serves the page
+  keyState: (isServing) => `${isServing ? 'api/v1' : base}/cluster`,
   kvList: (filter) => `${base}/cluster/kv${query({ ...filter, consistency: 'local' })}`,
   kvKey: (key, options = {}) => `${base}/cluster/kv/${part(key)}${query(options)}`,
   kvChanges: (filter) => `${base}/cluster/changes${query(filter)}`,
@@ -208,6 +214,9 @@ export const routes = /** @type {Routes} */ ({
   images: (filter = {}) => `${base}/images${query(filter)}`,
   image: (name, version, options = {}) => `${base}/images/${part(name)}/${part(version)}${query(options)}`,
   imageDisk: (name, version, hash) => `${base}/images/${part(name)}/${part(version)}/disk${query({ hash })}`,
+  imageImport: (name, version) => `${base}/images/${part(name)}/${part(version)}/import`,
+  resumableImages: (options = {}) => `${base}/image-uploads${query(options)}`,
+  oldImages: (name, options) => `${base}/images/${part(name)}${query(options)}`,
   placement: (name, version) => `${base}/images/${part(name)}/${part(version)}/placement`,
   collections: (options = {}) => `${base}/collections${query(options)}`,
   collection: (hash, options = {}) =>
