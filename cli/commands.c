@@ -1,9 +1,11 @@
 /* The list of all commands, the search in it, and the help output. */
+#include <assert.h>
 #include <string.h>
 
 #include "base/text.h"
 #include "cli/commands.h"
 #include "cli/util/cli.h"
+#include "cli/util/table.h"
 
 const struct opt cmd_options[] = {
     {"url", 0, "URL", OPT_NOTHING,
@@ -22,11 +24,19 @@ const struct opt cmd_options[] = {
 
 static cmd_fn cmd_help;
 
+static const struct opt help_options[] = {
+    {"all", 'a', NULL, OPT_NOTHING, "list all commands"},
+    {0},
+};
+
 static const struct cmd help_commands[] = {
     {.name = "help",
      .synopsis = "[COMMAND]",
      .summary = "show the help of a command",
-     .help = "Print the help of COMMAND, or list all commands.",
+     .help =
+         "Print the help of COMMAND. Without COMMAND, list the most common\n"
+         "commands on a terminal, and all commands in a pipe or with --all.",
+     .options = help_options,
      .max_args = 2,
      .complete = OPT_COMMANDS,
      .is_local = true,
@@ -55,6 +65,7 @@ static const struct {
     {kv_commands, NULL},
     {settings_commands, NULL},
     {cluster_commands, "Cluster and access"},
+    {owner_commands, NULL},
     {login_commands, NULL},
     {tokens_commands, NULL},
     {node_commands, "This node"},
@@ -202,8 +213,50 @@ static void print_sections(FILE *f)
     }
 }
 
-void help_overview(FILE *f)
+/* The commands that a new user needs. NULL separates groups. */
+static const struct {
+    const char *name, *summary;
+} common_commands[] = {
+    {"send", "share files or folders, or send them to a node"},
+    {"get", "download a file or folder"},
+    {"ls", "list files and folders"},
+    {"images", "add, replicate and boot VM images"},
+    {"kv", "read and write keys"},
+    {NULL, NULL},
+    {"cluster", "create a cluster, and add or remove nodes"},
+    {"nodes", "list the nodes of the cluster"},
+    {"status", "show the state of this node"},
+    {"doctor", "find problems and suggest fixes"},
+    {NULL, NULL},
+    {"dashboard", "print a login link for the dashboard"},
+    {"remote", "enable or disable access from other machines"},
+    {"login", "log in to a node on another machine"},
+    {"demo", "try Firn with a temporary cluster"},
+};
+
+static void print_common(FILE *f)
 {
+    fputs("usage: firn COMMAND [OPTION]... [ARGUMENT]...\n\n", f);
+    for (size_t i = 0; i < sizeof common_commands / sizeof *common_commands;
+         i++) {
+        const char *name = common_commands[i].name;
+
+        assert(name == NULL || cmd_find(NULL, name) != NULL);
+        if (name != NULL)
+            fprintf(f, "  %-12s%s", name, common_commands[i].summary);
+        fputc('\n', f);
+    }
+    fputs("\n`firn help COMMAND` explains a command. `firn help --all` lists "
+          "all commands.\n",
+          f);
+}
+
+void help_overview(FILE *f, bool is_complete)
+{
+    if (!is_complete) {
+        print_common(f);
+        return;
+    }
     fputs("usage: firn COMMAND [OPTION]... [ARGUMENT]...\n"
           "\n"
           "  firn send photos/    share a folder\n"
@@ -243,7 +296,8 @@ static enum err cmd_help(struct cli *c, const struct opts *o, struct errmsg *em)
     size_t i = 0;
 
     if (opts_args(o) == 0) {
-        help_overview(stdout);
+        /* Scripts read the complete list from a pipe. */
+        help_overview(stdout, opts_has(o, "all") || !term_is_tty(stdout));
         return ERR_OK;
     }
     do {
@@ -251,7 +305,8 @@ static enum err cmd_help(struct cli *c, const struct opts *o, struct errmsg *em)
             i == 0 || cmd->group != NULL ? cmd_find(cmd, opts_arg(o, i)) : NULL;
         if (cmd == NULL) {
             err_set(
-                em, "there is no command \"%s%s%s\"; `firn help` lists them",
+                em,
+                "there is no command \"%s%s%s\"; `firn help --all` lists them",
                 opts_arg(o, 0), i > 0 ? " " : "", i > 0 ? opts_arg(o, i) : "");
             return ERR_INVALID;
         }

@@ -57,6 +57,7 @@ extern const struct cmd login_commands[];
 extern const struct cmd mount_commands[];
 extern const struct cmd node_commands[];
 extern const struct cmd nodes_commands[];
+extern const struct cmd owner_commands[];
 extern const struct cmd peers_commands[];
 extern const struct cmd settings_commands[];
 extern const struct cmd status_commands[];
@@ -88,6 +89,8 @@ const char *cmd_word(const struct cmd *c);
  * its subcommands. Returns NULL after the last one. */
 const struct cmd *cmd_nth(size_t n);
 
-/* Print the list of all commands, or the help of one command. */
-void help_overview(FILE *f);
+/* Print the most common commands, or with `is_complete` all of them. */
+void help_overview(FILE *f, bool is_complete);
+
+/* Print the help of one command. */
 void help_command(FILE *f, const struct cmd *cmd);

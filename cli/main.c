@@ -163,8 +163,7 @@ static void refuse_command(const struct cmd *group, const char *name,
         err_set(em, "there is no command \"%s%s%s\"; did you mean \"%s\"?", of,
                 blank, name, nearest->name);
     else
-        err_set(em,
-                "there is no command \"%s%s%s\"; `firn help %s` lists them",
+        err_set(em, "there is no command \"%s%s%s\"; `firn help %s` lists them",
                 of, blank, name, group != NULL ? of : "--all");
 }
 

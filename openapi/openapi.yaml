@@ -4509,7 +4509,8 @@ paths:
         client. Uploads, ranges and event streams are supported. Each operation requires its
         usual scopes.
 
-        * The request needs a login, also at a loopback address (`login_ends_here`).
+        * The request needs a login, also at a loopback address (`login_ends_here`). The owner
+          token and the Unix socket count as a login.
         * Changing tokens, bans or access rules, and sharing a document for writing, require a
           direct request to the node (`only_here`).
         * A node whose `access.peers` does not admit this node refuses operations on blobs,
@@ -4653,6 +4654,128 @@ paths:
       summary: End this session, or revoke the token of this login
       responses:
         "204": {$ref: "#/components/responses/Done"}
+        default: {$ref: "#/components/responses/Problem"}
+  /api/v1/session/links:
+    post:
+      operationId: addLoginLink
+      security: [{token: [admin]}]
+      tags: [users]
+      summary: Create a login link for the node's owner
+      description: |
+        The request needs the owner token or the Unix socket (`owner_required`). A browser that
+        opens the dashboard with `#login=CODE` gets a session of the owner. The code works once.
+      responses:
+        "201":
+          description: The code. This is the only time that it is returned.
+          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}}
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [code, expires, url]
+                properties:
+                  code: {type: string}
+                  expires: {$ref: "#/components/schemas/Time"}
+                  url: {type: [string, "null"], description: An address of the dashboard.}
+              example: {code: vZ0Z3p9WqJx7c1kq2mB8rYt5uQ4sD6fG0hJ2kL4mN6p, expires: "2026-01-02T03:14:05.000Z", url: "http://127.0.0.1:8420"}
+        "403": {$ref: "#/components/responses/Problem"}
+        default: {$ref: "#/components/responses/Problem"}
+  /api/v1/session/owner:
+    post:
+      operationId: redeemLoginLink
+      security: []
+      tags: [users]
+      summary: Log in with the code of a login link
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              required: [code]
+              properties:
+                code: {type: string, minLength: 1, maxLength: 43}
+            example: {code: vZ0Z3p9WqJx7c1kq2mB8rYt5uQ4sD6fG0hJ2kL4mN6p}
+      responses:
+        "200":
+          description: A session named `(owner)`; its cookie is in `Set-Cookie`.
+          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}}
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/Session"}
+              example: {kind: session, name: (owner), scopes: [admin], login: null, fingerprint: null}
+        "400": {$ref: "#/components/responses/Problem"}
+        "401": {$ref: "#/components/responses/Problem"}
+        "413": {$ref: "#/components/responses/Problem"}
+        "415": {$ref: "#/components/responses/Problem"}
+        default: {$ref: "#/components/responses/Problem"}
+  /api/v1/remote:
+    get:
+      operationId: getRemote
+      security: [{token: [admin]}]
+      tags: [users]
+      summary: Show where other machines reach the API
+      responses:
+        "200":
+          description: The state of remote access.
+          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}}
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/Remote"}
+              example: {enabled: true, listen: "0.0.0.0:8420", configured: [], urls: ["https://192.0.2.7:8420"], fingerprint: 47DEQpj8HBSa-_TImW-5JCeuQeRkm5NMpJWZG3hSuFU, problem: null}
+        default: {$ref: "#/components/responses/Problem"}
+    put:
+      operationId: enableRemote
+      security: [{token: [admin]}]
+      tags: [users]
+      summary: Open an address for other machines, with TLS and a login
+      description: |
+        Only the node's owner may do this (`owner_required`), and a password must exist
+        (`no_password`). The address opens at once, and again after a restart.
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              properties:
+                listen:
+                  type: string
+                  description: |
+                    IP:PORT. By default, an address that is already open is kept. Otherwise the
+                    node opens 0.0.0.0 at the port of its first address.
+            example: {listen: "0.0.0.0:8420"}
+      responses:
+        "200":
+          description: The state of remote access.
+          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}}
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/Remote"}
+              example: {enabled: true, listen: "0.0.0.0:8420", configured: [], urls: ["https://192.0.2.7:8420"], fingerprint: 47DEQpj8HBSa-_TImW-5JCeuQeRkm5NMpJWZG3hSuFU, problem: null}
+        "400": {$ref: "#/components/responses/Problem"}
+        "403": {$ref: "#/components/responses/Problem"}
+        "409": {$ref: "#/components/responses/Problem"}
+        "413": {$ref: "#/components/responses/Problem"}
+        "415": {$ref: "#/components/responses/Problem"}
+        default: {$ref: "#/components/responses/Problem"}
+    delete:
+      operationId: disableRemote
+      security: [{token: [admin]}]
+      tags: [users]
+      summary: Close that address and its connections
+      description: Only the node's owner may do this. The addresses in `http.listen` stay open.
+      responses:
+        "200":
+          description: The state of remote access.
+          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}}
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/Remote"}
+              example: {enabled: false, listen: null, configured: [], urls: [], fingerprint: null, problem: null}
+        "403": {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
   /api/v1/users:
     get:
@@ -5366,6 +5489,18 @@ components:
         fingerprint:
           type: [string, "null"]
           description: SHA-256 of the public key of the node's own certificate, in base64.
+        may_forward: {type: boolean, description: The caller counts as logged in for requests to other nodes.}
+        may_set_passwords: {type: boolean, description: The caller may add users and set their passwords.}
+    Remote:
+      type: object
+      required: [enabled, listen, configured, urls, fingerprint, problem]
+      properties:
+        enabled: {type: boolean, description: The node listens at an address that is not a loopback address.}
+        listen: {type: [string, "null"], description: The address that `enableRemote` has opened.}
+        configured: {type: array, items: {type: string}, description: The external addresses in `http.listen`.}
+        urls: {type: array, items: {type: string}, description: Where other machines reach the node.}
+        fingerprint: {type: [string, "null"], description: "As in `Session`; null with `http.tls_cert`."}
+        problem: {type: [string, "null"], description: Why the stored address could not be opened at startup.}
     Login:
       type: object
       additionalProperties: false
@@ -7050,6 +7185,7 @@ components:
         - cluster_ephemeral
         - cluster_level
         - login_ends_here
+        - cannot_listen
         - no_cluster
         - kv_not_found
         - kv_no_majority

@@ -167,7 +167,7 @@ static enum err confirm_pin(struct cli *c, const struct opts *o,
         http_base(c->http), pin);
     if (isatty(STDIN_FILENO)) {
         fputs("Does `sudo firn remote status` on the node print the same "
-"fingerprint? [y/N] ",
+              "fingerprint? [y/N] ",
               stderr);
         if (fgets(answer, sizeof answer, stdin) != NULL &&
             (*answer == 'y' || *answer == 'Y'))
@@ -175,8 +175,10 @@ static enum err confirm_pin(struct cli *c, const struct opts *o,
         err_set(em, "The login was cancelled, and no password was sent.");
         return ERR_CANCELLED;
     }
-    err_set(em, "Compare the fingerprint with `sudo firn remote status` on the node, "
- "then pass it with --fingerprint.");
+    err_set(
+        em,
+        "Compare the fingerprint with `sudo firn remote status` on the node, "
+        "then pass it with --fingerprint.");
     return ERR_AUTH;
 }
 
@@ -444,15 +446,17 @@ const struct cmd login_commands[] = {
     {.name = "logout",
      .synopsis = "[URL]",
      .summary = "log out of a node",
-     .help = "Revoke the login on the node at URL and delete the stored token.\n"
- "If that node was the default, commands go to the local node again.",
+     .help =
+         "Revoke the login on the node at URL and delete the stored token.\n"
+         "If that node was the default, commands go to the local node again.",
      .max_args = 1,
      .exec = cmd_logout},
     {.name = "use",
      .synopsis = "[URL]",
      .summary = "show or choose the default node",
      .help =
-         "Send later commands to the node at URL, to which you have logged in.\n"
+         "Send later commands to the node at URL, to which you have logged "
+         "in.\n"
          "`firn use local` returns to the node on this machine. Without an\n"
          "argument, list the nodes and mark the default. --url and FIRN_URL\n"
          "take precedence over the default.",

@@ -34,8 +34,8 @@ static enum err print_choices(const json_t *items)
     json_array_foreach(items, i, item)
     {
         table_cell(&t, api_str(item, "node"));
-        table_cell(&t,
-                   json_is_true(json_object_get(item, "default")) ? "yes" : "no");
+        table_cell(&t, json_is_true(json_object_get(item, "default")) ? "yes"
+                                                                      : "no");
     }
     e = table_print(&t);
     table_clear(&t);
@@ -68,7 +68,8 @@ static enum err choose_default(const struct cli *c, const char *url,
     if (logins_find(http_base(h), token)) {
         e = default_node_store(http_base(h), em);
     } else {
-        err_set(em, "No login is stored for %s.\nRun `firn login --default %s`.",
+        err_set(em,
+                "No login is stored for %s.\nRun `firn login --default %s`.",
                 http_base(h), http_base(h));
         e = ERR_NOT_FOUND;
     }

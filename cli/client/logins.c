@@ -77,8 +77,7 @@ bool logins_find(const char *base, char out[static LOGIN_LINE_SIZE])
     return token != NULL;
 }
 
-enum err logins_store(const char *base, const char *token,
-                            struct errmsg *em)
+enum err logins_store(const char *base, const char *token, struct errmsg *em)
 {
     char line[LOGIN_LINE_SIZE], copy[LOGIN_LINE_SIZE];
     struct buf text;
@@ -179,7 +178,8 @@ static bool read_owner_file(FILE *f, const struct addr *here,
         }
     fclose(f);
     if (is_here)
-        snprintf(out, LOGIN_LINE_SIZE, "%.*s", (int)strcspn(token, "\n"), token);
+        snprintf(out, LOGIN_LINE_SIZE, "%.*s", (int)strcspn(token, "\n"),
+                 token);
     return is_here;
 }
 
@@ -275,7 +275,8 @@ static bool find_owner_for_sudo(const struct addr *here,
     return is_found;
 }
 
-static bool find_owner(const struct addr *here, char out[static LOGIN_LINE_SIZE])
+static bool find_owner(const struct addr *here,
+                       char out[static LOGIN_LINE_SIZE])
 {
     const char *home = getenv("HOME"), *dir = getenv("FIRN_DATA_DIR");
     char own[PATH_MAX] = "";
@@ -316,4 +317,3 @@ enum err login_find(const char *base, const struct addr *here,
     explicit_bzero(text, sizeof text);
     return e;
 }
-

@@ -111,8 +111,8 @@ static const struct advice {
      "`firn status` names the members that hold the level back."},
     {"ticket_not_found", SHOW, "`firn access` lists the shares."},
     {"login_ends_here", HIDE,
-     "Run `firn login`, or set FIRN_TOKEN to a token from `firn token new "
-     "NAME`."},
+     "Run the command with sudo, or run `firn login` first."},
+    {"cannot_listen", SHOW, "See `firn help remote enable`."},
     {"no_cluster", HIDE, "`firn cluster new` creates one."},
     {"kv_not_found", HIDE, "See `firn kv ls`."},
     {"kv_no_majority", SHOW,

@@ -347,6 +347,16 @@ ROUTE("GET", V1 "/session", "getSession", "", BODY_NONE, SCOPE_NONE,
 ROUTE("POST", V1 "/session", "login", "", BODY_JSON, SCOPE_NONE, handle_login)
 ROUTE("DELETE", V1 "/session", "logout", "", BODY_NONE, SCOPE_NONE,
       handle_session_end)
+ROUTE("POST", V1 "/session/links", "addLoginLink", "", BODY_NONE, SCOPE_ADMIN,
+      handle_link_add)
+ROUTE("POST", V1 "/session/owner", "redeemLoginLink", "", BODY_JSON, SCOPE_NONE,
+      handle_link_redeem)
+ROUTE("GET", V1 "/remote", "getRemote", "", BODY_NONE, SCOPE_ADMIN,
+      handle_remote)
+ROUTE("PUT", V1 "/remote", "enableRemote", "", BODY_JSON, SCOPE_ADMIN,
+      handle_remote_enable)
+ROUTE("DELETE", V1 "/remote", "disableRemote", "", BODY_NONE, SCOPE_ADMIN,
+      handle_remote_disable)
 ROUTE("GET", V1 "/users", "listUsers", "", BODY_NONE, SCOPE_ADMIN,
       handle_user_list)
 ROUTE("PUT", V1 "/users/{name}", "putUser", "", BODY_JSON, SCOPE_ADMIN,

@@ -72,6 +72,7 @@ struct config {
     struct config_addrs http_listen;
     bool http_insecure;
     bool http_local_trust;
+    bool http_local_forwarding;
     uint64_t http_session_timeout_ms;
     char *http_tls_cert, *http_tls_key;
     uint64_t http_threads;

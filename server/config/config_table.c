@@ -74,6 +74,9 @@ const struct setting config_settings[] = {
          "allow access to the loopback addresses in http.listen without a "
          "login, even if a password is set. If a proxy runs on the same "
          "machine, all of its clients also get this access"),
+    BOOL("http.local_forwarding", http_local_forwarding, "false",
+         "let clients that need no login at a loopback address also send "
+         "requests to the other nodes of the cluster, as an operator"),
     DURATION("http.session_timeout", http_session_timeout_ms, "12h", SECOND,
              30 * 24 * HOUR,
              "end a browser session that has been idle for this long"),

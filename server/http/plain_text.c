@@ -16,7 +16,8 @@
     "This port requires TLS. Replace http:// with https:// in the address."
 #define PROBLEM_TYPE "application/problem+json"
 #define PROBLEM                                                                \
-    "{\"type\":\"urn:firn:problem:bad_request\",\"title\":\"The request is not encrypted\","    \
+    "{\"type\":\"urn:firn:problem:bad_request\",\"title\":\"The request is "   \
+    "not encrypted\","                                                         \
     "\"status\":400,\"code\":\"bad_request\",\"detail\":\"" ADVICE "\"}"
 
 #define PIECE_BYTES 4096

@@ -131,8 +131,8 @@
       "If you log in with a cookie, also send the header X-Firn-Page: 1. "     \
       "Otherwise, send a token.")                                              \
     X(OWNER_REQUIRED, "owner_required", 403, false,                            \
-      "Setting this password requires root",                                   \
-      "Run `firn passwd` as root, or as the user that runs the node.")         \
+      "This operation requires root",                                          \
+      "Run `firn` as root, or as the user that runs the node.")                \
     X(USER_NOT_FOUND, "user_not_found", 404, false, "The user does not exist", \
       "GET /api/v1/users lists all users.")                                    \
     X(SCOPE_MISSING, "scope_missing", 403, false,                              \
@@ -171,8 +171,11 @@
     X(LOGIN_ENDS_HERE, "login_ends_here", 403, false,                          \
       "Access to other nodes requires a login",                                \
       "Access without a login applies only to this node, not to other "        \
-      "nodes. Log in with a password (`sudo firn passwd` sets one) or a "      \
-      "token (`firn token new NAME`).")                                        \
+      "nodes. Use the Unix socket, the owner token, a password or a token "    \
+      "(`firn token new NAME`).")                                              \
+    X(CANNOT_LISTEN, "cannot_listen", 409, false,                              \
+      "The node cannot open the port",                                         \
+      "Fix the cause that `detail` names, or choose another address.")         \
     X(NO_CLUSTER, "no_cluster", 409, false,                                    \
       "This operation requires a cluster with a member list",                  \
       "Run `firn cluster new`. It prints the command that adds other nodes.")  \

@@ -54,8 +54,8 @@ struct remote {
     struct listener listener;
     pthread_mutex_t change_lock; /* held during a change, which writes a file */
     struct acceptor *acceptor;   /* under `change_lock`; NULL: closed */
-    struct addr bound;     /* changed under both locks; zero: closed */
-    struct errmsg problem; /* likewise */
+    struct addr bound;           /* changed under both locks; zero: closed */
+    struct errmsg problem;       /* likewise */
 };
 
 struct api {

@@ -15,6 +15,7 @@ import { useLayoutEffect, useRef } from 'preact/hooks';
 import { html } from 'htm/preact';
 import { startState } from './state/index.js';
 import { session, startLogin, wantedLogin } from './state/login.js';
+import { afterLoginLink } from './state/login_link.js';
 import { route } from './state/page.js';
 import { DropZone } from './components/uploads.js';
 import { Dialog, Reason } from './components/controls.js';
@@ -79,7 +80,7 @@ function ShownPage() {
 }
 
 // A page waits for the permissions, so that it sends no request that must fail.
-const App = () => wantedLogin.value ? html`<${Login} />` : html`
+const App = () => wantedLogin.value ? html`<${Login} /><${Notices} />` : html`
   <a class="skip" href="#main" inert=${isDrawerOpen.value} onClick=${skip}>Skip to content</a>
   <${Sidebar} />
   <div class="content" inert=${isDrawerOpen.value}>
@@ -91,6 +92,8 @@ const App = () => wantedLogin.value ? html`<${Login} />` : html`
   <${Dialog} />
   <${DropZone} />`;
 
-startLogin();
-startState();
-render(html`<${App} />`, /** @type {HTMLElement} */ (document.getElementById('app')));
+afterLoginLink(() => {
+  startLogin();
+  startState();
+  render(html`<${App} />`, /** @type {HTMLElement} */ (document.getElementById('app')));
+});

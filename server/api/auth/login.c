@@ -100,7 +100,8 @@ static bool find_session_caller(struct call *c)
     return true;
 }
 
-void call_find_login(struct call *c)
+/* Ignores that the address may require no login. */
+static void call_find_login(struct call *c)
 {
     const char *given = call_header(c, "Authorization");
     struct caller *who = &c->caller;
@@ -129,6 +130,33 @@ void call_find_caller(struct call *c)
     }
     if (!needs_no_login(c->api, c->listen))
         call_find_login(c);
+    else if (find_session_caller(c) && !caller_is_owner(who))
+        /* Only the owner's session has more rights than the address gives. */
+        *who = (struct caller){.kind = CALLER_HERE, .scopes = SCOPE_ALL};
+}
+
+bool call_find_forwarder(struct call *c)
+{
+    const struct caller local = c->caller;
+
+    if (local.kind != CALLER_HERE && local.kind != CALLER_OWNER)
+        return local.kind != CALLER_NOBODY && local.kind != CALLER_MEMBER;
+    /* A token restricts a forwarded call, even where it is not required. */
+    call_find_login(c);
+    if (c->caller.kind == CALLER_NOBODY &&
+        (local.kind == CALLER_OWNER ||
+         (c->config->http_local_forwarding && addr_is_loopback(c->listen))))
+        c->caller = local;
+    return c->caller.kind != CALLER_NOBODY;
+}
+
+bool call_check_owner(struct call *c, const char *what)
+{
+    if (caller_is_owner(&c->caller))
+        return true;
+    reply_problem(c, PROBLEM_OWNER_REQUIRED,
+                  "only the owner of the node may %s", what);
+    return false;
 }
 
 /* A Basic challenge makes the browser prompt for a password. The dashboard has its own

@@ -38,9 +38,16 @@ void call_client(const struct call *c, char out[static CALL_CLIENT_SIZE]);
  * other routes, call_is_allowed() has already set c->caller. */
 void call_find_caller(struct call *c);
 
-/* Set c->caller from the token or session only, even if the request arrived at an address
- * that requires no login. */
-void call_find_login(struct call *c);
+/* Replace c->caller by the identity under which its requests go to other nodes. Returns false if
+ * it has none: local access without a login does not extend to other nodes. */
+bool call_find_forwarder(struct call *c);
+
+/* Is the caller the node's owner? If not, replies that only the owner may do `what`. */
+bool call_check_owner(struct call *c, const char *what);
+
+/* The URL of the address `at`, which the listener at `listen` serves. Defined in remote.c. */
+json_t *json_listener_url(const struct api *api, const struct addr *listen,
+                          const struct addr *at);
 
 /* Decide whether the caller may call the route and access the kind of object that the route
  * serves. */

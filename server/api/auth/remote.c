@@ -89,14 +89,6 @@ void handle_remote(struct call *c)
     reply_remote(c);
 }
 
-static bool check_owner(struct call *c)
-{
-    if (!caller_is_owner(&c->caller))
-        reply_problem(c, PROBLEM_OWNER_REQUIRED,
-                      "only the owner of the node may change remote access");
-    return caller_is_owner(&c->caller);
-}
-
 /* All IPv4 addresses, at the port of the loopback address. The IPv6 wildcard would include ::1,
  * where browsers look for http://localhost first. */
 static struct addr default_address(const struct api *api)
@@ -142,7 +134,7 @@ void handle_remote_enable(struct call *c)
 {
     struct addr at = {0}, unused[CONFIG_MAX_ADDRS];
 
-    if (!check_owner(c) || !read_address(c, &at))
+    if (!call_check_owner(c, "change remote access") || !read_address(c, &at))
         return;
     if (!users_any(access_users(api_access(c->api)))) {
         reply_problem(c, PROBLEM_NO_PASSWORD,
@@ -160,6 +152,6 @@ void handle_remote_enable(struct call *c)
 
 void handle_remote_disable(struct call *c)
 {
-    if (check_owner(c))
+    if (call_check_owner(c, "change remote access"))
         change_remote(c, NULL);
 }

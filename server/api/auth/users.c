@@ -252,6 +252,27 @@ static const char *login_method(const struct call *c)
     return users_any(users) ? "password" : users_has_code(users) ? "code" : "";
 }
 
+/* At an address that requires no login, a caller may do everything except set passwords. Setting a
+ * password would lock out the other callers. Only the owner of the node may set the first
+ * password. */
+static bool may_set_passwords(const struct call *c)
+{
+    const struct caller *who = &c->caller;
+
+    return caller_is_owner(who) ||
+           (who->kind != CALLER_HERE && (who->scopes & SCOPE_ADMIN) != 0 &&
+            users_any(access_users(api_access(c->api))));
+}
+
+static bool may_forward(struct call *c)
+{
+    const struct caller who = c->caller;
+    bool may = call_find_forwarder(c);
+
+    c->caller = who;
+    return may;
+}
+
 static void reply_caller(struct call *c)
 {
     static const char *const kinds[] = {
@@ -260,17 +281,19 @@ static void reply_caller(struct call *c)
         [CALLER_MEMBER] = "member", [CALLER_NOBODY] = "nobody",
     };
     const struct caller *who = &c->caller;
+    bool forwards = may_forward(c);
     const char *pin = "";
 
     if (api_is_guarded(c->api, c->listen) &&
         api_tls_pin(c->api, &pin, NULL) != ERR_OK)
         pin = "";
     reply_json(c, 200,
-               json_pack("{s:s, s:o, s:o, s:o, s:o}", "kind", kinds[who->kind],
-                         "name", json_text(who->name), "scopes",
-                         json_scopes(who->scopes), "login",
+               json_pack("{s:s, s:o, s:o, s:o, s:o, s:b, s:b}", "kind",
+                         kinds[who->kind], "name", json_text(who->name),
+                         "scopes", json_scopes(who->scopes), "login",
                          json_text(login_method(c)), "fingerprint",
-                         json_text(pin)));
+                         json_text(pin), "may_forward", forwards,
+                         "may_set_passwords", may_set_passwords(c)));
 }
 
 void handle_session_get(struct call *c)
@@ -477,6 +500,65 @@ void handle_login(struct call *c)
     explicit_bzero(code, sizeof code);
 }
 
+/* ---- login links --------------------------------------------------------*/
+
+void handle_link_add(struct call *c)
+{
+    struct addr bound[CONFIG_MAX_ADDRS];
+    size_t len = api_bound(c->api, bound, CONFIG_MAX_ADDRS), at = 0;
+    char code[LINK_CODE_SIZE];
+
+    /* A session must not be able to prolong itself. */
+    if (c->caller.kind != CALLER_OWNER) {
+        reply_problem(c, PROBLEM_OWNER_REQUIRED,
+                      "a login link needs the owner token or the Unix socket");
+        return;
+    }
+    while (at < len && addr_is_wildcard(&bound[at]))
+        at++;
+    login_link_new(access_users(api_access(c->api)), clock_mono_ms(), code);
+    reply_json(c, 201,
+               json_pack("{s:s, s:o, s:o}", "code", code, "expires",
+                         json_time(clock_wall_ms() + LINK_VALID_MS), "url",
+                         at < len
+                             ? json_listener_url(c->api, &bound[at], &bound[at])
+                             : json_null()));
+    explicit_bzero(code, sizeof code);
+}
+
+/* A code has 256 random bits, so attempts need no throttle. */
+static void start_owner_session(struct call *c, const char *code)
+{
+    char id[SESSION_ID_SIZE];
+
+    if (!login_link_redeem(access_users(api_access(c->api)), code,
+                           clock_mono_ms(), id)) {
+        reply_problem(c, PROBLEM_LOGIN_FAILED,
+                      "the login link was already used, or has expired");
+        return;
+    }
+    c->caller = (struct caller){
+        .kind = CALLER_SESSION, .name = USERS_OWNER, .scopes = SCOPE_ALL};
+    reply_caller(c);
+    set_cookie(c, id);
+    explicit_bzero(id, sizeof id);
+}
+
+void handle_link_redeem(struct call *c)
+{
+    char code[LINK_CODE_SIZE] = "";
+    struct json_in in;
+
+    if (!json_in_open(&in, c))
+        return;
+    read_text(&in, "code", 1, sizeof code - 1, code);
+    if (*code == '\0')
+        json_in_refuse(&in, "code", "the code of a login link is required");
+    if (json_in_end(&in))
+        start_owner_session(c, code);
+    explicit_bzero(code, sizeof code);
+}
+
 /* ---- the routes of users ------------------------------------------------*/
 
 static json_t *json_user(const struct user *u)
@@ -497,15 +579,11 @@ void handle_user_list(struct call *c)
     free(list);
 }
 
-/* At an address that requires no login, a caller may do everything except set passwords. Setting a
- * password would lock out the other callers. Only the owner of the node may set the first
- * password. */
-static bool may_set_passwords(struct call *c)
+static bool check_may_set_passwords(struct call *c)
 {
     bool is_first = !users_any(access_users(api_access(c->api)));
 
-    if (c->caller.kind == CALLER_OWNER ||
-        (c->caller.kind != CALLER_HERE && !is_first))
+    if (may_set_passwords(c))
         return true;
     reply_problem(c, PROBLEM_OWNER_REQUIRED, "%s",
                   is_first
@@ -554,7 +632,7 @@ void handle_user_put(struct call *c)
     struct json_in in;
     bool is_known;
 
-    if (!may_set_passwords(c))
+    if (!check_may_set_passwords(c))
         return;
     p = new_password_job(c);
     if (p == NULL || !json_in_open(&in, c))
@@ -584,7 +662,7 @@ void handle_user_delete(struct call *c)
     struct access *access = api_access(c->api);
     enum err e;
 
-    if (users_any(access_users(access)) && !may_set_passwords(c))
+    if (users_any(access_users(access)) && !check_may_set_passwords(c))
         return;
     e = users_remove(access_users(access), c->args[0]);
     if (e == ERR_OK)

@@ -34,7 +34,7 @@ static bool has_login(struct call *c)
 {
     bool has_token = call_header(c, "Authorization") != NULL;
 
-    if (call_find_forwarder(c, &c->caller))
+    if (call_find_forwarder(c))
         return call_check_route(c);
     reply_problem(c, PROBLEM_LOGIN_ENDS_HERE, "%s: %s", c->args[0],
                   has_token ? "the token is invalid or has expired"

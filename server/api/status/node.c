@@ -333,9 +333,10 @@ static json_t *http_certificate(struct api *api)
 /* The addresses of this node, and its connections to peers. */
 static json_t *network_info(const struct call *c, const struct node_job *job)
 {
-    struct addr http[CONFIG_MAX_ADDRS];
+    struct addr http[CONFIG_MAX_ADDRS + 1];
     size_t http_len = api_bound(c->api, http, CONFIG_MAX_ADDRS);
 
+    http_len += api_remote(c->api, &http[http_len], NULL);
     return json_pack(
         "{s:{s:s, s:o, s:O, s:o, s:o}, s:o, s:o, s:o, s:o, s:s, s:{s:o, s:o}, "
         "s:o, "

@@ -10,7 +10,7 @@ import { firn } from '../lib/cli.mjs';
 import { Firnd } from '../lib/firnd.mjs';
 import { HOST, LISTEN, PAGE, PASSWORD, call, logIn, noHost as skip, openNode, setPassword }
   from '../lib/login.mjs';
-import { operations } from '../lib/operations.mjs';
+import { operations, ownerOnly } from '../lib/operations.mjs';
 import { tempDir } from '../lib/scope.mjs';
 import { until } from '../lib/wait.mjs';
 
@@ -187,7 +187,7 @@ test('each route checks each kind of login', { skip }, async (t) => {
   for (const { id, method, path, scope } of all) {
     for (const { name, may, isReader, ...login } of kinds) {
       const isAllowed = scope === undefined ||
-        (may.includes(scope) && (!isReader || method === 'GET'));
+        (may.includes(scope) && !ownerOnly.has(id) && (!isReader || method === 'GET'));
       if (isAllowed && untried.has(id)) continue;
       const got = await status(method, path, login);
       if (![401, 403, 429].includes(got) !== isAllowed) wrong.push(`${id}, ${name}: ${got}`);

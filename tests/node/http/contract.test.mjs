@@ -819,6 +819,21 @@ test('users and sessions', async () => {
   await bad(401, 'token_required', 'listUsers', users);
   await bad(400, 'invalid_request', 'listUsers', `${users}?x`, { headers });
 
+  const [links, redeem, remote] = [`${path}/links`, `${path}/owner`, `${API}/remote`];
+  const { code } = (await good(201, 'addLoginLink', links, { headers })).body;
+  await bad(401, 'token_required', 'addLoginLink', links);
+  await good(200, 'redeemLoginLink', redeem, { json: { code } });
+  await bad(401, 'login_failed', 'redeemLoginLink', redeem, { json: { code } });
+  await bad(400, 'invalid_request', 'redeemLoginLink', redeem, { json: {} });
+  await good(200, 'enableRemote', remote, { json: {}, headers });
+  await bad(400, 'invalid_request', 'enableRemote', remote, { json: { listen: 'x' }, headers });
+  await bad(409, 'cannot_listen', 'enableRemote', remote,
+    { json: { listen: '203.0.113.9:8420' }, headers });
+  assert.equal((await good(200, 'getRemote', remote, { headers })).body.enabled, true);
+  await bad(400, 'invalid_request', 'getRemote', `${remote}?x`, { headers });
+  assert.equal((await good(200, 'disableRemote', remote, { headers })).body.enabled, false);
+  await bad(400, 'invalid_request', 'disableRemote', `${remote}?x`, { headers });
+
   await bad(401, 'login_failed', 'login', path, { json: { password: 'x' } });
   await bad(400, 'invalid_request', 'login', path, { json: { password: 1 } });
   const answer = await good(200, 'login', path, { json });

@@ -15,3 +15,6 @@ export function operations() {
         path: path.replace(/\{[^}]*\}/g, '00000000'),
       })));
 }
+
+/** The operations that no scope permits: they need the node's owner. */
+export const ownerOnly = new Set(['addLoginLink', 'enableRemote', 'disableRemote']);

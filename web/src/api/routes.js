@@ -22,6 +22,7 @@ import { machinePath } from '../lib/machine.js';
  * @typedef {object} Routes
  * @property {() => Path<Rest.Session>} session
  * @property {() => Path<Rest.Session>} shownSession
+ * @property {() => Path<Rest.Session>} ownerSession
  * @property {() => Path<Rest.Node>} node
  * @property {() => Path<{ items: Rest.ClusterNode[] }>} nodes at the node that serves the page
  * @property {() => Path<Rest.Storage>} storage
@@ -151,6 +152,7 @@ function entryPath(entry, options) {
 
 export const routes = /** @type {Routes} */ ({
   session: () => 'api/v1/session', // of the node that serves the page
+  ownerSession: () => 'api/v1/session/owner',
   shownSession: () => `${base}/session`, // of the node that the page shows
   node: () => `${base}/node`,
   nodes: () => 'api/v1/nodes',

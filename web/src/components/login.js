@@ -34,8 +34,8 @@ async function changePassword() {
 
 const endLogin = () => logOut().catch((error) => complain(error, 'Logging out'));
 
-/** Renders nothing unless the user logged in with a password. */
+/** Renders nothing unless the user logged in with a password or a login link. */
 export const LoginMenu = () => userName && html`
   <${Menu} label=${`Logged in as ${userName}`} face=${userName} items=${[
-    { label: 'Change the password', run: changePassword },
+    ...(userName === '(owner)' ? [] : [{ label: 'Change the password', run: changePassword }]),
     { label: 'Log out', run: endLogin }]} />`;

@@ -24,7 +24,7 @@ const advice = {
   kv_no_majority: 'Nothing was changed. Start the offline nodes.',
   kv_unknown: 'The change may have been applied. Reload the page to check.',
   last_replica: 'Delete the image instead.',
-  login_ends_here: 'Run “sudo firn passwd” to set a password, then log in.',
+  login_ends_here: 'Run “sudo firn dashboard” on this node and open the link.',
   no_cluster: 'Run “firn cluster new” to create one.',
   no_space: 'Delete files, or raise the setting store.quota.',
   node_unreachable: checkNode,

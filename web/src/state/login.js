@@ -18,7 +18,7 @@ function rememberedUser() {
 }
 
 /** @param {string} name */
-function rememberUser(name) {
+export function rememberUser(name) {
   try {
     if (name) localStorage.setItem(key, name);
     else localStorage.removeItem(key);
