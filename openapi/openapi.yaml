@@ -4734,7 +4734,7 @@ paths:
         Only the node's owner may do this (`owner_required`), and a password must exist
         (`no_password`). The address opens at once, and again after a restart.
       requestBody:
-        required: true
+        required: false
         content:
           application/json:
             schema:

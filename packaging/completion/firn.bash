@@ -1,7 +1,7 @@
 # bash completion for firn; made by `firn completion bash`
 _firn()
 {
-    local groups=' uploads images docs kv config cluster user token '
+    local groups=' uploads images docs kv config cluster remote user token '
     # By blanks only: bash's own words end at the colons of a URL.
     local line=${COMP_LINE:0:COMP_POINT} cmd='' kind=commands i
     local cur prev options=' --url --node --json --quiet --help --version '
@@ -107,8 +107,14 @@ _firn()
         cluster\ recover) kind=nothing; options=" --yes --url --node --json --quiet --verbose --help " ;;
         cluster\ leave) kind=nothing; options=" --stay-closed --yes --url --node --json --quiet --verbose --help " ;;
         access) kind=nothing; options=" --withdraw --url --node --json --quiet --verbose --help " ;;
-        login) kind=nothing; options=" --user --fingerprint --url --node --json --quiet --verbose --help " ;;
+        dashboard) kind=nothing; options=" --url --node --json --quiet --verbose --help " ;;
+        remote) kind=remote-commands; options=" --url --node --json --quiet --verbose --help " ;;
+        remote\ enable) kind=nothing; options=" --listen --url --node --json --quiet --verbose --help " ;;
+        remote\ status) kind=nothing; options=" --url --node --json --quiet --verbose --help " ;;
+        remote\ disable) kind=nothing; options=" --url --node --json --quiet --verbose --help " ;;
+        login) kind=nothing; options=" --user --fingerprint --default --url --node --json --quiet --verbose --help " ;;
         logout) kind=nothing; options=" --url --node --json --quiet --verbose --help " ;;
+        use) kind=nothing; options=" --url --node --json --quiet --verbose --help " ;;
         passwd) kind=nothing; options=" --role --url --node --json --quiet --verbose --help " ;;
         user) kind=user-commands; options=" --url --node --json --quiet --verbose --help " ;;
         user\ ls) kind=nothing; options=" --url --node --json --quiet --verbose --help " ;;
@@ -127,7 +133,7 @@ _firn()
         audit) kind=nothing; options=" --follow --lines --since --name --from --target --refused --url --node --json --quiet --verbose --help " ;;
         backup) kind=files; options=" --data-dir --url --node --json --quiet --verbose --help " ;;
         demo) kind=nothing; options=" --url --node --json --quiet --verbose --help " ;;
-        help) kind=commands; options=" --url --node --json --quiet --verbose --help " ;;
+        help) kind=commands; options=" --all --url --node --json --quiet --verbose --help " ;;
         completion) kind=shells; options=" --url --node --json --quiet --verbose --help " ;;
     esac
     case $cmd:$prev in
@@ -229,6 +235,7 @@ _firn()
         cluster\ prepare:--address) kind=nothing ;;
         cluster\ prepare:--expires) kind=nothing ;;
         access:--withdraw) kind=nothing ;;
+        remote\ enable:--listen) kind=nothing ;;
         login:--user|login:-u) kind=nothing ;;
         login:--fingerprint) kind=nothing ;;
         passwd:--role) kind=nothing ;;
@@ -258,7 +265,7 @@ _firn()
         files)
             compopt -o filenames 2> /dev/null
             mapfile -t COMPREPLY < <(compgen -f -- "$cur") ;;
-        commands) line='send get add ls rm tag tags untag ticket verify providers prune uploads images mount transfers watch cancel pause resume priority limits schedule status peers peer connect disconnect ban unban ping discovery topology docs kv config cluster access login logout passwd user token node version nodes doctor diag logs events audit backup demo help completion'
+        commands) line='send get add ls rm tag tags untag ticket verify providers prune uploads images mount transfers watch cancel pause resume priority limits schedule status peers peer connect disconnect ban unban ping discovery topology docs kv config cluster access dashboard remote login logout use passwd user token node version nodes doctor diag logs events audit backup demo help completion'
             mapfile -t COMPREPLY < <(compgen -W "$line" -- "$cur") ;;
         shells)
             mapfile -t COMPREPLY < <(compgen -W 'bash zsh fish' -- "$cur") ;;

@@ -353,7 +353,7 @@ ROUTE("POST", V1 "/session/owner", "redeemLoginLink", "", BODY_JSON, SCOPE_NONE,
       handle_link_redeem)
 ROUTE("GET", V1 "/remote", "getRemote", "", BODY_NONE, SCOPE_ADMIN,
       handle_remote)
-ROUTE("PUT", V1 "/remote", "enableRemote", "", BODY_JSON, SCOPE_ADMIN,
+ROUTE("PUT", V1 "/remote", "enableRemote", "", BODY_JSON_OPTIONAL, SCOPE_ADMIN,
       handle_remote_enable)
 ROUTE("DELETE", V1 "/remote", "disableRemote", "", BODY_NONE, SCOPE_ADMIN,
       handle_remote_disable)

@@ -8,6 +8,7 @@
 
 #include <gnutls/gnutls.h>
 #include <poll.h>
+#include <stdbool.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/socket.h>

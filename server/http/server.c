@@ -588,6 +588,9 @@ static enum err serve(struct listener *l, struct errmsg *em)
     unsigned threads = (unsigned)c->http_threads;
     bool is_tls = api_is_guarded(l->api, &l->addr);
     static char priorities[] = "NORMAL:-VERS-ALL:+VERS-TLS1.3:+VERS-TLS1.2";
+    struct MHD_OptionItem listening[] = {
+        {l->fd >= 0 ? MHD_OPTION_LISTEN_SOCKET : MHD_OPTION_END, l->fd, NULL},
+        {MHD_OPTION_END, 0, NULL}};
     /* Without TLS, the first item ends the list. */
     struct MHD_OptionItem tls[] = {
         {is_tls ? MHD_OPTION_HTTPS_CERT_CALLBACK : MHD_OPTION_END, 0,
@@ -601,11 +604,10 @@ static enum err serve(struct listener *l, struct errmsg *em)
             (is_tls ? MHD_USE_TLS : 0) |
             (l->fd < 0 ? MHD_USE_NO_LISTEN_SOCKET : 0),
         0, on_accept, l->api, call_on_request, NULL, MHD_OPTION_EXTERNAL_LOGGER,
-        on_log, NULL, MHD_OPTION_LISTEN_SOCKET, l->fd,
-        MHD_OPTION_THREAD_POOL_SIZE, threads > 1 ? threads : 0,
-        MHD_OPTION_CONNECTION_LIMIT, mhd_connection_limit(c),
-        MHD_OPTION_CONNECTION_MEMORY_LIMIT, (size_t)c->http_connection_memory,
-        MHD_OPTION_CONNECTION_TIMEOUT,
+        on_log, NULL, MHD_OPTION_ARRAY, listening, MHD_OPTION_THREAD_POOL_SIZE,
+        threads > 1 ? threads : 0, MHD_OPTION_CONNECTION_LIMIT,
+        mhd_connection_limit(c), MHD_OPTION_CONNECTION_MEMORY_LIMIT,
+        (size_t)c->http_connection_memory, MHD_OPTION_CONNECTION_TIMEOUT,
         (unsigned)((c->http_idle_timeout_ms + 999) / 1000),
         MHD_OPTION_UNESCAPE_CALLBACK, keep_escapes, NULL,
         MHD_OPTION_URI_LOG_CALLBACK, on_target, l, MHD_OPTION_NOTIFY_COMPLETED,
