@@ -1,0 +1,122 @@
+// The frame of the dashboard and its first page, with real nodes.
+import assert from 'node:assert/strict';
+import { mkdirSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { test } from 'node:test';
+
+import {
+  assertAccessible, assertCalm, goTo, missing, openBrowser, openPage, overflow,
+} from '../lib/browser.mjs';
+import { pattern } from '../lib/content.mjs';
+import { Firnd } from '../lib/firnd.mjs';
+import { cli, keysOf } from '../lib/kv.mjs';
+import { tempDir } from '../lib/scope.mjs';
+import { until } from '../lib/wait.mjs';
+
+const untilFocused = (locator) =>
+  until('the focus has moved', () => locator.evaluate((it) => it === document.activeElement));
+
+test('the frame and the overview', { skip: missing }, async (t) => {
+  const [atlas, ...others] = await Promise.all(['atlas', 'birch', 'cedar'].map((name) =>
+    Firnd.start(t, { cluster: '', discovery: ['exchange'], args: [`--node.name=${name}`] })));
+  const browser = await openBrowser(t);
+  const page = await openPage(await browser.newContext(), atlas.url('/'));
+  const card = (text, on = page) => on.locator('.issue', { hasText: text });
+  const tile = (name, text) =>
+    page.getByRole('region', { name, exact: true }).filter({ hasText: text }).waitFor();
+
+  await t.test('a fresh node is healthy, and offers the first steps', async () => {
+    await page.locator('.verdict', { hasText: /Healthy: 1 node/ }).waitFor();
+    await page.getByRole('link', { name: 'Set up the cluster' }).waitFor();
+    await assertAccessible(page);
+  });
+
+  await t.test('the tiles count the files of a folder, with their true size', async () => {
+    const dir = join(tempDir(t), 'orbit photos');
+    mkdirSync(dir);
+    for (const n of [1, 2, 3]) writeFileSync(join(dir, `${n}.jpg`), pattern(n * 10_240));
+    await cli(atlas, 'send', dir);
+    await tile('Files', /3\s+60\.0 KiB/);
+    await page.locator('.happened', { hasText: 'orbit photos was added' }).waitFor();
+  });
+
+  await t.test('a button applies a remedy; a viewer sees why the button is disabled', async () => {
+    await atlas.api('POST', '/p2p/stop');
+    const token = await cli(atlas, 'token', 'new', 'viewer', '--scope', 'viewer');
+    const context = await browser.newContext({ extraHTTPHeaders: { authorization: `Bearer ${token}` } });
+    const viewer = await openPage(context, atlas.url('/'));
+    const button = card('networking is stopped', viewer).getByRole('button', { name: 'Start p2p' });
+    assert.equal(await button.getAttribute('aria-description'), 'This needs the operator role.');
+    await button.focus();
+    await viewer.getByRole('tooltip', { name: 'This needs the operator role.' }).waitFor();
+    await viewer.keyboard.press('Enter');
+    await assertAccessible(viewer);
+    assertCalm(viewer);
+    await context.close();
+
+    await card('networking is stopped').getByRole('button', { name: 'Start p2p' }).click();
+    await page.locator('.verdict', { hasText: 'Healthy' }).waitFor();
+  });
+
+  await t.test('on a phone, the sidebar is a drawer that takes and returns the focus', async () => {
+    await page.setViewportSize({ width: 390, height: 844 });
+    const opener = page.getByRole('button', { name: 'Menu', exact: true });
+    const pages = page.getByRole('navigation', { name: 'Pages' });
+    await pages.waitFor({ state: 'hidden' });
+    await opener.press('Enter');
+    await untilFocused(pages.getByRole('link', { name: 'Overview' }));
+    assert.ok(await page.evaluate(() => document.querySelector('main').closest('[inert]') !== null));
+    await assertAccessible(page);
+    await page.keyboard.press('Escape');
+    await pages.waitFor({ state: 'hidden' });
+    await untilFocused(opener);
+    assert.equal(await overflow(page), 0);
+    await goTo(page, 'Images');
+    await page.getByRole('heading', { name: 'Images', level: 1 }).waitFor();
+    await pages.waitFor({ state: 'hidden' });
+    await page.setViewportSize({ width: 1440, height: 900 });
+  });
+
+  await t.test('the addresses of released versions lead to their pages', async () => {
+    for (const [address, title] of [['machines', 'Nodes'], ['docs', 'Keys'], ['topology', 'Nodes'],
+      ['log', 'Logs'], ['node', 'Settings'], ['limits', 'Transfers'], ['%', 'Overview']]) {
+      await page.goto(atlas.url(`/#/${address}`));
+      await page.locator('.pages [aria-current=page]', { hasText: title }).waitFor();
+    }
+  });
+
+  await t.test('the search finds nodes, images, folders and keys', async () => {
+    const code = await cli(atlas, 'cluster', 'new', 'test', '--reusable');
+    for (const node of others) await cli(node, 'cluster', 'join', code);
+    await until('there are three voters', async () => (await keysOf(atlas)).voters.length === 3);
+    await atlas.api('PUT', '/images/orbit-os/1', { body: pattern(5000) });
+    await cli(atlas, 'kv', 'set', 'app/orbit', 'the value');
+    await page.reload();
+    await tile('Nodes', '3 of 3');
+    await page.keyboard.press('/');
+    await page.keyboard.type('orbit');
+    const hits = page.getByRole('list', { name: 'Search results' });
+    for (const name of ['orbit-os Image', 'orbit photos Folder']) await hits.getByRole('link', { name }).waitFor();
+    await assertAccessible(page);
+    await hits.getByRole('link', { name: 'app/orbit Key' }).click();
+    await page.waitForURL(/#\/keys\/key\/app%2Forbit$/);
+    await page.goto(atlas.url('/#/'));
+    await page.getByRole('searchbox', { name: /^Search nodes/ }).fill('BIR');
+    await page.keyboard.press('Enter');
+    await page.waitForURL(new RegExp(`#/nodes/${others[0].id}$`));
+    await goTo(page, 'Overview');
+  });
+
+  await t.test('without a majority, the first card names the voters to start', async () => {
+    await Promise.all(others.map((node) => node.stop()));
+    await page.locator('.verdict', { hasText: 'The cluster has no majority' }).waitFor();
+    await page.locator('.issue:first-child',
+      { hasText: /Start (birch and cedar|cedar and birch)\..*firn cluster recover/ }).waitFor();
+    await card(/(birch|cedar) are offline/).getByRole('link', { name: 'View nodes' }).waitFor();
+    await tile('Nodes', '1 of 3');
+    await page.emulateMedia({ colorScheme: 'dark' });
+    await assertAccessible(page);
+  });
+
+  await t.test('the console shows no errors', () => assertCalm(page));
+});
