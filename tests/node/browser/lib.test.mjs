@@ -336,8 +336,9 @@ test('the first line says that all is well, or the worst first', () => {
   const troubles = issuesOf({ ...well, machines: [well.machines[0], lost], transfers: [failed],
     storage: { ...well.storage, used: 99, free: 1 },
     parts: [{ name: 'store', state: 'failed', text: 'disk full' }] });
-  assert.deepEqual(troubles.map((it) => it.text), ['store: disk full', 'Storage is almost full: 1 B free.',
-    'barn is offline.', 'x.iso could not be fetched: no node has the file.']);
+  assert.deepEqual(troubles.map((it) => it.text), ['The node’s storage has an error.',
+    'Storage is almost full: 1 B free.', 'barn is offline.', 'x.iso could not be fetched: no node has the file.']);
+  assert.equal(troubles[0].details, 'disk full');
   assert.equal(issuesOf({ ...well, transfers: [{ ...failed, ended: '2026-12-24T08:00:00Z' }] }).length, 0);
   const [first, second] = ['2026-12-24T09:00:00Z', '2026-12-24T09:40:00Z'];
   assert.deepEqual(issuesOf({ ...well, transfers: [{ ...failed, created: first },
@@ -350,10 +351,34 @@ test('the first line says that all is well, or the worst first', () => {
 });
 
 test('the first line names an image with too few replicas, and leads to the images', () => {
-  const troubles = (line) => issuesOf({ ...well, parts: parseReadyz(line) });
+  const troubles = (line) => issuesOf({ ...well, images: [{}], parts: parseReadyz(line) });
   assert.deepEqual(troubles('[+]images ok'), []);
   assert.deepEqual(troubles('[!]images degraded: x:1 has 1 of 2 replicas')
     .map(({ text, href }) => [text, href]), [['Images: x:1 has 1 of 2 replicas.', '#/images']]);
+});
+
+test('a rollout is no problem, but replicas that no node fetches are one', () => {
+  const troubles = (replicas) => issuesOf({ ...well, images: [{ name: 'x', version: '1', replicas }],
+    parts: parseReadyz('[!]images degraded: x:1 has 1 of 3 replicas') }).map(({ text, href }) => [text, href]);
+  assert.deepEqual(troubles({ wanted: 3, online: 1, fetching: 2, short: true }), []);
+  assert.deepEqual(troubles({ wanted: 3, online: 1, fetching: 0, short: true }),
+    [['x:1 has 1 of 3 replicas.', '#/images/x/1']]);
+});
+
+test('every component that is not ready has a remedy, with a link or a command', () => {
+  for (const name of ['loop', 'store', 'join', 'keys', 'p2p', 'identity', 'http', 'mdns']) {
+    const [{ remedy, details, href, command }] =
+      issuesOf({ ...well, parts: parseReadyz(`[!]${name} degraded: the cause`) });
+    assert.ok(remedy && (href || command), name);
+    assert.equal(details, 'the cause');
+  }
+});
+
+test('a full member is a problem, and an ephemeral member that is offline is none', () => {
+  const [self, barn] = well.machines;
+  const troubles = (it) => issuesOf({ ...well, machines: [self, { ...barn, ...it }] }).map(({ text }) => text);
+  assert.deepEqual(troubles({ free_bytes: 0 }), ['Storage is almost full on barn.']);
+  assert.deepEqual(troubles({ connected: false, role: 'ephemeral' }), []);
 });
 
 test('a problem becomes a sentence with advice for the dashboard, never the REST hint', () => {

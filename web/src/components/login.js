@@ -16,20 +16,16 @@ export const LoginField = ({ name, label, type = 'password', autocomplete, value
       spellcheck=${false} minlength=${autocomplete === 'new-password' ? 8 : undefined} />
   </div>`;
 
-async function changePassword() {
-  const form = await ask({
-    title: 'Change the password', confirm: 'Change', body: html`
+function changePassword() {
+  ask({
+    title: 'Change the password', confirm: 'Change',
+    run: (form) => logIn({ user: userName, password: form.password, new_password: form.new_password }),
+    body: html`
       <p>All other sessions of ${userName} will end.</p>
       <${LoginField} name="password" label="Current password"
         autocomplete="current-password" isFirst />
       <${LoginField} name="new_password" label="New password" autocomplete="new-password" />`,
   });
-  if (!form) return;
-  try {
-    await logIn({ user: userName, password: form.password, new_password: form.new_password });
-  } catch (error) {
-    complain(error, 'Changing the password');
-  }
 }
 
 const endLogin = () => logOut().catch((error) => complain(error, 'Logging out'));

@@ -6,7 +6,8 @@ import { asProblem, call, trial } from '../api/client.js';
 import { routes } from '../api/routes.js';
 import { readable } from '../lib/documents.js';
 import { languages, operationsOf, pathOf } from '../lib/openapi.js';
-import { CopyButton, Icon, ProblemBox, withText } from '../components/controls.js';
+import { Button, CopyButton, Icon, ProblemBox, withText } from '../components/controls.js';
+import { Card, Page } from '../components/page.js';
 /** @import { Signal } from '@preact/signals' */
 /** @import { Problem } from '../api/client.js' */
 /** @import { Operation, Param } from '../lib/openapi.js' */
@@ -108,23 +109,19 @@ export function Api() {
     `${of.method} ${of.path} ${of.summary} ${of.id}`.toLowerCase().includes(low));
   const tags = [...new Set(found.map((of) => of.tag))];
   return html`
-    <main class="page" id="main" tabindex="-1">
-      <section class="card" aria-labelledby="api-title">
-        <div class="card-head">
-          <h2 id="api-title">API</h2>
-          <span class="spring"></span>
-          <label class="offscreen" for="api-search">Search operations</label>
-          <input id="api-search" class="search" type="search" autocomplete="off"
-            placeholder="Path or description" value=${text} onInput=${withText(setText)} />
-          <a class="button small" href=${routes.openapi()} download="openapi.json">openapi.json</a>
-        </div>
+    <${Page} title="API" about="Every operation of the REST API. You can try each one on this node."
+      actions=${html`<${Button} icon="download" href=${routes.openapi()} download="openapi.json">
+        openapi.json</${Button}>`}>
+      <${Card}>
+        <input id="api-search" type="search" autocomplete="off" aria-label="Search operations"
+          placeholder="Path or description" value=${text} onInput=${withText(setText)} />
         ${apiProblem.value && html`<${ProblemBox} problem=${apiProblem.value}
           doing="Loading the API description" onRetry=${load} />`}
         ${tags.map((tag) => html`
-          <section key=${tag} aria-label=${tag}><h3>${tag}</h3>
+          <section key=${tag} aria-label=${tag}><h2>${tag}</h2>
             <ul class="operations">${found.filter((of) => of.tag === tag).map((of) => html`
               <${OperationOf} key=${of.id} of=${of} />`)}</ul></section>`)}
         ${operations.value && !found.length && html`<p class="muted">No matches.</p>`}
-      </section>
-    </main>`;
+      </${Card}>
+    </${Page}>`;
 }

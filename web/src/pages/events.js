@@ -7,8 +7,10 @@ import { curl, routes } from '../api/routes.js';
 import {
   clearLog, eventTypes, isLogHeld, loadEarlier, setLogHeld, shownEvents, typeFilter,
 } from '../state/events.js';
+import { hrefOf } from '../state/page.js';
 import { nameOf } from '../state/peers.js';
-import { CopyButton, withText } from '../components/controls.js';
+import { Button, CopyButton, withText } from '../components/controls.js';
+import { Card, Empty, Page } from '../components/page.js';
 
 /** @import { LoggedEvent } from '../state/events.js' */
 
@@ -22,7 +24,7 @@ const peerOf = (d) => visible(d.name) || (d.id ? shortHash(d.id) : '');
  * @type {Record<string, (d: any) => string>}
  */
 const eventTexts = {
-  blob_added: (d) => `${hashOf(d)} added, ${size(d.size)}`,
+  blob_added: (d) => `${hashOf(d)} added, ${size(d.file?.size ?? d.size)}`,
   blob_state: (d) => `${hashOf(d)} is ${d.state}`,
   blob_removed: (d) => `${hashOf(d)} removed`,
   tag: (d) => `${d.name} ${d.hash ? `points to ${hashOf(d)}` : 'removed'}`,
@@ -62,9 +64,7 @@ const EventRow = ({ e }) => html`
 const EventList = () => (shownEvents.value.length
   ? html`<ol class="events" aria-label="Events, newest first">
       ${shownEvents.value.map((e) => html`<${EventRow} key=${e.n} e=${e} />`)}</ol>`
-  : html`<div class="empty"><p><strong>No matching events yet.</strong></p>
-      <p>New events appear automatically.</p></div>`);
-
+  : html`<${Empty} icon="logs" title="No matching events yet">New events appear automatically.</${Empty}>`);
 
 const curlLine = () => curl('GET', routes.events({ types: typeFilter.value }))
   .replace('curl ', 'curl -N ');
@@ -74,24 +74,20 @@ export function Events() {
     loadEarlier();
   }, []);
   return html`
-    <main class="page" id="main" tabindex="-1">
-      <section class="card" aria-labelledby="events-title">
-        <div class="card-head">
-          <h2 id="events-title">Events</h2>
-          <span class="spring"></span>
-          <label class="offscreen" for="event-type">Type</label>
-          <select id="event-type" class="narrow" value=${typeFilter.value}
-            onChange=${withText((text) => { typeFilter.value = text; })}>
-            <option value="">All types</option>
-            ${eventTypes.map((type) => html`<option key=${type} value=${type}>${type}</option>`)}
-          </select>
-          <button type="button" class="button small" aria-pressed=${String(isLogHeld.value)}
-            onClick=${() => setLogHeld(!isLogHeld.value)}>
-            ${isLogHeld.value ? 'Resume' : 'Pause'}</button>
-          <button type="button" class="button small" onClick=${clearLog}>Clear</button>
-          <${CopyButton} text=${curlLine()} what="Curl command" label="curl" />
-        </div>
+    <${Page} title="Events" about="What this node reports to the clients of its API, newest first."
+      back=${{ href: hrefOf('logs'), title: 'Logs' }}>
+      <${Card} actions=${html`
+        <select id="event-type" class="narrow" aria-label="Type" value=${typeFilter.value}
+          onChange=${withText((text) => { typeFilter.value = text; })}>
+          <option value="">All types</option>
+          ${eventTypes.map((type) => html`<option key=${type} value=${type}>${type}</option>`)}
+        </select>
+        <span class="spring"></span>
+        <${Button} kind="small" aria-pressed=${isLogHeld.value} onClick=${() => setLogHeld(!isLogHeld.value)}>
+          ${isLogHeld.value ? 'Resume' : 'Pause'}</${Button}>
+        <${Button} kind="small" onClick=${clearLog}>Clear</${Button}>
+        <${CopyButton} text=${curlLine()} what="Curl command" label="curl" />`}>
         <${EventList} />
-      </section>
-    </main>`;
+      </${Card}>
+    </${Page}>`;
 }

@@ -38,8 +38,8 @@ function Verdict({ known, issues: [worst, ...others] }) {
     return html`<span class="verdict">Status unknown</span>`;
   if (worst)
     return html`<span class="verdict" data-tone=${worst.tone}><${Icon} name="warn" />
-      <strong>Needs attention:</strong> ${others.length
-        ? `${worst.text.slice(0, -1)}, and ${count(others.length, 'more problem')}.` : worst.text}</span>`;
+      <strong>Needs attention:</strong> ${others.length ? `${worst.text.slice(0, -1)}, and there ${
+        others.length > 1 ? 'are' : 'is'} ${count(others.length, 'more problem')}.` : worst.text}</span>`;
   return known?.parts && known.machines ? html`
     <span class="verdict" data-tone="good"><${Icon} name="check" />
       <strong>Healthy:</strong> ${summaryOf(known)}</span>` : 'Loading…';
@@ -70,8 +70,8 @@ const FirstSteps = ({ hasImages, hasFiles }) => html`
         text: 'The nodes of a cluster share images, files and keys.' },
       { icon: 'images', title: 'Publish an image', action: 'Go to Images', href: hrefOf('images'),
         text: 'Upload a VM disk or import it from a URL, and boot it on any node.', isDone: hasImages },
-      { icon: 'folder', title: 'Share a file', action: 'Go to Files', href: hrefOf('files'),
-        text: 'Drop files or folders anywhere on this page.', isDone: hasFiles },
+      { icon: 'folder', title: 'Add a file', action: 'Go to Files', href: hrefOf('files'),
+        text: 'Drop files or folders on this page, then share them or send them to a node.', isDone: hasFiles },
     ].map(({ icon, title, text, action, href, isDone }) => html`
       <li><${Icon} name=${icon} /><div><h3>${title}</h3><p class="muted">${text}</p></div>
         ${isDone ? html`<${Badge} tone="good">Done</${Badge}>`
