@@ -491,10 +491,11 @@ export const withText = (use) => (event) => use(event.currentTarget.value);
  * A labelled field: a select if it has `options` ([value, text]), a text area if it has `rows`,
  * else an input. Other properties become attributes. Use `defaultValue` for an initial value.
  * @param {{ label: string, hint?: unknown, options?: string[][], rows?: number,
- *   defaultValue?: string }} props
+ *   id?: string, defaultValue?: string }} props
  */
 export function Field({ label, hint, options, defaultValue, ...rest }) {
-  const id = useId();
+  const generated = useId();
+  const id = rest.id ?? generated;
   const attributes = { id, 'aria-describedby': hint ? `${id}-hint` : undefined, ...rest };
   return html`
     <div class="field">
