@@ -5,7 +5,10 @@
 
 /** @typedef {{ level: string, subject: string, text: string }} Filter */
 /** @typedef {Rest.LogLine & { node: string }} Line */
-/** @typedef {(node: string, query: Record<string, string | number>) => Promise<Rest.LogLines>} Read */
+/**
+ * @typedef {(node: string, query: Record<string, string | number>, signal: AbortSignal) =>
+ *   Promise<Rest.LogLines>} Read
+ */
 /**
  * @typedef {object} Source
  * @property {number} next the cursor
@@ -16,9 +19,10 @@
  */
 
 export const tickMs = 250;
-export const mostLines = 500;
+const mostLines = 500;
 const restMs = 2000; // between two requests to one node
 const failedMs = 15_000;
+const timeoutMs = 8000;
 const mostRequests = 3; // a browser has six connections to a node, and the page needs some
 
 /**
@@ -30,7 +34,8 @@ export function logReader({ level, subject, text }, read, onChange) {
   /** @type {Map<string, Source>} */
   const sources = new Map();
   let running = 0;
-  let isStopped = false;
+  let isPaused = false;
+  const aborter = new AbortController();
   /** @type {string[]} */
   let nodes = [];
   let horizon = ''; // some node has lines before this time that were not read
@@ -45,18 +50,17 @@ export function logReader({ level, subject, text }, read, onChange) {
     sources,
     /**
      * Call this every `tickMs`. While paused, only nodes that were never queried are read.
-     * @type {(ids: string[], isPaused: boolean) => void}
+     * @type {(ids: string[], pause: boolean) => void}
      */
-    tick(ids, isPaused) {
+    tick(ids, pause) {
       nodes = ids;
+      isPaused = pause;
       startNew();
       const [id] = ids.filter((it) => sources.has(it) && !sourceOf(it).isBusy)
         .sort((a, b) => sourceOf(a).dueMs - sourceOf(b).dueMs);
       if (id && !isPaused && running < mostRequests && sourceOf(id).dueMs <= Date.now()) query(id);
     },
-    stop() {
-      isStopped = true;
-    },
+    stop: () => aborter.abort(),
   };
 
   /** @param {string} id */
@@ -67,21 +71,25 @@ export function logReader({ level, subject, text }, read, onChange) {
   }
 
   function startNew() {
-    for (const id of nodes) if (!isStopped && running < mostRequests && !sources.has(id)) query(id);
+    for (const id of nodes)
+      if (!aborter.signal.aborted && running < mostRequests && !sources.has(id)) query(id);
   }
 
   /** Returns true if the node has more lines. @type {(id: string, source: Source) => Promise<boolean>} */
   async function readMore(id, source) {
-    if (text) source.canSearch ??= 'subjects' in await read(id, { limit: 1 });
+    const signal = AbortSignal.any([aborter.signal, AbortSignal.timeout(timeoutMs)]);
+    if (text) source.canSearch ??= 'subjects' in await read(id, { limit: 1 }, signal);
     const isScan = text && !source.canSearch; // the entire log is read, and filtered here
     const since = source.next || (isScan ? 1 : 0);
     const limit = since ? 1000 : Math.max(100, Math.ceil(mostLines / nodes.length));
-    const page = await read(id, { level, subject, text: isScan ? '' : text, since, limit });
+    const page = await read(id, { level, subject, text: isScan ? '' : text, since, limit }, signal);
+    if (isPaused && source.dueMs) return false; // the lines are read again after the pause
     const isFull = page.items.length >= limit;
     if (!since && isFull && page.items[0].time > horizon) horizon = page.items[0].time;
     reader.hasGap ||= page.lost && source.next > 0;
     reader.subjects = page.subjects ?? reader.subjects;
     source.next = page.next;
+    if (!page.items.length) return false;
     const all = [...reader.lines, ...page.items.map((line) => ({ ...line, node: id }))
       .filter((line) => line.text.toLowerCase().includes(text.toLowerCase()))];
     reader.lines = all.filter((line) => line.time >= horizon)

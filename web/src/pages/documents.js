@@ -20,15 +20,21 @@ import { Card, Empty, Page, Pending, Table } from '../components/page.js';
 
 // ---- the list ---------------------------------------------------------------
 
+// A node that changes its cluster keeps the old cluster's documents, with a suffix in their names.
+const formerName = /^(cluster-config|metadata|node-state|image-catalogue)-[0-9a-f]{10}$/;
+
 /**
- * The nodes themselves write these documents. The other two documents of a cluster are for users.
+ * Of a cluster's documents, cluster-config and metadata hold the keys of users, and the nodes write
+ * the others.
  * @param {Rest.Doc} doc
  */
-const isSystem = ({ shared, name }) => shared && name !== 'cluster-config' && name !== 'metadata';
+const isSystem = ({ shared, name, entries }) => (shared || formerName.test(name ?? '')) &&
+  !(/^(cluster-config|metadata)/.test(name ?? '') && (shared || entries > 0));
 
 /** @param {Rest.Doc} doc */
 const kindOf = (doc) => (isSystem(doc) ? 'System' : doc.shared ? 'On all nodes'
-  : doc.capability === 'read' ? 'Read only' : '');
+  : formerName.test(doc.name ?? '') ? 'From a former cluster'
+    : doc.capability === 'read' ? 'Read only' : '');
 
 /** @type {{ title?: string, className?: string, cell: (doc: Rest.Doc) => unknown }[]} */
 const columns = [

@@ -16,7 +16,6 @@ import { SearchField } from '../components/key_list.js';
 import { Card, Empty, Page } from '../components/page.js';
 /** @import { Filter, Line } from '../lib/log_reader.js' */
 
-const timeoutMs = 8000;
 const levels = [['', 'All levels'], ['info', 'Info and above'], ['warn', 'Warnings and errors'],
   ['error', 'Errors']];
 /** @type {Record<string, string>} */
@@ -25,14 +24,21 @@ const timeFormat = new Intl.DateTimeFormat(undefined, { month: 'short', day: 'nu
   hour: '2-digit', minute: '2-digit', second: '2-digit', hourCycle: 'h23' });
 
 /**
+ * The node that serves the page is first.
+ * @type {() => (Pick<Rest.ClusterNode, 'id' | 'name' | 'self'> & Partial<Rest.ClusterNode>)[]}
+ */
+const knownNodes = () => (machines.value?.length ? machines.value
+  : node.value && !machine ? [{ id: node.value.id, name: node.value.name, self: true }] : []);
+
+/**
  * The reader starts again when the filter or the chosen node changes.
  * @type {(filter: Filter, chosen: string, ids: string[], isPaused: boolean) => ReturnType<typeof logReader>}
  */
 function useLogs(filter, chosen, ids, isPaused) {
   const [, setChanges] = useState(0);
   const reader = useMemo(() => logReader(filter,
-    (id, query) => call('GET', routes.logsOf(id === machines.value?.[0]?.id ? '' : id, query),
-      undefined, undefined, { signal: AbortSignal.timeout(timeoutMs) }),
+    (id, query, signal) => call('GET', routes.logsOf(id === knownNodes()[0]?.id ? '' : id, query),
+      undefined, undefined, { signal }),
     () => setChanges((n) => n + 1)), [filter.level, filter.subject, filter.text, chosen]);
   useEffect(() => reader.stop, [reader]);
   useEffect(() => {
@@ -44,7 +50,7 @@ function useLogs(filter, chosen, ids, isPaused) {
   return reader;
 }
 
-/** "a, b, c and 4 more" @param {Rest.ClusterNode[]} list */
+/** "a, b, c and 4 more" @param {{ name: string }[]} list */
 const namesOf = (list) => new Intl.ListFormat('en').format([...list.slice(0, 5).map((it) => visible(it.name)),
   ...list.length > 5 ? [`${list.length - 5} more`] : []]);
 
@@ -76,7 +82,7 @@ export function Log() {
   const [isPaused, setPaused] = useState(false);
   useEffect(() => setText(route.value.part), [route.value.part]);
 
-  const all = machines.value ?? [];
+  const all = knownNodes();
   const whyOnlySelf = all.length > 1 ? whyNotForward() : '';
   const allowed = whyOnlySelf ? all.filter((it) => it.self) : all;
   // The page of another node starts with the log of that node.
@@ -99,6 +105,8 @@ export function Log() {
   ].filter(Boolean);
   const subjects = new Set([...reader.subjects, ...reader.lines.map((it) => it.subject), subject]);
   const names = new Map(all.map((it) => [it.id, visible(it.name)]));
+  // Most responses contain no new line, and 500 rows are too many to render for each response.
+  const lines = useMemo(() => html`<${Lines} lines=${reader.lines} names=${names} />`, [reader.lines]);
   const isLoading = !wanted.length || unread > 0;
 
   return html`
@@ -122,7 +130,7 @@ export function Log() {
           : html`<${Badge} tone="good">Live${roundS > 2 && `, each node every ${roundS} s`}<//>`}
         <${CopyButton} text=${curl('GET', routes.logs({ level, subject, text }))} what="Curl command" label="curl" />`}>
         ${notes.length > 0 && html`<p class="note warn" role="status">${notes.join(' ')}</p>`}
-        ${reader.lines.length ? html`<${Lines} lines=${reader.lines} names=${names} />`
+        ${reader.lines.length ? lines
           : isLoading ? html`<p class="muted">Loading…</p>` : html`
           <${Empty} icon="logs" title="No lines match.">A node logs every request, with its id, only
             while its setting <code>log.level</code> is <code>debug</code>.<//>`}

@@ -36,15 +36,22 @@ function sourceCell(setting) {
 export function Settings() {
   const { items, problem, trouble, why, reload } = useSettings();
   const [text, setText] = useState('');
+  const [isEditableOnly, setEditableOnly] = useState(false);
+  // After a change, the rows keep their order, so that the row and its focus stay in place.
+  const [pinned, setPinned] = useState(/** @type {string[] | null} */ (null));
   useEffect(watchMachines, []);
+  const changed = items?.filter(isChanged).map((it) => it.name) ?? [];
+  /** @param {Setting} it */
+  const rank = (it) => ((pinned ?? changed).includes(it.name) ? 0 : 2) + (isShareable(it) ? 0 : 1);
   const onChanged = () => {
+    setPinned(pinned ?? changed);
     reload();
     setTimeout(reload, appliedMs);
   };
   const words = text.toLowerCase().split(/\s+/);
   const found = items?.filter((it) => {
     const all = `${it.name} ${it.help} ${it.text} ${sourceNames[it.source]}`.toLowerCase();
-    return words.every((word) => all.includes(word));
+    return words.every((word) => all.includes(word)) && (!isEditableOnly || isShareable(it));
   });
   /** @type {{ title?: string, cell: (setting: Setting) => unknown }[]} */
   const columns = [
@@ -62,13 +69,15 @@ export function Settings() {
       <${Card} className="settings" actions=${html`
         <input class="search" type="search" autocomplete="off" aria-label="Search settings"
           placeholder="Search settings" value=${text} onInput=${withText(setText)} />
+        <label class="check"><input type="checkbox" checked=${isEditableOnly}
+          onChange=${() => setEditableOnly(!isEditableOnly)} />Only those that can be changed here</label>
         <span class="spring"></span>
-        ${items && html`<span class="muted">${items.filter(isChanged).length} of ${items.length} changed</span>`}
+        ${items && html`<span class="muted">${changed.length} of ${items.length} changed</span>`}
         <${CopyButton} text=${curl('GET', routes.config())} what="Curl command" label="curl" />`}>
         ${(problem || !found) && html`<${Pending} of=${{ problem, reload }} what="the settings" />`}
         ${found && (found.length ? html`
           <${Table} label="Settings" columns=${columns} keyOf=${(/** @type {Setting} */ it) => it.name}
-            rows=${found.sort((a, b) => Number(isChanged(b)) - Number(isChanged(a)))} />`
+            rows=${found.sort((a, b) => rank(a) - rank(b))} />`
           : html`<${Empty} icon="search" title="No setting matches." />`)}
       <//>
     <//>`;
