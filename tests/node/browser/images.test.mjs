@@ -1,61 +1,185 @@
-// The page of images: the address of a disk, and deleting a version that is in use.
+// The page Images, with a cluster of two nodes.
 import assert from 'node:assert/strict';
+import { randomBytes } from 'node:crypto';
 import { test } from 'node:test';
 
-import { assertCalm, goTo, missing, openBrowser, openPage } from '../lib/browser.mjs';
-import { Firnd } from '../lib/firnd.mjs';
+import { cellsOf, latestOf, nextVersion } from '../../../web/src/lib/images.js';
+import { assertAccessible, assertCalm, goTo, missing, openBrowser, openPage, overflow } from '../lib/browser.mjs';
+import { MIB } from '../lib/disk_image.mjs';
+import { cli } from '../lib/kv.mjs';
+import { compress, digest, file, startImporter, startOrigin } from '../lib/origin.mjs';
 import { until } from '../lib/wait.mjs';
 
-test('the page copies an address with the hash, and warns before it deletes a disk in use',
-  { skip: missing }, async (t) => {
-    const node = await Firnd.start(t, { args: ['--node.name=attic'] });
-    const { hash } = await node.api('PUT', '/images/debian/12', { body: 'a disk' });
-    const context = await (await openBrowser(t)).newContext({ permissions: ['clipboard-read', 'clipboard-write'] });
-    const page = await openPage(context, node.url('/'));
-    await goTo(page, 'Files');
-    await page.getByRole('link', { name: 'Images' }).click();
-    const choose = async (name) => {
-      await page.getByRole('button', { name: 'More for debian/12' }).click();
-      await page.getByRole('menuitem', { name }).click();
-    };
+test('the suggested version and the latest version', () => {
+  const date = new Date(2027, 0, 5, 23, 30);
+  for (const [last, next] of [[undefined, '2027-01-05'], ['1.9', '1.10'], ['v09', 'v10'], ['12-amd64', '13-amd64'],
+    ['edge', '2027-01-05'], ['20261201', '20270105'], ['2027-01-05', '2027-01-05.2'], ['20270105.2', '20270105.3']])
+    assert.equal(nextVersion(last, date), next);
+  const latest = (...versions) => latestOf(versions.map((version) => ({ version }))).version;
+  assert.deepEqual([latest('1', '2-rc1'), latest('1-beta', '1-rc2'), latest('1', '2-arch')], ['1', '1-rc2', '2-arch']);
+});
 
-    await choose('Copy the address of the disk');
+test('a replica that will not arrive is flagged', () => {
+  const cell = (place, sourceIsOnline = true) => {
+    const { tone, words } = cellsOf({ warning: 'too few', items: [
+      { name: 'a', state: 'wanted', connected: true, ...place }, { name: 'b', state: 'kept', connected: sourceIsOnline },
+    ] }, 200).find((it) => it.name === 'a');
+    return `${tone}: ${words}`;
+  };
+  assert.equal(cell({}), 'busy: fetching');
+  assert.equal(cell({ progress: { state: 'running', bytes_done: 50 } }), 'busy: 25 %');
+  assert.equal(cell({ progress: { state: 'failed', error: 'no disk' } }), 'bad: failed');
+  assert.equal(cell({}, false), 'bad: missing');
+  assert.equal(cell({ state: 'none', full: true }), 'bad: no space');
+});
+
+test('the page Images', { skip: missing }, async (t) => {
+  const origin = await startOrigin(t);
+  const [attic, barn] = await Promise.all(['attic', 'barn'].map((name) =>
+    startImporter(t, origin.address, { cluster: '', args: [`--node.name=${name}`, `--node.labels=site=${name}`] })));
+  await cli(barn, 'cluster', 'join', await cli(attic, 'cluster', 'new'));
+  const context = await (await openBrowser(t)).newContext({ permissions: ['clipboard-read', 'clipboard-write'] });
+  const page = await openPage(context, attic.url('/'));
+  const dialog = page.getByRole('dialog');
+  const press = (name) => page.getByRole('button', { name, exact: true }).click();
+  const confirm = async (name) => {
+    await dialog.getByRole('button', { name, exact: true }).click();
+    await dialog.waitFor({ state: 'detached' });
+  };
+  const choose = async (ref, name) => {
+    await press(`More for ${ref}`);
+    await page.getByRole('menuitem', { name }).click();
+  };
+  const cell = (text) => page.getByRole('list', { name: 'Replica on each node' }).getByRole('listitem').filter({ hasText: text });
+  const shown = (ref) => page.getByRole('heading', { name: `Boot ${ref}`, exact: true }).waitFor();
+  const versionOf = async (word) => (await attic.api('GET', `/images/debian/${word}`)).version;
+  const first = randomBytes(2 * MIB);
+  const placement = '/images/debian/12/placement';
+
+  await t.test('an upload becomes a version, with the command to boot it', async () => {
+    await goTo(page, 'Images');
+    await page.getByText('No images yet.').waitFor();
+    await press('Add image');
+    await dialog.getByLabel('File', { exact: true }).setInputFiles({ name: 'debian-12.raw', mimeType: 'text/plain', buffer: first });
+    await dialog.getByLabel('Version').fill('12');
+    await assertAccessible(page);
+    await confirm('Add');
+    await shown('debian:12');
+    assert.deepEqual(await attic.getBytes((await attic.api('GET', '/images/debian/12')).hash), first);
+    await page.getByText('firn images overlay debian:12 vm.qcow2').waitFor();
+  });
+
+  await t.test('the grid follows a rollout on another node', async () => {
+    await barn.api('PATCH', '/limits', { json: { download_bytes_per_s: 20_000 } });
+    await press('Change placement');
+    await dialog.getByLabel('Placement').selectOption('all');
+    await confirm('Save');
+    await cell(/barn [1-9]\d? %/).waitFor();
+    await page.getByText('1 of 2, rolling out').waitFor();
+    await assertAccessible(page);
+    await barn.api('PATCH', '/limits', { json: { download_bytes_per_s: 0 } });
+    await cell('barn complete').waitFor();
+    await page.getByText('2 of 2', { exact: true }).waitFor();
+  });
+
+  await t.test('an import gets the next version, and its rollout shows the saved bytes', async () => {
+    const packed = compress('gzip', Buffer.concat([first, Buffer.alloc(4 * MIB)]));
+    await press('Add version');
+    await dialog.getByLabel('Import from a URL').check();
+    await dialog.getByText('The highest version is 12.').waitFor();
+    await dialog.getByLabel('URL', { exact: true }).fill(origin.serve('/disk.raw.gz', file(packed)));
+    await dialog.getByLabel('Checksum').fill(`sha256:${digest(packed)}`);
+    await dialog.getByLabel('Replicas').selectOption('all');
+    await confirm('Add');
+    await shown('debian:13');
+    await page.locator('.fact', { hasText: /reuse of other versions\s*(1\.9\d|2\.00) MiB/ }).waitFor();
+    await page.locator('.fact', { hasText: /holes\s*(3\.9\d|4\.00) MiB/ }).waitFor();
+  });
+
+  await t.test('promote and roll back; a version opens on this page', async () => {
+    await press('Promote 13');
+    await confirm('Promote');
+    assert.equal(await versionOf('stable'), '13');
+    await page.getByText('stable → 13').waitFor();
+    await press('Roll back stable');
+    await confirm('Roll back');
+    assert.equal(await versionOf('stable'), '12');
+    await page.getByRole('link', { name: '12', exact: true }).click();
+    await shown('debian:12');
+    assert.equal(new URL(page.url()).hash, '#/images/debian/12');
+  });
+
+  await t.test('the address of a disk has the hash, and its reader is shown', async () => {
+    const { hash } = await attic.api('GET', '/images/debian/12');
+    await choose('debian:12', 'Copy the address of the disk');
     await page.getByText('Address copied').waitFor();
     const address = await page.evaluate(() => navigator.clipboard.readText());
-    assert.equal(address, node.url(`/api/v1/images/debian/12/disk?hash=${hash}`));
-    assert.equal(await (await fetch(address)).text(), 'a disk');
-    await until('the node is a reader', async () => (await node.api('GET', '/images/debian/12')).readers.length > 0);
-
-    await choose('Delete…');
-    await page.getByRole('dialog').getByText(/read it in the last day on attic/).waitFor();
-    assertCalm(page);
-    await page.getByRole('button', { name: 'Delete', exact: true }).click();
-    await page.getByText('No images yet.').waitFor();
+    assert.equal(address, attic.url(`/api/v1/images/debian/12/disk?hash=${hash}`));
+    assert.deepEqual(Buffer.from(await (await fetch(address)).arrayBuffer()), first);
+    await until('the node is a reader', async () => (await attic.api('GET', '/images/debian/12')).readers.length > 0);
   });
 
-test('the page shows placement by usage with its reason, keeps its minimum, and ends it',
-  { skip: missing }, async (t) => {
-    const node = await Firnd.start(t, { args: ['--node.name=attic'] });
-    const placement = '/images/debian/12/placement';
-    await node.api('PUT', '/images/debian/12', { body: 'a disk' });
-    await node.api('PUT', placement, { json: { replicas: 'auto', minimum: 1 } });
-    await node.call('GET', '/api/v1/images/debian/12/disk');
+  await t.test('placement by usage has a reason, keeps its minimum, and ends', async () => {
+    await attic.api('PUT', placement, { json: { replicas: 'auto', minimum: 1 } });
     await until('the node keeps a replica for its VMs', async () =>
-      (await node.api('GET', placement)).items.some((it) => it.usage === 'used' && it.state === 'kept'));
-    const page = await openPage(await (await openBrowser(t)).newContext(), node.url('/'));
-    await goTo(page, 'Files');
-    await page.getByRole('link', { name: 'Images' }).click();
-    await page.getByText('1 (auto, at least 1)').waitFor();
+      (await attic.api('GET', placement)).items.some((it) => it.usage === 'used' && it.state === 'kept'));
+    await page.reload();
+    await page.getByText('by usage, at least 1 replica').waitFor();
     await page.getByTitle('attic: VMs on this node use the image, so it keeps a replica').waitFor();
-
-    for (const [typed, method, minimum] of [['auto', 'PUT', 1], ['', 'DELETE', undefined]]) {
-      await page.getByRole('button', { name: 'More for debian/12' }).click();
-      await page.getByRole('menuitem', { name: 'Replicas…' }).click();
-      await page.getByLabel('Number of replicas').fill(typed);
-      const saved = page.waitForResponse((response) => response.request().method() === method);
-      await page.getByRole('button', { name: 'Save' }).click();
-      assert.ok((await saved).ok());
-      assert.equal((await node.api('GET', placement)).auto?.minimum, minimum);
+    await page.getByRole('region', { name: 'In use on' }).getByRole('link', { name: 'attic' }).waitFor();
+    for (const [kind, minimum] of [['auto', 1], ['none', undefined]]) {
+      await press('Change placement');
+      await dialog.getByLabel('Placement').selectOption(kind);
+      await confirm('Save');
+      assert.equal((await attic.api('GET', placement)).auto?.minimum, minimum);
     }
+    await page.getByText('No policy is set').waitFor();
+  });
+
+  await t.test('a policy that cannot be met is flagged with the reason', async () => {
+    await press('Change placement');
+    await dialog.getByLabel('Number of replicas').fill('2');
+    await dialog.getByLabel('Only on nodes').fill('barn');
+    await press('Save');
+    await dialog.getByText('A label must have the form KEY=VALUE').waitFor();
+    await dialog.getByLabel('Only on nodes').fill('site=barn');
+    await confirm('Save');
+    await page.getByText('debian:12 has 1 of 2 replicas, and only 1 node can hold one').waitFor();
+    await page.getByText('1 of 2, 1 missing').waitFor();
+    await page.setViewportSize({ width: 390, height: 800 });
+    assert.equal(await overflow(page), 0);
+  });
+
+  await t.test('deleting says what is lost', async () => {
+    await attic.api('PUT', '/images/debian/11', { body: 'an old disk' });
+    await press('Delete old versions');
+    await dialog.getByLabel('Highest versions to keep').fill('1');
+    await dialog.getByText(/^Deleted on all nodes: 11$/).waitFor();
+    await confirm('Delete');
+    await shown('debian:13');
+    assert.deepEqual((await attic.api('GET', '/images')).items.map((im) => im.version), ['12', '13']);
+
+    await choose('debian:12', 'Delete…');
+    await dialog.getByText(/together with the channel stable/).waitFor();
+    await dialog.getByText(/read it in\s+the last day on attic/).waitFor();
+    await confirm('Delete');
+    await page.getByRole('link', { name: '12', exact: true }).waitFor({ state: 'detached' });
+    await choose('debian:13', 'Delete…');
+    await confirm('Delete');
+    await page.getByText('No images yet.').waitFor();
     assertCalm(page);
   });
+
+  await t.test('a host that is not allowed, and a wrong checksum', async () => {
+    const unlisted = await startOrigin(t);
+    await press('Add image');
+    await dialog.getByLabel('Import from a URL').check();
+    await dialog.getByLabel('URL', { exact: true }).fill(unlisted.serve('/alpine.raw', file(first)));
+    await press('Add');
+    await dialog.getByText('This node is not allowed to download from 127.0.0.1.').waitFor();
+    await dialog.getByLabel('URL', { exact: true }).fill(origin.serve('/alpine.raw', file(first)));
+    await dialog.getByLabel('Checksum').fill(`sha256:${digest('another file')}`);
+    await confirm('Add');
+    await page.getByText(/The import failed: .*checksum/).waitFor();
+  });
+});
