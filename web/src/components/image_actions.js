@@ -5,7 +5,7 @@ import { count, visible } from '../lib/format.js';
 import { nodeName, refOf, someOf } from '../lib/images.js';
 import { call } from '../api/client.js';
 import { routes } from '../api/routes.js';
-import { changeImages } from '../state/images.js';
+import { changeImages, inTurn } from '../state/images.js';
 import { useLoad } from '../state/loading.js';
 import { go, say } from '../state/page.js';
 import { ask, confirmLoss, Field, withText } from './controls.js';
@@ -150,9 +150,11 @@ export async function deleteVersions(doomed, versions) {
       ${users.size > 0 && html`<p><strong>${title} may be in use.</strong> A VM or another program read it in
         the last day on ${someOf([...users], 8)}. The disk stays readable until a day after the latest read.</p>`}`,
     async run() {
+      await changeImages(inTurn(async () => {
+        for (const version of new Set(doomed.map((im) => im.version)))
+          await call('DELETE', routes.image(first.name, version, { hash }));
+      }));
       go('images', doomed.length < versions.length ? first.name : '');
-      for (const version of new Set(doomed.map((im) => im.version)))
-        await changeImages(call('DELETE', routes.image(first.name, version, { hash })));
       say(`${title} was deleted`);
     },
   });
@@ -177,7 +179,7 @@ function KeepForm({ name }) {
 export const keepVersions = (name) => ask({
   title: `Delete old versions of ${name}`, confirm: 'Delete', danger: true, body: html`<${KeepForm} name=${name} />`,
   async run({ last }) {
-    const { items } = await changeImages(call('DELETE', routes.oldImages(name, { keep_last: last })));
+    const { items } = await changeImages(inTurn(() => call('DELETE', routes.oldImages(name, { keep_last: last }))));
     go('images', name);
     say(`Deleted ${count(items.filter((it) => it.deleted).length, 'version')} of ${name}`);
   },

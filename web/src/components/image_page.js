@@ -2,10 +2,10 @@
 import { useEffect } from 'preact/hooks';
 import { html } from 'htm/preact';
 import { ago, count, exact, onDisk, size, visible } from '../lib/format.js';
-import { latestOf, nodeName, refOf, someOf } from '../lib/images.js';
+import { latestOf, missingOf, nodeName, refOf, someOf } from '../lib/images.js';
 import { call } from '../api/client.js';
 import { routes } from '../api/routes.js';
-import { imageChanges } from '../state/images.js';
+import { imageChanges, inTurn } from '../state/images.js';
 import { useLoad } from '../state/loading.js';
 import { whyNotForward } from '../state/login.js';
 import { now } from '../state/node.js';
@@ -21,13 +21,13 @@ import { Card, Empty, Page, Pending, Table } from './page.js';
 const scope = 'images:write';
 
 /** The replicas that are present and wanted. A released node does not list them. @param {Rest.Image} im */
-export function replicaBadge({ replicas }) {
-  if (!replicas) return 'unknown';
-  const { wanted, online, fetching, short } = replicas;
-  const missing = Math.max(0, (wanted ?? 1) - online - fetching);
-  const [tone, words] = short && missing ? ['bad', `, ${missing} missing`]
-    : fetching ? ['busy', ', rolling out'] : [wanted ? 'good' : '', ''];
-  return html`<${Badge} tone=${tone}>${online}${wanted != null && wanted >= online && ` of ${wanted}`}${words}<//>`;
+export function replicaBadge(im) {
+  if (!im.replicas) return 'unknown';
+  const { wanted, online, fetching } = im.replicas;
+  const missing = missingOf(im);
+  return html`<${Badge} tone=${missing ? 'bad' : fetching ? 'busy' : wanted ? 'good' : ''}>${[
+    wanted == null ? `${online}` : online > wanted ? `${online} (${wanted} wanted)` : `${online} of ${wanted}`,
+    fetching && `${fetching} fetching`, missing && `${missing} missing`].filter(Boolean).join(', ')}<//>`;
 }
 
 /** @param {Rest.Image[]} versions */
@@ -37,7 +37,7 @@ export const usersText = (versions) =>
 /** useLoad() that also reloads after this browser's changes, and every second during a rollout.
  * @type {<Data extends { versions: Rest.Image[] }>(read: () => Promise<Data>, key: string) => ReturnType<typeof useLoad<Data>>} */
 export function useImages(read, key) {
-  const loaded = useLoad(read, { everyMs: 5000 });
+  const loaded = useLoad(() => inTurn(read), { everyMs: 5000 });
   useEffect(() => {
     loaded.reload();
   }, [imageChanges.value, key]);
@@ -59,7 +59,7 @@ function Versions({ versions, shown }) {
       <a href=${hrefOf('images', im.name, im.version)} aria-current=${im === shown ? 'true' : undefined}>${im.version}</a>
       ${[...im === latest ? ['latest'] : [], ...im.channels].map((name) => html` <span class="tag">${name}</span>`)}
       ${im.conflict && html` <${Badge} tone="bad">conflict<//>`}</span>` },
-    { title: 'Size', className: 'num', cell: (im) => size(im.size) },
+    { title: 'Size', cell: (im) => size(im.size) },
     { title: 'Replicas', cell: replicaBadge },
     { title: 'In use on', cell: (im) => usersText([im]) },
     { title: 'Added', className: 'extra', cell: (im) => ago(im.added, now.value).replace(/^(\d+ \w+) \d+ \w+/, '$1') },
@@ -82,7 +82,11 @@ function Versions({ versions, shown }) {
     <${Table} label=${label} columns=${columns} rows=${list} keyOf=${(/** @type {Rest.Image} */ im) => im.version + im.hash} />`;
   const older = rows.filter((im) => !isProminent(im));
   return html`
-    <${Card} title="Versions" className="image-versions">
+    <${Card} title="Versions" className="image-versions" actions=${html`
+      <${Button} kind="small" scope=${scope} why=${shown.in_use ? '' : 'This node runs an older version.'}
+        onClick=${() => keepVersions(shown.name)}>Delete old versions<//>
+      <${Menu} label=${`More for ${shown.name}`} items=${[
+        { label: 'Delete all versions…', scope, danger: true, run: () => attempt(deleteVersions(versions, versions)) }]} />`}>
       ${table('Versions', rows.filter(isProminent))}
       ${older.length > 0 && html`<details class="image-details"><summary>${count(older.length, 'older version')}</summary>
         ${table('Older versions', older)}</details>`}
@@ -138,31 +142,24 @@ const Users = ({ im }) => html`
       : 'This node runs an older version, which does not track the use of images.'}</p>`}
   <//>`;
 
-/** The version or channel in the address, or else the latest version. @param {Rest.Image[]} versions */
-function chosenOf(versions) {
-  const [, word] = route.value.parts;
-  return versions.find((im) => im.version === word || im.channels.includes(word)) ?? latestOf(versions);
-}
-
 /** @param {{ name: string, word?: string }} props */
 export function ImagePage({ name, word = '' }) {
   const additions = useAdditions(name);
   const loaded = useImages(async () => {
     const versions = await readVersions(name);
-    const im = chosenOf(versions);
-    return { versions, im, placement: im && await call('GET', routes.placement(name, im.version)) };
+    const [, asked = 'latest'] = route.value.parts; // `word` is that of the first render
+    const found = versions.find((it) => it.version === asked || it.channels.includes(asked));
+    const im = found ?? latestOf(versions);
+    return { versions, im, absent: !found && asked !== 'latest' && asked,
+      placement: im && await call('GET', routes.placement(name, im.version)) };
   }, word);
-  const { versions = [], im, placement } = loaded.data ?? {};
+  const { versions = [], im, absent, placement } = loaded.data ?? {};
   return html`
     <${Page} title=${visible(name)} back=${{ href: hrefOf('images'), title: 'Images' }} about=${visible(im?.description)} actions=${html`
-      ${im && html`<${Menu} label=${`More for ${name}`} items=${[
-        { label: 'Delete the image…', scope, danger: true,
-          run: () => deleteVersions(versions, versions).catch((error) => complain(error, 'Loading')) }]} />
-        <${Button} scope=${scope} why=${im.in_use ? '' : 'This node runs an older version.'}
-          onClick=${() => keepVersions(name)}>Delete old versions<//>`}
       <${Button} kind="primary" icon="plus" scope=${scope} onClick=${() => addImage(name)}>Add version<//>`}>
       <${Additions} list=${additions} />
       ${(!loaded.data || loaded.problem) && html`<${Pending} of=${loaded} what="the image" />`}
+      ${im && absent === word && !additions.length && html`<p>${name} has no version “${visible(word)}”. The latest one is shown.</p>`}
       ${im && placement ? html`
         <div class="image-cards">
           <${Versions} versions=${versions} shown=${im} /><${Channels} versions=${versions} />

@@ -44,8 +44,10 @@ function Missing({ of, cells }) {
   return (stuck.length > 0 || (of.warning && !isComing)) && html`
     <div class="problem" role="status">
       <strong>${of.warning ? visible(of.warning) : 'Replicas are missing'}.</strong>
-      <ul>${[...new Set(stuck.map((it) => it.reason))].map((reason) => html`
-        <li>${someOf(stuck.filter((it) => it.reason === reason).map((it) => it.name), 6)}: ${reason}.</li>`)}</ul>
+      <ul>${[...new Set(stuck.map((it) => it.reason))].map((reason) => {
+        const names = stuck.filter((it) => it.reason === reason).map((it) => it.name);
+        return html`<li>${someOf(names, 6)}: ${names.length > 1 ? reason.replace('this node', 'each node') : reason}.</li>`;
+      })}</ul>
     </div>`;
 }
 
@@ -55,13 +57,15 @@ export function Rollout({ im, of }) {
   const chosen = cells.filter((it) => it.tone);
   const isDense = cells.length > fewNodes;
   const [complete, fetching] = ['good', 'busy'].map((tone) => cells.filter((it) => it.tone === tone).length);
+  const nameLength = Math.min(24, Math.max(8, ...chosen.map((it) => it.name.length)));
   return html`
     <${Card} title=${`${fetching ? 'Rollout' : 'Replicas'} of ${refOf(im)}`} className="image-wide" actions=${html`
       <${Button} scope="images:write" onClick=${() => changePlacement(im, of)}>Change placement<//>`}>
       <p><strong>${count(complete, 'replica')} present${fetching > 0 && `, ${fetching} being fetched`}.</strong>
         ${' '}<span class="muted">${policyText(of)}</span></p>
       <${Missing} of=${of} cells=${cells} />
-      <ul class=${`image-grid ${chosen.length > fewNodes ? 'dense' : ''}`} aria-label="Replica on each node">
+      <ul class=${`image-grid ${chosen.length > fewNodes ? 'dense' : ''}`} aria-label="Replica on each node"
+        style=${{ '--name': `${nameLength + 2}ch` }}>
         ${(isDense ? chosen : cells).map(({ node, name, tone, words, reason, done }) => html`
           <li key=${node} class=${tone} style=${{ '--done': `${done}%` }} title=${`${name}: ${reason}`}>
             <b>${name}</b> <span>${words}</span></li>`)}

@@ -41,6 +41,10 @@ export function nextVersion(last = '', date = new Date()) {
   return number ? head + `${BigInt(number) + 1n}`.padStart(number.length, '0') + tail : today;
 }
 
+/** The number of wanted replicas that no node has or fetches. @param {Rest.Image} im */
+export const missingOf = ({ replicas: it }) =>
+  (it?.short ? Math.max(0, (it.wanted ?? 1) - it.online - it.fetching) : 0);
+
 /** @type {(place: Place) => boolean} */
 const isHolder = ({ state }) => state === 'kept' || state === 'surplus';
 

@@ -1,26 +1,30 @@
-// The list of images. An address with a name shows that image instead.
-import { useRef, useState } from 'preact/hooks';
+// The list of images, with the replicas of the most notable version. An address with a name shows
+// that image instead.
+import { useEffect, useRef, useState } from 'preact/hooks';
 import { html } from 'htm/preact';
 import { count, size, visible } from '../lib/format.js';
-import { latestOf } from '../lib/images.js';
+import { latestOf, missingOf } from '../lib/images.js';
 import { call } from '../api/client.js';
 import { curl, routes } from '../api/routes.js';
 import { hrefOf, route } from '../state/page.js';
 import { Button, Command, CopyButton, withText } from '../components/controls.js';
 import { addImage, Additions, useAdditions } from '../components/image_add.js';
 import { ImagePage, replicaBadge, useImages, usersText } from '../components/image_page.js';
+import { Rollout } from '../components/image_rollout.js';
 import { Card, Empty, Page, Pending, Table } from '../components/page.js';
 
 /** @typedef {{ latest: Rest.Image, versions: Rest.Image[] }} Row */
 
-/** Shows the version that needs attention most. @param {Row} row */
+/** A version that is being rolled out, or else one that lacks replicas. @param {Rest.Image[]} versions */
+const notableOf = (versions) => versions.findLast((im) => im.replicas?.fetching) ?? versions.findLast(missingOf);
+
+/** @param {Row} row */
 function replicasOf({ latest, versions }) {
-  const im = versions.findLast(({ replicas: it }) => it?.short && it.online + it.fetching < (it.wanted ?? 1)) ??
-    versions.findLast(({ replicas }) => replicas?.fetching) ?? latest;
+  const im = versions.findLast(missingOf) ?? notableOf(versions) ?? latest;
   return html`${replicaBadge(im)}${im !== latest && html` <a href=${hrefOf('images', im.name, im.version)}>${im.version}</a>`}`;
 }
 
-/** @type {{ title: string, className?: string, cell: (row: Row) => unknown }[]} */
+/** @type {{ title: string, cell: (row: Row) => unknown }[]} */
 const columns = [
   { title: 'Image', cell: ({ latest }) => html`<a href=${hrefOf('images', latest.name)}>${latest.name}</a>
     <span class="sub muted">${visible(latest.description)}</span>` },
@@ -28,7 +32,7 @@ const columns = [
     ${versions.length > 1 && html` <span class="muted">(${count(versions.length, 'version')})</span>`}` },
   { title: 'Channels', cell: ({ versions }) => html`<span class="image-tags">${versions.some((im) => im.channels.length)
     ? versions.flatMap((im) => im.channels.map((name) => html`<span class="tag">${name} → ${im.version}</span>`)) : '–'}</span>` },
-  { title: 'Size', className: 'num', cell: ({ latest }) => size(latest.size) },
+  { title: 'Size', cell: ({ latest }) => size(latest.size) },
   { title: 'Replicas', cell: replicasOf },
   { title: 'In use on', cell: ({ versions }) => usersText(versions) },
 ];
@@ -41,7 +45,8 @@ function ImageList() {
   const loaded = useImages(async () => {
     const q = query.current;
     const { items, next } = await call('GET', routes.images({ limit: 1000, q }));
-    return { versions: items, next, q };
+    const im = notableOf(items) ?? items.toSorted((a, b) => (a.added < b.added ? -1 : 1)).at(-1);
+    return { versions: items, next, q, im, of: im && await call('GET', routes.placement(im.name, im.version)) };
   }, query.current);
   /** @type {Map<string, Rest.Image[]>} */
   const byName = new Map();
@@ -61,10 +66,15 @@ function ImageList() {
               Choose “Add image” to upload a disk or to import one from a URL. A VM on any node can then boot from it.<//>`)}
         ${loaded.data?.next && html`<p class="muted">More images exist. Filter by name to find them.</p>`}
       <//>
+      ${loaded.data?.of && html`<${Rollout} im=${loaded.data.im} of=${loaded.data.of} />`}
     <//>`;
 }
 
 export function Images() {
   const [name, word] = route.value.parts;
+  useEffect(() => {
+    // The link that was followed no longer exists.
+    if (name && document.activeElement === document.body) document.getElementById('main')?.focus();
+  }, [name]);
   return name ? html`<${ImagePage} key=${name} name=${name} word=${word} />` : html`<${ImageList} />`;
 }

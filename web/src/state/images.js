@@ -27,6 +27,16 @@ export const imageChanges = signal(0);
  */
 export const changeImages = (work) => work.finally(() => imageChanges.value++);
 
+/** @type {Promise<unknown>} */
+let turn = Promise.resolve();
+
+/**
+ * Runs `work` after the earlier calls. Reads and deletions take turns, so that the page does not
+ * request the placement of a version that it has just deleted.
+ * @type {<Result>(work: () => Promise<Result>) => Promise<Result>}
+ */
+export const inTurn = (work) => (turn = turn.then(work, work));
+
 /** Stops an upload, or dismisses one that has failed. @param {string} ref */
 export function dropUpload(ref) {
   const { [ref]: dropped, ...rest } = imageUploads.value;
