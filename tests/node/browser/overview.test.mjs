@@ -10,6 +10,7 @@ import {
 import { pattern } from '../lib/content.mjs';
 import { Firnd } from '../lib/firnd.mjs';
 import { cli, keysOf } from '../lib/kv.mjs';
+import { setPassword } from '../lib/login.mjs';
 import { tempDir } from '../lib/scope.mjs';
 import { until } from '../lib/wait.mjs';
 
@@ -38,24 +39,6 @@ test('the frame and the overview', { skip: missing }, async (t) => {
     await cli(atlas, 'send', dir);
     await tile('Files', /3\s+60\.0 KiB/);
     await page.locator('.happened', { hasText: 'orbit photos was added' }).waitFor();
-  });
-
-  await t.test('a button applies a remedy; a viewer sees why the button is disabled', async () => {
-    await atlas.api('POST', '/p2p/stop');
-    const token = await cli(atlas, 'token', 'new', 'viewer', '--scope', 'viewer');
-    const context = await browser.newContext({ extraHTTPHeaders: { authorization: `Bearer ${token}` } });
-    const viewer = await openPage(context, atlas.url('/'));
-    const button = card('networking is stopped', viewer).getByRole('button', { name: 'Start p2p' });
-    assert.equal(await button.getAttribute('aria-description'), 'This needs the operator role.');
-    await button.focus();
-    await viewer.getByRole('tooltip', { name: 'This needs the operator role.' }).waitFor();
-    await viewer.keyboard.press('Enter');
-    await assertAccessible(viewer);
-    assertCalm(viewer);
-    await context.close();
-
-    await card('networking is stopped').getByRole('button', { name: 'Start p2p' }).click();
-    await page.locator('.verdict', { hasText: 'Healthy' }).waitFor();
   });
 
   await t.test('on a phone, the sidebar is a drawer that takes and returns the focus', async () => {
@@ -119,4 +102,28 @@ test('the frame and the overview', { skip: missing }, async (t) => {
   });
 
   await t.test('the console shows no errors', () => assertCalm(page));
+
+  await t.test('an operator applies a remedy by its button; a viewer sees why it is disabled', async () => {
+    await page.close();
+    await atlas.api('POST', '/p2p/stop');
+    const tokens = {};
+    for (const role of ['viewer', 'operator']) tokens[role] = await cli(atlas, 'token', 'new', role, '--scope', role);
+    await setPassword(atlas); // without a password, local requests have every scope
+    const openAs = async (role) => openPage(await browser.newContext(
+      { extraHTTPHeaders: { authorization: `Bearer ${tokens[role]}` } }), atlas.url('/'));
+    const buttonOn = (it) => card('networking is stopped', it).getByRole('button', { name: 'Start p2p' });
+
+    const viewer = await openAs('viewer');
+    assert.equal(await buttonOn(viewer).getAttribute('aria-description'), 'This needs the operator role.');
+    await buttonOn(viewer).focus();
+    await viewer.getByRole('tooltip', { name: 'This needs the operator role.' }).waitFor();
+    await viewer.keyboard.press('Enter');
+    await assertAccessible(viewer);
+    assertCalm(viewer);
+    await viewer.close();
+
+    const operator = await openAs('operator');
+    await buttonOn(operator).click();
+    await buttonOn(operator).waitFor({ state: 'detached' });
+  });
 });

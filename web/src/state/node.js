@@ -70,4 +70,4 @@ export async function switchP2p(isOn) {
 }
 
 /** Released versions lack /files and /shares. They also report no feature level. */
-export const isOlderNode = () => true; // until the node serves them
+export const isOlderNode = () => node.value?.cluster?.feature_level === undefined;
