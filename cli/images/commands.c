@@ -145,7 +145,10 @@ static const struct cmd images_subcommands[] = {
      .help =
          "Show the metadata of a version, and the nodes on which VMs use\n"
          "it. A disk is \"open\" while it has an NBD connection or an open\n"
-         "file of `firn mount`. A read over HTTP counts for a day.",
+         "file of `firn mount`. A read over HTTP counts for a day.\n"
+         "\n"
+         "The command also shows the number of replicas, the progress of each\n"
+         "node that is fetching one, and the bytes that the nodes have saved.",
      .min_args = 1,
      .max_args = 1,
      .complete = OPT_IMAGES,

@@ -92,20 +92,17 @@ test('files and images of a cluster', { skip: missing }, async (t) => {
   await t.test('an image shows which node holds each version', async () => {
     const { hash } = await add('disk.raw', 4);
     await attic.api('PUT', '/images/debian/12.5', { json: { hash } });
-    await goTo(page, 'Files');
-    await page.getByRole('link', { name: 'Images' }).click();
-    await page.locator('.matrix', { hasText: '12.5' }).waitFor();
-    await page.getByRole('button', { name: 'More for debian/12.5' }).click();
-    await page.getByRole('menuitem', { name: 'Replicas…' }).click();
-    await page.fill('#copies', 'all');
+    await goTo(page, 'Images');
+    await page.getByRole('link', { name: 'debian' }).click();
+    await page.getByRole('heading', { name: 'Boot debian:12.5' }).waitFor();
+    await press('Change placement');
+    await page.getByRole('dialog').getByLabel('Placement').selectOption('all');
     await press('Save');
-    await until('all have it', async () => /3 of 3/.test(await page.locator('.matrix').innerText()));
-    assert.equal(await page.locator('.matrix').getByText('has a replica').count(), 3);
-    await page.getByRole('button', { name: 'More for debian/12.5' }).click();
-    await page.getByRole('menuitem', { name: 'Channel…' }).click();
-    await page.fill('#channel', 'stable');
-    await press('Save');
-    await page.locator('.matrix .state', { hasText: 'stable' }).waitFor();
+    await page.getByText('3 of 3', { exact: true }).waitFor();
+    assert.equal(await page.getByRole('list', { name: 'Replica on each node' }).getByText('complete').count(), 3);
+    await press('Promote 12.5');
+    await page.getByRole('dialog').getByRole('button', { name: 'Promote' }).click();
+    await page.getByText('stable → 12.5').waitFor();
   });
 
   await t.test('a YAML value is validated, and a write conflict is shown', async () => {

@@ -57,9 +57,9 @@ async function addKeys(scope, [atlas, birch]) {
   return id;
 }
 
-async function addImage(node, name, version, mib, replicas) {
+async function addImage(node, name, version, parts, replicas) {
   const path = `/images/${name}/${version}`;
-  await node.api('PUT', `${path}?os=linux&arch=amd64`, { body: randomBytes(mib * MIB) });
+  await node.api('PUT', `${path}?os=linux&arch=amd64`, { body: Buffer.concat(parts) });
   await node.api('PUT', `${path}/placement`, { json: { replicas } });
   return path;
 }
@@ -69,7 +69,9 @@ const limit = (node, json) => node.api('PATCH', '/limits', { json: { exempt_loca
 /** Leaves a rollout and a limited transfer running for several minutes, and grove offline. */
 async function addActivity(nodes) {
   const [atlas, , , , elm, , grove] = nodes;
-  const paths = [await addImage(atlas, 'debian', '12', 2, 3), await addImage(atlas, 'alpine', '3.20', 1, 7)];
+  const shared = randomBytes(2 * MIB);
+  const paths = [await addImage(atlas, 'debian', '12', [shared], 3),
+    await addImage(atlas, 'alpine', '3.20', [randomBytes(MIB)], 7)];
   await atlas.api('PUT', '/images/debian/stable', { json: { version: '12' } });
   for (const path of paths)
     await until(`${path} has its replicas`, async () => {
@@ -81,7 +83,8 @@ async function addActivity(nodes) {
   await grove.stop();
   for (const [i, node] of nodes.slice(1, -1).entries())
     await limit(node, { download_bytes_per_s: 60_000 * (i + 1) });
-  await addImage(atlas, 'debian', '13', 24, 'all');
+  await addImage(atlas, 'debian', '13',
+    [shared, Buffer.alloc(2 * MIB), Buffer.alloc(MIB, 'text'), randomBytes(24 * MIB)], 'all');
   await limit(elm, { upload_bytes_per_s: 100_000 });
   const { hash } = await addFile(elm, 'backup.tar', 24 * MIB);
   await atlas.startTransfer({ hash, peers: [elm.peer], tag: 'backup.tar' });
