@@ -84,7 +84,7 @@ test('the frame and the overview', { skip: missing }, async (t) => {
     await hits.getByRole('link', { name: 'app/orbit Key' }).click();
     await page.waitForURL(/#\/keys\/key\/app%2Forbit$/);
     await page.goto(atlas.url('/#/'));
-    await page.getByRole('searchbox', { name: /^Search nodes/ }).fill('BIR');
+    await page.getByRole('searchbox', { name: /^Search nodes, images/ }).fill('BIR');
     await page.keyboard.press('Enter');
     await page.waitForURL(new RegExp(`#/nodes/${others[0].id}$`));
     await goTo(page, 'Overview');
