@@ -41,6 +41,7 @@ struct doctor {
     struct addr http;     /* is_here: where the URL leads */
     json_t *node;         /* GET /api/v1/node; NULL: no node answers */
     enum err answer;      /* why not */
+    bool is_refused;      /* a node responds, but not to this caller */
     json_t *settings;     /* name: setting; NULL: not known */
     char *metrics;        /* Prometheus' text; NULL: not known */
     uint64_t asked_ms;    /* wall clock before and after the node said */
@@ -143,6 +144,10 @@ static enum err ask_node(struct doctor *d, struct errmsg *em)
     if (e == ERR_OK) {
         snprintf(d->date, sizeof d->date, "%s", reply.date);
         e = api_problem(&reply, em);
+        problem_read_code(&reply, d->c->problem);
+        d->is_refused = strcmp(d->c->problem, "token_required") == 0 ||
+                        strcmp(d->c->problem, "scope_missing") == 0 ||
+                        strcmp(d->c->problem, "too_many_failures") == 0;
     }
     if (e == ERR_OK)
         e = api_parse(&reply, &d->node, em);
@@ -198,7 +203,8 @@ static enum err ask_all(struct doctor *d, struct errmsg *em)
     if (e == ERR_CANCELLED || e == ERR_NOMEM)
         return e;
     if (e != ERR_OK) {
-        guess_data_dir(d);
+        if (!d->is_refused)
+            guess_data_dir(d);
         return ERR_OK;
     }
     snprintf(d->data_dir, sizeof d->data_dir, "%s",
@@ -1454,6 +1460,31 @@ static void say_no_node(struct doctor *d, const struct errmsg *why)
                "no node answers at %s", http_base(d->c->http));
 }
 
+/* The node runs, so its ports and its data directory are rightly in use. Only its readiness is
+ * public. A token that the node rejects is a fault; having none is not. */
+static void say_refused(struct doctor *d, const struct errmsg *why)
+{
+    static const char hint[] = "Run `sudo firn doctor` on the node's machine, "
+                               "or run `firn login` first.";
+    const struct http_login *login = http_login(d->c->http);
+    struct http_reply reply;
+
+    doctor_say(d, DOCTOR_OK, "node", NULL, "a node answers at %s",
+               http_base(d->c->http));
+    if (login->token[0] == '\0' || login->is_owner)
+        doctor_say(
+            d, DOCTOR_WARN, "login", hint,
+            "most checks were skipped, because the node requires a login");
+    else
+        doctor_say(d, DOCTOR_FAIL, "login", hint, "%.*s",
+                   (int)strcspn(why->text, "\n"), why->text);
+    if (get(d, "/readyz", &reply, NULL) == ERR_OK && reply.status == 200)
+        doctor_say(d, DOCTOR_OK, "health", NULL, "the node is ready");
+    else
+        doctor_say(d, DOCTOR_FAIL, "health", hint, "the node is not ready");
+    http_reply_clear(&reply);
+}
+
 static enum err cmd_doctor(struct cli *c, const struct opts *o,
                            struct errmsg *em)
 {
@@ -1468,12 +1499,14 @@ static enum err cmd_doctor(struct cli *c, const struct opts *o,
     if (d.node != NULL) {
         say_node(&d);
         run(&d, of_node, sizeof of_node / sizeof *of_node);
+    } else if (d.is_refused) {
+        say_refused(&d, &why);
     } else {
         say_no_node(&d, &why);
         if (d.is_here)
             run(&d, without_node, sizeof without_node / sizeof *without_node);
     }
-    if (d.is_here)
+    if (d.is_here && !d.is_refused)
         run(&d, of_machine, sizeof of_machine / sizeof *of_machine);
     cli_note(c, "%zu ok, %zu with warnings, %zu failed", d.counts[DOCTOR_OK],
              d.counts[DOCTOR_WARN], d.counts[DOCTOR_FAIL]);
