@@ -20,7 +20,8 @@ static enum err require_owner(struct cli *c, const char *command,
     if (e == ERR_OK && strcmp(api_str(session, "kind"), "owner") != 0) {
         err_set(em,
                 "This command needs root or the account that runs the node.\n"
-                "Run `sudo firn %s` on the node's machine.",
+                "Run `sudo firn %s` on the node's machine, or set "
+                "FIRN_DATA_DIR to the node's data directory.",
                 command);
         e = ERR_REFUSED;
     }

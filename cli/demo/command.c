@@ -38,12 +38,12 @@ static enum err print_start(struct demo *d, const struct cli *c,
                  "\nThis is the dashboard of atlas, one of five nodes at two "
                  "sites.\nThe page Images shows a rollout of webserver. In "
                  "another shell, try:\n\n"
-                 "  export FIRN_URL=%s\n"
+                 "  export FIRN_URL=%s FIRN_DATA_DIR=%s\n"
                  "  firn nodes\n"
                  "  firn images show webserver\n"
                  "  firn --node birch ls\n\n"
                  "Ctrl-C stops the nodes and deletes their data.",
-                 url);
+                 url, d->nodes[ATLAS].data_dir);
     return e;
 }
 
@@ -60,9 +60,9 @@ static enum err cmd_demo(struct cli *c, const struct opts *o, struct errmsg *em)
         e = demo_add_samples(d, em);
     if (e == ERR_OK)
         e = print_start(d, c, em);
-    if (e == ERR_OK)
+    if (e == ERR_OK) {
         demo_roll_out(d);
-    else if (interrupt_seen()) {
+    } else if (interrupt_seen()) {
         err_set(em, "The demo was interrupted.");
         e = ERR_CANCELLED;
     }

@@ -15,11 +15,13 @@
 
 #define PHOTOS 12
 #define WEB_FILE "webserver.img"
-#define WEB_DATA_BYTES (16 * MIB)  /* the rest of the disk is a hole */
-#define WEB_CHANGE_BYTES (6 * MIB) /* between two versions */
+#define WEB_BYTES (16 * MIB)
+#define WEB_DATA_BYTES (14 * MIB)  /* the rest of the disk is a hole */
+#define WEB_CHANGE_BYTES (9 * MIB) /* between two versions */
 
 #define RETRY_MS 200
 #define SETUP_TIMEOUT_MS 120000
+#define STEP_TIMEOUT_MS 30000
 #define POLL_MS 5000
 #define REST_POLLS 3 /* a complete rollout stays visible this long */
 
@@ -66,9 +68,9 @@ static enum err write_samples(struct errmsg *em)
     static const struct {
         const char *path;
         uint64_t size, data;
-    } files[] = {{WEB_FILE, 64 * MIB, WEB_DATA_BYTES},
-                 {"database.img", 32 * MIB, 4 * MIB},
-                 {"disk.img", 8 * MIB, 5 * MIB},
+    } files[] = {{WEB_FILE, WEB_BYTES, WEB_DATA_BYTES},
+                 {"database.img", 8 * MIB, 3 * MIB},
+                 {"disk.img", 4 * MIB, 2 * MIB},
                  {"backup.bin", 3 * MIB, 3 * MIB}};
     enum err e = ERR_OK;
 
@@ -94,7 +96,7 @@ static enum err write_samples(struct errmsg *em)
 static enum err run_step(struct demo *d, enum demo_name node,
                          const char *const *args, struct errmsg *em)
 {
-    uint64_t deadline_ms = clock_mono_ms() + SETUP_TIMEOUT_MS / 4;
+    uint64_t deadline_ms = clock_mono_ms() + STEP_TIMEOUT_MS;
     enum err e;
 
     do
@@ -116,7 +118,7 @@ static enum err run_steps(struct demo *d, const struct demo_step *step,
 
 /* ---- rollouts ---- */
 
-/* Does no node still fetch a version of the image? Unknown counts as no. */
+/* True if each version has that many replicas, and no node is still fetching one. */
 static bool is_rolled_out(struct demo *d, uint64_t least_replicas)
 {
     json_t *list = NULL, *item;
@@ -139,9 +141,7 @@ static bool is_rolled_out(struct demo *d, uint64_t least_replicas)
 /* Add the next version, of which the nodes need only the changed part. */
 static enum err add_release(struct demo *d, struct errmsg *em)
 {
-    uint64_t begin = d->release % 2 * WEB_CHANGE_BYTES;
-    enum err e =
-        write_sample(WEB_FILE, 64 * MIB, begin, begin + WEB_CHANGE_BYTES, em);
+    enum err e = write_sample(WEB_FILE, WEB_BYTES, 0, WEB_CHANGE_BYTES, em);
     char name[32];
 
     snprintf(name, sizeof name, "webserver:1.%u", ++d->release);
@@ -229,10 +229,10 @@ static const struct demo_step content[] = {
 /* A rollout takes between one and two minutes. Replicas have the priority low, so the user's own
  * downloads are not limited. */
 static const struct demo_step limits[] = {
-    {BIRCH, {"limits", "--priority=low", "--download=120kB/s"}},
-    {CEDAR, {"limits", "--priority=low", "--download=100kB/s"}},
-    {ELM, {"limits", "--priority=low", "--download=70kB/s"}},
-    {GROVE, {"limits", "--priority=low", "--download=50kB/s"}},
+    {BIRCH, {"limits", "--priority=low", "--download=150kB/s"}},
+    {CEDAR, {"limits", "--priority=low", "--download=120kB/s"}},
+    {ELM, {"limits", "--priority=low", "--download=100kB/s"}},
+    {GROVE, {"limits", "--priority=low", "--download=80kB/s"}},
     {0},
 };
 

@@ -1,35 +1,57 @@
 // firn demo: what someone sees who only wants to look around.
 
 import assert from 'node:assert/strict';
-import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { readdirSync } from 'node:fs';
 import { test } from 'node:test';
 
-import { guard, tempDir } from '../lib/scope.mjs';
+import { code, firn, lines, start } from '../lib/cli.mjs';
+import { tempDir } from '../lib/scope.mjs';
 import { until } from '../lib/wait.mjs';
 
-test('three nodes with files and traffic, of which nothing stays', async (t) => {
+test('a cluster with sites, images, files, keys and a rollout, of which nothing stays', async (t) => {
   const dir = tempDir(t);
-  const child = guard(spawn(process.env.FIRN, ['demo', '--json'], {
-    env: { ...process.env, TMPDIR: dir, FIRN_HTTP_LISTEN: '192.0.2.1:1' },
-    stdio: ['ignore', 'pipe', 'inherit'] }));
+  const child = start(['demo', '--json'],
+    { env: { TMPDIR: dir, FIRN_HTTP_LISTEN: '192.0.2.1:1', FIRN_TOKEN: 'of another node' } });
   t.after(() => child.kill());
-  const [line] = await once(child.stdout, 'data');
+  const [line] = await Promise.race([once(child.stdout, 'data'),
+    child.done.then(({ err }) => assert.fail(err))]);
   const { urls } = JSON.parse(line);
-  assert.equal(urls.length, 3);
+  assert.equal(urls.length, 5);
   const get = async (url, path) => (await fetch(`${url}/api/v1${path}`)).json();
+  const run = async (...args) => {
+    const got = await firn(args, { url: urls[0] });
+    assert.equal(got.code, code.ok, got.err);
+    return got.out;
+  };
 
+  await until('a node fetches the rollout', async () =>
+    (await get(urls[4], '/transfers')).items.some(({ rate_bps: rate }) => rate > 0));
   await until('all are connected', async () => (await Promise.all(urls.map((url) =>
-    get(url, '/node')))).every(({ peers }) => peers.connected === 2));
+    get(url, '/node')))).every(({ peers }) => peers.connected === 4));
+  await until('the nodes are at two sites', async () =>
+    (await get(urls[0], '/nodes')).items.map(({ labels }) => labels.site).sort().join() ===
+    'berlin,berlin,berlin,lisbon,lisbon');
   assert.equal((await get(urls[0], '/blobs?q=disk.img')).items.length, 1);
+  assert.equal((await get(urls[0], '/blobs?q=photos')).items.length > 0, true);
   await until('settings are shared', async () =>
     (await get(urls[2], '/docs/cluster-config/entries')).items.length === 2);
-  await until('something is fetched', async () =>
-    (await get(urls[1], '/transfers')).items.some(({ rate_bps: rate }) => rate > 0));
+  assert.equal(lines(await run('images', 'show', 'webserver:stable', '--json'))[0].version, '1.1');
+
+  // Other nodes need no login either.
+  assert.equal((await get(urls[0], '/session')).may_forward, true);
+  assert.equal((await run('--node', 'birch', 'kv', 'get', 'db/primary')).trim(), 'cedar');
 
   child.kill('SIGINT');
-  assert.deepEqual(await once(child, 'exit'), [0, null]);
+  assert.equal((await child.done).code, code.ok);
   assert.deepEqual(readdirSync(dir), []);
-  await assert.rejects(get(urls[0], '/node'));
+  for (const url of urls) await assert.rejects(get(url, '/node'));
+});
+
+test('a demo that cannot start says why, and leaves nothing', async (t) => {
+  const dir = tempDir(t);
+  const got = await firn(['demo'], { env: { TMPDIR: `${dir}/missing` } });
+  assert.equal(got.code, code.failed);
+  assert.match(got.err, /missing\/firn-demo.*No such file/);
+  assert.deepEqual(readdirSync(dir), []);
 });

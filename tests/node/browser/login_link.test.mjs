@@ -1,0 +1,35 @@
+// The link of `firn dashboard` on a new cluster, which has no password.
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+
+import { assertCalm, missing, openBrowser, openPage } from '../lib/browser.mjs';
+import { firn } from '../lib/cli.mjs';
+import { Firnd } from '../lib/firnd.mjs';
+import { cli } from '../lib/kv.mjs';
+import { until } from '../lib/wait.mjs';
+
+test('a login link opens the other nodes, once', { skip: missing }, async (t) => {
+  const [alder, birch] = await Promise.all(['alder', 'birch'].map((name) =>
+    Firnd.start(t, { cluster: '', args: [`--node.name=${name}`] })));
+  await cli(birch, 'cluster', 'join', await cli(alder, 'cluster', 'new'));
+  await until('alder can call birch', async () => (await alder.api('GET', '/nodes')).items
+    .some(({ name, connected }) => name === 'birch' && connected));
+  const link = (await firn(['dashboard'],
+    { url: alder.url(''), env: { FIRN_DATA_DIR: alder.dir } })).out.trim();
+  const browser = await openBrowser(t);
+
+  const page = await openPage(await browser.newContext(), link);
+  await page.getByRole('button', { name: 'Logged in as (owner)' }).waitFor();
+  assert.ok(!page.url().includes('login='));
+  await page.getByRole('button', { name: /show another node/ }).click();
+  await page.getByRole('menuitem', { name: 'birch' }).click();
+  await page.waitForSelector('.machine-mark >> text=birch');
+  await page.waitForSelector('.verdict');
+  assertCalm(page);
+  await page.close();
+
+  // The link is pasted into a page that is already open.
+  const other = await openPage(await browser.newContext(), alder.url('/'));
+  await other.evaluate((hash) => { location.hash = hash; }, new URL(link).hash);
+  await other.getByText('The link was already used').waitFor();
+});
