@@ -1,0 +1,192 @@
+// The page Access, with a real node.
+import assert from 'node:assert/strict';
+import { execFile } from 'node:child_process';
+import { dirname } from 'node:path';
+import { test } from 'node:test';
+import { promisify } from 'node:util';
+
+import { sentenceOf } from '../../../web/src/lib/audit.js';
+import { assertAccessible, assertCalm, missing, openBrowser, openPage } from '../lib/browser.mjs';
+import { Firnd } from '../lib/firnd.mjs';
+import { PAGE, PASSWORD, setPassword } from '../lib/login.mjs';
+import { until } from '../lib/wait.mjs';
+
+const evil = '<b>ci</b> & co/1';
+
+test('audit lines become sentences with names', () => {
+  const [file, node] = ['aa', 'bb'].map((it) => it.repeat(32));
+  const nameOf = (id) => ({ [file]: 'photos', [node]: 'birch' })[id];
+  const anna = (action, path, more) =>
+    ({ by: 'user', name: 'anna', action, target: `/api/v1/${path}`, status: 200, ...more });
+  for (const [line, sentence] of [
+    [anna('addBlob', 'blobs?name=a & b?.txt&keep=cache'), 'anna added a & b?.txt'],
+    [anna('addBlob', 'blobs'), 'anna added a file'],
+    [anna('deleteBlob', `blobs/${file}`, { object: 'old.txt' }), 'anna deleted old.txt'],
+    [anna('withdrawTicket', `access/tickets/${file}`), 'anna revoked the share of photos'],
+    [anna('putImage', 'images/debian/12?os=linux'), 'anna added or promoted the image debian:12'],
+    [anna('putKey', 'cluster/kv/app/$&'), 'anna set the key app/$&'],
+    [anna('putDocValue', 'docs/notes/entries/a/b'), 'anna set the key a/b in notes'],
+    [anna('startDrain', `cluster/members/${node}/drain`), 'anna drained birch'],
+    [anna('addToken', 'tokens', { status: 403 }), 'anna tried to create a token'],
+    [anna('listUsers', 'users', { status: 403 }), 'anna tried to read the users'],
+    [anna('pruneStorage', 'storage/prune', { by: 'member', address: node }), 'anna on birch pruned storage'],
+    [{ by: 'peer', name: node, action: 'readBlob', target: file, status: 403 }, 'birch tried to read photos'],
+    [{ action: 'login', target: '/api/v1/session', status: 401 }, 'An unknown client tried to log in'],
+    [{ by: 'token', name: 'ci', status: 403, count: 7 }, 'Token ci made 7 more refused requests'],
+  ]) assert.equal(sentenceOf(line, nameOf), sentence);
+});
+
+test('the page Access', { skip: missing }, async (t) => {
+  const node = await Firnd.start(t, { cluster: '', args: ['--node.name=atlas'] });
+  await node.api('POST', '/cluster');
+  const context = await (await openBrowser(t)).newContext(
+    { permissions: ['clipboard-read', 'clipboard-write'] });
+  const page = await openPage(context, node.url('/#/access'));
+  const button = (name) => page.getByRole('button', { name, exact: true });
+  const dialog = page.locator('dialog');
+  const confirm = async (name) => {
+    await dialog.getByRole('button', { name, exact: true }).click();
+    await dialog.waitFor({ state: 'detached' });
+  };
+  const row = (hasText) => page.locator('tbody tr', { hasText });
+  const tab = (name) => page.locator('.tabs').getByRole('link', { name }).click();
+  const choose = async (user, name) => {
+    await button(`More for ${user}`).click();
+    await page.getByRole('menuitem', { name }).click();
+  };
+  const api = async (method, path, data) => {
+    const response = await context.request.fetch(node.url(`/api/v1${path}`), { method, data, headers: PAGE });
+    assert.ok(response.ok(), await response.text());
+    return response.json().catch(() => null);
+  };
+  const statusOf = async (path, init) => (await fetch(node.url(`/api/v1${path}`), init)).status;
+  const logIn = (user, password) => statusOf('/session', {
+    method: 'POST', headers: { 'content-type': 'application/json' }, body: JSON.stringify({ user, password }) });
+
+  await t.test('without a password, the page names the command that sets one', async () => {
+    await page.getByText('No users yet').waitFor();
+    assert.match(await button('Add user').getAttribute('aria-description'), /sudo firn passwd/);
+    assertCalm(page);
+  });
+
+  await page.goto('about:blank');
+  await setPassword(node);
+  await api('POST', '/session', { password: PASSWORD });
+  await page.goto(node.url('/#/access'));
+
+  await t.test('a user is added, gets another role and password, and is removed', async () => {
+    await button('Add user').click();
+    await page.getByLabel('User name').fill('admin');
+    await page.getByLabel('New password').fill('first password');
+    await page.keyboard.press('Enter');
+    await dialog.getByText('The user admin already exists.').waitFor();
+    await page.getByLabel('User name').fill('anna');
+    await confirm('Add user');
+    await row(/anna.*viewer/).waitFor();
+    await choose('anna', 'Change role…');
+    await dialog.getByLabel('Role').selectOption('operator');
+    await confirm('Change role');
+    await row(/anna.*operator/).waitFor();
+    await choose('anna', 'Set password…');
+    await page.getByLabel('New password').fill('second password');
+    await confirm('Set password');
+    assert.equal(await logIn('anna', 'second password'), 200);
+    await assertAccessible(page);
+    await choose('anna', 'Remove…');
+    await confirm('Remove user');
+    await row('anna').waitFor({ state: 'detached' });
+    await button('More for admin').click();
+    assert.match(await page.getByRole('menuitem', { name: 'Remove…' }).getAttribute('aria-description'),
+      /only admin/);
+    await page.keyboard.press('Escape');
+  });
+
+  await t.test('a token is shown once, with a command that works until the token is revoked', async () => {
+    await tab('Tokens');
+    await button('Create token').click();
+    await dialog.getByLabel('Name').fill(evil);
+    await dialog.getByLabel('Expires after').selectOption({ label: '1 day' });
+    await dialog.getByRole('button', { name: 'Create token' }).click();
+    await button('Copy token').click();
+    const token = await until('the token is copied', () => page.evaluate(() => navigator.clipboard.readText()));
+    const command = await dialog.locator('code').last().innerText();
+    const { stdout } = await promisify(execFile)('sh', ['-c', command],
+      { env: { PATH: `${dirname(process.env.FIRN)}:${process.env.PATH}`, HOME: node.dir } });
+    assert.match(stdout, /atlas/);
+    await confirm('Close');
+    await row(evil).getByText('viewer').waitFor();
+    const [{ created, expires }] = (await api('GET', '/tokens')).items;
+    assert.equal(Math.round((Date.parse(expires) - Date.parse(created)) / 3_600_000), 24);
+    assert.ok(!(await page.content()).includes(token));
+    await button(`Revoke ${evil}`).click();
+    await confirm('Revoke token');
+    assert.equal(await statusOf('/node', { headers: { authorization: `Bearer ${token}` } }), 401);
+  });
+
+  await t.test('a token gets the selected scopes', async () => {
+    await button('Create token').click();
+    await dialog.getByLabel('Name').fill('prometheus');
+    await dialog.getByLabel('Role').selectOption('');
+    await dialog.getByLabel('metrics:read').check();
+    await assertAccessible(page);
+    await page.keyboard.press('Enter');
+    await dialog.getByText(/^curl .*\/metrics$/).waitFor();
+    await confirm('Close');
+    await row('prometheus').getByText('metrics:read', { exact: true }).waitFor();
+  });
+
+  await t.test('an invitation is listed and revoked', async () => {
+    await api('POST', '/cluster/invitations', { reusable: true });
+    await tab('Invitations');
+    await row(/Any number of nodes.*atlas/).getByRole('button', { name: 'Revoke' }).click();
+    await confirm('Revoke invitation');
+    await page.getByText('No invitations').waitFor();
+    assert.deepEqual((await api('GET', '/cluster/invitations')).items, []);
+  });
+
+  await t.test('a share is listed by name and revoked, and the access rule is changed', async () => {
+    const { hash } = await api('POST', '/blobs?name=report.pdf', Buffer.from('a report'));
+    await api('GET', `/blobs/${hash}/ticket?named=true`);
+    await tab('Shares');
+    await button('Revoke report.pdf').click();
+    await confirm('Revoke share');
+    await page.getByText('Nothing is shared').waitFor();
+    await page.getByText('Only members of the cluster').waitFor();
+    await button('Change…').click();
+    await dialog.getByLabel('Who may read without a share').selectOption('list');
+    await dialog.getByLabel('Ids of other nodes').fill(node.id);
+    await confirm('Save');
+    await page.getByText('Only atlas').waitFor();
+    const { peers, tickets } = await api('GET', '/access');
+    assert.deepEqual([peers, tickets], [[node.id], []]);
+  });
+
+  await t.test('the audit log is in sentences, with filters and pages', async () => {
+    await tab('Audit log');
+    for (const sentence of [`admin created the token ${evil}`, 'admin removed the user anna', 'anna logged in',
+      'admin shared report.pdf', 'admin revoked the share of report.pdf', 'admin changed who may read'])
+      await row(sentence).waitFor();
+    assert.equal(await page.locator('main b').count(), 0);
+    await assertAccessible(page);
+    for (let i = 0; i < 55; i++) await api('PUT', `/docs/metadata/entries/many-${i}`, Buffer.from('x'));
+    await Promise.all([page.waitForResponse(/target=many-/), page.getByLabel('File, image or key').fill('many-')]);
+    await row('admin set the key many-54 in metadata').waitFor();
+    await button('Next').click();
+    await until('the second page is shown', async () => await page.locator('tbody tr').count() === 5);
+    assertCalm(page);
+  });
+
+  await t.test('a viewer sees the shares, and why the rest is unavailable', async () => {
+    await api('PUT', '/users/vera', { password: PASSWORD });
+    await page.goto('about:blank');
+    await api('POST', '/session', { user: 'vera', password: PASSWORD });
+    await page.goto(node.url('/#/access'));
+    await page.getByText('Nothing is shared').waitFor();
+    assert.match(await button('Change…').getAttribute('aria-description'), /admin role/);
+    for (const name of ['Users', 'Tokens', 'Invitations', 'Audit log']) {
+      await tab(name);
+      await page.getByText(`You cannot see the ${name}`).waitFor();
+    }
+    assertCalm(page);
+  });
+});
