@@ -3,12 +3,13 @@ import { signal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
 import { html } from 'htm/preact';
 import { percent, size, visible } from '../lib/format.js';
+import { whyNot } from '../state/login.js';
 import { complain } from '../state/page.js';
 import {
   addDropped, addFiles, addFolder, dismissFinished, dismissUpload, isUploadOver,
   retryUpload, uploads,
 } from '../state/uploads.js';
-import { Advice, Bar, CopyButton, Icon } from './controls.js';
+import { Advice, Bar, Button, CopyButton, Icon } from './controls.js';
 
 /** @import { Upload } from '../state/uploads.js' */
 
@@ -36,7 +37,8 @@ function watchDrops() {
     isDragged.value = false;
     if (!hasFiles(event)) return;
     event.preventDefault();
-    if (event.dataTransfer)
+    if (whyNot('blobs:write')) complain(new Error(whyNot('blobs:write')), 'Adding files');
+    else if (event.dataTransfer)
       addDropped(event.dataTransfer).catch((error) => complain(error, 'Loading the folder'));
   }, { signal: stopped });
   return () => stop.abort();
@@ -56,15 +58,20 @@ const choose = (add) => ({ currentTarget: field }) => {
   field.value = '';
 };
 
-export const UploadButtons = () => html`
-  <label class="button primary file-button">
-    <${Icon} name="upload" />Add files
-    <input type="file" multiple onChange=${choose(addFiles)} />
-  </label>
-  <label class="button file-button">
-    Add folder
-    <input type="file" webkitdirectory onChange=${choose(addFolder)} />
-  </label>`;
+export function UploadButtons() {
+  const why = whyNot('blobs:write');
+  return why ? html`
+    <${Button} kind="primary" icon="upload" why=${why}>Add files<//>
+    <${Button} why=${why}>Add folder<//>` : html`
+    <label class="button primary file-button">
+      <${Icon} name="upload" />Add files
+      <input type="file" multiple onChange=${choose(addFiles)} />
+    </label>
+    <label class="button file-button">
+      Add folder
+      <input type="file" webkitdirectory onChange=${choose(addFolder)} />
+    </label>`;
+}
 
 const uploadWords = {
   waiting: 'Waiting', running: 'Uploading', done: 'Stored', failed: 'Failed',

@@ -1,118 +1,89 @@
-// The files of this node: the list, bulk actions and totals.
+// The files and folders of this node: the list, bulk actions and totals.
 import { useEffect } from 'preact/hooks';
 import { html } from 'htm/preact';
-import { ago, count, exact, onDisk, percent, shortHash, size, visible } from '../lib/format.js';
+import { count, exact, percent, size, visible } from '../lib/format.js';
 import { titleOf } from '../lib/names.js';
-import { storageUsage } from '../lib/verdict.js';
+import { call } from '../api/client.js';
 import { curl, routes } from '../api/routes.js';
 import {
-  blobFilter, blobs, blobSorting, chooseBlobs, chosenBlobs, holders, isFiltered, setFilter,
-  sortBlobs, watchCollections, watchHolders,
+  chooseFiles, chosenFiles, fileEvents, fileFilter, fileSorting, setFilter, sortFiles,
 } from '../state/blobs.js';
-import { contentsOf } from '../state/collections.js';
-import { expected, watchMachines } from '../state/machines.js';
-import { now } from '../state/node.js';
-import { hrefOf, route } from '../state/page.js';
-import { watchPeers } from '../state/peers.js';
+import { usePaged } from '../state/lists.js';
+import { onEvents, useLoad } from '../state/loading.js';
+import { machines, watchMachines } from '../state/machines.js';
+import { go, hrefOf, route } from '../state/page.js';
 import { storage, watchStorage } from '../state/storage.js';
-import { arrived, nameOnItsWay } from '../state/transfers.js';
+import { arrived } from '../state/transfers.js';
 import {
-  Bar, CopyButton, Menu, Pager, ProblemBox, SortHead, withText,
+  Badge, Bar, Button, Command, CopyButton, Icon, Menu, Pager, SortHead, withText,
 } from '../components/controls.js';
-import {
-  deleteFiles, downloadFile, downloadFiles, isFolder, nameOfFile, sendFiles, shareFile,
-  tagFiles, verifyFile,
-} from '../components/file_actions.js';
+import { ActionButton, actionsOf } from '../components/file_actions.js';
+import { FileBrowser } from '../components/file_browser.js';
 import { FileDrawer } from '../components/file_drawer.js';
+import { UnfinishedUploads } from '../components/file_unfinished.js';
+import { FilterField, nodeName, When } from '../components/lists.js';
+import { Card, Empty, Page, Pending } from '../components/page.js';
 import { UploadButtons, UploadList } from '../components/uploads.js';
-/** @import { MenuItem } from '../components/controls.js' */
 
-/** Files, and images with their versions: two views of one page. */
-export const FilesTabs = () => html`
-  <nav class="segments" aria-label="Files or images">
-    ${[['files', 'Files'], ['images', 'Images']].map(([name, title]) => html`
-      <a class="button small" key=${name} href=${hrefOf(name)}
-        aria-current=${name === route.value.page.name ? 'true' : undefined}>${title}</a>`)}
-  </nav>`;
+const pageSize = 50;
 
 // ---- one file ---------------------------------------------------------------
 
-/** @typedef {{ blob: Rest.Blob }} BlobProps */
+/** @typedef {{ file: Rest.File }} FileProps */
 
-/** @type {(blob: Rest.Blob) => MenuItem[]} */
-const actionsOf = (blob) => [
-  ...(blob.state === 'complete' ? [{ label: 'Share: copy a ticket', run: () => shareFile(blob) }] : []),
-  { label: 'Send to…', run: () => sendFiles([blob]) },
-  ...(blob.state === 'complete' ? [{ label: 'Download', run: () => downloadFile(blob) }] : []),
-  { label: 'Tag…', run: () => tagFiles([blob]) },
-  { label: 'Verify', run: () => verifyFile(blob) },
-  { label: 'Delete…', danger: true, run: () => deleteFiles([blob]) },
-];
-
-/** "on 3 of 12 nodes" @param {BlobProps} props */
-function NodeCount({ blob }) {
-  const others = holders.value.get(blob.hash);
-  const all = expected.value?.length ?? 0;
-  if (!others || all < 2) return null;
-  const known = new Set((expected.value ?? []).map((m) => m.id));
-  const here = blob.state === 'complete' ? 1 : 0;
-  const n = here + others.filter((id) => known.has(id)).length;
-  return html`<span class=${n === 1 && here ? 'muted' : ''}>on ${n} of ${all}</span>`;
+/** "on 3 of 12", followed by the names. @param {FileProps} props */
+function Holders({ file: { holders } }) {
+  if (!holders) return null;
+  const all = machines.value ?? [];
+  const members = holders.filter(({ id }) => all.some((it) => it.id === id)).map(({ id }) => nodeName(id));
+  return html`<span title=${members.join(', ')}>on ${members.length} of ${all.length}${' '}
+    <span class="muted">${members.join(', ')}</span></span>`;
 }
 
-/** @param {BlobProps} props */
-function FileSize({ blob }) {
-  const contents = contentsOf(blob);
-  const total = contents ? contents.bytes : blob.size;
-  if (blob.state === 'complete' && (isFolder(blob) || total == null))
-    return html`<span class="muted">${contents?.bytes === null ? 'incomplete' : 'folder'}</span>`;
-  if (blob.state === 'complete') return html`<span title=${exact(total)}>${size(total)}</span>`;
-  const bytes = arrived(blob);
-  const held = percent(bytes, blob.size);
+/** @param {FileProps} props */
+function FileSize({ file }) {
+  if (file.state === 'complete') return html`<span title=${exact(file.size)}>${size(file.size)}</span>`;
+  const bytes = arrived(file);
+  const held = percent(bytes, file.size);
   return html`
-    <span class="partial" title=${`${exact(bytes)} on this node`}>
+    <span class="partial" title=${`${size(bytes)} of ${size(file.size)} on this node`}>
       <span>${held == null ? 'partial' : `${held} % stored`}</span>
-      <${Bar} percent=${held ?? 0} label=${`Stored part of ${titleOf(blob)}`} /></span>`;
+      <${Bar} percent=${held ?? 0} label=${`Stored part of ${titleOf(file)}`} /></span>`;
 }
 
-/** @param {BlobProps} props */
-function FileRow({ blob }) {
-  const isChosen = chosenBlobs.value.has(blob.hash);
-  const name = visible(nameOnItsWay(blob)) || nameOfFile(blob);
-  const tick = () => chooseBlobs([blob], !isChosen);
+/** @param {FileProps & { hasHolders: boolean }} props */
+function FileRow({ file, hasHolders }) {
+  const { hash, kind } = file;
+  const isChosen = chosenFiles.value.has(hash);
+  const name = titleOf(file);
+  const { share, send, download, tag, verify, remove } = actionsOf([file]);
+  const details = { label: 'Details', run: () => go('files', hash) };
   return html`
-    <tr class=${`blob ${route.value.id === blob.hash ? 'selected' : ''}`} data-hash=${blob.hash}>
+    <tr class=${`blob ${route.value.id === hash ? 'selected' : ''}`} data-hash=${hash}>
       <td class="cell-tick"><input type="checkbox" aria-label=${`Select ${name}`}
-        checked=${isChosen} onChange=${tick} /></td>
-      <th scope="row"><a class="file-link" href=${hrefOf('files', blob.hash)} title=${name}>${name}</a>
-        <code class="hash" title=${blob.hash}>${shortHash(blob.hash)}</code></th>
-      <td class="num">${html`<${FileSize} blob=${blob} />`}</td>
-      <td class="second"><${NodeCount} blob=${blob} /></td>
-      <td class="num extra">${ago(blob.added, now.value)}</td>
-      <td class="cell-actions">
-        ${blob.state === 'complete' && html`
-          <button type="button" class="button small" title="Share this file and copy its ticket"
-            onClick=${() => shareFile(blob)}>Share</button>`}
-        <${Menu} label=${`More for ${name}`} items=${actionsOf(blob)} /></td>
+        checked=${isChosen} onChange=${() => chooseFiles([file], !isChosen)} /></td>
+      <th scope="row"><span class="named"><${Icon} name=${file.image ? 'images' : kind} />
+        <a class="file-link" href=${hrefOf('files', hash, kind === 'folder' ? 'browse' : '')} title=${name}>${name}</a>
+        ${kind === 'folder' && html`<span class="muted extra">${file.files == null ? 'folder' : count(file.files, 'file')}</span>`}
+        ${file.image && html`<span class="muted extra">${name === visible(file.image) ? 'image' : visible(file.image)}</span>`}
+        ${file.shared_until && html`<${Badge} tone="busy">shared<//>`}
+        ${file.cached && html`<span class="state extra">cached</span>`}</span></th>
+      <td class="num"><${FileSize} file=${file} /></td>
+      ${hasHolders && html`<td class="second"><${Holders} file=${file} /></td>`}
+      <td class="num extra"><${When} time=${file.added} /></td>
+      <td class="cell-actions"><${ActionButton} of=${share} label="Share" />
+        <${Menu} label=${`More for ${name}`}
+          items=${[share, send, download, tag, kind === 'folder' ? details : verify, remove]} /></td>
     </tr>`;
 }
 
 // ---- the list ---------------------------------------------------------------
 
-// Debounced: the list is reloaded when typing pauses.
-let typing = 0;
-const typeText = withText((text) => {
-  clearTimeout(typing);
-  typing = setTimeout(() => setFilter({ q: text.trim() }), 300);
-});
-
 const Filter = () => html`
   <div class="filters" role="search" aria-label="Files shown">
-    <label class="offscreen" for="filter-text">Filter by name, tag or hash</label>
-    <input id="filter-text" type="search" placeholder="Filter by name"
-      autocomplete="off" value=${blobFilter.value.q} onInput=${typeText} />
-    <label class="offscreen" for="filter-state">State</label>
-    <select id="filter-state" value=${blobFilter.value.state}
+    <${FilterField} id="filter-text" label="Filter by name" text=${fileFilter.value.q}
+      onText=${(/** @type {string} */ q) => setFilter({ q })} />
+    <select id="filter-state" aria-label="State" value=${fileFilter.value.state}
       onChange=${withText((state) => setFilter({ state }))}>
       <option value="">All files</option>
       <option value="complete">Complete</option>
@@ -120,105 +91,89 @@ const Filter = () => html`
     </select>
   </div>`;
 
-/** Actions on the selected files. */
-function Bulk() {
-  const files = [...chosenBlobs.value.values()];
+/** Actions on the selected files. `shown` are more recent than the selection. @param {{ shown: Rest.File[] }} props */
+function Bulk({ shown }) {
+  const files = [...chosenFiles.value.values()].map((file) => shown.find((it) => it.hash === file.hash) ?? file);
   if (!files.length) return null;
-  const none = () => chooseBlobs(files, false);
-  const remove = async () => {
-    if (await deleteFiles(files)) none();
-  };
+  const { send, tag, archive, remove } = actionsOf(files);
   return html`
     <div class="bulk" role="toolbar" aria-label="Actions for the selected files">
-      <strong>${count(files.length, 'file')}</strong>
-      <button type="button" class="button small" onClick=${() => sendFiles(files)}>Send to…</button>
-      <button type="button" class="button small" onClick=${() => tagFiles(files)}>Tag…</button>
-      <button type="button" class="button small" onClick=${() => downloadFiles(files)}>
-        Download as an archive</button>
-      <button type="button" class="button small" onClick=${remove}>Delete…</button>
+      <strong>${files.length} selected</strong>
+      ${[send, tag, archive, remove].map((it) => html`<${ActionButton} of=${it} />`)}
       <span class="spring"></span>
-      <button type="button" class="button small" onClick=${none}>Clear selection</button>
+      <${Button} kind="small" onClick=${() => chooseFiles(files, false)}>Clear selection<//>
     </div>`;
 }
 
-function NoFiles() {
-  if (isFiltered.value)
-    return html`
-      <div class="empty">
-        <p><strong>No files match.</strong></p>
-        <button type="button" class="button small"
-          onClick=${() => setFilter({ state: '', q: '' })}>Show all</button>
-      </div>`;
-  return html`
-    <div class="empty">
-      <p><strong>No files yet.</strong></p>
-      <p>Drop files or folders anywhere on this page, press “Add files”, or run this
-      command:</p>
-      <p><code>firn add FILE</code></p>
-    </div>`;
-}
+const NoFiles = () => (fileFilter.value.q || fileFilter.value.state ? html`
+  <${Empty} icon="search" title="No files match."
+    actions=${html`<${Button} onClick=${() => setFilter({ state: '', q: '' })}>Show all<//>`} />` : html`
+  <${Empty} icon="folder" title="No files yet." actions=${html`<${Command} text="firn add FILE" />`}>
+    Drop files or folders anywhere on this page, press “Add files”, or run this command.<//>`);
 
-function FileTable() {
-  const list = blobs.items.value;
-  if (blobs.problem.value && !list)
-    return html`<${ProblemBox} problem=${blobs.problem.value}
-      doing="Loading the files" onRetry=${blobs.load} />`;
-  if (!list) return html`<p class="muted">Loading…</p>`;
-  if (!list.length) return html`<${NoFiles} />`;
-  const isAll = list.every((b) => chosenBlobs.value.has(b.hash));
-  const head = { sorting: blobSorting.value, onSort: sortBlobs };
+/** @param {{ files: Rest.File[], hasHolders: boolean }} props */
+function FileTable({ files, hasHolders }) {
+  const isAll = files.every((file) => chosenFiles.value.has(file.hash));
+  const head = { sorting: fileSorting.value, onSort: sortFiles };
   return html`
-    <table class="table files">
-      <caption class="offscreen">Files</caption>
+    <table class="table files" aria-label="Files">
       <thead><tr>
         <th scope="col" class="cell-tick"><input type="checkbox" aria-label="Select all on this page"
-          checked=${isAll} onChange=${() => chooseBlobs(list, !isAll)} /></th>
+          checked=${isAll} onChange=${() => chooseFiles(files, !isAll)} /></th>
         <${SortHead} name="name" label="Name" ...${head} />
         <${SortHead} name="size" label="Size" className="num cell-size" ...${head} />
-        <th scope="col" class="second cell-machines">Nodes</th>
+        ${hasHolders && html`<th scope="col" class="second cell-holders">Nodes</th>`}
         <${SortHead} name="added" label="Added" className="num extra cell-when" ...${head} />
         <th scope="col" class="cell-actions"><span class="offscreen">Actions</span></th></tr></thead>
-      <tbody>${list.map((b) => html`<${FileRow} key=${b.hash} blob=${b} />`)}</tbody>
-    </table>
-    <${Pager} list=${blobs} label="Pages of files" />`;
+      <tbody>${files.map((file) => html`<${FileRow} key=${file.hash} file=${file} hasHolders=${hasHolders} />`)}</tbody>
+    </table>`;
 }
 
-/** Document values are stored as blobs, but are not counted as files. */
-const Totals = () => {
-  const s = storage.value;
-  if (!s) return null;
-  const files = s.by.kept.blobs + s.by.cache.blobs + s.by.partial.blobs;
-  const { used, cache } = storageUsage(s);
-  return html`
-    <p class="muted totals-line">${count(files, 'file')}, ${size(s.used)}${onDisk(s.used, used)}${' · '}
-      ${size(s.free)} free${cache > 0 &&
-        ` · ${size(cache)} of cached files, evicted when space is needed`}</p>`;
-};
+/** The shown page of the list. The members may take seconds to respond, so holders arrive later. */
+function useFiles() {
+  const { key: sort, isDown } = fileSorting.value;
+  const query = { limit: pageSize, sort, order: isDown ? 'desc' : 'asc', ...fileFilter.value };
+  const loaded = usePaged((cursor) => call('GET', routes.files({ ...query, cursor })),
+    { on: fileEvents, everyMs: 30_000, keys: [fileSorting.value, fileFilter.value] });
+  // No other event reports that a file has received its name, or a folder its files.
+  useEffect(() => onEvents(['transfer'], ({ state }) => state === 'completed' && loaded.changed()), []);
+  const hasHolders = (machines.value?.length ?? 0) > 1;
+  const hashes = hasHolders ? loaded.data?.map((file) => file.hash).join() : '';
+  const held = useLoad(async () => (hashes
+    ? call('GET', routes.files({ ...query, cursor: loaded.cursor, holders: 'true' })) : null),
+  { on: ['edited'], everyMs: 30_000, keys: [hashes] }).data?.items;
+  const files = loaded.data?.map((file) =>
+    ({ ...file, holders: held?.find((it) => it.hash === file.hash)?.holders }));
+  return { loaded, files, hasHolders };
+}
 
-// ---- the page ---------------------------------------------------------------
+function FileList() {
+  useEffect(watchStorage, []);
+  const { loaded, files, hasHolders } = useFiles();
+  const total = loaded.page?.total;
+  const { id } = route.value;
+  return html`
+    <${Page} title="Files" className="files-page" about=${total && storage.value
+      ? `${count(total.files, 'file')}, ${size(total.bytes)} · ${size(storage.value.free)} free` : '\u00a0'}
+      actions=${html`
+        <${CopyButton} text=${curl('GET', routes.files())} what="Curl command" label="curl" />
+        <${UploadButtons} />`}>
+      ${files && html`<${UnfinishedUploads} />`}
+      <${Card} actions=${html`<${Filter} />`}>
+        <${UploadList} />
+        ${files ? html`
+          <${Bulk} shown=${files} />
+          ${files.length ? html`<${FileTable} files=${files} hasHolders=${hasHolders} />` : html`<${NoFiles} />`}
+          <${Pager} list=${loaded.list} label="Pages of files" />`
+        : html`<${Pending} of=${loaded} what="the files" />`}
+      <//>
+      ${id && html`<${FileDrawer} key=${id} hash=${id} />`}
+    <//>`;
+}
 
 export function Files() {
-  useEffect(watchCollections, []);
-  useEffect(watchHolders, []);
   useEffect(watchMachines, []);
-  useEffect(watchPeers, []); // their names
-  useEffect(watchStorage, []);
-  return html`
-    <main class="page files-page" id="main" tabindex="-1">
-      <section class="card" aria-labelledby="files-title">
-        <div class="card-head">
-          <h2 class="offscreen" id="files-title">Files</h2>
-          <${FilesTabs} />
-          <${Filter} />
-          <span class="spring"></span>
-          <${CopyButton} text=${curl('GET', routes.blobs())} what="Curl command" label="curl" />
-          <${UploadButtons} />
-        </div>
-        <${UploadList} />
-        <${Bulk} />
-        <${FileTable} />
-        <${Totals} />
-      </section>
-      ${route.value.id && html`<${FileDrawer} key=${route.value.id} />`}
-    </main>`;
+  const { id, parts: [, view, ...path] } = route.value;
+  return id && view === 'browse' ? html`<${FileBrowser} key=${id} hash=${id} path=${path.join('/')} />`
+    : html`<${FileList} />`;
 }

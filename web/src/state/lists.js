@@ -14,20 +14,34 @@ export const edit = (change) => change.finally(() => {
 
 /**
  * useLoad() for a list with a Pager. When one of `keys` changes, the list returns to its first
- * page; the old rows stay until the new ones arrive.
- * @template Item
- * @param {(cursor: string) => Promise<Page<Item>>} read
+ * page; the old rows stay until the new ones arrive. `page` is the response that holds the shown
+ * rows, and `cursor` is the cursor of its request.
+ * @template {Page<any>} Response
+ * @param {(cursor: string) => Promise<Response>} read
  * @param {{ on?: string[], everyMs?: number, keys: unknown[] }} options
  */
 export function usePaged(read, { on = [], everyMs = 10_000, keys }) {
   const latest = useRef(read);
   latest.current = read;
-  const list = useMemo(() => pager((cursor) => latest.current(cursor)), []);
-  const polled = useMemo(() => poll(list.load, everyMs), []);
+  const { list, polled, responses } = useMemo(() => {
+    /** By their items. @type {WeakMap<object, { page: Response, cursor: string }>} */
+    const seen = new WeakMap();
+    const paged = pager(async (cursor) => {
+      const page = await latest.current(cursor);
+      seen.set(page.items, { page, cursor });
+      return page;
+    });
+    return { list: paged, polled: poll(paged.load, everyMs), responses: seen };
+  }, []);
   useEffect(() => {
     list.firstPage();
   }, keys);
   useEffect(polled.watchLater, []);
   useEffect(() => onEvents(on, polled.changed), []);
-  return { list, data: list.items.value, problem: list.problem.value, reload: list.load };
+  /** @type {Response['items'] | null} */
+  const data = list.items.value;
+  return {
+    list, data, problem: list.problem.value, reload: list.load, changed: polled.changed,
+    ...responses.get(data ?? []),
+  };
 }
