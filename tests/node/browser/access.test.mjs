@@ -23,7 +23,7 @@ test('audit lines become sentences with names', () => {
     [anna('addBlob', 'blobs'), 'anna added a file'],
     [anna('deleteBlob', `blobs/${file}`, { object: 'old.txt' }), 'anna deleted old.txt'],
     [anna('withdrawTicket', `access/tickets/${file}`), 'anna revoked the share of photos'],
-    [anna('putImage', 'images/debian/12?os=linux'), 'anna added or promoted the image debian:12'],
+    [anna('putImage', 'images/debian/12?os=linux'), 'anna published the image debian:12'],
     [anna('putKey', 'cluster/kv/app/$&'), 'anna set the key app/$&'],
     [anna('putDocValue', 'docs/notes/entries/a/b'), 'anna set the key a/b in notes'],
     [anna('startDrain', `cluster/members/${node}/drain`), 'anna drained birch'],
@@ -82,11 +82,11 @@ test('the page Access', { skip: missing }, async (t) => {
     await dialog.getByText('The user admin already exists.').waitFor();
     await page.getByLabel('User name').fill('anna');
     await confirm('Add user');
-    await row(/anna.*viewer/).waitFor();
+    await row(/anna.*Viewer/).waitFor();
     await choose('anna', 'Change role…');
     await dialog.getByLabel('Role').selectOption('operator');
     await confirm('Change role');
-    await row(/anna.*operator/).waitFor();
+    await row(/anna.*Operator/).waitFor();
     await choose('anna', 'Set password…');
     await page.getByLabel('New password').fill('second password');
     await confirm('Set password');

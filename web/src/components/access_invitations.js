@@ -26,7 +26,7 @@ const columns = [
     `${it.reusable ? 'Any number of' : 'One'} ${it.ephemeral ? 'ephemeral ' : ''}node${it.reusable ? 's' : ''}` },
   { title: 'State', cell: (it) => (it.used_by && !it.reusable ? `Used by ${nodeName(it.used_by)}`
     : html`<${Badge} tone="good">Valid<//>`) },
-  { title: 'Created on', cell: (it) => nodeName(it.made_by) },
+  { title: 'Created by', cell: (it) => nodeName(it.made_by) },
   { title: 'Created', cell: (it) => html`<${When} time=${it.created} />` },
   { title: 'Expires', cell: (it) => html`<${When} time=${it.expires} />` },
   { cell: (it) => html`<${Button} kind="small" onClick=${() => revoke(it)}>Revoke<//>` },
@@ -45,7 +45,9 @@ export function Invitations() {
   return html`
     <${Card} title="Invitations" actions=${html`
       <${Button} kind="primary" icon="plus" href=${hrefOf('nodes', 'add')}>Add node<//>`}>
-      ${items.length ? html`<${Table} label="Invitations" rows=${items} columns=${columns}
+      ${items.length ? html`
+        <p class="muted">Anyone who has an invitation can add a node to the cluster until it expires.</p>
+        <${Table} label="Invitations" rows=${items} columns=${columns}
         keyOf=${(/** @type {Rest.Invitation} */ it) => it.id} />` : html`
         <${Empty} icon="nodes" title="No invitations.">${
           state === 'member' ? 'An invitation lets a node join the cluster. Add node creates one.'

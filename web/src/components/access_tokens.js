@@ -101,7 +101,9 @@ export function Tokens() {
   return html`
     <${Card} title="Tokens" actions=${html`
       <${Button} kind="primary" icon="plus" onClick=${() => createToken(tokens)}>Create token<//>`}>
-      ${tokens.length ? html`<${Table} label="Tokens" rows=${tokens} columns=${columns}
+      ${tokens.length ? html`
+        <p class="muted">Scripts and services use tokens. “firn login” creates one named USER@MACHINE.</p>
+        <${Table} label="Tokens" rows=${tokens} columns=${columns}
         keyOf=${(/** @type {Rest.Token} */ t) => t.name} />` : html`
         <${Empty} icon="keys" title="No tokens yet.">
           A token lets a script or a service such as Prometheus use this node without a password.<//>`}

@@ -85,10 +85,12 @@ export function Users() {
   return html`
     <${Card} title="Users" actions=${html`
       <${Button} kind="primary" icon="plus" why=${why} onClick=${() => addUser(users)}>Add user<//>`}>
-      ${users.length ? html`<${Table} label="Users" rows=${users} keyOf=${(/** @type {Rest.User} */ u) => u.name}
+      ${users.length ? html`
+        <p class="muted">Users log in to this node with a password. Each node has its own users.</p>
+        <${Table} label="Users" rows=${users} keyOf=${(/** @type {Rest.User} */ u) => u.name}
         columns=${/** @type {Columns<Rest.User>} */ ([
           { title: 'Name', cell: (u) => html`${u.name} ${isMe(u.name) && html`<${Badge}>you<//>`}` },
-          { title: 'Role', cell: (u) => u.role },
+          { title: 'Role', cell: (u) => roles.find(([role]) => role === u.role)?.[1] },
           { title: 'Changed', cell: (u) => html`<${When} time=${u.changed} />` },
           { cell: (u) => menuOf(u, users, why) },
         ])} />` : html`

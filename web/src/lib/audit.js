@@ -17,7 +17,7 @@ const phrases = Object.fromEntries(Object.entries({
   'revoke the share of $': 'withdrawTicket deleteShare revokeShare',
   'set the tag $': 'putTag',
   'remove the tag $': 'deleteTag',
-  'add or promote the image $': 'putImage',
+  'publish the image $': 'putImage',
   'import the image $': 'importImage',
   'change the image $': 'patchImage',
   'delete the image $': 'deleteImage',
@@ -63,7 +63,7 @@ const irregular = {
 };
 
 /** @type {(phrase: string) => string} */
-const pastOf = (phrase) => phrase.replace(/^\w+|(?<= or )promote/g,
+const pastOf = (phrase) => phrase.replace(/^\w+/,
   (verb) => irregular[verb] ?? verb.replace(/e?$/, 'ed'));
 
 /** @type {(line: Rest.AuditLine) => 'refused' | 'failed' | ''} */
@@ -98,13 +98,13 @@ function objectOf({ object, target = '', action = '' }, nameOf) {
 
 /** "anna revoked the token ci" @type {(line: Rest.AuditLine, nameOf: NameOf) => string} */
 export function sentenceOf(line, nameOf) {
-  const { action, target = '', count } = line;
+  const { action, count } = line;
   const actor = actorOf(line, nameOf);
   if (action === 'loseAuditLines') return `${actor} could not write ${count} lines of this log`;
   if (count) return `${actor} made ${count} more refused ${count === 1 ? 'request' : 'requests'}`;
   const phrase = !action ? 'send a request' : phrases[action] ??
     action.replace(/[A-Z]/g, (c) => ` ${c.toLowerCase()}`).replace(/^(get|list) /, 'read the ');
   const text = failureOf(line) ? `tried to ${phrase}` : pastOf(phrase);
-  const object = target && objectOf(line, nameOf);
-  return `${actor} ${object ? text.replace('$', () => object) : text.replace(/the (\w+) \$| ?\$/, (_, noun) => (noun ? `a ${noun}` : ''))}`;
+  const object = objectOf(line, nameOf);
+  return `${actor} ${object ? text.replace('$', () => object) : text.replace(/the (\w+) \$/, 'a $1').replace(' $', '')}`;
 }
