@@ -6,7 +6,6 @@ import { visible } from '../lib/format.js';
 import { call } from '../api/client.js';
 import { routes } from '../api/routes.js';
 import { usePaged } from '../state/lists.js';
-import { useLoad } from '../state/loading.js';
 import { ask, Badge, Button, Fact, Pager, withText } from './controls.js';
 import { FilterField, nodeName, When } from './lists.js';
 import { Card, Empty, Pending, Table } from './page.js';
@@ -14,10 +13,12 @@ import { Card, Empty, Pending, Table } from './page.js';
 
 const pageSize = 50;
 
-/** The names of documents and of the newest files, by id. */
-async function readNames() {
+/** The names of the documents and files that these lines refer to, by id. @param {Rest.AuditLine[]} lines */
+async function readNames(lines) {
+  const hashes = [...new Set(lines.flatMap(({ target }) => /[0-9a-f]{64}/.exec(target ?? '') ?? []))].join();
+  if (!hashes) return null;
   const [docs, files] = await Promise.all([call('GET', routes.docs({ limit: 1000 })),
-    call('GET', routes.files({ limit: 1000, sort: 'added', order: 'desc' }))]);
+    call('GET', routes.files({ hashes }))]);
   return new Map([...docs.items, ...files.items].map((it) => ['id' in it ? it.id : it.hash, it.name]));
 }
 
@@ -32,11 +33,12 @@ export function Audit() {
   const [filter, setFilter] = useState({ name: '', target: '', refused: '' });
   /** @type {(key: string) => (text: string) => void} */
   const set = (key) => (text) => setFilter((old) => ({ ...old, [key]: text }));
-  const loaded = usePaged((cursor) => call('GET', routes.audit({ limit: pageSize, cursor, ...filter })),
-    { everyMs: 5000, keys: [filter] });
-  const names = useLoad(readNames, { everyMs: 60_000 }).data;
+  const loaded = usePaged(async (cursor) => {
+    const page = await call('GET', routes.audit({ limit: pageSize, cursor, ...filter }));
+    return { ...page, names: await readNames(page.items).catch(() => null) };
+  }, { keys: [filter] });
   /** @param {string} id */
-  const nameOf = (id) => names?.get(id) ?? nodeName(id);
+  const nameOf = (id) => loaded.page?.names?.get(id) ?? nodeName(id);
   /** @type {Columns<Rest.AuditLine>} */
   const columns = [
     { title: 'Event', className: 'sentence', cell: (line) => html`${visible(sentenceOf(line, nameOf))}${' '}

@@ -2,6 +2,7 @@
 import { useState } from 'preact/hooks';
 import { html } from 'htm/preact';
 import { numberText, size, visible } from '../lib/format.js';
+import { machine } from '../lib/machine.js';
 import { titleOf } from '../lib/names.js';
 import { call } from '../api/client.js';
 import { routes } from '../api/routes.js';
@@ -9,10 +10,11 @@ import { edit } from '../state/lists.js';
 import { useLoad } from '../state/loading.js';
 import { whyNot } from '../state/login.js';
 import { machines } from '../state/machines.js';
+import { isOlderNode, node } from '../state/node.js';
 import { hrefOf, say } from '../state/page.js';
 import { ask, Button, Field, Icon, withText } from './controls.js';
 import { revokeShare } from './file_share.js';
-import { Choices, nodeName, When } from './lists.js';
+import { Choices, nodeName, OlderNode, When } from './lists.js';
 import { Card, Empty, Pending, Table } from './page.js';
 /** @import { Columns } from './lists.js' */
 
@@ -89,22 +91,25 @@ const titleOfShare = ({ id, name }) => titleOf({ hash: id, name });
 const columns = [
   { title: 'Name', cell: (it) => html`
     <a class="named" href=${hrefOf(it.kind === 'document' ? 'docs' : 'files', it.id)}>
-      <${Icon} name=${it.kind === 'document' ? 'keys' : it.kind} />${visible(titleOfShare(it))}</a>` },
+      <${Icon} name=${it.kind === 'document' ? 'keys' : it.kind} />${titleOfShare(it)}</a>` },
   { title: 'Size', cell: (it) => (it.size == null ? '–' : size(it.size)) },
   { title: 'Downloads', cell: (it) => (it.downloads == null ? '–' : numberText(it.downloads)) },
   { title: 'Created', className: 'extra', cell: (it) => html`<${When} time=${it.created} />` },
   { title: 'Expires', cell: (it) => html`<${When} time=${it.expires} />` },
   { cell: (it) => html`
-    <${Button} kind="small" scope=${it.kind === 'document' ? 'docs:write' : 'blobs:write'}
+    <${Button} kind="small" scope="blobs:write" why=${it.kind === 'document' && whyNot('docs:write')}
       aria-label=${`Revoke ${titleOfShare(it)}`} onClick=${() => revokeShare(it.id, titleOfShare(it))}>Revoke<//>` },
 ];
 
 export function Shares() {
-  const loaded = useLoad(() => call('GET', routes.shares()), { on: ['edited', 'access'] });
+  const isAskable = !machine || Boolean(node.value && !isOlderNode());
+  const loaded = useLoad(async () => (isAskable ? call('GET', routes.shares()) : null),
+    { on: ['edited', 'access'], keys: [isAskable] });
   const shares = loaded.data?.items;
   return html`
     <${Rule} />
-    <${Card} title="Shares">${!shares ? html`<${Pending} of=${loaded} what="the shares" />`
+    <${Card} title="Shares">${node.value && !isAskable ? html`<${OlderNode} what="its shares" />`
+      : !shares ? html`<${Pending} of=${loaded} what="the shares" />`
       : shares.length ? html`<${Table} label="Shares" rows=${shares} columns=${columns}
         keyOf=${(/** @type {Rest.Share} */ it) => it.id} />` : html`
         <${Empty} icon="share" title="Nothing is shared."

@@ -57,13 +57,22 @@ export const removeTag = (name) => ask({
   run: () => edit(call('DELETE', routes.tag(name))),
 });
 
-/** Reloads the files, because a selection may be stale. @type {(files: Rest.File[]) => Promise<Rest.File[]>} */
-const readAgain = (files) => Promise.all(files.map((file) =>
-  call('GET', routes.file(file.hash)).then((now) => ({ ...file, ...now }), () => file)));
+/** Reloads the files, because a selection may be stale, and drops deleted ones. @param {Rest.File[]} chosen */
+async function readAgain(chosen) {
+  const files = [];
+  for (let at = 0; at < chosen.length; at += 100) {
+    const some = chosen.slice(at, at + 100);
+    const { items } = await call('GET', routes.files({ hashes: some.map((it) => it.hash).join() }));
+    files.push(...items.map((now) => ({ ...some.find((it) => it.hash === now.hash), ...now })));
+  }
+  chooseFiles(chosen.filter(({ hash }) => !files.some((it) => it.hash === hash)), false);
+  return files;
+}
 
 /** @param {Rest.File[]} chosen */
 async function deleteFiles(chosen) {
   const files = await readAgain(chosen);
+  if (!files.length) return;
   const what = files.length === 1 ? titleOf(files[0]) : count(files.length, 'file');
   const tags = files.flatMap((file) => file.tags);
   const answer = await confirmLoss({

@@ -11,38 +11,49 @@ import { useLoad } from '../state/loading.js';
 import { hrefOf } from '../state/page.js';
 import { Badge, Button, Icon, Pager } from './controls.js';
 import { ActionButton, actionsOf, amountOf } from './file_actions.js';
+import { bytesOf, pathOf } from './file_download.js';
 import { FilterField } from './lists.js';
 import { Card, Empty, Page, Pending, Table } from './page.js';
 /** @import { Columns } from './lists.js' */
 
 const pageSize = 100;
 
-/** @param {{ file: Rest.File, path: string }} props */
-function Level({ file, path }) {
+/** @typedef {{ path?: string, path_b64?: string }} Place a path that is not UTF-8 is in base64 */
+
+/** The first `depth` parts of a path. @type {(place: Place, depth: number) => Place} */
+function ancestorOf({ path, path_b64: encoded = '' }, depth) {
+  const cut = (path ?? bytesOf(encoded)).split('/', depth).join('/');
+  return path == null ? { path_b64: btoa(cut) } : { path: cut };
+}
+
+/** @param {{ file: Rest.File, place: Place }} props */
+function Level({ file, place }) {
   const [q, setText] = useState('');
-  const loaded = usePaged((cursor) => call('GET', routes.fileEntries(file.hash, { path, q, cursor, limit: pageSize })),
-    { everyMs: file.state === 'complete' ? 60_000 : 3000, keys: [q] });
+  const loaded = usePaged(
+    (cursor) => call('GET', routes.fileEntries(file.hash, { ...place, q, cursor, limit: pageSize })),
+    { everyMs: file.state === 'complete' ? 60_000 : 3000, keys: [q, file.state] });
   useEffect(() => {
     // The link that led here is gone, and the focus with it.
     if (document.activeElement === document.body) document.getElementById('main')?.focus();
   }, []);
-  const { root = '', total } = loaded.page ?? {};
-  const here = loaded.page?.path ?? path;
-  /** @param {string} to */
-  const hrefTo = (to) => hrefOf('files', file.hash, 'browse', ...to.split('/'));
-  const parts = here.split('/').filter(Boolean);
-  const crumbs = [[titleOf(file), ''], ...parts.map((name, i) => [visible(name), parts.slice(0, i + 1).join('/')])
-    .filter(([, to]) => to !== root)];
-  /** A search covers all levels, so its results show their paths. @param {Rest.FileEntry} entry */
-  const nameOf = (entry) => visible(entry.path.slice(here && here.length + 1));
-  /** @type {Columns<Rest.FileEntry>} */
+  const { page } = loaded;
+  const here = page ? pathOf(page) : place.path ?? '';
+  /** @param {Place} to */
+  const hrefTo = ({ path, path_b64: encoded }) => (encoded ? hrefOf('files', file.hash, 'browse64', encoded)
+    : hrefOf('files', file.hash, 'browse', ...path?.split('/') ?? []));
+  const crumbs = [[titleOf(file), hrefTo({})], ...here.split('/').filter(Boolean)
+    .map((name, i) => [visible(name), hrefTo(ancestorOf(page ?? place, i + 1))])
+    .slice(page?.root === '' ? 0 : 1)]; // the file's name stands for the folder that holds all entries
+  /** A search covers all levels, so its results show their paths. @param {Rest.FolderEntry} entry */
+  const nameOf = (entry) => visible(pathOf(entry).slice(here ? here.length + 1 : 0));
+  /** @type {Columns<Rest.FolderEntry>} */
   const columns = [
     { title: 'Name', cell: (it) => (it.kind === 'folder'
-      ? html`<a class="named" href=${hrefTo(it.path)}><${Icon} name="folder" />${nameOf(it)}</a>`
+      ? html`<a class="named" href=${hrefTo(it)}><${Icon} name="folder" />${nameOf(it)}</a>`
       : html`<span class="named"><${Icon} name=${it.kind === 'link' ? 'share' : 'file'} />${nameOf(it)}
-        ${it.kind === 'link' ? html`<span class="muted">link to ${visible(it.target)}</span>`
+        ${it.kind === 'link' ? html`<span class="muted">link to ${visible(it.target ?? '…')}</span>`
           : !it.held && html`<${Badge} tone="warn">missing<//>`}</span>`) },
-    { title: 'Files', className: 'num cell-size', cell: (it) => it.kind === 'folder' && numberText(it.files ?? 0) },
+    { title: 'Files', className: 'num cell-size', cell: (it) => it.kind === 'folder' && numberText(it.files) },
     { title: 'Size', className: 'num cell-size', cell: (it) =>
       it.kind !== 'link' && html`<span title=${exact(it.size)}>${size(it.size)}</span>` },
     { cell: (it) => it.kind === 'file' && html`
@@ -52,23 +63,24 @@ function Level({ file, path }) {
   ];
   return html`
     <${Card} actions=${html`
-      <nav class="crumbs" aria-label="Folders">${crumbs.map(([name, to], i) => html`
+      <nav class="crumbs" aria-label="Folders">${crumbs.map(([name, href], i) => html`
         ${i > 0 && html`<${Icon} name="right" />`}
-        <a href=${hrefTo(to)} aria-current=${i === crumbs.length - 1 ? 'location' : undefined}>${name}</a>`)}</nav>
+        <a href=${href} aria-current=${i === crumbs.length - 1 ? 'location' : undefined}>${name}</a>`)}</nav>
       <span class="spring"></span>
       <div class="filters"><${FilterField} id="filter-entries" label="Search this folder" text=${q} onText=${setText} /></div>`}>
       ${!loaded.data ? html`<${Pending} of=${loaded} what="the folder" />` : loaded.data.length ? html`
         <${Table} label="Contents" rows=${loaded.data} columns=${columns}
-          keyOf=${(/** @type {Rest.FileEntry} */ it) => it.path} />
+          keyOf=${(/** @type {Rest.FolderEntry} */ it) => it.path ?? it.path_b64} />
         <${Pager} list=${loaded.list} label="Pages of the folder" />
-        <p class="muted">${count(total?.items ?? 0, 'entry', 'entries')}, ${size(total?.bytes)}</p>`
+        <p class="muted">${count(page?.total.items ?? 0, 'entry', 'entries')}${
+          page?.total.bytes != null && `, ${size(page.total.bytes)}`}</p>`
         : html`<${Empty} icon="folder" title=${q ? 'No files match.' : 'This folder is empty.'} />`}
     <//>`;
 }
 
-/** `path` is the full path in the folder's collection. @param {{ hash: string, path: string }} props */
-export function FileBrowser({ hash, path }) {
-  const loaded = useLoad(() => call('GET', routes.file(hash)), { on: fileEvents });
+/** @param {{ hash: string, place: Place }} props */
+export function FileBrowser({ hash, place }) {
+  const loaded = useLoad(() => call('GET', routes.file(hash)), { on: fileEvents, everyMs: 5000 });
   const file = loaded.data;
   const actions = file && actionsOf([file]);
   return html`
@@ -77,7 +89,7 @@ export function FileBrowser({ hash, path }) {
         <${Button} href=${hrefOf('files', hash)}>Details<//>
         <${ActionButton} of=${actions.download} kind="" label="Download all" />
         <${ActionButton} of=${actions.send} kind="" /><${ActionButton} of=${actions.share} kind="primary" />`}>
-      ${file ? html`<${Level} key=${path} file=${file} path=${path} />`
+      ${file ? html`<${Level} key=${place.path ?? place.path_b64} file=${file} place=${place} />`
         : html`<${Pending} of=${loaded} what="the folder" />`}
     <//>`;
 }

@@ -29,9 +29,12 @@ export const downloadFile = (file) => save(downloadPath(file), downloadName(file
 export const plainName = (file) =>
   ownName(file).replace(/[\p{Cc}/]/gu, '_') || file.hash.slice(0, 16);
 
-/** Bytes that are not UTF-8 become U+FFFD. @type {(entry: Rest.CollectionEntry) => string} */
-const pathOf = ({ path, path_b64: encoded = '' }) => path ?? new TextDecoder().decode(
-  Uint8Array.from(atob(encoded.replaceAll('-', '+').replaceAll('_', '/')), (c) => c.charCodeAt(0)));
+/** A string with one character for each byte. @type {(base64: string) => string} */
+export const bytesOf = (base64) => atob(base64.replaceAll('-', '+').replaceAll('_', '/'));
+
+/** Bytes that are not UTF-8 become U+FFFD. @type {(entry: { path?: string, path_b64?: string }) => string} */
+export const pathOf = ({ path, path_b64: encoded = '' }) => path ?? new TextDecoder().decode(
+  Uint8Array.from(bytesOf(encoded), (c) => c.charCodeAt(0)));
 
 /**
  * The entries that a file or folder contributes to an archive.

@@ -1,6 +1,6 @@
 // The details of one file or folder.
 import { html } from 'htm/preact';
-import { exact, size, visible } from '../lib/format.js';
+import { exact, onDisk, size, visible } from '../lib/format.js';
 import { titleOf } from '../lib/names.js';
 import { call } from '../api/client.js';
 import { curl, routes } from '../api/routes.js';
@@ -73,11 +73,13 @@ function FileDetails({ file, share }) {
     </div>
     <dl class="facts tight">
       <${Fact} name="Hash"><${Copied} text=${file.hash} what="Hash" /><//>
-      <${Fact} name="Size"><span title=${exact(file.size)}>${amountOf(file)}</span>
+      <${Fact} name="Size"><span title=${exact(file.size)}>${amountOf(file)}${onDisk(file.held_bytes, file.allocated_bytes)}</span>
         ${file.state !== 'complete' && html` <span class="muted">${size(file.held_bytes)} on this node</span>`}<//>
       <${Fact} name="Added"><${When} time=${file.added} /><//>
       ${file.image && html`<${Fact} name="Image">
         <a href=${hrefOf('images', ...file.image.split(':'))}>${visible(file.image)}</a><//>`}
+      ${file.part_of && html`<${Fact} name="Part of">
+        <a href=${hrefOf('files', file.part_of.hash)}>${titleOf(file.part_of)}</a><//>`}
       ${file.cached && html`<${Fact} name="Cached">Evicted when space is needed<//>`}
     </dl>
     <${Tags} file=${file} />

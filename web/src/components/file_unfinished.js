@@ -3,6 +3,7 @@ import { html } from 'htm/preact';
 import { size, visible } from '../lib/format.js';
 import { call } from '../api/client.js';
 import { routes } from '../api/routes.js';
+import { imageUploads } from '../state/images.js';
 import { edit } from '../state/lists.js';
 import { useLoad } from '../state/loading.js';
 import { whyNot } from '../state/login.js';
@@ -45,7 +46,8 @@ export function UnfinishedUploads() {
   { on: ['edited'], keys: [running.length] });
   // The uploads of this tab have their own list.
   const rows = data?.filter(({ own, name }) =>
-    !own || !running.some(({ files }) => files.some(({ file }) => file.name === name)));
+    !own || !(name in imageUploads.value ||
+      running.some(({ files }) => files.some(({ file }) => file.name === name))));
   return rows?.length ? html`
     <${Card} title="Unfinished uploads">
       <p class="muted">To resume an upload, add the same file again in the same way.</p>

@@ -2,6 +2,7 @@
 import { useEffect } from 'preact/hooks';
 import { html } from 'htm/preact';
 import { count, exact, percent, size, visible } from '../lib/format.js';
+import { machine } from '../lib/machine.js';
 import { titleOf } from '../lib/names.js';
 import { call } from '../api/client.js';
 import { curl, routes } from '../api/routes.js';
@@ -11,9 +12,10 @@ import {
 import { usePaged } from '../state/lists.js';
 import { onEvents, useLoad } from '../state/loading.js';
 import { machines, watchMachines } from '../state/machines.js';
+import { isOlderNode, node, nodeProblem } from '../state/node.js';
 import { go, hrefOf, route } from '../state/page.js';
 import { storage, watchStorage } from '../state/storage.js';
-import { arrived } from '../state/transfers.js';
+import { arrived, nameOnItsWay } from '../state/transfers.js';
 import {
   Badge, Bar, Button, Command, CopyButton, Icon, Menu, Pager, SortHead, withText,
 } from '../components/controls.js';
@@ -21,7 +23,7 @@ import { ActionButton, actionsOf } from '../components/file_actions.js';
 import { FileBrowser } from '../components/file_browser.js';
 import { FileDrawer } from '../components/file_drawer.js';
 import { UnfinishedUploads } from '../components/file_unfinished.js';
-import { FilterField, nodeName, When } from '../components/lists.js';
+import { FilterField, nodeName, OlderNode, When } from '../components/lists.js';
 import { Card, Empty, Page, Pending } from '../components/page.js';
 import { UploadButtons, UploadList } from '../components/uploads.js';
 
@@ -55,7 +57,7 @@ function FileSize({ file }) {
 function FileRow({ file, hasHolders }) {
   const { hash, kind } = file;
   const isChosen = chosenFiles.value.has(hash);
-  const name = titleOf(file);
+  const name = titleOf({ ...file, name: nameOnItsWay(file) ?? file.name });
   const { share, send, download, tag, verify, remove } = actionsOf([file]);
   const details = { label: 'Details', run: () => go('files', hash) };
   return html`
@@ -140,7 +142,7 @@ function useFiles() {
   const hasHolders = (machines.value?.length ?? 0) > 1;
   const hashes = hasHolders ? loaded.data?.map((file) => file.hash).join() : '';
   const held = useLoad(async () => (hashes
-    ? call('GET', routes.files({ ...query, cursor: loaded.cursor, holders: 'true' })) : null),
+    ? call('GET', routes.files({ hashes, holders: 'true' })) : null),
   { on: ['edited'], everyMs: 30_000, keys: [hashes] }).data?.items;
   const files = loaded.data?.map((file) =>
     ({ ...file, holders: held?.find((it) => it.hash === file.hash)?.holders }));
@@ -174,6 +176,10 @@ function FileList() {
 export function Files() {
   useEffect(watchMachines, []);
   const { id, parts: [, view, ...path] } = route.value;
-  return id && view === 'browse' ? html`<${FileBrowser} key=${id} hash=${id} path=${path.join('/')} />`
-    : html`<${FileList} />`;
+  // The version of another node is known once that node has responded.
+  if (machine && (!node.value || isOlderNode()))
+    return html`<${Page} title="Files">${node.value ? html`<${OlderNode} what="files by name" />`
+      : html`<${Pending} of=${{ problem: nodeProblem.value }} what="the files" />`}<//>`;
+  return id && view?.startsWith('browse') ? html`<${FileBrowser} key=${id} hash=${id}
+    place=${{ [view === 'browse' ? 'path' : 'path_b64']: path.join('/') }} />` : html`<${FileList} />`;
 }

@@ -15,7 +15,7 @@ export const edit = (change) => change.finally(() => {
 /**
  * useLoad() for a list with a Pager. When one of `keys` changes, the list returns to its first
  * page; the old rows stay until the new ones arrive. `page` is the response that holds the shown
- * rows, and `cursor` is the cursor of its request.
+ * rows.
  * @template {Page<any>} Response
  * @param {(cursor: string) => Promise<Response>} read
  * @param {{ on?: string[], everyMs?: number, keys: unknown[] }} options
@@ -24,11 +24,11 @@ export function usePaged(read, { on = [], everyMs = 10_000, keys }) {
   const latest = useRef(read);
   latest.current = read;
   const { list, polled, responses } = useMemo(() => {
-    /** By their items. @type {WeakMap<object, { page: Response, cursor: string }>} */
+    /** By their items. @type {WeakMap<object, Response>} */
     const seen = new WeakMap();
     const paged = pager(async (cursor) => {
       const page = await latest.current(cursor);
-      seen.set(page.items, { page, cursor });
+      seen.set(page.items, page);
       return page;
     });
     return { list: paged, polled: poll(paged.load, everyMs), responses: seen };
@@ -42,6 +42,6 @@ export function usePaged(read, { on = [], everyMs = 10_000, keys }) {
   const data = list.items.value;
   return {
     list, data, problem: list.problem.value, reload: list.load, changed: polled.changed,
-    ...responses.get(data ?? []),
+    page: responses.get(data ?? []),
   };
 }
