@@ -53,7 +53,8 @@ import { machinePath } from '../lib/machine.js';
  * @property {(filter?: Query) => Path<Page<Rest.File> & { total: Rest.FileTotal }>} files
  * @property {(hash: string, options?: Query) => Path<Rest.File>} file
  * @property {(hash: string, filter: Query) =>
- *   Path<Page<Rest.FileEntry> & { root: string, path: string, total: Rest.FileTotal }>} fileEntries
+ *   Path<Page<Rest.FolderEntry> & { root?: string, path?: string, path_b64?: string,
+ *     total: { items: number, bytes: number | null } }>} fileEntries
  * @property {(list: string, id?: string) => Path<{ items: Rest.ResumableUpload[] }>} unfinished
  * @property {() => Path<{ items: Rest.User[] }>} users
  * @property {(name: string) => Path<never, null>} user
@@ -63,11 +64,9 @@ import { machinePath } from '../lib/machine.js';
  * @property {(id: string) => Path<never, null>} invitation
  * @property {() => Path<Rest.Access, null>} access
  * @property {(filter: Query) => Path<Page<Rest.AuditLine>>} audit
- * @property {(hash: string) => Path<Rest.BlobStatus>} blobStatus
  * @property {(hash: string) => Path<never, Rest.Verified>} blobVerify
- * @property {(filter: Query) => Path<{ items: { hash: string, peers: string[] }[] }>} providers
- * @property {(hash: string) => Path<{ items: Rest.Provider[] }>} blobProviders
  * @property {(node: string) => Path<never, Rest.Transfer>} transfersOf of another node
+ * @property {(node: string, id: string) => Path<Rest.Transfer>} transferOf the same
  * @property {(node: string, filter: Query) => Path<Page<Rest.Blob>>} blobsOf the same
  * @property {() => Path<Rest.Settings>} config
  * @property {() => Path<{ items: Rest.SharedSetting[] }, { at_start: string[] }>} sharedSettings
@@ -178,7 +177,7 @@ export const routes = /** @type {Routes} */ ({
   blob: (hash, options = {}) => `${base}/blobs/${part(hash)}${query(options)}`,
   blobTicket: (hash, options = {}) =>
     `${base}/blobs/${part(hash)}/ticket${query(options)}`,
-  share: (id) => `${base}/access/tickets/${part(id)}`,
+  share: (id) => `${base}/shares/${part(id)}`,
   shares: () => `${base}/shares`,
   files: (filter = {}) => `${base}/files${query(filter)}`,
   file: (hash, options = {}) => `${base}/files/${part(hash)}${query(options)}`,
@@ -192,10 +191,8 @@ export const routes = /** @type {Routes} */ ({
   invitation: (id) => `${base}/cluster/invitations/${part(id)}`,
   access: () => `${base}/access`,
   audit: (filter) => `${base}/audit${query(filter)}`,
-  blobStatus: (hash) => `${base}/blobs/${part(hash)}/status`,
   blobVerify: (hash) => `${base}/blobs/${part(hash)}/verify`,
-  providers: (filter) => `${base}/providers${query(filter)}`,
-  blobProviders: (hash) => `${base}/blobs/${part(hash)}/providers`,
+  transferOf: (node, id) => `api/v1/nodes/${part(node)}/api/v1/transfers/${part(id)}`,
   transfersOf: (node) => `api/v1/nodes/${part(node)}/api/v1/transfers`,
   blobsOf: (node, filter) => `api/v1/nodes/${part(node)}/api/v1/blobs${query(filter)}`,
   config: () => `${base}/config`,

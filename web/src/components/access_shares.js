@@ -60,7 +60,7 @@ async function readRule() {
   return { peers, isOpen, state };
 }
 
-/** @type {(rule: Awaited<ReturnType<readRule>>) => string} */
+/** @type {(rule: Awaited<ReturnType<typeof readRule>>) => string} */
 function readersOf({ peers, isOpen, state }) {
   if (Array.isArray(peers)) return peers.length ? `Only ${peers.map(nodeName).join(', ')}` : 'No other node';
   if (peers === 'anyone') return 'Any node that knows a hash';

@@ -59,6 +59,7 @@ export const removeTag = (name) => ask({
 
 /** Reloads the files, because a selection may be stale, and drops deleted ones. @param {Rest.File[]} chosen */
 async function readAgain(chosen) {
+  /** @type {Rest.File[]} */
   const files = [];
   for (let at = 0; at < chosen.length; at += 100) {
     const some = chosen.slice(at, at + 100);

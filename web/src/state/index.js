@@ -2,10 +2,8 @@
 import { effect } from '@preact/signals';
 import { machine } from '../lib/machine.js';
 import { visible } from '../lib/format.js';
-import { blobs, blobsChanged } from './blobs.js';
 import { docsChanged } from './documents.js';
 import { connection, logEvent, lostAt, startEvents } from './events.js';
-import { fileChanged } from './file.js';
 import { eventListeners } from './loading.js';
 import { loadSession, wantedLogin } from './login.js';
 import { machinesChanged } from './machines.js';
@@ -18,7 +16,6 @@ import { isOver, loadTransfers, transferChanged, transfers } from './transfers.j
 
 export function loadAll() {
   loadNode();
-  blobs.load();
   loadTransfers();
 }
 
@@ -40,17 +37,9 @@ const blobEvents = new Set(['blob_added', 'blob_removed', 'blob_state', 'tag']);
 function onEvent(type, data, id) {
   logEvent(type, data, id);
   for (const listener of eventListeners) listener(type, data);
-  if (type === 'transfer') {
-    transferChanged(data);
-    // No event reports the name of a file, or the files of a collection.
-    if (data.state === 'completed') {
-      blobsChanged();
-      fileChanged();
-    }
-  } else if (blobEvents.has(type)) {
-    blobsChanged();
-    storageChanged();
-  } else if (type === 'peer') linksChanged();
+  if (type === 'transfer') transferChanged(data);
+  else if (blobEvents.has(type)) storageChanged();
+  else if (type === 'peer') linksChanged();
   else if (type === 'doc') docsChanged();
   else if (type === 'p2p') engineChanged();
   else if (type === 'discovery') {

@@ -124,12 +124,12 @@ const arriving = computed(() => new Map(
     .filter((t) => t.state === 'running' && t.format !== 'hash_seq')
     .map((t) => [t.hash, t.bytes_done])));
 
-/** @type {(blob: Rest.Blob) => number} */
+/** @type {(blob: Rest.File) => number} */
 export const arrived = (blob) =>
   Math.max(blob.held_bytes, arriving.value.get(blob.hash) ?? 0);
 
-/** A file gets its name when all of it is here. @type {(blob: Rest.Blob) => string | undefined} */
-export const nameOnItsWay = (blob) => (blob.names.length || blob.state === 'complete' ? undefined
+/** A file gets its name when all of it is here. @type {(blob: Rest.File) => string | undefined} */
+export const nameOnItsWay = (blob) => (blob.name || blob.state === 'complete' ? undefined
   : (transfers.value ?? []).find((t) => t.hash === blob.hash)?.name ?? undefined);
 
 /** @type {(states: Rest.TransferState[]) => Rest.Transfer[]} */
