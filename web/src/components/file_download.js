@@ -3,9 +3,11 @@ import { ownName, titleOf } from '../lib/names.js';
 import { call } from '../api/client.js';
 import { routes } from '../api/routes.js';
 
-/** @type {(file: Rest.File) => string} */
-export const downloadName = ({ hash, name, tags, kind }) => (kind === 'folder'
-  ? `${name || hash.slice(0, 16)}.zip` : name || tags[0]?.split('/').at(-1) || `${hash.slice(0, 16)}.bin`);
+/** The name may be a tag, which can contain slashes. @param {Rest.File} file */
+export function downloadName({ hash, name, kind }) {
+  const last = name?.split('/').at(-1);
+  return kind === 'folder' ? `${last || hash.slice(0, 16)}.zip` : last || `${hash.slice(0, 16)}.bin`;
+}
 
 /** @type {(file: Rest.File) => string} */
 export const downloadPath = (file) => (file.content

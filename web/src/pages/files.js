@@ -17,7 +17,7 @@ import { go, hrefOf, route } from '../state/page.js';
 import { storage, watchStorage } from '../state/storage.js';
 import { arrived, nameOnItsWay } from '../state/transfers.js';
 import {
-  Badge, Bar, Button, Command, CopyButton, Icon, Menu, Pager, SortHead, withText,
+  Bar, Button, Command, CopyButton, Icon, Menu, Pager, SortHead, withText,
 } from '../components/controls.js';
 import { ActionButton, actionsOf } from '../components/file_actions.js';
 import { FileBrowser } from '../components/file_browser.js';
@@ -68,11 +68,11 @@ function FileRow({ file, hasHolders }) {
         <a class="file-link" href=${hrefOf('files', hash, kind === 'folder' ? 'browse' : '')} title=${name}>${name}</a>
         ${kind === 'folder' && html`<span class="muted extra">${file.files == null ? 'folder' : count(file.files, 'file')}</span>`}
         ${file.image && html`<span class="muted extra">${name === visible(file.image) ? 'image' : visible(file.image)}</span>`}
-        ${file.shared_until && html`<${Badge} tone="busy">shared<//>`}
+        ${file.shared_until && html`<span class="state busy extra">shared</span>`}
         ${file.cached && html`<span class="state extra">cached</span>`}</span></th>
       <td class="num"><${FileSize} file=${file} /></td>
-      ${hasHolders && html`<td class="second"><${Holders} file=${file} /></td>`}
-      <td class="num extra"><${When} time=${file.added} /></td>
+      ${hasHolders && html`<td class="second cell-holders"><${Holders} file=${file} /></td>`}
+      <td class="num extra cell-when"><${When} time=${file.added} /></td>
       <td class="cell-actions"><${ActionButton} of=${share} label="Share" />
         <${Menu} label=${`More for ${name}`}
           items=${[share, send, download, tag, kind === 'folder' ? details : verify, remove]} /></td>
@@ -161,7 +161,7 @@ function FileList() {
         <${CopyButton} text=${curl('GET', routes.files())} what="Curl command" label="curl" />
         <${UploadButtons} />`}>
       ${files && html`<${UnfinishedUploads} />`}
-      <${Card} actions=${html`<${Filter} />`}>
+      <${Card} className="file-list" actions=${html`<${Filter} />`}>
         <${UploadList} />
         ${files ? html`
           <${Bulk} shown=${files} />
