@@ -1,4 +1,4 @@
-/* Blobs and their tags: firn add, ls, rm, verify, ticket, providers, prune, tag,
+/* Blobs and their tags: firn add, rm, verify, ticket, providers, prune, tag,
  * tags and untag. */
 #include <errno.h>
 #include <fcntl.h>
@@ -17,6 +17,7 @@
 #include "cli/cmd/peers.h"
 #include "cli/cmd/verify.h"
 #include "cli/commands.h"
+#include "cli/files/files.h"
 #include "cli/util/cli.h"
 #include "cli/util/human.h"
 #include "cli/util/infile.h"
@@ -355,170 +356,6 @@ static enum err cmd_add(struct cli *c, const struct opts *o, struct errmsg *em)
     return first;
 }
 
-/* ---- firn ls ---- */
-
-#define SIZE_UNKNOWN UINT64_MAX /* until the size is verified */
-
-struct blob_listing {
-    struct cli *c;
-    bool is_tty;
-    json_t *collections; /* by hash; loaded only for a terminal */
-    uint64_t count;
-    uint64_t bytes;     /* total stored */
-    uint64_t allocated; /* the part of `bytes` that is not holes */
-};
-
-/* Print a tag with commas and backslashes escaped. */
-static void put_tag(const char *tag)
-{
-    while (*tag != '\0') {
-        size_t len = strcspn(tag, ",\\");
-        char *run = strndup(tag, len);
-
-        if (run != NULL)
-            term_put(stdout, run);
-        free(run);
-        tag += len;
-        if (*tag != '\0')
-            printf("\\%c", *tag++);
-    }
-}
-
-static void print_tags(const json_t *tags, const char *before)
-{
-    const json_t *v;
-    size_t i;
-
-    json_array_foreach(tags, i, v)
-    {
-        fputs(i == 0 ? before : ",", stdout);
-        if (json_is_string(v))
-            put_tag(json_string_value(v));
-    }
-}
-
-/* "photos/ (500 files)" */
-static void print_name(const json_t *blob, const json_t *collection)
-{
-    const json_t *names = json_object_get(blob, "names");
-    const char *name = json_string_value(json_array_get(names, 0));
-    uint64_t files = api_u64(collection, "files", 0);
-
-    if (name != NULL)
-        term_put(stdout, name);
-    if (collection != NULL)
-        printf("%s(%" PRIu64 " file%s)", name != NULL ? " " : "", files,
-               files == 1 ? "" : "s");
-}
-
-enum { DIGITS = 12 }; /* hash digits shown; enough to identify a blob */
-
-static void print_row(const struct blob_listing *l, const json_t *blob)
-{
-    const char *hash = api_str(blob, "hash");
-    const json_t *collection = json_object_get(l->collections, hash);
-    uint64_t size = api_u64(blob, "size", SIZE_UNKNOWN);
-    uint64_t held = api_u64(blob, "held_bytes", 0);
-    uint64_t allocated = api_u64(blob, "allocated_bytes", held);
-    bool is_complete = strcmp(api_str(blob, "state"), "complete") == 0;
-    unsigned percent = 0;
-    char text[HUMAN_SIZE] = "?";
-
-    if (size != SIZE_UNKNOWN)
-        percent = human_percent(held, size);
-    if (collection != NULL)
-        size = api_u64(collection, "bytes", SIZE_UNKNOWN);
-    if (size != SIZE_UNKNOWN)
-        human_size(size, text);
-    /* A partial blob never shows 100 %, even after rounding. */
-    percent = is_complete ? 100 : percent < 100 ? percent : 99;
-    printf("%8s  %3u%%  %.*s  ", text, percent, DIGITS, hash);
-    print_name(blob, collection);
-    print_tags(json_object_get(blob, "tags"), "  tagged ");
-    human_size(allocated, text);
-    if (human_is_sparse(held, allocated))
-        printf("  (%s on disk)", text);
-    putchar('\n');
-}
-
-static void print_fields(const json_t *blob)
-{
-    uint64_t size = api_u64(blob, "size", SIZE_UNKNOWN);
-
-    term_put(stdout, api_str(blob, "hash"));
-    putchar('\t');
-    if (size != SIZE_UNKNOWN)
-        printf("%" PRIu64, size);
-    printf("\t%" PRIu64 "\t", api_u64(blob, "held_bytes", 0));
-    term_put(stdout, api_str(blob, "state"));
-    putchar('\t');
-    print_tags(json_object_get(blob, "tags"), "");
-    putchar('\n');
-}
-
-static enum err on_blob(const json_t *blob, void *arg)
-{
-    struct blob_listing *l = arg;
-    uint64_t held = api_u64(blob, "held_bytes", 0);
-
-    if (l->count++ == 0 && l->is_tty && !l->c->json && !l->c->quiet)
-        puts("    SIZE  HELD  HASH          NAME");
-    l->bytes += held;
-    l->allocated += api_u64(blob, "allocated_bytes", held);
-    if (l->c->json)
-        return cli_print_json(blob);
-    if (l->c->quiet)
-        printf("%s\n", api_str(blob, "hash"));
-    else if (l->is_tty)
-        print_row(l, blob);
-    else
-        print_fields(blob);
-    return ferror(stdout) ? ERR_IO : ERR_OK;
-}
-
-static void print_sum(const struct blob_listing *l)
-{
-    char bytes[HUMAN_SIZE_ON_DISK];
-
-    if (!l->is_tty)
-        return;
-    human_size_on_disk(l->bytes, l->allocated, bytes);
-    if (l->count == 0)
-        cli_note(l->c, "the node has no files; `firn add FILE` stores one");
-    else
-        cli_note(l->c, "%" PRIu64 " item%s, %s", l->count,
-                 l->count == 1 ? "" : "s", bytes);
-}
-
-static enum err keep_collection(const json_t *v, void *arg)
-{
-    return json_object_set(arg, api_str(v, "hash"), (json_t *)(uintptr_t)v) == 0
-               ? ERR_OK
-               : ERR_NOMEM;
-}
-
-static enum err cmd_ls(struct cli *c, const struct opts *o, struct errmsg *em)
-{
-    struct blob_listing l = {.c = c, .is_tty = term_is_tty(stdout)};
-    struct path p;
-    enum err e;
-
-    if (l.is_tty && !c->json && !c->quiet) {
-        l.collections = json_object();
-        (void)!pages_walk_all(c, "/api/v1/collections", keep_collection,
-                              l.collections, NULL);
-    }
-    path_start(&p, "/api/v1/blobs");
-    path_query(&p, "state", opts_value(o, "state"));
-    path_query(&p, "tag", opts_value(o, "tag"));
-    e = pages_walk(c, &p, on_blob, &l, em);
-    path_clear(&p);
-    json_decref(l.collections);
-    if (e == ERR_OK)
-        print_sum(&l);
-    return e;
-}
-
 /* ---- firn rm ---- */
 
 /* The search for the folder that contains a file. */
@@ -556,15 +393,27 @@ static enum err search_folder(const json_t *folder, void *arg)
     return e == ERR_CONFLICT ? ERR_OK : e; /* skip an incomplete folder */
 }
 
-/* The node reports that a file is in use, but not which folder uses it. */
+/* The error says that a file is in use, but not which folder uses it. An older node does not report
+ * the folder at all, so its folders are searched. */
 static void explain_in_use(struct cli *c, const char *hash, struct errmsg *em)
 {
+    struct thing t = {.method = "GET", .prefix = "/api/v1/files/", .name = hash};
     struct folder_search s = {.c = c, .hash = hash, .budget = 20000};
+    json_t *file = NULL;
+    const json_t *folder;
 
-    if (pages_walk_all(c, "/api/v1/collections", search_folder, &s, NULL) ==
-        ERR_EXISTS)
-        err_set(em, "The file is part of \"%s\". Remove that instead.",
+    (void)!thing_call(c, &t, NULL, &file, NULL);
+    folder = json_object_get(file, "part_of");
+    if (json_is_object(folder))
+        term_clean(api_str(folder, *api_str(folder, "name") != '\0' ? "name" : "hash"),
+                   s.folder, sizeof s.folder);
+    if (json_is_object(folder) ||
+        pages_walk_all(c, "/api/v1/collections", search_folder, &s, NULL) ==
+            ERR_EXISTS)
+        err_set(em, "The %s is part of \"%s\". Remove that instead.",
+                strcmp(api_str(file, "kind"), "folder") == 0 ? "folder" : "file",
                 s.folder);
+    json_decref(file);
 }
 
 static enum err remove_one(struct cli *c, const struct opts *o,
@@ -666,12 +515,12 @@ static enum err query_providers(struct cli *c, const struct opts *o,
 static void put_row(struct table *t, const json_t *v, const json_t *names)
 {
     const char *id = api_str(v, "peer"), *name = api_str(names, id);
-    uint64_t size = api_u64(v, "size", SIZE_UNKNOWN);
+    uint64_t size = api_u64(v, "size", FILE_SIZE_UNKNOWN);
     bool is_complete = strcmp(api_str(v, "state"), "complete") == 0;
     char text[HUMAN_SIZE] = "?", ago[HUMAN_SIZE];
     unsigned percent = 0;
 
-    if (size != SIZE_UNKNOWN) {
+    if (size != FILE_SIZE_UNKNOWN) {
         human_size(size, text);
         percent = human_percent(api_u64(v, "held_bytes", 0), size);
     }
@@ -687,11 +536,11 @@ static void put_row(struct table *t, const json_t *v, const json_t *names)
 
 static void put_fields(struct table *t, const json_t *v)
 {
-    uint64_t size = api_u64(v, "size", SIZE_UNKNOWN);
+    uint64_t size = api_u64(v, "size", FILE_SIZE_UNKNOWN);
 
     table_cell(t, api_str(v, "peer"));
     table_cell(t, api_str(v, "state"));
-    if (size == SIZE_UNKNOWN)
+    if (size == FILE_SIZE_UNKNOWN)
         table_cell(t, "");
     else
         table_cellf(t, "%" PRIu64, size);
@@ -893,6 +742,8 @@ static const struct opt ls_options[] = {
     {"state", 's', "STATE", OPT_NOTHING,
      "list only complete or only partial files"},
     {"tag", 't', "NAME", OPT_TAGS, "list only the file with this tag"},
+    {"long", 'l', NULL, OPT_NOTHING,
+     "print names and total sizes, also in a pipe"},
     {0},
 };
 
@@ -944,7 +795,7 @@ const struct cmd blobs_commands[] = {
      .complete = OPT_FILES,
      .exec = cmd_add},
     {.name = "ls",
-     .synopsis = "",
+     .synopsis = "[FOLDER]",
      .summary = "list the files and folders on the node",
      .help =
          "List the files and folders on the node. A terminal shows the size\n"
@@ -954,8 +805,16 @@ const struct cmd blobs_commands[] = {
          "\n"
          "In a pipe, the tab-separated fields are hash, size in bytes, stored\n"
          "bytes, state and tags. Tags are joined by commas; a comma or\n"
-         "backslash within a tag is escaped with a backslash.",
+         "backslash within a tag is escaped with a backslash. The size of a\n"
+         "folder is that of its list of files. With --long, the fields are\n"
+         "hash, total size, number of files, state, \"file\" or \"folder\", tags\n"
+         "and name, and a terminal also shows the nodes that have each item.\n"
+         "\n"
+         "With FOLDER, such as photos or photos/2026, list its entries. In a\n"
+         "pipe, the fields are kind, size, number of files, hash and name.",
      .options = ls_options,
+     .max_args = 1,
+     .complete = OPT_THINGS,
      .exec = cmd_ls},
     {.name = "rm",
      .synopsis = "WHAT...",
@@ -997,7 +856,7 @@ const struct cmd blobs_commands[] = {
          "Print a ticket with which another node can download WHAT from this\n"
          "node, using `firn get` or iroh 0.35. In a cluster, the command also\n"
          "creates a share: anyone who has the ticket can download for a week,\n"
-         "or until `firn access --withdraw` revokes the share. Creating a\n"
+         "or until `firn shares --revoke` revokes the share. Creating a\n"
          "share requires the scope blobs:write; without that scope, the\n"
          "ticket grants no access.\n"
          "\n"

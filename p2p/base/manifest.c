@@ -132,6 +132,14 @@ const char *manifest_link_fault(const struct manifest_entry *link)
 
 /* "/" comes before every other byte, so that "a/b" stands between "a" and
  * "a.b". */
+struct slice manifest_top(const struct slice *path)
+{
+    const uint8_t *slash = memchr(path->ptr, '/', path->len);
+
+    return (struct slice){path->ptr, slash != NULL ? (size_t)(slash - path->ptr)
+                                                   : path->len};
+}
+
 int manifest_compare(const struct slice *a, const struct slice *b)
 {
     size_t len = a->len < b->len ? a->len : b->len, i = 0;

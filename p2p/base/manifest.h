@@ -61,6 +61,9 @@ const char *manifest_path_fault(const struct slice *path);
  * combination either. */
 const char *manifest_link_fault(const struct manifest_entry *link);
 
+/* The first part of a path. */
+struct slice manifest_top(const struct slice *path);
+
 /* Order by path, so that the content of a folder directly follows the folder. */
 int manifest_compare(const struct slice *a, const struct slice *b);
 

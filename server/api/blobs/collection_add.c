@@ -4,7 +4,7 @@
  *   http  read the body; write both blobs without finishing them
  *   loop  check that all files are complete -> finish the metadata, which is a cached
  *         file until the collection owns it -> finish the sequence -> register its
- *         children -> name the files -> set the tag
+ *         children -> name the files -> add the parts -> set the tag
  *
  * The body is {"entries": [...]}, up to JSON_LARGE_MAX bytes. Its entries are parsed one
  * at a time, because a parsed JSON document takes ten times the memory of its text. */
@@ -18,9 +18,9 @@
 #include "base/base64.h"
 #include "base/manifest.h"
 #include "blobs/blobs_limits.h"
-#include "blobs/collection.h"
 #include "crypto/hash.h"
 #include "server/api/blobs/blobs.h"
+#include "server/api/blobs/collection_parts.h"
 #include "server/api/routes.h"
 #include "server/http/call.h"
 #include "server/http/json.h"
@@ -51,6 +51,7 @@ struct collection_add_job {
     /* Allocated by name_files(), together with the names' bytes. */
     struct store_naming *names;
     size_t names_len;
+    struct collection_parts *parts; /* NULL for a cached collection */
     /* ---- */
     /* Parallel to `sorted`; unused for the metadata. */
     struct store_presence *held;
@@ -74,7 +75,7 @@ static struct store_presence *find_held(const struct collection_add_job *add,
 
 /* ---- on the loop ----------------------------------------------------------*/
 
-static void files_named(enum err e, void *arg)
+static void parts_added(enum err e, void *arg)
 {
     struct collection_add_job *add = arg;
 
@@ -82,6 +83,16 @@ static void files_named(enum err e, void *arg)
         store_tag_set(add->job.node->store, &add->tag, job_done, add);
     else
         job_finish(&add->job, e);
+}
+
+static void files_named(enum err e, void *arg)
+{
+    struct collection_add_job *add = arg;
+
+    if (e == ERR_OK && add->parts != NULL && job_is_open(&add->job))
+        collection_parts_add(add->parts, &add->tag.hash, parts_added, add);
+    else
+        parts_added(e, add);
 }
 
 static void children_set(enum err e, const struct hash *missing, void *arg)
@@ -168,6 +179,7 @@ static void add_release(void *arg)
     free(add->sorted);
     free(add->held);
     free(add->names);
+    collection_parts_free(add->parts);
 }
 
 struct body_reader {
@@ -630,35 +642,6 @@ static struct collection_body *read_body(struct call *c)
     return parse_body(c, body) ? body : NULL;
 }
 
-static enum err write_add(struct store *s, const void *bytes, size_t len,
-                          struct store_add **out)
-{
-    enum err e = store_add_begin(s, out);
-
-    if (e == ERR_OK)
-        e = store_add_expect(*out, len);
-    return e == ERR_OK ? store_add_write(*out, bytes, len) : e;
-}
-
-static enum err write_metadata(struct store *s,
-                               const struct collection_body *body,
-                               struct hash *hash, struct store_add **out)
-{
-    struct buf metadata;
-    enum err e;
-
-    buf_init(&metadata, COLLECTION_MAX_BYTES);
-    e = collection_write(&metadata, body->entries, body->len);
-    if (e == ERR_OK) {
-        hash_bytes(metadata.ptr, metadata.len, hash);
-        e = write_add(s, metadata.ptr, metadata.len, out);
-    }
-    if (e == ERR_OK)
-        store_add_keep(*out, STORE_KEEP_CACHE);
-    buf_clear(&metadata);
-    return e;
-}
-
 /* Take over the hashes of the files. */
 static enum err take_children(struct collection_add_job *add,
                               struct collection_body *body)
@@ -735,12 +718,15 @@ void handle_collection_add(struct call *c)
     if (e == ERR_OK)
         e = name_files(add, body);
     if (e == ERR_OK)
-        e = write_metadata(store, body, &add->children[0], &add->metadata);
+        e = collection_begin_metadata(store, body->entries, body->len, &add->children[0], &add->metadata);
     if (e == ERR_OK) {
         add->sorted[0] = add->children[0];
-        e = write_add(store, add->children, add->len * HASH_SIZE,
+        e = collection_begin_blob(store, add->children, add->len * HASH_SIZE,
                       &add->sequence);
     }
+    if (e == ERR_OK && uri_param(&c->uri, "keep") == NULL)
+        e = collection_parts_new(store, body->entries, body->len,
+                                 add->children + 1, &add->parts);
     if (e != ERR_OK)
         reply_err(c, e, SUBJECT_NODE, NULL);
     else

@@ -399,15 +399,11 @@ static struct slice find_top_name(const struct collection *list)
     struct slice top = {0};
 
     for (size_t i = 0; i < list->len; i++) {
-        const struct slice *path = &list->entries[i].path;
-        const uint8_t *slash;
-        struct slice first = *path;
+        struct slice first;
 
         if (list->entries[i].fault != NULL)
             continue;
-        slash = memchr(path->ptr, '/', path->len);
-        if (slash != NULL)
-            first.len = (size_t)(slash - path->ptr);
+        first = manifest_top(&list->entries[i].path);
         if (top.len > 0 && manifest_compare(&top, &first) != 0)
             return (struct slice){0};
         top = first;

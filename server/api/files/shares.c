@@ -236,8 +236,13 @@ static void revoke_answered(struct call *c)
     const struct revoke_job *r = c->job;
     const struct http_job *job = &r->job;
 
-    if (job->err == ERR_OK && r->file.summary.name[0] != '\0')
-        call_name_object(c, r->file.summary.name);
+    if (job->err == ERR_OK) {
+        json_t *name = json_name_of_file(&r->file);
+
+        if (json_is_string(name))
+            call_name_object(c, json_string_value(name));
+        json_decref(name);
+    }
     if (job->err == ERR_NOT_FOUND)
         reply_problem(c, PROBLEM_TICKET_NOT_FOUND,
                       "If the file is in a shared folder, revoke the share of "

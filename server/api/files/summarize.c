@@ -46,14 +46,6 @@ static bool is_verified(struct blob *b)
                                    blob_check(b, 0, groups) == ERR_OK);
 }
 
-static struct slice top_of(const struct slice *path)
-{
-    const uint8_t *slash = memchr(path->ptr, '/', path->len);
-
-    return (struct slice){path->ptr, slash != NULL ? (size_t)(slash - path->ptr)
-                                                   : path->len};
-}
-
 /* "photos", "disk.qcow2, photos" or "a, b and more" */
 static void name_by_entries(const struct collection *list,
                             char out[static STORE_NAME_MAX + 1])
@@ -67,7 +59,7 @@ static void name_by_entries(const struct collection *list,
 
         if (list->entries[i].fault != NULL)
             continue;
-        top = top_of(&list->entries[i].path);
+        top = manifest_top(&list->entries[i].path);
         while (at < len && manifest_compare(&tops[at], &top) != 0)
             at++;
         if (at == len)
@@ -105,7 +97,7 @@ static enum err read_names(struct blob *metadata, uint64_t children,
     name_by_entries(&list, out->name);
     out->is_single =
         list.len == 1 && list.files == 1 && list.entries[0].fault == NULL &&
-        top_of(&list.entries[0].path).len == list.entries[0].path.len;
+        manifest_top(&list.entries[0].path).len == list.entries[0].path.len;
     collection_clear(&list);
     return ERR_OK;
 }

@@ -1,0 +1,55 @@
+/* Named files and folders, as GET /files reports them.
+ *
+ * Thread: main. */
+#pragma once
+
+#include <jansson.h>
+#include <stdbool.h>
+
+#include "cli/commands.h"
+#include "cli/util/cli.h"
+#include "cli/util/human.h"
+
+#define FILE_SIZE_UNKNOWN UINT64_MAX
+#define FILE_HASH_DIGITS 12 /* shown; enough to identify a file */
+
+/* ---- list.c ---- */
+
+cmd_fn cmd_ls;
+
+/* Did the latest call fail because the node is too old for its route? If so, `em` is cleared. */
+bool files_node_is_older(const struct cli *c, struct errmsg *em);
+
+/* Write "photos (41 files)" or "disk.qcow2". The result is not cleaned. */
+#define FILE_LABEL_SIZE 800
+void file_label(const json_t *file, char out[static FILE_LABEL_SIZE]);
+
+/* Like human_size() for the field `size`; "?" if it is unknown. */
+void file_format_size(const json_t *file, char out[static HUMAN_SIZE]);
+
+/* ---- folder.c ---- */
+
+/* `firn ls FOLDER`. `word` is a name, optionally followed by a path. */
+ERR_RESULT enum err folder_list(struct cli *c, const char *word,
+                                struct errmsg *em);
+
+/* ---- send_to.c ---- */
+
+/* Returns an error unless each value of --to is another member that the user may write to. */
+ERR_RESULT enum err send_to_check(struct cli *c, const struct opts *o,
+                                  struct errmsg *em);
+
+/* Make these members download and keep `ticket`, and wait for them. `sent` is the response of POST
+ * /collections. Failures are printed; the first one is returned. */
+ERR_RESULT enum err send_to_nodes(struct cli *c, const struct opts *o,
+                                  const json_t *sent, const char *ticket);
+
+/* ---- shares.c ---- */
+
+/* The items of GET /shares, also from an older node. The caller releases `*out`. */
+ERR_RESULT enum err shares_load(struct cli *c, json_t **out, struct errmsg *em);
+/* Print them as a table for a terminal. */
+ERR_RESULT enum err shares_print_table(const json_t *shares);
+/* Revoke the share with this name, id or id prefix. */
+ERR_RESULT enum err shares_revoke(struct cli *c, const char *word,
+                                  struct errmsg *em);
