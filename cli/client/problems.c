@@ -109,7 +109,7 @@ static const struct advice {
      "Run the command on a permanent member. `firn nodes` shows the roles."},
     {"cluster_level", SHOW,
      "`firn status` names the members that hold the level back."},
-    {"ticket_not_found", SHOW, "`firn access` lists the shares."},
+    {"ticket_not_found", SHOW, "`firn shares` lists the shares."},
     {"login_ends_here", HIDE,
      "Run `firn login`, or set FIRN_TOKEN to a token from `firn token new "
      "NAME`."},

@@ -397,7 +397,8 @@ static enum err search_folder(const json_t *folder, void *arg)
  * the folder at all, so its folders are searched. */
 static void explain_in_use(struct cli *c, const char *hash, struct errmsg *em)
 {
-    struct thing t = {.method = "GET", .prefix = "/api/v1/files/", .name = hash};
+    struct thing t = {
+        .method = "GET", .prefix = "/api/v1/files/", .name = hash};
     struct folder_search s = {.c = c, .hash = hash, .budget = 20000};
     json_t *file = NULL;
     const json_t *folder;
@@ -405,13 +406,15 @@ static void explain_in_use(struct cli *c, const char *hash, struct errmsg *em)
     (void)!thing_call(c, &t, NULL, &file, NULL);
     folder = json_object_get(file, "part_of");
     if (json_is_object(folder))
-        term_clean(api_str(folder, *api_str(folder, "name") != '\0' ? "name" : "hash"),
-                   s.folder, sizeof s.folder);
+        term_clean(
+            api_str(folder, *api_str(folder, "name") != '\0' ? "name" : "hash"),
+            s.folder, sizeof s.folder);
     if (json_is_object(folder) ||
         pages_walk_all(c, "/api/v1/collections", search_folder, &s, NULL) ==
             ERR_EXISTS)
         err_set(em, "The %s is part of \"%s\". Remove that instead.",
-                strcmp(api_str(file, "kind"), "folder") == 0 ? "folder" : "file",
+                strcmp(api_str(file, "kind"), "folder") == 0 ? "folder"
+                                                             : "file",
                 s.folder);
     json_decref(file);
 }
@@ -807,7 +810,8 @@ const struct cmd blobs_commands[] = {
          "bytes, state and tags. Tags are joined by commas; a comma or\n"
          "backslash within a tag is escaped with a backslash. The size of a\n"
          "folder is that of its list of files. With --long, the fields are\n"
-         "hash, total size, number of files, state, \"file\" or \"folder\", tags\n"
+         "hash, total size, number of files, state, \"file\" or \"folder\", "
+         "tags\n"
          "and name, and a terminal also shows the nodes that have each item.\n"
          "\n"
          "With FOLDER, such as photos or photos/2026, list its entries. In a\n"

@@ -14,6 +14,7 @@
 #include "cli/cmd/collections.h"
 #include "cli/cmd/send_files.h"
 #include "cli/commands.h"
+#include "cli/files/files.h"
 #include "cli/util/human.h"
 #include "cli/util/opts.h"
 #include "cli/util/table.h"
@@ -262,14 +263,24 @@ void label_ticket(json_t *response, const char *name, uint64_t bytes)
     json_object_set_new(response, "ticket", json_string(text));
 }
 
-static enum err query_ticket(struct cli *c, const char *hash, json_t **out,
+/* Members need no share. An older node refuses the parameter `open`, and always creates one. */
+static enum err query_ticket(struct cli *c, const char *hash,
+                             bool is_for_members, json_t **out,
                              struct errmsg *em)
 {
     struct thing t = {.method = "GET",
                       .prefix = "/api/v1/blobs/",
                       .name = hash,
-                      .suffix = "/ticket?sequence=true"};
+                      .suffix = "/ticket?sequence=true&open=false"};
 
+    if (is_for_members) {
+        enum err e = thing_call(c, &t, NULL, out, em);
+
+        if (e == ERR_OK || strcmp(c->problem, "invalid_request") != 0)
+            return e;
+        err_set(em, "%s", "");
+    }
+    t.suffix = "/ticket?sequence=true";
     return thing_call(c, &t, NULL, out, em);
 }
 
@@ -294,33 +305,51 @@ static enum err print_sent(struct cli *c, json_t *collection, json_t *ticket)
     return ERR_OK;
 }
 
+/* Like `firn get`, the command prints the hash for scripts. */
+static enum err print_delivered(const struct cli *c, const json_t *collection)
+{
+    if (c->json)
+        return cli_print_json(collection);
+    if (c->quiet || !term_is_tty(stdout))
+        term_line(stdout, api_str(collection, "hash"));
+    return ERR_OK;
+}
+
 static enum err cmd_send(struct cli *c, const struct opts *o, struct errmsg *em)
 {
     json_t *collection = NULL, *ticket = NULL;
     const char **paths = calloc(opts_args(o), sizeof *paths);
-    enum err e = ERR_NOMEM;
+    bool has_targets = opts_has(o, "to");
+    enum err e = paths != NULL ? send_to_check(c, o, em) : ERR_NOMEM;
 
     for (size_t i = 0; paths != NULL && i < opts_args(o); i++)
         paths[i] = opts_arg(o, i);
-    if (paths != NULL)
+    if (e == ERR_OK)
         e = collection_add(c, o, paths, opts_args(o), &collection, em);
     if (e == ERR_OK)
-        e = query_ticket(c, api_str(collection, "hash"), &ticket, em);
-    if (e == ERR_OK) {
+        e = query_ticket(c, api_str(collection, "hash"), has_targets, &ticket,
+                         em);
+    if (e == ERR_OK)
         label_ticket(ticket, api_str(collection, "name"),
                      api_u64(collection, "allocated_bytes",
                              api_u64(collection, "bytes", 0)));
+    if (e == ERR_OK && !has_targets)
         e = print_sent(c, collection, ticket);
-    }
+    e = cli_result(e, em, "send");
+    if (e == ERR_OK && has_targets)
+        e = send_to_nodes(c, o, collection, api_str(ticket, "ticket"));
+    if (e == ERR_OK && has_targets)
+        e = print_delivered(c, collection);
     json_decref(collection);
     json_decref(ticket);
     free(paths);
-    return cli_result(e, em, "send");
+    return e;
 }
 
 /* ---- options and help ---- */
 
 static const struct opt send_options[] = {
+    {"to", 0, "NODE", OPT_NODES, "copy to this member; can be repeated"},
     {"tag", 't', "NAME", OPT_TAGS, "tag the result with NAME"},
     {"exclude", 0, "PATTERN", OPT_FILES,
      "skip matching paths; can be repeated"},
@@ -339,7 +368,11 @@ const struct cmd collections_commands[] = {
          "downloads them on another node. The node serves them, even after a\n"
          "restart, until `firn rm` removes them. In a cluster, anyone who has\n"
          "the ticket can download them for a week, or until\n"
-         "`firn access --withdraw` revokes the share.\n"
+         "`firn shares --revoke` revokes the share.\n"
+         "\n"
+         "With --to, that member downloads and keeps the files, and no share "
+         "is\n"
+         "created. The command waits until the member has them.\n"
          "\n"
          "If the command is interrupted, run it again: it skips the files\n"
          "that the node already has.",

@@ -60,8 +60,8 @@ static json_t *query_batch(struct file_events *f, size_t len)
 
     path_start(&p, "/api/v1/files?hashes=");
     for (size_t i = 0; i < len; i++) {
-        const char *hash =
-            api_str(json_object_get(json_array_get(f->queue, i), "data"), "hash");
+        const char *hash = api_str(
+            json_object_get(json_array_get(f->queue, i), "data"), "hash");
 
         if (*hash == '\0')
             continue;
@@ -84,7 +84,8 @@ static void print_file(const char *type, const json_t *file)
     events_begin_line(type);
     term_put(stdout, *label != '\0' ? label : api_str(file, "hash"));
     printf("  %s%s\n", size,
-           strcmp(api_str(file, "state"), "complete") == 0 ? "" : "  incomplete");
+           strcmp(api_str(file, "state"), "complete") == 0 ? ""
+                                                           : "  incomplete");
 }
 
 /* Does this transfer fetch only the list of a folder, or one of its files? */
@@ -104,7 +105,8 @@ static void print_event(struct file_events *f, const json_t *event,
     const json_t *file = json_object_get(files, hash);
     const char *name = api_str(f->names, hash);
 
-    if (file != NULL && (is_type(event, "blob_added") || is_type(event, "blob_state"))) {
+    if (file != NULL &&
+        (is_type(event, "blob_added") || is_type(event, "blob_state"))) {
         /* Damage is reported for every blob. */
         if (json_is_true(json_object_get(file, "listed")) ||
             (is_type(event, "blob_state") &&
@@ -155,8 +157,8 @@ static enum err on_event(struct cli *c, const struct sse_event *ev,
                          json_t *data, void *arg)
 {
     struct file_events *f = arg;
-    json_t *event = json_pack("{s:s, s:O?, s:I}", "type", ev->type, "data", data,
-                              "ms", (json_int_t)clock_mono_ms());
+    json_t *event = json_pack("{s:s, s:O?, s:I}", "type", ev->type, "data",
+                              data, "ms", (json_int_t)clock_mono_ms());
 
     if (json_array_append_new(f->queue, event) != 0)
         return events_print(c, ev, data, NULL);

@@ -27,6 +27,11 @@ void file_label(const json_t *file, char out[static FILE_LABEL_SIZE]);
 /* Like human_size() for the field `size`; "?" if it is unknown. */
 void file_format_size(const json_t *file, char out[static HUMAN_SIZE]);
 
+/* Write "2 files and 1 folder". `folders` is a part of `items`. */
+#define FILES_COUNT_SIZE 80
+void files_format_count(uint64_t items, uint64_t folders,
+                        char out[static FILES_COUNT_SIZE]);
+
 /* ---- folder.c ---- */
 
 /* `firn ls FOLDER`. `word` is a name, optionally followed by a path. */

@@ -82,7 +82,8 @@ static void print_sum(const struct level *l)
         cli_note(l->c, "The folder is empty.");
     else
         cli_note(l->c, "%" PRIu64 " file%s, %s%s", l->files,
-                 l->files == 1 ? "" : "s", l->is_sized ? "" : "at least ", size);
+                 l->files == 1 ? "" : "s", l->is_sized ? "" : "at least ",
+                 size);
 }
 
 /* ---- an older node ----
@@ -113,12 +114,12 @@ static enum err add_older_entry(const json_t *entry, void *arg)
     len = strcspn(name, "/");
     row = json_object_getn(l->rows, name, len);
     if (row == NULL) {
-        row = json_pack("{s:s%, s:s, s:i, s:i, s:b, s:O*, s:O*}", "name", name,
-                        len, "kind", name[len] == '/' ? "folder" : kind, "size",
-                        0, "files", 0, "held", 1, "hash",
-                        name[len] == '/' ? NULL : json_object_get(entry, "hash"),
-                        "target",
-                        name[len] == '/' ? NULL : json_object_get(entry, "target"));
+        row = json_pack(
+            "{s:s%, s:s, s:i, s:i, s:b, s:O*, s:O*}", "name", name, len, "kind",
+            name[len] == '/' ? "folder" : kind, "size", 0, "files", 0, "held",
+            1, "hash", name[len] == '/' ? NULL : json_object_get(entry, "hash"),
+            "target",
+            name[len] == '/' ? NULL : json_object_get(entry, "target"));
         if (json_object_setn_new(l->rows, name, len, row) != 0)
             return ERR_NOMEM;
     }
@@ -126,8 +127,9 @@ static enum err add_older_entry(const json_t *entry, void *arg)
         return ERR_OK;
     json_integer_set(json_object_get(row, "files"),
                      (json_int_t)api_u64(row, "files", 0) + 1);
-    json_integer_set(json_object_get(row, "size"),
-                     (json_int_t)(api_u64(row, "size", 0) + api_u64(entry, "size", 0)));
+    json_integer_set(
+        json_object_get(row, "size"),
+        (json_int_t)(api_u64(row, "size", 0) + api_u64(entry, "size", 0)));
     if (!json_is_integer(json_object_get(entry, "size")))
         json_object_set_new(row, "size", json_null());
     if (!json_is_true(json_object_get(entry, "held")))

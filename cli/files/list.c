@@ -68,6 +68,20 @@ void file_format_size(const json_t *file, char out[static HUMAN_SIZE])
         human_size(size, out);
 }
 
+void files_format_count(uint64_t items, uint64_t folders,
+                        char out[static FILES_COUNT_SIZE])
+{
+    uint64_t files = items - folders;
+    int len = 0;
+
+    if (files > 0 || folders == 0)
+        len = snprintf(out, FILES_COUNT_SIZE, "%" PRIu64 " file%s%s", files,
+                       files == 1 ? "" : "s", folders > 0 ? " and " : "");
+    if (folders > 0)
+        snprintf(out + len, FILES_COUNT_SIZE - (size_t)len,
+                 "%" PRIu64 " folder%s", folders, folders == 1 ? "" : "s");
+}
+
 /* ---- in a pipe ---- */
 
 /* Print a tag with commas and backslashes escaped. */
@@ -242,7 +256,8 @@ static void print_holders(const json_t *page, const char *hash)
         const json_t *node = json_array_get(holders, i);
 
         fputs(i == 0 ? "  on " : ", ", stdout);
-        term_put(stdout, api_str(node, *api_str(node, "name") != '\0' ? "name" : "id"));
+        term_put(stdout,
+                 api_str(node, *api_str(node, "name") != '\0' ? "name" : "id"));
     }
     if (len > HOLDERS_SHOWN)
         printf(" and %zu more", len - HOLDERS_SHOWN);
@@ -250,18 +265,12 @@ static void print_holders(const json_t *page, const char *hash)
 
 static void print_sum(const struct file_listing *l)
 {
-    uint64_t files = l->items - l->folders;
-    char bytes[HUMAN_SIZE_ON_DISK], text[2][48] = {"", ""};
+    char bytes[HUMAN_SIZE_ON_DISK], count[FILES_COUNT_SIZE];
 
     human_size_on_disk(l->bytes, l->allocated, bytes);
-    if (files > 0)
-        snprintf(text[0], sizeof text[0], "%" PRIu64 " file%s, ", files,
-                 files == 1 ? "" : "s");
-    if (l->folders > 0)
-        snprintf(text[1], sizeof text[1], "%" PRIu64 " folder%s, ", l->folders,
-                 l->folders == 1 ? "" : "s");
+    files_format_count(l->items, l->folders, count);
     if (l->items > 0)
-        cli_note(l->c, "%s%s%s", text[0], text[1], bytes);
+        cli_note(l->c, "%s, %s", count, bytes);
     else if (opts_has(l->o, "state") || opts_has(l->o, "tag"))
         cli_note(l->c, "No file or folder matches.");
     else
@@ -325,7 +334,8 @@ static enum err keep_collection(const json_t *v, void *arg)
 static enum err on_older_blob(const json_t *blob, void *arg)
 {
     const struct file_listing *l = arg;
-    const json_t *folder = json_object_get(l->collections, api_str(blob, "hash"));
+    const json_t *folder =
+        json_object_get(l->collections, api_str(blob, "hash"));
     json_t *name = json_array_get(json_object_get(blob, "names"), 0);
     json_t *file = json_deep_copy(blob);
     json_t *more = json_pack("{s:O?, s:s, s:I}", "name", name, "kind",
@@ -403,8 +413,10 @@ static enum err walk_files(struct file_listing *l, struct errmsg *em)
 
 enum err cmd_ls(struct cli *c, const struct opts *o, struct errmsg *em)
 {
-    struct file_listing l = {
-        .c = c, .o = o, .is_table = term_is_tty(stdout) && !c->json && !c->quiet};
+    struct file_listing l = {.c = c,
+                             .o = o,
+                             .is_table =
+                                 term_is_tty(stdout) && !c->json && !c->quiet};
     enum err e;
 
     if (opts_args(o) > 0 && (opts_has(o, "state") || opts_has(o, "tag"))) {

@@ -17,7 +17,7 @@ static enum err connect_to(const struct cli *c, const char *node,
 
     *out = (struct cli){.json = c->json, .quiet = c->quiet};
     e = http_new_worker(c->http, &out->http, em);
-    return e == ERR_OK ? http_choose_node(out->http, node, em) : e;
+    return e == ERR_OK ? http_choose_node(out->http, node) : e;
 }
 
 static enum err check_node(struct cli *c, const char *node, struct errmsg *em)
@@ -26,7 +26,8 @@ static enum err check_node(struct cli *c, const char *node, struct errmsg *em)
     enum err e = connect_to(c, node, &there, em);
 
     if (e == ERR_OK)
-        e = api_call(&there, "GET", "/api/v1/transfers?limit=1", NULL, NULL, em);
+        e = api_call(&there, "GET", "/api/v1/transfers?limit=1", NULL, NULL,
+                     em);
     if (strcmp(there.problem, "node_not_found") == 0)
         err_set(em, "No node \"%s\" in this cluster. See `firn nodes`.", node);
     http_free(there.http);
@@ -38,7 +39,8 @@ enum err send_to_check(struct cli *c, const struct opts *o, struct errmsg *em)
     const char *node;
     enum err e = ERR_OK;
 
-    for (size_t i = 0; e == ERR_OK && (node = opts_nth(o, "to", i)) != NULL; i++)
+    for (size_t i = 0; e == ERR_OK && (node = opts_nth(o, "to", i)) != NULL;
+         i++)
         e = check_node(c, node, em);
     return e;
 }
@@ -86,7 +88,8 @@ static void report_delivery(const struct cli *c, struct delivery *d,
     if (d->e != ERR_OK)
         cli_complain_about("send to", d->node, d->e, &d->em);
     else
-        cli_note(c, "Sent %s (%s) to %s.", api_str(sent, "name"), size, d->node);
+        cli_note(c, "Sent %s (%s) to %s.", api_str(sent, "name"), size,
+                 d->node);
 }
 
 enum err send_to_nodes(struct cli *c, const struct opts *o, const json_t *sent,

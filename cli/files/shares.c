@@ -5,8 +5,8 @@
 #include <string.h>
 
 #include "base/clock.h"
-#include "cli/files/files.h"
 #include "cli/client/resolve.h"
+#include "cli/files/files.h"
 #include "cli/util/opts.h"
 #include "cli/util/table.h"
 #include "cli/util/when.h"
@@ -159,7 +159,8 @@ static json_t *match_shares(const json_t *shares, const char *word)
 
         if (len > 0 && strlen(name) == len && memcmp(name, word, len) == 0)
             json_array_append(by_name, share);
-        if (len >= ID_DIGITS_MIN && strncmp(api_str(share, "id"), word, len) == 0)
+        if (len >= ID_DIGITS_MIN &&
+            strncmp(api_str(share, "id"), word, len) == 0)
             json_array_append(by_id, share);
     }
     if (json_array_size(by_name) > 0) {
@@ -177,7 +178,8 @@ static enum err find_share(struct cli *c, const char *word,
     enum err e = shares_load(c, &shares, em);
 
     matches = match_shares(shares, word);
-    snprintf(out, HASH_TEXT_SIZE, "%s", api_str(json_array_get(matches, 0), "id"));
+    snprintf(out, HASH_TEXT_SIZE, "%s",
+             api_str(json_array_get(matches, 0), "id"));
     if (e == ERR_OK && json_array_size(matches) == 0) {
         err_set(em, "No share \"%s\". See `firn shares`.", word);
         e = ERR_NOT_FOUND;
@@ -196,7 +198,8 @@ static enum err find_share(struct cli *c, const char *word,
 enum err shares_revoke(struct cli *c, const char *word, struct errmsg *em)
 {
     char id[HASH_TEXT_SIZE];
-    struct thing t = {.method = "DELETE", .prefix = "/api/v1/shares/", .name = word};
+    struct thing t = {
+        .method = "DELETE", .prefix = "/api/v1/shares/", .name = word};
     enum err e = ERR_OK;
 
     if (!text_is_hash(word)) {
@@ -235,11 +238,13 @@ const struct cmd shares_commands[] = {
      .summary = "list or revoke the shares of this node",
      .help =
          "List what anyone with a ticket can download from this node. A share\n"
-         "is created by `firn send`, `firn ticket` or `firn docs share`, unless\n"
+         "is created by `firn send`, `firn ticket` or `firn docs share`, "
+         "unless\n"
          "the node is open to all nodes. DOWNLOADS counts the nodes that have\n"
          "recently begun to download it; the node forgets them at a restart.\n"
          "\n"
-         "In a pipe, the tab-separated fields are id, kind, size in bytes, time\n"
+         "In a pipe, the tab-separated fields are id, kind, size in bytes, "
+         "time\n"
          "of expiry, downloads and name. Unknown values are empty.",
      .options = shares_options,
      .exec = cmd_shares},

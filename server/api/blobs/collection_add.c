@@ -718,11 +718,12 @@ void handle_collection_add(struct call *c)
     if (e == ERR_OK)
         e = name_files(add, body);
     if (e == ERR_OK)
-        e = collection_begin_metadata(store, body->entries, body->len, &add->children[0], &add->metadata);
+        e = collection_begin_metadata(store, body->entries, body->len,
+                                      &add->children[0], &add->metadata);
     if (e == ERR_OK) {
         add->sorted[0] = add->children[0];
         e = collection_begin_blob(store, add->children, add->len * HASH_SIZE,
-                      &add->sequence);
+                                  &add->sequence);
     }
     if (e == ERR_OK && uri_param(&c->uri, "keep") == NULL)
         e = collection_parts_new(store, body->entries, body->len,

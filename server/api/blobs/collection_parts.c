@@ -72,7 +72,8 @@ static void find_folders(struct collection_parts *parts,
         size_t at = parts->len;
 
         has_several |= !has_top(&entries[0], &top);
-        if (top.len == entries[i].path.len && entries[i].kind != MANIFEST_FOLDER)
+        if (top.len == entries[i].path.len &&
+            entries[i].kind != MANIFEST_FOLDER)
             continue;
         while (at > 0 && !has_top(&entries[i], &parts->at[at - 1].name))
             at--;

@@ -22,14 +22,15 @@ ERR_RESULT enum err collection_begin_blob(struct store *s, const void *bytes,
  * it. */
 ERR_RESULT enum err
 collection_begin_metadata(struct store *s, const struct manifest_entry *entries,
-                          size_t len, struct hash *hash, struct store_add **out);
+                          size_t len, struct hash *hash,
+                          struct store_add **out);
 
 /* [any but the loop] Write the blobs of the parts without finishing them. `files` has the hashes of
  * the files among `entries`. The caller frees `*out`, also after an error. */
-ERR_RESULT enum err
-collection_parts_new(struct store *s, const struct manifest_entry *entries,
-                     size_t len, const struct hash *files,
-                     struct collection_parts **out);
+ERR_RESULT enum err collection_parts_new(struct store *s,
+                                         const struct manifest_entry *entries,
+                                         size_t len, const struct hash *files,
+                                         struct collection_parts **out);
 
 /* [loop] Store the parts as children of `parent`. `done` may run inside the call. */
 void collection_parts_add(struct collection_parts *parts,
