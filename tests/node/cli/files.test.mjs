@@ -41,7 +41,7 @@ const screenOf = async (node, args, env = envOf(node)) =>
 
 async function startMember(name, options) {
   // At this feature level, a released node can join.
-  const args = [`--node.name=${name}`, ...options ? [] : ['--cluster.max_feature_level=2']];
+  const args = [`--node.name=${name}`, ...options ? [] : ['--cluster.max_feature_level=1']];
   const node = await Firnd.start(scope, { cluster: '', args, ...options });
   if (atlas === undefined) {
     await node.api('POST', '/cluster');
