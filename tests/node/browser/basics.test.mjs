@@ -88,7 +88,7 @@ test('the page of a real node', { skip: missing }, async (t) => {
     await page.waitForSelector('.upload:has-text("2 files")[data-state=done]');
     await page.fill('#filter-text', 'URLAUB');
     const shown = page.locator('.blob[data-hash]');
-    const found = shown.filter({ hasText: /Urlaub & Ü[\s\S]*folder/ });
+    const found = shown.filter({ hasText: /Urlaub & Ü[\s\S]*2 files[\s\S]*6 B/ });
     await found.waitFor();
     await until('only the folder is shown', async () => await shown.count() === 1);
     const hash = await found.getAttribute('data-hash');
@@ -170,7 +170,7 @@ test('the page of a real node', { skip: missing }, async (t) => {
     const { hash } = await a.addBytes(Buffer.from('to be tagged'));
     await row(hash).waitFor();
     await choose(row(hash), 'Tag…');
-    await page.fill('#tag-name', 'a/b ü');
+    await page.getByRole('dialog').getByLabel('Name').fill('a/b ü');
     await page.keyboard.press('Enter');
     await row(hash).getByText('a/b ü').waitFor();
     assert.deepEqual((await a.status(hash)).tags, ['a/b ü']);

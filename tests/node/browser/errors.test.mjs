@@ -21,7 +21,7 @@ const node = {
 };
 const blob = (n, values) => ({
   hash: byte(n), format: 'raw', size: 1e6 * n, state: 'complete', held_bytes: 1e6 * n,
-  tags: [], names: [], added: '2026-11-20T10:00:00Z', ...values,
+  name: null, kind: 'file', files: 1, content: byte(n), tags: [], added: '2026-11-20T10:00:00Z', ...values,
 });
 const transfer = (n, state, values) => ({
   id: `abcdef-${n}`, hash: byte(n), format: 'raw', state, size: 1e9,
@@ -34,7 +34,7 @@ const failure = { code: 'mismatch', detail: `peer sent ${evil}` };
 
 const blobs = [
   blob(1, { tags: ['disk.qcow2', evil, 'photo\u202egpj.exe', 'x'.repeat(255)] }),
-  blob(2, { state: 'partial', held_bytes: 5e5, names: ['y'.repeat(255), evil] }),
+  blob(2, { state: 'partial', held_bytes: 5e5, name: evil + 'y'.repeat(227) }),
   blob(3, { state: 'partial', size: null, held_bytes: 16384 }),
 ];
 const transfers = [
@@ -52,10 +52,10 @@ async function fake(t, routes = {}) {
   const it = await fakeNode({
     'GET /api/v1/node': { json: node },
     'GET /readyz': { type: 'text/plain; charset=utf-8', text: readyz },
-    'GET /api/v1/blobs': { json: { items: blobs, next: null } },
-    [`GET /api/v1/blobs/${byte(1)}/status`]: { json: { ...blobs[0], held: [] } },
+    'GET /api/v1/files': (request, response, url) => it.answer(response, { json: {
+      items: blobs.filter(({ hash }) => url.searchParams.get('hashes')?.includes(hash) ?? true), next: null } }),
+    [`GET /api/v1/files/${byte(1)}`]: { json: { ...blobs[0], holders: [] } },
     [`GET /api/v1/blobs/${byte(1)}/ticket`]: { json: { ticket: `blob${'abc2'.repeat(40)}` } },
-    [`GET /api/v1/blobs/${byte(1)}/providers`]: { json: { items: [] } },
     'GET /api/v1/transfers': { json: { items: transfers, next: null } },
     'GET /api/v1/events': (request, response) => {
       const stream = eventStream(response);
@@ -141,10 +141,10 @@ test('the page', { skip: missing }, async (t) => {
       it.streams.forEach((s) => s.cut());
       await page.waitForSelector('.pill.bad >> text=No contact');
       gone = false;
-      const before = it.count('GET /api/v1/blobs');
+      const before = it.count('GET /api/v1/files');
       await page.waitForSelector('.pill.good >> text=Live');
       await until('the lists are read', () =>
-        it.count('GET /api/v1/blobs') > before);
+        it.count('GET /api/v1/files') > before);
     });
 
   await t.test('shows the title of a problem, its own advice, and the cause under Details', async (tt) => {
@@ -196,15 +196,15 @@ test('the page', { skip: missing }, async (t) => {
       const it = await fake(tt);
       await open(tt, it);
       await until('it listens', () => it.streams.size === 1);
-      await until('all was read', () => it.count('GET /api/v1/blobs') === 1);
+      await until('all was read', () => it.count('GET /api/v1/files') === 1);
       it.send('reset', { reason: 'gap' });
       await until('all is read again', () =>
         it.requests.filter((r) => r.url === '/api/v1/node').length === 2 &&
         it.count('GET /api/v1/transfers?limit') === 2 &&
-        it.count('GET /api/v1/blobs') === 2);
+        it.count('GET /api/v1/files') === 2);
       for (let i = 0; i < 50; i++) it.send('blob_added', blob(9));
-      await until('the list is read', () => it.count('GET /api/v1/blobs') >= 3);
-      assert.ok(it.count('GET /api/v1/blobs') <= 4);
+      await until('the list is read', () => it.count('GET /api/v1/files') >= 3);
+      assert.ok(it.count('GET /api/v1/files') <= 4);
     });
 
   await t.test('listens once for all tabs, and hands over', async (tt) => {
@@ -234,14 +234,14 @@ test('the page', { skip: missing }, async (t) => {
     await page.keyboard.press('Enter');
     const focused = () => page.evaluate(() => document.activeElement.textContent.trim());
     await until('the first item has the focus',
-      async () => (await focused()) === 'Share: copy a ticket');
+      async () => (await focused()) === 'Share…');
     await page.keyboard.press('ArrowUp');
     assert.equal(await focused(), 'Delete…');
     await page.keyboard.press('Escape');
     assert.equal(await page.getByRole('menu').count(), 0);
     assert.ok(await button.evaluate((e) => e === document.activeElement));
     await page.keyboard.press('Enter');
-    await until('open', async () => (await focused()) === 'Share: copy a ticket');
+    await until('open', async () => (await focused()) === 'Share…');
     await page.keyboard.press('ArrowUp');
     await page.keyboard.press('Enter');
     await page.waitForSelector('dialog[open]');
@@ -262,7 +262,7 @@ test('the page', { skip: missing }, async (t) => {
     async (tt) => {
       const no = problem(503, 'shutting_down', 'the node is stopping', 'Wait.');
       const it = await fake(tt, {
-        'GET /api/v1/node': no, 'GET /api/v1/blobs': no,
+        'GET /api/v1/node': no, 'GET /api/v1/files': no,
         'GET /api/v1/transfers': no, 'GET /api/v1/events': no,
       });
       const context = await browser.newContext();

@@ -66,7 +66,7 @@ test('files and images of a cluster', { skip: missing }, async (t) => {
 
   await t.test('selected files are tagged and deleted', async () => {
     await press('Tag…');
-    await page.fill('#tag-name', 'papers');
+    await page.getByRole('dialog').getByLabel('Name').fill('papers');
     await press('Set tag');
     await until('they have tags', async () => (await attic.status(notes)).tags[0] === 'papers/notes.pdf');
     await press('Delete…');

@@ -5,7 +5,7 @@ import { readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 
-import { assertCalm, missing, openBrowser, openPage } from '../lib/browser.mjs';
+import { assertAccessible, assertCalm, missing, openBrowser, openPage } from '../lib/browser.mjs';
 import { firn } from '../lib/cli.mjs';
 import { Firnd } from '../lib/firnd.mjs';
 import { PASSWORD, setPassword } from '../lib/login.mjs';
@@ -80,7 +80,8 @@ test('the dashboard, as admin', { skip: missing }, async (t) => {
   const viewFile = (id) => view(`files/${id}`, `.drawer:has([title="${id}"]) #share-title`);
 
   await t.test('viewing every page and drawer changes neither access nor the audit log', async () => {
-    for (const name of [...pageNames, 'transfers/done']) await view(name);
+    for (const name of [...pageNames, 'transfers/done',
+      ...['tokens', 'invitations', 'shares', 'audit'].map((tab) => `access/${tab}`)]) await view(name);
     for (const blob of blobs) await viewFile(blob.hash);
     for (const node of nodes) await view(`machines/${node.id}`, `.drawer [data-id="${node.id}"]`);
     for (const doc of docs) await view(`docs/${doc.id}`);
@@ -94,23 +95,33 @@ test('the dashboard, as admin', { skip: missing }, async (t) => {
   await t.test('Share opens the file and says until when; Revoke closes it', async (tt) => {
     await page.goto(a.url(`/#/files/${hash}`));
     await drawer.getByRole('button', { name: 'Share' }).click();
-    await page.locator('.notice', { hasText: `firn access --withdraw ${hash}` }).waitFor();
+    await page.getByLabel('Expires after').selectOption({ label: '1 day' });
+    await page.getByRole('button', { name: 'Create share' }).click();
+    await page.getByRole('dialog').getByRole('button', { name: 'Copy ticket' }).click();
+    await page.locator('.notice', { hasText: 'Ticket copied' }).waitFor();
+    await assertAccessible(page);
+    await page.getByRole('dialog').getByRole('button', { name: 'Close' }).click();
+    const [share] = (await (await context.request.get(a.url('/api/v1/shares'))).json()).items;
+    assert.equal(Math.round((Date.parse(share.expires) - Date.parse(share.created)) / 3_600_000), 24);
     await drawer.getByText(/Anyone with the ticket can download until \d+ \w+ \d{4}/).waitFor();
     await shoot('shared');
     assert.match(await page.evaluate(() => navigator.clipboard.readText()), /^blob/);
     assert.match(await cli(a, 'access'), new RegExp(hash));
     assert.match(await cli(a, 'audit', '--json'), /getBlobTicket/);
-    await tt.test('an operator sees the share, but no Revoke button', async () => {
+    await tt.test('a viewer sees the share, but cannot revoke it', async () => {
       const { token } = await (await context.request.post(a.url('/api/v1/tokens'),
-        { data: { name: 'operator', scopes: ['operator'] }, headers: { 'X-Firn-Page': '1' } })).json();
+        { data: { name: 'viewer', scopes: ['viewer'] }, headers: { 'X-Firn-Page': '1' } })).json();
       const other = await openPage(await context.browser().newContext(
         { extraHTTPHeaders: { authorization: `Bearer ${token}` } }), a.url(`/#/files/${hash}`));
       await other.getByText(/Anyone with the ticket can download until/).waitFor();
-      assert.equal(await other.getByRole('button', { name: 'Revoke' }).count(), 0);
+      for (const name of ['Revoke', 'Delete…', 'Send to…', 'Add files'])
+        assert.match(await other.getByRole('button', { name }).getAttribute('aria-description'), /operator role/);
+      assertCalm(other);
       await other.close();
     });
 
     await drawer.getByRole('button', { name: 'Revoke' }).click();
+    await page.getByRole('button', { name: 'Revoke share' }).click();
     await drawer.getByRole('button', { name: 'Share' }).waitFor();
     assert.equal(await cli(a, 'access'), before[0]);
     assertCalm(page);

@@ -1,0 +1,101 @@
+// Folders on the page Files: one row each, browsing, unusual names; and unfinished uploads.
+import assert from 'node:assert/strict';
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { test } from 'node:test';
+
+import { assertAccessible, assertCalm, missing, openBrowser, openPage } from '../lib/browser.mjs';
+import { firn } from '../lib/cli.mjs';
+import { Firnd } from '../lib/firnd.mjs';
+import { tempDir } from '../lib/scope.mjs';
+
+const odd = '<b>#1 50% ?';
+
+/** Each file contains its path. Returns the folder `name`. */
+function makeFolder(t, name, paths) {
+  const folder = join(tempDir(t), name);
+  for (const path of paths) {
+    mkdirSync(dirname(join(folder, path)), { recursive: true });
+    writeFileSync(join(folder, path), path);
+  }
+  return folder;
+}
+
+test('folders on the page', { skip: missing }, async (t) => {
+  const node = await Firnd.start(t);
+  const many = Array.from({ length: 120 }, (_, i) => `many/${String(i).padStart(3, '0')}.jpg`);
+  const folder = makeFolder(t, 'photos', ['index.txt', `${odd}/deep/größe.txt`, ...many]);
+  const latin = (path) => Buffer.concat([Buffer.from(folder), Buffer.from(path, 'latin1')]);
+  mkdirSync(latin('/ét/é'), { recursive: true });
+  writeFileSync(latin('/ét/é/old.txt'), 'old');
+  const added = await firn(['add', '-q', folder], { url: node.url('') });
+  assert.equal(added.code, 0, added.err);
+  await node.call('POST', '/api/v1/uploads?name=big%20disk.img',
+    { headers: { 'Tus-Resumable': '1.0.0', 'Upload-Length': '4096' } });
+
+  const page = await openPage(await (await openBrowser(t)).newContext(), node.url('/#/files'));
+  const contents = page.getByRole('table', { name: 'Contents' });
+  const open = (name) => contents.getByRole('link', { name, exact: true }).click();
+  const up = (name) => page.getByRole('navigation', { name: 'Folders' }).getByRole('link', { name, exact: true }).click();
+  async function download(name) {
+    const [file] = await Promise.all([page.waitForEvent('download'), open(`Download ${name}`)]);
+    return [file.suggestedFilename(), readFileSync(await file.path(), 'utf8')];
+  }
+
+  await t.test('a folder is one row, with the number and the size of its files', async () => {
+    await page.locator('.blob', { hasText: /photos\s*123 files\s*1\.44 KiB/ }).waitFor();
+    assert.equal(await page.locator('.blob').count(), 1);
+  });
+
+  await t.test('an unfinished upload is listed and deleted', async () => {
+    await page.locator('tr', { hasText: /big disk\.img.*0 B of 4\.00 KiB/ }).waitFor();
+    await assertAccessible(page);
+    await page.getByRole('button', { name: 'Delete the upload of big disk.img' }).click();
+    await page.getByRole('button', { name: 'Delete upload' }).click();
+    await page.getByRole('heading', { name: 'Unfinished uploads' }).waitFor({ state: 'detached' });
+    assert.deepEqual((await node.api('GET', '/uploads')).items, []);
+  });
+
+  await t.test('each subfolder has an address, and one file is downloaded', async () => {
+    await page.getByRole('link', { name: 'photos' }).click();
+    await open(odd);
+    await open('deep');
+    await page.reload();
+    assert.deepEqual(await download('größe.txt'), ['größe.txt', `${odd}/deep/größe.txt`]);
+    assert.deepEqual(await page.locator('.crumbs a').allInnerTexts(), ['photos', odd, 'deep']);
+    assert.equal(await page.locator('main b').count(), 0);
+    await assertAccessible(page);
+    await up('photos');
+  });
+
+  await t.test('a folder whose name is not UTF-8 can be opened', async () => {
+    await open('\ufffdt');
+    await open('\ufffd');
+    assert.deepEqual(await download('old.txt'), ['old.txt', 'old']);
+    await up('\ufffdt');
+    await contents.getByRole('link', { name: '\ufffd', exact: true }).waitFor();
+    await up('photos');
+  });
+
+  await t.test('a large folder has pages, and a search covers all levels', async () => {
+    await open('many');
+    await page.getByRole('button', { name: 'Next' }).click();
+    await contents.getByText('119.jpg').waitFor();
+    assert.equal(await contents.locator('tbody tr').count(), 20);
+    await up('photos');
+    await contents.getByText('index.txt').waitFor();
+    await page.getByLabel('Search this folder').fill('117');
+    assert.deepEqual(await download('many/117.jpg'), ['117.jpg', 'many/117.jpg']);
+  });
+
+  await t.test('Add folder keeps backslashes, and skips incomplete downloads as firn add does', async () => {
+    const source = makeFolder(t, 'odd', ['a\\b.txt', '\\c', '.d.firn-part', '.e.firn-part/f']);
+    await page.locator('main').getByRole('link', { name: 'Files', exact: true }).click();
+    await page.getByLabel('Add folder').setInputFiles(source);
+    await page.locator('.upload[data-state=done]', { hasText: /Skipped.*firn-part/s }).waitFor();
+    const hash = await page.locator('.blob', { hasText: /odd\s*2 files/ }).getAttribute('data-hash');
+    assert.deepEqual((await node.api('GET', `/collections/${hash}`)).items.map(({ path }) => path),
+      ['odd/\\c', 'odd/a\\b.txt']);
+    assertCalm(page);
+  });
+});
