@@ -21,10 +21,10 @@ _firn()
         esac
     done
     case $cmd in
-        send) kind=files; options=" --tag --exclude --skip-unreadable --times --url --node --json --quiet --verbose --help " ;;
+        send) kind=files; options=" --to --tag --exclude --skip-unreadable --times --url --node --json --quiet --verbose --help " ;;
         get) kind=sources; options=" --output --peer --base --tag --sequence --timeout --priority --max-rate --deadline --detach --force --keep --url --node --json --quiet --verbose --help " ;;
         add) kind=files; options=" --tag --exclude --skip-unreadable --times --checksum --unpack --convert --detach --priority --max-rate --url --node --json --quiet --verbose --help " ;;
-        ls) kind=nothing; options=" --state --tag --url --node --json --quiet --verbose --help " ;;
+        ls) kind=things; options=" --state --tag --long --url --node --json --quiet --verbose --help " ;;
         rm) kind=things; options=" --force --url --node --json --quiet --verbose --help " ;;
         tag) kind=things; options=" --url --node --json --quiet --verbose --help " ;;
         tags) kind=nothing; options=" --url --node --json --quiet --verbose --help " ;;
@@ -33,6 +33,7 @@ _firn()
         verify) kind=things; options=" --url --node --json --quiet --verbose --help " ;;
         providers) kind=things; options=" --timeout --url --node --json --quiet --verbose --help " ;;
         prune) kind=nothing; options=" --dry-run --untagged --url --node --json --quiet --verbose --help " ;;
+        shares) kind=nothing; options=" --revoke --url --node --json --quiet --verbose --help " ;;
         uploads) kind=uploads-commands; options=" --url --node --json --quiet --verbose --help " ;;
         uploads\ ls) kind=nothing; options=" --url --node --json --quiet --verbose --help " ;;
         uploads\ rm) kind=nothing; options=" --url --node --json --quiet --verbose --help " ;;
@@ -137,6 +138,7 @@ _firn()
         completion) kind=shells; options=" --url --node --json --quiet --verbose --help " ;;
     esac
     case $cmd:$prev in
+        send:--to) kind=nodes ;;
         send:--tag|send:-t) kind=tags ;;
         send:--exclude) kind=files ;;
         get:--output|get:-o) kind=files ;;
@@ -156,6 +158,7 @@ _firn()
         ls:--state|ls:-s) kind=nothing ;;
         ls:--tag|ls:-t) kind=tags ;;
         providers:--timeout) kind=nothing ;;
+        shares:--revoke) kind=things ;;
         images\ add:--os) kind=nothing ;;
         images\ add:--arch) kind=nothing ;;
         images\ add:--description) kind=nothing ;;
@@ -265,7 +268,7 @@ _firn()
         files)
             compopt -o filenames 2> /dev/null
             mapfile -t COMPREPLY < <(compgen -f -- "$cur") ;;
-        commands) line='send get add ls rm tag tags untag ticket verify providers prune uploads images mount transfers watch cancel pause resume priority limits schedule status peers peer connect disconnect ban unban ping discovery topology docs kv config cluster access dashboard remote login logout use passwd user token node version nodes doctor diag logs events audit backup demo help completion'
+        commands) line='send get add ls rm tag tags untag ticket verify providers prune shares uploads images mount transfers watch cancel pause resume priority limits schedule status peers peer connect disconnect ban unban ping discovery topology docs kv config cluster access dashboard remote login logout use passwd user token node version nodes doctor diag logs events audit backup demo help completion'
             mapfile -t COMPREPLY < <(compgen -W "$line" -- "$cur") ;;
         shells)
             mapfile -t COMPREPLY < <(compgen -W 'bash zsh fish' -- "$cur") ;;
