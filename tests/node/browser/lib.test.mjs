@@ -101,7 +101,7 @@ test('small measures never read as nothing', () => {
   assert.equal(share(1), '100 %');
   assert.equal(ago(null, 0), 'never');
   assert.equal(ago('2026-11-20T10:00:00Z', Date.UTC(2026, 10, 20, 10, 3, 4)),
-    '3 min 4 s ago');
+    '3 min ago');
 });
 
 test('the worse of delay and loss names a link', () => {

@@ -72,7 +72,8 @@ export function serveRecording({ node, token, responses, copies = [] }) {
       const path = from.url.replace(/(?<=\/(?:nodes|peers|members)\/)[^/?]+/, (name) =>
         copies.find((it) => it.id === name || it.name === name)?.of ?? name);
       const key = `${from.method} ${path}`;
-      if (node) {
+      // Copies prefer what is recorded, because the activity of the cluster ends after a while.
+      if (node && !(copies.length && responses[key])) {
         forward(from, new URL(node.url(path)), token, (it) => play(response, responses[key] = it, copies));
         return undefined;
       }

@@ -44,7 +44,7 @@ const ImagesTile = ({ images }) => html`
 /** @param {{ total?: Rest.FileTotal }} props */
 const FilesTile = ({ total }) => html`
   <${Tile} name="Files" page="files" icon="folder" figure=${total && numberText(total.files)}>
-    ${size(total?.bytes)} on this node</${Tile}>`;
+    ${size(total?.bytes)} in total</${Tile}>`;
 
 function StorageTile() {
   const s = storage.value;

@@ -92,13 +92,13 @@ export const rateOr = (bytesPerSecond, inBits) =>
   bytesPerSecond == null ? '–' : rate(bytesPerSecond, inBits);
 
 /**
- * "3 min 4 s ago" for a time of the REST interface; `now` is in milliseconds.
+ * "3 min ago" for a time of the REST interface; `now` is in milliseconds.
  * @type {(time: string | null | undefined, now: number) => string}
  */
 export function ago(time, now) {
   if (!time) return 'never';
   const s = (now - Date.parse(time)) / 1000;
-  return s < 1 ? 'just now' : `${duration(s)} ago`;
+  return s < 1 ? 'just now' : `${duration(s).split(' ', 2).join(' ')} ago`;
 }
 
 // Characters that change the direction of text, are invisible or break the line.

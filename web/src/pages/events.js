@@ -3,6 +3,7 @@ import { useEffect } from 'preact/hooks';
 import { html } from 'htm/preact';
 import { percent, shortHash, size, visible } from '../lib/format.js';
 import { titleOf } from '../lib/names.js';
+import { reasonOf } from '../lib/verdict.js';
 import { curl, routes } from '../api/routes.js';
 import {
   clearLog, eventTypes, isLogHeld, loadEarlier, setLogHeld, shownEvents, typeFilter,
@@ -20,7 +21,7 @@ const hashOf = (d) => (d.hash ? titleOf(d) : '');
 const peerOf = (d) => visible(d.name) || (d.id ? shortHash(d.id) : '');
 
 /**
- * One line for each type of event. Others are shown as JSON only.
+ * One line for each type of event. The technical cause is in the JSON behind the line.
  * @type {Record<string, (d: any) => string>}
  */
 const eventTexts = {
@@ -30,9 +31,8 @@ const eventTexts = {
   tag: (d) => `${d.name} ${d.hash ? `points to ${hashOf(d)}` : 'removed'}`,
   transfer: (d) => `${hashOf(d)} ${d.state}` +
     (d.size ? `, ${percent(d.bytes_done, d.size)} %` : '') +
-    (d.error ? `: ${d.error.detail}` : ''),
-  peer: (d) => `${peerOf(d)}: ${d.news === 'state' ? d.state : d.news}` +
-    (d.reason ? `, ${d.reason}` : ''),
+    (d.error ? `: ${reasonOf(d.error)}` : ''),
+  peer: (d) => `${peerOf(d)}: ${d.news === 'state' ? d.state : d.news}`,
   discovery: (d) => `${d.source}: ${d.state}` + (d.error ? `, ${d.error}` : ''),
   doc: (d) => `${peerOf(d)}: ${d.news.replace('_', ' ')}` +
     (d.peer ? `, ${visible(nameOf(d.peer)) || shortHash(d.peer)}` : '') +
@@ -40,7 +40,7 @@ const eventTexts = {
   p2p: (d) => `p2p: ${d.state}` + (d.error ? `, ${d.error}` : ''),
   access: (d) => `${visible(nameOf(d.peer)) || shortHash(d.peer)} may not read ` +
     `the ${d.kind} ${shortHash(d.id)}`,
-  task_error: (d) => `${d.task}: ${d.text}`,
+  task_error: (d) => `The task ${d.task} failed`,
   reset: (d) => `events were lost${d.reason ? `: ${d.reason}` : ''}`,
 };
 
@@ -54,7 +54,7 @@ const clock = (at) => new Date(at).toLocaleTimeString();
 /** @param {{ e: LoggedEvent }} props */
 const EventRow = ({ e }) => html`
   <li class="event" data-type=${e.type}>
-    <span class="num muted">${e.at ? clock(e.at) : 'before'}</span>
+    <span class="num muted">${e.at ? clock(e.at) : 'earlier'}</span>
     <span class=${`state ${isBad(e) ? 'bad' : ''}`}>${e.type}</span>
     <details><summary>${visible(eventTexts[e.type]?.(e.data) ?? '')}</summary>
       <pre>${e.id ? `id ${e.id}\n` : ''}${JSON.stringify(e.data, null, 2)}</pre>

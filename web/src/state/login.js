@@ -103,5 +103,5 @@ export function startLogin() {
 }
 
 /** Why requests to other nodes would be refused, as a sentence; '' if they are allowed. */
-export const whyNotForward = () => (!machine && Object(session.value).may_forward === false
+export const whyNotForward = () => (!machine && session.value?.may_forward === false
   ? 'To use other nodes, run “sudo firn dashboard” on this node and open the link.' : '');
