@@ -8,7 +8,9 @@
 #include "base/units.h"
 #include "cli/cmd/drain.h"
 #include "cli/cmd/nodes.h"
+#include "cli/cmd/peers.h"
 #include "cli/commands.h"
+#include "cli/files/files.h"
 #include "cli/util/cli.h"
 #include "cli/util/opts.h"
 #include "cli/util/secret.h"
@@ -718,12 +720,14 @@ static enum err set_access(struct cli *c, const struct opts *o,
     return e;
 }
 
-static enum err print_access(const struct cli *c, const json_t *access)
+/* A terminal shows the names of nodes and shares. */
+static enum err print_access(struct cli *c, const json_t *access,
+                             struct errmsg *em)
 {
-    static const struct table_column columns[] = {
-        {"TICKET FOR"}, {"EXPIRES"}, {"ID"}};
     const json_t *peers = json_object_get(access, "peers"), *one;
-    const json_t *tickets = json_object_get(access, "tickets");
+    bool is_tty = term_is_tty(stdout);
+    json_t *names = is_tty && json_array_size(peers) > 0 ? peer_names(c) : NULL;
+    json_t *shares = NULL;
     struct table t;
     enum err e;
     size_t i;
@@ -733,11 +737,23 @@ static enum err print_access(const struct cli *c, const json_t *access)
     else if (json_array_size(peers) == 0)
         cli_note(c, "No other node may read without a ticket. `firn access "
                     "anyone` allows all nodes to read.");
-    json_array_foreach(peers, i, one) puts(json_string_value(one));
-    if (json_array_size(tickets) == 0)
-        return ERR_OK;
-    table_init(&t, columns, 3, term_is_tty(stdout), stdout);
-    json_array_foreach(tickets, i, one)
+    json_array_foreach(peers, i, one)
+    {
+        const char *name = api_str(names, json_string_value(one));
+
+        printf("%s%s", json_string_value(one), *name != '\0' ? "  " : "");
+        term_line(stdout, name);
+    }
+    json_decref(names);
+    if (is_tty) {
+        e = shares_load(c, &shares, em);
+        if (e == ERR_OK)
+            e = shares_print_table(shares);
+        json_decref(shares);
+        return e;
+    }
+    table_init(&t, NULL, 3, false, stdout);
+    json_array_foreach(json_object_get(access, "tickets"), i, one)
     {
         table_cell(&t, api_str(one, "kind"));
         table_cell(&t, api_str(one, "expires"));
@@ -752,25 +768,18 @@ static enum err cmd_access(struct cli *c, const struct opts *o,
                            struct errmsg *em)
 {
     const char *ticket = opts_value(o, "withdraw");
-    struct thing t = {
-        .method = "DELETE", .prefix = ACCESS_PATH "/tickets/", .name = ticket};
     json_t *access = NULL;
     enum err e;
 
-    if (ticket != NULL) {
-        e = thing_call(c, &t, NULL, NULL, em);
-        if (e == ERR_OK && term_is_tty(stderr))
-            cli_note(c, "The share is revoked on this node. Other nodes that "
-                        "have a copy apply their own access rules.");
-        return e;
-    }
+    if (ticket != NULL)
+        return shares_revoke(c, ticket, em);
     if (opts_args(o) > 0)
         return set_access(c, o, em);
     e = api_call(c, "GET", ACCESS_PATH, NULL, &access, em);
     if (e == ERR_OK && c->json)
         e = cli_print_json(access);
     else if (e == ERR_OK)
-        e = print_access(c, access);
+        e = print_access(c, access, em);
     json_decref(access);
     return e;
 }

@@ -71,7 +71,9 @@ struct events_filter {
     const char *types; /* comma-separated names; NULL: all */
     const char *since; /* resume after this id; NULL: only new events */
     events_fn *fn;     /* NULL: events_print */
-    void *arg;         /* passed to `fn` */
+    void (*on_tick)(
+        void *arg); /* at least once a second while connected; may be NULL */
+    void *arg;      /* passed to `fn` */
 };
 
 /* Print an event on one line; with --json, as {"id","event","data"}. */
@@ -83,3 +85,6 @@ events_fn events_print;
  *   ERR_INVALID      the node rejects a type or the id */
 ERR_RESULT enum err events_follow(struct cli *c, const struct events_filter *f,
                                   struct errmsg *em);
+
+/* Print the time and the type, with which the line of an event begins. */
+void events_begin_line(const char *type);

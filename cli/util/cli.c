@@ -64,8 +64,8 @@ void cli_note_share(const struct cli *c, const json_t *response, const char *id)
              strlen(expires) >= sizeof "2026-01-31T12:00")
         cli_note(c,
                  "Anyone with the ticket can download until %.10s %.5s UTC.\n"
-                 "An admin can revoke the share on the node that made it:\n"
-                 "  firn access --withdraw %s",
+                 "To revoke the share, run this on the node that made it:\n"
+                 "  firn shares --revoke %.12s",
                  expires, expires + 11, id);
     else if (*readers != '\0')
         cli_note(c,
