@@ -24,7 +24,7 @@ const sourceTones = { running: 'good', failed: 'bad', starting: 'busy' };
 /** @param {{ s: Rest.Sighting }} props */
 const Sighting = ({ s }) => html`
   <li>
-    <a href=${hrefOf('machines', s.id)}>${visible(s.name) || shortHash(s.id)}</a>
+    <a href=${hrefOf('nodes', s.id)}>${visible(s.name) || shortHash(s.id)}</a>
     <span>${s.addresses.join(', ')}</span>
     <span class="muted">${ago(s.last_seen, now.value)}</span>
   </li>`;

@@ -3,16 +3,15 @@
 import { useState } from 'preact/hooks';
 import { html } from 'htm/preact';
 import { compare, milliseconds, rateOr, share, visible } from '../lib/format.js';
-import { otherEnd } from '../lib/graph.js';
+import { linkLook, nodeName, otherEnd, seenFrom } from '../lib/graph.js';
 import { units } from '../state/page.js';
 import { links, matches, needle, picture } from '../state/topology.js';
 import { SortHead } from './controls.js';
-import { linkLook, nodeName } from './graph_paint.js';
 
-/** @import { GraphLink, GraphNode } from '../lib/graph.js' */
+/** @import { GraphLink, GraphNode, Look } from '../lib/graph.js' */
 /** @import { SortValue } from '../lib/format.js' */
-/** @import { Look } from './graph_paint.js' */
-/** @import { OnSelect } from './topology_picture.js' */
+
+/** @typedef {(node: GraphNode) => void} OnSelect */
 
 // Nodes and links are objects that change in place. Their components receive `at`, the
 // revision of the topology, so that they render again after each update.
@@ -20,16 +19,6 @@ import { linkLook, nodeName } from './graph_paint.js';
 /** @param {{ look: Look }} props */
 const LinkWord = ({ look }) => html`
   <span class="link-word"><span class=${`swatch ${look}`}></span>${look}</span>`;
-
-/**
- * The rates of a link from the perspective of `node`. The REST API reports them from
- * the perspective of `from`.
- * @type {(link: GraphLink, node: GraphNode) => { rx: number, tx: number }}
- */
-function seenFrom(link, node) {
-  const { rx_bps: rx, tx_bps: tx, from } = link.data;
-  return from === node.id ? { rx, tx } : { rx: tx, tx: rx };
-}
 
 /** @param {{ link: GraphLink, node: GraphNode, onSelect: OnSelect }} props */
 function NodeLinkRow({ link, node, onSelect }) {
@@ -145,7 +134,7 @@ export function LinksTable({ onSelect }) {
   const onSort = (key) => setSorting(sorting.key === key
     ? { key, isDown: !sorting.isDown } : { key, isDown: numbers.includes(key) });
   const rows = sorted(
-    links.value.filter((l) => matches(l.source, text) || matches(l.target, text)),
+    links.value.filter((l) => matches(l.source.data, text) || matches(l.target.data, text)),
     linkKeys[sorting.key], sorting.isDown, (l) => l.key);
 
   return html`

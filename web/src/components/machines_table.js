@@ -1,222 +1,131 @@
-// The table of known nodes, and the form that connects to another node.
+// The table of nodes.
+import { signal } from '@preact/signals';
 import { useState } from 'preact/hooks';
 import { html } from 'htm/preact';
-import {
-  exact, milliseconds, numberText, rateOr, share, size, visible,
-} from '../lib/format.js';
+import { ago, compare, exact, milliseconds, numberText, size } from '../lib/format.js';
 import { fullness } from '../lib/graph.js';
+import { byName } from '../lib/graph_layout.js';
 import { advice } from '../lib/health.js';
-import { connectTo } from '../lib/input.js';
-import { asProblem, call } from '../api/client.js';
-import { curl, routes } from '../api/routes.js';
-import { node } from '../state/node.js';
-import { hrefOf, route, say, units } from '../state/page.js';
-import {
-  counts, isCut, loadPeers, peersProblem, shownPeers, sortBy, sorting, stateFilter,
-  withNames,
-} from '../state/peers.js';
-import { graph, needle, picture } from '../state/topology.js';
-import {
-  Bar, copy, FormErrorText, Menu, ProblemBox, SortHead, withText,
-} from './controls.js';
-import { peerActions, peerName, PeerState, peerStates } from './peer.js';
-/** @import { FormError } from './controls.js' */
+import { now } from '../state/node.js';
+import { states } from '../state/node_rows.js';
+import { go, hrefOf, route } from '../state/page.js';
+import { isCut } from '../state/peers.js';
+import { matches, needle, search } from '../state/topology.js';
+import { Badge, Bar, Button, copy, Menu, SortHead, withText } from './controls.js';
+import { leftToCopy, memberActions } from './machines_drain.js';
+import { Empty } from './page.js';
+import { peerActions } from './peer.js';
+/** @import { SortValue } from '../lib/format.js' */
+/** @import { NodeRow } from '../state/node_rows.js' */
 
-// ---- the list ---------------------------------------------------------------
+/** @typedef {{ row: NodeRow }} RowProps */
 
-const step = 100; // rows shown initially, and added by "Show more"
+const step = 100; // rows shown initially
+const stateFilter = signal(''); // '': all states
+const sorting = signal({ key: 'State', isDown: false });
+
+/** @param {RowProps} props */
+const LastSeen = ({ row }) => html`<span class="muted" title=${row.lastSeen}>${row.lastSeen
+  ? `last seen ${ago(row.lastSeen, now.value).replace(/(min|h|d) \d+ \w+/, '$1')}` : 'never seen'}</span>`;
+
+/** @param {RowProps} props */
+export function NodeState({ row }) {
+  const [word, tone] = states[row.state] ?? [row.state, ''];
+  return html`<span class="node-state"><${Badge} tone=${tone}>${word}</${Badge}>
+    ${row.state === 'offline' && row.isMember && html`<${LastSeen} row=${row} />`}
+    ${row.state === 'draining' && row.drain && html`<span class="muted">${leftToCopy(row.drain)} left</span>`}</span>`;
+}
+
+/** @param {RowProps} props */
+export function Disk({ row: { free, drawn } }) {
+  const full = fullness(drawn);
+  return free == null ? '–' : html`
+    <span class="node-disk" title=${`${exact(free)} free`}>
+      <span class="num">${size(free)} free</span>
+      ${full != null && html`<${Bar} percent=${full} label="Disk in use" tone=${full > 95 ? 'bad' : ''} />`}</span>`;
+}
+
+/** @param {RowProps} props */
+export const Labels = ({ row }) => (row.labels.length
+  ? html`<span class="node-labels">${row.labels.map((it) => html`<span class="tag">${it}</span>`)}</span>` : '–');
+
+/** @type {(row: NodeRow) => number | null} */
+const rttOf = ({ peer }) => (peer?.state === 'connected' ? peer.rtt_ms : null);
 
 /**
- * The last error of a peer and what to do about it, in a row below the peer.
- * @param {{ peer: Rest.Peer }} props
+ * The title, class, sort key and content of each column after the name. The class sets the width
+ * below which the column is left to the details.
+ * @type {[string, string, (row: NodeRow) => SortValue, ((row: NodeRow) => unknown)?][]}
  */
-const PeerError = ({ peer }) => {
-  const fix = advice(peer);
-  if (peer.state === 'connected' || (!fix && !peer.last_error)) return null;
+const columns = [
+  ['State', '', (row) => Object.keys(states).indexOf(row.state), (row) => html`<${NodeState} row=${row} />`],
+  ['Address', 'from-m node-address', (row) => row.address || null],
+  ['Version', 'from-l', (row) => row.version || null],
+  ['Role', 'from-m', (row) => row.role || null],
+  ['Labels', 'from-l', (row) => row.labels.join() || null, (row) => html`<${Labels} row=${row} />`],
+  ['Disk', 'from-s', (row) => row.free, (row) => html`<${Disk} row=${row} />`],
+  ['RTT', 'from-xl num', rttOf, (row) => milliseconds(rttOf(row))],
+];
+
+/** @param {RowProps} props */
+function Row({ row }) {
+  const { id, name, peer, isMember } = row;
+  const isChosen = id === route.value.id;
+  const remedy = peer && !isMember && advice(peer);
   return html`
-    <tr class="trouble"><td colspan="8">
-      ${peer.last_error && html`<span class="transfer-error">${withNames(peer.last_error)}</span>`}
-      ${' '}${fix && html`<span class="muted">${fix}</span>`}</td></tr>`;
-};
-
-/** The disk usage that a node reports. @param {{ id: string }} props */
-function Disk({ id }) {
-  void picture.value; // render again after each update
-  const of = graph.nodes.get(id);
-  if (of?.data.free == null) return html`<span class="muted">–</span>`;
-  const full = Math.round(100 * fullness(of));
-  return html`
-    <span class="disk-cell" title=${`${exact(of.data.free)} free`}>
-      <${Bar} percent=${full} label="Disk in use" tone=${full > 95 ? 'bad' : ''} />
-      <span class="num">${size(of.data.free)}</span></span>`;
-}
-
-/** The site label of a node, if any. @type {(id: string) => string} */
-const siteOf = (id) => visible(graph.nodes.get(id)?.data.site);
-
-/** @param {{ isChosen: boolean }} props */
-const OwnRow = ({ isChosen }) => node.value && html`
-  <tr class=${isChosen ? 'selected' : ''} data-id=${node.value.id} data-state="self">
-    <th scope="row">
-      <a href=${hrefOf('machines', node.value.id)}>${visible(node.value.name)}</a>
-      <span class="sub muted">${siteOf(node.value.id) && html`<span>${siteOf(node.value.id)}</span>`}</span></th>
-    <td><span class="state busy">This node</span></td>
-    <td class="second"><${Disk} id=${node.value.id} /></td>
-    <td class="num">–</td><td class="num extra">–</td><td class="num extra">–</td>
-    <td class="num extra">–</td><td class="cell-menu"></td>
-  </tr>`;
-
-/** @param {{ peer: Rest.Peer, isChosen: boolean }} props */
-function PeerRow({ peer, isChosen }) {
-  const inBits = units.value === 'bits';
-  const isOn = peer.state === 'connected';
-  /** @param {string} text */
-  const value = (text) => (isOn ? text : '–');
-  return html`
-    <tr class=${isChosen ? 'selected' : ''} data-id=${peer.id} data-state=${peer.state}>
-      <th scope="row">
-        <a href=${hrefOf('machines', peer.id)} aria-current=${isChosen ? 'true' : undefined}>${peerName(peer)}</a>
-        <span class="sub muted">${siteOf(peer.id) && html`<span>${siteOf(peer.id)}</span>`}
-          ${peer.kind === 'iroh' && html`<span>iroh</span>`}
-</span>
-      </th>
-      <td><${PeerState} peer=${peer} /></td>
-      <td class="second"><${Disk} id=${peer.id} /></td>
-      <td class="num">${value(milliseconds(peer.rtt_ms))}</td>
-      <td class="num extra">${value(share(peer.loss))}</td>
-      <td class="num extra">${value(rateOr(peer.rx_bps, inBits))}</td>
-      <td class="num extra">${value(rateOr(peer.tx_bps, inBits))}</td>
-      <td class="cell-menu"><${Menu} label=${`More for ${peerName(peer)}`}
-        items=${peerActions(peer)} /></td>
+    <tr class=${isChosen ? 'selected' : ''} data-id=${id} data-state=${row.state}>
+      <th scope="row"><a href=${hrefOf('nodes', id)} aria-current=${isChosen ? 'true' : undefined}>${name}</a>
+        ${row.isOwn && html`${' '}<span class="muted own-mark">This node</span>`}</th>
+      ${columns.map(([, className, value, cell]) => html`
+        <td class=${className}>${cell ? cell(row) : value(row) ?? '–'}</td>`)}
+      <td class="actions"><${Menu} label=${`More for ${name}`} items=${[
+        { label: 'Details and tests', run: () => go('nodes', id) },
+        { label: 'Copy id', run: () => copy(id, 'Node id') },
+        ...isMember ? memberActions(row) : peer ? peerActions(peer) : []]} /></td>
     </tr>
-    <${PeerError} peer=${peer} />`;
+    ${remedy && html`<tr class="trouble"><td colspan="9" class="muted">${remedy}</td></tr>`}`;
 }
 
-const PeerHead = () => {
-  const props = { sorting: sorting.value, onSort: sortBy };
-  return html`
-    <tr>
-      <${SortHead} name="name" label="Node" ...${props} />
-      <${SortHead} name="state" label="State" ...${props} />
-      <th scope="col" class="second">Free</th>
-      <${SortHead} name="rtt" label="RTT" className="num" ...${props} />
-      <${SortHead} name="loss" label="Loss" className="num extra" ...${props} />
-      <${SortHead} name="rx" label="In" className="num extra" ...${props} />
-      <${SortHead} name="tx" label="Out" className="num extra" ...${props} />
-      <th scope="col"><span class="offscreen">Actions</span></th>
-    </tr>`;
-};
+/** @param {{ rows: NodeRow[] }} props */
+export const StateFilter = ({ rows }) => html`
+  <select id="peer-state" class="narrow" aria-label="State" value=${stateFilter.value}
+    onChange=${withText((text) => { stateFilter.value = text; })}>
+    <option value="">All states</option>
+    ${Object.entries(states).map(([state, [word]]) => {
+      const n = rows.filter((row) => row.state === state).length;
+      return (n > 0 || state === stateFilter.value) && html`<option key=${state} value=${state}>${word} (${n})</option>`;
+    })}
+  </select>`;
 
-export function PeerFilter() {
-  const n = counts.value ?? {};
-  /** @type {(value: string, text: string) => unknown} */
-  const option = (value, text) => html`
-    <option value=${value}>${text}${n[value] ? ` (${n[value]})` : ''}</option>`;
-  return html`
-    <label class="offscreen" for="peer-state">State</label>
-    <select id="peer-state" class="narrow" value=${stateFilter.value}
-      onChange=${withText((text) => { stateFilter.value = text; })}>
-      <option value="">All states${n.known ? ` (${n.known})` : ''}</option>
-      ${Object.entries(peerStates).map(([value, text]) => option(value, text))}
-      ${option('banned', 'Banned')}
-    </select>`;
-}
-
-const NoPeers = () => html`
-  <div class="empty">
-    <p><strong>${stateFilter.value || needle.value ? 'No nodes match.'
-      : 'No other nodes are known yet.'}</strong></p>
-    ${stateFilter.value ? html`
-      <button type="button" class="button small"
-        onClick=${() => { stateFilter.value = ''; }}>Show all</button>` : html`
-      <p>Run <code>firn cluster new</code> here and <code>firn cluster join CODE</code> on the
-        other nodes. Or paste the address or ticket of a node below.</p>`}
-  </div>`;
-
-/** @type {(peer: Rest.Peer, text: string) => boolean} */
-const isCalled = (peer, text) => !text || peer.id.startsWith(text) ||
-  (peer.name ?? '').toLowerCase().includes(text);
-
-export function MachinesTable() {
+/** @param {{ rows: NodeRow[] }} props */
+export function MachinesTable({ rows }) {
   const [most, setMost] = useState(step);
-  const text = needle.value;
-  const list = shownPeers.value?.filter((p) => isCalled(p, text));
-  const problem = peersProblem.value;
-  const isChosen = (/** @type {string | undefined} */ id) => id === route.value.id;
-  const hasOwn = !stateFilter.value && (!text || visible(node.value?.name).toLowerCase().includes(text));
-  if (problem && !list)
-    return html`<${ProblemBox} problem=${problem} doing="Loading the nodes"
-      onRetry=${loadPeers} />`;
-  if (!list) return html`<p class="muted">Loading…</p>`;
+  const { key, isDown } = sorting.value;
+  const value = columns.find(([title]) => title === key)?.[2];
+  const list = rows
+    .filter((row) => (!stateFilter.value || row.state === stateFilter.value) && matches(row, needle.value))
+    .sort((a, b) => (value ? compare(value(a), value(b), isDown) || byName(a.name, b.name)
+      : byName(a.name, b.name) * (isDown ? -1 : 1)));
+  const head = {
+    sorting: sorting.value,
+    /** @param {string} name */
+    onSort(name) { sorting.value = { key: name, isDown: name === key && !isDown }; },
+  };
+  const showAll = () => { stateFilter.value = search.value = ''; };
+  if (!list.length) return html`<${Empty} title="No nodes match."
+    actions=${html`<${Button} kind="small" onClick=${showAll}>Show all</${Button}>`} />`;
   return html`
-    ${problem && html`<${ProblemBox} problem=${problem} doing="Loading the nodes" />`}
-    ${(list.length > 0 || hasOwn) && html`
-      <table class="table peers">
-        <caption class="offscreen">Nodes</caption>
-        <thead><${PeerHead} /></thead>
-        <tbody>${hasOwn && html`<${OwnRow} isChosen=${isChosen(node.value?.id)} />`}
-          ${list.slice(0, most).map((p) => html`
-            <${PeerRow} key=${p.id} peer=${p} isChosen=${isChosen(p.id)} />`)}</tbody>
-      </table>`}
-    ${!list.length && html`<${NoPeers} />`}
+    <table class="table peers" aria-label="Nodes">
+      <thead><tr>
+        <${SortHead} name="Node" label="Node" ...${head} />
+        ${columns.map(([title, className]) => html`
+          <${SortHead} name=${title} label=${title} className=${className} ...${head} />`)}
+        <th scope="col"><span class="offscreen">Actions</span></th>
+      </tr></thead>
+      <tbody>${list.slice(0, most).map((row) => html`<${Row} key=${row.id} row=${row} />`)}</tbody>
+    </table>
     ${list.length > most && html`
-      <div class="pager"><button type="button" class="button small"
-        onClick=${() => setMost(most + 4 * step)}>
-        Show more (${list.length - most} left)</button></div>`}
-    ${isCut.value && html`<p class="muted">Showing the first
-      ${numberText(list.length)} nodes by id.</p>`}`;
-}
-
-// ---- the form ---------------------------------------------------------------
-
-const wrong = {
-  message: 'Enter id@ip:port, a node id (64 hex digits) or a ticket.',
-};
-
-export function PeerForm() {
-  const [text, setText] = useState('');
-  const [error, setError] = useState(/** @type {FormError | null} */ (null));
-  const [busy, setBusy] = useState(false);
-
-  /** @param {Event} event */
-  const connect = async (event) => {
-    event.preventDefault();
-    const body = connectTo(text);
-    if (!body) return setError(wrong);
-    setBusy(true);
-    setError(null);
-    try {
-      const peer = await call('POST', routes.peers(), body);
-      say(`${peerName(peer)} is connected`);
-      setText('');
-      loadPeers();
-    } catch (problem) {
-      setError(asProblem(problem));
-    }
-    return setBusy(false);
-  };
-  const copyCurl = () => {
-    const body = connectTo(text);
-    if (body) copy(curl('POST', routes.peers(), { body }), 'Curl command');
-    else setError(wrong);
-  };
-
-  return html`
-    <form class="transfer-form" onSubmit=${connect} novalidate>
-      <div class="field grow">
-        <label for="connect-to">Connect to another node</label>
-        <input id="connect-to" type="text" autocomplete="off" spellcheck=${false}
-          placeholder="Address (id@ip:port) or ticket" value=${text}
-          aria-invalid=${String(Boolean(error))}
-          aria-describedby=${error ? 'connect-error' : undefined}
-          onInput=${withText((it) => { setText(it); setError(null); })} />
-      </div>
-      <div class="form-actions">
-        <button type="submit" class="button primary" disabled=${busy}>
-          ${busy ? 'Connecting…' : 'Connect'}</button>
-        <button type="button" class="button curl" onClick=${copyCurl}
-          title="Copy this request as a curl command">curl</button>
-      </div>
-      <${FormErrorText} error=${error} id="connect-error" />
-    </form>`;
+      <div class="pager"><${Button} kind="small" onClick=${() => setMost(most + 4 * step)}>
+        Show more (${list.length - most} left)</${Button}></div>`}
+    ${isCut.value && html`<p class="muted">Showing the first ${numberText(list.length)} nodes by id.</p>`}`;
 }

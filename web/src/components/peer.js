@@ -1,43 +1,22 @@
-// One peer: its state, actions and details.
+// One peer: the actions on its connection, and the measurements of that connection.
 import { html } from 'htm/preact';
 import {
-  ago, duration, milliseconds, rate, rateOr, share, shortHash, size, visible,
+  ago, duration, milliseconds, rateOr, share, shortHash, size, visible,
 } from '../lib/format.js';
-import { advice } from '../lib/health.js';
 import { call } from '../api/client.js';
-import { curl, routes } from '../api/routes.js';
-import { machines } from '../state/machines.js';
+import { routes } from '../api/routes.js';
 import { now } from '../state/node.js';
 import { complain, go, route, say, units } from '../state/page.js';
-import { loadPeerNow, loadPeers, peerProblem, shownPeer, withNames } from '../state/peers.js';
-import {
-  ask, Copied, copy, CopyButton, Fact, ProblemBox, Sparkline,
-} from './controls.js';
+import { loadPeerNow, loadPeers } from '../state/peers.js';
+import { ask, Fact, Sparkline } from './controls.js';
 
 /** @import { MenuItem } from './controls.js' */
 
 /** @typedef {{ peer: Rest.Peer }} PeerProps */
 /** @typedef {{ p: Rest.PeerDetail }} DetailProps */
 
-// ---- name and state ---------------------------------------------------------
-
-/** @type {(peer: Rest.Peer) => string} */
+/** @type {(peer: { id: string, name: string | null }) => string} */
 export const peerName = (peer) => visible(peer.name) || shortHash(peer.id);
-
-export const peerStates = {
-  connected: 'Connected', connecting: 'Connecting', disconnected: 'Disconnected',
-  disconnecting: 'Disconnecting', failed: 'Failed',
-};
-/** @type {Partial<Record<Rest.PeerState, string>>} */
-const peerTones = { connected: 'good', connecting: 'busy', failed: 'bad' };
-
-/** In a large cluster, most members are online without a link. @param {PeerProps} props */
-export function PeerState({ peer }) {
-  if (peer.banned) return html`<span class="state bad">Banned</span>`;
-  if (peer.state === 'disconnected' && machines.value?.some((m) => m.id === peer.id && m.connected))
-    return html`<span class="state good">Online</span>`;
-  return html`<span class=${`state ${peerTones[peer.state] ?? ''}`}>${peerStates[peer.state] ?? peer.state}</span>`;
-}
 
 // ---- actions ----------------------------------------------------------------
 
@@ -51,25 +30,6 @@ async function attemptPeer(doing, work) {
   loadPeers();
   loadPeerNow();
 }
-
-/** @param {Rest.Peer} peer */
-const ping = (peer) =>
-  attemptPeer(`Pinging ${peerName(peer)}`, async () => {
-    const r = await call('POST', routes.peerPing(peer.id), { count: 4 });
-    const { min, mean, max } = r.rtt_ms;
-    say(`${peerName(peer)}: ${r.received} of ${r.sent} replies in ` +
-      `${milliseconds(mean)} (${milliseconds(min)} to ${milliseconds(max)})` +
-      `${r.by === 'quic' ? ', measured by QUIC' : ''}`);
-  });
-
-/** @param {Rest.Peer} peer */
-const measure = (peer) => attemptPeer(`Measuring ${peerName(peer)}`, async () => {
-  say('This takes about eight seconds…');
-  const r = await call('POST', routes.bandwidth(), { peer: peer.id });
-  const inBits = units.value === 'bits';
-  say(`${peerName(peer)}: ${rate(r.download_bytes_per_s, inBits)} download, ${
-    rate(r.upload_bytes_per_s, inBits)} upload`);
-});
 
 /** @param {Rest.Peer} peer */
 const reconnect = (peer) =>
@@ -94,7 +54,7 @@ async function disconnect(peer) {
     <p>Its addresses and measurements are deleted. The node may be discovered again or
     reconnect by itself. Ban it to prevent that.</p>`))) return;
   await attemptPeer(`Disconnecting ${peerName(peer)}`, async () => {
-    if (route.value.id === peer.id) go('machines'); // its drawer has nothing left to read
+    if (route.value.id === peer.id) go('nodes'); // its drawer has nothing left to read
     await call('DELETE', routes.peer(peer.id));
     say(`${peerName(peer)} was forgotten`);
   });
@@ -127,37 +87,19 @@ async function unban(peer) {
 
 /** @type {(peer: Rest.Peer) => MenuItem[]} */
 export const peerActions = (peer) => [
-  ...(peer.state === 'connected'
-    ? [{ label: 'Ping', run: () => ping(peer) },
-      ...(peer.member ? [{ label: 'Measure the speed', run: () => measure(peer) }] : [])]
-    : peer.banned ? [] : [{ label: 'Connect', run: () => reconnect(peer) }]),
-  { label: 'Copy id', run: () => copy(peer.id, 'Node id') },
+  ...(peer.state === 'connected' || peer.banned ? [] : [{ label: 'Connect', run: () => reconnect(peer) }]),
   { label: 'Disconnect…', danger: true, run: () => disconnect(peer) },
   peer.banned
     ? { label: 'Unban…', run: () => unban(peer) }
     : { label: 'Ban…', danger: true, run: () => ban(peer) },
-];
+].map((item) => ({ ...item, scope: 'node:write' }));
 
 // ---- details ----------------------------------------------------------------
 
 const kinds = { firn: 'Firn node', iroh: 'stock iroh endpoint', unknown: 'unknown' };
 
 /** @param {DetailProps} props */
-const PeerActions = ({ p }) => html`
-  <div class="action-row">
-    ${p.state === 'connected'
-      ? html`<button type="button" class="button small" onClick=${() => ping(p)}>Ping</button>`
-      : !p.banned && html`<button type="button" class="button small"
-          onClick=${() => reconnect(p)}>Connect</button>`}
-    <button type="button" class="button small" onClick=${() => disconnect(p)}>Disconnect…</button>
-    ${p.banned
-      ? html`<button type="button" class="button small" onClick=${() => unban(p)}>Unban…</button>`
-      : html`<button type="button" class="button small" onClick=${() => ban(p)}>Ban…</button>`}
-    <${CopyButton} text=${curl('GET', routes.peer(p.id))} what="Curl command" label="curl" />
-  </div>`;
-
-/** @param {DetailProps} props */
-function PeerCharts({ p }) {
+export function PeerCharts({ p }) {
   if (!p.samples.length) return null;
   const inBits = units.value === 'bits';
   /** @param {'rtt_ms' | 'rx_bps' | 'tx_bps' | 'loss'} key */
@@ -197,13 +139,12 @@ const deeds = {
 };
 
 /** @param {DetailProps} props */
-function PeerFacts({ p }) {
+export function PeerFacts({ p }) {
   const isOn = p.state === 'connected';
   const done = Object.entries(p.deeds).filter(([, n]) => n > 0)
     .map(([deed, n]) => `${deeds[deed] ?? deed} ${n}×`);
   return html`
     <dl class="facts tight">
-      <${Fact} name="Id"><${Copied} text=${p.id} what="Node id" /></${Fact}>
       <${Fact} name="Kind">${kinds[p.kind] ?? p.kind}${p.agent && `, ${visible(p.agent)}`}</${Fact}>
       <${Fact} name="Since">${ago(p.since, now.value)}</${Fact}>
       <${Fact} name="Found by">${p.discovered_by}${p.pinned && ', pinned'}</${Fact}>
@@ -223,28 +164,6 @@ function PeerFacts({ p }) {
       ${!isOn && p.next_dial_in_s != null && html`
         <${Fact} name="Next attempt in">${duration(p.next_dial_in_s)}</${Fact}>`}
       ${!isOn && html`<${Fact} name="Last connected">${ago(p.last_connected, now.value)}</${Fact}>`}
-    </dl>`;
-}
-
-export function PeerDetails() {
-  const p = shownPeer.value?.id === route.value.id ? shownPeer.value : null;
-  if (peerProblem.value)
-    return html`<${ProblemBox} problem=${peerProblem.value}
-      doing="Loading the node" onRetry=${loadPeerNow} />`;
-  if (!p) return html`<p class="muted">Loading…</p>`;
-  const fix = advice(p);
-  return html`
-    <div class="card-head">
-      <h2 class="file-name" id="peer-title">${peerName(p)}</h2>
-      <${PeerState} peer=${p} />
-    </div>
-    ${p.last_error && html`
-      <div class=${p.state === 'connected' ? 'note' : 'problem'}>
-        <p><strong>Last error:</strong> ${withNames(p.last_error)}</p>
-        ${fix && html`<p class="muted">${fix}</p>`}</div>`}
-    ${!p.last_error && fix && html`<div class="note"><p>${fix}</p></div>`}
-    <${PeerActions} p=${p} />
-    <${PeerFacts} p=${p} />
-    <${PeerCharts} p=${p} />
+    </dl>
     <${Addresses} list=${p.addresses} />`;
 }

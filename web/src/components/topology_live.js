@@ -1,14 +1,15 @@
-// The topology as a part of another page. It loads its own data, and a click on a node opens
-// that node on the Nodes page.
+// The topology with its own loading. A click on a node opens that node on the Nodes page.
 import { useEffect } from 'preact/hooks';
 import { html } from 'htm/preact';
-import { go } from '../state/page.js';
-import { nodes, watchTopology } from '../state/topology.js';
+import { loadTopology, nodes, topologyProblem, watchTopology } from '../state/topology.js';
+import { Pending } from './page.js';
 import { TopologyPicture } from './topology_picture.js';
 
-/** Renders nothing until the topology is loaded. The caller supplies the surrounding card. */
-export function LiveTopology() {
+/** The caller supplies the surrounding card. @param {{ search?: string }} props */
+export function LiveTopology({ search }) {
   useEffect(watchTopology, []);
-  return nodes.value.length > 0 && html`<${TopologyPicture} selected=${null}
-    onSelect=${(/** @type {{ id: string } | null} */ it) => it && go('machines', it.id)} />`;
+  const problem = topologyProblem.value;
+  return html`
+    ${problem && html`<${Pending} of=${{ problem, reload: loadTopology }} what="the topology" />`}
+    ${(!problem || nodes.value.length > 0) && html`<${TopologyPicture} search=${search} />`}`;
 }

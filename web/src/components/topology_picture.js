@@ -1,159 +1,159 @@
-// The topology graph: all nodes and the links between them.
-import { useEffect, useRef, useState } from 'preact/hooks';
+// The map of the topology: nodes by site, and the links that matter. The tables of the Nodes page
+// have the same data, so the map offers nothing to the keyboard but scrolling.
+import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { html } from 'htm/preact';
-import { count, duration, milliseconds, size } from '../lib/format.js';
-import { fullness, otherEnd } from '../lib/graph.js';
-import { qualityText } from '../lib/health.js';
-import { theme, units } from '../state/page.js';
-import {
-  generatedAt, graph, isPaused, matches, needle, nodes, picture, search, setPaused, shape,
-} from '../state/topology.js';
-import { Icon, withText } from './controls.js';
-import { nodeName, nodeState } from './graph_paint.js';
-import { newGraphView } from './graph_view.js';
+import { count, rate, size, visible } from '../lib/format.js';
+import { fullness, isLost, isOffline, linkLook, nodeName, seenFrom } from '../lib/graph.js';
+import { layOut } from '../lib/graph_layout.js';
+import { qualityText, thickness } from '../lib/health.js';
+import { hrefOf, idOn, units } from '../state/page.js';
+import { graph, isPaused, links, matches, nodes, setPaused } from '../state/topology.js';
+import { Button, Icon } from './controls.js';
 
-/** @import { GraphNode } from '../lib/graph.js' */
-/** @import { IconName } from './controls.js' */
-/** @import { GraphView } from './graph_view.js' */
+/** @import { GraphLink, GraphNode } from '../lib/graph.js' */
+/** @import { Layout } from '../lib/graph_layout.js' */
 
-/** @typedef {Rest.TopologyNode['state']} State */
-/** @typedef {(node: GraphNode | null) => void} OnSelect */
+const movingBps = 100_000; // less is the nodes' own traffic
+const mostFlows = 24; // the busiest links are drawn as transfers
+const fewLinks = 28; // up to eight nodes, idle links are drawn too
+const mostOffline = 12; // lines to offline nodes
+const rateWidth = 92; // pixels for one rate in a label
 
-/** @type {Record<State, string>} */
-export const stateWords = {
-  self: 'This node', connected: 'Connected', reachable: 'Reachable', lost: 'Lost',
-};
+/** @type {(link: GraphLink) => number} */
+const speedOf = (link) => (isLost(link) ? 0 : Math.max(link.data.rx_bps, link.data.tx_bps));
 
-/** @param {{ at: { node: GraphNode, x: number, y: number } }} props */
-function NodeTip({ at }) {
-  const { node, x, y } = at;
-  const rtts = node.links.map((l) => l.data.rtt_ms).filter((ms) => ms != null);
-  return html`
-    <div class="tip" aria-hidden="true" style=${{ left: `${x + 14}px`, top: `${y + 14}px` }}>
-      <strong>${nodeName(node)}</strong>
-      <span>${stateWords[nodeState(node)] ?? nodeState(node)} · ${count(node.degree, 'link')}</span>
-      ${node.data.free != null && html`<span>${size(node.data.free)} free, disk ${
-        Math.round(100 * fullness(node))} % full</span>`}
-      ${rtts.length > 0 && html`<span>nearest ${milliseconds(Math.min(...rtts))}</span>`}
-      ${node.data.uptime_s != null && html`<span>up for ${duration(node.data.uptime_s)}</span>`}
-    </div>`;
+/** The rates of all transfers to and from the nodes. @param {GraphNode[]} all */
+function trafficOf(all) {
+  const sum = { rx: 0, tx: 0 };
+  for (const node of all)
+    for (const link of node.links)
+      for (const way of /** @type {const} */ (['rx', 'tx'])) {
+        const bps = seenFrom(link, node)[way];
+        if (bps >= movingBps && !isLost(link)) sum[way] += bps;
+      }
+  return sum;
 }
+
+/** "↓ 2 MiB/s ↑ 1 MiB/s", or as much as fits. @type {(all: GraphNode[], width: number) => string} */
+function ratesText(all, width) {
+  const { rx, tx } = trafficOf(all);
+  const fitting = Math.floor(width / rateWidth);
+  /** @type {(arrow: string, bps: number, isShown: boolean) => string} */
+  const part = (arrow, bps, isShown) => (bps && isShown ? `${arrow} ${rate(bps, units.value === 'bits')}` : '');
+  return fitting < 1 ? ''
+    : `${part('↓', rx, fitting > 1 || rx >= tx)} ${part('↑', tx, fitting > 1 || rx < tx)}`.trim();
+}
+
+/**
+ * A larger cluster shows only transfers, poor links, the links of offline nodes, and the links of
+ * the node in focus.
+ * @param {{ layout: Layout, focus: GraphNode | undefined }} props
+ */
+function Links({ layout: { pathOf, isDense }, focus }) {
+  const all = links.value;
+  const own = nodes.value.find((n) => n.data.state === 'self');
+  /** @type {Record<string, string>} one path for each class */
+  const paths = {};
+  /** @type {(name: string, a: GraphNode, b: GraphNode) => void} */
+  const add = (name, a, b) => { paths[name] = (paths[name] ?? '') + pathOf(a, b); };
+  for (const link of all) {
+    const { source, target } = link;
+    const look = linkLook(link);
+    if (source === focus || target === focus) add(`${look} near`, source, target);
+    else if (all.length <= fewLinks || isOffline(source) || isOffline(target) || source === own ||
+      target === own || (look === 'poor' && !isDense)) add(look, source, target);
+  }
+  for (const node of nodes.value.filter((n) => isOffline(n) && !n.links.length).slice(0, mostOffline))
+    if (own) add('lost', own, node);
+  const flows = all.filter((link) => speedOf(link) >= movingBps)
+    .sort((a, b) => speedOf(b) - speedOf(a)).slice(0, mostFlows);
+  return html`
+    <svg class=${focus ? 'has-focus' : ''}>
+      ${Object.entries(paths).map(([name, d]) => html`<path key=${name} class=${`map-link ${name}`} d=${d} />`)}
+      ${flows.map((link) => {
+        const { source, target } = link;
+        const { rx, tx } = seenFrom(link, source);
+        const d = tx > rx ? pathOf(source, target) : pathOf(target, source);
+        return html`<g key=${link.key} class=${`map-flow ${source === focus || target === focus ? 'near' : ''}`}
+          style=${{ '--width': `${thickness(speedOf(link)) * (isDense ? 0.4 : 0.7)}px` }}><path d=${d} /><path d=${d} /></g>`;
+      })}
+    </svg>`;
+}
+
+/** @type {(node: GraphNode) => string} */
+const stateOf = (node) => (isOffline(node) ? 'offline' : node.data.isDraining ? 'draining' : '');
+
+/** @type {(node: GraphNode, layout: Layout, isDimmed: boolean, onHover: (id: string) => void) => unknown} */
+function mapNode(node, layout, isDimmed, onHover) {
+  const { id, data } = node;
+  const { x = 0, y = 0, isUpper } = layout.places.get(id) ?? {};
+  const state = stateOf(node);
+  const isOwn = data.state === 'self';
+  const full = fullness(data) ?? 0;
+  const free = data.free == null ? '' : `${size(data.free)} free`;
+  const rates = layout.isDense ? '' : ratesText([node], layout.labelWidth);
+  const classes = ['map-node', state, isUpper && 'upper', isOwn && 'own', full > 95 && 'full',
+    isDimmed && 'dimmed', id === idOn('nodes') && 'chosen'];
+  return html`
+    <a key=${id} class=${classes.filter(Boolean).join(' ')} href=${hrefOf('nodes', id)} tabindex="-1"
+      style=${{ left: `${x}px`, top: `${y}px`, '--full': `${full}%` }}
+      title=${[nodeName(node), state, ratesText([node], Infinity), free].filter(Boolean).join('\n')}
+      onPointerEnter=${() => onHover(id)} onPointerLeave=${() => onHover('')}>
+      <span class="map-disc"><${Icon} name=${state === 'offline' ? 'close' : 'nodes'} /></span>
+      <span class="map-label"><b>${layout.labelOf(node)}</b>
+        ${!layout.isDense && html`<small class=${rates && 'rates'}>${
+          rates || state || (layout.labelWidth < rateWidth ? '' : isOwn ? 'this node' : free) || '\u00a0'}</small>`}</span>
+    </a>`;
+}
+
+/** @type {(site: Layout['sites'][0], layout: Layout) => unknown} */
+const mapSite = ({ name, members, left, width }, { sites, isDense }) => html`
+  <div key=${name} class="map-site" style=${{ left: `${left}px`, width: `${width}px` }}>
+    <b>${visible(name) || (sites.length > 1 && 'No site')}</b>
+    ${width > 170 && html`<span>${count(members.length, 'node')}</span>`}
+    ${isDense && html`<span class="rates">${ratesText(members, width - 190)}</span>`}
+  </div>`;
 
 const Legend = () => html`
   <div class="legend">
-    <ul aria-label="Nodes">
-      <li><span class="node-mark ring"></span>disk usage</li>
-      ${Object.entries(stateWords).map(([state, word]) => html`
-        <li key=${state}><span class=${`node-mark ${state}`}></span>${word}</li>`)}
+    <ul aria-label="Legend">
+      <li><span class="swatch moving"></span>transfer</li>
+      ${Object.entries(qualityText).map(([look, text]) => look !== 'unknown' && html`
+        <li key=${look} title=${text}><span class=${`swatch ${look}`}></span>${look} link</li>`)}
+      <li><span class="disk-ring"></span>disk usage</li>
     </ul>
-    <ul aria-label="Links">
-      <li><span class="swatch moving"></span>active transfer</li>
-      ${Object.entries(qualityText).map(([look, text]) => html`
-        <li key=${look} title=${text}><span class=${`swatch ${look}`}></span>${look}</li>`)}
-    </ul>
+    <${Button} kind="small" icon=${isPaused.value ? 'play' : 'pause'}
+      onClick=${() => setPaused(!isPaused.value)}>${isPaused.value ? 'Resume' : 'Pause'}</${Button}>
   </div>`;
 
-/**
- * The nodes to highlight: the search results, or the selected node and its
- * neighbours. Null means all nodes.
- * @type {(selected: GraphNode | null, text: string) => Set<GraphNode> | null}
- */
-function focusOf(selected, text) {
-  if (text) return new Set(nodes.value.filter((n) => matches(n, text)));
-  if (!selected) return null;
-  return new Set([selected, ...selected.links.map((l) => otherEnd(l, selected))]);
-}
-
-function summary() {
-  const list = nodes.value;
-  /** @param {State} state */
-  const of = (state) => list.filter((n) => nodeState(n) === state).length;
-  return `${count(list.length, 'node')}, ${count(graph.links.size, 'link')}; ` +
-    `${of('connected')} connected to this one, ${of('lost')} lost. ` +
-    'The table below has the same data.';
-}
-
-/** @typedef {{ current: GraphView | null }} ViewRef */
-
-/**
- * @param {{ current: HTMLCanvasElement | null }} canvas
- * @param {ViewRef} view
- * @param {(tip: { node: GraphNode, x: number, y: number } | null) => void} setTip
- * @param {OnSelect} onSelect
- */
-function useView(canvas, view, setTip, onSelect) {
-  useEffect(() => {
-    if (!canvas.current) return undefined;
-    const v = newGraphView(canvas.current, graph, {
-      select: onSelect,
-      hover: (node, x, y) => setTip(node && { node, x, y }),
-    });
-    view.current = v;
-    v.read(true);
-    const scheme = matchMedia('(prefers-color-scheme: dark)');
-    scheme.addEventListener('change', v.recolor);
-    return () => {
-      scheme.removeEventListener('change', v.recolor);
-      v.close();
-    };
+/** Nodes that do not match `search` are dimmed. @param {{ search?: string }} props */
+export function TopologyPicture({ search = '' }) {
+  const box = useRef(/** @type {HTMLElement | null} */ (null));
+  const [[width, height], setSize] = useState([0, 0]);
+  const [hovered, setHovered] = useState('');
+  useLayoutEffect(() => {
+    const element = /** @type {HTMLElement} */ (box.current);
+    const measure = () => setSize([element.clientWidth - 1, element.clientHeight]);
+    const observer = new ResizeObserver(measure);
+    observer.observe(element);
+    measure();
+    return () => observer.disconnect();
   }, []);
-}
 
-/** @param {{ view: ViewRef }} props */
-function Tools({ view }) {
-  /** @type {(name: IconName, label: string, run: () => void) => unknown} */
-  const button = (name, label, run) => html`
-    <button type="button" class="button small square" aria-label=${label}
-      title=${label} onClick=${run}><${Icon} name=${name} /></button>`;
+  const all = nodes.value;
+  const layout = layOut(all, width, height);
+  const summary = `${count(all.length, 'node')}, ${count(graph.links.size, 'link')}; ` +
+    `${all.filter(isOffline).length} offline`;
   return html`
-    <div class="card-head">
-      <h2 id="topology-title">Nodes</h2>
-      <span class="spring"></span>
-      <label class="offscreen" for="topology-search">Search nodes</label>
-      <input id="topology-search" class="search" type="search" autocomplete="off"
-        placeholder="Name or id" value=${search.value}
-        onInput=${withText((text) => { search.value = text; })} />
-      <span class="tool-group">
-        ${button('minus', 'Zoom out', () => view.current?.zoom(1 / 1.4))}
-        ${button('plus', 'Zoom in', () => view.current?.zoom(1.4))}
-        ${button('fit', 'Fit to view', () => view.current?.fit())}
-      </span>
-      <button type="button" class="button small" aria-pressed=${String(isPaused.value)}
-        title="Stop updating the topology"
-        onClick=${() => setPaused(!isPaused.value)}>
-        ${isPaused.value ? 'Resume' : 'Pause'}</button>
-    </div>`;
-}
-
-/** @typedef {{ selected: GraphNode | null, onSelect: OnSelect }} SelectProps */
-
-/** @param {SelectProps} props */
-export function TopologyPicture({ selected, onSelect }) {
-  const canvas = useRef(/** @type {HTMLCanvasElement | null} */ (null));
-  const view = useRef(/** @type {GraphView | null} */ (null));
-  const seen = useRef(shape.value);
-  const [tip, setTip] =
-    useState(/** @type {{ node: GraphNode, x: number, y: number } | null} */ (null));
-  const text = needle.value;
-
-  useView(canvas, view, setTip, onSelect);
-  useEffect(() => {
-    view.current?.read(seen.current !== shape.value);
-    seen.current = shape.value;
-  }, [picture.value]);
-  useEffect(() => view.current?.setFocus(selected, focusOf(selected, text)),
-    [selected, text, picture.value]);
-  useEffect(() => view.current?.setStill(isPaused.value), [isPaused.value]);
-  useEffect(() => view.current?.setBits(units.value === 'bits'), [units.value]);
-  useEffect(() => view.current?.recolor(), [theme.value]);
-
-  return html`
-    <${Tools} view=${view} />
-    <div class="picture">
-      <canvas ref=${canvas} role="img" aria-label=${summary()}></canvas>
-      ${tip && graph.nodes.has(tip.node.id) && html`<${NodeTip} at=${tip} />`}
-      ${isPaused.value && html`<span class="pill picture-note">Paused${
-        generatedAt.value ? ` at ${new Date(generatedAt.value).toLocaleTimeString()}` : ''}</span>`}
-    </div>
+    <figure class=${`map ${layout.isDense ? 'dense' : ''} ${isPaused.value ? 'paused' : ''}`} ref=${box}
+      aria-label=${summary} tabindex=${layout.width > width + 1 ? 0 : undefined}>
+      ${width > 0 && html`
+        <div aria-hidden="true" style=${{ width: `${layout.width}px`,
+          '--radius': `${layout.radius}px`, '--label': `${layout.labelWidth}px` }}>
+          ${layout.sites.map((site) => mapSite(site, layout))}
+          <${Links} layout=${layout} focus=${graph.nodes.get(hovered || idOn('nodes'))} />
+          ${all.map((node) => mapNode(node, layout, !matches(node.data, search), setHovered))}
+        </div>`}
+    </figure>
     <${Legend} />`;
 }

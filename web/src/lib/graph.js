@@ -1,23 +1,17 @@
-// The graph of the topology: takes in each answer of the node without moving what
-// is already shown.
-//
-// The objects of nodes and links live as long as they are shown, so a node keeps its
-// place. A node or link that is missing in an answer is marked as gone, stays for
-// `ghostMs` and is then removed. A new node starts beside a neighbour. The layout
-// (components/graph_view.js) changes x and y.
+// The graph of the topology. A node or link that is missing in a response is marked as gone,
+// stays for `ghostMs`, and is then removed. graph_layout.js decides where nodes are drawn.
+import { shortHash, visible } from './format.js';
+import { quality } from './health.js';
 
+/** @typedef {Rest.TopologyNode & { isDraining?: boolean }} NodeData */
+/** @typedef {import('./health.js').Quality | 'lost'} Look */
 /**
  * @typedef {object} GraphNode
  * @property {string} id
- * @property {Rest.TopologyNode} data
+ * @property {NodeData} data
  * @property {GraphLink[]} links
  * @property {number} degree links that are not gone
  * @property {number} goneAt milliseconds; 0: it is there
- * @property {number} x
- * @property {number} y
- * @property {number} radius set before it is painted
- * @property {number} [fx] held at this place while it is dragged
- * @property {number} [fy]
  */
 /**
  * @typedef {object} GraphLink
@@ -30,23 +24,12 @@
 /** @typedef {{ nodes: Map<string, GraphNode>, links: Map<string, GraphLink> }} Graph */
 
 export const ghostMs = 6000;
-const near = 40; // pixels between a new node and its neighbour
 
 /** @type {() => Graph} */
 export const newGraph = () => ({ nodes: new Map(), links: new Map() });
 
 /** @type {(link: Rest.TopologyLink) => string} */
 const keyOf = ({ from, to }) => (from < to ? `${from} ${to}` : `${to} ${from}`);
-
-/**
- * An angle that depends on the id alone, so the picture is the same on every visit.
- * @type {(id: string) => number}
- */
-function angleOf(id) {
-  let h = 0;
-  for (let i = 0; i < id.length; i++) h = (h * 31 + id.charCodeAt(i)) >>> 0;
-  return (h / 2 ** 32) * 2 * Math.PI;
-}
 
 /**
  * Marks all items as gone whose key is not in `seen`. True when one was marked.
@@ -62,19 +45,15 @@ function markGone(map, seen, now) {
   return changed;
 }
 
-/** @type {(graph: Graph, data: Rest.TopologyNode, fresh: GraphNode[]) => boolean} */
-function putNode(graph, data, fresh) {
+/** @type {(graph: Graph, data: NodeData) => boolean} */
+function putNode(graph, data) {
   const node = graph.nodes.get(data.id);
   if (node) {
     const back = node.goneAt !== 0;
     Object.assign(node, { data, goneAt: 0 });
     return back;
   }
-  const made = {
-    id: data.id, data, links: [], degree: 0, goneAt: 0, x: NaN, y: NaN, radius: 0,
-  };
-  graph.nodes.set(data.id, made);
-  fresh.push(made);
+  graph.nodes.set(data.id, { id: data.id, data, links: [], degree: 0, goneAt: 0 });
   return true;
 }
 
@@ -112,52 +91,46 @@ export const otherEnd = (link, node) =>
   link.source === node ? link.target : link.source;
 
 /**
- * Gives new nodes their first place: beside a neighbour that has one, or else in a
- * spiral about the middle, the node with the most links innermost.
- * @type {(fresh: GraphNode[]) => void}
+ * Completes a topology with the members, which the link records omit while they are offline.
+ * `onlyMembers` drops all other nodes.
+ * @param {Pick<Rest.Topology, 'nodes' | 'links'>} topology
+ * @param {(Pick<Rest.ClusterNode, 'id' | 'name'> & Partial<Rest.ClusterNode>)[]} members
+ * @param {boolean} onlyMembers
  */
-function place(fresh) {
-  let waiting = fresh;
-  for (;;) {
-    const later = [];
-    for (const node of waiting) {
-      const beside = node.links.map((l) => otherEnd(l, node))
-        .find((n) => !Number.isNaN(n.x));
-      if (!beside) later.push(node);
-      else {
-        const angle = angleOf(node.id);
-        node.x = beside.x + near * Math.cos(angle);
-        node.y = beside.y + near * Math.sin(angle);
-      }
-    }
-    if (!later.length || later.length === waiting.length) {
-      waiting = later;
-      break;
-    }
-    waiting = later;
+export function withMembers({ nodes, links }, members, onlyMembers) {
+  const known = new Map(nodes.map((n) => [n.id, n]));
+  /** @type {Map<string, NodeData>} */
+  const all = new Map(onlyMembers ? [] : known);
+  for (const { id, name, state, labels, free_bytes: free = null } of members) {
+    const n = known.get(id);
+    all.set(id, {
+      id, kind: 'firn', version: null, uptime_s: null, blobs: null, bytes: null, ...n,
+      name: n?.name || name, site: n?.site ?? labels?.site ?? null, free: n?.free ?? free,
+      state: state === 'offline' ? 'lost' : n?.state ?? 'reachable', isDraining: state === 'draining',
+    });
   }
-  waiting.sort((a, b) => b.degree - a.degree).forEach((node, i) => {
-    const r = 14 * Math.sqrt(i + 0.5);
-    const angle = i * Math.PI * (3 - Math.sqrt(5));
-    node.x = r * Math.cos(angle);
-    node.y = r * Math.sin(angle);
-  });
+  // The member list reports the end of a link seconds before the link records do.
+  const own = members.find((m) => m.self)?.id;
+  const unlinked = new Set(members.filter((m) => m.linked === false).map((m) => m.id));
+  /** @type {(a: string, b: string) => boolean} */
+  const hasEnded = (a, b) => a === own && unlinked.has(b);
+  return {
+    nodes: [...all.values()],
+    links: links.filter(({ from, to }) => !hasEnded(from, to) && !hasEnded(to, from)),
+  };
 }
 
 /**
- * Takes in an answer of the node. True when nodes or links came or went: the layout
- * must move then.
+ * Applies a response. Returns true if nodes or links were added or marked as gone.
  * @type {(graph: Graph, answer: Pick<Rest.Topology, 'nodes' | 'links'>, now: number) => boolean}
  */
 export function updateGraph(graph, { nodes, links }, now) {
-  /** @type {GraphNode[]} */
-  const fresh = [];
   const seen = new Set();
   const seenLinks = new Set();
   let changed = false;
   for (const data of nodes) {
     seen.add(data.id);
-    changed = putNode(graph, data, fresh) || changed;
+    changed = putNode(graph, data) || changed;
   }
   for (const data of links) {
     seenLinks.add(keyOf(data));
@@ -166,7 +139,6 @@ export function updateGraph(graph, { nodes, links }, now) {
   changed = markGone(graph.nodes, seen, now) || changed;
   changed = markGone(graph.links, seenLinks, now) || changed;
   if (changed) joinLinks(graph);
-  place(fresh);
   return changed;
 }
 
@@ -196,34 +168,34 @@ export function expireGraph(graph, now) {
 export const hasGhosts = (graph) =>
   [...graph.links.values(), ...graph.nodes.values()].some((it) => it.goneAt !== 0);
 
+/** @type {(node: GraphNode) => boolean} */
+export const isOffline = (node) => node.goneAt !== 0 || node.data.state === 'lost';
+
 /**
  * A link is lost when it or one of its nodes is lost, whatever was measured last.
  * @type {(link: GraphLink) => boolean}
  */
-export const isLost = (link) =>
-  link.goneAt !== 0 || link.source.goneAt !== 0 || link.target.goneAt !== 0 ||
-  link.source.data.state === 'lost' || link.target.data.state === 'lost';
+export const isLost = (link) => link.goneAt !== 0 || isOffline(link.source) || isOffline(link.target);
+
+/** @type {(link: GraphLink) => Look} */
+export const linkLook = (link) => (isLost(link) ? 'lost' : quality(link.data));
+
+/** @type {(node: GraphNode) => string} */
+export const nodeName = (node) => visible(node.data.name) || shortHash(node.id);
 
 /**
- * From 0 to 1. Nodes of older versions do not say how much room is left: 0.
- * @type {(node: GraphNode) => number}
+ * The rates of a link from the perspective of `node`. The API reports them for `from`.
+ * @type {(link: GraphLink, node: GraphNode) => { rx: number, tx: number }}
  */
-export function fullness({ data: { bytes, free } }) {
-  if (free == null) return 0;
-  const all = (bytes ?? 0) + free;
-  return all > 0 ? (bytes ?? 0) / all : 1;
+export function seenFrom({ data: { rx_bps: rx, tx_bps: tx, from } }, node) {
+  return from === node.id ? { rx, tx } : { rx: tx, tx: rx };
 }
 
 /**
- * The nodes of each site; none while there is only one site.
- * @type {(graph: Graph) => [string, GraphNode[]][]}
+ * The used percentage of the space that a node may fill; null if the node does not report it.
+ * @type {(data: Pick<NodeData, 'bytes' | 'free'> | undefined) => number | null}
  */
-export function sitesOf(graph) {
-  /** @type {Map<string, GraphNode[]>} */
-  const sites = new Map();
-  for (const node of graph.nodes.values()) {
-    const { site } = node.data;
-    if (site) sites.set(site, [...sites.get(site) ?? [], node]);
-  }
-  return sites.size > 1 ? [...sites] : [];
+export function fullness(data) {
+  if (data?.free == null || data.bytes == null) return null;
+  return data.free ? Math.round((100 * data.bytes) / (data.bytes + data.free)) : 100;
 }

@@ -1,120 +1,113 @@
-// The Nodes page: the topology graph, a table, and the details of the selected node.
+// The Nodes page: the topology, the tables, and the details of the selected node.
 import { useEffect, useState } from 'preact/hooks';
 import { html } from 'htm/preact';
-import { duration, exact, numberText, shortHash, size, visible } from '../lib/format.js';
+import { count, visible } from '../lib/format.js';
 import { curl, routes } from '../api/routes.js';
-import { node } from '../state/node.js';
-import { go, hrefOf, route } from '../state/page.js';
-import { peers, watchDiscovery, watchPeer, watchPeers } from '../state/peers.js';
-import {
-  graph, links, loadTopology, nodes, picture, topologyProblem, watchTopology,
-} from '../state/topology.js';
-import { Copied, CopyButton, Fact, ProblemBox } from '../components/controls.js';
+import { whyNot } from '../state/login.js';
+import { hasMemberList, machines } from '../state/machines.js';
+import { node, watchNode } from '../state/node.js';
+import { clusterState, drainPoll, rows } from '../state/node_rows.js';
+import { complain, go, hrefOf, route } from '../state/page.js';
+import { loadPeers, peers, peersProblem, watchDiscovery, watchPeers } from '../state/peers.js';
+import { links, needle, search, watchTopology } from '../state/topology.js';
+import { Button, CopyButton, ProblemBox, withText } from '../components/controls.js';
 import { DiscoveryList } from '../components/discovery.js';
-import { Drawer } from '../components/drawer.js';
-import { nodeName, nodeState } from '../components/graph_paint.js';
-import { LinksTable, NodeLinks } from '../components/links_table.js';
-import { MachinesTable, PeerFilter, PeerForm } from '../components/machines_table.js';
-import { PeerDetails } from '../components/peer.js';
-import { stateWords, TopologyPicture } from '../components/topology_picture.js';
-/** @import { GraphNode } from '../lib/graph.js' */
-/** @import { OnSelect } from '../components/topology_picture.js' */
+import { LinksTable } from '../components/links_table.js';
+import { NodeDrawer } from '../components/machines_details.js';
+import { leave, whyNotPermanent } from '../components/machines_drain.js';
+import { addNode, chooseInvitation, ClusterStart } from '../components/machines_join.js';
+import { MachinesTable, StateFilter } from '../components/machines_table.js';
+import { Page, Tabs } from '../components/page.js';
+import { PeerForm } from '../components/peer_form.js';
+import { LiveTopology } from '../components/topology_live.js';
 
-/** @type {OnSelect} */
-const select = (chosen) => go('machines', chosen?.id);
-
-// ---- node details ----- -----------------------------------------------------
-
-/** @type {(value: number | null, format: (value: number) => string) => string} */
-const orUnknown = (value, format) => (value == null ? 'unknown' : format(value));
-
-/**
- * The metadata that a node reports. components/peer.js adds the details of a peer.
- * @param {{ of: GraphNode, isPeer: boolean }} props
- */
-const NodeFacts = ({ of, isPeer }) => html`
-  <dl class="facts tight">
-    ${!isPeer && html`
-      <${Fact} name="Id"><${Copied} text=${of.id} what="Node id" /></${Fact}>`}
-    <${Fact} name="Version">${visible(of.data.version) || 'unknown'}</${Fact}>
-    <${Fact} name="Uptime">${orUnknown(of.data.uptime_s, duration)}</${Fact}>
-    <${Fact} name="Files">${orUnknown(of.data.blobs, numberText)}</${Fact}>
-    <${Fact} name="Stored"><span title=${exact(of.data.bytes)}>${orUnknown(of.data.bytes, size)}</span></${Fact}>
-    <${Fact} name="Free"><span title=${exact(of.data.free)}>${orUnknown(of.data.free, size)}</span></${Fact}>
-    ${of.data.site && html`<${Fact} name="Site">${visible(of.data.site)}</${Fact}>`}
-  </dl>`;
-
-/** Details of this node, or of a node that is not its peer. @param {{ of: GraphNode }} props */
-const NodeHead = ({ of }) => html`
-  <div class="card-head"><h2 class="file-name">${nodeName(of)}</h2>
-    <span class="state">${stateWords[nodeState(of)] ?? nodeState(of)}</span></div>
-  ${of.data.state === 'self' && html`<div class="action-row">
-    <a class="button small" href=${hrefOf('node')}>More about this node</a></div>`}`;
-
-function MachineDrawer() {
-  const { id } = route.value;
-  useEffect(() => (id === node.value?.id ? undefined : watchPeer()), [id]);
-  const of = graph.nodes.get(id);
-  const isPeer = id !== node.value?.id &&
-    (!of || (peers.value ?? []).some((peer) => peer.id === id));
-  return html`
-    <${Drawer} label="Selected node" closeHref=${hrefOf('machines')}>
-      <div class="details" data-id=${id}>
-        ${isPeer ? html`<${PeerDetails} />` : of && html`<${NodeHead} of=${of} />`}
-        ${of && html`<${NodeFacts} of=${of} isPeer=${isPeer} />`}
-        ${of && of.links.length > 0 && html`
-          <section><h3>Links</h3>
-            <${NodeLinks} node=${of} at=${picture.value} onSelect=${select} /></section>`}
-      </div>
-    </${Drawer}>`;
+function Discovery() {
+  useEffect(watchDiscovery, []);
+  return html`<${DiscoveryList} />`;
 }
 
-// ---- the tables -------------------------------------------------------------
-
-/** @typedef {'machines' | 'links' | 'discovery'} TableName */
-
+/** A cluster with a member list keeps non-members in a table of their own. */
 function Tables() {
-  const [shown, setShown] = useState(/** @type {TableName} */ ('machines'));
-  useEffect(watchDiscovery, []);
-  /** @type {(name: TableName, title: string) => unknown} */
-  const tab = (name, title) => html`
-    <button type="button" class="button small" aria-pressed=${String(name === shown)}
-      onClick=${() => setShown(name)}>${title}</button>`;
+  const { part, id } = route.value;
+  // The table stays while the details of one of its nodes are open.
+  const [last, setLast] = useState('');
+  const hasList = hasMemberList.value;
+  const tab = [id ? last : part].find((it) => ['links', 'discovery', hasList && 'peers'].includes(it)) ?? '';
+  useEffect(() => setLast(tab), [tab]);
+
+  const others = rows.value.filter((row) => hasList && machines.value && !row.isMember && !row.isOwn);
+  const main = rows.value.filter((row) => !others.includes(row));
+  const shown = tab ? others : main;
+  const isNodes = !tab || tab === 'peers';
   return html`
-    <section class="card table-card" aria-label="Table of nodes">
-      <div class="card-head">
-        <div class="segments" role="group" aria-label="Rows of the table">
-          ${tab('machines', 'Nodes')}
-          ${tab('links', `Links (${links.value.length})`)}
-          ${tab('discovery', 'Discovery')}
-        </div>
-        <span class="spring"></span>
-        ${shown === 'machines' && html`<${PeerFilter} />`}
-        <${CopyButton} text=${curl('GET', { machines: routes.peers(), links: routes.topology(),
-          discovery: routes.discovery() }[shown])} what="Curl command" label="curl" />
+    <section class="card nodes-card" aria-label="Tables">
+      <div class="nodes-tools">
+        <${Tabs} label="Tables" current=${hrefOf('nodes', tab)} tabs=${[
+          { title: hasList ? 'Members' : 'All', href: hrefOf('nodes'), count: main.length },
+          ...hasList ? [{ title: 'Other peers', href: hrefOf('nodes', 'peers'), count: others.length }] : [],
+          { title: 'Links', href: hrefOf('nodes', 'links'), count: links.value.length },
+          { title: 'Discovery', href: hrefOf('nodes', 'discovery') }]} />
+        ${tab !== 'discovery' && html`
+          <input id="topology-search" class="search" type="search" autocomplete="off" aria-label="Search nodes"
+            placeholder="Name, address or label" value=${search.value}
+            onInput=${withText((text) => { search.value = text; })} />`}
+        ${isNodes && html`<${StateFilter} rows=${shown} />`}
+        <${CopyButton} what="Curl command" label="curl" text=${curl('GET', tab === 'links' ? routes.topology()
+          : tab === 'discovery' ? routes.discovery() : hasList && !tab ? routes.nodes() : routes.peers())} />
       </div>
-      ${shown === 'machines' && html`<${MachinesTable} /><${PeerForm} />`}
-      ${shown === 'links' && html`<${LinksTable} onSelect=${select} />`}
-      ${shown === 'discovery' && html`<${DiscoveryList} />`}
+      ${isNodes && peersProblem.value && html`
+        <${ProblemBox} problem=${peersProblem.value} doing="Loading the nodes" onRetry=${loadPeers} />`}
+      ${isNodes && shown.length > 0 && html`<${MachinesTable} rows=${shown} />`}
+      ${isNodes && (tab || !hasList) && html`
+        ${peers.value && shown.every((row) => row.isOwn) && html`<p class="muted">${
+          tab ? 'This node knows no peers outside its cluster.' : 'No other nodes are known yet.'}</p>`}
+        <${PeerForm} />`}
+      ${tab === 'links' && html`<${LinksTable} onSelect=${(/** @type {{ id: string }} */ it) => go('nodes', it.id)} />`}
+      ${tab === 'discovery' && html`<${Discovery} />`}
     </section>`;
 }
 
-// ---- the page ---------------------------------------------------------------
+function summary() {
+  const members = rows.value.filter((row) => row.isMember);
+  const offline = members.filter((row) => row.state === 'offline').length;
+  if (clusterState.value === 'none') return 'This node is not in a cluster.';
+  if (clusterState.value === 'removed')
+    return `This node was removed from the cluster ${visible(node.value?.cluster?.name)}. It needs a new invitation to rejoin.`;
+  return members.length > 0 && `${`Cluster ${visible(node.value?.cluster?.name)}`.trim()}: ${
+    count(members.length, 'node')}, ${offline ? `${offline} offline` : members.length > 1 ? 'all online' : 'online'}`;
+}
+
+/** Other pages link to #/nodes/add. Only a click creates an invitation: loading an address must not. */
+function useAddLink() {
+  const isWanted = route.value.part === 'add' && clusterState.value;
+  useEffect(() => {
+    if (!isWanted) return;
+    location.replace(hrefOf('nodes'));
+    if (whyNot('admin') || whyNotPermanent('') || isWanted === 'none' || isWanted === 'removed') return;
+    if (navigator.userActivation?.isActive || isWanted === 'secret')
+      addNode().catch((error) => complain(error, 'Creating the invitation'));
+    else chooseInvitation();
+  }, [isWanted]);
+}
 
 export function Nodes() {
   useEffect(watchTopology, []);
   useEffect(watchPeers, []);
-  const selected = graph.nodes.get(route.value.id) ?? null;
+  useEffect(watchNode, []);
+  useEffect(drainPoll.watch, []);
+  useAddLink();
+  const state = clusterState.value;
+  const isOutside = state === 'none' || state === 'removed';
+  const actions = state === 'removed'
+    ? html`<${Button} scope="admin" doing="Leaving the cluster" onClick=${() => leave(rows.value[0])}>Leave cluster…</${Button}>`
+    : state && !isOutside && html`<${Button} kind="primary" icon="plus" scope="admin" doing="Creating the invitation"
+      why=${whyNotPermanent('invite other nodes')} onClick=${() => addNode()}>Add node</${Button}>`;
   return html`
-    <main class="page machines-page" id="main" tabindex="-1">
-      ${topologyProblem.value && html`
-        <${ProblemBox} problem=${topologyProblem.value}
-          doing="Loading the topology" onRetry=${loadTopology} />`}
-      ${nodes.value.length > 0 && html`
-        <section class="card picture-card" aria-labelledby="topology-title">
-          <${TopologyPicture} selected=${selected} onSelect=${select} />
-        </section>`}
+    <${Page} title="Nodes" about=${summary()} actions=${actions} className="machines-page">
+      ${isOutside && html`<${ClusterStart} />`}
+      ${!(isOutside && rows.value.length < 2) && html`
+        <section class="card map-card" aria-label="Topology"><${LiveTopology} search=${needle.value} /></section>`}
       <${Tables} />
-      ${route.value.id && html`<${MachineDrawer} key=${shortHash(route.value.id)} />`}
-    </main>`;
+      ${route.value.id && html`<${NodeDrawer} id=${route.value.id} />`}
+    </${Page}>`;
 }

@@ -3,11 +3,15 @@ import { computed, signal } from '@preact/signals';
 import { call } from '../api/client.js';
 import { routes } from '../api/routes.js';
 import { poll } from './loading.js';
+import { node } from './node.js';
 import { peers } from './peers.js';
 /** @import { Signal } from '@preact/signals' */
 
 /** The serving node is first. @type {Signal<Rest.ClusterNode[] | null>} */
 export const machines = signal(null); // null until loaded
+
+/** The cluster has a member list; one with cluster.secret has none. */
+export const hasMemberList = computed(() => node.value?.cluster?.state === 'member');
 
 /**
  * Includes offline peers that an operator added, because a cluster without a member list
@@ -18,9 +22,13 @@ export const expected = computed(() => machines.value && [...machines.value,
     p.state !== 'connected' && !machines.value?.some((m) => m.id === p.id))
     .map((p) => ({ id: p.id, name: p.name ?? '', self: false, connected: false }))]);
 
-async function readMachines() {
+let latest = 0;
+
+export async function readMachines() {
+  const mine = ++latest;
   try {
-    machines.value = (await call('GET', routes.nodes())).items;
+    const { items } = await call('GET', routes.nodes());
+    if (mine === latest || !machines.value) machines.value = items;
   } catch {
     // Other parts of the page report the error.
   }

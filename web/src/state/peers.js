@@ -2,12 +2,11 @@
 import { computed, signal } from '@preact/signals';
 import { asProblem, call } from '../api/client.js';
 import { routes } from '../api/routes.js';
-import { compare, visible } from '../lib/format.js';
+import { visible } from '../lib/format.js';
 import { poll } from './loading.js';
 import { idOn, route } from './page.js';
 /** @import { Signal } from '@preact/signals' */
 /** @import { Problem } from '../api/client.js' */
-/** @import { SortValue } from '../lib/format.js' */
 
 const everyMs = 5000;
 const detailMs = 2000; // its charts have a sample a second
@@ -64,7 +63,7 @@ export const shownPeer = signal(null); // the peer that the address names
 export const peerProblem = signal(null);
 
 async function loadPeer() {
-  const id = idOn('machines');
+  const id = idOn('nodes');
   if (!id) return;
   try {
     const answer = await call('GET', routes.peer(id));
@@ -109,64 +108,3 @@ export function peersChanged() {
   detail.changed();
   discovery.changed();
 }
-
-// ---- order and filter of the list -------------------------------------------
-
-/** Trouble first. */
-const stateRank = {
-  failed: 0, connecting: 1, disconnecting: 2, connected: 3, disconnected: 4,
-};
-
-/** @typedef {'state' | 'name' | 'rtt' | 'loss' | 'rx' | 'tx' | 'score' | 'reputation' |
- *   'reconnects'} PeerColumn */
-
-/** @type {Record<PeerColumn, (peer: Rest.Peer) => SortValue>} */
-const sortKeys = {
-  state: (p) => stateRank[p.state] ?? 9,
-  name: (p) => `${p.name ? 0 : 1}${p.name ?? ''} ${p.id}`,
-  rtt: (p) => p.rtt_ms,
-  loss: (p) => p.loss,
-  rx: (p) => p.rx_bps,
-  tx: (p) => p.tx_bps,
-  score: (p) => p.score,
-  reputation: (p) => p.reputation,
-  reconnects: (p) => p.reconnects,
-};
-
-export const stateFilter = signal(''); // a state, 'banned', or '' for all
-/** @type {Signal<{ key: PeerColumn, isDown: boolean }>} */
-export const sorting = signal({ key: 'state', isDown: false });
-
-export const shownPeers = computed(() => {
-  if (!peers.value) return null;
-  const { key, isDown } = sorting.value;
-  const value = sortKeys[key];
-  return peers.value
-    .filter((p) => (stateFilter.value === 'banned' ? p.banned
-      : !stateFilter.value || p.state === stateFilter.value))
-    .sort((a, b) => compare(value(a), value(b), isDown) ||
-      compare(sortKeys.name(a), sortKeys.name(b), false));
-});
-
-/**
- * Sorts by a column, or turns the order round. Amounts begin with the largest.
- * @param {PeerColumn} key
- */
-export function sortBy(key) {
-  const now = sorting.value;
-  sorting.value = now.key === key
-    ? { key, isDown: !now.isDown }
-    : { key, isDown: ['rx', 'tx', 'score', 'reconnects'].includes(key) };
-}
-
-/** How many peers there are of each state, and in all (`known`). */
-export const counts = computed(() => {
-  if (!peers.value) return null;
-  /** @type {Record<string, number>} */
-  const n = { known: peers.value.length, banned: 0 };
-  for (const p of peers.value) {
-    n[p.state] = (n[p.state] ?? 0) + 1;
-    if (p.banned) n.banned++;
-  }
-  return n;
-});

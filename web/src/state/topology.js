@@ -1,52 +1,54 @@
-// The graph of all nodes. `graph` is one object that changes in place, so two
-// counters tell when: `picture` after each reading, `shape` when nodes or links came
-// or went.
+// The graph of all nodes. `graph` is one object that changes in place, so the counter `picture`
+// signals each change.
 import { computed, signal } from '@preact/signals';
 import { asProblem, call } from '../api/client.js';
 import { routes } from '../api/routes.js';
-import { expireGraph, hasGhosts, newGraph, updateGraph } from '../lib/graph.js';
+import { expireGraph, hasGhosts, newGraph, updateGraph, withMembers } from '../lib/graph.js';
 import { poll } from './loading.js';
+import { expected, hasMemberList, machines, readMachines } from './machines.js';
 /** @import { Signal } from '@preact/signals' */
 /** @import { Problem } from '../api/client.js' */
-/** @import { GraphNode } from '../lib/graph.js' */
 
 const everyMs = 4000;
 
 export const graph = newGraph();
 export const picture = signal(0);
-export const shape = signal(0);
 /** @type {Signal<Problem | null>} */
 export const topologyProblem = signal(null);
-/** @type {Signal<string | null>} */
-export const generatedAt = signal(null);
 export const isPaused = signal(false);
 export const search = signal('');
-
-/** @param {boolean} isOther nodes or links came or went */
-function graphChanged(isOther) {
-  picture.value++;
-  if (isOther) shape.value++;
-}
 
 let sweeper = 0;
 function sweepGhosts() {
   clearTimeout(sweeper);
   if (!hasGhosts(graph)) return;
   sweeper = setTimeout(() => {
-    if (!isPaused.value && expireGraph(graph, Date.now())) graphChanged(true);
+    if (!isPaused.value && expireGraph(graph, Date.now())) picture.value++;
     sweepGhosts();
   }, 500);
 }
 
+/** @param {Rest.Topology} topology */
+function show(topology) {
+  const members = machines.value ?? [];
+  const onlyMembers = hasMemberList.value && members.length > 0;
+  // Without a member list, the offline peers that an operator added stay on the map.
+  const missing = (onlyMembers ? [] : expected.value ?? [])
+    .filter(({ id, connected }) => !connected && !topology.nodes.some((n) => n.id === id))
+    .map(({ id, name }) => ({ id, name, state: /** @type {const} */ ('offline') }));
+  updateGraph(graph, withMembers(topology, [...missing, ...members], onlyMembers), Date.now());
+  // A removed member has not failed, so it disappears at once.
+  for (const node of graph.nodes.values()) if (onlyMembers && node.goneAt) node.goneAt = 1;
+  expireGraph(graph, Date.now());
+  picture.value++;
+  sweepGhosts();
+}
+
 async function load() {
-  if (isPaused.value) return;
   try {
-    const answer = await call('GET', routes.topology());
-    if (isPaused.value) return;
-    graphChanged(updateGraph(graph, answer, Date.now()));
-    generatedAt.value = answer.generated_at;
+    const [topology] = await Promise.all([!isPaused.value && call('GET', routes.topology()), readMachines()]);
+    if (topology && !isPaused.value) show(topology);
     topologyProblem.value = null;
-    sweepGhosts();
   } catch (error) {
     topologyProblem.value = asProblem(error);
   }
@@ -55,12 +57,13 @@ async function load() {
 const polled = poll(load, everyMs);
 export const loadTopology = polled.now;
 export const topologyChanged = polled.changed;
+/** Also keeps `machines` current. */
 export const watchTopology = polled.watch;
 
 /** @param {boolean} value */
 export function setPaused(value) {
   isPaused.value = value;
-  if (!value) loadTopology();
+  if (!value) topologyChanged();
 }
 
 export const nodes = computed(() => {
@@ -73,10 +76,16 @@ export const links = computed(() => {
   return [...graph.links.values()];
 });
 
-/** @type {(node: GraphNode, text: string) => boolean} */
-export const matches = (node, text) =>
-  !text || node.id.startsWith(text) ||
-  (node.data.name ?? '').toLowerCase().includes(text);
+/**
+ * Searches the id, the name, and the address and labels of a member.
+ * @type {(node: { id: string, name: string | null }, text: string) => boolean}
+ */
+export function matches({ id, name }, text) {
+  if (id.startsWith(text)) return true;
+  const member = machines.value?.find((m) => m.id === id);
+  return [name, member?.address, ...Object.entries(member?.labels ?? {}).map((pair) => pair.join('='))]
+    .some((it) => it?.toLowerCase().includes(text));
+}
 
 /** What is searched for; '' when all nodes are shown. */
 export const needle = computed(() => search.value.trim().toLowerCase());

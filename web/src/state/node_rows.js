@@ -1,0 +1,119 @@
+// The rows of the Nodes page: what the member list, the peer table and the drains say about each node.
+import { computed, signal } from '@preact/signals';
+import { call } from '../api/client.js';
+import { routes } from '../api/routes.js';
+import { shortHash, visible } from '../lib/format.js';
+import { poll } from './loading.js';
+import { whyNot } from './login.js';
+import { machines } from './machines.js';
+import { node } from './node.js';
+import { idOn } from './page.js';
+import { peers } from './peers.js';
+import { graph, picture } from './topology.js';
+/** @import { Signal } from '@preact/signals' */
+/** @import { NodeData } from '../lib/graph.js' */
+
+export const clusterState = computed(() => node.value?.cluster?.state);
+const isInCluster = () => clusterState.value === 'member' || clusterState.value === 'secret';
+
+// ---- drains -----------------------------------------------------------------
+
+/** @type {Signal<Map<string, Rest.Drain>>} of draining members, and of the member whose details are open */
+const drains = signal(new Map());
+/** Members that this page is removing; a request about one of them could fail. */
+export const departing = new Set();
+/** @type {Map<string, number>} */
+const blockedSince = new Map();
+// Nodes learn of each other's replicas with a delay, so a drain may be blocked for a moment.
+const blockedMs = 2500;
+
+/** @param {string} id */
+async function readDrain(id) {
+  const drain = await call('GET', routes.memberDrain(id));
+  if (drain.state !== 'blocked') blockedSince.delete(id);
+  else if (!blockedSince.has(id)) blockedSince.set(id, Date.now());
+  if (Date.now() - (blockedSince.get(id) ?? 0) < blockedMs) drain.state = 'copying';
+  return /** @type {const} */ ([id, drain]);
+}
+
+async function readDrains() {
+  const wanted = (isInCluster() && !whyNot('images:read') && machines.value || [])
+    .filter(({ id, state }) => !departing.has(id) && (state === 'draining' || id === idOn('nodes')));
+  // Other parts of the page report a node that does not respond.
+  const results = await Promise.allSettled(wanted.map(({ id }) => readDrain(id)));
+  if (wanted.length || drains.value.size)
+    drains.value = new Map(results.flatMap((it) => (it.status === 'fulfilled' ? [it.value] : [])));
+}
+
+export const drainPoll = poll(readDrains, 1500);
+
+// ---- rows -------------------------------------------------------------------
+
+/** The word and tone of each state, with problems first. */
+export const states = /** @type {const} */ ({
+  offline: ['Offline', 'bad'], failed: ['Failed', 'bad'], blocked: ['Drain blocked', 'bad'],
+  draining: ['Draining', 'warn'], drained: ['Drained', 'busy'], connecting: ['Connecting', 'busy'],
+  disconnecting: ['Disconnecting', ''], online: ['Online', 'good'], connected: ['Connected', 'good'],
+  disconnected: ['Disconnected', ''], banned: ['Banned', 'bad'],
+});
+
+/**
+ * @typedef {object} NodeRow
+ * @property {string} id
+ * @property {string} name safe to display
+ * @property {keyof typeof states} state
+ * @property {boolean} isOwn the node whose dashboard is shown
+ * @property {boolean} isMember
+ * @property {string | null | undefined} lastSeen
+ * @property {string} address
+ * @property {string} version
+ * @property {string} role
+ * @property {string[]} labels "KEY=VALUE"
+ * @property {number | null | undefined} free bytes
+ * @property {Rest.Peer} [peer]
+ * @property {Rest.Drain} [drain]
+ * @property {NodeData} [drawn]
+ */
+
+/** @type {(member?: Rest.ClusterNode, peer?: Rest.Peer, drawn?: NodeData, drain?: Rest.Drain) => NodeRow['state']} */
+function stateOf(member, peer, drawn, drain) {
+  if (peer?.banned) return 'banned';
+  if (member?.state === 'offline') return 'offline';
+  if (drain?.state === 'done') return 'drained';
+  if (drain?.state === 'blocked') return 'blocked';
+  if (drain?.state === 'copying') return 'draining';
+  return member?.state ?? peer?.state ?? (drawn?.state === 'lost' ? 'offline' : 'online');
+}
+
+/** @type {(id: string, member?: Rest.ClusterNode, peer?: Rest.Peer) => NodeRow} */
+function newRow(id, member, peer) {
+  const drawn = graph.nodes.get(id)?.data;
+  const drain = drains.value.get(id);
+  const own = id === node.value?.id ? node.value : null;
+  const isMember = Boolean(member) && isInCluster();
+  const labels = member?.labels ?? (drawn?.site ? { site: drawn.site } : {});
+  return {
+    id, peer, drain, drawn, isMember, isOwn: Boolean(own),
+    name: visible(member?.name || peer?.name || own?.name || drawn?.name) || shortHash(id),
+    state: stateOf(member, peer, drawn, drain),
+    lastSeen: member?.last_seen,
+    address: member?.address ?? peer?.path?.addr ?? peer?.addresses[0]?.addr ?? own?.addresses[0] ?? '',
+    version: visible(member?.version ?? peer?.version ?? own?.version ?? drawn?.version),
+    role: (isMember && member?.role) || (peer?.kind === 'iroh' ? 'iroh peer' : own ? '' : 'peer'),
+    labels: Object.entries(labels).map((pair) => visible(pair.join('='))),
+    free: member?.free_bytes ?? drawn?.free,
+  };
+}
+
+/** This node, the members and the peers. */
+export const rows = computed(() => {
+  void picture.value; // `graph` changes in place
+  const members = new Map(machines.value?.map((m) => [m.id, m]));
+  const known = new Map(peers.value?.map((p) => [p.id, p]));
+  return [...new Set([...node.value ? [node.value.id] : [], ...members.keys(), ...known.keys()])]
+    .map((id) => newRow(id, members.get(id), known.get(id)));
+});
+
+/** Also for a node that only the topology names. @param {string} id */
+export const rowOf = (id) => rows.value.find((row) => row.id === id) ??
+  (graph.nodes.has(id) ? newRow(id) : undefined);
