@@ -61,7 +61,7 @@ const columns = [
   ['State', '', (row) => Object.keys(states).indexOf(row.state), (row) => html`<${NodeState} row=${row} />`],
   ['Address', 'from-m node-address', (row) => row.address || null],
   ['Version', 'from-l', (row) => row.version || null],
-  ['Role', 'from-m', (row) => row.role || null],
+  ['Role', 'from-s', (row) => row.role || null],
   ['Labels', 'from-l', (row) => row.labels.join() || null, (row) => html`<${Labels} row=${row} />`],
   ['Disk', 'from-s', (row) => row.free, (row) => html`<${Disk} row=${row} />`],
   ['RTT', 'from-xl num', rttOf, (row) => milliseconds(rttOf(row))],
@@ -74,8 +74,9 @@ function Row({ row }) {
   const remedy = peer && !isMember && advice(peer);
   return html`
     <tr class=${isChosen ? 'selected' : ''} data-id=${id} data-state=${row.state}>
-      <th scope="row"><a href=${hrefOf('nodes', id)} aria-current=${isChosen ? 'true' : undefined}>${name}</a>
-        ${row.isOwn && html`${' '}<span class="muted own-mark">This node</span>`}</th>
+      <th scope="row"><span class="node-state">
+        <a href=${hrefOf('nodes', id)} aria-current=${isChosen ? 'true' : undefined}>${name}</a>
+        ${row.isOwn && html`<span class="muted own-mark">This node</span>`}</span></th>
       ${columns.map(([, className, value, cell]) => html`
         <td class=${className}>${cell ? cell(row) : value(row) ?? '–'}</td>`)}
       <td class="actions"><${Menu} label=${`More for ${name}`} items=${[

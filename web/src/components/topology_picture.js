@@ -13,7 +13,7 @@ import { Button, Icon } from './controls.js';
 /** @import { GraphLink, GraphNode } from '../lib/graph.js' */
 /** @import { Layout } from '../lib/graph_layout.js' */
 
-const movingBps = 100_000; // less is the nodes' own traffic
+const movingBps = 50_000; // less is the nodes' own traffic
 const mostFlows = 24; // the busiest links are drawn as transfers
 const fewLinks = 28; // up to eight nodes, idle links are drawn too
 const mostOffline = 12; // lines to offline nodes

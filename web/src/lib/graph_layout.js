@@ -72,7 +72,7 @@ export function layOut(nodes, width, height) {
       if (!a || !b) return '';
       const channel = lower - upper - 2 * radius;
       const depth = a.isUpper === b.isUpper
-        ? channel * Math.min(0.75, 0.2 + Math.abs(a.x - b.x) / right) : 0.6 * channel;
+        ? channel * Math.min(0.6, 0.12 + 0.55 * Math.abs(a.x - b.x) / right) : 0.22 * channel;
       /** @type {(at: Place, inward: number) => string} */
       const point = ({ x, y, isUpper }, inward) =>
         `${x.toFixed(1)} ${(y + (isUpper ? 1 : -1) * (radius + inward)).toFixed(1)}`;
