@@ -7,6 +7,7 @@ import './styles/nodes.css';
 import './styles/transfers.css';
 import './styles/docs.css';
 import './styles/pages.css';
+import './styles/images.css';
 import './styles/overview.css';
 import './styles/files.css';
 import '@preact/signals';
