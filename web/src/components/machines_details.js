@@ -93,7 +93,7 @@ function Details({ row }) {
   const isServing = machines.value?.some((m) => m.self && m.id === id);
   return html`
     <div><h2 class="file-name">${name}</h2><${NodeState} row=${row} /></div>
-    ${remedy && html`<div class="problem"><p>${remedy}</p>
+    ${remedy && html`<div class="problem"><p>${remedy.replace(/^The node/, () => name)}</p>
       <${Advice} of=${{ details: withNames(row.peer?.last_error) }} /></div>`}
     <${DrainProgress} row=${row} />
     <div class="action-row">

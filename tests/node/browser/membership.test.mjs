@@ -1,0 +1,138 @@
+// The life of a cluster on the Nodes page, from two fresh nodes and by clicks alone.
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+
+import { assertAccessible, assertCalm, missing, openBrowser, openPage } from '../lib/browser.mjs';
+import { noise } from '../lib/content.mjs';
+import { Firnd } from '../lib/firnd.mjs';
+import { until } from '../lib/wait.mjs';
+
+const fresh = (t, name, site) =>
+  Firnd.start(t, { cluster: '', args: [`--node.name=${name}`, `--node.labels=site=${site}`] });
+
+const row = (page, node) => page.locator(`tr[data-id="${node.id}"]`);
+const dialog = (page) => page.locator('dialog');
+const press = (root, name) => root.getByRole('button', { name, exact: true }).click();
+const shows = (locator, hasText) => locator.filter({ hasText }).waitFor();
+
+async function choose(page, node, name) {
+  await row(page, node).getByRole('button', { name: /^More/ }).click();
+  await page.getByRole('menuitem', { name }).click();
+}
+
+async function join(page, text) {
+  await dialog(page).getByLabel('Invitation').fill(text);
+  await press(dialog(page), 'Join');
+}
+
+test('a cluster on the Nodes page', { skip: missing }, async (t) => {
+  const [atlas, birch] = await Promise.all([fresh(t, 'atlas', 'berlin'), fresh(t, 'birch', 'oslo')]);
+  const context = await (await openBrowser(t)).newContext({ viewport: { width: 1440, height: 900 } });
+  const page = await openPage(context, atlas.url('/#/nodes'));
+  const other = await openPage(context, birch.url('/#/nodes'));
+  const drawer = page.locator('.drawer');
+  const clusterOf = (node) => node.api('GET', '/cluster');
+
+  await t.test('one node creates a cluster, and the other joins with the command', async () => {
+    await press(page, 'Create cluster');
+    await dialog(page).getByLabel('Cluster name').fill('lab');
+    await press(dialog(page), 'Create');
+    await shows(page.locator('.join-status'), 'Waiting for the node');
+    const command = await page.locator('.command code').innerText();
+    await assertAccessible(page);
+
+    await press(other, 'Join cluster');
+    await join(other, 'hello');
+    await shows(dialog(other), 'This is not an invitation');
+    await join(other, `$ sudo ${command.slice(0, 60)}\n${command.slice(60)}\n`);
+    await shows(page.locator('.join-status.good'), 'birch has joined');
+    await shows(other.locator('.page-head'), 'Cluster lab: 2 nodes');
+    await press(page, 'Close');
+    await shows(row(page, birch), /birch\s*Online\s*127\.0\.0\.1:\d+\s*\d+\.\d+.*site=oslo.*free/);
+    await shows(page.locator('.map-site'), 'oslo');
+  });
+
+  await t.test('loading an address creates no invitation', async () => {
+    const count = async () => (await atlas.api('GET', '/cluster/invitations')).items.length;
+    const before = await count();
+    const visitor = await context.newPage();
+    // Scripts of the test would count as a click.
+    await visitor.addInitScript(() =>
+      Object.defineProperty(navigator, 'userActivation', { value: { isActive: false } }));
+    await visitor.goto(atlas.url('/#/nodes/add'));
+    await visitor.getByRole('button', { name: 'Create invitation' }).waitFor();
+    assert.equal(await count(), before);
+    await visitor.close();
+  });
+
+  await t.test('the details test the connection, and offer the diagnostic report', async () => {
+    await row(page, birch).getByRole('link').click();
+    await drawer.locator('.spark').first().waitFor();
+    await press(drawer, 'Test connection');
+    await shows(drawer, '4 of 4 replies');
+    assert.match(await drawer.getByRole('button', { name: 'Diagnostic report' })
+      .getAttribute('aria-description'), /firn dashboard/);
+    await assertAccessible(page);
+    await row(page, atlas).getByRole('link').click();
+    const [download] = await Promise.all([page.waitForEvent('download'),
+      drawer.getByRole('link', { name: 'Diagnostic report' }).click()]);
+    assert.equal(download.suggestedFilename(), 'firn-atlas.json');
+    await page.keyboard.press('Escape');
+  });
+
+  await t.test('Remove and Leave name the images that would be lost', async () => {
+    await birch.api('PUT', '/images/debian/12', { body: noise(300_000) });
+    for (const node of [atlas, birch])
+      await until('the image is at risk', async () =>
+        (await node.api('GET', `/cluster/members/${birch.id}/drain`)).at_risk === 1);
+    for (const [at, action] of [[page, 'Remove…'], [other, 'Leave cluster…']]) {
+      await choose(at, birch, action);
+      await shows(dialog(at), /no replica of these images:\s*debian:12/);
+      await press(at, 'Cancel');
+    }
+    assert.equal((await clusterOf(atlas)).members.length, 2);
+  });
+
+  await t.test('a drain copies the image, and can be ended', async () => {
+    await until('the cluster can drain', async () => (await clusterOf(atlas)).feature_level.current >= 3);
+    await page.reload();
+    await choose(page, birch, 'Drain…');
+    await shows(dialog(page), 'debian:12');
+    await press(dialog(page), 'Drain');
+    await shows(drawer, 'birch is drained');
+    await shows(row(page, birch), 'Drained');
+    await press(drawer, 'End drain');
+    await shows(row(page, birch), 'Online');
+    await page.keyboard.press('Escape');
+  });
+
+  await t.test('an offline member stays in the table and on the map, also after a restart', async () => {
+    assertCalm(other);
+    await other.goto('about:blank');
+    await birch.stop();
+    await page.locator('.map-link.lost').waitFor({ state: 'attached' });
+    assertCalm(page);
+    await page.goto('about:blank');
+    await atlas.stop();
+    await atlas.restart({ samePort: true });
+    await page.goto(atlas.url('/#/nodes'));
+    await shows(row(page, birch), /Offline\s*last seen .*127\.0\.0\.1:\d+\s*\d+\.\d+.*site=oslo.*free/);
+    await shows(page.locator('.map-node.offline .map-label'), 'birch');
+    await shows(page.locator('.map-site'), 'oslo');
+    await page.locator('.map-link.lost').waitFor({ state: 'attached' });
+  });
+
+  await t.test('a member is removed, and the last one leaves with its files closed', async () => {
+    await choose(page, birch, 'Remove…');
+    await shows(dialog(page), 'No image is lost');
+    await press(dialog(page), 'Remove');
+    await row(page, birch).waitFor({ state: 'detached' });
+    await page.locator('.map-node.offline').waitFor({ state: 'detached' });
+    await choose(page, atlas, 'Leave cluster…');
+    await press(dialog(page), 'Leave');
+    await page.getByRole('button', { name: 'Create cluster' }).waitFor();
+    assert.equal((await atlas.api('GET', '/access')).open_without_cluster, false);
+    await assertAccessible(page);
+    assertCalm(page);
+  });
+});
