@@ -14,6 +14,7 @@
 #include "cli/cmd/peers.h"
 #include "cli/cmd/transfers.h"
 #include "cli/commands.h"
+#include "cli/files/file_events.h"
 #include "cli/util/cli.h"
 #include "cli/util/human.h"
 #include "cli/util/opts.h"
@@ -342,24 +343,29 @@ static const struct {
     {"doc", put_doc},
 };
 
-/* Print the time, the type and a summary of the event. For an unknown type,
- * print every field. `data` may be NULL. */
-
-static void print_line(const char *type, const json_t *data)
+void events_begin_line(const char *type)
 {
-    void (*put)(const json_t *) = put_fields;
     time_t now = time(NULL);
     char clock[16];
     struct tm tm;
+
+    strftime(clock, sizeof clock, "%H:%M:%S", localtime_r(&now, &tm));
+    printf("%s  ", clock);
+    term_put(stdout, type);
+    fputs("  ", stdout);
+}
+
+/* Print the time, the type and a summary of the event. For an unknown type,
+ * print every field. `data` may be NULL. */
+static void print_line(const char *type, const json_t *data)
+{
+    void (*put)(const json_t *) = put_fields;
 
     for (size_t i = 0; i < sizeof kinds / sizeof *kinds; i++) {
         if (strcmp(kinds[i].type, type) == 0)
             put = kinds[i].put;
     }
-    strftime(clock, sizeof clock, "%H:%M:%S", localtime_r(&now, &tm));
-    printf("%s  ", clock);
-    term_put(stdout, type);
-    fputs("  ", stdout);
+    events_begin_line(type);
     put(data);
     putchar('\n');
 }
@@ -416,6 +422,14 @@ static enum err on_bytes(void *arg, const void *bytes, size_t len)
     return sse_feed(&s->sse, bytes, len, on_event, s);
 }
 
+static void on_tick(void *arg)
+{
+    const struct event_stream *s = arg;
+
+    if (s->filter->on_tick != NULL)
+        s->filter->on_tick(s->filter->arg);
+}
+
 /* The id of the latest event received, or else the id from the filter. */
 static const char *resume_after(const struct event_stream *s)
 {
@@ -431,6 +445,7 @@ static enum err listen_once(struct event_stream *s, struct errmsg *em)
     struct http_request rq = {
         .method = "GET",
         .write = on_bytes,
+        .on_tick = on_tick,
         .arg = s,
         .accept = "text/event-stream",
         .last_event_id = resume_after(s),
@@ -497,7 +512,8 @@ static enum err cmd_events(struct cli *c, const struct opts *o,
 {
     struct events_filter f = {.types = opts_value(o, "types"),
                               .since = opts_value(o, "since")};
-    enum err e = events_follow(c, &f, em);
+    enum err e = term_is_tty(stdout) && !c->json ? file_events_follow(c, &f, em)
+                                                 : events_follow(c, &f, em);
 
     return cli_result(e, em, "events");
 }

@@ -10,6 +10,7 @@
 #include "cli/cmd/nodes.h"
 #include "cli/cmd/transfers.h"
 #include "cli/commands.h"
+#include "cli/files/files.h"
 #include "cli/util/cli.h"
 #include "cli/util/human.h"
 #include "cli/util/opts.h"
@@ -149,6 +150,8 @@ static void print_transfers(const struct activity *a, const json_t *stats)
 
 struct status {
     json_t *node, *problems, *storage, *stats;
+    json_t *
+        files; /* GET /files; only for a terminal, and NULL from an older node */
     json_t *members; /* GET /nodes; NULL without a member list */
     struct activity activity;
 };
@@ -162,6 +165,9 @@ static enum err read_status(struct cli *c, struct status *s, struct errmsg *em)
         e = read_health(c, &s->problems, em);
     if (e == ERR_OK)
         e = api_call(c, "GET", "/api/v1/storage", NULL, &s->storage, em);
+    if (e == ERR_OK && term_is_tty(stdout) && !c->json && !c->quiet)
+        (void)!api_call(c, "GET", "/api/v1/files?sort=hash&limit=1", NULL,
+                        &s->files, NULL);
     if (e == ERR_OK)
         e = api_call(c, "GET", "/api/v1/transfers/stats", NULL, &s->stats, em);
     if (e == ERR_OK)
@@ -180,8 +186,21 @@ static void clear_status(struct status *s)
     json_decref(s->problems);
     json_decref(s->storage);
     json_decref(s->stats);
+    json_decref(s->files);
     json_decref(s->members);
     json_decref(s->activity.running);
+}
+
+static void print_files(const json_t *total)
+{
+    char count[FILES_COUNT_SIZE], size[HUMAN_SIZE];
+
+    if (api_u64(total, "items", 0) == 0)
+        return;
+    files_format_count(api_u64(total, "items", 0), api_u64(total, "folders", 0),
+                       count);
+    human_size(api_u64(total, "bytes", 0), size);
+    printf("files      %s, %s\n", count, size);
 }
 
 static void print_storage(const json_t *storage)
@@ -299,6 +318,7 @@ static enum err print_status(const struct cli *c, const struct status *s)
     print_health(api_str(s->node, "name"), s->problems);
     if (c->quiet)
         return ERR_OK;
+    print_files(json_object_get(s->files, "total"));
     print_storage(s->storage);
     printf("peers      %" PRIu64 " connected, %" PRIu64 " known\n",
            api_u64(peers, "connected", 0), api_u64(peers, "known", 0));

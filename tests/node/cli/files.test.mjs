@@ -1,0 +1,171 @@
+// Files and folders by name in the client: ls, send --to, shares, status and events.
+import assert from 'node:assert/strict';
+import { spawn } from 'node:child_process';
+import { mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { after, before, test } from 'node:test';
+
+import { code, firn, lines, program } from '../lib/cli.mjs';
+import { noise } from '../lib/content.mjs';
+import { Firnd } from '../lib/firnd.mjs';
+import { releasedPrograms } from '../lib/released.mjs';
+import { guard, Scope, tempDir } from '../lib/scope.mjs';
+import { onTerminal } from '../lib/terminal.mjs';
+import { until } from '../lib/wait.mjs';
+
+const released = releasedPrograms('6f22737');
+const scope = new Scope();
+const cwd = tempDir(scope);
+const tokens = new Map(); // of an operator, by node
+let atlas;
+let birch;
+
+const envOf = (node) => ({ FIRN_URL: node.url(''), FIRN_TOKEN: tokens.get(node) });
+const run = (node, args, dir = cwd) => firn(args, { url: node.url(''), env: envOf(node), cwd: dir });
+
+async function succeed(node, args, dir) {
+  const got = await run(node, args, dir);
+  assert.equal(got.code, code.ok, `firn ${args.join(' ')}: ${got.err}`);
+  return got.out;
+}
+
+async function assertFails(node, args, exit, message) {
+  const got = await run(node, args);
+  assert.deepEqual([got.code, got.err], [exit, `firn: ${message}\n`]);
+}
+
+const fields = async (node, args) =>
+  (await succeed(node, args)).split('\n').slice(0, -1).map((line) => line.split('\t'));
+const screenOf = async (node, args, env = envOf(node)) =>
+  (await onTerminal([program, ...args], { env, cwd, columns: 120 })).screen;
+
+async function startMember(name, options) {
+  // At this feature level, a released node can join.
+  const args = [`--node.name=${name}`, ...options ? [] : ['--cluster.max_feature_level=1']];
+  const node = await Firnd.start(scope, { cluster: '', args, ...options });
+  if (atlas === undefined) {
+    await node.api('POST', '/cluster');
+  } else {
+    const { code: invitation } = await atlas.api('POST', '/cluster/invitations', { json: {} });
+    await node.api('POST', '/cluster/join', { json: { code: invitation } });
+    await until(`${name} and atlas are linked members`, async () => {
+      const lists = await Promise.all([atlas, node].map((it) => it.api('GET', '/cluster')));
+      return lists.every(({ members }) => [atlas, node].every((it) => members.some((m) => m.id === it.id))) &&
+        await node.isLinkedTo(atlas.id) && await atlas.isLinkedTo(node.id);
+    });
+  }
+  const scopes = ['node:read', 'node:write', 'blobs:read', 'blobs:write', 'docs:read'];
+  if (options === undefined)
+    tokens.set(node, (await node.api('POST', '/tokens', { json: { name: 'operator', scopes } })).token);
+  return node;
+}
+
+before(async () => {
+  mkdirSync(join(cwd, 'photos', '2026'), { recursive: true });
+  writeFileSync(join(cwd, 'photos', '2026', 'cat.jpg'), noise(2 << 20));
+  writeFileSync(join(cwd, 'photos', 'dog.jpg'), noise(1 << 20));
+  symlinkSync('dog.jpg', join(cwd, 'photos', 'latest'));
+  writeFileSync(join(cwd, 'disk.qcow2'), 'disk');
+  writeFileSync(join(cwd, 'motd.txt'), 'hello');
+  atlas = await startMember('atlas');
+  birch = await startMember('birch');
+  await succeed(atlas, ['send', 'disk.qcow2', 'photos/']);
+});
+after(() => scope.close());
+
+async function assertListsPhotos(node) {
+  const rows = await fields(node, ['ls', 'photos']);
+  assert.deepEqual(rows.map(([kind, size, files, , name]) => [kind, size, files, name]),
+    [['folder', '2097152', '1', '2026'], ['file', '1048576', '1', 'dog.jpg'], ['link', '0', '0', 'latest']]);
+  assert.equal(await succeed(node, ['ls', '-q', 'photos/2026/']), 'cat.jpg\n');
+  await assertFails(node, ['ls', 'photos/2025'], code.notFound,
+    'No folder "2025" in "photos". See `firn ls photos`.');
+  await assertFails(node, ['ls', 'nope/x'], code.notFound, 'No file or folder "nope" on this node. See `firn ls`.');
+}
+
+test('ls and status show one row with the size of all files', async () => {
+  assert.match(await screenOf(atlas, ['ls']),
+    /NAME\s+3\.00 MiB +100% +\w{12} +disk\.qcow2, photos \(3 files\)\s+1 folder, 3\.00 MiB\s*$/);
+  assert.match(await screenOf(atlas, ['status']), /files +1 folder, 3\.00 MiB/);
+  const [[hash, ...rest], ...more] = await fields(atlas, ['ls', '--long']);
+  assert.deepEqual([rest, more], [['3145732', '3', 'complete', 'folder', '', 'disk.qcow2, photos'], []]);
+  assert.deepEqual(await fields(atlas, ['ls']), [[hash, '128', '128', 'complete', '']]);
+});
+
+test('ls lists a folder that was sent together with a file', async () => {
+  await assertListsPhotos(atlas);
+  assert.match(await screenOf(atlas, ['ls', 'photos']),
+    /2\.00 MiB +2026\/ \(1 file\)\s+1\.00 MiB +dog\.jpg\s+latest -> dog\.jpg\s+2 files, 3\.00 MiB/);
+  await assertFails(atlas, ['rm', 'photos'], code.failed,
+    'rm photos: The folder is part of "disk.qcow2, photos". Remove that instead.');
+});
+
+test('a member gets that folder alone', async (t) => {
+  const dir = tempDir(t);
+  await succeed(birch, ['get', 'photos'], dir);
+  assert.deepEqual(readdirSync(dir), ['photos']);
+  assert.deepEqual(readFileSync(join(dir, 'photos', 'latest')), readFileSync(join(cwd, 'photos', 'dog.jpg')));
+  assert.match(await screenOf(birch, ['ls', '--long']),
+    /NAME\s+3\.00 MiB +100% +\w{12} +photos \(2 files\) +\(cached\) +on birch, atlas\s+1 folder/);
+});
+
+test('send --to copies to a member without a share', async () => {
+  const hash = (await succeed(atlas, ['send', '--to', 'birch', 'motd.txt'])).trim();
+  const file = await birch.api('GET', `/files/${hash}`);
+  assert.deepEqual([file.name, file.size, file.state, file.cached], ['motd.txt', 5, 'complete', false]);
+  assert.equal((await atlas.api('GET', `/files/${hash}`)).shared_until, null);
+  await assertFails(atlas, ['send', '--to', 'elm', 'motd.txt'], code.notFound,
+    'send: No node "elm" in this cluster. See `firn nodes`.');
+});
+
+test('an operator lists shares by name and revokes them', async () => {
+  const ticket = (await succeed(atlas, ['ticket', 'motd.txt'])).trim();
+  await (await Firnd.start(scope)).fetch({ ticket, keep: 'cache' });
+  const shares = lines(await succeed(atlas, ['shares', '--json']));
+  assert.deepEqual(shares.map((it) => [it.name, it.kind, it.size]),
+    [['motd.txt', 'file', 5], ['disk.qcow2, photos', 'folder', 3145732]]);
+  assert.ok(shares[0].downloads >= 1);
+  assert.equal(shares[1].downloads, 0);
+  assert.match(await screenOf(atlas, ['access'], { FIRN_URL: atlas.url('') }),
+    /\w{12} +folder +3\.00 MiB +in \d d \d+ h +0 +disk\.qcow2, photos/);
+  await succeed(atlas, ['shares', '--revoke', 'motd.txt']);
+  await assertFails(atlas, ['shares', '--revoke', 'motd.txt'], code.notFound,
+    'No share "motd.txt". See `firn shares`.');
+  await succeed(atlas, ['shares', '--revoke', shares[1].id.slice(0, 8)]);
+  assert.equal(await succeed(atlas, ['shares']), '');
+});
+
+test('rm of the whole frees the folder inside it', async () => {
+  await succeed(atlas, ['rm', 'disk.qcow2, photos', 'motd.txt']);
+  await until('nothing is stored for folders', async () =>
+    (await atlas.api('GET', '/storage')).by.collections.blobs === 0);
+  assert.deepEqual((await atlas.api('GET', '/resolve?what=photos')).matches, []);
+});
+
+test('events show a folder as one line', async (t) => {
+  const { next } = await atlas.api('GET', '/events?wait=0', { headers: { accept: 'application/json' } });
+  await succeed(atlas, ['add', 'photos']);
+  const child = guard(spawn('script', ['-qec', `exec '${program}' events --types blob_added,blob_removed --since ${next}`,
+    '/dev/null'], { env: { ...process.env, SHELL: '/bin/sh', ...envOf(atlas) } }));
+  let screen = '';
+  child.stdout.on('data', (text) => { screen += text; });
+  t.after(() => child.kill());
+  await until('the folder is shown', () => screen.includes('photos'));
+  await succeed(atlas, ['rm', 'photos']);
+  await until('its removal is shown', () => /blob_removed +photos\s/.test(screen));
+  assert.match(screen, /^\S+ +blob_added +photos \(2 files\) +3\.00 MiB\s+\S+ +blob_removed +photos\s+$/);
+});
+
+test('the commands work with a released node', { skip: released.skip }, async () => {
+  const old = await startMember('cedar', { program: released.firnd });
+  await succeed(atlas, ['send', '--to', 'cedar', 'photos']);
+  await until('cedar knows the name', async () =>
+    (await old.api('GET', '/resolve?what=photos')).matches.length > 0);
+  assert.deepEqual((await fields(old, ['ls', '--long'])).map((row) => row.slice(1)),
+    [['3145728', '2', 'complete', 'folder', '', 'photos']]);
+  await assertListsPhotos(old);
+  await succeed(old, ['send', 'motd.txt']);
+  assert.equal((await fields(old, ['shares']))[0].at(-1), 'motd.txt');
+  await succeed(old, ['shares', '--revoke', 'motd.txt']);
+  assert.equal(await succeed(old, ['shares']), '');
+});
