@@ -75,8 +75,7 @@ async function bundle() {
 async function notices() {
   const lines = [];
   for (const name of [
-    'preact', '@preact/signals', '@preact/signals-core', 'htm', 'lean-qr', 'js-yaml', 'd3-dispatch',
-    'd3-force', 'd3-quadtree', 'd3-timer',
+    'preact', '@preact/signals', '@preact/signals-core', 'htm', 'lean-qr', 'js-yaml',
   ]) {
     const from = path.join(here, 'node_modules', name, 'package.json');
     const { version, license } = JSON.parse(await readFile(from, 'utf8'));

@@ -40,9 +40,9 @@ await scoped(async (scope) => {
       links.filter((link) => link.rx_bps + link.tx_bps > MIB / 4).length >= 3;
   }, 150_000);
   const page = await openPage(await browser.newContext({ viewport: { width: 1360, height: 900 } }),
-    atlas.url('/#/machines'));
+    atlas.url('/#/nodes'));
   await page.waitForSelector('.peers tr[data-id]');
-  await page.waitForSelector('canvas[data-moving=false]');
+  await page.waitForSelector('.map-flow');
   await page.screenshot({ clip: { x: 0, y: 0, width: 1360, height: 758 },
     path: fileURLToPath(new URL('../../docs/dashboard.png', import.meta.url)) });
 });

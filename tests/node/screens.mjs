@@ -47,11 +47,10 @@ async function openSource(scope, isEmpty) {
   return { ...recorded, node, token };
 }
 
-/** Waits until the page has its data, and the topology has stopped moving. */
+/** Waits until the page has its data. */
 async function settle(page) {
   await page.waitForTimeout(400);
-  await page.waitForFunction(() => !document.querySelector('canvas[data-moving=true]') &&
-    !document.body.innerText.includes('Loading…'), null, { timeout: 8000 }).catch(() => {});
+  await page.waitForFunction(() => !document.body.innerText.includes('Loading…'), null, { timeout: 8000 }).catch(() => {});
 }
 
 async function takePictures(page, name) {

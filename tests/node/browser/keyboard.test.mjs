@@ -109,8 +109,8 @@ test('a cluster of twelve nodes', { skip: missing }, async (t) => {
     await page.locator('.peers a', { hasText: 'm9' }).waitFor();
     await press(page, 'm9');
     await page.locator('.drawer .spark').first().waitFor();
-    await press(page, 'Ping');
-    await notice('4 of 4 replies');
+    await press(page, 'Test connection');
+    await page.locator('.drawer', { hasText: '4 of 4 replies' }).waitFor();
     await page.keyboard.press('Escape');
   });
 
@@ -141,7 +141,7 @@ test('a cluster of twelve nodes', { skip: missing }, async (t) => {
     await press(page, 'View nodes');
     await page.locator('.drawer .problem', { hasText: /m3 .*Check that it is running/s }).waitFor();
     await page.keyboard.press('Escape');
-    assert.match(await page.locator('.peers tbody tr').nth(1).innerText(), /^m3/);
+    assert.match(await page.locator('.peers tbody tr').first().innerText(), /^m3/);
   });
 
   for (const width of [1440, 1024, 390])

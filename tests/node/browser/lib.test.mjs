@@ -11,8 +11,9 @@ import { foldersAbove, foldersOf, fromBase64, hexLines, indented, isSameKey, key
   readable, textOf, toBase64 } from '../../../web/src/lib/documents.js';
 import { ago, duration, milliseconds, percent, rate, share, size, visible }
   from '../../../web/src/lib/format.js';
-import { expireGraph, ghostMs, isLost, newGraph, updateGraph }
+import { expireGraph, ghostMs, isLost, newGraph, updateGraph, withMembers }
   from '../../../web/src/lib/graph.js';
+import { layOut } from '../../../web/src/lib/graph_layout.js';
 import { happenings } from '../../../web/src/lib/happened.js';
 import { advice, parseReadyz, quality, thickness } from '../../../web/src/lib/health.js';
 import { connectTo, isPeer, parseParts, parseTime, recognise, splitPeers }
@@ -117,7 +118,7 @@ test('the worse of delay and loss names a link', () => {
 });
 
 const places = (graph) => new Map(
-  [...graph.nodes.values()].map((n) => [n.id, `${n.x} ${n.y}`]));
+  [...layOut([...graph.nodes.values()], 1100, 350).places].map(([id, { x, y }]) => [id, `${x} ${y}`]));
 
 test('nodes keep their place from answer to answer', () => {
   const graph = newGraph();
@@ -131,21 +132,23 @@ test('nodes keep their place from answer to answer', () => {
   assert.equal([...graph.links.values()][0].data.rtt_ms, 999);
 });
 
-test('a new node comes in beside its neighbour', () => {
+test('a new node is placed within its site', () => {
   const graph = newGraph();
-  updateGraph(graph, mesh(4), 0);
-  const neighbour = graph.nodes.get(nodeId(3));
-  Object.assign(neighbour, { x: 1000, y: -500 });
-  const { nodes, links } = mesh(4);
-  const grown = {
-    nodes: [...nodes, topologyNode(7), topologyNode(8)],
-    links: [...links, topologyLink(3, 7), topologyLink(7, 8)],
-  };
-  assert.ok(updateGraph(graph, grown, 1));
-  for (const n of [7, 8]) {
-    const { x, y } = graph.nodes.get(nodeId(n));
-    assert.ok(Math.hypot(x - 1000, y + 500) <= 100, `${n} is at ${x} ${y}`);
+  for (const size of [4, 5]) {
+    const nodes = Array.from({ length: size }, (_, n) => topologyNode(n, { site: n % 2 ? 'oslo' : 'berlin' }));
+    updateGraph(graph, { nodes, links: [] }, 0);
   }
+  const { sites: [berlin, oslo], places: at } = layOut([...graph.nodes.values()], 1100, 350);
+  assert.deepEqual([berlin.name, oslo.name], ['berlin', 'oslo']);
+  assert.ok(at.get(nodeId(4)).x < berlin.left + berlin.width && berlin.left + berlin.width < oslo.left);
+});
+
+test('a link is lost as soon as the member list says so, before the link records do', () => {
+  const graph = newGraph();
+  const members = [0, 1, 2].map((n) => ({ id: nodeId(n), name: '', self: n === 0, linked: n === 1, state: 'online' }));
+  updateGraph(graph, mesh(3), 0);
+  updateGraph(graph, withMembers(mesh(3), members, true), 1);
+  assert.deepEqual([...graph.links.values()].filter(isLost).map(({ data }) => data), [topologyLink(0, 2)]);
 });
 
 test('what is gone is marked, and then vanishes', () => {

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 
 import {
-  assertCalm, goTo, missing, openBrowser, openPage, overflow, poorContrast,
+  assertAccessible, assertCalm, goTo, missing, openBrowser, openPage, overflow, poorContrast,
 } from '../lib/browser.mjs';
 import { eventStream, fakeNode, problem } from '../lib/fake_node.mjs';
 import {
@@ -43,7 +43,8 @@ function answerEvents(it, request, response, url) {
 async function fake(t, routes = {}) {
   const streams = new Set();
   const it = await fakeNode({
-    'GET /api/v1/node': { json: node },
+    'GET /api/v1/node': (q, r) => it.answer(r, { json: it.node }),
+    'GET /api/v1/nodes': (q, r) => it.answer(r, { json: { items: it.members } }),
     'GET /readyz': { type: 'text/plain; charset=utf-8', text: readyz },
     'GET /api/v1/blobs': { json: { items: [], next: null } },
     'GET /api/v1/transfers': { json: { items: [], next: null } },
@@ -58,7 +59,7 @@ async function fake(t, routes = {}) {
   t.after(() => it.close());
   const send = (type, data) => streams.forEach((s) => s.send(type, data, 'abcdef-9'));
   return Object.assign(it, {
-    streams, send, topology: mesh(5), peers,
+    streams, send, topology: mesh(5), peers, node, members: [],
     tell: (n, values) => send('peer', {
       news: 'state', id: nodeId(n), name: null, kind: 'firn', state: 'failed',
       reason: null, ...values,
@@ -77,29 +78,42 @@ const choose = async (page, n, name) => {
   await page.getByRole('menuitem', { name }).click();
 };
 
-// The place of a node in the picture, found as by moving the mouse line by line.
-async function overNode(page) {
-  const canvas = page.locator('.picture canvas');
-  await page.waitForSelector('canvas[data-moving=false]');
-  await canvas.scrollIntoViewIfNeeded();
-  const box = await canvas.boundingBox();
-  const at = await canvas.evaluate((c, { x: left, y: top, width, height }) => {
-    for (let y = top + 8; y < top + height; y += 10)
-      for (let x = left + 8; x < left + width; x += 10) {
-        c.dispatchEvent(new PointerEvent('pointermove', { clientX: x, clientY: y }));
-        if (c.classList.contains('over-node')) return { x, y };
-      }
-    return null;
-  }, box);
-  assert.ok(at, 'no node in the picture');
-  await page.mouse.move(at.x, at.y);
-  return at;
+const openTab = (page, name) =>
+  page.getByRole('navigation', { name: 'Tables' }).getByRole('link', { name }).click();
+
+/** Makes the fake a member of a cluster of `size` nodes in four sites. Node 2 is offline. */
+function asCluster(it, size) {
+  const site = (n) => ['berlin', 'lisbon', 'oslo', 'paris'][n % 4];
+  const { nodes, links: all } = killed(size > 8 ? ring(size) : mesh(size), 2);
+  it.node = { ...node, cluster: { state: 'member', name: 'lab' } };
+  it.peers = [peers[0]];
+  it.members = nodes.map(({ id }, n) => ({
+    id, name: `worker-${n}`, self: n === 0, connected: n !== 2, linked: n > 0 && n !== 2,
+    address: `192.0.2.${n}:8421`, version: '0.1.0', labels: { site: site(n) }, free_bytes: 4e9,
+    state: n === 2 ? 'offline' : 'online', last_seen: n === 2 ? node.started : null, role: 'member',
+  }));
+  it.topology = { ...it.topology, links: all,
+    nodes: nodes.map((of, n) => ({ ...of, name: `worker-${n}`, site: site(n) })).filter((_, n) => n !== 2) };
+  return it;
 }
+
+/** The labels of the map that are cut off, or touch another label, a node or a line. */
+const unreadableLabels = (page) => page.locator('.map').evaluate((map) => {
+  const boxes = (selector) => [...map.querySelectorAll(selector)]
+    .map((element) => Object.assign(element.getBoundingClientRect(), { element }));
+  const meet = (a, b) => a.left < b.right && b.left < a.right && a.top < b.bottom && b.top < a.bottom;
+  const all = boxes('.map-label > *, .map-site > *, .map-disc, svg:not(.icon) path');
+  const frame = map.getBoundingClientRect();
+  return boxes('.map-label > *, .map-site > *').filter((a) =>
+    a.top < frame.top || a.bottom > frame.bottom || a.element.scrollWidth > a.element.clientWidth + 1 ||
+    all.some((b) => b.element.parentNode !== a.element.parentNode && meet(a, b)))
+    .map(({ element }) => element.textContent);
+});
 
 test('the network on the page', { skip: missing }, async (t) => {
   const browser = await openBrowser(t);
   const open = async (tt, it, name, options) => {
-    const context = await browser.newContext(options);
+    const context = await browser.newContext({ viewport: { width: 1440, height: 900 }, ...options });
     tt.after(() => context.close());
     const page = await openPage(context, it.url);
     await goTo(page, name);
@@ -108,11 +122,9 @@ test('the network on the page', { skip: missing }, async (t) => {
 
   await t.test('nodes: all of them in a picture, their links also as a table', async (tt) => {
     const page = await open(tt, await fake(tt), 'Nodes');
-    await page.waitForSelector('.picture canvas');
-    assert.match(await page.locator('canvas').getAttribute('aria-label'),
-      /5 nodes, 10 links; 4 connected/);
-    assert.match(await row(page, 0).innerText(), /attic-0\s+This node\s+3\.72 GiB/);
-    await press(page, 'Links (10)');
+    await page.getByRole('figure', { name: '5 nodes, 10 links; 0 offline' }).waitFor();
+    assert.match(await row(page, 0).innerText(), /attic-0\s+This node[^]*3\.72 GiB/);
+    await openTab(page, 'Links 10');
     assert.equal(await links(page).count(), 10);
     assert.match(await page.locator('.links-table tbody').innerText(), /130 ms/);
     assertCalm(page);
@@ -121,20 +133,19 @@ test('the network on the page', { skip: missing }, async (t) => {
   await t.test('nodes: one is chosen by mouse or by keyboard', async (tt) => {
     const it = await fake(tt);
     const page = await open(tt, it, 'Nodes');
-    const at = await overNode(page);
-    await page.waitForSelector('.tip');
-    await page.mouse.click(at.x, at.y);
-    await page.waitForSelector('.drawer [data-id]');
+    await page.locator('.map-node', { hasText: 'garage-2' }).locator('.map-disc').click();
+    await page.waitForSelector(`.drawer [data-id="${nodeId(2)}"]`);
     await page.keyboard.press('Escape');
     await page.waitForSelector('.drawer', { state: 'detached' });
     await row(page, 3).getByRole('link').focus();
     await page.keyboard.press('Enter');
     const details = page.locator(`.details[data-id="${nodeId(3)}"]`);
     await details.locator('.spark').first().waitFor();
+    await details.getByText('Technical details').click();
     const text = await details.innerText();
     for (const part of ['loft-3', 'Connected', 'firn/0.1.0', '3.72 GiB', 'cellar-1'])
       assert.ok(text.includes(part), part);
-    assert.ok(page.url().endsWith(`#/machines/${nodeId(3)}`));
+    assert.ok(page.url().endsWith(`#/nodes/${nodeId(3)}`));
     await details.getByRole('button', { name: 'cellar-1' }).click();
     await page.waitForSelector(`.details[data-id="${nodeId(1)}"]`);
     await page.goBack();
@@ -145,7 +156,7 @@ test('the network on the page', { skip: missing }, async (t) => {
   await t.test('nodes: links of a killed one are marked, then vanish', async (tt) => {
     const it = await fake(tt);
     const page = await open(tt, it, 'Nodes');
-    await press(page, 'Links (10)');
+    await openTab(page, 'Links 10');
     await it.listening();
     it.topology = killed(mesh(5), 4);
     it.tell(4);
@@ -159,23 +170,23 @@ test('the network on the page', { skip: missing }, async (t) => {
   await t.test('nodes: one reading for many events, none while paused', async (tt) => {
     const it = await fake(tt);
     const page = await open(tt, it, 'Nodes');
-    await page.waitForSelector('.picture canvas');
+    await page.waitForSelector('.map-disc');
     await it.listening();
     const before = it.count('GET /api/v1/topology');
     for (let i = 0; i < 50; i++) it.tell(3);
     await until('it is read', () => it.count('GET /api/v1/topology') > before);
     assert.ok(it.count('GET /api/v1/topology') <= before + 2);
     await press(page, 'Pause');
-    await page.waitForSelector('.picture-note >> text=Paused');
+    await page.waitForSelector('.map.paused');
     it.topology = mesh(6);
     await it.listening();
     it.tell(5);
     // This event was sent later: when it is shown, the page has both.
     it.send('transfer', { id: 'abcdef-1', hash: nodeId(9), state: 'running', sources: [] });
     await until('the title tells of it', async () => /↓/.test(await page.title()));
-    await page.getByRole('button', { name: 'Links (10)' }).waitFor();
+    await page.getByRole('link', { name: 'Links 10' }).waitFor();
     await press(page, 'Resume');
-    await page.getByRole('button', { name: 'Links (15)' }).waitFor();
+    await page.getByRole('link', { name: 'Links 15' }).waitFor();
   });
 
   await t.test('nodes: search by name and by id', async (tt) => {
@@ -196,7 +207,7 @@ test('the network on the page', { skip: missing }, async (t) => {
     it.topology = { ...mesh(2),
       nodes: [topologyNode(0), topologyNode(1, { name: evil, version: evil, site: evil })] };
     const page = await open(tt, it, 'Nodes');
-    await press(page, 'Links (1)');
+    await openTab(page, 'Links 1');
     await links(page).getByRole('button', { name: evil }).click();
     await page.waitForSelector('.drawer >> text=<img');
     assert.equal(await page.locator('img').count(), 0);
@@ -208,7 +219,7 @@ test('the network on the page', { skip: missing }, async (t) => {
     for (const old of ['topology', 'peers'])
       for (const id of ['', `/${nodeId(3)}`]) {
         await page.goto(`${page.url().split('#')[0]}#/${old}${id}`);
-        await page.waitForSelector('.machines-page .picture canvas');
+        await page.waitForSelector('.machines-page .map-disc');
         assert.equal(await page.locator('.drawer').count(), id ? 1 : 0);
       }
     for (const [old, sign] of [['limits', '.limits-page'], ['events', '.event'], ['docs', '.empty']]) {
@@ -217,31 +228,58 @@ test('the network on the page', { skip: missing }, async (t) => {
     }
   });
 
-  await t.test('topology: five hundred nodes settle', async (tt) => {
+  for (const size of [7, 24, 100])
+    await t.test(`topology: each of ${size} members is named, and no label is covered`, async (tt) => {
+      const page = await open(tt, asCluster(await fake(tt), size), 'Nodes');
+      await page.getByRole('figure', { name: new RegExp(`^${size} nodes.*1 offline`) }).waitFor();
+      await row(page, size - 1).waitFor();
+      assert.deepEqual(await page.locator('.map-site b').allInnerTexts(), ['berlin', 'lisbon', 'oslo', 'paris']);
+      assert.equal(new Set(await page.locator('.map-label b').allTextContents()).size, size);
+      assert.ok(await page.locator('.map-flow').count() > 0);
+      assert.deepEqual(await unreadableLabels(page), []);
+      assert.match(await page.locator('.peers tbody tr').first().innerText(),
+        /^worker-2\s+Offline\s+last seen .* ago\s+192\.0\.2\.2:8421\s+0\.1\.0\s+member\s+site=oslo\s+3\.72 GiB/);
+      const { y, height } = await page.locator('.peers tbody tr').nth(6).boundingBox();
+      assert.ok(y + height <= 900, 'seven rows are visible below the map');
+      if (size === 7) await assertAccessible(page);
+      assertCalm(page);
+    });
+
+  await t.test('topology: five hundred nodes', async (tt) => {
     const it = await fake(tt);
     it.topology = ring(500);
-    const context = await browser.newContext();
-    tt.after(() => context.close());
-    await context.addInitScript(() => {
-      window.frames500 = [];
-      const real = window.requestAnimationFrame.bind(window);
-      window.requestAnimationFrame = (fn) => real((now) => {
-        window.frames500.push(now);
-        fn(now);
-      });
-    });
-    const page = await openPage(context, it.url);
-    await goTo(page, 'Nodes');
-    await page.waitForSelector('canvas[data-moving=true]');
-    await page.waitForSelector('canvas[data-moving=false]');
-    const frames = await page.evaluate(() => window.frames500);
-    const seconds = (frames.at(-1) - frames[0]) / 1000;
-    tt.diagnostic(`${it.topology.links.length} links: ${frames.length} frames in ` +
-      `${seconds.toFixed(1)} s, ${(frames.length / seconds).toFixed(0)} a second`);
-    assert.match(await page.locator('canvas').getAttribute('aria-label'), /500 nodes/);
-    await page.getByRole('button', { name: /^Links/ }).click();
+    const page = await open(tt, it, 'Nodes');
+    await page.getByRole('figure', { name: /^500 nodes/ }).waitFor();
+    await openTab(page, /^Links/);
     await page.getByRole('button', { name: /^Show more/ }).click();
     await until('more rows', async () => (await links(page).count()) > 50);
+    assertCalm(page);
+  });
+
+  await t.test('members: a drain shows its progress, and why it is blocked', async (tt) => {
+    const image = { name: 'debian', version: '12', size: 2 ** 30, state: 'copying', reason: 'the other nodes have no space' };
+    const drain = { state: 'copying', images: 4, remaining: 1, remaining_bytes: 2 ** 30, at_risk: 0, items: [image] };
+    const it = asCluster(await fake(tt, { [`GET /api/v1/cluster/members/${nodeId(1)}/drain`]: { json: drain } }), 4);
+    it.members[1].state = 'draining';
+    const page = await open(tt, it, 'Nodes');
+    await row(page, 1).getByText('1 image (1.00 GiB) left').waitFor();
+    await row(page, 1).getByRole('link').click();
+    assert.equal(await page.locator('.drain-progress progress').getAttribute('value'), '75');
+    [drain.state, image.state] = ['blocked', 'no_space'];
+    await row(page, 1).getByText('Drain blocked').waitFor();
+    assert.match(await page.locator('.drain-progress').innerText(), /cannot finish[^]*debian:12.*have no space/);
+    assertCalm(page);
+  });
+
+  await t.test('members: a viewer sees why each action is disabled', async (tt) => {
+    const session = { kind: 'session', name: 'vera', scopes: ['node:read'], login: 'password', fingerprint: null };
+    const it = asCluster(await fake(tt, { 'GET /api/v1/session': { json: session } }), 4);
+    const page = await open(tt, it, 'Nodes');
+    await row(page, 1).getByRole('link').click();
+    for (const [name, role] of [['Add node', 'admin'], ['Drain…', 'admin'], ['Remove…', 'admin'],
+      ['Test connection', 'operator'], ['Test bandwidth', 'operator']])
+      assert.equal(await page.getByRole('button', { name }).getAttribute('aria-description'),
+        `This needs the ${role} role.`, name);
     assertCalm(page);
   });
 
@@ -251,11 +289,11 @@ test('the network on the page', { skip: missing }, async (t) => {
     assert.match(await row(page, 1).innerText(), /Connected[\s\S]*5\.0 ms/);
     assert.match(await row(page, 6).innerText(), /Banned/);
     const text = await page.locator('.peers').innerText();
-    assert.match(text, /192\.0\.2\.4:8421: timed out.*firewall/);
+    assert.match(text, /192\.0\.2\.4:8421[^]*not responding.*firewall/);
     assert.match(text, /No address is known for this node/);
     assert.ok(text.includes(evil));
     assert.equal(await page.locator('img').count(), 0);
-    await press(page, 'Discovery');
+    await openTab(page, 'Discovery');
     const mdns = await page.locator('.source[data-name=mdns]').innerText();
     assert.match(mdns, /Failed[\s\S]*no daemon 3×[\s\S]*start it/);
     assert.match(await page.locator('.source[data-name=dns]').innerText(),
@@ -266,7 +304,7 @@ test('the network on the page', { skip: missing }, async (t) => {
   await t.test('peers: filtered and sorted', async (tt) => {
     const page = await open(tt, await fake(tt), 'Nodes');
     await row(page, 4).waitFor();
-    const ids = () => page.locator('.peers tr[data-id]:not([data-state=self])')
+    const ids = () => page.locator(`.peers tr[data-id]:not([data-id="${nodeId(0)}"])`)
       .evaluateAll((all) => all.map((r) => r.dataset.id));
     await press(page, 'RTT');
     assert.deepEqual((await ids()).slice(0, 3), [3, 1, 2].map(nodeId));
@@ -275,10 +313,10 @@ test('the network on the page', { skip: missing }, async (t) => {
     assert.equal(await page.locator('th[aria-sort=descending]').innerText(), 'RTT↓');
     await page.selectOption('#peer-state', 'failed');
     await until('one is left', async () => (await ids()).join() === nodeId(4));
-    await page.selectOption('#peer-state', 'connecting');
+    await page.fill('#topology-search', 'loft');
     await page.waitForSelector('text=No nodes match');
     await page.getByRole('button', { name: 'Show all' }).click();
-    assert.equal((await ids()).length, peers.length);
+    await until('all are back', async () => (await ids()).length === peers.length);
   });
 
   await t.test('peers: details with the last minute', async (tt) => {
@@ -289,33 +327,42 @@ test('the network on the page', { skip: missing }, async (t) => {
     assert.equal(await details.locator('.spark svg').count(), 4);
     assert.match(await details.getByRole('img', { name: /^RTT/ })
       .getAttribute('aria-label'), /in the last minute: .* ms now, .* at most/);
+    await details.getByText('Technical details').click();
     const text = await details.innerText();
     for (const part of ['192.0.2.3:8421', 'mdns', 'never', 'outgoing', '203.0.113.5'])
       assert.ok(text.includes(part), part);
     await page.keyboard.press('Escape');
     await row(page, 4).getByRole('link').click();
+    await details.getByText('Technical details').click();
     await details.getByText('Next attempt in').waitFor();
-    assert.match(await details.innerText(), /Last error: .*timed out/);
+    await details.getByText('Details', { exact: true }).click();
+    assert.match(await details.innerText(), /porch-4 is not responding[^]*192\.0\.2\.4:8421: timed out/);
     await page.goto(page.url().replace(nodeId(4), nodeId(77)));
-    await details.getByText('The node does not support this request').waitFor();
+    await details.getByText('No node with this id is known').waitFor();
   });
 
-  await t.test('peers: connect, ping, disconnect, ban, unban', async (tt) => {
+  await t.test('peers: connect, test, disconnect, ban, unban', async (tt) => {
     const done = { status: 204 };
-    const pong = {
-      peer: nodeId(1), by: 'ping', size: 32, sent: 4, received: 4, lost: 0,
-      in_order: true, rtt_ms: { min: 0.2, mean: 0.3, max: 0.4 }, error: null,
-    };
+    const tested = { peer: nodeId(1), reachable: true, path: peers[0].path, sent: 4, received: 4, rtt_ms: 0.3, error: null };
     const it = await fake(tt, {
-      [`POST /api/v1/peers/${nodeId(1)}/ping`]: { json: pong },
+      'POST /api/v1/diag/connect-test': { json: tested },
+      'POST /api/v1/diag/bandwidth-test': { json: { download_bytes_per_s: 2 ** 27, upload_bytes_per_s: 2 ** 20 } },
       [`POST /api/v1/peers/${nodeId(1)}/ban`]: done,
       [`POST /api/v1/peers/${nodeId(6)}/unban`]: done,
       [`DELETE /api/v1/peers/${nodeId(2)}`]: done,
       'POST /api/v1/peers': problem(504, 'peer_timeout', 'dial: timed out'),
     });
     const page = await open(tt, it, 'Nodes');
-    await choose(page, 1, 'Ping');
-    await page.locator('.notice', { hasText: '4 of 4 replies in 0.3 ms' }).waitFor();
+    await choose(page, 1, 'Details and tests');
+    await press(page, 'Test connection');
+    await page.getByText('4 of 4 replies in 0.3 ms, on a direct path').waitFor();
+    await press(page, 'Test bandwidth');
+    await page.getByText('128 MiB/s download, 1.00 MiB/s upload').waitFor();
+    Object.assign(tested, { reachable: false, path: null, sent: 0, received: 0, rtt_ms: null, error: 'timed out' });
+    await press(page, 'Test connection');
+    await page.locator('.form-error', { hasText: /cellar-1 is not reachable.*firewall/s }).waitFor();
+    await page.keyboard.press('Escape');
+    await page.waitForSelector('.drawer', { state: 'detached' });
     await choose(page, 1, 'Ban…');
     await press(page, 'Cancel');
     await page.waitForSelector('dialog', { state: 'detached' });

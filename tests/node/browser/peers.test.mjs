@@ -4,7 +4,6 @@ import { test } from 'node:test';
 
 import { assertCalm, goTo, missing, openBrowser, openPage } from '../lib/browser.mjs';
 import { Firnd } from '../lib/firnd.mjs';
-import { until } from '../lib/wait.mjs';
 
 // The nodes are connected by hand: other nodes on this node do not matter.
 const args = ['mdns', 'lan'].map((source) => `--discovery.${source}.enabled=false`);
@@ -36,18 +35,17 @@ test('the network of real nodes', { skip: missing }, async (t) => {
     const details = page.locator('.drawer');
     await details.getByRole('img', { name: /^RTT in the last minute/ }).waitFor();
     assert.ok((await details.innerText()).includes(b.p2p[0]));
-    await details.getByRole('button', { name: 'Ping' }).click();
-    await page.locator('.notice', { hasText: '4 of 4 replies' }).waitFor();
+    await details.getByRole('button', { name: 'Test connection' }).click();
+    await details.getByText('4 of 4 replies').waitFor();
     await page.keyboard.press('Escape');
   });
 
   await t.test('draws every node, and marks one that was killed', async () => {
-    await page.getByRole('button', { name: 'Links (2)' }).waitFor();
-    assert.match(await page.locator('canvas').getAttribute('aria-label'), /^3 nodes, 2 links/);
+    await page.getByRole('figure', { name: /^3 nodes, 2 links/ }).waitFor();
     assert.match(await row(a).innerText(), /This node/);
     await c.kill9();
-    await until('it is marked', async () =>
-      /1 lost/.test(await page.locator('canvas').getAttribute('aria-label')));
+    await page.getByRole('figure', { name: /1 offline/ }).waitFor();
+    await page.locator('.map-link.lost').waitFor({ state: 'attached' });
     await row(b).getByText('Connected').waitFor();
   });
 

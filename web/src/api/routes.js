@@ -61,7 +61,7 @@ import { machinePath } from '../lib/machine.js';
  * @property {(name: string) => Path<never, null>} user
  * @property {() => Path<{ items: Rest.Token[] }, { token: string, scopes: string[] }>} tokens
  * @property {(name: string) => Path<never, null>} token
- * @property {() => Path<{ items: Rest.Invitation[] }>} invitations
+ * @property {() => Path<{ items: Rest.Invitation[] }, Rest.Invitation & { code: string }>} invitations
  * @property {(id: string) => Path<never, null>} invitation
  * @property {() => Path<Rest.Access, null>} access
  * @property {(filter: Query) => Path<Page<Rest.AuditLine>>} audit
