@@ -135,6 +135,20 @@ test('an operator lists shares by name and revokes them', async () => {
   assert.equal(await succeed(atlas, ['shares']), '');
 });
 
+test('shares need the scopes of what is shared', async () => {
+  const login = async (name, scopes) => ({ headers: { authorization:
+    `Bearer ${(await atlas.api('POST', '/tokens', { json: { name, scopes } })).token}` } });
+  const [reader, writer] = [await login('reader', ['blobs:read']), await login('writer', ['blobs:write'])];
+  const doc = await atlas.api('POST', '/docs', { json: { name: 'notes' } });
+  await atlas.api('POST', `/docs/${doc.id}/share`, { json: {} });
+  await succeed(atlas, ['ticket', 'motd.txt']);
+  assert.deepEqual((await fields(atlas, ['shares'])).map((row) => row.at(-1)).sort(), ['motd.txt', 'notes']);
+  const [file, ...more] = (await atlas.api('GET', '/shares', reader)).items;
+  assert.deepEqual([file.name, more], ['motd.txt', []]);
+  for (const [id, as, status] of [[file.id, reader, 403], [doc.id, writer, 403], [file.id, writer, 204], [doc.id, {}, 204]])
+    assert.equal((await atlas.call('DELETE', `/shares/${id}`, as)).status, status);
+});
+
 test('rm of the whole frees the folder inside it', async () => {
   await succeed(atlas, ['rm', 'disk.qcow2, photos', 'motd.txt']);
   await until('nothing is stored for folders', async () =>
