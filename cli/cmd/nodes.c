@@ -247,12 +247,11 @@ const struct cmd nodes_commands[] = {
          "If you add --node NAME to a command, the local node forwards that\n"
          "command to the node NAME:\n"
          "\n"
-         "  export FIRN_TOKEN=$(firn token new -q me)\n"
-         "  firn --node atlas ls\n"
-         "  firn --node atlas get disk.qcow2 -o disk.qcow2\n"
+         "  sudo firn --node atlas ls\n"
+         "  sudo firn --node atlas get disk.qcow2 -o disk.qcow2\n"
          "\n"
-         "Forwarding requires a token, even on the node's own machine; see\n"
-         "`firn help token`. Tokens cannot be managed through --node.",
+         "Forwarding requires root, the account that runs the node, or a\n"
+         "login. Tokens cannot be managed through --node.",
      .exec = cmd_nodes},
     {0},
 };

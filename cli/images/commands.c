@@ -247,10 +247,9 @@ static const struct cmd images_subcommands[] = {
      .help =
          "Fetch the image to this node or to other nodes. The image is stored\n"
          "as a cached file, which a node evicts when it needs space. --all\n"
-         "and --on require a login.\n"
+         "and --on require root, the account that runs the node, or a login.\n"
          "\n"
-         "  export FIRN_TOKEN=$(firn token new -q me)\n"
-         "  firn images prefetch debian:12.4 --all",
+         "  sudo firn images prefetch debian:12.4 --all",
      .options = prefetch_options,
      .min_args = 1,
      .max_args = 1,

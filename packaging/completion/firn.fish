@@ -388,7 +388,7 @@ complete -c firn -n '__firn_in audit' -l refused -d 'show only refused requests'
 complete -c firn -n '__firn_at ' -a backup -d 'copy all data of the node to a directory'
 complete -c firn -n '__firn_in backup' -l data-dir -r -F -d 'data directory of a node that is not running'
 complete -c firn -n '__firn_in backup' -F
-complete -c firn -n '__firn_at ' -a demo -d 'try Firn with three temporary nodes'
+complete -c firn -n '__firn_at ' -a demo -d 'try Firn with a temporary cluster'
 complete -c firn -n '__firn_at ' -a help -d 'show the help of a command'
 complete -c firn -n '__firn_in help' -l all -s a -d 'list all commands'
 complete -c firn -n '__firn_in help' -a 'send get add ls rm tag tags untag ticket verify providers prune shares uploads images mount transfers watch cancel pause resume priority limits schedule status peers peer connect disconnect ban unban ping discovery topology docs kv config cluster access dashboard remote login logout use passwd user token node version nodes doctor diag logs events audit backup demo help completion'

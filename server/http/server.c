@@ -392,27 +392,39 @@ static enum err listener_open(const struct addr *a, int *fd_out,
     return ERR_OK;
 }
 
+/* Returns whether a loopback listener has the port of `a`. */
+static bool share_loopback_port(struct api *api, const struct addr *a,
+                                bool is_allowed)
+{
+    bool has_port = false;
+
+    for (size_t i = 0; i < api->listeners_len - api->has_socket; i++) {
+        const struct listener *l = &api->listeners[i];
+
+        if (addr_is_loopback(&l->addr) && addr_port(&l->addr) == addr_port(a)) {
+            allow_shared_port(l->fd, is_allowed);
+            has_port = true;
+        }
+    }
+    return has_port;
+}
+
 /* Like listener_open(). Linux binds a wildcard beside a loopback address of the same port only if
- * both sockets have SO_REUSEPORT; the loopback socket then keeps its connections. The option is
- * cleared afterwards, so that no other program can share the port. */
+ * both sockets have SO_REUSEPORT and the same user; the loopback socket then keeps its connections.
+ * In every other case the option stays off, so that a port in use is reported. */
 static enum err listener_open_beside(struct api *api, const struct addr *a,
                                      int *fd_out, struct addr *bound)
 {
     int fd =
         socket(a->sa.sa_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
-    size_t len = api->listeners_len - api->has_socket;
     enum err e;
 
     if (fd < 0)
         return err_from_errno(errno);
-    for (size_t i = 0; i < len; i++)
-        allow_shared_port(api->listeners[i].fd,
-                          addr_is_loopback(&api->listeners[i].addr));
-    allow_shared_port(fd, true);
+    allow_shared_port(fd, share_loopback_port(api, a, true));
     e = listener_set_up(fd, a, bound);
     allow_shared_port(fd, false);
-    for (size_t i = 0; i < len; i++)
-        allow_shared_port(api->listeners[i].fd, false);
+    (void)share_loopback_port(api, a, false);
     if (e == ERR_OK)
         *fd_out = fd;
     else

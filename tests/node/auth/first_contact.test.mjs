@@ -161,6 +161,9 @@ test('remote access opens and closes while the node runs', { skip }, async (t) =
     await once(other, 'listening');
     refused(await firn(['remote', 'enable', '--listen', `${HOST}:${other.address().port}`],
       asOwner(node)), /the address is in use/);
+    const second = await Firnd.start(t, { cluster: '' });
+    refused(await firn(['remote', 'enable', '--listen', `0.0.0.0:${port}`],
+      asOwner(second, { input: `${PASSWORD}\n` })), /the address is in use/);
     ok(await firn(['node'], laptop));
   });
 

@@ -20,7 +20,7 @@ import { STEP_MS, until } from '../lib/wait.mjs';
 
 // A help text cannot have marks, so its examples that do not run are listed here.
 const NOT_RUN_IN_HELP = {
-  'firn login https://192.0.2.7:8420': 'names another host',
+  'firn login --default https://192.0.2.7:8420': 'names another host',
   'export FIRN_URL=https://HOST:8420': 'names another host',
   'bash:  source': 'changes the shell of the user; cli/help.test.mjs runs the scripts',
   'zsh:   firn completion': 'the same',
