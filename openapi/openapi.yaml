@@ -5308,7 +5308,9 @@ components:
         exempt_local: {type: boolean, description: "Peers at private, link-local and loopback addresses have no limits."}
         now:
           allOf: [{$ref: "#/components/schemas/Rates"}]
-          description: Current total limits of the node, with the schedule applied.
+          description: Current total limits of the node, with the schedule and slow mode applied.
+        slow_mode: {type: boolean, description: "While true, `slow_mode_limits` cap the total limits, including those of the schedule."}
+        slow_mode_limits: {$ref: "#/components/schemas/Rates", description: The default is 1 MB/s in each direction.}
     LimitsPatch:
       type: object
       properties:
@@ -5323,6 +5325,8 @@ components:
             high: {$ref: "#/components/schemas/RatesPatch"}
             critical: {$ref: "#/components/schemas/RatesPatch"}
         exempt_local: {type: [boolean, "null"]}
+        slow_mode: {type: [boolean, "null"]}
+        slow_mode_limits: {$ref: "#/components/schemas/RatesPatch"}
     Schedules:
       type: object
       required: [items]
@@ -6647,6 +6651,7 @@ components:
         keep: {type: [string, "null"], enum: [collection, cache, null], description: The value given when the transfer was started.}
         error: {oneOf: [{type: "null"}, {$ref: "#/components/schemas/Failure"}], description: "Why the transfer failed; while `next_attempt` is set, why the last attempt failed."}
         direction: {const: download}
+        bottleneck: {oneOf: [{type: "null"}, {$ref: "#/components/schemas/Bottleneck"}], description: "Null if the transfer is paused or has ended, and while the measurements show no single cause."}
         import: {oneOf: [{type: "null"}, {$ref: "#/components/schemas/Import"}], description: Null unless the transfer is an import from a URL.}
         priority: {$ref: "#/components/schemas/Priority"}
         position: {type: [integer, "null"], minimum: 1, description: Position in the queue; null if the transfer is not queued.}
@@ -6665,6 +6670,39 @@ components:
         created: {$ref: "#/components/schemas/Time"}
         started: {type: [string, "null"], format: date-time}
         ended: {type: [string, "null"], format: date-time}
+    Bottleneck:
+      type: object
+      description: What has limited a transfer for most of the last three seconds.
+      required: [kind, summary, peer, other_sources, relay, limit, link]
+      properties:
+        kind:
+          type: string
+          description: "`upload_limit`, `peer_disk` and `peer_queue` are reported by `peer`. `origin` is the web server of an import. For `queue`, see the transfer's `position`."
+          enum: [download_limit, upload_limit, link, relay, disk, peer_disk, queue, peer_queue, no_source, origin]
+        summary: {type: string, description: "The cause in words, without figures, such as `limited by elm's upload limit`."}
+        peer: {$ref: "#/components/schemas/BottleneckNode", description: "The source that delivers most, if the cause lies there or on the path to it."}
+        other_sources: {type: integer, minimum: 0, description: Number of sources that are sending besides `peer`.}
+        relay: {$ref: "#/components/schemas/BottleneckNode", description: The first node of a relayed path.}
+        limit:
+          type: [object, "null"]
+          description: For `download_limit` and `upload_limit`.
+          required: [scope, bytes_per_s]
+          properties:
+            scope: {type: string, enum: [node, schedule, slow_mode, peer, priority, transfer]}
+            bytes_per_s: {type: integer, minimum: 1}
+        link:
+          type: [object, "null"]
+          description: For `link` and `relay`.
+          required: [rtt_ms, loss]
+          properties:
+            rtt_ms: {type: number, minimum: 0, description: The lowest round-trip time of the connection.}
+            loss: {type: number, minimum: 0, maximum: 1, description: The share of the source's packets that were lost in about the last ten seconds.}
+    BottleneckNode:
+      type: [object, "null"]
+      required: [id, name]
+      properties:
+        id: {$ref: "#/components/schemas/NodeId"}
+        name: {type: [string, "null"]}
     Upload:
       type: object
       description: A blob that a peer fetches from this node, with any number of requests.

@@ -28,7 +28,8 @@ if(TARGET evil_provider)
   list(APPEND programs EVIL=$<TARGET_FILE:evil_provider>)
 endif()
 if(TARGET ahead_clock)
-  list(APPEND programs AHEAD_CLOCK=$<TARGET_FILE:ahead_clock>)
+  list(APPEND programs AHEAD_CLOCK=$<TARGET_FILE:ahead_clock>
+                       SLOW_DISK=$<TARGET_FILE:slow_disk>)
 endif()
 if(TARGET refuse)
   list(APPEND programs REFUSE=$<TARGET_FILE:refuse>)
@@ -75,6 +76,7 @@ set(computing blobs/base blobs/collections blobs/sizes browser/dist browser/keyb
 set(waiting auth/login auth/tokens blobs/hostile blobs/pull_through blobs/sources
   cli/errors cli/images cluster/cluster cluster/kv_locks cluster/nodes cluster/settings
   docs/gossip docs/partners http/listeners http/malformed http/tls images/images
+  network/bottleneck
   network/avahi network/discovery network/lan network/limits network/mesh network/mtu
   network/nat network/p2p network/peers network/relay_hostile network/transfers
   network/transfers_queue network/wan programs/examples status/diag status/prometheus

@@ -104,6 +104,7 @@ static void put_entry(struct table *t, const json_t *v)
 static void put_rows(struct table *t, const json_t *v, const json_t *items)
 {
     const json_t *all = json_object_get(v, "per_priority");
+    const json_t *slow = json_object_get(v, "slow_mode_limits");
     const json_t *entry;
     size_t i;
 
@@ -112,6 +113,8 @@ static void put_rows(struct table *t, const json_t *v, const json_t *items)
     put_row(t, "each peer", json_object_get(v, "per_peer"));
     for (i = 0; i < sizeof priorities / sizeof *priorities; i++)
         put_row(t, priorities[i], json_object_get(all, priorities[i]));
+    if (t->is_tty && slow != NULL)
+        put_row(t, json_is_true(json_object_get(v, "slow_mode")) ? "slow mode: on" : "slow mode: off", slow);
     json_array_foreach(items, i, entry)
     {
         put_entry(t, entry);
@@ -191,6 +194,28 @@ static enum err take_exempt(const struct opts *o, json_t *patch,
                : ERR_NOMEM;
 }
 
+static enum err take_slow_mode(const struct opts *o, json_t *patch,
+                               struct errmsg *em)
+{
+    const char *text = opts_value(o, "slow-mode");
+    json_t *limits;
+    enum err e;
+
+    if (text != NULL && strcmp(text, "on") != 0 && strcmp(text, "off") != 0) {
+        err_set(em, "--slow-mode must be on or off");
+        return ERR_INVALID;
+    }
+    if (text != NULL &&
+        json_object_set_new(patch, "slow_mode",
+                            json_boolean(strcmp(text, "on") == 0)) != 0)
+        return ERR_NOMEM;
+    if (!opts_has(o, "slow-upload") && !opts_has(o, "slow-download"))
+        return ERR_OK;
+    limits = add_object(patch, "slow_mode_limits");
+    e = take_speed(o, "slow-upload", limits, FIELD_UP, em);
+    return e == ERR_OK ? take_speed(o, "slow-download", limits, FIELD_DOWN, em) : e;
+}
+
 static enum err make_patch(const struct opts *o, json_t *patch,
                            struct errmsg *em)
 {
@@ -208,6 +233,8 @@ static enum err make_patch(const struct opts *o, json_t *patch,
         e = take_speed(o, "peer-download", peer, FIELD_DOWN, em);
     if (e == ERR_OK)
         e = take_exempt(o, patch, em);
+    if (e == ERR_OK)
+        e = take_slow_mode(o, patch, em);
     if (e == ERR_OK && json_object_size(peer) > 0 &&
         json_object_set(patch, "per_peer", peer) != 0)
         e = ERR_NOMEM;
@@ -440,6 +467,9 @@ static const struct opt limits_options[] = {
     {"peer-download", 0, "SPEED", OPT_NOTHING, "download limit for each peer"},
     {"exempt-local", 0, "yes|no", OPT_NOTHING,
      "exempt private and loopback addresses"},
+    {"slow-mode", 0, "on|off", OPT_NOTHING, "cap the total limits until it is switched off"},
+    {"slow-upload", 0, "SPEED", OPT_NOTHING, "upload limit in slow mode (default 1MB/s)"},
+    {"slow-download", 0, "SPEED", OPT_NOTHING, "download limit in slow mode (default 1MB/s)"},
     {0},
 };
 

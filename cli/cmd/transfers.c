@@ -5,6 +5,7 @@
 #include <string.h>
 #include <time.h>
 
+#include "base/buf.h"
 #include "base/clock.h"
 #include "cli/cmd/events.h"
 #include "cli/cmd/peers.h"
@@ -47,6 +48,8 @@ void transfer_read(const json_t *v, struct transfer_view *out)
 
     *out = (struct transfer_view){
         .hash = api_str(v, "hash"),
+        .name = api_str(json_object_get(v, "part_of"), "name"),
+        .bottleneck = json_object_get(v, "bottleneck"),
         .state = api_str(v, "state"),
         .error = api_str(v, "error"),
         .error_code = api_str(error, "code"),
@@ -69,6 +72,8 @@ void transfer_read(const json_t *v, struct transfer_view *out)
         out->import = json_object_get(v, "import");
     if (out->import != NULL && out->hash[strspn(out->hash, "0")] == '\0')
         out->hash = "";
+    if (*out->name == '\0')
+        out->name = api_str(v, "name");
     read_id(v, out->id, sizeof out->id);
     if (json_is_object(error))
         out->error = api_str(error, "detail");
@@ -82,6 +87,44 @@ bool transfer_left(const struct transfer_view *t, uint64_t *out_s)
     *out_s =
         t->left_s != UINT64_MAX ? t->left_s : (t->size - t->done) / t->rate;
     return true;
+}
+
+/* A limit is shown in the unit in which it was probably set. */
+static void format_limit(uint64_t rate, char *out, size_t size)
+{
+    char text[HUMAN_SIZE];
+
+    if (rate % 100000 == 0 && rate >= 1000000)
+        snprintf(text, sizeof text, "%g MB/s", (double)rate / 1e6);
+    else if (rate % 1000 == 0 && rate < 1000000)
+        snprintf(text, sizeof text, "%" PRIu64 " kB/s", rate / 1000);
+    else
+        human_rate(rate, text);
+    snprintf(out, size, " (%s)", text);
+}
+
+void transfer_bottleneck_text(const struct transfer_view *t,
+                              char out[static TRANSFER_BOTTLENECK_SIZE])
+{
+    const json_t *b = t->bottleneck, *link = json_object_get(b, "link");
+    uint64_t limit = api_u64(json_object_get(b, "limit"), "bytes_per_s", 0);
+    uint64_t others = api_u64(b, "other_sources", 0);
+    double rtt_ms = json_number_value(json_object_get(link, "rtt_ms"));
+    char figures[64] = "", rest[48] = "";
+
+    if (limit > 0)
+        format_limit(limit, figures, sizeof figures);
+    else if (json_is_object(link))
+        snprintf(figures, sizeof figures, " (%.*f ms round trip, %.1f %% loss)",
+                 rtt_ms < 10, rtt_ms,
+                 100 * json_number_value(json_object_get(link, "loss")));
+    else if (json_is_object(b) && t->position > 0)
+        snprintf(figures, sizeof figures, " (position %" PRIu64 ")", t->position);
+    if (others > 0)
+        snprintf(rest, sizeof rest, ", the main one of %" PRIu64 " sources",
+                 others + 1);
+    snprintf(out, TRANSFER_BOTTLENECK_SIZE, "%.140s%s%s", api_str(b, "summary"),
+             figures, rest);
 }
 
 bool transfer_is_over(const struct transfer_view *t)
@@ -244,6 +287,7 @@ static enum err on_event(const struct sse_event *ev, void *arg)
     struct transfer_watch *w = arg;
     json_t *v = json_loads(ev->data, 0, NULL);
     struct transfer_view t;
+    char note[TRANSFER_BOTTLENECK_SIZE];
     uint64_t left_s;
 
     transfer_read(v, &t);
@@ -257,6 +301,10 @@ static enum err on_event(const struct sse_event *ev, void *arg)
     estimate_size(w->what, &t);
     if (t.import != NULL)
         show_phase(w, &t);
+    else if (*t.name != '\0' && w->what->label == w->what->id)
+        term_clean(t.name, w->bar.label, sizeof w->bar.label);
+    transfer_bottleneck_text(&t, note);
+    progress_note(&w->bar, note);
     /* Only the node knows which bytes were zeros or came from a base. */
     progress_report(&w->bar, t.rate,
                     transfer_left(&t, &left_s) ? left_s : PROGRESS_UNKNOWN);
@@ -406,18 +454,21 @@ static const struct table_column columns[] = {
     {"ZEROS", true, 8, true}, {"COMPRESSION", true, 10, true},
     {"BASE", true, 9, true},  {"RATE", true, 4},
     {"LEFT", true, 3},        {"QUEUE", true, 2},
-    {"ATTEMPTS", false, 1},   {"HASH OR ERROR", false, 0},
+    {"ATTEMPTS", false, 1},   {"NAME", false, 0},
 };
 
 enum {
     COLUMNS = sizeof columns / sizeof *columns,
     ERROR_WIDTH = 50, /* an error matters more than the savings */
+    NAME_WIDTH = 20,
+    NOTES_MAX = 1 << 20, /* bytes */
     FIELDS = 11,      /* per row in a pipe */
 };
 
 struct transfer_listing {
     struct cli *c;
     struct table table;
+    struct buf notes; /* the bottlenecks, which a column would cut off */
     bool is_tty;
     uint64_t count;
 };
@@ -484,12 +535,45 @@ static void put_attempts(struct table *t, const struct transfer_view *tr)
     }
 }
 
+static const char *title_of(const struct transfer_view *tr)
+{
+    if (*tr->hash == '\0')
+        return api_str(tr->import, "url");
+    return *tr->name != '\0' ? tr->name : tr->hash;
+}
+
+static void put_title(struct table *t, const struct transfer_view *tr)
+{
+    if (*tr->error != '\0' || *tr->hash == '\0')
+        t->last_width = ERROR_WIDTH;
+    else if (*tr->name != '\0' && t->last_width == 0)
+        t->last_width = NAME_WIDTH;
+    if (*tr->error == '\0')
+        table_cell(t, title_of(tr));
+    else
+        table_cellf(t, "%s%s%s", tr->name, *tr->name != '\0' ? ": " : "",
+                    tr->error);
+}
+
+/* The table has the position of a queued transfer. */
+static enum err add_note(struct buf *notes, const struct transfer_view *tr)
+{
+    char text[TRANSFER_BOTTLENECK_SIZE], clean[TRANSFER_BOTTLENECK_SIZE];
+    char name[PROGRESS_LABEL];
+
+    transfer_bottleneck_text(tr, text);
+    if (*text == '\0' || tr->position > 0 || notes->len > NOTES_MAX / 2)
+        return ERR_OK;
+    term_clean(text, clean, sizeof clean);
+    term_clean(*tr->name != '\0' ? tr->name : tr->id, name, sizeof name);
+    return buf_printf(notes, "%s%s is %s.\n", notes->len == 0 ? "\n" : "", name,
+                      clean);
+}
+
 static void put_row(struct table *t, const struct transfer_view *tr)
 {
     bool is_normal = strcmp(tr->priority, "normal") == 0;
     const char *phase = api_str(tr->import, "phase");
-    const char *what =
-        *tr->hash != '\0' ? tr->hash : api_str(tr->import, "url");
 
     table_cell(t, tr->id);
     table_cell(t, *phase != '\0' ? phase : tr->state);
@@ -499,9 +583,7 @@ static void put_row(struct table *t, const struct transfer_view *tr)
     put_rate(t, tr);
     put_number(t, tr->position);
     put_attempts(t, tr);
-    if (*tr->error != '\0' || *tr->hash == '\0')
-        t->last_width = ERROR_WIDTH;
-    table_cell(t, *tr->error != '\0' ? tr->error : what);
+    put_title(t, tr);
 }
 
 static void put_fields(struct table *t, const struct transfer_view *tr)
@@ -522,6 +604,17 @@ static void put_fields(struct table *t, const struct transfer_view *tr)
     table_cell(t, tr->next_attempt);
 }
 
+/* A folder has one row, although `firn get` fetches its list of files separately. */
+static enum err show_transfer(struct transfer_listing *l, const json_t *v,
+                              const struct transfer_view *t)
+{
+    if (json_is_object(json_object_get(v, "part_of")) &&
+        strcmp(t->state, "completed") == 0)
+        return ERR_OK;
+    put_row(&l->table, t);
+    return add_note(&l->notes, t);
+}
+
 static enum err on_transfer(const json_t *v, void *arg)
 {
     struct transfer_listing *l = arg;
@@ -534,7 +627,7 @@ static enum err on_transfer(const json_t *v, void *arg)
     if (l->c->quiet)
         printf("%s\n", t.id);
     else if (l->is_tty)
-        put_row(&l->table, &t);
+        return show_transfer(l, v, &t);
     else
         put_fields(&l->table, &t);
     return ferror(stdout) ? ERR_IO : ERR_OK;
@@ -548,9 +641,13 @@ static enum err cmd_transfers(struct cli *c, const struct opts *o,
 
     table_init(&l.table, columns, l.is_tty ? COLUMNS : FIELDS, l.is_tty,
                stdout);
+    buf_init(&l.notes, NOTES_MAX);
     e = pages_walk_all(c, "/api/v1/transfers", on_transfer, &l, em);
     if (e == ERR_OK)
         e = table_print(&l.table);
+    if (e == ERR_OK && l.notes.len > 0)
+        fwrite(l.notes.ptr, 1, l.notes.len, stdout);
+    buf_clear(&l.notes);
     table_clear(&l.table);
     if (e == ERR_OK && l.count == 0 && l.is_tty)
         cli_note(c, "no transfers; start one with `firn get TICKET`");
@@ -663,8 +760,8 @@ const struct cmd transfers_commands[] = {
      .summary = "list downloads from other nodes and URLs",
      .help =
          "List running, waiting and finished transfers. For an import from a\n"
-         "URL, a terminal shows the phase, and the URL until the hash is\n"
-         "known.\n"
+         "URL, a terminal shows the phase. Below the table, it shows the\n"
+         "bottleneck of each transfer, if the node has measured one.\n"
          "\n"
          "TRANSFERRED is the number of bytes that crossed the network. ZEROS,\n"
          "COMPRESSION and BASE show how much each of them saved. A narrow\n"

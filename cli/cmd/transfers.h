@@ -16,6 +16,7 @@
 struct transfer_view {
     char id[64];
     const char *hash; /* "" while an import does not know it */
+    const char *name; /* of the file, or of its folder; "" if unknown */
     const char *state;
     const char *error;      /* the message, or "" */
     const char *error_code; /* "" when there is none */
@@ -32,6 +33,7 @@ struct transfer_view {
     uint64_t position;        /* in the queue, from 1; 0: not queued */
     uint64_t attempts;        /* attempts since the latest progress */
     const json_t *import;     /* NULL unless the transfer is an import */
+    const json_t *bottleneck; /* may be NULL or JSON null */
     const char *next_attempt; /* a timestamp, or "" if no retry is pending */
 };
 
@@ -41,6 +43,12 @@ void transfer_read(const json_t *v, struct transfer_view *out);
 /* Estimate the remaining time. An older node reports none, so the current rate is
  * used. Returns false if no estimate is possible. */
 bool transfer_left(const struct transfer_view *t, uint64_t *out_s);
+
+/* The bottleneck in words, such as "limited by elm's upload limit (500 kB/s)", or "" if
+ * the node reports none. The text is not cleaned for the terminal. */
+#define TRANSFER_BOTTLENECK_SIZE 256
+void transfer_bottleneck_text(const struct transfer_view *t,
+                              char out[static TRANSFER_BOTTLENECK_SIZE]);
 
 /* Returns whether the transfer is completed, failed or cancelled. */
 bool transfer_is_over(const struct transfer_view *t);

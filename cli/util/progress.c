@@ -129,6 +129,10 @@ static void draw(struct progress *p, uint64_t now_ms)
     /* The last column stays free: writing there wraps on some terminals. */
     progress_render(p, width > 1 ? width - 1 : 1, line);
     fprintf(stderr, "\r%s\033[K", line);
+    if (p->note[0] != '\0' || p->is_note_drawn)
+        fprintf(stderr, "\n\r%.*s\033[K\033[A",
+                (int)term_fit(p->note, width > 1 ? width - 1 : 1), p->note);
+    p->is_note_drawn = p->note[0] != '\0';
     fflush(stderr);
     p->drawn = true;
     p->drawn_ms = now_ms;
@@ -159,9 +163,20 @@ void progress_report(struct progress *p, uint64_t rate, uint64_t left_s)
     p->left_s = left_s;
 }
 
+void progress_note(struct progress *p, const char *text)
+{
+    char clean[PROGRESS_NOTE];
+
+    term_clean(text, clean, sizeof clean);
+    /* No further update may come while a transfer waits, so the next one is drawn. */
+    if (strcmp(clean, p->note) != 0)
+        p->drawn_ms = 0;
+    memcpy(p->note, clean, sizeof clean);
+}
+
 void progress_end(struct progress *p)
 {
     if (p->drawn)
-        fputs("\r\033[K", stderr);
-    p->drawn = false;
+        fputs(p->is_note_drawn ? "\r\033[J" : "\r\033[K", stderr);
+    p->drawn = p->is_note_drawn = false;
 }

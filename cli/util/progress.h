@@ -4,7 +4,7 @@
  *
  * Drawn at most ten times a second, as wide as the terminal is at that moment;
  * the bar gives way first when there is little room. The line is removed at the
- * end. Nothing is written when drawing was not allowed.
+ * end. A note, if there is one, is a second line. Nothing is written when drawing was not allowed.
  *
  * Thread: main. */
 #pragma once
@@ -15,12 +15,15 @@
 
 #define PROGRESS_LABEL 64
 #define PROGRESS_LINE 512
+#define PROGRESS_NOTE 256
 #define PROGRESS_UNKNOWN UINT64_MAX /* a total not known */
 
 struct progress {
     bool enabled;
     bool drawn;
+    bool is_note_drawn;
     char label[PROGRESS_LABEL]; /* cleaned */
+    char note[PROGRESS_NOTE]; /* cleaned; "": none */
     uint64_t done;              /* bytes */
     uint64_t total;             /* bytes or PROGRESS_UNKNOWN */
     uint64_t drawn_ms;          /* time of the last drawing */
@@ -44,6 +47,8 @@ void progress_skip(struct progress *p, uint64_t bytes);
 /* Show this rate, in bytes per second, and this remaining time, which may be
  * PROGRESS_UNKNOWN, instead of deriving both from the updates. */
 void progress_report(struct progress *p, uint64_t rate, uint64_t left_s);
+/* Show this text below the bar from the next update on; "" removes it. */
+void progress_note(struct progress *p, const char *text);
 void progress_end(struct progress *p);
 
 /* The line for a terminal of `width` columns, at most `width` long. */

@@ -79,3 +79,17 @@ uint64_t backoff_fail(struct backoff *b, uint64_t random)
     wait = whole_wait(b);
     return wait - random % (wait / 2 + 1);
 }
+
+uint64_t clock_thread_cpu_ns(void)
+{
+    return read_ns(CLOCK_THREAD_CPUTIME_ID);
+}
+
+void cpu_meter_sample(struct cpu_meter *m)
+{
+    uint64_t now_ns = clock_mono_ns(), used_ns = clock_thread_cpu_ns();
+
+    m->is_bound = 4 * (used_ns - m->used_ns) > 3 * (now_ns - m->at_ns);
+    m->at_ns = now_ns;
+    m->used_ns = used_ns;
+}

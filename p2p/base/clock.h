@@ -1,5 +1,6 @@
 #pragma once
 
+#include <stdbool.h>
 #include <stdint.h>
 
 /* The two clocks. Modules with a pure core take time as a parameter and never
@@ -17,6 +18,16 @@ uint64_t clock_mono_ms(void);
 
 /* Wall clock: milliseconds since 1970-01-01T00:00:00Z. */
 uint64_t clock_wall_ms(void);
+
+/* The CPU time that the calling thread has used. */
+uint64_t clock_thread_cpu_ns(void);
+
+/* The load of one thread. Zero the struct before the first sample. */
+struct cpu_meter {
+    bool is_bound; /* it ran for 3/4 of the time between the latest two samples */
+    uint64_t at_ns, used_ns;
+};
+void cpu_meter_sample(struct cpu_meter *m);
 
 /* RFC 3339 in UTC with milliseconds, "2026-11-20T10:11:12.345Z". */
 #define CLOCK_RFC3339_SIZE 25 /* with the NUL */

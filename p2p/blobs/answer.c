@@ -634,6 +634,45 @@ void answer_tick(struct answer *a, uint64_t now_ms)
     count_bytes(a);
 }
 
+/* ---- Status -------------------------------------------------------------*/
+
+static bool awaits_store(const struct get_answer *g)
+{
+    return g->is_waiting || g->sender.ahead.work != NULL ||
+           (g->children != NULL && g->children->waiting > 0);
+}
+
+void answer_note_state(const struct answer *a)
+{
+    struct send_note note = {.unsent = stream_unsent(a->stream)};
+
+    if (a->state == ANSWER_WAITING)
+        note.cause = SEND_QUEUE;
+    else if (a->get != NULL && limit_find_binding(&a->get->flow, &note.limit))
+        note.cause = SEND_LIMIT;
+    else if (a->get != NULL && awaits_store(a->get))
+        note.cause = SEND_DISK;
+    else if (a->get == NULL && a->in_stats.wire == 0)
+        return;
+    send_meter_note(&a->conn->meter, &note);
+}
+
+/* The response describes only requests on this connection that were admitted, so it needs
+ * no access decision of its own. */
+static void answer_status(struct answer *a)
+{
+    struct send_status status;
+    struct buf b;
+
+    send_meter_get(&a->conn->meter, &status);
+    buf_init(&b, SEND_STATUS_MAX);
+    if (send_status_write(&b, &status) == ERR_OK)
+        (void)!stream_send_copy(a->stream, b.ptr, b.len);
+    buf_clear(&b);
+    stream_finish(a->stream);
+    end_answer(a);
+}
+
 /* ---- reading the request ------------------------------------------------*/
 
 static enum err check_access(const struct answer *a)
@@ -732,7 +771,11 @@ static void on_data(struct stream *s, const uint8_t *bytes, size_t len,
     if (a->state != ANSWER_READING)
         return;
     add_bytes(a, bytes, len);
-    if (fin && a->state == ANSWER_READING)
+    if (!fin || a->state != ANSWER_READING)
+        return;
+    if (a->bytes.len == 1 && a->bytes.ptr[0] == SEND_STATUS_REQUEST)
+        answer_status(a);
+    else
         on_request(a);
 }
 

@@ -15,6 +15,7 @@
 #include <stdint.h>
 
 #include "base/buf.h"
+#include "base/clock.h"
 #include "base/err.h"
 #include "base/list.h"
 #include "base/loop.h"
@@ -24,6 +25,7 @@
 #include "blobs/compressor.h"
 #include "blobs/item_writer.h"
 #include "blobs/provider.h"
+#include "blobs/send_meter.h"
 #include "crypto/id.h"
 
 struct get_answer;
@@ -83,6 +85,9 @@ void answer_refuse(struct answer *a, uint64_t code);
 /* Called every OBSERVE_TICK_MS. */
 void answer_tick(struct answer *a, uint64_t now_ms);
 
+/* Report its state to the meter of its connection. */
+void answer_note_state(const struct answer *a);
+
 /* ---- the provider, for its answers (provider.c) ----------------------------*/
 
 /* One per peer that is connected, whatever the number of its connections. */
@@ -98,6 +103,7 @@ struct provider_conn {
     struct conn *conn;
     struct provider_peer *peer;
     struct compression compression;
+    struct send_meter meter;
     char name[128]; /* short id and address, for the log */
 };
 
@@ -110,6 +116,7 @@ struct provider {
     struct list waiting; /* in order of arrival */
     size_t waiting_len;
     struct compressors compressors;
+    struct cpu_meter cpu;
     uint64_t trim_ms;  /* when the next trimming of `compressors` is due */
     struct defer next; /* gives a free place to the next */
     size_t serving;

@@ -569,6 +569,17 @@ bool getter_is_paced(const struct getter *g)
     return limit_is_holding(&g->flow);
 }
 
+bool getter_find_limit(const struct getter *g, struct limit_binding *out)
+{
+    return g->pending > 0 && limit_find_binding(&g->flow, out);
+}
+
+bool getter_awaits_store(const struct getter *g)
+{
+    return g->is_held || g->needs_blob ||
+           (g->is_working && (g->is_over || g->pending > RUNS_EAGER / 2));
+}
+
 bool getter_waits(const struct getter *g)
 {
     return g->needs_blob;

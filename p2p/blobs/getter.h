@@ -27,6 +27,7 @@ struct conn;
 struct encoding;
 struct frame_cache;
 struct getter;
+struct limit_binding;
 struct limit_own;
 struct limits;
 struct loop;
@@ -109,6 +110,12 @@ uint64_t getter_bytes(const struct getter *g);
 
 /* Does a speed limit delay it, or did a moment ago? */
 bool getter_is_paced(const struct getter *g);
+
+/* Do received bytes wait for a speed limit? If so, `*out` is that limit. */
+bool getter_find_limit(const struct getter *g, struct limit_binding *out);
+
+/* Are bytes received faster than they are verified and written? */
+bool getter_awaits_store(const struct getter *g);
 
 /* The answer to need_blob(). The part takes over the reference. */
 void getter_give(struct getter *g, struct blob *b);

@@ -2,7 +2,6 @@
 
 #include <assert.h>
 #include <stdlib.h>
-#include <time.h>
 
 #include "base/clock.h"
 #include "base/workers.h"
@@ -288,22 +287,14 @@ static struct link_sample sample_link(struct item_writer *w)
 
 /* ---- compressing --------------------------------------------------------*/
 
-static uint64_t thread_cpu_ns(void)
-{
-    struct timespec t = {0};
-
-    (void)clock_gettime(CLOCK_THREAD_CPUTIME_ID, &t);
-    return (uint64_t)t.tv_sec * CLOCK_NS_PER_S + (uint64_t)t.tv_nsec;
-}
-
 static void run_compression(struct work *work)
 {
     struct item_writer *w = (struct item_writer *)work;
-    uint64_t start_ns = thread_cpu_ns();
+    uint64_t start_ns = clock_thread_cpu_ns();
 
     w->item = compressors_run(w->cfg.compressors, w->pieces, w->len, w->level,
                               &w->item_len);
-    w->cpu_ns = thread_cpu_ns() - start_ns;
+    w->cpu_ns = clock_thread_cpu_ns() - start_ns;
 }
 
 static enum err take_compressed(struct item_writer *w)

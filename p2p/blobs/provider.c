@@ -132,6 +132,20 @@ void provider_check_access(struct provider *p)
         answer_check_access(LIST_ENTRY(it, struct answer, node));
 }
 
+static void sample_meters(struct provider *p)
+{
+    struct provider_conn *pc;
+    size_t at = 0;
+
+    cpu_meter_sample(&p->cpu);
+    LIST_FOREACH (it, tmp, &p->answers)
+        answer_note_state(LIST_ENTRY(it, struct answer, node));
+    LIST_FOREACH (it, tmp, &p->waiting)
+        answer_note_state(LIST_ENTRY(it, struct answer, node));
+    while ((pc = map_next(&p->conns, &at, NULL)) != NULL)
+        send_meter_sample(&pc->meter, pc->conn, p->cpu.is_bound);
+}
+
 static void on_tick(struct timer *t, void *arg)
 {
     struct provider *p = arg;
@@ -146,6 +160,7 @@ static void on_tick(struct timer *t, void *arg)
     }
     if (is_idle && p->compressors.jobs == 0)
         timer_stop(t);
+    sample_meters(p);
     LIST_FOREACH (it, tmp, &p->answers)
         answer_tick(LIST_ENTRY(it, struct answer, node), now_ms);
 }

@@ -211,7 +211,9 @@ struct limits {
     struct timer *tick;  /* every TICK_MS */
     struct limits_config cfg;
     struct schedule schedule;
+    struct slow_mode slow_mode;
     uint64_t total[LIMIT_DIRS];   /* that hold now */
+    enum limit_scope total_scope[LIMIT_DIRS];
     bool is_limiting[LIMIT_DIRS]; /* any limit but those of transfers */
     struct gate totals[LIMIT_DIRS];
     struct gate classes[PRIORITIES][LIMIT_DIRS];
@@ -435,6 +437,49 @@ size_t limit_piece(const struct limit_flow *f)
     return rate / 100 > LIMIT_MIN_PIECE ? rate / 100 : LIMIT_MIN_PIECE;
 }
 
+const char *limit_scope_name(enum limit_scope s)
+{
+    static const char *const names[LIMIT_SCOPES] = {
+        "node", "schedule", "slow_mode", "peer", "priority", "transfer"};
+
+    return names[s];
+}
+
+/* A bucket that is used more slowly than it fills stays nearly full. */
+static bool is_drained(const struct gate *g, uint64_t now_ns)
+{
+    struct bucket b = g->bucket;
+
+    bucket_fill(&b, now_ns);
+    return b.tokens < burst_of(b.rate) / 2;
+}
+
+static enum limit_scope scope_of(const struct limit_flow *f,
+                                 const struct gate *g)
+{
+    if (g == &f->limits->totals[f->dir])
+        return f->limits->total_scope[f->dir];
+    if (g == &f->peer->gates[f->dir])
+        return LIMIT_OF_PEER;
+    return f->own != NULL && g == &f->own->gate ? LIMIT_OF_TRANSFER
+                                                : LIMIT_OF_PRIORITY;
+}
+
+bool limit_find_binding(const struct limit_flow *f, struct limit_binding *out)
+{
+    struct gate *gates[GATES];
+    size_t len = is_unlimited(f) ? 0 : gates_of(f, gates);
+    const struct gate *found = len > 0 ? f->gate : NULL;
+
+    for (size_t i = 0; f->gate == NULL && i < len; i++)
+        if (is_drained(gates[i], limits_time(f->limits)) &&
+            (found == NULL || gates[i]->bucket.rate < found->bucket.rate))
+            found = gates[i];
+    if (found != NULL)
+        *out = (struct limit_binding){scope_of(f, found), found->bucket.rate};
+    return found != NULL;
+}
+
 bool limit_is_waiting(const struct limit_flow *f)
 {
     return f->gate != NULL;
@@ -581,7 +626,16 @@ static void choose_total(struct limits *l)
     if (l->schedule.len > 0 && localtime_r(&now, &local) != NULL)
         e = schedule_at(&l->schedule, &local);
     total = e != NULL ? e->total : l->cfg.total;
-    memcpy(l->total, total, sizeof l->total);
+    for (size_t dir = 0; dir < LIMIT_DIRS; dir++) {
+        uint64_t cap = l->slow_mode.is_on ? l->slow_mode.total[dir] : 0;
+
+        l->total[dir] = total[dir];
+        l->total_scope[dir] = e != NULL ? LIMIT_OF_SCHEDULE : LIMIT_OF_NODE;
+        if (cap != 0 && (total[dir] == 0 || cap < total[dir])) {
+            l->total[dir] = cap;
+            l->total_scope[dir] = LIMIT_OF_SLOW_MODE;
+        }
+    }
 }
 
 void limits_set(struct limits *l, const struct limits_config *cfg)
@@ -614,6 +668,18 @@ void limits_set_schedule(struct limits *l, const struct schedule *s)
 const struct schedule *limits_schedule(const struct limits *l)
 {
     return &l->schedule;
+}
+
+void limits_set_slow_mode(struct limits *l, const struct slow_mode *m)
+{
+    l->slow_mode = *m;
+    choose_total(l);
+    apply_settings(l);
+}
+
+const struct slow_mode *limits_slow_mode(const struct limits *l)
+{
+    return &l->slow_mode;
 }
 
 void limits_now(const struct limits *l, uint64_t total[LIMIT_DIRS])

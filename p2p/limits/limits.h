@@ -125,7 +125,19 @@ void limits_get(const struct limits *l, struct limits_config *out);
  * checked the schedule. */
 void limits_set_schedule(struct limits *l, const struct schedule *s);
 const struct schedule *limits_schedule(const struct limits *l);
-/* The totals in force, schedule included. */
+
+/* While it is on, slow mode caps the totals, including those of the schedule. */
+struct slow_mode {
+    bool is_on;
+    uint64_t total[LIMIT_DIRS]; /* bytes per second; 0: no cap */
+};
+#define SLOW_MODE_BYTES_PER_S 1000000
+#define SLOW_MODE_DEFAULT                                                      \
+    ((struct slow_mode){.total = {SLOW_MODE_BYTES_PER_S, SLOW_MODE_BYTES_PER_S}})
+void limits_set_slow_mode(struct limits *l, const struct slow_mode *m);
+const struct slow_mode *limits_slow_mode(const struct limits *l);
+
+/* The totals in force, with the schedule and slow mode. */
 void limits_now(const struct limits *l, uint64_t total[LIMIT_DIRS]);
 
 /* A limit with the flows that wait for it. */
@@ -199,6 +211,28 @@ uint64_t limit_rate(const struct limit_flow *f);
  * at least LIMIT_MIN_PIECE. SIZE_MAX: there is no limit. */
 #define LIMIT_MIN_PIECE (16u << 10)
 size_t limit_piece(const struct limit_flow *f);
+
+/* Where a limit comes from. The numeric values are part of the protocol
+ * (blobs/send_status.h). */
+enum limit_scope {
+    LIMIT_OF_NODE,
+    LIMIT_OF_SCHEDULE,
+    LIMIT_OF_SLOW_MODE,
+    LIMIT_OF_PEER,
+    LIMIT_OF_PRIORITY,
+    LIMIT_OF_TRANSFER,
+    LIMIT_SCOPES
+};
+const char *limit_scope_name(enum limit_scope s); /* "node", ... */
+
+struct limit_binding {
+    enum limit_scope scope;
+    uint64_t bytes_per_s;
+};
+
+/* Find the limit that the flow waits for, or else the lowest of its limits whose
+ * allowance is used up. Returns false, and leaves `*out` alone, if there is none. */
+bool limit_find_binding(const struct limit_flow *f, struct limit_binding *out);
 
 /* Is it in line? */
 bool limit_is_waiting(const struct limit_flow *f);

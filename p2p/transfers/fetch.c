@@ -88,6 +88,7 @@ static void leave_source(struct fetch_request *rq)
     if (!rq->is_open)
         return;
     rq->is_open = false;
+    list_remove(&rq->source_node);
     if (--s->asked > 0)
         return;
     if (s->conn != NULL)
@@ -465,6 +466,7 @@ static enum err open_stream(struct fetch *f, struct fetch_request *rq)
         getter_hold(rq->getter, f->is_held);
         s->info.state = SOURCE_ACTIVE;
         s->asked++;
+        list_push_back(&s->requests, &rq->source_node);
         rq->is_open = true;
         source_mark(s, loop_now_ms(fetch_loop(f)));
         conn_set_probe(s->conn, f->scheduler.cfg.first_byte_ms / PROBES);

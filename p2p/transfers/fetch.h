@@ -150,6 +150,7 @@ void fetch_free(struct fetch *f);
 /* One request in flight. Outlives the fetch while a worker has it. */
 struct fetch_request {
     struct list node;    /* of `requests`, then of `leaving` */
+    struct list source_node; /* of source.requests, while `is_open` */
     struct fetch *fetch; /* NULL: freed */
     uint32_t id;
     size_t source;

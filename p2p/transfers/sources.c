@@ -31,6 +31,7 @@ enum err sources_add(struct sources *all, const struct node_addr *node)
     if (s == NULL)
         return ERR_NOMEM;
     s->node = *node;
+    list_init(&s->requests);
     s->info.peer = node->id;
     all->at[all->len++] = s;
     return ERR_OK;
@@ -139,6 +140,9 @@ void source_sample(struct source *s)
         memmove(at, at + 1, sizeof *at * (SOURCE_RATE_SAMPLES - 1));
         s->samples_len--;
     }
+    s->recent_bytes -= s->recent_bytes / 16;
+    if (s->samples_len > 0)
+        s->recent_bytes += s->sent_bytes - at[s->samples_len - 1];
     at[s->samples_len++] = s->sent_bytes;
     ms = (s->samples_len - 1) * PROGRESS_TICK_MS;
     if (ms > 0)
@@ -174,6 +178,7 @@ enum err source_dial(struct transfers *ts, const struct source *s,
 
 void source_clear(struct source *s)
 {
+    status_query_clear(&s->status);
     conn_unref(s->conn);
     s->conn = NULL;
 }

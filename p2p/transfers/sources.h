@@ -8,6 +8,8 @@
 #include <stdint.h>
 
 #include "base/err.h"
+#include "base/list.h"
+#include "blobs/send_status.h"
 #include "crypto/node_addr.h"
 #include "quic/endpoint.h"
 #include "transfers/tally.h"
@@ -29,6 +31,8 @@ struct source {
     struct dial *dial;  /* under way */
     uint64_t marked_ms; /* when the last bytes of an answer came */
     size_t asked;       /* requests in flight */
+    struct list requests; /* those requests, by fetch_request.source_node */
+    struct status_query status;
     bool is_reserve;    /* it has a bad reputation: see scheduler.h */
     bool is_asked_only; /* listed only since it answered the search with no, or
                            did not answer */
@@ -37,6 +41,7 @@ struct source {
     uint64_t sent_bytes; /* info.bytes minus the savings, in this process */
     uint64_t samples[SOURCE_RATE_SAMPLES]; /* of sent_bytes */
     size_t samples_len;
+    uint64_t recent_bytes; /* a decaying sum of sent_bytes */
     struct transfer_source info;
 };
 

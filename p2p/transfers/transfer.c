@@ -636,6 +636,7 @@ static void stop_work(struct transfer *t)
     list_remove(&t->follow_node);
     t->is_fresh = false;
     t->samples_len = 0;
+    t->verdict = (struct bottleneck_verdict){0};
     t->retry_ms = t->next_attempt_ms = 0;
 }
 
@@ -765,6 +766,8 @@ static void wait_for_retry(struct transfer *t, enum err e,
     t->state = TRANSFER_QUEUED;
     t->retry_ms = loop_now_ms(ts->cfg.loop) + pause;
     t->next_attempt_ms = clock_wall_ms() + pause;
+    if (is_temporary(e))
+        bottleneck_presume(&t->verdict, BOTTLENECK_NO_SOURCE);
     ts->retrying_len++;
     log_retry(t, pause);
     pulls_on_failure(t);

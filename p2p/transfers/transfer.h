@@ -40,6 +40,7 @@
 #include "crypto/node_addr.h"
 #include "limits/limits.h"
 #include "store/store.h"
+#include "transfers/bottleneck.h"
 
 struct transfers;
 struct transfer;
@@ -180,6 +181,7 @@ struct transfer_info {
     unsigned attempts;        /* since the last that made progress */
     uint64_t next_attempt_ms; /* wall clock; QUEUED after a failed attempt */
     size_t requests;          /* in flight */
+    struct bottleneck bottleneck;
     /* NULL: not an import. Borrowed for the call. While an import reads its origin, `hash` is
      * all zeros, and `size` and `bytes_done` describe the file at the origin. */
     const struct transfer_import *import;

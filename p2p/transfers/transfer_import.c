@@ -39,8 +39,10 @@ void transfer_poll_import(struct transfer *t)
 {
     struct import_progress p = {0};
 
+    t->import_wait = p.wait;
     if (t->importer == NULL || !t->importer->poll(t->importer, &p))
         return;
+    t->import_wait = p.wait;
     t->fetched += p.received_bytes;
     t->sources.tally.wire += p.received_bytes;
     t->transfers->stats.import_bytes += p.received_bytes;

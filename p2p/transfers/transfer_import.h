@@ -44,10 +44,17 @@ struct transfer_import {
     uint64_t unpacked_bytes; /* of the downloaded bytes */
 };
 
+/* What a download waits for at one moment. */
+struct import_wait {
+    struct limit_binding limit; /* zeroed: no limit */
+    bool is_writing, is_receiving;
+};
+
 struct import_progress {
     uint64_t total_bytes; /* at the origin; 0: unknown */
     uint64_t done_bytes;
     uint64_t received_bytes; /* from the network, since the previous poll */
+    struct import_wait wait;
 };
 
 /* In the memory of the importer, until `ended` has run or the importer has detached. */

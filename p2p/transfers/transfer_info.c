@@ -171,6 +171,7 @@ void transfer_describe(struct transfer *t, struct transfer_info *out)
         .next_attempt_ms = t->next_attempt_ms,
         .import = t->import,
     };
+    transfer_get_bottleneck(worker_of(t), &out->bottleneck);
     memcpy(out->name, t->name, sizeof out->name);
     memcpy(out->error, t->error, sizeof out->error);
     for (size_t i = 0; i < t->sources.len; i++) {

@@ -81,6 +81,7 @@ struct transfers {
     char tag[TRANSFER_TAG_SIZE];
     struct defer tidy; /* runs the next transfers */
     struct timer *tick;
+    struct cpu_meter cpu; /* of the loop, at each tick */
     struct timer *alarm; /* for attempts and deadlines */
     uint64_t alarm_ms;   /* when it fires; UINT64_MAX: not at all */
     transfer_listener_fn *listener;
@@ -167,6 +168,9 @@ struct transfer {
      * their smoothed rate in bytes per second. */
     uint64_t data_sample;
     double data_rate;
+    struct bottleneck_verdict verdict;
+    struct import_wait import_wait; /* as of the latest poll */
+    unsigned ticks;                 /* paces the Status requests */
 };
 
 /* Ask the store what is held. */
@@ -214,6 +218,14 @@ uint64_t transfer_fetched(const struct transfer *t);
 
 /* The bytes that its root blob occupies so far; 0 if the blob is not open. */
 uint64_t transfer_allocated(const struct transfer *t);
+
+/* ---- the bottleneck (bottleneck_sample.c) -------------------------------*/
+
+/* Call it every PROGRESS_TICK_MS while the transfer runs, after transfer_sample(). Returns
+ * true if the verdict has changed. */
+bool transfer_sample_bottleneck(struct transfer *t);
+
+void transfer_get_bottleneck(const struct transfer *t, struct bottleneck *out);
 
 /* ---- imports (transfer_import.c) ----------------------------------------*/
 

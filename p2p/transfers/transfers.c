@@ -243,6 +243,7 @@ static void on_tick(struct timer *timer, void *arg)
 {
     struct transfers *ts = arg;
 
+    cpu_meter_sample(&ts->cpu);
     LIST_FOREACH (it, tmp, &ts->transfers) {
         struct transfer *t = LIST_ENTRY(it, struct transfer, node);
         uint64_t before = t->shown;
@@ -250,7 +251,7 @@ static void on_tick(struct timer *timer, void *arg)
         if (t->state != TRANSFER_RUNNING)
             continue;
         transfer_sample(t);
-        if (t->shown != before || t->samples_len == 1 ||
+        if (transfer_sample_bottleneck(t) || t->shown != before || t->samples_len == 1 ||
             (t->import != NULL && t->import->phase >= IMPORT_UNPACKING))
             transfers_notify(t);
         else if (t->watch != NULL)

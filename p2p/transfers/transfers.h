@@ -122,6 +122,9 @@ struct transfers_peers {
                  void *arg);
     /* The name of the peer for error texts, or "". The caller copies it at once. */
     const char *(*label)(const struct node_id *peer, void *arg);
+    /* Find the first node that forwards a connection with this remote address. Returns
+     * false if the path is direct or unknown. */
+    bool (*relay)(const struct addr *remote, struct node_id *out, void *arg);
     /* False: the peer has a bad reputation. It is asked only when no other
      * source has what is missing, or when the request names it. */
     bool (*is_trusted)(const struct node_id *peer, void *arg);

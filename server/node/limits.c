@@ -36,6 +36,16 @@ static enum err put_entry(struct buf *out, const struct schedule_entry *e)
                       e->total[LIMIT_DOWN]);
 }
 
+/* Versions without slow mode reject its line, so the default is not written. */
+static enum err put_slow_mode(struct buf *out, const struct slow_mode *m)
+{
+    if (!m->is_on && m->total[LIMIT_UP] == SLOW_MODE_BYTES_PER_S &&
+        m->total[LIMIT_DOWN] == SLOW_MODE_BYTES_PER_S)
+        return ERR_OK;
+    return put_pair(out, m->is_on ? "slow_mode on" : "slow_mode off", m->total,
+                    (const bool[LIMIT_DIRS]){false});
+}
+
 enum err limits_format(const struct saved_limits *s, struct buf *out)
 {
     const struct limits_config *l = &s->limits;
@@ -50,6 +60,8 @@ enum err limits_format(const struct saved_limits *s, struct buf *out)
                      (const bool[LIMIT_DIRS]){false});
     if (e == ERR_OK && !s->inherited.is_local_exempt)
         e = buf_printf(out, "exempt_local %d\n", l->is_local_exempt);
+    if (e == ERR_OK)
+        e = put_slow_mode(out, &s->slow_mode);
     for (size_t i = 0; i < s->schedule.len && e == ERR_OK; i++)
         e = put_entry(out, &s->schedule.at[i]);
     return e;
@@ -100,6 +112,13 @@ static bool read_entry(const char *text, struct schedule *s)
     return schedule_check(s, NULL) == ERR_OK;
 }
 
+static bool read_slow_mode(const char *text, struct slow_mode *m)
+{
+    m->is_on = strncmp(text, "on ", 3) == 0;
+    return (m->is_on || strncmp(text, "off ", 4) == 0) &&
+           read_pair(strchr(text, ' '), m->total);
+}
+
 static bool read_line(const char *name, const char *rest,
                       struct saved_limits *out)
 {
@@ -113,6 +132,8 @@ static bool read_line(const char *name, const char *rest,
         return read_pair(rest, out->limits.per_priority[p]);
     if (strcmp(name, "schedule") == 0)
         return read_entry(rest, &out->schedule);
+    if (strcmp(name, "slow_mode") == 0)
+        return read_slow_mode(rest, &out->slow_mode);
     if (strcmp(name, "exempt_local") != 0 ||
         (strcmp(rest, "0") != 0 && strcmp(rest, "1") != 0))
         return false;
@@ -138,7 +159,7 @@ static void inherit_all(struct limits_inherited *out)
 enum err limits_read(const char *path, struct saved_limits *out,
                      struct errmsg *em)
 {
-    struct saved_limits s = {.limits = out->limits};
+    struct saved_limits s = {.limits = out->limits, .slow_mode = SLOW_MODE_DEFAULT};
     enum err e;
 
     inherit_all(&s.inherited);
@@ -162,6 +183,7 @@ void node_limits_get(const struct node *n, struct saved_limits *out)
     limits_get(l, &out->limits);
     out->inherited = n->limits.inherited;
     out->schedule = *limits_schedule(l);
+    out->slow_mode = *limits_slow_mode(l);
 }
 
 void node_limits_show(const struct saved_limits *s, char *where,
@@ -210,6 +232,7 @@ static void apply_limits(struct node *n, const struct saved_limits *s)
     n->limits.inherited = s->inherited;
     limits_set(l, &now);
     limits_set_schedule(l, &s->schedule);
+    limits_set_slow_mode(l, &s->slow_mode);
 }
 
 void node_limits_configure(struct node *n, const struct limits_config *settings)
@@ -295,7 +318,7 @@ void node_limits_set(struct node *n, const struct saved_limits *s,
 
 enum err node_limits_open(struct node *n, struct errmsg *em)
 {
-    struct saved_limits s = {0};
+    struct saved_limits s = {.slow_mode = SLOW_MODE_DEFAULT};
     char path[PATH_MAX + 16];
     enum err e;
 

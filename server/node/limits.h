@@ -14,6 +14,7 @@
  *     per_peer +0 +0
  *     low 0 0                  (and each other priority)
  *     exempt_local 1
+ *     slow_mode on 1000000 1000000     (only if it differs from the default)
  *     schedule 31 480 1080 1048576 0
  *
  * Numbers are bytes per second up and down; of a schedule days, minutes, and
@@ -35,6 +36,7 @@ struct saved_limits {
     struct limits_config limits;
     struct limits_inherited inherited;
     struct schedule schedule;
+    struct slow_mode slow_mode;
 };
 
 /* Append it to `out`. ERR_NOMEM */

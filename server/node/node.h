@@ -142,6 +142,8 @@ struct node_relays {
 /* After the peers, before the endpoint. ERR_NOMEM */
 ERR_RESULT enum err node_relay_open(struct node *n);
 void node_relay_close(struct node *n); /* also when it was never opened */
+/* As transfers_peers.relay; `arg` is the node. */
+bool node_find_relay(const struct addr *remote, struct node_id *out, void *arg);
 
 /* A node between this one and a peer. */
 struct node_hop {

@@ -131,6 +131,17 @@ static uint64_t rtt_between(const struct topology *t, const struct node_id *a,
     return 0;
 }
 
+bool node_find_relay(const struct addr *remote, struct node_id *out, void *arg)
+{
+    const struct node *n = arg;
+    struct node_id ids[RELAY_MAX_HOPS];
+
+    if (n->relays.relay == NULL || relay_hops(n->relays.relay, remote, ids) == 0)
+        return false;
+    *out = ids[0];
+    return true;
+}
+
 size_t node_hops(struct node *n, const struct peer *peer,
                  struct node_hop out[static NODE_HOPS_MAX])
 {

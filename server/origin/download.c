@@ -261,8 +261,10 @@ static enum err on_file_body(void *arg, const void *bytes, size_t len)
     size_t known = ahead < len ? (size_t)ahead : len;
     enum err e = compare_known(d, bytes, known);
 
+    atomic_store(d->cfg->is_writing, true);
     if (e == ERR_OK && known < len)
         e = append_new(d, (const uint8_t *)bytes + known, len - known);
+    atomic_store(d->cfg->is_writing, false);
     return e == ERR_OK ? d->cfg->on_received(d->cfg->arg, len, &d->remote) : e;
 }
 

@@ -29,6 +29,7 @@ struct download_config {
      * may wait, to limit the speed. An error ends the download, and is returned. */
     enum err (*on_received)(void *arg, size_t len, const struct addr *from);
     void *arg;
+    atomic_bool *is_writing; /* true while received bytes go into the spool */
 };
 
 /* `*out` is the checksum of the spool. Errors are those of origin_done_fn. */

@@ -67,6 +67,7 @@ struct origin {
     enum err download_err;
     struct errmsg download_em;
     size_t uncounted; /* bytes received since the last piece */
+    atomic_bool is_writing; /* the loop reads it too */
 
     pthread_mutex_t lock; /* of all fields below */
     pthread_cond_t changed;
@@ -143,7 +144,7 @@ static struct download_config configure_download(struct origin *o)
                                     .expected = o->cfg.checksum,
                                     .if_none_match = o->if_none_match,
                                     .max_bytes = o->cfg.max_bytes,
-                                    .on_received = on_received,
+                                    .on_received = on_received, .is_writing = &o->is_writing,
                                     .arg = o};
 }
 
@@ -508,6 +509,10 @@ void origin_get_progress(const struct origin *o, struct origin_progress *out)
 
     pthread_mutex_lock(lock);
     *out = o->progress;
+    out->is_writing = atomic_load(&o->is_writing);
+    out->is_receiving = !out->is_writing && o->reported == 0;
+    if (o->reported > 0)
+        (void)limit_find_binding(&o->flow, &out->limit);
     pthread_mutex_unlock(lock);
 }
 

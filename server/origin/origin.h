@@ -14,11 +14,10 @@
 #include <stdint.h>
 
 #include "base/err.h"
+#include "limits/limits.h"
 #include "server/origin/checksum.h"
 #include "server/origin/host_rule.h"
 
-struct limit_own;
-struct limits;
 struct loop;
 struct origin;
 struct store;
@@ -124,6 +123,9 @@ struct origin_progress {
     uint64_t spooled_bytes;  /* of them downloaded, also by earlier reads */
     uint64_t consumed_bytes; /* of them unpacked */
     uint64_t received_bytes; /* from the network, by this read */
+    /* What the download waits for at this moment: */
+    struct limit_binding limit; /* zeroed: no limit */
+    bool is_writing, is_receiving;
 };
 
 /* Cheap. There is no notification: poll it. */

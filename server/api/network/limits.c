@@ -25,6 +25,8 @@ struct limits_patch {
     struct patch_u64 per_peer[LIMIT_DIRS];
     struct patch_u64 per_priority[PRIORITIES][LIMIT_DIRS];
     struct patch_u64 is_local_exempt; /* 0, 1 */
+    struct patch_u64 is_slow; /* 0, 1 */
+    struct patch_u64 slow_limits[LIMIT_DIRS];
 };
 
 enum limits_verb { LIMITS_GET, LIMITS_PATCH, LIMITS_SCHEDULE };
@@ -98,7 +100,13 @@ static void apply_patch(const struct limits_patch *p, struct saved_limits *s)
         for (int i = 0; i < PRIORITIES; i++)
             if (p->per_priority[i][d].kind != PATCH_KEEP)
                 l->per_priority[i][d] = p->per_priority[i][d].value;
+        if (p->slow_limits[d].kind != PATCH_KEEP)
+            s->slow_mode.total[d] = p->slow_limits[d].kind == PATCH_SET
+                                        ? p->slow_limits[d].value
+                                        : SLOW_MODE_BYTES_PER_S;
     }
+    if (p->is_slow.kind != PATCH_KEEP)
+        s->slow_mode.is_on = p->is_slow.value != 0;
     patch_one(&p->is_local_exempt, &exempt, &inherited->is_local_exempt);
     l->is_local_exempt = exempt != 0;
 }
@@ -198,7 +206,7 @@ static bool read_rate(struct json_in *in, const char *pointer, const json_t *v,
     }
     snprintf(what, sizeof what,
              "the rate must be an integer from 0 to %" PRIu64
-             "bytes per second",
+             " bytes per second",
              BUCKET_MAX_RATE);
     json_in_refuse_at(in, pointer, what);
     return false;
@@ -223,9 +231,9 @@ static json_t *json_limits(const struct limits_job *job)
                               json_pair(l->per_priority[p]));
     return json_merge(
         json_pair(l->total),
-        json_pack("{s:o, s:o, s:b, s:o}", "per_peer", json_pair(l->per_peer),
+        json_pack("{s:o, s:o, s:b, s:b, s:o, s:o}", "per_peer", json_pair(l->per_peer),
                   "per_priority", priorities, "exempt_local",
-                  (int)l->is_local_exempt, "now", json_pair(job->now)));
+                  (int)l->is_local_exempt, "slow_mode", (int)job->state.slow_mode.is_on, "slow_mode_limits", json_pair(job->state.slow_mode.total), "now", json_pair(job->now)));
 }
 
 static void limits_answered(struct call *c)
@@ -307,13 +315,14 @@ static void read_priorities(struct json_in *in, json_t *v,
             "only the fields low, normal, high and critical are allowed");
 }
 
-static void read_exempt(struct json_in *in, const json_t *v,
-                        struct patch_u64 *out)
+static void read_switch(struct json_in *in, const char *name, struct patch_u64 *out)
 {
+    const json_t *v = json_in_any(in, name);
+
     if (v == NULL)
         return;
     if (!json_is_boolean(v) && !json_is_null(v)) {
-        json_in_refuse(in, "exempt_local", "the value must be true or false");
+        json_in_refuse(in, name, "the value must be true or false");
         return;
     }
     out->kind = json_is_null(v) ? PATCH_RESET : PATCH_SET;
@@ -334,7 +343,9 @@ void handle_limits_patch(struct call *c)
                     &patch->total[d]);
     read_pair(&in, "/per_peer", json_in_any(&in, "per_peer"), patch->per_peer);
     read_priorities(&in, json_in_any(&in, "per_priority"), patch->per_priority);
-    read_exempt(&in, json_in_any(&in, "exempt_local"), &patch->is_local_exempt);
+    read_switch(&in, "exempt_local", &patch->is_local_exempt);
+    read_switch(&in, "slow_mode", &patch->is_slow);
+    read_pair(&in, "/slow_mode_limits", json_in_any(&in, "slow_mode_limits"), patch->slow_limits);
     if (json_in_end(&in))
         call_run_any(c, limits_answered);
 }

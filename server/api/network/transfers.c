@@ -421,6 +421,7 @@ json_t *json_transfer(const struct transfer_info *t, const char *tag)
 
     out = json_merge(out, json_savings(t));
     out = json_put(out, "import", json_import(t->import));
+    out = json_put(out, "bottleneck", json_bottleneck(t));
     return json_merge(
         out, json_pack("{s:s, s:s, s:o, s:o, s:o, s:i, s:o, s:o, s:o, s:o}",
                        "direction", "download", "priority",

@@ -14,6 +14,9 @@ struct json_in;
  * Returns a new reference, or NULL if memory ran out. */
 json_t *json_transfer(const struct transfer_info *t, const char *tag);
 
+/* Its field `bottleneck`, which may be JSON null (transfer_bottleneck.c). */
+json_t *json_bottleneck(const struct transfer_info *t);
+
 /* List the uploads to peers, newest first (peer_uploads.c). */
 void handle_uploads(struct call *c);
 

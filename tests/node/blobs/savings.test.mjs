@@ -85,7 +85,7 @@ describe('the figures of a transfer', { concurrency: true }, () => {
     assert.ok(await publisher.metric('firn_transfer_wire_bytes_total{direction="out"}') >=
       done.bytes_wire);
     assert.match(await screenOf(node, ['transfers'], { columns: 120 }),
-      /SIZE +TRANSFERRED +ZEROS +COMPRESSION +HASH[^]* 256 MiB +\d\.\d+ MiB +25\d MiB +[\d.]+ [KM]iB /);
+      /SIZE +TRANSFERRED +ZEROS +COMPRESSION +NAME[^]* 256 MiB +\d\.\d+ MiB +25\d MiB +[\d.]+ [KM]iB /);
     assert.equal((await succeed(node, ['transfers'])).out.split('\t').length, 11);
 
     await node.stop();

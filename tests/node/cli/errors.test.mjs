@@ -151,7 +151,7 @@ test('transfers: rate, time left, place and attempts where there are any',
     const [titles, ...rows] = await show();
     assert.deepEqual(titles.trim().split(/ {2,}/), ['ID', 'STATE', 'PRIORITY',
       'DONE', 'SIZE', 'RATE', 'LEFT', 'QUEUE', 'ATTEMPTS',
-      'HASH OR ERROR']);
+      'NAME']);
     const cells = rows.map((row) => row.trim().split(/ {2,}/));
     assert.deepEqual(cells[0], ['abcdef-4', 'running', 'high', '40%', '1000 B',
       '100 B/s', '0:06', hash]);
@@ -170,7 +170,7 @@ test('transfers: rate, time left, place and attempts where there are any',
     // A field that no row has gets no column.
     listed = [plain];
     assert.deepEqual((await show())[0].trim().split(/ {2,}/),
-      ['ID', 'STATE', 'DONE', 'SIZE', 'HASH OR ERROR']);
+      ['ID', 'STATE', 'DONE', 'SIZE', 'NAME']);
   });
 
 test('lists are read page by page, and a repeated cursor is an error',

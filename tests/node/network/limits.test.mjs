@@ -6,6 +6,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 
+import { firn } from '../lib/cli.mjs';
 import { noise } from '../lib/content.mjs';
 import { Firnd } from '../lib/firnd.mjs';
 import { tempDir } from '../lib/scope.mjs';
@@ -112,6 +113,8 @@ test('settings are where a node starts; what is set later wins', async (t) => {
       critical: NONE,
     },
     exempt_local: true,
+    slow_mode: false,
+    slow_mode_limits: { upload_bytes_per_s: 1e6, download_bytes_per_s: 1e6 },
   });
   assert.deepEqual(await node.api('GET', '/schedules'), { items });
 
@@ -120,6 +123,26 @@ test('settings are where a node starts; what is set later wins', async (t) => {
   const again = await patch(node, { upload_bytes_per_s: null,
     per_priority: null, exempt_local: null });
   assert.deepEqual(again, first);
+});
+
+test('slow mode caps the totals and the schedule, and survives a restart', async (t) => {
+  const node = await Firnd.start(t, { args: ['--limits.upload=5kB'] });
+  const run = (...args) => firn(['limits', ...args], { url: node.url('') });
+  const now = async () => Object.values((await limits(node)).now);
+  await run('--slow-mode=on', '--slow-upload=9kB/s', '--slow-download=7kB/s');
+  await node.kill9();
+  await node.restart();
+  assert.deepEqual(await now(), [5000, 7000]);
+  await node.api('PUT', '/schedules',
+    { json: { items: [{ from: '00:00', to: '24:00', upload_bytes_per_s: 20_000 }] } });
+  assert.deepEqual(await now(), [9000, 7000]);
+  await run('--slow-upload=none', '--slow-download=default');
+  assert.deepEqual(await now(), [20_000, 1e6]);
+  await run('--slow-mode=off');
+  assert.deepEqual(await now(), [20_000, 0]);
+  assert.match((await run('--slow-mode=maybe')).err, /--slow-mode must be on or off/);
+  for (const json of [{ slow_mode: 1 }, { slow_mode_limits: { upload_bytes_per_s: -1 } }])
+    assert.equal((await node.call('PATCH', '/api/v1/limits', { json })).status, 400);
 });
 
 test('changes at the same time are all kept', async (t) => {
