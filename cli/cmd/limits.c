@@ -114,7 +114,11 @@ static void put_rows(struct table *t, const json_t *v, const json_t *items)
     for (i = 0; i < sizeof priorities / sizeof *priorities; i++)
         put_row(t, priorities[i], json_object_get(all, priorities[i]));
     if (t->is_tty && slow != NULL)
-        put_row(t, json_is_true(json_object_get(v, "slow_mode")) ? "slow mode: on" : "slow mode: off", slow);
+        put_row(t,
+                json_is_true(json_object_get(v, "slow_mode"))
+                    ? "slow mode: on"
+                    : "slow mode: off",
+                slow);
     json_array_foreach(items, i, entry)
     {
         put_entry(t, entry);
@@ -213,7 +217,8 @@ static enum err take_slow_mode(const struct opts *o, json_t *patch,
         return ERR_OK;
     limits = add_object(patch, "slow_mode_limits");
     e = take_speed(o, "slow-upload", limits, FIELD_UP, em);
-    return e == ERR_OK ? take_speed(o, "slow-download", limits, FIELD_DOWN, em) : e;
+    return e == ERR_OK ? take_speed(o, "slow-download", limits, FIELD_DOWN, em)
+                       : e;
 }
 
 static enum err make_patch(const struct opts *o, json_t *patch,
@@ -467,9 +472,12 @@ static const struct opt limits_options[] = {
     {"peer-download", 0, "SPEED", OPT_NOTHING, "download limit for each peer"},
     {"exempt-local", 0, "yes|no", OPT_NOTHING,
      "exempt private and loopback addresses"},
-    {"slow-mode", 0, "on|off", OPT_NOTHING, "cap the total limits until it is switched off"},
-    {"slow-upload", 0, "SPEED", OPT_NOTHING, "upload limit in slow mode (default 1MB/s)"},
-    {"slow-download", 0, "SPEED", OPT_NOTHING, "download limit in slow mode (default 1MB/s)"},
+    {"slow-mode", 0, "on|off", OPT_NOTHING,
+     "cap the total limits until it is switched off"},
+    {"slow-upload", 0, "SPEED", OPT_NOTHING,
+     "upload limit in slow mode (default 1MB/s)"},
+    {"slow-download", 0, "SPEED", OPT_NOTHING,
+     "download limit in slow mode (default 1MB/s)"},
     {0},
 };
 

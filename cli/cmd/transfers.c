@@ -119,7 +119,8 @@ void transfer_bottleneck_text(const struct transfer_view *t,
                  rtt_ms < 10, rtt_ms,
                  100 * json_number_value(json_object_get(link, "loss")));
     else if (json_is_object(b) && t->position > 0)
-        snprintf(figures, sizeof figures, " (position %" PRIu64 ")", t->position);
+        snprintf(figures, sizeof figures, " (position %" PRIu64 ")",
+                 t->position);
     if (others > 0)
         snprintf(rest, sizeof rest, ", the main one of %" PRIu64 " sources",
                  others + 1);
@@ -462,7 +463,7 @@ enum {
     ERROR_WIDTH = 50, /* an error matters more than the savings */
     NAME_WIDTH = 20,
     NOTES_MAX = 1 << 20, /* bytes */
-    FIELDS = 11,      /* per row in a pipe */
+    FIELDS = 11,         /* per row in a pipe */
 };
 
 struct transfer_listing {

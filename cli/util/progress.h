@@ -23,7 +23,7 @@ struct progress {
     bool drawn;
     bool is_note_drawn;
     char label[PROGRESS_LABEL]; /* cleaned */
-    char note[PROGRESS_NOTE]; /* cleaned; "": none */
+    char note[PROGRESS_NOTE];   /* cleaned; "": none */
     uint64_t done;              /* bytes */
     uint64_t total;             /* bytes or PROGRESS_UNKNOWN */
     uint64_t drawn_ms;          /* time of the last drawing */

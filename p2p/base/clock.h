@@ -24,7 +24,8 @@ uint64_t clock_thread_cpu_ns(void);
 
 /* The load of one thread. Zero the struct before the first sample. */
 struct cpu_meter {
-    bool is_bound; /* it ran for 3/4 of the time between the latest two samples */
+    bool
+        is_bound; /* it ran for 3/4 of the time between the latest two samples */
     uint64_t at_ns, used_ns;
 };
 void cpu_meter_sample(struct cpu_meter *m);

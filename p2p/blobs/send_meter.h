@@ -26,7 +26,8 @@ struct send_meter {
     unsigned noted;  /* a bit for each cause since the latest sample */
     uint64_t unsent; /* likewise, the sum */
     struct limit_binding limit;
-    uint16_t history[SEND_CAUSES]; /* a bit for each sample, the newest lowest */
+    uint16_t
+        history[SEND_CAUSES]; /* a bit for each sample, the newest lowest */
     uint64_t packets, lost, stalls;     /* of the connection at that sample */
     double recent_packets, recent_lost; /* decaying sums */
 };

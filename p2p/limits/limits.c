@@ -212,7 +212,7 @@ struct limits {
     struct limits_config cfg;
     struct schedule schedule;
     struct slow_mode slow_mode;
-    uint64_t total[LIMIT_DIRS];   /* that hold now */
+    uint64_t total[LIMIT_DIRS]; /* that hold now */
     enum limit_scope total_scope[LIMIT_DIRS];
     bool is_limiting[LIMIT_DIRS]; /* any limit but those of transfers */
     struct gate totals[LIMIT_DIRS];

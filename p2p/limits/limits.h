@@ -133,7 +133,8 @@ struct slow_mode {
 };
 #define SLOW_MODE_BYTES_PER_S 1000000
 #define SLOW_MODE_DEFAULT                                                      \
-    ((struct slow_mode){.total = {SLOW_MODE_BYTES_PER_S, SLOW_MODE_BYTES_PER_S}})
+    ((struct slow_mode){                                                       \
+        .total = {SLOW_MODE_BYTES_PER_S, SLOW_MODE_BYTES_PER_S}})
 void limits_set_slow_mode(struct limits *l, const struct slow_mode *m);
 const struct slow_mode *limits_slow_mode(const struct limits *l);
 

@@ -39,8 +39,8 @@ struct bottleneck {
     size_t other_sources;         /* that are sending besides `peer` */
     struct bottleneck_node relay; /* RELAY: the first node of the path */
     struct limit_binding limit;   /* DOWNLOAD_LIMIT, UPLOAD_LIMIT */
-    uint64_t rtt_ns;   /* LINK, RELAY: the least of the connection */
-    uint32_t loss_ppm; /* LINK, RELAY */
+    uint64_t rtt_ns;              /* LINK, RELAY: the least of the connection */
+    uint32_t loss_ppm;            /* LINK, RELAY */
 };
 
 /* A kind becomes the verdict with BOTTLENECK_ENTER of the latest 16 samples, and remains

@@ -15,8 +15,11 @@
 
 /* A transfer that ends within this time sends no Status request. */
 #define QUERY_EVERY_TICKS (1000 / PROGRESS_TICK_MS)
-#define STATUS_VALID_MS 10000 /* a response may queue behind the content */
-#define SILENT_MS 3000        /* a live source answers probes sooner */
+#define SILENT_MS 3000 /* a live source answers probes sooner */
+/* A relay with a speed limit forwards in bursts, with pauses of many seconds. A Status
+ * response waits behind the content. */
+#define RELAY_SILENT_MS 15000
+#define STATUS_VALID_MS RELAY_SILENT_MS
 
 /* ---- this node ----------------------------------------------------------*/
 
@@ -43,7 +46,9 @@ static void sample_import(const struct transfer *t, struct bottleneck *out)
 {
     /* A server that has sent nothing in this attempt may still be unreachable. */
     if (t->verdict.current.kind == BOTTLENECK_NO_SOURCE &&
-        t->fetched == t->fetched_before && t->import->phase <= IMPORT_DOWNLOADING && t->import->phase != IMPORT_WAITING)
+        t->fetched == t->fetched_before &&
+        t->import->phase <= IMPORT_DOWNLOADING &&
+        t->import->phase != IMPORT_WAITING)
         out->kind = BOTTLENECK_NO_SOURCE;
     if (out->kind != BOTTLENECK_NONE || t->import->phase != IMPORT_DOWNLOADING)
         return;
@@ -64,10 +69,19 @@ static bool is_connected(const struct source *s)
            s->info.state != SOURCE_FAILED;
 }
 
+static bool is_relayed(const struct source *s)
+{
+    struct addr remote;
+
+    conn_remote(s->conn, &remote);
+    return quic_detour_kind(&remote) == QUIC_BY_NODES;
+}
+
 static bool is_sending(const struct source *s)
 {
     return s->asked > 0 && is_connected(s) &&
-           clock_mono_ms() < conn_heard_ms(s->conn) + SILENT_MS;
+           clock_mono_ms() < conn_heard_ms(s->conn) +
+                                 (is_relayed(s) ? RELAY_SILENT_MS : SILENT_MS);
 }
 
 /* The source that delivers most. The one in the verdict is preferred, so that equal
@@ -80,8 +94,8 @@ static struct source *find_main_source(const struct transfer *t)
 
     for (size_t i = 0; i < t->sources.len; i++) {
         struct source *s = t->sources.at[i];
-        uint64_t weight = (s->recent_bytes + 1) *
-                          (node_id_equal(&s->node.id, named) ? 2 : 1);
+        uint64_t weight =
+            (s->recent_bytes + 1) * (node_id_equal(&s->node.id, named) ? 2 : 1);
 
         if (is_sending(s) && weight > best_weight) {
             best = s;
@@ -129,8 +143,7 @@ static void sample_path(const struct transfers *ts, const struct source *s,
     if (ts->cpu.is_bound ||
         (addr_is_loopback(&remote) && st.rtt_min_ns < CLOCK_NS_PER_MS))
         return;
-    out->kind = quic_detour_kind(&remote) == QUIC_BY_NODES ? BOTTLENECK_RELAY
-                                                           : BOTTLENECK_LINK;
+    out->kind = is_relayed(s) ? BOTTLENECK_RELAY : BOTTLENECK_LINK;
     out->rtt_ns = st.rtt_min_ns;
     out->loss_ppm = s->status.latest.loss_ppm;
     if (p->relay != NULL && p->relay(&remote, &relay, p->arg))

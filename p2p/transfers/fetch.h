@@ -149,9 +149,9 @@ void fetch_free(struct fetch *f);
 
 /* One request in flight. Outlives the fetch while a worker has it. */
 struct fetch_request {
-    struct list node;    /* of `requests`, then of `leaving` */
+    struct list node;        /* of `requests`, then of `leaving` */
     struct list source_node; /* of source.requests, while `is_open` */
-    struct fetch *fetch; /* NULL: freed */
+    struct fetch *fetch;     /* NULL: freed */
     uint32_t id;
     size_t source;
     bool is_refused; /* waits, since the peer allows no more streams */

@@ -26,11 +26,11 @@ struct transfers;
 
 struct source {
     struct node_addr node;
-    char name[64];      /* of a peer that the search found; "": unknown */
-    struct conn *conn;  /* own reference; NULL: not connected */
-    struct dial *dial;  /* under way */
-    uint64_t marked_ms; /* when the last bytes of an answer came */
-    size_t asked;       /* requests in flight */
+    char name[64];        /* of a peer that the search found; "": unknown */
+    struct conn *conn;    /* own reference; NULL: not connected */
+    struct dial *dial;    /* under way */
+    uint64_t marked_ms;   /* when the last bytes of an answer came */
+    size_t asked;         /* requests in flight */
     struct list requests; /* those requests, by fetch_request.source_node */
     struct status_query status;
     bool is_reserve;    /* it has a bad reputation: see scheduler.h */

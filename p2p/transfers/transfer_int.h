@@ -82,8 +82,8 @@ struct transfers {
     struct defer tidy; /* runs the next transfers */
     struct timer *tick;
     struct cpu_meter cpu; /* of the loop, at each tick */
-    struct timer *alarm; /* for attempts and deadlines */
-    uint64_t alarm_ms;   /* when it fires; UINT64_MAX: not at all */
+    struct timer *alarm;  /* for attempts and deadlines */
+    uint64_t alarm_ms;    /* when it fires; UINT64_MAX: not at all */
     transfer_listener_fn *listener;
     void *listener_arg;
 };

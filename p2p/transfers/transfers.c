@@ -251,7 +251,8 @@ static void on_tick(struct timer *timer, void *arg)
         if (t->state != TRANSFER_RUNNING)
             continue;
         transfer_sample(t);
-        if (transfer_sample_bottleneck(t) || t->shown != before || t->samples_len == 1 ||
+        if (transfer_sample_bottleneck(t) || t->shown != before ||
+            t->samples_len == 1 ||
             (t->import != NULL && t->import->phase >= IMPORT_UNPACKING))
             transfers_notify(t);
         else if (t->watch != NULL)

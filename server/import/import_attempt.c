@@ -143,11 +143,11 @@ bool import_poll(struct transfer_importer *i, struct import_progress *out)
     if (im->origin == NULL || im->is_resolving || im->is_stale)
         return false;
     origin_get_progress(im->origin, &p);
-    *out = (struct import_progress){.total_bytes = p.total_bytes,
-                                    .done_bytes = p.spooled_bytes,
-                                    .received_bytes =
-                                        p.received_bytes - im->received_bytes,
- .wait = {p.limit, p.is_writing, p.is_receiving}};
+    *out = (struct import_progress){
+        .total_bytes = p.total_bytes,
+        .done_bytes = p.spooled_bytes,
+        .received_bytes = p.received_bytes - im->received_bytes,
+        .wait = {p.limit, p.is_writing, p.is_receiving}};
     im->received_bytes = p.received_bytes;
     i->shown->phase = phases[p.phase];
     i->shown->unpacked_bytes = p.consumed_bytes;

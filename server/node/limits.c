@@ -159,7 +159,8 @@ static void inherit_all(struct limits_inherited *out)
 enum err limits_read(const char *path, struct saved_limits *out,
                      struct errmsg *em)
 {
-    struct saved_limits s = {.limits = out->limits, .slow_mode = SLOW_MODE_DEFAULT};
+    struct saved_limits s = {.limits = out->limits,
+                             .slow_mode = SLOW_MODE_DEFAULT};
     enum err e;
 
     inherit_all(&s.inherited);

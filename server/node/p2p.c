@@ -527,7 +527,7 @@ enum err node_peers_open(struct node *n, struct errmsg *em)
                                     .holders = node_sources_ask,
                                     .name = node_sources_name,
                                     .label = node_sources_label,
- .relay = node_find_relay,
+                                    .relay = node_find_relay,
                                     .is_trusted = node_sources_is_trusted,
                                     .space_needed = space_needed,
                                     .holding = node_sources_tell,

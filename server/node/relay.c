@@ -136,7 +136,8 @@ bool node_find_relay(const struct addr *remote, struct node_id *out, void *arg)
     const struct node *n = arg;
     struct node_id ids[RELAY_MAX_HOPS];
 
-    if (n->relays.relay == NULL || relay_hops(n->relays.relay, remote, ids) == 0)
+    if (n->relays.relay == NULL ||
+        relay_hops(n->relays.relay, remote, ids) == 0)
         return false;
     *out = ids[0];
     return true;

@@ -66,7 +66,7 @@ struct origin {
     struct spool spool;
     enum err download_err;
     struct errmsg download_em;
-    size_t uncounted; /* bytes received since the last piece */
+    size_t uncounted;       /* bytes received since the last piece */
     atomic_bool is_writing; /* the loop reads it too */
 
     pthread_mutex_t lock; /* of all fields below */
@@ -144,7 +144,8 @@ static struct download_config configure_download(struct origin *o)
                                     .expected = o->cfg.checksum,
                                     .if_none_match = o->if_none_match,
                                     .max_bytes = o->cfg.max_bytes,
-                                    .on_received = on_received, .is_writing = &o->is_writing,
+                                    .on_received = on_received,
+                                    .is_writing = &o->is_writing,
                                     .arg = o};
 }
 

@@ -25,7 +25,7 @@ struct limits_patch {
     struct patch_u64 per_peer[LIMIT_DIRS];
     struct patch_u64 per_priority[PRIORITIES][LIMIT_DIRS];
     struct patch_u64 is_local_exempt; /* 0, 1 */
-    struct patch_u64 is_slow; /* 0, 1 */
+    struct patch_u64 is_slow;         /* 0, 1 */
     struct patch_u64 slow_limits[LIMIT_DIRS];
 };
 
@@ -231,9 +231,12 @@ static json_t *json_limits(const struct limits_job *job)
                               json_pair(l->per_priority[p]));
     return json_merge(
         json_pair(l->total),
-        json_pack("{s:o, s:o, s:b, s:b, s:o, s:o}", "per_peer", json_pair(l->per_peer),
-                  "per_priority", priorities, "exempt_local",
-                  (int)l->is_local_exempt, "slow_mode", (int)job->state.slow_mode.is_on, "slow_mode_limits", json_pair(job->state.slow_mode.total), "now", json_pair(job->now)));
+        json_pack("{s:o, s:o, s:b, s:b, s:o, s:o}", "per_peer",
+                  json_pair(l->per_peer), "per_priority", priorities,
+                  "exempt_local", (int)l->is_local_exempt, "slow_mode",
+                  (int)job->state.slow_mode.is_on, "slow_mode_limits",
+                  json_pair(job->state.slow_mode.total), "now",
+                  json_pair(job->now)));
 }
 
 static void limits_answered(struct call *c)
@@ -315,7 +318,8 @@ static void read_priorities(struct json_in *in, json_t *v,
             "only the fields low, normal, high and critical are allowed");
 }
 
-static void read_switch(struct json_in *in, const char *name, struct patch_u64 *out)
+static void read_switch(struct json_in *in, const char *name,
+                        struct patch_u64 *out)
 {
     const json_t *v = json_in_any(in, name);
 
@@ -345,7 +349,8 @@ void handle_limits_patch(struct call *c)
     read_priorities(&in, json_in_any(&in, "per_priority"), patch->per_priority);
     read_switch(&in, "exempt_local", &patch->is_local_exempt);
     read_switch(&in, "slow_mode", &patch->is_slow);
-    read_pair(&in, "/slow_mode_limits", json_in_any(&in, "slow_mode_limits"), patch->slow_limits);
+    read_pair(&in, "/slow_mode_limits", json_in_any(&in, "slow_mode_limits"),
+              patch->slow_limits);
     if (json_in_end(&in))
         call_run_any(c, limits_answered);
 }
