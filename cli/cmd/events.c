@@ -222,6 +222,7 @@ enum err sse_feed(struct sse_parser *s, const void *bytes, size_t len,
 static void put_progress(const json_t *data)
 {
     char done[HUMAN_SIZE], size[HUMAN_SIZE] = "?";
+    char bottleneck[TRANSFER_BOTTLENECK_SIZE];
     struct transfer_view t;
 
     transfer_read(data, &t);
@@ -232,7 +233,14 @@ static void put_progress(const json_t *data)
     fputs("  ", stdout);
     term_put(stdout, t.state);
     printf("  %s of %s  ", done, size);
-    term_put(stdout, *t.error != '\0' ? t.error : t.hash);
+    if (*t.error != '\0' || !term_is_tty(stdout)) {
+        term_put(stdout, *t.error != '\0' ? t.error : t.hash);
+        return;
+    }
+    transfer_bottleneck_text(&t, bottleneck);
+    term_put(stdout, *t.name != '\0' ? t.name : t.hash);
+    fputs(*bottleneck != '\0' ? "  " : "", stdout);
+    term_put(stdout, bottleneck);
 }
 
 /* Print the hash of a blob, or the current target and the name of a tag. */

@@ -32,6 +32,7 @@ struct send_meter {
     double recent_packets, recent_lost; /* decaying sums */
 };
 
+/* Add a response to the next sample. */
 void send_meter_note(struct send_meter *m, const struct send_note *n);
 
 /* With `is_cpu_bound` the link is not blamed, because this node cannot fill it. */

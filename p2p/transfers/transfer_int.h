@@ -225,6 +225,7 @@ uint64_t transfer_allocated(const struct transfer *t);
  * true if the verdict has changed. */
 bool transfer_sample_bottleneck(struct transfer *t);
 
+/* The verdict, or the queue if the transfer waits for a place. */
 void transfer_get_bottleneck(const struct transfer *t, struct bottleneck *out);
 
 /* ---- imports (transfer_import.c) ----------------------------------------*/

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 
-import { assertCalm, goTo, missing, openBrowser, openPage } from '../lib/browser.mjs';
+import { assertAccessible, assertCalm, goTo, missing, openBrowser, openPage } from '../lib/browser.mjs';
 import { noise } from '../lib/content.mjs';
 import { Firnd } from '../lib/firnd.mjs';
 import { until } from '../lib/wait.mjs';
@@ -50,6 +50,21 @@ test('the queue and the ceilings of a real node', { skip: missing }, async (t) =
     await row(second).getByText('position 2').waitFor();
   });
 
+  await t.test('the bottleneck follows the switch for slow mode, and leads to the limits', async () => {
+    await b.api('PATCH', '/limits', { json: { slow_mode_limits: { download_bytes_per_s: 30_000 } } });
+    const slowMode = (checked) => page.getByRole('switch', { name: 'Slow mode', checked });
+    await slowMode(false).click();
+    await slowMode(true).waitFor();
+    await row(first).getByText('limited by slow mode (30 kB/s)').waitFor();
+    await assertAccessible(page);
+    await press('Turn off slow mode');
+    await slowMode(false).waitFor();
+    await row(first).getByText("limited by this node's download limit (200 kB/s)").waitFor();
+    await row(first).getByRole('link', { name: 'Change the limits' }).click();
+    await page.getByLabel('Total in slow mode, receiving').waitFor();
+    await go('Transfers');
+  });
+
   await t.test('a pause makes room, and its bytes are kept', async () => {
     await row(first).locator('.fold-button').click();
     await row(first).locator(`[data-peer="${a.id}"]`, { hasText: '100 %' }).waitFor();
@@ -78,7 +93,7 @@ test('the queue and the ceilings of a real node', { skip: missing }, async (t) =
     await goTo(other, 'Transfers');
     const upload = other.locator('.upload-to', { hasText: second.slice(0, 10) });
     await upload.getByText('3.81 MiB').waitFor();
-    assert.equal(await upload.getByRole('link').getAttribute('href'), `#/machines/${b.id}`);
+    assert.equal(await upload.getByRole('link').getAttribute('href'), `#/nodes/${b.id}`);
     await other.getByRole('img', { name: /^Traffic in the last 2 minutes/ }).waitFor();
     const sent = /0 B\s+([\d.]+) MiB/.exec(await other.locator('.totals .all').innerText());
     // And the bytes that the pause cut off on their way.

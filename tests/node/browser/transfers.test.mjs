@@ -3,11 +3,11 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 
 import {
-  assertCalm, goTo, missing, openBrowser, openPage, overflow, poorContrast,
+  assertAccessible, assertCalm, goTo, missing, openBrowser, openPage, overflow, poorContrast,
 } from '../lib/browser.mjs';
 import { eventStream, fakeNode, problem } from '../lib/fake_node.mjs';
 import { nodeId, node, peer, readyz } from '../lib/fake_network.mjs';
-import { hashOf, limits, schedule, source, stats, transfer, transfers, uploads }
+import { hashOf, limits, schedule, source, stats, transfer, transfers, upload, uploads }
   from '../lib/fake_transfers.mjs';
 import { until } from '../lib/wait.mjs';
 
@@ -146,6 +146,56 @@ test('transfers and limits on the page', { skip: missing }, async (t) => {
     await row(page, 3).waitFor();
     assert.equal(await page.locator('.transfer').count(), 2);
     assertCalm(page);
+  });
+
+  await t.test('transfers: a bottleneck is named with its figures and its remedy', async (tt) => {
+    const it = await fake(tt);
+    const elm = { id: nodeId(2), name: evil };
+    const limited = (n, bottleneck, values) => transfer(n,
+      { state: 'running', bottleneck: { other_sources: 0, ...bottleneck }, ...values });
+    it.transfers.push(
+      limited(10, { kind: 'link', summary: `limited by the link to ${evil}`, peer: elm,
+        other_sources: 1, link: { rtt_ms: 120, loss: 0.012 } }),
+      limited(11, { kind: 'download_limit', summary: "limited by this transfer's speed limit",
+        limit: { scope: 'transfer', bytes_per_s: 500_000 } }),
+      limited(12, { kind: 'later', summary: 'limited by something new' }));
+    Object.assign(it.transfers[2], { bottleneck: { kind: 'queue', summary: 'waiting in the queue' } });
+    const page = await openTransfers(tt, it);
+    assert.equal(await row(page, 10).locator('.bottleneck p').textContent(),
+      `limited by the link to ${evil} (120 ms round trip, 1.2 % loss), the main one of 2 sources`);
+    assert.equal(await row(page, 10).getByRole('link', { name: 'Test the link' }).getAttribute('href'),
+      `#/nodes/${elm.id}`);
+    await row(page, 12).getByText('limited by something new').waitFor();
+    await row(page, 7).getByText('waiting in the queue (position 2)').waitFor();
+    await assertAccessible(page);
+    await press(row(page, 7), 'Move to the front');
+    await until('the node is asked', () => it.asked.length === 1);
+    assert.deepEqual(it.asked, [['5f03a1-7', { position: 1 }]]);
+    await press(row(page, 11), 'Change the limit');
+    await page.locator('#cap').waitFor();
+    assertCalm(page);
+  });
+
+  await t.test('transfers: a folder has one row, in both directions', async (tt) => {
+    const it = await fake(tt);
+    const part_of = { hash: hashOf(4), name: 'photos' };
+    it.transfers.push(transfer(10, { state: 'completed', part_of }));
+    it.uploads = [upload(1, { part_of }), upload(1, { id: '0badc0-2', hash: part_of.hash, name: 'photos' })];
+    const page = await openTransfers(tt, it);
+    await tab(page, 'Done 1');
+    await page.locator('.upload-to').getByText('photos').waitFor();
+    assert.match(await page.locator('.upload-to').innerText(), /60\.0 MiB · 6\.00 MiB\/s/);
+  });
+
+  await t.test('transfers: a viewer sees why the actions are unavailable', async (tt) => {
+    const it = await fake(tt, {
+      'GET /api/v1/session': { json: { kind: 'token', scopes: ['node:read', 'blobs:read'] } },
+    });
+    const page = await openTransfers(tt, it);
+    for (const control of [page.getByRole('switch', { name: 'Slow mode' }),
+      ...['Fetch', 'Pause all', 'Pause the transfer of images/base']
+        .map((name) => page.getByRole('button', { name, exact: true }))])
+      assert.match(await control.getAttribute('aria-description'), /operator role/);
   });
 
   await t.test('transfers: what each source gave, and why it was dropped', async (tt) => {
@@ -335,12 +385,16 @@ test('transfers and limits on the page', { skip: missing }, async (t) => {
     const chart = (name) => card.getByRole('img', { name });
     await chart(/^Traffic in the last 2 minutes: 7\.00 MiB\/s in, .* out now, (29\.9|30\.0) MiB\/s at most/)
       .waitFor();
+    for (const label of await card.locator('.traffic-axis text').allTextContents())
+      assert.match(label, /^\d\d:\d\d:[03]0$/);
     await press(card, '24 h');
     await chart(/^Traffic in the last 24 hours: 5\.00 MiB\/s in/).waitFor();
-    assert.match(await totals.locator('.all').innerText(), /700 MiB\s+90\.0 MiB/);
+    assert.match(await totals.locator('.all').innerText(), /700 MiB\s+25\.0 MiB\/s\s+90\.0 MiB\s+6\.00 MiB\/s/);
     assert.match(await totals.locator(`tr[data-id="${nodeId(2)}"]`).innerText(),
       /<img[\s\S]*100 MiB\s+20\.0 MiB/);
-    await totals.getByText('and 2 more').waitFor();
+    await press(totals, 'Show 2 more');
+    await totals.locator(`tr[data-id="${nodeId(10)}"]`).waitFor();
+    assert.equal(await card.locator('.traffic-axis text').count(), 4);
     it.stats.seconds = { ...it.stats.seconds, in: [], out: [] };
     await press(card, '2 min');
     await chart(/^Traffic in the last 2 minutes: – in, – out now/).waitFor();

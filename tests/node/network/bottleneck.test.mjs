@@ -120,11 +120,11 @@ describe('the bottleneck', { concurrency: true }, () => {
 
   test('is the relay', { skip }, async (t) => {
     const { nodes } = await startHosts(t, ['a', 'b', 'c'], [['a', 'b'], ['b', 'c']],
-      (name) => ({ args: [`--node.name=${name}`, '--relay.max_speed=300kB'] }));
+      (name) => ({ args: [`--node.name=${name}`, '--relay.max_speed=800kB'] }));
     const { a, c } = nodes;
     await join(nodes, 'a', [['b', 'a'], ['c', 'b']]);
     await until('a and c are linked', () => a.isLinkedTo(c.id));
-    const id = await startFetch(a, c, 16 * MB);
+    const id = await startFetch(a, c, 24 * MB);
     const { kind, relay } = await untilBottleneck(a, id, 'limited by the relay through b to c');
     assert.deepEqual([kind, relay.id], ['relay', nodes.b.id]);
   });

@@ -38,11 +38,30 @@ function roundUp(value, inBits) {
 const mostOf = (values) => Math.max(0, ...values.map((v) => v ?? 0));
 
 /**
+ * Ticks at round local times. `end` is the time of the right edge; all are in milliseconds.
+ * @param {{ end: number, length: number, tick: number }} props
+ */
+function TimeAxis({ end, length, tick }) {
+  const last = end - (end - new Date(end).getTimezoneOffset() * 60_000) % tick;
+  /** @type {Intl.DateTimeFormatOptions} */
+  const format = tick > 864e5 ? { month: 'short', day: 'numeric' }
+    : { timeStyle: tick < 60_000 ? 'medium' : 'short' };
+  const ticks = Array.from({ length: length / tick }, (_, i) => last - i * tick);
+  return html`
+    <svg class="traffic-axis" aria-hidden="true">${ticks.map((time) => {
+      const x = 100 - (100 * (end - time)) / length;
+      return html`<line x1=${`${x}%`} x2=${`${x}%`} y2="4" />
+        <text x=${`${x}%`} y="16" text-anchor=${x < 8 ? 'start' : x > 92 ? 'end' : 'middle'}>${
+          new Date(time).toLocaleString('en-GB', format)}</text>`;
+    })}</svg>`;
+}
+
+/**
  * Both directions on one scale. A limit within the scale is drawn as a dashed line.
  * @param {{ received: Series, sent: Series, span: string, limit?: number,
- *   isSmall?: boolean }} props `span`: "the last 2 minutes"
+ *   axis?: Parameters<typeof TimeAxis>[0], isSmall?: boolean }} props `span`: "the last 2 minutes"
  */
-export function TrafficChart({ received, sent, span, limit = 0, isSmall }) {
+export function TrafficChart({ received, sent, span, limit = 0, axis, isSmall }) {
   const inBits = units.value === 'bits';
   /** @param {number | null | undefined} value */
   const text = (value) => rateOr(value, inBits);
@@ -61,13 +80,14 @@ export function TrafficChart({ received, sent, span, limit = 0, isSmall }) {
         <path class="traffic-out" d=${pathOf(sent, top)} />
         <path class="traffic-in" d=${pathOf(received, top)} />
       </svg>
+      ${axis && html`<${TimeAxis} ...${axis} />`}
       ${!isSmall && html`
         <span class="traffic-top num" aria-hidden="true">${text(top)}</span>
         <span class="traffic-mid num" aria-hidden="true">${text(top / 2)}</span>
         <figcaption>
           <span><i class="key in"></i>Received <strong class="num">${text(received.at(-1))}</strong></span>
           <span><i class="key out"></i>Sent <strong class="num">${text(sent.at(-1))}</strong></span>
-          ${limit > 0 && html`<span><i class="key limit"></i>Limit <strong class="num">${text(limit)}</strong></span>`}
+          ${limit > 0 && html`<span><i class="key limit"></i>Download limit <strong class="num">${text(limit)}</strong></span>`}
           <span class="spring"></span><span class="muted">${span}</span>
         </figcaption>`}
     </figure>`;

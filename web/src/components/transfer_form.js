@@ -8,9 +8,9 @@ import { parseSpeed, speedHint } from '../lib/limits.js';
 import { asProblem, call } from '../api/client.js';
 import { curl, routes } from '../api/routes.js';
 import { transferChanged } from '../state/transfers.js';
-import { copy, FormErrorText, SpeedField, withText } from './controls.js';
+import { Button, copy, FormErrorText, SpeedField, withText } from './controls.js';
 import { PrioritySelect } from './transfers.js';
-/** @import { FormError } from './controls.js' */
+/** @import { Button, FormError } from './controls.js' */
 
 const advice = {
   unknown: 'This is neither a ticket (blob…) nor a hash (64 hex digits).',
@@ -170,8 +170,8 @@ export function TransferForm({ isBare }) {
         </div>
         <${MoreFields} form=${form} set=${set} />`}
       <div class="form-actions">
-        <button type="submit" class="button primary" disabled=${busy}>
-          ${busy ? 'Starting…' : 'Fetch'}</button>
+        <${Button} type="submit" kind="primary" scope="blobs:write" disabled=${busy}>
+          ${busy ? 'Starting…' : 'Fetch'}<//>
         <button type="button" class="button curl" onClick=${copyCurl}
           title="Copy this request as a curl command">curl</button>
       </div>

@@ -1,5 +1,5 @@
 // Transfers to this node: the list, the sources of each, and actions.
-import { useState } from 'preact/hooks';
+import { useEffect, useState } from 'preact/hooks';
 import { html } from 'htm/preact';
 import {
   ago, count, duration, exact, percent, rate, shortHash, size, visible,
@@ -9,22 +9,27 @@ import { titleOf } from '../lib/names.js';
 import { reasonOf } from '../lib/verdict.js';
 import { call } from '../api/client.js';
 import { curl, routes } from '../api/routes.js';
+import { whyNot } from '../state/login.js';
 import { now } from '../state/node.js';
 import { complain, curlButtons, go, hrefOf, say, units } from '../state/page.js';
-import { nameOf, withNames } from '../state/peers.js';
+import { nameOf, watchPeers, withNames } from '../state/peers.js';
 import {
   inState, isOver, loadTransfers, patchTransfer, secondsLeft, transferChanged, transfers,
   transfersProblem,
 } from '../state/transfers.js';
+import { Bottleneck } from './bottleneck.js';
 import {
-  ask, Bar, copy, Icon, Menu, ProblemBox, SpeedField, withText,
+  ask, Bar, Button, copy, Icon, Menu, ProblemBox, SpeedField, withText,
 } from './controls.js';
+import { Empty } from './page.js';
 
 /** @import { MenuItem } from './controls.js' */
 
 /** @typedef {{ t: Rest.Transfer }} TransferProps */
 
 // ---- actions ----------------------------------------------------------------
+
+const scope = 'blobs:write';
 
 /** @type {Rest.Priority[]} */
 const priorities = ['low', 'normal', 'high', 'critical'];
@@ -107,18 +112,18 @@ async function limitSpeed(t) {
 function PauseButton({ t }) {
   const isPaused = t.state === 'paused';
   return html`
-    <button type="button" class="button small"
+    <${Button} kind="small" scope=${scope}
       aria-label=${`${isPaused ? 'Resume' : 'Pause'} the transfer of ${titleOf(t)}`}
       onClick=${() => (isPaused ? setState(t, 'running', 'Resuming')
-        : setState(t, 'paused', 'Pausing'))}>${isPaused ? 'Resume' : 'Pause'}</button>`;
+        : setState(t, 'paused', 'Pausing'))}>${isPaused ? 'Resume' : 'Pause'}<//>`;
 }
 
 /**
- * @param {{ value: Rest.Priority, label?: string, id?: string, className?: string,
+ * @param {{ value: Rest.Priority, label?: string, id?: string, className?: string, disabled?: boolean,
  *   onChange: (priority: Rest.Priority) => void }} props
  */
-export const PrioritySelect = ({ value, label, id, onChange, className = 'narrow' }) => html`
-  <select id=${id} class=${className} aria-label=${label} value=${value}
+export const PrioritySelect = ({ value, label, id, onChange, disabled, className = 'narrow' }) => html`
+  <select id=${id} class=${className} aria-label=${label} value=${value} disabled=${disabled}
     onChange=${withText((text) => onChange(/** @type {Rest.Priority} */ (text)))}>
     ${priorities.map((p) => html`
       <option key=${p} value=${p} selected=${p === value}>${p}</option>`)}
@@ -129,7 +134,7 @@ function Priority({ t }) {
   /** @param {Rest.Priority} priority */
   const change = (priority) => changeTransfer(t, { priority }, 'Changing the priority');
   return html`
-    <${PrioritySelect} value=${t.priority} onChange=${change}
+    <${PrioritySelect} value=${t.priority} onChange=${change} disabled=${Boolean(whyNot(scope))}
       label=${`Priority of ${titleOf(t)}`} />`;
 }
 
@@ -150,6 +155,9 @@ const retry = (t) => (t.next_attempt
   ? [{ label: 'Try again now', run: () => setState(t, 'running', 'Retrying') }]
   : []);
 
+/** @type {(item: MenuItem) => MenuItem} */
+const restrict = (item) => ({ ...item, scope });
+
 /** @type {(t: Rest.Transfer) => MenuItem[]} */
 const transferActions = (t) => [
   ...(isOver(t) ? [] : [
@@ -157,15 +165,15 @@ const transferActions = (t) => [
       : { label: 'Pause', run: () => setState(t, 'paused', 'Pausing') },
     ...retry(t),
     { label: 'Limit the speed…', run: () => limitSpeed(t) }, ...queueActions(t),
-  ]),
-  ...(isLost(t) ? [{ label: 'Try again', run: () => again(t) }] : []),
+  ].map(restrict)),
+  ...(isLost(t) ? [restrict({ label: 'Try again', run: () => again(t) })] : []),
   ...(hasHash(t) ? [{ label: 'Copy hash', run: () => copy(t.hash, 'Hash') }] : []),
   ...(curlButtons.value === 'hidden' ? [] : [{
     label: 'Copy curl: watch',
     run: () => copy(curl('GET', `${routes.transfer(t.id)}/events`)
       .replace('curl ', 'curl -N '), 'Curl command'),
   }]),
-  ...(isOver(t) ? [] : [{ label: 'Cancel', danger: true, run: () => cancel(t) }]),
+  ...(isOver(t) ? [] : [restrict({ label: 'Cancel', danger: true, run: () => cancel(t) })]),
 ];
 
 /** Pauses all, or lets them go on when none runs. */
@@ -176,8 +184,8 @@ export function PauseAll() {
   const press = () => list.forEach((t) =>
     setState(t, isPause ? 'paused' : 'running', isPause ? 'Pausing' : 'Resuming'));
   return list.length > 0 && html`
-    <button type="button" class="button small" onClick=${press}>
-      ${isPause ? 'Pause all' : 'Resume all'}</button>`;
+    <${Button} kind="small" scope=${scope} onClick=${press}>
+      ${isPause ? 'Pause all' : 'Resume all'}<//>`;
 }
 
 // ---- sources ----------------------------------------------------------------
@@ -292,7 +300,7 @@ const Progress = ({ t }) => {
   const done = t.state === 'completed' ? 100 : percent(t.bytes_done, t.size);
   if (t.state !== 'running' && !(t.bytes_done > 0 && !isOver(t)))
     return html`<span class=${`state ${transferTones[t.state] ?? ''}`}>${transferWords[t.state]}${
-      t.state === 'queued' && t.position != null && ` · position ${t.position}`}</span>`;
+      t.state === 'queued' && t.position != null && !t.bottleneck && ` · position ${t.position}`}</span>`;
   return html`
     <span class="progress-cell" title=${transferWords[t.state]}>
       <${Bar} percent=${done} label=${`Progress of ${titleOf(t)}`}
@@ -301,13 +309,17 @@ const Progress = ({ t }) => {
     </span>`;
 };
 
+/** @param {TransferProps} props */
+const Cause = ({ t }) => html`
+  <${Bottleneck} t=${t} onLimit=${() => limitSpeed(t)} onFirst=${() => moveTo(t, 1)} />`;
+
 // ---- the table --------------------------------------------------------------
 
 // The position in the queue that is dragged.
 let dragged = /** @type {Rest.Transfer | null} */ (null);
 
 /** Waiting transfers can be dragged to another place. @type {(t: Rest.Transfer) => object} */
-const dragOf = (t) => (t.state !== 'queued' || !t.position ? {} : {
+const dragOf = (t) => (t.state !== 'queued' || !t.position || whyNot(scope) ? {} : {
   draggable: true,
   /** @param {DragEvent} event */
   onDragStart: (event) => {
@@ -353,10 +365,11 @@ function TransferRows({ transfer: t }) {
         <td class="num extra">${speedOf(t)}</td>
         <td class="num second">${whenOf(t)}</td>
         <td class="cell-actions">${isLost(t) ? html`
-          <button type="button" class="button small" onClick=${() => again(t)}>Try again</button>`
+          <${Button} kind="small" scope=${scope} onClick=${() => again(t)}>Try again<//>`
           : !isOver(t) && html`<${PauseButton} t=${t} />`}
           <${Menu} label=${`More for the transfer of ${name}`} items=${transferActions(t)} /></td>
       </tr>
+      ${t.bottleneck && html`<tr class="trouble"><td colspan="6"><${Cause} t=${t} /></td></tr>`}
       ${t.error && html`<tr class="trouble"><td colspan="6">
         <span class="transfer-error">${isOpen || t.import ? withNames(t.error.detail) : reasonOf(t.error)}</span></td></tr>`}
       ${isOpen && html`<${TransferMore} t=${t} />`}
@@ -394,18 +407,16 @@ const TransferLine = ({ t }) => html`
     <a class="cut" href=${hrefOf('transfers')} title=${titleOf(t)}>${titleOf(t)}</a>
     <${Progress} t=${t} />
     <span class="facts-line num">${factsOf(t)}</span>
-    <button type="button" class="button bare" title="Cancel"
-      aria-label=${`Cancel the transfer of ${titleOf(t)}`} onClick=${() => cancel(t)}>
-      <${Icon} name="close" /></button>
+    <${Button} kind="bare" icon="close" title="Cancel" scope=${scope}
+      aria-label=${`Cancel the transfer of ${titleOf(t)}`} onClick=${() => cancel(t)} />
+    <${Cause} t=${t} />
   </li>`;
 
 export const NoTransfers = () => html`
-  <div class="empty">
-    <p><strong>Nothing has been fetched yet.</strong></p>
-    <p>Press “Share” next to a file in the dashboard of another node, or run${' '}
-      <code>firn send FILE</code> there. Paste the ticket here: this node fetches the file
-      and verifies it as it arrives.</p>
-  </div>`;
+  <${Empty} icon="transfers" title="Nothing has been fetched yet.">
+    Press “Share” next to a file in the dashboard of another node, or run${' '}
+      <code>firn send FILE</code> there. With the ticket, this node fetches the file
+      and verifies it as it arrives.<//>`;
 
 export const NoTransferList = () => (transfersProblem.value
   ? html`<${ProblemBox} problem=${transfersProblem.value}
@@ -414,6 +425,7 @@ export const NoTransferList = () => (transfersProblem.value
 
 /** Those that have not ended. */
 export function TransferList() {
+  useEffect(watchPeers, []);
   const list = transfers.value;
   if (!list) return html`<${NoTransferList} />`;
   if (!list.length) return html`<${NoTransfers} />`;

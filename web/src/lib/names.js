@@ -3,7 +3,8 @@ import { shortHash, visible } from './format.js';
 
 /**
  * @typedef {{ hash: string, name?: string | null, names?: string[], tag?: string | null,
- *   tags?: string[], import?: Rest.Transfer['import'] }} Named
+ *   tags?: string[], import?: Rest.Transfer['import'],
+ *   part_of?: { name?: string | null } | null }} Named
  */
 
 /** @type {(it: Named) => string} */
@@ -11,5 +12,5 @@ export const ownName = ({ name, names, tag, tags }) =>
   name || names?.[0] || tag || tags?.[0] || '';
 
 /** @type {(it: Named) => string} */
-export const titleOf = (it) => visible(it.import?.image || ownName(it) || it.import?.url || '') ||
-  shortHash(it.hash);
+export const titleOf = (it) => visible(it.import?.image || it.part_of?.name || ownName(it) ||
+  it.import?.url || '') || shortHash(it.hash);

@@ -11,12 +11,15 @@ import {
   limits, limitsProblem, loadLimits, loadSchedule, patchLimits, putSchedule,
   schedule, scheduleProblem, watchLimits,
 } from '../state/limits.js';
-import { complain, say, units } from '../state/page.js';
+import { complain, hrefOf, say, units } from '../state/page.js';
 import {
-  ask, copy, CopyButton, FormErrorText, ProblemBox, SpeedField, withText,
+  ask, Button, copy, CopyButton, FormErrorText, ProblemBox, SpeedField, withText,
 } from '../components/controls.js';
+import { Page } from '../components/page.js';
 /** @import { Day } from '../lib/limits.js' */
 /** @import { FormError } from '../components/controls.js' */
+
+const scope = 'node:write';
 
 // ---- limits -----------------------------------------------------------------
 
@@ -30,7 +33,7 @@ const downKey = 'download_bytes_per_s';
  * @typedef {object} LimitRowOf
  * @property {string} name
  * @property {string} id
- * @property {(l: Rest.Limits) => Rest.Rates} rates
+ * @property {(l: Rest.Limits) => Rest.Rates | undefined} rates undefined on an older node
  * @property {(patch: Rest.LimitsPatch, change: Rest.RatesPatch) => void} put
  */
 
@@ -50,6 +53,10 @@ const limitRows = [
   {
     name: 'Node total', id: '', rates: (l) => l,
     put: (patch, change) => { Object.assign(patch, change); },
+  },
+  {
+    name: 'Total in slow mode', id: 'slow.', rates: (l) => l.slow_mode_limits,
+    put: (patch, change) => { patch.slow_mode_limits = { ...patch.slow_mode_limits, ...change }; },
   },
   {
     name: 'Per remote node', id: 'per_peer.', rates: (l) => l.per_peer,
@@ -74,7 +81,7 @@ function patchOf(l, texts, isExempt) {
       if (text == null) continue;
       const value = parseSpeed(text);
       if (value == null) return { patch: {}, wrong: row.id + way };
-      if (value !== row.rates(l)[way]) row.put(patch, { [way]: value });
+      if (value !== row.rates(l)?.[way]) row.put(patch, { [way]: value });
     }
   if (isExempt != null && isExempt !== l.exempt_local)
     patch.exempt_local = isExempt;
@@ -90,7 +97,7 @@ function LimitsNow() {
     <p class="note limits-now" role="status">
       <strong>Now</strong> this node sends <b>${limitText(l.now[upKey], inBits)}</b> and
       receives <b>${limitText(l.now[downKey], inBits)}</b>${isOther
-        ? ', according to the schedule.' : '.'}</p>`;
+        ? l.slow_mode ? ', with slow mode on.' : ', according to the schedule.' : '.'}</p>`;
 }
 
 /** Removes all changes: the limits are those of the settings again. */
@@ -103,7 +110,7 @@ async function resetLimits() {
     title: 'Reset the limits?',
     confirm: 'Reset',
     body: html`<p>All limits return to the values in the settings of this node and of the
-      cluster. The schedule is not changed.</p>`,
+      cluster. Slow mode and the schedule are not changed.</p>`,
   });
   if (!sure) return false;
   try {
@@ -129,10 +136,10 @@ function LimitRow({ l, row, texts, wrong, onText, inBits }) {
     return html`
       <td><${SpeedField} id=${`limit-${key}`} isBare=${true}
         label=${`${row.name}, ${label}`} isWrong=${wrong === key}
-        value=${texts[key] ?? speedText(row.rates(l)[way], inBits)}
+        value=${texts[key] ?? speedText(row.rates(l)?.[way], inBits)}
         onInput=${change} /></td>`;
   };
-  return html`
+  return row.rates(l) && html`
     <tr><th scope="row">${row.name}</th>
       ${cell(upKey, 'sending')}${cell(downKey, 'receiving')}</tr>`;
 }
@@ -210,15 +217,14 @@ function LimitsForm() {
         <span>Nodes on local networks have no limits${' '}
           <span class="muted">(private, link-local and loopback addresses)</span></span></label>
       <div class="form-actions">
-        <button type="submit" class="button primary" disabled=${busy || !isTouched}>
-          ${busy ? 'Saving…' : 'Save'}</button>
+        <${Button} type="submit" kind="primary" scope=${scope} why=${isTouched ? '' : 'Nothing was changed.'}
+          disabled=${busy}>${busy ? 'Saving…' : 'Save'}<//>
         ${isTouched && html`
           <button type="button" class="button" onClick=${forget}>Undo</button>`}
         <button type="button" class="button curl" onClick=${copyCurl}
           title="Copy this change as a curl command">curl</button>
         <span class="spring"></span>
-        <button type="button" class="button" onClick=${reset}>
-          Reset to the settings…</button>
+        <${Button} scope=${scope} onClick=${reset}>Reset to the settings…<//>
       </div>
       <${FormErrorText} error=${error} />
     </form>
@@ -273,10 +279,10 @@ const ScheduleEntry = ({ entry, at }) => html`
     <span><strong>${whenText(entry)}</strong>${' '}
       <span class="muted">${whatText(entry, units.value === 'bits')}</span></span>
     <span class="row-actions">
-      ${at > 0 && html`<button type="button" class="button small"
-        aria-label=${`Earlier: ${whenText(entry)}`} onClick=${() => moveEarlier(at)}>Earlier</button>`}
-      <button type="button" class="button small"
-        aria-label=${`Remove: ${whenText(entry)}`} onClick=${() => removeEntry(entry)}>Remove</button>
+      ${at > 0 && html`<${Button} kind="small" scope=${scope}
+        aria-label=${`Earlier: ${whenText(entry)}`} onClick=${() => moveEarlier(at)}>Earlier<//>`}
+      <${Button} kind="small" scope=${scope}
+        aria-label=${`Remove: ${whenText(entry)}`} onClick=${() => removeEntry(entry)}>Remove<//>
     </span>
   </li>`;
 
@@ -375,7 +381,7 @@ function AddEntry() {
       ${entry && html`<p class="facts-line" aria-live="polite">${whenText(entry)}:
         ${' '}${whatText(entry, units.value === 'bits')}.</p>`}
       <div class="form-actions">
-        <button type="submit" class="button primary" disabled=${!schedule.value}>Add</button>
+        <${Button} type="submit" kind="primary" scope=${scope} disabled=${!schedule.value}>Add<//>
       </div>
       <${FormErrorText} error=${error ? { message: error } : null} />
     </form>`;
@@ -405,12 +411,13 @@ export function Limits() {
     loadSchedule();
   }, []);
   return html`
-    <main class="page limits-page" id="main" tabindex="-1">
+    <${Page} title="Limits and schedule" className="limits-page"
+      back=${{ href: hrefOf('transfers'), title: 'Transfers' }}>
       <section class="card" aria-labelledby="limits-title">
         <div class="card-head"><h2 id="limits-title">Limits</h2></div>
         <${LimitsNow} />
         <${LimitsForm} />
       </section>
       <${ScheduleCard} />
-    </main>`;
+    <//>`;
 }

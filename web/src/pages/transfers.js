@@ -2,9 +2,10 @@
 import { useEffect, useState } from 'preact/hooks';
 import { html } from 'htm/preact';
 import { ago, duration, exact, rate, shortHash, size, visible } from '../lib/format.js';
+import { whatText } from '../lib/limits.js';
 import { titleOf } from '../lib/names.js';
 import { curl, routes } from '../api/routes.js';
-import { limits, watchLimits } from '../state/limits.js';
+import { limits, patchLimits, watchLimits } from '../state/limits.js';
 import { now } from '../state/node.js';
 import { hrefOf, route, units } from '../state/page.js';
 import { nameOf, watchPeers } from '../state/peers.js';
@@ -13,7 +14,8 @@ import {
   uploadsToProblem, watchHours, watchStats, watchTransfers, watchUploadsTo,
 } from '../state/transfers.js';
 import { ratesOf, TrafficChart } from '../components/chart.js';
-import { CopyButton, ProblemBox } from '../components/controls.js';
+import { Button, CopyButton, ProblemBox } from '../components/controls.js';
+import { Page, Tabs } from '../components/page.js';
 import { TransferForm } from '../components/transfer_form.js';
 import {
   NoTransferList, NoTransfers, PauseAll, TransferTable,
@@ -23,14 +25,14 @@ import {
 
 /**
  * @typedef {{ key: 'seconds' | 'minutes' | 'hours', title: string, name: string,
- *   points: number }} Span
+ *   points: number, tick: number }} Span `tick`: the points between two labels of the axis
  */
 
 /** @type {Span[]} */
 const spans = [
-  { key: 'seconds', title: '2 min', name: '2 minutes', points: 120 },
-  { key: 'minutes', title: '24 h', name: '24 hours', points: 1440 },
-  { key: 'hours', title: '30 d', name: '30 days', points: 720 },
+  { key: 'seconds', title: '2 min', name: '2 minutes', points: 120, tick: 30 },
+  { key: 'minutes', title: '24 h', name: '24 hours', points: 1440, tick: 360 },
+  { key: 'hours', title: '30 d', name: '30 days', points: 720, tick: 144 },
 ];
 const few = 8; // peers
 
@@ -42,10 +44,12 @@ function Chart({ s, span }) {
   useEffect(() => (span.key === 'hours' ? watchHours() : undefined), [span]);
   const series = span.key === 'hours' ? hours.value : s[span.key];
   if (!series) return html`<p class="muted">Loading…</p>`;
+  const step = series.step_s * 1000;
+  const end = series.from ? Date.parse(series.from) + series.in.length * step : now.value;
   return html`
     <${TrafficChart} received=${ratesOf(series, 'in', span.points)}
       sent=${ratesOf(series, 'out', span.points)} span=${`the last ${span.name}`}
-      limit=${limitNow()} />`;
+      limit=${limitNow()} axis=${{ end, length: span.points * step, tick: span.tick * step }} />`;
 }
 
 function TrafficCard() {
@@ -62,7 +66,6 @@ function TrafficCard() {
           <button type="button" class="button small" key=${it.key}
             title=${`The last ${it.name}`} aria-pressed=${String(it === span)}
             onClick=${() => setSpan(it)}>${it.title}</button>`)}</div>
-        <a class="button small" href=${hrefOf('limits')}>Limits…</a>
         <${CopyButton} text=${curl('GET', routes.transferStats())}
           what="Curl command" label="curl" />
       </div>
@@ -95,17 +98,15 @@ function TransfersCard() {
   return html`
     <section class="card" aria-labelledby="transfers-title">
       <div class="card-head">
-        <h2 id="transfers-title">Transfers</h2>
-        <nav class="segments" aria-label="Transfers shown">${tabs.map((it) => html`
-          <a class="button small" key=${it.part} aria-current=${it === tab ? 'true' : undefined}
-            href=${`#/transfers${it.part && `/${it.part}`}`}>${it.title}${' '}
-            <span class="num">${inState(it.states).length}</span></a>`)}</nav>
+        <h2 id="transfers-title">Downloads</h2>
         <span class="spring"></span>
         <${PauseAll} />
         <${CopyButton} text=${curl('GET', routes.transfers())}
           what="Curl command" label="curl" />
       </div>
-      <${TransferForm} />
+      <${TransferForm} isBare />
+      <${Tabs} label="Transfers shown" current=${hrefOf('transfers', tab.part)} tabs=${tabs.map((it) => (
+        { title: it.title, href: hrefOf('transfers', it.part), count: inState(it.states).length }))} />
       ${!transfers.value ? html`<${NoTransferList} />`
         : !transfers.value.length ? html`<${NoTransfers} />`
           : list.length ? html`<${TransferTable} key=${tab.part} list=${list} />`
@@ -125,7 +126,7 @@ const UploadTo = ({ u }) => {
       <p><a class="source-name" href=${hrefOf('machines', u.peer)} title=${u.peer}>
           ${visible(nameOf(u.peer)) || shortHash(u.peer)}</a>
         ${isOn ? ' is downloading ' : ' downloaded '}<span class="file-name">${titleOf(u)}</span></p>
-      <p class="facts-line">With zeros, uncompressed: <span title=${exact(u.bytes)}>${size(u.bytes)}</span>${' · '}${
+      <p class="facts-line"><span title=${exact(u.bytes)}>${size(u.bytes)}</span>${' · '}${
         isOn ? `${rate(u.rate_bps, units.value === 'bits')} · for ${
           duration((now.value - Date.parse(u.started)) / 1000)}`
           : ago(u.ended, now.value)}</p>
@@ -142,7 +143,7 @@ function UploadsTo() {
       doing="Loading the uploads" onRetry=${loadUploadsTo} />`;
   if (!list) return html`<p class="muted">Loading…</p>`;
   // Values of shared settings go round among all nodes, too small and too many to tell.
-  const files = list.filter((u) => u.name || u.bytes > smallBytes);
+  const files = list.filter((u) => u.name || u.part_of || u.bytes > smallBytes);
   if (!files.length)
     return html`<p class="muted">No node has downloaded a file from here yet.</p>`;
   const running = files.filter((u) => u.state === 'running');
@@ -166,47 +167,73 @@ function UploadsToCard() {
     </section>`;
 }
 
-// ---- since the start --------------------------------------------------------
+// ---- traffic by node --------------------------------------------------------
+
+/** @param {{ bytes: number, bps: number }} props */
+const Amount = ({ bytes, bps }) => html`
+  <td class="num" title=${exact(bytes)}>${size(bytes)}${
+    bps > 0 && html`<span class="throughput">${rate(bps, units.value === 'bits')}</span>`}</td>`;
 
 /** @param {{ p: Rest.TransferStats['peers'][number] }} props */
 const PeerTotals = ({ p }) => html`
   <tr data-id=${p.id}>
     <th scope="row"><a href=${hrefOf('machines', p.id)}>
       ${visible(nameOf(p.id)) || shortHash(p.id)}</a></th>
-    <td class="num" title=${exact(p.in)}>${size(p.in)}</td>
-    <td class="num" title=${exact(p.out)}>${size(p.out)}</td>
+    <${Amount} bytes=${p.in} bps=${p.in_bps} /><${Amount} bytes=${p.out} bps=${p.out_bps} />
   </tr>`;
 
 function TotalsCard() {
+  const [most, setMost] = useState(few);
   const s = stats.value;
-  return s && html`
+  if (!s) return null;
+  // The order is by bytes, which is stable; but a node that is active now is not left out.
+  const busiest = most < s.peers.length
+    ? [...s.peers].sort((a, b) => Math.sign(b.in_bps + b.out_bps) - Math.sign(a.in_bps + a.out_bps)) : s.peers;
+  return html`
     <section class="card totals-card" aria-labelledby="totals-title">
-      <h2 id="totals-title">Since startup</h2>
+      <h2 id="totals-title">By node, since startup</h2>
       <table class="table dense totals">
         <caption class="offscreen">Bytes since the node started</caption>
         <thead><tr><th scope="col">Node</th><th scope="col" class="num">Received</th>
           <th scope="col" class="num">Sent</th></tr></thead>
         <tbody>
           <tr class="all"><th scope="row">All</th>
-            <td class="num" title=${exact(s.totals.in)}>${size(s.totals.in)}</td>
-            <td class="num" title=${exact(s.totals.out)}>${size(s.totals.out)}</td></tr>
-          ${s.peers.slice(0, few).map((p) => html`<${PeerTotals} key=${p.id} p=${p} />`)}
+            <${Amount} bytes=${s.totals.in} bps=${s.rates.in_bps} />
+            <${Amount} bytes=${s.totals.out} bps=${s.rates.out_bps} /></tr>
+          ${busiest.slice(0, most).map((p) => html`<${PeerTotals} key=${p.id} p=${p} />`)}
         </tbody>
       </table>
-      ${s.peers.length > few && html`<p class="muted small-print">and${' '}
-        ${s.peers.length - few} more</p>`}
+      ${s.peers.length > most && html`
+        <${Button} kind="small" onClick=${() => setMost(Infinity)}>Show ${s.peers.length - most} more<//>`}
     </section>`;
 }
 
 // ---- the page ---------------------------------------------------------------
 
+function SlowMode() {
+  const l = limits.value;
+  return html`
+    <${Button} kind="switch" role="switch" aria-checked=${String(Boolean(l?.slow_mode))} scope="node:write"
+      why=${l && !l.slow_mode_limits ? 'This node runs an older version, which has no slow mode.' : ''}
+      doing="Switching slow mode" onClick=${() => l && patchLimits({ slow_mode: !l.slow_mode })}>
+      Slow mode<//>`;
+}
+
+function describePage() {
+  const l = limits.value;
+  return l?.slow_mode ? `Slow mode is on: this node ${whatText(l.now, units.value === 'bits')}${
+    l.exempt_local ? ', except on local networks' : ''}.`
+    : 'What this node downloads and uploads, and what limits the speed.';
+}
+
 export function Transfers() {
   useEffect(watchTransfers, []);
   useEffect(watchPeers, []); // their names
   return html`
-    <main class="page transfers-page" id="main" tabindex="-1">
+    <${Page} title="Transfers" className="transfers-page" about=${describePage()} actions=${html`
+      <${SlowMode} /><${Button} href=${hrefOf('limits')} icon="settings">Limits and schedule<//>`}>
       <${TrafficCard} />
       <${TransfersCard} />
-      <div class="side"><${UploadsToCard} /><${TotalsCard} /></div>
-    </main>`;
+      <div class="side"><${TotalsCard} /><${UploadsToCard} /></div>
+    <//>`;
 }

@@ -37,10 +37,13 @@ const rank = (transfer) => order[transfer.state] ?? 3;
 /** @type {(transfer: Rest.Transfer) => number} */
 const place = (transfer) => transfer.position || Infinity;
 
-/** Running ones first, then the queue in its order, paused ones, the newest ended. */
+/**
+ * Running ones first, then the queue in its order, paused ones, the newest ended. A folder has
+ * one row, so its completed parts are omitted.
+ */
 export const transfers = computed(() => {
   if (!byId.value) return null;
-  return [...byId.value.values()].sort(
+  return [...byId.value.values()].filter((t) => !t.part_of || t.state !== 'completed').sort(
     (a, b) =>
       rank(a) - rank(b) || (place(a) - place(b) || 0) ||
       (b.created ?? '').localeCompare(a.created ?? ''),
@@ -99,7 +102,7 @@ const isOutdated = (transfer, known) =>
 function put(map, transfer) {
   const known = map.get(transfer.id);
   if (known && isOutdated(transfer, known)) return;
-  map.set(transfer.id, transfer);
+  map.set(transfer.id, { ...known, ...transfer }); // events lack `part_of`
   if (isOver(transfer)) forgetOldest(map);
 }
 
@@ -188,9 +191,24 @@ export const uploadsTo = signal(null); // newest first; null until loaded
 /** @type {Signal<Problem | null>} */
 export const uploadsToProblem = signal(null);
 
+/** One row for each peer and folder. @type {(list: Rest.Upload[]) => Rest.Upload[]} */
+function mergeParts(list) {
+  /** @type {Map<string, Rest.Upload>} */
+  const rows = new Map();
+  for (const u of list) {
+    const key = u.peer + (u.part_of?.hash ?? u.hash);
+    const newer = rows.get(key);
+    rows.set(key, !newer ? u : {
+      ...(u.state === 'running' ? u : newer),
+      started: u.started, bytes: u.bytes + newer.bytes, rate_bps: u.rate_bps + newer.rate_bps,
+    });
+  }
+  return [...rows.values()];
+}
+
 async function readUploadsTo() {
   try {
-    uploadsTo.value = (await call('GET', routes.uploads({ limit: mostUploads }))).items;
+    uploadsTo.value = mergeParts((await call('GET', routes.uploads({ limit: mostUploads }))).items);
     uploadsToProblem.value = null;
   } catch (error) {
     uploadsToProblem.value = asProblem(error);
