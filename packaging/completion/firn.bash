@@ -1,7 +1,7 @@
 # bash completion for firn; made by `firn completion bash`
 _firn()
 {
-    local groups=' uploads images docs kv config cluster user token '
+    local groups=' uploads images docs kv config cluster remote user token '
     # By blanks only: bash's own words end at the colons of a URL.
     local line=${COMP_LINE:0:COMP_POINT} cmd='' kind=commands i
     local cur prev options=' --url --node --json --quiet --help --version '
@@ -21,10 +21,10 @@ _firn()
         esac
     done
     case $cmd in
-        send) kind=files; options=" --tag --exclude --skip-unreadable --times --url --node --json --quiet --verbose --help " ;;
+        send) kind=files; options=" --to --tag --exclude --skip-unreadable --times --url --node --json --quiet --verbose --help " ;;
         get) kind=sources; options=" --output --peer --base --tag --sequence --timeout --priority --max-rate --deadline --detach --force --keep --url --node --json --quiet --verbose --help " ;;
         add) kind=files; options=" --tag --exclude --skip-unreadable --times --checksum --unpack --convert --detach --priority --max-rate --url --node --json --quiet --verbose --help " ;;
-        ls) kind=nothing; options=" --state --tag --url --node --json --quiet --verbose --help " ;;
+        ls) kind=things; options=" --state --tag --long --url --node --json --quiet --verbose --help " ;;
         rm) kind=things; options=" --force --url --node --json --quiet --verbose --help " ;;
         tag) kind=things; options=" --url --node --json --quiet --verbose --help " ;;
         tags) kind=nothing; options=" --url --node --json --quiet --verbose --help " ;;
@@ -33,6 +33,7 @@ _firn()
         verify) kind=things; options=" --url --node --json --quiet --verbose --help " ;;
         providers) kind=things; options=" --timeout --url --node --json --quiet --verbose --help " ;;
         prune) kind=nothing; options=" --dry-run --untagged --url --node --json --quiet --verbose --help " ;;
+        shares) kind=nothing; options=" --revoke --url --node --json --quiet --verbose --help " ;;
         uploads) kind=uploads-commands; options=" --url --node --json --quiet --verbose --help " ;;
         uploads\ ls) kind=nothing; options=" --url --node --json --quiet --verbose --help " ;;
         uploads\ rm) kind=nothing; options=" --url --node --json --quiet --verbose --help " ;;
@@ -107,8 +108,14 @@ _firn()
         cluster\ recover) kind=nothing; options=" --yes --url --node --json --quiet --verbose --help " ;;
         cluster\ leave) kind=nothing; options=" --stay-closed --yes --url --node --json --quiet --verbose --help " ;;
         access) kind=nothing; options=" --withdraw --url --node --json --quiet --verbose --help " ;;
-        login) kind=nothing; options=" --user --fingerprint --url --node --json --quiet --verbose --help " ;;
+        dashboard) kind=nothing; options=" --url --node --json --quiet --verbose --help " ;;
+        remote) kind=remote-commands; options=" --url --node --json --quiet --verbose --help " ;;
+        remote\ enable) kind=nothing; options=" --listen --url --node --json --quiet --verbose --help " ;;
+        remote\ status) kind=nothing; options=" --url --node --json --quiet --verbose --help " ;;
+        remote\ disable) kind=nothing; options=" --url --node --json --quiet --verbose --help " ;;
+        login) kind=nothing; options=" --user --fingerprint --default --url --node --json --quiet --verbose --help " ;;
         logout) kind=nothing; options=" --url --node --json --quiet --verbose --help " ;;
+        use) kind=nothing; options=" --url --node --json --quiet --verbose --help " ;;
         passwd) kind=nothing; options=" --role --url --node --json --quiet --verbose --help " ;;
         user) kind=user-commands; options=" --url --node --json --quiet --verbose --help " ;;
         user\ ls) kind=nothing; options=" --url --node --json --quiet --verbose --help " ;;
@@ -127,10 +134,11 @@ _firn()
         audit) kind=nothing; options=" --follow --lines --since --name --from --target --refused --url --node --json --quiet --verbose --help " ;;
         backup) kind=files; options=" --data-dir --url --node --json --quiet --verbose --help " ;;
         demo) kind=nothing; options=" --url --node --json --quiet --verbose --help " ;;
-        help) kind=commands; options=" --url --node --json --quiet --verbose --help " ;;
+        help) kind=commands; options=" --all --url --node --json --quiet --verbose --help " ;;
         completion) kind=shells; options=" --url --node --json --quiet --verbose --help " ;;
     esac
     case $cmd:$prev in
+        send:--to) kind=nodes ;;
         send:--tag|send:-t) kind=tags ;;
         send:--exclude) kind=files ;;
         get:--output|get:-o) kind=files ;;
@@ -150,6 +158,7 @@ _firn()
         ls:--state|ls:-s) kind=nothing ;;
         ls:--tag|ls:-t) kind=tags ;;
         providers:--timeout) kind=nothing ;;
+        shares:--revoke) kind=things ;;
         images\ add:--os) kind=nothing ;;
         images\ add:--arch) kind=nothing ;;
         images\ add:--description) kind=nothing ;;
@@ -232,6 +241,7 @@ _firn()
         cluster\ prepare:--address) kind=nothing ;;
         cluster\ prepare:--expires) kind=nothing ;;
         access:--withdraw) kind=nothing ;;
+        remote\ enable:--listen) kind=nothing ;;
         login:--user|login:-u) kind=nothing ;;
         login:--fingerprint) kind=nothing ;;
         passwd:--role) kind=nothing ;;
@@ -261,7 +271,7 @@ _firn()
         files)
             compopt -o filenames 2> /dev/null
             mapfile -t COMPREPLY < <(compgen -f -- "$cur") ;;
-        commands) line='send get add ls rm tag tags untag ticket verify providers prune uploads images mount transfers watch cancel pause resume priority limits schedule status peers peer connect disconnect ban unban ping discovery topology docs kv config cluster access login logout passwd user token node version nodes doctor diag logs events audit backup demo help completion'
+        commands) line='send get add ls rm tag tags untag ticket verify providers prune shares uploads images mount transfers watch cancel pause resume priority limits schedule status peers peer connect disconnect ban unban ping discovery topology docs kv config cluster access dashboard remote login logout use passwd user token node version nodes doctor diag logs events audit backup demo help completion'
             mapfile -t COMPREPLY < <(compgen -W "$line" -- "$cur") ;;
         shells)
             mapfile -t COMPREPLY < <(compgen -W 'bash zsh fish' -- "$cur") ;;
