@@ -42,13 +42,27 @@ static size_t count_sources(const json_t *sources)
     return n;
 }
 
+/* The name of the image, of the folder, or of the file. */
+static const char *read_name(const json_t *v)
+{
+    const char *tag = api_str(v, "tag");
+    const char *image = api_str(json_object_get(v, "import"), "image");
+    const char *folder = api_str(json_object_get(v, "part_of"), "name");
+
+    if (strncmp(tag, "image:", strlen("image:")) == 0)
+        return tag + strlen("image:");
+    if (*image != '\0')
+        return image;
+    return *folder != '\0' ? folder : api_str(v, "name");
+}
+
 void transfer_read(const json_t *v, struct transfer_view *out)
 {
     const json_t *error = json_object_get(v, "error");
 
     *out = (struct transfer_view){
         .hash = api_str(v, "hash"),
-        .name = api_str(json_object_get(v, "part_of"), "name"),
+        .name = read_name(v),
         .bottleneck = json_object_get(v, "bottleneck"),
         .state = api_str(v, "state"),
         .error = api_str(v, "error"),
@@ -72,8 +86,6 @@ void transfer_read(const json_t *v, struct transfer_view *out)
         out->import = json_object_get(v, "import");
     if (out->import != NULL && out->hash[strspn(out->hash, "0")] == '\0')
         out->hash = "";
-    if (*out->name == '\0')
-        out->name = api_str(v, "name");
     read_id(v, out->id, sizeof out->id);
     if (json_is_object(error))
         out->error = api_str(error, "detail");

@@ -16,7 +16,7 @@
 struct transfer_view {
     char id[64];
     const char *hash; /* "" while an import does not know it */
-    const char *name; /* of the file, or of its folder; "" if unknown */
+    const char *name; /* of the image, folder or file; "" if unknown */
     const char *state;
     const char *error;      /* the message, or "" */
     const char *error_code; /* "" when there is none */

@@ -33,6 +33,7 @@ async function fake(t, routes = {}) {
     'GET /api/v1/blobs': list([]),
     'GET /api/v1/resolve': { json: { matches: [] } },
     'GET /api/v1/peers': list(peers),
+    'GET /api/v1/topology': { json: { nodes: [], links: [] } },
     'GET /api/v1/events': (q, r) => {
       const stream = eventStream(r);
       streams.add(stream);

@@ -12,5 +12,5 @@ export const ownName = ({ name, names, tag, tags }) =>
   name || names?.[0] || tag || tags?.[0] || '';
 
 /** @type {(it: Named) => string} */
-export const titleOf = (it) => visible(it.import?.image || it.part_of?.name || ownName(it) ||
-  it.import?.url || '') || shortHash(it.hash);
+export const titleOf = (it) => visible(it.import?.image || it.tag?.match(/^image:(.+)/)?.[1] ||
+  it.part_of?.name || ownName(it) || it.import?.url || '') || shortHash(it.hash);
