@@ -245,7 +245,7 @@ export function Menu({ label, items, face, icon = 'more', onOpen }) {
   const button = useRef(/** @type {HTMLButtonElement | null} */ (null));
   const entries = () => elementsOf(root.current, '[role^=menuitem]');
 
-  useEffect(() => {
+  useLayoutEffect(() => {
     if (!open) return undefined;
     entries()[0]?.focus();
     /** @param {Event} event */
@@ -455,11 +455,11 @@ export const FormErrorText = ({ error, id }) => error && html`
 export const Pager = ({ list, label }) =>
   (list.hasNext.value || list.hasPrevious.value) && html`
     <nav class="pager" aria-label=${label}>
-      <button type="button" class="button small" disabled=${!list.hasPrevious.value}
-        onClick=${list.previousPage}>Previous</button>
+      <${Button} kind="small" why=${!list.hasPrevious.value && 'This is the first page.'}
+        onClick=${list.previousPage}>Previous</${Button}>
       <span class="muted">Page ${list.number.value}</span>
-      <button type="button" class="button small" disabled=${!list.hasNext.value}
-        onClick=${list.nextPage}>Next</button>
+      <${Button} kind="small" why=${!list.hasNext.value && 'This is the last page.'}
+        onClick=${list.nextPage}>Next</${Button}>
     </nav>`;
 
 /**

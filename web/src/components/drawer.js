@@ -1,6 +1,6 @@
 // A panel at the right edge with the details of the selected list item. The list stays
 // usable. Escape closes the panel.
-import { useEffect, useRef } from 'preact/hooks';
+import { useLayoutEffect, useRef } from 'preact/hooks';
 import { html } from 'htm/preact';
 import { Icon } from './controls.js';
 /** @import { ComponentChildren } from 'preact' */
@@ -11,7 +11,7 @@ import { Icon } from './controls.js';
  */
 export function Drawer({ label, closeHref, children }) {
   const panel = useRef(/** @type {HTMLElement | null} */ (null));
-  useEffect(() => {
+  useLayoutEffect(() => {
     const back = document.activeElement;
     panel.current?.focus();
     /** @param {KeyboardEvent} event */
