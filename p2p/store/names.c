@@ -684,11 +684,12 @@ static void answer_search(struct job *j)
 
 static void on_hashes(struct job *j)
 {
-    if (j->err == ERR_OK) {
+    if (j->err == ERR_OK && !to_find(j)->q.is_named) {
         job_db_read(j, read_found, answer_search);
         return;
     }
-    to_find(j)->len = 0; /* hashes own nothing */
+    if (j->err != ERR_OK)
+        to_find(j)->len = 0; /* hashes own nothing */
     answer_search(j);
 }
 

@@ -288,7 +288,7 @@ struct store_totals {
 
 struct store_search {
     /* Search files and folders (named/named.h) instead of blobs. A collection has the size and
-     * the state of its files, and unnamed cached blobs are omitted. */
+     * the state of its files, and unnamed cached blobs are omitted. Only the hash of each item is valid. */
     bool is_named;
     /* With `is_named`: receives the sums of all matches. Borrowed until `done`; may be NULL. */
     struct store_totals *totals;

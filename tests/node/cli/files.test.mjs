@@ -140,7 +140,7 @@ test('shares need the scopes of what is shared', async () => {
     `Bearer ${(await atlas.api('POST', '/tokens', { json: { name, scopes } })).token}` } });
   const [reader, writer] = [await login('reader', ['blobs:read']), await login('writer', ['blobs:write'])];
   const doc = await atlas.api('POST', '/docs', { json: { name: 'notes' } });
-  await atlas.api('POST', `/docs/${doc.id}/share`, { json: {} });
+  await atlas.api('POST', `/docs/${doc.id}/share`, { json: { mode: 'read' } });
   await succeed(atlas, ['ticket', 'motd.txt']);
   assert.deepEqual((await fields(atlas, ['shares'])).map((row) => row.at(-1)).sort(), ['motd.txt', 'notes']);
   const [file, ...more] = (await atlas.api('GET', '/shares', reader)).items;
