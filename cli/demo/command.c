@@ -81,7 +81,7 @@ const struct cmd demo_commands[] = {
          "Start a cluster of five nodes at two sites on this machine, with\n"
          "images, files, keys and a running rollout, and print the URL of its\n"
          "dashboard. Users of this machine need no login. Ctrl-C stops the\n"
-         "nodes and deletes their data (up to 500 MB in $TMPDIR or /tmp). A\n"
+         "nodes and deletes their data (about 600 MB in $TMPDIR or /tmp). A\n"
          "node that is already running on this machine is not affected.",
      .is_local = true,
      .exec = cmd_demo},

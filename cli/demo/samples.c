@@ -138,7 +138,8 @@ static bool is_rolled_out(struct demo *d, uint64_t least_replicas)
     return is_done;
 }
 
-/* Add the next version, of which the nodes need only the changed part. */
+/* Add the next version, of which the nodes need only the changed part. Birch adds it, so that the
+ * dashboard of atlas shows a download. */
 static enum err add_release(struct demo *d, struct errmsg *em)
 {
     enum err e = write_sample(WEB_FILE, WEB_BYTES, 0, WEB_CHANGE_BYTES, em);
@@ -146,10 +147,10 @@ static enum err add_release(struct demo *d, struct errmsg *em)
 
     snprintf(name, sizeof name, "webserver:1.%u", ++d->release);
     if (e == ERR_OK)
-        e = RUN(ATLAS, "images", "add", name, WEB_FILE, "--os=linux",
+        e = RUN(BIRCH, "images", "add", name, WEB_FILE, "--os=linux",
                 "--arch=amd64", "--copies=all",
                 "--description=Sample data; it does not boot");
-    return e == ERR_OK ? RUN(ATLAS, "images", "promote", name, "testing") : e;
+    return e == ERR_OK ? RUN(BIRCH, "images", "promote", name, "testing") : e;
 }
 
 /* Keep the disk usage bounded. Versions that have a channel stay. */
@@ -229,9 +230,9 @@ static const struct demo_step content[] = {
 /* A rollout takes between one and two minutes. Replicas have the priority low, so the user's own
  * downloads are not limited. */
 static const struct demo_step limits[] = {
-    {BIRCH, {"limits", "--priority=low", "--download=150kB/s"}},
-    {CEDAR, {"limits", "--priority=low", "--download=120kB/s"}},
-    {ELM, {"limits", "--priority=low", "--download=100kB/s"}},
+    {ATLAS, {"limits", "--priority=low", "--download=100kB/s"}},
+    {CEDAR, {"limits", "--priority=low", "--download=150kB/s"}},
+    {ELM, {"limits", "--priority=low", "--download=120kB/s"}},
     {GROVE, {"limits", "--priority=low", "--download=80kB/s"}},
     {0},
 };

@@ -19,11 +19,11 @@ test('a cluster with sites, images, files, keys and a rollout, of which nothing 
   const { urls } = JSON.parse(line);
   assert.equal(urls.length, 5);
   const get = async (url, path) => (await fetch(`${url}/api/v1${path}`)).json();
-  const run = async (...args) => {
+  // Reading keys and channels fails while a loaded machine delays an election.
+  const run = async (...args) => (await until(`firn ${args.join(' ')} succeeds`, async () => {
     const got = await firn(args, { url: urls[0] });
-    assert.equal(got.code, code.ok, got.err);
-    return got.out;
-  };
+    return got.code === code.ok && got;
+  })).out;
 
   await until('a node fetches the rollout', async () =>
     (await get(urls[4], '/transfers')).items.some(({ rate_bps: rate }) => rate > 0));
