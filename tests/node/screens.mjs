@@ -13,10 +13,12 @@ import { startShowcase } from './lib/showcase.mjs';
 const addresses = {
   overview: '/', nodes: '/nodes', 'nodes-one': '/nodes/:node',
   images: '/images', 'images-one': '/images/debian/13',
-  files: '/files', 'files-one': '/files/:file', 'files-folder': '/files/:folder',
+  files: '/files', 'files-one': '/files/:file', 'files-folder': '/files/:folder/browse',
   transfers: '/transfers', 'transfers-done': '/transfers/done', 'transfers-limits': '/limits',
   keys: '/keys', 'keys-locks': '/keys/locks', 'keys-docs': '/docs', 'keys-one': '/docs/:doc',
-  access: '/access', settings: '/settings', 'settings-node': '/node',
+  access: '/access', 'access-tokens': '/access/tokens', 'access-invitations': '/access/invitations',
+  'access-shares': '/access/shares', 'access-audit': '/access/audit',
+  settings: '/settings', 'settings-node': '/node',
   logs: '/logs', events: '/events', api: '/api',
 };
 
