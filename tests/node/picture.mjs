@@ -1,9 +1,9 @@
-// The picture of the dashboard in the README; see `picture`.
+// The picture of the dashboard in the README: the topology during a rollout. See `picture`.
+import { randomBytes } from 'node:crypto';
 import { fileURLToPath } from 'node:url';
 
 import { quality } from '../../web/src/lib/health.js';
 import { openBrowser, openPage } from './lib/browser.mjs';
-import { noise } from './lib/content.mjs';
 import { Firnd } from './lib/firnd.mjs';
 import { scoped } from './lib/scope.mjs';
 import { until } from './lib/wait.mjs';
@@ -12,37 +12,31 @@ const MIB = 2 ** 20;
 const build = process.argv[2]?.replace('--build=', '') ?? process.env.FIRN_BUILD;
 process.env.FIRND ??= `${build}/firnd`;
 
-const sites = { berlin: ['atlas', 'birch', 'cedar'], lisbon: ['elm', 'fjord'], oslo: ['grove'] };
-let turn = 0;
-
-/** Adds a file with unique content. */
-const add = (node, name, mib) => {
-  const body = noise(mib * MIB);
-  body.writeUInt32LE(++turn);
-  return node.api('PUT', `/blobs?name=${name}`, { body });
-};
+const sites = { berlin: ['atlas', 'birch', 'cedar'], lisbon: ['dune', 'elm'], oslo: ['fjord', 'grove'] };
 
 await scoped(async (scope) => {
   const nodes = await Promise.all(Object.entries(sites).flatMap(([site, names]) => names.map((name) =>
-    Firnd.start(scope, { cluster: 'picture', args: [`--node.name=${name}`, `--node.labels=site=${site}`] }))));
-  const [atlas, birch] = nodes;
-  for (const node of nodes.slice(1)) await atlas.connect(node.peer);
-
-  const { hash } = await add(atlas, 'debian-12.qcow2', 128);
-  for (const node of [birch, nodes[3], nodes[5]])
-    await node.startTransfer({ hash, peers: [atlas.peer], max_bps: MIB });
-
+    Firnd.start(scope, { cluster: '', discovery: ['exchange'],
+      args: [`--node.name=${name}`, `--node.labels=site=${site}`, '--store.quota=1GiB'] }))));
+  const [atlas, ...others] = nodes;
+  await atlas.api('POST', '/cluster', { json: { name: 'production' } });
+  const { code } = await atlas.api('POST', '/cluster/invitations', { json: { reusable: true } });
+  for (const [i, node] of others.entries()) {
+    await node.api('POST', '/cluster/join', { json: { code } });
+    // The limits make the rollout last until the picture is taken.
+    await node.api('PATCH', '/limits',
+      { json: { exempt_local: false, download_bytes_per_s: (9 + 2 * i) * 150_000 } });
+  }
+  await atlas.api('PUT', '/images/debian/13', { body: randomBytes(256 * MIB) });
   const browser = await openBrowser(scope);
-  const isGood = (link) => quality(link) === 'good';
-  await until('all links are good, and three carry the file', async () => {
-    const { links } = await atlas.api('GET', '/topology');
-    return links.length === nodes.length * (nodes.length - 1) / 2 && links.every(isGood) &&
-      links.filter((link) => link.rx_bps + link.tx_bps > MIB / 4).length >= 3;
-  }, 150_000);
-  const page = await openPage(await browser.newContext({ viewport: { width: 1360, height: 900 } }),
+  const page = await openPage(await browser.newContext({ viewport: { width: 1440, height: 900 } }),
     atlas.url('/#/nodes'));
-  await page.waitForSelector('.peers tr[data-id]');
-  await page.waitForSelector('.map-flow');
-  await page.screenshot({ clip: { x: 0, y: 0, width: 1360, height: 758 },
-    path: fileURLToPath(new URL('../../docs/dashboard.png', import.meta.url)) });
+  await atlas.api('PUT', '/images/debian/13/placement', { json: { replicas: 'all' } });
+
+  await until('no link is poor, and every node has a transfer', async () => {
+    const { links } = await atlas.api('GET', '/topology');
+    return links.every((link) => quality(link) !== 'poor') &&
+      await page.locator('.map-label .rates').count() === nodes.length;
+  }, 150_000);
+  await page.screenshot({ path: fileURLToPath(new URL('../../docs/dashboard.png', import.meta.url)) });
 });

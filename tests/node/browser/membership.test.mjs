@@ -95,7 +95,6 @@ test('a cluster on the Nodes page', { skip: missing }, async (t) => {
 
   await t.test('a drain copies the image, and can be ended', async () => {
     await until('the cluster can drain', async () => (await clusterOf(atlas)).feature_level.current >= 3);
-    await page.reload();
     await choose(page, birch, 'Drain…');
     await shows(dialog(page), 'debian:12');
     await press(dialog(page), 'Drain');

@@ -92,7 +92,7 @@ function asCluster(it, size) {
     address: `192.0.2.${n}:8421`, version: '0.1.0', labels: { site: site(n) }, free_bytes: 4e9,
     state: n === 2 ? 'offline' : 'online', last_seen: n === 2 ? node.started : null, role: 'member',
   }));
-  it.topology = { ...it.topology, links: all,
+  it.topology = { ...it.topology, links: all.map((link, i) => ({ ...link, rx_bps: i % 5 ? 0 : 9e6 })),
     nodes: nodes.map((of, n) => ({ ...of, name: `worker-${n}`, site: site(n) })).filter((_, n) => n !== 2) };
   return it;
 }

@@ -68,7 +68,7 @@ function Tables() {
 }
 
 function summary() {
-  const members = rows.value.filter((row) => row.isMember);
+  const members = rows.value.filter((row) => row.isMember || (!hasMemberList.value && row.state === 'offline'));
   const offline = members.filter((row) => row.state === 'offline').length;
   if (clusterState.value === 'none') return 'This node is not in a cluster.';
   if (clusterState.value === 'removed')

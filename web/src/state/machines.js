@@ -22,13 +22,15 @@ export const expected = computed(() => machines.value && [...machines.value,
     p.state !== 'connected' && !machines.value?.some((m) => m.id === p.id))
     .map((p) => ({ id: p.id, name: p.name ?? '', self: false, connected: false }))]);
 
-let latest = 0;
+let [requested, applied] = [0, 0];
 
 export async function readMachines() {
-  const mine = ++latest;
+  const mine = ++requested;
   try {
     const { items } = await call('GET', routes.nodes());
-    if (mine === latest || !machines.value) machines.value = items;
+    if (mine < applied) return; // a later request was answered first
+    applied = mine;
+    machines.value = items;
   } catch {
     // Other parts of the page report the error.
   }

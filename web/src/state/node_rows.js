@@ -8,7 +8,7 @@ import { whyNot } from './login.js';
 import { machines } from './machines.js';
 import { node } from './node.js';
 import { idOn } from './page.js';
-import { peers } from './peers.js';
+import { isMissed, peers } from './peers.js';
 import { graph, picture } from './topology.js';
 /** @import { Signal } from '@preact/signals' */
 /** @import { NodeData } from '../lib/graph.js' */
@@ -79,6 +79,8 @@ export const states = /** @type {const} */ ({
 function stateOf(member, peer, drawn, drain) {
   if (peer?.banned) return 'banned';
   if (member?.state === 'offline') return 'offline';
+  if (!member && clusterState.value === 'secret' && peer && isMissed(peer) && drawn?.state === 'lost')
+    return 'offline';
   if (drain?.state === 'done') return 'drained';
   if (drain?.state === 'blocked') return 'blocked';
   if (drain?.state === 'copying') return 'draining';

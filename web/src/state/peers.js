@@ -33,6 +33,10 @@ async function loadList() {
   }
 }
 
+/** A member or a peer that an operator added, to which no connection succeeds. @param {Rest.Peer} peer */
+export const isMissed = (peer) =>
+  (peer.member || peer.pinned) && !peer.banned && peer.state !== 'connected' && peer.last_error != null;
+
 const names = computed(() => new Map(
   (peers.value ?? []).map((p) => [p.id, p.name])));
 

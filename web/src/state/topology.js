@@ -5,7 +5,8 @@ import { asProblem, call } from '../api/client.js';
 import { routes } from '../api/routes.js';
 import { expireGraph, hasGhosts, newGraph, updateGraph, withMembers } from '../lib/graph.js';
 import { poll } from './loading.js';
-import { expected, hasMemberList, machines, readMachines } from './machines.js';
+import { hasMemberList, machines, readMachines } from './machines.js';
+import { isMissed, peers } from './peers.js';
 /** @import { Signal } from '@preact/signals' */
 /** @import { Problem } from '../api/client.js' */
 
@@ -32,10 +33,10 @@ function sweepGhosts() {
 function show(topology) {
   const members = machines.value ?? [];
   const onlyMembers = hasMemberList.value && members.length > 0;
-  // Without a member list, the offline peers that an operator added stay on the map.
-  const missing = (onlyMembers ? [] : expected.value ?? [])
-    .filter(({ id, connected }) => !connected && !topology.nodes.some((n) => n.id === id))
-    .map(({ id, name }) => ({ id, name, state: /** @type {const} */ ('offline') }));
+  // Without a member list, only the peer table remembers offline nodes.
+  const missing = (onlyMembers ? [] : peers.value ?? [])
+    .filter((peer) => isMissed(peer) && !topology.nodes.some((n) => n.id === peer.id))
+    .map(({ id, name }) => ({ id, name: name ?? '', state: /** @type {const} */ ('offline') }));
   updateGraph(graph, withMembers(topology, [...missing, ...members], onlyMembers), Date.now());
   // A removed member has not failed, so it disappears at once.
   for (const node of graph.nodes.values()) if (onlyMembers && node.goneAt) node.goneAt = 1;
