@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 
-import { assertCalm, missing, openBrowser, openPage, overflow, poorContrast }
+import { assertAccessible, assertCalm, goTo, missing, openBrowser, openPage, overflow, poorContrast }
   from '../lib/browser.mjs';
 import { FakeDoc, author, docId, docsRoutes } from '../lib/fake_docs.mjs';
 import { nodeId, node, peer, readyz } from '../lib/fake_network.mjs';
@@ -44,7 +44,7 @@ const card = (page) => page.locator('.value-card');
 async function openDoc(context, fake, doc) {
   const page = await openPage(context, fake.url);
   await page.goto(`${fake.url}/#/docs/${doc.id}`);
-  await page.getByRole('heading', { name: 'Keys' }).waitFor();
+  await page.getByRole('heading', { name: 'Keys', level: 2 }).waitFor();
   return page;
 }
 
@@ -64,7 +64,7 @@ test('names, keys and values of others are text', { skip: missing }, async (t) =
   const browser = await openBrowser(t);
   const page = await openPage(await browser.newContext(), fake.url);
 
-  await page.getByRole('navigation', { name: 'Pages' }).getByRole('link', { name: 'Documents' }).click();
+  await goTo(page, 'Documents');
   await page.locator('.docs').getByRole('link', { name: evil }).click();
   const value = async (name) => {
     await key(page, name).click();
@@ -246,6 +246,7 @@ test('documents are created, joined, shared, removed', { skip: missing }, async 
   await page.goto(`${fake.url}/#/docs`);
   const clipboard = () => page.evaluate(() => navigator.clipboard.readText());
 
+  await press(page, 'New document');
   await page.fill('#doc-name', 'notes');
   await press(page, 'Create');
   await page.getByRole('heading', { name: 'notes' }).waitFor();
@@ -260,9 +261,10 @@ test('documents are created, joined, shared, removed', { skip: missing }, async 
   await press(page.locator('dialog'), 'Remove');
   await page.getByText('No documents yet').waitFor();
   assert.equal(docs.length, 0);
+  await press(page, 'Join a document');
   await page.fill('#doc-ticket', 'docaaacb');
   await press(page, 'Join');
-  await page.getByRole('heading', { name: 'Keys' }).waitFor();
+  await page.getByRole('heading', { name: 'Keys', level: 2 }).waitFor();
   assert.ok(fake.requests.some((r) => r.url === '/api/v1/docs/join'));
   assertCalm(page);
 });
@@ -283,6 +285,7 @@ test('it can be read in both colour schemes, in windows of all widths', { skip: 
       assert.equal(await overflow(page), 0, `${width} pixels`);
     }
     assert.deepEqual(await poorContrast(page), [], colorScheme);
+    if (colorScheme === 'light') await assertAccessible(page);
     await page.getByRole('link', { name: 'All documents' }).click();
     await page.locator('.docs').waitFor();
     assert.deepEqual(await poorContrast(page), [], colorScheme);
@@ -298,8 +301,7 @@ test('two real nodes write one document', { skip: missing }, async (t) => {
   const browser = await openBrowser(t);
   const context = await browser.newContext({ permissions: ['clipboard-read', 'clipboard-write'] });
   const [a, b] = await Promise.all(nodes.map((n) => openPage(context, n.url('/'))));
-  const inDocs = (page) => page.getByRole('navigation', { name: 'Pages' })
-    .getByRole('link', { name: 'Documents' }).click();
+  const inDocs = (page) => goTo(page, 'Documents');
   const put = async (page, name, value) => {
     await press(page, 'New key');
     await page.fill('#new-key', name);
@@ -310,11 +312,13 @@ test('two real nodes write one document', { skip: missing }, async (t) => {
 
   await inDocs(a);
   await a.locator('.docs').getByRole('link', { name: 'cluster-config' }).waitFor();
+  await press(a, 'New document');
   await a.fill('#doc-name', 'notes');
   await press(a, 'Create');
   await put(a, 'greeting', 'hello');
   const answer = await nodes[0].api('POST', '/docs/notes/share', { json: { mode: 'write' } });
   await inDocs(b);
+  await press(b, 'Join a document');
   await b.fill('#doc-ticket', answer.ticket);
   await press(b, 'Join');
   await key(b, 'greeting').click();

@@ -86,7 +86,7 @@ export function Log() {
   const whyOnlySelf = all.length > 1 ? whyNotForward() : '';
   const allowed = whyOnlySelf ? all.filter((it) => it.self) : all;
   // The page of another node starts with the log of that node.
-  const chosen = choice ?? (machine ? node.value?.id ?? machine : '');
+  const chosen = choice ?? (machine && (node.value?.id ?? all.find((it) => it.name === machine)?.id ?? machine));
   const wanted = allowed.filter((it) => !chosen || it.id === chosen);
   const online = wanted.filter((it) => it.self || (it.state ? it.state !== 'offline' : it.connected));
   const reader = useLogs({ level, subject, text: text.trim() }, chosen, online.map((it) => it.id), isPaused);
