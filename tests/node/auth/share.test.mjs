@@ -129,7 +129,7 @@ test('send, ticket and docs share say who can download, and how to revoke it', a
     const [share] = await sharesOf(node);
     assert.match(out, line);
     assert.ok(err.includes(`until ${share.expires.slice(0, 16).replace('T', ' ')} UTC`), err);
-    await succeed(node, /firn (access .*)/.exec(err)[1].split(' '));
+    await succeed(node, /firn (shares .*)/.exec(err)[1].split(' '));
     assert.deepEqual(await sharesOf(node), []);
   }
   assert.equal(await canDownload(outsider, node, hash), false);
