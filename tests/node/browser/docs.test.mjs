@@ -42,8 +42,7 @@ const key = (page, name) => page.locator('.key-name').getByText(name, { exact: t
 const card = (page) => page.locator('.value-card');
 
 async function openDoc(context, fake, doc) {
-  const page = await openPage(context, fake.url);
-  await page.goto(`${fake.url}/#/docs/${doc.id}`);
+  const page = await openPage(context, `${fake.url}/#/docs/${doc.id}`);
   await page.getByRole('heading', { name: 'Keys', level: 2 }).waitFor();
   return page;
 }
@@ -62,9 +61,8 @@ test('names, keys and values of others are text', { skip: missing }, async (t) =
   notes.policy = { fetch: 'nothing', except: [{ prefix: evil }, { key_b64: 'YQD_' }] };
   const fake = await start(t, [notes]);
   const browser = await openBrowser(t);
-  const page = await openPage(await browser.newContext(), fake.url);
+  const page = await openPage(await browser.newContext(), `${fake.url}/#/docs`);
 
-  await goTo(page, 'Documents');
   await page.locator('.docs').getByRole('link', { name: evil }).click();
   const value = async (name) => {
     await key(page, name).click();
@@ -242,8 +240,7 @@ test('documents are created, joined, shared, removed', { skip: missing }, async 
   const fake = await start(t, docs);
   const browser = await openBrowser(t);
   const context = await browser.newContext({ permissions: ['clipboard-read', 'clipboard-write'] });
-  const page = await openPage(context, fake.url);
-  await page.goto(`${fake.url}/#/docs`);
+  const page = await openPage(context, `${fake.url}/#/docs`);
   const clipboard = () => page.evaluate(() => navigator.clipboard.readText());
 
   await press(page, 'New document');

@@ -45,13 +45,16 @@ export const keys = pager(async (cursor) => {
   const items = [];
   /** @type {string | null} */
   let next = cursor;
-  do {
+  let isFilled = false; // hidden keys leave a page short
+  while (next != null && !isFilled) {
     /** @type {Rest.KeyList} */
     const page = await call('GET',
       routes.kvList({ prefix: prefix.value, cursor: next, limit: keysPerPage - items.length }));
     items.push(...page.items.filter(({ key }) => !isHidden(key)));
     next = isHidden(page.next) ? afterOwnKeys : page.next;
-  } while (next === afterOwnKeys && items.length < keysPerPage);
+    isFilled = items.length === keysPerPage || (items.length > 0 && next === page.next &&
+      !page.items.some(({ key }) => isHidden(key)));
+  }
   return { items, next };
 });
 
