@@ -58,7 +58,7 @@ _firn()
         pause) kind=transfers; options=" --url --node --json --quiet --verbose --help " ;;
         resume) kind=transfers; options=" --url --node --json --quiet --verbose --help " ;;
         priority) kind=transfers; options=" --url --node --json --quiet --verbose --help " ;;
-        limits) kind=nothing; options=" --upload --download --priority --peer-upload --peer-download --exempt-local --url --node --json --quiet --verbose --help " ;;
+        limits) kind=nothing; options=" --upload --download --priority --peer-upload --peer-download --exempt-local --slow-mode --slow-upload --slow-download --url --node --json --quiet --verbose --help " ;;
         schedule) kind=nothing; options=" --days --upload --download --remove --url --node --json --quiet --verbose --help " ;;
         status) kind=nothing; options=" --all --url --node --json --quiet --verbose --help " ;;
         peers) kind=nothing; options=" --state --sort --url --node --json --quiet --verbose --help " ;;
@@ -197,6 +197,9 @@ _firn()
         limits:--peer-upload) kind=nothing ;;
         limits:--peer-download) kind=nothing ;;
         limits:--exempt-local) kind=nothing ;;
+        limits:--slow-mode) kind=nothing ;;
+        limits:--slow-upload) kind=nothing ;;
+        limits:--slow-download) kind=nothing ;;
         schedule:--days) kind=nothing ;;
         schedule:--upload) kind=nothing ;;
         schedule:--download) kind=nothing ;;
