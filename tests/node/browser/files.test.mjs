@@ -135,9 +135,9 @@ test('files and images of a cluster', { skip: missing }, async (t) => {
   });
 
   await t.test('the log and the settings are shown', async () => {
-    await goTo(page, 'Log');
-    await page.locator('.event', { hasText: 'serving on' }).waitFor();
-    await goTo(page, 'This node');
+    await goTo(page, 'Logs');
+    await page.locator('.log li', { hasText: 'serving on' }).first().waitFor();
+    await goTo(page, 'Settings');
     await page.locator('.settings', { hasText: 'site=attic' }).waitFor();
     assertCalm(page);
   });

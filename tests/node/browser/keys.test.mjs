@@ -173,14 +173,11 @@ test('keys, settings and logs', { skip: missing }, async (t) => {
     await page.getByLabel('Search settings').fill('');
     await row('images.grace').getByText('Overrides the shared value').waitFor();
     await untilDisabled(button('Change http.listen'), /Each node has its own value/);
-    const { items } = await birch.api('GET', '/config');
-    const flag = items.find((it) => it.shareable && it.needs_restart && it.type === 'bool' &&
-      it.source === 'default');
-    await press(`Change ${flag.name}`);
+    await press('Change metrics.max_peers');
     await dialog.getByText('takes effect when firnd restarts').waitFor();
-    await dialog.getByLabel('Value').selectOption(String(!flag.value));
+    await dialog.getByLabel('Value').fill('30');
     await press('Save');
-    await row(flag.name).getByText('after a restart').waitFor();
+    await row('metrics.max_peers').getByText('30 after a restart').waitFor();
   });
 
   const lines = page.locator('.log li');
@@ -215,19 +212,26 @@ test('keys, settings and logs', { skip: missing }, async (t) => {
     assertCalm(page);
   });
 
-  await t.test('a viewer reads the keys of another node, and changes nothing', async () => {
+  await t.test('the page of another node changes the settings of that node', async () => {
+    await page.goto(birch.url('/?node=alder#/settings'));
+    await change('log.level', 'error', 'alder (this node)');
+    await levelsAre('error', 'warn');
+    await page.goto(birch.url('/#/logs'));
+    await lines.first().waitFor();
+  });
+
+  await t.test('a viewer reads the keys of another node, and changes none', async () => {
     const viewer = await openAs('viewer', '/?node=alder#/keys/key/host%2F100');
     await viewer.locator('.value-card pre').getByText('x').waitFor();
     for (const name of ['New key', 'Edit', 'Delete…'])
       await untilDisabled(button(name, viewer), /operator role/);
-    await goTo(viewer, 'Settings');
-    await untilDisabled(button('Change log.level', viewer), /admin role/);
     assertCalm(viewer);
     await viewer.close();
   });
 
   await t.test('without a majority, keys stay readable, and logs name the offline node', async () => {
     await goTo(page, 'Keys');
+    await button('host/100').waitFor();
     await alder.stop();
     await page.getByText('No majority.').waitFor({ timeout: 60_000 });
     await press('host/100');

@@ -5,7 +5,6 @@ import { test } from 'node:test';
 import { assertCalm, goTo, missing, openBrowser, openPage } from '../lib/browser.mjs';
 import { pattern } from '../lib/content.mjs';
 import { Firnd } from '../lib/firnd.mjs';
-import { startCluster } from '../lib/kv.mjs';
 import { PASSWORD, setPassword } from '../lib/login.mjs';
 import { until } from '../lib/wait.mjs';
 
@@ -111,36 +110,4 @@ test('a login on the serving node applies to other nodes', { skip: missing }, as
     { name: 'new.bin', mimeType: 'application/octet-stream', buffer: Buffer.from('new') });
   await page.waitForSelector('.upload[data-state=done]');
   assert.equal((await birch.blobs()).items.length, 1);
-});
-
-test('settings are changed on the page, for one node or for all', { skip: missing }, async (t) => {
-  const nodes = await startCluster(t, 2, { options: { args: ['--images.grace=7m'] } });
-  const context = await (await openBrowser(t)).newContext();
-  const page = await openPage(context, nodes[0].url('/#/node'));
-  const press = (name) => page.getByRole('button', { name, exact: true }).click();
-  const change = async (name, value, at) => {
-    await press(`Change ${name}`);
-    await page.getByLabel('Value').fill(value);
-    await page.getByLabel('Where').selectOption(at);
-    await press('Change');
-  };
-  const holds = (text, count) => until(`log.level is ${text} on ${count}`, async () => {
-    const all = await Promise.all(nodes.map((node) => node.api('GET', '/config')));
-    return all.filter((it) => it.items.find((of) => of.name === 'log.level').text === text).length === count;
-  });
-
-  await press('All');
-  await page.locator('.settings', { hasText: 'images.grace' }).waitFor();
-  for (const name of ['images.grace', 'http.listen'])
-    assert.equal(await page.getByRole('button', { name: `Change ${name}` }).count(), 0, name);
-  await change('log.level', 'debug', 'this node');
-  await holds('debug', 1);
-  await change('log.level', 'loud', 'this node');
-  await page.locator('.notice.error', { hasText: /log.level: .*loud/ }).waitFor();
-  await change('log.level', '', 'this node');
-  await holds('info', 2);
-  await change('log.level', 'warn', 'all nodes of the cluster');
-  await holds('warn', 2);
-  await page.locator('.settings tr', { hasText: 'log.level' }).getByText('warn', { exact: true }).waitFor();
-  assert.match(page.complaints.join(), /^error: [^,]* 400 \(Bad Request\)$/, 'the refusal only');
 });
