@@ -117,6 +117,7 @@ export async function fakeNode(routes = {}) {
     // What the page asks for on its own.
     if (url.pathname === '/livez') return answer(response, { type: 'text/plain', text: 'ok' });
     if (url.pathname === '/api/v1/session') return answer(response, { json: session });
+    if (url.pathname === '/api/v1/topology') return answer(response, { json: { nodes: [], links: [] } });
     if (url.pathname === '/api/v1/storage') return answer(response, { json: storage });
     if (['/api/v1/nodes', '/api/v1/providers'].includes(url.pathname))
       return answer(response, { json: { items: [] } });
