@@ -115,7 +115,7 @@ async function remove(row) {
     title: `Remove ${name} from the cluster?`, confirm: 'Remove',
     lost: html`<div class="loss">
       ${images}
-      <p>Files that only ${name} has are no longer available. The members reject ${name} at once,
+      <p>Files that only ${name} has will no longer be available. The members reject ${name} at once,
         and it needs a new invitation to rejoin.</p>
       <p>${name} keeps its files, the current content of its documents, and the tokens and logins
         that are stored on it.</p>

@@ -109,6 +109,7 @@ async function join({ code, address }) {
     await call('POST', routes.clusterJoin(), { code: text, ...addressesOf(address) });
   } catch (error) {
     const problem = asProblem(error);
+    problem.message = problem.message.replace('Run `firn cluster invite` on', 'Select Add node on');
     if (/^peer_(unreachable|timeout)$/.test(problem.code))
       Object.assign(problem, { message: 'No member responds at the addresses in the invitation.',
         hint: 'Check that the member is running and that its UDP port is open, or enter another address.' });
@@ -122,7 +123,7 @@ const joinCluster = () => ask({
   title: 'Join a cluster', confirm: 'Join', run: join,
   body: html`
     <${Field} label="Invitation" name="code" rows="4" required placeholder="firn cluster join …"
-      hint="Paste the invitation or the whole command. Add node on a member shows it." />
+      hint="Paste the invitation or the whole command, as a member shows it under Add node." />
     <${Field} label="Address of a member (optional)" name="address" placeholder="IP or IP:PORT"
       hint="Replaces the addresses in the invitation." />`,
 });

@@ -105,7 +105,7 @@ export function Nodes() {
   return html`
     <${Page} title="Nodes" about=${summary()} actions=${actions} className="machines-page">
       ${isOutside && html`<${ClusterStart} />`}
-      ${!(isOutside && rows.value.length < 2) && html`
+      ${state !== 'removed' && !(isOutside && rows.value.length < 2) && html`
         <section class="card map-card" aria-label="Topology"><${LiveTopology} search=${needle.value} /></section>`}
       <${Tables} />
       ${route.value.id && html`<${NodeDrawer} id=${route.value.id} />`}
