@@ -1,7 +1,7 @@
 // Which nodes can download from this node: the access rule and the shares.
 import { useState } from 'preact/hooks';
 import { html } from 'htm/preact';
-import { numberText, size, visible } from '../lib/format.js';
+import { numberText, size } from '../lib/format.js';
 import { machine } from '../lib/machine.js';
 import { titleOf } from '../lib/names.js';
 import { call } from '../api/client.js';
