@@ -53,7 +53,7 @@ function Level({ file, place }) {
       : html`<span class="named"><${Icon} name=${it.kind === 'link' ? 'share' : 'file'} />${nameOf(it)}
         ${it.kind === 'link' ? html`<span class="muted">link to ${visible(it.target ?? '…')}</span>`
           : !it.held && html`<${Badge} tone="warn">missing<//>`}</span>`) },
-    { title: 'Files', className: 'num cell-size', cell: (it) => it.kind === 'folder' && numberText(it.files) },
+    { title: 'Files', className: 'num cell-size extra', cell: (it) => it.kind === 'folder' && numberText(it.files) },
     { title: 'Size', className: 'num cell-size', cell: (it) =>
       it.kind !== 'link' && html`<span title=${exact(it.size)}>${size(it.size)}</span>` },
     { cell: (it) => it.kind === 'file' && html`
@@ -62,7 +62,7 @@ function Level({ file, place }) {
         href=${routes.blob(it.hash ?? '', { download: it.name })} />` },
   ];
   return html`
-    <${Card} actions=${html`
+    <${Card} className="entries" actions=${html`
       <nav class="crumbs" aria-label="Folders">${crumbs.map(([name, href], i) => html`
         ${i > 0 && html`<${Icon} name="right" />`}
         <a href=${href} aria-current=${i === crumbs.length - 1 ? 'location' : undefined}>${name}</a>`)}</nav>
@@ -87,7 +87,7 @@ export function FileBrowser({ hash, place }) {
     <${Page} title=${file ? titleOf(file) : 'Folder'} about=${file && amountOf(file)} className="files-page"
       back=${{ href: hrefOf('files'), title: 'Files' }} actions=${actions && html`
         <${Button} href=${hrefOf('files', hash)}>Details<//>
-        <${ActionButton} of=${actions.download} kind="" label="Download all" />
+        <${ActionButton} of=${actions.download} kind="" />
         <${ActionButton} of=${actions.send} kind="" /><${ActionButton} of=${actions.share} kind="primary" />`}>
       ${file ? html`<${Level} key=${place.path ?? place.path_b64} file=${file} place=${place} />`
         : html`<${Pending} of=${loaded} what="the folder" />`}

@@ -15,6 +15,9 @@ import { Choices, nodeName } from './lists.js';
 
 const followMs = 2000;
 
+/** The node that serves the page does not forward to itself. @type {(id: string) => string} */
+const via = (id) => (machines.value?.find((it) => it.self)?.id === id ? '' : id);
+
 /** @typedef {{ to: string, title: string, transfer: Rest.Transfer }} Sending */
 
 /**
@@ -28,7 +31,7 @@ async function follow(sendings) {
     try {
       while (!isOver(transfer)) {
         await new Promise((resolve) => { setTimeout(resolve, followMs); });
-        transfer = await call('GET', routes.transferOf(to, first.id));
+        transfer = await call('GET', routes.transferOf(via(to), first.id));
       }
       if (transfer.state === 'failed')
         throw Object.assign(new Error(`${nodeName(to)} could not fetch it.`), { hint: transfer.error?.detail });
@@ -45,7 +48,7 @@ async function start(files, targets) {
   for (const file of files) {
     const { ticket } = await ticketFor(file);
     const title = titleOf(file);
-    await Promise.all(targets.map((to) => call('POST', routes.transfersOf(to), { ticket, keep: 'collection' })
+    await Promise.all(targets.map((to) => call('POST', routes.transfersOf(via(to)), { ticket, keep: 'collection' })
       .then((transfer) => sendings.push({ to, title, transfer }),
         (error) => complain(error, `Sending ${title} to ${nodeName(to)}`))));
   }
