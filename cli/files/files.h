@@ -40,7 +40,7 @@ ERR_RESULT enum err folder_list(struct cli *c, const char *word,
 
 /* ---- send_to.c ---- */
 
-/* Returns an error unless each value of --to is another member that the user may write to. */
+/* Returns an error unless each value of --to is a member that responds to this login. */
 ERR_RESULT enum err send_to_check(struct cli *c, const struct opts *o,
                                   struct errmsg *em);
 

@@ -225,9 +225,7 @@ void handle_share_list(struct call *c)
 
     if (s == NULL)
         return;
-    s->shows_documents =
-        caller_decide(&c->caller, ACL_READ, ACL_DOCUMENT).verdict ==
-        ACL_ALLOWED;
+    s->shows_documents = caller_may_read(&c->caller, ACL_DOCUMENT);
     call_run(c, SUBJECT_NODE, shares_answered);
 }
 

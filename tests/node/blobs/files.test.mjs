@@ -13,7 +13,7 @@ const scope = new Scope();
 let node;
 let other;
 let photos; // the hash of a folder
-const { expect } = contract.calls(() => node);
+const { expect, refused } = contract.calls(() => node);
 
 const list = async (query = '') => (await expect(200, 'listFiles', `${API}/files?${query}`)).body;
 const names = async (query) => (await list(query)).items.map((file) => file.name);
@@ -82,7 +82,7 @@ test('a folder is listed one level at a time', async () => {
   assert.deepEqual((await entries(photos, 'path=photos/empty')).items, []);
   assert.deepEqual((await entries(photos, 'q=cat')).items.map((it) => it.path), ['photos/2026/Cat.jpg']);
   for (const path of ['photos/20', 'photos/b.jpg', 'photos/a'])
-    assert.equal((await node.call('GET', `/files/${photos}/entries?path=${path}`)).status, 404, path);
+    await refused(404, 'file_not_found', 'listFolderEntries', `${API}/files/${photos}/entries?path=${path}`);
 });
 
 test('a downloaded folder and its uploads have its name', async () => {

@@ -8,6 +8,7 @@ import { after, before, test } from 'node:test';
 import { code, firn, lines, program } from '../lib/cli.mjs';
 import { noise } from '../lib/content.mjs';
 import { Firnd } from '../lib/firnd.mjs';
+import { setPassword } from '../lib/login.mjs';
 import { releasedPrograms } from '../lib/released.mjs';
 import { guard, Scope, tempDir } from '../lib/scope.mjs';
 import { onTerminal } from '../lib/terminal.mjs';
@@ -19,6 +20,7 @@ const cwd = tempDir(scope);
 const tokens = new Map(); // of an operator, by node
 let atlas;
 let birch;
+let admin; // a token for atlas
 
 const envOf = (node) => ({ FIRN_URL: node.url(''), FIRN_TOKEN: tokens.get(node) });
 const run = (node, args, dir = cwd) => firn(args, { url: node.url(''), env: envOf(node), cwd: dir });
@@ -54,7 +56,7 @@ async function startMember(name, options) {
         await node.isLinkedTo(atlas.id) && await atlas.isLinkedTo(node.id);
     });
   }
-  const scopes = ['node:read', 'node:write', 'blobs:read', 'blobs:write', 'docs:read'];
+  const scopes = ['operator'];
   if (options === undefined)
     tokens.set(node, (await node.api('POST', '/tokens', { json: { name: 'operator', scopes } })).token);
   return node;
@@ -69,6 +71,12 @@ before(async () => {
   writeFileSync(join(cwd, 'motd.txt'), 'hello');
   atlas = await startMember('atlas');
   birch = await startMember('birch');
+  // A node without a password ignores the scopes of local clients.
+  ({ token: admin } = await atlas.api('POST', '/tokens', { json: { name: 'admin', scopes: ['admin'] } }));
+  await setPassword(atlas);
+  const call = atlas.call.bind(atlas);
+  atlas.call = (method, path, options) => call(method, path,
+    { ...options, headers: { authorization: `Bearer ${admin}`, ...options?.headers } });
   await succeed(atlas, ['send', 'disk.qcow2', 'photos/']);
 });
 after(() => scope.close());
@@ -126,7 +134,7 @@ test('an operator lists shares by name and revokes them', async () => {
     [['motd.txt', 'file', 5], ['disk.qcow2, photos', 'folder', 3145732]]);
   assert.ok(shares[0].downloads >= 1);
   assert.equal(shares[1].downloads, 0);
-  assert.match(await screenOf(atlas, ['access'], { FIRN_URL: atlas.url('') }),
+  assert.match(await screenOf(atlas, ['access'], { ...envOf(atlas), FIRN_TOKEN: admin }),
     /\w{12} +folder +3\.00 MiB +in \d d \d+ h +0 +disk\.qcow2, photos/);
   await succeed(atlas, ['shares', '--revoke', 'motd.txt']);
   await assertFails(atlas, ['shares', '--revoke', 'motd.txt'], code.notFound,
@@ -146,7 +154,7 @@ test('shares need the scopes of what is shared', async () => {
   const [file, ...more] = (await atlas.api('GET', '/shares', reader)).items;
   assert.deepEqual([file.name, more], ['motd.txt', []]);
   for (const [id, as, status] of [[file.id, reader, 403], [doc.id, writer, 403], [file.id, writer, 204], [doc.id, {}, 204]])
-    assert.equal((await atlas.call('DELETE', `/shares/${id}`, as)).status, status);
+    assert.equal((await atlas.call('DELETE', `/api/v1/shares/${id}`, as)).status, status);
 });
 
 test('rm of the whole frees the folder inside it', async () => {
