@@ -219,9 +219,10 @@ static enum err choose_match(struct cli *c, const json_t *response,
 
     if (len == 0) {
         resolve_note_missing(c, response);
-        err_set(em, "nothing on this node has this name or hash\n"
-                    "`firn ls` lists files, `firn tags` lists tags, and `firn "
-                    "images ls` lists images.");
+        err_set(em,
+                "No file or folder \"%s\" on this node. See `firn ls`, or "
+                "`firn images ls` for images.",
+                api_str(response, "what"));
         return ERR_NOT_FOUND;
     }
     if (len > 1 && json_object_get(v, "peers") != NULL)

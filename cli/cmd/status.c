@@ -123,9 +123,13 @@ static void print_running(const json_t *v)
     }
     if (transfer_left(&t, &seconds))
         human_duration(seconds, left);
-    printf("           %3u%%  %s of %s  %s%s%s  %.12s", percent, done, size,
-           rate, *left != '\0' ? "  " : "", left,
-           t.import == NULL ? t.hash : "");
+    printf("           %3u%%  %s of %s  %s%s%s  ", percent, done, size, rate,
+           *left != '\0' ? "  " : "", left);
+    if (*t.name != '\0' && term_is_tty(stdout)) {
+        term_line(stdout, t.name);
+        return;
+    }
+    printf("%.12s", t.import == NULL ? t.hash : "");
     image = api_str(t.import, "image");
     term_line(stdout, *image != '\0' ? image : api_str(t.import, "url"));
 }

@@ -138,7 +138,7 @@ test('a file is resolved by tag, name or hash prefix', async (t) => {
   await t.test('what is not there is told, the rest is done', async () => {
     const got = await run('rm', 'none', 'b.txt');
     assert.equal(got.code, code.notFound);
-    assert.match(got.err, /^firn: rm none: nothing on this node has this name or hash$/m);
+    assert.match(got.err, /^firn: rm none: No file or folder "none" on this node\. See `firn ls`, or `firn images ls` for images\.$/m);
     assert.equal((await run('verify', b)).code, code.notFound);
   });
 });
