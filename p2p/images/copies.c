@@ -109,7 +109,7 @@ struct copies {
     size_t probe_it;                 /* iterator of `own` for the next probe */
     struct copies_shortage shortage; /* result of the last complete pass */
     struct copies_shortage counted;  /* accumulated by the running pass */
-    struct progress progress;
+    struct progress_reporter progress;
     bool is_full, is_publishing, is_reporting;
     /* In allocated bytes: the smallest image that did not fit, and the smallest that the node
      * refuses. */
@@ -1616,7 +1616,7 @@ bool copies_needs_tag(const struct copies *k, const char *tag)
 }
 
 /* A report can be left from an earlier download, so it counts only if it agrees with the state of
- * the replica. */
+ * the replica. A holder's last report may still be due, and its savings must not vanish meanwhile. */
 static bool find_progress(const struct copies *k, const struct image *im,
                           const struct own_copy *o, struct copies_place *p)
 {
@@ -1630,7 +1630,8 @@ static bool find_progress(const struct copies *k, const struct image *im,
     if (r == NULL || p->state == COPY_NONE)
         return false;
     p->progress = *r;
-    return (r->state == PROGRESS_COMPLETED) != (p->state == COPY_WANTED);
+    return p->state == COPY_WANTED ? r->state != PROGRESS_COMPLETED
+                                   : !progress_has_failed(r->state);
 }
 
 static struct copies_place make_place(const struct copies *k,
@@ -1795,8 +1796,8 @@ enum err copies_new(const struct copies_config *cfg, struct copies **out)
                                 .cluster = cfg->cluster,
                                 .self_id = cfg->self,
                                 .grace_ms = cfg->grace_ms};
-    k->progress =
-        (struct progress){.catalogue = cfg->catalogue, .self = cfg->self};
+    k->progress = (struct progress_reporter){.catalogue = cfg->catalogue,
+                                             .self = cfg->self};
     e = timer_new(cfg->loop, on_tick, k, &k->timer);
     if (e != ERR_OK) {
         free(k);

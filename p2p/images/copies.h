@@ -103,7 +103,7 @@ struct copies_place {
     bool is_excluded; /* the node lacks the labels that the policy requires */
     bool is_ephemeral, is_draining, ignores_auto;
     enum demand demand;
-    /* The running download of a wanted replica, or the completed download of a holder. */
+    /* The download of a replica that the node wants or holds, as the node last reported it. */
     bool has_progress;
     struct progress_report progress;
     /* The following flags are set only for the local node. */

@@ -163,7 +163,7 @@ static void put_report(struct progress_list *l, const struct progress_report *r)
     l->at[0] = *r;
 }
 
-void progress_note(struct progress *p, const struct progress_report *r,
+void progress_note(struct progress_reporter *p, const struct progress_report *r,
                    uint64_t size, size_t fetching, uint64_t now_ms)
 {
     const struct progress_list *list =
@@ -209,7 +209,7 @@ static json_t *json_report(const struct progress_report *r)
                      "compression", (json_int_t)r->compression);
 }
 
-json_t *progress_take(struct progress *p, uint64_t now_ms)
+json_t *progress_take(struct progress_reporter *p, uint64_t now_ms)
 {
     json_t *items = json_array();
 
@@ -225,7 +225,7 @@ json_t *progress_take(struct progress *p, uint64_t now_ms)
     return json_pack("{s:o}", "downloads", items);
 }
 
-void progress_written(struct progress *p, bool is_ok, uint64_t now_ms)
+void progress_written(struct progress_reporter *p, bool is_ok, uint64_t now_ms)
 {
     if (!is_ok && p->pending != NULL) {
         p->is_changed = true;
@@ -235,7 +235,7 @@ void progress_written(struct progress *p, bool is_ok, uint64_t now_ms)
     }
 }
 
-void progress_clear(struct progress *p)
+void progress_clear(struct progress_reporter *p)
 {
     free(p->pending);
     p->pending = NULL;

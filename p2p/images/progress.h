@@ -54,6 +54,7 @@ static inline bool progress_has_failed(enum progress_state s)
     return s > PROGRESS_COMPLETED;
 }
 
+/* Describe the transfer of a replica. */
 struct progress_report progress_of_transfer(const struct transfer_info *t);
 
 /* Does `r` only show another attempt after the failure in `old`? A failure stays reported until an
@@ -71,7 +72,7 @@ const struct progress_report *progress_find(const struct catalogue *c,
 void progress_parse(const json_t *value, struct progress_list *out);
 
 /* This node's unpublished reports. The owner sets the first two fields and zeroes the others. */
-struct progress {
+struct progress_reporter {
     struct catalogue *catalogue; /* borrowed */
     struct node_id self;
     struct progress_list *pending; /* NULL if the entry is up to date */
@@ -81,14 +82,14 @@ struct progress {
 
 /* Record the state of a download of `size` bytes, which `fetching` nodes perform at present. The
  * report is dropped if memory runs out. */
-void progress_note(struct progress *p, const struct progress_report *r,
+void progress_note(struct progress_reporter *p, const struct progress_report *r,
                    uint64_t size, size_t fetching, uint64_t now_ms);
 
 /* If `is_changed` is set, the owner calls this function at `due_ms` and writes the result to the
  * node's entry. Returns a new reference, or NULL if memory runs out. */
-json_t *progress_take(struct progress *p, uint64_t now_ms);
+json_t *progress_take(struct progress_reporter *p, uint64_t now_ms);
 /* Report the result of that write. */
-void progress_written(struct progress *p, bool is_ok, uint64_t now_ms);
+void progress_written(struct progress_reporter *p, bool is_ok, uint64_t now_ms);
 
 /* Drop the unpublished reports. */
-void progress_clear(struct progress *p);
+void progress_clear(struct progress_reporter *p);

@@ -28,7 +28,7 @@ test('a member shows the rollout on a member to which it has no link', async (t)
   };
   const untilFar = (what, version, holds) => until(what, async () => {
     const place = await farIn(version);
-    return place?.progress && holds(place.progress, place) && place.progress;
+    return place?.progress && holds(place.progress) && place.progress;
   });
   async function rollOut(version, parts) {
     await hub.api('PUT', `/images/os/${version}`, { body: Buffer.concat(parts) });
@@ -53,8 +53,8 @@ test('a member shows the rollout on a member to which it has no link', async (t)
 
     await far.api('PATCH', '/limits', { json: { download_bytes_per_s: 0 } });
     await far.api('PATCH', `/transfers/${id}`, { json: { state: 'running' } });
-    const done = await untilFar('far has a replica', '1', (it, place) => place.state === 'kept');
-    assert.deepEqual([done.state, done.bytes_done], ['completed', shared.length]);
+    const done = await untilFar('far has a replica', '1', (it) => it.state === 'completed');
+    assert.equal(done.bytes_done, shared.length);
   });
 
   await t.test('the savings of the next version, also after a restart', async () => {

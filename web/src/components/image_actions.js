@@ -41,12 +41,12 @@ function PlacementForm({ of }) {
     ${kind === 'count' && html`<${Field} label="Number of replicas" name="count" ...${number}
       defaultValue=${Number(of.replicas) || Math.min(3, of.items.length || 1)} />`}
     ${kind === 'auto' && html`<div class="image-fields">
-      <${Field} label="Minimum of replicas" name="count" ...${number} defaultValue=${of.auto?.minimum ?? 2} />
+      <${Field} label="Minimum replicas" name="count" ...${number} defaultValue=${of.auto?.minimum ?? 2} />
       <${Field} label="Days to keep after use" name="days" ...${number} min="0" max="366" step="any"
         defaultValue=${`${(of.auto?.unused_after_s ?? 7 * day) / day}`} /></div>`}
     ${kind !== 'none' && html`
       <${Field} label="Only on nodes with these labels (optional)" name="where" placeholder="site=berlin, disk=ssd"
-        defaultValue=${pairsOf(of.where).join(', ')} hint=${labels.length > 0 && `In use: ${someOf(labels, 6)}`} />`}
+        defaultValue=${pairsOf(of.where).join(', ')} hint=${labels.length > 0 && `The nodes have ${someOf(labels, 6)}.`} />`}
     ${(kind === 'count' || kind === 'auto') && html`
       <${Field} label="Spread across the values of a label (optional)" name="spread" placeholder="rack"
         defaultValue=${of.spread ?? ''} />`}`;

@@ -8,6 +8,7 @@ import { routes } from '../api/routes.js';
 import { dropUpload, imageChanges, imageUploads, ownImports, startUpload } from '../state/images.js';
 import { useLoad } from '../state/loading.js';
 import { whyNot } from '../state/login.js';
+import { isOlderNode } from '../state/node.js';
 import { go } from '../state/page.js';
 import { isOver, loadTransfers, transfers, watchTransfers } from '../state/transfers.js';
 import { ask, Bar, Button, Field, FormErrorText, withText } from './controls.js';
@@ -32,11 +33,12 @@ function AddForm({ given }) {
   const name = typedName ?? nameOfFile(path);
   const last = useLoad(() => readVersions(name), { keys: [name] }).data?.at(-1)?.version;
   return html`
+    ${isOlderNode() ? html`<p class="muted">This node runs an older version, which cannot import from a URL.</p>` : html`
     <div class="image-choice" role="radiogroup" aria-label="Source">${['File', 'URL'].map((it) => html`
       <label class="check"><input type="radio" name="source" value=${it} checked=${source === it}
-        onChange=${withText(setSource)} />${it === 'URL' ? 'Import from a URL' : 'Upload a file'}</label>`)}</div>
+        onChange=${withText(setSource)} />${it === 'URL' ? 'Import from a URL' : 'Upload a file'}</label>`)}</div>`}
     ${source === 'File' ? html`
-      <${Field} key="file" label="File" name="file" type="file" required onChange=${withText(setPath)}
+      <${Field} key="file" label="File" name="file" type="file" class="image-file" required onChange=${withText(setPath)}
         hint="A raw, qcow2, VMDK, VHDX or ISO file. An interrupted upload continues where it stopped." />` : html`
       <${Field} label="URL" name="url" type="url" required onInput=${withText(setPath)}
         placeholder="https://example.org/debian-13.raw.xz" hint=${whyNot('import') &&

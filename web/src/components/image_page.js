@@ -1,7 +1,7 @@
 // The page of one image: its versions and channels, and the replicas and use of the chosen version.
-import { useEffect } from 'preact/hooks';
+import { useEffect, useState } from 'preact/hooks';
 import { html } from 'htm/preact';
-import { ago, count, exact, onDisk, size, visible } from '../lib/format.js';
+import { ago, onDisk, size, visible } from '../lib/format.js';
 import { latestOf, missingOf, nodeName, refOf, someOf } from '../lib/images.js';
 import { call } from '../api/client.js';
 import { routes } from '../api/routes.js';
@@ -32,7 +32,8 @@ export function replicaBadge(im) {
 
 /** @param {Rest.Image[]} versions */
 export const usersText = (versions) =>
-  someOf([...new Set(versions.flatMap((im) => im.in_use ?? []).map(nodeName))], 2) || '–';
+  someOf([...new Set(versions.flatMap((im) => im.in_use ?? []).map(nodeName))], 2) ||
+  (versions[0].in_use ? '–' : 'unknown');
 
 /** useLoad() that also reloads after this browser's changes, and every second during a rollout.
  * @type {<Data extends { versions: Rest.Image[] }>(read: () => Promise<Data>, key: string) => ReturnType<typeof useLoad<Data>>} */
@@ -50,6 +51,7 @@ export function useImages(read, key) {
 
 /** @param {{ versions: Rest.Image[], shown: Rest.Image }} props */
 function Versions({ versions, shown }) {
+  const [showsAll, setShowsAll] = useState(false);
   const latest = latestOf(versions);
   /** @type {(work: Promise<unknown>) => unknown} */
   const attempt = (work) => work.catch((error) => complain(error, 'Loading'));
@@ -72,25 +74,20 @@ function Versions({ versions, shown }) {
         { label: 'Delete…', scope, danger: true, run: () => attempt(deleteVersions([im], versions)) },
       ]} />` },
   ];
-  // The rollout below stays in view, however many versions exist.
-  const rows = [...versions].reverse();
-  const isLong = rows.length > 6;
-  /** @param {Rest.Image} im */
-  const isProminent = (im) => !isLong || rows.indexOf(im) < 4 || im === shown || im.channels.length > 0;
-  /** @type {(label: string, list: Rest.Image[]) => unknown} */
-  const table = (label, list) => html`
-    <${Table} label=${label} columns=${columns} rows=${list} keyOf=${(/** @type {Rest.Image} */ im) => im.version + im.hash} />`;
-  const older = rows.filter((im) => !isProminent(im));
+  // A long list is shortened, so that the rollout below it stays in view.
+  const all = [...versions].reverse();
+  const few = all.filter((im, i) => all.length < 7 || i < 4 || im === shown || im.channels.length || im.conflict);
   return html`
     <${Card} title="Versions" className="image-versions" actions=${html`
       <${Button} kind="small" scope=${scope} why=${shown.in_use ? '' : 'This node runs an older version.'}
         onClick=${() => keepVersions(shown.name)}>Delete old versions<//>
       <${Menu} label=${`More for ${shown.name}`} items=${[
         { label: 'Delete all versions…', scope, danger: true, run: () => attempt(deleteVersions(versions, versions)) }]} />`}>
-      ${table('Versions', rows.filter(isProminent))}
-      ${older.length > 0 && html`<details class="image-details"><summary>${count(older.length, 'older version')}</summary>
-        ${table('Older versions', older)}</details>`}
-      ${rows.some((im) => im.conflict) && html`<p class="problem">Two nodes added the same version with different
+      <${Table} label="Versions" columns=${columns} rows=${showsAll ? all : few}
+        keyOf=${(/** @type {Rest.Image} */ im) => im.version + im.hash} />
+      ${few.length < all.length && html`<button type="button" class="link-button" onClick=${() => setShowsAll(!showsAll)}>
+        ${showsAll ? 'Show fewer versions' : `Show all ${all.length} versions`}</button>`}
+      ${all.some((im) => im.conflict) && html`<p class="problem">Two nodes added the same version with different
         content. The version refers to the content that was added first. Delete one of the two.</p>`}
     <//>`;
 }
@@ -124,9 +121,9 @@ const Boot = ({ im }) => html`
       <${Command} text=${im.format === 'iso' ? `qemu-system-x86_64 -m 2G -cdrom "$(firn images url ${refOf(im)})"`
         : `firn images overlay ${refOf(im)} vm.qcow2 &&\nqemu-system-x86_64 -m 2G -drive file=vm.qcow2,format=qcow2,if=virtio,rerror=stop,werror=stop`} />`}
     <details class="image-details"><summary>Details of this version</summary><dl class="facts">
-      <${Fact} name="Size">${exact(im.size)}${onDisk(im.size, im.allocated_size)}<//>
       ${Object.entries({
-        Format: im.format, System: [im.os, im.arch].join(' ').trim(), Labels: pairsOf(im.labels ?? null).join(', '),
+        Size: size(im.size) + onDisk(im.size, im.allocated_size), Format: im.format,
+        System: [im.os, im.arch].join(' ').trim(), Labels: pairsOf(im.labels ?? null).join(', '),
         'Imported from': im.origin?.url, Checksum: im.origin?.checksum,
       }).map(([name, text]) => text && html`<${Fact} name=${name}>${visible(text)}<//>`)}
       <${Fact} name="Hash"><${Copied} text=${im.hash} what="Hash" /><//>

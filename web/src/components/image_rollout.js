@@ -2,6 +2,7 @@
 import { html } from 'htm/preact';
 import { count, size, visible } from '../lib/format.js';
 import { cellsOf, refOf, someOf } from '../lib/images.js';
+import { isOlderNode } from '../state/node.js';
 import { hrefOf } from '../state/page.js';
 import { Badge, Button, Fact } from './controls.js';
 import { changePlacement, pairsOf } from './image_actions.js';
@@ -55,22 +56,23 @@ function Missing({ of, cells }) {
 export function Rollout({ im, of }) {
   const cells = cellsOf(of, im.size);
   const chosen = cells.filter((it) => it.tone);
-  const isDense = cells.length > fewNodes;
+  const shown = cells.length > fewNodes ? chosen : cells;
   const [complete, fetching] = ['good', 'busy'].map((tone) => cells.filter((it) => it.tone === tone).length);
-  const nameLength = Math.min(24, Math.max(8, ...chosen.map((it) => it.name.length)));
+  const nameLength = Math.min(24, Math.max(8, ...shown.map((it) => it.name.length)));
   return html`
     <${Card} title=${`${fetching ? 'Rollout' : 'Replicas'} of ${refOf(im)}`} className="image-wide" actions=${html`
       <${Button} scope="images:write" onClick=${() => changePlacement(im, of)}>Change placement<//>`}>
       <p><strong>${count(complete, 'replica')} present${fetching > 0 && `, ${fetching} being fetched`}.</strong>
         ${' '}<span class="muted">${policyText(of)}</span></p>
       <${Missing} of=${of} cells=${cells} />
-      <ul class=${`image-grid ${chosen.length > fewNodes ? 'dense' : ''}`} aria-label="Replica on each node"
+      <ul class=${`image-grid ${shown.length > fewNodes ? 'dense' : ''}`} aria-label="Replica on each node"
         style=${{ '--name': `${nameLength + 2}ch` }}>
-        ${(isDense ? chosen : cells).map(({ node, name, tone, words, reason, done }) => html`
+        ${shown.map(({ node, name, tone, words, reason, done }) => html`
           <li key=${node} class=${tone} style=${{ '--done': `${done}%` }} title=${`${name}: ${reason}`}>
             <b>${name}</b> <span>${words}</span></li>`)}
       </ul>
       <${Savings} cells=${cells} />
+      ${isOlderNode() && html`<p class="muted">This node runs an older version, which does not know the progress of other nodes.</p>`}
       <details class="image-details"><summary>Reasons for each node</summary>
         <${Table} label="Reasons for each node" rows=${cells} keyOf=${(/** @type {Cells[0]} */ it) => it.node} columns=${[
           { title: 'Node', cell: (/** @type {Cells[0]} */ it) => html`<a href=${hrefOf('nodes', it.node)}>${it.name}</a>` },
