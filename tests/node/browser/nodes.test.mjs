@@ -70,6 +70,17 @@ test('the node menu', { skip: missing }, async (t) => {
     assertCalm(page);
   });
 
+  await t.test('a file of the other node is sent to the node that serves the page', async () => {
+    await goTo(page, 'Files');
+    await page.getByRole('button', { name: 'More for new.bin' }).click();
+    await page.getByRole('menuitem', { name: 'Send to…' }).click();
+    await page.getByRole('dialog').getByLabel('alder').check();
+    await page.getByRole('button', { name: 'Send', exact: true }).click();
+    await until('the file has arrived', async () => (await alder.blobs()).items[0]?.names[0] === 'new.bin');
+    await page.locator('.blob', { hasText: /new\.bin.*on 2 of 2/s }).waitFor();
+    assertCalm(page);
+  });
+
   await t.test('lost contact is shown until the node returns', async () => {
     await birch.stop();
     await page.waitForSelector('.machine-mark.lost >> text=No contact with birch');
