@@ -7062,6 +7062,7 @@ components:
         saved_zeros: {$ref: "#/components/schemas/Bytes", description: "The part of `bytes_fetched` that consists of zeros and was not sent."}
         saved_compression: {$ref: "#/components/schemas/Bytes", description: "The number of bytes by which compression reduced the rest of `bytes_fetched`."}
         space_needed: {type: [integer, "null"], minimum: 0, description: "Estimated bytes that the complete blob takes on disk, without holes. Null for a hash sequence, and while the node has no estimate."}
+        expected_size: {type: [integer, "null"], minimum: 0, description: "The total size without holes that the ticket claims; an estimate while `size` is null. It is not kept across a restart."}
         remaining_s: {type: [integer, "null"], minimum: 0, description: "Estimated seconds until the transfer is complete; null if no estimate is possible."}
         created: {$ref: "#/components/schemas/Time"}
         started: {type: [string, "null"], format: date-time}

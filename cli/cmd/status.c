@@ -115,6 +115,8 @@ static void print_running(const json_t *v)
     unsigned percent = 0;
 
     transfer_read(v, &t);
+    if (term_is_tty(stdout))
+        transfer_estimate_size(&t, t.expected);
     human_size(t.done, done);
     human_rate(t.rate, rate);
     if (t.size != TRANSFER_SIZE_UNKNOWN) {

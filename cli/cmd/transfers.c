@@ -68,6 +68,7 @@ void transfer_read(const json_t *v, struct transfer_view *out)
         .error = api_str(v, "error"),
         .error_code = api_str(error, "code"),
         .size = api_u64(v, "size", TRANSFER_SIZE_UNKNOWN),
+        .expected = api_u64(v, "expected_size", 0),
         .done = api_u64(v, "bytes_done", 0),
         .copied = api_u64(v, "bytes_copied", 0),
         .wire = api_u64(v, "bytes_wire", 0),
@@ -266,15 +267,13 @@ static enum err print_now(const json_t *v)
     return e == ERR_OK ? output_flush() : e;
 }
 
-/* The node knows the size of a collection only at the end of its transfer. Until then,
- * the expected size is used, unless the transfer has exceeded it. */
-static void estimate_size(const struct follow *what, struct transfer_view *t)
+void transfer_estimate_size(struct transfer_view *t, uint64_t expected)
 {
     uint64_t data = t->done > t->zeros ? t->done - t->zeros : 0;
 
-    if (t->size != TRANSFER_SIZE_UNKNOWN || data >= what->expected)
+    if (t->size != TRANSFER_SIZE_UNKNOWN || data >= expected)
         return;
-    t->size = what->expected;
+    t->size = expected;
     t->done = data;
 }
 
@@ -311,7 +310,7 @@ static enum err on_event(const struct sse_event *ev, void *arg)
     json_decref(w->last);
     w->last = v;
     w->is_over = transfer_is_over(&t);
-    estimate_size(w->what, &t);
+    transfer_estimate_size(&t, w->what->expected);
     if (t.import != NULL)
         show_phase(w, &t);
     else if (*t.name != '\0' && w->what->label == w->what->id)
@@ -426,7 +425,7 @@ static void report_stop(const struct transfer_watch *w, struct errmsg *em)
     char done[HUMAN_SIZE];
 
     transfer_read(w->last, &t);
-    estimate_size(w->what, &t);
+    transfer_estimate_size(&t, w->what->expected);
     human_size(t.done, done);
     if (t.size == TRANSFER_SIZE_UNKNOWN && t.done > 0)
         err_set(em, "Stopped after %s. Run the command again to resume.", done);
@@ -619,11 +618,12 @@ static void put_fields(struct table *t, const struct transfer_view *tr)
 
 /* A folder has one row, although `firn get` fetches its list of files separately. */
 static enum err show_transfer(struct transfer_listing *l, const json_t *v,
-                              const struct transfer_view *t)
+                              struct transfer_view *t)
 {
     if (json_is_object(json_object_get(v, "part_of")) &&
         strcmp(t->state, "completed") == 0)
         return ERR_OK;
+    transfer_estimate_size(t, t->expected);
     put_row(&l->table, t);
     return add_note(&l->notes, t);
 }

@@ -21,9 +21,10 @@ struct transfer_view {
     const char *error;      /* the message, or "" */
     const char *error_code; /* "" when there is none */
     uint64_t size;          /* bytes, or TRANSFER_SIZE_UNKNOWN */
-    uint64_t done;          /* verified bytes held */
-    uint64_t copied;        /* part of `done` copied from an older version */
-    uint64_t wire; /* bytes received from peers; 0 from an older node */
+    uint64_t expected; /* bytes without holes, as a ticket claims; 0: unknown */
+    uint64_t done;     /* verified bytes held */
+    uint64_t copied;   /* part of `done` copied from an older version */
+    uint64_t wire;     /* bytes received from peers; 0 from an older node */
     uint64_t zeros, compression; /* bytes that each of them saved */
     uint64_t left_s;             /* the node's estimate; UINT64_MAX: none */
     uint64_t rate;               /* current bytes per second */
@@ -39,6 +40,10 @@ struct transfer_view {
 
 /* A field that is absent or has the wrong type is read as empty. */
 void transfer_read(const json_t *v, struct transfer_view *out);
+
+/* The node knows the size of a collection only at the end of its transfer. Until then, replace
+ * `size` by `expected`, unless the transfer has exceeded it. */
+void transfer_estimate_size(struct transfer_view *t, uint64_t expected);
 
 /* Estimate the remaining time. An older node reports none, so the current rate is
  * used. Returns false if no estimate is possible. */

@@ -184,8 +184,9 @@ static enum err list_older(struct level *l, const char *below,
 
 /* ---- requests ---- */
 
-/* `below` is relative to the folder that contains all entries, if there is one. */
-static enum err list_level(struct level *l, const char *below,
+/* `below` is relative to the top-level folder `root`. If that is NULL, it is relative to the folder
+ * that contains all entries, if there is one. */
+static enum err list_level(struct level *l, const char *root, const char *below,
                            struct errmsg *em)
 {
     struct thing t = {.method = "GET",
@@ -194,14 +195,18 @@ static enum err list_level(struct level *l, const char *below,
                       .suffix = "/entries?limit=1"};
     json_t *top = NULL;
     struct path p;
-    enum err e = *below != '\0' ? thing_call(l->c, &t, NULL, &top, em) : ERR_OK;
+    enum err e = ERR_OK;
 
+    if (root == NULL && *below != '\0') {
+        e = thing_call(l->c, &t, NULL, &top, em);
+        root = api_str(top, "root");
+    }
     path_start(&p, t.prefix);
     path_segment(&p, l->hash);
     path_fixed(&p, "/entries");
-    if (top != NULL) {
-        path_query(&p, "path", api_str(top, "root"));
-        path_fixed(&p, *api_str(top, "root") != '\0' ? "%2F" : "");
+    if (root != NULL) {
+        path_query(&p, "path", root);
+        path_fixed(&p, *root != '\0' && *below != '\0' ? "%2F" : "");
         path_segment(&p, below);
     }
     if (e == ERR_OK)
@@ -259,6 +264,52 @@ static enum err find_folder(struct cli *c, char *word, struct resolved *out,
     }
 }
 
+/* Does the folder `hash` have the top-level folder `name`? */
+static bool has_folder(struct cli *c, const char *hash, const char *name)
+{
+    struct path p;
+    enum err e;
+
+    path_start(&p, "/api/v1/files/");
+    path_segment(&p, hash);
+    path_fixed(&p, "/entries");
+    path_query(&p, "path", name);
+    e = api_call(c, "GET", path_text(&p), NULL, NULL, NULL);
+    path_clear(&p);
+    return e == ERR_OK;
+}
+
+/* `firn ls` also shows names that do not resolve: those that the node derives from the entries, and
+ * the folders in "disk.qcow2, photos" if that was downloaded, or stored by an older version. The
+ * newest match is used. `*is_inside` is set if `name` is a folder inside the match. */
+static bool search_folder(struct cli *c, const char *name, struct resolved *out,
+                          bool *is_inside)
+{
+    const json_t *file;
+    json_t *page = NULL;
+    bool is_found = false;
+    struct path p;
+    size_t i;
+
+    path_start(&p, "/api/v1/files");
+    path_query(&p, "q", name);
+    path_fixed(&p, "&sort=added&order=desc&limit=20");
+    if (*name != '\0')
+        (void)!api_call(c, "GET", path_text(&p), NULL, &page, NULL);
+    json_array_foreach(json_object_get(page, "items"), i, file)
+    {
+        if (is_found || strcmp(api_str(file, "format"), "hash_seq") != 0)
+            continue;
+        *out = (struct resolved){.is_collection = true};
+        snprintf(out->hash, sizeof out->hash, "%s", api_str(file, "hash"));
+        *is_inside = strcmp(api_str(file, "name"), name) != 0;
+        is_found = !*is_inside || has_folder(c, out->hash, name);
+    }
+    json_decref(page);
+    path_clear(&p);
+    return is_found;
+}
+
 enum err folder_list(struct cli *c, const char *word, struct errmsg *em)
 {
     char *name = strndup(word, resolve_name_len(word));
@@ -267,10 +318,15 @@ enum err folder_list(struct cli *c, const char *word, struct errmsg *em)
                       .hash = found.hash,
                       .is_table = term_is_tty(stdout) && !c->json && !c->quiet,
                       .is_sized = true};
-    const char *below;
+    const char *below = "";
+    bool is_inside = false;
     enum err e =
         name != NULL ? find_folder(c, name, &found, &below, em) : ERR_NOMEM;
 
+    if (e == ERR_NOT_FOUND && search_folder(c, name, &found, &is_inside)) {
+        err_set(em, "%s", "");
+        e = ERR_OK;
+    }
     if (e == ERR_NOT_FOUND) {
         err_set(em, "No file or folder \"%s\" on this node. See `firn ls`.",
                 *name != '\0' ? name : word);
@@ -278,8 +334,9 @@ enum err folder_list(struct cli *c, const char *word, struct errmsg *em)
         err_set(em, "\"%s\" is a file, not a folder.", name);
         e = ERR_NOT_FOUND;
     } else if (e == ERR_OK) {
-        e = found.is_collection ? list_level(&l, below, em)
-                                : list_file(&l, found.name, em);
+        e = found.is_collection
+                ? list_level(&l, is_inside ? name : NULL, below, em)
+                : list_file(&l, found.name, em);
         if (e == ERR_NOT_FOUND && *below != '\0')
             err_set(em, "No folder \"%s\" in \"%s\". See `firn ls %s`.", below,
                     name, name);

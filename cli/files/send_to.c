@@ -30,6 +30,13 @@ static enum err check_node(struct cli *c, const char *node, struct errmsg *em)
                      em);
     if (strcmp(there.problem, "node_not_found") == 0)
         err_set(em, "No node \"%s\" in this cluster. See `firn nodes`.", node);
+    if (strcmp(there.problem, "peer_is_self") == 0)
+        err_set(em, "%s is this node. Omit --to, or name another member.",
+                node);
+    if (strcmp(there.problem, "node_unreachable") == 0)
+        err_set(em,
+                "%s is not responding, so nothing was sent. See `firn nodes`.",
+                node);
     http_free(there.http);
     return e;
 }

@@ -104,6 +104,8 @@ struct transfer_request {
     const char *tag;    /* set on completion; may be NULL; copied */
     const char *name;   /* file name, stored with the blob; may be NULL; ignored
                            unless store_name_is_valid(); copied */
+    uint64_t
+        expected_size; /* bytes without holes, as a ticket claims; 0: unknown */
     enum transfer_keep keep;
     bool has_priority; /* false: normal */
     enum priority priority;
@@ -166,8 +168,9 @@ struct transfer_info {
     struct hash base;
     /* Fetched bytes per second minus the savings, mean of the last second. */
     uint64_t rate_bps;
-    uint64_t space_needed; /* see blob_space_minimum(); UINT64_MAX: unknown */
-    uint64_t remaining_s;  /* an estimate; UINT64_MAX: unknown */
+    uint64_t space_needed;  /* see blob_space_minimum(); UINT64_MAX: unknown */
+    uint64_t expected_size; /* of the request; 0 after a restart */
+    uint64_t remaining_s;   /* an estimate; UINT64_MAX: unknown */
     uint64_t created_ms, started_ms, ended_ms; /* wall clock; 0: not yet */
     const char *tag;               /* NULL: none; borrowed for the call */
     char name[STORE_NAME_MAX + 1]; /* of the file; "": not known */

@@ -155,6 +155,7 @@ void transfer_describe(struct transfer *t, struct transfer_info *out)
         .has_base = t->has_base,
         .base = t->base,
         .rate_bps = rate(worker_of(t)),
+        .expected_size = t->expected_size,
         .space_needed = space_needed(t),
         .remaining_s = remaining_s(worker_of(t)),
         .created_ms = t->created_ms,

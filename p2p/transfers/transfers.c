@@ -478,6 +478,7 @@ static enum err fill_transfer(struct transfer *t,
         return ERR_INVALID;
     if (rq->tag != NULL)
         memcpy(t->tag, rq->tag, strlen(rq->tag));
+    t->expected_size = rq->expected_size;
     t->is_name_due =
         rq->name != NULL && store_name_is_valid(rq->name, strlen(rq->name));
     if (t->is_name_due)

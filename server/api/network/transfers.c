@@ -378,8 +378,10 @@ static json_t *json_transfer_source(const struct transfer_source *s)
 static json_t *json_savings(const struct transfer_info *t)
 {
     return json_pack(
-        "{s:o, s:o, s:o, s:o, s:o}", "bytes_wire", json_u64(t->bytes_wire),
-        "saved_zeros", json_u64(t->saved_zeros), "saved_compression",
+        "{s:o, s:o, s:o, s:o, s:o, s:o}", "expected_size",
+        t->expected_size > 0 ? json_u64(t->expected_size) : json_null(),
+        "bytes_wire", json_u64(t->bytes_wire), "saved_zeros",
+        json_u64(t->saved_zeros), "saved_compression",
         json_u64(t->saved_compression), "remaining_s",
         t->remaining_s <= INT64_MAX ? json_u64(t->remaining_s) : json_null(),
         "space_needed",
@@ -470,6 +472,7 @@ static void read_ticket(struct json_in *in, const char *text,
     }
     out->request.hash = t.hash;
     out->request.is_sequence = t.is_hashseq;
+    out->request.expected_size = t.bytes <= INT64_MAX ? t.bytes : 0;
     out->request.name = memcpy(out->name, t.name, sizeof out->name);
     out->sources[out->request.sources_len++] = t.node;
 }

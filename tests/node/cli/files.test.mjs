@@ -117,6 +117,13 @@ test('a member gets that folder alone', async (t) => {
     /NAME\s+3\.00 MiB +100% +\w{12} +photos \(2 files\) +\(cached\) +on birch, atlas\s+1 folder/);
 });
 
+test('a downloaded folder has an expected size, and ls finds the folders in it', async (t) => {
+  const node = await Firnd.start(t);
+  const ticket = (await succeed(atlas, ['send', '-q', 'disk.qcow2', 'photos/'])).trim();
+  assert.equal((await node.fetch({ ticket, keep: 'collection' })).expected_size, 3145732);
+  await assertListsPhotos(node);
+});
+
 test('send --to copies to a member without a share', async () => {
   const hash = (await succeed(atlas, ['send', '--to', 'birch', 'motd.txt'])).trim();
   const file = await birch.api('GET', `/files/${hash}`);
@@ -124,6 +131,8 @@ test('send --to copies to a member without a share', async () => {
   assert.equal((await atlas.api('GET', `/files/${hash}`)).shared_until, null);
   await assertFails(atlas, ['send', '--to', 'elm', 'motd.txt'], code.notFound,
     'send: No node "elm" in this cluster. See `firn nodes`.');
+  await assertFails(atlas, ['send', '--to', 'atlas', 'motd.txt'], code.failed,
+    'send: atlas is this node. Omit --to, or name another member.');
 });
 
 test('an operator lists shares by name and revokes them', async () => {
@@ -133,9 +142,9 @@ test('an operator lists shares by name and revokes them', async () => {
   assert.deepEqual(shares.map((it) => [it.name, it.kind, it.size]),
     [['motd.txt', 'file', 5], ['disk.qcow2, photos', 'folder', 3145732]]);
   assert.ok(shares[0].downloads >= 1);
-  assert.equal(shares[1].downloads, 0);
+  assert.equal(shares[1].downloads, 1);
   assert.match(await screenOf(atlas, ['access'], { ...envOf(atlas), FIRN_TOKEN: admin }),
-    /\w{12} +folder +3\.00 MiB +in \d d \d+ h +0 +disk\.qcow2, photos/);
+    /\w{12} +folder +3\.00 MiB +in \d d \d+ h +1 +disk\.qcow2, photos/);
   await succeed(atlas, ['shares', '--revoke', 'motd.txt']);
   await assertFails(atlas, ['shares', '--revoke', 'motd.txt'], code.notFound,
     'No share "motd.txt". See `firn shares`.');

@@ -265,12 +265,16 @@ const savingsOf = (t) => Object.entries({
   'from the older version': t.bytes_copied,
 }).filter(([, bytes]) => bytes > 0).map(([words, bytes]) => `${size(bytes)} ${words}`);
 
+/** The size of a folder is known only at the end, but its ticket has an estimate. @param {Rest.Transfer} t */
+const totalOf = (t) => t.size ??
+  (t.state === 'running' && (t.expected_size ?? 0) > t.bytes_done ? t.expected_size ?? null : null);
+
 /**
  * "1.2 GiB of 2.8 GiB · 310 MiB/s · 5 s left"
  * @type {(t: Rest.Transfer) => string}
  */
 const factsOf = (t) => [
-  t.size == null || isOver(t) ? size(t.bytes_done) : `${size(t.bytes_done)} of ${size(t.size)}`,
+  totalOf(t) == null || isOver(t) ? size(t.bytes_done) : `${size(t.bytes_done)} of ${size(totalOf(t) ?? 0)}`,
   speedOf(t), whenOf(t),
 ].filter(Boolean).join(' · ');
 
@@ -297,7 +301,7 @@ function terms(t) {
 
 /** @param {TransferProps} props */
 const Progress = ({ t }) => {
-  const done = t.state === 'completed' ? 100 : percent(t.bytes_done, t.size);
+  const done = t.state === 'completed' ? 100 : percent(t.bytes_done, totalOf(t));
   if (t.state !== 'running' && !(t.bytes_done > 0 && !isOver(t)))
     return html`<span class=${`state ${transferTones[t.state] ?? ''}`}>${transferWords[t.state]}${
       t.state === 'queued' && t.position != null && !t.bottleneck && ` · position ${t.position}`}</span>`;
