@@ -14,7 +14,7 @@ const phrases = Object.fromEntries(Object.entries({
   'verify $': 'verifyBlob',
   'read $': 'readBlob getBlob readDocument',
   'share $': 'getBlobTicket shareDoc',
-  'revoke the share of $': 'withdrawTicket deleteShare revokeShare',
+  'revoke the share of $': 'withdrawTicket deleteShare',
   'set the tag $': 'putTag',
   'remove the tag $': 'deleteTag',
   'publish the image $': 'putImage',

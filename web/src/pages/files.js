@@ -143,7 +143,7 @@ function useFiles() {
   const hashes = hasHolders ? loaded.data?.map((file) => file.hash).join() : '';
   const held = useLoad(async () => (hashes
     ? call('GET', routes.files({ hashes, holders: 'true' })) : null),
-  { on: ['edited'], everyMs: 30_000, keys: [hashes] }).data?.items;
+  { on: ['edited'], everyMs: 15_000, keys: [hashes] }).data?.items;
   const files = loaded.data?.map((file) =>
     ({ ...file, holders: held?.find((it) => it.hash === file.hash)?.holders }));
   return { loaded, files, hasHolders };
