@@ -134,8 +134,8 @@ test('nodes keep their place from answer to answer', () => {
 
 test('a new node is placed within its site', () => {
   const graph = newGraph();
-  for (const size of [4, 5]) {
-    const nodes = Array.from({ length: size }, (_, n) => topologyNode(n, { site: n % 2 ? 'oslo' : 'berlin' }));
+  for (const length of [4, 5]) {
+    const nodes = Array.from({ length }, (_, n) => topologyNode(n, { site: n % 2 ? 'oslo' : 'berlin' }));
     updateGraph(graph, { nodes, links: [] }, 0);
   }
   const { sites: [berlin, oslo], places: at } = layOut([...graph.nodes.values()], 1100, 350);

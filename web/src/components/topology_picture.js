@@ -107,12 +107,16 @@ function mapNode(node, layout, isDimmed, onHover) {
 }
 
 /** @type {(site: Layout['sites'][0], layout: Layout) => unknown} */
-const mapSite = ({ name, members, left, width }, { sites, isDense }) => html`
-  <div key=${name} class="map-site" style=${{ left: `${left}px`, width: `${width}px` }}>
-    <b>${visible(name) || (sites.length > 1 && 'No site')}</b>
-    ${width > 170 && html`<span>${count(members.length, 'node')}</span>`}
-    ${isDense && html`<span class="rates">${ratesText(members, width - 190)}</span>`}
-  </div>`;
+function mapSite({ name, members, left, width }, { sites, isDense }) {
+  // Vertical labels have no rates, so the site shows their sum.
+  const rates = isDense && ratesText(members, width - 90);
+  return html`
+    <div key=${name} class="map-site" style=${{ left: `${left}px`, width: `${width}px` }}>
+      <b>${visible(name) || (sites.length > 1 && 'No site')}</b>
+      ${width > (rates ? 380 : 170) && html`<span>${count(members.length, 'node')}</span>`}
+      ${rates && html`<span class="rates">${rates}</span>`}
+    </div>`;
+}
 
 const Legend = () => html`
   <div class="legend">
