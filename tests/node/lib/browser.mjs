@@ -4,9 +4,10 @@ import { existsSync, readFileSync } from 'node:fs';
 
 import { chromium } from 'playwright-core';
 
+// The headless shell is Chromium without its window, which costs a second of CPU for each context.
 const program = process.env.CHROMIUM ??
-  ['/usr/bin/chromium', '/usr/bin/chromium-browser', '/usr/bin/google-chrome']
-    .find(existsSync);
+  ['chromium-headless-shell', 'chromium', 'chromium-browser', 'google-chrome']
+    .map((name) => `/usr/bin/${name}`).find(existsSync);
 
 /** Why there is no browser to test with, or false. */
 export const missing = program ? false : 'no Chromium here';
