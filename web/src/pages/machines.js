@@ -68,7 +68,7 @@ function Tables() {
 }
 
 function summary() {
-  const members = rows.value.filter((row) => row.isMember);
+  const members = rows.value.filter((row) => row.isMember || (!hasMemberList.value && row.state === 'offline'));
   const offline = members.filter((row) => row.state === 'offline').length;
   if (clusterState.value === 'none') return 'This node is not in a cluster.';
   if (clusterState.value === 'removed')
@@ -105,7 +105,7 @@ export function Nodes() {
   return html`
     <${Page} title="Nodes" about=${summary()} actions=${actions} className="machines-page">
       ${isOutside && html`<${ClusterStart} />`}
-      ${!(isOutside && rows.value.length < 2) && html`
+      ${state !== 'removed' && !(isOutside && rows.value.length < 2) && html`
         <section class="card map-card" aria-label="Topology"><${LiveTopology} search=${needle.value} /></section>`}
       <${Tables} />
       ${route.value.id && html`<${NodeDrawer} id=${route.value.id} />`}
