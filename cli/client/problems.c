@@ -111,7 +111,8 @@ static const struct advice {
      "`firn status` names the members that hold the level back."},
     {"ticket_not_found", SHOW, "`firn shares` lists the shares."},
     {"login_ends_here", HIDE,
-     "Run the command with sudo, or run `firn login` first."},
+     "Run the command with sudo, after `firn login`, or with FIRN_TOKEN from "
+     "`firn token new NAME`."},
     {"cannot_listen", SHOW, "See `firn help remote enable`."},
     {"no_cluster", HIDE, "`firn cluster new` creates one."},
     {"kv_not_found", HIDE, "See `firn kv ls`."},

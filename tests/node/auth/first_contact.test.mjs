@@ -51,7 +51,7 @@ test('the owner reaches other nodes without a login', async (t) => {
   });
 
   await t.test('other local users are told what to run', async () => {
-    refused(await firn(['--node', 'birch', 'ls'], { url }), /\n +Run the command with sudo, or run `firn login` first\.\n$/);
+    refused(await firn(['--node', 'birch', 'ls'], { url }), /\n +Run the command with sudo, [^.]*\.\n$/);
     refused(await firn(['dashboard'], { url }), /Run `sudo firn dashboard`/);
     const session = await alder.api('GET', '/session');
     assert.deepEqual([session.may_forward, session.may_set_passwords], [false, false]);
