@@ -86,10 +86,10 @@ test('a collection is found and reported as a collection', async () => {
 
 test('files that were sent together can be found individually', async (t) => {
   const dir = tempDir(t);
-  mkdirSync(join(dir, 'album'));
-  for (const name of ['loose.img', 'other.img', 'album/inner.img'])
+  mkdirSync(join(dir, 'scans'));
+  for (const name of ['loose.img', 'other.img', 'scans/inner.img'])
     writeFileSync(join(dir, name), `content of ${name}`);
-  const paths = ['loose.img', 'other.img', 'album'].map((name) => join(dir, name));
+  const paths = ['loose.img', 'other.img', 'scans'].map((name) => join(dir, name));
   // The second time, the node already has the files.
   for (let i = 0; i < 2; i++)
     assert.equal((await firn(['send', ...paths], { url: attic.url('') })).code, 0);

@@ -69,7 +69,7 @@ test('the command line is checked before any request is sent', async (t) => {
   const fake = await node(t, {});
   const wrong = [
     [], ['foo'], ['get'], ['get', 'x', 'y'], ['get', '--foo', ticket],
-    ['add'], ['ls', 'x'], ['rm'], ['tag', 'a'],
+    ['add'], ['ls', 'x', 'y'], ['rm'], ['tag', 'a'],
     ['get', ticket, '--timeout', '0'], ['--url'], ['ls', '--json=1'],
     ['completion', 'tcsh'], ['add', '--tag', 'x', '/dev/null', '/dev/null'],
     ['get', ticket, '--sequence'],
