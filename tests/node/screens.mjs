@@ -52,8 +52,8 @@ async function openSource(scope, isEmpty) {
 /** Waits until the page has its data. */
 async function settle(page) {
   await page.waitForTimeout(400);
-  await page.waitForFunction(() => !document.body.innerText.includes('Loading…'), null,
-    { timeout: 8000 }).catch(() => page.complaints.push('it is still loading'));
+  await page.getByText('Loading…').first().waitFor({ state: 'hidden', timeout: 8000 })
+    .catch(() => page.complaints.push('it is still loading'));
 }
 
 async function takePictures(page, name) {

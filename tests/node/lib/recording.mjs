@@ -74,7 +74,10 @@ export function serveRecording({ node, token, responses, copies = [] }) {
       const key = `${from.method} ${path}`;
       // Copies prefer what is recorded, because the activity of the cluster ends after a while.
       if (node && !(copies.length && responses[key])) {
-        forward(from, new URL(node.url(path)), token, (it) => play(response, responses[key] = it, copies));
+        forward(from, new URL(node.url(path)), token, (it) => {
+          responses[key] = it;
+          play(response, it, copies);
+        });
         return undefined;
       }
       if (!responses[key] && Number(url.searchParams.get('wait'))) return undefined; // a long poll

@@ -128,6 +128,8 @@ async function readImages() {
   return all;
 }
 
+const mostBeside = 60; // the topology of more nodes needs the full width
+
 export function Overview() {
   for (const watch of [watchHealth, watchNode, watchStorage, watchMachines, watchPeers]) useEffect(watch, []);
   const { data: images } = useLoad(readImages, { on: ['peer', 'tag'] });
@@ -148,17 +150,17 @@ export function Overview() {
       ${issues.length > 0 && html`<ul class="troubles" aria-label="Problems">
         ${issues.map((issue) => html`<${IssueCard} issue=${issue} />`)}</ul>`}
       <${Tiles} images=${images} total=${files?.total} />
-      <div class="overview-row">
+      <div class=${`overview-row ${(expected.value?.length ?? 0) > mostBeside ? 'large' : ''}`}>
         ${isAlone ? html`<${FirstSteps} hasImages=${images?.length} hasFiles=${files?.items.length} />`
           : html`<${Card} title="Topology" actions=${html`<a href=${hrefOf('nodes')}>All nodes</a>`}>
             ${expected.value && html`<${LiveTopology} />`}</${Card}>`}
         <${Happened} files=${files?.items ?? []} images=${images ?? []} />
+        <${Card} title="Active transfers" className="transfers-card"
+          actions=${html`<${PauseAll} /><a href=${hrefOf('transfers')}>All transfers</a>`}>
+          <${Rollouts} images=${images ?? []} />
+          <${TransferList} />
+          <${TransferForm} isBare />
+        </${Card}>
       </div>
-      <${Card} title="Active transfers" className="transfers-card"
-        actions=${html`<${PauseAll} /><a href=${hrefOf('transfers')}>All transfers</a>`}>
-        <${Rollouts} images=${images ?? []} />
-        <${TransferList} />
-        <${TransferForm} isBare />
-      </${Card}>
     </${Page}>`;
 }
