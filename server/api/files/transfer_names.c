@@ -1,9 +1,10 @@
-/* Adds the names of files and folders to a page of transfers. No collection is opened, because
+/* Adds the names of files, folders and images to a page of transfers. No collection is opened, because
  * clients poll this list while the disk is busy. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "images/catalogue.h"
 #include "server/api/files/files.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
@@ -11,8 +12,9 @@
 struct names_job {
     struct http_job job;
     json_t *items;
-    char next[64];            /* "": this is the last page */
-    struct store_file *files; /* for each item */
+    char next[64];                       /* "": this is the last page */
+    struct store_file *files;            /* for each item */
+    char (*images)[2 * IMAGE_NAME_SIZE]; /* likewise: "NAME:VERSION", or "" */
     size_t len;
 };
 
@@ -20,6 +22,14 @@ static void names_run(void *arg)
 {
     struct names_job *n = arg;
 
+    for (size_t i = 0; i < n->len; i++) {
+        const struct image *im = catalogue_find_hash(n->job.daemon->images,
+                                                     &n->files[i].summary.hash);
+
+        if (im != NULL)
+            snprintf(n->images[i], sizeof n->images[i], "%s:%s", im->name,
+                     im->version);
+    }
     store_describe_files(n->job.node->store, n->files, n->len, job_done, n);
 }
 
@@ -28,6 +38,7 @@ static void names_release(void *arg)
     struct names_job *n = arg;
 
     files_free(n->files, n->len);
+    free(n->images);
     json_decref(n->items);
 }
 
@@ -59,6 +70,8 @@ static void names_answered(struct call *c)
         if (is_known && json_is_null(json_object_get(item, "name")) &&
             n->files[i].summary.name[0] != '\0')
             json_object_set_new(item, "name", json_name_of_file(&n->files[i]));
+        if (n->job.err == ERR_OK && json_is_null(json_object_get(item, "name")))
+            json_object_set_new(item, "name", json_text(n->images[i]));
     }
     reply_page(c, items, n->next[0] != '\0' ? n->next : NULL);
 }
@@ -80,7 +93,8 @@ void reply_transfer_page(struct call *c, json_t *items, const char *next)
     snprintf(n->next, sizeof n->next, "%s", next != NULL ? next : "");
     n->len = json_array_size(items);
     n->files = calloc(n->len, sizeof *n->files);
-    if (n->files == NULL) {
+    n->images = calloc(n->len, sizeof *n->images);
+    if (n->files == NULL || n->images == NULL) {
         reply_err(c, ERR_NOMEM, SUBJECT_NODE, NULL);
         return;
     }

@@ -51,7 +51,8 @@ test('the queue and the ceilings of a real node', { skip: missing }, async (t) =
   });
 
   await t.test('the bottleneck follows the switch for slow mode, and leads to the limits', async () => {
-    await b.api('PATCH', '/limits', { json: { slow_mode_limits: { download_bytes_per_s: 30_000 } } });
+    await b.api('PATCH', '/limits',
+      { json: { download_bytes_per_s: 40_000, slow_mode_limits: { download_bytes_per_s: 30_000 } } });
     const slowMode = (checked) => page.getByRole('switch', { name: 'Slow mode', checked });
     await slowMode(false).click();
     await slowMode(true).waitFor();
@@ -59,9 +60,9 @@ test('the queue and the ceilings of a real node', { skip: missing }, async (t) =
     await assertAccessible(page);
     await press('Turn off slow mode');
     await slowMode(false).waitFor();
-    await row(first).getByText("limited by this node's download limit (200 kB/s)").waitFor();
+    await row(first).getByText("limited by this node's download limit (40 kB/s)").waitFor();
     await row(first).getByRole('link', { name: 'Change the limits' }).click();
-    await page.getByLabel('Total in slow mode, receiving').waitFor();
+    await page.getByLabel('In slow mode, receiving').waitFor();
     await go('Transfers');
   });
 

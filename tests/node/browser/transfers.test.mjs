@@ -33,7 +33,6 @@ async function fake(t, routes = {}) {
     'GET /api/v1/blobs': list([]),
     'GET /api/v1/resolve': { json: { matches: [] } },
     'GET /api/v1/peers': list(peers),
-    'GET /api/v1/topology': { json: { nodes: [], links: [] } },
     'GET /api/v1/events': (q, r) => {
       const stream = eventStream(r);
       streams.add(stream);
@@ -395,7 +394,7 @@ test('transfers and limits on the page', { skip: missing }, async (t) => {
       /<img[\s\S]*100 MiB\s+20\.0 MiB/);
     await press(totals, 'Show 2 more');
     await totals.locator(`tr[data-id="${nodeId(10)}"]`).waitFor();
-    assert.equal(await card.locator('.traffic-axis text').count(), 4);
+    assert.equal(await card.locator('.traffic-axis line').count(), 4);
     it.stats.seconds = { ...it.stats.seconds, in: [], out: [] };
     await press(card, '2 min');
     await chart(/^Traffic in the last 2 minutes: – in, – out now/).waitFor();

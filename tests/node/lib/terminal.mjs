@@ -4,8 +4,9 @@ import { spawn } from 'node:child_process';
 
 const quote = (word) => `'${word.replaceAll("'", "'\\''")}'`;
 
-/** What `argv` writes to a terminal of `columns`, on which `input` is typed; { code, screen }. */
-export function onTerminal(argv, { columns = 80, env = {}, cwd, input } = {}) {
+/** What `argv` writes to a terminal of `columns`, on which `input` is typed; { code, screen }.
+ * `onScreen` receives everything written so far, after each write. */
+export function onTerminal(argv, { columns = 80, env = {}, cwd, input, onScreen } = {}) {
   const line = `stty cols ${columns}; ${argv.map(quote).join(' ')}`;
   const child = spawn('script', ['-qec', line, '/dev/null'], {
     cwd,
@@ -14,7 +15,7 @@ export function onTerminal(argv, { columns = 80, env = {}, cwd, input } = {}) {
   });
   child.stdin?.end(input);
   let screen = '';
-  child.stdout.on('data', (d) => { screen += d; });
+  child.stdout.on('data', (d) => { screen += d; onScreen?.(screen); });
   return new Promise((resolve, reject) => {
     child.on('error', reject);
     child.on('close', (code) => resolve({ code, screen }));

@@ -55,6 +55,10 @@ async function assertLimit(node, id, summary, kind, scope, bytes_per_s) {
   return found;
 }
 
+const show = (node, args, onScreen) => onTerminal([program, ...args], { env: { FIRN_URL: node.url('') }, onScreen });
+const untilListed = (node, words) =>
+  until(`the client shows ${words}`, async () => words.test((await show(node, ['transfers'])).screen));
+
 const slowDisk = (rate) => ({ env: {
   LD_PRELOAD: process.env.SLOW_DISK ?? assert.fail('SLOW_DISK must name the tool'),
   DISK_RATE: String(rate),
@@ -67,9 +71,7 @@ describe('the bottleneck', { concurrency: true }, () => {
     const id = await startFetch(node, elm, 8 * MB);
     const { peer } = await assertLimit(node, id, "limited by elm's upload limit", 'upload_limit', 'node', 100_000);
     assert.deepEqual(peer, { id: elm.id, name: 'elm' });
-    const words = /limited by elm's upload limit \(100 kB\/s\)/;
-    const show = async (...args) => (await onTerminal([program, ...args], { env: { FIRN_URL: node.url('') } })).screen;
-    assert.match(await show('transfers'), words);
+    await untilListed(node, /limited by elm's upload limit \(100 kB\/s\)/);
     assert.doesNotMatch((await firn(['transfers'], { url: node.url('') })).out, /limited/);
 
     await limit(elm, { per_peer: { upload_bytes_per_s: 40_000 } });
@@ -77,11 +79,11 @@ describe('the bottleneck', { concurrency: true }, () => {
     await limit(elm, { per_peer: null, slow_mode: true, slow_mode_limits: { upload_bytes_per_s: 50_000 } });
     await assertLimit(node, id, "limited by elm's slow mode", 'upload_limit', 'slow_mode', 50_000);
 
-    const streams = await node.metric('firn_http_sse_clients');
-    const watched = show('watch', id);
-    await until('the client follows the transfer', async () => await node.metric('firn_http_sse_clients') > streams);
+    let screen = '';
+    const watched = show(node, ['watch', id], (text) => { screen = text; });
+    await until('the progress bar has the bottleneck', () => screen.includes("limited by elm's slow mode (50 kB/s)"));
     await node.cancel(id);
-    assert.match(await watched, /limited by elm's slow mode \(50 kB\/s\)/);
+    await watched;
     assert.equal((await node.ended(id)).bottleneck, null);
   });
 
@@ -114,8 +116,7 @@ describe('the bottleneck', { concurrency: true }, () => {
     assert.equal(kind, 'link');
     assert.ok(link.rtt_ms >= 40, `${link.rtt_ms}`);
     await until('loss is reported', async () => (await node.transfer(id)).bottleneck?.link?.loss > 0);
-    const { screen } = await onTerminal([program, 'transfers'], { env: { FIRN_URL: node.url('') } });
-    assert.match(screen, /limited by the link to elm \(\d+ ms round trip, [\d.]+ % loss\)/);
+    await untilListed(node, /limited by the link to elm \(\d+ ms round trip, [\d.]+ % loss\)/);
   });
 
   test('is the relay', { skip }, async (t) => {

@@ -51,8 +51,8 @@ function TimeAxis({ end, length, tick }) {
     <svg class="traffic-axis" aria-hidden="true">${ticks.map((time) => {
       const x = 100 - (100 * (end - time)) / length;
       return html`<line x1=${`${x}%`} x2=${`${x}%`} y2="4" />
-        <text x=${`${x}%`} y="16" text-anchor=${x < 8 ? 'start' : x > 92 ? 'end' : 'middle'}>${
-          new Date(time).toLocaleString('en-GB', format)}</text>`;
+        ${x > 9 && x < 91 && html`<text x=${`${x}%`} y="16" text-anchor="middle">${
+          new Date(time).toLocaleString('en-GB', format)}</text>`}`;
     })}</svg>`;
 }
 

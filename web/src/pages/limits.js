@@ -55,7 +55,7 @@ const limitRows = [
     put: (patch, change) => { Object.assign(patch, change); },
   },
   {
-    name: 'Total in slow mode', id: 'slow.', rates: (l) => l.slow_mode_limits,
+    name: 'In slow mode', id: 'slow.', rates: (l) => l.slow_mode_limits,
     put: (patch, change) => { patch.slow_mode_limits = { ...patch.slow_mode_limits, ...change }; },
   },
   {

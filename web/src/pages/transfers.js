@@ -134,9 +134,10 @@ const UploadTo = ({ u }) => {
 };
 
 const smallBytes = 16384;
-const mostEnded = 12;
+const fewUploads = 5;
 
 function UploadsTo() {
+  const [most, setMost] = useState(fewUploads);
   const list = uploadsTo.value;
   if (uploadsToProblem.value && !list)
     return html`<${ProblemBox} problem=${uploadsToProblem.value}
@@ -147,10 +148,12 @@ function UploadsTo() {
   if (!files.length)
     return html`<p class="muted">No node has downloaded a file from here yet.</p>`;
   const running = files.filter((u) => u.state === 'running');
-  const ended = files.filter((u) => u.state !== 'running').slice(0, mostEnded);
+  const ended = files.filter((u) => u.state !== 'running');
   return html`
-    <ul class="uploads-to">${[...running, ...ended]
-      .map((u) => html`<${UploadTo} key=${u.id} u=${u} />`)}</ul>`;
+    <ul class="uploads-to">${[...running, ...ended].slice(0, most)
+      .map((u) => html`<${UploadTo} key=${u.id} u=${u} />`)}</ul>
+    ${files.length > most && html`
+      <${Button} kind="small" onClick=${() => setMost(Infinity)}>Show ${files.length - most} more<//>`}`;
 }
 
 function UploadsToCard() {
@@ -171,8 +174,8 @@ function UploadsToCard() {
 
 /** @param {{ bytes: number, bps: number }} props */
 const Amount = ({ bytes, bps }) => html`
-  <td class="num" title=${exact(bytes)}>${size(bytes)}${
-    bps > 0 && html`<span class="throughput">${rate(bps, units.value === 'bits')}</span>`}</td>`;
+  <td class="num" title=${exact(bytes)}>${size(bytes)}${' '}
+    <span class="throughput">${bps > 0 && rate(bps, units.value === 'bits')}</span></td>`;
 
 /** @param {{ p: Rest.TransferStats['peers'][number] }} props */
 const PeerTotals = ({ p }) => html`
@@ -191,11 +194,12 @@ function TotalsCard() {
     ? [...s.peers].sort((a, b) => Math.sign(b.in_bps + b.out_bps) - Math.sign(a.in_bps + a.out_bps)) : s.peers;
   return html`
     <section class="card totals-card" aria-labelledby="totals-title">
-      <h2 id="totals-title">By node, since startup</h2>
+      <div class="card-head"><h2 id="totals-title">By node, since startup</h2></div>
       <table class="table dense totals">
         <caption class="offscreen">Bytes since the node started</caption>
-        <thead><tr><th scope="col">Node</th><th scope="col" class="num">Received</th>
-          <th scope="col" class="num">Sent</th></tr></thead>
+        <thead><tr><th scope="col">Node</th>
+          ${['Received', 'Sent'].map((title) => html`
+            <th scope="col" class="num">${title} <span class="throughput">now</span></th>`)}</tr></thead>
         <tbody>
           <tr class="all"><th scope="row">All</th>
             <${Amount} bytes=${s.totals.in} bps=${s.rates.in_bps} />
