@@ -6,6 +6,7 @@
 
 #include "images/catalogue.h"
 #include "server/api/files/files.h"
+#include "server/daemon.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
 
