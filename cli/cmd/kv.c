@@ -432,18 +432,21 @@ static enum err wait_for_change(struct kv_lock *l, uint64_t *since,
 
 /* "HOST, process PID, node NAME"; the dashboard parses this format. The node is
  * omitted if the caller may not read its name. */
-static void describe_holder(struct cli *c, char *out, size_t size)
+static enum err describe_holder(struct cli *c, char *out, size_t size,
+                                struct errmsg *em)
 {
-    struct errmsg ignored = {0};
     json_t *node = NULL;
     char host[256] = "";
-    bool has_node =
-        api_call(c, "GET", "/api/v1/node", NULL, &node, &ignored) == ERR_OK;
+    enum err e = api_call(c, "GET", "/api/v1/node", NULL, &node, em);
 
+    if (e != ERR_OK && e != ERR_REFUSED)
+        return e;
+    em->text[0] = '\0';
     (void)!gethostname(host, sizeof host - 1);
     snprintf(out, size, "%s, process %d%s%s", host, (int)getpid(),
-             has_node ? ", node " : "", api_str(node, "name"));
+             e == ERR_OK ? ", node " : "", api_str(node, "name"));
     json_decref(node);
+    return ERR_OK;
 }
 
 static enum err get_lock(struct kv_lock *l, uint64_t until_ms,
@@ -452,9 +455,10 @@ static enum err get_lock(struct kv_lock *l, uint64_t until_ms,
     char holder[600];
     uint64_t since = 0;
     bool has_said = false;
-    enum err e;
+    enum err e = describe_holder(l->c, holder, sizeof holder, em);
 
-    describe_holder(l->c, holder, sizeof holder);
+    if (e != ERR_OK)
+        return e;
     while ((e = try_lock(l, holder, em)) == ERR_CONFLICT) {
         em->text[0] = '\0';
         if (!has_said)

@@ -29,6 +29,11 @@ test('keys, settings and logs', { skip: missing }, async (t) => {
   const put = (key, body) => callKey(alder, 'PUT', key, { body });
   const stored = async (key) => (await callKey(alder, 'GET', key)).value;
   const shows = (text) => card.locator('pre').getByText(text).waitFor();
+  // The browser itself reports a refused request.
+  const refusedOnce = async (status) => {
+    await until('the browser reports the refusal', () => page.complaints.length > 0);
+    assert.match(page.complaints.splice(0).join('\n'), new RegExp(`^error: .* ${status} .*$`));
+  };
   const untilDisabled = (control, reason) => until(`the reason is ${reason}`, async () =>
     reason.test(await control.getAttribute('aria-description')));
 
@@ -48,6 +53,7 @@ test('keys, settings and logs', { skip: missing }, async (t) => {
     await shows(evil);
     await card.locator('h2:focus').waitFor();
     assert.equal(await stored('app/a b?#%2e'), evil);
+    await button('app/a b?#%2e').waitFor();
     await button('Close').press('Enter');
     await page.locator('.key-name:focus').waitFor();
   });
@@ -71,7 +77,7 @@ test('keys, settings and logs', { skip: missing }, async (t) => {
     await put('shared', 'later');
     await press('Delete', dialog);
     await dialog.getByText('so it was not deleted').waitFor();
-    assert.match(page.complaints.splice(0).join('\n'), /^error: .* 412 .*$/);
+    await refusedOnce(412);
     await press('Cancel', dialog);
     await shows('later');
     await press('Delete…');
@@ -154,7 +160,7 @@ test('keys, settings and logs', { skip: missing }, async (t) => {
     await page.getByLabel('Search settings').fill('log.level');
     await change('log.level', 'loud', 'birch (this node)');
     await dialog.getByRole('alert').getByText(/log.level: .*loud/).waitFor();
-    assert.match(page.complaints.splice(0).join('\n'), /^error: .* 400 .*$/);
+    await refusedOnce(400);
     await assertAccessible(page);
     await dialog.getByLabel('Value').fill('error');
     await press('Save');
@@ -204,7 +210,7 @@ test('keys, settings and logs', { skip: missing }, async (t) => {
     await page.getByText('Paused').waitFor();
     await failOnAlder('second');
     await press('Resume');
-    await lines.first().getByText('blobs/second').waitFor();
+    await lines.getByText('blobs/second').waitFor();
     await page.getByLabel('Level').selectOption('error');
     await page.getByText('No lines match').waitFor();
     await page.setViewportSize({ width: 360, height: 700 });

@@ -70,10 +70,10 @@ function ChangeForm(props) {
       options=${labels.map((it) => [it, targetName(it) + (it === own ? ' (this node)' : '')])} />
     ${setting.needs_restart && html`<p class="note">A change takes effect when firnd restarts.</p>`}
     ${isLocal(setting) && (label === own || !label.startsWith('id=')) && html`
-      <p class="note warn">${targetName(own)} keeps ${visible(setting.text)}, because its local
-        value (${visible(setting.where) || setting.source}) overrides every shared value.</p>`}
-    ${narrower.length > 0 && html`<p class="note">The values for ${
-      narrower.map((it) => targetName(it.label)).join(', ')} override the value for all nodes.</p>`}
+      <p class="note warn">${targetName(own)} keeps ${visible(setting.text)}, because its ${
+        sourceNames[setting.source].toLowerCase()} overrides every shared value.</p>`}
+    ${narrower.length > 0 && html`<p class="note">A more specific value takes precedence for ${
+      narrower.map((it) => targetName(it.label)).join(', ')}.</p>`}
     ${storedFor(label) && html`<div><${Button} kind="small" onClick=${reset}>
       Reset for ${targetName(label)}<//></div>`}
     <${Field} label="Value" name="value" autofocus onInput=${withText(setTyped)}

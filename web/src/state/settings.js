@@ -5,6 +5,7 @@ import { machine } from '../lib/machine.js';
 import { useKeyState, whyNoWrite } from './keys.js';
 import { useLoad } from './loading.js';
 import { whyNot } from './login.js';
+import { node } from './node.js';
 
 /**
  * `shared` holds the values that are stored in the cluster, for whichever nodes.
@@ -41,7 +42,7 @@ export function useSettings() {
     /** @type {Setting[] | undefined} */
     items: own.data?.items.map((it) =>
       ({ ...it, shared: shared.data?.filter(({ name }) => name === it.name) ?? [] })),
-    why: whyNoAdmin || whyNoWrite(keys),
+    why: whyNoAdmin || whyNoWrite(node.value && keys), // a change for this node needs its id
     reload: () => Promise.all([own.reload(), shared.reload()]),
   };
 }
