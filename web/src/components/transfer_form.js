@@ -10,7 +10,7 @@ import { curl, routes } from '../api/routes.js';
 import { transferChanged } from '../state/transfers.js';
 import { Button, copy, FormErrorText, SpeedField, withText } from './controls.js';
 import { PrioritySelect } from './transfers.js';
-/** @import { Button, FormError } from './controls.js' */
+/** @import { FormError } from './controls.js' */
 
 const advice = {
   unknown: 'This is neither a ticket (blob…) nor a hash (64 hex digits).',
