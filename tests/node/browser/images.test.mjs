@@ -97,6 +97,7 @@ test('the page Images', { skip: missing }, async (t) => {
   });
 
   await t.test('promote and roll back; a version opens on this page', async () => {
+    await until('the keys are ready', async () => (await attic.api('GET', '/cluster')).keys.state === 'ready');
     await press('Promote 13');
     await confirm('Promote');
     assert.equal(await versionOf('stable'), '13');
