@@ -8,6 +8,7 @@ import { after, before, test } from 'node:test';
 import { code, firn, lines, program } from '../lib/cli.mjs';
 import { noise } from '../lib/content.mjs';
 import { Firnd } from '../lib/firnd.mjs';
+import { setPassword } from '../lib/login.mjs';
 import { releasedPrograms } from '../lib/released.mjs';
 import { guard, Scope, tempDir } from '../lib/scope.mjs';
 import { onTerminal } from '../lib/terminal.mjs';
@@ -19,6 +20,7 @@ const cwd = tempDir(scope);
 const tokens = new Map(); // of an operator, by node
 let atlas;
 let birch;
+let admin; // a token for atlas
 
 const envOf = (node) => ({ FIRN_URL: node.url(''), FIRN_TOKEN: tokens.get(node) });
 const run = (node, args, dir = cwd) => firn(args, { url: node.url(''), env: envOf(node), cwd: dir });
@@ -54,7 +56,7 @@ async function startMember(name, options) {
         await node.isLinkedTo(atlas.id) && await atlas.isLinkedTo(node.id);
     });
   }
-  const scopes = ['node:read', 'node:write', 'blobs:read', 'blobs:write', 'docs:read'];
+  const scopes = ['operator'];
   if (options === undefined)
     tokens.set(node, (await node.api('POST', '/tokens', { json: { name: 'operator', scopes } })).token);
   return node;
@@ -69,6 +71,12 @@ before(async () => {
   writeFileSync(join(cwd, 'motd.txt'), 'hello');
   atlas = await startMember('atlas');
   birch = await startMember('birch');
+  // A node without a password ignores the scopes of local clients.
+  ({ token: admin } = await atlas.api('POST', '/tokens', { json: { name: 'admin', scopes: ['admin'] } }));
+  await setPassword(atlas);
+  const call = atlas.call.bind(atlas);
+  atlas.call = (method, path, options) => call(method, path,
+    { ...options, headers: { authorization: `Bearer ${admin}`, ...options?.headers } });
   await succeed(atlas, ['send', 'disk.qcow2', 'photos/']);
 });
 after(() => scope.close());
@@ -109,6 +117,13 @@ test('a member gets that folder alone', async (t) => {
     /NAME\s+3\.00 MiB +100% +\w{12} +photos \(2 files\) +\(cached\) +on birch, atlas\s+1 folder/);
 });
 
+test('a downloaded folder has an expected size, and ls finds the folders in it', async (t) => {
+  const node = await Firnd.start(t);
+  const ticket = (await succeed(atlas, ['send', '-q', 'disk.qcow2', 'photos/'])).trim();
+  assert.equal((await node.fetch({ ticket, keep: 'collection' })).expected_size, 3145732);
+  await assertListsPhotos(node);
+});
+
 test('send --to copies to a member without a share', async () => {
   const hash = (await succeed(atlas, ['send', '--to', 'birch', 'motd.txt'])).trim();
   const file = await birch.api('GET', `/files/${hash}`);
@@ -116,6 +131,8 @@ test('send --to copies to a member without a share', async () => {
   assert.equal((await atlas.api('GET', `/files/${hash}`)).shared_until, null);
   await assertFails(atlas, ['send', '--to', 'elm', 'motd.txt'], code.notFound,
     'send: No node "elm" in this cluster. See `firn nodes`.');
+  await assertFails(atlas, ['send', '--to', 'atlas', 'motd.txt'], code.failed,
+    'send: atlas is this node. Omit --to, or name another member.');
 });
 
 test('an operator lists shares by name and revokes them', async () => {
@@ -125,9 +142,9 @@ test('an operator lists shares by name and revokes them', async () => {
   assert.deepEqual(shares.map((it) => [it.name, it.kind, it.size]),
     [['motd.txt', 'file', 5], ['disk.qcow2, photos', 'folder', 3145732]]);
   assert.ok(shares[0].downloads >= 1);
-  assert.equal(shares[1].downloads, 0);
-  assert.match(await screenOf(atlas, ['access'], { FIRN_URL: atlas.url('') }),
-    /\w{12} +folder +3\.00 MiB +in \d d \d+ h +0 +disk\.qcow2, photos/);
+  assert.equal(shares[1].downloads, 1);
+  assert.match(await screenOf(atlas, ['access'], { ...envOf(atlas), FIRN_TOKEN: admin }),
+    /\w{12} +folder +3\.00 MiB +in \d d \d+ h +1 +disk\.qcow2, photos/);
   await succeed(atlas, ['shares', '--revoke', 'motd.txt']);
   await assertFails(atlas, ['shares', '--revoke', 'motd.txt'], code.notFound,
     'No share "motd.txt". See `firn shares`.');
@@ -146,7 +163,7 @@ test('shares need the scopes of what is shared', async () => {
   const [file, ...more] = (await atlas.api('GET', '/shares', reader)).items;
   assert.deepEqual([file.name, more], ['motd.txt', []]);
   for (const [id, as, status] of [[file.id, reader, 403], [doc.id, writer, 403], [file.id, writer, 204], [doc.id, {}, 204]])
-    assert.equal((await atlas.call('DELETE', `/shares/${id}`, as)).status, status);
+    assert.equal((await atlas.call('DELETE', `/api/v1/shares/${id}`, as)).status, status);
 });
 
 test('rm of the whole frees the folder inside it', async () => {
