@@ -9,7 +9,7 @@ import {
 } from '../lib/browser.mjs';
 import { pattern } from '../lib/content.mjs';
 import { Firnd } from '../lib/firnd.mjs';
-import { cli, keysOf } from '../lib/kv.mjs';
+import { cli, keysOf, untilLocal } from '../lib/kv.mjs';
 import { setPassword } from '../lib/login.mjs';
 import { tempDir } from '../lib/scope.mjs';
 import { until } from '../lib/wait.mjs';
@@ -74,6 +74,7 @@ test('the frame and the overview', { skip: missing }, async (t) => {
     await until('there are three voters', async () => (await keysOf(atlas)).voters.length === 3);
     await atlas.api('PUT', '/images/orbit-os/1', { body: pattern(5000) });
     await cli(atlas, 'kv', 'set', 'app/orbit', 'the value');
+    await untilLocal(atlas, 'app/orbit');
     await page.reload();
     await tile('Nodes', '3 of 3');
     await page.keyboard.press('/');
@@ -84,6 +85,7 @@ test('the frame and the overview', { skip: missing }, async (t) => {
     await hits.getByRole('link', { name: 'app/orbit Key' }).click();
     await page.waitForURL(/#\/keys\/key\/app%2Forbit$/);
     await page.goto(atlas.url('/#/'));
+    await page.locator('.verdict').waitFor();
     await page.getByRole('searchbox', { name: /^Search nodes, images/ }).fill('BIR');
     await page.keyboard.press('Enter');
     await page.waitForURL(new RegExp(`#/nodes/${others[0].id}$`));

@@ -134,7 +134,7 @@ export function Overview() {
   for (const watch of [watchHealth, watchNode, watchStorage, watchMachines, watchPeers]) useEffect(watch, []);
   const { data: images } = useLoad(readImages, { on: ['peer', 'tag'] });
   const { data: files } = useLoad(readNewestFiles,
-    { on: ['blob_added', 'blob_removed', 'blob_state', 'tag'], everyMs: 30_000, keys: [!node.value] });
+    { on: ['blob_added', 'blob_removed', 'blob_state', 'tag'], keys: [!node.value] });
   const known = node.value && {
     node: node.value, parts: parts.value, storage: storage.value, machines: expected.value, images,
     transfers: transfers.value, now: now.value, host: location.hostname,

@@ -20,15 +20,11 @@ export function loadAll() {
 }
 
 function linksChanged() {
+  healthChanged();
   nodeChanged();
   machinesChanged();
   peersChanged();
   topologyChanged();
-}
-
-function engineChanged() {
-  healthChanged();
-  linksChanged();
 }
 
 const blobEvents = new Set(['blob_added', 'blob_removed', 'blob_state', 'tag']);
@@ -41,7 +37,7 @@ function onEvent(type, data, id) {
   else if (blobEvents.has(type)) storageChanged();
   else if (type === 'peer') linksChanged();
   else if (type === 'doc') docsChanged();
-  else if (type === 'p2p') engineChanged();
+  else if (type === 'p2p') linksChanged();
   else if (type === 'discovery') {
     discoveryChanged();
     healthChanged();
