@@ -57,7 +57,7 @@ test('the node menu', { skip: missing }, async (t) => {
     await page.locator('.node-card', { hasText: birch.id }).waitFor();
     await goTo(page, 'Nodes');
     await page.waitForSelector('main >> text=alder');
-    assert.match(page.url(), /\?node=birch#\/machines$/);
+    assert.match(page.url(), /\?node=birch#\/nodes$/);
   });
 
   await t.test('an upload goes to the other node', async () => {
