@@ -33,9 +33,12 @@ await scoped(async (scope) => {
     atlas.url('/#/nodes'));
   await atlas.api('PUT', '/images/debian/13/placement', { json: { replicas: 'all' } });
 
-  await until('no link is poor, and every node has a transfer', async () => {
+  // New links carry probes for a while, which would look like the rollout.
+  await until('every node has a part of the image, and no link is poor', async () => {
+    const running = await Promise.all(others.map((node) => node.api('GET', '/transfers?state=running')));
     const { links } = await atlas.api('GET', '/topology');
-    return links.every((link) => quality(link) !== 'poor') &&
+    return running.every(({ items }) => items.some((it) => it.bytes_done > 32 * MIB)) &&
+      links.every((link) => quality(link) !== 'poor') &&
       await page.locator('.map-label .rates').count() === nodes.length;
   }, 150_000);
   await page.screenshot({ path: fileURLToPath(new URL('../../docs/dashboard.png', import.meta.url)) });

@@ -122,8 +122,10 @@ test('a cluster on the Nodes page', { skip: missing }, async (t) => {
   });
 
   await t.test('a member is removed, and the last one leaves with its files closed', async () => {
-    await until('the replica of the drain counts again', async () =>
-      (await atlas.api('GET', `/cluster/members/${birch.id}/drain`)).at_risk === 0);
+    await until('the replica of the drain counts again', async () => {
+      const drain = await atlas.api('GET', `/cluster/members/${birch.id}/drain`);
+      return drain.images === 1 && drain.at_risk === 0;
+    });
     await choose(page, birch, 'Remove…');
     await shows(dialog(page), 'No image is lost');
     await press(dialog(page), 'Remove');

@@ -74,8 +74,11 @@ function Links({ layout: { pathOf, isDense }, focus }) {
         const { source, target } = link;
         const { rx, tx } = seenFrom(link, source);
         const d = tx > rx ? pathOf(source, target) : pathOf(target, source);
+        // In a swarm nearly all links carry data, so the fastest ones stand out.
+        const weight = Math.sqrt(speedOf(link) / speedOf(flows[0]));
         return html`<g key=${link.key} class=${`map-flow ${source === focus || target === focus ? 'near' : ''}`}
-          style=${{ '--width': `${thickness(speedOf(link)) * (isDense ? 0.4 : 0.7)}px` }}><path d=${d} /><path d=${d} /></g>`;
+          style=${{ '--weight': weight.toFixed(2), '--width': `${thickness(speedOf(link)) * (isDense ? 0.4 : 0.7)}px` }}>
+          <path d=${d} /><path d=${d} /></g>`;
       })}
     </svg>`;
 }
