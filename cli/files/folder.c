@@ -101,6 +101,7 @@ static enum err add_older_entry(const json_t *entry, void *arg)
     struct older_level *l = arg;
     const char *name = api_str(entry, "path"), *kind = api_str(entry, "kind");
     size_t len = strlen(l->path);
+    uint64_t bytes;
     json_t *row;
 
     if (*name == '\0' || json_object_get(entry, "fault") != NULL ||
@@ -127,9 +128,8 @@ static enum err add_older_entry(const json_t *entry, void *arg)
         return ERR_OK;
     json_integer_set(json_object_get(row, "files"),
                      (json_int_t)api_u64(row, "files", 0) + 1);
-    json_integer_set(
-        json_object_get(row, "size"),
-        (json_int_t)(api_u64(row, "size", 0) + api_u64(entry, "size", 0)));
+    bytes = api_u64(row, "size", 0) + api_u64(entry, "size", 0);
+    json_integer_set(json_object_get(row, "size"), (json_int_t)bytes);
     if (!json_is_integer(json_object_get(entry, "size")))
         json_object_set_new(row, "size", json_null());
     if (!json_is_true(json_object_get(entry, "held")))

@@ -115,7 +115,7 @@ static void read_collection(void *arg)
     uint64_t len = blob_size(s->sequence, NULL) / HASH_SIZE;
     enum err e;
 
-    if (!is_verified(s->sequence))
+    if (len == 0 || !is_verified(s->sequence))
         return;
     e = read_names(s->metadata, len, f);
     s->has_names = e == ERR_OK || e == ERR_PARSE;

@@ -1,11 +1,14 @@
 // Files and folders by name: GET /files, and the entries of a folder.
 import assert from 'node:assert/strict';
+import { readdirSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 
 import { noise } from '../lib/content.mjs';
 import { Contract } from '../lib/contract.mjs';
 import { Firnd } from '../lib/firnd.mjs';
 import { Scope } from '../lib/scope.mjs';
+import { until } from '../lib/wait.mjs';
 
 const API = '/api/v1';
 const contract = new Contract();
@@ -106,6 +109,17 @@ test('a folder that loses a file is partial until the file returns', async () =>
   assert.deepEqual(await names('state=partial'), []);
   await node.remove(hash);
   assert.deepEqual(await names('q=notes'), []);
+});
+
+test('a folder with a damaged file is partial', async () => {
+  const hash = await addFolder({ 'scans/1.tif': noise(400_000) });
+  assert.equal((await describe(hash)).state, 'complete');
+  const [file] = (await entries(hash)).items;
+  const path = readdirSync(node.dir, { recursive: true }).find((name) => name.endsWith(`${file.hash}.data`));
+  writeFileSync(join(node.dir, path), 'damage', { flag: 'r+' });
+  await node.api('POST', `/blobs/${file.hash}/verify`);
+  await until('the folder is partial', async () => (await describe(hash)).state === 'partial');
+  assert.deepEqual(await names('state=partial'), ['scans']);
 });
 
 test('a collection that was fetched without keep is recognised', async () => {

@@ -113,8 +113,11 @@ test('a member gets that folder alone', async (t) => {
   await succeed(birch, ['get', 'photos'], dir);
   assert.deepEqual(readdirSync(dir), ['photos']);
   assert.deepEqual(readFileSync(join(dir, 'photos', 'latest')), readFileSync(join(cwd, 'photos', 'dog.jpg')));
-  assert.match(await screenOf(birch, ['ls', '--long']),
-    /NAME\s+3\.00 MiB +100% +\w{12} +photos \(2 files\) +\(cached\) +on birch, atlas\s+1 folder/);
+  const screen = await until('atlas responds in time', async () => {
+    const text = await screenOf(birch, ['ls', '--long']);
+    return !text.includes('search is incomplete') && text;
+  });
+  assert.match(screen, /NAME\s+3\.00 MiB +100% +\w{12} +photos \(2 files\) +\(cached\) +on birch, atlas\s+1 folder/);
 });
 
 test('a downloaded folder has an expected size, and ls finds the folders in it', async (t) => {
@@ -189,9 +192,10 @@ test('events show a folder as one line', async (t) => {
 
 test('the commands work with a released node', { skip: released.skip }, async () => {
   const old = await startMember('cedar', { program: released.firnd });
-  await succeed(atlas, ['send', '--to', 'cedar', 'photos']);
-  await until('cedar knows the name', async () =>
-    (await old.api('GET', '/resolve?what=photos')).matches.length > 0);
+  const hash = (await succeed(atlas, ['send', '--to', 'cedar', 'photos'])).trim();
+  assert.equal((await old.api('GET', `/collections/${hash}`)).bytes, 3145728);
+  // A released node learns the name only some time after the download.
+  await succeed(old, ['add', 'photos']);
   assert.deepEqual((await fields(old, ['ls', '--long'])).map((row) => row.slice(1)),
     [['3145728', '2', 'complete', 'folder', '', 'photos']]);
   await assertListsPhotos(old);

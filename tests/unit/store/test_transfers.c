@@ -322,6 +322,8 @@ TEST(transfers, a_row_from_before_there_were_bases_has_none)
                        "ALTER TABLE blobs DROP COLUMN holes;"
                        "DROP TRIGGER refuse_old_backup;"
                        "DROP INDEX blobs_packed;"
+                       "DROP TRIGGER summary_of_deleted;"
+                       "DROP TABLE summaries;"
                        "DROP TABLE packs;"
                        "PRAGMA user_version = 5",
                        NULL, NULL, NULL) == SQLITE_OK);
