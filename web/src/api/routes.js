@@ -68,7 +68,7 @@ import { machinePath } from '../lib/machine.js';
  * @property {(hash: string) => Path<never, Rest.Verified>} blobVerify
  * @property {(node: string) => Path<never, Rest.Transfer>} transfersOf of another node; '': of the serving node
  * @property {(node: string, id: string) => Path<Rest.Transfer>} transferOf the same
- * @property {(node: string, filter: Query) => Path<Page<Rest.Blob>>} blobsOf the same
+ * @property {(node: string, filter: Query) => Path<Page<Rest.Blob>>} blobsOf '': the serving node
  * @property {() => Path<Rest.Settings>} config
  * @property {() => Path<{ items: Rest.SharedSetting[] }, { at_start: string[] }>} sharedSettings
  * @property {(isServing?: boolean) => Path<Rest.Cluster>} keyState
@@ -196,7 +196,7 @@ export const routes = /** @type {Routes} */ ({
   blobVerify: (hash) => `${base}/blobs/${part(hash)}/verify`,
   transferOf: (node, id) => `${routes.transfersOf(node)}/${part(id)}`,
   transfersOf: (node) => `${node && `api/v1/nodes/${part(node)}/`}api/v1/transfers`,
-  blobsOf: (node, filter) => `api/v1/nodes/${part(node)}/api/v1/blobs${query(filter)}`,
+  blobsOf: (node, filter) => `${node && `api/v1/nodes/${part(node)}/`}api/v1/blobs${query(filter)}`,
   config: () => `${base}/config`,
   sharedSettings: () => 'api/v1/cluster/settings', // at the node that serves the page
   keyState: (isServing) => `${isServing ? 'api/v1' : base}/cluster`,

@@ -72,7 +72,7 @@ async function findElsewhere(text, here) {
   const others = (await items(call('GET', routes.nodes())))
     .filter((it) => it.connected && it.id !== node.value?.id).slice(0, mostMachines);
   const lists = await Promise.all(others.map(async ({ id, name, self }) =>
-    (await items(call('GET', routes.blobsOf(id, filesCalled(text))))).map((b) => ({
+    (await items(call('GET', routes.blobsOf(self ? '' : id, filesCalled(text))))).map((b) => ({
       hash: hrefOf('files', b.hash), text: titleOf(b), kind: `File on ${visible(name) || shortHash(id)}`,
       at: self ? '' : id,
     }))));

@@ -5,6 +5,7 @@ import { count, exact, numberText, rate, size } from '../lib/format.js';
 import { storageUsage } from '../lib/verdict.js';
 import { lostAt } from '../state/events.js';
 import { expected } from '../state/machines.js';
+import { isOlderNode, node } from '../state/node.js';
 import { hrefOf, units } from '../state/page.js';
 import { storage } from '../state/storage.js';
 import { stats, watchStats } from '../state/transfers.js';
@@ -41,10 +42,10 @@ const ImagesTile = ({ images }) => html`
     figure=${images && numberText(new Set(images.map((it) => it.name)).size)}>
     ${count(images?.length ?? 0, 'version')}</${Tile}>`;
 
-/** @param {{ total?: Rest.FileTotal }} props */
-const FilesTile = ({ total }) => html`
-  <${Tile} name="Files" page="files" icon="folder" figure=${total && numberText(total.files)}>
-    ${size(total?.bytes)} in total</${Tile}>`;
+/** @param {{ total?: Rest.FileTotal, isOlder: boolean }} props */
+const FilesTile = ({ total, isOlder }) => html`
+  <${Tile} name="Files" page="files" icon="folder" figure=${isOlder ? '–' : total && numberText(total.files)}>
+    ${isOlder ? 'This node’s version has no totals.' : `${size(total?.bytes)} in total`}</${Tile}>`;
 
 function StorageTile() {
   const s = storage.value;
@@ -71,6 +72,7 @@ function NetworkTile() {
 /** @param {{ images: Rest.Image[] | null, total?: Rest.FileTotal }} props */
 export const Tiles = ({ images, total }) => html`
   <div class="tiles">
-    <${NodesTile} /><${ImagesTile} images=${images} /><${FilesTile} total=${total} />
+    <${NodesTile} /><${ImagesTile} images=${images} />
+    <${FilesTile} total=${total} isOlder=${node.value && isOlderNode()} />
     <${StorageTile} /><${NetworkTile} />
   </div>`;
