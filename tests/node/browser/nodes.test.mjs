@@ -81,6 +81,14 @@ test('the node menu', { skip: missing }, async (t) => {
     assertCalm(page);
   });
 
+  await t.test('the search finds a file on the serving node', async () => {
+    await alder.addBytes(pattern(500), { tag: 'only-at-home' });
+    await page.fill('#find', 'at-home');
+    await page.getByRole('link', { name: 'only-at-home File on alder' }).waitFor();
+    await page.keyboard.press('Escape');
+    assertCalm(page);
+  });
+
   await t.test('lost contact is shown until the node returns', async () => {
     await birch.stop();
     await page.waitForSelector('.machine-mark.lost >> text=No contact with birch');
