@@ -56,7 +56,7 @@ import { machinePath } from '../lib/machine.js';
  * @property {(hash: string, filter: Query) =>
  *   Path<Page<Rest.FolderEntry> & { root?: string, path?: string, path_b64?: string,
  *     total: { items: number, bytes: number | null } }>} fileEntries
- * @property {(list: string, id?: string) => Path<{ items: Rest.ResumableUpload[] }>} unfinished
+ * @property {(isImage: boolean, id?: string) => Path<{ items: Rest.ResumableUpload[] }>} unfinished
  * @property {() => Path<{ items: Rest.User[] }>} users
  * @property {(name: string) => Path<never, null>} user
  * @property {() => Path<{ items: Rest.Token[] }, { token: string, scopes: string[] }>} tokens
@@ -184,7 +184,7 @@ export const routes = /** @type {Routes} */ ({
   files: (filter = {}) => `${base}/files${query(filter)}`,
   file: (hash, options = {}) => `${base}/files/${part(hash)}${query(options)}`,
   fileEntries: (hash, filter) => `${base}/files/${part(hash)}/entries${query(filter)}`,
-  unfinished: (list, id) => `${base}/${list}${id ? `/${part(id)}` : ''}`,
+  unfinished: (isImage, id) => `${base}/${isImage ? 'image-uploads' : 'uploads'}${id ? `/${part(id)}` : ''}`,
   users: () => `${base}/users`,
   user: (name) => `${base}/users/${part(name)}`,
   tokens: () => `${base}/tokens`,

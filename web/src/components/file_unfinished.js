@@ -13,15 +13,15 @@ import { When } from './lists.js';
 import { Card, Table } from './page.js';
 /** @import { Columns } from './lists.js' */
 
-/** @typedef {Rest.ResumableUpload & { list: string, name: string }} Unfinished */
+/** @typedef {Rest.ResumableUpload & { isImage: boolean, name: string }} Unfinished */
 
-/** @type {(list: string, scope: Rest.Scope) => Promise<Unfinished[]>} */
-async function read(list, scope) {
-  const { items } = whyNot(scope) ? { items: [] } : await call('GET', routes.unfinished(list));
+/** @type {(isImage: boolean, scope: Rest.Scope) => Promise<Unfinished[]>} */
+async function read(isImage, scope) {
+  const { items } = whyNot(scope) ? { items: [] } : await call('GET', routes.unfinished(isImage));
   return items.filter((it) => !it.result).map((it) => {
     const query = new URLSearchParams(it.query);
     const image = query.has('image') && `${query.get('image')}:${query.get('version')}`;
-    return { ...it, list, name: image || query.get('name') || query.get('tag') || 'Unnamed file' };
+    return { ...it, isImage, name: image || query.get('name') || query.get('tag') || 'Unnamed file' };
   });
 }
 
@@ -35,14 +35,14 @@ const columns = [
     <${Button} kind="small" aria-label=${`Delete the upload of ${visible(it.name)}`} onClick=${() => confirmLoss({
       title: `Delete the upload of ${visible(it.name)}?`, confirm: 'Delete upload',
       lost: `The ${size(it.offset)} that the node has received are lost. A client that is still uploading fails.`,
-      run: () => edit(call('DELETE', routes.unfinished(it.list, it.id))),
+      run: () => edit(call('DELETE', routes.unfinished(it.isImage, it.id))),
     })}>Delete…<//>` },
 ];
 
 export function UnfinishedUploads() {
   const running = uploads.value.filter((it) => !isUploadOver(it));
   const { data } = useLoad(async () =>
-    (await Promise.all([read('uploads', 'blobs:write'), read('image-uploads', 'images:write')])).flat(),
+    (await Promise.all([read(false, 'blobs:write'), read(true, 'images:write')])).flat(),
   { on: ['edited'], keys: [running.length] });
   // The uploads of this tab have their own list.
   const rows = data?.filter(({ own, name }) =>
