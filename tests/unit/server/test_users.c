@@ -95,3 +95,21 @@ TEST(users, the_setup_code_is_valid_until_a_password_is_set)
     CHECK(!users_code_matches(u, code) && !users_has_code(u));
     users_free(u);
 }
+
+TEST(users, a_login_link_works_once_and_expires)
+{
+    struct users *u = open_users();
+    char early[LINK_CODE_SIZE], late[LINK_CODE_SIZE], id[SESSION_ID_SIZE];
+    struct user user;
+
+    CHECK(!login_link_redeem(u, "", 0, id));
+    login_link_new(u, 0, early);
+    login_link_new(u, 1, late);
+    CHECK(!login_link_redeem(u, early, LINK_VALID_MS, id));
+    CHECK(login_link_redeem(u, late, LINK_VALID_MS, id));
+    CHECK(session_find(u, id, HOUR, true, &user));
+    CHECK_STR(user.name, USERS_OWNER);
+    CHECK(!login_link_redeem(u, late, LINK_VALID_MS, id));
+    CHECK_ERR(users_set(u, USERS_OWNER, "viewer", "x"), ERR_INVALID);
+    users_free(u);
+}
