@@ -6,7 +6,8 @@ import { test } from 'node:test';
 import { promisify } from 'node:util';
 
 import { sentenceOf } from '../../../web/src/lib/audit.js';
-import { assertAccessible, assertCalm, missing, openBrowser, openPage } from '../lib/browser.mjs';
+import { assertAccessible, assertCalm, goTo, missing, openBrowser, openPage } from '../lib/browser.mjs';
+import { firn } from '../lib/cli.mjs';
 import { Firnd } from '../lib/firnd.mjs';
 import { PAGE, PASSWORD, setPassword } from '../lib/login.mjs';
 import { until } from '../lib/wait.mjs';
@@ -63,9 +64,16 @@ test('the page Access', { skip: missing }, async (t) => {
   const logIn = (user, password) => statusOf('/session', {
     method: 'POST', headers: { 'content-type': 'application/json' }, body: JSON.stringify({ user, password }) });
 
-  await t.test('without a password, the page names the command that sets one', async () => {
+  await t.test('without a password, only the owner can add a user', async () => {
     await page.getByText('No users yet').waitFor();
-    assert.match(await button('Add user').getAttribute('aria-description'), /sudo firn passwd/);
+    assert.match(await button('Add user').getAttribute('aria-description'), /sudo firn dashboard/);
+    await page.getByText('sudo firn passwd').waitFor();
+    const link = await firn(['dashboard'], { url: node.url(''), env: { FIRN_DATA_DIR: node.dir } });
+    await page.goto('about:blank');
+    await page.goto(link.out.trim());
+    await page.waitForSelector('.pill.good'); // the page starts only after it has reloaded itself
+    await goTo(page, 'Access');
+    await page.locator('button:not([aria-disabled])', { hasText: 'Add user' }).waitFor();
     assertCalm(page);
   });
 

@@ -78,10 +78,8 @@ export function Users() {
   const loaded = useLoad(() => call('GET', routes.users()), { on: ['edited'] });
   const users = loaded.data?.items;
   if (!users) return html`<${Pending} of=${loaded} what="the users" />`;
-  const kind = session.value?.kind;
-  const why = !users.length && kind !== 'owner'
-    ? 'Only the node’s owner can set the first password. Run “sudo firn passwd”.'
-    : kind === 'local' ? 'Managing users requires a login. Run “sudo firn passwd NAME”.' : '';
+  const why = session.value?.may_set_passwords === false
+    ? 'To manage users, run “sudo firn dashboard” on this node and open the link.' : '';
   return html`
     <${Card} title="Users" actions=${html`
       <${Button} kind="primary" icon="plus" why=${why} onClick=${() => addUser(users)}>Add user<//>`}>

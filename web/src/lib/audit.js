@@ -77,6 +77,7 @@ function actorOf({ by, name, address = '', action, object }, nameOf) {
   if (action === 'login' && object) return object;
   if (by === 'peer') return nameOf(name ?? '');
   if (by === 'member') return `${name || 'A user'} on ${nameOf(address)}`;
+  if (name === '(owner)') return 'The owner';
   if (by === 'token') return `Token ${name}`;
   return name || { local: 'A local user', node: 'This node', others: 'Several clients' }[by ?? ''] ||
     'An unknown client';
