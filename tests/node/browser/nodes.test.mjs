@@ -57,7 +57,7 @@ test('the node menu', { skip: missing }, async (t) => {
     await page.locator('.node-card', { hasText: birch.id }).waitFor();
     await goTo(page, 'Nodes');
     await page.waitForSelector('main >> text=alder');
-    assert.match(page.url(), /\?node=birch#\/machines$/);
+    assert.match(page.url(), /\?node=birch#\/nodes$/);
   });
 
   await t.test('an upload goes to the other node', async () => {
@@ -78,6 +78,14 @@ test('the node menu', { skip: missing }, async (t) => {
     await page.getByRole('button', { name: 'Send', exact: true }).click();
     await until('the file has arrived', async () => (await alder.blobs()).items[0]?.names[0] === 'new.bin');
     await page.locator('.blob', { hasText: /new\.bin.*on 2 of 2/s }).waitFor();
+    assertCalm(page);
+  });
+
+  await t.test('the search finds a file on the serving node', async () => {
+    await alder.addBytes(pattern(500), { tag: 'only-at-home' });
+    await page.fill('#find', 'at-home');
+    await page.getByRole('link', { name: 'only-at-home File on alder' }).waitFor();
+    await page.keyboard.press('Escape');
     assertCalm(page);
   });
 

@@ -136,8 +136,9 @@ async function tour(t, user) {
     await a.dialog.getByRole('button', { name: 'Copy token' }).waitFor();
     const token = await a.dialog.locator('code').first().innerText();
     await a.confirm('Close');
-    const session = await atlas.api('GET', '/session', { headers: { authorization: `Bearer ${token}` } });
-    assert.equal(session.name, 'backup');
+    // Without a password, only a request for another node needs the token.
+    const status = async (headers) => (await atlas.call('GET', '/api/v1/nodes/birch/api/v1/node', { headers })).status;
+    assert.deepEqual([await status({}), await status({ authorization: `Bearer ${token}` })], [403, 200]);
   });
 
   await step('create a key on one node, and edit it on the other', async () => {
