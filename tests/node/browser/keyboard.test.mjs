@@ -119,7 +119,7 @@ test('a cluster of twelve nodes', { skip: missing }, async (t) => {
     await choose(page, 'Limits and schedule');
     await page.locator('.limits-now').waitFor();
     await tabTo(page, 'Node total, receiving');
-    await page.keyboard.type('2 MB/s');
+    await page.keyboard.type('50 kB/s'); // so that the transfer is still running at Pause
     await page.keyboard.press('Enter');
     await notice('The limits were saved');
     const { hash } = await second.addBytes(noise(12_000_000));
