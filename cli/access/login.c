@@ -212,7 +212,7 @@ static enum err send_password(struct cli *c, const struct opts *o, json_t **out,
                               struct errmsg *em)
 {
     const char *user = opts_value(o, "user");
-    char password[TEXT_SIZE], host[31] = "", prompt[80];
+    char password[TEXT_SIZE], machine[LOGIN_MACHINE_SIZE], prompt[80];
     json_t *body;
     enum err e;
 
@@ -222,9 +222,9 @@ static enum err send_password(struct cli *c, const struct opts *o, json_t **out,
     e = read_secret(prompt, password, em);
     if (e != ERR_OK)
         return e;
-    (void)gethostname(host, sizeof host - 1);
+    logins_name_machine(http_base(c->http), machine);
     body = json_pack("{s:s, s:s, s:s}", "user", user, "password", password,
-                     "machine", *host != '\0' ? host : "firn");
+                     "machine", machine);
     explicit_bzero(password, sizeof password);
     e = api_call(c, "POST", SESSION_PATH, body, out, em);
     if (strcmp(c->problem, "login_failed") == 0)

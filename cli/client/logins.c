@@ -12,6 +12,7 @@
 #include "base/addr.h"
 #include "cli/util/cli.h"
 #include "cli/util/secret.h"
+#include "crypto/hash.h"
 
 #define LOGINS_MAX (256u << 10)
 
@@ -98,6 +99,27 @@ enum err logins_store(const char *base, const char *token, struct errmsg *em)
         e = save_config("logins", &text, em);
     buf_clear(&text);
     return e;
+}
+
+void logins_name_machine(const char *base, char out[static LOGIN_MACHINE_SIZE])
+{
+    char host[HOST_NAME_MAX + 1] = "", machine_id[40] = "";
+    char place[PATH_MAX + LOGIN_LINE_SIZE], digits[HASH_TEXT_SIZE];
+    const char *home = getenv("HOME");
+    FILE *f = fopen("/etc/machine-id", "re"); /* host names are not unique */
+    struct hash hash;
+
+    if (f != NULL) {
+        (void)!fgets(machine_id, sizeof machine_id, f);
+        fclose(f);
+    }
+    (void)gethostname(host, sizeof host - 1);
+    snprintf(place, sizeof place, "%s %s %s %s", machine_id, host, base,
+             home != NULL ? home : "");
+    hash_bytes(place, strlen(place), &hash);
+    hash_format(&hash, digits);
+    snprintf(out, LOGIN_MACHINE_SIZE, "%.21s-%.8s",
+             *host != '\0' ? host : "firn", digits);
 }
 
 void logins_each(void (*fn)(const char *base, void *arg), void *arg)

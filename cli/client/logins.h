@@ -25,6 +25,11 @@ bool logins_find(const char *base, char out[static LOGIN_LINE_SIZE]);
 ERR_RESULT enum err logins_store(const char *base, const char *token,
                                  struct errmsg *em);
 
+/* Get the MACHINE of the token USER@MACHINE for a login at `base`. A node replaces the login token of
+ * the same name, so the name differs for each place in which a token is stored. */
+#define LOGIN_MACHINE_SIZE 31
+void logins_name_machine(const char *base, char out[static LOGIN_MACHINE_SIZE]);
+
 /* Call `fn` with the URL of each stored login. */
 void logins_each(void (*fn)(const char *base, void *arg), void *arg);
 

@@ -221,6 +221,12 @@ test('firn login stores a token, firn logout ends it', { skip }, async (t) => {
   assert.match((await there(['node'])).out, new RegExp(node.id));
   assert.match((await there(['token', 'ls'])).out, /^admin@/m);
   assert.equal((await there(['login', '--fingerprint', pin], `${PASSWORD}\n`)).code, 0);
+  const neighbour = { url, env: { HOME: tempDir(t) }, input: `${PASSWORD}\n` };
+  assert.equal((await firn(['login', '--fingerprint', pin], neighbour)).code, 0);
+  assert.equal((await firn(['login', node.url('')], neighbour)).code, 0);
+  assert.equal((await firn(['ls'], neighbour)).code, 0, 'a login at another URL revokes nothing');
+  assert.equal((await there(['ls'])).code, 0, 'a login from another HOME revokes nothing');
+  assert.equal((await there(['token', 'ls'])).out.match(/^admin@/gm).length, 3);
   const stored = readFileSync(file, 'utf8');
   assert.equal(stored.trim().split('\n').length, 1);
   assert.equal((await there(['logout'])).code, 0);
