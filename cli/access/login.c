@@ -99,7 +99,9 @@ static enum err check_may_set_password(struct cli *c, struct errmsg *em)
     else
         err_set(em,
                 "Changing a password needs root or a login.\nRun `sudo firn "
-                "passwd` on the node's machine, or `firn login` first.");
+                "passwd` on the node's machine, or `firn login` first.\n"
+                "If the node has its own data_dir, set FIRN_DATA_DIR to that "
+                "directory.");
     return ERR_REFUSED;
 }
 

@@ -8,23 +8,62 @@
 
 #define REMOTE_PATH "/api/v1/remote"
 
+/* Names the reason why the node did not recognize its owner. */
+static enum err refuse_non_owner(struct http *h, const char *command,
+                                 struct errmsg *em)
+{
+    const struct http_login *login = http_login(h);
+    struct addr here;
+
+    if (http_is_forwarded(h))
+        err_set(em,
+                "This command does not work with --node.\n"
+                "Run `sudo firn %s` on that node's machine.",
+                command);
+    else if (!http_is_here(h, &here))
+        err_set(em,
+                "This command works only on the node's machine, but it was "
+                "sent to %s.\n"
+                "For the node on this machine, %s. For the other node, run "
+                "`sudo firn %s` there.",
+                http_base(h),
+                http_is_remembered(h) ? "run `firn use local` first"
+                                      : "omit --url and FIRN_URL",
+                command);
+    else if (login->token[0] != '\0' && !login->is_owner)
+        err_set(em,
+                "This command does not accept a token.\n"
+                "Unset FIRN_TOKEN and FIRN_TOKEN_FILE, and run `sudo firn %s`.",
+                command);
+    else
+        err_set(em,
+                "This command needs the owner token from the node's data "
+                "directory.\n"
+                "Run `sudo firn %s`. As root or the node's account, set "
+                "FIRN_DATA_DIR to that directory instead.",
+                command);
+    return ERR_REFUSED;
+}
+
 /* Fails before the user types anything. `has_password` may be NULL. */
 static enum err require_owner(struct cli *c, const char *command,
                               bool *has_password, struct errmsg *em)
 {
+    struct http_login *login = http_login(c->http);
     json_t *session = NULL;
-    enum err e;
+    struct addr here;
+    enum err e = ERR_OK;
 
+    if (http_is_forwarded(c->http))
+        return refuse_non_owner(c->http, command, em);
+    /* A stored login normally takes precedence, but it is never the owner's. */
+    if (login->is_stored && http_is_here(c->http, &here))
+        e = login_find_owner(&here, login, em);
     http_prefer_socket(c->http);
-    e = api_call(c, "GET", "/api/v1/session", NULL, &session, em);
-    if (e == ERR_OK && strcmp(api_str(session, "kind"), "owner") != 0) {
-        err_set(em,
-                "This command needs root or the account that runs the node.\n"
-                "Run `sudo firn %s` on the node's machine, or set "
-                "FIRN_DATA_DIR to the node's data directory.",
-                command);
-        e = ERR_REFUSED;
-    }
+    if (e == ERR_OK)
+        e = api_call(c, "GET", "/api/v1/session", NULL, &session, em);
+    if (e == ERR_OK && strcmp(api_str(session, "kind"), "owner") != 0)
+        e = refuse_non_owner(c->http, command, em);
     if (has_password != NULL)
         *has_password = strcmp(api_str(session, "login"), "password") == 0;
     json_decref(session);

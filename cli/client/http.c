@@ -269,6 +269,16 @@ void http_note_remembered(struct http *h)
     h->is_remembered = true;
 }
 
+bool http_is_remembered(const struct http *h)
+{
+    return h->is_remembered;
+}
+
+bool http_is_forwarded(const struct http *h)
+{
+    return h->node != NULL;
+}
+
 void http_free(struct http *h)
 {
     if (h == NULL)

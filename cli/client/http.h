@@ -84,6 +84,12 @@ struct http_login {
 ERR_RESULT enum err login_find(const char *base, const struct addr *here,
                                struct http_login *out, struct errmsg *em);
 
+/* Replace the token of `login` with the owner token of the node at `here`, or remove it if this
+ * user cannot read the owner token. Errors as below. */
+ERR_RESULT enum err login_find_owner(const struct addr *here,
+                                     struct http_login *login,
+                                     struct errmsg *em);
+
 /* The fingerprint of a certificate as libcurl wants it, in the other alphabet and with
  * padding. ERR_INVALID: it is none */
 ERR_RESULT enum err login_pin(const char *text, char out[static 64]);
@@ -122,6 +128,10 @@ void http_prefer_socket(struct http *h);
 
 /* The URL is the one that `firn login --default` has stored; error messages mention that. */
 void http_note_remembered(struct http *h);
+bool http_is_remembered(const struct http *h);
+
+/* Has http_choose_node() chosen another node? */
+bool http_is_forwarded(const struct http *h);
 
 /* Repeat that choice now, for a command that runs longer than the node. Without an earlier
  * http_may_change(), the function does nothing. */

@@ -312,6 +312,22 @@ static bool find_owner(const struct addr *here,
            read_owner("/var/lib/firn", here, out);
 }
 
+enum err login_find_owner(const struct addr *here, struct http_login *login,
+                          struct errmsg *em)
+{
+    char text[LOGIN_LINE_SIZE];
+    enum err e = ERR_OK;
+
+    login->token[0] = '\0';
+    login->is_stored = false;
+    if (find_owner(here, text)) {
+        e = login_read(text, true, login, em);
+        login->is_owner = true;
+    }
+    explicit_bzero(text, sizeof text);
+    return e;
+}
+
 enum err login_find(const char *base, const struct addr *here,
                     struct http_login *out, struct errmsg *em)
 {

@@ -87,8 +87,9 @@ static const struct advice {
     {"no_password", HIDE, "Run `sudo firn passwd` on the node's machine."},
     {"page_header_missing", HIDE, "Run `firn login`, or set FIRN_TOKEN."},
     {"owner_required", HIDE,
-     "Run `sudo firn passwd`, or run the command as the account that runs the "
-     "node."},
+     "Run `sudo firn passwd`, or run the command as root or the node's "
+     "account, "
+     "with FIRN_DATA_DIR set to the node's data directory."},
     {"user_not_found", HIDE, "`firn user ls` lists the users."},
     {"scope_missing", SHOW, "`firn help token` lists the scopes."},
     {"token_not_found", HIDE, "`firn token ls` lists the tokens."},
@@ -111,7 +112,8 @@ static const struct advice {
      "`firn status` names the members that hold the level back."},
     {"ticket_not_found", SHOW, "`firn shares` lists the shares."},
     {"login_ends_here", HIDE,
-     "Run the command with sudo, after `firn login`, or with FIRN_TOKEN from "
+     "As root or the node's account, set FIRN_DATA_DIR to the node's data "
+     "directory. Other users need sudo, `firn login`, or FIRN_TOKEN from "
      "`firn token new NAME`."},
     {"cannot_listen", SHOW, "See `firn help remote enable`."},
     {"no_cluster", HIDE, "`firn cluster new` creates one."},
@@ -314,7 +316,8 @@ static void write_advice(const struct http_reply *r, const struct advice *a,
     else if (strstr(em->text, "`firn ") == NULL) /* else the node has advised */
         append_text(em, "\n%s", a->text);
     if (r->used_stored_login &&
-        (lacks_scope || strcmp(a->code, "token_required") == 0))
+        (lacks_scope || strcmp(a->code, "token_required") == 0 ||
+         strcmp(a->code, "login_ends_here") == 0))
         append_text(em, "\nThe command used a stored login; `firn logout` "
                         "removes it.");
 }

@@ -51,11 +51,15 @@ test('the owner reaches other nodes without a login', async (t) => {
   });
 
   await t.test('other local users are told what to run', async () => {
-    refused(await firn(['--node', 'birch', 'ls'], { url }), /\n +Run the command with sudo, [^.]*\.\n$/);
-    refused(await firn(['dashboard'], { url }), /Run `sudo firn dashboard`/);
+    refused(await firn(['--node', 'birch', 'ls'], { url }),
+      /\n +As root or the node's account, set FIRN_DATA_DIR [^.]*\. Other users need sudo, [^.]*\.\n$/);
+    refused(await firn(['dashboard'], { url }), /Run `sudo firn dashboard`.*FIRN_DATA_DIR/);
+    refused(await firn(['--node', 'birch', 'dashboard'], asOwner(alder)), /does not work with --node/);
     const session = await alder.api('GET', '/session');
     assert.deepEqual([session.may_forward, session.may_set_passwords], [false, false]);
     const { token } = await alder.api('POST', '/tokens', { json: { name: 'mine', scopes: ['admin'] } });
+    refused(await firn(['dashboard'], { url, env: { FIRN_DATA_DIR: alder.dir, FIRN_TOKEN: token } }),
+      /Unset FIRN_TOKEN/);
     for (const headers of [{}, { authorization: `Bearer ${token}` }]) {
       for (const [method, path] of [['POST', 'session/links'], ['PUT', 'remote'], ['DELETE', 'remote']])
         assert.equal((await alder.call(method, `/api/v1/${path}`, { headers })).body.code, 'owner_required');
@@ -147,12 +151,21 @@ test('remote access opens and closes while the node runs', { skip }, async (t) =
     assert.deepEqual(await chosen(), [remote]);
     assert.equal(lines(ok(await firn(['node', '--json'], laptop)).out)[0].id, node.id);
     refused(await firn(['node'], { ...laptop, url: node.url('') }), /firn login/);
+    for (const command of [['dashboard'], ['remote', 'enable'], ['remote', 'disable']])
+      refused(await firn(command, laptop), /run `firn use local` first/);
+    refused(await firn(['dashboard'], { ...laptop, url: remote }), /omit --url and FIRN_URL/);
     ok(await firn(['use', 'local'], laptop));
     assert.deepEqual(await chosen(), ['local']);
     ok(await firn(['use', `${remote}/`], laptop));
     ok(await firn(['logout'], laptop));
     assert.deepEqual(await chosen(), ['local']);
     ok(await logIn(PASSWORD));
+  });
+
+  await t.test('a stored login does not hide the owner token', async () => {
+    const root = asOwner(node, { env: { HOME: tempDir(t), FIRN_DATA_DIR: dir } });
+    ok(await firn(['login'], { ...root, input: `${PASSWORD}\n` }));
+    assert.match(ok(await firn(['dashboard'], root)).out, /#login=/);
   });
 
   await t.test('an address that is in use leaves the previous one open', async () => {
