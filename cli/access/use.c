@@ -68,9 +68,15 @@ static enum err choose_default(const struct cli *c, const char *url,
     if (logins_find(http_base(h), token)) {
         e = default_node_store(http_base(h), em);
     } else {
+        const char *base = http_base(h);
+        struct addr here;
+        /* A password is never sent to another machine without TLS. */
+        bool needs_tls =
+            strncmp(base, "http:", 5) == 0 && !http_is_here(h, &here);
+
         err_set(em,
-                "No login is stored for %s.\nRun `firn login --default %s`.",
-                http_base(h), http_base(h));
+                "No login is stored for %s.\nRun `firn login --default %s%s`.",
+                url, needs_tls ? "https:" : "", needs_tls ? base + 5 : base);
         e = ERR_NOT_FOUND;
     }
     explicit_bzero(token, sizeof token);

@@ -19,6 +19,7 @@
 #include "base/redact.h"
 #include "base/sparse_stream.h"
 #include "cli/client/http.h"
+#include "cli/client/logins.h"
 #include "cli/util/cli.h"
 #include "cli/util/output.h"
 #include "cli/util/table.h"
@@ -179,6 +180,31 @@ static bool lacks_scheme(const char *base)
            colon[1] >= '0' && colon[1] <= '9';
 }
 
+static bool has_stored_login(const char *url)
+{
+    char token[LOGIN_LINE_SIZE];
+    bool is_found = logins_find(url, token);
+
+    explicit_bzero(token, sizeof token);
+    return is_found;
+}
+
+/* Takes the URL "http://...". Returns its form with https if only that form has a stored login. */
+static char *choose_scheme(char *plain)
+{
+    char *secure = NULL;
+
+    if (has_stored_login(plain) ||
+        asprintf(&secure, "https%s", plain + strlen("http")) < 0)
+        return plain;
+    if (!has_stored_login(secure)) {
+        free(secure);
+        return plain;
+    }
+    free(plain);
+    return secure;
+}
+
 /* The node's URL as people write it: "host:port" is enough, and what is copied
  * from a command of curl has the path of the interface. */
 static char *copy_url(const char *base)
@@ -196,7 +222,7 @@ static char *copy_url(const char *base)
     if (len > strlen(api) && strcmp(url + len - strlen(api), api) == 0)
         url[len - strlen(api)] = '\0';
     cut_slashes(url);
-    return url;
+    return lacks_scheme(base) ? choose_scheme(url) : url;
 }
 
 enum err http_new(const char *base, struct http **out, struct errmsg *em)

@@ -100,7 +100,7 @@ ERR_RESULT enum err login_read(const char *text, bool is_private,
                                struct http_login *out, struct errmsg *em);
 
 /* `base` is the node's URL: [http(s)://]host[:port][/prefix][/api/v1], or unix:/path for
- * its Unix socket.
+ * its Unix socket. The default scheme is that of a stored login, or else http.
  *   ERR_INVALID  it is no such URL
  *   ERR_NOMEM    out of memory */
 ERR_RESULT enum err http_new(const char *base, struct http **out,

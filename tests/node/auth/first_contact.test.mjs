@@ -146,6 +146,7 @@ test('remote access opens and closes while the node runs', { skip }, async (t) =
       .filter((item) => item.default).map((item) => item.node);
     refused(await logIn('wrong'), /^firn: Wrong password for admin\.\n$/);
     assert.equal((await firn(['use', remote], laptop)).code, code.notFound);
+    assert.match((await firn(['use', `${HOST}:${port}`], laptop)).err, /firn login --default https:/);
     assert.deepEqual(await chosen(), ['local']);
     ok(await logIn(PASSWORD));
     assert.deepEqual(await chosen(), [remote]);
@@ -156,6 +157,9 @@ test('remote access opens and closes while the node runs', { skip }, async (t) =
     refused(await firn(['dashboard'], { ...laptop, url: remote }), /omit --url and FIRN_URL/);
     ok(await firn(['use', 'local'], laptop));
     assert.deepEqual(await chosen(), ['local']);
+    ok(await firn(['use', `${HOST}:${port}`], laptop));
+    assert.deepEqual(await chosen(), [remote]);
+    ok(await firn(['node'], { ...laptop, url: `${HOST}:${port}` }));
     ok(await firn(['use', `${remote}/`], laptop));
     ok(await firn(['logout'], laptop));
     assert.deepEqual(await chosen(), ['local']);
