@@ -322,6 +322,17 @@ static void write_advice(const struct http_reply *r, const struct advice *a,
                         "removes it.");
 }
 
+/* This program, not the user, chooses the names of fields and parameters. The texts are those of
+ * the released nodes. */
+static bool is_node_too_old(const json_t *doc)
+{
+    const char *detail = api_str(doc, "detail");
+
+    return strcmp(api_str(doc, "code"), "invalid_request") == 0 &&
+           (strstr(detail, "there is no such field") != NULL ||
+            strstr(detail, "there is no such query parameter") != NULL);
+}
+
 /* Each string is cleaned separately, so that the line breaks survive. */
 static void write_message(const struct http_reply *r, const json_t *doc,
                           struct errmsg *em)
@@ -330,6 +341,13 @@ static void write_message(const struct http_reply *r, const json_t *doc,
     char title[100], detail[256], hint[200], request[41];
     bool shows_detail;
 
+    if (is_node_too_old(doc)) {
+        err_set(em,
+                "The node is too old for this command or one of its options.\n"
+                "Upgrade the node; `firn version` shows both versions.");
+        problem_add_details(em, api_str(doc, "detail"));
+        return;
+    }
     term_clean(api_str(doc, "title"), title, sizeof title);
     term_clean(api_str(doc, "detail"), detail, sizeof detail);
     term_clean(api_str(doc, "hint"), hint, sizeof hint);

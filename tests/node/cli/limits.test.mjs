@@ -5,6 +5,7 @@ import { test } from 'node:test';
 
 import { code, firn } from '../lib/cli.mjs';
 import { Firnd } from '../lib/firnd.mjs';
+import { releasedPrograms } from '../lib/released.mjs';
 import { until } from '../lib/wait.mjs';
 
 test('ceilings are shown, set, taken back', async (t) => {
@@ -76,6 +77,15 @@ test('what makes no sense is refused, and nothing is done', async (t) => {
     assert.equal((await run(...bad)).code, code.usage, bad.join(' '));
   }
   assert.equal((await run('--upload', '999GB/s')).code, code.usage);
+});
+
+const released = releasedPrograms('6f22737');
+
+test('a released node is reported as too old for slow mode', { skip: released.skip }, async (t) => {
+  const node = await Firnd.start(t, { program: released.firnd });
+  const got = await firn(['limits', '--slow-mode', 'on'], { url: node.url('') });
+  assert.equal(got.code, code.usage);
+  assert.match(got.err, /^firn: The node is too old for .*\n +Upgrade the node/);
 });
 
 test('the schedule is filled, shown, emptied', async (t) => {
