@@ -33,14 +33,47 @@ function multiplied(value, copies) {
   return Object.fromEntries(Object.entries(value).map(([key, it]) => [key, multiplied(it, copies)]));
 }
 
+/** Multiplies the lists in the text of a response, and makes its totals agree with them. */
+function enlarged(text, isJson, { members, responses, copies }) {
+  const copiesAmong = (ids) => copies.filter((it) => ids.includes(it.of)).length;
+  const connected = members.filter((it) => it.connected).map((it) => it.id);
+  const all = members.length + copies.length;
+  /** The counts of a version that all nodes should have. Without a placement, its rollout has ended. */
+  const replicasOf = (name, version) => {
+    const body = responses[`GET /api/v1/images/${name}/${version}/placement`]?.body;
+    const items = body ? JSON.parse(body).items.filter((it) => it.connected) : connected.map((node) => ({ node }));
+    const [fetching, online] = [true, false].map((isWanted) => {
+      const ids = items.filter((it) => (it.state === 'wanted') === isWanted).map((it) => it.node);
+      return ids.length + copiesAmong(ids);
+    });
+    return { wanted: all, online, fetching };
+  };
+  const sum = (peers, field) => peers.reduce((total, it) => total + it[field], 0);
+  const recount = (_, it) => {
+    if (it?.replicas?.wanted === members.length) Object.assign(it.replicas, replicasOf(it.name, it.version));
+    if (it?.wanted === members.length && it.items)
+      Object.assign(it, { wanted: all, online: it.items.filter((n) => n.connected && n.state !== 'wanted').length });
+    if (it?.peers?.known)
+      it.peers = { known: all - 1, connected: it.peers.connected + copiesAmong(connected) };
+    if (it?.totals && it.peers) {
+      it.totals = { in: sum(it.peers, 'in'), out: sum(it.peers, 'out') };
+      it.rates = { in_bps: sum(it.peers, 'in_bps'), out_bps: sum(it.peers, 'out_bps') };
+    }
+    return it;
+  };
+  return (isJson ? JSON.stringify(multiplied(JSON.parse(text), copies), recount) : text)
+    .replace(new RegExp(`([\\w.]+):([\\w.]+) has \\d+ of ${members.length} replicas`, 'g'),
+      (_, name, version) => `${name}:${version} has ${replicasOf(name, version).online} of ${all} replicas`);
+}
+
 /** Moves all times forward, so that a recorded response is as recent as it was. */
 const aged = (text, ms) => text.replace(/\d{4}-\d\d-\d\dT[\d:.]+Z/g,
   (time) => new Date(Date.parse(time) + ms).toISOString());
 
-function play(response, { status, headers, body, at, isOpen }, copies) {
+function play(response, { status, headers, body, at, isOpen }, source) {
   let text = aged(body, Date.now() - at);
-  if (copies.length && !isOpen && headers['content-type']?.startsWith('application/json'))
-    text = JSON.stringify(multiplied(JSON.parse(text), copies));
+  if (source.copies.length && !isOpen)
+    text = enlarged(text, headers['content-type']?.startsWith('application/json'), source);
   response.writeHead(status, headers);
   response[isOpen ? 'write' : 'end'](text);
 }
@@ -65,7 +98,8 @@ function forward(from, url, token, done) {
  * With a `node`, records its responses in `responses`; without one, plays them back. Event streams
  * stay open and silent. Returns the server, as fakeNode() does.
  */
-export function serveRecording({ node, token, responses, copies = [] }) {
+export function serveRecording({ node, token, members, responses, copies = [] }) {
+  const source = { members, responses, copies };
   return fakeNode({
     other(from, response, url) {
       // A request about a copy goes to its original.
@@ -76,7 +110,7 @@ export function serveRecording({ node, token, responses, copies = [] }) {
       if (node && !(copies.length && responses[key])) {
         forward(from, new URL(node.url(path)), token, (it) => {
           responses[key] = it;
-          play(response, it, copies);
+          play(response, it, source);
         });
         return undefined;
       }
@@ -84,7 +118,7 @@ export function serveRecording({ node, token, responses, copies = [] }) {
       const shape = (text) => text.replace(ID, '').split('?')[0];
       const found = responses[key] ??
         responses[Object.keys(responses).find((it) => shape(it) === shape(key))];
-      return found ? play(response, found, copies) : problem(404, 'not_recorded', key);
+      return found ? play(response, found, source) : problem(404, 'not_recorded', key);
     },
   });
 }

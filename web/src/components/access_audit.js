@@ -43,13 +43,13 @@ export function Audit() {
   const columns = [
     { title: 'Event', className: 'sentence', cell: (line) => html`${visible(sentenceOf(line, nameOf))}${' '}
       ${failureOf(line) && html`<${Badge} tone=${failureOf(line) === 'refused' ? 'bad' : 'warn'}>${failureOf(line)}<//>`}` },
-    { title: 'From', cell: ({ by, address = '' }) =>
+    { title: 'From', className: 'extra', cell: ({ by, address = '' }) =>
       (by === 'member' ? nodeName(address) : address === 'unix' ? 'Unix socket' : visible(address) || '–') },
     { title: 'Time', cell: (line) => html`<${When} time=${line.time} />` },
     { cell: (line) => html`<${Button} kind="small" onClick=${() => showDetails(line)}>Details<//>` },
   ];
   return html`
-    <${Card} title="Audit log" actions=${html`
+    <${Card} actions=${html`
       <div class="filters audit-filters" role="search" aria-label="Audit log">
         <${FilterField} id="audit-name" label="User or token" text=${filter.name} onText=${set('name')} />
         <${FilterField} id="audit-target" label="File, image or key" text=${filter.target} onText=${set('target')} />

@@ -38,20 +38,22 @@ async function read() {
   return { state, items: state === 'member' ? (await call('GET', routes.invitations())).items : [] };
 }
 
+/** @param {{ why: string }} props */
+export const AddNode = ({ why }) => html`
+  <${Button} kind="primary" icon="plus" why=${why} href=${hrefOf('nodes', 'add')}>Add node<//>`;
+
 export function Invitations() {
   const loaded = useLoad(read, { on: ['edited', 'peer'] });
   if (!loaded.data) return html`<${Pending} of=${loaded} what="the invitations" />`;
   const { state, items } = loaded.data;
   return html`
-    <${Card} title="Invitations" actions=${html`
-      <${Button} kind="primary" icon="plus" href=${hrefOf('nodes', 'add')}>Add node<//>`}>
+    <${Card}>
       ${items.length ? html`
-        <p class="muted">Anyone who has an invitation can add a node to the cluster until it expires.</p>
         <${Table} label="Invitations" rows=${items} columns=${columns}
         keyOf=${(/** @type {Rest.Invitation} */ it) => it.id} />` : html`
         <${Empty} icon="nodes" title="No invitations.">${
-          state === 'member' ? 'An invitation lets a node join the cluster. Add node creates one.'
+          state === 'member' ? 'An invitation lets a node join the cluster. “Add node” creates one.'
             : state === 'secret' ? 'Nodes join this cluster with the setting cluster.secret.'
-              : 'This node is not in a cluster. Add node creates or joins one.'}<//>`}
+              : 'This node is not in a cluster. “Add node” creates or joins one.'}<//>`}
     <//>`;
 }

@@ -94,15 +94,18 @@ const columns = [
     onClick=${() => revokeToken(t)}>Revoke<//>` },
 ];
 
+/** @param {{ why: string }} props */
+export const CreateToken = ({ why }) => html`
+  <${Button} kind="primary" icon="plus" why=${why} doing="Loading the tokens"
+    onClick=${async () => { createToken((await call('GET', routes.tokens())).items); }}>Create token<//>`;
+
 export function Tokens() {
   const loaded = useLoad(() => call('GET', routes.tokens()), { on: ['edited'] });
   const tokens = loaded.data?.items;
   if (!tokens) return html`<${Pending} of=${loaded} what="the tokens" />`;
   return html`
-    <${Card} title="Tokens" actions=${html`
-      <${Button} kind="primary" icon="plus" onClick=${() => createToken(tokens)}>Create token<//>`}>
+    <${Card}>
       ${tokens.length ? html`
-        <p class="muted">Scripts and services use tokens. “firn login” creates one named USER@MACHINE.</p>
         <${Table} label="Tokens" rows=${tokens} columns=${columns}
         keyOf=${(/** @type {Rest.Token} */ t) => t.name} />` : html`
         <${Empty} icon="keys" title="No tokens yet.">

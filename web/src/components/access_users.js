@@ -74,23 +74,27 @@ function menuOf({ name, role }, users, why) {
   ]} />`;
 }
 
+const whyNoPasswords = () => (session.value?.may_set_passwords === false
+  ? 'To manage users, run “sudo firn dashboard” on this node and open the link.' : '');
+
+/** @param {{ why: string }} props */
+export const AddUser = ({ why }) => html`
+  <${Button} kind="primary" icon="plus" why=${why || whyNoPasswords()} doing="Loading the users"
+    onClick=${async () => { addUser((await call('GET', routes.users())).items); }}>Add user<//>`;
+
 export function Users() {
   const loaded = useLoad(() => call('GET', routes.users()), { on: ['edited'] });
   const users = loaded.data?.items;
   if (!users) return html`<${Pending} of=${loaded} what="the users" />`;
-  const why = session.value?.may_set_passwords === false
-    ? 'To manage users, run “sudo firn dashboard” on this node and open the link.' : '';
   return html`
-    <${Card} title="Users" actions=${html`
-      <${Button} kind="primary" icon="plus" why=${why} onClick=${() => addUser(users)}>Add user<//>`}>
+    <${Card}>
       ${users.length ? html`
-        <p class="muted">Users log in to this node with a password. Each node has its own users.</p>
         <${Table} label="Users" rows=${users} keyOf=${(/** @type {Rest.User} */ u) => u.name}
         columns=${/** @type {Columns<Rest.User>} */ ([
           { title: 'Name', cell: (u) => html`${u.name} ${isMe(u.name) && html`<${Badge}>you<//>`}` },
           { title: 'Role', cell: (u) => roles.find(([role]) => role === u.role)?.[1] },
           { title: 'Changed', cell: (u) => html`<${When} time=${u.changed} />` },
-          { cell: (u) => menuOf(u, users, why) },
+          { cell: (u) => menuOf(u, users, whyNoPasswords()) },
         ])} />` : html`
         <${Empty} icon="access" title="No users yet." actions=${html`<${Command} text="sudo firn passwd" />`}>
           Until a password is set, everyone on this node’s machine has full access. This command

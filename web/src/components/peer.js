@@ -113,7 +113,7 @@ export function PeerCharts({ p }) {
         <${Sparkline} name="RTT" values=${of('rtt_ms')} format=${milliseconds} />
         <${Sparkline} name="In" values=${of('rx_bps')} format=${bps} />
         <${Sparkline} name="Out" values=${of('tx_bps')} format=${bps} />
-        <${Sparkline} name="Loss" values=${of('loss')} format=${share} tone="bad" />
+        <${Sparkline} name="Loss" values=${of('loss')} format=${share} tone=${of('loss').some(Boolean) ? 'bad' : ''} />
       </div>
     </section>`;
 }

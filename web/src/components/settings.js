@@ -7,7 +7,7 @@ import { machines } from '../state/machines.js';
 import { node } from '../state/node.js';
 import { hrefOf, route, say } from '../state/page.js';
 import { changeSetting } from '../state/settings.js';
-import { ask, Button, closeDialog, Field, FormErrorText, withText } from './controls.js';
+import { ask, Button, closeDialog, Fact, Field, FormErrorText, withText } from './controls.js';
 import { Page, Tabs } from './page.js';
 /** @import { Setting } from '../state/settings.js' */
 /** @import { FormError } from './controls.js' */
@@ -35,6 +35,17 @@ export function targetName(label) {
 
 /** @param {Setting} setting */
 export const isLocal = ({ source }) => source !== 'default' && source !== 'cluster';
+
+/** @param {Setting} setting */
+export const openDescription = (setting) => ask({
+  title: setting.name,
+  body: html`
+    <p class="setting-help">${setting.help}.</p>
+    <dl class="facts">
+      <${Fact} name="Default"><code>${setting.default || 'empty'}</code><//>
+      ${setting.allowed && html`<${Fact} name="Allowed values">${setting.allowed}<//>`}
+    </dl>`,
+});
 
 /** @typedef {{ setting: Setting, onChanged: () => void }} ChangeProps */
 

@@ -61,15 +61,15 @@ const choose = (add) => ({ currentTarget: field }) => {
 export function UploadButtons() {
   const why = whyNot('blobs:write');
   return why ? html`
-    <${Button} kind="primary" icon="upload" why=${why}>Add files<//>
-    <${Button} why=${why}>Add folder<//>` : html`
-    <label class="button primary file-button">
-      <${Icon} name="upload" />Add files
-      <input type="file" multiple onChange=${choose(addFiles)} />
-    </label>
+    <${Button} why=${why}>Add folder<//>
+    <${Button} kind="primary" icon="upload" why=${why}>Add files<//>` : html`
     <label class="button file-button">
       Add folder
       <input type="file" webkitdirectory onChange=${choose(addFolder)} />
+    </label>
+    <label class="button primary file-button">
+      <${Icon} name="upload" />Add files
+      <input type="file" multiple onChange=${choose(addFiles)} />
     </label>`;
 }
 

@@ -6,17 +6,24 @@ import { watchMachines } from '../state/machines.js';
 import { hrefOf, route } from '../state/page.js';
 import { watchPeers } from '../state/peers.js';
 import { Audit } from '../components/access_audit.js';
-import { Invitations } from '../components/access_invitations.js';
+import { AddNode, Invitations } from '../components/access_invitations.js';
 import { Shares } from '../components/access_shares.js';
-import { Tokens } from '../components/access_tokens.js';
-import { Users } from '../components/access_users.js';
-import { Empty, Page, Tabs } from '../components/page.js';
+import { CreateToken, Tokens } from '../components/access_tokens.js';
+import { AddUser, Users } from '../components/access_users.js';
+import { Card, Empty, Page, Tabs } from '../components/page.js';
 
-const tabs = Object.entries({ users: Users, tokens: Tokens, invitations: Invitations, shares: Shares, audit: Audit })
-  .map(([name, view]) => ({
-    name, view, href: hrefOf('access', name),
-    title: name === 'audit' ? 'Audit log' : name[0].toUpperCase() + name.slice(1),
-  }));
+const tabs = [
+  { name: 'users', title: 'Users', view: Users, action: AddUser,
+    about: 'Users log in to this node with a password. Each node has its own users.' },
+  { name: 'tokens', title: 'Tokens', view: Tokens, action: CreateToken,
+    about: 'Scripts and services use tokens. “firn login” creates one named USER@MACHINE.' },
+  { name: 'invitations', title: 'Invitations', view: Invitations, action: AddNode,
+    about: 'Anyone who has an invitation can add a node to the cluster until it expires.' },
+  { name: 'shares', title: 'Shares', view: Shares,
+    about: 'Which other nodes and ticket holders can download from this node.' },
+  { name: 'audit', title: 'Audit log', view: Audit,
+    about: 'Who changed what on this node, and who was refused, newest first.' },
+].map((tab) => ({ ...tab, href: hrefOf('access', tab.name) }));
 
 export function Access() {
   useEffect(watchMachines, []); // for the names of nodes
@@ -25,9 +32,11 @@ export function Access() {
   const tab = tabs.find(({ name }) => name === route.value.part) ?? tabs[why ? 3 : 0];
   const reason = tab.view === Shares ? whyNot('blobs:read') : why;
   return html`
-    <${Page} title="Access" about="Who may use this node, and what they have changed." className="access-page">
+    <${Page} title="Access" about=${tab.about} className="access-page"
+      actions=${tab.action && html`<${tab.action} why=${why} />`}>
       <${Tabs} label="Access" tabs=${tabs} current=${tab.href} />
-      ${reason ? html`<${Empty} icon="lock" title=${`You cannot see the ${tab.title.toLowerCase()}.`}>${reason}<//>`
+      ${reason ? html`
+        <${Card}><${Empty} icon="lock" title=${`You cannot see the ${tab.title.toLowerCase()}.`}>${reason}<//><//>`
         : html`<${tab.view} />`}
     <//>`;
 }

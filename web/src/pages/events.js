@@ -64,7 +64,7 @@ const EventRow = ({ e }) => html`
 const EventList = () => (shownEvents.value.length
   ? html`<ol class="events" aria-label="Events, newest first">
       ${shownEvents.value.map((e) => html`<${EventRow} key=${e.n} e=${e} />`)}</ol>`
-  : html`<${Empty} icon="logs" title="No matching events yet">New events appear automatically.</${Empty}>`);
+  : html`<${Empty} icon="logs" title="No matching events yet.">New events appear automatically.</${Empty}>`);
 
 const curlLine = () => curl('GET', routes.events({ types: typeFilter.value }))
   .replace('curl ', 'curl -N ');
@@ -75,7 +75,10 @@ export function Events() {
   }, []);
   return html`
     <${Page} title="Events" about="What this node reports to the clients of its API, newest first."
-      back=${{ href: hrefOf('logs'), title: 'Logs' }}>
+      back=${{ href: hrefOf('logs'), title: 'Logs' }} actions=${html`
+        <${Button} onClick=${clearLog}>Clear</${Button}>
+        <${Button} icon=${isLogHeld.value ? 'play' : 'pause'} aria-pressed=${isLogHeld.value}
+          onClick=${() => setLogHeld(!isLogHeld.value)}>${isLogHeld.value ? 'Resume' : 'Pause'}</${Button}>`}>
       <${Card} actions=${html`
         <select id="event-type" class="narrow" aria-label="Type" value=${typeFilter.value}
           onChange=${withText((text) => { typeFilter.value = text; })}>
@@ -83,9 +86,6 @@ export function Events() {
           ${eventTypes.map((type) => html`<option key=${type} value=${type}>${type}</option>`)}
         </select>
         <span class="spring"></span>
-        <${Button} kind="small" aria-pressed=${isLogHeld.value} onClick=${() => setLogHeld(!isLogHeld.value)}>
-          ${isLogHeld.value ? 'Resume' : 'Pause'}</${Button}>
-        <${Button} kind="small" onClick=${clearLog}>Clear</${Button}>
         <${CopyButton} text=${curlLine()} what="Curl command" label="curl" />`}>
         <${EventList} />
       </${Card}>

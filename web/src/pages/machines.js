@@ -49,7 +49,7 @@ function Tables() {
           { title: 'Discovery', href: hrefOf('nodes', 'discovery') }]} />
         ${tab !== 'discovery' && html`
           <input id="topology-search" class="search" type="search" autocomplete="off" aria-label="Search nodes"
-            placeholder="Name, address or label" value=${search.value}
+            placeholder="Filter nodes" title="By name, address or label" value=${search.value}
             onInput=${withText((text) => { search.value = text; })} />`}
         ${isNodes && html`<${StateFilter} rows=${shown} />`}
         <${CopyButton} what="Curl command" label="curl" text=${curl('GET', tab === 'links' ? routes.topology()

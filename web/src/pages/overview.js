@@ -95,7 +95,7 @@ function Happened({ files, images }) {
           <li key=${it.key} class=${it.tone}>
             <span class="happened-text"><a href=${it.href}>${it.who}</a> ${it.text}</span>
             <span class="muted">${ago(new Date(it.at).toISOString(), now.value)}</span></li>`)}</ol>`
-        : html`<${Empty} icon="logs" title="No events yet">
+        : html`<${Empty} icon="logs" title="No events yet.">
           Transfers, new files and node connections appear here.</${Empty}>`}
     </${Card}>`;
 }

@@ -8,10 +8,18 @@ import { node } from '../state/node.js';
 import { isChanged, isShareable, useSettings } from '../state/settings.js';
 import { Badge, Button, CopyButton, withText } from '../components/controls.js';
 import { Card, Empty, Pending, Table } from '../components/page.js';
-import { isLocal, openChange, SettingsPage, sourceNames, targetName } from '../components/settings.js';
+import {
+  isLocal, openChange, openDescription, SettingsPage, sourceNames, targetName,
+} from '../components/settings.js';
 /** @import { Setting } from '../state/settings.js' */
 
 const appliedMs = 1000; // nodes apply a shared value within this time
+
+/** The row has the first clause of the description; the name opens all of it. @param {Setting} setting */
+const nameCell = (setting) => html`
+  <button type="button" class="link-button" aria-haspopup="dialog"
+    onClick=${() => openDescription(setting)}><code>${setting.name}</code></button>
+  <div class="hint setting-help">${setting.help.split(/[.;:] /)[0]}</div>`;
 
 /** @param {Setting} setting */
 const valueCell = ({ text, next }) => html`
@@ -55,7 +63,7 @@ export function Settings() {
   });
   /** @type {{ title?: string, cell: (setting: Setting) => unknown }[]} */
   const columns = [
-    { title: 'Setting', cell: (it) => html`<code>${it.name}</code><div class="hint setting-help">${it.help}</div>` },
+    { title: 'Setting', cell: nameCell },
     { title: 'Value', cell: valueCell },
     { title: 'Source', cell: sourceCell },
     { cell: (setting) => html`<${Button} kind="small" aria-label=${`Change ${setting.name}`}
