@@ -57,7 +57,7 @@ test('the page of a real node', { skip: missing }, async (t) => {
   await t.test('takes a file and shows it', async () => {
     const path = join(dir, `upload ${evil.replace(/\//g, '')}.bin`);
     writeFileSync(path, pattern(3_000_000));
-    await page.setInputFiles('input[type=file]', path);
+    await page.setInputFiles('input[type=file][multiple]', path);
     await page.waitForSelector('.upload[data-state=done]');
     assert.ok((await page.textContent('.upload')).includes(evil));
     const { items } = await a.blobs();

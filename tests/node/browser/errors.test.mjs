@@ -103,7 +103,7 @@ test('the page', { skip: missing }, async (t) => {
     await t.test(`can be read: ${colorScheme}`, async (tt) => {
       const it = await fake(tt, { 'POST /api/v1/blobs': (q) => q.resume() });
       const page = await open(tt, it, { colorScheme });
-      await page.setInputFiles('input[type=file]',
+      await page.setInputFiles('input[type=file][multiple]',
         [{ name: 'a', mimeType: 'x/y', buffer: Buffer.alloc(9) }]);
       await page.click('.blob[data-hash] input');
       await page.click('.blob[data-hash] .menu button');

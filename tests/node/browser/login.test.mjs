@@ -83,7 +83,7 @@ test('login, all tabs, logout', { skip }, async (t) => {
   await t.test('uploads and downloads work', async () => {
     await second.goto(home);
     await second.waitForSelector('.pill.good');
-    await second.setInputFiles('input[type=file]',
+    await second.setInputFiles('input[type=file][multiple]',
       { name: 'a file', mimeType: 'text/plain', buffer: Buffer.from('content') });
     await goTo(second, 'Files');
     await second.locator('.blob').getByRole('button', { name: /^More/ }).click();

@@ -62,7 +62,7 @@ test('the node menu', { skip: missing }, async (t) => {
 
   await t.test('an upload goes to the other node', async () => {
     await goTo(page, 'Overview');
-    await page.setInputFiles('input[type=file]',
+    await page.setInputFiles('input[type=file][multiple]',
       { name: 'new.bin', mimeType: 'application/octet-stream', buffer: Buffer.from(pattern(300_000)) });
     await page.waitForSelector('.upload[data-state=done]');
     assert.equal((await birch.blobs()).items.length, 3);
@@ -125,7 +125,7 @@ test('a login on the serving node applies to other nodes', { skip: missing }, as
   await page.getByRole('menuitem', { name: 'birch' }).click();
   await page.waitForSelector('.machine-mark >> text=birch');
   await page.waitForSelector('.pill.good');
-  await page.setInputFiles('input[type=file]',
+  await page.setInputFiles('input[type=file][multiple]',
     { name: 'new.bin', mimeType: 'application/octet-stream', buffer: Buffer.from('new') });
   await page.waitForSelector('.upload[data-state=done]');
   assert.equal((await birch.blobs()).items.length, 1);

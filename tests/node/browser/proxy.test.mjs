@@ -52,7 +52,7 @@ test('the page works there', { skip: missing }, async (t) => {
   await page.waitForSelector('.pill.good');
   const path = join(tempDir(t), 'a file');
   writeFileSync(path, pattern(1000));
-  await page.setInputFiles('input[type=file]', path);
+  await page.setInputFiles('input[type=file][multiple]', path);
   await page.waitForSelector('.upload[data-state=done]');
 
   // The page shows a blob that another client adds, and can download it.
