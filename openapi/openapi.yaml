@@ -5376,7 +5376,7 @@ components:
     MemberLastSeen:
       type: [string, "null"]
       format: date-time
-      description: When this node last saw an offline member online. Null if the member is online or was never seen.
+      description: When an offline member was last known to be running; up to `peers.dead_after` earlier for a member without a link to this node. Null if the member is online or was never seen.
     MemberRole:
       type: string
       enum: [leader, voter, member, ephemeral]
@@ -5586,7 +5586,7 @@ components:
         method: {type: string}
         action: {type: string, description: "`operationId` of the request, or a similar name."}
         target: {type: string, description: "The request path, as the client sent it."}
-        object: {type: string, description: "Name of the token, user or file, if `target` does not contain it. The filter `target` also searches this field."}
+        object: {type: string, description: "Name of the token, user, file or member, if `target` does not contain it. The filter `target` also searches this field."}
         request: {type: string, description: "`X-Request-Id` of the response."}
         reason: {type: string}
         count: {type: integer, description: "Number of requests that this line represents, since the previous line about the same caller."}
@@ -5816,6 +5816,7 @@ components:
         last_error: {type: [string, "null"]}
         discovered_by: {$ref: "#/components/schemas/PeerSource"}
         clones: {type: array, maxItems: 2, items: {$ref: "#/components/schemas/Address"}, description: "Addresses of two running nodes with this id, the connected one first; empty unless that was proven in the last 10 minutes."}
+        last_heard: {type: [string, "null"], format: date-time, description: When the last packet of the peer arrived; null if it was never connected.}
     PeerDetail:
       type: object
       required: [id, name, agent, kind, version, state, since, uptime_s, pinned, banned, member, addresses, path, rtt_ms, rtt_var_ms, loss, rx_bps, tx_bps, score, reputation, reconnects, last_error, discovered_by, direction, hops, relay, first_seen, last_seen, last_connected, observed, failures, next_dial_in_s, deeds, quality, samples]
@@ -5865,6 +5866,7 @@ components:
         relay: {type: [string, "null"]}
         first_seen: {$ref: "#/components/schemas/Time"}
         last_seen: {type: [string, "null"], format: date-time}
+        last_heard: {type: [string, "null"], format: date-time, description: When the last packet of the peer arrived; null if it was never connected.}
         last_connected: {type: [string, "null"], format: date-time}
         observed: {oneOf: [{type: "null"}, {$ref: "#/components/schemas/Address"}], description: Address at which the peer sees this node.}
         failures: {type: integer, minimum: 0, description: Number of failed attempts since the last connection.}
@@ -6003,6 +6005,7 @@ components:
         blobs: {type: [integer, "null"], minimum: 0}
         bytes: {type: [integer, "null"], minimum: 0}
         free: {type: [integer, "null"], minimum: 0, description: Bytes of free storage on the node.}
+        used: {type: [integer, "null"], minimum: 0, description: "Bytes on the node's disk that cannot be evicted, and bytes reserved for running transfers. Null if the node does not report them."}
         site: {type: [string, "null"], description: "The node's label `site`, otherwise its label `rack`."}
     TopologyLink:
       type: object

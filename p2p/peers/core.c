@@ -333,6 +333,7 @@ static void on_own(struct core *c, const struct core_event *e)
     c->blobs = e->blobs;
     c->bytes = e->bytes;
     c->room = e->room;
+    c->used = e->used;
     if (e->addrs != NULL)
         take_addrs(c, e);
 }

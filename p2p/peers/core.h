@@ -62,13 +62,13 @@ struct core_config {
 };
 
 enum core_event_kind {
-    CORE_TICK,    /* at least once a second, and at core_next_ms() */
-    CORE_ROW,     /* `peer` as it was saved; before other events */
-    CORE_ONLINE,  /* the endpoint is open; `addrs` are ours */
-    CORE_OFFLINE, /* it closes; all connections end without CORE_DOWN */
-    CORE_OWN,  /* `blobs` and `bytes` that we store, `room`; `addrs` are ours */
-    CORE_SEEN, /* `node`, `source`, `name`, `agent` */
-    CORE_WANT, /* the same, and an operator wants it: pin, dial now */
+    CORE_TICK,        /* at least once a second, and at core_next_ms() */
+    CORE_ROW,         /* `peer` as it was saved; before other events */
+    CORE_ONLINE,      /* the endpoint is open; `addrs` are ours */
+    CORE_OFFLINE,     /* it closes; all connections end without CORE_DOWN */
+    CORE_OWN,         /* our `blobs`, `bytes`, `room`, `used` and `addrs` */
+    CORE_SEEN,        /* `node`, `source`, `name`, `agent` */
+    CORE_WANT,        /* the same, and an operator wants it: pin, dial now */
     CORE_REMOVE,      /* `id`: disconnect and forget */
     CORE_BAN,         /* `id`: disconnect, refuse */
     CORE_UNBAN,       /* `id` */
@@ -110,7 +110,7 @@ struct core_event {
     const char *name, *agent; /* NULL: unknown */
     const struct addr *addrs;
     size_t addrs_len;
-    uint64_t blobs, bytes, room, uptime_s;
+    uint64_t blobs, bytes, room, used, uptime_s;
     struct addr remote;
     bool was_dialled, is_node, by_peer;
     uint64_t code; /* that the peer closed with: NODE_CLOSE_... if is_node */

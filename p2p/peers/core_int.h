@@ -145,7 +145,7 @@ struct core {
     bool is_online, is_looking;
     struct addr own_addrs[CORE_OWN_ADDRS];
     size_t own_addrs_len;
-    uint64_t blobs, bytes, room;
+    uint64_t blobs, bytes, room, used;
     char site[NODE_NAME_MAX + 1];
     uint64_t told_bytes; /* as our last link record says */
     uint64_t started_ms; /* core's time; for uptime */

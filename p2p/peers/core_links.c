@@ -86,6 +86,7 @@ static void on_connected(struct core *c, struct core_peer *cp)
     p->failures = 0;
     p->last_connected_ms = c->wall;
     p->last_seen_ms = c->wall;
+    p->last_heard_ms = c->wall;
     cp->connected_ms = c->now;
     cp->is_failed = false;
     cp->is_asked = false;
@@ -719,6 +720,8 @@ static void on_peer_left(struct core *c, struct core_peer *cp,
 static void on_node_closed(struct core *c, struct core_peer *cp,
                            const struct core_event *e, bool was_greeted)
 {
+    if (cp->p.state == PEER_CONNECTED)
+        cp->p.last_heard_ms = c->wall;
     switch (e->code) {
     case NODE_CLOSE_DUPLICATE:
         /* The peer got HELLO on the other connection, and its own is on its
@@ -792,6 +795,8 @@ static void note_seen(struct core_peer *cp, uint64_t now, uint64_t wall,
 
     if (at > cp->p.last_seen_ms)
         cp->p.last_seen_ms = at;
+    if (at > cp->p.last_heard_ms)
+        cp->p.last_heard_ms = at;
 }
 
 void core_on_sample(struct core *c, const struct core_event *e)

@@ -723,6 +723,8 @@ static void gather_links(struct core *c, struct record_links *b)
     b->bytes = c->told_bytes = c->bytes;
     b->has_room = true;
     b->room = c->room;
+    b->has_used = true;
+    b->used = c->used;
     b->level = FEATURE_LEVEL_MAX;
     b->level_limit = c->cfg.level_limit;
     memcpy(b->site, c->site, sizeof b->site);

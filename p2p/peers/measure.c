@@ -18,6 +18,8 @@
 
 /* Entries and samples are at least this far apart. */
 #define SAMPLE_MS 900
+/* An entry may be this much younger than the window that it begins. */
+#define EARLY_MS 50
 
 /* A young connection has few measurements, so it is pinged PING_FACTOR times as
  * often. The side that accepted waits longer by a fraction of the interval. */
@@ -67,14 +69,18 @@ static unsigned find_entry(const struct quality *q, uint64_t now_ms,
     unsigned age = 0;
 
     while (age + 1 < q->len &&
-           now_ms - q->at_ms[entry_at(q, age)] < window - 50)
+           now_ms - q->at_ms[entry_at(q, age)] < window - EARLY_MS)
         age++;
     return entry_at(q, age);
 }
 
-static uint64_t rate_of(uint64_t now, uint64_t before, uint64_t passed_ms)
+/* A connection that is younger than the window carried nothing in the rest of it. Otherwise a
+ * handshake between two samples a millisecond apart would count as megabytes per second. */
+static uint64_t rate_of(uint64_t bytes, uint64_t passed_ms, uint64_t window_ms)
 {
-    return passed_ms > 0 ? (now - before) * 1000 / passed_ms : 0;
+    uint64_t least_ms = window_ms - EARLY_MS;
+
+    return bytes * 1000 / (passed_ms >= least_ms ? passed_ms : window_ms);
 }
 
 static void measure_rates(const struct quality *q, uint64_t now_ms,
@@ -89,8 +95,10 @@ static void measure_rates(const struct quality *q, uint64_t now_ms,
         if (q->len == 0)
             continue;
         k = find_entry(q, now_ms, windows_ms[i]);
-        out->rx_bps[i] = rate_of(rx_bytes, q->rx[k], now_ms - q->at_ms[k]);
-        out->tx_bps[i] = rate_of(tx_bytes, q->tx[k], now_ms - q->at_ms[k]);
+        out->rx_bps[i] =
+            rate_of(rx_bytes - q->rx[k], now_ms - q->at_ms[k], windows_ms[i]);
+        out->tx_bps[i] =
+            rate_of(tx_bytes - q->tx[k], now_ms - q->at_ms[k], windows_ms[i]);
     }
 }
 
@@ -406,6 +414,7 @@ void peers_tell_own(struct peers *p, enum core_event_kind kind)
     e.blobs = st.blobs_complete;
     e.bytes = st.bytes_complete;
     e.room = store_room(p->cfg.store);
+    e.used = store_used(p->cfg.store);
     e.addrs_len = quic_addresses(p->quic, addrs, RECORD_MAX_ADDRS);
     if (p->discovery != NULL)
         discovery_announce(p->discovery, addrs, e.addrs_len);

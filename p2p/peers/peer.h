@@ -110,6 +110,9 @@ struct peer {
     enum peer_source discovered_by;       /* how it became known */
     uint64_t first_seen_ms, last_seen_ms; /* wall clock */
     uint64_t last_connected_ms;           /* wall clock; 0: never */
+    /* When its last packet arrived, which is long before the end of a connection that timed
+     * out. Wall clock; 0: not since the start. */
+    uint64_t last_heard_ms;
     bool is_pinned; /* an operator wants it: always connected */
     bool is_banned;
     bool is_inbound_only; /* it has no address to dial */

@@ -250,6 +250,8 @@ enum err record_write_links(struct buf *b, const struct record_links *l)
     if (l->has_room && l->level > 0) {
         field_put_varint(&w, l->level);
         field_put_varint(&w, l->level_limit);
+        if (l->has_used)
+            field_put_varint(&w, l->used);
     }
     return field_end(&w);
 }
@@ -299,6 +301,9 @@ static bool read_links(struct cursor *c, const struct record *r,
         level = limit = 0;
     out->level = (uint32_t)level;
     out->level_limit = (uint32_t)limit;
+    out->has_used = level > 0 && cursor_varint(c, &out->used);
+    if (!out->has_used)
+        out->used = 0;
     return true;
 }
 

@@ -114,6 +114,8 @@ struct record_links {
     /* The highest feature level that the origin supports, and the highest that
      * it allows, which is not above it. 0: not reported. They need `has_room`. */
     uint32_t level, level_limit;
+    bool has_used; /* needs `level` */
+    uint64_t used; /* bytes, as store_used() */
 };
 
 /* Append a body, or nothing on failure. Arguments must keep to the limits:

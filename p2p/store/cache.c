@@ -196,6 +196,15 @@ uint64_t store_room(struct store *s)
     return left > 0 ? (uint64_t)left : 0;
 }
 
+uint64_t store_used(struct store *s)
+{
+    uint64_t cached;
+    int64_t used = (int64_t)used_bytes(s, &cached);
+
+    used += atomic_load(&s->room.promised) - (int64_t)cached;
+    return used > 0 ? (uint64_t)used : 0;
+}
+
 bool store_has_room(struct store *s, uint64_t bytes)
 {
     int64_t left = balance(s);

@@ -603,6 +603,9 @@ void store_step(struct store *s, enum store_access access, store_step_fn *step,
 /* [any] Bytes of content that can be added, by-products deleted, within the quota and
  * what is to stay free. The answer may be too large, if by-products are in use or new. */
 uint64_t store_room(struct store *s);
+/* [any] The counterpart of store_room(): bytes on the disk that cannot be evicted, and bytes
+ * that are reserved for running adds and fetches. */
+uint64_t store_used(struct store *s);
 
 /* [any] Reserve room for content that blob_write_data() will write; a negative number
  * releases it. By-products are deleted if need be. */

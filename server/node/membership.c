@@ -156,7 +156,8 @@ void cluster_audit_removal(struct node *n, const struct node_id *id,
     audit_add(n->audit, &(struct audit_entry){.by = "peer",
                                               .name = name,
                                               .action = action,
-                                              .target = target});
+                                              .target = target,
+                                              .object = node_name_of(n, id)});
 }
 
 static void on_member_removed(const struct node_id *id,
@@ -1040,7 +1041,8 @@ static enum err expire_member(struct node *n, const struct node_id *id)
     node_id_hex(id, hex);
     audit_add(n->audit, &(struct audit_entry){.by = "node",
                                               .action = "expireMember",
-                                              .target = hex});
+                                              .target = hex,
+                                              .object = name});
     return ERR_OK;
 }
 

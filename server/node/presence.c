@@ -17,6 +17,7 @@
 #include "base/units.h"
 #include "base/workers.h"
 #include "peers/member_record.h"
+#include "server/config/config.h"
 #include "server/node/node.h"
 
 #define POLL_MS 5000 /* the precision of last_seen_ms */
@@ -187,9 +188,6 @@ static void read_peer(struct presence_entry *e, const struct peer *p)
     /* The peer table may have older values of an unlinked member than its link record. */
     if (p->state == PEER_CONNECTED || *e->name == '\0')
         copy_identity(e, p->name, p->agent);
-    /* The peer table knows when a link ended between two polls. */
-    if (p->last_connected_ms > e->last_seen_ms)
-        e->last_seen_ms = p->last_connected_ms;
     if (p->state == PEER_CONNECTED && copy_address(e, &p->remote))
         return;
     len = e->is_online || !e->has_address
@@ -217,6 +215,28 @@ static void read_link_record(struct presence_slot *s, const struct node *n,
     s->entry.free_bytes = links.room;
 }
 
+static void note_seen(struct presence_entry *e, uint64_t wall_ms)
+{
+    if (wall_ms > e->last_seen_ms)
+        e->last_seen_ms = wall_ms;
+}
+
+/* A dead member keeps its links for peers.dead_after, so a link proves only that the member was
+ * alive that long before. The time of a packet is exact. */
+static void update_last_seen(struct presence_entry *e, const struct node *n,
+                             const struct peer *p)
+{
+    uint64_t dead_ms = n->config->peers.dead_ms;
+    uint64_t linked_ms = e->is_online ? clock_wall_ms()
+                         : p != NULL  ? p->last_connected_ms
+                                      : 0;
+
+    if (linked_ms > dead_ms)
+        note_seen(e, linked_ms - dead_ms);
+    if (p != NULL)
+        note_seen(e, p->last_heard_ms);
+}
+
 static void update_slot(struct presence *pr, const struct node_id *id,
                         struct presence_slot *s)
 {
@@ -232,8 +252,7 @@ static void update_slot(struct presence *pr, const struct node_id *id,
     p = peers_get(n->peers, id);
     if (p != NULL)
         read_peer(e, p);
-    if (e->is_online)
-        e->last_seen_ms = clock_wall_ms();
+    update_last_seen(e, n, p);
     /* Without a member list, no member is ever listed as offline. */
     if (n->cluster.now != NULL) {
         pr->has_changed |= e->is_online != was_online;

@@ -8,6 +8,7 @@
 #include "base/log.h"
 #include "base/text.h"
 #include "documents/documents.h"
+#include "server/api/auth/login.h"
 #include "server/api/cluster/member_status.h"
 #include "server/api/routes.h"
 #include "server/api/status/node.h"
@@ -34,6 +35,7 @@ struct cluster_job {
     struct node_id id;       /* of a member or an invitation */
     /* ---- */
     bool needs_permanent; /* refused, because this node is ephemeral */
+    char removed[NODE_NAME_MAX + 1]; /* the name of that member */
     size_t revoked;
     struct members_code *ended; /* the invitations that a removal has ended */
     size_t ended_len;
@@ -216,6 +218,8 @@ static void remove_run(void *arg)
 {
     struct cluster_job *job = arg;
 
+    snprintf(job->removed, sizeof job->removed, "%s",
+             node_name_of(job->job.node, &job->id));
     if (node_id_equal(&job->id, &job->job.node->key.id) ||
         require_permanent(job, "remove other members"))
         consensus_leave(node_kv_consensus(job->job.daemon->kv), &job->id,
@@ -700,6 +704,7 @@ static void remove_answered(struct call *c)
 {
     const struct cluster_job *job = c->job;
 
+    call_name_object(c, job->removed);
     if (job->job.err == ERR_OK)
         reply_json(c, 200,
                    json_pack("{s:o, s:o, s:O?}", "withdrawn_codes",

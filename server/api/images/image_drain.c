@@ -1,8 +1,11 @@
 /* GET, PUT and DELETE of a member's drain: the images that depend on the member, and the progress
  * of copying them to other nodes. */
+#include <stdio.h>
+
 #include "base/feature_level.h"
 #include "images/copies.h"
 #include "images/drain.h"
+#include "server/api/auth/login.h"
 #include "server/api/routes.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
@@ -16,6 +19,8 @@ struct drain_job {
     struct node_id node;
     bool is_change, is_start;
     /* ---- */
+    char name[NODE_NAME_MAX +
+              1]; /* for the audit log, which outlasts the member */
     bool is_refused;
     enum problem refusal;
     bool is_draining;
@@ -155,6 +160,8 @@ static void run_drain(void *arg)
 {
     struct drain_job *d = arg;
 
+    snprintf(d->name, sizeof d->name, "%s",
+             node_name_of(d->job.node, &d->node));
     catalogue_sync(d->job.daemon->images, on_synced, d);
 }
 
@@ -181,6 +188,7 @@ static void reply_drain(struct call *c)
 {
     const struct drain_job *d = c->job;
 
+    call_name_object(c, d->name);
     if (d->job.err == ERR_REFUSED && d->is_refused) {
         reply_problem(c, d->refusal, "%s",
                       d->refusal == PROBLEM_CLUSTER_LEVEL

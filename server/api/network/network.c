@@ -258,15 +258,16 @@ void handle_discovery(struct call *c)
 
 static json_t *topology_node(const struct topology_node *n)
 {
-    return json_pack("{s:o, s:o, s:s, s:s, s:o, s:o, s:o, s:o, s:o, s:o}", "id",
-                     json_node_id(&n->id), "name", json_text(n->name), "kind",
-                     n->is_firn ? "firn" : "iroh", "state",
+    return json_pack("{s:o, s:o, s:s, s:s, s:o, s:o, s:o, s:o, s:o, s:o, s:o}",
+                     "id", json_node_id(&n->id), "name", json_text(n->name),
+                     "kind", n->is_firn ? "firn" : "iroh", "state",
                      topology_node_state_name(n->state), "version",
                      json_text(n->version), "uptime_s",
                      n->is_firn ? json_u64(n->uptime_s) : json_null(), "blobs",
                      n->is_firn ? json_u64(n->blobs) : json_null(), "bytes",
                      n->is_firn ? json_u64(n->bytes) : json_null(), "free",
-                     n->has_room ? json_u64(n->room) : json_null(), "site",
+                     n->has_room ? json_u64(n->room) : json_null(), "used",
+                     n->has_used ? json_u64(n->used) : json_null(), "site",
                      json_text(n->site));
 }
 

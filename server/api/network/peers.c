@@ -312,7 +312,7 @@ json_t *json_peer(const struct peer *p)
     return json_merge(
         peer_state(p),
         json_pack(
-            "{s:o, s:o, s:o, s:o, s:o, s:o, s:i, s:o, s:o, s:s}", "rtt_ms",
+            "{s:o, s:o, s:o, s:o, s:o, s:o, s:i, s:o, s:o, s:s, s:o}", "rtt_ms",
             json_ms(is_up ? q->rtt_us : 0), "rtt_var_ms",
             is_up && q->rtt_us > 0 ? json_real((double)q->rtt_var_us / 1000)
                                    : json_null(),
@@ -321,7 +321,9 @@ json_t *json_peer(const struct peer *p)
             json_u64(is_up ? q->tx_bps[1] : 0), "score", share(peer_score(p)),
             "reputation", p->reputation, "reconnects", json_u64(p->reconnects),
             "last_error", json_text(p->last_error), "discovered_by",
-            peer_source_name(p->discovered_by)));
+            peer_source_name(p->discovered_by), "last_heard",
+            json_time(p->last_heard_ms > 0 ? p->last_heard_ms
+                                           : p->last_connected_ms)));
 }
 
 static const char *news_name(const struct peer *p, enum core_news news)

@@ -122,6 +122,11 @@ test('a cluster in which two members have no control link to each other', async 
       assert.doesNotMatch(await pipe(a, args), new RegExp(far.id));
     }
     assert.equal((await targets()).length, 4);
+    for (const action of ['startDrain', 'removeMember']) {
+      const { object } = await until(`${action} is in the audit log`, async () =>
+        (await a.api('GET', `/audit?action=${action}`)).items[0]);
+      assert.equal(object, 'n4');
+    }
     await until('the file omits it', () => !presenceOf(a).includes(far.id));
   });
 });

@@ -27,6 +27,16 @@ TEST(quality, the_first_word_has_no_rates)
     CHECK(out.loss == 0.0);
 }
 
+TEST(quality, a_handshake_is_spread_over_the_whole_window)
+{
+    begin();
+    feed(1000);
+    rx = 5000;
+    feed(1002);
+    CHECK_EQ_U64(out.rx_bps[0], 5000);
+    CHECK_EQ_U64(out.rx_bps[1], 500);
+}
+
 TEST(quality, rates_are_those_of_their_windows)
 {
     begin();

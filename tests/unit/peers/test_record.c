@@ -277,6 +277,19 @@ TEST(record, room_and_site_are_read_if_they_are_told)
         CHECK(!got.has_room && got.room == 0);
         CHECK_STR(got.site, "");
     }
+    /* The used space follows the feature level, and is optional too. */
+    l.level = l.level_limit = 3;
+    l.used = 7000;
+    for (int has_used = 0; has_used <= 1; has_used++) {
+        l.has_used = has_used;
+        b.len = 0;
+        CHECK_OK(record_write_links(&b, &l));
+        r.body = b.ptr;
+        r.body_len = b.len;
+        CHECK_OK(record_read_links(&r, &got));
+        CHECK(got.has_used == l.has_used);
+        CHECK_EQ_U64(got.used, has_used ? 7000 : 0);
+    }
     buf_clear(&b);
 }
 
