@@ -242,6 +242,10 @@ test('the network on the page', { skip: missing }, async (t) => {
       const { y, height } = await page.locator('.peers tbody tr').nth(6).boundingBox();
       assert.ok(y + height <= 900, 'seven rows are visible below the map');
       if (size === 7) await assertAccessible(page);
+      await page.setViewportSize({ width: 390, height: 844 });
+      await until('the whole map fits on a phone', () =>
+        page.locator('.map').evaluate((map) => map.scrollWidth <= map.clientWidth + 1));
+      assert.ok(await page.locator('.map-node.offline .map-label').isVisible());
       assertCalm(page);
     });
 

@@ -152,8 +152,8 @@ export function TopologyPicture({ search = '' }) {
   const summary = `${count(all.length, 'node')}, ${count(graph.links.size, 'link')}; ` +
     `${all.filter(isOffline).length} offline`;
   return html`
-    <figure class=${`map ${layout.isDense ? 'dense' : ''} ${isPaused.value ? 'paused' : ''}`} ref=${box}
-      aria-label=${summary} tabindex=${layout.width > width + 1 ? 0 : undefined}>
+    <figure class=${`map ${layout.isDense ? 'dense' : ''} ${layout.isCrowded ? 'crowded' : ''} ${
+      isPaused.value ? 'paused' : ''}`} ref=${box} aria-label=${summary} tabindex=${layout.width > width + 1 ? 0 : undefined}>
       ${width > 0 && html`
         <div aria-hidden="true" style=${{ width: `${layout.width}px`,
           '--radius': `${layout.radius}px`, '--label': `${layout.labelWidth}px` }}>

@@ -9,7 +9,9 @@ import { nodeName } from './graph.js';
 
 // All lengths are pixels.
 const gap = 10; // between sites
-const minStep = 7; // below this, the map scrolls
+const minStep = 7; // every node has room for its name; below this, a wide map scrolls
+const narrow = 900; // a narrower map omits names instead,
+const minDotStep = 2.5; // and scrolls only below this step
 const letter = 7.5; // an estimate of a letter's width
 
 export const byName = new Intl.Collator('en', { numeric: true }).compare;
@@ -40,7 +42,8 @@ function bySite(nodes) {
  */
 export function layOut(nodes, width, height) {
   const groups = bySite(nodes);
-  const step = Math.max(minStep, (width - gap * (groups.size - 1)) / (nodes.length + groups.size));
+  const step = Math.max(width < narrow ? minDotStep : minStep,
+    (width - gap * (groups.size - 1)) / (nodes.length + groups.size));
   const labelWidth = 2 * step - 6;
   const longest = Math.min(12, Math.max(6, ...nodes.map((n) => nodeName(n).length)));
   const isDense = labelWidth < longest * letter; // names are then written vertically
@@ -63,7 +66,7 @@ export function layOut(nodes, width, height) {
   });
 
   return {
-    sites, places, radius, labelWidth, isDense, width: right,
+    sites, places, radius, labelWidth, isDense, isCrowded: step < minStep, width: right,
     /** @param {GraphNode} node */
     labelOf: (node) => shortened(nodeName(node), isDense ? longest : Math.floor(labelWidth / letter)),
     /** The SVG path of a link. @type {(from: GraphNode, to: GraphNode) => string} */

@@ -39,7 +39,7 @@ function Holders({ file: { holders } }) {
   const all = machines.value ?? [];
   const members = holders.filter(({ id }) => all.some((it) => it.id === id)).map(({ id }) => nodeName(id));
   return html`<span title=${members.join(', ')}>on ${members.length} of ${all.length}${' '}
-    <span class="muted">${members.join(', ')}</span></span>`;
+    <span class="muted">${members.length > 3 ? `${members[0]} and ${members.length - 1} more` : members.join(', ')}</span></span>`;
 }
 
 /** @param {FileProps} props */
