@@ -54,7 +54,7 @@ function enlarged(text, isJson, { members, responses, copies }) {
     if (it?.wanted === members.length && it.items)
       Object.assign(it, { wanted: all, online: it.items.filter((n) => n.connected && n.state !== 'wanted').length });
     // Only a file that every node holds is also on the copies.
-    if (it?.holders && !connected.every((id) => it.holders.some((holder) => holder.id === id)))
+    if (Array.isArray(it?.holders) && !connected.every((id) => it.holders.some((holder) => holder.id === id)))
       it.holders = it.holders.filter(({ id }) => connected.includes(id));
     if (it?.peers?.known)
       it.peers = { known: all - 1, connected: it.peers.connected + copiesAmong(connected) };
