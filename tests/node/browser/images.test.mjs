@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { test } from 'node:test';
 
-import { cellsOf, latestOf, nextVersion } from '../../../web/src/lib/images.js';
+import { cellsOf, fewerReplicas, latestOf, nextVersion } from '../../../web/src/lib/images.js';
 import { assertAccessible, assertCalm, goTo, missing, openBrowser, openPage, overflow } from '../lib/browser.mjs';
 import { MIB } from '../lib/disk_image.mjs';
 import { cli } from '../lib/kv.mjs';
@@ -62,6 +62,7 @@ test('the page Images', { skip: missing }, async (t) => {
     await press('Add image');
     await dialog.getByLabel('File', { exact: true }).setInputFiles({ name: 'debian-12.raw', mimeType: 'text/plain', buffer: first });
     await dialog.getByLabel('Version').fill('12');
+    await dialog.getByLabel('Description').fill('Base system');
     await assertAccessible(page);
     await confirm('Add');
     await shown('debian:12');
@@ -89,7 +90,8 @@ test('the page Images', { skip: missing }, async (t) => {
     await dialog.getByText('The highest version is 12.').waitFor();
     await dialog.getByLabel('URL', { exact: true }).fill(origin.serve('/disk.raw.gz', file(packed)));
     await dialog.getByLabel('Checksum').fill(`sha256:${digest(packed)}`);
-    await dialog.getByLabel('Replicas').selectOption('all');
+    assert.equal(await dialog.getByLabel('Replicas').inputValue(), 'all');
+    assert.equal(await dialog.getByLabel('Description').inputValue(), 'Base system');
     await confirm('Add');
     await shown('debian:13');
     await page.locator('.fact', { hasText: /reuse of other versions\s*(1\.9\d|2\.00) MiB/ }).waitFor();
@@ -183,4 +185,27 @@ test('the page Images', { skip: missing }, async (t) => {
     await confirm('Add');
     await page.getByText(/The import failed: .*checksum/).waitFor();
   });
+
+  await t.test('a failed import is no longer reported after a retry from another URL', async () => {
+    const [, , name, version] = new URL(page.url()).hash.split('/');
+    await goTo(page, 'Overview');
+    await page.getByRole('heading', { name: /could not be imported/ }).waitFor();
+    await attic.api('POST', `/images/${name}/${version}/import`, { json: { url: origin.serve('/other.raw', file(first)) } });
+    await page.getByRole('heading', { name: /could not be imported/ }).waitFor({ state: 'detached' });
+  });
+
+  await t.test('Overview names the download of a replica', async () => {
+    await attic.api('PATCH', '/limits', { json: { download_bytes_per_s: 20_000 } });
+    await barn.api('PUT', '/images/web/1', { body: randomBytes(4 * MIB) });
+    await barn.api('PUT', '/images/web/1/placement', { json: { replicas: 'all' } });
+    await page.locator('.transfer-line', { hasText: /^web:1\s*[1-9]\d? %/ }).waitFor();
+  });
+});
+
+test('a channel warns before it moves to a version with fewer replicas', () => {
+  const im = (version, wanted, online) => ({ version, replicas: { wanted, online, short: online < wanted } });
+  assert.match(fewerReplicas(im('1.1', null, 1), im('1.0', 3, 3)), /^Version 1.1 has only 1 replica, while 1.0 has 3\./);
+  assert.match(fewerReplicas(im('1.1', 3, 2)), /^Version 1.1 has only 2 replicas\./);
+  assert.equal(fewerReplicas(im('1.1', 3, 3), im('1.0', 3, 4)), '');
+  assert.equal(fewerReplicas(im('1.1', null, 1)), '');
 });

@@ -20,6 +20,7 @@ import { connectTo, isPeer, parseParts, parseTime, recognise, splitPeers }
   from '../../../web/src/lib/input.js';
 import { daysText, hoursText, parseSpeed, speedText, whatText, whenText }
   from '../../../web/src/lib/limits.js';
+import { titleOf, withEvent } from '../../../web/src/lib/names.js';
 import { languages, operationsOf, pathOf } from '../../../web/src/lib/openapi.js';
 import { describeProblem } from '../../../web/src/lib/problems.js';
 import { coloured, faultOf, syntaxOf } from '../../../web/src/lib/syntax.js';
@@ -351,6 +352,29 @@ test('the first line says that all is well, or the worst first', () => {
   assert.deepEqual([at('nas.lan'), at('localhost'), at('127.0.0.1'), at('[::1]'),
     at('nas.lan', { ...open, http_protected: true }),
     at('nas.lan', { ...open, http_listening: ['127.0.0.1:80'] })], [1, 0, 0, 0, 0, 0]);
+});
+
+test('a failed transfer is no problem after its content has arrived', () => {
+  const [created, ended, later] = ['10', '20', '30'].map((minute) => `2026-12-24T09:${minute}:00Z`);
+  const fetched = { id: 't', state: 'failed', hash: 'ab'.repeat(32), created, ended,
+    error: { code: 'not_found', detail: 'example.org does not have the file (HTTP 404)' } };
+  const imported = { ...fetched, hash: '0'.repeat(64), import: { image: 'deb:1.1', url: 'http://example.org/typo' } };
+  const retry = (image) =>
+    ({ ...imported, id: 'u', state: 'completed', created: later, import: { image, url: 'http://example.org/deb' } });
+  const problems = (transfers, more) => issuesOf({ ...well, transfers, ...more }).length;
+  assert.equal(problems([imported, retry('deb:1.1')]), 0);
+  assert.equal(problems([imported, retry('deb:1.2')]), 1);
+  assert.equal(problems([imported], { images: [{ name: 'deb', version: '1.1', added: later }] }), 0);
+  assert.equal(problems([imported], { dismissed: ['t'] }), 0);
+  assert.equal(problems([fetched], { files: [{ hash: fetched.hash, state: 'complete' }] }), 0);
+  assert.equal(problems([fetched], { files: [{ hash: fetched.hash, state: 'partial' }] }), 1);
+  assert.equal(happenings({ transfers: [imported], uploads: [], peers: [], blobs: [], nameOf: () => '' }, 9)[0].text,
+    'could not be imported: example.org does not have the file (HTTP 404)');
+});
+
+test('an event does not remove the name of a listed transfer', () => {
+  const event = { hash: 'ab'.repeat(32), name: null };
+  assert.equal(titleOf(withEvent({ ...event, name: 'webserver:1.2' }, event)), 'webserver:1.2');
 });
 
 test('the first line names an image with too few replicas, and leads to the images', () => {

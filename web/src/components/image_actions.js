@@ -2,7 +2,7 @@
 import { useState } from 'preact/hooks';
 import { html } from 'htm/preact';
 import { count, visible } from '../lib/format.js';
-import { nodeName, refOf, someOf } from '../lib/images.js';
+import { fewerReplicas, nodeName, refOf, someOf } from '../lib/images.js';
 import { call } from '../api/client.js';
 import { routes } from '../api/routes.js';
 import { changeImages, inTurn } from '../state/images.js';
@@ -97,15 +97,26 @@ async function setChannel(name, channel, version) {
   say(`${name}:${channel} now points to ${version}`);
 }
 
+/** @type {(im: Rest.Image, current?: Rest.Image) => unknown} */
+const replicaWarning = (im, current) => fewerReplicas(im, current) &&
+  html`<p class="note warn" role="status">${fewerReplicas(im, current)}</p>`;
+
+/** @param {{ im: Rest.Image, versions: Rest.Image[] }} props */
+function PromoteForm({ im, versions }) {
+  const [channel, setName] = useState('stable');
+  const others = versions.filter((it) => it !== im).flatMap((it) => it.channels.map((name) => [name, it.version]));
+  return html`<p>A channel is a name for one version. Promoting creates the channel, or moves it to ${im.version}. ${vmsStay}</p>
+    <${Field} label="Channel" name="channel" ...${word} list="channels" value=${channel} onInput=${withText(setName)}
+      hint=${others.map((it) => `${it.join(' points to ')}.`).join(' ')} />
+    <datalist id="channels">${others.map(([name]) => html`<option value=${name} />`)}</datalist>
+    ${replicaWarning(im, versions.find((it) => it.channels.includes(channel)))}`;
+}
+
 /** @type {(im: Rest.Image, versions: Rest.Image[]) => Promise<unknown>} */
 export function promote(im, versions) {
-  const others = versions.filter((it) => it !== im).flatMap((it) => it.channels.map((name) => [name, it.version]));
   return ask({
     title: `Promote ${refOf(im)}`, confirm: 'Promote',
-    body: html`<p>A channel is a name for one version. Promoting creates the channel, or moves it to ${im.version}. ${vmsStay}</p>
-      <${Field} label="Channel" name="channel" ...${word} list="channels" defaultValue="stable"
-        hint=${others.map((it) => `${it.join(' points to ')}.`).join(' ')} />
-      <datalist id="channels">${others.map(([name]) => html`<option value=${name} />`)}</datalist>`,
+    body: html`<${PromoteForm} im=${im} versions=${versions} />`,
     run({ channel }) {
       if (channel === 'latest' || versions.some((it) => it.version === channel))
         throw new Error(`“${channel}” names a version. Choose another name for the channel.`);
@@ -114,11 +125,20 @@ export function promote(im, versions) {
   });
 }
 
-/** `lower` are the versions below the channel's. @type {(im: Rest.Image, channel: string, lower: string[]) => Promise<unknown>} */
+/** @param {{ im: Rest.Image, lower: Rest.Image[] }} props */
+function RollBackForm({ im, lower }) {
+  const names = [...new Set(lower.map((it) => it.version))].reverse();
+  const [version, setVersion] = useState(names[0]);
+  return html`<p>The channel points to ${im.version}. ${vmsStay}</p>
+    <${Field} label="Earlier version" name="version" options=${names.map((it) => [it])}
+      value=${version} onChange=${withText(setVersion)} />
+    ${replicaWarning(lower.find((it) => it.version === version) ?? im, im)}`;
+}
+
+/** `lower` are the versions below the channel's. @type {(im: Rest.Image, channel: string, lower: Rest.Image[]) => Promise<unknown>} */
 export const rollBack = (im, channel, lower) => ask({
   title: `Roll back ${im.name}:${channel}`, confirm: 'Roll back',
-  body: html`<p>The channel points to ${im.version}. ${vmsStay}</p>
-    <${Field} label="Earlier version" name="version" options=${lower.map((it) => [it]).reverse()} />`,
+  body: html`<${RollBackForm} im=${im} lower=${lower} />`,
   run: ({ version }) => setChannel(im.name, channel, version),
 });
 

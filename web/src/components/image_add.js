@@ -3,6 +3,7 @@ import { useEffect, useState } from 'preact/hooks';
 import { html } from 'htm/preact';
 import { percent, size, visible } from '../lib/format.js';
 import { nextVersion, refOf, wordPattern } from '../lib/images.js';
+import { isSuperseded } from '../lib/verdict.js';
 import { asProblem, call } from '../api/client.js';
 import { routes } from '../api/routes.js';
 import { dropUpload, imageChanges, imageUploads, ownImports, startUpload } from '../state/images.js';
@@ -10,7 +11,7 @@ import { useLoad } from '../state/loading.js';
 import { whyNot } from '../state/login.js';
 import { isOlderNode } from '../state/node.js';
 import { go } from '../state/page.js';
-import { isOver, loadTransfers, transfers, watchTransfers } from '../state/transfers.js';
+import { dismiss, dismissed, isOver, loadTransfers, transfers, watchTransfers } from '../state/transfers.js';
 import { ask, Bar, Button, Field, FormErrorText, withText } from './controls.js';
 import { Card } from './page.js';
 
@@ -24,14 +25,32 @@ export const readVersions = async (name) => (new RegExp(`^${wordPattern}$`).test
 /** "debian-13.raw.xz" gives "debian". @param {string} path */
 const nameOfFile = (path) => /^[a-z]\w*(-[a-z]\w*)*/i.exec(path.split('?')[0].split(/[/\\]/).at(-1) ?? '')?.[0] ?? '';
 
+/** What a new version takes over from the highest one. @param {string} name */
+async function readPrevious(name) {
+  const versions = await readVersions(name);
+  const last = versions.at(-1)?.version;
+  return {
+    last, description: versions.findLast((im) => im.description)?.description,
+    placement: last ? await call('GET', routes.placement(name, last)) : null,
+  };
+}
+
 /** @param {{ given: string }} props */
 function AddForm({ given }) {
   const [source, setSource] = useState('File');
   const [path, setPath] = useState('');
   const [typedName, setName] = useState(/** @type {string | null} */ (given || null));
   const [typedVersion, setVersion] = useState(/** @type {string | null} */ (null));
+  const [typedReplicas, setReplicas] = useState(/** @type {string | null} */ (null));
+  const [typedDescription, setDescription] = useState(/** @type {string | null} */ (null));
   const name = typedName ?? nameOfFile(path);
-  const last = useLoad(() => readVersions(name), { keys: [name] }).data?.at(-1)?.version;
+  const { last, description, placement } = useLoad(() => readPrevious(name), { keys: [name] }).data ?? {};
+  // Placement by usage already applies to every version of the name.
+  const inherited = placement?.replicas === 'auto' ? '' : `${placement?.replicas ?? ''}`;
+  const replicas = typedReplicas ?? inherited;
+  const numbers = [...new Set([2, 3, Number(inherited) || 2])].sort((a, b) => a - b).map((n) => [`${n}`]);
+  const { where = null, spread = null } = placement ?? {};
+  const hasRules = Boolean(inherited && replicas && (spread || Object.keys(where ?? {}).length));
   return html`
     ${isOlderNode() ? html`<p class="muted">This node runs an older version, which cannot import from a URL.</p>` : html`
     <div class="image-choice" role="radiogroup" aria-label="Source">${['File', 'URL'].map((it) => html`
@@ -50,9 +69,16 @@ function AddForm({ given }) {
       <${Field} label="Name" name="name" ...${word} value=${name} onInput=${withText(setName)} placeholder="debian" />
       <${Field} label="Version" name="version" ...${word} value=${typedVersion ?? nextVersion(last)}
         onInput=${withText(setVersion)} hint=${last && `The highest version is ${last}.`} />
-      <${Field} label="Replicas" name="replicas" options=${[['', 'No fixed number'], ['2'], ['3'], ['all', 'All nodes']]} />
-      <${Field} label="Description (optional)" name="description" maxlength="1000" />
-    </div>`;
+      <${Field} label="Replicas" name="replicas" value=${replicas} onChange=${withText(setReplicas)}
+        options=${[['', placement?.auto ? 'By usage (auto)' : 'No fixed number'], ...numbers, ['all', 'All nodes']]}
+        hint=${inherited && replicas === inherited && `The same as version ${last}.`} />
+      <${Field} label="Description (optional)" name="description" maxlength="1000"
+        value=${typedDescription ?? description ?? ''} onInput=${withText(setDescription)} />
+    </div>
+    ${hasRules && (source === 'File' ? html`<input type="hidden" name="rules" value=${JSON.stringify({ where, spread })} />
+      <p class="note">The replicas are placed by the same labels as those of version ${last}.</p>`
+      : html`<p class="note warn">Version ${last} places its replicas by labels, but an import places them on any node.
+        Use “Change placement” after the import.</p>`)}`;
 }
 
 /** @type {(image: import('../state/images.js').NewImage, form: Record<string, string>) => Promise<void>} */
@@ -89,17 +115,20 @@ export const addImage = (given = '') => ask({
     const taken = (await readVersions(name)).flatMap((im) => [im.version, ...im.channels]);
     if ([...taken, 'latest'].includes(version) || (upload && !upload.problem))
       throw new Error(`${refOf(image)} is already taken. Choose another version.`);
+    dropUpload(refOf(image)); // an earlier attempt that has failed
     if (form.source === 'URL') await startImport(image, form);
-    else startUpload(image, /** @type {File} */ (data.get('file')));
+    else startUpload({ ...image, rules: JSON.parse(form.rules ?? '{}') }, /** @type {File} */ (data.get('file')));
     go('images', name, version);
   },
 });
 
-/** The running and failed additions to the image `name`, or to all images. */
-export function useAdditions(name = '') {
+/** The running and failed additions to the image `name`, or to all images. @param {Rest.Image[]} images */
+export function useAdditions(images, name = '') {
   useEffect(() => (whyNot('blobs:read') ? undefined : watchTransfers()), []);
   const imports = (transfers.value ?? []).filter((t) => t.import?.image &&
-    (!isOver(t) || (t.state === 'failed' && ownImports.value.includes(t.id))));
+    (!isOver(t) || (t.state === 'failed' && ownImports.value.includes(t.id) &&
+      !dismissed.value.includes(t.id) && !imageUploads.value[t.import.image] &&
+      !isSuperseded(t, { transfers: transfers.value, images }))));
   useEffect(() => () => {
     imageChanges.value++; // an import may have ended
   }, [imports.length]);
@@ -113,8 +142,8 @@ export function useAdditions(name = '') {
       ref: visible(t.import?.image), done: t.bytes_done, total: t.size, phase: t.import?.phase ?? t.state,
       problem: isOver(t) ? { message: `The import failed: ${t.error?.detail}` } : undefined, retry: undefined,
       async stop() {
-        ownImports.value = ownImports.value.filter((id) => id !== t.id);
-        if (!isOver(t)) await call('DELETE', routes.transfer(t.id));
+        if (isOver(t)) dismiss([t.id]);
+        else await call('DELETE', routes.transfer(t.id));
       },
     })),
   ].filter(({ ref }) => !name || ref.startsWith(`${name}:`));

@@ -2,7 +2,7 @@
 import { useEffect, useState } from 'preact/hooks';
 import { html } from 'htm/preact';
 import { ago, onDisk, size, visible } from '../lib/format.js';
-import { latestOf, missingOf, nodeName, refOf, someOf } from '../lib/images.js';
+import { descriptionOf, latestOf, missingOf, nodeName, refOf, someOf } from '../lib/images.js';
 import { call } from '../api/client.js';
 import { routes } from '../api/routes.js';
 import { imageChanges, inTurn } from '../state/images.js';
@@ -94,13 +94,12 @@ function Versions({ versions, shown }) {
 
 /** @param {{ versions: Rest.Image[] }} props */
 function Channels({ versions }) {
-  const names = [...new Set(versions.map((im) => im.version))];
   const channels = new Map(versions.flatMap((im) => im.channels.map((name) => [name, im])));
   return html`
     <${Card} title="Channels">
       ${[...channels.keys()].sort().map((channel) => {
         const im = /** @type {Rest.Image} */ (channels.get(channel));
-        const lower = names.slice(0, names.indexOf(im.version));
+        const lower = versions.slice(0, versions.findIndex((it) => it.version === im.version));
         return html`
           <div class="image-channel" key=${channel}>
             <span class="spring wrap"><strong>${channel}</strong> → ${im.version}</span>
@@ -141,7 +140,6 @@ const Users = ({ im }) => html`
 
 /** @param {{ name: string, word?: string }} props */
 export function ImagePage({ name, word = '' }) {
-  const additions = useAdditions(name);
   const loaded = useImages(async () => {
     const versions = await readVersions(name);
     const [, asked = 'latest'] = route.value.parts; // `word` is that of the first render
@@ -151,8 +149,9 @@ export function ImagePage({ name, word = '' }) {
       placement: im && await call('GET', routes.placement(name, im.version)) };
   }, word);
   const { versions = [], im, absent, placement } = loaded.data ?? {};
+  const additions = useAdditions(versions, name);
   return html`
-    <${Page} title=${visible(name)} back=${{ href: hrefOf('images'), title: 'Images' }} about=${visible(im?.description)} actions=${html`
+    <${Page} title=${visible(name)} back=${{ href: hrefOf('images'), title: 'Images' }} about=${descriptionOf(im, versions)} actions=${html`
       <${Button} kind="primary" icon="plus" scope=${scope} onClick=${() => addImage(name)}>Add version<//>`}>
       <${Additions} list=${additions} />
       ${(!loaded.data || loaded.problem) && html`<${Pending} of=${loaded} what="the image" />`}

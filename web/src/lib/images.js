@@ -1,5 +1,5 @@
 // Versions of images, and the state of their replicas in words.
-import { percent, shortHash, visible } from './format.js';
+import { count, percent, shortHash, visible } from './format.js';
 
 /** @typedef {Rest.Placement['items'][number]} Place */
 
@@ -39,6 +39,22 @@ export function nextVersion(last = '', date = new Date()) {
   if (/^(\d{8}|\d{4}-\d\d-\d\d)(?!\d)/.test(last) && !last.startsWith(day)) return day;
   const [, head, number, tail] = /^(.*[.+~-]|\D?)(\d+)(.*)$/.exec(last) ?? [];
   return number ? head + `${BigInt(number) + 1n}`.padStart(number.length, '0') + tail : today;
+}
+
+/** A version without a description has that of the highest other one. @type {(im: Rest.Image | undefined, versions: Rest.Image[]) => string} */
+export const descriptionOf = (im, versions) =>
+  visible(im?.description || versions.findLast((it) => it.description)?.description);
+
+/**
+ * A warning if `im` has fewer replicas than it needs, or than the version that a channel leaves.
+ * @type {(im: Rest.Image, current?: Rest.Image) => string}
+ */
+export function fewerReplicas({ version, replicas: it }, current) {
+  const before = current?.replicas?.online ?? 0;
+  if (!it || (!it.short && (it.wanted ?? it.online) >= Math.min(before, current?.replicas?.wanted ?? before))) return '';
+  return `Version ${version} has only ${count(it.online, 'replica')}${
+    before > it.online ? `, while ${current?.version} has ${before}` : ''}. ${
+    it.fetching ? 'Its rollout is still running.' : 'To add replicas, use “Change placement”.'}`;
 }
 
 /** The number of wanted replicas that no node has or fetches. @param {Rest.Image} im */

@@ -14,3 +14,9 @@ export const ownName = ({ name, names, tag, tags }) =>
 /** @type {(it: Named) => string} */
 export const titleOf = (it) => visible(it.import?.image || it.tag?.match(/^image:(.+)/)?.[1] ||
   it.part_of?.name || ownName(it) || it.import?.url || '') || shortHash(it.hash);
+
+/**
+ * Applies an event to a listed transfer. Only the list has `part_of` and the name of an image.
+ * @type {(known: Rest.Transfer | undefined, event: Rest.Transfer) => Rest.Transfer}
+ */
+export const withEvent = (known, event) => ({ ...known, ...event, name: event.name ?? known?.name ?? null });

@@ -6,9 +6,11 @@ import { titleOf } from './names.js';
 /**
  * `text` states the problem, `remedy` what to do, and `details` the node's own words. The link
  * `action` leads to `href`. `command` is for a remedy that the dashboard cannot apply. `run` is
- * for one that it can: start p2p, or repeat a transfer.
+ * for one that it can: start p2p, or repeat a transfer. `failures` are the ids of the transfers
+ * that Dismiss hides.
  * @typedef {{ tone: 'bad' | 'warn', text: string, remedy: string, details?: string,
- *   action?: string, href?: string, command?: string, run?: 'startP2p' | Rest.Transfer }} Issue
+ *   action?: string, href?: string, command?: string, run?: 'startP2p' | Rest.Transfer,
+ *   failures?: string[] }} Issue
  */
 
 /**
@@ -20,6 +22,8 @@ import { titleOf } from './names.js';
  * @property {Member[] | null} machines
  * @property {Rest.Image[] | null} [images]
  * @property {Rest.Transfer[] | null} transfers
+ * @property {(Rest.File | Rest.Blob)[] | null} [files] at least those of the failed transfers
+ * @property {string[]} [dismissed] the ids of failed transfers
  * @property {number} now in ms
  * @property {string} host at which this browser reaches the node
  */
@@ -56,10 +60,11 @@ const longest = 100; // maximum length of a reason
 
 /**
  * Why a transfer failed, in a few words. The Transfers page shows the full error.
- * @type {(error: Rest.Failure | null) => string}
+ * The codes of an import refer to its origin, not to nodes.
+ * @type {(t: Rest.Transfer) => string}
  */
-export function reasonOf(error) {
-  const text = reasons[error?.code ?? ''] ?? visible(error?.detail).split(';')[0];
+export function reasonOf({ error, import: origin }) {
+  const text = (!origin && reasons[error?.code ?? '']) || visible(error?.detail).split(';')[0];
   return text.length > longest ? `${text.slice(0, longest)}…` : text || 'no reason was given';
 }
 
@@ -189,22 +194,35 @@ function ofFullNodes({ machines, node }) {
   }] : [];
 }
 
+/** An import may be repeated from another URL. @type {(a: Rest.Transfer, b: Rest.Transfer) => boolean} */
+const haveSameGoal = (a, b) => (a.import
+  ? (a.import.image ? a.import.image === b.import?.image
+    : Boolean(b.import && (a.import.url === b.import.url || (a.name && a.name === b.name))))
+  : a.hash === b.hash);
+
+/**
+ * True if a failed transfer was repeated, or if its content has arrived in another way.
+ * @type {(t: Rest.Transfer, known: Pick<Known, 'transfers' | 'images' | 'files'>) => boolean}
+ */
+export const isSuperseded = (t, { transfers, images, files }) => Boolean(
+  transfers?.some((later) => later.created > t.created && haveSameGoal(t, later)) ||
+  (t.import?.image ? images?.some((im) => `${im.name}:${im.version}` === t.import?.image && im.added > t.created)
+    : files?.some((file) => file.hash === t.hash && file.state === 'complete')));
+
 /** @type {(known: Known) => Issue[]} */
-function ofTransfers({ transfers, now }) {
-  const all = transfers ?? [];
-  const failed = all.filter((t) => t.state === 'failed' &&
-    t.ended && now - Date.parse(t.ended) < recentMs &&
-    !all.some((later) => (later.import?.url ?? later.hash) === (t.import?.url ?? t.hash) &&
-      later.created > t.created));
+function ofTransfers(known) {
+  const failed = (known.transfers ?? []).filter((t) => t.state === 'failed' &&
+    t.ended && known.now - Date.parse(t.ended) < recentMs &&
+    !known.dismissed?.includes(t.id) && !isSuperseded(t, known));
   if (!failed.length) return [];
   const [t] = failed;
   return [{
-    tone: 'warn', action: 'View transfers', href: '#/transfers/failed',
+    tone: 'warn', action: 'View transfers', href: '#/transfers/failed', failures: failed.map(({ id }) => id),
     ...failed.length > 1 ? { text: `${failed.length} transfers failed within the last hour.`,
       remedy: 'Each transfer states its cause, and can be repeated.' }
       : t.import ? { text: `${titleOf(t)} could not be imported.`, details: t.error?.detail,
         remedy: 'Check the URL, and import it again.' }
-        : { text: `${titleOf(t)} could not be fetched: ${reasonOf(t.error)}.`, run: t,
+        : { text: `${titleOf(t)} could not be fetched: ${reasonOf(t)}.`, run: t,
           remedy: `${t.error?.code === 'no_space' ? 'Free disk space'
             : 'Start a node that has the file'}, and try again.` },
   }];

@@ -2,8 +2,8 @@
 // that image instead.
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { html } from 'htm/preact';
-import { count, size, visible } from '../lib/format.js';
-import { latestOf, missingOf } from '../lib/images.js';
+import { count, size } from '../lib/format.js';
+import { descriptionOf, latestOf, missingOf } from '../lib/images.js';
 import { call } from '../api/client.js';
 import { curl, routes } from '../api/routes.js';
 import { hrefOf, route } from '../state/page.js';
@@ -26,8 +26,8 @@ function replicasOf({ latest, versions }) {
 
 /** @type {{ title: string, cell: (row: Row) => unknown }[]} */
 const columns = [
-  { title: 'Image', cell: ({ latest }) => html`<a href=${hrefOf('images', latest.name)}>${latest.name}</a>
-    <span class="sub muted">${visible(latest.description)}</span>` },
+  { title: 'Image', cell: ({ latest, versions }) => html`<a href=${hrefOf('images', latest.name)}>${latest.name}</a>
+    <span class="sub muted">${descriptionOf(latest, versions)}</span>` },
   { title: 'Latest', cell: ({ latest, versions }) => html`<span class="wrap">${latest.version}</span>
     ${versions.length > 1 && html` <span class="muted">(${count(versions.length, 'version')})</span>`}` },
   { title: 'Channels', cell: ({ versions }) => html`<span class="image-tags">${versions.some((im) => im.channels.length)
@@ -41,13 +41,13 @@ function ImageList() {
   const [text, setText] = useState('');
   const query = useRef('');
   query.current = text.trim();
-  const additions = useAdditions();
   const loaded = useImages(async () => {
     const q = query.current;
     const { items, next } = await call('GET', routes.images({ limit: 1000, q }));
     const im = notableOf(items) ?? items.toSorted((a, b) => (a.added < b.added ? -1 : 1)).at(-1);
     return { versions: items, next, q, im, of: im && await call('GET', routes.placement(im.name, im.version)) };
   }, query.current);
+  const additions = useAdditions(loaded.data?.versions ?? []);
   /** @type {Map<string, Rest.Image[]>} */
   const byName = new Map();
   for (const im of loaded.data?.versions ?? []) byName.set(im.name, [...byName.get(im.name) ?? [], im]);

@@ -8,7 +8,8 @@ import { refOf } from '../lib/images.js';
 /** @import { Signal } from '@preact/signals' */
 /** @import { Problem } from '../api/client.js' */
 
-/** @typedef {{ name: string, version: string, description?: string, replicas?: number | string }} NewImage */
+/** @typedef {{ name: string, version: string, description?: string, replicas?: number | string,
+ *   rules?: Pick<Rest.Placement, 'where' | 'spread'> }} NewImage */
 /** @typedef {{ image: NewImage, file: File, done: number, abort: () => void,
  *   isInterrupted?: boolean, problem?: Problem }} ImageUpload */
 
@@ -46,7 +47,7 @@ export function dropUpload(ref) {
 
 /** @type {(image: NewImage, file: File) => Promise<void>} */
 export async function startUpload(image, file) {
-  const { name, version, description, replicas } = image;
+  const { name, version, description, replicas, rules } = image;
   const ref = refOf(image);
   /** @param {Partial<ImageUpload>} values */
   const update = (values) => {
@@ -57,7 +58,7 @@ export async function startUpload(image, file) {
     (bytes, isInterrupted) => update({ done: bytes, isInterrupted }));
   imageUploads.value = { ...imageUploads.value, [ref]: { image, file, done: 0, abort } };
   try {
-    await changeImages(done.then(() => (replicas ? call('PUT', routes.placement(name, version), { replicas }) : null)));
+    await changeImages(done.then(() => (replicas ? call('PUT', routes.placement(name, version), { replicas, ...rules }) : null)));
     dropUpload(ref);
   } catch (error) {
     update({ problem: asProblem(error) });

@@ -2,6 +2,7 @@
 import { computed, signal } from '@preact/signals';
 import { asProblem, call } from '../api/client.js';
 import { routes } from '../api/routes.js';
+import { withEvent } from '../lib/names.js';
 import { poll } from './loading.js';
 /** @import { Signal } from '@preact/signals' */
 /** @import { Problem } from '../api/client.js' */
@@ -102,12 +103,29 @@ const isOutdated = (transfer, known) =>
 function put(map, transfer) {
   const known = map.get(transfer.id);
   if (known && isOutdated(transfer, known)) return;
-  map.set(transfer.id, { ...known, ...transfer }); // events lack `part_of`
+  map.set(transfer.id, withEvent(known, transfer));
   if (isOver(transfer)) forgetOldest(map);
+}
+
+const namesDelayMs = 300; // many new transfers cost one request
+let namesTimer = 0;
+
+/** Events lack some names, and most pages do not poll the list. */
+async function readNames() {
+  namesTimer = 0;
+  const page = await call('GET', routes.transfers({ limit: newest })).catch(() => null);
+  const map = new Map(byId.value ?? []);
+  for (const { id, name, part_of } of page?.items ?? []) {
+    const known = map.get(id);
+    if (known) map.set(id, { ...known, name: known.name ?? name, part_of });
+  }
+  byId.value = map;
 }
 
 /** @param {Rest.Transfer} transfer */
 export function transferChanged(transfer) {
+  if (!transfer.name && !transfer.import && !byId.value?.has(transfer.id))
+    namesTimer ||= setTimeout(readNames, namesDelayMs);
   for (const heard of reading) heard.set(transfer.id, transfer);
   const map = new Map(byId.value ?? []);
   put(map, transfer);
@@ -147,6 +165,31 @@ export const watchTransfers = polledTransfers.watch;
 export async function patchTransfer(id, patch) {
   transferChanged(await call('PATCH', routes.transfer(id), patch));
   polledTransfers.changed();
+}
+
+// ---- dismissed failures -----------------------------------------------------
+
+const dismissedKey = 'firn.dismissed';
+
+function readDismissed() {
+  try {
+    return localStorage.getItem(dismissedKey)?.split(' ') ?? [];
+  } catch {
+    return [];
+  }
+}
+
+/** The ids of failed transfers that this browser no longer reports. */
+export const dismissed = signal(readDismissed());
+
+/** @param {string[]} ids */
+export function dismiss(ids) {
+  dismissed.value = [...dismissed.value, ...ids].slice(-2 * newest);
+  try {
+    localStorage.setItem(dismissedKey, dismissed.value.join(' '));
+  } catch {
+    // Without permission for storage, the failures return after a reload.
+  }
 }
 
 // ---- totals -----------------------------------------------------------------
