@@ -375,7 +375,7 @@ function TransferRows({ transfer: t }) {
       </tr>
       ${t.bottleneck && html`<tr class="trouble"><td colspan="6"><${Cause} t=${t} /></td></tr>`}
       ${t.error && html`<tr class="trouble"><td colspan="6">
-        <span class="transfer-error">${isOpen || t.import ? withNames(t.error.detail) : reasonOf(t.error)}</span></td></tr>`}
+        <span class="transfer-error">${isOpen || t.import ? withNames(t.error.detail) : reasonOf(t)}</span></td></tr>`}
       ${isOpen && html`<${TransferMore} t=${t} />`}
     </tbody>`;
 }

@@ -16,9 +16,10 @@ const ms = (time) => (time ? Date.parse(time) : 0);
 function ofTransfer(t) {
   const isDone = t.state === 'completed';
   const by = isDone && t.size ? `, ${size(t.size)}` : '';
+  const verb = t.import ? 'imported' : 'fetched';
   return {
     key: t.id, at: ms(t.ended), tone: isDone ? 'good' : 'bad', who: titleOf(t),
-    text: isDone ? `was ${t.import ? 'imported' : 'fetched'}${by}` : `could not be fetched: ${reasonOf(t.error)}`,
+    text: isDone ? `was ${verb}${by}` : `could not be ${verb}: ${reasonOf(t)}`,
     href: isDone ? `#/files/${t.hash}` : '#/transfers/failed',
   };
 }

@@ -31,7 +31,7 @@ const eventTexts = {
   tag: (d) => `${d.name} ${d.hash ? `points to ${hashOf(d)}` : 'removed'}`,
   transfer: (d) => `${hashOf(d)} ${d.state}` +
     (d.size ? `, ${percent(d.bytes_done, d.size)} %` : '') +
-    (d.error ? `: ${reasonOf(d.error)}` : ''),
+    (d.error ? `: ${reasonOf(d)}` : ''),
   peer: (d) => `${peerOf(d)}: ${d.news === 'state' ? d.state : d.news}`,
   discovery: (d) => `${d.source}: ${d.state}` + (d.error ? `, ${d.error}` : ''),
   doc: (d) => `${peerOf(d)}: ${d.news.replace('_', ' ')}` +

@@ -17,7 +17,7 @@ import {
 import { hrefOf } from '../state/page.js';
 import { nameOf, peers, watchPeers } from '../state/peers.js';
 import { storage, watchStorage } from '../state/storage.js';
-import { transfers, uploadsTo, watchUploadsTo } from '../state/transfers.js';
+import { dismiss, dismissed, inState, transfers, uploadsTo, watchUploadsTo } from '../state/transfers.js';
 import { Advice, Badge, Bar, Button, Command, Icon, ProblemBox } from '../components/controls.js';
 import { Card, Empty, Page } from '../components/page.js';
 import { Tiles } from '../components/tiles.js';
@@ -46,7 +46,7 @@ function Verdict({ known, issues: [worst, ...others] }) {
 }
 
 /** @param {{ issue: Issue }} props */
-const IssueCard = ({ issue: { tone, text, remedy, details, command, run, action, href } }) => html`
+const IssueCard = ({ issue: { tone, text, remedy, details, command, run, action, href, failures } }) => html`
   <li class=${`card issue ${tone}`}>
     <h2 data-tone=${tone}><${Icon} name="warn" />${text}</h2>
     <${Advice} of=${{ hint: remedy, details }} />
@@ -57,6 +57,10 @@ const IssueCard = ({ issue: { tone, text, remedy, details, command, run, action,
         : run && html`<${Button} kind="small primary" scope="blobs:write"
           onClick=${() => again(run)}>Try again</${Button}>`}
       ${href && html`<${Button} kind="small" href=${href}>${action}</${Button}>`}
+      ${failures && html`<${Button} kind="small" onClick=${() => {
+        dismiss(failures);
+        document.getElementById('main')?.focus();
+      }}>Dismiss</${Button}>`}
     </div>
   </li>`;
 
@@ -117,6 +121,11 @@ async function readNewestFiles() {
   return isOlderNode() ? call('GET', routes.blobs(filter)) : call('GET', routes.files(filter));
 }
 
+/** The files that failed transfers wanted; they may have arrived since. @param {string} hashes */
+const readFailedFiles = async (hashes) => (hashes ? (await call('GET', routes.files({ hashes }))).items : []);
+
+const mostHashes = 100; // in one request
+
 async function readImages() {
   /** @type {Rest.Image[]} */
   const all = [];
@@ -135,9 +144,14 @@ export function Overview() {
   const { data: images } = useLoad(readImages, { on: ['peer', 'tag'] });
   const { data: files } = useLoad(readNewestFiles,
     { on: ['blob_added', 'blob_removed', 'blob_state', 'tag'], keys: [!node.value] });
+  const failedHashes = isOlderNode() ? ''
+    : inState(['failed']).filter((t) => !t.import).slice(0, mostHashes).map((t) => t.hash).join();
+  const { data: failedFiles } = useLoad(() => readFailedFiles(failedHashes),
+    { on: ['blob_added', 'blob_state'], keys: [failedHashes] });
   const known = node.value && {
     node: node.value, parts: parts.value, storage: storage.value, machines: expected.value, images,
-    transfers: transfers.value, now: now.value, host: location.hostname,
+    transfers: transfers.value, files: failedFiles, dismissed: dismissed.value, now: now.value,
+    host: location.hostname,
   };
   const issues = known && !lostAt.value ? issuesOf(known) : [];
   const isAlone = expected.value?.length === 1 && !peers.value?.length;
