@@ -7,11 +7,12 @@ import { fileURLToPath } from 'node:url';
 import { parse } from 'yaml';
 
 import { routes } from '../../../web/src/api/routes.js';
+import { memberNames } from '../../../web/src/lib/audit.js';
 import { foldersAbove, foldersOf, fromBase64, hexLines, indented, isSameKey, keyText,
   readable, textOf, toBase64 } from '../../../web/src/lib/documents.js';
-import { ago, duration, milliseconds, percent, rate, share, size, visible }
+import { ago, clock, duration, milliseconds, percent, rate, share, size, visible }
   from '../../../web/src/lib/format.js';
-import { expireGraph, ghostMs, isLost, newGraph, updateGraph, withMembers }
+import { expireGraph, fullness, ghostMs, isLost, newGraph, updateGraph, withMembers }
   from '../../../web/src/lib/graph.js';
 import { layOut } from '../../../web/src/lib/graph_layout.js';
 import { happenings } from '../../../web/src/lib/happened.js';
@@ -21,10 +22,11 @@ import { connectTo, isPeer, parseParts, parseTime, recognise, splitPeers }
 import { daysText, hoursText, parseSpeed, speedText, whatText, whenText }
   from '../../../web/src/lib/limits.js';
 import { titleOf, withEvent } from '../../../web/src/lib/names.js';
+import { isSystemEvent, withPeerNames } from '../../../web/src/lib/names.js';
 import { languages, operationsOf, pathOf } from '../../../web/src/lib/openapi.js';
 import { describeProblem } from '../../../web/src/lib/problems.js';
 import { coloured, faultOf, syntaxOf } from '../../../web/src/lib/syntax.js';
-import { summaryOf, issuesOf } from '../../../web/src/lib/verdict.js';
+import { summaryOf, issuesOf, nodeCounts } from '../../../web/src/lib/verdict.js';
 import { awayPeer, killed, mesh, nodeId, peer, ring, topologyLink, topologyNode }
   from '../lib/fake_network.mjs';
 
@@ -424,15 +426,56 @@ test('what happened is told once, the latest first', () => {
     transfers: [{ id: 't', hash: hash(1), name: 'a.iso', state: 'completed', size: 2048,
       bytes_fetched: 2048, ended: '2026-12-24T10:00:03Z' }],
     uploads: ['01', '02'].map((s, i) => ({ id: `u${i}`, hash: hash(2), name: 'b.iso', peer: 'p',
-      state: 'completed', ended: `2026-12-24T10:00:${s}Z` })),
+      state: 'completed', bytes: 1024, ended: `2026-12-24T10:00:${s}Z` })),
     peers: [{ id: 'q', name: 'barn', version: '1', state: 'failed', since: '2026-12-24T11:00:00Z',
-      addresses: [{ last_ok: '2026-12-24T10:00:04Z' }, { last_ok: null }] }],
+      last_heard: '2026-12-24T10:00:04Z', addresses: [{ last_ok: '2026-12-24T09:00:00Z' }] }],
     blobs: [1, 3].map((n) => ({ hash: hash(n), names: [`${n}.bin`], tags: [], state: 'complete',
       added: '2026-12-24T10:00:00Z' })),
     nameOf: () => 'garage',
   }, 9).map((it) => `${it.who} ${it.text}`);
   assert.deepEqual(told,
-    ['barn went offline', 'a.iso was fetched, 2.00 KiB', 'garage downloaded b.iso', '3.bin was added']);
+    ['barn went offline', 'a.iso was fetched, 2.00 KiB',
+      'garage downloaded 1.00 KiB of b.iso from this node', '3.bin was added']);
+});
+
+test('a member went offline when the Nodes page says that it was last seen', () => {
+  const peers = [{ id: 'q', name: 'barn', version: '1', state: 'failed', last_heard: '2026-12-24T09:00:00Z' }];
+  const times = (member) => happenings({ transfers: [], uploads: [], blobs: [], peers,
+    members: [{ id: 'q', ...member }] }, 9).map((it) => it.at);
+  const seen = '2026-12-24T10:00:00Z';
+  assert.deepEqual(times({ state: 'offline', last_seen: seen }), [Date.parse(seen)]);
+  assert.deepEqual(times({ state: 'online', last_seen: null }), [], 'it has only lost its link');
+});
+
+test('the map agrees with the member list and the tile', () => {
+  const nodes = [0, 1, 2, 3].map((n) => topologyNode(n, { site: `s${n % 2}` }));
+  const members = [0, 1].map((n) => ({ id: nodeId(n), name: '', self: n === 0, connected: true, state: 'online' }));
+  const graph = newGraph();
+  updateGraph(graph, withMembers({ nodes, links: [] }, members.slice(0, 1), false), 0);
+  const drawn = [...graph.nodes.values()];
+  assert.deepEqual(drawn.map(({ data }) => Boolean(data.isOutsider)), [false, true, true, true]);
+  assert.deepEqual(nodeCounts(members.slice(0, 1), drawn), { total: 4, online: 4, sites: 2 });
+  nodes[1].state = 'lost';
+  assert.equal(withMembers({ nodes, links: [] }, members, true).nodes[1].state, 'reachable');
+});
+
+test('disk usage counts unfinished replicas, and is unknown for an older node', () => {
+  assert.equal(fullness({ bytes: 0, used: 256, free: 768 }), 25);
+  assert.equal(fullness({ bytes: 256, used: null, free: 768 }), null);
+});
+
+test('a peer is named once, also after its removal', () => {
+  const named = (text) => withPeerNames(text, new Map([['77a2036540', 'cedar']]));
+  assert.equal(named('peer 77a2036540 failed'), 'peer cedar (77a2036540) failed');
+  for (const text of ['peer cedar (77a2036540)', 'peer 77a2036540 (cedar)', 'node 77a2036540 cedar has joined'])
+    assert.equal(named(text), text);
+  assert.equal(memberNames([{ action: 'removeMember', target: nodeId(1), object: 'cedar' }]).get(nodeId(1)), 'cedar');
+});
+
+test('events omit system documents, and have 24-hour times', () => {
+  assert.deepEqual(['node-state-33c38276f0', 'image-catalogue', 'notes', null]
+    .map((name) => isSystemEvent({ type: 'doc', data: { name } })), [true, true, false, false]);
+  assert.equal(clock(new Date(2026, 11, 24, 19, 5, 9).getTime()), '19:05:09');
 });
 
 test('files that were added together are one line', () => {

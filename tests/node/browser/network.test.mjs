@@ -265,6 +265,7 @@ test('the network on the page', { skip: missing }, async (t) => {
     const drain = { state: 'copying', images: 4, remaining: 1, remaining_bytes: 2 ** 30, at_risk: 0, items: [image] };
     const it = asCluster(await fake(tt, { [`GET /api/v1/cluster/members/${nodeId(1)}/drain`]: { json: drain } }), 4);
     it.members[1].state = 'draining';
+    it.topology.links = []; // rates would replace the state on the map
     const page = await open(tt, it, 'Nodes');
     await row(page, 1).getByText('1 image (1.00 GiB) left').waitFor();
     await row(page, 1).getByRole('link').click();
@@ -272,6 +273,10 @@ test('the network on the page', { skip: missing }, async (t) => {
     [drain.state, image.state] = ['blocked', 'no_space'];
     await row(page, 1).getByText('Drain blocked').waitFor();
     assert.match(await page.locator('.drain-progress').innerText(), /cannot finish[^]*debian:12.*have no space/);
+    await page.locator('.map').getByText('drain blocked').waitFor();
+    drain.state = 'done';
+    await row(page, 1).getByText('Drained').waitFor();
+    await page.locator('.map').getByText('drained').waitFor();
     assertCalm(page);
   });
 

@@ -368,7 +368,7 @@ test('transfers and limits on the page', { skip: missing }, async (t) => {
       / is downloading [\s\S]*30\.0 MiB · 3\.00 MiB\/s · for 1 min 5 s/);
     assert.deepEqual(await rows.evaluateAll((all) => all.map((r) => r.dataset.state)),
       ['running', 'running', 'completed']);
-    assert.match(await rows.last().innerText(), / downloaded [\s\S]*30\.0 MiB · .* ago/);
+    assert.match(await rows.last().innerText(), / downloaded 30\.0 MiB of [\s\S]*From this node · .* ago/);
     it.uploads = [];
     await page.getByText('No node has downloaded a file').waitFor();
     assert.equal(await page.locator('img').count(), 0);

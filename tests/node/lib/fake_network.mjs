@@ -14,7 +14,7 @@ export const topologyNode = (n, values) => ({
   kind: n % 10 === 9 ? 'iroh' : 'firn',
   state: n === 0 ? 'self' : n < 33 ? 'connected' : 'reachable',
   version: 'firn/0.1.0', uptime_s: 3600 + 61 * n, blobs: (n * 37) % 400,
-  bytes: ((n * 7919) % 1000) ** 2 * 5000, free: 4e9, site: null,
+  bytes: ((n * 7919) % 1000) ** 2 * 5000, used: ((n * 7919) % 1000) ** 2 * 5000, free: 4e9, site: null,
   ...values,
 });
 

@@ -1,7 +1,7 @@
 // The audit log: who changed what, and who was refused.
 import { useState } from 'preact/hooks';
 import { html } from 'htm/preact';
-import { failureOf, sentenceOf } from '../lib/audit.js';
+import { failureOf, memberNames, sentenceOf } from '../lib/audit.js';
 import { visible } from '../lib/format.js';
 import { call } from '../api/client.js';
 import { routes } from '../api/routes.js';
@@ -37,8 +37,9 @@ export function Audit() {
     const page = await call('GET', routes.audit({ limit: pageSize, cursor, ...filter }));
     return { ...page, names: await readNames(page.items).catch(() => null) };
   }, { keys: [filter] });
+  const members = memberNames(loaded.data ?? []);
   /** @param {string} id */
-  const nameOf = (id) => loaded.page?.names?.get(id) ?? nodeName(id);
+  const nameOf = (id) => loaded.page?.names?.get(id) ?? members.get(id) ?? nodeName(id);
   /** @type {Columns<Rest.AuditLine>} */
   const columns = [
     { title: 'Event', className: 'sentence', cell: (line) => html`${visible(sentenceOf(line, nameOf))}${' '}

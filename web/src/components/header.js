@@ -2,7 +2,7 @@
 import { signal } from '@preact/signals';
 import { useLayoutEffect, useRef } from 'preact/hooks';
 import { html } from 'htm/preact';
-import { visible } from '../lib/format.js';
+import { clock, visible } from '../lib/format.js';
 import { machine } from '../lib/machine.js';
 import { connection, lostAt } from '../state/events.js';
 import { node } from '../state/node.js';
@@ -116,7 +116,7 @@ export function Sidebar() {
 const LostMark = () => !machine && lostAt.value > 0 && html`
   <div class="machine-mark lost" role="alert">
     <strong>No contact with ${visible(node.value?.name) || 'the node'} since
-      ${' '}${new Date(lostAt.value).toLocaleTimeString()}.</strong>
+      ${' '}${clock(lostAt.value)}.</strong>
     ${' '}The data shown may be out of date. Check that firnd is running.
     This page reconnects automatically.
   </div>`;

@@ -2,6 +2,7 @@
 import { useState } from 'preact/hooks';
 import { html } from 'htm/preact';
 import { visible } from '../lib/format.js';
+import { timeText } from '../lib/share.js';
 import { asProblem, call } from '../api/client.js';
 import { routes } from '../api/routes.js';
 import { useLoad } from '../state/loading.js';
@@ -33,6 +34,18 @@ const openWarning = async () => ((await call('GET', routes.access()).catch(() =>
 
 // ---- add a node -------------------------------------------------------------
 
+const JoinHelp = () => html`
+  <details class="cause"><summary>The node does not appear?</summary>
+    <p>The command prints the cause on the new node. These causes are common:</p>
+    <ul>
+      <li>The new node runs an older release, which the cluster’s feature level excludes. Upgrade
+        it to the version of this node.</li>
+      <li>A firewall blocks the UDP port of this node. Behind NAT, enter the public address under
+        Other options.</li>
+      <li>firnd is not running on the new node, or that node is already in a cluster.</li>
+    </ul>
+  </details>`;
+
 /** @param {{ invitation: { id: string, code: string, expires: string, reusable: boolean } }} props */
 function Waiting({ invitation: { id, code, expires, reusable } }) {
   const [before] = useState(() => new Set(machines.value?.map((m) => m.id)));
@@ -49,12 +62,13 @@ function Waiting({ invitation: { id, code, expires, reusable } }) {
       ${' '}<strong>Join cluster</strong> in the dashboard of that node.</p>
     <${Command} text=${`firn cluster join ${code}`} what="Join command" />
     <p class="hint">The invitation admits ${reusable ? 'any number of nodes' : 'one node'} until
-      ${' '}${new Date(expires).toLocaleString([], { dateStyle: 'medium', timeStyle: 'short' })}. Keep it secret.
+      ${' '}${timeText(expires)}. Keep it secret.
       ${' '}<button type="button" class="link-button" onClick=${chooseInvitation}>Other options…</button></p>
     <p class=${`join-status ${joined.length ? 'good' : isOver ? 'bad' : 'waiting'}`} role="status">
       ${joined.length ? html`<${Icon} name="check" />${joined.map(peerName).join(', ')} ${
         joined.length > 1 ? 'have' : 'has'} joined the cluster.`
         : isOver ? 'The invitation has expired or was revoked.' : 'Waiting for the node to join…'}</p>
+    ${!joined.length && !isOver && html`<${JoinHelp} />`}
     <${FormErrorText} error=${problem} />`;
 }
 

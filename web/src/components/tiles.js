@@ -2,12 +2,13 @@
 import { useEffect } from 'preact/hooks';
 import { html } from 'htm/preact';
 import { count, exact, numberText, rate, size } from '../lib/format.js';
-import { storageUsage } from '../lib/verdict.js';
+import { nodeCounts, storageUsage } from '../lib/verdict.js';
 import { lostAt } from '../state/events.js';
 import { expected } from '../state/machines.js';
 import { isOlderNode, node } from '../state/node.js';
 import { hrefOf, units } from '../state/page.js';
 import { storage } from '../state/storage.js';
+import { nodes } from '../state/topology.js';
 import { stats, watchStats } from '../state/transfers.js';
 import { ratesOf } from './chart.js';
 import { Bar, Icon } from './controls.js';
@@ -28,12 +29,13 @@ const Tile = ({ name, page, icon, figure, unit, children }) => html`
 
 function NodesTile() {
   const all = expected.value;
-  const online = all?.filter((m) => m.connected).length ?? 0;
-  const sites = new Set(all?.flatMap((m) => Object(m).labels?.site ?? [])).size;
+  const hasNoCluster = node.value?.cluster?.state === 'none';
+  const { online, total, sites } = nodeCounts(all ?? [], hasNoCluster ? nodes.value : []);
   return html`
     <${Tile} name="Nodes" page="nodes" icon="nodes" unit="online"
-      figure=${all && !lostAt.value ? `${online} of ${all.length}` : null}>
-      ${sites ? count(sites, 'site') : all?.length === 1 ? 'No other nodes' : 'No site labels'}</${Tile}>`;
+      figure=${all && !lostAt.value ? `${online} of ${total}` : null}>
+      ${sites ? count(sites, 'site') : total === 1 ? 'No other nodes' : 'No site labels'}${
+        hasNoCluster && total > 1 && ', no cluster'}</${Tile}>`;
 }
 
 /** @param {{ images: Rest.Image[] | null }} props */

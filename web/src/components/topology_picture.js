@@ -6,6 +6,7 @@ import { count, rate, size, visible } from '../lib/format.js';
 import { fullness, isLost, isOffline, linkLook, nodeName, seenFrom } from '../lib/graph.js';
 import { layOut } from '../lib/graph_layout.js';
 import { qualityText, thickness } from '../lib/health.js';
+import { rowOf } from '../state/node_rows.js';
 import { hrefOf, idOn, units } from '../state/page.js';
 import { graph, isPaused, links, matches, nodes, setPaused } from '../state/topology.js';
 import { Button, Icon } from './controls.js';
@@ -86,11 +87,20 @@ function Links({ layout: { pathOf, isDense }, focus }) {
 /** @type {(node: GraphNode) => string} */
 const stateOf = (node) => (isOffline(node) ? 'offline' : node.data.isDraining ? 'draining' : '');
 
+/** The state in the words of the table of nodes. @type {(node: GraphNode) => string} */
+function remarkOf(node) {
+  const state = stateOf(node);
+  if (state !== 'draining') return state || (node.data.isOutsider ? 'not a member' : '');
+  const drain = rowOf(node.id)?.state;
+  return drain === 'drained' ? drain : drain === 'blocked' ? 'drain blocked' : state;
+}
+
 /** @type {(node: GraphNode, layout: Layout, isDimmed: boolean, onHover: (id: string) => void) => unknown} */
 function mapNode(node, layout, isDimmed, onHover) {
   const { id, data } = node;
   const { x = 0, y = 0, isUpper } = layout.places.get(id) ?? {};
   const state = stateOf(node);
+  const remark = remarkOf(node);
   const isOwn = data.state === 'self';
   const full = fullness(data) ?? 0;
   const free = data.free == null ? '' : `${size(data.free)} free`;
@@ -100,12 +110,13 @@ function mapNode(node, layout, isDimmed, onHover) {
   return html`
     <a key=${id} class=${classes.filter(Boolean).join(' ')} href=${hrefOf('nodes', id)} tabindex="-1"
       style=${{ left: `${x}px`, top: `${y}px`, '--full': `${full}%` }}
-      title=${[nodeName(node), state, ratesText([node], Infinity), free].filter(Boolean).join('\n')}
+      title=${[nodeName(node), remark, ratesText([node], Infinity), free].filter(Boolean).join('\n')}
       onPointerEnter=${() => onHover(id)} onPointerLeave=${() => onHover('')}>
       <span class="map-disc"><${Icon} name=${state === 'offline' ? 'close' : 'nodes'} /></span>
       <span class="map-label"><b>${layout.labelOf(node)}</b>
         ${!layout.isDense && html`<small class=${rates && 'rates'}>${
-          rates || state || (layout.labelWidth < rateWidth ? '' : isOwn ? 'this node' : free) || '\u00a0'}</small>`}</span>
+          rates || (state || layout.labelWidth >= rateWidth ? remark : '') ||
+          (layout.labelWidth < rateWidth ? '' : isOwn ? 'this node' : free) || '\u00a0'}</small>`}</span>
     </a>`;
 }
 

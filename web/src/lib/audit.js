@@ -72,6 +72,15 @@ export const failureOf = ({ status = 0 }) =>
 
 /** @typedef {(id: string) => string} NameOf the name of a node, file or document, or a short id */
 
+/**
+ * The names of removed members by id, for the lines that have only the id, such as that of a join.
+ * @type {(lines: Rest.AuditLine[]) => Map<string, string>}
+ */
+export const memberNames = (lines) => new Map(lines.flatMap(({ action = '', target = '', object }) => {
+  const id = /^(remove|expire)Member$/.test(action) && /[0-9a-f]{64}/.exec(target)?.[0];
+  return id && object ? [/** @type {const} */ ([id, object])] : [];
+}));
+
 /** @type {(line: Rest.AuditLine, nameOf: NameOf) => string} */
 function actorOf({ by, name, address = '', action, object }, nameOf) {
   if (action === 'login' && object) return object;

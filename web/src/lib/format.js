@@ -91,6 +91,9 @@ export function share(value) {
 export const rateOr = (bytesPerSecond, inBits) =>
   bytesPerSecond == null ? '–' : rate(bytesPerSecond, inBits);
 
+/** "19:05:09": the dashboard shows all times with 24 hours. @type {(ms: number) => string} */
+export const clock = (ms) => new Date(ms).toLocaleTimeString('en-GB');
+
 /**
  * "3 min ago" for a time of the REST interface; `now` is in milliseconds.
  * @type {(time: string | null | undefined, now: number) => string}

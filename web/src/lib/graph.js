@@ -3,7 +3,7 @@
 import { shortHash, visible } from './format.js';
 import { quality } from './health.js';
 
-/** @typedef {Rest.TopologyNode & { isDraining?: boolean }} NodeData */
+/** @typedef {Rest.TopologyNode & { isDraining?: boolean, isOutsider?: boolean }} NodeData */
 /** @typedef {import('./health.js').Quality | 'lost'} Look */
 /**
  * @typedef {object} GraphNode
@@ -92,7 +92,8 @@ export const otherEnd = (link, node) =>
 
 /**
  * Completes a topology with the members, which the link records omit while they are offline.
- * `onlyMembers` drops all other nodes.
+ * `onlyMembers` drops all other nodes; otherwise they are marked. The member list decides whether a
+ * member is online, because the link records of a new member arrive later.
  * @param {Pick<Rest.Topology, 'nodes' | 'links'>} topology
  * @param {(Pick<Rest.ClusterNode, 'id' | 'name'> & Partial<Rest.ClusterNode>)[]} members
  * @param {boolean} onlyMembers
@@ -100,13 +101,15 @@ export const otherEnd = (link, node) =>
 export function withMembers({ nodes, links }, members, onlyMembers) {
   const known = new Map(nodes.map((n) => [n.id, n]));
   /** @type {Map<string, NodeData>} */
-  const all = new Map(onlyMembers ? [] : known);
+  const all = new Map(onlyMembers ? [] : nodes.map((n) =>
+    [n.id, { ...n, isOutsider: members.length > 0 && n.state !== 'self' }]));
   for (const { id, name, state, labels, free_bytes: free = null } of members) {
     const n = known.get(id);
+    const drawn = !n || (state && n.state === 'lost') ? 'reachable' : n.state;
     all.set(id, {
       id, kind: 'firn', version: null, uptime_s: null, blobs: null, bytes: null, ...n,
-      name: n?.name || name, site: n?.site ?? labels?.site ?? null, free: n?.free ?? free,
-      state: state === 'offline' ? 'lost' : n?.state ?? 'reachable', isDraining: state === 'draining',
+      name: n?.name || name, site: n?.site ?? labels?.site ?? labels?.rack ?? null, free: n?.free ?? free,
+      state: state === 'offline' ? 'lost' : drawn, isDraining: state === 'draining',
     });
   }
   // The member list reports the end of a link seconds before the link records do.
@@ -193,9 +196,9 @@ export function seenFrom({ data: { rx_bps: rx, tx_bps: tx, from } }, node) {
 
 /**
  * The used percentage of the space that a node may fill; null if the node does not report it.
- * @type {(data: Pick<NodeData, 'bytes' | 'free'> | undefined) => number | null}
+ * @type {(data: Pick<NodeData, 'used' | 'free'> | undefined) => number | null}
  */
 export function fullness(data) {
-  if (data?.free == null || data.bytes == null) return null;
-  return data.free ? Math.round((100 * data.bytes) / (data.bytes + data.free)) : 100;
+  if (data?.free == null || data.used == null) return null;
+  return data.free ? Math.round((100 * data.used) / (data.used + data.free)) : 100;
 }

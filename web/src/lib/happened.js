@@ -24,22 +24,26 @@ function ofTransfer(t) {
   };
 }
 
-/** @type {(u: Rest.Upload, nameOf: (id: string) => string) => Happening} */
+/**
+ * The peer may fetch the rest from other nodes, so the text states only what this node has sent.
+ * @type {(u: Rest.Upload, nameOf: (id: string) => string) => Happening}
+ */
 const ofUpload = (u, nameOf) => ({
   key: u.id, at: ms(u.ended), tone: '', who: visible(nameOf(u.peer)) || shortHash(u.peer),
-  text: `downloaded ${titleOf(u)}`, href: `#/nodes/${u.peer}`,
+  text: `downloaded ${size(u.bytes)} of ${titleOf(u)} from this node`, href: `#/nodes/${u.peer}`,
 });
 
 /**
- * The state of an offline peer changes with every connection attempt, so its time is the
- * last success of any of its addresses.
- * @type {(p: Rest.Peer) => Happening}
+ * The state of an offline peer changes with every connection attempt, so its time is when it was
+ * last seen, as on the Nodes page. An older node does not report that time, and gets no line.
+ * @type {(p: Rest.Peer, member?: Rest.ClusterNode) => Happening}
  */
-function ofPeer(p) {
+function ofPeer(p, member) {
   const isOn = p.state === 'connected';
-  const workedAt = Math.max(...p.addresses.map((it) => ms(it.last_ok)), 0);
+  // A member that is online without a link to this node has no `last_seen`, and gets no line.
+  const seen = member?.state ? member.last_seen : p.last_heard;
   return {
-    key: p.id, at: (!isOn && workedAt) || ms(p.since), tone: isOn ? '' : 'bad',
+    key: p.id, at: ms(isOn ? p.since : seen), tone: isOn ? '' : 'bad',
     who: visible(p.name) || shortHash(p.id), text: isOn ? 'connected' : 'went offline',
     href: `#/nodes/${p.id}`,
   };
@@ -81,16 +85,19 @@ function gather(list, it) {
 /**
  * Newest first. Of repeated transfers of one file with one node, only the latest is listed.
  * @param {{ transfers: Rest.Transfer[], uploads: Rest.Upload[], peers: Rest.Peer[],
- *   blobs: (Rest.File | Rest.Blob)[], images?: Rest.Image[], nameOf: (id: string) => string }} lists
+ *   blobs: (Rest.File | Rest.Blob)[], images?: Rest.Image[], members?: Rest.ClusterNode[],
+ *   nameOf: (id: string) => string }} lists
  * @param {number} most
  */
-export function happenings({ transfers, uploads, peers, blobs, images = [], nameOf }, most) {
+export function happenings({ transfers, uploads, peers, blobs, images = [], members = [], nameOf }, most) {
+  const byId = new Map(members.map((m) => [m.id, m]));
   const ended = transfers.filter((t) => t.state === 'completed' || t.state === 'failed');
   const listedOtherwise = new Set([...transfers, ...images].map((it) => it.hash));
   const all = [
     ...ended.filter((t) => t.state === 'failed' || t.bytes_fetched > 0).map(ofTransfer),
     ...uploads.filter((u) => u.state === 'completed' && u.name).map((u) => ofUpload(u, nameOf)),
-    ...peers.filter((p) => p.version && (p.state !== 'connecting' || p.last_error)).map(ofPeer),
+    ...peers.filter((p) => p.version && (p.state !== 'connecting' || p.last_error))
+      .map((p) => ofPeer(p, byId.get(p.id))),
     ...blobs.filter((b) => b.state === 'complete' && !listedOtherwise.has(b.hash)).map(ofBlob),
     ...images.map(ofImage),
   ].filter((it) => it.at > 0).sort((a, b) => b.at - a.at);

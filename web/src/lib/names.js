@@ -20,3 +20,21 @@ export const titleOf = (it) => visible(it.import?.image || it.tag?.match(/^image
  * @type {(known: Rest.Transfer | undefined, event: Rest.Transfer) => Rest.Transfer}
  */
 export const withEvent = (known, event) => ({ ...known, ...event, name: event.name ?? known?.name ?? null });
+
+/**
+ * Adds the names to a text of the node, in which peers are the first ten digits of their ids.
+ * @type {(text: string | null | undefined, names: Map<string, string>) => string}
+ */
+export const withPeerNames = (text, names) => visible(text).replace(/\b[0-9a-f]{10}\b/g, (id, at, all) => {
+  const name = visible(names.get(id));
+  const isNamed = all.slice(0, at).replace(/[ (]+$/, '').endsWith(name) ||
+    all.slice(at + id.length).replace(/^[ ("]+/, '').startsWith(name);
+  return !name || isNamed ? id : `${name} (${id})`;
+});
+
+// A node that changes its cluster keeps the old cluster's documents, with a suffix in their names.
+export const formerName = /^(cluster-config|metadata|node-state|image-catalogue)-[0-9a-f]{10}$/;
+
+/** The event is about a document that the cluster maintains. @type {(event: { type: string, data: any }) => boolean} */
+export const isSystemEvent = ({ type, data }) => type === 'doc' &&
+  /^(cluster-config|metadata|node-state|image-catalogue)(-[0-9a-f]{10})?$/.test(data.name ?? '');

@@ -1,5 +1,6 @@
 // The health of the node and its cluster: each problem with its remedy.
 import { count, size, visible } from './format.js';
+import { isOffline } from './graph.js';
 import { titleOf } from './names.js';
 /** @import { Part } from './health.js' */
 
@@ -234,13 +235,27 @@ export const issuesOf = (known) => [
 ].flatMap((find) => find(known)).sort((a, b) => Number(b.tone === 'bad') - Number(a.tone === 'bad'));
 
 /**
- * "12 nodes, 2 transfers, 52 GiB free"
- * @type {(known: Known) => string}
+ * Counts the nodes of the map if `drawn` has any, and otherwise the members.
+ * @param {Member[]} members
+ * @param {import('./graph.js').GraphNode[]} drawn
  */
-export function summaryOf({ machines, transfers, storage }) {
+export function nodeCounts(members, drawn) {
+  const all = drawn.length ? drawn.map((n) => ({ isOnline: !isOffline(n), site: n.data.site }))
+    : members.map((m) => ({ isOnline: m.connected, site: m.labels?.site ?? m.labels?.rack }));
+  return {
+    total: all.length, online: all.filter((it) => it.isOnline).length,
+    sites: new Set(all.flatMap((it) => it.site || [])).size,
+  };
+}
+
+/**
+ * "12 nodes, 2 transfers, 52 GiB free"
+ * @type {(known: Known, drawn?: import('./graph.js').GraphNode[]) => string}
+ */
+export function summaryOf({ node, machines, transfers, storage }, drawn = []) {
   const busy = (transfers ?? []).filter((t) => t.state === 'running').length;
   return [
-    machines && count(machines.length, 'node'),
+    machines && count(nodeCounts(machines, node.cluster?.state === 'none' ? drawn : []).total, 'node'),
     busy > 0 && count(busy, 'transfer'),
     storage && `${size(storage.free)} free`,
   ].filter(Boolean).join(', ');

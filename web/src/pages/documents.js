@@ -2,6 +2,7 @@
 import { useEffect, useState } from 'preact/hooks';
 import { html } from 'htm/preact';
 import { ago, numberText, size } from '../lib/format.js';
+import { formerName } from '../lib/names.js';
 import { curl, routes } from '../api/routes.js';
 import {
   addDoc, chooseKey, docProblem, docs, docsProblem, isDocsCut, listenToDoc, loadAuthors, loadDoc,
@@ -19,9 +20,6 @@ import { KeysPage } from '../components/key_list.js';
 import { Card, Empty, Page, Pending, Table } from '../components/page.js';
 
 // ---- the list ---------------------------------------------------------------
-
-// A node that changes its cluster keeps the old cluster's documents, with a suffix in their names.
-const formerName = /^(cluster-config|metadata|node-state|image-catalogue)-[0-9a-f]{10}$/;
 
 /**
  * Of a cluster's documents, cluster-config and metadata hold the keys of users, and the nodes write

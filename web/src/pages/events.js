@@ -1,12 +1,12 @@
 // Events of the node, newest first.
 import { useEffect } from 'preact/hooks';
 import { html } from 'htm/preact';
-import { percent, shortHash, size, visible } from '../lib/format.js';
+import { clock, percent, shortHash, size, visible } from '../lib/format.js';
 import { titleOf } from '../lib/names.js';
 import { reasonOf } from '../lib/verdict.js';
 import { curl, routes } from '../api/routes.js';
 import {
-  clearLog, eventTypes, isLogHeld, loadEarlier, setLogHeld, shownEvents, typeFilter,
+  clearLog, eventTypes, isLogHeld, loadEarlier, setLogHeld, shownEvents, showsSystem, typeFilter,
 } from '../state/events.js';
 import { hrefOf } from '../state/page.js';
 import { nameOf } from '../state/peers.js';
@@ -19,6 +19,9 @@ import { Card, Empty, Page } from '../components/page.js';
 const hashOf = (d) => (d.hash ? titleOf(d) : '');
 /** @type {(d: any) => string} */
 const peerOf = (d) => visible(d.name) || (d.id ? shortHash(d.id) : '');
+
+/** @type {Record<string, string>} */
+const docNews = { neighbor_up: 'node connected', neighbor_down: 'node disconnected' };
 
 /**
  * One line for each type of event. The technical cause is in the JSON behind the line.
@@ -34,7 +37,7 @@ const eventTexts = {
     (d.error ? `: ${reasonOf(d)}` : ''),
   peer: (d) => `${peerOf(d)}: ${d.news === 'state' ? d.state : d.news}`,
   discovery: (d) => `${d.source}: ${d.state}` + (d.error ? `, ${d.error}` : ''),
-  doc: (d) => `${peerOf(d)}: ${d.news.replace('_', ' ')}` +
+  doc: (d) => `${peerOf(d)}: ${docNews[d.news] ?? d.news.replace('_', ' ')}` +
     (d.peer ? `, ${visible(nameOf(d.peer)) || shortHash(d.peer)}` : '') +
     (d.error ? `: ${d.error}` : ''),
   p2p: (d) => `p2p: ${d.state}` + (d.error ? `, ${d.error}` : ''),
@@ -47,9 +50,6 @@ const eventTexts = {
 /** @type {(e: LoggedEvent) => boolean} */
 const isBad = (e) =>
   ['reset', 'task_error'].includes(e.type) || e.data.state === 'failed';
-
-/** @type {(at: number) => string} */
-const clock = (at) => new Date(at).toLocaleTimeString();
 
 /** @param {{ e: LoggedEvent }} props */
 const EventRow = ({ e }) => html`
@@ -85,6 +85,8 @@ export function Events() {
           <option value="">All types</option>
           ${eventTypes.map((type) => html`<option key=${type} value=${type}>${type}</option>`)}
         </select>
+        <label class="check"><input type="checkbox" checked=${showsSystem.value}
+          onChange=${() => { showsSystem.value = !showsSystem.value; }} />Show system documents</label>
         <span class="spring"></span>
         <${CopyButton} text=${curlLine()} what="Curl command" label="curl" />`}>
         <${EventList} />

@@ -9,7 +9,7 @@ import { summaryOf, issuesOf } from '../lib/verdict.js';
 import { lostAt } from '../state/events.js';
 import { useLoad } from '../state/loading.js';
 import { whyNot } from '../state/login.js';
-import { expected, watchMachines } from '../state/machines.js';
+import { expected, machines, watchMachines } from '../state/machines.js';
 import {
   healthProblem, isOlderNode, loadNode, node, nodeProblem, now, parts, switchP2p, watchHealth,
   watchNode,
@@ -42,7 +42,7 @@ function Verdict({ known, issues: [worst, ...others] }) {
         others.length > 1 ? 'are' : 'is'} ${count(others.length, 'more problem')}.` : worst.text}</span>`;
   return known?.parts && known.machines ? html`
     <span class="verdict" data-tone="good"><${Icon} name="check" />
-      <strong>Healthy:</strong> ${summaryOf(known)}</span>` : 'Loading…';
+      <strong>Healthy:</strong> ${summaryOf(known, nodes.value)}</span>` : 'Loading…';
 }
 
 /** @param {{ issue: Issue }} props */
@@ -90,7 +90,7 @@ function Happened({ files, images }) {
   useEffect(watchUploadsTo, []);
   const list = happenings({
     transfers: transfers.value ?? [], uploads: uploadsTo.value ?? [], peers: peers.value ?? [],
-    blobs: files, images, nameOf,
+    members: machines.value ?? [], blobs: files, images, nameOf,
   }, mostHappenings);
   return html`
     <${Card} title="Recent events" actions=${html`<a href=${hrefOf('events')}>All events</a>`}>

@@ -125,8 +125,8 @@ const UploadTo = ({ u }) => {
     <li class="upload-to" data-id=${u.id} data-state=${u.state}>
       <p><a class="source-name" href=${hrefOf('machines', u.peer)} title=${u.peer}>
           ${visible(nameOf(u.peer)) || shortHash(u.peer)}</a>
-        ${isOn ? ' is downloading ' : ' downloaded '}<span class="file-name">${titleOf(u)}</span></p>
-      <p class="facts-line"><span title=${exact(u.bytes)}>${size(u.bytes)}</span>${' · '}${
+        ${isOn ? ' is downloading ' : ` downloaded ${size(u.bytes)} of `}<span class="file-name">${titleOf(u)}</span></p>
+      <p class="facts-line"><span title=${exact(u.bytes)}>${isOn ? size(u.bytes) : 'From this node'}</span>${' · '}${
         isOn ? `${rate(u.rate_bps, units.value === 'bits')} · for ${
           duration((now.value - Date.parse(u.started)) / 1000)}`
           : ago(u.ended, now.value)}</p>

@@ -8,6 +8,7 @@ import { computed, signal } from '@preact/signals';
 import { answers, call } from '../api/client.js';
 import { routes } from '../api/routes.js';
 import { machine } from '../lib/machine.js';
+import { isSystemEvent } from '../lib/names.js';
 import { wantedLogin } from './login.js';
 /** @import { Signal } from '@preact/signals' */
 
@@ -144,6 +145,7 @@ const mostEarlier = 10_000; // numbers; most were the progress of transfers, whi
 /** @type {Signal<LoggedEvent[]>} */
 export const eventLog = signal([]); // newest first
 export const typeFilter = signal('');
+export const showsSystem = signal(false);
 export const isLogHeld = signal(false); // new events wait while the list is read
 
 let nextNumber = 1;
@@ -179,10 +181,8 @@ export function clearLog() {
   eventLog.value = [];
 }
 
-export const shownEvents = computed(() =>
-  typeFilter.value
-    ? eventLog.value.filter((e) => e.type === typeFilter.value)
-    : eventLog.value);
+export const shownEvents = computed(() => eventLog.value.filter((e) =>
+  (!typeFilter.value || e.type === typeFilter.value) && (showsSystem.value || !isSystemEvent(e))));
 
 /**
  * The id of the event `back` places earlier: "5f03a1-300", 200 gives "5f03a1-100".

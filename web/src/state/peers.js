@@ -2,7 +2,7 @@
 import { computed, signal } from '@preact/signals';
 import { asProblem, call } from '../api/client.js';
 import { routes } from '../api/routes.js';
-import { visible } from '../lib/format.js';
+import { withPeerNames } from '../lib/names.js';
 import { poll } from './loading.js';
 import { idOn, route } from './page.js';
 /** @import { Signal } from '@preact/signals' */
@@ -37,8 +37,12 @@ async function loadList() {
 export const isMissed = (peer) =>
   (peer.member || peer.pinned) && !peer.banned && peer.state !== 'connected' && peer.last_error != null;
 
-const names = computed(() => new Map(
-  (peers.value ?? []).map((p) => [p.id, p.name])));
+/** Keeps the names of peers that were removed, because past events refer to them. @type {Map<string, string>} */
+const everNamed = new Map();
+const names = computed(() => {
+  for (const { id, name } of peers.value ?? []) if (name) everNamed.set(id, name);
+  return new Map(everNamed);
+});
 
 /** @type {(id: string | undefined) => string} */
 export const nameOf = (id) => names.value.get(id ?? '') ?? '';
@@ -50,10 +54,7 @@ const idStarts = computed(() => new Map(
  * A text of the node, in which peers are the first ten digits of their ids, with their names.
  * @type {(text: string | null | undefined) => string}
  */
-export const withNames = (text) => visible(text).replace(/\b[0-9a-f]{10}\b/g, (id) => {
-  const name = visible(idStarts.value.get(id));
-  return name ? `${name} (${id})` : id;
-});
+export const withNames = (text) => withPeerNames(text, idStarts.value);
 
 const list = poll(loadList, everyMs);
 export const loadPeers = list.now;

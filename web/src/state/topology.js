@@ -29,8 +29,12 @@ function sweepGhosts() {
   }, 500);
 }
 
+/** @type {Rest.Topology | null} */
+let shown = null;
+
 /** @param {Rest.Topology} topology */
 function show(topology) {
+  shown = topology;
   const members = machines.value ?? [];
   const onlyMembers = hasMemberList.value && members.length > 0;
   // Without a member list, only the peer table remembers offline nodes.
@@ -44,6 +48,11 @@ function show(topology) {
   picture.value++;
   sweepGhosts();
 }
+
+// Other polls read the members too, and the map must agree with what they show.
+machines.subscribe(() => {
+  if (shown && !isPaused.value) show(shown);
+});
 
 async function load() {
   try {
