@@ -1,11 +1,12 @@
 // The audit log: who changed what, and who was refused.
-import { useState } from 'preact/hooks';
+import { useEffect, useState } from 'preact/hooks';
 import { html } from 'htm/preact';
 import { failureOf, memberNames, sentenceOf } from '../lib/audit.js';
 import { visible } from '../lib/format.js';
 import { call } from '../api/client.js';
 import { routes } from '../api/routes.js';
 import { usePaged } from '../state/lists.js';
+import { watchPeers } from '../state/peers.js';
 import { ask, Badge, Button, Fact, Pager, withText } from './controls.js';
 import { FilterField, nodeName, When } from './lists.js';
 import { Card, Empty, Pending, Table } from './page.js';
@@ -30,6 +31,7 @@ const showDetails = (line) => ask({
 });
 
 export function Audit() {
+  useEffect(watchPeers, []); // the member list does not name former members
   const [filter, setFilter] = useState({ name: '', target: '', refused: '' });
   /** @type {(key: string) => (text: string) => void} */
   const set = (key) => (text) => setFilter((old) => ({ ...old, [key]: text }));

@@ -9,7 +9,7 @@ import {
   clearLog, eventTypes, isLogHeld, loadEarlier, setLogHeld, shownEvents, showsSystem, typeFilter,
 } from '../state/events.js';
 import { hrefOf } from '../state/page.js';
-import { nameOf } from '../state/peers.js';
+import { nameOf, watchPeers } from '../state/peers.js';
 import { Button, CopyButton, withText } from '../components/controls.js';
 import { Card, Empty, Page } from '../components/page.js';
 
@@ -70,6 +70,7 @@ const curlLine = () => curl('GET', routes.events({ types: typeFilter.value }))
   .replace('curl ', 'curl -N ');
 
 export function Events() {
+  useEffect(watchPeers, []);
   useEffect(() => {
     loadEarlier();
   }, []);

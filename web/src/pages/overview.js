@@ -17,6 +17,7 @@ import {
 import { hrefOf } from '../state/page.js';
 import { nameOf, peers, watchPeers } from '../state/peers.js';
 import { storage, watchStorage } from '../state/storage.js';
+import { nodes } from '../state/topology.js';
 import { dismiss, dismissed, inState, transfers, uploadsTo, watchUploadsTo } from '../state/transfers.js';
 import { Advice, Badge, Bar, Button, Command, Icon, ProblemBox } from '../components/controls.js';
 import { Card, Empty, Page } from '../components/page.js';

@@ -39,9 +39,10 @@ export const isMissed = (peer) =>
 
 /** Keeps the names of peers that were removed, because past events refer to them. @type {Map<string, string>} */
 const everNamed = new Map();
-const names = computed(() => {
-  for (const { id, name } of peers.value ?? []) if (name) everNamed.set(id, name);
-  return new Map(everNamed);
+const names = signal(everNamed);
+peers.subscribe((list) => {
+  for (const { id, name } of list ?? []) if (name) everNamed.set(id, name);
+  names.value = new Map(everNamed);
 });
 
 /** @type {(id: string | undefined) => string} */
