@@ -39,6 +39,8 @@ test('a cluster on the Nodes page', { skip: missing }, async (t) => {
     await press(dialog(page), 'Create');
     await shows(page.locator('.join-status'), 'Waiting for the node');
     const command = await page.locator('.command code').innerText();
+    await page.getByText('The node does not appear?').click();
+    await shows(dialog(page), 'older release');
     await assertAccessible(page);
 
     await press(other, 'Join cluster');
