@@ -25,13 +25,14 @@ static bool is_type(const json_t *event, const char *type)
     return strcmp(api_str(event, "type"), type) == 0;
 }
 
-static void remember_name(struct file_events *f, const json_t *file)
+static void remember_name(struct file_events *f, const json_t *file,
+                          const char *key)
 {
     if (json_object_size(f->names) == NAMES_MAX)
         json_object_clear(f->names);
-    if (*api_str(file, "name") != '\0')
+    if (*api_str(file, key) != '\0')
         json_object_set(f->names, api_str(file, "hash"),
-                        json_object_get(file, "name"));
+                        json_object_get(file, key));
 }
 
 /* The files of GET `p` by hash, or NULL if the node does not report them. */
@@ -45,7 +46,7 @@ static json_t *query_files(struct file_events *f, struct path *p)
     json_array_foreach(json_object_get(page, "items"), i, file)
     {
         json_object_set(files, api_str(file, "hash"), file);
-        remember_name(f, file);
+        remember_name(f, file, "name");
     }
     json_decref(page);
     path_clear(p);
@@ -104,17 +105,22 @@ static void print_event(struct file_events *f, const json_t *event,
     const char *type = api_str(event, "type"), *hash = api_str(data, "hash");
     const json_t *file = json_object_get(files, hash);
     const char *name = api_str(f->names, hash);
+    bool is_arrival =
+        is_type(event, "blob_added") || is_type(event, "blob_state");
 
-    if (file != NULL &&
-        (is_type(event, "blob_added") || is_type(event, "blob_state"))) {
+    if (file != NULL && is_arrival) {
         /* Damage is reported for every blob. */
         if (json_is_true(json_object_get(file, "listed")) ||
             (is_type(event, "blob_state") &&
              strcmp(api_str(data, "state"), "complete") != 0))
             print_file(type, file);
-    } else if (is_type(event, "blob_removed") && *name != '\0') {
+    } else if ((is_arrival || is_type(event, "blob_removed")) &&
+               *name != '\0') {
         events_begin_line(type);
         term_line(stdout, name);
+    } else if (is_arrival && files != NULL) {
+        /* An unnamed blob that is already deleted was usually a part of a folder. */
+        return;
     } else if (is_type(event, "tag") && *name != '\0') {
         events_begin_line(type);
         term_put(stdout, name);
@@ -160,6 +166,7 @@ static enum err on_event(struct cli *c, const struct sse_event *ev,
     json_t *event = json_pack("{s:s, s:O?, s:I}", "type", ev->type, "data",
                               data, "ms", (json_int_t)clock_mono_ms());
 
+    remember_name(f, data, "file_name");
     if (json_array_append_new(f->queue, event) != 0)
         return events_print(c, ev, data, NULL);
     if (json_array_size(f->queue) >= QUEUE_MAX)

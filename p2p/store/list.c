@@ -686,7 +686,8 @@ struct remove_op {
     bool is_noted;
     bool had_children;
     uint64_t size;
-    char **tags; /* that went */
+    char name[STORE_NAME_MAX + 1]; /* for the listener; "": none */
+    char **tags;                   /* that went */
     size_t tags_len;
     store_done_fn *done;
     void *arg;
@@ -745,7 +746,10 @@ static void rows_gone(struct job *j)
     for (size_t i = 0; i < op->tags_len; i++)
         store_tell(s, STORE_UNTAGGED, &op->hash, 0, op->tags[i]);
     if (op->kind != REMOVE_DOUBTFUL)
-        store_tell(s, STORE_REMOVED, &op->hash, op->size, NULL);
+        store_tell(s, STORE_REMOVED, &op->hash, op->size,
+                   op->name[0] != '\0' ? op->name : NULL);
+    if (s->on_deleted != NULL)
+        s->on_deleted(&op->hash, s->on_deleted_arg);
     if (op->had_children)
         fade_start(s);
     if (op->has_files)
@@ -767,11 +771,25 @@ static enum err delete_tags(struct remove_op *op, struct db *db)
     return e;
 }
 
+/* An unreadable name must not prevent the deletion. */
+static void remember_name(struct remove_op *op, struct db *db)
+{
+    struct slice *names;
+    size_t len;
+
+    if (name_rows_of(db, &op->hash, &names, &len) == ERR_OK && len > 0)
+        memcpy(op->name, names[0].ptr, names[0].len);
+    free(names);
+}
+
 static enum err delete_row(struct remove_op *op, struct db *db,
                            const struct row *row)
 {
-    enum err e = row_delete(db, &op->hash, row);
+    enum err e;
 
+    if (op->kind != REMOVE_DOUBTFUL)
+        remember_name(op, db);
+    e = row_delete(db, &op->hash, row);
     op->is_noted = row->content == 0;
     if (e == ERR_OK && op->is_noted)
         e = deleted_note(db, &op->hash, op->number);

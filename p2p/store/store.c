@@ -253,6 +253,12 @@ void store_tell(struct store *s, enum store_change change, const struct hash *h,
     }
 }
 
+void store_on_deleted(struct store *s, store_deleted_fn *fn, void *arg)
+{
+    s->on_deleted = fn;
+    s->on_deleted_arg = arg;
+}
+
 void store_on_lost(struct store *s, store_lost_fn *fn, void *arg)
 {
     s->lost = fn;

@@ -656,7 +656,8 @@ void store_get_stats(struct store *s, struct store_stats *out); /* [any] */
  * deleted, but not of contents of documents, which are too many. There is one listener;
  * NULL ends it. An add of new content causes ADDED and then COMPLETED; store_want()
  * causes ADDED (size 0), and COMPLETED after the last group. A tag that moves causes
- * UNTAGGED for the old blob and TAGGED for the new one. */
+ * UNTAGGED for the old blob and TAGGED for the new one. For REMOVED, `tag` is the newest
+ * file name of the blob, or NULL. */
 enum store_change {
     STORE_ADDED,
     STORE_COMPLETED,
@@ -684,3 +685,8 @@ void store_unwatch(struct store_watcher *w);
  * listener; NULL ends it. */
 typedef void store_lost_fn(const struct hash *h, void *arg);
 void store_on_lost(struct store *s, store_lost_fn *fn, void *arg);
+
+/* [loop] `fn` gets every deleted blob, including the files of a deleted collection, before the
+ * deletion is acknowledged. There is one listener; NULL ends it. */
+typedef void store_deleted_fn(const struct hash *h, void *arg);
+void store_on_deleted(struct store *s, store_deleted_fn *fn, void *arg);

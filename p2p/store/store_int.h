@@ -96,6 +96,8 @@ struct store {
     void *protect_arg;
     store_lost_fn *lost;
     void *lost_arg;
+    store_deleted_fn *on_deleted;
+    void *on_deleted_arg;
 
     pthread_mutex_t table_lock;
     pthread_mutex_t stats_lock;

@@ -298,6 +298,48 @@ enum err node_access_revoke(struct node *n, const struct hash *id)
     return save_access(n);
 }
 
+/* A share that outlived its blob would apply again when the same content is added. */
+static void end_share(const struct hash *h, void *arg)
+{
+    struct node *n = arg;
+    const struct access_ticket *t = find_ticket(&n->access, h);
+
+    /* If the file cannot be saved, the next start ends the share. */
+    if (t != NULL && !t->is_doc)
+        (void)!node_access_revoke(n, h);
+}
+
+struct share_check {
+    struct node *node;
+    struct hash id;
+};
+
+static void on_shared_row(enum err e, const struct store_item *items,
+                          size_t len, bool more, void *arg)
+{
+    struct share_check *c = arg;
+
+    if (e == ERR_NOT_FOUND && c->node->access.follows_store)
+        end_share(&c->id, c->node);
+    free(c);
+}
+
+void node_access_follow_store(struct node *n, bool follows)
+{
+    n->access.follows_store = follows;
+    store_on_deleted(n->store, follows ? end_share : NULL, n);
+    /* A crash or an older version may have left the shares of deleted blobs. */
+    for (size_t i = 0; follows && i < n->access.tickets_len; i++) {
+        const struct access_ticket *t = &n->access.tickets[i];
+        struct share_check *c = t->is_doc ? NULL : malloc(sizeof *c);
+
+        if (c == NULL)
+            continue;
+        *c = (struct share_check){.node = n, .id = t->id};
+        store_stat(n->store, &c->id, on_shared_row, c);
+    }
+}
+
 static bool is_child(const struct access_ticket *t, const struct hash *id)
 {
     return t->children_len > 0 && bsearch(id, t->children, t->children_len,

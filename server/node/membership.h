@@ -171,6 +171,7 @@ struct node_access {
     size_t nodes_len;
     struct access_ticket *tickets;
     size_t tickets_len;
+    bool follows_store;
     struct timer *expiry; /* fires when the next ticket expires */
     struct {              /* recent refusals, to avoid repeated reports */
         struct node_id peer;
@@ -184,6 +185,9 @@ struct node_access {
  * Errors: ERR_INVALID, ERR_CORRUPT, ERR_IO */
 ERR_RESULT enum err node_access_open(struct node *n, struct errmsg *em);
 void node_access_close(struct node *n);
+
+/* Start or stop revoking the shares of blobs that are no longer in the store. */
+void node_access_follow_store(struct node *n, bool follows);
 
 /* The rule that is in force, never DEFAULT or CLOSED. */
 enum access_rule node_access_rule(const struct node *n);

@@ -202,6 +202,7 @@ enum err node_open(const struct config *config, struct node **out,
         node_close(n);
         return e;
     }
+    node_access_follow_store(n, true);
     *out = n;
     return ERR_OK;
 }
@@ -210,6 +211,8 @@ void node_close(struct node *n)
 {
     if (n == NULL)
         return;
+    if (n->access.follows_store)
+        node_access_follow_store(n, false);
     if (n->transfers != NULL)
         transfers_leave(n->transfers);
     node_level_close(n);

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "server/api/blobs/blobs.h"
 #include "server/api/network/peers.h"
 #include "server/api/network/transfers.h"
 #include "server/api/status/health.h"
@@ -21,11 +22,22 @@ static json_t *json_hash_of(const struct event_facts *f)
     return f->hash != NULL ? json_hash(f->hash) : json_null();
 }
 
+/* The name is deleted with the blob, so a client cannot look it up afterwards. */
+static json_t *json_removed(const struct event_facts *f)
+{
+    json_t *name = f->tag != NULL
+                       ? json_file_name(&(struct slice){(const uint8_t *)f->tag,
+                                                        strlen(f->tag)})
+                       : NULL;
+
+    return json_pack("{s:o, s:o*}", "hash", json_hash_of(f), "file_name", name);
+}
+
 static json_t *json_event(const struct event_facts *f, const char *tag)
 {
     switch (f->type) {
     case EVENT_BLOB_REMOVED:
-        return json_pack("{s:o}", "hash", json_hash_of(f));
+        return json_removed(f);
     case EVENT_TAG:
         return json_pack("{s:s, s:o}", "name", f->tag, "hash", json_hash_of(f));
     case EVENT_TRANSFER:
