@@ -356,7 +356,7 @@ paths:
         |---|---|
         | `blob_added` | `{"hash","size","state"}` of a blob that was added to this node |
         | `blob_state` | the same fields, for a blob that became complete, or became partial because of damage |
-        | `blob_removed` | `{"hash"}` |
+        | `blob_removed` | `{"hash"}`, and `file_name` if the blob had one |
         | `tag` | `{"name","hash"}`; `hash` is null if the tag was removed |
         | `transfer` | the transfer, on every change, and at least four times a second while it receives bytes |
         | `peer` | `{"news","id","name","kind","state","reason"}`; `news` is `discovered`, `state`, `banned`, `unbanned`, `addresses`, `member` (it proved that it knows the cluster's secret) or `forgotten` |
@@ -651,6 +651,7 @@ paths:
       security: [{token: ["blobs:write"]}]
       tags: [blobs]
       summary: Delete a blob
+      description: The share of the blob ends with it.
       parameters:
         - name: force
           in: query
@@ -6305,6 +6306,7 @@ components:
           description: |
             The number of nodes that have begun to download it, among the latest 1024 uploads since
             the node started. Null if those uploads show none and do not cover the whole time.
+            A download of only one file or folder inside the share is not counted.
     Blob:
       type: object
       required: [hash, format, size, state, held_bytes, tags, names, added]
@@ -7048,6 +7050,7 @@ components:
         direction: {const: download}
         bottleneck: {oneOf: [{type: "null"}, {$ref: "#/components/schemas/Bottleneck"}], description: "Null if the transfer is paused or has ended, and while the measurements show no single cause."}
         part_of: {$ref: "#/components/schemas/PartOf", description: Present only in lists.}
+        folder_size: {type: integer, minimum: 0, description: "The total size of the files of a completed collection. In `size`, identical files count once. Present only in lists, and only while the node has the collection."}
         import: {oneOf: [{type: "null"}, {$ref: "#/components/schemas/Import"}], description: Null unless the transfer is an import from a URL.}
         priority: {$ref: "#/components/schemas/Priority"}
         position: {type: [integer, "null"], minimum: 1, description: Position in the queue; null if the transfer is not queued.}

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/clock.h"
 #include "cli/client/resolve.h"
 #include "cli/cmd/peers.h"
 #include "cli/util/human.h"
@@ -36,8 +37,43 @@ static const char *find_name(const json_t *match)
     return name != NULL ? name : "";
 }
 
+struct match_facts {
+    char size[HUMAN_SIZE];      /* "?": unknown */
+    char added[HUMAN_SIZE + 4]; /* "": unknown */
+    const char *kind;
+};
+
+/* A match has the size of a collection's list, so the node `c` is asked about its files. If that
+ * fails, or if `c` is NULL, some facts remain unknown. */
+static void describe_match(struct cli *c, const json_t *match,
+                           struct match_facts *out)
+{
+    struct thing t = {.method = "GET",
+                      .prefix = "/api/v1/files/",
+                      .name = api_str(match, "hash")};
+    uint64_t size = is_collection(match) ? SIZE_UNKNOWN
+                                         : api_u64(match, "size", SIZE_UNKNOWN);
+    uint64_t added_ms, now_ms = clock_wall_ms();
+    char age[HUMAN_SIZE];
+    json_t *file = NULL;
+
+    if (c != NULL)
+        (void)!thing_call(c, &t, NULL, &file, NULL);
+    *out = (struct match_facts){.size = "?", .kind = "file"};
+    if (is_collection(match) && strcmp(api_str(file, "kind"), "file") != 0)
+        out->kind = file != NULL ? "folder" : "file or folder";
+    size = api_u64(file, "size", size);
+    if (size != SIZE_UNKNOWN)
+        human_size(size, out->size);
+    if (when_parse(api_str(file != NULL ? file : match, "added"), &added_ms)) {
+        human_age(now_ms > added_ms ? (now_ms - added_ms) / 1000 : 0, age);
+        snprintf(out->added, sizeof out->added, "%s ago", age);
+    }
+    json_decref(file);
+}
+
 /* Prints the matches on standard error, before the error message. */
-static void print_matches(const json_t *matches)
+static void print_matches(struct cli *c, const json_t *matches)
 {
     struct table t;
     const json_t *v;
@@ -46,16 +82,13 @@ static void print_matches(const json_t *matches)
     table_init(&t, columns, COLUMNS, true, stderr);
     json_array_foreach(matches, i, v)
     {
-        uint64_t size = api_u64(v, "size", SIZE_UNKNOWN);
-        char text[HUMAN_SIZE] = "?", ago[HUMAN_SIZE];
+        struct match_facts facts;
 
-        if (size != SIZE_UNKNOWN)
-            human_size(size, text);
-        when_ago(api_str(v, "added"), ago);
+        describe_match(c, v, &facts);
         table_cellf(&t, "%.*s", DIGITS, api_str(v, "hash"));
-        table_cell(&t, is_collection(v) ? "" : text);
-        table_cell(&t, ago);
-        table_cell(&t, is_collection(v) ? "collection" : "file");
+        table_cell(&t, facts.size);
+        table_cell(&t, facts.added);
+        table_cell(&t, facts.kind);
         table_cell(&t, find_name(v));
     }
     (void)!table_print(&t);
@@ -101,37 +134,79 @@ void resolve_note_senders(struct cli *c, const char *word,
     json_decref(names);
 }
 
+/* Asks the first member that has the match. The request is forwarded, as with --node. */
+static void describe_found(struct cli *c, const json_t *match, bool is_member,
+                           struct match_facts *out)
+{
+    const char *peer =
+        json_string_value(json_array_get(json_object_get(match, "peers"), 0));
+    struct cli there = {0};
+    char id[PEER_ID_SIZE];
+    bool can_ask = is_member && peer != NULL &&
+                   http_new_worker(c->http, &there.http, NULL) == ERR_OK;
+
+    if (can_ask) {
+        snprintf(id, sizeof id, "%s", peer);
+        can_ask = http_choose_node(there.http, id) == ERR_OK;
+    }
+    describe_match(can_ask ? &there : NULL, match, out);
+    http_free(there.http);
+}
+
+/* "folder  3.00 MiB  added 5 min ago  " on a terminal, otherwise "collection  " or the size. */
+static void put_found(struct cli *c, const json_t *match, bool is_member,
+                      struct buf *line)
+{
+    struct match_facts facts;
+
+    if (!term_is_tty(stderr)) {
+        describe_match(NULL, match, &facts);
+        (void)!buf_printf(line, "%s  ",
+                          is_collection(match) ? "collection" : facts.size);
+        return;
+    }
+    describe_found(c, match, is_member, &facts);
+    (void)!buf_printf(line, "%s  ", facts.kind);
+    if (strcmp(facts.size, "?") != 0)
+        (void)!buf_printf(line, "%s  ", facts.size);
+    if (facts.added[0] != '\0')
+        (void)!buf_printf(line, "added %s  ", facts.added);
+}
+
 /* Lists the matches on other nodes with complete hashes, because a hash
  * prefix resolves only to local blobs. */
-static enum err refuse_found(struct cli *c, const json_t *matches,
+static enum err refuse_found(struct cli *c, const json_t *response,
                              struct errmsg *em)
 {
+    const json_t *matches = json_object_get(response, "matches"), *v;
+    bool from_members = json_is_true(json_object_get(response, "from_members"));
     json_t *names = peer_names(c);
     bool has_collection = false;
-    const json_t *v;
     size_t i;
 
     json_array_foreach(matches, i, v)
     {
-        char size[HUMAN_SIZE];
         struct buf line;
 
-        human_size(api_u64(v, "size", 0), size);
         has_collection |= is_collection(v);
         buf_init(&line, SIZE_MAX / 2);
-        (void)!buf_printf(&line, "%s  %s  ", api_str(v, "hash"),
-                          is_collection(v) ? "collection" : size);
+        (void)!buf_printf(&line, "%s  ", api_str(v, "hash"));
+        put_found(c, v, from_members, &line);
         list_nodes(json_object_get(v, "peers"), names, &line);
         if (buf_add_u8(&line, 0) == ERR_OK)
             term_line(stderr, (const char *)line.ptr);
         buf_clear(&line);
     }
     json_decref(names);
+    /* In a pipe, `firn get HASH` prints the blob instead of writing files. */
     err_set(em,
             "%zu different files or folders on other nodes have this name\n"
-            "Get one by its hash: firn get %sHASH%s",
-            json_array_size(matches), has_collection ? "[--sequence] " : "",
-            has_collection ? "; --sequence is for a folder" : " -o FILE");
+            "Get one by its complete hash: firn get HASH%s",
+            json_array_size(matches),
+            term_is_tty(stdout) ? ""
+            : has_collection
+                ? "; run that on a terminal, or use the ticket from `firn send`"
+                : " -o FILE");
     return ERR_INVALID;
 }
 
@@ -226,9 +301,9 @@ static enum err choose_match(struct cli *c, const json_t *response,
         return ERR_NOT_FOUND;
     }
     if (len > 1 && json_object_get(v, "peers") != NULL)
-        return refuse_found(c, matches, em);
+        return refuse_found(c, response, em);
     if (len > 1) {
-        print_matches(matches);
+        print_matches(c, matches);
         err_set(em,
                 "%zu files or folders have this name; choose one by the first "
                 "digits of its hash",
@@ -302,6 +377,22 @@ enum err resolve_source(struct cli *c, const char *word, bool ask_peers,
         e = choose_match(c, response, out, em);
     json_decref(response);
     return e;
+}
+
+bool resolve_is_folder(struct cli *c, const char *word)
+{
+    json_t *response = NULL;
+    const json_t *v;
+    bool is_folder = false;
+    size_t i;
+
+    (void)!query_matches(c, word, true, &response, NULL);
+    json_array_foreach(json_object_get(response, "matches"), i, v)
+    {
+        is_folder |= is_collection(v);
+    }
+    json_decref(response);
+    return is_folder;
 }
 
 enum err resolve_local(struct cli *c, const char *word, struct resolved *out,

@@ -33,6 +33,9 @@ ERR_RESULT enum err resolve_source(struct cli *c, const char *word,
                                    bool ask_peers, struct resolved *out,
                                    struct errmsg *em);
 
+/* Does `word` name a collection on this node or on another one? False after an error. */
+bool resolve_is_folder(struct cli *c, const char *word);
+
 /* If `resolved` is foreign, prints its senders on standard error. */
 void resolve_note_senders(struct cli *c, const char *word,
                           const struct resolved *resolved);

@@ -671,6 +671,13 @@ static void explain_word(const char *word, struct errmsg *em)
     else if (len >= 40 && strspn(word, "0123456789abcdefABCDEF") == len)
         err_set(em, "a hash has %d digits, but this one has %zu",
                 HASH_TEXT_SIZE - 1, len);
+    else if (len >= 8 && strspn(word, "0123456789abcdefABCDEF") == len)
+        err_set(
+            em,
+            "neither this node nor a connected node has a file with this name\n"
+            "A short hash works only on a node that has the file. Use the "
+            "name, or the "
+            "complete hash from `firn ls -q` on that node.");
     else
         err_set(
             em,
@@ -729,6 +736,21 @@ static enum err find_image(struct cli *c, const char *word,
     return e;
 }
 
+/* Replace the message if `word` is a path inside a folder, which `firn ls` accepts. */
+static void explain_path(struct cli *c, const char *word, struct errmsg *em)
+{
+    size_t len = strcspn(word, "/");
+    char *top =
+        len > 0 && len < resolve_name_len(word) ? strndup(word, len) : NULL;
+
+    if (top != NULL && resolve_is_folder(c, top))
+        err_set(em,
+                "A part of a folder cannot be downloaded by its path. Run "
+                "`firn get %s` for the whole folder.",
+                top);
+    free(top);
+}
+
 static enum err find_named(struct cli *c, const char *word,
                            struct get_source *out, struct errmsg *em)
 {
@@ -737,8 +759,10 @@ static enum err find_named(struct cli *c, const char *word,
 
     if (e == ERR_NOT_FOUND && strchr(word, ':') != NULL)
         return find_image(c, word, out, em);
-    if (e == ERR_NOT_FOUND)
+    if (e == ERR_NOT_FOUND) {
         explain_word(word, em);
+        explain_path(c, word, em);
+    }
     if (e != ERR_OK)
         return e;
     memcpy(out->hash, resolved.hash, sizeof out->hash);

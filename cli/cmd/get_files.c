@@ -30,6 +30,7 @@
 #include "cli/util/opts.h"
 #include "cli/util/progress.h"
 #include "cli/util/space.h"
+#include "cli/util/summary.h"
 #include "cli/util/table.h"
 #include "crypto/tree.h"
 
@@ -41,6 +42,7 @@ struct get_job {
     const struct opts *o;
     const struct get_source *src;
     struct file_list list;
+    bool is_list_new; /* the node has fetched the list for this command */
     struct tree_writer writer;
     size_t *wanted; /* indexes of the entries to write */
     size_t wanted_len;
@@ -139,6 +141,7 @@ static enum err load_list(struct get_job *g, struct errmsg *em)
     if (e != ERR_NOT_FOUND && e != ERR_CONFLICT)
         return e;
     err_set(em, "%s", "");
+    g->is_list_new = true;
     e = fetch_part(g, g->c, g->src->hash, em);
     if (e == ERR_OK)
         e = find_names(g, names, em);
@@ -454,10 +457,11 @@ enum err get_only_file(struct cli *c, const struct opts *o,
 
 /* Returns whether one transfer should fetch the complete source. It would also
  * fetch the identical local files that the node lacks, so in that case the wanted
- * files are fetched one by one. */
+ * files are fetched one by one. A new list needs the transfer even if no file is
+ * missing, because only that makes it a named folder on the node. */
 static bool needs_transfer(const struct get_job *g)
 {
-    bool is_missing = false;
+    bool is_missing = false, is_held = true;
 
     if (opts_has(g->o, "tag"))
         return true;
@@ -468,8 +472,9 @@ static bool needs_transfer(const struct get_job *g)
         if (g->writer.states[i] == TREE_SAME)
             return false;
         is_missing |= g->writer.states[i] == TREE_WANTED;
+        is_held = false;
     }
-    return is_missing;
+    return is_missing || (is_held && g->is_list_new);
 }
 
 /* A follow_check_fn. ERR_CLOSED cancels the transfer. */
@@ -650,13 +655,41 @@ static void describe(const struct file_list *l, bool counts_links, char *out,
         snprintf(out + len, cap - len, " and more");
 }
 
+/* The transfer of a folder counts identical files once, and omits those that the node had. If its
+ * figure is therefore smaller than the folder, replace `out` with a text that has both. */
+static void describe_folder_size(const struct get_job *g, char *out, size_t cap)
+{
+    struct thing t = {
+        .method = "GET", .prefix = "/api/v1/files/", .name = g->src->hash};
+    uint64_t fetched = api_u64(g->transfer, "bytes_fetched", 0), bytes;
+    char size[HUMAN_SIZE], part[HUMAN_SIZE];
+    struct transfer_view view;
+    json_t *file = NULL;
+
+    transfer_read(g->transfer, &view);
+    if (g->list.files < 2 || view.sources == 0)
+        return;
+    (void)!thing_call(g->c, &t, NULL, &file, NULL);
+    bytes = api_u64(file, "size", 0);
+    json_decref(file);
+    if (bytes <= fetched)
+        return;
+    summary_add_size(bytes);
+    human_size(bytes, size);
+    human_size(fetched, part);
+    snprintf(out, cap,
+             ", %s (%s from %zu peer%s, the rest from identical data)", size,
+             part, view.sources, view.sources == 1 ? "" : "s");
+}
+
 static enum err print_written(const struct get_job *g)
 {
     const size_t *count = g->writer.count;
     uint64_t fetched = api_u64(g->transfer, "bytes_fetched", 0);
     struct transfer_view t;
-    char from[HUMAN_SIZE + 40] = "", size[HUMAN_SIZE];
+    char from[2 * HUMAN_SIZE + 80] = "", size[HUMAN_SIZE];
     char what[DESCRIPTION_SIZE];
+    bool is_unchanged = count[TREE_WRITTEN] == 0 && count[TREE_LEFT_OUT] == 0;
     bool prints_counts = count[TREE_LEFT_OUT] > 0 ||
                          (count[TREE_WRITTEN] > 0 && count[TREE_SAME] > 0);
 
@@ -680,8 +713,12 @@ static enum err print_written(const struct get_job *g)
         snprintf(from, sizeof from, ", %s from %zu peer%s", size, t.sources,
                  t.sources == 1 ? "" : "s");
     }
-    if (count[TREE_WRITTEN] == 0 && count[TREE_LEFT_OUT] == 0)
+    if (term_is_tty(stderr) && count[TREE_WRITTEN] > 0 && !prints_counts)
+        describe_folder_size(g, from, sizeof from);
+    if (is_unchanged && !g->writer.has_new_folder)
         cli_note(g->c, "%s: already up to date", what);
+    else if (is_unchanged && count[TREE_SAME] > 0)
+        cli_note(g->c, "%s: folders created, files already up to date", what);
     else if (count[TREE_SAME] > 0)
         cli_note(g->c, "%s: %zu written, %zu already up to date%s", what,
                  count[TREE_WRITTEN], count[TREE_SAME], from);

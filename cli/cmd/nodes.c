@@ -29,18 +29,6 @@ bool nodes_is_offline(const json_t *member)
            !json_is_true(json_object_get(member, "self"));
 }
 
-static void format_age(uint64_t seconds, char out[static HUMAN_SIZE])
-{
-    if (seconds < 60)
-        snprintf(out, HUMAN_SIZE, "%" PRIu64 " s", seconds);
-    else if (seconds < 7200)
-        snprintf(out, HUMAN_SIZE, "%" PRIu64 " min", seconds / 60);
-    else if (seconds < 172800)
-        snprintf(out, HUMAN_SIZE, "%" PRIu64 " h", seconds / 3600);
-    else
-        snprintf(out, HUMAN_SIZE, "%" PRIu64 " d", seconds / 86400);
-}
-
 void nodes_format_state(const json_t *member, char out[static NODES_STATE_SIZE])
 {
     const char *state = api_str(member, "state");
@@ -53,7 +41,7 @@ void nodes_format_state(const json_t *member, char out[static NODES_STATE_SIZE])
         snprintf(out, NODES_STATE_SIZE, "%s", state);
         return;
     }
-    format_age(now_ms > seen_ms ? (now_ms - seen_ms) / 1000 : 0, age);
+    human_age(now_ms > seen_ms ? (now_ms - seen_ms) / 1000 : 0, age);
     snprintf(out, NODES_STATE_SIZE, "%.20s, %s%s ago", state,
              term_width() >= WIDE_COLUMNS ? "last seen " : "", age);
 }

@@ -624,6 +624,9 @@ static enum err show_transfer(struct transfer_listing *l, const json_t *v,
         strcmp(t->state, "completed") == 0)
         return ERR_OK;
     transfer_estimate_size(t, t->expected);
+    /* The transfer counts identical files once. */
+    if (api_u64(v, "folder_size", 0) > t->done)
+        t->size = t->done = api_u64(v, "folder_size", 0);
     put_row(&l->table, t);
     return add_note(&l->notes, t);
 }

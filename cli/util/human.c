@@ -99,6 +99,18 @@ void human_duration(uint64_t seconds, char out[static HUMAN_SIZE])
         snprintf(out, HUMAN_SIZE, "%" PRIu64 ":%02" PRIu64, m, s);
 }
 
+void human_age(uint64_t seconds, char out[static HUMAN_SIZE])
+{
+    if (seconds < 60)
+        snprintf(out, HUMAN_SIZE, "%" PRIu64 " s", seconds);
+    else if (seconds < 7200)
+        snprintf(out, HUMAN_SIZE, "%" PRIu64 " min", seconds / 60);
+    else if (seconds < 172800)
+        snprintf(out, HUMAN_SIZE, "%" PRIu64 " h", seconds / 3600);
+    else
+        snprintf(out, HUMAN_SIZE, "%" PRIu64 " d", seconds / 86400);
+}
+
 unsigned human_percent(uint64_t part, uint64_t whole)
 {
     if (part >= whole)

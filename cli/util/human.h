@@ -38,6 +38,9 @@ void human_rate(uint64_t bytes_per_s, char out[static HUMAN_SIZE]);
 /* "0:07", "12:05", "3:02:01", from a day on "2 d 3 h". */
 void human_duration(uint64_t seconds, char out[static HUMAN_SIZE]);
 
+/* "28 s", "3 min", "5 h" or "2 d" */
+void human_age(uint64_t seconds, char out[static HUMAN_SIZE]);
+
 /* Whole percent, rounded down: 100 only when `part` is all of `whole`, also
  * when both are 0. */
 unsigned human_percent(uint64_t part, uint64_t whole);

@@ -49,6 +49,11 @@ void summary_add(const json_t *transfer, bool is_part)
     pthread_mutex_unlock(&lock);
 }
 
+void summary_add_size(uint64_t size)
+{
+    total.size = larger(total.size, size);
+}
+
 /* The newest transfer of this blob, or NULL. The caller releases it. */
 static json_t *find_transfer(struct cli *c, const char *hash)
 {

@@ -11,6 +11,7 @@
 
 #include <jansson.h>
 #include <stdbool.h>
+#include <stdint.h>
 
 struct cli;
 
@@ -20,6 +21,9 @@ void summary_start(void);
 /* Add the final JSON of a transfer, once. The sizes of parts are added up. A
  * transfer that is not a part covers all the content of the command. */
 void summary_add(const json_t *transfer, bool is_part);
+
+/* Report the size of the content, if it is larger than the transfers show. */
+void summary_add_size(uint64_t size);
 
 /* Add the transfer that the node started by itself when the command read a blob
  * that was not local. An error is ignored. */

@@ -341,6 +341,13 @@ static enum err put_folder(struct tree_writer *w, size_t i, unsigned mode,
 /* The owner may write into it until tree_writer_finish(). */
 static enum err make_folder(struct tree_writer *w, size_t i, struct errmsg *em)
 {
+    if (!w->has_new_folder) {
+        int fd = open_folder(w, &w->config.entries[i].path, false);
+
+        w->has_new_folder = fd < 0 && errno == ENOENT;
+        if (fd >= 0)
+            close(fd);
+    }
     return put_folder(w, i, w->config.entries[i].mode | 0700, em);
 }
 

@@ -70,7 +70,8 @@ struct tree_writer {
     size_t count[4];  /* entries in each state; folders count only if skipped */
     uint64_t wanted;  /* bytes of the files in state TREE_WANTED */
     size_t different; /* left out, but `force` would replace them */
-    int root;         /* the target */
+    bool has_new_folder;   /* a folder of the list did not exist */
+    int root;              /* the target */
     pthread_mutex_t lock;  /* for `states` and the counters above */
     uint64_t replaced;     /* bytes of the files that `force` replaces */
     bool *replaces;        /* for each entry: may modify what exists */

@@ -1,7 +1,7 @@
 /* The file name of what a transfer fetches, so that a file keeps its name on its way.
  *
  * The store may know the blob. If not, a member of the cluster that has it is asked, and the
- * blob gets that name as soon as all of it is here. Nothing waits for the answer. */
+ * blob gets that name: a file with its first bytes, a collection when it is complete. Nothing waits for the answer. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -83,10 +83,13 @@ void transfer_find_name(struct transfer *t)
 
 void transfer_save_name(struct transfer *t)
 {
+    /* A named sequence without its files would be taken for a file. */
+    bool is_found =
+        t->naming != NULL && t->naming->name[0] != '\0' && !t->is_sequence;
     struct naming *n;
 
     /* Without a first byte the blob may have no row yet. */
-    if (!t->is_name_due || t->is_name_saved || t->shown == 0 ||
+    if (!(t->is_name_due || is_found) || t->is_name_saved || t->shown == 0 ||
         transfer_lacks_hash(t))
         return;
     n = calloc(1, sizeof *n);

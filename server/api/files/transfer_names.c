@@ -1,11 +1,12 @@
-/* Adds the names of files, folders and images to a page of transfers. No collection is opened, because
- * clients poll this list while the disk is busy. */
+/* Adds the names of files, folders and images to a page of transfers. Clients poll this list while the
+ * disk is busy, so a collection is opened only if its download has completed and its size is unknown. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "images/catalogue.h"
 #include "server/api/files/files.h"
+#include "server/api/files/summarize.h"
 #include "server/daemon.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
@@ -16,8 +17,43 @@ struct names_job {
     char next[64];                       /* "": this is the last page */
     struct store_file *files;            /* for each item */
     char (*images)[2 * IMAGE_NAME_SIZE]; /* likewise: "NAME:VERSION", or "" */
+    bool *is_finished_folder;            /* likewise */
+    struct hash *unsized;                /* at most one for each item */
     size_t len;
 };
+
+static void on_summarized(void *arg)
+{
+    struct names_job *n = arg;
+
+    if (!job_is_open(&n->job)) {
+        job_finish(&n->job, ERR_CLOSED);
+        return;
+    }
+    for (size_t i = 0; i < n->len; i++) {
+        struct hash h = n->files[i].summary.hash;
+
+        free(n->files[i].tags);
+        n->files[i] = (struct store_file){.summary.hash = h};
+    }
+    store_describe_files(n->job.node->store, n->files, n->len, job_done, n);
+}
+
+static void on_described(enum err e, void *arg)
+{
+    struct names_job *n = arg;
+    struct summarize_scope scope = {.with_incomplete = true,
+                                    .hashes = n->unsized};
+
+    for (size_t i = 0; e == ERR_OK && i < n->len; i++)
+        if (n->is_finished_folder[i] && n->files[i].is_sequence &&
+            !n->files[i].summary.is_sized)
+            n->unsized[scope.len++] = n->files[i].summary.hash;
+    if (scope.len > 0 && job_is_open(&n->job))
+        summarize_collections(&n->job, &scope, on_summarized);
+    else
+        job_finish(&n->job, e);
+}
 
 static void names_run(void *arg)
 {
@@ -31,7 +67,7 @@ static void names_run(void *arg)
             snprintf(n->images[i], sizeof n->images[i], "%s:%s", im->name,
                      im->version);
     }
-    store_describe_files(n->job.node->store, n->files, n->len, job_done, n);
+    store_describe_files(n->job.node->store, n->files, n->len, on_described, n);
 }
 
 static void names_release(void *arg)
@@ -40,7 +76,36 @@ static void names_release(void *arg)
 
     files_free(n->files, n->len);
     free(n->images);
+    free(n->is_finished_folder);
+    free(n->unsized);
     json_decref(n->items);
+}
+
+static bool has_text(const json_t *item, const char *key, const char *text)
+{
+    const char *value = json_string_value(json_object_get(item, key));
+
+    return value != NULL && strcmp(value, text) == 0;
+}
+
+/* The store no longer knows the parts of a deleted folder. `firn get` fetches the sequence, then the
+ * names, then the folder; `items` has the newest first. */
+static void mark_parts_of_deleted(json_t *items, size_t folder)
+{
+    json_t *whole = json_array_get(items, folder);
+    json_t *hash = json_object_get(whole, "hash");
+
+    if (!json_equal(hash,
+                    json_object_get(json_array_get(items, folder + 2), "hash")))
+        return;
+    for (size_t i = folder + 1; i <= folder + 2; i++) {
+        json_t *item = json_array_get(items, i);
+
+        if (has_text(item, "format", "raw") && has_text(item, "keep", "cache"))
+            json_object_set_new(item, "part_of",
+                                json_pack("{s:O, s:O?}", "hash", hash, "name",
+                                          json_object_get(whole, "name")));
+    }
 }
 
 /* A raw download of a collection fetches only its list, which is a part of that folder. */
@@ -73,7 +138,15 @@ static void names_answered(struct call *c)
             json_object_set_new(item, "name", json_name_of_file(&n->files[i]));
         if (n->job.err == ERR_OK && json_is_null(json_object_get(item, "name")))
             json_object_set_new(item, "name", json_text(n->images[i]));
+        if (is_known && n->is_finished_folder[i] && n->files[i].is_sequence &&
+            n->files[i].summary.is_sized)
+            json_object_set_new(item, "folder_size",
+                                json_u64(n->files[i].summary.bytes));
     }
+    for (size_t i = 0; n->job.err == ERR_OK && i < n->len; i++)
+        if (!n->files[i].is_found &&
+            has_text(json_array_get(items, i), "format", "hash_seq"))
+            mark_parts_of_deleted(items, i);
     reply_page(c, items, n->next[0] != '\0' ? n->next : NULL);
 }
 
@@ -95,14 +168,19 @@ void reply_transfer_page(struct call *c, json_t *items, const char *next)
     n->len = json_array_size(items);
     n->files = calloc(n->len, sizeof *n->files);
     n->images = calloc(n->len, sizeof *n->images);
-    if (n->files == NULL || n->images == NULL) {
+    n->is_finished_folder = calloc(n->len, sizeof *n->is_finished_folder);
+    n->unsized = calloc(n->len, sizeof *n->unsized);
+    if (n->files == NULL || n->images == NULL ||
+        n->is_finished_folder == NULL || n->unsized == NULL) {
         reply_err(c, ERR_NOMEM, SUBJECT_NODE, NULL);
         return;
     }
     for (size_t i = 0; i < n->len; i++) {
-        const char *hash = json_string_value(
-            json_object_get(json_array_get(items, i), "hash"));
+        const json_t *item = json_array_get(items, i);
+        const char *hash = json_string_value(json_object_get(item, "hash"));
 
+        n->is_finished_folder[i] = has_text(item, "format", "hash_seq") &&
+                                   has_text(item, "state", "completed");
         /* An import may not have a hash yet. */
         if (hash != NULL)
             (void)!hash_parse(hash, &n->files[i].summary.hash);

@@ -182,11 +182,14 @@ test('firn get writes a folder with an ambiguous name when given its hash', asyn
   await add(cellar, 'another book', 'name=book');
   const list = await onTerminal([program, 'get', 'book'], { cwd, env });
   assert.equal(list.code, code.usage);
-  assert.ok(list.screen.includes(`${hash}  collection  attic`), list.screen);
-  assert.match(list.screen, /firn get \[--sequence\] HASH/);
-  const got = await onTerminal([program, 'get', '--sequence', hash], { cwd, env });
-  assert.equal(got.code, code.ok, got.screen);
-  assert.equal(readFileSync(join(cwd, 'book', '1.txt'), 'utf8'), 'a page');
+  assert.match(list.screen, new RegExp(`${hash}  (file or )?folder  .*attic`));
+  assert.match(list.screen, /firn get HASH\s/);
+  for (const args of [[hash], ['--sequence', hash]]) {
+    const dir = tempDir(t);
+    const got = await onTerminal([program, 'get', ...args], { cwd: dir, env });
+    assert.equal(got.code, code.ok, got.screen);
+    assert.equal(readFileSync(join(dir, 'book', '1.txt'), 'utf8'), 'a page');
+  }
 });
 
 test('a failed download of a folder does not turn its name into that of a file', async (t) => {

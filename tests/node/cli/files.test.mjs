@@ -38,8 +38,8 @@ async function assertFails(node, args, exit, message) {
 
 const fields = async (node, args) =>
   (await succeed(node, args)).split('\n').slice(0, -1).map((line) => line.split('\t'));
-const screenOf = async (node, args, env = envOf(node)) =>
-  (await onTerminal([program, ...args], { env, cwd, columns: 120 })).screen;
+const screenOf = async (node, args, env = envOf(node), dir = cwd) =>
+  (await onTerminal([program, ...args], { env, cwd: dir, columns: 120 })).screen;
 
 async function startMember(name, options) {
   // At this feature level, a released node can join.
@@ -118,6 +118,8 @@ test('a member gets that folder alone', async (t) => {
     return !text.includes('search is incomplete') && text;
   });
   assert.match(screen, /NAME\s+3\.00 MiB +100% +\w{12} +photos \(2 files\) +\(cached\) +on birch, atlas\s+1 folder/);
+  await assertFails(birch, ['get', 'photos/2026'], code.notFound, 'get photos/2026: A part of a folder cannot be ' +
+    'downloaded by its path. Run `firn get photos` for the whole folder.');
 });
 
 test('a downloaded folder has an expected size, and ls finds the folders in it', async (t) => {
@@ -145,7 +147,8 @@ test('an operator lists shares by name and revokes them', async () => {
   assert.deepEqual(shares.map((it) => [it.name, it.kind, it.size]),
     [['motd.txt', 'file', 5], ['disk.qcow2, photos', 'folder', 3145732]]);
   assert.ok(shares[0].downloads >= 1);
-  assert.equal(shares[1].downloads, 1);
+  assert.equal(shares[1].downloads, 1); // without birch, which got only photos
+  assert.match(await succeed(atlas, ['shares', '--help']), /by name is not counted/);
   assert.match(await screenOf(atlas, ['access'], { ...envOf(atlas), FIRN_TOKEN: admin }),
     /\w{12} +folder +3\.00 MiB +in \d d \d+ h +1 +disk\.qcow2, photos/);
   await succeed(atlas, ['shares', '--revoke', 'motd.txt']);
@@ -178,6 +181,8 @@ test('rm of the whole frees the folder inside it', async () => {
 
 test('events show a folder as one line', async (t) => {
   const { next } = await atlas.api('GET', '/events?wait=0', { headers: { accept: 'application/json' } });
+  await succeed(atlas, ['send', 'motd.txt']);
+  await succeed(atlas, ['rm', 'motd.txt']);
   await succeed(atlas, ['add', 'photos']);
   const child = guard(spawn('script', ['-qec', `exec '${program}' events --types blob_added,blob_removed --since ${next}`,
     '/dev/null'], { env: { ...process.env, SHELL: '/bin/sh', ...envOf(atlas) } }));
@@ -187,7 +192,69 @@ test('events show a folder as one line', async (t) => {
   await until('the folder is shown', () => screen.includes('photos'));
   await succeed(atlas, ['rm', 'photos']);
   await until('its removal is shown', () => /blob_removed +photos\s/.test(screen));
-  assert.match(screen, /^\S+ +blob_added +photos \(2 files\) +3\.00 MiB\s+\S+ +blob_removed +photos\s+$/);
+  assert.deepEqual(screen.trim().split(/\r?\n/).map((line) => line.split(/ +/).slice(1).join(' ')),
+    ['blob_added motd.txt', 'blob_removed motd.txt', 'blob_added photos (2 files) 3.00 MiB', 'blob_removed photos']);
+});
+
+test('deleting a file or folder ends its share', async (t) => {
+  writeFileSync(join(cwd, 'secret'), 'secret');
+  const ticket = (await succeed(atlas, ['send', '-q', 'secret'])).trim();
+  await succeed(atlas, ['rm', 'secret']);
+  assert.equal(await succeed(atlas, ['shares']), '');
+  await succeed(atlas, ['add', 'secret']);
+  const guest = await Firnd.start(t);
+  assert.equal((await run(guest, ['get', ticket], tempDir(t))).code, code.notFound);
+
+  await succeed(atlas, ['add', 'disk.qcow2']);
+  await succeed(atlas, ['ticket', 'disk.qcow2']);
+  await succeed(atlas, ['rm', 'disk.qcow2', 'secret']);
+  await succeed(atlas, ['send', 'disk.qcow2', 'photos']);
+  await succeed(atlas, ['ticket', 'photos']);
+  await succeed(atlas, ['rm', 'disk.qcow2, photos']);
+  await until('the share of the inner folder has ended', async () => await succeed(atlas, ['shares']) === '');
+});
+
+test('get shows the same size and name as ls', async (t) => {
+  const [from, to] = [tempDir(t), tempDir(t)];
+  const onBirch = (...args) => screenOf(birch, args, undefined, to);
+  const bytes = Buffer.alloc(1 << 20, 'twin');
+  for (const name of ['twins', 'copy', 'empty']) mkdirSync(join(from, name));
+  for (const name of ['twins/a', 'twins/b', 'copy/a']) writeFileSync(join(from, name), bytes);
+  await succeed(atlas, ['add', 'twins', 'copy', 'empty'], from);
+  assert.match(await onBirch('get', 'twins'), /\(2 files\) written, 2\.00 MiB \(1\.00 MiB from 1 peer, [^]*2\.00 MiB in /);
+  assert.match(await onBirch('transfers'), /100% +2\.00 MiB .* twins\s/);
+
+  // Birch lacks no file of these two.
+  await onBirch('get', 'copy');
+  assert.match(await onBirch('get', 'empty'), /empty\/ \(0 files\) written/);
+  assert.match(await onBirch('get', 'empty'), /already up to date/);
+  assert.match(await onBirch('ls'), /copy \(1 file\)[^]*empty \(0 files\)/);
+  const table = await onBirch('transfers');
+  assert.doesNotMatch(table, /[0-9a-f]{12}/);
+  await succeed(birch, ['rm', (await birch.api('GET', '/files?q=empty')).items[0].hash]);
+  assert.equal((await onBirch('transfers')).split('\n').length, table.split('\n').length);
+
+  writeFileSync(join(from, 'big'), noise(4 << 20).reverse());
+  await succeed(atlas, ['add', 'big'], from);
+  const get = run(birch, ['get', 'big', '--max-rate', '50kB/s'], to);
+  await until('the partial file has its name', async () => / \d?\d% +\w{12} +big\s/.test(await onBirch('ls')));
+  await succeed(birch, ['cancel', (await birch.api('GET', '/transfers')).items[0].id]);
+  await get;
+  assert.match(await onBirch('ls'), / \d?\d% +\w{12} +big\s/);
+});
+
+test('two folders with one name are listed with size and age', async (t) => {
+  const hashes = [];
+  for (const text of ['one', 'three']) {
+    const dir = tempDir(t);
+    mkdirSync(join(dir, 'album'));
+    writeFileSync(join(dir, 'album', 'a'), text);
+    hashes.push((await succeed(birch, ['add', '-q', 'album'], dir)).trim());
+  }
+  assert.match(await screenOf(birch, ['rm', 'album']), /\w{12} +5 B +\d+ (s|min) ago +folder +album/);
+  assert.match(await screenOf(atlas, ['get', 'album']),
+    new RegExp(`${hashes[1]}  folder  5 B  added \\d+ (s|min) ago  birch[^]*: firn get HASH\\s`));
+  assert.match((await run(atlas, ['get', hashes[0].slice(0, 12)])).err, /A short hash works only on a node that has/);
 });
 
 test('the commands work with a released node', { skip: released.skip }, async () => {

@@ -274,7 +274,8 @@ const totalOf = (t) => t.size ??
  * @type {(t: Rest.Transfer) => string}
  */
 const factsOf = (t) => [
-  totalOf(t) == null || isOver(t) ? size(t.bytes_done) : `${size(t.bytes_done)} of ${size(totalOf(t) ?? 0)}`,
+  totalOf(t) == null || isOver(t) ? size(Math.max(t.bytes_done, t.folder_size ?? 0))
+    : `${size(t.bytes_done)} of ${size(totalOf(t) ?? 0)}`,
   speedOf(t), whenOf(t),
 ].filter(Boolean).join(' · ');
 
