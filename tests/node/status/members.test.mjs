@@ -127,6 +127,9 @@ test('a cluster in which two members have no control link to each other', async 
         (await a.api('GET', `/audit?action=${action}`)).items[0]);
       assert.equal(object, 'n4');
     }
+    const told = await until('another member has logged the removal', async () =>
+      (await hub.api('GET', '/audit?action=removeMember')).items[0]);
+    assert.equal(told.object, 'n4');
     await until('the file omits it', () => !presenceOf(a).includes(far.id));
   });
 });

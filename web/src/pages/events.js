@@ -6,7 +6,7 @@ import { titleOf } from '../lib/names.js';
 import { reasonOf } from '../lib/verdict.js';
 import { curl, routes } from '../api/routes.js';
 import {
-  clearLog, eventTypes, isLogHeld, loadEarlier, setLogHeld, shownEvents, showsSystem, typeFilter,
+  clearLog, eventLog, eventTypes, isLogHeld, loadEarlier, setLogHeld, shownEvents, showsSystem, typeFilter,
 } from '../state/events.js';
 import { hrefOf } from '../state/page.js';
 import { nameOf, watchPeers } from '../state/peers.js';
@@ -17,8 +17,11 @@ import { Card, Empty, Page } from '../components/page.js';
 
 /** @type {(d: any) => string} `d` is the data of an event, which is any JSON */
 const hashOf = (d) => (d.hash ? titleOf(d) : '');
+/** Other events may name a peer that the node has forgotten. @type {(id: string) => string} */
+const peerName = (id) => visible(nameOf(id) ||
+  eventLog.value.find(({ data }) => data.id === id && data.name)?.data.name) || shortHash(id);
 /** @type {(d: any) => string} */
-const peerOf = (d) => visible(d.name) || (d.id ? shortHash(d.id) : '');
+const peerOf = (d) => visible(d.name) || (d.id ? peerName(d.id) : '');
 
 /** @type {Record<string, string>} */
 const docNews = { neighbor_up: 'node connected', neighbor_down: 'node disconnected' };
@@ -38,10 +41,10 @@ const eventTexts = {
   peer: (d) => `${peerOf(d)}: ${d.news === 'state' ? d.state : d.news}`,
   discovery: (d) => `${d.source}: ${d.state}` + (d.error ? `, ${d.error}` : ''),
   doc: (d) => `${peerOf(d)}: ${docNews[d.news] ?? d.news.replace('_', ' ')}` +
-    (d.peer ? `, ${visible(nameOf(d.peer)) || shortHash(d.peer)}` : '') +
+    (d.peer ? `, ${peerName(d.peer)}` : '') +
     (d.error ? `: ${d.error}` : ''),
   p2p: (d) => `p2p: ${d.state}` + (d.error ? `, ${d.error}` : ''),
-  access: (d) => `${visible(nameOf(d.peer)) || shortHash(d.peer)} may not read ` +
+  access: (d) => `${peerName(d.peer)} may not read ` +
     `the ${d.kind} ${shortHash(d.id)}`,
   task_error: (d) => `The task ${d.task} failed`,
   reset: (d) => `events were lost${d.reason ? `: ${d.reason}` : ''}`,
