@@ -58,7 +58,7 @@ function enlarged(text, isJson, { members, responses, copies }) {
       it.holders = it.holders.filter(({ id }) => connected.includes(id));
     if (it?.peers?.known)
       it.peers = { known: all - 1, connected: it.peers.connected + copiesAmong(connected) };
-    if (it?.totals && it.peers) {
+    if (it?.totals && Array.isArray(it.peers)) {
       it.totals = { in: sum(it.peers, 'in'), out: sum(it.peers, 'out') };
       it.rates = { in_bps: sum(it.peers, 'in_bps'), out_bps: sum(it.peers, 'out_bps') };
     }
