@@ -219,7 +219,6 @@ static void apply_new_records(struct peers *p)
         return;
     p->cluster.has_new = false;
     members_evaluate(m);
-    check_links(p);
     send_soon(p, p->cluster.forward_ms);
     for (size_t i = members_find_serial(m, p->cluster.first_new);
          i < members_records(m); i++) {
@@ -231,6 +230,8 @@ static void apply_new_records(struct peers *p)
             !node_id_equal(&by, &p->cfg.key->id))
             p->cfg.member_removed(&id, &by, p->cfg.members_arg);
     }
+    /* This forgets the removed peers, whose names `member_removed` needs. */
+    check_links(p);
     if (p->cfg.members_changed != NULL)
         p->cfg.members_changed(p->cfg.members_arg);
 }
