@@ -65,6 +65,7 @@ struct own_copy {
     uint64_t size;    /* allocated bytes of the complete replica */
     struct store_presence presence; /* result of a running look-up */
     uint64_t transfer;              /* FETCHING: the transfer's id */
+    struct progress_carry carry;    /* added to that transfer's figures */
     struct transfer_watcher watch;
     struct backoff backoff;
     size_t sources;    /* online holders at the last pass */
@@ -549,10 +550,34 @@ static bool get_progress(const struct own_copy *o, struct progress_report *out)
     bool is_known = t != NULL && transfer_get(o->copies->cfg.transfers,
                                               o->transfer, t) == ERR_OK;
 
-    if (is_known)
+    if (is_known) {
         *out = progress_of_transfer(t);
+        progress_add_carry(out, &o->carry);
+    }
     free(t);
     return is_known;
+}
+
+/* A restored transfer may complete the replica before this module watches that transfer. */
+static void report_restored_fetch(struct own_copy *o)
+{
+    struct copies *k = o->copies;
+    const struct progress_report *latest =
+        progress_find_own(&k->progress, &o->hash);
+    struct transfer_restored restored;
+    struct progress_report r;
+
+    if (o->transfer != 0 || latest == NULL ||
+        latest->state == PROGRESS_COMPLETED ||
+        !transfer_find_restored(k->cfg.transfers, &o->hash, &restored))
+        return;
+    o->transfer = restored.id;
+    o->carry = progress_carry_over(latest, &restored);
+    if (!get_progress(o, &r))
+        return;
+    r.state = PROGRESS_COMPLETED;
+    progress_note(&k->progress, &r, r.done, o->fetchers,
+                  loop_now_ms(k->cfg.loop));
 }
 
 static void start_fetch(struct own_copy *o);
@@ -595,6 +620,7 @@ static void on_held(enum err e, void *arg)
     if (e == ERR_OK) {
         o->has_tag = true;
         backoff_reset(&o->backoff);
+        report_restored_fetch(o);
         if (is_listed(o) && !is_published(o))
             publish_replica(o, true);
     } else if (e == ERR_NOT_FOUND && o->done == NULL && o->is_wanted) {
@@ -777,6 +803,23 @@ static enum err start_transfer(struct own_copy *o, struct transfer_request rq)
     return e;
 }
 
+/* A transfer survives a restart, and a second one would only wait for it. */
+static enum err resume_or_start(struct own_copy *o, struct transfer_request rq)
+{
+    struct copies *k = o->copies;
+    struct transfer_restored restored;
+    bool is_resumed =
+        transfer_find_restored(k->cfg.transfers, &o->hash, &restored) &&
+        transfer_watch(k->cfg.transfers, restored.id, rq.watch) == ERR_OK;
+
+    o->carry = progress_carry_over(progress_find_own(&k->progress, &o->hash),
+                                   is_resumed ? &restored : NULL);
+    if (!is_resumed)
+        return start_transfer(o, rq);
+    o->transfer = restored.id;
+    return ERR_OK;
+}
+
 static void on_bases(enum err e, void *arg)
 {
     struct base_search *b = arg;
@@ -798,7 +841,7 @@ static void on_bases(enum err e, void *arg)
         o->state = OWN_NONE;
         o->watch = (struct transfer_watcher){.done = on_fetch_done,
                                              .sized = on_fetch_sized};
-        if (start_transfer(o, rq) == ERR_OK) {
+        if (resume_or_start(o, rq) == ERR_OK) {
             o->state = OWN_FETCHING;
             k->fetching++;
         } else {

@@ -67,6 +67,45 @@ struct progress_report progress_of_transfer(const struct transfer_info *t)
                                     .compression = t->saved_compression};
 }
 
+static uint64_t excess_over(uint64_t figure, uint64_t limit)
+{
+    return figure > limit ? figure - limit : 0;
+}
+
+struct progress_carry
+progress_carry_over(const struct progress_report *latest,
+                    const struct transfer_restored *continued)
+{
+    static const struct transfer_restored nothing;
+    const struct transfer_restored *counted =
+        continued != NULL ? continued : &nothing;
+
+    if (latest == NULL || latest->state == PROGRESS_COMPLETED)
+        return (struct progress_carry){0};
+    return (struct progress_carry){
+        .wire = excess_over(latest->wire, counted->wire),
+        .copied = excess_over(latest->copied, counted->copied),
+        .zeros = excess_over(latest->zeros, counted->zeros),
+        .compression = excess_over(latest->compression, counted->compression)};
+}
+
+/* Data that a crash lost is saved a second time, but the savings must not exceed the content. */
+static uint64_t limit_saving(const struct progress_report *r, uint64_t saving)
+{
+    uint64_t most = excess_over(r->done, r->copied + r->zeros + r->compression);
+
+    return saving < most ? saving : most;
+}
+
+void progress_add_carry(struct progress_report *r,
+                        const struct progress_carry *c)
+{
+    r->wire += c->wire;
+    r->copied += limit_saving(r, c->copied);
+    r->zeros += limit_saving(r, c->zeros);
+    r->compression += limit_saving(r, c->compression);
+}
+
 /* ---- reading ------------------------------------------------------------*/
 
 static bool read_figure(const json_t *item, const char *name, uint64_t *out)
@@ -132,6 +171,17 @@ const struct progress_report *progress_find(const struct catalogue *c,
 
 /* ---- reporting ----------------------------------------------------------*/
 
+static const struct progress_list *own_list(const struct progress_reporter *p)
+{
+    return p->pending != NULL ? p->pending : find_list(p->catalogue, &p->self);
+}
+
+const struct progress_report *
+progress_find_own(const struct progress_reporter *p, const struct hash *hash)
+{
+    return find_report(own_list(p), hash);
+}
+
 bool progress_is_retry(const struct progress_report *old,
                        const struct progress_report *r)
 {
@@ -166,8 +216,7 @@ static void put_report(struct progress_list *l, const struct progress_report *r)
 void progress_note(struct progress_reporter *p, const struct progress_report *r,
                    uint64_t size, size_t fetching, uint64_t now_ms)
 {
-    const struct progress_list *list =
-        p->pending != NULL ? p->pending : find_list(p->catalogue, &p->self);
+    const struct progress_list *list = own_list(p);
     const struct progress_report *old = find_report(list, &r->hash);
     uint64_t gap_ms = fetching * GAP_PER_NODE_MS, due_ms = now_ms;
 

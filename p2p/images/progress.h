@@ -19,6 +19,7 @@
 
 struct catalogue;
 struct transfer_info;
+struct transfer_restored;
 
 #define PROGRESS_MAX 12 /* reports in a node's entry */
 
@@ -57,6 +58,21 @@ static inline bool progress_has_failed(enum progress_state s)
 /* Describe the transfer of a replica. */
 struct progress_report progress_of_transfer(const struct transfer_info *t);
 
+/* The bytes of a download that its current transfer does not count: those of failed transfers, and
+ * those that a crash removed from the transfer's own figures. */
+struct progress_carry {
+    uint64_t wire, copied, zeros, compression;
+};
+
+/* Compute the carry from the node's latest report, which may be NULL. `continued` is the restored
+ * transfer that continues the download, or NULL for a new transfer. */
+struct progress_carry
+progress_carry_over(const struct progress_report *latest,
+                    const struct transfer_restored *continued);
+
+void progress_add_carry(struct progress_report *r,
+                        const struct progress_carry *c);
+
 /* Does `r` only show another attempt after the failure in `old`? A failure stays reported until an
  * attempt makes progress, so that a download that keeps failing causes no further writes. */
 bool progress_is_retry(const struct progress_report *old,
@@ -79,6 +95,10 @@ struct progress_reporter {
     bool is_changed;               /* since progress_take() */
     uint64_t taken_ms, due_ms;     /* by the loop's clock */
 };
+
+/* As progress_find() for this node, but includes the unpublished reports. */
+const struct progress_report *
+progress_find_own(const struct progress_reporter *p, const struct hash *hash);
 
 /* Record the state of a download of `size` bytes, which `fetching` nodes perform at present. The
  * report is dropped if memory runs out. */

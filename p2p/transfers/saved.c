@@ -323,6 +323,12 @@ static enum err read_row(const struct store_transfer *row, struct transfer *t)
         (struct transfer_tally){.wire = row->wire,
                                 .zeros = row->saved_zeros,
                                 .compression = row->saved_compression};
+    t->restored =
+        (struct transfer_restored){.id = row->id,
+                                   .wire = row->wire,
+                                   .copied = row->copied,
+                                   .zeros = row->saved_zeros,
+                                   .compression = row->saved_compression};
     t->has_base = hash_parse(row->base, &t->base) == ERR_OK;
     t->err = parse_err(row->err);
     memcpy(t->error, row->error, sizeof t->error);
@@ -405,6 +411,31 @@ enum err transfers_restore(struct transfers *ts)
         loop_run_once(ts->cfg.loop, 100);
     ts->is_kept = r.err == ERR_OK;
     return r.err;
+}
+
+static bool only_fills_cache(const struct transfer *t)
+{
+    return t->keep == TRANSFER_KEEP_CACHE && !t->is_sequence &&
+           t->import == NULL && t->tag[0] == '\0' && t->deadline_ms == 0;
+}
+
+bool transfer_find_restored(struct transfers *ts, const struct hash *hash,
+                            struct transfer_restored *out)
+{
+    bool is_found = false;
+
+    LIST_FOREACH (it, tmp, &ts->transfers) {
+        const struct transfer *t = LIST_ENTRY(it, struct transfer, node);
+
+        if (!t->is_restored || t->watch != NULL ||
+            !hash_equal(&t->hash, hash) || !only_fills_cache(t))
+            continue;
+        *out = t->restored;
+        is_found = true;
+        if (t->state < TRANSFER_COMPLETED)
+            break;
+    }
+    return is_found;
 }
 
 /* Only the rows know the bytes per peer, so they are written once more. */

@@ -211,6 +211,23 @@ ERR_RESULT enum err transfer_start(struct transfers *ts,
                                    transfer_ready_fn *ready, void *arg,
                                    uint64_t *id_out);
 
+/* A transfer from before the restart, with the figures (see struct transfer_info) that its row had.
+ * A row is not written for progress, so after a crash they are lower than what was last shown. */
+struct transfer_restored {
+    uint64_t id;
+    uint64_t wire, copied, zeros, compression;
+};
+
+/* Find a restored transfer that has no watcher and only brings the raw blob `hash` into the cache.
+ * The function prefers one that has not ended. Returns false if there is none. */
+bool transfer_find_restored(struct transfers *ts, const struct hash *hash,
+                            struct transfer_restored *out);
+
+/* Watch an existing transfer. ERR_NOT_FOUND: no such transfer. ERR_CONFLICT: it has ended or has a
+ * watcher. */
+ERR_RESULT enum err transfer_watch(struct transfers *ts, uint64_t id,
+                                   struct transfer_watcher *w);
+
 /* Fields that are not set stay as they are. */
 struct transfer_patch {
     bool has_paused, is_paused; /* PAUSED, or back into the queue; a pause

@@ -185,9 +185,14 @@ void transfer_describe(struct transfer *t, struct transfer_info *out)
 static uint64_t held_by_owner(struct transfer *t)
 {
     struct blob *b = store_peek(t->transfers->cfg.store, &t->hash);
+    const struct transfer *owner = worker_of(t);
     uint64_t held = 0;
     bool is_proven;
 
+    if (owner->size_known && !owner->is_sequence && !t->is_sequence) {
+        t->size = owner->size;
+        t->size_known = true;
+    }
     if (b != NULL) {
         held = blob_held_bytes(b);
         if (!t->is_sequence && t->size == 0)

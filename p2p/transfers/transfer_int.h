@@ -112,6 +112,7 @@ struct transfer {
     bool is_restored;      /* from the store, at the start of the node */
     bool is_name_saved;    /* by transfer_save_name() */
     struct naming *naming; /* looks for the name */
+    struct transfer_restored restored; /* only if `is_restored` */
     enum transfer_keep keep;
     struct sources sources;
     struct ranges first; /* bytes wanted before all others */

@@ -558,6 +558,19 @@ enum err transfer_start(struct transfers *ts, const struct transfer_request *rq,
     return ERR_OK;
 }
 
+enum err transfer_watch(struct transfers *ts, uint64_t id,
+                        struct transfer_watcher *w)
+{
+    struct transfer *t = find_transfer(ts, id);
+
+    if (t == NULL)
+        return ERR_NOT_FOUND;
+    if (t->state >= TRANSFER_COMPLETED || t->watch != NULL)
+        return ERR_CONFLICT;
+    attach_watch(t, w);
+    return ERR_OK;
+}
+
 /* ---- changing and showing -----------------------------------------------*/
 
 static void set_priority(struct transfer *t, enum priority p)

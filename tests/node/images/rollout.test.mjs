@@ -72,6 +72,23 @@ test('a member shows the rollout on a member to which it has no link', async (t)
     assert.deepEqual(await untilFar('near has read the catalogue', '2', () => true), reported);
   });
 
+  await t.test('after kill -9, one transfer continues, and the earlier bytes stay counted', async () => {
+    const bytes = randomBytes(MIB + 4096);
+    await far.api('PATCH', '/limits', { json: { download_bytes_per_s: 50_000 } });
+    await rollOut('2.1', [bytes]);
+    const before = await untilFar('far has a part', '2.1', (it) => it.bytes_done > 0);
+    const { hash } = await hub.api('GET', '/images/os/2.1');
+    await far.kill9();
+    await far.restart({ samePort: true });
+    await far.api('PATCH', '/limits', { json: { download_bytes_per_s: 100_000 } });
+    await untilFar('far reports again', '2.1', (it) => it.bytes_done > before.bytes_done);
+    await far.api('PATCH', '/limits', { json: { download_bytes_per_s: 0 } });
+    const done = await untilFar('far has a replica', '2.1', (it) => it.state === 'completed');
+    const transfers = (await far.api('GET', '/transfers')).items.filter((it) => it.hash === hash);
+    assert.equal(transfers.length, 1);
+    assert.ok(done.bytes_wire >= before.bytes_wire + transfers[0].bytes_wire, JSON.stringify([before, done]));
+  });
+
   await t.test('a failed download has a reason', async () => {
     await far.api('PATCH', '/limits', { json: { download_bytes_per_s: 1000 } });
     await rollOut('3', [randomBytes(3 * MIB)]);
