@@ -25,6 +25,7 @@
 #include "cli/cmd/nodes.h"
 #include "cli/cmd/peers.h"
 #include "cli/commands.h"
+#include "cli/images/images.h"
 #include "cli/util/cli.h"
 #include "cli/util/human.h"
 #include "cli/util/metrics.h"
@@ -286,7 +287,13 @@ static void check_health(struct doctor *d)
     if (text == NULL)
         return;
     while ((line = strsep(&rest, "\n")) != NULL) {
-        if (strncmp(line, images, strlen(images)) == 0) {
+        bool is_short = strncmp(line, images, strlen(images)) == 0;
+
+        if (is_short && term_is_tty(stdout) && !d->c->json &&
+            image_is_shortage_rollout(d->c)) {
+            doctor_say(d, DOCTOR_OK, "images", NULL, "a rollout is running: %s",
+                       line + strlen(images));
+        } else if (is_short) {
             failing++;
             doctor_say(d, DOCTOR_WARN, "images",
                        "`firn images copies NAME:VERSION` shows which nodes "
@@ -1465,7 +1472,8 @@ static void say_no_node(struct doctor *d, const struct errmsg *why)
 static void say_refused(struct doctor *d, const struct errmsg *why)
 {
     static const char hint[] = "Run `sudo firn doctor` on the node's machine, "
-                               "or run `firn login` first.";
+                               "or run `firn login` first. As root or the "
+                               "node's account, set FIRN_DATA_DIR instead.";
     const struct http_login *login = http_login(d->c->http);
     struct http_reply reply;
 

@@ -11,6 +11,7 @@
 #include "cli/cmd/transfers.h"
 #include "cli/commands.h"
 #include "cli/files/files.h"
+#include "cli/images/images.h"
 #include "cli/util/cli.h"
 #include "cli/util/human.h"
 #include "cli/util/opts.h"
@@ -59,6 +60,24 @@ static enum err read_health(struct cli *c, json_t **out, struct errmsg *em)
         *out = read_problems((char *)reply.body.ptr);
     http_reply_clear(&reply);
     return e;
+}
+
+/* If a rollout is supplying the missing replicas, remove their problem from the list and return it. */
+static json_t *take_rollout(struct cli *c, json_t *problems)
+{
+    json_t *v;
+    size_t i;
+
+    json_array_foreach(problems, i, v)
+    {
+        if (strcmp(api_str(v, "component"), "images") != 0 ||
+            !image_is_shortage_rollout(c))
+            continue;
+        json_incref(v);
+        json_array_remove(problems, i);
+        return v;
+    }
+    return NULL;
 }
 
 static void print_health(const char *name, const json_t *problems)
@@ -158,6 +177,7 @@ struct status {
     json_t *node, *problems, *storage, *stats;
     json_t *
         files; /* GET /files; only for a terminal, and NULL from an older node */
+    json_t *rollout; /* see take_rollout(); only for a terminal */
     json_t *members; /* GET /nodes; NULL without a member list */
     struct activity activity;
 };
@@ -169,6 +189,8 @@ static enum err read_status(struct cli *c, struct status *s, struct errmsg *em)
     s->activity.running = json_array();
     if (e == ERR_OK)
         e = read_health(c, &s->problems, em);
+    if (e == ERR_OK && term_is_tty(stdout) && !c->json)
+        s->rollout = take_rollout(c, s->problems);
     if (e == ERR_OK)
         e = api_call(c, "GET", "/api/v1/storage", NULL, &s->storage, em);
     if (e == ERR_OK && term_is_tty(stdout) && !c->json && !c->quiet)
@@ -193,6 +215,7 @@ static void clear_status(struct status *s)
     json_decref(s->storage);
     json_decref(s->stats);
     json_decref(s->files);
+    json_decref(s->rollout);
     json_decref(s->members);
     json_decref(s->activity.running);
 }
@@ -332,6 +355,10 @@ static enum err print_status(const struct cli *c, const struct status *s)
     if (s->members != NULL) {
         fputs("nodes      ", stdout);
         nodes_print_summary(json_object_get(s->members, "items"));
+    }
+    if (s->rollout != NULL) {
+        fputs("rollout    ", stdout);
+        term_line(stdout, api_str(s->rollout, "problem"));
     }
     print_transfers(&s->activity, s->stats);
     return ERR_OK;

@@ -1,4 +1,4 @@
-/* The replicas of a version and their downloads, as lines of `firn images show`. */
+/* The replicas of a version and their downloads, for `firn images show` and the health. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
@@ -97,4 +97,21 @@ void image_print_rollout(const json_t *image, const json_t *placement)
             print_wanted(place, api_u64(image, "size", 0), has_source);
     }
     print_savings(places);
+}
+
+static enum err refuse_stalled(const json_t *image, void *arg)
+{
+    const json_t *replicas = json_object_get(image, "replicas");
+    bool is_stalled = json_is_true(json_object_get(replicas, "short")) &&
+                      api_u64(replicas, "fetching", 0) == 0;
+
+    return !json_is_object(replicas) || is_stalled ? ERR_CONFLICT : ERR_OK;
+}
+
+bool image_is_shortage_rollout(struct cli *c)
+{
+    struct errmsg ignored = {0};
+
+    return pages_walk_all(c, "/api/v1/images", refuse_stalled, NULL,
+                          &ignored) == ERR_OK;
 }

@@ -4,9 +4,10 @@ import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { test } from 'node:test';
 
-import { code, firn } from '../lib/cli.mjs';
+import { code, firn, program } from '../lib/cli.mjs';
 import { MIB } from '../lib/disk_image.mjs';
 import { Firnd } from '../lib/firnd.mjs';
+import { onTerminal } from '../lib/terminal.mjs';
 import { until } from '../lib/wait.mjs';
 
 async function succeed(node, args) {
@@ -50,6 +51,13 @@ test('a member shows the rollout on a member to which it has no link', async (t)
     assert.deepEqual((await near.api('GET', '/images')).items[0].replicas,
       { wanted: 3, online: 2, fetching: 1, short: true });
     assert.match(await succeed(near, ['images', 'show', 'os:1']), /^replicas\t2 of 3\nfetching\tfar: \d+ %, paused$/m);
+    await until('status in a pipe reports the shortage', async () =>
+      /^near is degraded: .*os:1 has 2 of 3/.test(await succeed(near, ['status'])));
+    const shown = async (command) => (await onTerminal([program, '--url', near.url(''), command])).screen;
+    const status = await shown('status');
+    assert.match(status, /^near works\r$/m);
+    assert.match(status, /^rollout +os:1 has 2 of 3/m);
+    assert.match(await shown('doctor'), /a rollout is running/);
 
     await far.api('PATCH', '/limits', { json: { download_bytes_per_s: 0 } });
     await far.api('PATCH', `/transfers/${id}`, { json: { state: 'running' } });
@@ -87,6 +95,12 @@ test('a member shows the rollout on a member to which it has no link', async (t)
     const transfers = (await far.api('GET', '/transfers')).items.filter((it) => it.hash === hash);
     assert.equal(transfers.length, 1);
     assert.ok(done.bytes_wire >= before.bytes_wire + transfers[0].bytes_wire, JSON.stringify([before, done]));
+  });
+
+  await t.test('a shortage that no rollout can end is degraded on a terminal too', async () => {
+    await hub.api('PUT', '/images/os/1/placement', { json: { replicas: 4 } });
+    await until('status reports the shortage', async () =>
+      /^hub is degraded: images: /.test((await onTerminal([program, '--url', hub.url(''), 'status'])).screen));
   });
 
   await t.test('a failed download has a reason', async () => {
