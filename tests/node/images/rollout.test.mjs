@@ -54,9 +54,8 @@ test('a member shows the rollout on a member to which it has no link', async (t)
     await until('status in a pipe reports the shortage', async () =>
       /^near is degraded: .*os:1 has 2 of 3/.test(await succeed(near, ['status'])));
     const shown = async (command) => (await onTerminal([program, '--url', near.url(''), command])).screen;
-    const status = await shown('status');
-    assert.match(status, /^near works\r$/m);
-    assert.match(status, /^rollout +os:1 has 2 of 3/m);
+    await until('status on a terminal reports a rollout', async () =>
+      /^near works\r\n.*^rollout +os:1 has 2 of 3/ms.test(await shown('status')));
     assert.match(await shown('doctor'), /a rollout is running/);
 
     await far.api('PATCH', '/limits', { json: { download_bytes_per_s: 0 } });
