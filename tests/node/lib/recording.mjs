@@ -53,9 +53,12 @@ function enlarged(text, isJson, { members, responses, copies }) {
     if (it?.replicas?.wanted === members.length) Object.assign(it.replicas, replicasOf(it.name, it.version));
     if (it?.wanted === members.length && it.items)
       Object.assign(it, { wanted: all, online: it.items.filter((n) => n.connected && n.state !== 'wanted').length });
+    // Only a file that every node holds is also on the copies.
+    if (Array.isArray(it?.holders) && !connected.every((id) => it.holders.some((holder) => holder.id === id)))
+      it.holders = it.holders.filter(({ id }) => connected.includes(id));
     if (it?.peers?.known)
       it.peers = { known: all - 1, connected: it.peers.connected + copiesAmong(connected) };
-    if (it?.totals && it.peers) {
+    if (it?.totals && Array.isArray(it.peers)) {
       it.totals = { in: sum(it.peers, 'in'), out: sum(it.peers, 'out') };
       it.rates = { in_bps: sum(it.peers, 'in_bps'), out_bps: sum(it.peers, 'out_bps') };
     }

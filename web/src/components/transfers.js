@@ -274,7 +274,8 @@ const totalOf = (t) => t.size ??
  * @type {(t: Rest.Transfer) => string}
  */
 const factsOf = (t) => [
-  totalOf(t) == null || isOver(t) ? size(t.bytes_done) : `${size(t.bytes_done)} of ${size(totalOf(t) ?? 0)}`,
+  totalOf(t) == null || isOver(t) ? size(Math.max(t.bytes_done, t.folder_size ?? 0))
+    : `${size(t.bytes_done)} of ${size(totalOf(t) ?? 0)}`,
   speedOf(t), whenOf(t),
 ].filter(Boolean).join(' · ');
 
@@ -375,7 +376,7 @@ function TransferRows({ transfer: t }) {
       </tr>
       ${t.bottleneck && html`<tr class="trouble"><td colspan="6"><${Cause} t=${t} /></td></tr>`}
       ${t.error && html`<tr class="trouble"><td colspan="6">
-        <span class="transfer-error">${isOpen || t.import ? withNames(t.error.detail) : reasonOf(t.error)}</span></td></tr>`}
+        <span class="transfer-error">${isOpen || t.import ? withNames(t.error.detail) : reasonOf(t)}</span></td></tr>`}
       ${isOpen && html`<${TransferMore} t=${t} />`}
     </tbody>`;
 }
