@@ -76,11 +76,13 @@ static unsigned find_entry(const struct quality *q, uint64_t now_ms,
 
 /* A connection that is younger than the window carried nothing in the rest of it. Otherwise a
  * handshake between two samples a millisecond apart would count as megabytes per second. */
-static uint64_t rate_of(uint64_t bytes, uint64_t passed_ms, uint64_t window_ms)
+static uint64_t rate_of(const struct quality *q, uint64_t bytes,
+                        uint64_t passed_ms, uint64_t window_ms)
 {
-    uint64_t least_ms = window_ms - EARLY_MS;
+    bool is_young =
+        q->len < QUALITY_SECONDS && passed_ms < window_ms - EARLY_MS;
 
-    return bytes * 1000 / (passed_ms >= least_ms ? passed_ms : window_ms);
+    return bytes * 1000 / (is_young ? window_ms : passed_ms);
 }
 
 static void measure_rates(const struct quality *q, uint64_t now_ms,
@@ -95,10 +97,10 @@ static void measure_rates(const struct quality *q, uint64_t now_ms,
         if (q->len == 0)
             continue;
         k = find_entry(q, now_ms, windows_ms[i]);
-        out->rx_bps[i] =
-            rate_of(rx_bytes - q->rx[k], now_ms - q->at_ms[k], windows_ms[i]);
-        out->tx_bps[i] =
-            rate_of(tx_bytes - q->tx[k], now_ms - q->at_ms[k], windows_ms[i]);
+        out->rx_bps[i] = rate_of(q, rx_bytes - q->rx[k], now_ms - q->at_ms[k],
+                                 windows_ms[i]);
+        out->tx_bps[i] = rate_of(q, tx_bytes - q->tx[k], now_ms - q->at_ms[k],
+                                 windows_ms[i]);
     }
 }
 
