@@ -5588,6 +5588,7 @@ components:
         action: {type: string, description: "`operationId` of the request, or a similar name."}
         target: {type: string, description: "The request path, as the client sent it."}
         object: {type: string, description: "Name of the token, user or file, if `target` does not contain it. The filter `target` also searches this field."}
+        change: {type: string, description: "What the request sets, separated by spaces. For a channel: `version=VERSION`. For a user: `new`, `password` and `role=ROLE`."}
         request: {type: string, description: "`X-Request-Id` of the response."}
         reason: {type: string}
         count: {type: integer, description: "Number of requests that this line represents, since the previous line about the same caller."}

@@ -555,10 +555,13 @@ static void give_back(struct kv_lock *l)
     struct kv_call call = {
         .method = "DELETE", .key = l->key, .revision = l->revision};
     struct errmsg ignored = {0};
+    enum err e;
 
     interrupt_clear();
     call.deadline_ms = clock_mono_ms() + CALL_MS;
-    if (kv_change(l->c, &call, NULL, &ignored) != ERR_OK)
+    e = kv_change(l->c, &call, NULL, &ignored);
+    /* A lock that is gone or has another holder needs no release. */
+    if (e != ERR_OK && e != ERR_CONFLICT && e != ERR_NOT_FOUND)
         cli_note(l->c,
                  "the lock could not be released; it expires in %" PRIu64 " s",
                  l->ttl_ms / 1000);

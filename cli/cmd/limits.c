@@ -27,7 +27,7 @@ static void put_speed(struct table *t, const json_t *pair, const char *name)
     if (!t->is_tty)
         table_cellf(t, "%llu", (unsigned long long)rate);
     else if (rate > 0)
-        human_rate(rate, text);
+        human_limit(rate, text);
     if (t->is_tty)
         table_cell(t, text);
 }

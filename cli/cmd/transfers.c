@@ -102,17 +102,11 @@ bool transfer_left(const struct transfer_view *t, uint64_t *out_s)
     return true;
 }
 
-/* A limit is shown in the unit in which it was probably set. */
 static void format_limit(uint64_t rate, char *out, size_t size)
 {
     char text[HUMAN_SIZE];
 
-    if (rate % 100000 == 0 && rate >= 1000000)
-        snprintf(text, sizeof text, "%g MB/s", (double)rate / 1e6);
-    else if (rate % 1000 == 0 && rate < 1000000)
-        snprintf(text, sizeof text, "%" PRIu64 " kB/s", rate / 1000);
-    else
-        human_rate(rate, text);
+    human_limit(rate, text);
     snprintf(out, size, " (%s)", text);
 }
 

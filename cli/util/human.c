@@ -2,6 +2,7 @@
 
 #include <ctype.h>
 #include <inttypes.h>
+#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -83,6 +84,39 @@ void human_rate(uint64_t bytes_per_s, char out[static HUMAN_SIZE])
 
     human_size(bytes_per_s, size);
     snprintf(out, HUMAN_SIZE, "%.20s/s", size);
+}
+
+void human_limit(uint64_t bytes_per_s, char out[static HUMAN_SIZE])
+{
+    static const struct {
+        uint64_t bytes;
+        const char *name;
+    } scales[] = {{1000000000, "GB"},
+                  {1u << 30, "GiB"},
+                  {1000000, "MB"},
+                  {1u << 20, "MiB"},
+                  {1000, "kB"},
+                  {1u << 10, "KiB"},
+                  {1, "B"}};
+    int fewest_digits = INT_MAX;
+
+    human_rate(bytes_per_s, out); /* for 0, and for more than any limit */
+    if (bytes_per_s > UINT64_C(1) << 40)
+        return;
+    for (size_t i = 0; i < sizeof scales / sizeof *scales; i++) {
+        uint64_t unit = scales[i].bytes, rest = bytes_per_s * 1000 / unit;
+        int digits = 0;
+
+        if (bytes_per_s < unit || bytes_per_s * 1000 % unit != 0)
+            continue;
+        for (; rest > 0; rest /= 10)
+            digits += digits > 0 || rest % 10 != 0;
+        if (digits >= fewest_digits)
+            continue;
+        fewest_digits = digits;
+        snprintf(out, HUMAN_SIZE, "%.13g %s/s",
+                 (double)bytes_per_s / (double)unit, scales[i].name);
+    }
 }
 
 void human_duration(uint64_t seconds, char out[static HUMAN_SIZE])

@@ -35,6 +35,9 @@ void human_size_on_disk(uint64_t bytes, uint64_t allocated,
 /* A size per second: "310 MiB/s". */
 void human_rate(uint64_t bytes_per_s, char out[static HUMAN_SIZE]);
 
+/* A speed limit, exactly, in the unit in which it is roundest: "500 kB/s", "300 KiB/s". */
+void human_limit(uint64_t bytes_per_s, char out[static HUMAN_SIZE]);
+
 /* "0:07", "12:05", "3:02:01", from a day on "2 d 3 h". */
 void human_duration(uint64_t seconds, char out[static HUMAN_SIZE]);
 

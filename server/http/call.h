@@ -110,6 +110,7 @@ struct call {
     unsigned status;
     bool is_change; /* set by the handler of a GET that must be audited */
     char audit_object[256]; /* see call_name_object() */
+    char audit_change[128]; /* see call_name_change() */
     bool is_audited;
     bool closes; /* the end of the request is uncertain */
 };

@@ -18,7 +18,7 @@
 #include "base/log.h"
 
 #define VALUE_MAX 1000 /* bytes of a value, escaped */
-#define LINE_SIZE 10240
+#define LINE_SIZE 11264
 #define BLOCK_SIZE 65536
 
 /* The number of slots for repeatedly refused callers. The last slot is shared
@@ -104,6 +104,7 @@ static void add_action(struct audit_text *t, const struct audit_entry *e)
         add_member(t, "action", e->action);
     add_member(t, "target", e->target);
     add_member(t, "object", e->object);
+    add_member(t, "change", e->change);
     add_member(t, "request", e->request);
     add_member(t, "reason", e->reason);
 }

@@ -36,6 +36,7 @@ struct audit_entry {
     const char *action;  /* operationId, or a name like "removeMember" */
     const char *target;  /* the changed object, as the caller named it */
     const char *object;  /* its name, if `target` lacks that */
+    const char *change;  /* what was set, such as "version=1.1" */
     const char *request; /* X-Request-Id */
     const char *reason;  /* free text */
 

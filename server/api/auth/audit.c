@@ -1,6 +1,7 @@
 /* Records HTTP calls in the audit log, and serves GET /audit. */
 #include <ctype.h>
 #include <pwd.h>
+#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -94,6 +95,15 @@ void call_name_object(struct call *c, const char *name)
     snprintf(c->audit_object, sizeof c->audit_object, "%s", name);
 }
 
+void call_name_change(struct call *c, const char *format, ...)
+{
+    va_list args;
+
+    va_start(args, format);
+    vsnprintf(c->audit_change, sizeof c->audit_change, format, args);
+    va_end(args);
+}
+
 void call_audit(struct call *c)
 {
     const struct caller *who = &c->caller;
@@ -125,6 +135,7 @@ void call_audit(struct call *c)
                   .action = r != NULL ? r->id : NULL,
                   .target = target,
                   .object = c->audit_object,
+                  .change = c->audit_change,
                   .request = c->id,
                   .reason = c->status == 0
                                 ? "the client did not wait for the response"

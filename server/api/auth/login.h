@@ -24,6 +24,11 @@ void call_audit(struct call *c);
  * contain it. Call this before the reply. A long name is truncated. */
 void call_name_object(struct call *c, const char *name);
 
+/* Record what the request body sets, as "NAME=VALUE" or "NAME" separated by spaces, if the action
+ * alone is ambiguous. Never pass a secret. Call this before the reply. */
+__attribute__((format(printf, 2, 3))) void
+call_name_change(struct call *c, const char *format, ...);
+
 /* [any] True if the caller's login is still valid. For forwarded calls, forward_serve.c
  * performs this check. */
 bool caller_is_valid(struct api *api, const struct addr *listen,

@@ -651,6 +651,13 @@ void handle_user_put(struct call *c)
                  is_known                            ? old.role
                  : strcmp(p->name, USERS_FIRST) == 0 ? "admin"
                                                      : "viewer");
+    if (is_known && strcmp(p->role, old.role) == 0 &&
+        p->new_password[0] != '\0')
+        call_name_change(c, "password");
+    else
+        call_name_change(c, "%s%srole=%s", is_known ? "" : "new ",
+                         p->new_password[0] != '\0' ? "password " : "",
+                         p->role);
     if (strlen(c->args[0]) >= sizeof p->name)
         reply_invalid(c, "?name", "the name is too long");
     else

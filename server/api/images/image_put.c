@@ -11,6 +11,7 @@
 #include <strings.h>
 
 #include "images/copies.h"
+#include "server/api/auth/login.h"
 #include "server/api/blobs/blobs.h"
 #include "server/api/images/images.h"
 #include "server/api/routes.h"
@@ -430,6 +431,7 @@ static void run_channel(struct call *c, const char *version)
     put->is_channel = true;
     snprintf(put->version, sizeof put->version, "%.*s", IMAGE_NAME_MAX,
              version);
+    call_name_change(c, "version=%s", put->version);
     call_run_any(c, image_changed);
 }
 

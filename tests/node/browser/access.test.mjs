@@ -25,6 +25,14 @@ test('audit lines become sentences with names', () => {
     [anna('deleteBlob', `blobs/${file}`, { object: 'old.txt' }), 'anna deleted old.txt'],
     [anna('withdrawTicket', `access/tickets/${file}`), 'anna revoked the share of photos'],
     [anna('putImage', 'images/debian/12?os=linux'), 'anna published the image debian:12'],
+    [anna('importImage', 'images/deb/1.1/import'), 'anna started to import the image deb:1.1'],
+    [anna('putImage', 'images/deb/stable', { change: 'version=1.1+b' }), 'anna pointed the channel deb:stable to version 1.1+b'],
+    [anna('postToNode', `nodes/${node}/api/v1/transfers`, { method: 'POST' }), 'anna sent a file to birch'],
+    [anna('putToNode', `nodes/${node}/api/v1/tags/$`, { method: 'PUT' }), 'anna sent birch the request PUT /api/v1/tags/$'],
+    [anna('putUser', 'users/vera', { change: 'new password role=viewer' }), 'anna added the user vera as viewer'],
+    [anna('putUser', 'users/vera', { change: 'role=admin' }), 'anna changed the role of vera to admin'],
+    [anna('putUser', 'users/vera', { change: 'password' }), 'anna set the password of vera'],
+    [anna('redeemLoginLink', 'session/owner'), 'anna logged in with a login link'],
     [anna('putKey', 'cluster/kv/app/$&'), 'anna set the key app/$&'],
     [anna('putDocValue', 'docs/notes/entries/a/b'), 'anna set the key a/b in notes'],
     [anna('startDrain', `cluster/members/${node}/drain`), 'anna drained birch'],
@@ -99,6 +107,9 @@ test('the page Access', { skip: missing }, async (t) => {
     await page.getByLabel('New password').fill('second password');
     await confirm('Set password');
     assert.equal(await logIn('anna', 'second password'), 200);
+    assert.deepEqual(await page.evaluate(async () =>
+      (await (await fetch('api/v1/audit?action=putUser&target=anna')).json()).items.map((line) => line.change)),
+    ['password', 'role=operator', 'new password role=viewer']);
     await assertAccessible(page);
     await choose('anna', 'Remove…');
     await confirm('Remove user');

@@ -107,6 +107,8 @@ test('the page Images', { skip: missing }, async (t) => {
     await press('Roll back stable');
     await confirm('Roll back');
     assert.equal(await versionOf('stable'), '12');
+    assert.deepEqual((await attic.api('GET', '/audit?target=debian/stable')).items.map((line) => line.change),
+      ['version=12', 'version=13']);
     await page.getByRole('link', { name: '12', exact: true }).click();
     await shown('debian:12');
     assert.equal(new URL(page.url()).hash, '#/images/debian/12');

@@ -133,6 +133,8 @@ test('keys, settings and logs', { skip: missing }, async (t) => {
     await press('Release backup');
     await press('Release', dialog);
     await page.getByText('No lock is held').waitFor();
+    holder.kill();
+    assert.doesNotMatch((await holder.done).err, /could not be released/);
   });
 
   await t.test('system documents are hidden by default', async () => {

@@ -9,7 +9,7 @@ import { parse } from 'yaml';
 import { routes } from '../../../web/src/api/routes.js';
 import { foldersAbove, foldersOf, fromBase64, hexLines, indented, isSameKey, keyText,
   readable, textOf, toBase64 } from '../../../web/src/lib/documents.js';
-import { ago, duration, milliseconds, percent, rate, share, size, visible }
+import { ago, duration, milliseconds, percent, rate, roundRateUp, share, size, visible }
   from '../../../web/src/lib/format.js';
 import { expireGraph, ghostMs, isLost, newGraph, updateGraph, withMembers }
   from '../../../web/src/lib/graph.js';
@@ -18,7 +18,7 @@ import { happenings } from '../../../web/src/lib/happened.js';
 import { advice, parseReadyz, quality, thickness } from '../../../web/src/lib/health.js';
 import { connectTo, isPeer, parseParts, parseTime, recognise, splitPeers }
   from '../../../web/src/lib/input.js';
-import { daysText, hoursText, parseSpeed, speedText, whatText, whenText }
+import { daysText, hoursText, isSetAtRunTime, parseSpeed, settingText, speedText, whatText, whenText }
   from '../../../web/src/lib/limits.js';
 import { titleOf, withEvent } from '../../../web/src/lib/names.js';
 import { languages, operationsOf, pathOf } from '../../../web/src/lib/openapi.js';
@@ -250,6 +250,13 @@ test('a speed that was written is read as the same number', () => {
   assert.equal(speedText(10e6, true), '80 Mbit/s');
   assert.equal(speedText(2 ** 20, false), '1 MiB/s');
   assert.equal(speedText(0), '');
+  assert.deepEqual([500_000, 300 * 1024, 500 * 1024, 1.5e6].map((bytes) => speedText(bytes)),
+    ['500 kB/s', '300 KiB/s', '500 KiB/s', '1.5 MB/s']);
+  assert.deepEqual([4e5, 1e6, 2e6].map((bytes) => rate(roundRateUp(bytes, false), false)),
+    ['500 KiB/s', '1.00 MiB/s', '2.00 MiB/s']);
+  const limit = { name: 'limits.upload', value: 5e6, text: '5000000', source: 'file', where: '/var/lib/firn/limits' };
+  assert.equal(settingText(limit), '5 MB/s');
+  assert.deepEqual([limit, { ...limit, where: '/etc/firn/limits:3' }].map(isSetAtRunTime), [true, false]);
   for (const bytes of [1, 7, 999, 1000, 1024, 1572864, 12345678, 2 ** 33, 2 ** 34])
     for (const inBits of [false, true])
       assert.equal(parseSpeed(speedText(bytes, inBits)), bytes);

@@ -33,6 +33,20 @@ TEST(human, rate_is_a_size_per_second)
     CHECK_STR(text, "310 MiB/s");
 }
 
+TEST(human, limit_has_the_unit_in_which_it_is_round)
+{
+    char text[HUMAN_SIZE];
+
+    human_limit(500000, text);
+    CHECK_STR(text, "500 kB/s");
+    human_limit(307200, text);
+    CHECK_STR(text, "300 KiB/s");
+    human_limit(1000000, text);
+    CHECK_STR(text, "1 MB/s");
+    human_limit(1572864, text);
+    CHECK_STR(text, "1.5 MiB/s");
+}
+
 static void check_duration(uint64_t s, const char *want)
 {
     char text[HUMAN_SIZE];

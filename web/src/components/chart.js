@@ -1,6 +1,7 @@
 // The chart of what this node receives and sends.
 import { html } from 'htm/preact';
-import { rateOr } from '../lib/format.js';
+import { rateOr, roundRateUp } from '../lib/format.js';
+import { speedText } from '../lib/limits.js';
 import { units } from '../state/page.js';
 
 const width = 600;
@@ -22,16 +23,6 @@ function pathOf(values, most) {
     const y = height - 1 - (value / most) * (height - 4);
     return `${before ? 'L' : 'M'}${(i * step).toFixed(1)} ${y.toFixed(1)}`;
   }).join('');
-}
-
-/** The top of the scale: 1, 2 or 5 times a power of ten (of two for bytes). */
-/** @type {(value: number, inBits: boolean) => number} */
-function roundUp(value, inBits) {
-  const base = inBits ? 1000 / 8 : 1024;
-  let unit = inBits ? 1 / 8 : 1;
-  while (value / unit >= base * (inBits ? 8 : 1)) unit *= inBits ? 1000 : 1024;
-  const steps = [1, 2, 5, 10, 20, 50, 100, 200, 500, 1000, 2000];
-  return (steps.find((n) => n * unit >= value) ?? 2000) * unit;
 }
 
 /** @type {(values: Series) => number} */
@@ -66,7 +57,7 @@ export function TrafficChart({ received, sent, span, limit = 0, axis, isSmall })
   /** @param {number | null | undefined} value */
   const text = (value) => rateOr(value, inBits);
   const most = Math.max(mostOf(received), mostOf(sent));
-  const top = roundUp(Math.max(most, limit && limit < 3 * most ? limit : 0, 1000), inBits);
+  const top = roundRateUp(Math.max(most, limit && limit < 3 * most ? limit : 0, 1000), inBits);
   const atLimit = limit > 0 && limit <= top ? height - 1 - (limit / top) * (height - 4) : -1;
   return html`
     <figure class=${`traffic ${isSmall ? 'is-small' : ''}`}>
@@ -87,7 +78,7 @@ export function TrafficChart({ received, sent, span, limit = 0, axis, isSmall })
         <figcaption>
           <span><i class="key in"></i>Received <strong class="num">${text(received.at(-1))}</strong></span>
           <span><i class="key out"></i>Sent <strong class="num">${text(sent.at(-1))}</strong></span>
-          ${limit > 0 && html`<span><i class="key limit"></i>Download limit <strong class="num">${text(limit)}</strong></span>`}
+          ${limit > 0 && html`<span><i class="key limit"></i>Download limit <strong class="num">${speedText(limit, inBits)}</strong></span>`}
           <span class="spring"></span><span class="muted">${span}</span>
         </figcaption>`}
     </figure>`;

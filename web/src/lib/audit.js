@@ -18,7 +18,7 @@ const phrases = Object.fromEntries(Object.entries({
   'set the tag $': 'putTag',
   'remove the tag $': 'deleteTag',
   'publish the image $': 'putImage',
-  'import the image $': 'importImage',
+  'start to import the image $': 'importImage',
   'change the image $': 'patchImage',
   'delete the image $': 'deleteImage',
   'delete old versions of $': 'deleteOldImages',
@@ -32,7 +32,8 @@ const phrases = Object.fromEntries(Object.entries({
   'renew the key $': 'renewKey',
   'change the speed limits': 'patchLimits putSchedules',
   'change shared settings': 'changeSharedSettings',
-  'start a transfer': 'startTransfer importFile',
+  'start a transfer': 'startTransfer',
+  'start to import a file': 'importFile',
   'change a transfer': 'patchTransfer',
   'cancel a transfer': 'cancelTransfer',
   'connect to a node': 'addPeer',
@@ -53,8 +54,42 @@ const phrases = Object.fromEntries(Object.entries({
   'remove the user $': 'deleteUser',
   'log in': 'login',
   'log out': 'logout',
-  'send a request to $': 'getFromNode postToNode putToNode patchAtNode deleteFromNode',
+  'create a login link': 'addLoginLink',
+  'log in with a login link': 'redeemLoginLink',
+  'disconnect $': 'deletePeer',
+  'ping $': 'pingPeer',
+  'test a connection': 'testConnection',
+  'test the bandwidth': 'testBandwidth putBandwidthBytes',
+  'synchronize the document $': 'syncDoc',
+  'add an author': 'addAuthor',
+  'read the secret of an author': 'getAuthor',
+  'recover the cluster': 'recoverKeys',
+  'enable remote access': 'enableRemote',
+  'disable remote access': 'disableRemote',
+  'start peer-to-peer networking': 'startP2p',
+  'stop peer-to-peer networking': 'stopP2p',
 }).flatMap(([phrase, actions]) => actions.split(' ').map((action) => [action, phrase])));
+
+/** Phrases for forwarded requests, by method and resource. "$" is the node. @type {Record<string, string>} */
+const forwarded = {
+  'POST transfers': 'send a file to $', 'PATCH transfers': 'change a transfer on $',
+  'DELETE transfers': 'cancel a transfer on $', 'DELETE blobs': 'delete a file on $',
+  'PATCH limits': 'change the speed limits of $', 'PUT schedules': 'change the speed limits of $',
+};
+
+/** @type {(line: Rest.AuditLine) => string} */
+function phraseOf({ action, method, target = '', change = '' }) {
+  if (!action) return 'send a request';
+  const [, path, resource] = /^\/api\/v1\/nodes\/[^/]+(\/(?:api\/v1\/)?([^/?]*)[^?]*)/.exec(target) ?? [];
+  // A "$" in the path must not be taken for the object, so the node comes first.
+  if (path) return forwarded[`${method} ${resource}`] ?? `send $ the request ${method} ${path}`;
+  const set = new URLSearchParams(change.replaceAll('+', '%2B').replaceAll(' ', '&'));
+  if (set.has('version')) return `point the channel $ to version ${set.get('version')}`;
+  if (set.has('new')) return `add the user $ as ${set.get('role')}`;
+  if (set.has('role')) return `${set.has('password') ? 'set the password of $ and the role' : 'change the role of $'} to ${set.get('role')}`;
+  if (set.has('password')) return 'set the password of $';
+  return phrases[action] ?? action.replace(/[A-Z]/g, (c) => ` ${c.toLowerCase()}`).replace(/^(get|list) /, 'read the ');
+}
 
 /** @type {Record<string, string>} */
 const irregular = {
@@ -91,6 +126,8 @@ function objectOf({ object, target = '', action = '' }, nameOf) {
   const rest = path.replace(/^\/api\/v1\/(cluster\/|access\/)?[^/]*\/?/, '');
   const [, id, key] = /^([0-9a-f]{64}|[^/]*)(?:\/entries\/(.*))?/s.exec(rest) ?? [];
   if (object) return object;
+  const version = /[?&]version=([^&]+)/.exec(target)?.[1];
+  if (action === 'createImageUpload' && param && version) return `${param}:${version}`;
   if (/^(add|put)(Blob|Collection)|Upload$/.test(action)) return param ?? 'a file';
   if (/Image/.test(action)) return rest.split('/', 2).join(':');
   if (/(Key|Tag|Token)$/.test(action)) return rest;
@@ -103,8 +140,7 @@ export function sentenceOf(line, nameOf) {
   const actor = actorOf(line, nameOf);
   if (action === 'loseAuditLines') return `${actor} could not write ${count} lines of this log`;
   if (count) return `${actor} made ${count} more refused ${count === 1 ? 'request' : 'requests'}`;
-  const phrase = !action ? 'send a request' : phrases[action] ??
-    action.replace(/[A-Z]/g, (c) => ` ${c.toLowerCase()}`).replace(/^(get|list) /, 'read the ');
+  const phrase = phraseOf(line);
   const text = failureOf(line) ? `tried to ${phrase}` : pastOf(phrase);
   const object = objectOf(line, nameOf);
   return `${actor} ${object ? text.replace('$', () => object) : text.replace(/the (\w+) \$/, 'a $1').replace(' $', '')}`;

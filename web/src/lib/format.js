@@ -42,6 +42,17 @@ export const rate = (bytesPerSecond, inBits) =>
     ? scaled(bytesPerSecond * 8, 1000, decimal)
     : scaled(bytesPerSecond, 1024, binary)) + '/s';
 
+/**
+ * The top of a chart's scale: 1, 2 or 5 times a power of ten, in the unit in which rate() prints it.
+ * @type {(bytesPerSecond: number, inBits: boolean) => number}
+ */
+export function roundRateUp(bytesPerSecond, inBits) {
+  for (let unit = inBits ? 1 / 8 : 1; ; unit *= inBits ? 1000 : 1024) {
+    const step = [1, 2, 5, 10, 20, 50, 100, 200, 500].find((n) => !(n * unit < bytesPerSecond));
+    if (step) return step * unit;
+  }
+}
+
 /** @type {(part: number, whole: Maybe) => number | null} */
 export function percent(part, whole) {
   if (whole == null) return null;

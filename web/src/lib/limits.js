@@ -40,15 +40,27 @@ const scales = {
 };
 
 /**
- * The text that parseSpeed() reads as exactly this number; '' for no limit.
+ * The text that parseSpeed() reads as exactly this number, in the unit in which the number is
+ * roundest; '' for no limit. human_limit() in the CLI has the same rule.
  * @type {(bytes: number | undefined, inBits?: boolean) => string}
  */
 export function speedText(bytes, inBits) {
   if (!bytes) return '';
-  const [scale, unit] = scales[inBits ? 'bits' : 'bytes'].find(
-    ([size]) => bytes >= size && Number.isInteger((bytes / size) * 1000)) ?? [1, 'B'];
+  /** @param {number} size */
+  const digits = (size) => `${bytes * 1000 / size}`.replace(/0+$/, '').length;
+  const [[scale, unit] = [1, 'B']] = scales[inBits ? 'bits' : 'bytes']
+    .filter(([size]) => bytes >= size && (bytes * 1000) % size === 0)
+    .sort(([a], [b]) => digits(a) - digits(b));
   return `${bytes / scale} ${unit}/s`;
 }
+
+/** The node reports such a limit as coming from its own state file, without a line. @param {Rest.Setting} setting */
+export const isSetAtRunTime = ({ name, source, where }) =>
+  name.startsWith('limits.') && source === 'file' && Boolean(where?.endsWith('/limits'));
+
+/** The value of a setting for display; a speed limit gets its unit. @param {Rest.Setting} setting */
+export const settingText = ({ name, value, text }) =>
+  (/^limits\..*load$/.test(name) && speedText(Number(value))) || text;
 
 /** @type {(bytes: number, inBits?: boolean) => string} */
 export const limitText = (bytes, inBits) =>
