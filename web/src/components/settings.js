@@ -2,6 +2,7 @@
 import { useState } from 'preact/hooks';
 import { html } from 'htm/preact';
 import { visible } from '../lib/format.js';
+import { isSetAtRunTime, settingText } from '../lib/limits.js';
 import { asProblem } from '../api/client.js';
 import { machines } from '../state/machines.js';
 import { node } from '../state/node.js';
@@ -81,8 +82,8 @@ function ChangeForm(props) {
       options=${labels.map((it) => [it, targetName(it) + (it === own ? ' (this node)' : '')])} />
     ${setting.needs_restart && html`<p class="note">A change takes effect when firnd restarts.</p>`}
     ${isLocal(setting) && (label === own || !label.startsWith('id=')) && html`
-      <p class="note warn">${targetName(own)} keeps ${visible(setting.text)}, because its ${
-        sourceNames[setting.source].toLowerCase()} overrides every shared value.</p>`}
+      <p class="note warn">${targetName(own)} keeps ${visible(settingText(setting))}, because its ${
+        isSetAtRunTime(setting) ? 'value under Limits' : sourceNames[setting.source].toLowerCase()} overrides every shared value.</p>`}
     ${narrower.length > 0 && html`<p class="note">A more specific value takes precedence for ${
       narrower.map((it) => targetName(it.label)).join(', ')}.</p>`}
     ${storedFor(label) && html`<div><${Button} kind="small" onClick=${reset}>

@@ -2,9 +2,11 @@
 import { useEffect, useState } from 'preact/hooks';
 import { html } from 'htm/preact';
 import { visible } from '../lib/format.js';
+import { isSetAtRunTime, settingText } from '../lib/limits.js';
 import { curl, routes } from '../api/routes.js';
 import { watchMachines } from '../state/machines.js';
 import { node } from '../state/node.js';
+import { hrefOf } from '../state/page.js';
 import { isChanged, isShareable, useSettings } from '../state/settings.js';
 import { Badge, Button, CopyButton, withText } from '../components/controls.js';
 import { Card, Empty, Pending, Table } from '../components/page.js';
@@ -22,9 +24,9 @@ const nameCell = (setting) => html`
   <div class="hint setting-help">${setting.help.split(/[.;:] /)[0]}</div>`;
 
 /** @param {Setting} setting */
-const valueCell = ({ text, next }) => html`
-  <code class="wrap">${visible(text) || '–'}</code>
-  ${next != null && html`<div><${Badge} tone="warn">${visible(next) || 'empty'} after a restart<//></div>`}`;
+const valueCell = (setting) => html`
+  <code class="wrap">${visible(settingText(setting)) || '–'}</code>
+  ${setting.next != null && html`<div><${Badge} tone="warn">${visible(setting.next) || 'empty'} after a restart<//></div>`}`;
 
 /** @param {Setting} setting */
 function sourceCell(setting) {
@@ -33,7 +35,9 @@ function sourceCell(setting) {
     source === 'cluster' && targetName(it.label) === targetName(where);
   const isOverriding = isLocal(setting) && shared.some((it) => !it.label || it.label === `id=${node.value?.id}`);
   return html`
-    ${source === 'default' ? html`<span class="muted">Default</span>` : html`
+    ${source === 'default' ? html`<span class="muted">Default</span>` : isSetAtRunTime(setting) ? html`
+      <span class="state busy">This node</span>${' '}
+      <span class="hint wrap">set under <a href=${hrefOf('limits')}>Limits</a> or by <code>firn limits</code></span>` : html`
       <span class="state busy">${sourceNames[source]}</span>${' '}
       <span class="hint wrap">${source === 'cluster' ? `for ${targetName(where)}` : source !== 'flag' && visible(where)}</span>`}
     ${isOverriding && html`${' '}<${Badge} tone="warn">Overrides the shared value<//>`}
@@ -58,7 +62,8 @@ export function Settings() {
   };
   const words = text.toLowerCase().split(/\s+/);
   const found = items?.filter((it) => {
-    const all = `${it.name} ${it.help} ${it.text} ${sourceNames[it.source]}`.toLowerCase();
+    const all = `${it.name} ${it.help} ${it.text} ${settingText(it)} ${
+      isSetAtRunTime(it) ? 'this node' : sourceNames[it.source]}`.toLowerCase();
     return words.every((word) => all.includes(word)) && (!isEditableOnly || isShareable(it));
   });
   /** @type {{ title?: string, cell: (setting: Setting) => unknown }[]} */
