@@ -4,9 +4,10 @@ import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { test } from 'node:test';
 
-import { code, firn } from '../lib/cli.mjs';
+import { code, firn, program } from '../lib/cli.mjs';
 import { MIB } from '../lib/disk_image.mjs';
 import { Firnd } from '../lib/firnd.mjs';
+import { onTerminal } from '../lib/terminal.mjs';
 import { until } from '../lib/wait.mjs';
 
 async function succeed(node, args) {
@@ -50,6 +51,12 @@ test('a member shows the rollout on a member to which it has no link', async (t)
     assert.deepEqual((await near.api('GET', '/images')).items[0].replicas,
       { wanted: 3, online: 2, fetching: 1, short: true });
     assert.match(await succeed(near, ['images', 'show', 'os:1']), /^replicas\t2 of 3\nfetching\tfar: \d+ %, paused$/m);
+    await until('status in a pipe reports the shortage', async () =>
+      /^near is degraded: .*os:1 has 2 of 3/.test(await succeed(near, ['status'])));
+    const shown = async (command) => (await onTerminal([program, '--url', near.url(''), command])).screen;
+    await until('status on a terminal reports a rollout', async () =>
+      /^near works\r\n.*^rollout +os:1 has 2 of 3/ms.test(await shown('status')));
+    assert.match(await shown('doctor'), /a rollout is running/);
 
     await far.api('PATCH', '/limits', { json: { download_bytes_per_s: 0 } });
     await far.api('PATCH', `/transfers/${id}`, { json: { state: 'running' } });
@@ -70,6 +77,29 @@ test('a member shows the rollout on a member to which it has no link', async (t)
     await near.stop();
     await near.restart({ samePort: true });
     assert.deepEqual(await untilFar('near has read the catalogue', '2', () => true), reported);
+  });
+
+  await t.test('after kill -9, one transfer continues, and the earlier bytes stay counted', async () => {
+    const bytes = randomBytes(MIB + 4096);
+    await far.api('PATCH', '/limits', { json: { download_bytes_per_s: 50_000 } });
+    await rollOut('2.1', [bytes]);
+    const before = await untilFar('far has a part', '2.1', (it) => it.bytes_done > 0);
+    const { hash } = await hub.api('GET', '/images/os/2.1');
+    await far.kill9();
+    await far.restart({ samePort: true });
+    await far.api('PATCH', '/limits', { json: { download_bytes_per_s: 100_000 } });
+    await untilFar('far reports again', '2.1', (it) => it.bytes_done > before.bytes_done);
+    await far.api('PATCH', '/limits', { json: { download_bytes_per_s: 0 } });
+    const done = await untilFar('far has a replica', '2.1', (it) => it.state === 'completed');
+    const transfers = (await far.api('GET', '/transfers')).items.filter((it) => it.hash === hash);
+    assert.equal(transfers.length, 1);
+    assert.ok(done.bytes_wire >= before.bytes_wire + transfers[0].bytes_wire, JSON.stringify([before, done]));
+  });
+
+  await t.test('a shortage that no rollout can end is degraded on a terminal too', async () => {
+    await hub.api('PUT', '/images/os/1/placement', { json: { replicas: 4 } });
+    await until('status reports the shortage', async () =>
+      /^hub is degraded: images: /.test((await onTerminal([program, '--url', hub.url(''), 'status'])).screen));
   });
 
   await t.test('a failed download has a reason', async () => {
