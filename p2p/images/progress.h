@@ -70,6 +70,7 @@ struct progress_carry
 progress_carry_over(const struct progress_report *latest,
                     const struct transfer_restored *continued);
 
+/* Add the carry to the figures of `r`. The savings never grow beyond `done`. */
 void progress_add_carry(struct progress_report *r,
                         const struct progress_carry *c);
 
