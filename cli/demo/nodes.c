@@ -191,12 +191,13 @@ static enum err read_ready(struct demo_node *n, int in, struct errmsg *em)
 static enum err start_node(struct demo *d, int n, struct errmsg *em)
 {
     struct demo_node *node = &d->nodes[n];
-    char path[32];
+    char path[32], data_dir[sizeof node->data_dir];
     int ends[2], log;
     enum err e;
 
-    snprintf(node->data_dir, sizeof node->data_dir, "%s/%s", d->dir,
-             plan[n].name);
+    /* gcc cannot tell that two members of `d` do not overlap (-Wrestrict). */
+    snprintf(data_dir, sizeof data_dir, "%s/%s", d->dir, plan[n].name);
+    memcpy(node->data_dir, data_dir, sizeof data_dir);
     snprintf(path, sizeof path, "%s.log", plan[n].name);
     log = open(path, O_RDWR | O_CREAT | O_APPEND | O_CLOEXEC, 0600);
     if (log < 0)
