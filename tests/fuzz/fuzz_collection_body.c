@@ -7,6 +7,7 @@
 #include "real_node.inc.h"
 
 static struct slice body;
+static size_t writes; /* calls of collection_write() for this body */
 
 static void check_field(const json_t *entry, const char *name,
                         struct slice read)
@@ -19,27 +20,36 @@ static void check_field(const json_t *entry, const char *name,
                                       json_string_length(given)}));
 }
 
-/* On the HTTP thread, with the result of the parser. */
-MOCK(collection_write);
-enum err __wrap_collection_write(struct buf *out,
-                                 const struct manifest_entry *entries,
-                                 size_t len)
+static void check_against_body(const struct manifest_entry *entries, size_t len)
 {
     json_t *all = json_loadb((const char *)body.ptr, body.len,
                              JSON_REJECT_DUPLICATES, NULL);
     const json_t *list = json_object_get(all, "entries");
-    enum err e = __real_collection_write(out, entries, len);
-    struct collection again;
-    size_t files = 0;
 
     REQUIRE(json_is_array(list) && json_array_size(list) == len);
     for (size_t i = 0; i < len; i++) {
         check_field(json_array_get(list, i), "path", entries[i].path);
         check_field(json_array_get(list, i), "target", entries[i].target);
+    }
+    json_decref(all);
+}
+
+/* On the HTTP thread: first with the result of the parser, then for each top-level folder. */
+MOCK(collection_write);
+enum err __wrap_collection_write(struct buf *out,
+                                 const struct manifest_entry *entries,
+                                 size_t len)
+{
+    enum err e = __real_collection_write(out, entries, len);
+    struct collection again;
+    size_t files = 0;
+
+    if (writes++ == 0)
+        check_against_body(entries, len);
+    for (size_t i = 0; i < len; i++) {
         REQUIRE(entries[i].mode <= 0777);
         files += entries[i].kind == MANIFEST_FILE;
     }
-    json_decref(all);
     REQUIRE_OK(e);
     REQUIRE_OK(collection_parse(out->ptr, out->len, files + 1, &again));
     REQUIRE(again.len == len);
@@ -59,6 +69,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
     if (real_open("--p2p.enabled=false"))
         REQUIRE(real_call("POST /api/v1/blobs", (struct slice){0}) == 201);
     body = (struct slice){data, len < REQUEST_MAX ? len : REQUEST_MAX};
+    writes = 0;
     status = real_call("POST /api/v1/collections", body);
     REQUIRE(status == 201 || (status >= 400 && status < 500));
     response = real_body();

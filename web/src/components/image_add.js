@@ -60,7 +60,7 @@ function AddForm({ given }) {
       <${Field} key="file" label="File" name="file" type="file" class="image-file" required onChange=${withText(setPath)}
         hint="A raw, qcow2, VMDK, VHDX or ISO file. An interrupted upload continues where it stopped." />` : html`
       <${Field} label="URL" name="url" type="url" required onInput=${withText(setPath)}
-        placeholder="https://example.org/debian-13.raw.xz" hint=${whyNot('import') &&
+        placeholder="The HTTP or HTTPS address of the disk image" hint=${whyNot('import') &&
           'With this login, the node downloads only from the hosts in its setting import.allowed_hosts.'} />
       <${Field} label="Checksum (optional)" name="checksum" placeholder="sha256:…, sha512:…, or the address of a sums file" />
       <${Field} label="After the download" name="then" options=${[['unpack', 'Unpack gzip, xz, zstd or bzip2'],
