@@ -10,12 +10,14 @@ import { Contract } from '../lib/contract.mjs';
 import { Firnd } from '../lib/firnd.mjs';
 import { Netns, netnsMissing } from '../lib/netns.mjs';
 import { file, startImport, startImporter, startOrigin } from '../lib/origin.mjs';
+import { releasedPrograms } from '../lib/released.mjs';
 import { onTerminal } from '../lib/terminal.mjs';
 import { until } from '../lib/wait.mjs';
 
 const MB = 1e6;
 const contract = new Contract();
 const skip = netnsMissing();
+const released = releasedPrograms('6f22737');
 const limit = (node, json) => node.api('PATCH', '/limits', { json });
 const allDay = (rates) => ({ json: { items: [{ from: '00:00', to: '24:00', ...rates }] } });
 
@@ -173,9 +175,9 @@ describe('the bottleneck', { concurrency: true }, () => {
     await assertLimit(node, limited.id, "limited by this transfer's speed limit", 'download_limit', 'transfer', 20_000);
   });
 
-  test('is not guessed if the sender is a released node', { skip: !process.env.RELEASED }, async (t) => {
+  test('is not guessed if the sender is a released node', { skip: released.skip }, async (t) => {
     const { elm, node } = await startPair(t,
-      { program: `${process.env.RELEASED}/6f22737/firnd`, args: ['--limits.upload=100kB'] });
+      { program: released.firnd, args: ['--limits.upload=100kB'] });
     const id = await startFetch(node, elm, 450_000);
     const kinds = new Set();
     for await (const { data } of node.transferEvents(id)) kinds.add(data.bottleneck?.kind);
