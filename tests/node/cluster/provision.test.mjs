@@ -69,7 +69,7 @@ describe('provisioning', { concurrency: 3 }, () => {
     const prepared = await prepare(t);
     const [founder, twin] =
       await Promise.all([1, 2].map(() => startFounder(t, prepared, [BOOTSTRAP])));
-    await joinState(twin, 'joined');
+    await Promise.all([founder, twin].map((node) => joinState(node, 'joined')));
     await twin.stop();
     const [member, other] = await Promise.all([1, 2].map(() =>
       startWith(t, prepared.invitation, [via(founder), '--log.level=debug'])));
