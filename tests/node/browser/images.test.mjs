@@ -7,7 +7,7 @@ import { cellsOf, fewerReplicas, latestOf, nextVersion } from '../../../web/src/
 import { assertAccessible, assertCalm, goTo, missing, openBrowser, openPage, overflow } from '../lib/browser.mjs';
 import { MIB } from '../lib/disk_image.mjs';
 import { cli } from '../lib/kv.mjs';
-import { compress, digest, file, startImporter, startOrigin } from '../lib/origin.mjs';
+import { compress, contentOf, digest, file, startImporter, startOrigin } from '../lib/origin.mjs';
 import { until } from '../lib/wait.mjs';
 
 test('the suggested version and the latest version', () => {
@@ -192,8 +192,10 @@ test('the page Images', { skip: missing }, async (t) => {
     const [, , name, version] = new URL(page.url()).hash.split('/');
     await goTo(page, 'Overview');
     await page.getByRole('heading', { name: /could not be imported/ }).waitFor();
-    await attic.api('POST', `/images/${name}/${version}/import`, { json: { url: origin.serve('/other.raw', file(first)) } });
+    const retry = await attic.api('POST', `/images/${name}/${version}/import`,
+      { json: { url: origin.serve('/other.raw', file(first)) } });
     await page.getByRole('heading', { name: /could not be imported/ }).waitFor({ state: 'detached' });
+    assert.deepEqual(await contentOf(attic, retry), first);
   });
 
   await t.test('Overview names the download of a replica', async () => {
