@@ -70,7 +70,8 @@ export const peerProblem = signal(null);
 
 async function loadPeer() {
   const id = idOn('nodes');
-  if (!id) return;
+  // The timer can fire after the address has changed to this node, or to a member without a link.
+  if (!peers.value?.some((peer) => peer.id === id)) return;
   try {
     const answer = await call('GET', routes.peer(id));
     if (id !== route.value.id) return;
