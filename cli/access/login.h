@@ -1,4 +1,4 @@
-/* What the commands of this folder share.
+/* Functions that these commands share.
  *
  * Thread: main. */
 #pragma once

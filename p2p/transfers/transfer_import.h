@@ -44,7 +44,7 @@ struct transfer_import {
     uint64_t unpacked_bytes; /* of the downloaded bytes */
 };
 
-/* What a download waits for at one moment. */
+/* The current bottleneck of a download. */
 struct import_wait {
     struct limit_binding limit; /* zeroed: no limit */
     bool is_writing, is_receiving;

@@ -123,7 +123,7 @@ struct origin_progress {
     uint64_t spooled_bytes;  /* of them downloaded, also by earlier reads */
     uint64_t consumed_bytes; /* of them unpacked */
     uint64_t received_bytes; /* from the network, by this read */
-    /* What the download waits for at this moment: */
+    /* The current bottleneck of the download: */
     struct limit_binding limit; /* zeroed: no limit */
     bool is_writing, is_receiving;
 };

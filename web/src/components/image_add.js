@@ -25,7 +25,7 @@ export const readVersions = async (name) => (new RegExp(`^${wordPattern}$`).test
 /** "debian-13.raw.xz" gives "debian". @param {string} path */
 const nameOfFile = (path) => /^[a-z]\w*(-[a-z]\w*)*/i.exec(path.split('?')[0].split(/[/\\]/).at(-1) ?? '')?.[0] ?? '';
 
-/** What a new version takes over from the highest one. @param {string} name */
+/** Reads the values that a new version inherits. @param {string} name */
 async function readPrevious(name) {
   const versions = await readVersions(name);
   const last = versions.at(-1)?.version;

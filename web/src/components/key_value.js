@@ -41,7 +41,7 @@ function wholeLetters(bytes) {
   return bytes.subarray(0, Math.max(0, end - 1));
 }
 
-/** What is wrong with a text of this key; '' when nothing is. */
+/** Returns the error in a value of this key, or ''. */
 /** @type {(key: string, text: string) => string} */
 function useFault(key, text) {
   const [fault, setFault] = useState('');

@@ -48,7 +48,7 @@ export function Card({ title, actions, className = '', children }) {
 }
 
 /**
- * What a list shows while it is empty. `actions` offer the next step: buttons or a command.
+ * The content of an empty list. `actions` offer the next step: buttons or a command.
  * @param {{ icon?: IconName, title: string, actions?: unknown, children?: ComponentChildren }} props
  */
 export const Empty = ({ icon, title, actions, children }) => html`
@@ -60,7 +60,7 @@ export const Empty = ({ icon, title, actions, children }) => html`
   </div>`;
 
 /**
- * What to show until useLoad() has data: its error, or "Loading…". `what` is a noun: "the users".
+ * Until useLoad() has data, shows its error, or "Loading…". `what` is a noun: "the users".
  * @param {{ of: { problem: Problem | null, reload?: () => void }, what: string }} props
  */
 export function Pending({ of: { problem, reload }, what }) {

@@ -1,4 +1,4 @@
-// Who may use this node: users, tokens, invitations, shares, and the audit log.
+// The page Access: users, tokens, invitations, shares, and the audit log.
 import { useEffect } from 'preact/hooks';
 import { html } from 'htm/preact';
 import { whyNot } from '../state/login.js';
