@@ -6055,7 +6055,7 @@ components:
         system: {$ref: "#/components/schemas/DiagSystem"}
         version: {$ref: "#/components/schemas/Version"}
         node: {$ref: "#/components/schemas/Node"}
-        health: {type: array, items: {type: string}, description: Lines of `/readyz?verbose`.}
+        health: {type: array, items: {type: string}, description: "Lines of `/readyz?verbose`."}
         config: {$ref: "#/components/schemas/Settings"}
         limits: {$ref: "#/components/schemas/Limits"}
         storage: {$ref: "#/components/schemas/Storage"}
