@@ -1233,7 +1233,10 @@ static void count_shortage(struct copies *k, const struct image *im,
     if (s->underreplicated == 0 || count->online < s->worst_online) {
         s->worst_online = count->online;
         copies_describe(im, count, s->worst);
+        memcpy(s->worst_name, im->name, sizeof s->worst_name);
+        memcpy(s->worst_version, im->version, sizeof s->worst_version);
     }
+    s->missing += count->wanted - count->online;
     s->underreplicated++;
     s->unsatisfiable += count->possible < count->wanted;
 }
@@ -1632,6 +1635,7 @@ void copies_get_stats(const struct copies *k, struct copies_stats *out)
                                  .shortage = k->shortage};
     while ((o = map_next(&k->own, &it, NULL)) != NULL) {
         out->kept += o->state == OWN_KEPT;
+        out->kept_bytes += o->state == OWN_KEPT ? o->size : 0;
         out->fetching += o->state == OWN_FETCHING;
     }
 }

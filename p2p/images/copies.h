@@ -127,8 +127,10 @@ struct copies_shortage {
     uint64_t underreplicated;
     /* Underreplicated versions for which too few nodes can hold a replica. */
     uint64_t unsatisfiable;
+    uint64_t missing; /* replicas, summed over the underreplicated versions */
     /* Describes the version with the fewest replicas; "" if no version has too few. */
     char worst[COPIES_TEXT_SIZE];
+    char worst_name[IMAGE_NAME_SIZE], worst_version[IMAGE_NAME_SIZE];
     size_t worst_online;
 };
 
@@ -164,9 +166,10 @@ bool copies_parse_tag(const char *tag, char name[static IMAGE_NAME_SIZE],
 bool copies_needs_tag(const struct copies *k, const char *tag);
 
 struct copies_stats {
-    uint64_t images;   /* versions in the catalogue */
-    uint64_t kept;     /* replicas that this node keeps */
-    uint64_t fetching; /* replicas that this node is fetching */
+    uint64_t images;     /* versions in the catalogue */
+    uint64_t kept;       /* replicas that this node keeps */
+    uint64_t fetching;   /* replicas that this node is fetching */
+    uint64_t kept_bytes; /* that the kept replicas occupy, without holes */
     struct copies_shortage shortage;
 };
 void copies_get_stats(const struct copies *k, struct copies_stats *out);

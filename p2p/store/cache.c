@@ -196,6 +196,21 @@ uint64_t store_room(struct store *s)
     return left > 0 ? (uint64_t)left : 0;
 }
 
+struct store_space store_get_space(struct store *s)
+{
+    int64_t disk = room_balance(&s->room), quota = quota_balance(s);
+    uint64_t cached = 0;
+
+    if (atomic_load(&s->cache->empty_until_ms) == 0 ||
+        balance(s) >= headroom(s))
+        (void)used_bytes(s, &cached);
+    disk += (int64_t)cached;
+    quota += (int64_t)cached;
+    return (struct store_space){
+        .disk = disk > 0 ? (uint64_t)disk : 0,
+        .quota = s->quota != 0 && quota > 0 ? (uint64_t)quota : 0};
+}
+
 uint64_t store_used(struct store *s)
 {
     uint64_t cached;

@@ -52,6 +52,8 @@ struct store;
     X(GONE_NOTE_TRIM, "DELETE FROM meta WHERE name > 'gone:' "                 \
                       "AND name < 'gone;' AND value < ?1")                     \
     X(META_DELETE, "DELETE FROM meta WHERE name = ?1")                         \
+    X(DAMAGE_COUNT, "SELECT count(*) FROM meta WHERE name > 'damaged:' "       \
+                    "AND name < 'damaged;'")                                   \
     X(DAMAGE_LIST, "SELECT substr(name, 9) FROM meta WHERE name > 'damaged:' " \
                    "AND name < 'damaged;' LIMIT ?1")                           \
     X(ROW_GET, "SELECT size, proven, state, held, content, added_ms, owner, "  \
@@ -331,6 +333,8 @@ struct tally {
     uint64_t landed; /* bytes written by adds that have a row now */
     uint64_t tags;
     uint64_t pack_dead; /* bytes in packs that no row refers to */
+    uint64_t damaged;   /* blobs that wait for a repair */
+    uint64_t damage_ms; /* wall clock of the latest damage; 0: none */
 };
 
 struct db {

@@ -111,14 +111,21 @@ static enum err note_damage(struct db *db, const struct hash *h,
                             bool is_damaged)
 {
     char name[sizeof "damaged:" + HASH_TEXT_SIZE] = "damaged:";
-    sqlite3_stmt *st;
+    sqlite3_stmt *st = db_stmt(db, DB_META_DELETE);
+    enum err e;
 
     hash_format(h, name + strlen(name));
-    if (is_damaged)
-        return db_meta_set(db, name, 1);
-    st = db_stmt(db, DB_META_DELETE);
     db_bind_text(st, 1, name);
-    return db_done(db, st);
+    e = db_done(db, st);
+    if (e != ERR_OK)
+        return e;
+    db->tally.damaged -= (uint64_t)sqlite3_changes(db->sql);
+    if (!is_damaged)
+        return ERR_OK;
+    db->tally.damaged++;
+    db->tally.damage_ms = clock_wall_ms();
+    e = db_meta_set(db, "damage_ms", (int64_t)db->tally.damage_ms);
+    return e == ERR_OK ? db_meta_set(db, name, 1) : e;
 }
 
 enum err rows_damaged(struct db *db, struct hash *out, size_t max, size_t *len)
@@ -326,6 +333,21 @@ static enum err count_tags(struct db *db)
     return e;
 }
 
+static enum err count_damage(struct db *db)
+{
+    sqlite3_stmt *st = db_stmt(db, DB_DAMAGE_COUNT);
+    enum err e = db_find(db, st);
+    int64_t ms = 0;
+
+    if (e == ERR_OK)
+        db->tally.damaged = db_column_u64(st, 0);
+    sqlite3_reset(st);
+    if (e == ERR_OK)
+        e = db_meta_get(db, "damage_ms", &ms);
+    db->tally.damage_ms = ms > 0 ? (uint64_t)ms : 0;
+    return e == ERR_NOT_FOUND ? ERR_OK : e;
+}
+
 static void count_rows(struct tally *t, enum row_owner owner, bool is_whole,
                        uint64_t n, uint64_t bytes, uint64_t holes)
 {
@@ -355,6 +377,8 @@ enum err rows_count(struct db *db)
                    db_column_u64(st, 3), db_column_u64(st, 4));
     if (e == ERR_OK)
         e = count_tags(db);
+    if (e == ERR_OK)
+        e = count_damage(db);
     if (e == ERR_OK)
         e = pack_rows_count(db);
     db->sure = db->tally;

@@ -206,6 +206,8 @@ void store_get_stats(struct store *s, struct store_stats *out)
     out->bytes_cached = s->tally.bytes_cached;
     out->bytes_cached_allocated = s->tally.bytes_cached - s->tally.holes_cached;
     out->tags = s->tally.tags;
+    out->damaged_blobs = s->tally.damaged;
+    out->damage_ms = s->tally.damage_ms;
     out->commits = s->commits;
     out->freed_blobs = s->freed_blobs;
     out->freed_bytes = s->freed_bytes;

@@ -603,6 +603,12 @@ void store_step(struct store *s, enum store_access access, store_step_fn *step,
 /* [any] Bytes of content that can be added, by-products deleted, within the quota and
  * what is to stay free. The answer may be too large, if by-products are in use or new. */
 uint64_t store_room(struct store *s);
+/* [any] As store_room(), for each of the two limits, in bytes. Cached files that the latest
+ * eviction could not delete do not count as free. `quota` is 0 if there is no quota. */
+struct store_space {
+    uint64_t disk, quota;
+};
+struct store_space store_get_space(struct store *s);
 /* [any] The counterpart of store_room(): bytes on the disk that cannot be evicted, and bytes
  * that are reserved for running adds and fetches. */
 uint64_t store_used(struct store *s);
@@ -645,6 +651,9 @@ struct store_stats {
     uint64_t scans_waiting;   /* unsure blobs yet to be scanned */
     uint64_t flushes_waiting; /* complete, not yet flushed */
     uint64_t damaged_groups;  /* found since the start */
+    /* These two fields survive a restart. */
+    uint64_t damaged_blobs; /* not yet repaired or deleted */
+    uint64_t damage_ms;     /* wall clock of the latest damage; 0: none */
     uint64_t commits;
     uint64_t disk_free, disk_total; /* where content is, bytes */
     uint64_t quota;                 /* 0: none */

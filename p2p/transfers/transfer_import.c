@@ -217,3 +217,37 @@ uint64_t transfers_find_image_import(struct transfers *ts, const char *image)
     }
     return 0;
 }
+
+static bool is_same_import(const struct store_import *a,
+                           const struct store_import *b)
+{
+    return strcmp(a->image, b->image) == 0 &&
+           (a->image[0] != '\0' || strcmp(a->url, b->url) == 0);
+}
+
+static void remove_failure(struct import_failures *f, size_t i)
+{
+    memmove(&f->at[i], &f->at[i + 1], (--f->len - i) * sizeof *f->at);
+}
+
+void transfers_list_failed_imports(struct transfers *ts,
+                                   struct import_failures *out)
+{
+    out->len = 0;
+    LIST_FOREACH (it, tmp, &ts->transfers) {
+        const struct transfer *t = LIST_ENTRY(it, struct transfer, node);
+
+        if (t->import == NULL ||
+            (t->state != TRANSFER_FAILED && t->state != TRANSFER_COMPLETED))
+            continue;
+        for (size_t i = out->len; i-- > 0;)
+            if (is_same_import(out->at[i].import, &t->import->saved))
+                remove_failure(out, i);
+        if (t->state == TRANSFER_COMPLETED)
+            continue;
+        if (out->len == IMPORT_FAILURES_MAX)
+            remove_failure(out, 0);
+        out->at[out->len++] = (struct import_failure){
+            .import = &t->import->saved, .ended_ms = t->ended_ms};
+    }
+}

@@ -4,13 +4,16 @@
  *     metrics_add(m, "{state=\"complete\"} %d", 7);
  *
  * Names: `firn_`, base units, `_total` for counters; no ids as labels, except those
- * of the metrics.max_peers peers with the most traffic. */
+ * of the metrics.max_peers peers with the most traffic. A family with names as labels has a fixed
+ * maximum of samples. */
 #include <dirent.h>
 #include <inttypes.h>
 #include <stdarg.h>
 #include <stdbool.h>
 #include <stdint.h>
 #include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
 #include <sys/resource.h>
 #include <time.h>
 #include <unistd.h>
@@ -18,11 +21,32 @@
 #include "base/buf.h"
 #include "base/clock.h"
 #include "base/log.h"
+#include "base/text.h"
 #include "documents/documents.h"
 #include "server/api/routes.h"
 #include "server/api/status/node.h"
+#include "server/api/status/prometheus.h"
 #include "server/http/reply.h"
 #include "server/http/server.h"
+#include "transfers/transfer_import.h"
+
+#define OFFLINE_MAX 32
+#define NAME_SIZE 272                  /* of a name that becomes a label */
+#define LABEL_SIZE (2 * NAME_SIZE - 1) /* of the same name with escapes */
+
+struct metrics_job {
+    struct stats_job stats;
+    /* ---- */
+    struct store_space space;
+    /* The first offline members in order of id, so that all nodes name the same members. */
+    char offline[OFFLINE_MAX][PROMETHEUS_INSTANCE_SIZE];
+    size_t offline_len;
+    struct failed_import {
+        char image[NAME_SIZE]; /* "": any plain file */
+        uint64_t ended_ms;
+    } failed[IMPORT_FAILURES_MAX];
+    size_t failed_len;
+};
 
 struct metrics {
     struct buf text;
@@ -33,7 +57,7 @@ struct metrics {
 /* ---- families and samples -----------------------------------------------*/
 
 #define TEXT_MAX (4u << 20)
-#define METRICS_LINE_MAX 512
+#define METRICS_LINE_MAX 1024
 
 static void metrics_open(struct metrics *m)
 {
@@ -82,6 +106,21 @@ static void metrics_counter(struct metrics *m, const char *name,
 {
     metrics_family(m, name, "counter", help);
     metrics_add(m, " %" PRIu64, v);
+}
+
+/* Returns `out`. One malformed label would make Prometheus reject the whole scrape. */
+static const char *escape_label(const char *name, char out[static LABEL_SIZE])
+{
+    char text[NAME_SIZE], *to = out;
+
+    utf8_copy_text(text, sizeof text, name, strlen(name));
+    for (const char *at = text; *at != '\0'; at++) {
+        if (*at == '"' || *at == '\\')
+            *to++ = '\\';
+        *to++ = *at;
+    }
+    *to = '\0';
+    return out;
 }
 
 /* ---- the modules --------------------------------------------------------*/
@@ -138,6 +177,13 @@ static void add_store(struct metrics *m, const struct store_stats *s)
                     "Chunk groups (blocks of a blob that are verified as a "
                     "unit) found damaged on disk.",
                     s->damaged_groups);
+    metrics_gauge(m, "firn_store_damaged_blobs",
+                  "Blobs that were found damaged and are not yet repaired.",
+                  s->damaged_blobs);
+    metrics_gauge(m, "firn_store_damage_timestamp_seconds",
+                  "Unix time at which a blob was last found damaged, even "
+                  "before a restart; 0 means never.",
+                  s->damage_ms / 1000);
     metrics_counter(m, "firn_store_scrub_passes_total",
                     "Completed passes of the scrub, the background check that "
                     "verifies every blob.",
@@ -169,6 +215,30 @@ static void add_store(struct metrics *m, const struct store_stats *s)
     metrics_gauge(m, "firn_disk_size_bytes",
                   "Size in bytes of the file system of the data directory.",
                   s->disk_total);
+}
+
+static void add_by_limit(struct metrics *m, const struct store_stats *s,
+                         uint64_t disk, uint64_t quota)
+{
+    metrics_add(m, "{limit=\"store.min_free\"} %" PRIu64, disk);
+    if (s->quota != 0)
+        metrics_add(m, "{limit=\"store.quota\"} %" PRIu64, quota);
+}
+
+static void add_space(struct metrics *m, const struct store_stats *s,
+                      const struct store_space *space)
+{
+    metrics_family(m, "firn_store_free_bytes", "gauge",
+                   "Bytes that can be added before the store reaches a limit, "
+                   "store.min_free or store.quota. Cached files that can be "
+                   "evicted count as free.");
+    add_by_limit(m, s, space->disk, space->quota);
+    metrics_family(m, "firn_store_capacity_bytes", "gauge",
+                   "Bytes that each limit allows: the size of the file system "
+                   "minus store.min_free, or store.quota.");
+    add_by_limit(m, s,
+                 s->disk_total > s->min_free ? s->disk_total - s->min_free : 0,
+                 s->quota);
 }
 
 static void add_quic(struct metrics *m, const struct quic_stats *q)
@@ -309,6 +379,21 @@ static void add_blobs(struct metrics *m, const struct blobs_stats *b)
         b->serving);
 }
 
+static void add_failed_imports(struct metrics *m, const struct metrics_job *job)
+{
+    char image[LABEL_SIZE];
+
+    metrics_family(m, "firn_import_failed_timestamp_seconds", "gauge",
+                   "Unix time at which the import of an image version failed, "
+                   "for the latest 16 failures in the list of transfers that "
+                   "no successful import has followed. The label image is "
+                   "empty for plain files.");
+    for (size_t i = 0; i < job->failed_len; i++)
+        metrics_add(m, "{image=\"%s\"} %" PRIu64,
+                    escape_label(job->failed[i].image, image),
+                    job->failed[i].ended_ms / 1000);
+}
+
 static void add_limits(struct metrics *m, const struct limits_stats *l)
 {
     metrics_family(m, "firn_limit_waits_total", "counter",
@@ -322,6 +407,28 @@ static void add_limits(struct metrics *m, const struct limits_stats *l)
     metrics_add(m, "{direction=\"out\"} %" PRIu64, l->taken[LIMIT_UP]);
 }
 
+static void add_shortage(struct metrics *m, const struct copies_shortage *s)
+{
+    metrics_gauge(m, "firn_images_underreplicated",
+                  "Image versions that have fewer online replicas than their "
+                  "replica policy requires.",
+                  s->underreplicated);
+    metrics_gauge(m, "firn_images_unsatisfiable",
+                  "Image versions whose policy requires more replicas than the "
+                  "nodes can hold.",
+                  s->unsatisfiable);
+    metrics_gauge(m, "firn_image_replicas_missing",
+                  "Replicas that are required but not online, summed over all "
+                  "image versions.",
+                  s->missing);
+    metrics_family(m, "firn_image_fewest_replicas", "gauge",
+                   "Online replicas of the one underreplicated image version "
+                   "that has the fewest.");
+    if (s->underreplicated > 0)
+        metrics_add(m, "{image=\"%s\",version=\"%s\"} %zu", s->worst_name,
+                    s->worst_version, s->worst_online);
+}
+
 static void add_images(struct metrics *m, const struct stats_job *s)
 {
     metrics_gauge(m, "firn_images", "Image versions in the catalogue.",
@@ -330,18 +437,16 @@ static void add_images(struct metrics *m, const struct stats_job *s)
                    "Image replicas that this node keeps or is downloading.");
     metrics_add(m, "{state=\"kept\"} %" PRIu64, s->copies.kept);
     metrics_add(m, "{state=\"fetching\"} %" PRIu64, s->copies.fetching);
-    metrics_gauge(m, "firn_images_underreplicated",
-                  "Image versions that have fewer online replicas than their "
-                  "replica policy requires.",
-                  s->copies.shortage.underreplicated);
-    metrics_gauge(m, "firn_images_unsatisfiable",
-                  "Image versions whose policy requires more replicas than the "
-                  "nodes can hold.",
-                  s->copies.shortage.unsatisfiable);
-    metrics_family(m, "firn_image_in_use", "gauge",
-                   "1 for each image version that VMs on this node have open "
-                   "(open), or have used in the last day without closing it "
-                   "(recent).");
+    metrics_gauge(m, "firn_image_copies_bytes",
+                  "Bytes that the image replicas of this node occupy, without "
+                  "holes.",
+                  s->copies.kept_bytes);
+    add_shortage(m, &s->copies.shortage);
+    metrics_family(
+        m, "firn_image_in_use", "gauge",
+        "1 for each image version that VMs on this node have open "
+        "(open), or have used in the last day without closing it "
+        "(recent). At most 256 versions are listed, open ones first.");
     for (size_t i = 0; i < s->uses_len; i++)
         metrics_add(m, "{image=\"%s\",version=\"%s\",state=\"%s\"} 1",
                     s->uses[i].name, s->uses[i].version,
@@ -800,6 +905,18 @@ static void metrics_members(struct metrics *m, const struct member_counts *c)
                  "Raft voters including the leader, by state.", c->voters);
 }
 
+static void add_offline(struct metrics *m, const struct metrics_job *job)
+{
+    char member[LABEL_SIZE];
+
+    metrics_family(m, "firn_cluster_member_offline", "gauge",
+                   "1 for each offline member that is not ephemeral. At most "
+                   "32 members are listed.");
+    for (size_t i = 0; i < job->offline_len; i++)
+        metrics_add(m, "{member=\"%s\"} 1",
+                    escape_label(job->offline[i], member));
+}
+
 static void metrics_peers(struct metrics *m, const struct stats_job *s)
 {
     metrics_family(m, "firn_p2p_running", "gauge",
@@ -910,22 +1027,74 @@ static void metrics_process(struct metrics *m)
 
 /* ---- the route ----------------------------------------------------------*/
 
+static enum err list_offline(struct metrics_job *job)
+{
+    struct member_report *all = NULL;
+    size_t len = 0;
+    enum err e = member_describe_all(job->stats.job.daemon, &all, &len);
+
+    for (size_t i = 0; i < len && job->offline_len < OFFLINE_MAX; i++)
+        if (all[i].state == MEMBER_OFFLINE &&
+            all[i].role != MEMBER_ROLE_EPHEMERAL)
+            prometheus_instance(&all[i], all, len,
+                                job->offline[job->offline_len++]);
+    free(all);
+    return e;
+}
+
+/* Plain files share one sample, because a token for metrics may not read their names. */
+static void list_failed_imports(struct metrics_job *job)
+{
+    struct import_failures all;
+
+    transfers_list_failed_imports(job->stats.job.daemon->node->transfers, &all);
+    for (size_t i = 0; i < all.len; i++) {
+        const char *image = all.at[i].import->image;
+        struct failed_import *f = job->failed, *end = f + job->failed_len;
+
+        while (f < end && strcmp(f->image, image) != 0)
+            f++;
+        job->failed_len += f == end;
+        snprintf(f->image, sizeof f->image, "%s", image);
+        if (all.at[i].ended_ms > f->ended_ms)
+            f->ended_ms = all.at[i].ended_ms;
+    }
+}
+
+static void metrics_run(void *arg)
+{
+    struct metrics_job *job = arg;
+    enum err e = list_offline(job);
+
+    if (e != ERR_OK) {
+        job_finish(&job->stats.job, e);
+        return;
+    }
+    job->space = store_get_space(job->stats.job.daemon->node->store);
+    list_failed_imports(job);
+    stats_run(&job->stats);
+}
+
 static void answered(struct call *c)
 {
-    const struct stats_job *s = c->job;
+    const struct metrics_job *job = c->job;
+    const struct stats_job *s = &job->stats;
     struct metrics m;
 
     metrics_open(&m);
     add_node(&m, c->daemon->node);
     add_store(&m, &s->store);
+    add_space(&m, &s->store, &job->space);
     add_quic(&m, &s->quic);
     add_blobs(&m, &s->blobs);
+    add_failed_imports(&m, job);
     add_limits(&m, &s->limits);
     metrics_docs(&m, &s->docs);
     add_images(&m, s);
     add_nbd(&m, &s->nbd);
     metrics_peers(&m, s);
     metrics_members(&m, &s->members);
+    add_offline(&m, job);
     metrics_keys(&m, s);
     metrics_gauge(&m, "firn_http_sse_clients", "Open event streams.",
                   s->event_clients);
@@ -943,6 +1112,6 @@ static void answered(struct call *c)
 
 void handle_metrics(struct call *c)
 {
-    if (call_job(c, sizeof(struct stats_job), stats_run, stats_release))
+    if (call_job(c, sizeof(struct metrics_job), metrics_run, stats_release))
         call_run(c, SUBJECT_NODE, answered);
 }

@@ -21,6 +21,7 @@
 #include "server/node/limits.h"
 
 #define OBSERVED_MAX 16
+#define USES_MAX 256 /* each is a series in Prometheus */
 
 /* The identity and addresses of this node. */
 struct node_job {
@@ -203,27 +204,30 @@ static enum err add_peers(const struct node *n, struct stats_job *stats)
 }
 
 /* A version appears once, even if VMs use several of its contents. */
-static enum err add_uses(const struct leases *leases, struct stats_job *stats)
+static enum err add_uses(const struct leases *leases, bool is_open,
+                         struct stats_job *stats)
 {
     const struct disk_address *a;
     struct use_report use;
-    size_t len = 0;
 
-    for (size_t it = 0; leases_next_use(leases, &it, &use) != NULL;)
-        len++;
-    if (len > 0 && (stats->uses = calloc(len, sizeof *stats->uses)) == NULL)
-        return ERR_NOMEM;
-    for (size_t it = 0;
-         len > 0 && (a = leases_next_use(leases, &it, &use)) != NULL;) {
-        struct image_use *u = stats->uses, *end = u + stats->uses_len;
+    for (size_t it = 0; stats->uses_len < USES_MAX &&
+                        (a = leases_next_use(leases, &it, &use)) != NULL;) {
+        struct image_use *u, *end;
 
+        if ((use.kind == USE_OPEN) != is_open)
+            continue;
+        if (stats->uses == NULL &&
+            (stats->uses = calloc(USES_MAX, sizeof *stats->uses)) == NULL)
+            return ERR_NOMEM;
+        u = stats->uses;
+        end = u + stats->uses_len;
         while (u < end && (strcmp(u->name, a->name) != 0 ||
                            strcmp(u->version, a->version) != 0))
             u++;
         stats->uses_len += u == end;
         memcpy(u->name, a->name, sizeof u->name);
         memcpy(u->version, a->version, sizeof u->version);
-        u->is_open |= use.kind == USE_OPEN;
+        u->is_open |= is_open;
     }
     return ERR_OK;
 }
@@ -242,7 +246,9 @@ void stats_run(void *arg)
     docs_get_stats(n->docs, &stats->docs);
     copies_get_stats(daemon->copies, &stats->copies);
     if (e == ERR_OK)
-        e = add_uses(daemon->leases, stats);
+        e = add_uses(daemon->leases, true, stats);
+    if (e == ERR_OK)
+        e = add_uses(daemon->leases, false, stats);
     boot_profiles_get_stats(daemon->profiles, &stats->profiles);
     nbd_get_stats(daemon->nbd, &stats->nbd);
     consensus_get_info(node_kv_consensus(daemon->kv), &stats->keys);

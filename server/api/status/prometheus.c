@@ -4,6 +4,8 @@
  *     Prometheus --GET /prometheus/metrics/ID--> this node --GET /metrics--> the member
  *
  * The targets include offline members, so that their metric `up` is 0. */
+#include "server/api/status/prometheus.h"
+
 #include <ctype.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -11,7 +13,6 @@
 
 #include "images/labels.h"
 #include "server/api/cluster/forward.h"
-#include "server/api/cluster/member_status.h"
 #include "server/api/routes.h"
 #include "server/http/caller.h"
 #include "server/http/json.h"
@@ -29,10 +30,9 @@ struct targets_job {
     json_t *groups;
 };
 
-/* Prometheus would merge the series of two targets with the same instance, so a name that is
- * not unique gets a part of the id. */
-static json_t *json_instance(const struct member_report *m,
-                             const struct member_report *all, size_t len)
+void prometheus_instance(const struct member_report *m,
+                         const struct member_report *all, size_t len,
+                         char out[static PROMETHEUS_INSTANCE_SIZE])
 {
     const char *name = m->known.name;
     char id[NODE_ID_SHORT_SIZE];
@@ -41,9 +41,11 @@ static json_t *json_instance(const struct member_report *m,
     for (size_t i = 0; i < len; i++)
         uses += strcmp(all[i].known.name, name) == 0;
     node_id_short(&m->id, id);
-    if (*name == '\0')
-        return json_string(id);
-    return uses == 1 ? json_string(name) : json_sprintf("%s-%s", name, id);
+    if (*name == '\0' || uses == 1)
+        snprintf(out, PROMETHEUS_INSTANCE_SIZE, "%s",
+                 *name != '\0' ? name : id);
+    else
+        snprintf(out, PROMETHEUS_INSTANCE_SIZE, "%s-%s", name, id);
 }
 
 /* Prometheus refuses all targets if one label name contains other characters than letters,
@@ -69,14 +71,14 @@ static json_t *add_node_labels(json_t *out, const char *text)
 
 /* No label depends on the member's state. Prometheus restarts a target whose labels change. */
 static json_t *json_group(const struct targets_job *job,
-                          const struct member_report *m, json_t *instance)
+                          const struct member_report *m, const char *instance)
 {
     char id[NODE_ID_HEX_SIZE];
     json_t *labels;
 
     node_id_hex(&m->id, id);
     labels =
-        json_pack("{s:s+, s:o, s:s, s:s}", "__metrics_path__", METRICS_PATH, id,
+        json_pack("{s:s+, s:s, s:s, s:s}", "__metrics_path__", METRICS_PATH, id,
                   "instance", instance, "__meta_firn_id", id, "ephemeral",
                   m->role == MEMBER_ROLE_EPHEMERAL ? "true" : "false");
     if (job->shows_labels)
@@ -92,10 +94,13 @@ static void targets_run(void *arg)
     enum err e = member_describe_all(job->job.daemon, &all, &len);
 
     job->groups = json_array();
-    for (size_t i = 0; i < len; i++)
-        job->groups = json_push(
-            job->groups,
-            json_group(job, &all[i], json_instance(&all[i], all, len)));
+    for (size_t i = 0; i < len; i++) {
+        char instance[PROMETHEUS_INSTANCE_SIZE];
+
+        prometheus_instance(&all[i], all, len, instance);
+        job->groups =
+            json_push(job->groups, json_group(job, &all[i], instance));
+    }
     free(all);
     job_finish(&job->job, e);
 }
