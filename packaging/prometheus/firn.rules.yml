@@ -2,6 +2,9 @@
 # "firn", as in docs/monitoring.md. In prometheus.yml:
 #
 #     rule_files: [/usr/share/firn/firn.rules.yml]
+#
+# A fault that all members report raises one alert for the cluster. If the job scrapes several
+# clusters, give the targets of each cluster a label "cluster".
 groups:
   - name: firn
     rules:
@@ -11,12 +14,46 @@ groups:
         expr: sum by (instance) (rate(firn_quic_bytes_total{direction="out"}[5m]))
 
       - alert: FirnNodeDown
-        expr: up{job="firn", ephemeral!="true"} == 0
+        expr: >
+          up{job="firn", ephemeral!="true"} == 0
+          unless on (job, cluster)
+          (count by (job, cluster) (up) > 1 and max by (job, cluster) (up) == 0)
         for: 2m
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} is not responding"
           description: "Run `systemctl status firnd` on its machine to check whether the node is running."
+      - alert: FirnAllNodesDown
+        expr: >
+          (count by (job, cluster) (up{job="firn"}) > 1 and max by (job, cluster) (up) == 0)
+          or absent(up{job="firn"})
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: "Prometheus cannot scrape any node of {{ or $labels.cluster $labels.job }}"
+          description: "Check the node that forwards the scrapes, and the token and certificate that Prometheus uses."
+      - alert: FirnMemberOffline
+        # An isolated node reports all other members as offline, so half of the members must agree.
+        expr: >
+          label_replace(
+            count by (job, cluster, member) (firn_cluster_member_offline)
+            >= on (job, cluster) group_left ()
+            count by (job, cluster) (sum by (job, cluster, instance) (firn_cluster_members) > 0) / 2,
+            "instance", "$1", "member", "(.*)")
+          unless on (job, cluster, instance) up == 0
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "The member {{ $labels.member }} is offline"
+          description: "Run `firn doctor` on its machine. If the machine is lost, run `firn cluster remove {{ $labels.member }}`."
+      - alert: FirnStoreFull
+        # The store refuses a file that does not fit, so the free space rarely reaches 0.
+        expr: firn_store_free_bytes <= clamp_max(firn_store_capacity_bytes / 20, 2 ^ 30)
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "The store of {{ $labels.instance }} is full: {{ $labels.limit }} leaves {{ $value | humanize1024 }}B"
+          description: "Delete files or images, add disk space, or change `{{ $labels.limit }}`."
       - alert: FirnStoreRefusesWrites
         expr: firn_store_healthy == 0
         for: 1m
@@ -25,18 +62,35 @@ groups:
           summary: "{{ $labels.instance }} cannot write to its store"
           description: "Run `firn doctor` on the node to find the cause, usually a full or failing disk."
       - alert: FirnDataDamaged
-        expr: increase(firn_store_damaged_groups_total[1h]) > 0
+        # An older node has only the counter. increase() misses what precedes the first scrape.
+        expr: >
+          firn_store_damaged_blobs > 0
+          or time() - firn_store_damage_timestamp_seconds < 3600 and firn_store_damage_timestamp_seconds > 0
+          or increase(firn_store_damaged_groups_total[1h]) > 0
+          or firn_store_damaged_groups_total > 0 and firn_uptime_seconds < 3600
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} has found damaged files on its disk"
-          description: "Damaged parts are fetched again from other nodes. Check the disk."
+          description: "Check the disk. The node fetches the damaged parts from other nodes. If no node has a file that `firn logs` names, add that file again or remove it."
       - alert: FirnImagesUnderreplicated
-        expr: firn_images_underreplicated > 0
+        expr: max by (job, cluster) (firn_images_underreplicated) > 0
         for: 30m
-        labels: {severity: warning}
+        labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} reports too few replicas of {{ $value }} image version(s)"
-          description: "`firn status` on the node names the image; `firn images copies NAME:VERSION` shows the cause."
+          summary: >-
+            {{ $value }} image version(s) have too few replicas
+            {{- range printf "bottomk(1, firn_image_fewest_replicas{job=%q, cluster=%q})" $labels.job $labels.cluster | query -}}
+            , such as {{ .Labels.image }}:{{ .Labels.version }}{{ end }}
+          description: "Run `firn images copies NAME:VERSION` to see the cause. Start the offline nodes, add space, or lower the replica count."
+      - alert: FirnImportFailed
+        expr: count by (job, cluster, image) (time() - firn_import_failed_timestamp_seconds < 3600)
+        labels: {severity: critical}
+        annotations:
+          summary: >-
+            The import of {{ or $labels.image "a file" }} has failed on {{ $value }} node(s)
+            {{- range printf "topk(1, firn_import_failed_timestamp_seconds{job=%q, cluster=%q, image=%q})" $labels.job $labels.cluster $labels.image | query -}}
+            , most recently on {{ .Labels.instance }}{{ end }}
+          description: "Run `firn transfers` on that node to see the error, and then repeat the import."
       - alert: FirnDiskAlmostFull
         expr: firn_disk_free_bytes / firn_disk_size_bytes < 0.05
         for: 10m
@@ -71,10 +125,17 @@ groups:
         annotations:
           summary: "Peer-to-peer networking is not running on {{ $labels.instance }}"
           description: "Networking was stopped or failed to start. Run `firn doctor` on the node."
+      - alert: FirnNoMajority
+        expr: max by (job, cluster) (firn_keys_ready) == 0
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: "No member of {{ or $labels.cluster $labels.job }} can write the consistent keys"
+          description: "Most voters are offline or have a full disk; `firn cluster ls` lists them. If they are permanently lost, run `firn cluster recover`."
       - alert: FirnKeysReadOnly
         expr: firn_keys_ready == 0
         for: 2m
-        labels: {severity: critical}
+        labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} cannot write the consistent keys of the cluster"
           description: "`firn kv set` and locks fail on this node. Run `firn cluster ls` to see which voters are offline."
@@ -92,7 +153,9 @@ groups:
           summary: "{{ $value | humanize }} transfers on {{ $labels.instance }} have failed in 15 minutes"
           description: "Run `firn transfers` on the node to see the errors."
       - alert: FirnWrongDataReceived
-        expr: increase(firn_verify_failures_total[1h]) > 0
+        expr: >
+          increase(firn_verify_failures_total[1h]) > 0
+          or firn_verify_failures_total > 0 and firn_uptime_seconds < 3600
         labels: {severity: warning}
         annotations:
           summary: "A peer of {{ $labels.instance }} sent data that does not match its hash"

@@ -19,6 +19,7 @@ tests:
   - name: an offline voter, which only the leader reports
     interval: 1m
     input_series:
+      - {series: 'up{job="firn", instance="a"}', values: 1x40}
       - {series: 'firn_cluster_voters{instance="a", state="offline"}', values: 1x20}
       - {series: 'firn_cluster_voters{instance="b", state="offline"}', values: 1x20}
       - {series: 'firn_raft_leader{instance="a"}', values: 1x20}
@@ -79,6 +80,7 @@ tests:
   - name: things that have happened
     interval: 1m
     input_series:
+      - {series: 'up{job="firn", instance="a"}', values: 1x40}
       - {series: 'firn_store_damaged_groups_total{instance="a"}', values: 0x5 1x15}
       - {series: 'firn_store_damaged_groups_total{instance="b"}', values: 7x20}
       - {series: 'firn_verify_failures_total{instance="a"}', values: 0x5 1x15}
@@ -97,13 +99,14 @@ tests:
   - name: too few replicas, on b only while a new policy is carried out
     interval: 1m
     input_series:
+      - {series: 'up{job="firn", instance="a"}', values: 1x40}
       - {series: 'firn_images_underreplicated{instance="a"}', values: 2x40}
-      - {series: 'firn_images_underreplicated{instance="b"}', values: 1x25 0x15}
+      - {series: 'firn_images_underreplicated{instance="b", cluster="other"}', values: 1x25 0x15}
     promql_expr_test:
       - {expr: 'ALERTS{alertstate="firing"}', eval_time: 24m}
-      - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
+      - expr: count by (alertname, instance, cluster) (ALERTS{alertstate="firing"})
         eval_time: 35m
-        exp_samples: [{labels: '{alertname="FirnImagesUnderreplicated", instance="a"}', value: 1}]
+        exp_samples: [{labels: '{alertname="FirnImagesUnderreplicated"}', value: 1}]
 
   - name: a node that is the only one
     interval: 1m
@@ -112,3 +115,131 @@ tests:
       - {series: 'firn_peers{instance="a", state="connected"}', values: 0x20}
     promql_expr_test:
       - {expr: 'ALERTS', eval_time: 15m}
+
+  - name: one alert while the forwarding node is down
+    interval: 1m
+    input_series:
+      - {series: 'up{job="firn", instance="a"}', values: 0x9}
+      - {series: 'up{job="firn", instance="b"}', values: 0x9}
+      - {series: 'up{job="firn", instance="c"}', values: 0x9}
+    promql_expr_test:
+      - expr: count without (alertstate, job, severity) (ALERTS{alertstate="firing", severity="critical"})
+        eval_time: 1m
+      - expr: count without (alertstate, job, severity) (ALERTS{alertstate="firing", severity="critical"})
+        eval_time: 2m
+        exp_samples:
+          - {labels: '{alertname="FirnAllNodesDown"}', value: 1}
+
+  - name: no targets at all
+    interval: 1m
+    input_series:
+      - {series: 'up{job="other"}', values: 1x9}
+    promql_expr_test:
+      - expr: count without (alertstate, job, severity) (ALERTS{alertstate="firing", severity="critical"})
+        eval_time: 1m
+      - expr: count without (alertstate, job, severity) (ALERTS{alertstate="firing", severity="critical"})
+        eval_time: 2m
+        exp_samples:
+          - {labels: '{alertname="FirnAllNodesDown"}', value: 1}
+
+  - name: an isolated member, which reports the others as offline
+    interval: 1m
+    input_series:
+      - {series: 'up{job="firn", instance="a"}', values: 1x9}
+      - {series: 'up{job="firn", instance="b"}', values: 1x9}
+      - {series: 'up{job="firn", instance="c"}', values: 1x9}
+      - {series: 'firn_cluster_members{job="firn", instance="a", state="online"}', values: 1x9}
+      - {series: 'firn_cluster_members{job="firn", instance="b", state="online"}', values: 1x9}
+      - {series: 'firn_cluster_members{job="firn", instance="c", state="online"}', values: 1x9}
+      - {series: 'firn_cluster_member_offline{job="firn", instance="a", member="c"}', values: 1x9}
+      - {series: 'firn_cluster_member_offline{job="firn", instance="b", member="c"}', values: 1x9}
+      - {series: 'firn_cluster_member_offline{job="firn", instance="c", member="a"}', values: 1x9}
+      - {series: 'firn_cluster_member_offline{job="firn", instance="c", member="b"}', values: 1x9}
+    promql_expr_test:
+      - expr: count without (alertstate, job, severity) (ALERTS{alertstate="firing", severity="critical"})
+        eval_time: 4m
+      - expr: count without (alertstate, job, severity) (ALERTS{alertstate="firing", severity="critical"})
+        eval_time: 5m
+        exp_samples:
+          - {labels: '{alertname="FirnMemberOffline", instance="c", member="c"}', value: 1}
+
+  - name: no majority
+    interval: 1m
+    input_series:
+      - {series: 'up{job="firn", instance="a"}', values: 1x99}
+      - {series: 'firn_keys_ready{job="firn", instance="a"}', values: 0x9}
+      - {series: 'firn_keys_ready{job="firn", instance="b"}', values: 0x3 1x5}
+    promql_expr_test:
+      - expr: count without (alertstate, job, severity) (ALERTS{alertstate="firing", severity="critical"})
+        eval_time: 1m
+      - expr: count without (alertstate, job, severity) (ALERTS{alertstate="firing", severity="critical"})
+        eval_time: 2m
+        exp_samples:
+          - {labels: '{alertname="FirnNoMajority"}', value: 1}
+      - expr: count without (alertstate, job, severity) (ALERTS{alertstate="firing", severity="critical"})
+        eval_time: 4m
+
+  - name: a store that stops just above a limit; b has 1 % of a large disk left
+    interval: 1m
+    input_series:
+      - {series: 'up{job="firn", instance="a"}', values: 1x99}
+      - {series: 'firn_store_free_bytes{job="firn", instance="a", limit="store.min_free"}', values: 900000000x9}
+      - {series: 'firn_store_capacity_bytes{job="firn", instance="a", limit="store.min_free"}', values: 1000000000000x9}
+      - {series: 'firn_store_free_bytes{job="firn", instance="b", limit="store.min_free"}', values: 10000000000x9}
+      - {series: 'firn_store_capacity_bytes{job="firn", instance="b", limit="store.min_free"}', values: 1000000000000x9}
+      - {series: 'firn_store_free_bytes{job="firn", instance="c", limit="store.quota"}', values: 4x9}
+      - {series: 'firn_store_capacity_bytes{job="firn", instance="c", limit="store.quota"}', values: 100x9}
+    promql_expr_test:
+      - expr: count without (alertstate, job, severity) (ALERTS{alertstate="firing", severity="critical"})
+        eval_time: 4m
+      - expr: count without (alertstate, job, severity) (ALERTS{alertstate="firing", severity="critical"})
+        eval_time: 5m
+        exp_samples:
+          - {labels: '{alertname="FirnStoreFull", instance="a", limit="store.min_free"}', value: 1}
+          - {labels: '{alertname="FirnStoreFull", instance="c", limit="store.quota"}', value: 1}
+
+  - name: damage that is unrepaired (a), precedes a restart (b), or precedes the first scrape (c)
+    interval: 1m
+    input_series:
+      - {series: 'up{job="firn", instance="a"}', values: 1x99}
+      - {series: 'firn_store_damaged_blobs{job="firn", instance="a"}', values: 1x99}
+      - {series: 'firn_store_damage_timestamp_seconds{job="firn", instance="b"}', values: 0 60x98}
+      - {series: 'firn_store_damaged_groups_total{job="firn", instance="c"}', values: 1x99}
+      - {series: 'firn_uptime_seconds{job="firn", instance="c"}', values: 10+60x99}
+    promql_expr_test:
+      - expr: count without (alertstate, job, severity) (ALERTS{alertstate="firing", severity="critical"})
+        eval_time: 1m
+        exp_samples:
+          - {labels: '{alertname="FirnDataDamaged", instance="a"}', value: 1}
+          - {labels: '{alertname="FirnDataDamaged", instance="b"}', value: 1}
+          - {labels: '{alertname="FirnDataDamaged", instance="c"}', value: 1}
+      - expr: count without (alertstate, job, severity) (ALERTS{alertstate="firing", severity="critical"})
+        eval_time: 59m
+        exp_samples:
+          - {labels: '{alertname="FirnDataDamaged", instance="a"}', value: 1}
+          - {labels: '{alertname="FirnDataDamaged", instance="b"}', value: 1}
+          - {labels: '{alertname="FirnDataDamaged", instance="c"}', value: 1}
+      - expr: count without (alertstate, job, severity) (ALERTS{alertstate="firing", severity="critical"})
+        eval_time: 62m
+        exp_samples:
+          - {labels: '{alertname="FirnDataDamaged", instance="a"}', value: 1}
+
+  - name: an import that fails on two nodes
+    interval: 1m
+    input_series:
+      - {series: 'up{job="firn", instance="a"}', values: 1x99}
+      - {series: 'firn_import_failed_timestamp_seconds{job="firn", instance="a", image="debian:13"}', values: _ 60x98}
+      - {series: 'firn_import_failed_timestamp_seconds{job="firn", instance="b", image="debian:13"}', values: _ 60x98}
+    promql_expr_test:
+      - expr: count without (alertstate, job, severity) (ALERTS{alertstate="firing", severity="critical"})
+        eval_time: 0m
+      - expr: count without (alertstate, job, severity) (ALERTS{alertstate="firing", severity="critical"})
+        eval_time: 1m
+        exp_samples:
+          - {labels: '{alertname="FirnImportFailed", image="debian:13"}', value: 1}
+      - expr: count without (alertstate, job, severity) (ALERTS{alertstate="firing", severity="critical"})
+        eval_time: 60m
+        exp_samples:
+          - {labels: '{alertname="FirnImportFailed", image="debian:13"}', value: 1}
+      - expr: count without (alertstate, job, severity) (ALERTS{alertstate="firing", severity="critical"})
+        eval_time: 62m

@@ -1,20 +1,30 @@
-// The Prometheus rules and the Grafana dashboard, tested with real nodes.
+// The Prometheus rules and the Grafana dashboard, tested with real faults on real nodes.
 
 import assert from 'node:assert/strict';
 import { execFileSync, spawn } from 'node:child_process';
-import { readFileSync, writeFileSync } from 'node:fs';
+import { randomBytes } from 'node:crypto';
+import { copyFileSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
+import { isDeepStrictEqual } from 'node:util';
 
-import { pattern } from '../lib/content.mjs';
 import { Firnd } from '../lib/firnd.mjs';
-import { guard, tempDir } from '../lib/scope.mjs';
+import { LISTED, startImport, untilEnded } from '../lib/imports.mjs';
+import { cli, keysOf } from '../lib/kv.mjs';
+import { LISTEN, noHost } from '../lib/login.mjs';
+import { file, startOrigin } from '../lib/origin.mjs';
+import { guard, Scope, tempDir } from '../lib/scope.mjs';
+import { SmallDisk } from '../lib/small_disk.mjs';
+import { fileOf, flipBit, stateOf } from '../lib/stored.mjs';
 import { until } from '../lib/wait.mjs';
 
 const at = (path) => fileURLToPath(new URL(`../../../${path}`, import.meta.url));
-const RULES = at('packaging/prometheus/firn.rules.yml');
-const PROMETHEUS = 'http://127.0.0.1:9090/api/v1';
+const read = (path) => readFileSync(at(path), 'utf8');
+const RULES = read('packaging/prometheus/firn.rules.yml');
+const MANUAL = read('docs/monitoring.md');
+const PROMETHEUS = 'http://127.0.0.1:9090';
+const MiB = 2 ** 20;
 
 function missing() {
   try {
@@ -32,51 +42,198 @@ test('each alert fires under its condition, and only then', { skip }, () => {
   execFileSync('promtool', ['test', 'rules', at('tests/prometheus/alerts.yml')]);
 });
 
+test('the manual lists every alert', () => {
+  const names = (text, pattern) => [...text.matchAll(pattern)].map(([, name]) => name).sort();
+  assert.deepEqual(names(MANUAL, /^\| `(Firn\w+)`/gm), names(RULES, /- alert: (\w+)/g));
+});
+
 const get = async (path) => {
-  const answer = await fetch(`${PROMETHEUS}${path}`).then((r) => r.ok && r.json(), () => null);
+  const answer = await fetch(`${PROMETHEUS}/api/v1${path}`)
+    .then((r) => r.ok && r.json(), () => null);
   return answer ? answer.data : null;
 };
 const query = async (text) =>
   (await get(`/query?query=${encodeURIComponent(text)}`))?.result ?? [];
 
 /** The queries of the dashboard panels, for all nodes. */
-const panels = () => JSON.parse(readFileSync(at('packaging/grafana/firn.json'), 'utf8')).panels
-  .flatMap(({ title, targets }) => targets.map(({ expr }) => [title, expr
-    .replaceAll('$__rate_interval', '10s').replaceAll('$instance', '.*')]));
+const panels = () => JSON.parse(read('packaging/grafana/firn.json')).panels
+  .flatMap(({ title, targets = [] }) => targets.map(({ expr }) => [title, expr
+    .replaceAll('$__rate_interval', '1m').replaceAll('$instance', '.*')]));
 
-test('a busy cluster provides data for every query', { skip }, async (t) => {
-  const nodes = await Promise.all([1, 2, 3].map(() => Firnd.start(t, { cluster: 'metrics' })));
-  const [a, b, c] = nodes;
-  await a.connect(b.peer);
-  await a.connect(c.peer);
-  const dir = tempDir(t);
-  writeFileSync(join(dir, 'prometheus.yml'), JSON.stringify({
-    global: { scrape_interval: '1s', evaluation_interval: '1s' },
-    rule_files: [RULES],
-    scrape_configs: [{ job_name: 'firn',
-      static_configs: [{ targets: nodes.map((node) => new URL(node.url('/')).host) }] }],
-  }));
+/** Starts Prometheus with both configurations of the manual. The configuration for one node gets
+ * the label cluster="single". Alerts fire without delay. Returns a function that shortens the hour
+ * for which an alert remembers an event. */
+function startPrometheus(scope, node, token) {
+  const dir = tempDir(scope);
+  const [single, whole] = MANUAL.match(/^ {4}scrape_configs:\n(?: {4}.*\n)+/gm)
+    .map((it) => it.replace(/^ {4}/gm, '').replaceAll('/etc/prometheus/', `${dir}/`));
+  const second = single.replace('scrape_configs:\n', '').replace('job_name: firn', 'job_name: one')
+    .replace('"]}]', '"], labels: {job: firn, cluster: single}}]');
+  const rules = RULES.replace(/^ +for: .*\n/gm, '');
+  copyFileSync(join(node.dir, 'http.crt'), join(dir, 'firn.crt'));
+  writeFileSync(join(dir, 'firn.token'), token);
+  writeFileSync(join(dir, 'rules.yml'), rules);
+  writeFileSync(join(dir, 'prometheus.yml'), 'rule_files: [rules.yml]\n' +
+    `global: {scrape_interval: 1s, evaluation_interval: 500ms}\n${whole}${second}`);
   const child = guard(spawn('prometheus', [`--config.file=${dir}/prometheus.yml`,
     `--storage.tsdb.path=${dir}/data`, '--web.listen-address=127.0.0.1:9090'],
   { stdio: 'ignore' }));
   const ended = new Promise((resolve) => { child.once('exit', resolve); });
-  t.after(() => child.kill() && ended);
-  await until('it has scraped all nodes', async () => (await query('up == 1')).length === 3);
+  scope.after(() => child.kill() && ended);
+  return () => {
+    writeFileSync(join(dir, 'rules.yml'),
+      rules.replaceAll('< 3600', '< 1').replaceAll('[1h]', '[1s]'));
+    child.kill('SIGHUP');
+  };
+}
 
-  const { hash } = await a.addBytes(pattern(3_000_000));
-  for (const node of [b, c]) await node.fetch({ hash, peers: [a.peer] });
-  for (const [title, expr] of panels()) {
-    await until(`${title}: ${expr}`, async () =>
-      (await query(expr)).some(({ value }) => Number.isFinite(Number(value[1]))));
+// The disk of this machine may be almost full.
+const alerts = async () => ((await get('/alerts'))?.alerts ?? [])
+  .filter(({ labels, state }) => state === 'firing' && labels.alertname !== 'FirnDiskAlmostFull');
+
+/** Waits until the alerts of this name are exactly one for each of `summaries`. */
+async function untilFiring(name, summaries, cluster) {
+  let seen;
+  await until(`${name} fires`, async () => {
+    seen = (await alerts())
+      .filter(({ labels }) => labels.alertname === name && labels.cluster === cluster)
+      .map(({ annotations }) => annotations.summary.replace(/ leaves .*/, '')).sort();
+    return isDeepStrictEqual(seen, summaries.toSorted());
+  }).catch(() => assert.deepEqual(seen, summaries, name));
+}
+
+async function untilHealthy() {
+  let seen;
+  await until('all targets are up', async () => (await query('up == 1')).length === 5);
+  const now = Date.now();
+  await until('the rules have seen all targets', async () =>
+    Date.parse((await get('/rules'))?.groups[0].lastEvaluation) > now);
+  await until('no alert fires', async () => (seen = await alerts()).length === 0)
+    .catch(() => assert.deepEqual(seen, []));
+}
+
+/** Adds files until the node refuses one, and returns their hashes. */
+async function fillStore(node, size) {
+  const hashes = [];
+  for (;;) {
+    const { status, body } = await node.call('PUT', '/api/v1/blobs', { body: randomBytes(size) });
+    if (status === 507) return hashes;
+    assert.equal(status, 201, JSON.stringify(body));
+    hashes.push(body.hash);
   }
-  const { groups } = await get('/rules');
-  for (const rule of groups[0].rules) {
-    assert.equal(rule.health, 'ok', `${rule.name}: ${rule.lastError}`);
+}
+
+test('faults of a real cluster raise their alerts', { skip: skip || noHost }, async (t) => {
+  const scope = new Scope();
+  t.after(() => scope.close());
+  const disk = SmallDisk.create(scope, 32 * MiB);
+  if (!disk) {
+    t.skip('needs root, to mount a small disk');
+    return;
   }
-  // The disk of this machine may be full.
-  const alerts = async () => (await get('/alerts')).alerts.map(({ labels }) => labels.alertname)
-    .filter((name) => name !== 'FirnDiskAlmostFull');
-  await until('all is well', async () => (await alerts()).length === 0);
-  await c.kill9();
-  await until('the alert is pending', async () => (await alerts()).includes('FirnNodeDown'));
+  const start = async (name, dir, ...args) => Object.assign(await Firnd.start(scope, {
+    dir, cluster: '', discovery: ['exchange'], env: { no_proxy: '*' },
+    args: [`--node.name=${name}`, '--images.grace=4s', '--peers.retry_max=500ms', LISTED, ...args],
+  }), { name });
+  const restart = (node) => node.restart({ samePort: true });
+
+  const dirs = [tempDir(scope), tempDir(scope)];
+  symlinkSync(disk.dir, join(dirs[1], 'blobs'));
+  const first = await start('atlas', dirs[0]);
+  const { token } =
+    await first.api('POST', '/tokens', { json: { name: 'p', scopes: ['metrics:read'] } });
+  await first.stop();
+  const nodes = await Promise.all([start('atlas', dirs[0], LISTEN),
+    start('birch', dirs[1], '--store.min_free=16MiB'), start('cedar', undefined, '--store.quota=8MiB'),
+    start('dune', undefined, '--store.scrub_interval=1s')]);
+  const [atlas, birch, cedar, dune] = nodes;
+  // Prometheus scrapes through atlas, which joins last so that it does not vote.
+  const code = await cli(birch, 'cluster', 'new', '--reusable');
+  for (const node of [cedar, dune]) await cli(node, 'cluster', 'join', code);
+  await until('there are three voters', async () => (await keysOf(birch)).voters.length === 3);
+  await cli(atlas, 'cluster', 'join', code);
+  await until('atlas knows all names', async () =>
+    (await atlas.api('GET', '/nodes')).items.filter(({ name }) => name).length === 4);
+  const forgetEvents = startPrometheus(scope, atlas, token);
+  await atlas.api('PUT', '/images/debian/12', { body: randomBytes(100_000) });
+  await atlas.api('PUT', '/images/debian/12/placement', { json: { replicas: 4 } });
+  for (const node of nodes) {
+    await until(`${node.name} has its replica`, () => node.metric('firn_image_copies_bytes'));
+  }
+
+  await t.test('a healthy cluster raises no alert', untilHealthy);
+
+  await t.test('every panel of the dashboard has data', async () => {
+    const { hash } = await atlas.addBytes(randomBytes(100_000));
+    await cedar.fetch({ hash, peers: [atlas.peer] });
+    for (const [title, expr] of panels()) {
+      await until(`${title}: ${expr}`, async () =>
+        (await query(expr)).some(({ value }) => Number.isFinite(Number(value[1]))));
+    }
+  });
+
+  const origin = await startOrigin(scope);
+  const importOn = async (node) => (await untilEnded(node,
+    await startImport(node, 'debian/13', { url: `${origin.url}/disk.raw` }))).state;
+  const bytes = randomBytes(100_000);
+  let fillers;
+
+  await t.test('full stores, damage and a failed import', async () => {
+    for (const node of [dune, atlas]) assert.equal(await importOn(node), 'failed');
+    fillers = await Promise.all([birch, cedar].map((node) => fillStore(node, 200_000)));
+    const { hash } = await dune.addBytes(bytes);
+    flipBit(fileOf(dune, hash), 50_000);
+    await until('the scrub finds the damage', async () => await stateOf(dune, hash) === 'partial');
+
+    await untilFiring('FirnStoreFull', ['The store of birch is full: store.min_free',
+      'The store of cedar is full: store.quota']);
+    await untilFiring('FirnDataDamaged', ['dune has found damaged files on its disk']);
+    await until('one alert reports both imports', async () => (await alerts()).some((it) =>
+      /^The import of debian:13 has failed on 2 node\(s\), most recently on (atlas|dune)$/
+        .test(it.annotations.summary)));
+
+    for (const [i, node] of [birch, cedar].entries()) {
+      for (const filler of fillers[i].slice(-15)) await node.remove(filler, { force: true });
+    }
+    await untilFiring('FirnStoreFull', []);
+  });
+
+  await t.test('members that are offline since before the reporting node started', async () => {
+    assert.ok(!(await keysOf(birch)).voters.includes(atlas.id));
+    await Promise.all([cedar, dune, atlas].map((node) => node.stop()));
+    await untilFiring('FirnAllNodesDown', ['Prometheus cannot scrape any node of firn']);
+    await untilFiring('FirnNodeDown', []);
+    await restart(atlas);
+
+    await untilFiring('FirnNodeDown', ['cedar is not responding', 'dune is not responding']);
+    await untilFiring('FirnMemberOffline', []);
+    await untilFiring('FirnMemberOffline',
+      ['The member cedar is offline', 'The member dune is offline'], 'single');
+    await untilFiring('FirnKeysReadOnly', ['atlas', 'birch']
+      .map((name) => `${name} cannot write the consistent keys of the cluster`));
+    await untilFiring('FirnNoMajority', ['No member of firn can write the consistent keys']);
+    await untilFiring('FirnImagesUnderreplicated',
+      ['1 image version(s) have too few replicas, such as debian:12']);
+    await untilFiring('FirnImportFailed',
+      ['The import of debian:13 has failed on 1 node(s), most recently on atlas']);
+  });
+
+  await t.test('the alerts resolve', async () => {
+    await Promise.all([cedar, dune].map(restart));
+    assert.equal(await dune.metric('firn_store_damaged_blobs'), 1);
+    await dune.addBytes(bytes);
+    await until('the blob is repaired', async () =>
+      await dune.metric('firn_store_damaged_blobs') === 0);
+    assert.ok(await dune.metric('firn_store_damage_timestamp_seconds') > 0);
+    await untilFiring('FirnNoMajority', []);
+    origin.serve('/disk.raw', file(randomBytes(100_000)));
+    for (const node of [dune, atlas]) assert.equal(await importOn(node), 'completed');
+    await untilFiring('FirnImportFailed', []);
+    await untilFiring('FirnDataDamaged', ['dune has found damaged files on its disk']);
+    for (const rule of (await get('/rules')).groups[0].rules) {
+      assert.equal(rule.health, 'ok', `${rule.name}: ${rule.lastError}`);
+    }
+    forgetEvents();
+    await untilHealthy();
+  });
 });
