@@ -137,6 +137,41 @@ static void add_node(struct metrics *m, const struct node *n)
                 (double)(clock_mono_ms() - n->started_mono_ms) / 1000);
 }
 
+static void add_damage(struct metrics *m, const struct store_stats *s)
+{
+    metrics_counter(m, "firn_store_damaged_groups_total",
+                    "Chunk groups (blocks of a blob that are verified as a "
+                    "unit) found damaged on disk.",
+                    s->damaged_groups);
+    metrics_gauge(m, "firn_store_damaged_blobs",
+                  "Blobs that were found damaged and are not yet repaired.",
+                  s->damaged_blobs);
+    metrics_gauge(m, "firn_store_damage_timestamp_seconds",
+                  "Unix time at which a blob was last found damaged, even "
+                  "before a restart; 0 means never.",
+                  s->damage_ms / 1000);
+    metrics_counter(m, "firn_store_scrub_passes_total",
+                    "Completed passes of the scrub, the background check that "
+                    "verifies every blob.",
+                    s->scrub.passes);
+    metrics_counter(
+        m, "firn_store_scrub_blobs_total",
+        "Blobs that the scrub (background verification) has checked.",
+        s->scrub.blobs);
+    metrics_counter(
+        m, "firn_store_scrub_bytes_total",
+        "Bytes that the scrub (background verification) has checked.",
+        s->scrub.bytes);
+    metrics_counter(
+        m, "firn_store_scrub_damaged_blobs_total",
+        "Blobs in which the scrub (background verification) has found damage.",
+        s->scrub.damaged_blobs);
+    metrics_gauge(m, "firn_store_scrub_completed_timestamp_seconds",
+                  "Unix time at which the latest scrub pass completed; 0 if no "
+                  "pass has completed.",
+                  s->scrub.ended_ms / 1000);
+}
+
 static void add_store(struct metrics *m, const struct store_stats *s)
 {
     metrics_family(m, "firn_blobs", "gauge", "Blobs in the store.");
@@ -173,37 +208,7 @@ static void add_store(struct metrics *m, const struct store_stats *s)
     metrics_gauge(m, "firn_store_flushes_waiting",
                   "Complete blobs not yet flushed to disk.",
                   s->flushes_waiting);
-    metrics_counter(m, "firn_store_damaged_groups_total",
-                    "Chunk groups (blocks of a blob that are verified as a "
-                    "unit) found damaged on disk.",
-                    s->damaged_groups);
-    metrics_gauge(m, "firn_store_damaged_blobs",
-                  "Blobs that were found damaged and are not yet repaired.",
-                  s->damaged_blobs);
-    metrics_gauge(m, "firn_store_damage_timestamp_seconds",
-                  "Unix time at which a blob was last found damaged, even "
-                  "before a restart; 0 means never.",
-                  s->damage_ms / 1000);
-    metrics_counter(m, "firn_store_scrub_passes_total",
-                    "Completed passes of the scrub, the background check that "
-                    "verifies every blob.",
-                    s->scrub.passes);
-    metrics_counter(
-        m, "firn_store_scrub_blobs_total",
-        "Blobs that the scrub (background verification) has checked.",
-        s->scrub.blobs);
-    metrics_counter(
-        m, "firn_store_scrub_bytes_total",
-        "Bytes that the scrub (background verification) has checked.",
-        s->scrub.bytes);
-    metrics_counter(
-        m, "firn_store_scrub_damaged_blobs_total",
-        "Blobs in which the scrub (background verification) has found damage.",
-        s->scrub.damaged_blobs);
-    metrics_gauge(m, "firn_store_scrub_completed_timestamp_seconds",
-                  "Unix time at which the latest scrub pass completed; 0 if no "
-                  "pass has completed.",
-                  s->scrub.ended_ms / 1000);
+    add_damage(m, s);
     metrics_counter(m, "firn_store_commits_total",
                     "Database transactions committed.", s->commits);
     metrics_gauge(m, "firn_store_healthy",
