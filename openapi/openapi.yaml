@@ -81,6 +81,7 @@ paths:
           content:
             text/html: {schema: {type: string}}
         "304": {$ref: "#/components/responses/NotModified"}
+        "400": {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
   /assets/{file}:
     get:
@@ -115,8 +116,14 @@ paths:
           description: The document.
           headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}}
           content:
-            application/json: {schema: {type: object, required: [openapi, paths]}}
+            application/json:
+              schema:
+                type: object
+                required: [openapi, paths]
+                additionalProperties: true
+                properties: {openapi: {type: string}, paths: {type: object, additionalProperties: true}}
         "304": {$ref: "#/components/responses/NotModified"}
+        "400": {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
   /livez:
     get:
@@ -132,6 +139,7 @@ paths:
         - {$ref: "#/components/parameters/Exclude"}
       responses:
         "200": {$ref: "#/components/responses/Health"}
+        "400": {$ref: "#/components/responses/Problem"}
         "503": {$ref: "#/components/responses/Health"}
         default: {$ref: "#/components/responses/Problem"}
   /readyz:
@@ -160,6 +168,7 @@ paths:
         - {$ref: "#/components/parameters/Exclude"}
       responses:
         "200": {$ref: "#/components/responses/Health"}
+        "400": {$ref: "#/components/responses/Problem"}
         "503": {$ref: "#/components/responses/Health"}
         default: {$ref: "#/components/responses/Problem"}
   /version:
@@ -176,6 +185,7 @@ paths:
             application/json:
               schema: {$ref: "#/components/schemas/Version"}
               example: {version: 0.1.0, api: v1, alpns: [/iroh-bytes/4], libraries: {libmicrohttpd: 0.9.75}}
+        "400": {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
   /metrics:
     get:
@@ -189,6 +199,7 @@ paths:
           headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}}
           content:
             text/plain: {schema: {type: string}}
+        "400": {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
   /prometheus/targets:
     get:
@@ -218,6 +229,7 @@ paths:
               example:
                 - targets: ["192.0.2.7:8420"]
                   labels: {__metrics_path__: /prometheus/metrics/ae58ff8833241ac82d6ff7611046ed67b5072d142c588d0063e942d9a75502b6, instance: atlas, __meta_firn_id: ae58ff8833241ac82d6ff7611046ed67b5072d142c588d0063e942d9a75502b6, ephemeral: "false"}
+        "400": {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
   /prometheus/metrics/{id}:
     get:
@@ -236,6 +248,7 @@ paths:
           headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}}
           content:
             text/plain: {schema: {type: string}}
+        "400": {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
   /api/v1/node:
     get:
@@ -277,6 +290,7 @@ paths:
                 started: "2026-11-20T10:11:12.345Z"
                 ticket: nodeadvvq...
                 endpoint_ticket: endpointadvvq...
+        "400": {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
   /api/v1/p2p/start:
     post:
@@ -293,6 +307,7 @@ paths:
         With `p2p.enabled=false`, the request fails with `p2p_disabled`.
       responses:
         "200": {$ref: "#/components/responses/P2p"}
+        "400": {$ref: "#/components/responses/Problem"}
         "503": {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
   /api/v1/p2p/stop:
@@ -308,6 +323,7 @@ paths:
         already stopped, nothing changes. Restarting the process starts p2p again.
       responses:
         "200": {$ref: "#/components/responses/P2p"}
+        "400": {$ref: "#/components/responses/Problem"}
         "503": {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
   /api/v1/config:
@@ -338,6 +354,7 @@ paths:
                     where: null
                     next: null
                     help: close a QUIC connection on which nothing was received for this long
+        "400": {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
   /api/v1/events:
     get:
@@ -876,6 +893,7 @@ paths:
       description: Lists the caller's uploads. A caller with the scope `admin` sees those of all logins.
       responses:
         "200": {$ref: "#/components/responses/ResumableUploads"}
+        "400": {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
     post:
       operationId: createUpload
@@ -971,6 +989,7 @@ paths:
       description: Lists the caller's uploads. A caller with the scope `admin` sees those of all logins.
       responses:
         "200": {$ref: "#/components/responses/ResumableUploads"}
+        "400": {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
     post:
       operationId: createImageUpload
@@ -1326,6 +1345,7 @@ paths:
                 items:
                   - {id: 5b6f1a5e0ab5fbbb3cbd9f6c2bb9c1a1f9a8f6d3c6f1e2d1c0b9a8f7e6d5c4b3, kind: folder, name: photos, size: 339738624, created: "2026-11-20T10:11:12.345Z", expires: "2026-11-27T10:11:12.345Z", downloads: 2}
                 next: null
+        "400": {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
   /api/v1/shares/{id}:
     delete:
@@ -1612,6 +1632,7 @@ paths:
                   documents: {blobs: 689, bytes: 500000}
                   collections: {blobs: 500, bytes: 999500000}
                   partial: {blobs: 0, bytes: 0}
+        "400": {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
   /api/v1/storage/prune:
     post:
@@ -2799,6 +2820,7 @@ paths:
               example:
                 items:
                   - {id: 9f3a1c5be0d2847766554433221100ffeeddccbbaa99887766554433221100ff, default: true}
+        "400": {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
     post:
       operationId: addAuthor
@@ -2854,6 +2876,7 @@ paths:
       summary: Speed limits for blobs
       responses:
         "200": {$ref: "#/components/responses/Limits"}
+        "400": {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
     patch:
       operationId: patchLimits
@@ -2891,6 +2914,7 @@ paths:
       summary: The weekly schedule of speed limits
       responses:
         "200": {$ref: "#/components/responses/Schedules"}
+        "400": {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
     put:
       operationId: putSchedules
@@ -3070,6 +3094,7 @@ paths:
                   - {id: ae58ff8833241ac82d6ff7611046ed67b5072d142c588d0063e942d9a75502b6, in: 73400320, out: 1048576, in_bps: 20971520, out_bps: 0}
                 seconds: {from: "2026-11-20T10:11:12.345Z", step_s: 1, in: [10485760, 41943040, 20971520], out: [1048576, 0, 0]}
                 minutes: {from: "2026-11-20T10:11:00.345Z", step_s: 60, in: [], out: []}
+        "400": {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
   /api/v1/transfers/{id}:
     parameters:
@@ -3534,6 +3559,7 @@ paths:
                     faults: {no_daemon: 0, malformed: 0}
                     sightings:
                       - {id: ae58ff8833241ac82d6ff7611046ed67b5072d142c588d0063e942d9a75502b6, name: attic, version: 0.1.0, addresses: ["192.0.2.7:8421"], since: "2026-11-20T10:11:12.345Z", last_seen: "2026-11-20T10:11:12.345Z"}
+        "400": {$ref: "#/components/responses/Problem"}
         "503": {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
   /api/v1/topology:
@@ -3563,6 +3589,7 @@ paths:
                 links:
                   - {from: 2d6ff7611046ed67b5072d142c588d0063e942d9a75502b6ae58ff8833241ac8, to: ae58ff8833241ac82d6ff7611046ed67b5072d142c588d0063e942d9a75502b6, rtt_ms: 0.42, loss: 0, rx_bps: 1200, tx_bps: 980, path: ipv4, since: "2026-11-20T10:11:12.345Z"}
                 generated_at: "2026-11-20T10:11:12.345Z"
+        "400": {$ref: "#/components/responses/Problem"}
         "503": {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
   /api/v1/logs:
@@ -3799,6 +3826,7 @@ paths:
               example:
                 items:
                   - {name: peers.sweep, runs: 3600, errors: 0, last_run: "2026-11-20T10:11:12.345Z", last_error: null, last_error_at: null}
+        "400": {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
   /api/v1/diag/errors:
     get:
@@ -3822,6 +3850,7 @@ paths:
                 total: 1
                 items:
                   - {time: "2026-11-20T10:11:12.345Z", task: discovery.mdns, text: avahi-daemon is not running}
+        "400": {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
   /api/v1/diag/services:
     get:
@@ -3843,6 +3872,7 @@ paths:
                 unknown: 0
                 malformed: 0
                 limited: 0
+        "400": {$ref: "#/components/responses/Problem"}
         "503": {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
   /api/v1/tokens:
@@ -3865,6 +3895,7 @@ paths:
               example:
                 items:
                   - {name: prometheus, scopes: ["metrics:read"], created: "2026-11-20T10:11:12.345Z", expires: null, used: null}
+        "400": {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
     post:
       operationId: addToken
@@ -3927,6 +3958,7 @@ paths:
             application/json:
               schema: {$ref: "#/components/schemas/Cluster"}
               example: {state: member, name: office, founder: ae58ff8833241ac82d6ff7611046ed67b5072d142c588d0063e942d9a75502b6, members: [{id: ae58ff8833241ac82d6ff7611046ed67b5072d142c588d0063e942d9a75502b6, name: garage, since: "2026-11-20T10:11:12.345Z", added_by: ae58ff8833241ac82d6ff7611046ed67b5072d142c588d0063e942d9a75502b6, connected: true, self: false, state: online, last_seen: null, role: leader}], keys: {state: ready, error: null, leader: ae58ff8833241ac82d6ff7611046ed67b5072d142c588d0063e942d9a75502b6, voters: [ae58ff8833241ac82d6ff7611046ed67b5072d142c588d0063e942d9a75502b6], term: 1, revision: 17}, feature_level: {current: 3, supported: 3, held_back_by: []}}
+        "400": {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
     post:
       operationId: newCluster
@@ -4094,6 +4126,7 @@ paths:
             application/json:
               schema: {type: object, required: [items], properties: {items: {type: array, items: {$ref: "#/components/schemas/Invitation"}}}}
               example: {items: [{id: ae58ff8833241ac82d6ff7611046ed67b5072d142c588d0063e942d9a75502b6, made_by: ae58ff8833241ac82d6ff7611046ed67b5072d142c588d0063e942d9a75502b6, created: "2026-11-20T10:11:12.345Z", expires: "2026-11-20T10:11:12.345Z", reusable: false, ephemeral: false, used_by: null}]}
+        "400": {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
     post:
       operationId: addInvitation
@@ -4382,6 +4415,7 @@ paths:
             application/json:
               schema: {$ref: "#/components/schemas/Access"}
               example: {peers: members, open_without_cluster: true, tickets: [{kind: blob, id: ae58ff8833241ac82d6ff7611046ed67b5072d142c588d0063e942d9a75502b6, created: "2026-11-20T10:11:12.345Z", expires: "2026-11-20T10:11:12.345Z"}]}
+        "400": {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
     put:
       operationId: setAccess
@@ -4484,6 +4518,7 @@ paths:
               example:
                 items:
                   - {id: ae58ff8833241ac82d6ff7611046ed67b5072d142c588d0063e942d9a75502b6, name: atlas, self: true, connected: true, linked: false, address: "192.0.2.7:8421", version: 0.1.0, labels: {rack: a}, free_bytes: 500000000000, state: online, last_seen: null, role: leader}
+        "400": {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
   /api/v1/nodes/{node}/{path}:
     parameters:
@@ -4525,6 +4560,7 @@ paths:
         "200": {$ref: "#/components/responses/FromNode"}
         "206": {$ref: "#/components/responses/FromNode"}
         "304": {$ref: "#/components/responses/FromNode"}
+        "400": {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
     post:
       operationId: postToNode
@@ -4543,6 +4579,7 @@ paths:
         "201": {$ref: "#/components/responses/FromNode"}
         "202": {$ref: "#/components/responses/FromNode"}
         "204": {$ref: "#/components/responses/FromNode204"}
+        "400": {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
     put:
       operationId: putToNode
@@ -4560,6 +4597,7 @@ paths:
         "200": {$ref: "#/components/responses/FromNode"}
         "201": {$ref: "#/components/responses/FromNode"}
         "204": {$ref: "#/components/responses/FromNode204"}
+        "400": {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
     patch:
       operationId: patchAtNode
@@ -4576,6 +4614,7 @@ paths:
       responses:
         "200": {$ref: "#/components/responses/FromNode"}
         "204": {$ref: "#/components/responses/FromNode204"}
+        "400": {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
     delete:
       operationId: deleteFromNode
@@ -4587,6 +4626,7 @@ paths:
       responses:
         "200": {$ref: "#/components/responses/FromNode"}
         "204": {$ref: "#/components/responses/FromNode204"}
+        "400": {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
   /api/v1/session:
     get:
@@ -4602,6 +4642,7 @@ paths:
             application/json:
               schema: {$ref: "#/components/schemas/Session"}
               example: {kind: nobody, name: null, scopes: [], login: password, fingerprint: null}
+        "400": {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
     post:
       operationId: login
@@ -4655,6 +4696,7 @@ paths:
       summary: End this session, or revoke the token of this login
       responses:
         "204": {$ref: "#/components/responses/Done"}
+        "400": {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
   /api/v1/session/links:
     post:
@@ -4725,6 +4767,7 @@ paths:
             application/json:
               schema: {$ref: "#/components/schemas/Remote"}
               example: {enabled: true, listen: "0.0.0.0:8420", configured: [], urls: ["https://192.0.2.7:8420"], fingerprint: 47DEQpj8HBSa-_TImW-5JCeuQeRkm5NMpJWZG3hSuFU, problem: null}
+        "400": {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
     put:
       operationId: enableRemote
@@ -4798,6 +4841,7 @@ paths:
               example:
                 items:
                   - {name: admin, role: admin, changed: "2026-11-20T10:11:12.345Z"}
+        "400": {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
   /api/v1/users/{name}:
     parameters:
@@ -6174,7 +6218,14 @@ components:
             properties:
               id: {$ref: "#/components/schemas/EventId"}
               type: {type: string}
-              data: {type: object, additionalProperties: true}
+              data:
+                description: The fields depend on `type`; the operation lists them.
+                type: object
+                anyOf:
+                  - {$ref: "#/components/schemas/Transfer"}
+                  - {$ref: "#/components/schemas/PeerEvent"}
+                  - {$ref: "#/components/schemas/DocEvent"}
+                  - {type: object, additionalProperties: true}
         next: {$ref: "#/components/schemas/EventId", description: "Value of `since` for the next request."}
         reset: {type: boolean, description: Events were lost; read the lists again.}
     PeerEvent:
@@ -6809,7 +6860,7 @@ components:
             peer that runs Firn; without one, or if this node does not have the older version,
             everything is fetched.
       oneOf:
-        - {required: [ticket], not: {anyOf: [{required: [hash]}, {required: [format]}]}}
+        - {required: [ticket], properties: {hash: false, format: false}, additionalProperties: true}
         - {required: [hash]}
     TransferPatch:
       type: object
