@@ -7339,6 +7339,7 @@ components:
         - upload_conflict
         - upload_version
         - too_many_uploads
+        - condition_unsupported
         - precondition_failed
         - too_large
         - uri_too_long

@@ -173,6 +173,8 @@ static const struct advice {
     {"upload_version", HIDE, "Use the same version of `firn` and `firnd`."},
     {"too_many_uploads", SHOW,
      "Finish the interrupted uploads, or delete them with `firn uploads rm`."},
+    {"condition_unsupported", HIDE,
+     "Use the same version of `firn` and `firnd`."},
     {"precondition_failed", SHOW, "Read the current value, then try again."},
     {"too_large", SHOW,
      "`firnd --help-settings` lists the limits that can be raised."},

@@ -39,10 +39,9 @@ struct doc_etag {
 /* The condition for a write: what the newest entry of the key is. */
 enum doc_if {
     DOC_IF_ANY,
-    DOC_IF_THERE,  /* any value */
     DOC_IF_ABSENT, /* no value */
     DOC_IF_MATCH,  /* `version` */
-    DOC_IF_OTHER   /* no value, or another than `version` */
+    DOC_IF_TEST    /* `test` accepts it */
 };
 
 enum doc_content {
@@ -59,6 +58,9 @@ struct doc_write {
     uint64_t size;
     enum doc_if only_if;
     struct doc_etag version;
+    /* Runs on the thread of the database. `present` is NULL if the key has no value. */
+    bool (*test)(const struct doc_etag *present, const void *arg);
+    const void *test_arg;
     bool may_remove; /* longer keys too */
     bool asks_new;   /* sets `is_new`, which costs a look-up */
 

@@ -429,14 +429,12 @@ static bool holds(const struct doc_write *w, const struct present *p)
     switch (w->only_if) {
     case DOC_IF_ANY:
         return true;
-    case DOC_IF_THERE:
-        return p->is_there;
     case DOC_IF_ABSENT:
         return !p->is_there;
     case DOC_IF_MATCH:
         return is_version(p, &w->version);
-    case DOC_IF_OTHER:
-        return !is_version(p, &w->version);
+    case DOC_IF_TEST:
+        return w->test(p->is_there ? &p->version : NULL, w->test_arg);
     }
     return false;
 }

@@ -466,7 +466,14 @@ typedef void store_tag_fn(enum err e, const struct store_tag *tags, size_t len,
  * store_tag_set() and store_tag_delete() may be NULL. */
 void store_tag_set(struct store *s, const struct store_tag *tag,
                    store_done_fn *done, void *arg);
-/* The same for a blob that need only be here as long as it has the tag: a by-product is
+/* Like store_tag_set(), or like store_tag_delete() of tag->name if `is_delete`, but only if
+ * `test` accepts the present tag, which is NULL if there is none. `test` runs on the thread of
+ * the database, in the transaction of the change. ERR_MISMATCH: `test` returned false. */
+typedef bool store_tag_test_fn(const struct store_tag *present, void *arg);
+void store_tag_change_if(struct store *s, const struct store_tag *tag,
+                         bool is_delete, store_tag_test_fn *test,
+                         store_done_fn *done, void *arg);
+/* Like store_tag_set(), for a blob that need only be here as long as it has the tag: a by-product is
  * none meanwhile, and is one again without it. A blob that somebody has asked for stays in
  * any case. ERR_NOT_FOUND: it is not held. */
 void store_tag_hold(struct store *s, const struct store_tag *tag,

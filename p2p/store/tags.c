@@ -251,6 +251,8 @@ struct tag_request {
     size_t len;
     store_done_fn *done;
     store_tag_fn *found;
+    store_tag_test_fn *test;
+    bool is_delete;
     void *arg;
 };
 
@@ -348,6 +350,34 @@ void store_tag_delete(struct store *s, const char *name, store_done_fn *done,
     struct tag_request r = {.store = s, .done = done, .arg = arg};
 
     start_request(&r, name, STORE_WRITE, delete_tag, answer_delete);
+}
+
+static enum err change_tag_if(struct db *db, void *arg)
+{
+    struct tag_request *r = arg;
+    enum err e = tag_row_get(db, r->tag.name, &r->old);
+
+    if (e != ERR_OK && e != ERR_NOT_FOUND)
+        return e;
+    if (!r->test(e == ERR_OK ? &r->old : NULL, r->arg))
+        return ERR_MISMATCH;
+    return r->is_delete ? delete_tag(db, r) : set_tag(db, r);
+}
+
+void store_tag_change_if(struct store *s, const struct store_tag *tag,
+                         bool is_delete, store_tag_test_fn *test,
+                         store_done_fn *done, void *arg)
+{
+    struct tag_request r = {.store = s,
+                            .test = test,
+                            .is_delete = is_delete,
+                            .done = done,
+                            .arg = arg};
+
+    r.tag.hash = tag->hash;
+    r.tag.is_sequence = tag->is_sequence;
+    start_request(&r, tag->name, STORE_WRITE, change_tag_if,
+                  is_delete ? answer_delete : answer_set);
 }
 
 static enum err get_tag(struct db *db, void *arg)

@@ -8,9 +8,12 @@
 
 static const struct route table[] = {
 #define ROUTE(method, path, id, query, body, scope, handle)                    \
-    {method, path, id, query, body, scope, handle},
+    {method, path, id, query, body, scope, handle, false},
+#define ROUTE_IF(method, path, id, query, body, scope, handle)                 \
+    {method, path, id, query, body, scope, handle, true},
 #include "server/api/routes.inc.h"
 #undef ROUTE
+#undef ROUTE_IF
 };
 
 const struct route_table routes = {table, sizeof table / sizeof *table};

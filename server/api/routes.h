@@ -11,5 +11,7 @@ extern const struct route_table routes;
 
 /* void handle_...(struct call *c), for each route */
 #define ROUTE(method, path, id, query, body, scope, handle) call_fn handle;
+#define ROUTE_IF ROUTE
 #include "server/api/routes.inc.h"
 #undef ROUTE
+#undef ROUTE_IF

@@ -3,6 +3,9 @@
  *
  *     ROUTE(method, path, operationId, query parameters, body, scope, handler)
  *
+ * ROUTE_IF() has the same arguments, and declares a write that evaluates If-Match and
+ * If-None-Match (server/http/condition.h). Any other write refuses those headers.
+ *
  * The first matching line wins, so a literal path must precede a path with {...} that
  * also matches. server/README.md explains how to add a route. */
 ROUTE("GET", "/", "getDashboard", "node", BODY_NONE, SCOPE_NONE,
@@ -157,12 +160,12 @@ ROUTE("PUT", V1 "/diag/bandwidth-test", "putBandwidthBytes", "seconds",
 
 ROUTE("GET", V1 "/limits", "getLimits", "", BODY_NONE, SCOPE_NODE_READ,
       handle_limits_get)
-ROUTE("PATCH", V1 "/limits", "patchLimits", "", BODY_JSON, SCOPE_NODE_WRITE,
-      handle_limits_patch)
+ROUTE_IF("PATCH", V1 "/limits", "patchLimits", "", BODY_JSON, SCOPE_NODE_WRITE,
+         handle_limits_patch)
 ROUTE("GET", V1 "/schedules", "getSchedules", "", BODY_NONE, SCOPE_NODE_READ,
       handle_schedules_get)
-ROUTE("PUT", V1 "/schedules", "putSchedules", "", BODY_JSON, SCOPE_NODE_WRITE,
-      handle_schedules_put)
+ROUTE_IF("PUT", V1 "/schedules", "putSchedules", "", BODY_JSON,
+         SCOPE_NODE_WRITE, handle_schedules_put)
 
 ROUTE("GET", V1 "/history", "getHistory", "span", BODY_NONE, SCOPE_NODE_READ,
       handle_history)
@@ -175,12 +178,12 @@ ROUTE("GET", V1 "/cluster/kv", "listKeys", "prefix cursor limit consistency",
       BODY_NONE, SCOPE_DOCS_READ, handle_kv_list)
 ROUTE("GET", V1 "/cluster/kv/{key}", "getKey", "consistency", BODY_NONE,
       SCOPE_DOCS_READ, handle_kv_get)
-ROUTE("PUT", V1 "/cluster/kv/{key}", "putKey", "ttl", BODY_STREAM,
-      SCOPE_DOCS_WRITE, handle_kv_put)
-ROUTE("DELETE", V1 "/cluster/kv/{key}", "deleteKey", "", BODY_NONE,
-      SCOPE_DOCS_WRITE, handle_kv_delete)
-ROUTE("POST", V1 "/cluster/kv/{key}", "renewKey", "", BODY_NONE,
-      SCOPE_DOCS_WRITE, handle_kv_renew)
+ROUTE_IF("PUT", V1 "/cluster/kv/{key}", "putKey", "ttl", BODY_STREAM,
+         SCOPE_DOCS_WRITE, handle_kv_put)
+ROUTE_IF("DELETE", V1 "/cluster/kv/{key}", "deleteKey", "", BODY_NONE,
+         SCOPE_DOCS_WRITE, handle_kv_delete)
+ROUTE_IF("POST", V1 "/cluster/kv/{key}", "renewKey", "", BODY_NONE,
+         SCOPE_DOCS_WRITE, handle_kv_renew)
 ROUTE("GET", V1 "/cluster/changes", "getKeyChanges", "prefix since wait",
       BODY_NONE, SCOPE_DOCS_READ, handle_kv_changes)
 ROUTE("GET", V1 "/cluster/settings", "listSharedSettings", "", BODY_NONE,
@@ -194,10 +197,10 @@ ROUTE("GET", V1 "/tags", "listTags", "cursor limit", BODY_NONE,
       SCOPE_BLOBS_READ, handle_tag_list)
 ROUTE("GET", V1 "/tags/{name}", "getTag", "", BODY_NONE, SCOPE_BLOBS_READ,
       handle_tag_get)
-ROUTE("PUT", V1 "/tags/{name}", "putTag", "", BODY_JSON, SCOPE_BLOBS_WRITE,
-      handle_tag_put)
-ROUTE("DELETE", V1 "/tags/{name}", "deleteTag", "", BODY_NONE,
-      SCOPE_BLOBS_WRITE, handle_tag_delete)
+ROUTE_IF("PUT", V1 "/tags/{name}", "putTag", "", BODY_JSON, SCOPE_BLOBS_WRITE,
+         handle_tag_put)
+ROUTE_IF("DELETE", V1 "/tags/{name}", "deleteTag", "", BODY_NONE,
+         SCOPE_BLOBS_WRITE, handle_tag_delete)
 
 ROUTE("GET", V1 "/images", "listImages",
       "name q os arch format label cursor limit", BODY_NONE, SCOPE_IMAGES_READ,
@@ -251,10 +254,11 @@ ROUTE("POST", V1 "/docs/{doc}/entries", "writeDocEntries", "author",
       BODY_STREAM, SCOPE_DOCS_WRITE, handle_doc_lines)
 ROUTE("GET", V1 "/docs/{doc}/entries/{+key}", "getDocValue",
       "enc author timeout", BODY_NONE, SCOPE_DOCS_READ, handle_doc_value)
-ROUTE("PUT", V1 "/docs/{doc}/entries/{+key}", "putDocValue",
-      "enc author prefix", BODY_STREAM, SCOPE_DOCS_WRITE, handle_doc_put)
-ROUTE("DELETE", V1 "/docs/{doc}/entries/{+key}", "deleteDocValue",
-      "enc author prefix", BODY_NONE, SCOPE_DOCS_WRITE, handle_doc_delete_value)
+ROUTE_IF("PUT", V1 "/docs/{doc}/entries/{+key}", "putDocValue",
+         "enc author prefix", BODY_STREAM, SCOPE_DOCS_WRITE, handle_doc_put)
+ROUTE_IF("DELETE", V1 "/docs/{doc}/entries/{+key}", "deleteDocValue",
+         "enc author prefix", BODY_NONE, SCOPE_DOCS_WRITE,
+         handle_doc_delete_value)
 ROUTE("GET", V1 "/docs/{doc}/events", "getDocEvents", "since wait", BODY_NONE,
       SCOPE_DOCS_READ, handle_doc_events)
 ROUTE("GET", V1 "/docs/{doc}/sync", "getDocSync", "", BODY_NONE,
@@ -263,8 +267,8 @@ ROUTE("POST", V1 "/docs/{doc}/sync", "syncDoc", "", BODY_JSON_OPTIONAL,
       SCOPE_DOCS_WRITE, handle_doc_sync_start)
 ROUTE("GET", V1 "/docs/{doc}/policy", "getDocPolicy", "", BODY_NONE,
       SCOPE_DOCS_READ, handle_doc_policy_get)
-ROUTE("PUT", V1 "/docs/{doc}/policy", "putDocPolicy", "", BODY_JSON,
-      SCOPE_DOCS_WRITE, handle_doc_policy_put)
+ROUTE_IF("PUT", V1 "/docs/{doc}/policy", "putDocPolicy", "", BODY_JSON,
+         SCOPE_DOCS_WRITE, handle_doc_policy_put)
 
 ROUTE("GET", V1 "/authors", "listAuthors", "", BODY_NONE, SCOPE_DOCS_READ,
       handle_author_list)
@@ -333,14 +337,14 @@ ROUTE("GET", V1 "/nodes", "listNodes", "", BODY_NONE, SCOPE_NODE_READ,
       handle_node_list)
 ROUTE("GET", V1 "/nodes/{node}/{+path}", "getFromNode", "*", BODY_STREAM,
       SCOPE_NODE_READ, handle_node_call)
-ROUTE("POST", V1 "/nodes/{node}/{+path}", "postToNode", "*", BODY_STREAM,
-      SCOPE_NODE_READ, handle_node_call)
-ROUTE("PUT", V1 "/nodes/{node}/{+path}", "putToNode", "*", BODY_STREAM,
-      SCOPE_NODE_READ, handle_node_call)
-ROUTE("PATCH", V1 "/nodes/{node}/{+path}", "patchAtNode", "*", BODY_STREAM,
-      SCOPE_NODE_READ, handle_node_call)
-ROUTE("DELETE", V1 "/nodes/{node}/{+path}", "deleteFromNode", "*", BODY_STREAM,
-      SCOPE_NODE_READ, handle_node_call)
+ROUTE_IF("POST", V1 "/nodes/{node}/{+path}", "postToNode", "*", BODY_STREAM,
+         SCOPE_NODE_READ, handle_node_call)
+ROUTE_IF("PUT", V1 "/nodes/{node}/{+path}", "putToNode", "*", BODY_STREAM,
+         SCOPE_NODE_READ, handle_node_call)
+ROUTE_IF("PATCH", V1 "/nodes/{node}/{+path}", "patchAtNode", "*", BODY_STREAM,
+         SCOPE_NODE_READ, handle_node_call)
+ROUTE_IF("DELETE", V1 "/nodes/{node}/{+path}", "deleteFromNode", "*",
+         BODY_STREAM, SCOPE_NODE_READ, handle_node_call)
 
 ROUTE("GET", V1 "/session", "getSession", "", BODY_NONE, SCOPE_NONE,
       handle_session_get)

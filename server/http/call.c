@@ -55,7 +55,10 @@ void *call_job(struct call *c, size_t size, job_fn *run, job_fn *release)
 {
     struct http_job *job = job_new(size, run, release);
 
-    if (job == NULL) {
+    if (job == NULL ||
+        (route_is_write(c->route) &&
+         condition_copy(&job->condition, &c->condition) != ERR_OK)) {
+        free(job);
         reply_err(c, ERR_NOMEM, SUBJECT_NODE, NULL);
         return NULL;
     }
@@ -444,6 +447,8 @@ static bool check_query(struct call *c)
         const char *name = c->uri.params[i].name;
 
         snprintf(pointer, sizeof pointer, "?%.70s", name);
+        if (c->is_forwarded && strcmp(name, CONDITION_MARK) == 0)
+            continue;
         if (!route_takes(c->route, name)) {
             reply_invalid(c, pointer, "the query parameter is unknown");
             return false;
@@ -569,7 +574,8 @@ static void begin(struct call *c, const char *method, const char *version)
     if (strcmp(method, "OPTIONS") == 0)
         reply_options(c);
     else if (!find_route(c, override_method(c, method)) ||
-             !hooks_of(c)->is_allowed(c) || !check_content_range(c))
+             !hooks_of(c)->is_allowed(c) || !condition_read(c) ||
+             !check_content_range(c))
         return;
     else if (takes_json(c))
         open_json(c);
@@ -738,7 +744,7 @@ static bool may_keep_alive(const struct call *c)
 
 static bool is_change(const struct call *c)
 {
-    return c->route != NULL && strcmp(c->route->method, "GET") != 0;
+    return c->route != NULL && route_is_write(c->route);
 }
 
 /* Only admin routes, login and logout can end a login. */
@@ -818,7 +824,12 @@ static void resume_after_job(struct call *c)
     struct http_job *completed = c->job;
 
     c->is_waiting = false;
-    c->finish(c);
+    c->is_checked |= completed != NULL && completed->is_checked;
+    if (completed != NULL && completed->has_failed_check)
+        reply_condition_failed(c, *completed->etag != '\0' ? completed->etag
+                                                           : NULL);
+    else
+        c->finish(c);
     /* `finish` may have started another job. */
     if (c->job == completed)
         c->job = NULL;
@@ -899,6 +910,7 @@ static enum MHD_Result proceed(struct call *c)
     }
     if (c->is_waiting)
         return MHD_YES;
+    condition_end(c);
     return send_reply(c);
 }
 
@@ -1001,6 +1013,7 @@ void call_on_completed(void *cls, struct MHD_Connection *conn, void **context,
     if (c->descriptor >= 0)
         close(c->descriptor);
     buf_clear(&c->body);
+    condition_clear(&c->condition);
     uri_clear(&c->uri);
     free(c->target);
     api_call_ends(c->api, conn);

@@ -80,6 +80,8 @@ struct call {
     const char *origin; /* NULL: none */
     const struct route *route;
     struct caller caller;
+    struct condition condition;
+    bool is_checked; /* the handler has evaluated `condition` */
     const char *args[CALL_MAX_PATH_ARGS]; /* values of "{...}" in the path */
 
     struct buf body;    /* JSON routes */
@@ -108,6 +110,7 @@ struct call {
     size_t text_len;
     int descriptor; /* see call_attach(); -1: none */
     unsigned status;
+    bool has_complete_etag; /* see reply_etag() */
     bool is_change; /* set by the handler of a GET that must be audited */
     char audit_object[256]; /* see call_name_object() */
     char audit_change[128]; /* see call_name_change() */

@@ -51,7 +51,7 @@ void condition_clear(struct condition *k);
 
 enum etag_cover {
     ETAG_COMPLETE, /* the ETag changes whenever the body does, which permits 304 */
-    ETAG_PARTIAL   /* the body also has fields, such as progress, that the ETag omits */
+    ETAG_PARTIAL /* the body also has fields, such as progress, that the ETag omits */
 };
 
 /* Add the ETag to the reply, unless the reply is an error. */
@@ -63,6 +63,10 @@ void reply_condition_failed(struct call *c, const char *etag);
 /* Like job_check(), for state that an HTTP thread changes under a lock. Returns false
  * after replying. */
 bool call_check(struct call *c, const char *etag);
+
+/* A query parameter that a node adds to a conditional write that it forwards. This version
+ * ignores it. A version that might ignore the condition refuses the unknown parameter. */
+#define CONDITION_MARK "condition_needs_newer_version"
 
 /* ---- for call.c -----------------------------------------------------------*/
 

@@ -1,6 +1,7 @@
 #include "server/http/job.h"
 
 #include <assert.h>
+#include <stdio.h>
 #include <stdlib.h>
 
 #include "base/loop.h"
@@ -33,6 +34,7 @@ void job_unref(struct http_job *job)
         return;
     if (job->release != NULL)
         job->release(job);
+    condition_clear(&job->condition);
     free(job);
 }
 
@@ -48,6 +50,26 @@ bool job_may(struct http_job *job, enum acl_action action, enum acl_kind kind)
     if (d.verdict != ACL_ALLOWED && job_is_open(job))
         job->denied = d;
     return d.verdict == ACL_ALLOWED;
+}
+
+const struct condition *job_take_condition(struct http_job *job)
+{
+    if (job_is_open(job))
+        job->is_checked = true;
+    return condition_is_set(&job->condition) ? &job->condition : NULL;
+}
+
+bool job_check(struct http_job *job, const char *etag)
+{
+    const struct condition *k = job_take_condition(job);
+
+    if (k == NULL || condition_holds(k, etag))
+        return true;
+    if (job_is_open(job)) {
+        job->has_failed_check = true;
+        snprintf(job->etag, sizeof job->etag, "%s", etag != NULL ? etag : "");
+    }
+    return false;
 }
 
 static void complete_job(struct http_job *job, enum err e)

@@ -27,6 +27,7 @@
 #include "base/list.h"
 #include "base/mailbox.h"
 #include "server/http/caller.h"
+#include "server/http/condition.h"
 #include "server/node/node.h"
 
 struct daemon;
@@ -48,8 +49,12 @@ struct http_job {
     job_fn *release;       /* frees what the job holds; may be NULL */
     job_fn *done; /* runs on the loop at completion; set before posting */
     void *owner;  /* for use by `done` */
-    uint64_t timeout_ms;  /* 0: no timeout */
-    struct caller caller; /* for job_may() */
+    uint64_t timeout_ms;        /* 0: no timeout */
+    struct caller caller;       /* for job_may() */
+    struct condition condition; /* of a write, for job_check() */
+
+    bool is_checked, has_failed_check; /* set by job_check() */
+    char etag[ETAG_MAX]; /* after a failed check; "": the resource is absent */
 
     struct decision denied; /* set by job_may() */
     enum err err;           /* the result */
@@ -69,6 +74,16 @@ bool job_is_open(const struct http_job *job);
 /* [loop] May the caller of the job perform this action? If not, finish the job with any
  * error; reply_err() reports the refusal instead. */
 bool job_may(struct http_job *job, enum acl_action action, enum acl_kind kind);
+
+/* [loop] Does the request's condition hold? `etag` is the current ETag, or NULL if the
+ * resource does not exist. No other write may come between this call and the job's write.
+ * If the result is false, finish the job with any error; the call then replies with 412
+ * instead of running its `finish` function. */
+bool job_check(struct http_job *job, const char *etag);
+
+/* [loop] The request's condition, or NULL, for a job that must evaluate it elsewhere, such
+ * as in a database transaction. Any thread may read it while the job exists. */
+const struct condition *job_take_condition(struct http_job *job);
 
 /* [loop] Remove the timeout of a job whose next step has a timeout of its own. */
 void job_clear_timeout(struct http_job *job);

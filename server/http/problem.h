@@ -267,6 +267,10 @@
       "The node has reached its limit of unfinished uploads",                  \
       "Finish or delete an upload. GET /api/v1/uploads and "                   \
       "/api/v1/image-uploads list them.")                                      \
+    X(CONDITION_UNSUPPORTED, "condition_unsupported", 400, false,              \
+      "The operation cannot check this condition",                             \
+      "Nothing was changed. /openapi.json shows which operations take "        \
+      "If-Match and If-None-Match.")                                           \
     X(PRECONDITION_FAILED, "precondition_failed", 412, false,                  \
       "The item is not in the expected state",                                 \
       "Read the item again, then repeat the change with the new ETag in "      \

@@ -28,6 +28,7 @@ void reply_discard(struct call *c)
         MHD_destroy_response(c->response);
     c->response = NULL;
     c->status = 0;
+    c->has_complete_etag = false;
     c->text = NULL;
     c->text_len = 0;
 }
@@ -184,25 +185,6 @@ void etag_format(const struct hash *h, char out[static ETAG_SIZE])
     snprintf(out, ETAG_SIZE, "\"%s\"", text);
 }
 
-/* Weak ETags match too, because GET uses weak comparison. */
-static bool is_in_list(const char *list, const char *etag)
-{
-    size_t len = strlen(etag);
-
-    while (*list != '\0') {
-        list += strspn(list, " \t,");
-        if (strncmp(list, "W/", 2) == 0)
-            list += 2;
-        if (*list == '*')
-            return true;
-        if (strncmp(list, etag, len) == 0 &&
-            (list[len] == '\0' || strchr(" \t,", list[len]) != NULL))
-            return true;
-        list += strcspn(list, ",");
-    }
-    return false;
-}
-
 static ssize_t no_bytes(void *cls, uint64_t pos, char *out, size_t max)
 {
     return MHD_CONTENT_READER_END_WITH_ERROR;
@@ -217,9 +199,9 @@ void reply_headers(struct call *c, unsigned status, uint64_t size)
 
 bool reply_not_modified(struct call *c, const char *etag, uint64_t size)
 {
-    const char *list = call_header(c, "If-None-Match");
+    const char *list = c->condition.none_match;
 
-    if (list == NULL || !is_in_list(list, etag))
+    if (list == NULL || !etag_list_has(list, etag, true))
         return false;
     reply_headers(c, 304, size);
     return true;

@@ -5,6 +5,7 @@
 
 #include <stdbool.h>
 #include <stddef.h>
+#include <string.h>
 
 #include "server/auth/tokens.h"
 #include "server/http/call.h"
@@ -28,6 +29,7 @@ struct route {
     enum scope
         scope; /* that the caller's token must have, where one is needed */
     call_fn *handle;
+    bool checks_conditions; /* a write that evaluates them; see condition.h */
 };
 
 struct route_table {
@@ -50,6 +52,12 @@ enum route_match route_find(const struct route_table *t, const struct uri *u,
 #define ROUTE_ALLOW_SIZE 64
 void route_allow(const struct route_table *t, const struct uri *u,
                  char out[static ROUTE_ALLOW_SIZE]);
+
+/* Does the route have another method than GET? */
+static inline bool route_is_write(const struct route *r)
+{
+    return strcmp(r->method, "GET") != 0;
+}
 
 /* Is this parameter in the route's list? */
 bool route_takes(const struct route *r, const char *param);

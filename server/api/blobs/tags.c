@@ -16,7 +16,8 @@
 /* In each job the parameters stand above the line, the results below it. */
 struct tag_job {
     struct http_job job;
-    struct store_tag tag; /* get, delete: its name alone */
+    struct store_tag tag;   /* get, delete: its name alone */
+    char present[ETAG_MAX]; /* private: the ETag before a change, or "" */
 };
 
 struct tag_list_job {
@@ -48,18 +49,53 @@ static void get_run(void *arg)
     store_tag_get(get->job.node->store, get->tag.name, get_done, get);
 }
 
+/* The ETag is the hash, so that a client can state the content that it expects. */
+static void tag_etag(const struct store_tag *tag, char out[static ETAG_MAX])
+{
+    char hash[HASH_TEXT_SIZE];
+
+    hash_format(&tag->hash, hash);
+    snprintf(out, ETAG_MAX, "\"%s%s\"", hash, tag->is_sequence ? ".seq" : "");
+}
+
+/* Runs on the thread of the database. */
+static bool tag_meets(const struct store_tag *present, void *arg)
+{
+    struct tag_job *t = arg;
+
+    t->present[0] = '\0';
+    if (present != NULL)
+        tag_etag(present, t->present);
+    return condition_holds(&t->job.condition,
+                           present != NULL ? t->present : NULL);
+}
+
+static void on_changed(enum err e, void *arg)
+{
+    struct tag_job *t = arg;
+
+    /* Record the outcome of tag_meets() for the reply. */
+    if (e == ERR_OK)
+        (void)job_take_condition(&t->job);
+    else if (e == ERR_MISMATCH)
+        (void)job_check(&t->job, t->present[0] != '\0' ? t->present : NULL);
+    job_finish(&t->job, e);
+}
+
 static void set_run(void *arg)
 {
     struct tag_job *set = arg;
 
-    store_tag_set(set->job.node->store, &set->tag, job_done, set);
+    store_tag_change_if(set->job.node->store, &set->tag, false, tag_meets,
+                        on_changed, set);
 }
 
 static void delete_run(void *arg)
 {
     struct tag_job *del = arg;
 
-    store_tag_delete(del->job.node->store, del->tag.name, job_done, del);
+    store_tag_change_if(del->job.node->store, &del->tag, true, tag_meets,
+                        on_changed, del);
 }
 
 static void delete_if_unlisted(enum err e, void *arg)
@@ -180,8 +216,11 @@ void handle_tag_list(struct call *c)
 static void tag_answered(struct call *c)
 {
     const struct tag_job *job = c->job;
+    char etag[ETAG_MAX];
 
+    tag_etag(&job->tag, etag);
     reply_json(c, 200, json_tag(&job->tag));
+    reply_etag(c, etag, ETAG_COMPLETE);
 }
 
 /* A job about the tag that the path names. NULL: replied. */

@@ -87,12 +87,44 @@ void kv_describe_missing(const struct daemon *daemon, struct errmsg *em)
     }
 }
 
+/* Returns `out`, or NULL for revision 0, which means that the key does not exist. */
+static const char *kv_etag(uint64_t revision, char out[static ETAG_MAX])
+{
+    snprintf(out, ETAG_MAX, "\"%" PRIu64 "\"", revision);
+    return revision != 0 ? out : NULL;
+}
+
+/* A Raft command compares only one revision, so begin with the first that the request names.
+ * If the command fails, its result has the key's revision; see on_kv_done(). */
+static void guess_condition(const struct condition *k, struct kv_command *out)
+{
+    char etag[ETAG_MAX];
+
+    if (k->match == NULL || *k->match == '*') {
+        out->condition = k->match == NULL ? KV_ABSENT : KV_PRESENT;
+        return;
+    }
+    out->condition = KV_REVISION;
+    out->revision = strtoull(k->match + 1, NULL, 10);
+    if (!condition_holds(k, kv_etag(out->revision, etag)))
+        out->revision = INT64_MAX; /* no key has this revision */
+}
+
 static void on_kv_done(enum err e, const struct consensus_result *r,
                        struct slice entries, void *arg)
 {
     struct kv_job *job = arg;
     struct daemon *daemon = job->job.daemon;
+    char etag[ETAG_MAX];
 
+    if (e == ERR_CONFLICT && job_is_open(&job->job) &&
+        condition_holds(&job->job.condition, kv_etag(r->key_revision, etag))) {
+        job->command.condition = r->key_revision != 0 ? KV_REVISION : KV_ABSENT;
+        job->command.revision = r->key_revision;
+        consensus_write(node_kv_consensus(daemon->kv), &job->command, WRITE_MS,
+                        on_kv_done, job);
+        return;
+    }
     if (job_is_open(&job->job)) {
         job->result = *r;
         if (e == ERR_OK)
@@ -110,6 +142,8 @@ static void kv_run(void *arg)
 
     buf_init(&job->entries, SIZE_MAX);
     if (job->is_write) {
+        if (job_take_condition(&job->job) != NULL)
+            guess_condition(&job->job.condition, &job->command);
         job->command.key = slice_of_text(job->key);
         job->command.value = (struct slice){job->value, job->value_len};
         consensus_write(c, &job->command, WRITE_MS, on_kv_done, job);
@@ -154,14 +188,11 @@ void reply_kv_err(struct call *c, const struct http_job *job)
     }
 }
 
-#define REVISION_SIZE 24
-
 static void put_revision(struct call *c, uint64_t revision)
 {
-    char etag[REVISION_SIZE];
+    char etag[ETAG_MAX];
 
-    snprintf(etag, sizeof etag, "\"%" PRIu64 "\"", revision);
-    reply_header(c, "ETag", etag);
+    reply_etag(c, kv_etag(revision, etag), ETAG_COMPLETE);
 }
 
 /* ---- http: parameters ---------------------------------------------------*/
@@ -207,46 +238,13 @@ static bool read_strength(struct call *c, struct consensus_query *out)
     return true;
 }
 
-static bool read_revision(const char *text, uint64_t *out)
-{
-    char *end;
-
-    if (text[0] != '"' || text[1] < '0' || text[1] > '9')
-        return false;
-    *out = strtoull(text + 1, &end, 10);
-    return strcmp(end, "\"") == 0;
-}
-
-/* If-Match and If-None-Match. */
-static bool read_kv_condition(struct call *c, struct kv_command *out)
-{
-    const char *match = call_header(c, "If-Match");
-    const char *none = call_header(c, "If-None-Match");
-
-    if (match == NULL && none == NULL)
-        return true;
-    if (match != NULL && none == NULL && strcmp(match, "*") == 0)
-        out->condition = KV_PRESENT;
-    else if (match == NULL && strcmp(none, "*") == 0)
-        out->condition = KV_ABSENT;
-    else if (match != NULL && none == NULL &&
-             read_revision(match, &out->revision))
-        out->condition = KV_REVISION;
-    else {
-        reply_invalid(c, "",
-                      "If-Match must be the ETag of a key or *, and "
-                      "If-None-Match must be *");
-        return false;
-    }
-    return true;
-}
-
 /* ---- http: writing ------------------------------------------------------*/
 
 static void reply_write(struct call *c)
 {
     const struct kv_job *job = c->job;
     uint64_t revision = job->result.key_revision;
+    char etag[ETAG_MAX];
 
     switch (job->job.err) {
     case ERR_OK:
@@ -264,8 +262,8 @@ static void reply_write(struct call *c)
                       revision == 0 ? "the key does not exist"
                                     : "the key has revision %" PRIu64,
                       revision);
-        if (revision != 0)
-            put_revision(c, revision);
+        if (kv_etag(revision, etag) != NULL)
+            reply_header(c, "ETag", etag);
         break;
     case ERR_NOT_FOUND:
         reply_problem(c, PROBLEM_KV_NOT_FOUND, "%.200s", job->key);
@@ -299,8 +297,7 @@ static void run_write(struct call *c, struct kv_job *job, enum kv_kind kind)
     }
     job->is_write = true;
     job->command.kind = kind;
-    if (read_kv_condition(c, &job->command))
-        call_run_any(c, reply_write);
+    call_run_any(c, reply_write);
 }
 
 static size_t take_value(struct call *c, const char *bytes, size_t len)

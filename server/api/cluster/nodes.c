@@ -381,6 +381,7 @@ static size_t take(struct call *c, const char *bytes, size_t len)
 static void reply_without_body(struct call *c, const struct forward_reply *r)
 {
     reply_no_content(c);
+    add_field(c, r, FORWARD_ETAG, "");
     add_upload_fields(c, r);
 }
 
@@ -436,12 +437,61 @@ static void start_forward(struct call *c, struct forward_request r,
     c->state_free = leave;
 }
 
+/* Does the release 6f22737 evaluate the condition of this write? */
+static bool is_checked_by_release(const struct call *c, const char *target)
+{
+    static const struct {
+        const char *id;
+        bool takes_none_match; /* only "*" */
+    } checked[] = {{"putKey", true},         {"deleteKey", true},
+                   {"renewKey", true},       {"putDocValue", true},
+                   {"deleteDocValue", true}, {"patchLimits", false},
+                   {"putSchedules", false},  {"putDocPolicy", false}};
+    const char *args[CALL_MAX_PATH_ARGS], *none = c->condition.none_match;
+    const struct route *route = NULL;
+    struct uri u;
+
+    if (uri_parse(target, &u, NULL) != ERR_OK)
+        return false;
+    (void)route_find(&routes, &u, c->route->method, &route, args);
+    uri_clear(&u);
+    for (size_t i = 0; route != NULL && i < sizeof checked / sizeof *checked;
+         i++)
+        if (strcmp(route->id, checked[i].id) == 0)
+            return none == NULL ||
+                   (checked[i].takes_none_match && *none == '*');
+    return false;
+}
+
+/* Forward the complete condition, so that the member evaluates it or refuses the request.
+ * r->target must end with a NUL, and may be replaced by `marked`. */
+#define MARKED_SIZE (URI_MAX + sizeof "&" CONDITION_MARK "=1")
+static void add_condition(struct call *c, struct forward_request *r,
+                          char marked[static MARKED_SIZE])
+{
+    const struct condition *k = &c->condition;
+    const char *target = (const char *)r->target.ptr;
+
+    if (k->match != NULL)
+        r->fields.at[FORWARD_IF_MATCH] = slice_of(k->match);
+    if (k->none_match != NULL)
+        r->fields.at[FORWARD_IF_NONE_MATCH] = slice_of(k->none_match);
+    c->is_checked = true;
+    if (!route_is_write(c->route) || !condition_is_set(k) ||
+        is_checked_by_release(c, target))
+        return;
+    snprintf(marked, MARKED_SIZE, "%s%c" CONDITION_MARK "=1", target,
+             strchr(target, '?') != NULL ? '&' : '?');
+    r->target = slice_of(marked);
+}
+
 void handle_node_call(struct call *c)
 {
     struct forward_request r = {
         .method = slice_of(c->is_head ? "HEAD" : c->route->method),
         .target = slice_of(inner_target(c)),
         .size = c->is_chunked ? FORWARD_SIZE_UNKNOWN : c->body_len};
+    char marked[MARKED_SIZE];
 
     for (unsigned i = 1; i < FORWARD_FIELD_END; i++) {
         const char *value = call_header(c, forward_field_name(i));
@@ -449,6 +499,7 @@ void handle_node_call(struct call *c)
         if (value != NULL)
             r.fields.at[i] = slice_of(value);
     }
+    add_condition(c, &r, marked);
     c->take = take;
     c->end = end;
     start_forward(c, r, UINT_MAX);

@@ -29,17 +29,14 @@ struct doc_sync_job {
     size_t len;
 };
 
-/* Get the policy, after setting it if `sets` is true. ERR_MISMATCH: the current
- * version is not `only_if`; `policy` and `version` then hold the current values. */
+/* Get the policy, after setting it if `sets` is true. */
 struct doc_policy_job {
     struct http_job job;
     struct doc_ref ref;
     bool sets;
-    bool has_only_if;
-    struct hash only_if;
     struct policy policy;
     /* ---- */
-    struct hash version; /* hash of the policy's text */
+    char etag[ETAG_SIZE];
 };
 
 /* ---- on the loop: syncs -------------------------------------------------*/
@@ -107,12 +104,14 @@ static void sync_release(void *arg)
 
 /* ---- on the loop: policy ------------------------------------------------*/
 
-static void version_of(const struct policy *p, struct hash *out)
+static void policy_etag(const struct policy *p, char out[static ETAG_SIZE])
 {
     char text[POLICY_TEXT_SIZE];
+    struct hash h;
 
     policy_format(p, text);
-    hash_bytes(text, strlen(text), out);
+    hash_bytes(text, strlen(text), &h);
+    etag_format(&h, out);
 }
 
 static void policy_run(void *arg)
@@ -120,21 +119,21 @@ static void policy_run(void *arg)
     struct doc_policy_job *p = arg;
     struct doc *doc =
         doc_ref_find(&p->job, &p->ref, p->sets ? ACL_WRITE : ACL_CALL);
-    struct hash now;
 
     if (doc == NULL) {
         job_finish(&p->job, ERR_NOT_FOUND);
         return;
     }
-    version_of(doc_policy(doc), &now);
-    if (p->sets && (!p->has_only_if || hash_equal(&now, &p->only_if))) {
-        version_of(&p->policy, &p->version);
+    policy_etag(doc_policy(doc), p->etag);
+    if (!p->sets) {
+        p->policy = *doc_policy(doc);
+        job_finish(&p->job, ERR_OK);
+    } else if (job_check(&p->job, p->etag)) {
+        policy_etag(&p->policy, p->etag);
         doc_set_policy(doc, &p->policy, job_done, p);
-        return;
+    } else {
+        job_finish(&p->job, ERR_MISMATCH);
     }
-    p->policy = *doc_policy(doc);
-    p->version = now;
-    job_finish(&p->job, p->sets ? ERR_MISMATCH : ERR_OK);
 }
 
 /* ---- http: syncs --------------------------------------------------------*/
@@ -256,17 +255,12 @@ static json_t *json_policy(const struct policy *p)
 static void policy_answered(struct call *c)
 {
     const struct doc_policy_job *p = c->job;
-    char etag[ETAG_SIZE];
 
-    etag_format(&p->version, etag);
-    if (p->job.err == ERR_MISMATCH) {
-        reply_problem(c, PROBLEM_PRECONDITION_FAILED, "the current ETag is %s",
-                      etag);
-    } else if (p->job.err != ERR_OK) {
+    if (p->job.err != ERR_OK) {
         reply_err(c, p->job.err, SUBJECT_DOC, &p->job.em);
     } else {
         reply_json(c, 200, json_policy(&p->policy));
-        reply_header(c, "ETag", etag);
+        reply_etag(c, p->etag, ETAG_COMPLETE);
     }
 }
 
@@ -344,16 +338,6 @@ static void read_policy(struct json_in *in, struct policy *out)
         read_rule(in, i, json_array_get(except, i), out);
 }
 
-/* A malformed ETag matches no policy. */
-static void read_if_match(const struct call *c, struct doc_policy_job *p)
-{
-    const char *text = call_header(c, "If-Match");
-
-    p->has_only_if = text != NULL && strcmp(text, "*") != 0;
-    if (p->has_only_if && strlen(text) == ETAG_SIZE - 1 && *text == '"')
-        (void)!hash_parse_len(text + 1, HASH_TEXT_SIZE - 1, &p->only_if);
-}
-
 void handle_doc_policy_put(struct call *c)
 {
     struct doc_policy_job *p = make_policy(c);
@@ -362,7 +346,6 @@ void handle_doc_policy_put(struct call *c)
     if (p == NULL || !json_in_open(&in, c))
         return;
     p->sets = true;
-    read_if_match(c, p);
     read_policy(&in, &p->policy);
     if (json_in_end(&in))
         call_run_any(c, policy_answered);

@@ -27,7 +27,7 @@ struct put {
     struct buf key;
     bool has_author;
     struct node_id author;
-    struct doc_write write; /* conditions */
+    struct doc_write write; /* its options */
     struct store_add *add;  /* NULL while the value is small and in c->body */
     uint64_t size;
 };
@@ -57,6 +57,15 @@ static enum err may_write(const struct doc_write_job *w, const struct doc *doc)
                : ERR_OK;
 }
 
+static bool entry_meets(const struct doc_etag *present, const void *condition)
+{
+    char etag[ENTRY_ETAG_SIZE];
+
+    if (present != NULL)
+        entry_etag(present, etag);
+    return condition_holds(condition, present != NULL ? etag : NULL);
+}
+
 static void write_all(struct doc_write_job *w)
 {
     struct node *n = w->job.node;
@@ -66,6 +75,12 @@ static void write_all(struct doc_write_job *w)
     if (!w->has_author)
         docs_default_author(n->docs, &w->author);
     if (e == ERR_OK && w->len > 0) {
+        /* Only the routes for a single value take a condition. */
+        w->writes[0].test_arg = job_take_condition(&w->job);
+        if (w->writes[0].test_arg != NULL) {
+            w->writes[0].only_if = DOC_IF_TEST;
+            w->writes[0].test = entry_meets;
+        }
         doc_write(doc, w->has_author ? &w->author : NULL, w->writes, w->len,
                   written, w);
         return;
@@ -209,44 +224,6 @@ void entry_etag(const struct doc_etag *v, char out[static ENTRY_ETAG_SIZE])
     snprintf(out, ENTRY_ETAG_SIZE, "\"%" PRIu64 "-%s\"", v->timestamp, hash);
 }
 
-/* A malformed ETag matches no version. */
-static void parse_etag(const char *text, struct doc_etag *out)
-{
-    struct doc_etag v = {0};
-    char *end;
-
-    *out = (struct doc_etag){0};
-    if (text[0] != '"' || text[1] < '0' || text[1] > '9')
-        return;
-    v.timestamp = strtoull(text + 1, &end, 10);
-    if (*end == '-' && strcspn(end + 1, "\"") == HASH_TEXT_SIZE - 1 &&
-        hash_parse_len(end + 1, HASH_TEXT_SIZE - 1, &v.hash) == ERR_OK)
-        *out = v;
-}
-
-/* If-Match and If-None-Match. */
-static bool read_condition(struct call *c, struct doc_write *out)
-{
-    const char *match = call_header(c, "If-Match");
-    const char *none = call_header(c, "If-None-Match");
-    const char *text = match != NULL ? match : none;
-
-    if (text == NULL)
-        return true;
-    if ((match != NULL && none != NULL) || strchr(text, ',') != NULL) {
-        reply_invalid(c, "",
-                      "the request must have only one ETag, in If-Match or "
-                      "If-None-Match");
-        return false;
-    }
-    parse_etag(text, &out->version);
-    if (strcmp(text, "*") == 0)
-        out->only_if = match != NULL ? DOC_IF_THERE : DOC_IF_ABSENT;
-    else
-        out->only_if = match != NULL ? DOC_IF_MATCH : DOC_IF_OTHER;
-    return true;
-}
-
 /* ---- http: the response -------------------------------------------------*/
 
 /* The document exists, but the key does not. */
@@ -285,14 +262,8 @@ static void reply_mismatch(struct call *c, const struct doc_write *w)
 {
     char etag[ENTRY_ETAG_SIZE];
 
-    if (w->written.timestamp == 0) {
-        reply_problem(c, PROBLEM_PRECONDITION_FAILED, "the key has no value");
-        return;
-    }
     entry_etag(&w->written, etag);
-    reply_problem(c, PROBLEM_PRECONDITION_FAILED, "the current ETag is %s",
-                  etag);
-    reply_header(c, "ETag", etag);
+    reply_condition_failed(c, w->written.timestamp != 0 ? etag : NULL);
 }
 
 static void reply_clock(struct call *c, const struct doc_write *w)
@@ -364,7 +335,7 @@ static void reply_written(struct call *c, const struct doc_write_job *job)
         reply_err(c, e, SUBJECT_NODE, NULL);
     buf_clear(&text);
     entry_etag(&w->written, etag);
-    reply_header(c, "ETag", etag);
+    reply_etag(c, etag, ETAG_COMPLETE);
     reply_header(c, "Cache-Control", "no-store");
 }
 
@@ -453,8 +424,7 @@ static struct put *open_put(struct call *c)
     c->state_free = put_free;
     return read_doc_key(c, &p->key) &&
                    read_author(c, &p->has_author, &p->author) &&
-                   read_flag(c, "prefix", &p->write.may_remove) &&
-                   read_condition(c, &p->write)
+                   read_flag(c, "prefix", &p->write.may_remove)
                ? p
                : NULL;
 }

@@ -10,8 +10,6 @@
 #include "server/node/limits.h"
 #include "transfers/transfers.h"
 
-#define ETAG_MAX 19 /* with quotes and the NUL */
-
 /* A number of a patch: unchanged, this value, or the value of the settings. */
 enum patch_kind { PATCH_KEEP, PATCH_SET, PATCH_RESET };
 
@@ -31,15 +29,13 @@ struct limits_patch {
 
 enum limits_verb { LIMITS_GET, LIMITS_PATCH, LIMITS_SCHEDULE };
 
-/* ERR_CONFLICT: the state is not that of `if_match`. A new state is in force before
- * it is saved; ERR_IO and similar errors: it is in force but not saved. */
+/* A new state is in force before it is saved; ERR_IO and similar errors: it is in force
+ * but not saved. */
 struct limits_job {
     struct http_job job;
     enum limits_verb verb;
     struct limits_patch patch; /* PATCH */
     struct schedule schedule;  /* SCHEDULE; checked */
-    bool has_if_match;
-    char if_match[ETAG_MAX]; /* with its quotes */
     /* ---- */
     struct saved_limits state;
     uint64_t now[LIMIT_DIRS]; /* totals in force */
@@ -53,7 +49,6 @@ static enum err write_tag(const struct saved_limits *s,
                           char out[static ETAG_MAX])
 {
     struct buf text;
-    struct hash h;
     enum err e;
 
     buf_init(&text, 1 << 20);
@@ -61,11 +56,8 @@ static enum err write_tag(const struct saved_limits *s,
     /* The text lacks this value while it is inherited. */
     if (e == ERR_OK)
         e = buf_add_u8(&text, s->limits.is_local_exempt);
-    if (e == ERR_OK) {
-        hash_bytes(text.ptr, text.len, &h);
-        snprintf(out, ETAG_MAX, "\"%02x%02x%02x%02x%02x%02x%02x%02x\"", h.b[0],
-                 h.b[1], h.b[2], h.b[3], h.b[4], h.b[5], h.b[6], h.b[7]);
-    }
+    if (e == ERR_OK)
+        etag_of_bytes(text.ptr, text.len, out);
     buf_clear(&text);
     return e;
 }
@@ -144,7 +136,7 @@ static void run(void *arg)
     struct limits_job *l = arg;
     enum err e = read_state(l);
 
-    if (e == ERR_OK && l->has_if_match && strcmp(l->if_match, l->tag) != 0)
+    if (e == ERR_OK && !job_check(&l->job, l->tag))
         e = ERR_CONFLICT;
     if (e != ERR_OK || l->verb == LIMITS_GET)
         job_finish(&l->job, e);
@@ -159,37 +151,29 @@ static const char *const rate_names[LIMIT_DIRS] = {
     [LIMIT_DOWN] = "download_bytes_per_s",
 };
 
-/* If-Match is taken from the call. NULL: replied. */
+/* NULL: replied. */
 static struct limits_job *make_job(struct call *c, enum limits_verb verb)
 {
     struct limits_job *l = call_job(c, sizeof *l, run, NULL);
-    const char *if_match = call_header(c, "If-Match");
 
     if (l == NULL)
         return NULL;
     l->verb = verb;
-    l->has_if_match =
-        verb != LIMITS_GET && if_match != NULL && strcmp(if_match, "*") != 0;
-    /* A longer one is no ETag of this node, so it matches nothing. */
-    if (l->has_if_match && strlen(if_match) < sizeof l->if_match)
-        memcpy(l->if_match, if_match, strlen(if_match));
     return l;
 }
 
 /* Reply with the state, which `json` formats, and its ETag. */
 static void reply_state(struct call *c,
-                        json_t *(*json)(const struct limits_job *))
+                        json_t *(*json)(const struct limits_job *),
+                        enum etag_cover cover)
 {
     const struct limits_job *l = c->job;
 
-    if (l->job.err == ERR_CONFLICT) {
-        reply_problem(c, PROBLEM_PRECONDITION_FAILED, "the current ETag is %s",
-                      l->tag);
-    } else if (l->job.err != ERR_OK) {
+    if (l->job.err != ERR_OK) {
         reply_err(c, l->job.err, SUBJECT_NODE, &l->job.em);
     } else {
         reply_json(c, 200, json(l));
-        reply_header(c, "ETag", l->tag);
+        reply_etag(c, l->tag, cover);
     }
 }
 
@@ -241,7 +225,7 @@ static json_t *json_limits(const struct limits_job *job)
 
 static void limits_answered(struct call *c)
 {
-    reply_state(c, json_limits);
+    reply_state(c, json_limits, ETAG_PARTIAL);
 }
 
 void handle_limits_get(struct call *c)
@@ -387,7 +371,7 @@ static json_t *json_schedule(const struct limits_job *l)
 
 static void schedules_answered(struct call *c)
 {
-    reply_state(c, json_schedule);
+    reply_state(c, json_schedule, ETAG_COMPLETE);
 }
 
 void handle_schedules_get(struct call *c)
