@@ -753,6 +753,8 @@ static void note_reply(struct http *h)
     h->reply->used_stored_login = h->login.is_stored;
     snprintf(h->reply->date, sizeof h->reply->date, "%s",
              reply_header(h, "Date"));
+    snprintf(h->reply->etag, sizeof h->reply->etag, "%s",
+             reply_header(h, "ETag"));
     snprintf(h->reply->location, sizeof h->reply->location, "%s",
              reply_header(h, "Location"));
     curl_easy_getinfo(h->curl, CURLINFO_RESPONSE_CODE, &h->reply->status);
@@ -976,8 +978,9 @@ enum err api_check_reply(struct cli *c, const struct http_reply *r,
     return e;
 }
 
+/* `etag` receives the ETag of a successful response; may be NULL. */
 static enum err call(struct cli *c, struct http_request *rq, const json_t *body,
-                     json_t **out, struct errmsg *em)
+                     char *etag, json_t **out, struct errmsg *em)
 {
     struct http_reply reply = {0};
     char *text = NULL;
@@ -994,6 +997,8 @@ static enum err call(struct cli *c, struct http_request *rq, const json_t *body,
         e = api_check_reply(c, &reply, em);
     else
         problem_read_code(&reply, c->problem);
+    if (e == ERR_OK && etag != NULL)
+        memcpy(etag, reply.etag, sizeof reply.etag);
     if (e != ERR_OK || out == NULL)
         goto done;
     *out = NULL;
@@ -1011,7 +1016,27 @@ enum err api_call(struct cli *c, const char *method, const char *path,
     struct http_request rq = {
         .method = method, .path = path, .stall_s = API_STALL_S};
 
-    return call(c, &rq, body, out, em);
+    return call(c, &rq, body, NULL, out, em);
+}
+
+enum err api_read(struct cli *c, const char *path, char *etag, json_t **out,
+                  struct errmsg *em)
+{
+    struct http_request rq = {
+        .method = "GET", .path = path, .stall_s = API_STALL_S};
+
+    return call(c, &rq, NULL, etag, out, em);
+}
+
+enum err api_replace(struct cli *c, const char *path, const char *etag,
+                     const json_t *body, json_t **out, struct errmsg *em)
+{
+    struct http_request rq = {.method = "PUT",
+                              .path = path,
+                              .if_match = etag,
+                              .stall_s = API_STALL_S};
+
+    return call(c, &rq, body, NULL, out, em);
 }
 
 enum err api_call_slow(struct cli *c, const char *method, const char *path,
@@ -1019,7 +1044,7 @@ enum err api_call_slow(struct cli *c, const char *method, const char *path,
 {
     struct http_request rq = {.method = method, .path = path};
 
-    return call(c, &rq, body, out, em);
+    return call(c, &rq, body, NULL, out, em);
 }
 
 enum err thing_call(struct cli *c, const struct thing *t, const json_t *body,

@@ -55,16 +55,19 @@ struct http_request {
     const atomic_bool *stop; /* NULL, or ends the request when it is true */
 };
 
+#define HTTP_ETAG_SIZE 128
+
 struct http_reply {
     long status;
     char type[64];  /* media type without parameters, "" when not given */
     char date[40];  /* the server's clock as it was sent, "" when it was not */
     bool is_sparse; /* see base/sparse_stream.h; set before `on_size` runs */
-    char location[200];     /* "" when not given */
-    uint64_t upload_offset; /* of tus; HTTP_SIZE_UNKNOWN when not given */
-    unsigned retry_after_s; /* 0: not given */
-    bool used_stored_login; /* see `is_stored` below */
-    struct buf body;        /* what `write` did not take; at most 64 MiB */
+    char etag[HTTP_ETAG_SIZE]; /* "" when not given */
+    char location[200];        /* "" when not given */
+    uint64_t upload_offset;    /* of tus; HTTP_SIZE_UNKNOWN when not given */
+    unsigned retry_after_s;    /* 0: not given */
+    bool used_stored_login;    /* see `is_stored` below */
+    struct buf body;           /* what `write` did not take; at most 64 MiB */
 };
 
 /* How this program shows a node who it is, and the node shows it. */

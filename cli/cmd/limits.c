@@ -442,14 +442,15 @@ static enum err cmd_schedule(struct cli *c, const struct opts *o,
                              struct errmsg *em)
 {
     json_t *now = NULL, *then = NULL;
+    char etag[HTTP_ETAG_SIZE];
     enum err e = check_options(o, em);
 
     if (e == ERR_OK)
-        e = api_call(c, "GET", PATH, NULL, &now, em);
+        e = api_read(c, PATH, etag, &now, em);
     if (e == ERR_OK && is_change(o)) {
         e = change_schedule(o, json_object_get(now, "items"), em);
         if (e == ERR_OK)
-            e = api_call(c, "PUT", PATH, now, &then, em);
+            e = api_replace(c, PATH, etag, now, &then, em);
         json_decref(now);
         now = then;
     }

@@ -47,6 +47,12 @@ static const struct opt get_options[] = {
     {0},
 };
 
+static const struct opt promote_options[] = {
+    {"from", 0, "VERSION", OPT_NOTHING,
+     "fail unless the channel now points at VERSION"},
+    {0},
+};
+
 static const struct opt url_options[] = {
     {"nbd", 0, NULL, OPT_NOTHING,
      "print the address on the NBD server of the node"},
@@ -208,7 +214,9 @@ static const struct cmd images_subcommands[] = {
              "that accept a version also accept a channel.\n"
              "\n"
              "  firn images promote debian:12.4 stable\n"
+             "  firn images promote debian:12.5 stable --from 12.4\n"
              "  firn images get debian:stable",
+     .options = promote_options,
      .min_args = 2,
      .max_args = 3,
      .complete = OPT_IMAGES,

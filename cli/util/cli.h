@@ -156,6 +156,15 @@ ERR_RESULT enum err api_call_slow(struct cli *c, const char *method,
                                   const char *path, const json_t *body,
                                   json_t **out, struct errmsg *em);
 
+/* The two steps of a change that must not overwrite another. api_read() is a GET that fills `etag`,
+ * which has HTTP_ETAG_SIZE bytes; "" if the node sends none. api_replace() is a PUT that requires
+ * that ETag, unless it is "". ERR_CONFLICT: the resource has changed. */
+ERR_RESULT enum err api_read(struct cli *c, const char *path, char *etag,
+                             json_t **out, struct errmsg *em);
+ERR_RESULT enum err api_replace(struct cli *c, const char *path,
+                                const char *etag, const json_t *body,
+                                json_t **out, struct errmsg *em);
+
 /* A call about one named thing: METHOD PREFIX<name>SUFFIX[?force=true]. */
 struct thing {
     const char *method;

@@ -1057,7 +1057,13 @@ void catalogue_agreed(struct catalogue *c)
 struct catalogue_change {
     struct list list;
     struct catalogue *c;
-    enum { CHANGE_PUT, CHANGE_DELETE, CHANGE_CHANNEL, CHANGE_ENTRY } what;
+    enum {
+        CHANGE_PUT,
+        CHANGE_DELETE,
+        CHANGE_CHANNEL,
+        CHANGE_ENTRY,
+        CHANGE_TURN
+    } what;
     char name[IMAGE_NAME_SIZE], version[IMAGE_NAME_SIZE];
     char channel[IMAGE_NAME_SIZE];
     bool has_hash, has_version;
@@ -1317,6 +1323,23 @@ static enum err prepare_entry(struct catalogue_change *x)
     return e;
 }
 
+static void give_turn(struct catalogue_change *x)
+{
+    struct catalogue *c = x->c;
+    struct list later, *node;
+
+    list_remove(&x->list);
+    list_init(&later);
+    while ((node = list_pop_front(&c->todo)) != NULL)
+        list_push_back(&later, node);
+    x->done(ERR_OK, x->arg);
+    free(x);
+    while ((node = list_pop_front(&later)) != NULL)
+        list_push_back(&c->todo, node);
+    c->is_changing = false;
+    run_change(c);
+}
+
 static void on_ready(enum err e, void *arg)
 {
     static enum err (*const prepare[])(struct catalogue_change *x) = {
@@ -1329,6 +1352,10 @@ static void on_ready(enum err e, void *arg)
 
     if (e == ERR_OK && doc == NULL)
         e = ERR_NOT_FOUND;
+    if (e == ERR_OK && x->what == CHANGE_TURN) {
+        give_turn(x);
+        return;
+    }
     if (e == ERR_OK)
         e = prepare[x->what](x);
     if (e != ERR_OK) {
@@ -1365,6 +1392,17 @@ static struct catalogue_change *new_change(struct catalogue *c,
     snprintf(x->name, sizeof x->name, "%s", name);
     list_push_back(&c->todo, &x->list);
     return x;
+}
+
+void catalogue_take_turn(struct catalogue *c, catalogue_done_fn *done,
+                         void *arg)
+{
+    struct catalogue_change *x = new_change(c, "", done, arg);
+
+    if (x == NULL)
+        return;
+    x->what = CHANGE_TURN;
+    run_change(c);
 }
 
 void catalogue_put(struct catalogue *c, const char *name, const char *version,

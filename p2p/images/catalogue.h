@@ -143,6 +143,11 @@ bool catalogue_lacks_channel(const struct catalogue *c, const char *name);
 
 /* ---- writing: `done` runs when the change is on disk and in memory --------*/
 
+/* Like catalogue_sync(), but also waits for all earlier writes. A write that `done` starts is
+ * the next one, and applies to the state that `done` has seen. */
+void catalogue_take_turn(struct catalogue *c, catalogue_done_fn *done,
+                         void *arg);
+
 /* Add a version, or change its metadata. `json` is a merge patch (RFC 7396): its members
  * replace the existing ones, and null removes a member. The function copies `json`. If `hash`
  * is NULL, the version must already exist.

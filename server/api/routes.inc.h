@@ -209,13 +209,13 @@ ROUTE("DELETE", V1 "/images/{name}", "deleteOldImages", "keep_last dry_run",
       BODY_NONE, SCOPE_IMAGES_WRITE, handle_image_keep)
 ROUTE("GET", V1 "/images/{name}/{version}", "getImage", "", BODY_NONE,
       SCOPE_IMAGES_READ, handle_image_get)
-ROUTE("PUT", V1 "/images/{name}/{version}", "putImage",
-      "format os arch description labels", BODY_STREAM, SCOPE_IMAGES_WRITE,
-      handle_image_put)
-ROUTE("PATCH", V1 "/images/{name}/{version}", "patchImage", "", BODY_JSON,
-      SCOPE_IMAGES_WRITE, handle_image_patch)
-ROUTE("DELETE", V1 "/images/{name}/{version}", "deleteImage", "hash", BODY_NONE,
-      SCOPE_IMAGES_WRITE, handle_image_delete)
+ROUTE_IF("PUT", V1 "/images/{name}/{version}", "putImage",
+         "format os arch description labels", BODY_STREAM, SCOPE_IMAGES_WRITE,
+         handle_image_put)
+ROUTE_IF("PATCH", V1 "/images/{name}/{version}", "patchImage", "", BODY_JSON,
+         SCOPE_IMAGES_WRITE, handle_image_patch)
+ROUTE_IF("DELETE", V1 "/images/{name}/{version}", "deleteImage", "hash",
+         BODY_NONE, SCOPE_IMAGES_WRITE, handle_image_delete)
 ROUTE("GET", V1 "/images/{name}/{version}/disk", "getImageDisk",
       "hash download timeout", BODY_NONE, SCOPE_IMAGES_READ, handle_image_disk)
 ROUTE("GET", V1 "/images/{name}/{version}/zeros", "getImageZeros",
@@ -230,10 +230,11 @@ ROUTE("POST", V1 "/images/{name}/{version}/import", "importImage", "",
       BODY_JSON, SCOPE_IMAGES_WRITE, handle_image_import)
 ROUTE("GET", V1 "/images/{name}/{version}/placement", "getImagePlacement", "",
       BODY_NONE, SCOPE_IMAGES_READ, handle_placement_get)
-ROUTE("PUT", V1 "/images/{name}/{version}/placement", "putImagePlacement", "",
-      BODY_JSON, SCOPE_IMAGES_WRITE, handle_placement_put)
-ROUTE("DELETE", V1 "/images/{name}/{version}/placement", "deleteImagePlacement",
-      "auto", BODY_NONE, SCOPE_IMAGES_WRITE, handle_placement_delete)
+ROUTE_IF("PUT", V1 "/images/{name}/{version}/placement", "putImagePlacement",
+         "", BODY_JSON, SCOPE_IMAGES_WRITE, handle_placement_put)
+ROUTE_IF("DELETE", V1 "/images/{name}/{version}/placement",
+         "deleteImagePlacement", "auto", BODY_NONE, SCOPE_IMAGES_WRITE,
+         handle_placement_delete)
 
 ROUTE("GET", V1 "/docs", "listDocs", "cursor limit", BODY_NONE, SCOPE_DOCS_READ,
       handle_doc_list)
@@ -288,10 +289,10 @@ ROUTE("GET", V1 "/transfers/stats", "getTransferStats", "", BODY_NONE,
       SCOPE_NODE_READ, handle_transfer_stats)
 ROUTE("GET", V1 "/transfers/{id}", "getTransfer", "", BODY_NONE,
       SCOPE_BLOBS_READ, handle_transfer_get)
-ROUTE("PATCH", V1 "/transfers/{id}", "patchTransfer", "", BODY_JSON,
-      SCOPE_BLOBS_WRITE, handle_transfer_patch)
-ROUTE("DELETE", V1 "/transfers/{id}", "cancelTransfer", "", BODY_NONE,
-      SCOPE_BLOBS_WRITE, handle_transfer_cancel)
+ROUTE_IF("PATCH", V1 "/transfers/{id}", "patchTransfer", "", BODY_JSON,
+         SCOPE_BLOBS_WRITE, handle_transfer_patch)
+ROUTE_IF("DELETE", V1 "/transfers/{id}", "cancelTransfer", "", BODY_NONE,
+         SCOPE_BLOBS_WRITE, handle_transfer_cancel)
 ROUTE("GET", V1 "/transfers/{id}/events", "getTransferEvents", "since",
       BODY_NONE, SCOPE_BLOBS_READ, handle_transfer_events)
 
@@ -314,10 +315,10 @@ ROUTE("DELETE", V1 "/cluster/members/{id}", "removeMember", "keep_invitations",
       BODY_NONE, SCOPE_ADMIN, handle_member_delete)
 ROUTE("GET", V1 "/cluster/members/{id}/drain", "getDrain", "", BODY_NONE,
       SCOPE_IMAGES_READ, handle_drain_get)
-ROUTE("PUT", V1 "/cluster/members/{id}/drain", "startDrain", "", BODY_NONE,
-      SCOPE_ADMIN, handle_drain_put)
-ROUTE("DELETE", V1 "/cluster/members/{id}/drain", "endDrain", "", BODY_NONE,
-      SCOPE_ADMIN, handle_drain_delete)
+ROUTE_IF("PUT", V1 "/cluster/members/{id}/drain", "startDrain", "", BODY_NONE,
+         SCOPE_ADMIN, handle_drain_put)
+ROUTE_IF("DELETE", V1 "/cluster/members/{id}/drain", "endDrain", "", BODY_NONE,
+         SCOPE_ADMIN, handle_drain_delete)
 ROUTE("GET", V1 "/cluster/invitations", "listInvitations", "", BODY_NONE,
       SCOPE_ADMIN, handle_invitation_list)
 ROUTE("POST", V1 "/cluster/invitations", "addInvitation", "",
@@ -326,8 +327,8 @@ ROUTE("DELETE", V1 "/cluster/invitations/{id}", "deleteInvitation", "",
       BODY_NONE, SCOPE_ADMIN, handle_invitation_delete)
 ROUTE("GET", V1 "/access", "getAccess", "", BODY_NONE, SCOPE_ADMIN,
       handle_access)
-ROUTE("PUT", V1 "/access", "setAccess", "", BODY_JSON, SCOPE_ADMIN,
-      handle_access_set)
+ROUTE_IF("PUT", V1 "/access", "setAccess", "", BODY_JSON, SCOPE_ADMIN,
+         handle_access_set)
 ROUTE("DELETE", V1 "/access/tickets/{id}", "withdrawTicket", "", BODY_NONE,
       SCOPE_ADMIN, handle_ticket_delete)
 ROUTE("GET", V1 "/audit", "getAudit",
@@ -357,13 +358,15 @@ ROUTE("POST", V1 "/session/owner", "redeemLoginLink", "", BODY_JSON, SCOPE_NONE,
       handle_link_redeem)
 ROUTE("GET", V1 "/remote", "getRemote", "", BODY_NONE, SCOPE_ADMIN,
       handle_remote)
-ROUTE("PUT", V1 "/remote", "enableRemote", "", BODY_JSON_OPTIONAL, SCOPE_ADMIN,
-      handle_remote_enable)
-ROUTE("DELETE", V1 "/remote", "disableRemote", "", BODY_NONE, SCOPE_ADMIN,
-      handle_remote_disable)
+ROUTE_IF("PUT", V1 "/remote", "enableRemote", "", BODY_JSON_OPTIONAL,
+         SCOPE_ADMIN, handle_remote_enable)
+ROUTE_IF("DELETE", V1 "/remote", "disableRemote", "", BODY_NONE, SCOPE_ADMIN,
+         handle_remote_disable)
 ROUTE("GET", V1 "/users", "listUsers", "", BODY_NONE, SCOPE_ADMIN,
       handle_user_list)
-ROUTE("PUT", V1 "/users/{name}", "putUser", "", BODY_JSON, SCOPE_ADMIN,
-      handle_user_put)
-ROUTE("DELETE", V1 "/users/{name}", "deleteUser", "", BODY_NONE, SCOPE_ADMIN,
-      handle_user_delete)
+ROUTE("GET", V1 "/users/{name}", "getUser", "", BODY_NONE, SCOPE_ADMIN,
+      handle_user_get)
+ROUTE_IF("PUT", V1 "/users/{name}", "putUser", "", BODY_JSON, SCOPE_ADMIN,
+         handle_user_put)
+ROUTE_IF("DELETE", V1 "/users/{name}", "deleteUser", "", BODY_NONE, SCOPE_ADMIN,
+         handle_user_delete)

@@ -140,13 +140,13 @@ void reply_etag(struct call *c, const char *etag, enum etag_cover cover)
 
 void reply_condition_failed(struct call *c, const char *etag)
 {
-    if (etag == NULL) {
-        reply_problem(c, PROBLEM_PRECONDITION_FAILED, "it does not exist");
-        return;
-    }
-    reply_problem(c, PROBLEM_PRECONDITION_FAILED, "the current ETag is %s",
-                  etag);
-    reply_header(c, "ETag", etag);
+    reply_problem(c, PROBLEM_PRECONDITION_FAILED, "%s",
+                  etag == NULL ? "it does not exist"
+                  : c->condition.match != NULL
+                      ? "it has changed since it was read"
+                      : "it exists already");
+    if (etag != NULL)
+        reply_header(c, "ETag", etag);
 }
 
 bool call_check(struct call *c, const char *etag)

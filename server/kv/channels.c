@@ -11,6 +11,8 @@
 #define KEY_SIZE (sizeof PREFIX + 2 * IMAGE_NAME_SIZE)
 #define WRITE_MS 10000
 #define READ_MS 5000
+#define STALE_AFTER_MS                                                         \
+    2000 /* a reader accepts the local state after this time */
 #define READ_PAGE 500
 
 struct node_channels {
@@ -147,12 +149,109 @@ void node_channels_refresh(struct node_channels *ch, const char *name,
     read_page(x, (struct slice){(const uint8_t *)"", 0});
 }
 
+struct channel_get {
+    struct node_kv *kv;
+    struct catalogue *catalogue;
+    char name[IMAGE_NAME_SIZE], channel[IMAGE_NAME_SIZE];
+    bool may_be_stale;
+    struct channel_state *out;
+    catalogue_done_fn *done;
+    void *arg;
+};
+
+static void get_local(struct catalogue *c, const char *name,
+                      const char *channel, struct channel_state *out)
+{
+    bool is_fixed;
+    const struct image *im = catalogue_find(c, name, channel, &is_fixed);
+
+    out->revision = 0;
+    snprintf(out->version, sizeof out->version, "%s",
+             im != NULL && !is_fixed ? im->version : "");
+}
+
+static void take_state(const struct channel_get *x, const struct kv_entry *e,
+                       uint64_t read_revision)
+{
+    struct channel_state now = {.revision = e->revision};
+
+    if (e->value.len > 0 && e->value.len < sizeof now.version)
+        memcpy(now.version, e->value.ptr, e->value.len);
+    if (!image_name_is_valid(now.version))
+        now.version[0] = '\0';
+    /* Later requests to this node must not see an older version than this one did. */
+    if (strcmp(now.version, x->out->version) != 0 &&
+        read_revision >= node_kv_revision(x->kv))
+        (void)!agree(x->catalogue, e);
+    *x->out = now;
+}
+
+static void on_channel(enum err e, const struct consensus_result *r,
+                       struct slice entries, void *arg)
+{
+    struct channel_get *x = arg;
+    struct kv_entry entry;
+
+    if (e != ERR_CLOSED && (e == ERR_OK || x->may_be_stale)) {
+        get_local(x->catalogue, x->name, x->channel, x->out);
+        if (e == ERR_OK && consensus_next_entry(&entries, &entry))
+            take_state(x, &entry, r->revision);
+        e = ERR_OK;
+    }
+    x->done(e, x->arg);
+    free(x);
+}
+
+static struct slice channel_key(const char *name, const char *channel,
+                                char key[static KEY_SIZE])
+{
+    int len = snprintf(key, KEY_SIZE, PREFIX "%s/%s", name, channel);
+
+    return (struct slice){(const uint8_t *)key, (size_t)len};
+}
+
+void node_channels_get(struct node_channels *ch, const char *name,
+                       const char *channel, bool may_be_stale,
+                       struct channel_state *out, catalogue_done_fn *done,
+                       void *arg)
+{
+    const struct consensus_query q = {.is_strong = true};
+    struct consensus_info info;
+    struct channel_get *x;
+    char key[KEY_SIZE];
+
+    consensus_get_info(node_kv_consensus(ch->kv), &info);
+    if (info.state == CONSENSUS_NONE || (may_be_stale && !info.has_leader)) {
+        get_local(ch->catalogue, name, channel, out);
+        done(ERR_OK, arg);
+        return;
+    }
+    x = malloc(sizeof *x);
+    if (x == NULL) {
+        done(ERR_NOMEM, arg);
+        return;
+    }
+    *x = (struct channel_get){.kv = ch->kv,
+                              .catalogue = ch->catalogue,
+                              .may_be_stale = may_be_stale,
+                              .out = out,
+                              .done = done,
+                              .arg = arg};
+    snprintf(x->name, sizeof x->name, "%s", name);
+    snprintf(x->channel, sizeof x->channel, "%s", channel);
+    consensus_read(node_kv_consensus(ch->kv), &q,
+                   channel_key(name, channel, key),
+                   (struct slice){(const uint8_t *)"", 0},
+                   may_be_stale ? STALE_AFTER_MS : READ_MS, on_channel, x);
+}
+
 /* ---- changes --------------------------------------------------------------*/
 
 struct channel_change {
     struct catalogue *catalogue;
     char name[IMAGE_NAME_SIZE], channel[IMAGE_NAME_SIZE];
     char version[IMAGE_NAME_SIZE]; /* "": delete the channel */
+    struct channel_state *state;
     catalogue_done_fn *done;
     void *arg;
 };
@@ -178,39 +277,50 @@ static void on_agreed(enum err e, const struct consensus_result *r,
         e = ERR_TIMEOUT;
     else if (e == ERR_UNSUPPORTED)
         e = ERR_NOT_FOUND;
+    else if (e == ERR_CONFLICT)
+        e = ERR_MISMATCH;
     if (e != ERR_OK) {
         x->done(e, x->arg);
         free(x);
         return;
     }
+    x->state->revision = r->key_revision;
     if (*x->version != '\0')
         (void)!catalogue_agree(x->catalogue, x->name, x->channel, x->version);
     catalogue_set_channel(x->catalogue, x->name, x->channel,
                           *x->version != '\0' ? x->version : NULL, on_entry, x);
 }
 
+/* `revision` is that which the key must have; NULL: any. */
 static void write_key(const struct node_channels *ch, const char *name,
                       const char *channel, const char *version,
-                      consensus_done_fn *done, void *arg)
+                      const uint64_t *revision, consensus_done_fn *done,
+                      void *arg)
 {
     char key[KEY_SIZE];
-    int len = snprintf(key, sizeof key, PREFIX "%s/%s", name, channel);
     struct kv_command command = {
         .kind = KV_PUT,
-        .key = {(const uint8_t *)key, (size_t)len},
+        .key = channel_key(name, channel, key),
         .value = {(const uint8_t *)version, strlen(version)}};
 
+    if (revision != NULL) {
+        command.condition = *revision != 0 ? KV_REVISION : KV_ABSENT;
+        command.revision = *revision;
+    }
     consensus_write(node_kv_consensus(ch->kv), &command, WRITE_MS, done, arg);
 }
 
 void node_channels_set(struct node_channels *ch, const char *name,
                        const char *channel, const char *version,
+                       bool is_conditional, struct channel_state *state,
                        catalogue_done_fn *done, void *arg)
 {
     struct consensus_info info;
     struct channel_change *x;
     enum err e;
 
+    snprintf(state->version, sizeof state->version, "%s",
+             version != NULL ? version : "");
     consensus_get_info(node_kv_consensus(ch->kv), &info);
     if (info.state == CONSENSUS_NONE) {
         catalogue_set_channel(ch->catalogue, name, channel, version, done, arg);
@@ -223,12 +333,13 @@ void node_channels_set(struct node_channels *ch, const char *name,
         return;
     }
     *x = (struct channel_change){
-        .catalogue = ch->catalogue, .done = done, .arg = arg};
+        .catalogue = ch->catalogue, .state = state, .done = done, .arg = arg};
     snprintf(x->name, sizeof x->name, "%s", name);
     snprintf(x->channel, sizeof x->channel, "%s", channel);
     snprintf(x->version, sizeof x->version, "%s",
              version != NULL ? version : "");
-    write_key(ch, x->name, x->channel, x->version, on_agreed, x);
+    write_key(ch, x->name, x->channel, x->version,
+              is_conditional ? &state->revision : NULL, on_agreed, x);
 }
 
 static void on_dropped(enum err e, const struct consensus_result *r,
@@ -246,5 +357,5 @@ void node_channels_drop(struct node_channels *ch, const char *name,
     snprintf(im.name, sizeof im.name, "%s", name);
     snprintf(im.version, sizeof im.version, "%s", version);
     while ((channel = catalogue_next_channel(ch->catalogue, &it, &im)) != NULL)
-        write_key(ch, name, channel, "", on_dropped, NULL);
+        write_key(ch, name, channel, "", NULL, on_dropped, NULL);
 }

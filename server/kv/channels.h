@@ -24,11 +24,28 @@ ERR_RESULT enum err node_channels_new(struct node_kv *kv, struct catalogue *c,
  * may be NULL. */
 void node_channels_free(struct node_channels *ch);
 
-/* Like catalogue_set_channel(), with these additional errors:
+struct channel_state {
+    char version[IMAGE_NAME_SIZE]; /* "": there is no such channel */
+    uint64_t revision;             /* of its key; 0: it has none */
+};
+
+/* Read one channel from the leader into `*out`, which is borrowed until `done`. If the channel has
+ * no key, the result is the catalogue's entry. Without a member list, `done` runs inside the call.
+ * If `may_be_stale`, the catalogue's entry also replaces a read that fails or is slow; otherwise
+ * the errors are those of consensus_read(). */
+void node_channels_get(struct node_channels *ch, const char *name,
+                       const char *channel, bool may_be_stale,
+                       struct channel_state *out, catalogue_done_fn *done,
+                       void *arg);
+
+/* Like catalogue_set_channel(). `*state` is borrowed until `done`, and receives the new state. If
+ * `is_conditional`, the channel's key must still have state->revision. Additional errors:
+ *   ERR_MISMATCH     the key has another revision; nothing has changed
  *   ERR_UNREACHABLE  a majority of the voters is offline; nothing has changed
  *   ERR_TIMEOUT      the change may have been applied, or may still be applied */
 void node_channels_set(struct node_channels *ch, const char *name,
                        const char *channel, const char *version,
+                       bool is_conditional, struct channel_state *state,
                        catalogue_done_fn *done, void *arg);
 /* Read the channels of one image from the leader into the catalogue. Without a member list, `done`
  * runs at once with ERR_OK. The errors are those of consensus_read(). */

@@ -1,6 +1,8 @@
 /* /remote: the addresses at which other machines reach the API. */
 #include <ifaddrs.h>
 #include <net/if.h>
+#include <pthread.h>
+#include <string.h>
 
 #include "server/api/auth/login.h"
 #include "server/api/routes.h"
@@ -10,6 +12,9 @@
 
 #define DEFAULT_PORT 8420
 #define URLS_MAX 16
+
+/* Makes the check of a condition and the change one step among the HTTP threads. */
+static pthread_mutex_t change_lock = PTHREAD_MUTEX_INITIALIZER;
 
 json_t *json_listener_url(const struct api *api, const struct addr *listen,
                           const struct addr *at)
@@ -61,6 +66,31 @@ static size_t find_configured(const struct api *api,
     return len;
 }
 
+/* The ETag covers the address that a client has set, which is NULL if remote access is off. */
+static void remote_etag(const struct addr *opened, char out[static ETAG_MAX])
+{
+    char text[ADDR_TEXT_SIZE] = "";
+
+    if (opened != NULL)
+        addr_format(opened, text);
+    etag_of_bytes(text, strlen(text), out);
+}
+
+/* Run `change` if the request's condition holds. */
+static void change_if(struct call *c,
+                      void (*change)(struct call *c, const struct addr *at),
+                      const struct addr *at)
+{
+    char etag[ETAG_MAX];
+    struct addr opened;
+
+    pthread_mutex_lock(&change_lock);
+    remote_etag(api_remote(c->api, &opened, NULL) ? &opened : NULL, etag);
+    if (call_check(c, etag))
+        change(c, at);
+    pthread_mutex_unlock(&change_lock);
+}
+
 static void reply_remote(struct call *c)
 {
     struct addr configured[CONFIG_MAX_ADDRS], opened;
@@ -69,6 +99,7 @@ static void reply_remote(struct call *c)
     bool is_open = api_remote(c->api, &opened, &problem);
     struct http_tls *tls = api_tls(c->api);
     json_t *urls = json_array();
+    char etag[ETAG_MAX];
 
     if (is_open)
         urls = push_urls(c->api, urls, &opened);
@@ -82,6 +113,8 @@ static void reply_remote(struct call *c)
                          urls, "fingerprint",
                          json_text(tls != NULL ? http_tls_pin(tls) : ""),
                          "problem", json_text(problem.text)));
+    remote_etag(is_open ? &opened : NULL, etag);
+    reply_etag(c, etag, ETAG_PARTIAL);
 }
 
 void handle_remote(struct call *c)
@@ -130,28 +163,36 @@ static void change_remote(struct call *c, const struct addr *at)
         reply_remote(c);
 }
 
-void handle_remote_enable(struct call *c)
+static void enable_remote(struct call *c, const struct addr *at)
 {
-    struct addr at = {0}, unused[CONFIG_MAX_ADDRS];
+    struct addr usual, unused[CONFIG_MAX_ADDRS];
 
-    if (!call_check_owner(c, "change remote access") || !read_address(c, &at))
-        return;
-    if (!users_any(access_users(api_access(c->api)))) {
-        reply_problem(c, PROBLEM_NO_PASSWORD,
-                      "remote access requires a password");
-    } else if (at.sa.sa_family != AF_UNSPEC) {
-        change_remote(c, &at);
+    if (at->sa.sa_family != AF_UNSPEC) {
+        change_remote(c, at);
     } else if (api_remote(c->api, unused, NULL) ||
                find_configured(c->api, unused) > 0) {
         reply_remote(c);
     } else {
-        at = default_address(c->api);
-        change_remote(c, &at);
+        usual = default_address(c->api);
+        change_remote(c, &usual);
     }
+}
+
+void handle_remote_enable(struct call *c)
+{
+    struct addr at = {0};
+
+    if (!call_check_owner(c, "change remote access") || !read_address(c, &at))
+        return;
+    if (users_any(access_users(api_access(c->api))))
+        change_if(c, enable_remote, &at);
+    else
+        reply_problem(c, PROBLEM_NO_PASSWORD,
+                      "remote access requires a password");
 }
 
 void handle_remote_disable(struct call *c)
 {
     if (call_check_owner(c, "change remote access"))
-        change_remote(c, NULL);
+        change_if(c, change_remote, NULL);
 }

@@ -5,6 +5,8 @@
  *     HTTP thread  reads the request and counts the attempt
  *     worker       checks the password and hashes a new one
  *     HTTP thread  replies with a session, or with a token for `firn login` */
+#include <inttypes.h>
+#include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -579,6 +581,49 @@ void handle_user_list(struct call *c)
     free(list);
 }
 
+/* Makes the check of a condition and the change one step among the HTTP threads. */
+static pthread_mutex_t change_lock = PTHREAD_MUTEX_INITIALIZER;
+
+/* Find the user that the path names. Returns `etag`, or NULL if there is no such user. */
+static const char *find_user_etag(struct call *c, struct user *u,
+                                  char etag[static ETAG_MAX])
+{
+    char hash[PASSWORD_HASH_SIZE];
+
+    if (!users_find(access_users(api_access(c->api)), c->args[0], u, hash))
+        return NULL;
+    snprintf(etag, ETAG_MAX, "\"%s@%" PRIu64 "\"", u->role, u->changed_ms);
+    return etag;
+}
+
+void handle_user_get(struct call *c)
+{
+    char etag[ETAG_MAX];
+    struct user u;
+
+    if (find_user_etag(c, &u, etag) == NULL) {
+        reply_problem(c, PROBLEM_USER_NOT_FOUND, "%.100s", c->args[0]);
+        return;
+    }
+    reply_json(c, 200, json_user(&u));
+    reply_etag(c, etag, ETAG_COMPLETE);
+}
+
+/* Run `change` if the request's condition holds. */
+static void change_user_if(struct call *c, call_fn *change)
+{
+    char etag[ETAG_MAX];
+    struct user u;
+
+    pthread_mutex_lock(&change_lock);
+    if (call_check(c, find_user_etag(c, &u, etag))) {
+        change(c);
+        if (find_user_etag(c, &u, etag) != NULL)
+            reply_etag(c, etag, ETAG_COMPLETE);
+    }
+    pthread_mutex_unlock(&change_lock);
+}
+
 static bool check_may_set_passwords(struct call *c)
 {
     bool is_first = !users_any(access_users(api_access(c->api)));
@@ -592,7 +637,7 @@ static bool check_may_set_passwords(struct call *c)
     return false;
 }
 
-static void finish_user_put(struct call *c)
+static void save_user(struct call *c)
 {
     const struct password_job *p = c->job;
     enum err e = p->result == ERR_OK ? save_password(c, p) : p->result;
@@ -609,6 +654,11 @@ static void finish_user_put(struct call *c)
         reply_err(c, e, SUBJECT_NODE, NULL);
     else
         reply_no_content(c);
+}
+
+static void finish_user_put(struct call *c)
+{
+    change_user_if(c, save_user);
 }
 
 static void read_role(struct json_in *in, struct password_job *p)
@@ -664,13 +714,11 @@ void handle_user_put(struct call *c)
         call_run(c, SUBJECT_NODE, finish_user_put);
 }
 
-void handle_user_delete(struct call *c)
+static void remove_user(struct call *c)
 {
     struct access *access = api_access(c->api);
     enum err e;
 
-    if (users_any(access_users(access)) && !check_may_set_passwords(c))
-        return;
     e = users_remove(access_users(access), c->args[0]);
     if (e == ERR_OK)
         e = access_end_logins(access, c->args[0], NULL);
@@ -682,4 +730,11 @@ void handle_user_delete(struct call *c)
         log_info(LOG_HTTP, "user \"%s\" was removed", c->args[0]);
         reply_no_content(c);
     }
+}
+
+void handle_user_delete(struct call *c)
+{
+    if (!users_any(access_users(api_access(c->api))) ||
+        check_may_set_passwords(c))
+        change_user_if(c, remove_user);
 }

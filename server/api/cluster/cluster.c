@@ -366,7 +366,20 @@ struct access_job {
     struct access_ticket *tickets;
     size_t tickets_len;
     bool opens_without_cluster;
+    char etag[ETAG_MAX];
 };
+
+/* The ETag covers the rule, but not the tickets, which a PUT does not replace. */
+static enum err access_etag(struct access_job *job)
+{
+    const struct node *n = job->job.node;
+
+    return etag_of_json(json_pack("[i, i, o]", (int)n->access.rule,
+                                  (int)node_access_rule(n),
+                                  json_list(n->access.nodes,
+                                            n->access.nodes_len, json_node_id)),
+                        job->etag);
+}
 
 static void access_run(void *arg)
 {
@@ -388,15 +401,20 @@ static void access_run(void *arg)
     for (size_t i = 0; i < a->tickets_len; i++)
         if (a->tickets[i].expires_ms > clock_wall_ms())
             job->tickets[job->tickets_len++] = a->tickets[i];
-    job_finish(&job->job, ERR_OK);
+    job_finish(&job->job, access_etag(job));
 }
 
 static void access_set_run(void *arg)
 {
     struct access_job *job = arg;
+    enum err e = access_etag(job);
 
-    job_finish(&job->job, node_access_set(job->job.node, job->rule, job->nodes,
-                                          job->nodes_len));
+    if (e == ERR_OK && !job_check(&job->job, job->etag))
+        e = ERR_MISMATCH;
+    if (e == ERR_OK)
+        e = node_access_set(job->job.node, job->rule, job->nodes,
+                            job->nodes_len);
+    job_finish(&job->job, e == ERR_OK ? access_etag(job) : e);
 }
 
 static void access_withdraw_run(void *arg)
@@ -753,6 +771,15 @@ static void access_answered(struct call *c)
                   "open_without_cluster", (int)job->opens_without_cluster,
                   "tickets",
                   json_list(job->tickets, job->tickets_len, json_ticket)));
+    reply_etag(c, job->etag, ETAG_PARTIAL);
+}
+
+static void reply_access_set(struct call *c)
+{
+    const struct access_job *job = c->job;
+
+    reply_no_content(c);
+    reply_etag(c, job->etag, ETAG_PARTIAL);
 }
 
 void handle_access(struct call *c)
@@ -811,7 +838,7 @@ void handle_access_set(struct call *c)
                        "list of at most %d ids",
                        ACCESS_MAX_NODES);
     if (json_in_end(&in))
-        call_run(c, SUBJECT_NODE, reply_no_content);
+        call_run(c, SUBJECT_NODE, reply_access_set);
 }
 
 static void withdraw_answered(struct call *c)

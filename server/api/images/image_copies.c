@@ -200,6 +200,22 @@ static json_t *json_automatic(const struct catalogue *c, const char *name)
         labels_to_json(u.minimum.where), "spread", json_text(u.minimum.spread));
 }
 
+/* The ETag covers the policies, but not the nodes. It includes the version, because a channel in
+ * the path may move. */
+static enum err placement_etag(struct image_job *job, const struct image *im)
+{
+    struct daemon *d = job->job.daemon;
+    struct placement_policy own;
+    json_t *policy = json_null();
+
+    if (copies_get_policy(d->copies, im, &own))
+        policy = json_pack("[o, s, s, b]", json_u64(own.replicas), own.where,
+                           own.spread, (int)usage_sets_minimum(d->images, im));
+    return etag_of_json(json_pack("[s, o, o]", im->version, policy,
+                                  json_automatic(d->images, im->name)),
+                        job->etag);
+}
+
 static enum err read_places(struct placement_job *p, const struct image *im)
 {
     struct copies *k = p->image.job.daemon->copies;
@@ -229,7 +245,7 @@ static enum err read_places(struct placement_job *p, const struct image *im)
     for (size_t i = 0; i < len && i < PLACES_MAX; i++)
         p->items = json_push(p->items, json_place(p, &at[i], has_source));
     free(at);
-    return p->items != NULL ? ERR_OK : ERR_NOMEM;
+    return p->items != NULL ? placement_etag(&p->image, im) : ERR_NOMEM;
 }
 
 static void get_synced(enum err e, void *arg)
@@ -284,6 +300,11 @@ static void put_synced(enum err e, void *arg)
         job_finish(&job->job, e != ERR_OK ? e : ERR_NOT_FOUND);
         return;
     }
+    e = placement_etag(job, im);
+    if (e != ERR_OK || !job_check(&job->job, job->etag)) {
+        job_finish(&job->job, e != ERR_OK ? e : ERR_MISMATCH);
+        return;
+    }
     job->image = *im;
     if (p->is_auto)
         usage_set_policy(job->job.daemon->images, im->name,
@@ -297,7 +318,7 @@ static void put_run(void *arg)
 {
     struct placement_job *p = arg;
 
-    catalogue_sync(p->image.job.daemon->images, put_synced, p);
+    catalogue_take_turn(p->image.job.daemon->images, put_synced, p);
 }
 
 static void release_job(void *arg)
@@ -350,6 +371,7 @@ static void reply_placement(struct call *c)
                          json_u64(p->count.online), "satisfiable",
                          (int)(p->count.possible >= p->count.wanted), "warning",
                          json_text(p->warning), "items", items));
+    reply_etag(c, p->image.etag, ETAG_PARTIAL);
     reply_header(c, "Cache-Control", "no-store");
 }
 

@@ -138,6 +138,22 @@ static bool find_refusal(const struct drain_job *d, enum problem *out)
     return true;
 }
 
+/* The ETag omits the progress. */
+static const char *drain_etag(bool is_draining)
+{
+    return is_draining ? "\"draining\"" : "\"none\"";
+}
+
+static void change_drain(struct drain_job *d)
+{
+    struct survey *s = copies_survey(d->job.daemon->copies);
+
+    if (job_check(&d->job, drain_etag(survey_is_draining(s, &d->node))))
+        drain_set(s, &d->node, d->is_start, read_drain, d);
+    else
+        job_finish(&d->job, ERR_MISMATCH);
+}
+
 static void on_synced(enum err e, void *arg)
 {
     struct drain_job *d = arg;
@@ -150,8 +166,7 @@ static void on_synced(enum err e, void *arg)
     if (d->is_refused)
         job_finish(&d->job, ERR_REFUSED);
     else if (d->is_change)
-        drain_set(copies_survey(d->job.daemon->copies), &d->node, d->is_start,
-                  read_drain, d);
+        change_drain(d);
     else
         read_drain(ERR_OK, d);
 }
@@ -162,7 +177,10 @@ static void run_drain(void *arg)
 
     snprintf(d->name, sizeof d->name, "%s",
              node_name_of(d->job.node, &d->node));
-    catalogue_sync(d->job.daemon->images, on_synced, d);
+    if (d->is_change)
+        catalogue_take_turn(d->job.daemon->images, on_synced, d);
+    else
+        catalogue_sync(d->job.daemon->images, on_synced, d);
 }
 
 static void release_drain(void *arg)
@@ -206,6 +224,7 @@ static void reply_drain(struct call *c)
                              json_u64(d->remaining), "remaining_bytes",
                              json_u64(d->bytes_remaining), "at_risk",
                              json_u64(d->at_risk), "items", d->first));
+        reply_etag(c, drain_etag(d->is_draining), ETAG_PARTIAL);
         reply_header(c, "Cache-Control", "no-store");
     }
 }

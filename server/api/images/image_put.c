@@ -48,9 +48,8 @@ static void put_synced(enum err e, void *arg)
     put->is_new =
         catalogue_find(c, put->name, put->word, &put->is_fixed) == NULL;
     if (put->is_channel)
-        node_channels_set(put->job.daemon->channels, put->name, put->word,
-                          put->version, image_channel_set, put);
-    else
+        image_set_channel(put);
+    else if (image_check_version(put))
         catalogue_put(c, put->name, put->word, &put->hash, put->json, put_done,
                       put);
 }
@@ -59,15 +58,25 @@ static void put_run(void *arg)
 {
     struct image_job *put = arg;
 
-    catalogue_sync(put->job.daemon->images, put_synced, put);
+    catalogue_take_turn(put->job.daemon->images, put_synced, put);
+}
+
+static void patch_synced(enum err e, void *arg)
+{
+    struct image_job *patch = arg;
+
+    if (e != ERR_OK)
+        job_finish(&patch->job, e);
+    else if (image_check_version(patch))
+        catalogue_put(patch->job.daemon->images, patch->name, patch->word, NULL,
+                      patch->json, job_done, patch);
 }
 
 static void patch_run(void *arg)
 {
     struct image_job *patch = arg;
 
-    catalogue_put(patch->job.daemon->images, patch->name, patch->word, NULL,
-                  patch->json, job_done, patch);
+    catalogue_take_turn(patch->job.daemon->images, patch_synced, patch);
 }
 
 /* ---- http: metadata -------------------------------------------------------*/

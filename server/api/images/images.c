@@ -154,7 +154,7 @@ static enum err add_presence(struct buf *out, const struct store_presence *p)
 
 /* ---- on the loop: one image ------------------------------------------------------*/
 
-static void get_synced(enum err e, void *arg)
+static void describe_image(enum err e, void *arg)
 {
     struct image_job *get = arg;
     struct catalogue *c = get->job.daemon->images;
@@ -165,12 +165,18 @@ static void get_synced(enum err e, void *arg)
         return;
     }
     if (e == ERR_OK)
-        im = catalogue_find(c, get->name, get->word, &get->is_fixed);
+        im = catalogue_find(c, get->name,
+                            get->is_channel ? get->channel.version : get->word,
+                            &get->is_fixed);
     if (im == NULL) {
         job_finish(&get->job, e == ERR_OK ? ERR_NOT_FOUND : e);
         return;
     }
     get->image = *im;
+    if (get->is_channel)
+        image_channel_etag(&get->channel, get->etag);
+    else
+        image_version_etag(im, get->etag);
     survey_nodes(copies_survey(get->job.daemon->copies));
     e = add_image(&get->text, &get->job, im);
     if (e == ERR_OK)
@@ -180,6 +186,24 @@ static void get_synced(enum err e, void *arg)
                       job_done, get);
     else
         job_finish(&get->job, e);
+}
+
+/* A channel is read from the leader, so that its ETag is current on every member. After a
+ * promotion, the job has the channel's state already. */
+static void get_synced(enum err e, void *arg)
+{
+    struct image_job *get = arg;
+    struct daemon *d = get->job.daemon;
+
+    if (e == ERR_OK && !get->is_channel &&
+        catalogue_check_channel(d->images, get->name, get->word, NULL) !=
+            ERR_CONFLICT) {
+        get->is_channel = true;
+        node_channels_get(d->channels, get->name, get->word, true,
+                          &get->channel, describe_image, get);
+    } else {
+        describe_image(e, get);
+    }
 }
 
 static void get_run(void *arg)
@@ -315,15 +339,6 @@ static void list_release(void *arg)
 
 /* ---- on the loop: changes --------------------------------------------------------*/
 
-void image_channel_set(enum err e, void *arg)
-{
-    struct http_job *job = arg;
-
-    if ((e == ERR_UNREACHABLE || e == ERR_TIMEOUT) && job_is_open(job))
-        kv_describe_missing(job->daemon, &job->em);
-    job_finish(job, e);
-}
-
 static void delete_synced(enum err e, void *arg)
 {
     struct image_job *del = arg;
@@ -337,10 +352,11 @@ static void delete_synced(enum err e, void *arg)
         catalogue_find(c, del->name, del->word, &del->is_fixed) != NULL &&
         !del->is_fixed;
     if (del->is_channel) {
-        node_channels_set(del->job.daemon->channels, del->name, del->word, NULL,
-                          image_channel_set, del);
+        image_set_channel(del);
         return;
     }
+    if (!image_check_version(del))
+        return;
     if (!del->has_hash)
         node_channels_drop(del->job.daemon->channels, del->name, del->word);
     catalogue_delete(c, del->name, del->word, del->has_hash ? &del->hash : NULL,
@@ -351,7 +367,7 @@ static void delete_run(void *arg)
 {
     struct image_job *del = arg;
 
-    catalogue_sync(del->job.daemon->images, delete_synced, del);
+    catalogue_take_turn(del->job.daemon->images, delete_synced, del);
 }
 
 void image_job_release(void *arg)
@@ -441,23 +457,28 @@ static void reply_image(struct call *c)
     }
     reply_text(c, get->is_new ? 201 : 200, "application/json",
                (const char *)get->text.ptr, get->text.len);
+    reply_etag(c, get->etag, ETAG_PARTIAL);
     reply_header(c, "Cache-Control", "no-store");
 }
 
-/* Reply with the current state of the image. */
-static void show_image(struct call *c, bool is_new)
+/* Reply with the current state of the image. `change` is the completed write, or NULL. */
+static void show_image(struct call *c, const struct image_job *change)
 {
     struct image_job *get = image_job_new(c, get_run);
 
     if (get == NULL)
         return;
-    get->is_new = is_new;
+    if (change != NULL) {
+        get->is_new = change->is_new;
+        get->is_channel = change->is_channel;
+        get->channel = change->channel;
+    }
     call_run_any(c, reply_image);
 }
 
 void handle_image_get(struct call *c)
 {
-    show_image(c, false);
+    show_image(c, NULL);
 }
 
 void image_changed(struct call *c)
@@ -465,7 +486,7 @@ void image_changed(struct call *c)
     const struct image_job *job = c->job;
 
     if (job->job.err == ERR_OK)
-        show_image(c, job->is_new);
+        show_image(c, job);
     else
         image_reply_err(c, &job->job);
 }

@@ -10,6 +10,7 @@
 #include "crypto/hash.h"
 #include "images/catalogue.h"
 #include "server/http/call.h"
+#include "server/kv/channels.h"
 #include "store/store.h"
 
 struct json_in;
@@ -26,6 +27,8 @@ struct image_job {
     /* ---- */
     struct image image; /* get; its string pointers must not be used */
     bool is_fixed, is_new, is_channel;
+    struct channel_state channel; /* if is_channel */
+    char etag[ETAG_MAX];
     struct buf text;
     struct store_presence presence;
 };
@@ -38,8 +41,18 @@ struct image_job *image_job_new(struct call *c, job_fn *run);
  * image_job. The `release` function must call image_job_release(). */
 void *image_job_open(struct call *c, size_t size, job_fn *run, job_fn *release);
 job_fn image_job_release;
-/* [loop] The callback for node_channels_set(); it finishes the job. */
-catalogue_done_fn image_channel_set;
+
+/* [any] The ETag of a version covers its content and metadata. That of a channel covers the version
+ * that it points to. */
+void image_version_etag(const struct image *im, char out[static ETAG_MAX]);
+void image_channel_etag(const struct channel_state *s,
+                        char out[static ETAG_MAX]);
+/* [loop] Call these two from catalogue_take_turn(). The first checks the request's condition before
+ * a write of a version, and returns false after finishing the job. The second points the channel to
+ * job->version, or deletes it if that is "", provided that the condition holds; it finishes the job. */
+bool image_check_version(struct image_job *job);
+void image_set_channel(struct image_job *job);
+
 /* [loop] The name of a node, or "" if it is unknown. */
 const char *image_node_name(const struct node *n, const struct node_id *id);
 /* [loop] Append the nodes on which VMs use the image to the array `users`, as json_push() does. The

@@ -245,12 +245,37 @@ static void get_run(void *arg)
                                         &get->transfer));
 }
 
+/* The ETag covers what a client has set, but neither the progress nor the place in the queue. */
+static void transfer_etag(const struct transfer_info *t,
+                          char out[static ETAG_MAX])
+{
+    const uint64_t state[] = {t->id, t->state == TRANSFER_PAUSED, t->priority,
+                              t->max_bps};
+
+    etag_of_bytes(state, sizeof state, out);
+}
+
+static enum err check_transfer(struct transfer_job *job)
+{
+    struct transfer_copy *now;
+    char etag[ETAG_MAX];
+    enum err e = copy_transfer(job->job.node->transfers, job->id, &now);
+
+    if (e != ERR_OK)
+        return e;
+    transfer_etag(&now->info, etag);
+    copy_free(now);
+    return job_check(&job->job, etag) ? ERR_OK : ERR_MISMATCH;
+}
+
 static void patch_run(void *arg)
 {
     struct transfer_job *patch = arg;
     struct transfers *b = patch->job.node->transfers;
-    enum err e = transfer_patch(b, patch->id, &patch->patch);
+    enum err e = check_transfer(patch);
 
+    if (e == ERR_OK)
+        e = transfer_patch(b, patch->id, &patch->patch);
     if (e == ERR_OK)
         e = copy_transfer(b, patch->id, &patch->transfer);
     job_finish(&patch->job, e);
@@ -259,9 +284,11 @@ static void patch_run(void *arg)
 static void cancel_run(void *arg)
 {
     struct transfer_job *cancel = arg;
+    enum err e = check_transfer(cancel);
 
-    job_finish(&cancel->job,
-               transfer_cancel(cancel->job.node->transfers, cancel->id));
+    if (e == ERR_OK)
+        e = transfer_cancel(cancel->job.node->transfers, cancel->id);
+    job_finish(&cancel->job, e);
 }
 
 static void transfer_release(void *arg)
@@ -677,10 +704,13 @@ static struct transfer_job *make_job(struct call *c, job_fn *run)
 static void transfer_answered(struct call *c)
 {
     const struct transfer_job *job = c->job;
+    char etag[ETAG_MAX];
 
+    transfer_etag(&job->transfer->info, etag);
     reply_json(
         c, 200,
         json_transfer(&job->transfer->info, daemon_transfer_tag(c->daemon)));
+    reply_etag(c, etag, ETAG_PARTIAL);
 }
 
 void handle_transfer_get(struct call *c)

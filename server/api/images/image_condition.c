@@ -1,0 +1,99 @@
+/* The ETags of versions and channels, and the writes that depend on them.
+ *
+ * A version is an entry of the catalogue, so its condition is checked against this node's copy,
+ * in a turn of the catalogue's writes. A channel is a consistent key: its condition is checked
+ * against the leader's state, and the write is a compare-and-set of that revision. */
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "server/api/cluster/kv.h"
+#include "server/api/images/images.h"
+#include "server/daemon.h"
+
+void image_version_etag(const struct image *im, char out[static ETAG_MAX])
+{
+    etag_of_bytes(im->json, strlen(im->json), out);
+}
+
+/* With the revision, a promotion changes the ETag even if the version stays the same. */
+void image_channel_etag(const struct channel_state *s,
+                        char out[static ETAG_MAX])
+{
+    snprintf(out, ETAG_MAX, "\"%s@%" PRIu64 "\"", s->version, s->revision);
+}
+
+bool image_check_version(struct image_job *job)
+{
+    const struct image *im = catalogue_find(job->job.daemon->images, job->name,
+                                            job->word, &job->is_fixed);
+
+    /* The catalogue refuses the write if the word is a channel. */
+    if (im != NULL && !job->is_fixed)
+        return true;
+    if (im != NULL)
+        image_version_etag(im, job->etag);
+    if (job_check(&job->job, im != NULL ? job->etag : NULL))
+        return true;
+    job_finish(&job->job, ERR_MISMATCH);
+    return false;
+}
+
+static const char *new_version(const struct image_job *job)
+{
+    return job->version[0] != '\0' ? job->version : NULL;
+}
+
+static void on_channel_set(enum err e, void *arg)
+{
+    struct image_job *job = arg;
+    bool is_open = job_is_open(&job->job);
+
+    /* Another write came first. A condition such as "*" may still hold. */
+    if (e == ERR_MISMATCH && is_open) {
+        image_set_channel(job);
+        return;
+    }
+    if ((e == ERR_UNREACHABLE || e == ERR_TIMEOUT) && is_open)
+        kv_describe_missing(job->job.daemon, &job->job.em);
+    job_finish(&job->job, e);
+}
+
+static void write_channel(struct image_job *job)
+{
+    node_channels_set(job->job.daemon->channels, job->name, job->word,
+                      new_version(job), condition_is_set(&job->job.condition),
+                      &job->channel, on_channel_set, job);
+}
+
+static void on_channel_read(enum err e, void *arg)
+{
+    struct image_job *job = arg;
+
+    /* A read that times out has written nothing. */
+    if (e != ERR_OK || !job_is_open(&job->job)) {
+        on_channel_set(e == ERR_TIMEOUT ? ERR_UNREACHABLE : e, job);
+        return;
+    }
+    job->is_new = job->channel.version[0] == '\0';
+    image_channel_etag(&job->channel, job->etag);
+    if (job_check(&job->job, job->is_new ? NULL : job->etag))
+        write_channel(job);
+    else
+        job_finish(&job->job, ERR_MISMATCH);
+}
+
+void image_set_channel(struct image_job *job)
+{
+    struct daemon *d = job->job.daemon;
+    enum err e = catalogue_check_channel(d->images, job->name, job->word,
+                                         new_version(job));
+
+    if (e != ERR_OK)
+        job_finish(&job->job, e);
+    else if (condition_is_set(&job->job.condition))
+        node_channels_get(d->channels, job->name, job->word, false,
+                          &job->channel, on_channel_read, job);
+    else
+        write_channel(job);
+}
