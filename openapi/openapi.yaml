@@ -1699,13 +1699,17 @@ paths:
       security: [{token: ["blobs:read"]}]
       tags: [tags]
       summary: The blob of a tag
+      parameters:
+        - {$ref: "#/components/parameters/IfNoneMatch"}
       responses:
         "200":
           description: The tag.
-          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}}
+          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}, ETag: {$ref: "#/components/headers/Version"}}
           content:
             application/json: {schema: {$ref: "#/components/schemas/Tag"}}
+        "304": {$ref: "#/components/responses/NotModified"}
         "404": {$ref: "#/components/responses/Problem"}
+        "412": {$ref: "#/components/responses/PreconditionFailed"}
         default: {$ref: "#/components/responses/Problem"}
     put:
       operationId: putTag
@@ -1716,6 +1720,9 @@ paths:
         The blob does not have to be on this node yet. The tags `image:NAME:VERSION` and
         `image-lease:HASH` belong to images; every operation that sets a tag refuses them
         with `tag_reserved`.
+      parameters:
+        - {$ref: "#/components/parameters/IfMatch"}
+        - {$ref: "#/components/parameters/IfNoneMatch"}
       requestBody:
         required: true
         content:
@@ -1725,10 +1732,11 @@ paths:
       responses:
         "200":
           description: The changed tag.
-          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}}
+          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}, ETag: {$ref: "#/components/headers/Version"}}
           content:
             application/json: {schema: {$ref: "#/components/schemas/Tag"}}
         "400": {$ref: "#/components/responses/Problem"}
+        "412": {$ref: "#/components/responses/PreconditionFailed"}
         "413": {$ref: "#/components/responses/Problem"}
         "415": {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
@@ -1740,10 +1748,15 @@ paths:
       description: |
         Removing the tag of a lease fails with `tag_reserved`. The same applies to the tag of a
         replica while its image exists.
+      parameters:
+        - {$ref: "#/components/parameters/IfMatch"}
+        - {$ref: "#/components/parameters/IfNoneMatch"}
       responses:
         "204": {$ref: "#/components/responses/Done"}
+        "400": {$ref: "#/components/responses/Problem"}
         "404": {$ref: "#/components/responses/Problem"}
         "409": {$ref: "#/components/responses/Problem"}
+        "412": {$ref: "#/components/responses/PreconditionFailed"}
         default: {$ref: "#/components/responses/Problem"}
   /api/v1/images:
     get:
@@ -1881,11 +1894,12 @@ paths:
       responses:
         "200":
           description: The image.
-          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}}
+          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}, ETag: {$ref: "#/components/headers/Version"}}
           content:
             application/json: {schema: {$ref: "#/components/schemas/Image"}}
         "400": {$ref: "#/components/responses/Problem"}
         "404": {$ref: "#/components/responses/Problem"}
+        "412": {$ref: "#/components/responses/PreconditionFailed"}
         default: {$ref: "#/components/responses/Problem"}
     put:
       operationId: putImage
@@ -1937,6 +1951,8 @@ paths:
           description: "`KEY=VALUE` pairs, separated by commas."
           schema: {type: string}
           example: site=berlin,tier=test
+        - {$ref: "#/components/parameters/IfMatch"}
+        - {$ref: "#/components/parameters/IfNoneMatch"}
       requestBody:
         required: true
         content:
@@ -1947,17 +1963,18 @@ paths:
       responses:
         "200":
           description: The image, which already existed.
-          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}}
+          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}, ETag: {$ref: "#/components/headers/Version"}}
           content:
             application/json: {schema: {$ref: "#/components/schemas/Image"}}
         "201":
           description: The new image, or the image of the new channel.
-          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}}
+          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}, ETag: {$ref: "#/components/headers/Version"}}
           content:
             application/json: {schema: {$ref: "#/components/schemas/Image"}}
         "400": {$ref: "#/components/responses/Problem"}
         "404": {$ref: "#/components/responses/Problem"}
         "409": {$ref: "#/components/responses/Problem"}
+        "412": {$ref: "#/components/responses/PreconditionFailed"}
         "413": {$ref: "#/components/responses/Problem"}
         "415": {$ref: "#/components/responses/Problem"}
         "422": {$ref: "#/components/responses/Problem"}
@@ -1971,6 +1988,9 @@ paths:
       description: |
         Fields that are absent from the body are unchanged. `null` deletes a field or an
         individual label.
+      parameters:
+        - {$ref: "#/components/parameters/IfMatch"}
+        - {$ref: "#/components/parameters/IfNoneMatch"}
       requestBody:
         required: true
         content:
@@ -1980,11 +2000,12 @@ paths:
       responses:
         "200":
           description: The changed image.
-          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}}
+          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}, ETag: {$ref: "#/components/headers/Version"}}
           content:
             application/json: {schema: {$ref: "#/components/schemas/Image"}}
         "400": {$ref: "#/components/responses/Problem"}
         "404": {$ref: "#/components/responses/Problem"}
+        "412": {$ref: "#/components/responses/PreconditionFailed"}
         "413": {$ref: "#/components/responses/Problem"}
         "415": {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
@@ -2001,10 +2022,13 @@ paths:
           in: query
           description: If the version is in conflict, delete only this content.
           schema: {$ref: "#/components/schemas/Hash"}
+        - {$ref: "#/components/parameters/IfMatch"}
+        - {$ref: "#/components/parameters/IfNoneMatch"}
       responses:
         "204": {$ref: "#/components/responses/Done"}
         "400": {$ref: "#/components/responses/Problem"}
         "404": {$ref: "#/components/responses/Problem"}
+        "412": {$ref: "#/components/responses/PreconditionFailed"}
         default: {$ref: "#/components/responses/Problem"}
   /api/v1/images/{name}/{version}/disk:
     parameters:
@@ -2242,11 +2266,12 @@ paths:
       responses:
         "200":
           description: The placement policy and the state of each node.
-          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}}
+          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}, ETag: {$ref: "#/components/headers/Version"}}
           content:
             application/json: {schema: {$ref: "#/components/schemas/Placement"}}
         "400": {$ref: "#/components/responses/Problem"}
         "404": {$ref: "#/components/responses/Problem"}
+        "412": {$ref: "#/components/responses/PreconditionFailed"}
         default: {$ref: "#/components/responses/Problem"}
     put:
       operationId: putImagePlacement
@@ -2265,6 +2290,9 @@ paths:
         version. Each version without a policy of its own gets `minimum` replicas. In addition, a
         node keeps each version that its VMs use, and each later version that is `latest` or has
         a channel.
+      parameters:
+        - {$ref: "#/components/parameters/IfMatch"}
+        - {$ref: "#/components/parameters/IfNoneMatch"}
       requestBody:
         required: true
         content:
@@ -2274,11 +2302,12 @@ paths:
       responses:
         "200":
           description: The new placement.
-          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}}
+          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}, ETag: {$ref: "#/components/headers/Version"}}
           content:
             application/json: {schema: {$ref: "#/components/schemas/Placement"}}
         "400": {$ref: "#/components/responses/Problem"}
         "404": {$ref: "#/components/responses/Problem"}
+        "412": {$ref: "#/components/responses/PreconditionFailed"}
         "413": {$ref: "#/components/responses/Problem"}
         "415": {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
@@ -2292,10 +2321,13 @@ paths:
           in: query
           description: Also end placement by usage, for all versions of this name.
           schema: {type: boolean}
+        - {$ref: "#/components/parameters/IfMatch"}
+        - {$ref: "#/components/parameters/IfNoneMatch"}
       responses:
         "204": {$ref: "#/components/responses/Done"}
         "400": {$ref: "#/components/responses/Problem"}
         "404": {$ref: "#/components/responses/Problem"}
+        "412": {$ref: "#/components/responses/PreconditionFailed"}
         default: {$ref: "#/components/responses/Problem"}
   /api/v1/docs:
     get:
@@ -2630,8 +2662,8 @@ paths:
         - {$ref: "#/components/parameters/KeyEncoding"}
         - {$ref: "#/components/parameters/AuthorQuery"}
         - {$ref: "#/components/parameters/PrefixFlag"}
-        - {$ref: "#/components/parameters/IfMatchEntry"}
-        - {$ref: "#/components/parameters/IfNoneMatchEntry"}
+        - {$ref: "#/components/parameters/IfMatch"}
+        - {$ref: "#/components/parameters/IfNoneMatch"}
       requestBody:
         required: true
         description: |
@@ -2646,7 +2678,7 @@ paths:
         "403": {$ref: "#/components/responses/Problem"}
         "404": {$ref: "#/components/responses/Problem"}
         "409": {$ref: "#/components/responses/Problem"}
-        "412": {$ref: "#/components/responses/Problem"}
+        "412": {$ref: "#/components/responses/PreconditionFailed"}
         "413": {$ref: "#/components/responses/Problem"}
         "415": {$ref: "#/components/responses/Problem"}
         "507": {$ref: "#/components/responses/Problem"}
@@ -2664,15 +2696,15 @@ paths:
         - {$ref: "#/components/parameters/KeyEncoding"}
         - {$ref: "#/components/parameters/AuthorQuery"}
         - {$ref: "#/components/parameters/PrefixFlag"}
-        - {$ref: "#/components/parameters/IfMatchEntry"}
-        - {$ref: "#/components/parameters/IfNoneMatchEntry"}
+        - {$ref: "#/components/parameters/IfMatch"}
+        - {$ref: "#/components/parameters/IfNoneMatch"}
       responses:
         "204": {$ref: "#/components/responses/Done"}
         "400": {$ref: "#/components/responses/Problem"}
         "403": {$ref: "#/components/responses/Problem"}
         "404": {$ref: "#/components/responses/Problem"}
         "409": {$ref: "#/components/responses/Problem"}
-        "412": {$ref: "#/components/responses/Problem"}
+        "412": {$ref: "#/components/responses/PreconditionFailed"}
         "507": {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
   /api/v1/docs/{doc}/events:
@@ -2771,9 +2803,13 @@ paths:
       security: [{token: ["docs:read"]}]
       tags: [docs]
       summary: Get the policy for fetching values automatically
+      parameters:
+        - {$ref: "#/components/parameters/IfNoneMatch"}
       responses:
         "200": {$ref: "#/components/responses/DocPolicy"}
+        "304": {$ref: "#/components/responses/NotModified"}
         "404": {$ref: "#/components/responses/Problem"}
+        "412": {$ref: "#/components/responses/PreconditionFailed"}
         default: {$ref: "#/components/responses/Problem"}
     put:
       operationId: putDocPolicy
@@ -2786,6 +2822,7 @@ paths:
         always fetches it.
       parameters:
         - {$ref: "#/components/parameters/IfMatch"}
+        - {$ref: "#/components/parameters/IfNoneMatch"}
       requestBody:
         required: true
         content:
@@ -2796,7 +2833,7 @@ paths:
         "200": {$ref: "#/components/responses/DocPolicy"}
         "400": {$ref: "#/components/responses/Problem"}
         "404": {$ref: "#/components/responses/Problem"}
-        "412": {$ref: "#/components/responses/Problem"}
+        "412": {$ref: "#/components/responses/PreconditionFailed"}
         "413": {$ref: "#/components/responses/Problem"}
         "415": {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
@@ -2877,6 +2914,7 @@ paths:
       responses:
         "200": {$ref: "#/components/responses/Limits"}
         "400": {$ref: "#/components/responses/Problem"}
+        "412": {$ref: "#/components/responses/PreconditionFailed"}
         default: {$ref: "#/components/responses/Problem"}
     patch:
       operationId: patchLimits
@@ -2893,6 +2931,7 @@ paths:
         transfers of equal priority take turns. Traffic other than blobs is not limited.
       parameters:
         - {$ref: "#/components/parameters/IfMatch"}
+        - {$ref: "#/components/parameters/IfNoneMatch"}
       requestBody:
         required: true
         content:
@@ -2902,7 +2941,7 @@ paths:
       responses:
         "200": {$ref: "#/components/responses/Limits"}
         "400": {$ref: "#/components/responses/Problem"}
-        "412": {$ref: "#/components/responses/Problem"}
+        "412": {$ref: "#/components/responses/PreconditionFailed"}
         "413": {$ref: "#/components/responses/Problem"}
         "415": {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
@@ -2912,9 +2951,13 @@ paths:
       security: [{token: ["node:read"]}]
       tags: [limits]
       summary: The weekly schedule of speed limits
+      parameters:
+        - {$ref: "#/components/parameters/IfNoneMatch"}
       responses:
         "200": {$ref: "#/components/responses/Schedules"}
+        "304": {$ref: "#/components/responses/NotModified"}
         "400": {$ref: "#/components/responses/Problem"}
+        "412": {$ref: "#/components/responses/PreconditionFailed"}
         default: {$ref: "#/components/responses/Problem"}
     put:
       operationId: putSchedules
@@ -2927,6 +2970,7 @@ paths:
         including daylight saving time. The entries are saved before the response.
       parameters:
         - {$ref: "#/components/parameters/IfMatch"}
+        - {$ref: "#/components/parameters/IfNoneMatch"}
       requestBody:
         required: true
         content:
@@ -2936,7 +2980,7 @@ paths:
       responses:
         "200": {$ref: "#/components/responses/Schedules"}
         "400": {$ref: "#/components/responses/Problem"}
-        "412": {$ref: "#/components/responses/Problem"}
+        "412": {$ref: "#/components/responses/PreconditionFailed"}
         "413": {$ref: "#/components/responses/Problem"}
         "415": {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
@@ -3107,7 +3151,7 @@ paths:
       responses:
         "200":
           description: The transfer.
-          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}}
+          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}, ETag: {$ref: "#/components/headers/Version"}}
           content:
             application/json:
               schema: {$ref: "#/components/schemas/Transfer"}
@@ -3144,6 +3188,7 @@ paths:
                 saved_compression: 179306496
                 remaining_s: 2
         "404": {$ref: "#/components/responses/Problem"}
+        "412": {$ref: "#/components/responses/PreconditionFailed"}
         default: {$ref: "#/components/responses/Problem"}
     patch:
       operationId: patchTransfer
@@ -3154,6 +3199,9 @@ paths:
         Changes only the given fields. A paused transfer keeps its verified parts, lets the next
         transfer run, and stays paused after a restart. The response is `409` if the transfer
         has ended, or if `position` is given and the transfer is not queued.
+      parameters:
+        - {$ref: "#/components/parameters/IfMatch"}
+        - {$ref: "#/components/parameters/IfNoneMatch"}
       requestBody:
         required: true
         content:
@@ -3165,12 +3213,13 @@ paths:
       responses:
         "200":
           description: The changed transfer.
-          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}}
+          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}, ETag: {$ref: "#/components/headers/Version"}}
           content:
             application/json: {schema: {$ref: "#/components/schemas/Transfer"}}
         "400": {$ref: "#/components/responses/Problem"}
         "404": {$ref: "#/components/responses/Problem"}
         "409": {$ref: "#/components/responses/Problem"}
+        "412": {$ref: "#/components/responses/PreconditionFailed"}
         "413": {$ref: "#/components/responses/Problem"}
         "415": {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
@@ -3180,10 +3229,15 @@ paths:
       tags: [transfers]
       summary: Cancel a transfer
       description: Verified parts are kept. The response is `409` if the transfer has already ended.
+      parameters:
+        - {$ref: "#/components/parameters/IfMatch"}
+        - {$ref: "#/components/parameters/IfNoneMatch"}
       responses:
         "204": {$ref: "#/components/responses/Done"}
+        "400": {$ref: "#/components/responses/Problem"}
         "404": {$ref: "#/components/responses/Problem"}
         "409": {$ref: "#/components/responses/Problem"}
+        "412": {$ref: "#/components/responses/PreconditionFailed"}
         default: {$ref: "#/components/responses/Problem"}
   /api/v1/transfers/{id}/events:
     parameters:
@@ -4072,12 +4126,13 @@ paths:
       responses:
         "200":
           description: The state of the drain.
-          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}}
+          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}, ETag: {$ref: "#/components/headers/Version"}}
           content:
             application/json:
               schema: {$ref: "#/components/schemas/Drain"}
               example: {node: ae58ff8833241ac82d6ff7611046ed67b5072d142c588d0063e942d9a75502b6, state: none, images: 4, remaining: 1, remaining_bytes: 1048576, at_risk: 1, items: [{name: debian, version: "12.4", size: 1048576, wanted: 1, placed: 0, elsewhere: 0, online_elsewhere: 0, state: copying, reason: other nodes can take its replicas}]}
         "404": {$ref: "#/components/responses/Problem"}
+        "412": {$ref: "#/components/responses/PreconditionFailed"}
         default: {$ref: "#/components/responses/Problem"}
     put:
       operationId: startDrain
@@ -4090,16 +4145,20 @@ paths:
         member accepts it. A cluster with a member list needs feature level 3.
       parameters:
         - {name: id, in: path, required: true, description: Id of the node., schema: {type: string}, example: ae58ff8833241ac82d6ff7611046ed67b5072d142c588d0063e942d9a75502b6}
+        - {$ref: "#/components/parameters/IfMatch"}
+        - {$ref: "#/components/parameters/IfNoneMatch"}
       responses:
         "200":
           description: The state of the drain.
-          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}}
+          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}, ETag: {$ref: "#/components/headers/Version"}}
           content:
             application/json:
               schema: {$ref: "#/components/schemas/Drain"}
               example: {node: ae58ff8833241ac82d6ff7611046ed67b5072d142c588d0063e942d9a75502b6, state: copying, images: 4, remaining: 1, remaining_bytes: 1048576, at_risk: 1, items: [{name: debian, version: "12.4", size: 1048576, wanted: 1, placed: 0, elsewhere: 0, online_elsewhere: 0, state: copying, reason: other nodes can take its replicas}]}
+        "400": {$ref: "#/components/responses/Problem"}
         "404": {$ref: "#/components/responses/Problem"}
         "409": {$ref: "#/components/responses/Problem"}
+        "412": {$ref: "#/components/responses/PreconditionFailed"}
         default: {$ref: "#/components/responses/Problem"}
     delete:
       operationId: endDrain
@@ -4108,9 +4167,13 @@ paths:
       summary: Let a member take replicas again
       parameters:
         - {name: id, in: path, required: true, description: Id of the node., schema: {type: string}, example: ae58ff8833241ac82d6ff7611046ed67b5072d142c588d0063e942d9a75502b6}
+        - {$ref: "#/components/parameters/IfMatch"}
+        - {$ref: "#/components/parameters/IfNoneMatch"}
       responses:
         "204": {$ref: "#/components/responses/Done"}
+        "400": {$ref: "#/components/responses/Problem"}
         "404": {$ref: "#/components/responses/Problem"}
+        "412": {$ref: "#/components/responses/PreconditionFailed"}
         default: {$ref: "#/components/responses/Problem"}
   /api/v1/cluster/invitations:
     get:
@@ -4209,15 +4272,18 @@ paths:
       summary: The value of a key
       parameters:
         - {$ref: "#/components/parameters/Consistency"}
+        - {$ref: "#/components/parameters/IfNoneMatch"}
       responses:
         "200":
           description: The value, as it was written. Its ETag is the revision.
           headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}, ETag: {$ref: "#/components/headers/Version"}}
           content:
             application/octet-stream: {schema: {type: string, format: binary}}
+        "304": {$ref: "#/components/responses/NotModified"}
         "400": {$ref: "#/components/responses/Problem"}
         "404": {$ref: "#/components/responses/Problem"}
         "409": {$ref: "#/components/responses/Problem"}
+        "412": {$ref: "#/components/responses/PreconditionFailed"}
         "503": {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
     put:
@@ -4234,8 +4300,8 @@ paths:
         again.
       parameters:
         - {name: ttl, in: query, description: Delete the key after this many seconds unless it is renewed with `renewKey`., schema: {type: number, minimum: 1, maximum: 86400}, example: 15}
-        - {name: If-Match, in: header, description: Fail with 412 unless the key has this ETag., schema: {type: string}, example: "\"17\""}
-        - {name: If-None-Match, in: header, description: "`*`: fail with 412 if the key exists.", schema: {type: string}, example: "*"}
+        - {$ref: "#/components/parameters/IfMatch"}
+        - {$ref: "#/components/parameters/IfNoneMatch"}
       requestBody:
         description: The value, at most 64 KiB.
         required: false
@@ -4251,7 +4317,7 @@ paths:
               example: {key: app/released, revision: 18}
         "400": {$ref: "#/components/responses/Problem"}
         "409": {$ref: "#/components/responses/Problem"}
-        "412": {$ref: "#/components/responses/Problem"}
+        "412": {$ref: "#/components/responses/PreconditionFailed"}
         "413": {$ref: "#/components/responses/Problem"}
         "503": {$ref: "#/components/responses/Problem"}
         "504": {$ref: "#/components/responses/Problem"}
@@ -4263,13 +4329,14 @@ paths:
       tags: [cluster]
       summary: Delete a key
       parameters:
-        - {name: If-Match, in: header, description: Fail with 412 unless the key has this ETag., schema: {type: string}, example: "*"}
+        - {$ref: "#/components/parameters/IfMatch"}
+        - {$ref: "#/components/parameters/IfNoneMatch"}
       responses:
         "204": {$ref: "#/components/responses/Done"}
         "400": {$ref: "#/components/responses/Problem"}
         "404": {$ref: "#/components/responses/Problem"}
         "409": {$ref: "#/components/responses/Problem"}
-        "412": {$ref: "#/components/responses/Problem"}
+        "412": {$ref: "#/components/responses/PreconditionFailed"}
         "503": {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
     post:
@@ -4279,7 +4346,8 @@ paths:
       summary: Renew the TTL of a key
       description: Restarts the TTL. The value and the revision are unchanged.
       parameters:
-        - {name: If-Match, in: header, description: Fail with 412 unless the key has this ETag., schema: {type: string}, example: "*"}
+        - {$ref: "#/components/parameters/IfMatch"}
+        - {$ref: "#/components/parameters/IfNoneMatch"}
       responses:
         "200":
           description: The TTL was renewed.
@@ -4291,7 +4359,7 @@ paths:
         "400": {$ref: "#/components/responses/Problem"}
         "404": {$ref: "#/components/responses/Problem"}
         "409": {$ref: "#/components/responses/Problem"}
-        "412": {$ref: "#/components/responses/Problem"}
+        "412": {$ref: "#/components/responses/PreconditionFailed"}
         "503": {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
   /api/v1/cluster/changes:
@@ -4410,12 +4478,13 @@ paths:
       responses:
         "200":
           description: The rule, and the shares that grant additional access.
-          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}}
+          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}, ETag: {$ref: "#/components/headers/Version"}}
           content:
             application/json:
               schema: {$ref: "#/components/schemas/Access"}
               example: {peers: members, open_without_cluster: true, tickets: [{kind: blob, id: ae58ff8833241ac82d6ff7611046ed67b5072d142c588d0063e942d9a75502b6, created: "2026-11-20T10:11:12.345Z", expires: "2026-11-20T10:11:12.345Z"}]}
         "400": {$ref: "#/components/responses/Problem"}
+        "412": {$ref: "#/components/responses/PreconditionFailed"}
         default: {$ref: "#/components/responses/Problem"}
     put:
       operationId: setAccess
@@ -4425,6 +4494,9 @@ paths:
       description: |
         The change takes effect immediately, also on open connections, and persists across
         restarts.
+      parameters:
+        - {$ref: "#/components/parameters/IfMatch"}
+        - {$ref: "#/components/parameters/IfNoneMatch"}
       requestBody:
         required: true
         content:
@@ -4432,8 +4504,9 @@ paths:
             schema: {$ref: "#/components/schemas/AccessSet"}
             example: {peers: members}
       responses:
-        "204": {$ref: "#/components/responses/Done"}
+        "204": {$ref: "#/components/responses/Changed"}
         "400": {$ref: "#/components/responses/Problem"}
+        "412": {$ref: "#/components/responses/PreconditionFailed"}
         "413": {$ref: "#/components/responses/Problem"}
         "415": {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
@@ -4762,12 +4835,13 @@ paths:
       responses:
         "200":
           description: The state of remote access.
-          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}}
+          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}, ETag: {$ref: "#/components/headers/Version"}}
           content:
             application/json:
               schema: {$ref: "#/components/schemas/Remote"}
               example: {enabled: true, listen: "0.0.0.0:8420", configured: [], urls: ["https://192.0.2.7:8420"], fingerprint: 47DEQpj8HBSa-_TImW-5JCeuQeRkm5NMpJWZG3hSuFU, problem: null}
         "400": {$ref: "#/components/responses/Problem"}
+        "412": {$ref: "#/components/responses/PreconditionFailed"}
         default: {$ref: "#/components/responses/Problem"}
     put:
       operationId: enableRemote
@@ -4777,6 +4851,9 @@ paths:
       description: |
         Only the node's owner may do this (`owner_required`), and a password must exist
         (`no_password`). The address opens at once, and again after a restart.
+      parameters:
+        - {$ref: "#/components/parameters/IfMatch"}
+        - {$ref: "#/components/parameters/IfNoneMatch"}
       requestBody:
         required: false
         content:
@@ -4794,7 +4871,7 @@ paths:
       responses:
         "200":
           description: The state of remote access.
-          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}}
+          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}, ETag: {$ref: "#/components/headers/Version"}}
           content:
             application/json:
               schema: {$ref: "#/components/schemas/Remote"}
@@ -4802,6 +4879,7 @@ paths:
         "400": {$ref: "#/components/responses/Problem"}
         "403": {$ref: "#/components/responses/Problem"}
         "409": {$ref: "#/components/responses/Problem"}
+        "412": {$ref: "#/components/responses/PreconditionFailed"}
         "413": {$ref: "#/components/responses/Problem"}
         "415": {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
@@ -4811,15 +4889,20 @@ paths:
       tags: [users]
       summary: Close that address and its connections
       description: Only the node's owner may do this. The addresses in `http.listen` stay open.
+      parameters:
+        - {$ref: "#/components/parameters/IfMatch"}
+        - {$ref: "#/components/parameters/IfNoneMatch"}
       responses:
         "200":
           description: The state of remote access.
-          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}}
+          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}, ETag: {$ref: "#/components/headers/Version"}}
           content:
             application/json:
               schema: {$ref: "#/components/schemas/Remote"}
               example: {enabled: false, listen: null, configured: [], urls: [], fingerprint: null, problem: null}
+        "400": {$ref: "#/components/responses/Problem"}
         "403": {$ref: "#/components/responses/Problem"}
+        "412": {$ref: "#/components/responses/PreconditionFailed"}
         default: {$ref: "#/components/responses/Problem"}
   /api/v1/users:
     get:
@@ -4846,6 +4929,25 @@ paths:
   /api/v1/users/{name}:
     parameters:
       - {name: name, in: path, required: true, schema: {type: string}, example: admin}
+    get:
+      operationId: getUser
+      security: [{token: ["admin"]}]
+      tags: [users]
+      summary: One user
+      parameters:
+        - {$ref: "#/components/parameters/IfNoneMatch"}
+      responses:
+        "200":
+          description: The user.
+          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}, ETag: {$ref: "#/components/headers/Version"}}
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/User"}
+              example: {name: admin, role: admin, changed: "2026-11-20T10:11:12.345Z"}
+        "304": {$ref: "#/components/responses/NotModified"}
+        "404": {$ref: "#/components/responses/Problem"}
+        "412": {$ref: "#/components/responses/PreconditionFailed"}
+        default: {$ref: "#/components/responses/Problem"}
     put:
       operationId: putUser
       security: [{token: ["admin"]}]
@@ -4855,6 +4957,9 @@ paths:
         Ends all logins of this user. This operation is not available through local access
         without a login. Setting the first password requires the token in the file `owner` in
         the data directory, which `firn passwd` reads.
+      parameters:
+        - {$ref: "#/components/parameters/IfMatch"}
+        - {$ref: "#/components/parameters/IfNoneMatch"}
       requestBody:
         required: true
         content:
@@ -4862,9 +4967,10 @@ paths:
             schema: {$ref: "#/components/schemas/UserPut"}
             example: {password: correct horse battery staple, role: operator}
       responses:
-        "204": {$ref: "#/components/responses/Done"}
+        "204": {$ref: "#/components/responses/Changed"}
         "400": {$ref: "#/components/responses/Problem"}
         "403": {$ref: "#/components/responses/Problem"}
+        "412": {$ref: "#/components/responses/PreconditionFailed"}
         "413": {$ref: "#/components/responses/Problem"}
         "415": {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
@@ -4873,10 +4979,15 @@ paths:
       security: [{token: ["admin"]}]
       tags: [users]
       summary: Remove a user, and end all logins of this user
+      parameters:
+        - {$ref: "#/components/parameters/IfMatch"}
+        - {$ref: "#/components/parameters/IfNoneMatch"}
       responses:
         "204": {$ref: "#/components/responses/Done"}
+        "400": {$ref: "#/components/responses/Problem"}
         "403": {$ref: "#/components/responses/Problem"}
         "404": {$ref: "#/components/responses/Problem"}
+        "412": {$ref: "#/components/responses/PreconditionFailed"}
         default: {$ref: "#/components/responses/Problem"}
 components:
   securitySchemes:
@@ -4900,7 +5011,21 @@ components:
       required: true
       schema: {$ref: "#/components/schemas/ImageWord"}
       example: "12.4"
-    IfMatch: {name: If-Match, in: header, description: Fail with 412 unless this is the current ETag., schema: {type: string}, example: "*"}
+    IfMatch:
+      name: If-Match
+      in: header
+      description: |
+        Fail with 412 unless the resource has one of these ETags, separated by commas. `*` requires
+        that the resource exists. A write without this parameter refuses the header with 400.
+      schema: {type: string}
+      example: "*"
+    IfNoneMatch:
+      name: If-None-Match
+      in: header
+      description: |
+        The opposite of `If-Match`: `*` only creates the resource. A write fails with 412, and must
+        not have both headers. A read responds with 304.
+      schema: {type: string}
     AnyQuery:
       name: query
       in: query
@@ -4948,19 +5073,6 @@ components:
       in: query
       description: Write or delete even if that removes longer keys that begin with this key.
       schema: {type: boolean, default: false}
-    IfMatchEntry:
-      name: If-Match
-      in: header
-      description: |
-        Fail with 412 unless the newest value of the key has this ETag. `*` matches any value.
-      schema: {type: string}
-    IfNoneMatchEntry:
-      name: If-None-Match
-      in: header
-      description: |
-        `*`: fail with 412 if the key has a value. An ETag: fail with 412 if the newest value
-        has this ETag.
-      schema: {type: string}
     TransferId:
       name: id
       in: path
@@ -5224,6 +5336,17 @@ components:
     Done:
       description: Success. The response has no body.
       headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}}
+    Changed:
+      description: Success. The response has no body.
+      headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}, ETag: {$ref: "#/components/headers/Version"}}
+    PreconditionFailed:
+      description: The condition does not hold, and nothing was changed.
+      headers:
+        X-Request-Id: {$ref: "#/components/headers/RequestId"}
+        ETag: {description: The current ETag if the resource exists., schema: {type: string}}
+      content:
+        application/problem+json:
+          schema: {$ref: "#/components/schemas/Problem"}
     EventStream:
       description: Server-sent events, UTF-8.
       headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}}

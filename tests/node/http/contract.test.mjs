@@ -816,6 +816,8 @@ test('users and sessions', async () => {
   await good(204, 'putUser', `${users}/admin`, { json: { role: 'admin' }, headers });
   const { items } = (await good(200, 'listUsers', users, { headers })).body;
   assert.deepEqual(items.map(({ name, role }) => [name, role]), [['admin', 'admin']]);
+  assert.deepEqual((await good(200, 'getUser', `${users}/admin`, { headers })).body, items[0]);
+  await bad(404, 'user_not_found', 'getUser', `${users}/nobody`, { headers });
   await bad(401, 'token_required', 'listUsers', users);
   await bad(400, 'invalid_request', 'listUsers', `${users}?x`, { headers });
 

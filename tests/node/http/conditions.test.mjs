@@ -1,0 +1,215 @@
+// If-Match and If-None-Match: no write ignores them, and concurrent writers lose no update.
+
+import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { test } from 'node:test';
+
+import { firn } from '../lib/cli.mjs';
+import { Firnd } from '../lib/firnd.mjs';
+import { startCluster } from '../lib/kv.mjs';
+import { releasedPrograms } from '../lib/released.mjs';
+import { until } from '../lib/wait.mjs';
+
+const old = releasedPrograms('6f22737');
+const STALE = '"999999"';
+const hashOf = (digit) => String(digit).repeat(64);
+
+/** Calls the node as its owner. `body` is an object for JSON, or a string. */
+async function send(node, method, path, body, headers = {}) {
+  const [, token] = readFileSync(join(node.dir, 'owner'), 'utf8').split('\n');
+  const isJson = typeof body === 'object';
+  const response = await fetch(node.url(`/api/v1${path}`), {
+    method,
+    body: isJson ? JSON.stringify(body) : body,
+    headers: {
+      authorization: `Bearer ${token}`, ...(isJson && { 'content-type': 'application/json' }), ...headers,
+    },
+  });
+  const text = await response.text();
+  const json = /json/.test(response.headers.get('content-type')) && text ? JSON.parse(text) : {};
+  return { status: response.status, etag: response.headers.get('etag'), text, json };
+}
+
+const get = (node, path, headers) => send(node, 'GET', path, undefined, headers);
+const match = (etag) => ({ 'if-match': etag });
+const noneMatch = (etag) => ({ 'if-none-match': etag });
+
+async function expect(status, call, context) {
+  const response = await call;
+  assert.equal(response.status, status, `${context ?? ''} ${response.text}`);
+  return response;
+}
+
+/** Sends the writes at once with one ETag, and returns the index and response of the only winner. */
+async function race(etag, writes) {
+  const responses = await Promise.all(writes.map((write) => send(...write, match(etag))));
+  const losers = responses.filter(({ status }) => status === 412);
+  const index = responses.findIndex(({ status }) => status < 300);
+  assert.ok(index >= 0 && losers.length === writes.length - 1, JSON.stringify(responses));
+  return { index, ...responses[index] };
+}
+
+/** The conventions of one resource. Each of `bodies` changes it, and to another state. */
+async function checkResource(node, method, path, bodies) {
+  const { etag } = await expect(200, get(node, path), path);
+  assert.match(etag, /^".+"$/, path);
+  for (const headers of [match(STALE), match(`W/${etag}`), noneMatch('*'), noneMatch(`"a", W/${etag}`)]) {
+    const refused = await expect(412, send(node, method, path, bodies[0], headers), path);
+    assert.deepEqual([refused.json.code, refused.etag], ['precondition_failed', etag], path);
+  }
+  await expect(412, get(node, path, match(STALE)), path);
+  assert.equal((await expect(200, get(node, path, match(etag)), path)).etag, etag, path);
+  const won = await race(`${STALE}, "a,b", ${etag}`, bodies.map((body) => [node, method, path, body]));
+  assert.notEqual(won.etag, etag, path);
+  assert.equal((await get(node, path)).etag, won.etag, path);
+  return won.etag;
+}
+
+async function checkDeletion(node, path) {
+  const { etag } = await get(node, path);
+  assert.equal((await expect(412, send(node, 'DELETE', path, undefined, match(STALE)), path)).etag, etag);
+  const { status } = await send(node, 'DELETE', path, undefined, match(etag));
+  assert.ok(status < 300, `${path}: ${status}`);
+}
+
+async function addVersions(node, name, versions) {
+  for (const version of versions) {
+    await expect(201, send(node, 'PUT', `/images/${name}/${version}`, `disk ${version}`, noneMatch('*')));
+  }
+}
+
+test('a cluster', async (t) => {
+  const [a, b] = await startCluster(t, 2);
+  await addVersions(a, 'os', [1, 2, 3]);
+  await until('the other member has the versions', async () =>
+    (await get(b, '/images?name=os')).json.items.length === 3);
+
+  await t.test('of two members that promote a channel at once, exactly one wins, 200 times', async () => {
+    const path = '/images/os/stable';
+    await expect(201, send(a, 'PUT', path, { version: '1' }, noneMatch('*')));
+    await expect(412, send(b, 'PUT', path, { version: '2' }, noneMatch('*')));
+    let last = { json: { version: '1' } };
+    for (let round = 0; round < 200; round++) {
+      const seen = await get(round % 2 ? a : b, path);
+      assert.equal(seen.json.version, last.json.version);
+      // One of the two often names the current version, which must count as a change too.
+      const versions = [String(1 + round % 3), String(1 + (round + 1) % 3)];
+      last = await race(seen.etag, [a, b].map((node, i) => [node, 'PUT', path, { version: versions[i] }]));
+      assert.equal(last.json.version, versions[last.index]);
+    }
+  });
+
+  await t.test('firn images promote --from moves a channel only from that version', async () => {
+    const promote = (...args) => firn(['images', 'promote', ...args], { url: b.url('') });
+    await expect(200, send(a, 'PUT', '/cluster/kv/taken', 'x'));
+    const conflict = (await firn(['kv', 'set', 'taken', 'y', '--revision=999999'], { url: b.url('') })).code;
+    assert.equal((await promote('os:1', 'beta', '--from=2')).code, conflict);
+    assert.equal((await promote('os:1', 'beta')).code, 0);
+    const refused = await promote('os:3', 'beta', '--from=2');
+    assert.equal(refused.code, conflict);
+    assert.match(refused.err, /points at 1, not at 2/);
+    assert.equal((await promote('os:3', 'beta', '--from=1')).code, 0);
+    assert.equal((await get(a, '/images/os/beta')).json.version, '3');
+    await checkDeletion(a, '/images/os/beta');
+    await expect(404, get(b, '/images/os/beta'));
+  });
+
+  await t.test('keys, channels and drains follow the conventions', async () => {
+    await expect(200, send(a, 'PUT', '/cluster/kv/k', '0', noneMatch(STALE)));
+    const etag = await checkResource(b, 'PUT', '/cluster/kv/k', ['1', '2', '3']);
+    await expect(304, get(a, '/cluster/kv/k', noneMatch(etag)));
+    await expect(200, send(a, 'PUT', '/cluster/kv/k', '4', noneMatch(etag.replace(/\d+/, '0'))));
+    await checkDeletion(a, '/cluster/kv/k');
+    await expect(412, send(a, 'PUT', '/cluster/kv/k', '5', match('"0"')));
+    await checkResource(b, 'PUT', '/images/os/stable', [{ version: '1' }, { version: '2' }]);
+
+    await until('the cluster supports drains', async () => (await get(a, '/cluster')).json.feature_level.current >= 3);
+    await checkResource(a, 'PUT', `/cluster/members/${b.id}/drain`, [undefined, undefined]);
+    await checkDeletion(a, `/cluster/members/${b.id}/drain`);
+  });
+
+  await t.test('a forwarded write keeps its condition', async () => {
+    const path = `/nodes/${b.id}/api/v1/tags/far`;
+    await expect(200, send(a, 'PUT', path, { hash: hashOf(1) }, noneMatch('*')));
+    const etag = await checkResource(a, 'PUT', path, [{ hash: hashOf(2) }, { hash: hashOf(3) }]);
+    await expect(304, get(a, path, noneMatch(etag)));
+    const refused = await send(a, 'POST', `/nodes/${b.id}/api/v1/blobs`, 'x', match('*'));
+    assert.equal(refused.json.code, 'condition_unsupported');
+  });
+});
+
+test('a single node', async (t) => {
+  const node = await Firnd.start(t);
+
+  await t.test('a condition that a write cannot check is refused, and nothing changes', async () => {
+    const date = { 'if-unmodified-since': 'Sat, 01 Jan 2000 00:00:00 GMT' };
+    for (const headers of [match('*'), noneMatch('*'), date]) {
+      const refused = await expect(400, send(node, 'POST', '/blobs?tag=new', 'content', headers));
+      assert.equal(refused.json.code, 'condition_unsupported');
+    }
+    for (const headers of [date, match('unquoted'), match('"a" "b"'), match('*, "a"'), match(''),
+      { ...match('*'), ...noneMatch('*') }]) {
+      await expect(400, send(node, 'PUT', '/tags/new', { hash: hashOf(1) }, headers), JSON.stringify(headers));
+    }
+    assert.equal((await expect(412, send(node, 'PUT', '/tags/new', { hash: hashOf(1) }, match('*')))).etag, null);
+    await expect(404, get(node, '/tags/new'));
+  });
+
+  await t.test('each resource has an ETag, and one of several writers wins', async () => {
+    await addVersions(node, 'os', [1, 2, 3]);
+    await expect(412, send(node, 'PUT', '/images/os/1', 'disk 1', noneMatch('*')));
+    await expect(201, send(node, 'PUT', '/images/os/stable', { version: '1' }));
+    await expect(200, send(node, 'PUT', '/tags/t', { hash: hashOf(0) }));
+    await expect(201, send(node, 'POST', '/docs', { name: 'notes' }));
+    await expect(201, send(node, 'PUT', '/docs/notes/entries/k', 'first'));
+    await expect(204, send(node, 'PUT', '/users/vera', { password: 'correct horse' }, noneMatch('*')));
+    const { id } = (await send(node, 'POST', '/transfers', { hash: hashOf(9) })).json;
+    await expect(200, send(node, 'PATCH', `/transfers/${id}`, { state: 'paused' }));
+
+    const hasCompleteEtag = ['/tags/t', '/schedules', '/docs/notes/policy', '/docs/notes/entries/k', '/users/vera'];
+    for (const [method, path, body] of [
+      ['PUT', '/images/os/stable', (n) => ({ version: String(n + 1) })],
+      ['PATCH', '/images/os/1', (n) => ({ description: `number ${n}` })],
+      ['PUT', '/images/os/1/placement', (n) => ({ replicas: n })],
+      ['PUT', '/images/os/2/placement', (n) => ({ replicas: 'auto', minimum: n })],
+      ['PUT', '/tags/t', (n) => ({ hash: hashOf(n) })],
+      ['PUT', '/access', (n) => ({ peers: n === 1 ? 'anyone' : [node.id] })],
+      ['PATCH', '/limits', (n) => ({ upload_bytes_per_s: n * 1e9 })],
+      ['PUT', '/schedules', (n) => ({ items: [{ from: `0${n}:00`, to: '09:00', upload_bytes_per_s: 1e9 }] })],
+      ['PATCH', `/transfers/${id}`, (n) => ({ max_bps: n * 1e6 })],
+      ['PUT', '/docs/notes/policy', (n) => ({ fetch: 'everything', except: [{ key: `k${n}` }] })],
+      ['PUT', '/docs/notes/entries/k', (n) => `value ${n}`],
+      ['PUT', '/users/vera', (n) => ({ role: n === 1 ? 'operator' : 'admin' })],
+    ]) {
+      const etag = await checkResource(node, method, path, [body(1), body(2)]);
+      await expect(hasCompleteEtag.includes(path) ? 304 : 200, get(node, path, noneMatch(etag)), path);
+    }
+    await checkResource(node, 'PUT', '/remote', [{ listen: '0.0.0.0:0' }]);
+    for (const path of ['/remote', '/images/os/stable', '/images/os/1/placement', '/images/os/1', '/tags/t',
+      `/transfers/${id}`, '/docs/notes/entries/k', '/users/vera']) {
+      await checkDeletion(node, path);
+    }
+  });
+});
+
+test('a released member never receives a condition that it would ignore', { skip: old.skip }, async (t) => {
+  const node = await Firnd.start(t, { cluster: 'a secret of two nodes' });
+  const released = await Firnd.start(t, { cluster: 'a secret of two nodes', program: old.firnd });
+  await node.connect(released.peer);
+  const far = `/nodes/${released.id}/api/v1`;
+  await until('the member responds', async () => (await get(node, `${far}/tags`)).status === 200);
+
+  await expect(400, send(node, 'PUT', `${far}/tags/t`, { hash: hashOf(1) }, match(STALE)));
+  await expect(404, get(node, `${far}/tags/t`));
+  const { etag } = await get(node, `${far}/limits`);
+  const patch = (headers) => send(node, 'PATCH', `${far}/limits`, { upload_bytes_per_s: 1e9 }, headers);
+  await expect(400, patch(noneMatch('*')));
+  await expect(412, patch(match(STALE)));
+  await expect(200, patch(match(etag)));
+
+  await released.call('PUT', '/api/v1/images/os/1', { body: 'disk' });
+  const promote = (...args) => firn(['images', 'promote', 'os:1', 'stable', ...args], { url: released.url('') });
+  assert.equal((await promote()).code, 0);
+  assert.match((await promote('--from=1')).err, /older version/);
+});
