@@ -44,7 +44,7 @@ _firn()
         images\ get) kind=images; options=" --output --force --keep --detach --peer --priority --max-rate --timeout --url --node --json --quiet --verbose --help " ;;
         images\ url) kind=images; options=" --nbd --url --node --json --quiet --verbose --help " ;;
         images\ overlay) kind=images; options=" --nbd --http --token --token-file --url --node --json --quiet --verbose --help " ;;
-        images\ promote) kind=images; options=" --url --node --json --quiet --verbose --help " ;;
+        images\ promote) kind=images; options=" --from --url --node --json --quiet --verbose --help " ;;
         images\ copies) kind=images; options=" --where --spread --min --unused-after --url --node --json --quiet --verbose --help " ;;
         images\ prefetch) kind=images; options=" --on --all --priority --deadline --url --node --json --quiet --verbose --help " ;;
         images\ pin) kind=images; options=" --url --node --json --quiet --verbose --help " ;;
@@ -179,6 +179,7 @@ _firn()
         images\ get:--timeout) kind=nothing ;;
         images\ overlay:--token) kind=nothing ;;
         images\ overlay:--token-file) kind=files ;;
+        images\ promote:--from) kind=nothing ;;
         images\ copies:--where) kind=nothing ;;
         images\ copies:--spread) kind=nothing ;;
         images\ copies:--min) kind=nothing ;;

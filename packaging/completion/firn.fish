@@ -147,6 +147,7 @@ complete -c firn -n '__firn_in images overlay' -l token -x -d 'token for the VM,
 complete -c firn -n '__firn_in images overlay' -l token-file -r -F -d 'read the token from FILE; "-" is standard input'
 complete -c firn -n '__firn_in images overlay' -a '(__firn_ask images)'
 complete -c firn -n '__firn_at images ' -a promote -d 'point a channel at a version'
+complete -c firn -n '__firn_in images promote' -l from -x -d 'fail unless the channel now points at VERSION'
 complete -c firn -n '__firn_in images promote' -a '(__firn_ask images)'
 complete -c firn -n '__firn_at images ' -a copies -d 'show or set the replicas of an image'
 complete -c firn -n '__firn_in images copies' -l where -x -d 'use only nodes with this label; can be repeated'
