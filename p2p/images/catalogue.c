@@ -11,7 +11,7 @@
  * Writes run one at a time. Each write waits until all earlier changes have been read. Two clients
  * that add the same version on this node therefore cannot create a conflict.
  *
- * Channels that are stored in Raft are records in a separate map. In catalogue_sort(), those
+ * Channels that are stored in Raft are records in a separate map. In catalogue_sort_channels(), those
  * records take precedence over the document's records. */
 #include "images/catalogue_int.h"
 
@@ -128,17 +128,17 @@ static void unlink_copy(struct catalogue *c, struct catalogue_record *r)
 
 static void mark_unsorted(struct catalogue *c, enum entry_kind kind)
 {
-    if (kind == ENTRY_IMAGE || kind == ENTRY_CHANNEL)
+    if (kind == ENTRY_CHANNEL)
         c->is_sorted = false;
     else if (kind == ENTRY_NODE || kind == ENTRY_DRAIN)
         c->are_nodes_sorted = false;
 }
 
-/* Remove the record from the map. The next sort removes it from the lists. */
 static void drop_record(struct catalogue *c, struct catalogue_record *r)
 {
     struct hash id;
 
+    index_remove(c, r);
     hash_bytes(r->key, strlen(r->key), &id);
     map_remove(&c->by_key, &id);
     if (r->copies_head != NULL)
@@ -180,14 +180,15 @@ static enum err update_record(struct catalogue *c, const struct doc_item *item)
     bool is_own = node_id_equal(&item->author, &c->author);
     struct catalogue_record *r;
     struct hash id;
-    enum err e = ERR_OK;
+    enum err e;
 
     if (item->key.len > CATALOGUE_KEY_MAX ||
         memchr(item->key.ptr, '\0', item->key.len) != NULL)
         return ERR_OK; /* not a catalogue key */
     hash_bytes(item->key.ptr, item->key.len, &id);
     r = map_get(&c->by_key, &id);
-    if (r == NULL)
+    e = index_reserve(c);
+    if (e == ERR_OK && r == NULL)
         e = add_record(c, &id, item->key, &r);
     if (e != ERR_OK)
         return e;
@@ -198,13 +199,16 @@ static enum err update_record(struct catalogue *c, const struct doc_item *item)
     r->seen = c->reading;
     r->is_own = is_own;
     if (r->is_guarded != (c->is_guarded && is_own && can_be_guarded(r->kind))) {
+        index_remove(c, r);
         r->is_guarded = !r->is_guarded;
+        index_add(c, r);
         mark_unsorted(c, r->kind);
     }
     if (r->kind == ENTRY_OTHER ||
         (r->is_read && !r->is_missing && hash_equal(&r->value, &item->hash)))
         return ERR_OK;
     mark_unsorted(c, r->kind);
+    index_remove(c, r);
     r->value = item->hash;
     r->is_missing = item->value.len == 0;
     c->has_missing |= r->is_missing;
@@ -214,26 +218,11 @@ static enum err update_record(struct catalogue *c, const struct doc_item *item)
     if (!r->is_missing || (r->kind != ENTRY_NODE && r->kind != ENTRY_LEASE &&
                            r->kind != ENTRY_AUTO && r->kind != ENTRY_PROGRESS))
         r->is_read = entry_parse_value(r, &item->value);
+    index_add(c, r);
     return ERR_OK;
 }
 
 /* ---- sorting --------------------------------------------------------------*/
-
-static int compare_images(const void *a, const void *b)
-{
-    const struct catalogue_record *ra = *(struct catalogue_record *const *)a;
-    const struct catalogue_record *rb = *(struct catalogue_record *const *)b;
-    const struct image *x = &ra->image, *y = &rb->image;
-    int order = strcmp(x->name, y->name);
-
-    if (order == 0)
-        order = image_version_compare(x->version, y->version);
-    if (order == 0)
-        order = rb->is_guarded - ra->is_guarded;
-    if (order == 0)
-        order = strcmp(x->added, y->added);
-    return order != 0 ? order : memcmp(x->hash.b, y->hash.b, HASH_SIZE);
-}
 
 static int compare_channels(const void *a, const void *b)
 {
@@ -253,11 +242,6 @@ static int compare_nodes(const void *a, const void *b)
     return order != 0 ? order : (int)x->kind - (int)y->kind;
 }
 
-static bool is_same_version(const struct image *a, const struct image *b)
-{
-    return strcmp(a->name, b->name) == 0 && strcmp(a->version, b->version) == 0;
-}
-
 static enum err push_record(struct catalogue_record ***at, size_t *len,
                             size_t *cap, struct catalogue_record *r)
 {
@@ -275,7 +259,7 @@ static enum err push_record(struct catalogue_record ***at, size_t *len,
     return ERR_OK;
 }
 
-void catalogue_sort(struct catalogue *c)
+void catalogue_sort_channels(struct catalogue *c)
 {
     struct catalogue_record *r;
     size_t it = 0;
@@ -283,12 +267,10 @@ void catalogue_sort(struct catalogue *c)
 
     if (c->is_sorted)
         return;
-    c->images_len = c->channels_len = 0;
+    c->channels_len = 0;
     while (e == ERR_OK && (r = map_next(&c->by_key, &it, NULL)) != NULL) {
-        if (r->kind == ENTRY_IMAGE && r->is_read)
-            e = push_record(&c->images, &c->images_len, &c->images_cap, r);
-        else if (r->kind == ENTRY_CHANNEL && r->is_read &&
-                 get_record(&c->agreed, r->key) == NULL)
+        if (r->kind == ENTRY_CHANNEL && r->is_read &&
+            get_record(&c->agreed, r->key) == NULL)
             e = push_record(&c->channels, &c->channels_len, &c->channels_cap,
                             r);
     }
@@ -297,21 +279,11 @@ void catalogue_sort(struct catalogue *c)
             e = push_record(&c->channels, &c->channels_len, &c->channels_cap,
                             r);
     if (e != ERR_OK)
-        log_warn(LOG_DOCS, "some images are missing from the catalogue: %s",
+        log_warn(LOG_DOCS, "some channels are missing from the catalogue: %s",
                  err_text(e));
-    if (c->images_len > 0)
-        qsort(c->images, c->images_len, sizeof *c->images, compare_images);
     if (c->channels_len > 0)
         qsort(c->channels, c->channels_len, sizeof *c->channels,
               compare_channels);
-    for (size_t i = 0; i < c->images_len; i++)
-        c->images[i]->image.is_conflict = false;
-    for (size_t i = 1; i < c->images_len; i++) {
-        struct image *a = &c->images[i - 1]->image, *b = &c->images[i]->image;
-
-        if (is_same_version(a, b))
-            a->is_conflict = b->is_conflict = true;
-    }
     c->is_sorted = e == ERR_OK;
 }
 
@@ -363,7 +335,8 @@ static void drop_all(struct catalogue *c)
         free(head);
     map_clear(&c->copies);
     clear_records(&c->by_key);
-    c->images_len = c->channels_len = c->nodes_len = 0;
+    index_clear(c);
+    c->channels_len = c->nodes_len = 0;
     c->is_sorted = c->are_nodes_sorted = false;
 }
 
@@ -606,13 +579,15 @@ static void queue_changed_key(struct catalogue *c, struct slice key)
  * hash, or for any value if `value` is NULL. */
 static void queue_missing(struct catalogue *c, const struct hash *value)
 {
-    struct catalogue_record *r;
-    size_t it = 0;
+    for (size_t i = value != NULL ? index_find_missing(c, value) : 0;
+         i < c->missing.len; i++) {
+        const struct catalogue_record *r = c->missing.at[i];
 
-    while ((r = map_next(&c->by_key, &it, NULL)) != NULL)
-        if (r->is_missing && (value == NULL || hash_equal(&r->value, value)))
-            queue_changed_key(
-                c, (struct slice){(const uint8_t *)r->key, strlen(r->key)});
+        if (value != NULL && !hash_equal(&r->value, value))
+            break;
+        queue_changed_key(
+            c, (struct slice){(const uint8_t *)r->key, strlen(r->key)});
+    }
 }
 
 static void on_doc(const struct doc_event *e, void *arg)
@@ -682,26 +657,22 @@ void catalogue_sync(struct catalogue *c, catalogue_done_fn *done, void *arg)
 
 size_t catalogue_len(struct catalogue *c)
 {
-    catalogue_sort(c);
-    return c->images_len;
+    return c->images.len;
 }
 
 const struct image *catalogue_next(struct catalogue *c, size_t *it)
 {
-    catalogue_sort(c);
-    return *it < c->images_len ? &c->images[(*it)++]->image : NULL;
+    return *it < c->images.len ? &c->images.at[(*it)++]->image : NULL;
 }
 
 size_t catalogue_after(struct catalogue *c, const char *name,
                        const char *version)
 {
-    size_t low = 0, high;
+    size_t low = 0, high = c->images.len;
 
-    catalogue_sort(c);
-    high = c->images_len;
     while (low < high) {
         size_t mid = (low + high) / 2;
-        const struct image *im = &c->images[mid]->image;
+        const struct image *im = &c->images.at[mid]->image;
         int order = strcmp(im->name, name);
 
         if (order == 0 && version != NULL)
@@ -721,9 +692,9 @@ const struct image *catalogue_version(struct catalogue *c, const char *name,
     const struct image *found = NULL;
 
     /* The first entry of a conflict is the winner. */
-    while (at-- > 0 && strcmp(c->images[at]->image.name, name) == 0 &&
-           strcmp(c->images[at]->image.version, version) == 0)
-        found = &c->images[at]->image;
+    while (at-- > 0 && strcmp(c->images.at[at]->image.name, name) == 0 &&
+           strcmp(c->images.at[at]->image.version, version) == 0)
+        found = &c->images.at[at]->image;
     return found;
 }
 
@@ -734,7 +705,7 @@ static const struct image *find_latest(struct catalogue *c, const char *name)
     const struct image *newest = NULL;
 
     for (size_t i = catalogue_after(c, name, NULL); i-- > 0;) {
-        const struct image *im = &c->images[i]->image;
+        const struct image *im = &c->images.at[i]->image;
 
         if (strcmp(im->name, name) != 0)
             break;
@@ -746,15 +717,44 @@ static const struct image *find_latest(struct catalogue *c, const char *name)
     return newest != NULL ? catalogue_version(c, name, newest->version) : NULL;
 }
 
+/* The position of the first channel of this name, or of a later name. */
+static size_t find_channels(struct catalogue *c, const char *name)
+{
+    size_t low = 0, high;
+
+    catalogue_sort_channels(c);
+    high = c->channels_len;
+    while (low < high) {
+        size_t mid = (low + high) / 2;
+
+        if (strcmp(c->channels[mid]->image.name, name) < 0)
+            low = mid + 1;
+        else
+            high = mid;
+    }
+    return low;
+}
+
+static const struct catalogue_record *next_channel(struct catalogue *c,
+                                                   const char *name, size_t *it)
+{
+    if (*it == 0)
+        *it = find_channels(c, name);
+    return *it < c->channels_len &&
+                   strcmp(c->channels[*it]->image.name, name) == 0
+               ? c->channels[(*it)++]
+               : NULL;
+}
+
 const struct catalogue_record *
 catalogue_channel(struct catalogue *c, const char *name, const char *channel)
 {
-    catalogue_sort(c);
-    for (size_t i = 0; i < c->channels_len; i++)
-        if (strcmp(c->channels[i]->image.name, name) == 0 &&
-            strcmp(c->channels[i]->channel, channel) == 0)
-            return c->channels[i];
-    return NULL;
+    const struct catalogue_record *r;
+
+    for (size_t it = 0; (r = next_channel(c, name, &it)) != NULL;)
+        if (strcmp(r->channel, channel) == 0)
+            break;
+    return r;
 }
 
 const struct image *catalogue_find(struct catalogue *c, const char *name,
@@ -792,42 +792,41 @@ size_t catalogue_others(struct catalogue *c, const struct image *im,
     size_t after = catalogue_after(c, im->name, im->version), len = 0;
 
     for (size_t i = after; i-- > 0 && len < max;) {
-        const struct image *other = &c->images[i]->image;
+        const struct image *other = &c->images.at[i]->image;
 
         if (strcmp(other->name, im->name) != 0)
             break;
         if (!hash_equal(&other->hash, &im->hash))
             out[len++] = other->hash;
     }
-    for (size_t i = after; i < c->images_len && len < max; i++) {
-        if (strcmp(c->images[i]->image.name, im->name) != 0)
+    for (size_t i = after; i < c->images.len && len < max; i++) {
+        if (strcmp(c->images.at[i]->image.name, im->name) != 0)
             break;
-        out[len++] = c->images[i]->image.hash;
+        out[len++] = c->images.at[i]->image.hash;
     }
     return len;
 }
 
-const char *catalogue_next_channel(const struct catalogue *c, size_t *it,
+const char *catalogue_next_channel(struct catalogue *c, size_t *it,
                                    const struct image *image)
 {
-    while (*it < c->channels_len) {
-        const struct catalogue_record *r = c->channels[(*it)++];
+    const struct catalogue_record *r;
 
-        if (is_same_version(&r->image, image))
+    while ((r = next_channel(c, image->name, it)) != NULL)
+        if (strcmp(r->image.version, image->version) == 0)
             return r->channel;
-    }
     return NULL;
 }
 
 bool catalogue_lacks_channel(const struct catalogue *c, const char *name)
 {
-    const struct catalogue_record *r;
+    for (size_t i = 0; i < c->missing.len; i++) {
+        const struct catalogue_record *r = c->missing.at[i];
 
-    for (size_t it = 0; (r = map_next(&c->by_key, &it, NULL)) != NULL;)
-        if (r->kind == ENTRY_CHANNEL && r->is_missing &&
-            strcmp(r->image.name, name) == 0 &&
+        if (r->kind == ENTRY_CHANNEL && strcmp(r->image.name, name) == 0 &&
             get_record(&c->agreed, r->key) == NULL)
             return true;
+    }
     return false;
 }
 
@@ -862,18 +861,6 @@ bool catalogue_guards(const struct catalogue *c, const struct image *im)
     const struct catalogue_record *r = c->is_guarded ? find_image(c, im) : NULL;
 
     return r != NULL && r->is_guarded;
-}
-
-const struct image *catalogue_find_hash(struct catalogue *c,
-                                        const struct hash *hash)
-{
-    const struct image *im;
-    size_t it = 0;
-
-    while ((im = catalogue_next(c, &it)) != NULL)
-        if (hash_equal(&im->hash, hash))
-            return im;
-    return NULL;
 }
 
 const char *catalogue_node_labels(const struct catalogue *c,
@@ -1267,8 +1254,8 @@ static enum err prepare_delete(struct catalogue_change *x)
     size_t images;
     enum err e;
 
-    catalogue_sort(c);
-    images = count_deletions(x, c->images, c->images_len);
+    catalogue_sort_channels(c);
+    images = count_deletions(x, c->images.at, c->images.len);
     if (images == 0)
         return ERR_NOT_FOUND;
     snprintf(im.name, sizeof im.name, "%s", x->name);
@@ -1279,7 +1266,7 @@ static enum err prepare_delete(struct catalogue_change *x)
         x, images + count_deletions(x, c->channels, c->channels_len) + 1);
     if (e != ERR_OK)
         return e;
-    add_deletions(x, c->images, c->images_len);
+    add_deletions(x, c->images.at, c->images.len);
     add_deletions(x, c->channels, c->channels_len);
     if (policy != NULL)
         add_write(x, policy->key, NULL);
@@ -1521,7 +1508,6 @@ void catalogue_free(struct catalogue *c)
     drop_all(c);
     clear_records(&c->agreed);
     buf_clear(&c->after);
-    free(c->images);
     free(c->channels);
     free(c->nodes);
     free(c);

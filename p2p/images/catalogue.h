@@ -112,7 +112,7 @@ const struct image *catalogue_content(struct catalogue *c, const char *name,
                                       const char *version,
                                       const struct hash *hash);
 
-/* A version whose content is this blob, or NULL. Takes time linear in the number of versions. */
+/* A version whose content is this blob, or NULL. */
 const struct image *catalogue_find_hash(struct catalogue *c,
                                         const struct hash *hash);
 
@@ -134,7 +134,7 @@ size_t catalogue_choose_base(const struct store_presence *others, size_t len);
 
 /* Iterate, in order of name, over the channels that point to this version. Start with
  * *it = 0. */
-const char *catalogue_next_channel(const struct catalogue *c, size_t *it,
+const char *catalogue_next_channel(struct catalogue *c, size_t *it,
                                    const struct image *image);
 
 /* Is there a channel of this image whose entry has arrived without its value, and that is not

@@ -85,6 +85,12 @@ struct catalogue_record {
     char channel[IMAGE_NAME_SIZE];  /* CHANNEL: points to image.version */
 };
 
+/* Records in a sorted array; see catalogue_index.c. */
+struct record_index {
+    struct catalogue_record **at;
+    size_t len, cap;
+};
+
 struct catalogue {
     struct catalogue_config cfg;
     struct docs_listener listener;
@@ -97,9 +103,11 @@ struct catalogue {
     /* catalogue_version_id() -> struct list of COPY records; with the version "", of LEASE
      * records */
     struct map copies;
-    unsigned agreeing; /* number of calls to catalogue_agreed() */
-    struct catalogue_record **images; /* sorted */
-    size_t images_len, images_cap;
+    unsigned agreeing;           /* number of calls to catalogue_agreed() */
+    struct record_index images;  /* in the order of catalogue_next() */
+    struct record_index by_hash; /* the same records, by content */
+    struct record_index leases;  /* by key */
+    struct record_index missing; /* records whose value has not arrived */
     struct catalogue_record **channels;
     size_t channels_len, channels_cap;
     bool is_sorted;
@@ -139,8 +147,20 @@ void entry_parse_key(struct catalogue_record *r);
 bool entry_parse_value(struct catalogue_record *r, const struct slice *value);
 void entry_free(struct catalogue_record *r);
 
-/* Rebuild and sort the lists of images and channels if one of their records has changed. */
-void catalogue_sort(struct catalogue *c);
+/* Make space for one more record in each index, so that index_add() cannot fail. ERR_NOMEM */
+ERR_RESULT enum err index_reserve(struct catalogue *c);
+/* Call index_remove() before a record changes or is freed, and index_add() after the change. */
+void index_add(struct catalogue *c, struct catalogue_record *r);
+void index_remove(struct catalogue *c, struct catalogue_record *r);
+void index_clear(struct catalogue *c);
+/* The position in `missing` of the first record that waits for this value, or for a later one. */
+size_t index_find_missing(const struct catalogue *c, const struct hash *value);
+/* The position in `leases` of the first lease on this version, or on a later one. */
+size_t index_find_leases(const struct catalogue *c, const char *name,
+                         const char *version);
+
+/* Rebuild and sort the list of channels if one of its records has changed. */
+void catalogue_sort_channels(struct catalogue *c);
 /* The same for the list of nodes. */
 void catalogue_sort_nodes(struct catalogue *c);
 

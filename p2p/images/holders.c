@@ -8,12 +8,9 @@ size_t image_holders(struct catalogue *c, const struct hash *hash,
                      size_t max)
 {
     const struct catalogue_record *r = NULL;
-    const struct image *im;
-    size_t it = 0, seen = 0;
+    const struct image *im = catalogue_find_hash(c, hash);
+    size_t seen = 0;
 
-    do
-        im = catalogue_next(c, &it);
-    while (im != NULL && !hash_equal(&im->hash, hash));
     /* Reservoir sampling. */
     while (im != NULL && (r = catalogue_next_copy(c, im, r)) != NULL) {
         const struct node_id *node = &r->node;

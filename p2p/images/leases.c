@@ -484,12 +484,9 @@ static bool is_in_use(const struct hash *hash, void *arg)
 static const struct catalogue_record *next_entry(const struct leases *l,
                                                  size_t *it)
 {
-    const struct catalogue_record *r;
+    const struct record_index *leases = &l->cfg.catalogue->leases;
 
-    do
-        r = map_next(&l->cfg.catalogue->by_key, it, NULL);
-    while (r != NULL && (r->kind != ENTRY_LEASE || !r->is_read));
-    return r;
+    return *it < leases->len ? leases->at[(*it)++] : NULL;
 }
 
 bool leases_next_reader(const struct leases *l, const char *name,
@@ -498,9 +495,12 @@ bool leases_next_reader(const struct leases *l, const char *name,
 {
     const struct catalogue_record *r;
 
-    while ((r = next_entry(l, it)) != NULL) {
-        if (is_current(r->read_ms) && strcmp(r->image.name, name) == 0 &&
-            strcmp(r->image.version, version) == 0) {
+    if (*it == 0)
+        *it = index_find_leases(l->cfg.catalogue, name, version);
+    while ((r = next_entry(l, it)) != NULL &&
+           strcmp(r->image.name, name) == 0 &&
+           strcmp(r->image.version, version) == 0) {
+        if (is_current(r->read_ms)) {
             *out = (struct lease_reader){r->node, r->image.hash, r->read_ms};
             return true;
         }
@@ -732,12 +732,11 @@ static enum err resolve_hash(struct leases *l, struct disk_address *a)
     while (leases_next_reader(l, a->name, a->version, &it, &reader))
         if (hash_equal(&reader.hash, &a->hash))
             return ERR_OK;
-    for (it = 0; (im = catalogue_next(c, &it)) != NULL;) {
-        if (hash_equal(&im->hash, &a->hash)) {
-            memcpy(a->name, im->name, sizeof a->name);
-            memcpy(a->version, im->version, sizeof a->version);
-            return ERR_OK;
-        }
+    im = catalogue_find_hash(c, &a->hash);
+    if (im != NULL) {
+        memcpy(a->name, im->name, sizeof a->name);
+        memcpy(a->version, im->version, sizeof a->version);
+        return ERR_OK;
     }
     /* An address without a name must also survive the removal of its version. */
     for (it = 0;
