@@ -15,7 +15,8 @@ enum feature_level {
     FEATURE_LEVEL_BASE = 1,
     /* Raft snapshots must have a hash; the member list has LEVEL records. */
     FEATURE_LEVEL_SNAPSHOT_HASH,
-    /* The member list has ephemeral members, expiries and checkpoints. */
+    /* The member list has ephemeral members, expiries and checkpoints. The
+     * keys have transactions and a reserve. */
     FEATURE_LEVEL_FLEET,
 
     FEATURE_LEVEL_MAX = FEATURE_LEVEL_FLEET

@@ -424,7 +424,10 @@ static void take_change(struct consensus *c, struct slice content)
     const uint8_t *key = content.ptr + sizeof x;
 
     memcpy(&x, content.ptr, sizeof x);
-    c->state.revision = x.revision;
+    if (x.pending == 0) {
+        c->state.revision = x.revision;
+        c->state.usage = x.usage;
+    }
     if (c->cfg.changed != NULL)
         c->cfg.changed(&x, (struct slice){key, x.key_len},
                        (struct slice){key + x.key_len, x.value_len},
@@ -1359,6 +1362,8 @@ void consensus_write(struct consensus *c, const struct kv_command *command,
 
     if (w == NULL)
         return;
+    full.has_reserve = c->level >= FEATURE_LEVEL_FLEET;
+    assert(full.has_reserve || full.kind != KV_TXN);
     full.session = c->session;
     full.answered = first_pending_write(c);
     full.number = w->number = c->next_write++;
@@ -1841,16 +1846,22 @@ void consensus_get_info(const struct consensus *c, struct consensus_info *out)
 {
     const struct process_state *s = &c->state;
     const struct member_status *leader = remote_leader(c);
+    bool has_reserve = c->level >= FEATURE_LEVEL_FLEET;
 
-    *out = (struct consensus_info){.write = predict_write(c),
-                                   .why = describe_state(c),
-                                   .has_leader = s->has_leader,
-                                   .leader = s->leader,
-                                   .term = s->term,
-                                   .revision = s->revision,
-                                   .servers = c->servers,
-                                   .servers_len = s->servers_len,
-                                   .beats = c->beats};
+    *out = (struct consensus_info){
+        .write = predict_write(c),
+        .why = describe_state(c),
+        .has_leader = s->has_leader,
+        .leader = s->leader,
+        .term = s->term,
+        .revision = s->revision,
+        .has_reserve = has_reserve,
+        .has_usage = s->term != 0,
+        .user = kv_quota_of(&s->usage, false, has_reserve),
+        .own = kv_quota_of(&s->usage, true, has_reserve),
+        .servers = c->servers,
+        .servers_len = s->servers_len,
+        .beats = c->beats};
     if (c->failure != PROCESS_OK && leader != NULL) {
         out->has_leader = true;
         out->leader = leader->node;

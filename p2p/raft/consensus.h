@@ -150,6 +150,10 @@ struct consensus_info {
     struct node_id leader;
     uint64_t term;
     uint64_t revision; /* of the latest change applied here */
+    bool
+        has_reserve; /* the feature level allows the reserve and transactions */
+    bool has_usage;  /* this node has a copy of the keys */
+    struct kv_quota user, own;              /* according to that copy */
     const struct consensus_server *servers; /* borrowed */
     size_t servers_len;
     struct consensus_beats beats; /* measured while this node was leader */
@@ -176,7 +180,8 @@ typedef void consensus_done_fn(enum err e,
                                const struct consensus_result *result,
                                struct slice entries, void *arg);
 
-/* Apply a command of kv.h. This function fills in the session and the sequence numbers. */
+/* Apply a command of kv.h. This function fills in the session, the sequence numbers and
+ * `has_reserve`. KV_TXN requires consensus_info.has_reserve. */
 void consensus_write(struct consensus *c, const struct kv_command *command,
                      uint64_t timeout_ms, consensus_done_fn *done, void *arg);
 

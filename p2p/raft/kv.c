@@ -6,8 +6,16 @@
 
 #include "base/list.h"
 #include "base/map.h"
+#include "raft/kv_txn.h"
 
 #define MAGIC UINT64_C(0x31766b6e72696600) /* "\0firnkv1" */
+#define HAS_RESERVE 0x80                   /* in the first byte of a command */
+/* A saved result has kv_result.detail in the upper bits of its status. The detail is 0 for the
+ * commands of released versions, so those versions can read the state. */
+#define DETAIL_SHIFT 8
+
+_Static_assert(KV_TXN_ENCODED_MAX + 128 <= KV_COMMAND_MAX,
+               "a command holds the largest transaction");
 
 /* The key and the value follow the entry in the same allocation. */
 struct kv_item {
@@ -29,8 +37,9 @@ struct kv_session {
 struct kv {
     struct kv_item **items; /* by key */
     size_t len, cap;
-    size_t bytes; /* of keys and values */
+    struct kv_usage usage;
     uint64_t revision;
+    size_t unreported;    /* changes of the transaction that is being applied */
     struct list sessions; /* least recently used first */
     struct map by_id;
 };
@@ -66,15 +75,26 @@ static enum err put_slice(struct buf *out, struct slice s)
     return e == ERR_OK ? buf_add(out, s.ptr, s.len) : e;
 }
 
+static bool has_key(enum kv_kind kind)
+{
+    return kind != KV_BEGIN && kind != KV_TXN;
+}
+
+static size_t value_max(enum kv_kind kind)
+{
+    return kind == KV_TXN ? KV_TXN_ENCODED_MAX : KV_VALUE_MAX;
+}
+
 enum err kv_put_command(struct buf *out, const struct kv_command *c)
 {
     const uint64_t numbers[] = {c->number,   c->answered, c->condition,
                                 c->revision, c->ttl_ms,   c->renewals};
     size_t begin = out->len;
-    enum err e = buf_add_u8(out, (uint8_t)c->kind);
+    enum err e = buf_add_u8(
+        out, (uint8_t)(c->kind | (c->has_reserve ? HAS_RESERVE : 0)));
 
-    if ((c->key.len == 0) != (c->kind == KV_BEGIN) || c->key.len > KV_KEY_MAX ||
-        c->value.len > KV_VALUE_MAX)
+    if ((c->key.len > 0) != has_key(c->kind) || c->key.len > KV_KEY_MAX ||
+        c->value.len > value_max(c->kind))
         e = ERR_INVALID;
     if (e == ERR_OK)
         e = buf_add_u64le(out, c->session);
@@ -99,8 +119,9 @@ static bool read_slice(struct cursor *c, size_t max, struct slice *out)
            cursor_slice(c, (size_t)len, out);
 }
 
-enum err kv_read_command(const uint8_t *bytes, size_t len,
-                         struct kv_command *out)
+/* `txn` receives the operations of KV_TXN. */
+static enum err read_command(const uint8_t *bytes, size_t len,
+                             struct kv_command *out, struct kv_txn *txn)
 {
     uint64_t numbers[6];
     struct kv_command c = {0};
@@ -108,20 +129,26 @@ enum err kv_read_command(const uint8_t *bytes, size_t len,
     uint8_t kind;
 
     cursor_init(&in, bytes, len);
-    if (!cursor_u8(&in, &kind) || kind < KV_PUT || kind > KV_LOAD ||
-        !cursor_u64le(&in, &c.session))
+    if (!cursor_u8(&in, &kind) || !cursor_u64le(&in, &c.session))
         return ERR_PROTO;
+    c.has_reserve = kind >= HAS_RESERVE;
+    kind %= HAS_RESERVE;
+    if (kind < KV_PUT || kind > (c.has_reserve ? KV_TXN : KV_LOAD))
+        return ERR_PROTO;
+    c.kind = (enum kv_kind)kind;
     for (size_t i = 0; i < sizeof numbers / sizeof *numbers; i++)
         if (!cursor_varint(&in, &numbers[i]))
             return ERR_PROTO;
     if (!read_slice(&in, KV_KEY_MAX, &c.key) ||
-        (c.key.len == 0) != (kind == KV_BEGIN) ||
-        !read_slice(&in, KV_VALUE_MAX, &c.value) || cursor_left(&in) >= 8 ||
-        numbers[2] > KV_REVISION || numbers[4] > KV_TTL_MAX_MS ||
+        (c.key.len > 0) != has_key(c.kind) ||
+        !read_slice(&in, value_max(c.kind), &c.value) ||
+        cursor_left(&in) >= 8 || numbers[2] > KV_REVISION ||
+        numbers[4] > KV_TTL_MAX_MS ||
         (c.session != 0 && (numbers[0] == 0 || numbers[1] > numbers[0] ||
                             numbers[0] - numbers[1] >= KV_WINDOW)))
         return ERR_PROTO;
-    c.kind = (enum kv_kind)kind;
+    if (c.kind == KV_TXN && kv_txn_decode(c.value, txn) != ERR_OK)
+        return ERR_PROTO;
     c.number = numbers[0];
     c.answered = numbers[1];
     c.condition = (enum kv_condition)numbers[2];
@@ -132,9 +159,31 @@ enum err kv_read_command(const uint8_t *bytes, size_t len,
     return ERR_OK;
 }
 
+enum err kv_read_command(const uint8_t *bytes, size_t len,
+                         struct kv_command *out)
+{
+    struct kv_txn txn;
+
+    return read_command(bytes, len, out, &txn);
+}
+
 /* ---- the sorted keys ------------------------------------------------------*/
 
-static int compare(struct slice a, struct slice b)
+static const struct slice own_prefix = {(const uint8_t *)KV_OWN_PREFIX,
+                                        sizeof KV_OWN_PREFIX - 1};
+
+bool kv_has_prefix(struct slice key, struct slice prefix)
+{
+    return key.len >= prefix.len &&
+           (prefix.len == 0 || memcmp(key.ptr, prefix.ptr, prefix.len) == 0);
+}
+
+bool kv_is_own(struct slice key)
+{
+    return kv_has_prefix(key, own_prefix);
+}
+
+int kv_compare(struct slice a, struct slice b)
 {
     size_t len = a.len < b.len ? a.len : b.len;
     int d = len > 0 ? memcmp(a.ptr, b.ptr, len) : 0;
@@ -150,7 +199,7 @@ static size_t find(const struct kv *kv, struct slice key, bool *is_found)
     *is_found = false;
     while (begin < end) {
         size_t middle = begin + (end - begin) / 2;
-        int d = compare(kv->items[middle]->e.key, key);
+        int d = kv_compare(kv->items[middle]->e.key, key);
 
         if (d == 0) {
             *is_found = true;
@@ -199,6 +248,58 @@ static enum err insert(struct kv *kv, size_t at, struct kv_item *it)
 static size_t size_of(const struct kv_item *it)
 {
     return it->e.key.len + it->e.value.len;
+}
+
+static struct kv_amount *amount_of(struct kv *kv, struct slice key)
+{
+    return kv_is_own(key) ? &kv->usage.own : &kv->usage.user;
+}
+
+static void count_item(struct kv_amount *a, const struct kv_item *it)
+{
+    a->keys++;
+    a->bytes += size_of(it);
+}
+
+static void discount_item(struct kv_amount *a, const struct kv_item *it)
+{
+    assert(a->keys > 0 && a->bytes >= size_of(it));
+    a->keys--;
+    a->bytes -= size_of(it);
+}
+
+/* The part of `total` that `other` leaves, but at most `max`. */
+static uint64_t limit_of(uint64_t total, uint64_t other, uint64_t max)
+{
+    uint64_t left = total > other ? total - other : 0;
+
+    return left < max ? left : max;
+}
+
+struct kv_quota kv_quota_of(const struct kv_usage *usage, bool is_own,
+                            bool has_reserve)
+{
+    const struct kv_amount *a = is_own ? &usage->own : &usage->user;
+    const struct kv_amount *other = is_own ? &usage->user : &usage->own;
+
+    return (struct kv_quota){
+        .keys = a->keys,
+        .max_keys = limit_of(KV_MAX_KEYS + (has_reserve ? KV_RESERVE_KEYS : 0),
+                             other->keys, is_own ? UINT64_MAX : KV_MAX_KEYS),
+        .bytes = a->bytes,
+        .max_bytes =
+            limit_of(KV_MAX_BYTES + (has_reserve ? KV_RESERVE_BYTES : 0),
+                     other->bytes, is_own ? UINT64_MAX : KV_MAX_BYTES)};
+}
+
+struct kv_usage kv_get_usage(const struct kv *kv)
+{
+    return kv->usage;
+}
+
+size_t kv_pending_changes(const struct kv *kv)
+{
+    return kv->unreported;
 }
 
 uint64_t kv_revision(const struct kv *kv)
@@ -300,8 +401,19 @@ struct kv_step {
 static void report_change(const struct kv_step *s, const struct kv_entry *e,
                           bool is_deleted)
 {
+    if (s->kv->unreported > 0)
+        s->kv->unreported--;
     if (s->changed != NULL)
         s->changed(e, is_deleted, s->kv->revision, s->arg);
+}
+
+/* The caller closes the gap in `items`. */
+static void delete_item(const struct kv_step *s, struct kv_item *it)
+{
+    discount_item(amount_of(s->kv, it->e.key), it);
+    s->kv->revision++;
+    report_change(s, &it->e, true);
+    free(it);
 }
 
 static void remove_item(struct kv_step *s)
@@ -311,25 +423,26 @@ static void remove_item(struct kv_step *s)
     kv->len--;
     memmove(kv->items + s->at, kv->items + s->at + 1,
             (kv->len - s->at) * sizeof *kv->items);
-    kv->bytes -= size_of(s->old);
-    kv->revision++;
-    report_change(s, &s->old->e, true);
-    free(s->old);
+    delete_item(s, s->old);
 }
 
-static enum err put_item(struct kv_step *s, enum err *status)
+static bool has_space_for_put(const struct kv_step *s)
+{
+    const struct kv_command *c = s->c;
+    struct kv_quota q =
+        kv_quota_of(&s->kv->usage, kv_is_own(c->key), c->has_reserve);
+    size_t old_size = s->old != NULL ? size_of(s->old) : 0;
+
+    return (s->old != NULL || q.keys < q.max_keys) &&
+           q.bytes - old_size + c->key.len + c->value.len <= q.max_bytes;
+}
+
+static enum err put_item(struct kv_step *s)
 {
     const struct kv_command *c = s->c;
     struct kv *kv = s->kv;
-    size_t old_size = s->old != NULL ? size_of(s->old) : 0;
-    struct kv_item *it;
+    struct kv_item *it = make_item(c->key, c->value);
 
-    if ((s->old == NULL && kv->len >= KV_MAX_KEYS) ||
-        kv->bytes - old_size + c->key.len + c->value.len > KV_MAX_BYTES) {
-        *status = ERR_TOO_LARGE;
-        return ERR_OK;
-    }
-    it = make_item(c->key, c->value);
     if (it == NULL)
         return ERR_NOMEM;
     if (s->old == NULL && insert(kv, s->at, it) != ERR_OK) {
@@ -341,11 +454,21 @@ static enum err put_item(struct kv_step *s, enum err *status)
     it->e.created = s->old != NULL ? s->old->e.created : it->e.revision;
     it->e.ttl_ms = c->ttl_ms;
     kv->items[s->at] = it;
-    kv->bytes += size_of(it) - old_size;
+    if (s->old != NULL)
+        discount_item(amount_of(kv, c->key), s->old);
+    count_item(amount_of(kv, c->key), it);
     report_change(s, &it->e, false);
     free(s->old);
     s->old = it;
     return ERR_OK;
+}
+
+static void find_key(struct kv_step *s)
+{
+    bool is_found;
+
+    s->at = find(s->kv, s->c->key, &is_found);
+    s->old = is_found ? s->kv->items[s->at] : NULL;
 }
 
 static bool is_met(const struct kv_command *c, const struct kv_item *old)
@@ -363,15 +486,17 @@ static enum err apply_to_key(struct kv_step *s, struct kv_result *out)
     const struct kv_command *c = s->c;
     enum err e = ERR_OK;
 
-    out->status = ERR_OK;
-    out->revision = s->old != NULL ? s->old->e.revision : 0;
+    find_key(s);
+    *out =
+        (struct kv_result){.revision = s->old != NULL ? s->old->e.revision : 0};
     if (c->kind != KV_LOAD && !is_met(c, s->old)) {
         out->status = ERR_CONFLICT;
         return ERR_OK;
     }
     if (c->kind == KV_PUT || c->kind == KV_LOAD) {
-        e = put_item(s, &out->status);
-        if (e == ERR_OK && out->status == ERR_OK)
+        if (!has_space_for_put(s))
+            out->status = ERR_TOO_LARGE;
+        else if ((e = put_item(s)) == ERR_OK)
             out->revision = s->old->e.revision;
     } else if (s->old == NULL ||
                (c->kind != KV_DELETE && s->old->e.ttl_ms == 0)) {
@@ -387,16 +512,196 @@ static enum err apply_to_key(struct kv_step *s, struct kv_result *out)
     return e;
 }
 
+/* ---- applying transactions ------------------------------------------------*/
+
+/* Indexes into kv.items. */
+struct kv_range {
+    size_t begin, end;
+};
+
+/* The keys that a transaction deletes. The own keys can split a prefix into two ranges. */
+struct kv_deletions {
+    struct kv_range ranges[2 * KV_TXN_OPS_MAX];
+    size_t len;
+};
+
+static struct kv_range find_prefix(const struct kv *kv, struct slice prefix)
+{
+    bool is_found;
+    size_t begin = find(kv, prefix, &is_found), low = begin, high = kv->len;
+
+    while (low < high) {
+        size_t middle = low + (high - low) / 2;
+
+        if (kv_has_prefix(kv->items[middle]->e.key, prefix))
+            low = middle + 1;
+        else
+            high = middle;
+    }
+    return (struct kv_range){begin, low};
+}
+
+static void add_range(struct kv_deletions *d, size_t begin, size_t end)
+{
+    if (begin < end)
+        d->ranges[d->len++] = (struct kv_range){begin, end};
+}
+
+static int compare_ranges(const void *a, const void *b)
+{
+    const struct kv_range *x = a, *y = b;
+
+    return (x->begin > y->begin) - (x->begin < y->begin);
+}
+
+/* The resulting ranges are sorted and disjoint. */
+static void find_deletions(const struct kv *kv, const struct kv_txn *txn,
+                           struct kv_deletions *out)
+{
+    struct kv_range own = find_prefix(kv, own_prefix), r;
+    size_t merged = 0;
+    bool is_found;
+
+    out->len = 0;
+    for (const struct kv_op *op = txn->ops; op < txn->ops + txn->len; op++) {
+        if (op->kind == KV_OP_DELETE) {
+            r.begin = find(kv, op->key, &is_found);
+            add_range(out, r.begin, r.begin + is_found);
+        } else if (op->kind == KV_OP_DELETE_PREFIX) {
+            r = find_prefix(kv, op->key);
+            add_range(out, r.begin, r.end < own.begin ? r.end : own.begin);
+            add_range(out, r.begin > own.end ? r.begin : own.end, r.end);
+        }
+    }
+    qsort(out->ranges, out->len, sizeof *out->ranges, compare_ranges);
+    for (size_t i = 0; i < out->len; i++) {
+        r = out->ranges[i];
+        if (merged == 0 || r.begin > out->ranges[merged - 1].end)
+            out->ranges[merged++] = r;
+        else if (r.end > out->ranges[merged - 1].end)
+            out->ranges[merged - 1].end = r.end;
+    }
+    out->len = merged;
+}
+
+static bool deletes_index(const struct kv_deletions *d, size_t at)
+{
+    for (size_t i = 0; i < d->len; i++)
+        if (d->ranges[i].begin <= at && at < d->ranges[i].end)
+            return true;
+    return false;
+}
+
+/* Would the user keys be within their limits after the transaction? Also counts the changes. */
+static bool has_space_for_txn(const struct kv *kv, const struct kv_txn *txn,
+                              const struct kv_deletions *d, size_t *deletions,
+                              size_t *writes)
+{
+    struct kv_quota q = kv_quota_of(&kv->usage, false, true);
+    struct kv_amount after = kv->usage.user;
+    bool is_found;
+
+    for (size_t i = 0; i < d->len; i++)
+        for (size_t at = d->ranges[i].begin; at < d->ranges[i].end; at++)
+            discount_item(&after, kv->items[at]);
+    *deletions = (size_t)(q.keys - after.keys);
+    *writes = 0;
+    for (const struct kv_op *op = txn->ops; op < txn->ops + txn->len; op++) {
+        size_t at;
+
+        if (op->kind != KV_OP_PUT)
+            continue;
+        at = find(kv, op->key, &is_found);
+        if (is_found && !deletes_index(d, at))
+            discount_item(&after, kv->items[at]);
+        after.keys++;
+        after.bytes += op->key.len + op->value.len;
+        ++*writes;
+    }
+    return after.keys <= q.max_keys && after.bytes <= q.max_bytes;
+}
+
+/* One pass closes all gaps, so that the cost is linear in the number of keys. */
+static void delete_ranges(const struct kv_step *s, const struct kv_deletions *d)
+{
+    struct kv *kv = s->kv;
+    size_t len = d->len > 0 ? d->ranges[0].begin : kv->len;
+
+    for (size_t i = 0; i < d->len; i++) {
+        const struct kv_range *r = &d->ranges[i];
+        size_t kept = (i + 1 < d->len ? r[1].begin : kv->len) - r->end;
+
+        for (size_t at = r->begin; at < r->end; at++)
+            delete_item(s, kv->items[at]);
+        memmove(kv->items + len, kv->items + r->end, kept * sizeof *kv->items);
+        len += kept;
+    }
+    kv->len = len;
+}
+
+/* `e` is NULL if the key does not exist. */
+static bool is_op_met(const struct kv_op *op, const struct kv_entry *e)
+{
+    if (e == NULL || op->kind == KV_OP_IF_ABSENT)
+        return e == NULL && op->kind == KV_OP_IF_ABSENT;
+    if (op->kind == KV_OP_IF_REVISION)
+        return e->revision == op->number;
+    return op->kind == KV_OP_IF_PRESENT || kv_compare(e->value, op->value) == 0;
+}
+
+/* Every check precedes the first change, so the transaction is atomic. */
+static enum err apply_txn(const struct kv_step *s, const struct kv_txn *txn,
+                          struct kv_result *out)
+{
+    struct kv *kv = s->kv;
+    struct kv_deletions d;
+    size_t deletions, writes;
+    enum err e = ERR_OK;
+
+    for (size_t i = 0; i < txn->len && txn->ops[i].kind < KV_OP_DELETE; i++) {
+        const struct kv_entry *x = kv_get(kv, txn->ops[i].key);
+
+        if (!is_op_met(&txn->ops[i], x)) {
+            *out = (struct kv_result){.status = ERR_CONFLICT,
+                                      .revision = x != NULL ? x->revision : 0,
+                                      .detail = i};
+            return ERR_OK;
+        }
+    }
+    find_deletions(kv, txn, &d);
+    if (!has_space_for_txn(kv, txn, &d, &deletions, &writes)) {
+        *out = (struct kv_result){.status = ERR_TOO_LARGE};
+        return ERR_OK;
+    }
+    kv->unreported = deletions + writes;
+    delete_ranges(s, &d);
+    for (size_t i = txn->len - writes; i < txn->len && e == ERR_OK; i++) {
+        const struct kv_op *op = &txn->ops[i];
+        struct kv_command put = {.kind = KV_PUT,
+                                 .key = op->key,
+                                 .value = op->value,
+                                 .ttl_ms = op->number};
+        struct kv_step step = *s;
+
+        step.c = &put;
+        find_key(&step);
+        e = put_item(&step);
+    }
+    assert(e != ERR_OK || kv->unreported == 0);
+    *out = (struct kv_result){.revision = kv->revision, .detail = deletions};
+    return e;
+}
+
 enum err kv_apply(struct kv *kv, const uint8_t *bytes, size_t len,
                   kv_changed_fn *changed, void *arg, struct kv_result *out)
 {
     struct kv_session *session = NULL;
     struct kv_command c;
     struct kv_step s = {.kv = kv, .c = &c, .changed = changed, .arg = arg};
-    bool is_found;
+    struct kv_txn txn;
     enum err e;
 
-    if (kv_read_command(bytes, len, &c) != ERR_OK) {
+    if (read_command(bytes, len, &c, &txn) != ERR_OK) {
         *out = (struct kv_result){.status = ERR_PARSE};
         return ERR_OK;
     }
@@ -410,9 +715,7 @@ enum err kv_apply(struct kv *kv, const uint8_t *bytes, size_t len,
         *out = (struct kv_result){.status = ERR_OK, .revision = kv->revision};
         return ERR_OK;
     }
-    s.at = find(kv, c.key, &is_found);
-    s.old = is_found ? kv->items[s.at] : NULL;
-    e = apply_to_key(&s, out);
+    e = c.kind == KV_TXN ? apply_txn(&s, &txn, out) : apply_to_key(&s, out);
     if (e == ERR_OK && session != NULL) {
         /* A command is applied once, and its result can be stored. */
         assert(!session->is_known[c.number % KV_WINDOW]);
@@ -428,7 +731,7 @@ enum err kv_apply(struct kv *kv, const uint8_t *bytes, size_t len,
  *     u64 MAGIC; varints: revision, number of keys, number of sessions
  *     for each key: key, value, created, revision, ttl_ms, renewals
  *     for each session: u64 id; answered, last, number of results
- *                       for each result: number, status, revision */
+ *                       for each result: number, status with detail, revision */
 
 static enum err save_session(const struct kv_session *s, struct buf *out)
 {
@@ -448,7 +751,9 @@ static enum err save_session(const struct kv_session *s, struct buf *out)
         if (s->is_known[n % KV_WINDOW])
             e = buf_add_varints(
                 out,
-                (uint64_t[]){n, (uint64_t)kv_encode_status(r->status),
+                (uint64_t[]){n,
+                             (uint64_t)kv_encode_status(r->status) |
+                                 (uint64_t)r->detail << DETAIL_SHIFT,
                              r->revision},
                 3);
     }
@@ -488,7 +793,7 @@ static enum err restore_item(struct kv *kv, struct cursor *in)
 
     if (!read_slice(in, KV_KEY_MAX, &key) || key.len == 0 ||
         !read_slice(in, KV_VALUE_MAX, &value) || !cursor_varints(in, v, 4) ||
-        (kv->len > 0 && compare(kv->items[kv->len - 1]->e.key, key) >= 0))
+        (kv->len > 0 && kv_compare(kv->items[kv->len - 1]->e.key, key) >= 0))
         return ERR_CORRUPT;
     it = make_item(key, value);
     if (it == NULL || insert(kv, kv->len, it) != ERR_OK) {
@@ -499,7 +804,7 @@ static enum err restore_item(struct kv *kv, struct cursor *in)
     it->e.revision = v[1];
     it->e.ttl_ms = v[2];
     it->e.renewals = v[3];
-    kv->bytes += size_of(it);
+    count_item(amount_of(kv, key), it);
     return ERR_OK;
 }
 
@@ -519,11 +824,14 @@ static enum err restore_session(struct kv *kv, struct cursor *in)
     s->last = v[1];
     for (uint64_t i = 0; i < v[2]; i++) {
         if (!cursor_varints(in, r, 3) || r[0] > s->last ||
-            s->last - r[0] >= KV_WINDOW || !kv_decode_status(r[1], &status))
+            s->last - r[0] >= KV_WINDOW || r[1] >> DETAIL_SHIFT > KV_MAX_KEYS ||
+            !kv_decode_status(r[1] % (1u << DETAIL_SHIFT), &status))
             return ERR_CORRUPT;
         s->is_known[r[0] % KV_WINDOW] = true;
         s->results[r[0] % KV_WINDOW] =
-            (struct kv_result){.status = status, .revision = r[2]};
+            (struct kv_result){.status = status,
+                               .revision = r[2],
+                               .detail = (size_t)(r[1] >> DETAIL_SHIFT)};
     }
     return ERR_OK;
 }
@@ -537,7 +845,7 @@ static enum err read_state(struct kv *kv, struct cursor *in)
         return ERR_CORRUPT;
     if (magic != MAGIC)
         return magic << 8 == MAGIC << 8 ? ERR_NEWER : ERR_CORRUPT;
-    if (!cursor_varints(in, v, 3) || v[1] > KV_MAX_KEYS ||
+    if (!cursor_varints(in, v, 3) || v[1] > KV_MAX_KEYS + KV_RESERVE_KEYS ||
         v[2] > KV_MAX_SESSIONS)
         return ERR_CORRUPT;
     kv->revision = v[0];

@@ -7,7 +7,8 @@
  *     writer   kv_put_command() -> log -> kv_apply() on every member
  *     reader   kv_get(), kv_next()
  *
- * Each change increments the revision. A key with a time to live (ttl) is deleted by KV_EXPIRE
+ * Each change of a key increments the revision, so the changes of a transaction have consecutive
+ * revisions. A key with a time to live (ttl) is deleted by KV_EXPIRE
  * unless its owner renews it. The leader measures the time and proposes KV_EXPIRE.
  *
  * A command that is resent after a lost response must not be applied twice. Each command
@@ -26,11 +27,21 @@
 
 #define KV_KEY_MAX 512           /* bytes */
 #define KV_VALUE_MAX (64u << 10) /* bytes */
-#define KV_MAX_KEYS 100000
-#define KV_MAX_BYTES (64u << 20) /* of all keys and values */
 #define KV_TTL_MIN_MS 1000
 #define KV_TTL_MAX_MS (UINT64_C(86400) * 1000)
-#define KV_COMMAND_MAX (KV_KEY_MAX + KV_VALUE_MAX + 128)
+#define KV_COMMAND_MAX (260u << 10) /* bytes; a transaction is the largest */
+
+/* The own keys, in which the nodes keep settings, channels and imports, have this prefix. All
+ * other keys are user keys. */
+#define KV_OWN_PREFIX "firn/"
+
+/* The limits of the user keys. Bytes count keys and values. The own keys may use the reserve, and
+ * whatever the user keys leave unused. For a command without `has_reserve`, the first two limits
+ * apply to all keys together. */
+#define KV_MAX_KEYS 100000
+#define KV_MAX_BYTES (64u << 20)
+#define KV_RESERVE_KEYS 20000
+#define KV_RESERVE_BYTES (8u << 20)
 
 /* After a recovery, the revision jumps by this amount. The lost members may have made changes
  * that this node never saw. The revisions of those changes must not be reused. */
@@ -61,7 +72,8 @@ enum kv_kind {
     KV_EXPIRE = 4, /* delete the key if `renewals` still matches */
     /* KV_BEGIN and KV_LOAD copy the keys of an earlier log into a new log: */
     KV_BEGIN = 5, /* has no key; later revisions exceed `revision` */
-    KV_LOAD = 6   /* restore an entry with its revision */
+    KV_LOAD = 6,  /* restore an entry with its revision */
+    KV_TXN = 7    /* has no key; the value is that of kv_txn_encode() */
 };
 
 enum kv_condition {
@@ -73,6 +85,10 @@ enum kv_condition {
 
 struct kv_command {
     enum kv_kind kind;
+    /* Selects the limits that apply. The command carries this flag, so that its result does not
+     * depend on the version or the feature level of the member that applies it. The flag requires
+     * FEATURE_LEVEL_FLEET, and KV_TXN requires the flag. */
+    bool has_reserve;
     uint64_t session;  /* 0: repetitions are not detected */
     uint64_t number;   /* sequence number in the session, from 1 */
     uint64_t answered; /* all commands with a lower number have completed */
@@ -87,14 +103,35 @@ struct kv_command {
  *   ERR_OK
  *   ERR_CONFLICT   the condition is not met
  *   ERR_NOT_FOUND  the key does not exist
- *   ERR_TOO_LARGE  KV_MAX_KEYS or KV_MAX_BYTES would be exceeded
+ *   ERR_TOO_LARGE  a limit of struct kv_quota would be exceeded
  *   ERR_PARSE      the command is malformed, or comes from a later version
  *   ERR_RANGE      the command may have been applied, but its result is no longer stored */
 struct kv_result {
     enum err status;
-    /* On success, the revision of the change. Otherwise the key's revision, or 0. */
+    /* On success, the revision of the last change. Otherwise the key's revision, or 0. */
     uint64_t revision;
+    /* For KV_TXN: the number of deleted keys, or the index of the condition that is not met. */
+    size_t detail;
 };
+
+struct kv_amount {
+    uint64_t keys, bytes;
+};
+
+struct kv_usage {
+    struct kv_amount user, own;
+};
+
+/* The size of the user keys or of the own keys, and the limits that apply to them now. */
+struct kv_quota {
+    uint64_t keys, max_keys, bytes, max_bytes;
+};
+struct kv_quota kv_quota_of(const struct kv_usage *usage, bool is_own,
+                            bool has_reserve);
+
+bool kv_is_own(struct slice key);
+bool kv_has_prefix(struct slice key, struct slice prefix);
+int kv_compare(struct slice a, struct slice b); /* in byte order */
 
 /* Return the code that represents `status` in snapshots and on the wire, or -1 if no command can
  * have that status. */
@@ -113,7 +150,8 @@ ERR_RESULT enum err kv_read_command(const uint8_t *bytes, size_t len,
 ERR_RESULT enum err kv_new(struct kv **out);
 void kv_free(struct kv *kv); /* may be NULL */
 
-/* Reports a change. The entry is borrowed for the call. */
+/* Reports a change. The entry is borrowed for the call. The function must not read other keys,
+ * because a transaction may be incomplete. */
 typedef void kv_changed_fn(const struct kv_entry *e, bool is_deleted,
                            uint64_t revision, void *arg);
 
@@ -127,6 +165,9 @@ ERR_RESULT enum err kv_apply(struct kv *kv, const uint8_t *bytes, size_t len,
 
 uint64_t kv_revision(const struct kv *kv); /* of the last change */
 size_t kv_len(const struct kv *kv);
+struct kv_usage kv_get_usage(const struct kv *kv);
+/* Within a kv_changed_fn, the number of further changes that the command will report. */
+size_t kv_pending_changes(const struct kv *kv);
 const struct kv_entry *kv_get(const struct kv *kv, struct slice key);
 /* The first key after `key` in byte order. An empty `key` returns the very first key. */
 const struct kv_entry *kv_next(const struct kv *kv, struct slice key);

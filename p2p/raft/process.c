@@ -217,6 +217,7 @@ static void report_state(struct raft_process *proc)
     adapt_timer(proc);
     prune_pacings(proc);
     s.revision = kv_revision(proc->kv);
+    s.usage = kv_get_usage(proc->kv);
     proc->reported = s;
     send_state(proc, &s);
 }
@@ -515,9 +516,14 @@ static void on_written(struct raft_apply *req, int status, void *result)
     struct consensus_result r = {.number = w->number,
                                  .status = status == 0 ? w->result.status
                                                        : ERR_TIMEOUT,
-                                 .key_revision = w->result.revision};
+                                 .key_revision = w->result.revision,
+                                 .entries = w->result.detail};
     uint64_t index = req->index;
 
+    if (w->number == 0 && r.status == ERR_TOO_LARGE)
+        log_error(LOG_CLUSTER,
+                  "the recovery has dropped a key, because the keys "
+                  "exceed the limits of this feature level");
     send_result(proc, &r, (struct slice){0});
     map_remove(&proc->writes, &index);
     free(w);
@@ -571,7 +577,10 @@ static void handle_write(struct raft_process *proc, uint64_t number,
         send_status(proc, number, ERR_PARSE);
         return;
     }
-    if (proc->old != NULL)
+    /* The writer may learn of a new level first. Until the leader learns of it too, the leader
+     * may be connected to a member that would skip the command. */
+    if (proc->old != NULL ||
+        (c.has_reserve && proc->cfg.level < FEATURE_LEVEL_FLEET))
         status = ERR_BUSY;
     else if (proc->is_started && raft_state(&proc->raft) == RAFT_LEADER)
         status = process_check_space(proc);
@@ -612,7 +621,9 @@ static void import_old_keys(struct raft_process *proc)
         proc->old_next = 1;
     while (proc->old_next > 0) {
         const struct kv_entry *e = kv_at(proc->old, proc->old_next - 1);
-        struct kv_command c = {.kind = KV_LOAD};
+        struct kv_command c = {.kind = KV_LOAD,
+                               .has_reserve =
+                                   proc->cfg.level >= FEATURE_LEVEL_FLEET};
 
         if (e == NULL && proc->writes.len > 0)
             return;
@@ -658,22 +669,25 @@ static void on_changed(const struct kv_entry *e, bool is_deleted,
     struct raft_process *proc = arg;
     struct consensus_change c = {.revision = revision,
                                  .is_deleted = is_deleted,
+                                 .pending = kv_pending_changes(proc->kv),
+                                 .usage = kv_get_usage(proc->kv),
                                  .created = e->created,
                                  .ttl_ms = e->ttl_ms,
                                  .key_len = e->key.len,
-                                 .value_len = e->value.len};
+                                 .value_len = is_deleted ? 0 : e->value.len};
 
     if (!is_deleted && e->ttl_ms > 0)
         add_lease(proc, e);
     /* The value directly follows the key in memory: see struct kv_item. */
     send_frame(proc, FRAME_CHANGE, process_bytes(&c, sizeof c),
-               process_bytes(e->key.ptr, e->key.len + e->value.len));
+               process_bytes(e->key.ptr, c.key_len + c.value_len));
 }
 
 static void report_reset(struct raft_process *proc)
 {
     struct consensus_change c = {.is_reset = true,
-                                 .revision = kv_revision(proc->kv)};
+                                 .revision = kv_revision(proc->kv),
+                                 .usage = kv_get_usage(proc->kv)};
 
     send_frame(proc, FRAME_CHANGE, process_bytes(&c, sizeof c),
                (struct slice){0});
@@ -734,12 +748,6 @@ static enum err put_entry(struct buf *out, const struct kv_entry *x)
     return e;
 }
 
-static bool begins_with(struct slice key, struct slice prefix)
-{
-    return key.len >= prefix.len &&
-           (prefix.len == 0 || memcmp(key.ptr, prefix.ptr, prefix.len) == 0);
-}
-
 static void put_list(const struct raft_process *proc,
                      const struct consensus_query *r, struct slice prefix,
                      struct slice after, struct buf *out,
@@ -751,7 +759,7 @@ static void put_list(const struct raft_process *proc,
         e = kv_get(proc->kv, prefix);
     if (e == NULL)
         e = kv_next(proc->kv, after.len > 0 ? after : prefix);
-    for (; e != NULL && begins_with(e->key, prefix);
+    for (; e != NULL && kv_has_prefix(e->key, prefix);
          e = kv_next(proc->kv, e->key))
         if (result->entries >= r->limit || put_entry(out, e) != ERR_OK) {
             result->has_more = true;

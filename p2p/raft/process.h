@@ -78,7 +78,8 @@ struct process_state {
     uint64_t term;
     uint64_t last_index; /* the last log index when the process started */
     uint64_t revision;   /* of the keys */
-    bool is_complete;    /* all keys of an earlier log are imported */
+    struct kv_usage usage;
+    bool is_complete; /* all keys of an earlier log are imported */
     bool is_leader;
     bool has_leader; /* a leader has sent a message recently */
     bool is_full;    /* the leader refuses writes with ERR_NO_SPACE */
@@ -130,15 +131,17 @@ struct consensus_result {
     uint64_t key_revision; /* WRITE: kv_result.revision */
     /* READ: entries follow; see consensus_next_entry() */
     uint64_t revision;
-    size_t entries;
+    size_t entries; /* WRITE: kv_result.detail */
     bool has_more;
 };
 
-/* FRAME_CHANGE: key and value follow. */
+/* FRAME_CHANGE: key and value follow. A deletion has no value. */
 struct consensus_change {
     uint64_t revision;
     bool is_deleted;
-    bool is_reset; /* all keys may have changed; there is no key */
+    bool is_reset;         /* all keys may have changed; there is no key */
+    size_t pending;        /* further changes of the same transaction */
+    struct kv_usage usage; /* after the change */
     uint64_t created, ttl_ms;
     size_t key_len, value_len;
 };

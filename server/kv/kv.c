@@ -8,48 +8,101 @@
 #include "peers/peers.h"
 #include "server/node/node.h"
 
+/* The changes of one command, which have consecutive revisions. */
+struct kv_batch {
+    struct replay_record head; /* its number is the last revision */
+    size_t len, bytes;
+    struct kv_change *changes[];
+};
+
 struct node_kv {
     struct node *node;
     struct consensus *consensus;
-    struct replay changes; /* struct kv_change, numbered by revision */
-    struct replay_record *slots[NODE_KV_CHANGES];
+    struct replay changes; /* struct kv_batch */
+    struct replay_record *slots[NODE_KV_COMMANDS];
+    struct kv_batch *arriving; /* not complete yet, or NULL */
     uint64_t resets;
     struct list watchers;
 };
 
 /* ---- recent changes -------------------------------------------------------*/
 
-static void keep_change(struct node_kv *kv, const struct consensus_change *x,
-                        struct slice key, struct slice value)
+static void free_batch(struct kv_batch *b)
+{
+    for (size_t i = 0; b != NULL && i < b->len; i++)
+        free(b->changes[i]);
+    free(b);
+}
+
+static void release_batch(struct replay *r, struct replay_record *record)
+{
+    free_batch(LIST_ENTRY(record, struct kv_batch, head));
+}
+
+static void drop_arriving(struct node_kv *kv)
+{
+    free_batch(kv->arriving);
+    kv->arriving = NULL;
+}
+
+/* Append the change to `arriving`. Returns false if memory ran out. */
+static bool collect_change(struct node_kv *kv, const struct consensus_change *x,
+                           struct slice key, struct slice value)
 {
     size_t size = sizeof(struct kv_change) + key.len + value.len;
-    struct kv_change *c = malloc(size);
+    struct kv_batch *b = kv->arriving;
+    struct kv_change *c;
 
-    if (c != NULL) {
-        *c = (struct kv_change){.created = x->created,
-                                .is_deleted = x->is_deleted,
-                                .key_len = key.len,
-                                .value_len = value.len};
-        memcpy(c->bytes, key.ptr, key.len);
-        if (value.len > 0)
-            memcpy(c->bytes + key.len, value.ptr, value.len);
-    }
-    replay_add(&kv->changes, x->revision, c, size);
+    /* The Raft process may have been restarted in the middle of a transaction. */
+    if (b != NULL && b->changes[b->len - 1]->revision + 1 != x->revision)
+        drop_arriving(kv);
+    if (kv->arriving == NULL)
+        kv->arriving = calloc(1, sizeof *b + (x->pending + 1) *
+                                                 sizeof(struct kv_change *));
+    b = kv->arriving;
+    c = b != NULL ? malloc(size) : NULL;
+    if (c == NULL)
+        return false;
+    *c = (struct kv_change){
+        .revision = x->revision,
+        .txn_revision = b->len + x->pending > 0 ? x->revision + x->pending : 0,
+        .created = x->created,
+        .is_deleted = x->is_deleted,
+        .key_len = key.len,
+        .value_len = value.len};
+    memcpy(c->bytes, key.ptr, key.len);
+    if (value.len > 0)
+        memcpy(c->bytes + key.len, value.ptr, value.len);
+    b->changes[b->len++] = c;
+    b->bytes += size;
+    return true;
 }
 
 /* A restarted Raft process reports some changes a second time. */
 static void on_changed(const struct consensus_change *x, struct slice key,
                        struct slice value, void *arg)
 {
+    const size_t max_bytes = NODE_KV_CHANGES_BYTES / 2;
     struct node_kv *kv = arg;
 
-    if (x->revision <= kv->changes.newest && !x->is_reset)
-        return;
     if (x->is_reset) {
+        drop_arriving(kv);
         replay_reset(&kv->changes, x->revision);
         kv->resets++;
+    } else if (x->revision <= kv->changes.newest) {
+        drop_arriving(kv);
+        return;
+    } else if (!collect_change(kv, x, key, value)) {
+        drop_arriving(kv);
+        replay_add(&kv->changes, x->revision + x->pending, NULL, 0);
+    } else if (x->pending > 0) {
+        return;
     } else {
-        keep_change(kv, x, key, value);
+        size_t bytes = kv->arriving->bytes;
+
+        replay_add(&kv->changes, x->revision, kv->arriving,
+                   bytes < max_bytes ? bytes : max_bytes);
+        kv->arriving = NULL;
     }
     LIST_FOREACH (it, tmp, &kv->watchers) {
         struct kv_watcher *w = LIST_ENTRY(it, struct kv_watcher, node);
@@ -58,17 +111,26 @@ static void on_changed(const struct consensus_change *x, struct slice key,
     }
 }
 
+static const struct kv_change *find_change_after(const struct node_kv *kv,
+                                                 uint64_t revision)
+{
+    const struct kv_batch *b = replay_after(&kv->changes, revision);
+    uint64_t later = b != NULL ? b->head.number - revision : 0;
+
+    return b != NULL ? b->changes[later < b->len ? b->len - later : 0] : NULL;
+}
+
 const struct kv_change *node_kv_next(const struct node_kv *kv,
                                      const struct kv_change *c)
 {
-    return replay_after(&kv->changes, c->head.number);
+    return find_change_after(kv, c->revision);
 }
 
 const struct kv_change *node_kv_after(const struct node_kv *kv,
                                       uint64_t revision, bool *is_lost)
 {
     *is_lost = revision < kv->changes.lost;
-    return *is_lost ? NULL : replay_after(&kv->changes, revision);
+    return *is_lost ? NULL : find_change_after(kv, revision);
 }
 
 uint64_t node_kv_revision(const struct node_kv *kv)
@@ -211,8 +273,9 @@ enum err node_kv_new(struct node *n, struct node_kv **out)
     if (kv != NULL) {
         kv->node = n;
         kv->changes = (struct replay){.slots = kv->slots,
-                                      .max_len = NODE_KV_CHANGES,
-                                      .max_bytes = NODE_KV_CHANGES_BYTES};
+                                      .max_len = NODE_KV_COMMANDS,
+                                      .max_bytes = NODE_KV_CHANGES_BYTES,
+                                      .release = release_batch};
         list_init(&kv->watchers);
         e = consensus_new(&cfg, &kv->consensus);
     }
@@ -237,6 +300,7 @@ void node_kv_free(struct node_kv *kv)
     consensus_close(kv->consensus);
     kv->node->raft = (struct node_raft){0};
     consensus_free(kv->consensus);
+    drop_arriving(kv);
     replay_reset(&kv->changes, 0);
     free(kv);
 }

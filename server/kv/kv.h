@@ -28,12 +28,16 @@ struct consensus *node_kv_consensus(struct node_kv *kv);
 
 /* ---- watching -------------------------------------------------------------*/
 
-/* Limits on the number and the total size of the retained changes. */
-#define NODE_KV_CHANGES 4096
+/* Limits on the commands whose changes are retained. The changes of a transaction are retained
+ * and dropped together. A deletion by prefix counts for at most half of the bytes, so that it
+ * fits however many keys it deletes. */
+#define NODE_KV_COMMANDS 4096
 #define NODE_KV_CHANGES_BYTES (8u << 20)
 
 struct kv_change {
-    struct replay_record head; /* its number is the revision */
+    uint64_t revision;
+    uint64_t
+        txn_revision; /* of the command's last change; 0: its only change */
     uint64_t created;
     bool is_deleted;
     size_t key_len, value_len;
@@ -52,7 +56,7 @@ uint64_t node_kv_revision(const struct node_kv *kv); /* of the latest change */
  * can lower the revision. For example, the revision is 0 after the node has left its cluster. */
 uint64_t node_kv_resets(const struct node_kv *kv);
 
-/* Embedded in the caller's struct; `fn` runs after each change. */
+/* Embedded in the caller's struct; `fn` runs after the last change of each command. */
 struct kv_watcher {
     struct list node;
     void (*fn)(struct kv_watcher *w);

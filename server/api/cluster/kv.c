@@ -488,7 +488,7 @@ static json_t *json_change(const struct kv_change *c)
     json_t *head =
         json_pack("{s:o, s:o, s:b}", "key",
                   json_stringn((const char *)c->bytes, c->key_len), "revision",
-                  json_u64(c->head.number), "deleted", (int)c->is_deleted);
+                  json_u64(c->revision), "deleted", (int)c->is_deleted);
 
     if (c->is_deleted)
         return json_put(head, "value", json_null());
@@ -535,7 +535,7 @@ static bool gather_changes(struct kv_changes_job *job)
 
     c = node_kv_after(kv, job->since, &job->is_lost);
     for (; c != NULL && bytes < CHANGES_BYTES; c = node_kv_next(kv, c)) {
-        job->next = c->head.number;
+        job->next = c->revision;
         if (!is_selected(c, job->prefix))
             continue;
         bytes += c->key_len + c->value_len;
@@ -631,7 +631,7 @@ static void send_changes(struct kv_watcher *w)
                                    "changes were lost; read the keys again"));
     for (; c != NULL; c = node_kv_next(kv, c))
         if (is_selected(c, s->prefix) &&
-            !send_frame(s, c->head.number, "key", json_change(c)))
+            !send_frame(s, c->revision, "key", json_change(c)))
             return;
 }
 

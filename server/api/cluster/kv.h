@@ -11,10 +11,6 @@
 #include "server/http/call.h"
 #include "server/http/job.h"
 
-/* Clients may not write keys with this prefix: the nodes keep settings and image channels
- * there. */
-#define KV_OWN_PREFIX "firn/"
-
 /* {"value"}, or {"value": null, "value_b64"} if the bytes are not UTF-8. NULL: out of
  * memory. */
 json_t *json_key_value(struct slice value);
