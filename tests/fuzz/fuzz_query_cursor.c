@@ -34,6 +34,8 @@ static const char *const targets[] = {
     "images?cursor=",
     "cluster/kv?cursor=",
     "cluster/changes?wait=0&since=",
+    "authors?limit=1&cursor=",
+    "nodes?limit=1&cursor=",
 };
 
 /* The node has no images and no keys: these calls end after their parameters. */

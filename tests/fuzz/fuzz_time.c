@@ -1,7 +1,8 @@
 /* links: firn_server_api */
-/* Times in query parameters and in collections. An accepted time is written back with
- * the same date and second, and the two parsers agree. */
+/* Times in query parameters and in collections. An accepted time is read back unchanged from
+ * each form in which the API writes times. */
 #include "base/manifest.h"
+#include "base/moment.h"
 #include "fuzz.h"
 #include "server/api/docs/documents.h"
 
@@ -14,31 +15,34 @@ static void check_manifest_time(const char *text, const struct manifest_time *t)
 
     manifest_time_format(t, written);
     again = manifest_time_parse(written);
-    REQUIRE(strncmp(written, text, SECONDS_LEN) == 0);
     REQUIRE(again.is_known && again.s == t->s && again.ns == t->ns);
+    /* UTC keeps its date and second, unless that is a leap second. */
+    if (strchr(text, 'T') != NULL && strchr(text, 'Z') != NULL &&
+        strstr(text, ":60") == NULL)
+        REQUIRE(strncmp(written, text, SECONDS_LEN) == 0);
 }
 
-static void check_doc_time(const char *text, uint64_t us)
+static void check_doc_time(uint64_t us)
 {
     char written[DOC_TIME_SIZE];
-    uint64_t again;
+    struct moment again;
 
     doc_time_format(us, written);
-    REQUIRE(strncmp(written, text, SECONDS_LEN) == 0);
-    REQUIRE(doc_time_parse(written, &again) && again == us);
+    REQUIRE(moment_parse(written, &again) && moment_us(again) == us);
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
 {
     char *text = fuzz_string((struct slice){data, len});
     struct manifest_time t = manifest_time_parse(text);
-    uint64_t us;
+    struct moment m = {0};
 
-    if (t.is_known)
+    if (moment_parse(text, &m))
+        REQUIRE(m.ns < 1000000000 && moment_ms(m) <= moment_us(m));
+    if (t.is_known) {
+        REQUIRE(t.s == m.s && t.ns == m.ns);
         check_manifest_time(text, &t);
-    if (doc_time_parse(text, &us)) {
-        check_doc_time(text, us);
-        REQUIRE(!t.is_known || us == (uint64_t)t.s * 1000000 + t.ns / 1000);
+        check_doc_time(moment_us(m));
     }
     free(text);
     return 0;
