@@ -126,11 +126,12 @@ static enum err read_since(const struct opts *o, uint64_t *out,
 
     if (text == NULL)
         return ERR_OK;
-    snprintf(time, sizeof time, "%.24s%s", text,
-             strlen(text) == strlen("2026-11-20") ? "T00:00:00Z" : "");
-    if (when_parse(time, out))
+    /* A date alone means its midnight in UTC. */
+    snprintf(time, sizeof time, "%.11sT00:00:00Z", text);
+    if (when_parse(text, out) || when_parse(time, out))
         return ERR_OK;
-    err_set(em, "--since takes a time like 2026-11-20 or 2026-11-20T10:11:12Z");
+    err_set(em, "--since takes a time like 2026-11-20 or 2026-11-20T10:11:12Z, "
+                "or Unix milliseconds");
     return ERR_INVALID;
 }
 

@@ -1,10 +1,10 @@
 #include "cli/util/when.h"
 
-#include <ctype.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "base/clock.h"
+#include "base/moment.h"
 
 /* Days from 1970-01-01 to a day of the Gregorian calendar. Years begin in
  * March here, so that the leap day is the last of its year. */
@@ -37,36 +37,13 @@ static bool to_ms(const struct parts *p, uint64_t *out)
     return true;
 }
 
-/* ".345" as milliseconds; moves *at behind it. */
-static uint64_t read_fraction(const char **at)
-{
-    uint64_t ms = 0, worth = 100;
-
-    if (**at != '.')
-        return 0;
-    for ((*at)++; isdigit((unsigned char)**at); (*at)++) {
-        ms += worth * (uint64_t)(**at - '0');
-        worth /= 10;
-    }
-    return ms;
-}
-
 bool when_parse(const char *text, uint64_t *out_ms)
 {
-    struct parts p;
-    const char *at;
-    uint64_t ms, fraction;
-    int used = 0;
+    struct moment m;
 
-    if (sscanf(text, "%4d-%2d-%2dT%2d:%2d:%2d%n", &p.year, &p.month, &p.day,
-               &p.hour, &p.minute, &p.second, &used) != 6 ||
-        used != 19)
+    if (!moment_parse(text, &m) || m.s < 0)
         return false;
-    at = text + used;
-    fraction = read_fraction(&at);
-    if (strcmp(at, "Z") != 0 || !to_ms(&p, &ms))
-        return false;
-    *out_ms = ms + fraction;
+    *out_ms = moment_ms(m);
     return true;
 }
 

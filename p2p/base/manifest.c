@@ -7,6 +7,8 @@
 #include <string.h>
 #include <time.h>
 
+#include "base/moment.h"
+
 /* ---- times ----------------------------------------------------------------*/
 
 #define TIME_MIN_S INT64_C(-30610224000) /* 1000-01-01T00:00:00Z */
@@ -36,27 +38,14 @@ void manifest_time_format(const struct manifest_time *t,
 
 struct manifest_time manifest_time_parse(const char *text)
 {
-    struct tm tm = {0};
-    const char *at = strptime(text, SECONDS_FORMAT, &tm);
-    char again[MANIFEST_TIME_SIZE];
-    struct manifest_time t;
-    uint32_t ns = 0;
+    const char *fraction = strchr(text, '.');
+    struct moment m;
 
-    if (at == NULL || at - text != SECONDS_LEN)
+    /* The time is part of a hash, so it is not rounded. */
+    if (!moment_parse(text, &m) ||
+        (fraction != NULL && strspn(fraction + 1, "0123456789") > 9))
         return (struct manifest_time){0};
-    if (at[0] == '.' && at[1] != 'Z') {
-        at++;
-        for (uint32_t unit = NS_PER_S / 10;
-             unit > 0 && *at >= '0' && *at <= '9'; unit /= 10)
-            ns += (uint32_t)(*at++ - '0') * unit;
-    }
-    t = manifest_time_make(timegm(&tm), ns);
-    if (!t.is_known || strcmp(at, "Z") != 0)
-        return (struct manifest_time){0};
-    /* timegm() turns February 30 into a day of March. */
-    manifest_time_format(&t, again);
-    t.is_known = memcmp(again, text, SECONDS_LEN) == 0;
-    return t;
+    return manifest_time_make(m.s, m.ns);
 }
 
 /* ---- paths ----------------------------------------------------------------*/

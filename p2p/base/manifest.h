@@ -48,7 +48,7 @@ struct manifest_time manifest_time_make(int64_t s, uint64_t ns);
 void manifest_time_format(const struct manifest_time *t,
                           char out[static MANIFEST_TIME_SIZE]);
 
-/* Read that format, with zero to nine digits of fraction. The result is unknown
+/* Read a time as moment_parse() does, with zero to nine digits of fraction. The result is unknown
  * for any other string. */
 struct manifest_time manifest_time_parse(const char *text);
 

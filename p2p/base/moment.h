@@ -12,8 +12,7 @@ struct moment {
 };
 
 /* The accepted forms, for error messages. */
-#define MOMENT_FORMS                                                           \
-    "a time such as 2026-11-20T10:11:12Z, or Unix milliseconds"
+#define MOMENT_FORMS "a time such as 2026-11-20T10:11:12Z, or Unix milliseconds"
 
 /* Parse RFC 3339 with any offset, or up to 18 digits of Unix milliseconds. A space may
  * replace the "T", and also the "+" of the offset, because a query string decodes "+" to a

@@ -29,8 +29,8 @@ ROUTE("POST", V1 "/p2p/start", "startP2p", "", BODY_NONE, SCOPE_NODE_WRITE,
       handle_p2p_start)
 ROUTE("POST", V1 "/p2p/stop", "stopP2p", "", BODY_NONE, SCOPE_NODE_WRITE,
       handle_p2p_stop)
-ROUTE("GET", V1 "/config", "getConfig", "", BODY_NONE, SCOPE_NODE_READ,
-      handle_config)
+ROUTE("GET", V1 "/config", "getConfig", "cursor limit", BODY_NONE,
+      SCOPE_NODE_READ, handle_config)
 ROUTE("GET", V1 "/events", "getEvents", "types since wait", BODY_NONE,
       SCOPE_NODE_READ, handle_events)
 
@@ -58,8 +58,8 @@ ROUTE("GET", V1 "/blobs/{hash}/ticket", "getBlobTicket",
       "format sequence expires named open", BODY_NONE, SCOPE_BLOBS_READ,
       handle_blob_ticket)
 
-ROUTE("GET", V1 "/uploads", "listUploads", "", BODY_NONE, SCOPE_BLOBS_WRITE,
-      handle_tus_list)
+ROUTE("GET", V1 "/uploads", "listUploads", "cursor limit", BODY_NONE,
+      SCOPE_BLOBS_WRITE, handle_tus_list)
 ROUTE("POST", V1 "/uploads", "createUpload",
       "tag name name_b64 keep hash allocated", BODY_NONE, SCOPE_BLOBS_WRITE,
       handle_tus_create)
@@ -69,7 +69,7 @@ ROUTE("PATCH", V1 "/uploads/{id}", "continueUpload", "", BODY_STREAM,
       SCOPE_BLOBS_WRITE, handle_tus_patch)
 ROUTE("DELETE", V1 "/uploads/{id}", "deleteUpload", "", BODY_NONE,
       SCOPE_BLOBS_WRITE, handle_tus_delete)
-ROUTE("GET", V1 "/image-uploads", "listImageUploads", "", BODY_NONE,
+ROUTE("GET", V1 "/image-uploads", "listImageUploads", "cursor limit", BODY_NONE,
       SCOPE_IMAGES_WRITE, handle_tus_list)
 ROUTE("POST", V1 "/image-uploads", "createImageUpload",
       "image version format os arch description labels hash allocated",
@@ -86,10 +86,11 @@ ROUTE("GET", V1 "/blob-batch", "getBlobBatch", "hashes sizes", BODY_NONE,
 ROUTE("POST", V1 "/blob-batch", "addBlobBatch", "keep", BODY_STREAM,
       SCOPE_BLOBS_WRITE, handle_batch_put)
 
-ROUTE("GET", V1 "/blobs/{hash}/providers", "getBlobProviders", "timeout",
-      BODY_NONE, SCOPE_BLOBS_READ, handle_blob_providers)
-ROUTE("GET", V1 "/providers", "getProviders", "hashes timeout", BODY_NONE,
-      SCOPE_BLOBS_READ, handle_providers)
+ROUTE("GET", V1 "/blobs/{hash}/providers", "getBlobProviders",
+      "timeout cursor limit", BODY_NONE, SCOPE_BLOBS_READ,
+      handle_blob_providers)
+ROUTE("GET", V1 "/providers", "getProviders", "hashes timeout cursor limit",
+      BODY_NONE, SCOPE_BLOBS_READ, handle_providers)
 
 ROUTE("GET", V1 "/files", "listFiles",
       "cursor limit q sort order state hashes holders", BODY_NONE,
@@ -99,8 +100,8 @@ ROUTE("GET", V1 "/files/{hash}", "getFile", "holders", BODY_NONE,
 ROUTE("GET", V1 "/files/{hash}/entries", "listFolderEntries",
       "cursor limit path path_b64 q", BODY_NONE, SCOPE_BLOBS_READ,
       handle_file_entries)
-ROUTE("GET", V1 "/shares", "listShares", "", BODY_NONE, SCOPE_BLOBS_READ,
-      handle_share_list)
+ROUTE("GET", V1 "/shares", "listShares", "cursor limit", BODY_NONE,
+      SCOPE_BLOBS_READ, handle_share_list)
 ROUTE("DELETE", V1 "/shares/{id}", "deleteShare", "", BODY_NONE,
       SCOPE_BLOBS_WRITE, handle_share_delete)
 
@@ -139,11 +140,11 @@ ROUTE("GET", V1 "/logs", "getLogs", "level subject text since limit wait",
       BODY_NONE, SCOPE_NODE_READ, handle_logs)
 ROUTE("GET", V1 "/diag", "getDiag", "download", BODY_NONE, SCOPE_NODE_READ,
       handle_diag)
-ROUTE("GET", V1 "/diag/tasks", "getDiagTasks", "", BODY_NONE, SCOPE_NODE_READ,
-      handle_diag_tasks)
-ROUTE("GET", V1 "/diag/errors", "getDiagErrors", "", BODY_NONE, SCOPE_NODE_READ,
-      handle_diag_errors)
-ROUTE("GET", V1 "/diag/services", "getDiagServices", "", BODY_NONE,
+ROUTE("GET", V1 "/diag/tasks", "getDiagTasks", "cursor limit", BODY_NONE,
+      SCOPE_NODE_READ, handle_diag_tasks)
+ROUTE("GET", V1 "/diag/errors", "getDiagErrors", "cursor limit", BODY_NONE,
+      SCOPE_NODE_READ, handle_diag_errors)
+ROUTE("GET", V1 "/diag/services", "getDiagServices", "cursor limit", BODY_NONE,
       SCOPE_NODE_READ, handle_diag_services)
 
 ROUTE("POST", V1 "/diag/connect-test", "testConnection", "", BODY_JSON,
@@ -173,18 +174,18 @@ ROUTE("POST", V1 "/storage/prune", "pruneStorage", "", BODY_JSON_OPTIONAL,
 
 ROUTE("GET", V1 "/cluster/kv", "listKeys", "prefix cursor limit consistency",
       BODY_NONE, SCOPE_DOCS_READ, handle_kv_list)
-ROUTE("GET", V1 "/cluster/kv/{key}", "getKey", "consistency", BODY_NONE,
+ROUTE("GET", V1 "/cluster/kv/{*key}", "getKey", "consistency", BODY_NONE,
       SCOPE_DOCS_READ, handle_kv_get)
-ROUTE("PUT", V1 "/cluster/kv/{key}", "putKey", "ttl", BODY_STREAM,
+ROUTE("PUT", V1 "/cluster/kv/{*key}", "putKey", "ttl", BODY_STREAM,
       SCOPE_DOCS_WRITE, handle_kv_put)
-ROUTE("DELETE", V1 "/cluster/kv/{key}", "deleteKey", "", BODY_NONE,
+ROUTE("DELETE", V1 "/cluster/kv/{*key}", "deleteKey", "", BODY_NONE,
       SCOPE_DOCS_WRITE, handle_kv_delete)
-ROUTE("POST", V1 "/cluster/kv/{key}", "renewKey", "", BODY_NONE,
+ROUTE("POST", V1 "/cluster/kv/{*key}", "renewKey", "", BODY_NONE,
       SCOPE_DOCS_WRITE, handle_kv_renew)
 ROUTE("GET", V1 "/cluster/changes", "getKeyChanges", "prefix since wait",
       BODY_NONE, SCOPE_DOCS_READ, handle_kv_changes)
-ROUTE("GET", V1 "/cluster/settings", "listSharedSettings", "", BODY_NONE,
-      SCOPE_NODE_READ, handle_shared_settings)
+ROUTE("GET", V1 "/cluster/settings", "listSharedSettings", "cursor limit",
+      BODY_NONE, SCOPE_NODE_READ, handle_shared_settings)
 ROUTE("PATCH", V1 "/cluster/settings", "changeSharedSettings", "", BODY_JSON,
       SCOPE_ADMIN, handle_shared_settings_change)
 ROUTE("POST", V1 "/cluster/recover", "recoverKeys", "", BODY_NONE, SCOPE_ADMIN,
@@ -192,11 +193,11 @@ ROUTE("POST", V1 "/cluster/recover", "recoverKeys", "", BODY_NONE, SCOPE_ADMIN,
 
 ROUTE("GET", V1 "/tags", "listTags", "cursor limit", BODY_NONE,
       SCOPE_BLOBS_READ, handle_tag_list)
-ROUTE("GET", V1 "/tags/{name}", "getTag", "", BODY_NONE, SCOPE_BLOBS_READ,
+ROUTE("GET", V1 "/tags/{*name}", "getTag", "", BODY_NONE, SCOPE_BLOBS_READ,
       handle_tag_get)
-ROUTE("PUT", V1 "/tags/{name}", "putTag", "", BODY_JSON, SCOPE_BLOBS_WRITE,
+ROUTE("PUT", V1 "/tags/{*name}", "putTag", "", BODY_JSON, SCOPE_BLOBS_WRITE,
       handle_tag_put)
-ROUTE("DELETE", V1 "/tags/{name}", "deleteTag", "", BODY_NONE,
+ROUTE("DELETE", V1 "/tags/{*name}", "deleteTag", "", BODY_NONE,
       SCOPE_BLOBS_WRITE, handle_tag_delete)
 
 ROUTE("GET", V1 "/images", "listImages",
@@ -257,7 +258,7 @@ ROUTE("DELETE", V1 "/docs/{doc}/entries/{+key}", "deleteDocValue",
       "enc author prefix", BODY_NONE, SCOPE_DOCS_WRITE, handle_doc_delete_value)
 ROUTE("GET", V1 "/docs/{doc}/events", "getDocEvents", "since wait", BODY_NONE,
       SCOPE_DOCS_READ, handle_doc_events)
-ROUTE("GET", V1 "/docs/{doc}/sync", "getDocSync", "", BODY_NONE,
+ROUTE("GET", V1 "/docs/{doc}/sync", "getDocSync", "cursor limit", BODY_NONE,
       SCOPE_DOCS_READ, handle_doc_sync_get)
 ROUTE("POST", V1 "/docs/{doc}/sync", "syncDoc", "", BODY_JSON_OPTIONAL,
       SCOPE_DOCS_WRITE, handle_doc_sync_start)
@@ -266,8 +267,8 @@ ROUTE("GET", V1 "/docs/{doc}/policy", "getDocPolicy", "", BODY_NONE,
 ROUTE("PUT", V1 "/docs/{doc}/policy", "putDocPolicy", "", BODY_JSON,
       SCOPE_DOCS_WRITE, handle_doc_policy_put)
 
-ROUTE("GET", V1 "/authors", "listAuthors", "", BODY_NONE, SCOPE_DOCS_READ,
-      handle_author_list)
+ROUTE("GET", V1 "/authors", "listAuthors", "cursor limit", BODY_NONE,
+      SCOPE_DOCS_READ, handle_author_list)
 ROUTE("POST", V1 "/authors", "addAuthor", "", BODY_JSON, SCOPE_DOCS_WRITE,
       handle_author_add)
 ROUTE("GET", V1 "/authors/{id}", "getAuthor", "secret", BODY_NONE,
@@ -291,7 +292,7 @@ ROUTE("DELETE", V1 "/transfers/{id}", "cancelTransfer", "", BODY_NONE,
 ROUTE("GET", V1 "/transfers/{id}/events", "getTransferEvents", "since",
       BODY_NONE, SCOPE_BLOBS_READ, handle_transfer_events)
 
-ROUTE("GET", V1 "/tokens", "listTokens", "", BODY_NONE, SCOPE_ADMIN,
+ROUTE("GET", V1 "/tokens", "listTokens", "cursor limit", BODY_NONE, SCOPE_ADMIN,
       handle_token_list)
 ROUTE("POST", V1 "/tokens", "addToken", "", BODY_JSON, SCOPE_ADMIN,
       handle_token_add)
@@ -314,8 +315,8 @@ ROUTE("PUT", V1 "/cluster/members/{id}/drain", "startDrain", "", BODY_NONE,
       SCOPE_ADMIN, handle_drain_put)
 ROUTE("DELETE", V1 "/cluster/members/{id}/drain", "endDrain", "", BODY_NONE,
       SCOPE_ADMIN, handle_drain_delete)
-ROUTE("GET", V1 "/cluster/invitations", "listInvitations", "", BODY_NONE,
-      SCOPE_ADMIN, handle_invitation_list)
+ROUTE("GET", V1 "/cluster/invitations", "listInvitations", "cursor limit",
+      BODY_NONE, SCOPE_ADMIN, handle_invitation_list)
 ROUTE("POST", V1 "/cluster/invitations", "addInvitation", "",
       BODY_JSON_OPTIONAL, SCOPE_ADMIN, handle_invitation_add)
 ROUTE("DELETE", V1 "/cluster/invitations/{id}", "deleteInvitation", "",
@@ -329,8 +330,8 @@ ROUTE("DELETE", V1 "/access/tickets/{id}", "withdrawTicket", "", BODY_NONE,
 ROUTE("GET", V1 "/audit", "getAudit",
       "limit cursor since name address action target refused", BODY_NONE,
       SCOPE_ADMIN, handle_audit)
-ROUTE("GET", V1 "/nodes", "listNodes", "", BODY_NONE, SCOPE_NODE_READ,
-      handle_node_list)
+ROUTE("GET", V1 "/nodes", "listNodes", "cursor limit", BODY_NONE,
+      SCOPE_NODE_READ, handle_node_list)
 ROUTE("GET", V1 "/nodes/{node}/{+path}", "getFromNode", "*", BODY_STREAM,
       SCOPE_NODE_READ, handle_node_call)
 ROUTE("POST", V1 "/nodes/{node}/{+path}", "postToNode", "*", BODY_STREAM,
@@ -357,7 +358,7 @@ ROUTE("PUT", V1 "/remote", "enableRemote", "", BODY_JSON_OPTIONAL, SCOPE_ADMIN,
       handle_remote_enable)
 ROUTE("DELETE", V1 "/remote", "disableRemote", "", BODY_NONE, SCOPE_ADMIN,
       handle_remote_disable)
-ROUTE("GET", V1 "/users", "listUsers", "", BODY_NONE, SCOPE_ADMIN,
+ROUTE("GET", V1 "/users", "listUsers", "cursor limit", BODY_NONE, SCOPE_ADMIN,
       handle_user_list)
 ROUTE("PUT", V1 "/users/{name}", "putUser", "", BODY_JSON, SCOPE_ADMIN,
       handle_user_put)

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "base/clock.h"
+#include "base/units.h"
 #include "server/http/reply.h"
 #include "server/http/routes.h"
 #include "store/store.h"
@@ -316,9 +317,7 @@ bool read_hash_cursor(struct call *c, bool *is_given, struct hash *out)
     *is_given = text != NULL;
     if (text == NULL || hash_parse(text, out) == ERR_OK)
         return true;
-    reply_invalid(
-        c, "?cursor",
-        "the cursor must be the `next` value from a previous response");
+    reply_bad_cursor(c);
     return false;
 }
 
@@ -349,14 +348,33 @@ bool read_line_number(struct call *c, const char *name, uint64_t *out)
     }
     snprintf(pointer, sizeof pointer, "?%s", name);
     reply_invalid(c, pointer,
-                  "the value must be a line number or a time in milliseconds");
+                  "the value must be a number of at most 18 digits");
+    return false;
+}
+
+bool read_moment(struct call *c, const char *name, struct moment *out)
+{
+    const char *text = uri_param(&c->uri, name);
+    char pointer[32];
+
+    if (text == NULL || moment_parse(text, out))
+        return true;
+    snprintf(pointer, sizeof pointer, "?%s", name);
+    reply_invalid(c, pointer, "the value must be " MOMENT_FORMS);
     return false;
 }
 
 static bool parse_seconds(const char *text, double *out)
 {
+    uint64_t ms;
     char *end;
 
+    /* A number without a unit means seconds here. */
+    if (text[strspn(text, "0123456789.")] != '\0' &&
+        units_parse_ms(text, &ms)) {
+        *out = (double)ms / 1000;
+        return true;
+    }
     if (*text < '0' || *text > '9' ||
         strspn(text, "0123456789.") != strlen(text))
         return false;
@@ -417,9 +435,11 @@ bool read_tag_param(struct call *c, char *out)
 
 /* ---- replies of lists ---------------------------------------------------*/
 
-void reply_items(struct call *c, json_t *items)
+void reply_bad_cursor(struct call *c)
 {
-    reply_json(c, 200, json_pack("{s:o}", "items", items));
+    reply_invalid(
+        c, "?cursor",
+        "the cursor must be the `next` value from a previous response");
 }
 
 static enum err add_escaped(struct buf *b, const char *s)

@@ -8,6 +8,7 @@
 
 #include "base/addr.h"
 #include "base/buf.h"
+#include "base/moment.h"
 #include "crypto/hash.h"
 #include "crypto/id.h"
 #include "server/http/call.h"
@@ -120,12 +121,15 @@ bool read_limit(struct call *c, size_t *out); /* 1 to 1000; default 100 */
 bool read_hash_cursor(struct call *c, bool *is_given, struct hash *out);
 bool read_flag(struct call *c, const char *name, bool *out); /* true, false */
 
-/* A line number of the log or the audit log, which is also a Unix time in milliseconds.
- * `*out` is unchanged if the parameter is absent. */
+/* A line number of the audit log, or a revision. `*out` is unchanged if the parameter is
+ * absent. */
 bool read_line_number(struct call *c, const char *name, uint64_t *out);
 
-/* Convert a parameter in seconds, such as "2" or "0.5", to milliseconds. `*out_ms` is
- * unchanged if the parameter is absent. */
+/* A time as RFC 3339 or Unix milliseconds. `*out` is unchanged if the parameter is absent. */
+bool read_moment(struct call *c, const char *name, struct moment *out);
+
+/* Convert a duration, in seconds ("2", "0.5") or with units ("1h30m"), to milliseconds. `min`
+ * and `max` are seconds. `*out_ms` is unchanged if the parameter is absent. */
 bool read_seconds(struct call *c, const char *name, double min, double max,
                   uint64_t *out_ms);
 
@@ -143,8 +147,8 @@ bool read_enum(struct call *c, const char *name, const char *const *words,
 
 /* ---- replies of lists -----------------------------------------------------*/
 
-/* Reply with {"items"}. Takes ownership of `items`. */
-void reply_items(struct call *c, json_t *items);
+/* items.h pages a list that is complete in memory. */
+void reply_bad_cursor(struct call *c);
 /* Reply with {"items", "next"}. `next` is NULL on the last page. */
 void reply_page(struct call *c, json_t *items, const char *next);
 /* Add `next` to `object` and reply with it. Takes ownership of `object`. */

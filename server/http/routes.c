@@ -3,7 +3,8 @@
 #include <stdio.h>
 #include <string.h>
 
-static bool matches(const struct route *r, const struct uri *u,
+/* If `spans` is set, "{*name}" takes the rest of the path instead of one segment. */
+static bool matches(const struct route *r, const struct uri *u, bool spans,
                     const char *args[CALL_MAX_PATH_ARGS])
 {
     const char *p = r->path + 1;
@@ -19,6 +20,10 @@ static bool matches(const struct route *r, const struct uri *u,
             /* A path argument must not be empty. */
             if (*s == '\0')
                 return false;
+            if (spans && p[1] == '*') {
+                args[n] = uri_path_from(u, i);
+                return args[n] != NULL;
+            }
             args[n++] = s;
         } else if (strlen(s) != len || memcmp(s, p, len) != 0) {
             return false;
@@ -34,18 +39,31 @@ static bool matches(const struct route *r, const struct uri *u,
     return u->rest != NULL;
 }
 
+/* A name spans slashes only if no route has the path otherwise. Thus a path denotes the same
+ * resource for all methods. */
+static bool needs_span(const struct route_table *t, const struct uri *u)
+{
+    const char *args[CALL_MAX_PATH_ARGS];
+
+    for (size_t i = 0; i < t->len; i++)
+        if (matches(&t->at[i], u, false, args))
+            return false;
+    return true;
+}
+
 enum route_match route_find(const struct route_table *t, const struct uri *u,
                             const char *method, const struct route **out,
                             const char *args[CALL_MAX_PATH_ARGS])
 {
     enum route_match result = ROUTE_NO_PATH;
+    bool spans = needs_span(t, u);
 
     if (strcmp(method, "HEAD") == 0)
         method = "GET";
     if (u->is_asterisk)
         return ROUTE_NO_PATH;
     for (size_t i = 0; i < t->len; i++) {
-        if (!matches(&t->at[i], u, args))
+        if (!matches(&t->at[i], u, spans, args))
             continue;
         result = ROUTE_NO_METHOD;
         if (strcmp(t->at[i].method, method) == 0) {
@@ -60,11 +78,12 @@ void route_allow(const struct route_table *t, const struct uri *u,
                  char out[static ROUTE_ALLOW_SIZE])
 {
     const char *args[CALL_MAX_PATH_ARGS];
+    bool spans = needs_span(t, u);
     size_t len = 0;
 
     out[0] = '\0';
     for (size_t i = 0; i < t->len && !u->is_asterisk; i++) {
-        if (!matches(&t->at[i], u, args))
+        if (!matches(&t->at[i], u, spans, args))
             continue;
         len += (size_t)snprintf(
             out + len, ROUTE_ALLOW_SIZE - len, "%s%s, ", t->at[i].method,

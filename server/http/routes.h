@@ -20,7 +20,8 @@ enum route_body {
 struct route {
     const char *method;
     const char *path; /* "/api/v1/blobs/{hash}"; "{+key}" at the end is all
-                          the rest, slashes included, not decoded */
+                          the rest, slashes included, not decoded;
+                          "{*name}" at the end is decoded text that may have slashes */
     const char *id;   /* operationId */
     const char
         *query; /* names of its parameters, separated by spaces; "*": any */

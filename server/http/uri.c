@@ -111,12 +111,17 @@ static size_t max_segments(const struct uri *u)
     return has_rest ? REST_BEHIND : URI_MAX_SEGMENTS;
 }
 
-static enum err split_path(struct uri *u, char *path, struct errmsg *em)
+/* `copy` has space for a copy of `path`. */
+static enum err split_path(struct uri *u, char *path, char *copy,
+                           struct errmsg *em)
 {
     char *rest = path + 1;
 
     if (*rest == '\0')
         return ERR_OK;
+    memcpy(copy, rest, strlen(rest) + 1);
+    if (decode(copy, false, NULL) == ERR_OK)
+        u->decoded = copy;
     while (rest != NULL && u->segments_len < max_segments(u)) {
         char *segment = strsep(&rest, "/");
         enum err e = decode(segment, false, em);
@@ -173,7 +178,7 @@ static char *strip_authority(struct uri *u, char *text)
     return path;
 }
 
-static enum err parse(struct uri *u, struct errmsg *em)
+static enum err parse(struct uri *u, char *copy, struct errmsg *em)
 {
     static char root[] = "/";
     char *path = strip_authority(u, u->text), *query;
@@ -194,23 +199,25 @@ static enum err parse(struct uri *u, struct errmsg *em)
         err_set(em, "the request path must begin with a slash");
         return ERR_PARSE;
     }
-    e = split_path(u, path, em);
+    e = split_path(u, path, copy, em);
     return e == ERR_OK ? split_query(u, query, em) : e;
 }
 
 enum err uri_parse(const char *target, struct uri *out, struct errmsg *em)
 {
+    size_t size = strlen(target) + 1;
     struct uri u = {0};
     enum err e;
 
-    if (strlen(target) > URI_MAX) {
+    if (size - 1 > URI_MAX) {
         err_set(em, "the request URL is longer than %d bytes", URI_MAX);
         return ERR_TOO_LARGE;
     }
-    u.text = strdup(target);
+    u.text = malloc(2 * size);
     if (u.text == NULL)
         return ERR_NOMEM;
-    e = parse(&u, em);
+    memcpy(u.text, target, size);
+    e = parse(&u, u.text + size, em);
     if (e != ERR_OK) {
         uri_clear(&u);
         return e;
@@ -223,6 +230,30 @@ void uri_clear(struct uri *u)
 {
     free(u->text);
     u->text = NULL;
+}
+
+const char *uri_path_from(const struct uri *u, size_t first)
+{
+    const char *at = u->decoded;
+
+    for (size_t i = 0; i < first && at != NULL; i++)
+        at += strlen(u->segments[i]) + 1;
+    return at;
+}
+
+void uri_unfold(char *target)
+{
+    const char *from = target;
+
+    while (*from != '\0' && *from != '?') {
+        if (strncasecmp(from, "%2F", 3) == 0 || strncmp(from, "%25", 3) == 0) {
+            *target++ = from[2] == '5' ? '%' : '/';
+            from += 3;
+        } else {
+            *target++ = *from++;
+        }
+    }
+    memmove(target, from, strlen(from) + 1);
 }
 
 const char *uri_param(const struct uri *u, const char *name)

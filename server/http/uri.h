@@ -34,6 +34,7 @@ struct uri {
     size_t segments_len;   /* 0 for "/" */
     const char *segments[URI_MAX_SEGMENTS];
     const char *rest; /* behind their last slash, not decoded; NULL: nothing */
+    const char *decoded; /* the path after its first slash; NULL: not text */
     bool has_query;
     size_t params_len;
     struct uri_param params[URI_MAX_PARAMS];
@@ -48,6 +49,15 @@ void uri_clear(struct uri *u);
 /* Decode percent signs into any bytes; `out` has room for strlen(text) of them
  * and may be `text` itself. ERR_PARSE: one without two hex digits. */
 ERR_RESULT enum err uri_bytes(const char *text, uint8_t *out, size_t *len);
+
+/* The decoded path from the segment `first` to its end, with all slashes. NULL if that is
+ * not text. */
+const char *uri_path_from(const struct uri *u, size_t first);
+
+/* A generated client encodes a path that it passes as one segment: "a%2Fb%252Fc?q" for
+ * "a/b%2Fc?q". Undo this in place, once. Only "%2F" and "%25" are decoded, so the result
+ * is still a request target with the same query. */
+void uri_unfold(char *target);
 
 /* The value of a parameter, NULL when absent. */
 const char *uri_param(const struct uri *u, const char *name);

@@ -231,15 +231,18 @@ void handle_audit(struct call *c)
                               .target = uri_param(&c->uri, "target"),
                               .has_refused =
                                   uri_param(&c->uri, "refused") != NULL};
+    struct moment since = {0};
     uint64_t before = 0;
     char next[24];
     enum err e;
 
     if (!read_limit(c, &list.limit) ||
         !read_line_number(c, "cursor", &before) ||
-        !read_line_number(c, "since", &list.since) ||
+        !read_moment(c, "since", &since) ||
         !read_flag(c, "refused", &list.refused))
         return;
+    /* The id of a line is also its time in milliseconds. */
+    list.since = moment_ms(since);
     list.items = json_array();
     e = audit_walk(c->daemon->node->audit, before, scan_line, &list);
     if (e != ERR_OK) {

@@ -8,6 +8,7 @@
 #include "server/api/auth/login.h"
 #include "server/api/routes.h"
 #include "server/auth/tokens.h"
+#include "server/http/items.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
 #include "server/http/server.h"
@@ -40,7 +41,7 @@ void handle_token_list(struct call *c)
     if (list == NULL)
         reply_err(c, ERR_NOMEM, SUBJECT_NODE, NULL);
     else
-        reply_items(c, json_list(list, len, json_token));
+        reply_items(c, json_list(list, len, json_token), "created name");
     free(list);
 }
 

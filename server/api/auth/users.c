@@ -18,6 +18,7 @@
 #include "server/auth/throttle.h"
 #include "server/auth/tokens.h"
 #include "server/auth/users.h"
+#include "server/http/items.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
 #include "server/http/server.h"
@@ -575,7 +576,7 @@ void handle_user_list(struct call *c)
     if (list == NULL)
         reply_err(c, ERR_NOMEM, SUBJECT_NODE, NULL);
     else
-        reply_items(c, json_list(list, len, json_user));
+        reply_items(c, json_list(list, len, json_user), "name");
     free(list);
 }
 

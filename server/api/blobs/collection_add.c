@@ -254,6 +254,7 @@ static json_t *read_value(struct body_reader *r, json_error_t *error)
 struct entry_fields {
     const char *path, *path_b64, *kind, *hash, *mode, *target, *target_b64;
     const char *mtime;
+    char mtime_digits[32]; /* of an `mtime` that is a number */
 };
 
 static const char **find_field(struct entry_fields *f, const char *name)
@@ -288,6 +289,12 @@ static bool read_fields(struct body_reader *r, json_t *entry,
 
         if (field == NULL)
             return refuse_entry(r, name, "there is no such field");
+        if (field == &out->mtime && json_is_number(v)) {
+            snprintf(out->mtime_digits, sizeof out->mtime_digits, "%.17g",
+                     json_number_value(v));
+            *field = out->mtime_digits;
+            continue;
+        }
         if (!json_is_string(v))
             return refuse_entry(r, name, "the value must be a string");
         *field = json_string_value(v);
@@ -393,9 +400,7 @@ static bool read_mtime(struct body_reader *r, const struct entry_fields *f,
         return true;
     out->mtime = manifest_time_parse(f->mtime);
     return out->mtime.is_known ||
-           refuse_entry(r, "mtime",
-                        "the value must be a time in UTC, such as "
-                        "\"2019-07-01T12:00:00Z\"");
+           refuse_entry(r, "mtime", "the value must be " MOMENT_FORMS);
 }
 
 /* ---- http: all entries -----------------------------------------------------*/

@@ -9,6 +9,7 @@
 #include "server/api/blobs/blobs.h"
 #include "server/api/blobs/missing.h"
 #include "server/api/routes.h"
+#include "server/http/items.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
 
@@ -222,17 +223,19 @@ static json_t *provider(const struct blob_provider *p)
         json_time(p->heard_wall_ms));
 }
 
-static void reply_partial(struct call *c, json_t *items, json_t *missing)
+static void reply_partial(struct call *c, json_t *items, json_t *missing,
+                          const char *order)
 {
-    reply_json(c, 200,
-               json_put_missing(json_pack("{s:o}", "items", items), missing));
+    reply_items_object(
+        c, json_put_missing(json_pack("{s:o}", "items", items), missing),
+        order);
 }
 
 static void providers_answered(struct call *c)
 {
     const struct blob_providers_job *p = c->job;
 
-    reply_partial(c, json_list(p->items, p->len, provider), p->missing);
+    reply_partial(c, json_list(p->items, p->len, provider), p->missing, "peer");
 }
 
 void handle_blob_providers(struct call *c)
@@ -268,7 +271,7 @@ static void holders_answered(struct call *c)
                           json_pack("{s:o, s:o}", "hash",
                                     json_hash(&h->hashes[i]), "peers", peers));
     }
-    reply_partial(c, items, h->missing);
+    reply_partial(c, items, h->missing, ITEMS_BY_POSITION);
 }
 
 /* "HASH,HASH,..." */

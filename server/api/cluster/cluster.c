@@ -12,6 +12,7 @@
 #include "server/api/cluster/member_status.h"
 #include "server/api/routes.h"
 #include "server/api/status/node.h"
+#include "server/http/items.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
 #include "server/kv/kv.h"
@@ -616,7 +617,7 @@ static void codes_answered(struct call *c)
 {
     const struct cluster_view_job *v = c->job;
 
-    reply_items(c, json_list(v->codes, v->codes_len, json_code));
+    reply_items(c, json_list(v->codes, v->codes_len, json_code), "created id");
 }
 
 void handle_invitation_list(struct call *c)

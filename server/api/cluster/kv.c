@@ -413,25 +413,25 @@ static void reply_list(struct call *c)
 {
     const struct kv_job *job = c->job;
     struct slice entries = {job->entries.ptr, job->entries.len};
-    json_t *items = json_array(), *next = json_null();
+    json_t *items = json_array();
+    char next[KV_KEY_MAX + 1] = "";
     struct kv_entry e = {0};
 
     if (job->job.err != ERR_OK) {
         json_decref(items);
-        json_decref(next);
         reply_kv_err(c, &job->job);
         return;
     }
     while (consensus_next_entry(&entries, &e))
         if (!is_hidden(e.key.ptr, e.key.len))
             items = json_push(items, json_entry(&e));
-    if (job->result.has_more) {
-        json_decref(next);
-        next = json_stringn((const char *)e.key.ptr, e.key.len);
-    }
-    reply_json(c, 200,
-               json_pack("{s:o, s:o, s:o}", "items", items, "next", next,
-                         "revision", json_u64(job->result.revision)));
+    if (job->result.has_more && e.key.len > 0)
+        snprintf(next, sizeof next, "%.*s", (int)e.key.len,
+                 (const char *)e.key.ptr);
+    reply_page_object(c,
+                      json_pack("{s:o, s:o}", "items", items, "revision",
+                                json_u64(job->result.revision)),
+                      next[0] != '\0' ? next : NULL);
 }
 
 void handle_kv_list(struct call *c)
@@ -662,8 +662,15 @@ static void leave_keys(struct event_sink *sink)
         node_kv_unwatch(&s->watcher);
 }
 
-static const struct event_source keys_source = {check_keys, reply_kv_err,
-                                                join_keys, leave_keys, free};
+static uint64_t newest_revision(const struct event_sink *sink)
+{
+    const struct key_stream *s = sink->source_arg;
+
+    return node_kv_revision(s->daemon->kv);
+}
+
+static const struct event_source keys_source = {
+    check_keys, reply_kv_err, join_keys, leave_keys, free, newest_revision};
 
 /* ---- http ---------------------------------------------------------------*/
 

@@ -12,6 +12,7 @@
 #include "images/survey.h"
 #include "server/api/cluster/forward.h"
 #include "server/api/routes.h"
+#include "server/http/items.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
 #include "server/kv/kv.h"
@@ -213,7 +214,7 @@ static void list_reply(struct call *c)
 {
     struct node_list_job *list = c->job;
 
-    reply_items(c, json_incref(list->items));
+    reply_items(c, json_incref(list->items), "-self id");
 }
 
 void handle_node_list(struct call *c)

@@ -181,6 +181,12 @@ static const char *inner_target(const struct call *c)
     return p;
 }
 
+/* Did the client send the path after NODE as one encoded segment? */
+static bool is_folded(const struct call *c)
+{
+    return strchr(c->args[1], '/') == NULL;
+}
+
 /* Is this a relative path that cannot leave the folder of the request? */
 static bool is_plain_relative(struct slice s)
 {
@@ -189,6 +195,19 @@ static bool is_plain_relative(struct slice s)
             (s.ptr[i] != '/' || i == 0))
             return false;
     return s.len > 0;
+}
+
+/* A client would resolve a relative address against the folded path, so it receives an
+ * absolute one. */
+static void add_relative_location(struct call *c, const struct forward_reply *r)
+{
+    const char *full = full_target(c);
+    const char *slash = memrchr(full, '/', strcspn(full, "?"));
+    char folder[URI_MAX];
+
+    snprintf(folder, sizeof folder, "%.*s",
+             is_folded(c) ? (int)(slash + 1 - full) : 0, full);
+    add_field(c, r, FORWARD_LOCATION, folder);
 }
 
 /* Prefix the member's absolute path with /nodes/NODE. */
@@ -203,7 +222,7 @@ static void add_location(struct call *c, const struct forward_reply *r)
     if (location.len > 1 && location.ptr[0] == '/' && location.ptr[1] != '/')
         add_field(c, r, FORWARD_LOCATION, node_prefix);
     else if (is_plain_relative(location))
-        add_field(c, r, FORWARD_LOCATION, "");
+        add_relative_location(c, r);
 }
 
 static void add_upload_fields(struct call *c, const struct forward_reply *r)
@@ -440,9 +459,12 @@ void handle_node_call(struct call *c)
 {
     struct forward_request r = {
         .method = slice_of(c->is_head ? "HEAD" : c->route->method),
-        .target = slice_of(inner_target(c)),
         .size = c->is_chunked ? FORWARD_SIZE_UNKNOWN : c->body_len};
 
+    /* From here on, both forms are the same request, for this node and for the member. */
+    if (is_folded(c))
+        uri_unfold(c->target + (inner_target(c) - c->target));
+    r.target = slice_of(inner_target(c));
     for (unsigned i = 1; i < FORWARD_FIELD_END; i++) {
         const char *value = call_header(c, forward_field_name(i));
 

@@ -8,6 +8,7 @@
 #include "server/api/cluster/kv.h"
 #include "server/api/routes.h"
 #include "server/config/config.h"
+#include "server/http/items.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
 #include "server/kv/kv.h"
@@ -150,9 +151,10 @@ static void config_answered(struct call *c)
     json_t *items = job->items;
 
     job->items = NULL;
-    reply_json(c, 200,
-               json_pack("{s:o, s:o}", "items", items, "trouble",
-                         json_text(job->trouble)));
+    reply_items_object(c,
+                       json_pack("{s:o, s:o}", "items", items, "trouble",
+                                 json_text(job->trouble)),
+                       ITEMS_BY_POSITION);
 }
 
 void handle_config(struct call *c)
@@ -218,7 +220,7 @@ static void shared_answered(struct call *c)
                       "revision", json_u64(e.revision)));
     }
     if (job->job.err == ERR_OK) {
-        reply_items(c, items);
+        reply_items(c, items, "name label");
         return;
     }
     json_decref(items);

@@ -6,6 +6,7 @@
 #include "crypto/key.h"
 #include "documents/documents.h"
 #include "server/api/routes.h"
+#include "server/http/items.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
 
@@ -112,7 +113,7 @@ static void list_answered(struct call *c)
 
     for (size_t i = 0; i < list->len; i++)
         items = json_push(items, json_author(&list->ids[i], i == 0));
-    reply_items(c, items);
+    reply_items(c, items, ITEMS_BY_POSITION);
 }
 
 void handle_author_list(struct call *c)

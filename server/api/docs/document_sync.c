@@ -8,6 +8,7 @@
 #include "crypto/node_addr.h"
 #include "server/api/docs/documents.h"
 #include "server/api/routes.h"
+#include "server/http/items.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
 
@@ -178,7 +179,7 @@ static void sync_answered(struct call *c)
         reply_err(c, e, s->ref.is_known ? SUBJECT_PEER : SUBJECT_DOC,
                   &s->job.em);
     } else {
-        reply_items(c, json_list(s->peers, s->len, json_sync_peer));
+        reply_items(c, json_list(s->peers, s->len, json_sync_peer), "peer");
     }
 }
 

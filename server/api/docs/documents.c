@@ -363,65 +363,6 @@ void doc_time_format(uint64_t us, char out[static DOC_TIME_SIZE])
              (unsigned)(us % 1000));
 }
 
-/* "dddd-dd-ddTdd:dd:dd" */
-static bool has_shape(const char *text)
-{
-    static const char shape[] = "0000-00-00T00:00:00";
-
-    for (size_t i = 0; shape[i] != '\0'; i++) {
-        bool is_digit = text[i] >= '0' && text[i] <= '9';
-
-        if (shape[i] == '0' ? !is_digit : text[i] != shape[i])
-            return false;
-    }
-    return true;
-}
-
-static bool parse_fraction(const char *text, uint64_t *us)
-{
-    uint64_t unit = 100000;
-
-    *us = 0;
-    if (*text == '.') {
-        if (*++text < '0' || *text > '9')
-            return false;
-        for (; *text >= '0' && *text <= '9'; text++, unit /= 10)
-            *us += (uint64_t)(*text - '0') * unit;
-    }
-    return strcmp(text, "Z") == 0;
-}
-
-static int number(const char *text)
-{
-    return (int)strtol(text, NULL, 10);
-}
-
-bool doc_time_parse(const char *text, uint64_t *us)
-{
-    struct tm tm, made;
-    uint64_t fraction;
-    time_t s;
-
-    if (!has_shape(text) || !parse_fraction(text + 19, &fraction))
-        return false;
-    tm = (struct tm){
-        .tm_year = number(text) - 1900,
-        .tm_mon = number(text + 5) - 1,
-        .tm_mday = number(text + 8),
-        .tm_hour = number(text + 11),
-        .tm_min = number(text + 14),
-        .tm_sec = number(text + 17),
-    };
-    made = tm;
-    s = timegm(&made);
-    /* timegm() normalizes invalid dates such as February 30; reject them. */
-    if (s < 0 || made.tm_mon != tm.tm_mon || made.tm_mday != tm.tm_mday ||
-        made.tm_hour != tm.tm_hour || made.tm_min != tm.tm_min)
-        return false;
-    *us = (uint64_t)s * 1000000 + fraction;
-    return true;
-}
-
 /* ---- entries as text ----------------------------------------------------*/
 
 static bool is_text(struct slice key)

@@ -57,9 +57,6 @@ char *doc_json_record(const struct doc_record *r);
 /* "2026-11-20T10:11:12.345678Z" */
 #define DOC_TIME_SIZE 28
 void doc_time_format(uint64_t us, char out[static DOC_TIME_SIZE]);
-/* Parse an RFC 3339 time in UTC ("Z"), with any number of fractional digits. Returns
- * false if `text` is malformed. */
-bool doc_time_parse(const char *text, uint64_t *us);
 
 /* ---- requests about entries -------------------------------------------------*/
 

@@ -304,13 +304,12 @@ static void find_answered(struct call *c)
 
 static bool read_since(struct call *c, uint64_t *out)
 {
-    const char *text = uri_param(&c->uri, "since");
+    struct moment since = {0};
 
-    if (text == NULL || doc_time_parse(text, out))
-        return true;
-    reply_invalid(c, "?since",
-                  "the value must be a time such as 2026-11-20T10:11:12.345Z");
-    return false;
+    if (!read_moment(c, "since", &since))
+        return false;
+    *out = moment_us(since);
+    return true;
 }
 
 static bool read_find(struct call *c, struct doc_find_job *f)

@@ -10,6 +10,7 @@
 #include "server/api/files/files.h"
 #include "server/api/files/summarize.h"
 #include "server/api/routes.h"
+#include "server/http/items.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
 #include "transfers/transfers.h"
@@ -90,33 +91,22 @@ static json_t *json_share(const struct node *n, const struct access_ticket *t,
         "expires", json_time(t->expires_ms), "downloads", downloads);
 }
 
-static int newest_first(const void *a, const void *b)
-{
-    const struct access_ticket *x = a, *y = b;
-
-    if (x->made_ms != y->made_ms)
-        return x->made_ms < y->made_ms ? 1 : -1;
-    return hash_compare(&x->id, &y->id);
-}
-
 static enum err list_shares(struct shares_job *s)
 {
     const struct node *n = s->job.node;
     size_t len = n->access.tickets_len, uploads_len;
-    struct access_ticket *tickets = calloc(len + 1, sizeof *tickets);
     struct upload_info *uploads = calloc(UPLOADS_MAX, sizeof *uploads);
     uint64_t now_ms = clock_wall_ms();
 
     s->files = calloc(len + 1, sizeof *s->files);
-    if (tickets != NULL && uploads != NULL && s->files != NULL) {
+    if (uploads != NULL && s->files != NULL) {
         s->items = json_array();
-        for (size_t i = 0; i < len; i++)
-            tickets[i] = n->access.tickets[i];
-        qsort(tickets, len, sizeof *tickets, newest_first);
         uploads_len = uploads_list(transfers_uploads(n->transfers), 0, uploads,
                                    UPLOADS_MAX);
         qsort(uploads, uploads_len, sizeof *uploads, by_hash_and_peer);
-        for (const struct access_ticket *t = tickets; t < tickets + len; t++) {
+        for (size_t i = 0; i < len; i++) {
+            const struct access_ticket *t = &n->access.tickets[i];
+
             if (t->expires_ms <= now_ms || (t->is_doc && !s->shows_documents))
                 continue;
             s->files[s->len++].summary.hash = t->id;
@@ -125,7 +115,6 @@ static enum err list_shares(struct shares_job *s)
                 json_share(n, t, json_downloads(n, t, uploads, uploads_len)));
         }
     }
-    free(tickets);
     free(uploads);
     return s->items != NULL ? ERR_OK : ERR_NOMEM;
 }
@@ -215,7 +204,7 @@ static void shares_answered(struct call *c)
         if (file->summary.is_sized)
             json_object_set_new(item, "size", json_u64(file->summary.bytes));
     }
-    reply_page(c, s->items, NULL);
+    reply_items(c, s->items, "-created id");
     s->items = NULL;
 }
 

@@ -70,6 +70,7 @@ bool event_since_parse(const char *text, const char *boot,
     if (strspn(text, "0123456789abcdef") != DAEMON_BOOT_SIZE - 1 ||
         text[DAEMON_BOOT_SIZE - 1] != '-')
         return false;
+    memcpy(out->boot, text, DAEMON_BOOT_SIZE - 1);
     out->is_foreign = memcmp(text, boot, DAEMON_BOOT_SIZE - 1) != 0;
     return number_parse(text + DAEMON_BOOT_SIZE, &out->number);
 }
@@ -103,11 +104,29 @@ static void push(struct sinks *s, struct event_sink *sink, const char *frame,
         sinks_end(s, sink);
 }
 
-/* The sink ends immediately if it rejects the first frame. */
-static void sinks_add(struct sinks *s, struct event_sink *sink)
+/* The number after which a stream begins if the client names none. The stream of a transfer
+ * begins with its current state, which is newer than 0. */
+static uint64_t start_number(const struct sinks *s,
+                             const struct event_sink *sink)
 {
-    char hello[64];
-    int len = snprintf(hello, sizeof hello, "retry: %d\n\n", RETRY_MS);
+    if (sink->source != NULL)
+        return sink->source->newest(sink);
+    return sink->one_transfer ? 0 : events_number(s->daemon->events, sink);
+}
+
+/* The first frame has no data, so it is not an event. It gives the client the id from which
+ * to resume, which is the client's own while missed events or a reset are still to come.
+ * The sink ends immediately if it rejects the frame. */
+static void sinks_add(struct sinks *s, struct event_sink *sink,
+                      const struct event_since *since)
+{
+    const char *boot =
+        since->is_given || sink->source != NULL ? since->boot : s->daemon->boot;
+    char hello[96];
+    int len = snprintf(
+        hello, sizeof hello, "id: %s%s%" PRIu64 "\nretry: %d\n\n", boot,
+        *boot != '\0' ? "-" : "",
+        since->is_given ? since->number : start_number(s, sink), RETRY_MS);
 
     list_push_back(&s->all, &sink->node);
     s->len++;
@@ -390,7 +409,7 @@ static enum err subscribe_transfer(struct events *ev, struct event_sink *sink,
                since->number >= now->head.number;
     if (is_known && is_final(now->state))
         return ERR_EXISTS;
-    sinks_add(&ev->sinks, sink);
+    sinks_add(&ev->sinks, sink, since);
     if (!is_known && list_is_linked(&sink->node))
         send_event(ev, sink, now);
     if (created != NULL) {
@@ -410,7 +429,7 @@ static enum err subscribe_doc(struct events *ev, struct event_sink *sink,
         return ERR_NOT_FOUND;
     doc_get_info(doc, &info);
     sink->doc_id = info.id;
-    sinks_add(&ev->sinks, sink);
+    sinks_add(&ev->sinks, sink, since);
     if (list_is_linked(&sink->node))
         doc_events_join(&ev->docs, sink, since);
     return ERR_OK;
@@ -432,7 +451,7 @@ enum err events_subscribe(struct events *ev, struct event_sink *sink,
     e = sink->source != NULL ? sink->source->check(sink) : ERR_OK;
     if (e != ERR_OK)
         return e;
-    sinks_add(&ev->sinks, sink);
+    sinks_add(&ev->sinks, sink, since);
     if (sink->source == NULL)
         replay_events(ev, sink, since);
     else if (list_is_linked(&sink->node))

@@ -79,7 +79,8 @@ struct event_facts {
 /* The last event that a client saw. */
 struct event_since {
     bool is_given;
-    bool is_foreign; /* of another process, or in the future */
+    bool is_foreign;             /* of another process, or in the future */
+    char boot[DAEMON_BOOT_SIZE]; /* "" for an id that is a number alone */
     uint64_t number;
 };
 
@@ -108,6 +109,7 @@ struct event_source {
     void (*join)(struct event_sink *sink, const struct event_since *since);
     void (*leave)(struct event_sink *sink); /* once, also if it did not join */
     void (*free_arg)(void *arg);            /* [any thread] */
+    uint64_t (*newest)(const struct event_sink *sink); /* the latest number */
 };
 
 struct event_sink {

@@ -14,6 +14,7 @@
 #include "server/api/routes.h"
 #include "server/api/status/events.h"
 #include "server/api/status/node.h"
+#include "server/http/items.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
 #include "server/http/server.h"
@@ -630,7 +631,8 @@ static void tasks_answered(struct call *c)
 
         hide_error(c, t->name, t->state.last_error, sizeof t->state.last_error);
     }
-    reply_items(c, json_list(tasks->items, tasks->len, task));
+    reply_items(c, json_list(tasks->items, tasks->len, task),
+                ITEMS_BY_POSITION);
 }
 
 void handle_diag_tasks(struct call *c)
@@ -639,25 +641,27 @@ void handle_diag_tasks(struct call *c)
         call_run(c, SUBJECT_NODE, tasks_answered);
 }
 
-static json_t *error(const struct diag_error *e)
+static json_t *error(const struct diag_error *e, uint64_t seq)
 {
-    return json_pack("{s:o, s:s, s:s}", "time", json_time(e->wall_ms), "task",
-                     e->task, "text", e->text);
+    return json_pack("{s:o, s:o, s:s, s:s}", "seq", json_u64(seq), "time",
+                     json_time(e->wall_ms), "task", e->task, "text", e->text);
 }
 
 static void errors_answered(struct call *c)
 {
     struct errors_job *errors = c->job;
+    json_t *items = json_array();
 
     for (size_t i = 0; i < errors->len; i++) {
         struct diag_error *e = &errors->items[i];
 
         hide_error(c, e->task, e->text, sizeof e->text);
+        items = json_push(items, error(e, errors->total - i));
     }
-    reply_json(c, 200,
-               json_pack("{s:o, s:o}", "total", json_u64(errors->total),
-                         "items",
-                         json_list(errors->items, errors->len, error)));
+    reply_items_object(c,
+                       json_pack("{s:o, s:o}", "total", json_u64(errors->total),
+                                 "items", items),
+                       "-seq");
 }
 
 void handle_diag_errors(struct call *c)
@@ -678,11 +682,13 @@ static void services_answered(struct call *c)
                                        "name", node_msg_type_name((uint64_t)t),
                                        "rx", json_u64(s->frames_rx[t]), "tx",
                                        json_u64(s->frames_tx[t])));
-    reply_json(c, 200,
-               json_pack("{s:s, s:o, s:o, s:o, s:o}", "protocol", NODE_ALPN,
-                         "items", types, "unknown", json_u64(s->frames_unknown),
-                         "malformed", json_u64(s->frames_malformed), "limited",
-                         json_u64(s->frames_limited)));
+    reply_items_object(c,
+                       json_pack("{s:s, s:o, s:o, s:o, s:o}", "protocol",
+                                 NODE_ALPN, "items", types, "unknown",
+                                 json_u64(s->frames_unknown), "malformed",
+                                 json_u64(s->frames_malformed), "limited",
+                                 json_u64(s->frames_limited)),
+                       "type");
 }
 
 void handle_diag_services(struct call *c)

@@ -231,16 +231,17 @@ static void wait_for_line(struct call *c, const struct log_filter *f,
 
 void handle_logs(struct call *c)
 {
-    uint64_t since = 0, at, wait_ms = 0;
+    uint64_t since, at, wait_ms = 0;
+    struct moment after = {0};
     struct log_filter filter;
     struct log_entry e;
     size_t limit;
 
     if (!read_filter(c, &filter) || !read_limit(c, &limit) ||
-        !read_line_number(c, "since", &since) ||
-        !long_poll_read_wait(c, &wait_ms))
+        !read_moment(c, "since", &after) || !long_poll_read_wait(c, &wait_ms))
         return;
-    at = since;
+    /* The number of a line is also its time in milliseconds. */
+    at = since = moment_ms(after);
     /* A request that already has a job has finished waiting. */
     if (wait_ms == 0 || c->job != NULL || next_line(&filter, &at, &e))
         reply_lines(c, &filter, limit, since);

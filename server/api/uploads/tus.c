@@ -25,6 +25,7 @@
 #include "server/api/routes.h"
 #include "server/api/uploads/resumable.h"
 #include "server/api/uploads/tus_metadata.h"
+#include "server/http/items.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
 
@@ -727,7 +728,7 @@ void handle_tus_delete(struct call *c)
 
 static void reply_list(struct call *c)
 {
-    reply_items(c, json_incref(((struct tus_job *)c->job)->items));
+    reply_items(c, json_incref(((struct tus_job *)c->job)->items), "id");
 }
 
 void handle_tus_list(struct call *c)

@@ -136,7 +136,7 @@ static bool is_path(const char *route, const char *path)
     while (*route != '\0' && *route == *path) {
         route++;
         path++;
-        route += route[-1] == '{' && *route == '+';
+        route += route[-1] == '{' && (*route == '+' || *route == '*');
     }
     return *route == *path;
 }
