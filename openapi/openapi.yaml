@@ -332,13 +332,16 @@ paths:
       security: [{token: ["node:read"]}]
       tags: [node]
       summary: All settings, with their values and sources
+      parameters:
+        - {$ref: "#/components/parameters/Cursor"}
+        - {$ref: "#/components/parameters/OptionalLimit"}
       responses:
         "200":
           description: |
             All settings, in the order of the reference page, with their current values. A limit
             changed by `PATCH /api/v1/limits` is stored in the file `limits` in `data_dir`, and
             reports that file as its source.
-          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}}
+          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}, Link: {$ref: "#/components/headers/Link"}}
           content:
             application/json:
               schema: {$ref: "#/components/schemas/Settings"}
@@ -354,6 +357,7 @@ paths:
                     where: null
                     next: null
                     help: close a QUIC connection on which nothing was received for this long
+                next: null
         "400": {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
   /api/v1/events:
@@ -866,21 +870,25 @@ paths:
           description: Seconds to wait for responses.
           schema: {type: number, minimum: 0.1, maximum: 30, default: 2}
           example: 2
+        - {$ref: "#/components/parameters/Cursor"}
+        - {$ref: "#/components/parameters/OptionalLimit"}
       responses:
         "200":
           description: The peers that have the blob, completely or in part.
-          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}}
+          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}, Link: {$ref: "#/components/headers/Link"}}
           content:
             application/json:
               schema:
                 type: object
-                required: [items]
+                required: [items, next]
                 properties:
                   items: {type: array, items: {$ref: "#/components/schemas/Provider"}}
+                  next: {$ref: "#/components/schemas/Next"}
                   missing: {$ref: "#/components/schemas/Missing"}
               example:
                 items:
                   - {peer: ae58ff8833241ac82d6ff7611046ed67b5072d142c588d0063e942d9a75502b6, state: complete, size: 1073741824, held_bytes: 1073741824, heard: "2026-11-20T10:11:12.345Z"}
+                next: null
         "400": {$ref: "#/components/responses/Problem"}
         "503": {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
@@ -891,6 +899,9 @@ paths:
       tags: [uploads]
       summary: Unfinished uploads of blobs
       description: Lists the caller's uploads. A caller with the scope `admin` sees those of all logins.
+      parameters:
+        - {$ref: "#/components/parameters/Cursor"}
+        - {$ref: "#/components/parameters/OptionalLimit"}
       responses:
         "200": {$ref: "#/components/responses/ResumableUploads"}
         "400": {$ref: "#/components/responses/Problem"}
@@ -987,6 +998,9 @@ paths:
       tags: [uploads]
       summary: Unfinished uploads of images
       description: Lists the caller's uploads. A caller with the scope `admin` sees those of all logins.
+      parameters:
+        - {$ref: "#/components/parameters/Cursor"}
+        - {$ref: "#/components/parameters/OptionalLimit"}
       responses:
         "200": {$ref: "#/components/responses/ResumableUploads"}
         "400": {$ref: "#/components/responses/Problem"}
@@ -1160,15 +1174,17 @@ paths:
           description: Seconds to wait for responses.
           schema: {type: number, minimum: 0.1, maximum: 30, default: 2}
           example: 2
+        - {$ref: "#/components/parameters/Cursor"}
+        - {$ref: "#/components/parameters/OptionalLimit"}
       responses:
         "200":
           description: For each hash, in request order, the peers that have the complete blob.
-          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}}
+          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}, Link: {$ref: "#/components/headers/Link"}}
           content:
             application/json:
               schema:
                 type: object
-                required: [items]
+                required: [items, next]
                 properties:
                   items:
                     type: array
@@ -1178,10 +1194,12 @@ paths:
                       properties:
                         hash: {$ref: "#/components/schemas/Hash"}
                         peers: {type: array, items: {$ref: "#/components/schemas/NodeId"}}
+                  next: {$ref: "#/components/schemas/Next"}
                   missing: {$ref: "#/components/schemas/Missing"}
               example:
                 items:
                   - {hash: af1349b9f5f9a1a6a0404dea36dcc9499bcb25c9adc112b7cc9a93cae41f3262, peers: [ae58ff8833241ac82d6ff7611046ed67b5072d142c588d0063e942d9a75502b6]}
+                next: null
         "400": {$ref: "#/components/responses/Problem"}
         "503": {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
@@ -1329,10 +1347,13 @@ paths:
       tags: [blobs]
       summary: List the shares of this node, newest first
       description: Shares of documents are included only with the scope `docs:read`.
+      parameters:
+        - {$ref: "#/components/parameters/Cursor"}
+        - {$ref: "#/components/parameters/OptionalLimit"}
       responses:
         "200":
           description: All shares that have not expired.
-          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}}
+          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}, Link: {$ref: "#/components/headers/Link"}}
           content:
             application/json:
               schema:
@@ -1691,7 +1712,7 @@ paths:
       - name: name
         in: path
         required: true
-        description: Percent-encoded where necessary, including `/`.
+        description: Percent-encoded where necessary. A slash may be raw, unless the second part of the name is `content`.
         schema: {$ref: "#/components/schemas/TagName"}
         example: base
     get:
@@ -2468,7 +2489,7 @@ paths:
         - name: since
           in: query
           description: Only entries written at this time or later.
-          schema: {$ref: "#/components/schemas/Time"}
+          schema: {$ref: "#/components/schemas/Moment"}
           example: "2026-11-20T10:11:12.345678Z"
         - {$ref: "#/components/parameters/Cursor"}
         - {$ref: "#/components/parameters/Limit"}
@@ -2733,6 +2754,9 @@ paths:
       security: [{token: ["docs:read"]}]
       tags: [docs]
       summary: Result of the syncs with each peer
+      parameters:
+        - {$ref: "#/components/parameters/Cursor"}
+        - {$ref: "#/components/parameters/OptionalLimit"}
       responses:
         "200": {$ref: "#/components/responses/DocSync"}
         "404": {$ref: "#/components/responses/Problem"}
@@ -2806,20 +2830,25 @@ paths:
       security: [{token: ["docs:read"]}]
       tags: [docs]
       summary: List the authors that this node can write as
+      parameters:
+        - {$ref: "#/components/parameters/Cursor"}
+        - {$ref: "#/components/parameters/OptionalLimit"}
       responses:
         "200":
           description: All authors, the default one first.
-          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}}
+          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}, Link: {$ref: "#/components/headers/Link"}}
           content:
             application/json:
               schema:
                 type: object
-                required: [items]
+                required: [items, next]
                 properties:
                   items: {type: array, items: {$ref: "#/components/schemas/Author"}}
+                  next: {$ref: "#/components/schemas/Next"}
               example:
                 items:
                   - {id: 9f3a1c5be0d2847766554433221100ffeeddccbbaa99887766554433221100ff, default: true}
+                next: null
         "400": {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
     post:
@@ -3622,8 +3651,8 @@ paths:
           in: query
           description: |
             Only lines with a larger `seq`. A `seq` is approximately the Unix time in
-            milliseconds, so a timestamp also works.
-          schema: {type: string, pattern: "^[0-9]{1,18}$"}
+            milliseconds, so a time in either form also works.
+          schema: {$ref: "#/components/schemas/Moment"}
         - {$ref: "#/components/parameters/Limit"}
         - name: wait
           in: query
@@ -3812,20 +3841,25 @@ paths:
       security: [{token: ["node:read"]}]
       tags: [diag]
       summary: Background tasks, with the number of runs and failures
+      parameters:
+        - {$ref: "#/components/parameters/Cursor"}
+        - {$ref: "#/components/parameters/OptionalLimit"}
       responses:
         "200":
           description: All tasks.
-          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}}
+          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}, Link: {$ref: "#/components/headers/Link"}}
           content:
             application/json:
               schema:
                 type: object
-                required: [items]
+                required: [items, next]
                 properties:
                   items: {type: array, items: {$ref: "#/components/schemas/DiagTask"}}
+                  next: {$ref: "#/components/schemas/Next"}
               example:
                 items:
                   - {name: peers.sweep, runs: 3600, errors: 0, last_run: "2026-11-20T10:11:12.345Z", last_error: null, last_error_at: null}
+                next: null
         "400": {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
   /api/v1/diag/errors:
@@ -3834,22 +3868,27 @@ paths:
       security: [{token: ["node:read"]}]
       tags: [diag]
       summary: The latest errors of background tasks, newest first
+      parameters:
+        - {$ref: "#/components/parameters/Cursor"}
+        - {$ref: "#/components/parameters/OptionalLimit"}
       responses:
         "200":
           description: At most 200 errors. `total` counts all errors since startup.
-          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}}
+          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}, Link: {$ref: "#/components/headers/Link"}}
           content:
             application/json:
               schema:
                 type: object
-                required: [total, items]
+                required: [total, items, next]
                 properties:
                   total: {type: integer, minimum: 0}
                   items: {type: array, items: {$ref: "#/components/schemas/DiagError"}}
+                  next: {$ref: "#/components/schemas/Next"}
               example:
                 total: 1
                 items:
-                  - {time: "2026-11-20T10:11:12.345Z", task: discovery.mdns, text: avahi-daemon is not running}
+                  - {seq: 1, time: "2026-11-20T10:11:12.345Z", task: discovery.mdns, text: avahi-daemon is not running}
+                next: null
         "400": {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
   /api/v1/diag/services:
@@ -3858,10 +3897,13 @@ paths:
       security: [{token: ["node:read"]}]
       tags: [diag]
       summary: Message types of the node protocol, with the number received and sent
+      parameters:
+        - {$ref: "#/components/parameters/Cursor"}
+        - {$ref: "#/components/parameters/OptionalLimit"}
       responses:
         "200":
           description: All types of `/firn/node/1`.
-          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}}
+          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}, Link: {$ref: "#/components/headers/Link"}}
           content:
             application/json:
               schema: {$ref: "#/components/schemas/DiagServices"}
@@ -3869,6 +3911,7 @@ paths:
                 protocol: /firn/node/1
                 items:
                   - {type: 2, name: ping, rx: 17, tx: 17}
+                next: null
                 unknown: 0
                 malformed: 0
                 limited: 0
@@ -3881,20 +3924,25 @@ paths:
       security: [{token: ["admin"]}]
       tags: [tokens]
       summary: All tokens, without their secrets
+      parameters:
+        - {$ref: "#/components/parameters/Cursor"}
+        - {$ref: "#/components/parameters/OptionalLimit"}
       responses:
         "200":
           description: All tokens, the oldest first.
-          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}}
+          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}, Link: {$ref: "#/components/headers/Link"}}
           content:
             application/json:
               schema:
                 type: object
-                required: [items]
+                required: [items, next]
                 properties:
                   items: {type: array, items: {$ref: "#/components/schemas/Token"}}
+                  next: {$ref: "#/components/schemas/Next"}
               example:
                 items:
                   - {name: prometheus, scopes: ["metrics:read"], created: "2026-11-20T10:11:12.345Z", expires: null, used: null}
+                next: null
         "400": {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
     post:
@@ -4118,14 +4166,17 @@ paths:
       security: [{token: ["admin"]}]
       tags: [cluster]
       summary: List the valid invitations
+      parameters:
+        - {$ref: "#/components/parameters/Cursor"}
+        - {$ref: "#/components/parameters/OptionalLimit"}
       responses:
         "200":
           description: The invitations, without their secrets.
-          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}}
+          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}, Link: {$ref: "#/components/headers/Link"}}
           content:
             application/json:
-              schema: {type: object, required: [items], properties: {items: {type: array, items: {$ref: "#/components/schemas/Invitation"}}}}
-              example: {items: [{id: ae58ff8833241ac82d6ff7611046ed67b5072d142c588d0063e942d9a75502b6, made_by: ae58ff8833241ac82d6ff7611046ed67b5072d142c588d0063e942d9a75502b6, created: "2026-11-20T10:11:12.345Z", expires: "2026-11-20T10:11:12.345Z", reusable: false, ephemeral: false, used_by: null}]}
+              schema: {type: object, required: [items, next], properties: {items: {type: array, items: {$ref: "#/components/schemas/Invitation"}}, next: {$ref: "#/components/schemas/Next"}}}
+              example: {items: [{id: ae58ff8833241ac82d6ff7611046ed67b5072d142c588d0063e942d9a75502b6, made_by: ae58ff8833241ac82d6ff7611046ed67b5072d142c588d0063e942d9a75502b6, created: "2026-11-20T10:11:12.345Z", expires: "2026-11-20T10:11:12.345Z", reusable: false, ephemeral: false, used_by: null}], next: null}
         "400": {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
     post:
@@ -4184,13 +4235,13 @@ paths:
         has it on disk. The keys require a cluster with a member list (`newCluster`).
       parameters:
         - {name: prefix, in: query, description: Only keys that begin with this prefix., schema: {type: string, maxLength: 512}, example: app/}
-        - {name: cursor, in: query, description: "`next` of the previous page.", schema: {type: string}}
+        - {$ref: "#/components/parameters/Cursor"}
         - {$ref: "#/components/parameters/Limit"}
         - {$ref: "#/components/parameters/Consistency"}
       responses:
         "200":
           description: The keys, in byte order.
-          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}}
+          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}, Link: {$ref: "#/components/headers/Link"}}
           content:
             application/json:
               schema: {$ref: "#/components/schemas/KeyList"}
@@ -4201,7 +4252,7 @@ paths:
         default: {$ref: "#/components/responses/Problem"}
   /api/v1/cluster/kv/{key}:
     parameters:
-      - {name: key, in: path, required: true, description: A string of at most 512 bytes. Encode a slash as `%2F`., schema: {type: string}, example: app%2Freleased}
+      - {name: key, in: path, required: true, description: A string of at most 512 bytes. A slash may be raw or `%2F`., schema: {type: string}, example: app/released}
     get:
       operationId: getKey
       security: [{token: ["docs:read"]}]
@@ -4329,18 +4380,22 @@ paths:
       tags: [cluster]
       summary: List the cluster-wide settings
       description: "`getConfig` shows which of these settings are in effect on a node."
+      parameters:
+        - {$ref: "#/components/parameters/Cursor"}
+        - {$ref: "#/components/parameters/OptionalLimit"}
       responses:
         "200":
           description: The settings, by name.
-          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}}
+          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}, Link: {$ref: "#/components/headers/Link"}}
           content:
             application/json:
               schema:
                 type: object
-                required: [items]
+                required: [items, next]
                 properties:
                   items: {type: array, items: {$ref: "#/components/schemas/SharedSetting"}}
-              example: {items: [{name: log.level, label: rack=a, value: debug, revision: 17}]}
+                  next: {$ref: "#/components/schemas/Next"}
+              example: {items: [{name: log.level, label: rack=a, value: debug, revision: 17}], next: null}
         "409": {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
     patch:
@@ -4467,8 +4522,8 @@ paths:
           in: query
           description: |
             Only lines with a larger id. An id is approximately the Unix time in milliseconds,
-            so a timestamp also works.
-          schema: {type: string, pattern: "^[0-9]{1,18}$"}
+            so a time in either form also works.
+          schema: {$ref: "#/components/schemas/Moment"}
         - {name: name, in: query, description: "Only this token, user or peer. A user includes the tokens named USER@MACHINE.", schema: {type: string}}
         - {name: address, in: query, description: Only this client address., schema: {type: string}}
         - {name: action, in: query, description: Only this `operationId`., schema: {type: string}}
@@ -4504,20 +4559,25 @@ paths:
         Lists this node and each member of its cluster, without querying any of them. The values
         of an offline member are the last known ones. A cluster with `cluster.secret` has no member
         list, so only linked nodes are listed. Without a cluster, the list contains only this node.
+      parameters:
+        - {$ref: "#/components/parameters/Cursor"}
+        - {$ref: "#/components/parameters/OptionalLimit"}
       responses:
         "200":
           description: The nodes, beginning with this node.
-          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}}
+          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}, Link: {$ref: "#/components/headers/Link"}}
           content:
             application/json:
               schema:
                 type: object
-                required: [items]
+                required: [items, next]
                 properties:
                   items: {type: array, items: {$ref: "#/components/schemas/ClusterNode"}}
+                  next: {$ref: "#/components/schemas/Next"}
               example:
                 items:
                   - {id: ae58ff8833241ac82d6ff7611046ed67b5072d142c588d0063e942d9a75502b6, name: atlas, self: true, connected: true, linked: false, address: "192.0.2.7:8421", version: 0.1.0, labels: {rack: a}, free_bytes: 500000000000, state: online, last_seen: null, role: leader}
+                next: null
         "400": {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
   /api/v1/nodes/{node}/{path}:
@@ -4533,6 +4593,8 @@ paths:
         required: true
         description: |
           The path on that node without the leading slash, such as `api/v1/blobs` or `metrics`.
+          If it has no raw slash, it is decoded once: `api%2Fv1%2Ftags%2Fa%252Fb` means
+          `api/v1/tags/a%2Fb`. Query parameters are not part of it.
         schema: {type: string}
         example: api/v1/node
     get:
@@ -4827,20 +4889,25 @@ paths:
       security: [{token: ["admin"]}]
       tags: [users]
       summary: List the users
+      parameters:
+        - {$ref: "#/components/parameters/Cursor"}
+        - {$ref: "#/components/parameters/OptionalLimit"}
       responses:
         "200":
           description: All users, by name.
-          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}}
+          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}, Link: {$ref: "#/components/headers/Link"}}
           content:
             application/json:
               schema:
                 type: object
-                required: [items]
+                required: [items, next]
                 properties:
                   items: {type: array, items: {$ref: "#/components/schemas/User"}}
+                  next: {$ref: "#/components/schemas/Next"}
               example:
                 items:
                   - {name: admin, role: admin, changed: "2026-11-20T10:11:12.345Z"}
+                next: null
         "400": {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
   /api/v1/users/{name}:
@@ -4996,6 +5063,11 @@ components:
       in: query
       description: Maximum number of entries.
       schema: {type: integer, minimum: 1, maximum: 1000, default: 100}
+    OptionalLimit:
+      name: limit
+      in: query
+      description: Maximum number of entries. Without it, the response has all entries.
+      schema: {type: integer, minimum: 1, maximum: 1000}
     UploadId: {name: id, in: path, required: true, schema: {type: string}, example: 5f03a1c2d4e6f8a05f03a1c2d4e6f8a0}
     TusResumable: {name: Tus-Resumable, in: header, required: true, schema: {type: string, enum: [1.0.0]}, example: 1.0.0}
     UploadLength: {name: Upload-Length, in: header, required: true, description: The size of the content., schema: {$ref: "#/components/schemas/Bytes"}, example: 1000}
@@ -5164,14 +5236,15 @@ components:
         application/json: {schema: {$ref: "#/components/schemas/ResumableUpload"}}
     ResumableUploads:
       description: The uploads.
-      headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}}
+      headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}, Link: {$ref: "#/components/headers/Link"}}
       content:
         application/json:
           schema:
             type: object
-            required: [items]
+            required: [items, next]
             properties:
               items: {type: array, items: {$ref: "#/components/schemas/ResumableUpload"}}
+              next: {$ref: "#/components/schemas/Next"}
     DocMade:
       description: "`201`: new on this node. `200`: already on this node."
       headers:
@@ -5192,17 +5265,19 @@ components:
           example: {key: config/node/settings, author: 9f3a1c5be0d2847766554433221100ffeeddccbbaa99887766554433221100ff, hash: af1349b9f5f9a1a6a0404dea36dcc9499bcb25c9adc112b7cc9a93cae41f3262, size: 5, timestamp: "2026-11-20T10:11:12.345678Z", held: true}
     DocSync:
       description: The syncs with each peer since the start of the node.
-      headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}}
+      headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}, Link: {$ref: "#/components/headers/Link"}}
       content:
         application/json:
           schema:
             type: object
-            required: [items]
+            required: [items, next]
             properties:
               items: {type: array, items: {$ref: "#/components/schemas/DocSyncPeer"}}
+              next: {$ref: "#/components/schemas/Next"}
           example:
             items:
               - {peer: ae58ff8833241ac82d6ff7611046ed67b5072d142c588d0063e942d9a75502b6, neighbor: true, syncing: false, syncs: 3, failed: 0, rounds: 9, entries_in: 120, entries_out: 7, bytes_in: 40960, bytes_out: 2048, conflicts: 1, refused: 0, last: "2026-11-20T10:11:12.345Z", last_ok: "2026-11-20T10:11:12.345Z", last_took_ms: 12, lag_ms: 3.5, error: null}
+            next: null
     DocPolicy:
       description: The policy.
       headers:
@@ -5710,6 +5785,13 @@ components:
     NodeId: {type: string, pattern: "^[0-9a-f]{64}$"}
     Bytes: {type: integer, minimum: 0}
     Time: {type: string, format: date-time}
+
+    Moment:
+      description: A time in a request, as RFC 3339 with any offset or as Unix milliseconds.
+      anyOf:
+        - {type: string, format: date-time}
+        - {type: string, pattern: "^[0-9]{1,18}$"}
+        - {type: integer, minimum: 0}
     TagName:
       type: string
       minLength: 1
@@ -6183,14 +6265,15 @@ components:
         last_error_at: {type: [string, "null"], format: date-time}
     DiagError:
       type: object
-      required: [time, task, text]
+      required: [seq, time, task, text]
       properties:
+        seq: {type: integer, minimum: 1, description: Number of the error since startup.}
         time: {$ref: "#/components/schemas/Time"}
         task: {type: string}
         text: {type: string}
     DiagServices:
       type: object
-      required: [protocol, items, unknown, malformed, limited]
+      required: [protocol, items, unknown, malformed, limited, next]
       properties:
         protocol: {type: string}
         items:
@@ -6203,6 +6286,7 @@ components:
               name: {type: string}
               rx: {type: integer, minimum: 0}
               tx: {type: integer, minimum: 0}
+        next: {$ref: "#/components/schemas/Next"}
         unknown: {type: integer, minimum: 0, description: Number of messages of unknown types. The node replies to them and otherwise ignores them.}
         malformed: {type: integer, minimum: 0}
         limited: {type: integer, minimum: 0, description: Number of messages above a limit.}
@@ -6257,9 +6341,10 @@ components:
         libraries: {type: object, additionalProperties: {type: string}}
     Settings:
       type: object
-      required: [items, trouble]
+      required: [items, trouble, next]
       properties:
         items: {type: array, items: {$ref: "#/components/schemas/Setting"}}
+        next: {$ref: "#/components/schemas/Next"}
         trouble: {type: [string, "null"], description: Why the cluster-wide settings are not in effect on this node.}
     Setting:
       type: object
@@ -6491,7 +6576,7 @@ components:
         kind: {$ref: "#/components/schemas/EntryKind"}
         hash: {$ref: "#/components/schemas/Hash", description: Hash of a file.}
         mode: {$ref: "#/components/schemas/EntryMode", description: Mode of a file or folder; the defaults are `0644` and `0755`.}
-        mtime: {type: string, format: date-time, description: "Modification time in UTC, with at most nine digits of fraction: `2019-07-01T12:00:00Z`. It is part of the collection's hash."}
+        mtime: {$ref: "#/components/schemas/Moment", description: "Modification time, with at most nine digits of fraction: `2019-07-01T12:00:00Z`. It is part of the collection's hash."}
         target: {type: string, minLength: 1, maxLength: 4095, description: Target of a link.}
         target_b64: {type: string, format: byte, description: Alternative to `target`.}
     CollectionEntry:

@@ -8,8 +8,8 @@
 
 #include "cli/util/human.h"
 
-/* Milliseconds since 1970-01-01T00:00:00Z of "2026-11-20T10:11:12.345Z"; the
- * fraction may be absent. False when it is not such a time. */
+/* Milliseconds since 1970-01-01T00:00:00Z of a time that moment_parse() accepts.
+ * Returns false for any other string, and for a time before 1970. */
 bool when_parse(const char *text, uint64_t *out_ms);
 
 /* The same of an HTTP date, "Fri, 20 Nov 2026 10:11:12 GMT". */

@@ -1,0 +1,9 @@
+// A real EventSource for each URL in the arguments. Prints one line of JSON for each event.
+// Node.js needs --experimental-eventsource.
+
+for (const url of process.argv.slice(2)) {
+  const source = new globalThis.EventSource(url);
+  for (const type of ['message', 'reset', 'tag', 'key', 'entry']) {
+    source.addEventListener(type, ({ data }) => console.log(JSON.stringify({ url, type, data })));
+  }
+}
