@@ -6198,13 +6198,14 @@ components:
           required: [sources]
           properties:
             sources: {type: array, items: {$ref: "#/components/schemas/DiscoverySource"}}
-        tasks: {type: object, required: [items], properties: {items: {type: array, items: {$ref: "#/components/schemas/DiagTask"}}}}
+        tasks: {type: object, required: [items], properties: {items: {type: array, items: {$ref: "#/components/schemas/DiagTask"}}, next: {$ref: "#/components/schemas/Next"}}}
         errors:
           type: object
           required: [total, items]
           properties:
             total: {type: integer, minimum: 0}
             items: {type: array, items: {$ref: "#/components/schemas/DiagError"}}
+            next: {$ref: "#/components/schemas/Next"}
         log: {$ref: "#/components/schemas/LogLines", description: The latest 200 warnings and errors.}
         metrics: {type: array, items: {type: string}, description: Lines of `/metrics` without comments.}
         failed:

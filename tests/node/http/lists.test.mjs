@@ -62,7 +62,8 @@ async function cuttingProxy(t, node, isOpen) {
 }
 
 test('lists, names, times and streams follow one convention each', async (t) => {
-  const [node, other] = await startCluster(t, 2);
+  const [node, other] = await startCluster(t, 2,
+    { options: { args: ['--http.allowed_hosts=127.0.0.1'] } });
   const call = (method, path, options) => node.call(method, `/api/v1${path}`, options);
   const addToken = (name, scope = 'viewer') =>
     node.api('POST', '/tokens', { json: { name, scopes: [scope] } });
@@ -147,7 +148,7 @@ test('lists, names, times and streams follow one convention each', async (t) => 
       [status, body.code, headers.get('content-type'), headers.get('content-security-policy')];
     for (const [method, path, headers, status] of [
       ['GET', 'api/v1/node', viewer, 200],
-      ['GET', 'api/v1/node', {}, 401],
+      ['GET', 'api/v1/node', {}, 403],
       ['GET', 'api/v1/tokens', operator, 403],
       ['DELETE', 'api/v1/cluster/kv/unlisted', viewer, 403],
       ['GET', 'api/v1/cluster/kv/unlisted', viewer, 200],

@@ -3,7 +3,7 @@
 
 for (const url of process.argv.slice(2)) {
   const source = new globalThis.EventSource(url);
-  for (const type of ['message', 'reset', 'tag', 'key', 'entry']) {
+  for (const type of ['message', 'reset', 'tag', 'key', 'insert_local']) {
     source.addEventListener(type, ({ data }) => console.log(JSON.stringify({ url, type, data })));
   }
 }
