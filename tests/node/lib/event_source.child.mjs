@@ -7,3 +7,6 @@ for (const url of process.argv.slice(2)) {
     source.addEventListener(type, ({ data }) => console.log(JSON.stringify({ url, type, data })));
   }
 }
+
+// An EventSource that waits to reconnect does not keep the process alive.
+setInterval(() => {}, 60_000);
