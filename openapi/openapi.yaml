@@ -4313,6 +4313,67 @@ paths:
         "409": {$ref: "#/components/responses/Problem"}
         "503": {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
+    delete:
+      operationId: deleteKeys
+      security: [{token: ["docs:write"]}]
+      tags: [cluster]
+      summary: Delete all keys that begin with a prefix
+      description: |
+        Deletes the keys in one transaction. Keys below `firn/` are never deleted. The cluster
+        needs feature level 3.
+      parameters:
+        - {name: prefix, in: query, description: The prefix of the keys., schema: {type: string, maxLength: 512}, example: jobs/}
+        - {name: all, in: query, description: "Confirms an empty or missing prefix, which deletes all keys.", schema: {type: boolean, default: false}, example: false}
+      responses:
+        "200":
+          description: A majority of the voters has the deletion on disk.
+          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}}
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/KeyTransactionResult"}
+              example: {revision: 20, deleted: 3, writes: []}
+        "400": {$ref: "#/components/responses/Problem"}
+        "409": {$ref: "#/components/responses/Problem"}
+        "503": {$ref: "#/components/responses/Problem"}
+        "504": {$ref: "#/components/responses/Problem"}
+        "507": {$ref: "#/components/responses/Problem"}
+        default: {$ref: "#/components/responses/Problem"}
+  /api/v1/cluster/txn:
+    post:
+      operationId: transactKeys
+      security: [{token: ["docs:write"]}]
+      tags: [cluster]
+      summary: Change several keys atomically
+      description: |
+        If all conditions hold, applies the deletions and then the writes. Otherwise nothing
+        changes, and the problem (412) has the `pointer` and the `key` of the first failed
+        condition, and the key's current `revision`. A transaction has at most 128 operations,
+        with at most 256 KiB of keys and values. It cannot name keys below `firn/`. A condition on
+        a value also needs the scope `docs:read`. The cluster needs feature level 3.
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: "#/components/schemas/KeyTransaction"}
+            example: {conditions: [{key: app/frozen, exists: false}], deletes: [{prefix: app/canary/}], writes: [{key: app/released, value: v43}, {key: app/previous, value: v42}]}
+      responses:
+        "200":
+          description: A majority of the voters has the transaction on disk.
+          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}}
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/KeyTransactionResult"}
+              example: {revision: 20, deleted: 1, writes: [{key: app/released, revision: 19}, {key: app/previous, revision: 20}]}
+        "400": {$ref: "#/components/responses/Problem"}
+        "403": {$ref: "#/components/responses/Problem"}
+        "409": {$ref: "#/components/responses/Problem"}
+        "412": {$ref: "#/components/responses/Problem"}
+        "413": {$ref: "#/components/responses/Problem"}
+        "415": {$ref: "#/components/responses/Problem"}
+        "503": {$ref: "#/components/responses/Problem"}
+        "504": {$ref: "#/components/responses/Problem"}
+        "507": {$ref: "#/components/responses/Problem"}
+        default: {$ref: "#/components/responses/Problem"}
   /api/v1/cluster/kv/{key}:
     parameters:
       - {name: key, in: path, required: true, description: A string of at most 512 bytes. A slash may be raw or `%2F`., schema: {type: string}, example: app/released}
@@ -4421,7 +4482,8 @@ paths:
       summary: Key changes in order, as server-sent events or by long poll
       description: |
         Each `key` event has the revision as its `id` and a change as its data. The node keeps
-        the latest 4,096 changes, at most 8 MiB. A `reset` event (`lost` in a long poll) means
+        the changes of the latest 4,096 requests, up to about 8 MiB, and always all changes of the
+        latest transaction. A `reset` event (`lost` in a long poll) means
         that some changes after `since` are no longer available. In that case, read the keys
         again and continue from `next`.
       parameters:
@@ -5582,6 +5644,58 @@ components:
         value_b64: {type: string}
         revision: {type: integer}
         deleted: {type: boolean}
+        txn_revision: {type: integer, description: "Only if a transaction made several changes: the revision of its last change."}
+    KeyTransaction:
+      type: object
+      additionalProperties: false
+      properties:
+        conditions:
+          type: array
+          maxItems: 128
+          items:
+            type: object
+            description: A key, and exactly one of the other properties.
+            additionalProperties: false
+            required: [key]
+            properties:
+              key: {type: string, minLength: 1, maxLength: 512}
+              revision: {type: integer, minimum: 0, description: The key has this revision. 0 means that the key does not exist.}
+              exists: {type: boolean}
+              value: {type: [string, "null"]}
+              value_b64: {type: string}
+        deletes:
+          type: array
+          maxItems: 128
+          items:
+            type: object
+            description: Either a key, which need not exist, or a prefix.
+            additionalProperties: false
+            properties:
+              key: {type: string, minLength: 1, maxLength: 512}
+              prefix: {type: string, maxLength: 512}
+              all: {type: boolean, description: Confirms an empty prefix.}
+        writes:
+          type: array
+          maxItems: 128
+          items:
+            type: object
+            description: A key, and either `value` or `value_b64`. Each key may appear only once.
+            additionalProperties: false
+            required: [key]
+            properties:
+              key: {type: string, minLength: 1, maxLength: 512}
+              value: {type: [string, "null"]}
+              value_b64: {type: string}
+              ttl_s: {type: [number, "null"], minimum: 1, maximum: 86400, description: Delete the key after this time unless it is renewed.}
+    KeyTransactionResult:
+      type: object
+      required: [revision, deleted, writes]
+      properties:
+        revision: {type: integer, description: The revision of the key store after the transaction.}
+        deleted: {type: integer, description: The number of keys that were deleted.}
+        writes:
+          type: array
+          items: {type: object, required: [key, revision], properties: {key: {type: string}, revision: {type: integer}}}
     SharedSetting:
       type: object
       required: [name, label, value, revision]
@@ -7459,6 +7573,8 @@ components:
           maxItems: 20
           description: Affected keys, for `doc_removes_keys`.
           items: {$ref: "#/components/schemas/DocKeyName"}
+        key: {type: string, description: The key of the failed condition of a transaction.}
+        revision: {type: integer, description: "The current revision of `key`, or 0 if it does not exist."}
         nodes: {type: array, maxItems: 16, description: "Ids, for `node_ambiguous`.", items: {$ref: "#/components/schemas/NodeId"}}
         hash: {$ref: "#/components/schemas/Hash", description: "Hash of the file, for `file_missing`."}
         lines: {type: integer, minimum: 0, description: This member and the following ones report the progress of a bulk write.}

@@ -124,7 +124,8 @@ static const struct advice {
     {"kv_unknown", HIDE,
      "The change may have been applied. Check it with `firn kv get`."},
     {"kv_full", SHOW,
-     "Delete keys with `firn kv rm`, or store large values as files."},
+     "Delete keys with `firn kv rm` or `firn kv rm --prefix`, or store large "
+     "values as files."},
     {"kv_has_majority", HIDE, "No recovery is needed."},
     {"only_here", SHOW, "Run the command on that machine."},
     {"node_not_found", HIDE, "`firn nodes` lists the members."},

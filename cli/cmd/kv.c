@@ -8,13 +8,16 @@
 #include "base/clock.h"
 #include "base/units.h"
 #include "cli/commands.h"
+#include "cli/util/infile.h"
 #include "cli/util/opts.h"
 #include "cli/util/output.h"
 #include "cli/util/supervisor.h"
 #include "cli/util/table.h"
+#include "cli/util/text_in.h"
 
 #define KV_PATH "/api/v1/cluster/kv"
 #define CHANGES_PATH "/api/v1/cluster/changes"
+#define TXN_PATH "/api/v1/cluster/txn"
 #define VALUE_MAX (64u << 10)
 #define WAIT_S 30
 
@@ -271,10 +274,116 @@ static enum err rm_one(struct cli *c, const struct opts *o, const char *key,
     return e == ERR_OK ? kv_change(c, &call, NULL, em) : e;
 }
 
+/* Sends a transaction or a deletion by prefix, and prints the result. */
+static enum err transact(struct cli *c, const char *method, const char *path,
+                         const json_t *body, struct errmsg *em)
+{
+    json_t *doc = NULL;
+    enum err e = api_call(c, method, path, body, &doc, em);
+    uint64_t deleted = api_u64(doc, "deleted", 0);
+    size_t written = json_array_size(json_object_get(doc, "writes"));
+
+    if (strcmp(c->problem, "route_not_found") == 0 ||
+        strcmp(c->problem, "method_not_allowed") == 0)
+        problem_reword(em, "The node runs a version without transactions and "
+                           "deletion by prefix. Upgrade it.");
+    if (e == ERR_OK && c->json)
+        e = cli_print_json(doc);
+    else if (e == ERR_OK && body == NULL)
+        cli_note(c, "Deleted %" PRIu64 " key%s.", deleted,
+                 deleted == 1 ? "" : "s");
+    else if (e == ERR_OK)
+        cli_note(c, "Wrote %zu key%s and deleted %" PRIu64 ".", written,
+                 written == 1 ? "" : "s", deleted);
+    json_decref(doc);
+    return e;
+}
+
+static enum err rm_prefix(struct cli *c, const struct opts *o,
+                          const char *prefix, struct errmsg *em)
+{
+    struct path p;
+    enum err e;
+
+    path_start(&p, KV_PATH);
+    path_query(&p, "prefix", prefix);
+    path_query(&p, "all", opts_has(o, "all") ? "true" : NULL);
+    e = transact(c, "DELETE", path_text(&p), NULL, em);
+    path_clear(&p);
+    return e;
+}
+
 static enum err cmd_kv_rm(struct cli *c, const struct opts *o,
                           struct errmsg *em)
 {
-    return cli_each(c, o, 0, "kv rm", rm_one);
+    bool is_prefix = opts_has(o, "prefix");
+
+    if (opts_has(o, is_prefix ? "revision" : "all")) {
+        err_set(em, is_prefix ? "--revision cannot be combined with --prefix"
+                              : "--all requires --prefix");
+        return ERR_INVALID;
+    }
+    for (size_t i = 0; is_prefix && i < opts_args(o); i++)
+        if (*opts_arg(o, i) == '\0' && !opts_has(o, "all")) {
+            err_set(em, "An empty prefix deletes all keys. Add --all to "
+                        "confirm.");
+            return ERR_INVALID;
+        }
+    return cli_each(c, o, 0, "kv rm", is_prefix ? rm_prefix : rm_one);
+}
+
+#define TXN_FILE_MAX (2u << 20)
+#define TXN_PIECE 16384
+
+static enum err read_txn(struct infile *f, json_t **out, struct errmsg *em)
+{
+    struct text_in text;
+    struct buf bytes;
+    json_error_t error;
+    size_t len = 0;
+    enum err e;
+
+    text_in_init(&text, infile_read, f);
+    buf_init(&bytes, TXN_FILE_MAX + TXN_PIECE);
+    do {
+        e = buf_reserve(&bytes, TXN_PIECE);
+        if (e == ERR_OK)
+            e = text_in_read(&text, bytes.ptr + bytes.len, TXN_PIECE, &len);
+        bytes.len += e == ERR_OK ? len : 0;
+    } while (e == ERR_OK && len > 0);
+    if (e == ERR_TOO_LARGE)
+        err_set(em, "a transaction can have at most 256 KiB of keys and "
+                    "values");
+    if (e == ERR_OK)
+        *out = json_loadb((const char *)bytes.ptr, bytes.len,
+                          JSON_REJECT_DUPLICATES, &error);
+    if (e == ERR_OK && *out == NULL) {
+        err_set(em, "line %d is not valid JSON: %s", error.line, error.text);
+        e = ERR_INVALID;
+    }
+    buf_clear(&bytes);
+    text_in_clear(&text);
+    return e;
+}
+
+static enum err cmd_kv_txn(struct cli *c, const struct opts *o,
+                           struct errmsg *em)
+{
+    atomic_uint_fast64_t count = 0; /* instead of a progress bar */
+    json_t *txn = NULL;
+    struct infile f;
+    enum err e = infile_open(&f, opts_args(o) > 0 ? opts_arg(o, 0) : "-", em);
+
+    if (e == ERR_OK) {
+        f.count = &count;
+        f.em = em;
+        e = read_txn(&f, &txn, em);
+        infile_close(&f);
+    }
+    if (e == ERR_OK)
+        e = transact(c, "POST", TXN_PATH, txn, em);
+    json_decref(txn);
+    return cli_result(e, em, "kv txn");
 }
 
 static void print_item(const struct cli *c, const json_t *item)
@@ -628,6 +737,9 @@ static const struct opt set_options[] = {
 static const struct opt rm_options[] = {
     {"revision", 0, "N", OPT_NOTHING,
      "delete only if the key has this revision"},
+    {"prefix", 0, NULL, OPT_NOTHING, "delete all keys that begin with KEY"},
+    {"all", 0, NULL, OPT_NOTHING,
+     "allow an empty prefix, which matches all keys"},
     {0},
 };
 
@@ -659,11 +771,31 @@ static const struct cmd kv_subcommands[] = {
     {.name = "kv rm",
      .synopsis = "KEY...",
      .summary = "delete keys",
-     .help = "Delete keys.",
+     .help = "Delete keys. With --prefix, all keys that begin with KEY are\n"
+             "deleted at once, except for the reserved keys below firn/.",
      .options = rm_options,
      .min_args = 1,
      .max_args = CMD_MANY,
      .exec = cmd_kv_rm},
+    {.name = "kv txn",
+     .synopsis = "[FILE]",
+     .summary = "change several keys at once",
+     .help =
+         "Apply a transaction from FILE or standard input. If all its\n"
+         "conditions hold, its deletions and then its writes take effect\n"
+         "together. Otherwise nothing changes. The transaction is JSON:\n"
+         "\n"
+         "  {\"conditions\": [{\"key\": \"app/released\", \"value\": "
+         "\"v42\"},\n"
+         "                  {\"key\": \"app/frozen\", \"exists\": false},\n"
+         "                  {\"key\": \"app/config\", \"revision\": 17}],\n"
+         "   \"deletes\": [{\"key\": \"app/next\"}, {\"prefix\": "
+         "\"canary/\"}],\n"
+         "   \"writes\": [{\"key\": \"app/released\", \"value\": \"v43\"},\n"
+         "              {\"key\": \"app/busy\", \"value\": \"1\", \"ttl_s\": "
+         "60}]}",
+     .max_args = 1,
+     .exec = cmd_kv_txn},
     {.name = "kv ls",
      .synopsis = "[PREFIX]",
      .summary = "list keys and values",

@@ -185,6 +185,10 @@ ROUTE_IF("DELETE", V1 "/cluster/kv/{*key}", "deleteKey", "", BODY_NONE,
          SCOPE_DOCS_WRITE, handle_kv_delete)
 ROUTE_IF("POST", V1 "/cluster/kv/{*key}", "renewKey", "", BODY_NONE,
          SCOPE_DOCS_WRITE, handle_kv_renew)
+ROUTE("DELETE", V1 "/cluster/kv", "deleteKeys", "prefix all", BODY_NONE,
+      SCOPE_DOCS_WRITE, handle_kv_delete_prefix)
+ROUTE("POST", V1 "/cluster/txn", "transactKeys", "", BODY_JSON_LARGE,
+      SCOPE_DOCS_WRITE, handle_kv_txn)
 ROUTE("GET", V1 "/cluster/changes", "getKeyChanges", "prefix since wait",
       BODY_NONE, SCOPE_DOCS_READ, handle_kv_changes)
 ROUTE("GET", V1 "/cluster/settings", "listSharedSettings", "cursor limit",

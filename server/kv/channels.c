@@ -271,9 +271,7 @@ static void on_agreed(enum err e, const struct consensus_result *r,
     struct channel_change *x = arg;
 
     /* Translate the error, because the caller expects the catalogue's error codes. */
-    if (e == ERR_TOO_LARGE)
-        e = ERR_NO_SPACE;
-    else if (e == ERR_RANGE || e == ERR_PARSE)
+    if (e == ERR_RANGE || e == ERR_PARSE)
         e = ERR_TIMEOUT;
     else if (e == ERR_UNSUPPORTED)
         e = ERR_NOT_FOUND;

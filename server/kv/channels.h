@@ -41,6 +41,7 @@ void node_channels_get(struct node_channels *ch, const char *name,
 /* Like catalogue_set_channel(). `*state` is borrowed until `done`, and receives the new state. If
  * `is_conditional`, the channel's key must still have state->revision. Additional errors:
  *   ERR_MISMATCH     the key has another revision; nothing has changed
+ *   ERR_TOO_LARGE    the key store is full; nothing has changed
  *   ERR_UNREACHABLE  a majority of the voters is offline; nothing has changed
  *   ERR_TIMEOUT      the change may have been applied, or may still be applied */
 void node_channels_set(struct node_channels *ch, const char *name,

@@ -3,22 +3,26 @@
 #include "server/api/cluster/kv.h"
 
 #include <inttypes.h>
+#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/base64.h"
+#include "base/feature_level.h"
 #include "base/loop.h"
 #include "base/text.h"
+#include "raft/kv_txn.h"
 #include "server/api/long_poll.h"
 #include "server/api/routes.h"
 #include "server/api/status/events.h"
+#include "server/api/status/sse.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
 #include "server/import/import_lock.h"
 #include "server/kv/kv.h"
+#include "server/node/level.h"
 
-#define WRITE_MS 10000
 #define TTL_MAX_S ((double)KV_TTL_MAX_MS / 1000)
 
 /* ---- on the loop: keys --------------------------------------------------*/
@@ -87,6 +91,93 @@ void kv_describe_missing(const struct daemon *daemon, struct errmsg *em)
     }
 }
 
+__attribute__((format(printf, 2, 3))) static void
+append_text(struct errmsg *em, const char *fmt, ...)
+{
+    size_t len = strlen(em->text);
+    va_list args;
+
+    va_start(args, fmt);
+    vsnprintf(em->text + len, sizeof em->text - len, fmt, args);
+    va_end(args);
+}
+
+#define NAMED_MEMBERS_MAX 4
+
+void kv_describe_level(const struct node *n, const char *subject,
+                       struct errmsg *em)
+{
+    static const char *const reasons[] = {
+        [LEVEL_OFFLINE] = "is offline",
+        [LEVEL_SETTING] = "sets cluster.max_feature_level",
+        [LEVEL_OLDER_VERSION] = "needs an upgrade",
+        [LEVEL_UNSUPPORTED] = "needs an upgrade"};
+    const struct cluster_member *m;
+    size_t it = 0, count = 0;
+
+    append_text(em, "%s feature level %d", subject, FEATURE_LEVEL_FLEET);
+    while (n->cluster.now != NULL &&
+           (m = members_next(n->cluster.now->members, &it)) != NULL) {
+        enum level_obstacle why = node_level_obstacle(n, &m->id);
+        const struct peer *p =
+            n->peers != NULL ? peers_get(n->peers, &m->id) : NULL;
+        const char *name = p != NULL && *p->name != '\0' ? p->name : m->name;
+        char id[NODE_ID_SHORT_SIZE];
+
+        node_id_short(&m->id, id);
+        if (why != LEVEL_NO_OBSTACLE && count++ < NAMED_MEMBERS_MAX)
+            append_text(em, "%s %s %s", count == 1 ? ", but" : ",",
+                        *name != '\0' ? name : id, reasons[why]);
+    }
+    if (count > NAMED_MEMBERS_MAX)
+        append_text(em, ", and further members (%zu) hold the level back",
+                    count - NAMED_MEMBERS_MAX);
+    else if (count == 0)
+        append_text(em, ", which the cluster will reach in a few seconds");
+}
+
+/* The result of a command does not say which limit it met, so consult this node's copy of the
+ * keys. If that copy lags or is missing, name both limits. */
+static void describe_full(struct http_job *job, bool is_own)
+{
+    struct consensus_info info;
+    struct kv_quota q;
+    bool lacks_keys, lacks_bytes;
+
+    consensus_get_info(node_kv_consensus(job->daemon->kv), &info);
+    q = is_own ? info.own : info.user;
+    lacks_keys = q.keys + KV_TXN_OPS_MAX > q.max_keys;
+    lacks_bytes = q.bytes + KV_TXN_BYTES_MAX > q.max_bytes;
+    if (!info.has_reserve)
+        q = (struct kv_quota){.max_keys = KV_MAX_KEYS,
+                              .max_bytes = KV_MAX_BYTES};
+    err_set(&job->em, "the write would exceed the limit of ");
+    if (lacks_keys || !lacks_bytes)
+        append_text(&job->em, "%" PRIu64 " keys", q.max_keys);
+    if (lacks_keys == lacks_bytes)
+        append_text(&job->em, " or ");
+    if (lacks_bytes || !lacks_keys)
+        append_text(&job->em, "%.3g MiB of keys and values",
+                    (double)q.max_bytes / (1 << 20));
+    if (is_own && info.has_reserve)
+        append_text(&job->em, " for channels, shared settings and imports, "
+                              "which rises as other keys are deleted");
+    else if (is_own)
+        kv_describe_level(
+            job->node, "; the reserve for channels and shared settings needs",
+            &job->em);
+}
+
+void kv_describe_err(struct http_job *job, enum err e, bool is_own)
+{
+    if (!job_is_open(job))
+        return;
+    if (e == ERR_UNREACHABLE || e == ERR_TIMEOUT)
+        kv_describe_missing(job->daemon, &job->em);
+    else if (e == ERR_TOO_LARGE)
+        describe_full(job, is_own);
+}
+
 /* Returns `out`, or NULL for revision 0, which means that the key does not exist. */
 static const char *kv_etag(uint64_t revision, char out[static ETAG_MAX])
 {
@@ -121,17 +212,16 @@ static void on_kv_done(enum err e, const struct consensus_result *r,
         condition_holds(&job->job.condition, kv_etag(r->key_revision, etag))) {
         job->command.condition = r->key_revision != 0 ? KV_REVISION : KV_ABSENT;
         job->command.revision = r->key_revision;
-        consensus_write(node_kv_consensus(daemon->kv), &job->command, WRITE_MS,
-                        on_kv_done, job);
+        consensus_write(node_kv_consensus(daemon->kv), &job->command,
+                        KV_WRITE_MS, on_kv_done, job);
         return;
     }
     if (job_is_open(&job->job)) {
         job->result = *r;
         if (e == ERR_OK)
             e = buf_add(&job->entries, entries.ptr, entries.len);
-        if (e == ERR_UNREACHABLE || e == ERR_TIMEOUT)
-            kv_describe_missing(daemon, &job->job.em);
     }
+    kv_describe_err(&job->job, e, false);
     job_finish(&job->job, e);
 }
 
@@ -146,10 +236,10 @@ static void kv_run(void *arg)
             guess_condition(&job->job.condition, &job->command);
         job->command.key = slice_of_text(job->key);
         job->command.value = (struct slice){job->value, job->value_len};
-        consensus_write(c, &job->command, WRITE_MS, on_kv_done, job);
+        consensus_write(c, &job->command, KV_WRITE_MS, on_kv_done, job);
     } else {
         consensus_read(c, &job->read, slice_of_text(job->key),
-                       slice_of_text(job->after), WRITE_MS, on_kv_done, job);
+                       slice_of_text(job->after), KV_WRITE_MS, on_kv_done, job);
     }
 }
 
@@ -178,6 +268,17 @@ void reply_kv_err(struct call *c, const struct http_job *job)
         break;
     case ERR_NO_SPACE:
         reply_problem(c, PROBLEM_NO_SPACE, CONSENSUS_NO_SPACE);
+        break;
+    case ERR_TOO_LARGE:
+        reply_problem(c, PROBLEM_KV_FULL, "%s", job->em.text);
+        break;
+    case ERR_RANGE:
+        reply_problem(c, PROBLEM_KV_UNKNOWN,
+                      "the result of the write is no longer available, so it "
+                      "is unknown whether the write succeeded");
+        break;
+    case ERR_PARSE:
+        reply_problem(c, PROBLEM_INTERNAL, "the command is malformed");
         break;
     case ERR_LIMIT:
         reply_problem(c, PROBLEM_TOO_BUSY, "%s",
@@ -218,7 +319,7 @@ static struct kv_job *new_kv_job(struct call *c)
 
     if (job == NULL)
         return NULL;
-    job->job.timeout_ms = 2 * WRITE_MS;
+    job->job.timeout_ms = 2 * KV_WRITE_MS;
     if (!read_key_text(c, "?key", c->args[0], job->key))
         return NULL;
     if (job->key[0] != '\0')
@@ -268,19 +369,6 @@ static void reply_write(struct call *c)
     case ERR_NOT_FOUND:
         reply_problem(c, PROBLEM_KV_NOT_FOUND, "%.200s", job->key);
         break;
-    case ERR_TOO_LARGE:
-        reply_problem(c, PROBLEM_KV_FULL,
-                      "the limits are %d keys and %u MiB of keys and values",
-                      KV_MAX_KEYS, KV_MAX_BYTES >> 20);
-        break;
-    case ERR_RANGE:
-        reply_problem(c, PROBLEM_KV_UNKNOWN,
-                      "the result of the write is no longer available, so it "
-                      "is unknown whether the write succeeded");
-        break;
-    case ERR_PARSE:
-        reply_problem(c, PROBLEM_INTERNAL, "the command is malformed");
-        break;
     default:
         reply_kv_err(c, &job->job);
     }
@@ -289,10 +377,7 @@ static void reply_write(struct call *c)
 static void run_write(struct call *c, struct kv_job *job, enum kv_kind kind)
 {
     if (strncmp(job->key, KV_OWN_PREFIX, strlen(KV_OWN_PREFIX)) == 0) {
-        reply_invalid(c, "?key",
-                      "keys that begin with " KV_OWN_PREFIX
-                      " are reserved for shared settings and image channels; "
-                      "see `firn config`");
+        reply_invalid(c, "?key", KV_RESERVED_MESSAGE);
         return;
     }
     job->is_write = true;
@@ -440,7 +525,7 @@ void handle_kv_list(struct call *c)
         !read_key_text(c, "?prefix", uri_param(&c->uri, "prefix"), job->key) ||
         !read_key_text(c, "?cursor", uri_param(&c->uri, "cursor"), job->after))
         return;
-    job->job.timeout_ms = 2 * WRITE_MS;
+    job->job.timeout_ms = 2 * KV_WRITE_MS;
     job->read.is_list = true;
     call_run_any(c, reply_list);
 }
@@ -479,6 +564,7 @@ void handle_kv_recover(struct call *c)
 }
 
 #define CHANGES_BYTES (4u << 20) /* of one response */
+#define CHANGE_BYTES 256 /* counted for each change, to bound their number */
 
 static json_t *json_change(const struct kv_change *c)
 {
@@ -487,6 +573,8 @@ static json_t *json_change(const struct kv_change *c)
                   json_stringn((const char *)c->bytes, c->key_len), "revision",
                   json_u64(c->revision), "deleted", (int)c->is_deleted);
 
+    if (c->txn_revision != 0)
+        head = json_put(head, "txn_revision", json_u64(c->txn_revision));
     if (c->is_deleted)
         return json_put(head, "value", json_null());
     return json_merge(head, json_key_value((struct slice){c->bytes + c->key_len,
@@ -535,7 +623,7 @@ static bool gather_changes(struct kv_changes_job *job)
         job->next = c->revision;
         if (!is_selected(c, job->prefix))
             continue;
-        bytes += c->key_len + c->value_len;
+        bytes += CHANGE_BYTES + c->key_len + c->value_len;
         job->items = json_push(job->items, json_change(c));
     }
     if (job->is_lost)
@@ -584,11 +672,19 @@ static void changes_release(void *arg)
 
 /* ---- on the loop: streams -----------------------------------------------*/
 
+/* A transaction can have more changes than the backlog of a stream holds. A stream therefore
+ * sends them in portions, and waits for its client. */
+#define STREAM_PORTION 512
+#define STREAM_PAUSE_MS 10
+#define STREAM_PAUSES_MAX 1000 /* without progress; then the stream ends */
+
 struct key_stream {
     struct daemon *daemon;
     struct event_sink *sink;
     struct kv_watcher watcher;
-    uint64_t since; /* the revision that was sent last */
+    struct timer *timer; /* continues a paused stream */
+    unsigned pauses;
+    uint64_t since; /* the revision that was examined last */
     char prefix[KV_KEY_MAX + 1];
 };
 
@@ -619,6 +715,7 @@ static void send_changes(struct kv_watcher *w)
 {
     struct key_stream *s = LIST_ENTRY(w, struct key_stream, watcher);
     const struct node_kv *kv = s->daemon->kv;
+    size_t sent = 0;
     bool is_lost;
     const struct kv_change *c = node_kv_after(kv, s->since, &is_lost);
 
@@ -626,10 +723,29 @@ static void send_changes(struct kv_watcher *w)
         (void)send_frame(s, node_kv_revision(kv), "reset",
                          json_pack("{s:s}", "reason",
                                    "changes were lost; read the keys again"));
-    for (; c != NULL; c = node_kv_next(kv, c))
-        if (is_selected(c, s->prefix) &&
-            !send_frame(s, c->revision, "key", json_change(c)))
+    for (; c != NULL; c = node_kv_next(kv, c)) {
+        if (!is_selected(c, s->prefix)) {
+            s->since = c->revision;
+        } else if (sent++ == STREAM_PORTION || sse_is_congested(s->sink)) {
+            if (!timer_is_active(s->timer))
+                timer_start(s->timer, STREAM_PAUSE_MS);
             return;
+        } else {
+            s->pauses = 0;
+            if (!send_frame(s, c->revision, "key", json_change(c)))
+                return;
+        }
+    }
+}
+
+static void on_stream_timer(struct timer *t, void *arg)
+{
+    struct key_stream *s = arg;
+
+    if (++s->pauses > STREAM_PAUSES_MAX)
+        events_end(s->daemon->events, s->sink);
+    else
+        send_changes(&s->watcher);
 }
 
 static enum err check_keys(const struct event_sink *sink)
@@ -644,6 +760,11 @@ static void join_keys(struct event_sink *sink, const struct event_since *since)
     struct key_stream *s = sink->source_arg;
 
     s->sink = sink;
+    if (timer_new(s->daemon->node->loop, on_stream_timer, s, &s->timer) !=
+        ERR_OK) {
+        events_end(s->daemon->events, sink);
+        return;
+    }
     s->since =
         since->is_given ? since->number : node_kv_revision(s->daemon->kv);
     s->watcher.fn = send_changes;
@@ -657,6 +778,7 @@ static void leave_keys(struct event_sink *sink)
 
     if (list_is_linked(&s->watcher.node))
         node_kv_unwatch(&s->watcher);
+    timer_free(s->timer);
 }
 
 static uint64_t newest_revision(const struct event_sink *sink)

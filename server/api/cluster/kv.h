@@ -11,6 +11,11 @@
 #include "server/http/call.h"
 #include "server/http/job.h"
 
+#define KV_WRITE_MS 10000 /* the timeout of a read or write */
+#define KV_RESERVED_MESSAGE                                                    \
+    "keys that begin with " KV_OWN_PREFIX                                      \
+    " are reserved for shared settings and image channels; see `firn config`"
+
 /* {"value"}, or {"value": null, "value_b64"} if the bytes are not UTF-8. NULL: out of
  * memory. */
 json_t *json_key_value(struct slice value);
@@ -22,6 +27,15 @@ bool read_key_text(struct call *c, const char *name, const char *text,
 
 /* [loop] Explain why there is no leader, naming the voters that are missing. */
 void kv_describe_missing(const struct daemon *daemon, struct errmsg *em);
+
+/* [loop] Append "SUBJECT feature level N, ..." to `em`, with the members that hold the level
+ * back. `subject` includes the verb. */
+void kv_describe_level(const struct node *n, const char *subject,
+                       struct errmsg *em);
+
+/* [loop] If the job is open, explain the result `e` of consensus.h in its `em`. `is_own` is true
+ * for a write below KV_OWN_PREFIX. */
+void kv_describe_err(struct http_job *job, enum err e, bool is_own);
 
 /* Reply with the job's error, which comes from consensus.h. */
 void reply_kv_err(struct call *c, const struct http_job *job);

@@ -261,8 +261,7 @@ static void on_written(enum err e, const struct consensus_result *r,
 {
     struct change_job *job = arg;
 
-    if ((e == ERR_UNREACHABLE || e == ERR_TIMEOUT) && job_is_open(&job->job))
-        kv_describe_missing(job->job.daemon, &job->job.em);
+    kv_describe_err(&job->job, e, true);
     /* Removing a setting that is not shared succeeds. */
     if (e == ERR_NOT_FOUND || e == ERR_RANGE)
         e = ERR_OK;

@@ -54,8 +54,7 @@ static void on_channel_set(enum err e, void *arg)
         image_set_channel(job);
         return;
     }
-    if ((e == ERR_UNREACHABLE || e == ERR_TIMEOUT) && is_open)
-        kv_describe_missing(job->job.daemon, &job->job.em);
+    kv_describe_err(&job->job, e, true);
     job_finish(&job->job, e);
 }
 

@@ -425,7 +425,11 @@ void image_reply_err(struct call *c, const struct http_job *job)
                       word);
         break;
     case ERR_TOO_LARGE:
-        reply_problem(c, PROBLEM_TOO_LARGE, "the labels are too large");
+        /* Only the key of a channel has an explanation: see kv_describe_err(). */
+        if (job->em.text[0] != '\0')
+            reply_kv_err(c, job);
+        else
+            reply_problem(c, PROBLEM_TOO_LARGE, "the labels are too large");
         break;
     case ERR_UNREACHABLE:
     case ERR_TIMEOUT:

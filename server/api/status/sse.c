@@ -77,6 +77,17 @@ static bool on_push(struct event_sink *sink, const char *frame, size_t len)
     return fits;
 }
 
+bool sse_is_congested(struct event_sink *sink)
+{
+    struct sse *s = sse_of(sink);
+    bool is_congested;
+
+    pthread_mutex_lock(&s->lock);
+    is_congested = s->backlog.len - s->sent > s->backlog.max / 2;
+    pthread_mutex_unlock(&s->lock);
+    return is_congested;
+}
+
 static void on_end(struct event_sink *sink)
 {
     struct sse *s = sse_of(sink);

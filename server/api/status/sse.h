@@ -29,6 +29,9 @@ ERR_RESULT enum err sse_new(const struct call *c, size_t max_backlog,
                             const struct event_sink *what, struct sse **out);
 struct event_sink *sse_sink(struct sse *s);
 
+/* [loop] Is more than half of the backlog in use? `sink` comes from sse_sink(). */
+bool sse_is_congested(struct event_sink *sink);
+
 /* [http] The response; from now on it holds the http side's share. NULL: out
  * of memory. */
 struct MHD_Response *sse_response(struct sse *s);

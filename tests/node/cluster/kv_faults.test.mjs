@@ -8,7 +8,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 
-import { History, startCluster, sufferFaults } from '../lib/kv.mjs';
+import { History, TransactionHistory, startCluster, sufferFaults } from '../lib/kv.mjs';
 import { Netns, netnsMissing } from '../lib/netns.mjs';
 import { tempDir } from '../lib/scope.mjs';
 
@@ -33,6 +33,26 @@ test('the checker detects histories that are not linearizable', () => {
     /refused/);
 });
 
+test('the checker detects transactions that are not atomic, or are lost or repeated', () => {
+  const item = (name, value, revision) => ({ key: `g/${name}`, value, revision });
+  const first = [item('a', '1:a,b', 1), item('b', '1:a,b', 2)];
+  const faultOf = (items, revision, change) => {
+    const history = new TransactionHistory();
+    const call = { group: 'g/', began: 0, ended: 1 };
+    history.addChange({ ...call, value: '1:a,b', revision: 2 });
+    if (change) history.addChange({ ...call, ...change });
+    history.addList({ ...call, items, revision });
+    return history.fault();
+  };
+  assert.equal(faultOf(first, 2), undefined);
+  assert.equal(faultOf([], 4, { revision: 4 }), undefined);
+  assert.match(faultOf([first[0]], 1), /a part of/);
+  assert.match(faultOf([item('a', '2:a,b', 3), first[1]], 3), /a part of/);
+  assert.match(faultOf([item('a', '1:a,b', 5), item('b', '1:a,b', 6)], 6), /applied at 2 and 6/);
+  assert.match(faultOf([], 2), /was empty/);
+  assert.match(faultOf(first, 4, { revision: 4 }), /was 1:a,b at revision 4/);
+});
+
 test(`${rounds} faults on ${count} nodes`, { skip: netnsMissing({ nft: true }) }, async (t) => {
   const hosts = await Netns.lan(t, count);
   const dir = tempDir(t);
@@ -44,7 +64,9 @@ test(`${rounds} faults on ${count} nodes`, { skip: netnsMissing({ nft: true }) }
   });
   const nodes = await startCluster(t, count, { hosts, env: (i) => shifted[i],
     options: { args: [`--cluster.voters=${count}`] } });
-  const { history, happened } = await sufferFaults(t, nodes, hosts, { rounds, seed, clock });
+  const { history, transactions, happened } =
+    await sufferFaults(t, nodes, hosts, { rounds, seed, clock });
   t.diagnostic(`${history.calls} calls, ${history.writes} writes; ${JSON.stringify(happened)}`);
+  t.diagnostic(JSON.stringify(transactions.counts));
   assert.equal(history.fault(), undefined);
 });

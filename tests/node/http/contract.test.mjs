@@ -872,6 +872,16 @@ test('keys of a cluster', async () => {
     await bad(400, 'invalid_request', operation, key, { headers: { 'if-match': 'x' } });
   }
   await good(204, 'deleteKey', key);
+  const txn = `${API}/cluster/txn`;
+  const create = { json: { conditions: [{ key: 't/a', exists: false }],
+    writes: [{ key: 't/a', value: '1' }, { key: 't/b', value: '2' }] } };
+  await contract.calls(() => alone).refused(409, 'no_cluster', 'transactKeys', txn, create);
+  await good(200, 'transactKeys', txn, create);
+  await bad(412, 'precondition_failed', 'transactKeys', txn, create);
+  await bad(400, 'invalid_request', 'transactKeys', txn, { json: {} });
+  await good(200, 'deleteKeys', `${path}?prefix=t/`);
+  await good(200, 'getKeyChanges', `${API}/cluster/changes?since=0&wait=0`);
+  await bad(400, 'invalid_request', 'deleteKeys', path);
   await bad(404, 'kv_not_found', 'getKey', key);
   await bad(404, 'kv_not_found', 'renewKey', key);
   await bad(404, 'kv_not_found', 'deleteKey', key);

@@ -33,6 +33,25 @@ export async function callKey(node, method, key, { body, headers, query, ms = 15
   };
 }
 
+/** The result or the problem of a transaction, with the status of the response. */
+export async function transact(node, txn, { headers, ms = 15_000 } = {}) {
+  const response = await fetch(node.url(`${API}/txn`), { method: 'POST', body: JSON.stringify(txn),
+    headers: { 'content-type': 'application/json', ...headers }, signal: AbortSignal.timeout(ms) });
+  return { ...await response.json(), status: response.status };
+}
+
+/** Write `count` empty keys with this prefix, and return the last revision. */
+export async function writeMany(node, prefix, count) {
+  let result;
+  for (let first = 0; first < count; first += 128) {
+    const writes = Array.from({ length: Math.min(128, count - first) },
+      (_, i) => ({ key: prefix + String(first + i).padStart(7, '0'), value: '' }));
+    result = await transact(node, { writes });
+    assert.equal(result.status, 200, result.detail);
+  }
+  return result.revision;
+}
+
 export const keysOf = async (node) => (await node.api('GET', '/cluster')).keys;
 
 /** The value of a key in the node's own copy, as soon as it has one. */
@@ -240,6 +259,84 @@ export class History {
   }
 }
 
+/**
+ * The transactions and lists that clients have observed. Each transaction replaces all keys of a
+ * group, which is a prefix, and each of its values is "ID:NAME,NAME…" with the names of all its
+ * keys. The revision of the key store determines the order. The history is linearizable if
+ *
+ *   - that order agrees with real time, and no rejected transaction is ever read,
+ *   - a list shows all keys of one transaction, or none,
+ *   - a transaction takes effect at only one revision,
+ *   - a list, and a condition that held, saw the latest change of the group.
+ */
+export class TransactionHistory {
+  #order = new History();
+  #changes = new Map(); // value, or the object of a deletion -> { group, value, revision }
+  #reads = [];
+  #refused = new Set();
+  #fault;
+  /** Deletions that are running, or whose outcome is unknown. */
+  openDeletions = 0;
+  counts = { transactions: 0, deletions: 0, lists: 0, refused: 0, unknown: 0 };
+
+  /** An acknowledged change. A deletion has no value. */
+  addChange({ group, value, revision, began, ended }) {
+    this.counts[value ? 'transactions' : 'deletions'] += 1;
+    this.#order.add({ key: 'store', kind: 'write', revision, began, ended });
+    this.#noteChange({ group, value, revision });
+  }
+
+  addRefusal(value) {
+    this.counts.refused += 1;
+    this.#refused.add(value);
+  }
+
+  /** The group had this value, or no keys, at this revision. */
+  addRead({ group, value, revision, began, ended }) {
+    this.#order.add({ key: 'store', kind: 'read', revision, began, ended });
+    this.#reads.push({ group, value, revision });
+  }
+
+  addList({ items, ...read }) {
+    const value = items[0]?.value;
+    const names = items.map((item) => item.key.slice(read.group.length)).join();
+    this.counts.lists += 1;
+    if (value && (items.some((item) => item.value !== value) || value.split(':')[1] !== names))
+      this.#fault ??= `a list shows a part of a transaction: ${JSON.stringify(items)}`;
+    if (value)
+      this.#noteChange({ group: read.group, value, revision: items.at(-1).revision });
+    this.addRead({ ...read, value });
+  }
+
+  #noteChange(change) {
+    const known = this.#changes.get(change.value) ?? change;
+    if (known.revision !== change.revision)
+      this.#fault ??= `${change.value} was applied at ${known.revision} and ${change.revision}`;
+    this.#changes.set(change.value ?? change, known);
+  }
+
+  /** Describes the first violation, or returns undefined. */
+  fault() {
+    return this.#fault ?? this.#order.fault() ?? this.#faultOfReads();
+  }
+
+  #faultOfReads() {
+    const latest = new Map();
+    let unexplained = 0;
+    // The sort is stable, so a change precedes the reads of its revision.
+    const events = [...this.#changes.values(), ...this.#reads.map((r) => ({ ...r, isRead: true }))]
+      .sort((a, b) => a.revision - b.revision);
+    for (const { group, value, revision, isRead } of events) {
+      if (this.#refused.has(value)) return `${value} was refused, and is there`;
+      const isWrong = isRead && value !== latest.get(group);
+      if (isWrong && (value || ++unexplained > this.openDeletions))
+        return `${group} was ${value ?? 'empty'} at revision ${revision}, not ${latest.get(group)}`;
+      latest.set(group, value);
+    }
+    return undefined;
+  }
+}
+
 /** Pseudo-random numbers from 0 to 1, determined by the seed. */
 export function random(seed) {
   let s = seed >>> 0;
@@ -285,6 +382,71 @@ export async function useKeys(nodes, history, rnd, isOver, { keys = 4, ms = 4000
       history.add({ ...base, kind: 'read', revision: seen.revision });
     } else if (kind === 'write') {
       history.add({ ...base, kind: 'refused', value });
+      await sleep(10);
+    }
+  }
+}
+
+async function listGroup(node, group, history, ms) {
+  const began = performance.now();
+  const response = await fetch(node.url(`${API}/kv?prefix=${group}`),
+    { signal: AbortSignal.timeout(ms) });
+  const { items, revision } = await response.json();
+  if (items) history.addList({ group, items, revision, began, ended: performance.now() });
+  return items;
+}
+
+async function deleteGroup(node, group, history, ms) {
+  const began = performance.now();
+  history.openDeletions += 1;
+  const response = await fetch(node.url(`${API}/kv?prefix=${group}`),
+    { method: 'DELETE', signal: AbortSignal.timeout(ms) }).catch((error) => {
+    if (error.cause?.code === 'ECONNREFUSED') history.openDeletions -= 1;
+    throw error;
+  });
+  const { deleted, revision, detail } = await response.json();
+  if (response.status === 504) throw new Error(detail);
+  history.openDeletions -= 1;
+  const call = { group, revision, began, ended: performance.now() };
+  if (deleted > 0) history.addChange(call);
+  else if (deleted === 0) history.addRead(call);
+}
+
+/** `seen` is an item of an earlier list, which must be unchanged, or undefined. */
+async function replaceGroup(node, group, history, ms, rnd, seen) {
+  const names = ['a', 'b', 'c', 'd'].filter((_, i) => i < 2 || rnd() < 0.5);
+  const value = `t${++written}:${names}`;
+  const field = rnd() < 0.5 ? 'revision' : 'value';
+  const began = performance.now();
+  const { status, revision, deleted, detail } = await transact(node, {
+    conditions: seen ? [{ key: seen.key, [field]: seen[field] }] : [],
+    deletes: [{ prefix: group }],
+    writes: names.map((name) => ({ key: group + name, value })),
+  }, { ms });
+  const call = { group, began, ended: performance.now() };
+  if (status === 504) throw new Error(detail);
+  if (status !== 200) {
+    history.addRefusal(value);
+    return;
+  }
+  history.addChange({ ...call, value, revision });
+  if (seen)
+    history.addRead({ ...call, value: seen.value, revision: revision - deleted - names.length });
+}
+
+const GROUPS = ['g0/', 'g1/'];
+
+/** A client that lists, replaces and deletes groups of keys until `isOver()`. */
+async function useTransactions(nodes, history, rnd, isOver, ms = 4000) {
+  const pick = (items) => items[Math.floor(rnd() * items.length)];
+  while (!isOver()) {
+    const group = pick(GROUPS);
+    try {
+      const items = await listGroup(pick(nodes), group, history, ms);
+      if (rnd() < 0.2) await deleteGroup(pick(nodes), group, history, ms);
+      else await replaceGroup(pick(nodes), group, history, ms, rnd, rnd() < 0.7 && items?.[0]);
+    } catch {
+      history.counts.unknown += 1;
       await sleep(10);
     }
   }
@@ -342,7 +504,7 @@ export const faults = {
 };
 
 /**
- * Runs clients while faults are injected one after another. Returns the history and the list
+ * Runs clients while faults are injected one after another. Returns the histories and the list
  * of faults.
  * @param rounds how many faults
  */
@@ -353,6 +515,9 @@ export async function sufferFaults(t, nodes, hosts, { rounds, seed, clients = 4,
   let isOver = false;
   const all = Array.from({ length: clients }, (_, i) =>
     useKeys(nodes, history, random(seed + 1000 + i), () => isOver));
+  const transactions = new TransactionHistory();
+  for (const i of [0, 1])
+    all.push(useTransactions(nodes, transactions, random(seed + 2000 + i), () => isOver));
   const names = [...Object.keys(faults), ...(clock ? ['its clock jumps'] : []),
     'all are killed'];
   const happened = {};
@@ -372,10 +537,12 @@ export async function sufferFaults(t, nodes, hosts, { rounds, seed, clients = 4,
     await sleep(length * rnd());
     const crash = nodes.map((n) => /Raft process ended by signal (?!9\b).*/.exec(n.log))
       .find(Boolean);
-    const fault = crash?.[0] ?? history.fault();
+    const fault = crash?.[0] ?? history.fault() ?? transactions.fault();
+    isOver = Boolean(fault);
     if (fault) throw new Error(`seed ${seed}, after round ${i} (${name}): ${fault}`);
   }
-  await until('clients have written', () => history.writes > rounds).finally(() => {
+  await until('clients have written', () =>
+    history.writes > rounds && transactions.counts.transactions > rounds).finally(() => {
     isOver = true;
   });
   await Promise.all(all);
@@ -387,9 +554,10 @@ export async function sufferFaults(t, nodes, hosts, { rounds, seed, clients = 4,
     if (status === 200)
       history.add({ key, kind: 'read', revision, value, began, ended: performance.now() });
   }
-  const fault = history.fault();
+  for (const group of GROUPS) await listGroup(nodes.at(-1), group, transactions, 15_000);
+  const fault = history.fault() ?? transactions.fault();
   if (fault) throw new Error(`seed ${seed}, at the end: ${fault}`);
-  return { history, happened };
+  return { history, transactions, happened };
 }
 
 async function dropPackets(ns, hook, ms) {

@@ -29,6 +29,8 @@ const phrases = Object.fromEntries(Object.entries({
   'change the document $': 'writeDocEntries putDocPolicy',
   'set the key $': 'putKey putDocValue',
   'delete the key $': 'deleteKey deleteDocValue',
+  'delete the keys $': 'deleteKeys',
+  'change the keys $': 'transactKeys',
   'renew the key $': 'renewKey',
   'change the speed limits': 'patchLimits putSchedules',
   'change shared settings': 'changeSharedSettings',
