@@ -703,6 +703,7 @@ struct remove_op {
     struct hash hash;
     bool force;
     bool takes_any; /* not only by-products */
+    uint64_t max_used_ms; /* a blob that was used later stays; 0: no limit */
     int64_t doubt;  /* the note of REMOVE_DOUBTFUL */
     bool stays;     /* it is needed */
     bool has_files;
@@ -897,6 +898,8 @@ static enum err delete_unneeded(struct job *j, struct db *db)
 
     if (e == ERR_OK && row.owner != ROW_CACHED && !op->takes_any)
         return ERR_CONFLICT;
+    if (e == ERR_OK && op->max_used_ms != 0 && row.used_ms > op->max_used_ms)
+        return ERR_CONFLICT;
     if (e == ERR_OK)
         e = delete_tags(op, db);
     if (e == ERR_OK)
@@ -976,6 +979,17 @@ void store_delete(struct store *s, const struct hash *h, bool force,
     if (op == NULL)
         return;
     op->force = force;
+    start_remove(op);
+}
+
+void store_discard(struct store *s, const struct hash *h, uint64_t added_ms,
+                   store_done_fn *done, void *arg)
+{
+    struct remove_op *op = new_remove(s, REMOVE_UNNEEDED, h, done, arg);
+
+    if (op == NULL)
+        return;
+    op->max_used_ms = added_ms + STORE_CACHE_SAFE_MS;
     start_remove(op);
 }
 

@@ -368,6 +368,12 @@ void store_look_up(struct store *s, const struct hash *hashes, size_t len,
 void store_delete(struct store *s, const struct hash *h, bool force,
                   store_done_fn *done, void *arg);
 
+/* [loop] Undo the add of a cached file that had finished at `added_ms` (wall clock).
+ *   ERR_CONFLICT  the blob was added again since then, or is no longer a cached file
+ *   ERR_BUSY, ERR_NOT_FOUND */
+void store_discard(struct store *s, const struct hash *h, uint64_t added_ms,
+                   store_done_fn *done, void *arg);
+
 /* [loop] Keep this blob even if the documents that name it are deleted. Adding a blob
  * and setting a tag do the same. If the blob is yet to come, this is remembered. */
 void store_keep(struct store *s, const struct hash *h);

@@ -21,7 +21,9 @@
 struct unpacking {
     const struct unpack_config *cfg;
     const struct decoder *decoder;
+    void *state; /* of the decoder; NULL between two streams */
     struct decoder_io io;
+    bool has_ended;
     uint64_t size;
     struct errmsg *em;
     uint8_t in[PIECE], out[PIECE];
@@ -54,30 +56,6 @@ static enum err fill_input(struct unpacking *u, size_t len)
     return ERR_OK;
 }
 
-static enum err write_result(struct unpacking *u, const void *bytes, size_t len)
-{
-    char limit[UNITS_TEXT_SIZE];
-
-    if (len > u->cfg->max_bytes - u->size) {
-        units_format_size(u->cfg->max_bytes, limit);
-        err_set(u->em, "the unpacked file is larger than the limit of %s",
-                limit);
-        return ERR_TOO_LARGE;
-    }
-    u->size += len;
-    return len > 0 ? u->cfg->write(u->cfg->arg, bytes, len, u->size - len)
-                   : ERR_OK;
-}
-
-static enum err flush_output(struct unpacking *u)
-{
-    size_t len = PIECE - u->io.out_len;
-
-    u->io.out = u->out;
-    u->io.out_len = PIECE;
-    return write_result(u, u->out, len);
-}
-
 static enum err explain_decoder(const struct unpacking *u, enum err e)
 {
     const char *name = u->decoder->name;
@@ -94,7 +72,7 @@ static enum err explain_decoder(const struct unpacking *u, enum err e)
     return e;
 }
 
-static enum err decode_piece(struct unpacking *u, void *state)
+static enum err decode_piece(struct unpacking *u)
 {
     struct decoder_io *io = &u->io;
     enum err e = fill_input(u, 1);
@@ -102,26 +80,14 @@ static enum err decode_piece(struct unpacking *u, void *state)
 
     if (e != ERR_OK)
         return e;
-    e = u->decoder->step(state, io);
+    e = u->decoder->step(u->state, io);
     if (e == ERR_OK && !io->has_ended && io->in_len + io->out_len == before)
         e = io->is_last ? ERR_TRUNCATED : ERR_PARSE;
-    if (e != ERR_OK)
-        return explain_decoder(u, e);
-    return io->out_len == 0 ? flush_output(u) : ERR_OK;
-}
-
-static enum err decode_stream(struct unpacking *u)
-{
-    void *state = u->decoder->open();
-    enum err e = ERR_OK;
-
-    if (state == NULL)
-        return ERR_NOMEM;
-    u->io.has_ended = false;
-    while (e == ERR_OK && !u->io.has_ended)
-        e = decode_piece(u, state);
-    u->decoder->close(state);
-    return e;
+    if (e == ERR_OK && io->has_ended) {
+        u->decoder->close(u->state);
+        u->state = NULL;
+    }
+    return explain_decoder(u, e);
 }
 
 /* Any amount of zeros may pad the file. */
@@ -146,53 +112,98 @@ static enum err skip_trailer(struct unpacking *u)
     return e;
 }
 
-static enum err decode_all(struct unpacking *u)
+/* Open the next stream, or reach the end of the input. */
+static enum err begin_stream(struct unpacking *u)
 {
-    enum err e = ERR_OK;
+    enum err e = fill_input(u, UNPACK_MAGIC_BYTES);
 
-    while (e == ERR_OK && decoder_find(u->io.in, u->io.in_len) == u->decoder) {
-        e = decode_stream(u);
-        if (e == ERR_OK)
-            e = fill_input(u, UNPACK_MAGIC_BYTES);
-    }
-    if (e == ERR_OK)
-        e = skip_trailer(u);
-    return e == ERR_OK ? flush_output(u) : e;
+    if (e != ERR_OK)
+        return e;
+    u->has_ended = decoder_find(u->io.in, u->io.in_len) != u->decoder;
+    if (u->has_ended)
+        return skip_trailer(u);
+    u->io.has_ended = false;
+    u->state = u->decoder->open();
+    return u->state != NULL ? ERR_OK : ERR_NOMEM;
 }
 
-static enum err copy_all(struct unpacking *u)
+static enum err decode_next(struct unpacking *u, struct slice *out)
 {
     enum err e = ERR_OK;
 
-    while (e == ERR_OK && u->io.in_len > 0) {
-        e = write_result(u, u->io.in, u->io.in_len);
-        u->io.in_len = 0;
-        if (e == ERR_OK)
-            e = fill_input(u, PIECE);
-    }
+    u->io.out = u->out;
+    u->io.out_len = PIECE;
+    while (e == ERR_OK && u->io.out_len > 0 && !u->has_ended)
+        e = u->state != NULL ? decode_piece(u) : begin_stream(u);
+    *out = (struct slice){u->out, PIECE - u->io.out_len};
     return e;
 }
 
-enum err unpack_run(const struct unpack_config *cfg, struct unpack_result *out,
-                    struct errmsg *em)
+static enum err copy_next(struct unpacking *u, struct slice *out)
 {
-    struct unpacking *u = malloc(sizeof *u);
+    enum err e = fill_input(u, u->size == 0 ? 1 : PIECE);
+
+    *out = (struct slice){u->io.in, u->io.in_len};
+    u->io.in_len = 0;
+    return e;
+}
+
+enum err unpack_open(const struct unpack_config *cfg, struct unpacking **out,
+                     struct errmsg *em)
+{
+    struct unpacking *u = calloc(1, sizeof *u);
     enum err e;
 
     if (u == NULL)
         return ERR_NOMEM;
     u->cfg = cfg;
-    u->io = (struct decoder_io){.in = u->in, .out = u->out, .out_len = PIECE};
-    u->size = 0;
+    u->io.in = u->in;
     u->em = em;
     e = fill_input(u, UNPACK_MAGIC_BYTES);
     u->decoder = cfg->copies ? NULL : decoder_find(u->io.in, u->io.in_len);
     if (e == ERR_OK)
-        e = u->decoder != NULL ? decode_all(u) : copy_all(u);
+        *out = u;
+    else
+        free(u);
+    return e;
+}
+
+enum err unpack_next(struct unpacking *u, struct slice *out)
+{
+    enum err e = u->decoder != NULL ? decode_next(u, out) : copy_next(u, out);
+    char limit[UNITS_TEXT_SIZE];
+
+    if (e == ERR_OK && out->len > u->cfg->max_bytes - u->size) {
+        units_format_size(u->cfg->max_bytes, limit);
+        err_set(u->em, "the unpacked file is larger than the limit of %s",
+                limit);
+        return ERR_TOO_LARGE;
+    }
+    u->size += out->len;
+    return e;
+}
+
+void unpack_close(struct unpacking *u)
+{
+    if (u != NULL && u->state != NULL)
+        u->decoder->close(u->state);
+    free(u);
+}
+
+enum err unpack_run(const struct unpack_config *cfg, struct unpack_result *out,
+                    struct errmsg *em)
+{
+    struct unpacking *u = NULL;
+    struct slice piece;
+    enum err e = unpack_open(cfg, &u, em);
+
+    while (e == ERR_OK && (e = unpack_next(u, &piece)) == ERR_OK &&
+           piece.len > 0)
+        e = cfg->write(cfg->arg, piece.ptr, piece.len, u->size - piece.len);
     if (e == ERR_OK)
         *out = (struct unpack_result){
             u->decoder != NULL ? u->decoder->name : NULL, u->size};
-    free(u);
+    unpack_close(u);
     return e;
 }
 

@@ -10,6 +10,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "base/buf.h"
 #include "base/err.h"
 
 #define UNPACK_MEMORY_LOG 28
@@ -45,6 +46,15 @@ struct unpack_result {
  *   ERR_NOMEM */
 ERR_RESULT enum err unpack_run(const struct unpack_config *cfg,
                                struct unpack_result *out, struct errmsg *em);
+
+/* The steps of unpack_run(), with its errors, for a caller that pulls the result and needs no
+ * `write`. `cfg` and `em` are borrowed until unpack_close(). */
+struct unpacking;
+ERR_RESULT enum err unpack_open(const struct unpack_config *cfg,
+                                struct unpacking **out, struct errmsg *em);
+/* The next piece of the result, which is valid until the next call. It is empty at the end. */
+ERR_RESULT enum err unpack_next(struct unpacking *u, struct slice *out);
+void unpack_close(struct unpacking *u); /* may be NULL */
 
 /* Open a file without a name in the folder `dir`, for a result. The caller closes `*fd`.
  * Errors are those of the file system, and errno is set. */

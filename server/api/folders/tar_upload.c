@@ -1,0 +1,293 @@
+/* PUT /collections: a folder as a tar stream.
+ *
+ * libarchive pulls its input, whereas libmicrohttpd pushes the body. Each upload therefore has a
+ * thread, which takes turns with the HTTP thread:
+ *
+ *     http    take: fills `input` -> suspends the connection -> passes the turn
+ *     reader  parses `input` and stores the files -> resumes the connection, and waits
+ *     http    end: passes the turn for the last time -> creates the collection
+ *
+ * The reader works only while the connection is suspended. The two threads thus share their state
+ * without a lock, and a call that ends finds its reader waiting. */
+#include <pthread.h>
+#include <semaphore.h>
+#include <stdatomic.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "server/api/blobs/blobs.h"
+#include "server/api/blobs/collection_add.h"
+#include "server/api/folders/tar_files.h"
+#include "server/api/folders/tar_reader.h"
+#include "server/api/routes.h"
+#include "server/daemon.h"
+#include "server/http/json.h"
+#include "server/http/reply.h"
+#include "server/http/server.h"
+
+/* Each has a thread and a decoder. */
+#define UPLOADS_MAX 16
+#define INPUT_BYTES ((size_t)512 << 10)
+
+struct tar_upload {
+    struct call *call;
+    struct upload_target target;
+    struct tar_config config;
+    struct tar_files *files;
+
+    pthread_t reader;
+    bool has_reader;
+    sem_t turn;   /* of the reader */
+
+    struct buf input;
+    size_t input_at;   /* the reader has taken so many bytes */
+    bool is_last;      /* no input follows */
+    bool is_cancelled; /* the call has ended */
+
+    bool has_ended; /* the reader has left these results: */
+    enum err err;
+    struct errmsg em;
+    bool is_store_error;
+    uint64_t file_size; /* of the latest file */
+    struct tar_list list;
+    struct collection_body body;
+};
+
+/* ---- the reader -------------------------------------------------------------*/
+
+static void resume_call(struct tar_upload *u)
+{
+    api_resume(u->call->api, u->call->conn);
+}
+
+static void wait_on(sem_t *s)
+{
+    while (sem_wait(s) != 0)
+        continue;
+}
+
+static enum err read_input(void *arg, void *out, size_t max, size_t *got)
+{
+    struct tar_upload *u = arg;
+
+    if (u->input_at == u->input.len && !u->is_last) {
+        u->input_at = u->input.len = 0;
+        resume_call(u);
+        wait_on(&u->turn);
+    }
+    if (u->is_cancelled)
+        return ERR_CANCELLED;
+    *got = u->input.len - u->input_at < max ? u->input.len - u->input_at : max;
+    memcpy(out, u->input.ptr + u->input_at, *got);
+    u->input_at += *got;
+    return ERR_OK;
+}
+
+/* A little input may unpack to gigabytes, for which a stopping node does not wait. */
+static enum err note_result(struct tar_upload *u, enum err e)
+{
+    if (e == ERR_OK && job_queue_is_closed(u->call->daemon->jobs))
+        e = ERR_CLOSED;
+    u->is_store_error = e != ERR_OK;
+    return e;
+}
+
+static enum err begin_file(void *arg, uint64_t size)
+{
+    struct tar_upload *u = arg;
+    const struct config *cfg = u->call->config;
+
+    u->file_size = size;
+    return note_result(
+        u, size > u->config.max_bytes ||
+                   (cfg->blobs_max_size != 0 && size > cfg->blobs_max_size)
+               ? ERR_TOO_LARGE
+               : tar_files_begin(u->files, size));
+}
+
+static enum err write_file(void *arg, const void *bytes, uint64_t len)
+{
+    struct tar_upload *u = arg;
+
+    return note_result(u, tar_files_write(u->files, bytes, len));
+}
+
+static enum err end_file(void *arg, struct hash *out)
+{
+    struct tar_upload *u = arg;
+
+    return note_result(u, tar_files_end(u->files, out));
+}
+
+static void *run_reader(void *arg)
+{
+    struct tar_upload *u = arg;
+
+    wait_on(&u->turn);
+    if (!u->is_cancelled)
+        u->err = tar_read(&u->config, &u->list, &u->em);
+    if (u->is_cancelled)
+        return NULL;
+    if (u->err == ERR_OK)
+        u->err = note_result(u, tar_files_flush(u->files));
+    /* The space is free again when the client learns of the error. */
+    if (u->err != ERR_OK)
+        (void)!tar_files_discard(u->files);
+    u->has_ended = true;
+    resume_call(u);
+    return NULL;
+}
+
+/* ---- http -------------------------------------------------------------------*/
+
+static void pass_turn(struct call *c, struct tar_upload *u)
+{
+    if (call_wait(c))
+        sem_post(&u->turn);
+}
+
+static void reply_failure(struct call *c, const struct tar_upload *u)
+{
+    if (u->is_store_error || u->err == ERR_NOMEM) {
+        if (upload_fits(c, u->file_size))
+            upload_reply_failed(c, u->err);
+    } else if (u->err == ERR_TOO_LARGE) {
+        reply_problem(c, PROBLEM_TOO_LARGE, "%s", u->em.text);
+    } else {
+        reply_invalid(c, "", "%s", u->em.text);
+    }
+}
+
+static size_t take(struct call *c, const char *bytes, size_t len)
+{
+    struct tar_upload *u = c->state;
+    size_t space = u->input.max - u->input.len;
+
+    if (u->has_ended) {
+        reply_failure(c, u);
+        return len;
+    }
+    space = len < space ? len : space;
+    memcpy(u->input.ptr + u->input.len, bytes, space);
+    u->input.len += space;
+    if (space < len)
+        pass_turn(c, u);
+    return space;
+}
+
+static json_t *json_skipped(const struct manifest_entry *e)
+{
+    return json_pack("{s:o, s:s}", "path", json_file_name(&e->path), "reason",
+                     e->fault);
+}
+
+static void collection_created(struct call *c, json_t *result)
+{
+    struct tar_upload *u = c->state;
+    size_t count = u->list.skipped_count;
+
+    /* Otherwise the content of the skipped files is discarded. */
+    if (count == 0)
+        tar_files_keep(u->files);
+    result = json_put(result, "skipped_count", json_u64(count));
+    reply_json(
+        c, 201,
+        json_put(result, "skipped",
+                 json_list(u->list.skipped,
+                           count < TAR_SKIPPED_MAX ? count : TAR_SKIPPED_MAX,
+                           json_skipped)));
+}
+
+static void create_collection(struct call *c, struct tar_upload *u)
+{
+    struct tar_list *l = &u->list;
+    struct slice first = manifest_top(&l->entries[0].path);
+    struct slice last = manifest_top(&l->entries[l->len - 1].path);
+
+    u->body = (struct collection_body){.entries = l->entries,
+                                       .len = l->len,
+                                       .children = l->children,
+                                       .children_len = l->children_len,
+                                       .created = collection_created};
+    l->children = NULL;
+    if (u->target.name_len == 0 && manifest_compare(&first, &last) == 0)
+        u->body.default_name = first;
+    collection_add(c, &u->body);
+}
+
+/* Runs again after the reader's last turn. */
+static void end(struct call *c)
+{
+    struct tar_upload *u = c->state;
+
+    u->is_last = true;
+    if (!u->has_ended)
+        pass_turn(c, u);
+    else if (u->err != ERR_OK)
+        reply_failure(c, u);
+    else
+        create_collection(c, u);
+}
+
+static void tar_upload_free(void *state)
+{
+    struct tar_upload *u = state;
+
+    if (u->has_reader) {
+        u->is_cancelled = true;
+        sem_post(&u->turn);
+        pthread_join(u->reader, NULL);
+    }
+    atomic_fetch_sub(&u->call->daemon->tar_uploads, 1);
+    tar_files_free(u->files);
+    tar_list_clear(&u->list);
+    free(u->body.children);
+    buf_clear(&u->input);
+    sem_destroy(&u->turn);
+    free(u);
+}
+
+static void start_reader(struct call *c, struct tar_upload *u)
+{
+    uint64_t max = c->config->http_max_upload_bytes;
+
+    u->config.read = read_input;
+    u->config.begin = begin_file;
+    u->config.write = write_file;
+    u->config.end = end_file;
+    u->config.arg = u;
+    u->config.max_bytes = max != 0 ? max : UINT64_MAX;
+    u->config.name = (struct slice){u->target.name, u->target.name_len};
+    u->files = tar_files_new(c->daemon);
+    u->has_reader = u->files != NULL &&
+                    buf_reserve(&u->input, INPUT_BYTES) == ERR_OK &&
+                    pthread_create(&u->reader, NULL, run_reader, u) == 0;
+    if (u->has_reader)
+        pthread_setname_np(u->reader, "firn-tar");
+    else
+        reply_err(c, ERR_NOMEM, SUBJECT_NODE, NULL);
+}
+
+void handle_tar_upload(struct call *c)
+{
+    struct tar_upload *u = calloc(1, sizeof *u);
+
+    if (u == NULL) {
+        reply_err(c, ERR_NOMEM, SUBJECT_NODE, NULL);
+        return;
+    }
+    u->call = c;
+    buf_init(&u->input, INPUT_BYTES);
+    sem_init(&u->turn, 0, 0);
+    c->state = u;
+    c->state_free = tar_upload_free;
+    c->take = take;
+    c->end = end;
+    if (atomic_fetch_add(&c->daemon->tar_uploads, 1) >= UPLOADS_MAX)
+        reply_problem(c, PROBLEM_TOO_BUSY,
+                      "the node is already receiving %d tar archives",
+                      UPLOADS_MAX);
+    else if (upload_is_welcome(c) && upload_read_target(c, NULL, &u->target) &&
+             read_flag(c, "times", &u->config.keeps_times))
+        start_reader(c, u);
+}
