@@ -34,6 +34,7 @@ struct daemon {
     struct presence *presence;
     struct collection_cache *collections;
     struct resumables *uploads;
+    atomic_uint tar_uploads; /* running */
     struct list long_polls; /* struct long_poll */
     struct timer *tick;
     unsigned ticks;

@@ -346,19 +346,6 @@ static int compare_items(const void *a, const void *b)
     return manifest_compare(&x->entry.path, &y->entry.path);
 }
 
-/* A folder with the default mode needs no entry if its content implies it. */
-static bool is_needed(const struct tree_item *item,
-                      const struct tree_item *next)
-{
-    const struct slice *path = &item->entry.path;
-
-    return item->entry.kind != MANIFEST_FOLDER || item->entry.mtime.is_known ||
-           item->entry.mode != MANIFEST_FOLDER_MODE || next == NULL ||
-           next->entry.path.len <= path->len ||
-           next->entry.path.ptr[path->len] != '/' ||
-           memcmp(next->entry.path.ptr, path->ptr, path->len) != 0;
-}
-
 static void drop_unreadable(struct tree_scan *w)
 {
     size_t len = 0;
@@ -400,7 +387,7 @@ static enum err take_items(struct tree_scan *w, struct tree_list *out)
     for (size_t i = 0; i < w->len; i++) {
         struct tree_item *item = &w->items[i];
 
-        if (!is_needed(item, i + 1 < w->len ? item + 1 : NULL))
+        if (i + 1 < w->len && manifest_implies(&item[1].entry, &item->entry))
             continue;
         l.entries[l.len] = item->entry;
         l.sources[l.len++] = item->source;

@@ -171,10 +171,17 @@ static bool is_sorted(struct manifest_entry *const *at, size_t len)
     return true;
 }
 
-static bool is_below(const struct slice *path, const struct slice *folder)
+bool manifest_is_below(const struct slice *path, const struct slice *folder)
 {
     return path->len > folder->len && path->ptr[folder->len] == '/' &&
            memcmp(path->ptr, folder->ptr, folder->len) == 0;
+}
+
+bool manifest_implies(const struct manifest_entry *next,
+                      const struct manifest_entry *e)
+{
+    return e->kind == MANIFEST_FOLDER && e->mode == MANIFEST_FOLDER_MODE &&
+           !e->mtime.is_known && manifest_is_below(&next->path, &e->path);
 }
 
 /* Entries [0, len) have the same path. Keep the first, or the first folder if
@@ -218,7 +225,7 @@ enum err manifest_check(struct manifest_entry *entries, size_t len)
         while (end < n && manifest_compare(&sorted[end]->path, path) == 0)
             end++;
         check_same_path(sorted + i, end - i,
-                        end < n && is_below(&sorted[end]->path, path));
+                        end < n && manifest_is_below(&sorted[end]->path, path));
     }
     free(sorted);
     return ERR_OK;

@@ -67,6 +67,13 @@ struct slice manifest_top(const struct slice *path);
 /* Order by path, so that the content of a folder directly follows the folder. */
 int manifest_compare(const struct slice *a, const struct slice *b);
 
+bool manifest_is_below(const struct slice *path, const struct slice *folder);
+
+/* Is `e` a folder that needs no entry, because `next` lies below it, and it has the default mode
+ * and no time? */
+bool manifest_implies(const struct manifest_entry *next,
+                      const struct manifest_entry *e);
+
 /* Set `fault` of every entry. Entries without a fault have distinct paths, and
  * none lies below a file or a link. Of two entries with the same path, the
  * first is kept. If a file has the path of a folder with content, the content

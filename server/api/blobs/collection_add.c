@@ -8,6 +8,8 @@
  *
  * The body is {"entries": [...]}, up to JSON_LARGE_MAX bytes. Its entries are parsed one
  * at a time, because a parsed JSON document takes ten times the memory of its text. */
+#include "server/api/blobs/collection_add.h"
+
 #include <assert.h>
 #include <stdbool.h>
 #include <stddef.h>
@@ -31,17 +33,9 @@
 #define ENTRY_MAX_BYTES (64u << 10)
 #define CHILDREN_MAX (SEQUENCE_MAX_BYTES / HASH_SIZE)
 
-struct collection_body {
-    struct manifest_entry *entries; /* validated; their bytes are in c->body */
-    size_t len;
-    /* The first element is reserved for the metadata; the hashes of the files follow in
-     * the order of `entries`. */
-    struct hash *children;
-    size_t children_len;
-};
-
 struct collection_add_job {
     struct http_job job;
+    const struct collection_body *body; /* for the http thread */
     struct hash *children; /* the first is the metadata */
     /* `children` with the files sorted by hash, which speeds up the database look-up. */
     struct hash *sorted;
@@ -563,7 +557,7 @@ static size_t find_entry(const struct collection_body *b, size_t child)
 static void reply_missing(struct call *c)
 {
     const struct collection_add_job *add = c->job;
-    const struct collection_body *body = c->state;
+    const struct collection_body *body = add->body;
     const struct slice *path;
     size_t i = 1;
 
@@ -576,8 +570,7 @@ static void reply_missing(struct call *c)
                        (const char *)path->ptr);
 }
 
-/* The collection's name from the query. */
-static json_t *json_own_name(const struct call *c)
+static json_t *json_own_name(const struct call *c, const struct slice *fallback)
 {
     const char *name = uri_param(&c->uri, "name");
     const char *base64 = uri_param(&c->uri, "name_b64");
@@ -587,7 +580,9 @@ static json_t *json_own_name(const struct call *c)
     if (base64 != NULL &&
         base64_parse(base64, strlen(base64), bytes, &decoded.len) == ERR_OK)
         return json_file_name(&decoded);
-    return name != NULL ? json_string(name) : json_null();
+    if (name != NULL)
+        return json_string(name);
+    return fallback->len > 0 ? json_file_name(fallback) : json_null();
 }
 
 static void add_answered(struct call *c)
@@ -595,6 +590,7 @@ static void add_answered(struct call *c)
     const struct collection_add_job *add = c->job;
     char hash[HASH_TEXT_SIZE], location[128];
     uint64_t bytes = 0, allocated = 0;
+    json_t *result;
 
     if (add->job.err != ERR_OK && add->is_missing) {
         reply_missing(c);
@@ -610,11 +606,14 @@ static void add_answered(struct call *c)
     }
     hash_format(&add->tag.hash, hash);
     snprintf(location, sizeof location, "/api/v1/collections/%s", hash);
-    reply_json(c, 201,
-               json_pack("{s:s, s:o, s:o, s:o, s:o}", "hash", hash, "name",
-                         json_own_name(c), "files", json_u64(add->len - 1),
-                         "bytes", json_u64(bytes), "allocated_bytes",
-                         json_u64(allocated)));
+    result = json_pack("{s:s, s:o, s:o, s:o, s:o}", "hash", hash, "name",
+                       json_own_name(c, &add->body->default_name), "files",
+                       json_u64(add->len - 1), "bytes", json_u64(bytes),
+                       "allocated_bytes", json_u64(allocated));
+    if (add->body->created != NULL)
+        add->body->created(c, result);
+    else
+        reply_json(c, 201, result);
     reply_header(c, "Location", location);
 }
 
@@ -700,19 +699,16 @@ static enum err name_files(struct collection_add_job *add,
     return ERR_OK;
 }
 
-void handle_collection_add(struct call *c)
+void collection_add(struct call *c, struct collection_body *body)
 {
     struct collection_add_job *add =
         call_job(c, sizeof *add, add_run, add_release);
     struct store *store = c->daemon->node->store;
-    struct collection_body *body;
     enum err e;
 
     if (add == NULL || !read_new_tag_param(c, add->tag.name))
         return;
-    body = read_body(c);
-    if (body == NULL)
-        return;
+    add->body = body;
     add->job.timeout_ms = 0;
     e = take_children(add, body);
     if (e == ERR_OK)
@@ -725,6 +721,9 @@ void handle_collection_add(struct call *c)
         e = collection_begin_blob(store, add->children, add->len * HASH_SIZE,
                                   &add->sequence);
     }
+    if (e == ERR_OK && body->default_name.len > 0)
+        e = store_add_name(add->sequence, body->default_name.ptr,
+                           body->default_name.len);
     if (e == ERR_OK && uri_param(&c->uri, "keep") == NULL)
         e = collection_parts_new(store, body->entries, body->len,
                                  add->children + 1, &add->parts);
@@ -736,4 +735,12 @@ void handle_collection_add(struct call *c)
         upload_take_keep(c, add->sequence);
     if (c->response == NULL)
         call_run_any(c, add_answered);
+}
+
+void handle_collection_add(struct call *c)
+{
+    struct collection_body *body = read_body(c);
+
+    if (body != NULL)
+        collection_add(c, body);
 }

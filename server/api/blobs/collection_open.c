@@ -98,6 +98,69 @@ const struct collection_order *collection_view_order(struct collection_view *v)
     return other;
 }
 
+size_t collection_order_find(const struct collection_order *order,
+                             const struct slice *path)
+{
+    size_t low = 0, high = order->len;
+
+    while (low < high) {
+        size_t middle = low + (high - low) / 2;
+
+        if (manifest_compare(&order->at[middle]->path, path) < 0)
+            low = middle + 1;
+        else
+            high = middle;
+    }
+    return low;
+}
+
+/* The first position from `low` on whose entry is not below `folder`. */
+static size_t skip_folder(const struct collection_order *order, size_t low,
+                          const struct slice *folder)
+{
+    size_t high = order->len;
+
+    while (low < high) {
+        size_t middle = low + (high - low) / 2;
+
+        if (manifest_is_below(&order->at[middle]->path, folder))
+            low = middle + 1;
+        else
+            high = middle;
+    }
+    return low;
+}
+
+bool collection_order_folder(const struct collection_order *order,
+                             const struct slice *path, size_t *begin,
+                             size_t *end)
+{
+    size_t i = collection_order_find(order, path);
+    bool is_listed = i < order->len && order->at[i]->kind == MANIFEST_FOLDER &&
+                     manifest_compare(&order->at[i]->path, path) == 0;
+
+    *begin = i + is_listed;
+    *end = path->len > 0 ? skip_folder(order, *begin, path) : order->len;
+    return is_listed || *end > *begin || path->len == 0;
+}
+
+struct collection_row_range
+collection_order_row(const struct collection_order *order, size_t i,
+                     size_t offset)
+{
+    const struct manifest_entry *e = order->at[i];
+    const uint8_t *slash =
+        memchr(e->path.ptr + offset, '/', e->path.len - offset);
+    struct slice path = {e->path.ptr, slash != NULL
+                                          ? (size_t)(slash - e->path.ptr)
+                                          : e->path.len};
+    bool is_folder = slash != NULL || e->kind == MANIFEST_FOLDER;
+    size_t end = is_folder ? skip_folder(order, i + 1, &path) : i + 1;
+
+    return (struct collection_row_range){(uint32_t)i, (uint32_t)end,
+                                         (uint32_t)path.len, is_folder};
+}
+
 /* ---- the cache ------------------------------------------------------------*/
 
 struct cached_view {
@@ -393,6 +456,12 @@ static void open_collection_free(void *state)
     collection_view_unref(open->view);
     blob_item_clear(&open->item);
     free(open);
+}
+
+void collection_reply_incomplete(struct call *c)
+{
+    reply_problem(c, PROBLEM_BLOB_PARTIAL,
+                  "some files of this collection are not on this node");
 }
 
 void collection_close(struct call *c)

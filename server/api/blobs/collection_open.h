@@ -29,6 +29,28 @@ struct collection_order {
     const struct manifest_entry *at[];
 };
 
+/* The position of the first entry whose path is not before `path`. */
+size_t collection_order_find(const struct collection_order *order,
+                             const struct slice *path);
+
+/* Find the entries [*begin, *end) below `path`; an empty path is the top level. Returns false if
+ * `path` is not a folder. */
+bool collection_order_folder(const struct collection_order *order,
+                             const struct slice *path, size_t *begin,
+                             size_t *end);
+
+/* One name in a folder: a single entry, or the entries [begin, end) of a subfolder. */
+struct collection_row_range {
+    uint32_t begin, end;
+    uint32_t path_len; /* its path is this much of the first entry's path */
+    bool is_folder;
+};
+
+/* The row of the name that begins at `offset` in the path of entry `i`. */
+struct collection_row_range
+collection_order_row(const struct collection_order *order, size_t i,
+                     size_t offset);
+
 /* A view is immutable, except for its atomic fields, and reference-counted. It holds no blob, so the collection may be
  * deleted while the view exists. */
 struct collection_view {
@@ -99,6 +121,9 @@ struct open_collection {
 
 /* Open the collection whose hash is the first argument of the path. */
 void collection_open(struct call *c, call_fn *opened);
+
+/* Reply that some files of the collection are not on this node. */
+void collection_reply_incomplete(struct call *c);
 
 /* Free c->state, so that the call can reuse the field. */
 void collection_close(struct call *c);

@@ -7,11 +7,13 @@
  *   reply_list()
  *
  * For a single collection, collection_open.c opens it. The response is then a page of its
- * files, one file (blob_get.c), or an archive of all files (archive.c). */
+ * files, one file (blob_get.c), an archive of all files (archive.c), or the index of a folder
+ * (folders/html_index.c). */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <time.h>
 
 #include "base/base64.h"
 #include "base/clock.h"
@@ -20,6 +22,7 @@
 #include "server/api/blobs/archive.h"
 #include "server/api/blobs/blobs.h"
 #include "server/api/blobs/collection_open.h"
+#include "server/api/folders/html_index.h"
 #include "server/api/routes.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
@@ -424,8 +427,7 @@ static void reply_archive(struct call *c)
     if (!read_format(c, &format))
         return;
     if (!open->is_sized) {
-        reply_problem(c, PROBLEM_BLOB_PARTIAL,
-                      "some files of this collection are not on this node");
+        collection_reply_incomplete(c);
         return;
     }
     hash_format_short(&open->view->hash, hash);
@@ -452,45 +454,90 @@ void handle_collection_get(struct call *c)
 
 /* ---- one file of it --------------------------------------------------------*/
 
-/* If several files have this path, the first one wins, as it does everywhere else. */
-static const struct hash *find_file(const struct collection_view *v,
-                                    const struct slice *path)
+/* If several files have this path, the first one wins, as it does everywhere else. Returns the
+ * number of files if there is none. */
+static size_t find_file(const struct collection_view *v,
+                        const struct collection_order *order,
+                        const struct slice *path)
 {
-    for (size_t i = 0; i < v->list.files; i++) {
-        const struct slice *other = &v->list.entries[i].path;
+    size_t i = collection_order_find(order, path);
 
-        if (other->len == path->len &&
-            memcmp(other->ptr, path->ptr, path->len) == 0)
-            return &v->children[i];
+    if (i < order->len && order->at[i]->kind == MANIFEST_FILE &&
+        manifest_compare(&order->at[i]->path, path) == 0)
+        return (size_t)(order->at[i] - v->list.entries);
+    /* The order omits the entries that have a fault. */
+    for (i = 0; order->len < v->list.len && i < v->list.files; i++)
+        if (manifest_compare(&v->list.entries[i].path, path) == 0)
+            return i;
+    return v->list.files;
+}
+
+/* rclone compares sizes and times. A file without a time of its own has that of its collection,
+ * so that a new version of the same size is copied. */
+static void add_last_modified(struct call *c)
+{
+    char date[40];
+    struct tm tm;
+
+    if (c->status / 100 != 2 || gmtime_r(c->state, &tm) == NULL)
+        return;
+    strftime(date, sizeof date, "%a, %d %b %Y %H:%M:%S GMT", &tm);
+    reply_header(c, "Last-Modified", date);
+}
+
+static void reply_file(struct call *c, size_t i, const char *name)
+{
+    const struct open_collection *open = c->state;
+    const struct manifest_time *mtime = &open->view->list.entries[i].mtime;
+    struct hash hash = open->view->children[i];
+    time_t *modified = malloc(sizeof *modified);
+
+    if (modified == NULL) {
+        reply_err(c, ERR_NOMEM, SUBJECT_NODE, NULL);
+        return;
     }
-    return NULL;
+    *modified = mtime->is_known ? (time_t)mtime->s
+                                : (time_t)(open->item.added_ms / 1000);
+    collection_close(c);
+    c->state = modified;
+    c->state_free = free;
+    c->on_reply = add_last_modified;
+    c->args[0] = c->args[1]; /* errors name the file */
+    blob_get(c, &hash, name);
 }
 
 static void get_file(struct call *c)
 {
-    const struct open_collection *open = c->state;
+    struct collection_view *v = ((struct open_collection *)c->state)->view;
+    const struct collection_order *order = collection_view_order(v);
     uint8_t bytes[URI_MAX + 1];
     struct slice path = {bytes, 0};
-    const struct hash *found;
     const uint8_t *slash;
-    struct hash hash;
+    size_t i, end;
 
+    if (order == NULL) {
+        reply_err(c, ERR_NOMEM, SUBJECT_NODE, NULL);
+        return;
+    }
     if (uri_bytes(c->args[1], bytes, &path.len) != ERR_OK) {
         reply_problem(c, PROBLEM_BAD_REQUEST,
                       "a percent sign must be followed by two hex digits");
         return;
     }
-    found = find_file(open->view, &path);
-    if (found == NULL) {
-        reply_problem(c, PROBLEM_FILE_NOT_FOUND, "%.400s", c->args[1]);
-        return;
-    }
-    hash = *found;
-    collection_close(c);
-    c->args[0] = c->args[1]; /* errors name the file */
     bytes[path.len] = '\0';
     slash = memrchr(bytes, '/', path.len);
-    blob_get(c, &hash, (const char *)(slash != NULL ? slash + 1 : bytes));
+    i = find_file(v, order, &path);
+    if (i < v->list.files)
+        reply_file(c, i, (const char *)(slash != NULL ? slash + 1 : bytes));
+    else if (path.len == 0)
+        html_index_reply(c, path);
+    else if (path.len > 1 && bytes[path.len - 1] == '/')
+        html_index_reply(c, (struct slice){bytes, path.len - 1});
+    else
+        reply_problem(c, PROBLEM_FILE_NOT_FOUND, "%.400s%s", c->args[1],
+                      collection_order_folder(order, &path, &i, &end)
+                          ? " is a folder; add a slash to list it"
+                          : "");
 }
 
 void handle_collection_file(struct call *c)

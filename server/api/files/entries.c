@@ -14,14 +14,6 @@
 #include "server/http/json.h"
 #include "server/http/reply.h"
 
-/* The entries [begin, end) of struct collection_order. */
-struct row_range {
-    uint32_t begin, end;
-    uint32_t
-        path_len; /* the row's path is this much of the first entry's path */
-    bool is_folder;
-};
-
 struct listing {
     struct collection_view *view; /* own reference */
     const struct collection_order *order;
@@ -29,7 +21,7 @@ struct listing {
     size_t begin, end; /* the entries below `path` */
     uint8_t text[NAME_FOLDED_MAX(STORE_NAME_MAX)]; /* of the search, folded */
     size_t text_len;
-    struct row_range *rows; /* folders first */
+    struct collection_row_range *rows; /* folders first */
     size_t len;
     size_t first, last; /* the rows of the page */
     bool is_sized;      /* `bytes` is known */
@@ -54,68 +46,17 @@ static const struct manifest_entry *entry_at(const struct listing *l, size_t i)
     return l->order->at[i];
 }
 
-static bool is_below(const struct slice *path, const struct slice *folder)
-{
-    return folder->len == 0 ||
-           (path->len > folder->len && path->ptr[folder->len] == '/' &&
-            memcmp(path->ptr, folder->ptr, folder->len) == 0);
-}
-
-/* The row of the name that begins at `offset` in the path of entry `i`. */
-static struct row_range row_at(const struct listing *l, size_t i, size_t offset)
-{
-    const struct manifest_entry *e = entry_at(l, i);
-    const uint8_t *slash =
-        memchr(e->path.ptr + offset, '/', e->path.len - offset);
-    struct slice path = {e->path.ptr, slash != NULL
-                                          ? (size_t)(slash - e->path.ptr)
-                                          : e->path.len};
-    bool is_folder = slash != NULL || e->kind == MANIFEST_FOLDER;
-    size_t low = i + 1, high = is_folder ? l->order->len : low;
-
-    while (low < high) {
-        size_t middle = low + (high - low) / 2;
-
-        if (is_below(&entry_at(l, middle)->path, &path))
-            low = middle + 1;
-        else
-            high = middle;
-    }
-    return (struct row_range){(uint32_t)i, (uint32_t)low, (uint32_t)path.len,
-                              is_folder};
-}
-
 /* The folder that contains all entries, or an empty path. */
 static struct slice find_root(const struct listing *l)
 {
-    struct row_range top;
+    struct collection_row_range top;
 
     if (l->order->len == 0)
         return (struct slice){(const uint8_t *)"", 0};
-    top = row_at(l, 0, 0);
+    top = collection_order_row(l->order, 0, 0);
     return (struct slice){
         entry_at(l, 0)->path.ptr,
         top.is_folder && top.end == l->order->len ? top.path_len : 0};
-}
-
-/* Set `begin` and `end`. Returns false if `path` is not a folder. */
-static bool find_folder(struct listing *l)
-{
-    bool is_listed = false;
-
-    for (; l->begin < l->order->len; l->begin++) {
-        const struct manifest_entry *e = entry_at(l, l->begin);
-
-        if (manifest_compare(&e->path, &l->path) > 0)
-            break;
-        is_listed = e->kind == MANIFEST_FOLDER &&
-                    manifest_compare(&e->path, &l->path) == 0;
-    }
-    l->end = l->begin;
-    while (l->end < l->order->len &&
-           is_below(&entry_at(l, l->end)->path, &l->path))
-        l->end++;
-    return is_listed || l->end > l->begin || l->path.len == 0;
 }
 
 static struct slice last_part(const uint8_t *path, size_t len)
@@ -131,7 +72,7 @@ static void add_level(struct listing *l, bool is_folder)
     size_t offset = l->path.len > 0 ? l->path.len + 1 : 0;
 
     for (size_t i = l->begin; i < l->end;) {
-        struct row_range row = row_at(l, i, offset);
+        struct collection_row_range row = collection_order_row(l->order, i, offset);
 
         if (row.is_folder == is_folder)
             l->rows[l->len++] = row;
@@ -151,7 +92,7 @@ static void add_matches(struct listing *l)
         if (e->kind != MANIFEST_FOLDER && name.len <= MANIFEST_PART_MAX &&
             memmem(folded, name_fold(name.ptr, name.len, folded), l->text,
                    l->text_len) != NULL)
-            l->rows[l->len++] = (struct row_range){
+            l->rows[l->len++] = (struct collection_row_range){
                 (uint32_t)i, (uint32_t)i + 1, (uint32_t)e->path.len, false};
     }
 }
@@ -197,7 +138,7 @@ static struct sum add_up(const struct store_presence *at, size_t len)
 }
 
 /* `held` begins with the `files` files of the row. */
-static json_t *json_row(const struct listing *l, const struct row_range *row,
+static json_t *json_row(const struct listing *l, const struct collection_row_range *row,
                         const struct store_presence *held, size_t files)
 {
     const struct manifest_entry *e = entry_at(l, row->begin);
@@ -294,7 +235,7 @@ static bool read_place(struct call *c, struct listing *l)
             return false;
         }
     }
-    if (find_folder(l))
+    if (collection_order_folder(l->order, &l->path, &l->begin, &l->end))
         return true;
     reply_problem(c, PROBLEM_FILE_NOT_FOUND, "It has no folder \"%.400s\".",
                   base64 != NULL ? base64 : path);

@@ -4,15 +4,16 @@
  * Crawlers follow every link, so the page links to nothing but its parent and its children. */
 #include "server/api/folders/html_index.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/text.h"
-#include "base/units.h"
 #include "server/api/blobs/collection_open.h"
 #include "server/http/reply.h"
 
 #define BLOCK_BYTES 32768
+#define SIZE_TEXT 32
 
 /* STYLE_HASH is the SHA-256 hash of STYLE. A test compares the two. */
 #define STYLE                                                                  \
@@ -120,11 +121,22 @@ static enum err add_head(struct buf *out, struct slice title, bool has_parent)
                                  : "");
 }
 
+static void format_size(uint64_t bytes, char out[static SIZE_TEXT])
+{
+    static const char *const units[] = {"B", "kB", "MB", "GB", "TB", "PB", "EB"};
+    double value = (double)bytes;
+    size_t i = 0;
+
+    for (; value >= 999.95; i++)
+        value /= 1000;
+    snprintf(out, SIZE_TEXT, "%.*f %s", i > 0, value, units[i]);
+}
+
 static enum err add_row(struct html_index *x, const struct manifest_entry *e,
                         const struct collection_row_range *row)
 {
     struct slice name = {e->path.ptr + x->offset, row->path_len - x->offset};
-    char size[UNITS_TEXT_SIZE] = "";
+    char size[SIZE_TEXT] = "";
     enum err err = buf_printf(&x->text, "<tr><td>");
 
     if (err == ERR_OK && !row->is_folder && e->kind == MANIFEST_LINK) {
@@ -136,7 +148,7 @@ static enum err add_row(struct html_index *x, const struct manifest_entry *e,
     } else if (err == ERR_OK) {
         err = add_link(&x->text, name, row->is_folder ? "/" : "");
         if (!row->is_folder)
-            units_format_size(x->sizes->at[x->file++].size, size);
+            format_size(x->sizes->at[x->file++].size, size);
     }
     return err == ERR_OK ? buf_printf(&x->text, "<td>%s</tr>\n", size) : err;
 }
