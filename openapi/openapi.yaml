@@ -1470,6 +1470,72 @@ paths:
         "415": {$ref: "#/components/responses/Problem"}
         "507": {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
+    put:
+      operationId: putCollection
+      security: [{token: ["blobs:write"]}]
+      tags: [collections]
+      summary: Upload a folder as a tar archive
+      description: |
+        The archive may be compressed with gzip, xz, zstd or bzip2. The collection has the same
+        hash as after `firn add` of the folder, with its modes, links and empty folders. A hard
+        link becomes a file. If the archive contains the folder `.`, then `name` is that folder's
+        name. `http.max_upload_bytes` also limits the decompressed archive.
+
+        Devices, pipes and names with control characters are skipped. A path that leaves the
+        folder, two different entries with one path, and a truncated archive are refused. A
+        failed upload leaves no files behind. A node receives at most 16 archives at once.
+      parameters:
+        - {$ref: "#/components/parameters/NameQuery"}
+        - {$ref: "#/components/parameters/NameBase64Query"}
+        - {$ref: "#/components/parameters/TagQuery"}
+        - {$ref: "#/components/parameters/KeepQuery"}
+        - {name: times, in: query, description: Keep modification times., schema: {type: boolean, default: false}}
+      requestBody:
+        required: true
+        content:
+          application/x-tar: {schema: {type: string, format: binary}}
+      responses:
+        "201":
+          description: The collection is on disk.
+          headers:
+            X-Request-Id: {$ref: "#/components/headers/RequestId"}
+            Location: {$ref: "#/components/headers/Location"}
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [hash, name, files, bytes, allocated_bytes, skipped_count, skipped]
+                properties:
+                  hash: {$ref: "#/components/schemas/Hash"}
+                  name: {type: [string, "null"], description: "The parameter `name`, or the name of the only top-level entry."}
+                  files: {type: integer, minimum: 0}
+                  bytes: {$ref: "#/components/schemas/Bytes"}
+                  allocated_bytes: {$ref: "#/components/schemas/Bytes", description: "The part of `bytes` that is not holes."}
+                  skipped_count: {type: integer, minimum: 0}
+                  skipped:
+                    type: array
+                    description: The first 100 skipped entries.
+                    items:
+                      type: object
+                      required: [path, reason]
+                      properties:
+                        path: {type: string}
+                        reason: {type: string}
+              example:
+                hash: 5b6f1a5e0ab5fbbb3cbd9f6c2bb9c1a1f9a8f6d3c6f1e2d1c0b9a8f7e6d5c4b3
+                name: photos
+                files: 1
+                bytes: 0
+                allocated_bytes: 0
+                skipped_count: 1
+                skipped: [{path: photos/queue, reason: is a pipe}]
+        "400": {$ref: "#/components/responses/Problem"}
+        "409": {$ref: "#/components/responses/Problem"}
+        "413": {$ref: "#/components/responses/Problem"}
+        "415": {$ref: "#/components/responses/Problem"}
+        "503": {$ref: "#/components/responses/Problem"}
+        "507": {$ref: "#/components/responses/Problem"}
+        default: {$ref: "#/components/responses/Problem"}
   /api/v1/collections/{hash}:
     parameters:
       - {$ref: "#/components/parameters/Hash"}
@@ -1542,8 +1608,13 @@ paths:
       operationId: getCollectionFile
       security: [{token: ["blobs:read"]}]
       tags: [collections]
-      summary: A file of a collection
-      description: The response is the same as for `GET /blobs/{hash}` with the hash of the file.
+      summary: A file of a collection, or the index of a folder
+      description: |
+        For a file, the response is the same as for `GET /blobs/{hash}` with the hash of the file.
+        `Last-Modified` is the file's `mtime`, or the time at which this node added the collection.
+
+        If `path` is empty or ends with `/`, the response is an HTML page with a link to each file
+        and subfolder, for `rclone` and `wget -r`. All files must be on this node.
       parameters:
         - name: fetch
           in: query
@@ -1572,6 +1643,7 @@ paths:
             X-Firn-State: {$ref: "#/components/headers/State"}
           content:
             application/octet-stream: {schema: {type: string, format: binary}}
+            text/html: {schema: {type: string}}
         "206":
           description: The requested ranges.
           headers:

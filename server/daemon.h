@@ -35,7 +35,7 @@ struct daemon {
     struct collection_cache *collections;
     struct resumables *uploads;
     atomic_uint tar_uploads; /* running */
-    struct list long_polls; /* struct long_poll */
+    struct list long_polls;  /* struct long_poll */
     struct timer *tick;
     unsigned ticks;
     atomic_ullong last_tick_ms; /* monotonic clock */

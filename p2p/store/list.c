@@ -702,10 +702,10 @@ struct remove_op {
     enum remove_kind kind;
     struct hash hash;
     bool force;
-    bool takes_any; /* not only by-products */
+    bool takes_any;       /* not only by-products */
     uint64_t max_used_ms; /* a blob that was used later stays; 0: no limit */
-    int64_t doubt;  /* the note of REMOVE_DOUBTFUL */
-    bool stays;     /* it is needed */
+    int64_t doubt;        /* the note of REMOVE_DOUBTFUL */
+    bool stays;           /* it is needed */
     bool has_files;
     uint64_t number; /* of its note in sweep.h, if is_noted */
     bool is_noted;

@@ -114,6 +114,9 @@ ROUTE("GET", V1 "/collections", "listCollections", "cursor limit", BODY_NONE,
       SCOPE_BLOBS_READ, handle_collection_list)
 ROUTE("POST", V1 "/collections", "addCollection", "name name_b64 tag keep",
       BODY_JSON_LARGE, SCOPE_BLOBS_WRITE, handle_collection_add)
+ROUTE("PUT", V1 "/collections", "putCollection",
+      "name name_b64 tag keep times", BODY_STREAM, SCOPE_BLOBS_WRITE,
+      handle_tar_upload)
 ROUTE("GET", V1 "/collections/{hash}", "getCollection", "cursor limit format",
       BODY_NONE, SCOPE_BLOBS_READ, handle_collection_get)
 ROUTE("GET", V1 "/collections/{hash}/{+path}", "getCollectionFile",

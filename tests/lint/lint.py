@@ -44,7 +44,7 @@ ARROWS: dict[str, set[str]] = {
     "server/http": NODE,
     "server/daemon.h": {*NODE, "server/http"},  # the struct that handlers read
     "server/api": {*NODE, "images", "raft", "server/kv", "server/http",
-                   "server/import", "server/origin",
+                   "server/import", "server/origin", "unpack",
                    "server/nbd", "server/daemon.h"},
     "server": {*NODE, "images", "raft", "server/kv", "server/nat", "server/nbd",
                "server/http", "server/daemon.h", "server/api",

@@ -36,7 +36,7 @@
 struct collection_add_job {
     struct http_job job;
     const struct collection_body *body; /* for the http thread */
-    struct hash *children; /* the first is the metadata */
+    struct hash *children;              /* the first is the metadata */
     /* `children` with the files sorted by hash, which speeds up the database look-up. */
     struct hash *sorted;
     size_t len;

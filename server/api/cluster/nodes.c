@@ -6,8 +6,8 @@
  *     response     read_body, as the member sends it
  *
  * Another node writes the response, but a browser attributes it to this node's origin.
- * Therefore only a few header fields are forwarded, and no content type that a browser
- * would execute or render. */
+ * Therefore only a few header fields are forwarded, and content that a browser would
+ * execute or render becomes a download. */
 #include <ctype.h>
 #include <limits.h>
 #include <stdio.h>
@@ -146,10 +146,26 @@ static bool is_data(const struct forward_reply *r)
     return is_one_of(type, types) && memchr(type.ptr, ',', type.len) == NULL;
 }
 
+static const char *inner_target(const struct call *c);
+
+/* rclone and wget follow the links of a folder's index only if its type is HTML. Browsers do not
+ * render it, because it is an attachment like any other download. */
+static bool is_index(const struct call *c, const struct forward_reply *r)
+{
+    static const char *const html[] = {"text/html", NULL};
+    static const char route[] = "/api/v1/collections/";
+
+    return c->route->handle == handle_node_call &&
+           is_one_of(r->fields.at[FORWARD_CONTENT_TYPE], html) &&
+           strncmp(inner_target(c), route, strlen(route)) == 0;
+}
+
 static void add_type(struct call *c, const struct forward_reply *r)
 {
     if (is_data(r))
         add_field(c, r, FORWARD_CONTENT_TYPE, "");
+    else if (is_index(c, r))
+        reply_header(c, "Content-Type", "text/html; charset=utf-8");
     else if (r->fields.at[FORWARD_CONTENT_TYPE].ptr != NULL)
         reply_header(c, "Content-Type", "application/octet-stream");
 }

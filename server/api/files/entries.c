@@ -72,7 +72,8 @@ static void add_level(struct listing *l, bool is_folder)
     size_t offset = l->path.len > 0 ? l->path.len + 1 : 0;
 
     for (size_t i = l->begin; i < l->end;) {
-        struct collection_row_range row = collection_order_row(l->order, i, offset);
+        struct collection_row_range row =
+            collection_order_row(l->order, i, offset);
 
         if (row.is_folder == is_folder)
             l->rows[l->len++] = row;
@@ -138,7 +139,8 @@ static struct sum add_up(const struct store_presence *at, size_t len)
 }
 
 /* `held` begins with the `files` files of the row. */
-static json_t *json_row(const struct listing *l, const struct collection_row_range *row,
+static json_t *json_row(const struct listing *l,
+                        const struct collection_row_range *row,
                         const struct store_presence *held, size_t files)
 {
     const struct manifest_entry *e = entry_at(l, row->begin);

@@ -37,8 +37,8 @@
 struct html_index {
     struct collection_view *view; /* own reference */
     const struct collection_order *order;
-    size_t begin, end; /* the entries below the folder */
-    size_t offset;     /* of the rows' names in their paths */
+    size_t begin, end;                 /* the entries below the folder */
+    size_t offset;                     /* of the rows' names in their paths */
     struct collection_held_job *sizes; /* of the files; own reference */
 
     /* The subfolders are listed in a first pass, and the rest in a second one. */
@@ -123,12 +123,13 @@ static enum err add_head(struct buf *out, struct slice title, bool has_parent)
 
 static void format_size(uint64_t bytes, char out[static SIZE_TEXT])
 {
-    static const char *const units[] = {"B", "kB", "MB", "GB", "TB", "PB", "EB"};
+    static const char *const units[] = {"B",   "KiB", "MiB", "GiB",
+                                        "TiB", "PiB", "EiB"};
     double value = (double)bytes;
     size_t i = 0;
 
-    for (; value >= 999.95; i++)
-        value /= 1000;
+    for (; value >= 1024; i++)
+        value /= 1024;
     snprintf(out, SIZE_TEXT, "%.*f %s", i > 0, value, units[i]);
 }
 
@@ -262,7 +263,8 @@ void html_index_reply(struct call *c, struct slice path)
     struct buf hashes;
 
     buf_init(&hashes, SIZE_MAX);
-    if (x != NULL && !collection_order_folder(x->order, &path, &x->begin, &x->end))
+    if (x != NULL &&
+        !collection_order_folder(x->order, &path, &x->begin, &x->end))
         reply_problem(c, PROBLEM_FILE_NOT_FOUND, "%.400s", c->args[1]);
     /* rclone would silently skip the files that are missing. */
     else if (!is_complete)

@@ -146,7 +146,8 @@ static enum err resolve_links(struct tar_list *l,
             continue;
         to = find_item(sorted, l->items_len, &it->m.entry.target);
         if (to == NULL || to >= it || to->m.entry.kind == MANIFEST_FOLDER)
-            return refuse_path(&path, "the hard link has no earlier target", em);
+            return refuse_path(&path, "the hard link has no earlier target",
+                               em);
         it->m = to->m;
         it->m.entry.path = path;
         e = count_bytes(l, it->m.entry.target.len, em);

@@ -37,7 +37,7 @@ struct tar_upload {
 
     pthread_t reader;
     bool has_reader;
-    sem_t turn;   /* of the reader */
+    sem_t turn; /* of the reader */
 
     struct buf input;
     size_t input_at;   /* the reader has taken so many bytes */
