@@ -407,6 +407,15 @@ test(`a collection can have ${MANY} files`, async () => {
   assert.deepEqual(paths, entries.map((entry) => entry.path));
 });
 
+test('a collection that is downloaded as tar can be uploaded again', async () => {
+  const { hash } = await collect([
+    { path: 'a/b', kind: 'folder', mode: '0700' }, { path: 'a/b/one', hash: one }]);
+  const { body } = await node.call('GET', `${API}/collections/${hash}?format=tar`);
+  assert.equal((await expect(201, 'putCollection', `${API}/collections`, { body })).body.hash, hash);
+  await refused(400, 'invalid_request', 'putCollection', `${API}/collections`, { body: 'no tar' });
+  await expect(200, 'getCollectionFile', `${API}/collections/${hash}/a/`);
+});
+
 test('every operation was called with good and with bad input', () => {
   assert.deepEqual(contract.missing((tags) => tags.includes('collections')),
     { good: [], bad: [] });

@@ -5,7 +5,7 @@
  * from their name, such as "verify blob".
  */
 const phrases = Object.fromEntries(Object.entries({
-  'add $': 'addBlob putBlob putBlobVerified addCollection',
+  'add $': 'addBlob putBlob putBlobVerified addCollection putCollection',
   'add small files': 'addBlobBatch',
   'start to upload $': 'createUpload createImageUpload',
   'continue an upload': 'continueUpload continueImageUpload',

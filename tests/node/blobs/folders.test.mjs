@@ -1,0 +1,167 @@
+// Folders with standard tools: uploads by tar, downloads by rclone and wget.
+import assert from 'node:assert/strict';
+import { execFile } from 'node:child_process';
+import { createHash, randomBytes } from 'node:crypto';
+import {
+  chmodSync, linkSync, mkdirSync, readFileSync, symlinkSync, truncateSync, writeFileSync,
+} from 'node:fs';
+import { request } from 'node:http';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import { promisify } from 'node:util';
+import { gzipSync } from 'node:zlib';
+
+import { firn } from '../lib/cli.mjs';
+import { Firnd } from '../lib/firnd.mjs';
+import { tempDir } from '../lib/scope.mjs';
+import { until } from '../lib/wait.mjs';
+
+const NAMES = ['a b', 'a#b', 'a?b', '100%', '%41', 'c:d', 'it\'s "x"', '<script>', 'a&amp;b', 'a+b',
+  'grüße', 'e\u0301', '日本'];
+const END = Buffer.alloc(1024);
+
+/** One member of a ustar archive. */
+function member(path, content = '', { type = '0', target = '' } = {}) {
+  const header = Buffer.alloc(512);
+  const data = Buffer.from(content);
+  header.write(path);
+  header.write(type === '5' ? '0000755' : '0000644', 100);
+  header.write(data.length.toString(8).padStart(11, '0'), 124);
+  header.write(`        ${type}${target}`, 148);
+  header.write('ustar\x0000', 257);
+  header.write(`${header.reduce((sum, byte) => sum + byte).toString(8).padStart(6, '0')}\0`, 148);
+  return Buffer.concat([header, data, Buffer.alloc(-data.length & 511)]);
+}
+const tar = (...members) => Buffer.concat([...members, END]);
+
+test('folders with standard tools', async (t) => {
+  const cluster = 'folders.test';
+  const [node, entry] = await Promise.all([
+    Firnd.start(t, { cluster, args: ['--node.name=birch', '--store.quota=16MiB'] }),
+    Firnd.start(t, { cluster })]);
+  await entry.connect(node.peer);
+  const cwd = tempDir(t);
+  const sh = (command) => promisify(execFile)('bash', ['-o', 'pipefail', '-c', command],
+    { cwd, env: { PATH: process.env.PATH, HOME: cwd, LC_ALL: 'C.UTF-8' } });
+  const put = (body, query = '') => node.call('PUT', `/api/v1/collections${query}`, { body });
+  const add = async (...args) =>
+    JSON.parse((await firn(['add', ...args, '--json'], { url: node.url(''), cwd })).out).hash;
+  const upload = async (command, query = '') => JSON.parse((await sh(
+    `${command} | curl -sS -T - '${node.url(`/api/v1/collections${query}`)}'`)).stdout);
+  const stored = async () =>
+    (await node.api('GET', '/blobs?limit=1000')).items.map(({ hash }) => hash);
+
+  await t.test('each kind of tar archive gives the collection of firn add', async () => {
+    const at = (path) => join(cwd, 'p/dir', path);
+    mkdirSync(at(`${'long'.repeat(40)}/${'deep'.repeat(40)}`), { recursive: true });
+    mkdirSync(at('private'), 0o700);
+    for (const name of [...NAMES, 'private/key', 'private.txt', 'x'.repeat(255), 'new\nline'])
+      writeFileSync(at(name), name);
+    writeFileSync(Buffer.concat([Buffer.from(at('caf')), Buffer.from([0xe9])]), 'Latin-1');
+    writeFileSync(at('empty'), '');
+    writeFileSync(at('large'), randomBytes(600_000));
+    chmodSync(at('large'), 0o4750);
+    for (const [name, size] of [['sparse', 2_000_000], ['small-sparse', 100_000]]) {
+      writeFileSync(at(name), 'head');
+      truncateSync(at(name), size);
+    }
+    linkSync(at('large'), at('hard'));
+    linkSync(at('new\nline'), at('hard-to-skipped'));
+    symlinkSync('grüße', at('link'));
+    symlinkSync(`/${'far'.repeat(50)}`, at('outside'));
+    await sh('mkfifo p/dir/pipe && printf tail >>p/dir/sparse');
+
+    const first = await upload('tar c -C p dir', '?tag=first');
+    const hash = await add('p/dir');
+    assert.deepEqual([first.hash, first.name, first.skipped.map(({ reason }) => reason)],
+      [hash, 'dir', ['the path has a control character', 'is a pipe']]);
+    assert.equal((await node.api('GET', '/tags/first')).hash, hash);
+    for (const command of ['tar czS ./p/dir/', 'tar c --zstd -S --format=pax -C p/dir .',
+      'tar c -C p dir dir/large'])
+      assert.equal((await upload(command, '?name=dir')).hash, hash, command);
+    assert.equal((await upload('tar c --format=pax p/dir', '?times=true')).hash,
+      await add('p/dir', '--times'));
+  });
+
+  await t.test('a bad archive is refused, and leaves nothing', async () => {
+    const old = member('d/old', 'stored before');
+    await node.api('PUT', '/blobs?keep=cache', { body: 'stored before' });
+    const before = await stored();
+    const good = Buffer.concat([old, member('d/small', 'new'),
+      member('d/large', randomBytes(300_000)), member('d/same', 'new')]);
+    const damaged = gzipSync(tar(good));
+    damaged[damaged.length - 6] ^= 1;
+    for (const [body, detail] of [
+      [tar(good, member('d/../../x')), /"d\/..\/..\/x".*leaves the folder/],
+      [tar(good, member('/etc/x')), /leaves the folder/],
+      [tar(good, member('d/small', 'other')), /"d\/small".*occurs twice/],
+      [tar(good, member('l', '', { type: '2', target: '/' }), member('l/x')), /a folder has the same path/],
+      [tar(good, member('h', '', { type: '1', target: 'nowhere' })), /hard link/],
+      [good, /truncated/], [good.subarray(0, 200_000), /truncated/],
+      [tar(good, Buffer.alloc(512, 'x')), /damaged/],
+      [Buffer.concat([tar(good), tar(old)]), /other data follows/],
+      [damaged, /gzip stream is damaged/],
+      [Buffer.from('{"entries":[]}'), /not a tar archive/],
+      [tar(member('null', '', { type: '3' })), /contains no file/]]) {
+      const { status, body: problem } = await put(body);
+      assert.equal(status, 400, String(detail));
+      assert.match(problem.detail, detail);
+      assert.deepEqual(await stored(), before);
+    }
+    const big = Array.from({ length: 20 }, (_, i) => member(`big${i}`, Buffer.alloc(1 << 20, i + 1)));
+    assert.equal((await put(gzipSync(tar(good, ...big), { level: 1 }))).body.code, 'no_space');
+    assert.deepEqual(await stored(), before);
+
+    const req = request(node.url('/api/v1/collections'), { method: 'PUT' }).on('error', () => {});
+    req.write(Buffer.concat([good, big[0], big[1]]));
+    await until('a file is stored', async () => (await stored()).length > before.length);
+    req.destroy();
+    await until('the files are discarded', async () => (await stored()).length === before.length);
+  });
+
+  await t.test('rclone and wget fetch a folder, also through another node', async () => {
+    mkdirSync(join(cwd, 'site/sub dir#1/empty'), { recursive: true });
+    for (const name of [...NAMES, 'index.html', 'sub dir#1/a?b'])
+      writeFileSync(join(cwd, 'site', name), `<p>${name}`);
+    const path = `/api/v1/collections/${await add('site')}/`;
+    const { token } = await entry.api('POST', '/tokens', { json: { name: 'v', scopes: ['viewer'] } });
+    const forwarded = `/api/v1/nodes/birch${path}`;
+    const headers = { authorization: `Bearer ${token}` };
+    await until('birch is a member', async () => (await entry.call('GET', forwarded, { headers })).status === 200);
+
+    const rclone = (url, more = '') =>
+      sh(`rclone copy -v --create-empty-src-dirs --http-url ${url} ${more} :http: copy`);
+    await rclone(entry.url(forwarded), `--http-headers 'Authorization,Bearer ${token}'`);
+    await sh('diff -r site copy/site');
+    assert.doesNotMatch((await rclone(node.url(path))).stderr, /Copied/);
+    await sh(`wget -q -r -np -nH --cut-dirs=4 --restrict-file-names=nocontrol -P w ${node.url(`${path}site/`)}`);
+    // wget saves each index, and decodes the name of its local file twice.
+    await sh('rm w/site/sub*/index.html w/site/sub*/empty/index.html && diff -r -x %41 -x A site w/site');
+
+    const page = await entry.call('GET', `${forwarded}site/`, { headers });
+    assert.equal(page.headers.get('content-disposition'), 'attachment');
+    assert.match(page.headers.get('content-security-policy'), /sandbox$/);
+    assert.equal(readFileSync(join(cwd, 'copy/site/index.html'), 'utf8'), '<p>index.html');
+  });
+
+  await t.test('an index has no script, and lists a large folder completely', async () => {
+    const names = Array.from({ length: 2500 }, (_, i) => `f${i}`);
+    const { body: { hash } } = await put(tar(member('d/<script>'), ...names.map((n) => member(`d/${n}`, 'x'))));
+    const path = `/api/v1/collections/${hash}`;
+    const { headers, body } = await node.call('GET', `${path}/d/`);
+    const html = String(body);
+    assert.deepEqual([...html.matchAll(/href="(.*?)"/g)].map((m) => m[1]),
+      ['../', '%3Cscript%3E', ...names.sort()]);
+    assert.doesNotMatch(html, /<script/);
+    const style = createHash('sha256').update(/<style>(.*)<\/style>/.exec(html)[1]).digest('base64');
+    assert.ok(headers.get('content-security-policy')
+      .startsWith(`default-src 'none'; style-src 'sha256-${style}';`));
+    assert.equal((await node.call('GET', path)).body.files, 2501);
+    assert.ok(Date.parse((await node.call('HEAD', `${path}/d/f1`)).headers.get('last-modified')) > 0);
+    for (const rest of ['d', 'nothing/', 'd/f1/', '/'])
+      assert.equal((await node.call('GET', `${path}/${rest}`)).body.code, 'file_not_found', rest);
+
+    await node.remove((await node.addBytes(Buffer.from('x'))).hash, { force: true });
+    assert.equal((await node.call('GET', `${path}/d/`)).body.code, 'blob_partial');
+  });
+});
