@@ -51,7 +51,7 @@ if(FIRN_PROGRAMS)
   firn_folder(server/http firn_server_node PkgConfig::microhttpd PkgConfig::jansson)
   firn_embed(firn_server_http)
   firn_folder(server/api firn_server_http firn_server_import firn_server_nbd firn_server_kv PkgConfig::archive)
-  add_library(firn_daemon STATIC server/daemon.c server/signals.c)
+  add_library(firn_daemon STATIC server/check.c server/daemon.c server/signals.c)
   target_link_libraries(firn_daemon PUBLIC firn_server_api firn_server_nat PkgConfig::systemd)
   firn_folder(cli firn_store firn_unpack PkgConfig::fuse PkgConfig::curl PkgConfig::jansson
     EXCEPT main.c)

@@ -14,6 +14,7 @@
 #include "raft/process.h"
 #include "server/auth/tokens.h"
 #include "server/auth/users.h"
+#include "server/check.h"
 #include "server/config/config.h"
 #include "server/daemon.h"
 #include "server/http/server.h"
@@ -360,7 +361,7 @@ int main(int argc, char **argv)
         return EXIT_RUNTIME;
     e = read_settings(&config, &o, argc, argv, &warnings, &em);
     if (e == ERR_OK && o.check_only)
-        e = node_provision_check(&config, &warnings, &em);
+        e = check_start(&config, &warnings, &em);
     if (e != ERR_OK) {
         fprintf(stderr, "firnd: %s\n",
                 em.text[0] != '\0' ? em.text : err_text(e));

@@ -400,17 +400,11 @@ void source_ran(struct source_host *h)
 
 /* Beginning and end. */
 
-static enum err copy_texts(const char *const *from, size_t len, size_t max,
-                           const char *what, const char *const **out,
-                           struct errmsg *em)
+static enum err copy_texts(const char *const *from, size_t len,
+                           const char *const **out)
 {
     char **copy;
 
-    *out = NULL;
-    if (len > max) {
-        err_set(em, "%zu %s; at most %zu are allowed", len, what, max);
-        return ERR_INVALID;
-    }
     copy = calloc(len + 1, sizeof *copy);
     if (copy == NULL)
         return ERR_NOMEM;
@@ -451,8 +445,7 @@ static enum err copy_servers(struct discovery_config *own,
 }
 
 static enum err copy_config(struct discovery *d,
-                            const struct discovery_config *cfg,
-                            struct errmsg *em)
+                            const struct discovery_config *cfg)
 {
     struct discovery_config *own = &d->own;
     enum err e;
@@ -466,11 +459,9 @@ static enum err copy_config(struct discovery *d,
     if (e == ERR_OK)
         e = copy_text(cfg->version, &own->version);
     if (e == ERR_OK)
-        e = copy_texts(cfg->entries, cfg->entries_len, DISCOVERY_MAX_ENTRIES,
-                       "entries", &own->entries, em);
+        e = copy_texts(cfg->entries, cfg->entries_len, &own->entries);
     if (e == ERR_OK)
-        e = copy_texts(cfg->domains, cfg->domains_len, DISCOVERY_MAX_DOMAINS,
-                       "domains", &own->domains, em);
+        e = copy_texts(cfg->domains, cfg->domains_len, &own->domains);
     if (e == ERR_OK)
         e = copy_servers(own, cfg);
     return e;
@@ -500,21 +491,29 @@ static void init_hosts(struct discovery *d, const struct source_ops *const *ops,
     }
 }
 
-static enum err check_all(const struct discovery *d, struct errmsg *em)
+static enum err check_count(size_t len, size_t max, const char *what,
+                            struct errmsg *em)
 {
-    for (size_t k = 0; k < DISCOVERY_KINDS; k++) {
-        const struct source_ops *ops = d->hosts[k].ops;
-        enum err e;
+    if (len <= max)
+        return ERR_OK;
+    err_set(em, "%zu %s; at most %zu are allowed", len, what, max);
+    return ERR_INVALID;
+}
 
-        /* One that is switched off has to be right as well: it would be a
-         * surprise on the day somebody switches it on. */
-        if (ops == NULL || ops->check == NULL)
-            continue;
-        e = ops->check(&d->own, em);
-        if (e != ERR_OK)
-            return e;
-    }
-    return ERR_OK;
+static enum err check_config(const struct discovery_config *cfg,
+                             const struct source_ops *const *ops,
+                             size_t ops_len, struct errmsg *em)
+{
+    enum err e =
+        check_count(cfg->entries_len, DISCOVERY_MAX_ENTRIES, "entries", em);
+
+    if (e == ERR_OK)
+        e = check_count(cfg->domains_len, DISCOVERY_MAX_DOMAINS, "domains", em);
+    /* A disabled source is checked too, so that enabling it later cannot fail. */
+    for (size_t i = 0; i < ops_len && e == ERR_OK; i++)
+        if (ops[i]->check != NULL)
+            e = ops[i]->check(cfg, em);
+    return e;
 }
 
 static enum err open_all(struct discovery *d)
@@ -549,9 +548,9 @@ enum err discovery_new_with(const struct discovery_config *cfg,
     d->expires_ms = UINT64_MAX;
     d->tell.fn = tell_all;
     init_hosts(d, ops, ops_len);
-    e = copy_config(d, cfg, em);
+    e = check_config(cfg, ops, ops_len, em);
     if (e == ERR_OK)
-        e = check_all(d, em);
+        e = copy_config(d, cfg);
     if (e == ERR_OK)
         e = timer_new(d->loop, on_expiry, d, &d->expiry);
     if (e == ERR_OK)
@@ -877,4 +876,9 @@ enum err discovery_new(const struct discovery_config *cfg,
 {
     return discovery_new_with(cfg, sources, sizeof sources / sizeof *sources,
                               out, em);
+}
+
+enum err discovery_check(const struct discovery_config *cfg, struct errmsg *em)
+{
+    return check_config(cfg, sources, sizeof sources / sizeof *sources, em);
 }

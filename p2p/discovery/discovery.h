@@ -102,6 +102,11 @@ struct discovery_config {
 ERR_RESULT enum err discovery_new(const struct discovery_config *cfg,
                                   struct discovery **out, struct errmsg *em);
 
+/* Validate `entries` and `domains` as discovery_new() does; the other fields are not read.
+ * ERR_INVALID */
+ERR_RESULT enum err discovery_check(const struct discovery_config *cfg,
+                                    struct errmsg *em);
+
 /* Withdraw our entries, stop, free. No callback runs any more. libuv handles
  * close behind; loop_free() waits for them. May be NULL. */
 void discovery_free(struct discovery *d);

@@ -1176,7 +1176,8 @@ static void on_store_change(enum store_change change, const struct hash *h,
         note_untagged(k, h, tag);
     else if (change == STORE_DAMAGED)
         note_blob_state(k, h, false);
-    else if (change == STORE_COMPLETED && k->next_pass_ms != 0)
+    else if (change == STORE_COMPLETED && k->next_pass_ms != 0 &&
+             catalogue_find_hash(k->cfg.catalogue, h) != NULL)
         note_blob_state(k, h, true);
 }
 

@@ -73,6 +73,37 @@ test('wrong settings are refused with where they stand', async (t) => {
   assert.deepEqual([good.code, good.stdout], [0, 'settings are good\n']);
 });
 
+test('--check-config refuses what a start refuses, and creates nothing', async (t) => {
+  const dir = tempDir(t);
+  const junk = join(dir, 'junk');
+  writeFileSync(junk, 'junk\n');
+  const remote = ['--http.listen=0.0.0.0:0', `--http.tls_cert=${junk}`];
+  const guarded = await Firnd.start(t);
+  await guarded.api('POST', '/tokens', { name: 'a', scopes: ['admin'] });
+  await guarded.stop();
+  for (const [args, words] of [
+    [['--discovery.static=hub.example'], /"hub\.example" must be/],
+    [['--discovery.dns.domains=a..b'], /not a valid search domain/],
+    [['--discovery.dns.publish=a.example', `--discovery.dns.update_key=${junk}`], /update_key/],
+    [['--http.listen=192.0.2.1:0', '--http.insecure'], /http\.listen.*192\.0\.2\.1/],
+    [['--p2p.listen=192.0.2.1:0'], /p2p\.listen.*192\.0\.2\.1/],
+    [[`--data_dir=${junk}`], /junk/],
+    [[`--data_dir=${junk}/below`], /junk/],
+    [[...remote, `--data_dir=${guarded.dir}`], /http\.tls_cert/],
+  ]) {
+    const check = await run([...QUIET, `--data_dir=${dir}/checked`, ...args, '--check-config']);
+    assert.equal(check.code, 2, `${args}`);
+    assert.match(check.stderr, words);
+    const start = await run([...QUIET, `--data_dir=${dir}/started`, ...args]);
+    assert.equal(start.code, 1, `${args}`);
+    assert.match(start.stderr, words);
+  }
+  const partial = await run([...QUIET, `--data_dir=${dir}/checked`, '--check-config',
+    '--p2p.listen=192.0.2.1:0,127.0.0.1:0']);
+  assert.equal(partial.code, 0, partial.stderr);
+  assert.deepEqual(readdirSync(dir).sort(), ['junk', 'started']);
+});
+
 test('variables of others do not stop a start, and are warned of', async (t) => {
   const env = {
     FIRN_PORT: 'tcp://10.43.0.9:8420', FIRN_SERVICE_HOST: '10.43.0.9',

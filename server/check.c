@@ -1,0 +1,116 @@
+#include "server/check.h"
+
+#include <errno.h>
+#include <limits.h>
+#include <string.h>
+#include <sys/socket.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "discovery/discovery.h"
+#include "server/http/server.h"
+#include "server/nat/dns_update.h"
+#include "server/node/node.h"
+
+static enum err check_data_dir(const char *dir, struct errmsg *em)
+{
+    struct stat st;
+
+    if (stat(dir, &st) == 0 ? S_ISDIR(st.st_mode) : errno != ENOTDIR)
+        return ERR_OK;
+    err_set(em, "data_dir: %s is not a directory", dir);
+    return ERR_INVALID;
+}
+
+static bool has_address(struct addr a)
+{
+    int fd = socket(a.sa.sa_family, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+    bool is_bound;
+
+    if (fd < 0)
+        return false;
+    addr_set_port(&a, 0);
+    is_bound = bind(fd, &a.sa, addr_len(&a)) == 0;
+    close(fd);
+    return is_bound;
+}
+
+/* A node starts if it can use at least one address of the list. */
+static enum err check_listen(const char *name, const struct config_addrs *list,
+                             struct errmsg *em)
+{
+    char text[ADDR_TEXT_SIZE];
+
+    if (list->len == 0 || list->socket[0] != '\0')
+        return ERR_OK;
+    for (size_t i = 0; i < list->len; i++)
+        if (has_address(list->at[i]))
+            return ERR_OK;
+    addr_format(&list->at[0], text);
+    err_set(em, "%s: this machine does not have the address %s", name, text);
+    return ERR_INVALID;
+}
+
+static enum err check_certificate(const struct config *c, const char *dir,
+                                  struct errmsg *em)
+{
+    struct http_tls *tls = NULL;
+    bool is_used = false;
+    enum err e = ERR_OK;
+
+    for (size_t i = 0; i < c->http_listen.len; i++)
+        is_used |= !addr_is_loopback(&c->http_listen.at[i]);
+    /* Without http.tls_cert, http_tls_open() would create a certificate. */
+    if (is_used && !c->http_insecure && *c->http_tls_cert != '\0')
+        e = http_tls_open(c, dir, &tls, em);
+    http_tls_free(tls);
+    return e;
+}
+
+static enum err check_discovery(const struct config *c, struct errmsg *em)
+{
+    struct discovery_config cfg = {
+        .entries = (const char *const *)c->discovery_static.at,
+        .entries_len = c->discovery_static.len,
+        .domains = (const char *const *)c->discovery_dns_domains.at,
+        .domains_len = c->discovery_dns_domains.len};
+    enum err e = discovery_check(&cfg, em);
+
+    if (e != ERR_OK)
+        err_wrap(em, "discovery");
+    return e;
+}
+
+static enum err check_update_key(const struct config *c, struct errmsg *em)
+{
+    struct dns_key key;
+    enum err e;
+
+    if (*c->discovery_dns_update_key == '\0' ||
+        (*c->discovery_dns_publish == '\0' && !c->p2p_port_mapping))
+        return ERR_OK;
+    e = dns_key_read(c->discovery_dns_update_key, &key, em);
+    explicit_bzero(&key, sizeof key);
+    return e;
+}
+
+enum err check_start(const struct config *c, struct config_warnings *warnings,
+                     struct errmsg *em)
+{
+    char dir[PATH_MAX];
+    enum err e = node_data_dir(c, dir, em);
+
+    if (e == ERR_OK)
+        e = check_data_dir(dir, em);
+    if (e == ERR_OK)
+        e = node_provision_check(c, warnings, em);
+    if (e == ERR_OK)
+        e = check_listen("http.listen", &c->http_listen, em);
+    if (e == ERR_OK && c->p2p_enabled)
+        e = check_listen("p2p.listen", &c->p2p_listen, em);
+    if (e == ERR_OK)
+        e = check_certificate(c, dir, em);
+    if (e == ERR_OK)
+        e = check_discovery(c, em);
+    return e == ERR_OK ? check_update_key(c, em) : e;
+}
