@@ -34,7 +34,8 @@ struct daemon {
     struct presence *presence;
     struct collection_cache *collections;
     struct resumables *uploads;
-    struct list long_polls; /* struct long_poll */
+    atomic_uint tar_uploads; /* running */
+    struct list long_polls;  /* struct long_poll */
     struct timer *tick;
     unsigned ticks;
     atomic_ullong last_tick_ms; /* monotonic clock */
