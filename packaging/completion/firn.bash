@@ -87,7 +87,8 @@ _firn()
         kv) kind=kv-commands; options=" --url --node --json --quiet --verbose --help " ;;
         kv\ get) kind=nothing; options=" --local --url --node --json --quiet --verbose --help " ;;
         kv\ set) kind=nothing; options=" --ttl --new --revision --url --node --json --quiet --verbose --help " ;;
-        kv\ rm) kind=nothing; options=" --revision --url --node --json --quiet --verbose --help " ;;
+        kv\ rm) kind=nothing; options=" --revision --prefix --all --url --node --json --quiet --verbose --help " ;;
+        kv\ txn) kind=nothing; options=" --url --node --json --quiet --verbose --help " ;;
         kv\ ls) kind=nothing; options=" --local --url --node --json --quiet --verbose --help " ;;
         kv\ watch) kind=nothing; options=" --url --node --json --quiet --verbose --help " ;;
         kv\ lock) kind=nothing; options=" --ttl --timeout --url --node --json --quiet --verbose --help " ;;

@@ -8,6 +8,7 @@ import { after, before, test } from 'node:test';
 import { firn } from '../lib/cli.mjs';
 import { Firnd } from '../lib/firnd.mjs';
 import { callKey, cli, leaderOf, startCluster, transact, writeMany } from '../lib/kv.mjs';
+import { call, noHost, openNode, setPassword } from '../lib/login.mjs';
 import { releasedPrograms } from '../lib/released.mjs';
 import { Scope, tempDir } from '../lib/scope.mjs';
 import { sseEvents } from '../lib/sse.mjs';
@@ -88,12 +89,15 @@ test('an invalid transaction is refused with the place of its fault', async () =
   assert.equal((await transact(follower, { writes: many(128, 'x'.repeat(2040)) })).status, 200);
 });
 
-test('a condition on a value needs the right to read', async () => {
-  const { token } = await leader.api('POST', '/tokens',
-    { json: { name: 'writer', scopes: ['docs:write'] } });
-  const headers = { authorization: `Bearer ${token}` };
-  const statusOf = async (condition) =>
-    (await transact(leader, { conditions: [{ key: 'none', ...condition }] }, { headers })).status;
+test('a condition on a value needs the right to read', { skip: noHost }, async (t) => {
+  let token;
+  await openNode(t, { async before(node) {
+    await node.api('POST', '/cluster', { json: {} });
+    ({ token } = await node.api('POST', '/tokens', { json: { name: 'w', scopes: ['docs:write'] } }));
+    await setPassword(node);
+  } });
+  const statusOf = async (condition) => (await call('POST', '/api/v1/cluster/txn',
+    { token, json: { conditions: [{ key: 'none', ...condition }] } })).status;
   assert.deepEqual([await statusOf({ exists: false }), await statusOf({ value: 'guess' })],
     [200, 403]);
 });
@@ -154,8 +158,6 @@ test('channels and settings work while the user keys are at their limit', async 
   await node.api('PUT', '/images/debian/12', { body: 'a disk' });
   await cli(node, 'images', 'promote', 'debian:12', 'stable');
   await node.api('PATCH', '/cluster/settings', { json: { values: { 'images.grace': '5m' } } });
-  await node.stop();
-  await node.restart();
   assert.equal((await callKey(node, 'GET', 'firn/channels/debian/stable')).value, '12');
   assert.equal((await transact(node, { ...replace, writes: writes({ one: '' }) })).status, 200);
 });

@@ -42,14 +42,18 @@ export async function transact(node, txn, { headers, ms = 15_000 } = {}) {
 
 /** Write `count` empty keys with this prefix, and return the last revision. */
 export async function writeMany(node, prefix, count) {
-  let result;
-  for (let first = 0; first < count; first += 128) {
-    const writes = Array.from({ length: Math.min(128, count - first) },
-      (_, i) => ({ key: prefix + String(first + i).padStart(7, '0'), value: '' }));
-    result = await transact(node, { writes });
-    assert.equal(result.status, 200, result.detail);
-  }
-  return result.revision;
+  let next = 0;
+  let last = 0;
+  await Promise.all(Array.from({ length: 8 }, async () => {
+    while (next < count) {
+      const writes = Array.from({ length: Math.min(128, count - next) },
+        () => ({ key: prefix + String(next++).padStart(7, '0'), value: '' }));
+      const result = await transact(node, { writes });
+      assert.equal(result.status, 200, result.detail);
+      last = Math.max(last, result.revision);
+    }
+  }));
+  return last;
 }
 
 export const keysOf = async (node) => (await node.api('GET', '/cluster')).keys;
