@@ -6,6 +6,8 @@
 #include <string.h>
 
 #include "base/err.h"
+#include "base/units.h"
+#include "base/week.h"
 #include "cli/commands.h"
 #include "cli/util/cli.h"
 #include "cli/util/human.h"
@@ -181,6 +183,7 @@ static enum err take_exempt(const struct opts *o, json_t *patch,
                             struct errmsg *em)
 {
     const char *text = opts_value(o, "exempt-local");
+    bool is_on;
 
     if (text == NULL)
         return ERR_OK;
@@ -188,12 +191,11 @@ static enum err take_exempt(const struct opts *o, json_t *patch,
         return json_object_set_new(patch, "exempt_local", json_null()) == 0
                    ? ERR_OK
                    : ERR_NOMEM;
-    if (strcmp(text, "yes") != 0 && strcmp(text, "no") != 0) {
+    if (!units_parse_bool(text, &is_on)) {
         err_set(em, "--exempt-local must be yes, no or default");
         return ERR_INVALID;
     }
-    return json_object_set_new(patch, "exempt_local",
-                               json_boolean(strcmp(text, "yes") == 0)) == 0
+    return json_object_set_new(patch, "exempt_local", json_boolean(is_on)) == 0
                ? ERR_OK
                : ERR_NOMEM;
 }
@@ -202,16 +204,16 @@ static enum err take_slow_mode(const struct opts *o, json_t *patch,
                                struct errmsg *em)
 {
     const char *text = opts_value(o, "slow-mode");
+    bool is_on = false;
     json_t *limits;
     enum err e;
 
-    if (text != NULL && strcmp(text, "on") != 0 && strcmp(text, "off") != 0) {
+    if (text != NULL && !units_parse_bool(text, &is_on)) {
         err_set(em, "--slow-mode must be on or off");
         return ERR_INVALID;
     }
     if (text != NULL &&
-        json_object_set_new(patch, "slow_mode",
-                            json_boolean(strcmp(text, "on") == 0)) != 0)
+        json_object_set_new(patch, "slow_mode", json_boolean(is_on)) != 0)
         return ERR_NOMEM;
     if (!opts_has(o, "slow-upload") && !opts_has(o, "slow-download"))
         return ERR_OK;
@@ -276,11 +278,6 @@ static const struct table_column entry_columns[] = {{"", true, 0},
                                                     {"UPLOAD", true, 0},
                                                     {"DOWNLOAD", true, 0}};
 
-static const char *const day_names[] = {"mon", "tue", "wed", "thu",
-                                        "fri", "sat", "sun"};
-
-enum { DAYS = sizeof day_names / sizeof *day_names };
-
 static enum err show_schedule(const struct cli *c, const json_t *items)
 {
     struct table t;
@@ -309,73 +306,51 @@ static enum err show_schedule(const struct cli *c, const json_t *items)
 
 /* ---- firn schedule: an entry ---- */
 
-/* Returns the index of the day, or DAYS if the name is unknown. */
-static size_t day_at(const char *text)
-{
-    size_t i = 0;
-
-    while (i < DAYS && strncmp(text, day_names[i], 3) != 0)
-        i++;
-    return i;
-}
-
-/* Parse a day ("mon") or an inclusive range ("fri-mon"), and advance *at. */
-static enum err add_days(json_t *list, const char **at)
-{
-    size_t day = day_at(*at), last = day;
-
-    if (day == DAYS)
-        return ERR_INVALID;
-    *at += 3;
-    if (**at == '-') {
-        last = day_at(++*at);
-        if (last == DAYS)
-            return ERR_INVALID;
-        *at += 3;
-    }
-    for (;; day = (day + 1) % DAYS) {
-        if (json_array_append_new(list, json_string(day_names[day])) != 0)
-            return ERR_NOMEM;
-        if (day == last)
-            return ERR_OK;
-    }
-}
-
+/* An entry is sent in the one form that every released node accepts. */
 static enum err take_days(const struct opts *o, json_t *entry,
                           struct errmsg *em)
 {
-    const char *at = opts_value(o, "days");
+    const char *text = opts_value(o, "days");
+    unsigned days;
     json_t *list;
-    enum err e;
 
-    if (at == NULL)
+    if (text == NULL)
         return ERR_OK;
+    if (!week_parse_days(text, &days)) {
+        err_set(em,
+                "--days must be days of the week, such as mon-fri or sat,sun");
+        return ERR_INVALID;
+    }
     list = json_array();
     if (json_object_set_new(entry, "days", list) != 0)
         return ERR_NOMEM;
-    do
-        e = add_days(list, &at);
-    while (e == ERR_OK && *at++ == ',');
-    if (e == ERR_OK && at[-1] != '\0')
-        e = ERR_INVALID;
-    if (e == ERR_INVALID)
-        err_set(em,
-                "--days must be days of the week, such as mon-fri or sat,sun");
-    return e;
+    for (unsigned i = 0; i < WEEK_DAYS; i++)
+        if ((days >> i & 1) != 0 &&
+            json_array_append_new(list, json_string(week_day_name(i))) != 0)
+            return ERR_NOMEM;
+    return ERR_OK;
 }
 
-/* Split a period such as "08:00-18:00". The node validates the times. */
+static json_t *json_time_of_day(unsigned minutes)
+{
+    return json_sprintf("%02u:%02u", minutes / 60, minutes % 60);
+}
+
+/* Read a period such as "8:00-18:00". */
 static enum err take_when(const char *text, json_t *entry, struct errmsg *em)
 {
     const char *dash = strchr(text, '-');
+    char first[WHEN_SIZE];
+    unsigned from, to;
 
-    if (dash == NULL) {
+    snprintf(first, sizeof first, "%.*s", (int)strcspn(text, "-"), text);
+    if (dash == NULL || !week_parse_time(first, &from) ||
+        !week_parse_time(dash + 1, &to)) {
         err_set(em, "WHEN must be a period such as 08:00-18:00");
         return ERR_INVALID;
     }
-    if (json_object_set_new(entry, "from",
-                            json_stringn(text, (size_t)(dash - text))) != 0 ||
-        json_object_set_new(entry, "to", json_string(dash + 1)) != 0)
+    if (json_object_set_new(entry, "from", json_time_of_day(from)) != 0 ||
+        json_object_set_new(entry, "to", json_time_of_day(to)) != 0)
         return ERR_NOMEM;
     return ERR_OK;
 }

@@ -174,3 +174,30 @@ enum err pasted_clean(const char *text, char *out, size_t size)
     out[len] = '\0';
     return ERR_OK;
 }
+
+const char *text_trim(const char *text, size_t *len)
+{
+    while (*len > 0 && text[*len - 1] == ' ')
+        --*len;
+    for (; *len > 0 && *text == ' '; --*len)
+        text++;
+    return text;
+}
+
+void label_trim(char *label)
+{
+    const char *equals = strchr(label, '=');
+    size_t len = strcspn(label, "=");
+    const char *part = text_trim(label, &len);
+
+    memmove(label, part, len);
+    label += len;
+    if (equals != NULL) {
+        len = strlen(equals + 1);
+        part = text_trim(equals + 1, &len);
+        *label++ = '=';
+        memmove(label, part, len);
+        label += len;
+    }
+    *label = '\0';
+}

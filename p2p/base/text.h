@@ -43,3 +43,12 @@ ERR_RESULT enum err pasted_clean(const char *text, char *out, size_t size);
 /* True if the bytes begin with a UTF-16 byte order mark, or with two ASCII characters in UTF-16.
  * Windows PowerShell writes such files. */
 bool text_is_utf16(const char *bytes, size_t len);
+
+/* Remove the spaces at both ends of `label`, which is "KEY=VALUE" or "KEY", and around
+ * its first "=".
+ *
+ * Thread: any; no state. */
+void label_trim(char *label);
+/* Returns the first of `*len` bytes that is not a space, and reduces `*len` so that it
+ * excludes the spaces at both ends. */
+const char *text_trim(const char *text, size_t *len);

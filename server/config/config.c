@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 #include <unistd.h>
 
 #include "base/text.h"
@@ -23,6 +24,10 @@ static bool read_number(const struct setting *s, const char *text,
 {
     switch (s->type) {
     case SETTING_SIZE:
+        /* A speed that is rounded to 0 would remove the limit. */
+        if (s->is_speed)
+            return units_parse_rate(text, out) &&
+                   (*out > 0 || strpbrk(text, "123456789") == NULL);
         return units_parse_size(text, out);
     case SETTING_DURATION:
         return units_parse_ms(text, out);
@@ -51,17 +56,6 @@ uint64_t config_number(const struct setting *s, const void *field)
                                        : *(const uint64_t *)field;
 }
 
-static enum err parse_bool(const char *text, bool *field)
-{
-    if (strcmp(text, "true") == 0)
-        *field = true;
-    else if (strcmp(text, "false") == 0)
-        *field = false;
-    else
-        return ERR_INVALID;
-    return ERR_OK;
-}
-
 static enum err parse_choice(const struct setting *s, const char *text,
                              unsigned *field)
 {
@@ -71,7 +65,7 @@ static enum err parse_choice(const struct setting *s, const char *text,
     for (unsigned i = 0; *p != '\0'; i++) {
         size_t one = strcspn(p, "|");
 
-        if (one == len && memcmp(p, text, len) == 0) {
+        if (one == len && strncasecmp(p, text, len) == 0) {
             *field = i;
             return ERR_OK;
         }
@@ -101,24 +95,19 @@ static enum err parse_text(const struct setting *s, const char *text,
 static bool next_item(const char **rest, char **item)
 {
     const char *p = *rest;
-    size_t len, end;
+    size_t len;
 
     if (p == NULL)
         return false;
     len = strcspn(p, ",");
     *rest = p[len] == ',' ? p + len + 1 : NULL;
-    end = len;
-    while (end > 0 && p[end - 1] == ' ')
-        end--;
-    while (end > 0 && *p == ' ') {
-        p++;
-        end--;
-    }
-    *item = strndup(p, end);
+    p = text_trim(p, &len);
+    *item = strndup(p, len);
     return true;
 }
 
 #define SOCKET_PREFIX "unix:"
+#define LOCALHOST "localhost:"
 
 static enum err parse_socket(const char *path, struct config_addrs *out,
                              struct errmsg *em)
@@ -139,7 +128,13 @@ static enum err parse_listed(const struct setting *s, const char *item,
                              struct config_addrs *out, struct errmsg *em)
 {
     size_t len = strlen(SOCKET_PREFIX);
+    char loopback[ADDR_TEXT_SIZE];
 
+    /* No resolver is asked, so the name cannot expose the node. */
+    if (strncasecmp(item, LOCALHOST, strlen(LOCALHOST)) == 0 &&
+        snprintf(loopback, sizeof loopback, "127.0.0.1:%s",
+                 item + strlen(LOCALHOST)) < (int)sizeof loopback)
+        item = loopback;
     if (s->takes_socket && strncmp(item, SOCKET_PREFIX, len) == 0)
         return parse_socket(item + len, out, em);
     if (out->len == CONFIG_MAX_ADDRS ||
@@ -176,7 +171,8 @@ static void texts_clear(struct config_texts *t)
     t->len = 0;
 }
 
-static enum err parse_texts(const char *text, struct config_texts *field)
+static enum err parse_texts(const struct setting *s, const char *text,
+                            struct config_texts *field)
 {
     struct config_texts out = {0};
     const char *rest = *text == '\0' ? NULL : text;
@@ -190,6 +186,8 @@ static enum err parse_texts(const char *text, struct config_texts *field)
             free(item);
             e = ERR_INVALID;
         } else {
+            if (s->has_labels)
+                label_trim(item);
             out.at[out.len++] = item;
         }
     }
@@ -212,7 +210,7 @@ static enum err value_parse(const struct setting *s, const char *text,
 {
     switch (s->type) {
     case SETTING_BOOL:
-        return parse_bool(text, field);
+        return units_parse_bool(text, field) ? ERR_OK : ERR_INVALID;
     case SETTING_INT:
     case SETTING_SIZE:
     case SETTING_DURATION:
@@ -224,7 +222,7 @@ static enum err value_parse(const struct setting *s, const char *text,
     case SETTING_ADDRS:
         return parse_addrs(s, text, field, em);
     case SETTING_TEXTS:
-        return parse_texts(text, field);
+        return parse_texts(s, text, field);
     }
     return ERR_INTERNAL;
 }

@@ -186,6 +186,8 @@ struct setting {
     const char *choices; /* CHOICE: "cubic|bbr" */
     bool is_secret;      /* shown to nobody */
     bool takes_socket;   /* ADDRS: one may be "unix:PATH" */
+    bool is_speed;       /* SIZE: bytes per second; may end in "/s" */
+    bool has_labels;     /* TEXTS: each is KEY=VALUE; YAML may use a map */
     const char *help;
 };
 

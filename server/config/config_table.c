@@ -46,6 +46,11 @@
     NUMBER(name, SETTING_INT, field, initial, min, max, help)
 #define SIZE(name, field, initial, min, max, help)                             \
     NUMBER(name, SETTING_SIZE, field, initial, min, max, help)
+#define SPEED(name, field, help)                                               \
+    {SETTING(name, SETTING_SIZE, field, "0", help), .max = 16 * GIB,           \
+     .is_speed = true}
+#define LABELS(name, field, help)                                              \
+    {SETTING(name, SETTING_TEXTS, field, "", help), .has_labels = true}
 #define DURATION(name, field, initial, min, max, help)                         \
     NUMBER(name, SETTING_DURATION, field, initial, min, max, help)
 
@@ -56,9 +61,9 @@ const struct setting config_settings[] = {
         "node runs as root, the default is /var/lib/firn"),
     TEXT("node.name", node_name, "",
          "display name of the node; if empty, the host name is used"),
-    TEXTS("node.labels", node_labels, "",
-          "labels that control the placement of image replicas, such as "
-          "site=berlin,rack=a"),
+    LABELS("node.labels", node_labels,
+           "labels that control the placement of image replicas, such as "
+           "site=berlin,rack=a"),
 
     LISTEN(
         "http.listen", http_listen, "127.0.0.1:8420",
@@ -335,9 +340,10 @@ const struct setting config_settings[] = {
           "URLs of HTTPS tunnels, such as https://hub.example. If UDP is "
           "blocked, the node tries these URLs in addition to the known "
           "addresses of its peers"),
-    SIZE("relay.max_speed", relay_max_speed, "0", 0, 16 * GIB,
-         "maximum bytes per second that this node forwards for other nodes; 0: "
-         "no limit"),
+    SPEED(
+        "relay.max_speed", relay_max_speed,
+        "maximum bytes per second that this node forwards for other nodes; 0: "
+        "no limit"),
     DURATION(
         "docs.report_interval", docs_report_interval_ms, "1m", SECOND,
         24 * HOUR,
@@ -409,21 +415,22 @@ const struct setting config_settings[] = {
              "stop using a peer for a transfer if the peer has sent nothing "
              "for this long"),
 
-    SIZE("limits.upload", limits.total[LIMIT_UP], "0", 0, 16 * GIB,
-         "maximum bytes per second of blob data sent to all peers together; 0: "
-         "no limit. A value set at run time with `firn limits` takes "
-         "precedence"),
-    SIZE("limits.download", limits.total[LIMIT_DOWN], "0", 0, 16 * GIB,
-         "maximum bytes per second of blob data received from all peers "
-         "together; 0: no limit. A value set at run time with `firn limits` "
-         "takes precedence"),
-    SIZE("limits.per_peer_upload", limits.per_peer[LIMIT_UP], "0", 0, 16 * GIB,
-         "maximum bytes per second of blob data sent to each peer; 0: no "
-         "limit. A value set at run time with `firn limits` takes precedence"),
-    SIZE("limits.per_peer_download", limits.per_peer[LIMIT_DOWN], "0", 0,
-         16 * GIB,
-         "maximum bytes per second of blob data received from each peer; 0: no "
-         "limit. A value set at run time with `firn limits` takes precedence"),
+    SPEED(
+        "limits.upload", limits.total[LIMIT_UP],
+        "maximum bytes per second of blob data sent to all peers together; 0: "
+        "no limit. A value set at run time with `firn limits` takes "
+        "precedence"),
+    SPEED("limits.download", limits.total[LIMIT_DOWN],
+          "maximum bytes per second of blob data received from all peers "
+          "together; 0: no limit. A value set at run time with `firn limits` "
+          "takes precedence"),
+    SPEED("limits.per_peer_upload", limits.per_peer[LIMIT_UP],
+          "maximum bytes per second of blob data sent to each peer; 0: no "
+          "limit. A value set at run time with `firn limits` takes precedence"),
+    SPEED(
+        "limits.per_peer_download", limits.per_peer[LIMIT_DOWN],
+        "maximum bytes per second of blob data received from each peer; 0: no "
+        "limit. A value set at run time with `firn limits` takes precedence"),
     BOOL(
         "limits.exempt_local", limits.is_local_exempt, "false",
         "do not apply speed limits to peers at private, link-local and "
@@ -496,9 +503,25 @@ static const char page_top[] =
     "| Value | Written as |\n"
     "|---|---|\n"
     "| list | a YAML list, or values separated by commas |\n"
-    "| size | a number of bytes, optionally with a unit: `KiB`, `MiB`, `GiB`, "
-    "`TiB`, `kB`, `MB`, `GB`, `TB` |\n"
-    "| duration | a number with a unit: `ms`, `s`, `m`, `h` |\n"
+    "| boolean | `true`, `yes`, `on`, `false`, `no` or `off`, in any case |\n"
+    "| choice | one of the listed words, in any case |\n"
+    "| size | `4096`, `16MiB`, `1.5TB`, `10 GB`, `10G`. `kB`, `MB`, `GB` and "
+    "`TB` are powers of 1000; `KiB`, `MiB`, `GiB`, `TiB` and a bare `K`, `M`, "
+    "`G` or `T` are powers of 1024. Case is ignored, except that bits (`Mb`, "
+    "`Mbit`) are refused |\n"
+    "| speed (a size per second) | a size that may end in `/s`: `10MB/s`. "
+    "`kb`, `mb` and `gb` are refused, because they may mean bits |\n"
+    "| duration | numbers with the units `w`, `d`, `h`, `m` or `min`, `s` and "
+    "`ms`, the largest first: `7d`, `1h30m`, `1.5h`, `5 min`; or `H:MM:SS` or "
+    "`M:SS` |\n"
+    "| address | `IP:PORT`, `[IPv6]:PORT` or `localhost:PORT`, which means "
+    "`127.0.0.1` |\n"
+    "| labels | a list of `KEY=VALUE`, or a YAML map: `{site: berlin}`. Spaces "
+    "around `=` are ignored |\n"
+    "\n"
+    "The options of `firn` and the REST API accept the same sizes, speeds and "
+    "durations.\n"
+    "There, a duration without a unit is a number of seconds.\n"
     "\n"
     "`firnd --check-config` checks the settings without starting a node.\n"
     "`GET /api/v1/config` shows the current values of a node and the source of "

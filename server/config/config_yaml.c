@@ -2,6 +2,8 @@
  * commas, the form that flags have as well.
  *
  *     document = map of (name: value | name: map | name: list of values)
+ *
+ * A map of labels becomes a list of KEY=VALUE.
  */
 #include <errno.h>
 #include <stdio.h>
@@ -196,6 +198,66 @@ static enum err read_list(struct yaml_reader *r, const char *name, size_t line)
     return e;
 }
 
+static bool is_scalar_without(const yaml_event_t *ev, const char *separators)
+{
+    return ev->type == YAML_SCALAR_EVENT && !has_nul(ev) &&
+           strpbrk(text_of(ev), separators) == NULL;
+}
+
+/* Read the value that follows `key`. A null value leaves the label unset. */
+static enum err read_label(struct yaml_reader *r, const yaml_event_t *key,
+                           struct buf *joined)
+{
+    yaml_event_t ev;
+    enum err e;
+
+    if (!is_scalar_without(key, ",="))
+        return refuse(
+            r, key, "the key of a label must be a string without = or a comma");
+    e = next(r, &ev);
+    if (e != ERR_OK)
+        return e;
+    if (!is_scalar_without(&ev, ","))
+        e = refuse(r, &ev,
+                   "the value of a label must be a string without a comma");
+    else if (!is_null(&ev) &&
+             buf_printf(joined, "%s%s=%s", joined->len > 0 ? "," : "",
+                        text_of(key), text_of(&ev)) != ERR_OK)
+        e = refuse(r, &ev, "the labels are too long");
+    yaml_event_delete(&ev);
+    return e;
+}
+
+static enum err read_labels(struct yaml_reader *r, const char *name,
+                            size_t line)
+{
+    struct buf joined;
+    yaml_event_t ev;
+    bool is_end = false;
+    enum err e = ERR_OK;
+
+    buf_init(&joined, LIST_MAX);
+    while (e == ERR_OK && !is_end) {
+        e = next(r, &ev);
+        if (e != ERR_OK)
+            break;
+        is_end = ev.type == YAML_MAPPING_END_EVENT;
+        e = is_end ? buf_add_u8(&joined, '\0') : read_label(r, &ev, &joined);
+        yaml_event_delete(&ev);
+    }
+    if (e == ERR_OK)
+        e = set(r, name, (const char *)joined.ptr, line);
+    buf_clear(&joined);
+    return e;
+}
+
+static bool has_labels(const char *name)
+{
+    size_t at = config_find(name);
+
+    return at < config_settings_len && config_settings[at].has_labels;
+}
+
 static enum err read_map(struct yaml_reader *r, const char *prefix, int depth);
 
 /* What follows a name. */
@@ -219,7 +281,8 @@ static enum err read_value(struct yaml_reader *r, const char *name, int depth)
         e = read_list(r, name, ev.start_mark.line + 1);
         break;
     case YAML_MAPPING_START_EVENT:
-        e = read_map(r, name, depth + 1);
+        e = has_labels(name) ? read_labels(r, name, ev.start_mark.line + 1)
+                             : read_map(r, name, depth + 1);
         break;
     default:
         e = refuse(r, &ev,

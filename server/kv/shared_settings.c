@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "base/statefile.h"
+#include "base/text.h"
 
 #define FILE_MAX (64u << 10)
 
@@ -72,6 +73,47 @@ enum err shared_check(const char *name, const char *value, struct errmsg *em)
     return e == ERR_OK && strlen(value) >= SHARED_VALUE_SIZE ? ERR_INVALID : e;
 }
 
+/* Does version 6f22737 read `text` as this size or duration? `text` is valid. */
+static bool is_released_form(const struct setting *s, const char *text)
+{
+    static const char *const sizes[] = {"",    "B",   "kB",  "MB",  "GB", "TB",
+                                        "KiB", "MiB", "GiB", "TiB", NULL};
+    static const char *const durations[] = {"ms", "s", "m", "h", NULL};
+    const char *const *unit = s->type == SETTING_SIZE ? sizes : durations;
+    size_t digits = strspn(text, "0123456789");
+
+    while (*unit != NULL && strcmp(text + digits, *unit) != 0)
+        unit++;
+    return digits > 0 && *unit != NULL;
+}
+
+enum err shared_normalize(const char *name,
+                          char value[static SHARED_VALUE_SIZE],
+                          struct errmsg *em)
+{
+    size_t at = config_find(name);
+    enum err e = shared_check(name, value, em);
+    struct config c;
+    struct buf text;
+
+    if (e != ERR_OK || is_released_form(&config_settings[at], value))
+        return e;
+    e = config_init(&c);
+    if (e != ERR_OK)
+        return e;
+    buf_init(&text, SHARED_VALUE_SIZE);
+    e = config_set(&c, name, value, CONFIG_CLUSTER, NULL, em);
+    if (e == ERR_OK)
+        e = config_format(&c, at, &text);
+    if (e == ERR_OK)
+        e = buf_add_u8(&text, '\0');
+    if (e == ERR_OK)
+        memcpy(value, text.ptr, text.len);
+    buf_clear(&text);
+    config_clear(&c);
+    return e;
+}
+
 /* ---- keys ---------------------------------------------------------------*/
 
 void shared_key(const char *name, const char *label,
@@ -131,12 +173,13 @@ void shared_take(struct shared_settings *s, const struct config_texts *labels,
     unsigned rank;
 
     shared_key_parts(key, name, label);
+    label_trim(label); /* an older member stores it as typed */
     rank = rank_of(label, labels, self);
     if (rank == 0 || value.len >= sizeof text)
         return;
     snprintf(text, sizeof text, "%.*s", (int)value.len,
              value.len > 0 ? (const char *)value.ptr : "");
-    if (shared_check(name, text, NULL) != ERR_OK)
+    if (shared_normalize(name, text, NULL) != ERR_OK)
         return;
     to = &s->at[config_find(name)];
     if (to->rank >= rank)

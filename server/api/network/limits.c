@@ -4,6 +4,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/units.h"
+#include "base/week.h"
 #include "server/api/routes.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
@@ -177,20 +179,27 @@ static void reply_state(struct call *c,
     }
 }
 
-/* An integer of bytes per second at `pointer`; false: replied. */
+/* An integer of bytes per second, or a string with a unit, at `pointer`; false: replied. */
 static bool read_rate(struct json_in *in, const char *pointer, const json_t *v,
                       uint64_t *out)
 {
     json_int_t n = json_integer_value(v);
-    char what[96];
+    const char *text = json_string_value(v);
+    uint64_t rate;
+    char what[128];
 
+    if (text != NULL && !units_is_bare(text) && units_parse_rate(text, &rate) &&
+        rate <= BUCKET_MAX_RATE) {
+        *out = rate;
+        return true;
+    }
     if (json_is_integer(v) && n >= 0 && n <= (json_int_t)BUCKET_MAX_RATE) {
         *out = (uint64_t)n;
         return true;
     }
     snprintf(what, sizeof what,
              "the rate must be an integer from 0 to %" PRIu64
-             " bytes per second",
+             " bytes per second, or a string such as 10MB/s",
              BUCKET_MAX_RATE);
     json_in_refuse_at(in, pointer, what);
     return false;
@@ -341,18 +350,13 @@ void handle_limits_patch(struct call *c)
 
 /* ---- http: schedules ----------------------------------------------------*/
 
-static const char *const day_names[] = {"mon", "tue", "wed", "thu",
-                                        "fri", "sat", "sun"};
-
-enum { DAYS = sizeof day_names / sizeof *day_names };
-
 static json_t *json_entry(const struct schedule_entry *e)
 {
     json_t *days = json_array();
 
-    for (unsigned i = 0; i < DAYS; i++) {
+    for (unsigned i = 0; i < WEEK_DAYS; i++) {
         if ((e->days >> i & 1) != 0)
-            days = json_push(days, json_string(day_names[i]));
+            days = json_push(days, json_string(week_day_name(i)));
     }
     return json_merge(
         json_pack(
@@ -380,15 +384,14 @@ void handle_schedules_get(struct call *c)
         call_run_any(c, schedules_answered);
 }
 
-static unsigned day_bit(const json_t *v)
+/* Returns 0 unless `v` is a string such as "mon" or "Mon-Fri". */
+static unsigned day_bits(const json_t *v)
 {
-    const char *name = json_string_value(v);
+    unsigned days;
 
-    for (unsigned i = 0; i < DAYS; i++) {
-        if (name != NULL && strcmp(name, day_names[i]) == 0)
-            return 1u << i;
-    }
-    return 0;
+    return json_is_string(v) && week_parse_days(json_string_value(v), &days)
+               ? days
+               : 0;
 }
 
 /* Absent: every day. 0: wrong. */
@@ -398,8 +401,10 @@ static unsigned read_days(const json_t *v)
 
     if (v == NULL)
         return SCHEDULE_ALL_DAYS;
+    if (json_is_string(v))
+        return day_bits(v);
     for (size_t i = 0; i < json_array_size(v); i++) {
-        unsigned bit = day_bit(json_array_get(v, i));
+        unsigned bit = day_bits(json_array_get(v, i));
 
         if (bit == 0)
             return 0;
@@ -408,20 +413,14 @@ static unsigned read_days(const json_t *v)
     return days;
 }
 
-/* "HH:MM" */
-static bool read_time(const json_t *v, unsigned min, unsigned max,
-                      uint16_t *out)
+static bool read_time(const json_t *v, unsigned max, uint16_t *out)
 {
-    const char *t = json_string_value(v);
     unsigned minutes;
 
-    if (t == NULL || strlen(t) != 5 || t[2] != ':' ||
-        strspn(t, "0123456789") != 2 || strspn(t + 3, "0123456789") != 2)
+    if (!json_is_string(v) || !week_parse_time(json_string_value(v), &minutes))
         return false;
-    minutes = (unsigned)((t[0] - '0') * 10 + (t[1] - '0')) * 60;
-    minutes += (unsigned)((t[3] - '0') * 10 + (t[4] - '0'));
     *out = (uint16_t)minutes;
-    return t[3] < '6' && minutes >= min && minutes <= max;
+    return minutes <= max;
 }
 
 static void read_entry_rate(struct json_in *in, size_t i, const char *name,
@@ -448,10 +447,10 @@ static const char *read_entry(struct json_in *in, size_t i, const json_t *v,
     e->days = (uint8_t)read_days(days);
     if (e->days == 0)
         return "`days` must be a list of mon, tue, wed, thu, fri, sat, sun";
-    if (!read_time(json_object_get(v, "from"), 0, SCHEDULE_DAY_MIN - 1,
+    if (!read_time(json_object_get(v, "from"), SCHEDULE_DAY_MIN - 1,
                    &e->from_min))
         return "`from` must be a time from 00:00 to 23:59";
-    if (!read_time(json_object_get(v, "to"), 0, SCHEDULE_DAY_MIN, &e->to_min))
+    if (!read_time(json_object_get(v, "to"), SCHEDULE_DAY_MIN, &e->to_min))
         return "`to` must be a time from 00:00 to 24:00";
     /* Until midnight, that is: of this day. */
     if (e->to_min == 0)

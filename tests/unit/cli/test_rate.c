@@ -18,6 +18,7 @@ TEST(rate, is_read_as_people_write_it)
         {"2GB/s", 2000000000},
         {"7B/s", 7},
         {".5kB", 500},
+        {"10 MB", 10000000},
     };
 
     for (size_t i = 0; i < sizeof good / sizeof *good; i++) {
@@ -31,7 +32,7 @@ TEST(rate, is_read_as_people_write_it)
 TEST(rate, nothing_else_is_taken)
 {
     static const char *const bad[] = {
-        "",         "/s",   "MB/s",         "-1",     "+1",  "10 MB",
+        "",         "/s",   "MB/s",         "-1",     "+1",  "10Mb",
         "10mb",     "0x10", "inf",          "nan",    "1e5", "1.2.3",
         "10Mbit/s", "10/h", "9999999999GB", "none/s", " 1",
     };

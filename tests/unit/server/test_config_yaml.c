@@ -174,3 +174,26 @@ TEST(config_yaml, null_leaves_other_settings_unset)
                                          "'http.thread'; did you mean "
                                          "'http.threads'?");
 }
+
+TEST(config_yaml, values_as_people_type_them)
+{
+    struct config c;
+
+    CHECK_OK(read_text(&c, "node: {labels: {site: berlin, rack: 7, row: ~}}\n"
+                           "http: {listen: localhost:8420, insecure: True}\n"
+                           "log.level: DEBUG\n"
+                           "limits.upload: 10MB/s\n"));
+    CHECK_EQ_U64(c.node_labels.len, 2);
+    CHECK_STR(c.node_labels.at[0], "site=berlin");
+    CHECK_STR(c.node_labels.at[1], "rack=7");
+    CHECK(addr_is_loopback(&c.http_listen.at[0]) && c.http_insecure);
+    CHECK_EQ_U64(addr_port(&c.http_listen.at[0]), 8420);
+    CHECK_EQ_U64(c.log_level, 0);
+    CHECK_EQ_U64(c.limits.total[LIMIT_UP], 10000000);
+    CHECK_ERR(config_set(&c, "store.quota", "1GB/s", CONFIG_FLAG, NULL, NULL),
+              ERR_INVALID);
+    config_clear(&c);
+    check_refused(
+        "node.labels: {site: 'a,b=c'}",
+        "f.yaml:1: the value of a label must be a string without a comma");
+}
