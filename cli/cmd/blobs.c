@@ -502,6 +502,7 @@ static enum err query_providers(struct cli *c, const struct opts *o,
 {
     struct path p;
     char hash[HASH_TEXT_SIZE];
+    char seconds[OPTS_SECONDS_SIZE];
     enum err e = get_resolve(c, opts_arg(o, 0), hash, em);
 
     if (e != ERR_OK)
@@ -509,7 +510,7 @@ static enum err query_providers(struct cli *c, const struct opts *o,
     path_start(&p, "/api/v1/blobs/");
     path_segment(&p, hash);
     path_fixed(&p, "/providers");
-    path_query(&p, "timeout", opts_value(o, "timeout"));
+    path_query(&p, "timeout", opts_seconds_text(o, "timeout", seconds));
     e = api_call(c, "GET", path_text(&p), NULL, out, em);
     path_clear(&p);
     return e;
@@ -585,7 +586,7 @@ static enum err cmd_providers(struct cli *c, const struct opts *o,
 {
     unsigned timeout_s;
     json_t *v = NULL, *items;
-    enum err e = opts_number(o, "timeout", &timeout_s, em);
+    enum err e = opts_seconds(o, "timeout", &timeout_s, em);
 
     if (e == ERR_OK)
         e = query_providers(c, o, &v, em);

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/addr.h"
+#include "base/units.h"
 #include "cli/cmd/peers.h"
 #include "cli/commands.h"
 #include "cli/util/cli.h"
@@ -532,10 +533,23 @@ enum {
     MAX_TIMEOUT_S = 300
 };
 
-static enum err read_number(const struct opts *o, const char *name,
-                            unsigned max, unsigned *out, struct errmsg *em)
+static enum err read_size(const struct opts *o, const char *name, unsigned *out,
+                          struct errmsg *em)
 {
-    enum err e = opts_number(o, name, out, em);
+    const char *text = opts_value(o, name);
+    uint64_t v;
+
+    if (text == NULL || !units_parse_size(text, &v) || v == 0 || v > UINT32_MAX)
+        return opts_number(o, name, out, em);
+    *out = (unsigned)v;
+    return ERR_OK;
+}
+
+static enum err read_number(const struct opts *o, const char *name,
+                            __typeof__(opts_number) *read, unsigned max,
+                            unsigned *out, struct errmsg *em)
+{
+    enum err e = read(o, name, out, em);
 
     if (e == ERR_OK && *out > max) {
         err_set(em, "--%s must be at most %u", name, max);
@@ -548,12 +562,13 @@ static enum err read_number(const struct opts *o, const char *name,
 static enum err ping_json(const struct opts *o, json_t **out, struct errmsg *em)
 {
     unsigned count = COUNT, size = SIZE, timeout_s = 0;
-    enum err e = read_number(o, "count", MAX_COUNT, &count, em);
+    enum err e = read_number(o, "count", opts_number, MAX_COUNT, &count, em);
 
     if (e == ERR_OK)
-        e = read_number(o, "size", MAX_SIZE, &size, em);
+        e = read_number(o, "size", read_size, MAX_SIZE, &size, em);
     if (e == ERR_OK)
-        e = read_number(o, "timeout", MAX_TIMEOUT_S, &timeout_s, em);
+        e = read_number(o, "timeout", opts_seconds, MAX_TIMEOUT_S, &timeout_s,
+                        em);
     if (e != ERR_OK)
         return e;
     if (timeout_s == 0)
@@ -764,7 +779,7 @@ static enum err connect_one(struct cli *c, const struct opts *o,
     char id[PEER_ID_SIZE];
     json_t *rq, *v = NULL;
     unsigned timeout_s = 0;
-    enum err e = opts_number(o, "timeout", &timeout_s, em);
+    enum err e = opts_seconds(o, "timeout", &timeout_s, em);
 
     if (e == ERR_OK)
         e = choose_address(c, whom, &key, &value, id, em);

@@ -1,8 +1,12 @@
 /* firn config: the settings of the node, and the settings that the cluster
  * shares. */
+#include <ctype.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
+#include "base/text.h"
+#include "base/units.h"
 #include "cli/commands.h"
 #include "cli/util/cli.h"
 #include "cli/util/opts.h"
@@ -145,6 +149,89 @@ static bool add_change(json_t *values, const char *text, bool is_removed)
                                           : json_string(text + len + 1)) == 0;
 }
 
+/* Returns `text` in the form that every released node reads, or NULL if it is not a value
+ * of this item of GET /config. */
+static json_t *plain_value(const json_t *setting, const char *text)
+{
+    const char *type = api_str(setting, "type");
+    bool is_speed = strncmp(api_str(setting, "name"), "limits.", 7) == 0, is_on;
+    char plain[UNITS_TEXT_SIZE];
+    uint64_t v;
+
+    if (strcmp(type, "size") == 0 &&
+        (is_speed ? units_parse_rate(text, &v) && v > 0
+                  : units_parse_size(text, &v))) {
+        units_format_size(v, plain);
+    } else if (strcmp(type, "duration") == 0 && units_parse_ms(text, &v)) {
+        units_format_ms(v, plain);
+    } else if (strcmp(type, "bool") == 0 && units_parse_bool(text, &is_on)) {
+        return json_string(is_on ? "true" : "false");
+    } else if (strcmp(type, "choice") == 0 && strlen(text) < sizeof plain) {
+        for (size_t i = 0; i <= strlen(text); i++)
+            plain[i] = (char)tolower((unsigned char)text[i]);
+    } else {
+        return NULL;
+    }
+    return json_string(plain);
+}
+
+/* Rewrite `values` for an older node. Returns true if any has changed. */
+static bool make_plain(struct cli *c, json_t *values)
+{
+    json_t *config = NULL, *setting;
+    bool is_changed = false;
+    struct errmsg em = {0};
+    size_t i;
+
+    if (api_call(c, "GET", "/api/v1/config", NULL, &config, &em) != ERR_OK)
+        return false;
+    json_array_foreach(json_object_get(config, "items"), i, setting)
+    {
+        const char *name = api_str(setting, "name");
+        json_t *typed = json_object_get(values, name);
+        json_t *plain = json_is_string(typed)
+                            ? plain_value(setting, json_string_value(typed))
+                            : NULL;
+
+        if (plain != NULL && !json_equal(plain, typed))
+            is_changed |= json_object_set(values, name, plain) == 0;
+        json_decref(plain);
+    }
+    json_decref(config);
+    return is_changed;
+}
+
+static enum err send_changes(struct cli *c, const char *label, json_t *values,
+                             json_t **answer, struct errmsg *em)
+{
+    json_t *body = json_pack("{s:s?, s:O}", "label", label, "values", values);
+    enum err e = api_call(c, "PATCH", SHARED_PATH, body, answer, em);
+
+    if (e == ERR_INVALID && make_plain(c, values))
+        e = api_call(c, "PATCH", SHARED_PATH, body, answer, em);
+    json_decref(body);
+    return e;
+}
+
+/* An older node stores a label with its spaces, so a removal names both forms. */
+static enum err send_trimmed(struct cli *c, const char *label, json_t *values,
+                             bool is_removed, json_t **answer,
+                             struct errmsg *em)
+{
+    char *trimmed = strdup(label);
+    enum err e = ERR_OK;
+
+    if (trimmed == NULL)
+        return ERR_NOMEM;
+    label_trim(trimmed);
+    if (is_removed && strcmp(label, trimmed) != 0)
+        e = send_changes(c, label, values, NULL, em);
+    if (e == ERR_OK)
+        e = send_changes(c, trimmed, values, answer, em);
+    free(trimmed);
+    return e;
+}
+
 static enum err change_settings(struct cli *c, const struct opts *o,
                                 bool is_removed, struct errmsg *em)
 {
@@ -161,13 +248,10 @@ static enum err change_settings(struct cli *c, const struct opts *o,
     label = e == ERR_OK ? read_label(c, o, em) : NULL;
     if (e == ERR_OK && label == NULL)
         e = ERR_INVALID;
-    if (e == ERR_OK) {
-        json_t *body =
-            json_pack("{s:O, s:O}", "label", label, "values", values);
-
-        e = api_call(c, "PATCH", SHARED_PATH, body, &answer, em);
-        json_decref(body);
-    }
+    if (e == ERR_OK)
+        e = json_is_null(label) ? send_changes(c, NULL, values, &answer, em)
+                                : send_trimmed(c, json_string_value(label),
+                                               values, is_removed, &answer, em);
     json_array_foreach(json_object_get(answer, "at_start"), i, name) cli_note(
         c, "%s takes effect when firnd restarts", json_string_value(name));
     json_decref(label);

@@ -47,7 +47,7 @@ static bool is_label(const char *text)
     for (;; text++) {
         size_t key = strcspn(text, "=,");
 
-        if (key == 0 || text[key] != '=')
+        if (key == strspn(text, " ") || text[key] != '=')
             return false;
         text += strcspn(text, ",");
         if (*text == '\0')
@@ -74,7 +74,8 @@ static enum err read_labels(const struct opts *o, struct add_request *w,
             err_set(em, "the labels are too long");
             return ERR_INVALID;
         }
-        len += (size_t)n;
+        label_trim(w->labels + len + (i > 0));
+        len += strlen(w->labels + len);
     }
     return ERR_OK;
 }
@@ -330,9 +331,12 @@ static json_t *labels_json(const char *text)
         char name[IMAGE_REF_SIZE];
 
         if (key < len) {
+            size_t value_len = len - key - 1;
+            const char *value = text_trim(text + key + 1, &value_len);
+
             snprintf(name, sizeof name, "%.*s", (int)key, text);
-            json_object_set_new(labels, name,
-                                json_stringn(text + key + 1, len - key - 1));
+            label_trim(name);
+            json_object_set_new(labels, name, json_stringn(value, value_len));
         }
         text += len;
         text += *text == ',';

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/text.h"
 #include "base/units.h"
 #include "cli/commands.h"
 #include "cli/images/images.h"
@@ -138,8 +139,10 @@ static enum err read_where(const struct opts *o, json_t *where,
     for (size_t i = 0; (text = opts_nth(o, "where", i)) != NULL; i++) {
         const char *equals = strchr(text, '=');
         char key[IMAGE_REF_SIZE];
+        const char *value;
+        size_t len;
 
-        if (equals == NULL || equals == text ||
+        if (equals == NULL || equals == text + strspn(text, " ") ||
             (size_t)(equals - text) >= sizeof key) {
             err_set(
                 em,
@@ -148,7 +151,10 @@ static enum err read_where(const struct opts *o, json_t *where,
             return ERR_INVALID;
         }
         snprintf(key, sizeof key, "%.*s", (int)(equals - text), text);
-        if (json_object_set_new(where, key, json_string(equals + 1)) != 0) {
+        label_trim(key);
+        len = strlen(equals + 1);
+        value = text_trim(equals + 1, &len);
+        if (json_object_set_new(where, key, json_stringn(value, len)) != 0) {
             err_set(em, "--where %s: the value is not UTF-8 text", text);
             return ERR_INVALID;
         }
@@ -188,7 +194,7 @@ static enum err read_automatic(const struct opts *o, json_t *body,
         return ERR_INVALID;
     }
     if (time != NULL && strcmp(time, "0") != 0 &&
-        (strpbrk(time, "smhd") == NULL ||
+        (units_is_bare(time + strspn(time, " +")) ||
          !units_parse_seconds(time, &seconds) || seconds > 365 * DAY_S)) {
         err_set(em, "--unused-after takes a time with a unit, like 30m, 12h or "
                     "7d, at most 365d");

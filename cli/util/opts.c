@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/text.h"
+#include "base/units.h"
 #include "cli/util/opts.h"
 
 struct given_option {
@@ -314,6 +315,39 @@ enum err opts_number(const struct opts *o, const char *name, unsigned *out,
     }
     *out = (unsigned)v;
     return ERR_OK;
+}
+
+enum err opts_seconds(const struct opts *o, const char *name, unsigned *out,
+                      struct errmsg *em)
+{
+    const char *text = opts_value(o, name);
+    uint64_t v;
+
+    if (text == NULL || units_is_bare(text))
+        return opts_number(o, name, out, em);
+    if (*text < '0' || *text > '9' || !units_parse_seconds(text, &v) ||
+        v > 1000000) {
+        err_set(
+            em,
+            "--%s: \"%s\" is not a whole number from 1 to 1000000, or as many "
+            "seconds with a unit, such as 5m",
+            name, text);
+        return ERR_INVALID;
+    }
+    *out = (unsigned)v;
+    return ERR_OK;
+}
+
+const char *opts_seconds_text(const struct opts *o, const char *name,
+                              char out[static OPTS_SECONDS_SIZE])
+{
+    const char *text = opts_value(o, name);
+    uint64_t ms;
+
+    if (text == NULL || units_is_bare(text) || !units_parse_ms(text, &ms))
+        return text;
+    snprintf(out, OPTS_SECONDS_SIZE, "%.15g", (double)ms / 1000);
+    return out;
 }
 
 bool text_is_hash(const char *text)

@@ -70,6 +70,14 @@ const char *opts_arg(const struct opts *o, size_t i);
  * ERR_INVALID when the value is something else. */
 ERR_RESULT enum err opts_number(const struct opts *o, const char *name,
                                 unsigned *out, struct errmsg *em);
+/* The value of a duration that the node validates, as the plain seconds that every released
+ * node reads. Returns `out`, the value as typed, or NULL if the option is absent. */
+#define OPTS_SECONDS_SIZE 24
+const char *opts_seconds_text(const struct opts *o, const char *name,
+                              char out[static OPTS_SECONDS_SIZE]);
+/* Like opts_number(), for seconds, which may have a unit: "90", "1h30m". */
+ERR_RESULT enum err opts_seconds(const struct opts *o, const char *name,
+                                 unsigned *out, struct errmsg *em);
 
 /* Is it a hash as users write it: 64 hexadecimal digits, or 52 letters of
  * base32? */

@@ -4,9 +4,20 @@
 #include <string.h>
 
 #include "base/buf.h"
+#include "base/text.h"
 
 #define LABELS_MAX (16u << 10) /* bytes of all labels together */
 #define KEY_SIZE 65
+
+enum err labels_add(struct buf *labels, const char *key, const char *value)
+{
+    size_t key_len = strlen(key), value_len = strlen(value);
+
+    key = text_trim(key, &key_len);
+    value = text_trim(value, &value_len);
+    return buf_printf(labels, "%.*s=%.*s\n", (int)key_len, key, (int)value_len,
+                      value);
+}
 
 char *labels_from_json(const json_t *labels)
 {
@@ -19,7 +30,7 @@ char *labels_from_json(const json_t *labels)
     json_object_foreach((json_t *)labels, key, value)
     {
         if (e == ERR_OK && json_is_string(value))
-            e = buf_printf(&text, "%s=%s\n", key, json_string_value(value));
+            e = labels_add(&text, key, json_string_value(value));
     }
     if (e == ERR_OK)
         e = buf_add_u8(&text, '\0');

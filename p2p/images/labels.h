@@ -8,6 +8,13 @@
 #include <stdbool.h>
 #include <stddef.h>
 
+#include "base/buf.h"
+
+/* Append one line, without the spaces around the key and the value. The errors are those of
+ * buf_printf(). */
+ERR_RESULT enum err labels_add(struct buf *labels, const char *key,
+                               const char *value);
+
 /* Convert a JSON object to a label string, skipping members that are not strings. `labels` may
  * be NULL. The caller frees the result, which is NULL if memory runs out. */
 char *labels_from_json(const json_t *labels);

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/redact.h"
+#include "base/text.h"
 #include "server/api/cluster/kv.h"
 #include "server/api/routes.h"
 #include "server/config/config.h"
@@ -333,11 +334,9 @@ static bool read_change(struct json_in *in, const char *name, const json_t *v,
         return false;
     }
     /* A setting that only a later version knows can still be removed. */
-    if (shared_check(name,
-                     out->is_removed && at < config_settings_len
-                         ? config_settings[at].initial
-                         : out->value,
-                     &em) != ERR_OK) {
+    if ((out->is_removed && at < config_settings_len
+             ? shared_check(name, config_settings[at].initial, &em)
+             : shared_normalize(name, out->value, &em)) != ERR_OK) {
         json_in_refuse_at(in, pointer, em.text);
         return false;
     }
@@ -350,6 +349,7 @@ static bool read_changes(struct json_in *in, struct change_job *job)
 {
     json_t *values = json_in_any(in, "values"), *v;
     const char *label = json_in_text(in, "label"), *name;
+    char trimmed[SHARED_LABEL_SIZE];
 
     if (!json_is_object(values)) {
         json_in_refuse(
@@ -363,13 +363,21 @@ static bool read_changes(struct json_in *in, struct change_job *job)
                        "the value must be KEY=VALUE, as in node.labels");
         return false;
     }
-    job->at = calloc(json_object_size(values) + 1, sizeof *job->at);
+    snprintf(trimmed, sizeof trimmed, "%s", label != NULL ? label : "");
+    label_trim(trimmed);
+    job->at = calloc(2 * json_object_size(values) + 1, sizeof *job->at);
     if (job->at == NULL)
         return false;
     json_object_foreach(values, name, v)
     {
-        if (!read_change(in, name, v, label, &job->at[job->len++]))
+        if (!read_change(in, name, v, label != NULL ? trimmed : NULL,
+                         &job->at[job->len++]))
             return false;
+        /* An older version stored the label with its spaces. */
+        if (label != NULL && strcmp(label, trimmed) != 0) {
+            job->at[job->len].is_removed = true;
+            shared_key(name, label, job->at[job->len++].key);
+        }
     }
     return true;
 }

@@ -449,7 +449,7 @@ static void read_where(struct json_in *in, struct buf *out)
                 "each label must have a valid key, and its value must "
                 "be a string of at most 255 bytes");
         else if (e == ERR_OK)
-            e = buf_printf(out, "%s=%s\n", key, text);
+            e = labels_add(out, key, text);
     }
     if (e == ERR_OK)
         e = buf_add_u8(out, '\0');

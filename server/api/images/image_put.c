@@ -10,6 +10,7 @@
 #include <string.h>
 #include <strings.h>
 
+#include "base/text.h"
 #include "images/copies.h"
 #include "server/api/auth/login.h"
 #include "server/api/blobs/blobs.h"
@@ -121,10 +122,11 @@ static bool read_query_labels(struct call *c, json_t *metadata)
         return true;
     labels = json_object();
     while (*at != '\0') {
-        size_t len = strcspn(at, ","), key = strcspn(at, "=,");
+        size_t len = strcspn(at, ","), key = strcspn(at, "=,"), value_len;
+        const char *value;
         char name[IMAGE_WORD_SIZE];
 
-        if (key == 0 || key >= sizeof name || at[key] != '=' ||
+        if (key == strspn(at, " ") || key >= sizeof name || at[key] != '=' ||
             len - key > 256 || json_object_size(labels) == LABELS_MAX) {
             reply_invalid(
                 c, "?labels",
@@ -133,8 +135,10 @@ static bool read_query_labels(struct call *c, json_t *metadata)
             return false;
         }
         snprintf(name, sizeof name, "%.*s", (int)key, at);
-        (void)json_object_set_new(labels, name,
-                                  json_stringn(at + key + 1, len - key - 1));
+        label_trim(name);
+        value_len = len - key - 1;
+        value = text_trim(at + key + 1, &value_len);
+        (void)json_object_set_new(labels, name, json_stringn(value, value_len));
         at += len;
         at += *at == ',';
     }

@@ -5,6 +5,7 @@
 #include <string.h>
 #include <strings.h>
 
+#include "base/text.h"
 #include "images/copies.h"
 #include "images/leases.h"
 #include "images/usage.h"
@@ -563,6 +564,7 @@ static bool read_filter(struct call *c, struct image_filter *f)
         !read_word(c, "label", f->label, sizeof f->label) ||
         !image_read_format(c, &f->format))
         return false;
+    label_trim(f->label);
     f->text = text != NULL ? strdup(text) : NULL;
     return true;
 }

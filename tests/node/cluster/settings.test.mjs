@@ -8,6 +8,7 @@ import { test } from 'node:test';
 import { firn } from '../lib/cli.mjs';
 import { Firnd } from '../lib/firnd.mjs';
 import { cli, joinCluster, startCluster } from '../lib/kv.mjs';
+import { releasedPrograms } from '../lib/released.mjs';
 import { until } from '../lib/wait.mjs';
 
 const run = async (node, ...args) => firn(['config', ...args], { url: node.url('') });
@@ -129,4 +130,40 @@ test('a node that loses all members after a change rolls it back until they retu
     await b.restart({ samePort: true });
     await untilLogged(a, 'peers.dead_after is 40s', 2);
     assert.equal((await setting(a, 'peers.dead_after')).text, '40s');
+  });
+
+const old = releasedPrograms('6f22737');
+
+test('values as people type them reach a released member, and work through it',
+  { skip: old.skip }, async (t) => {
+    const a = await Firnd.start(t,
+      { cluster: '', discovery: ['exchange'], args: ['--node.labels=site = berlin'] });
+    const b = await Firnd.start(t, {
+      program: old.firnd, cluster: '', discovery: ['exchange'], args: ['--node.labels=site=berlin'],
+    });
+    await cli(b, 'cluster', 'join', await cli(a, 'cluster', 'new'));
+    const write = (node, ...args) =>
+      until('the setting is written', async () => (await run(node, ...args)).code === 0);
+
+    await write(a, 'set', '--label=site = berlin', 'images.grace=1h 30m', 'log.level=WARN',
+      'limits.upload=1.5 MiB/s', 'images.prefetch=Off', 'store.quota=2TB');
+    const { items } = await a.api('GET', '/cluster/settings');
+    assert.deepEqual(items.map((item) => `${item.label} ${item.value}`),
+      ['90m', 'false', '1536KiB', 'warn', '2TB'].map((value) => `site=berlin ${value}`));
+    await holds([a, b], 'images.grace', '90m');
+    await holds([a, b], 'limits.upload', '1536KiB');
+    await untilSaved(a, 'images.grace 90m site=berlin\n');
+
+    await write(b, 'set', '--label=site = berlin', 'images.grace=1d', 'limits.upload=2M/s',
+      'log.level=Error', 'images.prefetch=yes');
+    await holds([a, b], 'images.grace', '24h');
+    await write(b, 'rm', '--label=site = berlin', 'log.level');
+    await holds([a, b], 'log.level', 'info');
+
+    await cli(b, 'schedule', '8:00-18:00', '--days=Saturday-Mon', '--upload=1 MB/s');
+    const entry = { days: ['mon', 'sat', 'sun'], from: '08:00', to: '18:00',
+      upload_bytes_per_s: 1_000_000, download_bytes_per_s: 0 };
+    assert.deepEqual((await b.api('GET', '/schedules')).items, [entry]);
+    const typed = { days: 'Saturday-Mon', from: '8:00', to: '18:00', upload_bytes_per_s: '1MB/s' };
+    assert.deepEqual((await a.api('PUT', '/schedules', { json: { items: [typed] } })).items, [entry]);
   });
