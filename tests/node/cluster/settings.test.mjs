@@ -141,7 +141,7 @@ test('values as people type them reach a released member, and work through it',
     const b = await Firnd.start(t, {
       program: old.firnd, cluster: '', discovery: ['exchange'], args: ['--node.labels=site=berlin'],
     });
-    await cli(b, 'cluster', 'join', await cli(a, 'cluster', 'new'));
+    await cli(a, 'cluster', 'join', await cli(b, 'cluster', 'new'));
     const write = (node, ...args) =>
       until('the setting is written', async () => (await run(node, ...args)).code === 0);
 
