@@ -9,6 +9,7 @@
 
 #include "base/base64.h"
 #include "base/clock.h"
+#include "base/entry_fields.h"
 #include "base/text.h"
 #include "cli/cmd/documents.h"
 #include "cli/commands.h"
@@ -110,7 +111,7 @@ enum err base64_stream_all(struct slice bytes, struct buf *text)
  *                             \-> long value: doc_lines_more() continues
  *
  * After a syntax error, the rest of the line is skipped. */
-enum { END = -1, KEY_MAX = 64 * 1024, NAME_MAX_LEN = 16 };
+enum { END = -1, KEY_MAX = 64 * 1024, NAME_MAX_LEN = 20 };
 
 void doc_lines_init(struct doc_lines *r, http_read_fn *read, void *arg)
 {
@@ -248,6 +249,22 @@ static enum err take_utf8(struct doc_lines *r, int c, uint8_t out[static 4],
     return ERR_PARSE;
 }
 
+/* Read the next 0 or 1 bytes of a value that is not a string. */
+static enum err next_json(struct doc_lines *r, uint8_t *out, size_t *len,
+                          bool *is_end, struct errmsg *em)
+{
+    int c = peek(r);
+    enum json_step step = json_scan_byte(&r->json, c == '\n' ? END : c);
+
+    if (step == JSON_STEP_INVALID)
+        return syntax_error(em, ENTRY_VALUE_INVALID);
+    *is_end = step == JSON_STEP_END;
+    r->at += !*is_end;
+    *out = (uint8_t)c;
+    *len = step == JSON_STEP_KEEP;
+    return ERR_OK;
+}
+
 /* Decode the next 0 to 4 bytes of the open string. *is_end is set at the
  * closing quote. */
 static enum err next_bytes(struct doc_lines *r, uint8_t out[static 4],
@@ -256,6 +273,8 @@ static enum err next_bytes(struct doc_lines *r, uint8_t out[static 4],
     int c = peek(r);
 
     *len = 0;
+    if (r->is_json)
+        return next_json(r, out, len, is_end, em);
     if (c < ' ') /* includes END */
         return syntax_error(em, "the line ends inside a string");
     r->at++;
@@ -279,30 +298,29 @@ static enum err next_bytes(struct doc_lines *r, uint8_t out[static 4],
     return ERR_OK;
 }
 
-static void open_string(struct doc_lines *r, bool is_base64)
+static void open_value(struct doc_lines *r, bool is_base64, bool is_json)
 {
     r->is_base64 = is_base64;
     r->base64 = (struct base64_stream){0};
+    r->is_json = is_json;
+    r->json = (struct json_scan){0};
 }
 
-/* Read a string into `out`. If `out` fills up first, *is_cut is set. */
-static enum err take_string(struct doc_lines *r, bool is_base64,
-                            struct buf *out, bool *is_cut, struct errmsg *em)
+/* Read the open value into `out`. If `out` fills up first, *is_cut is set. */
+static enum err take_rest(struct doc_lines *r, struct buf *out, bool *is_cut,
+                          struct errmsg *em)
 {
     uint8_t bytes[4];
     bool is_end = false;
     size_t len;
     enum err e;
 
-    if (!take_if(r, '"'))
-        return syntax_error(em, "a quoted string is missing");
-    open_string(r, is_base64);
     out->len = 0;
     for (;;) {
         /* Stop unless the longest character fits, because input cannot be
          * pushed back. */
         *is_cut = out->max - out->len < sizeof bytes &&
-                  (peek(r) != '"' || r->base64.held_len > 0);
+                  (r->is_json || peek(r) != '"' || r->base64.held_len > 0);
         if (*is_cut)
             return ERR_OK;
         e = next_bytes(r, bytes, &len, &is_end, em);
@@ -313,7 +331,27 @@ static enum err take_string(struct doc_lines *r, bool is_base64,
     }
 }
 
+static enum err take_string(struct doc_lines *r, bool is_base64,
+                            struct buf *out, bool *is_cut, struct errmsg *em)
+{
+    if (!take_if(r, '"'))
+        return syntax_error(em, "a quoted string is missing");
+    open_value(r, is_base64, false);
+    return take_rest(r, out, is_cut, em);
+}
+
 /* ---- reading members ---- */
+
+static enum err skip_member(struct doc_lines *r, struct errmsg *em)
+{
+    bool is_end = false;
+    enum err e = ERR_OK;
+
+    open_value(r, false, true);
+    while (e == ERR_OK && !is_end)
+        e = next_json(r, &(uint8_t){0}, &(size_t){0}, &is_end, em);
+    return e;
+}
 
 static enum err take_key(struct doc_lines *r, struct entry_line *l,
                          bool is_base64, struct errmsg *em)
@@ -328,9 +366,17 @@ static enum err take_key(struct doc_lines *r, struct entry_line *l,
 static enum err take_value(struct doc_lines *r, struct entry_line *l,
                            bool is_base64, struct errmsg *em)
 {
-    enum err e = take_string(r, is_base64, &l->value, &l->is_long, em);
+    enum err e;
 
+    if (is_base64) {
+        e = take_string(r, true, &l->value, &l->is_long, em);
+    } else {
+        open_value(r, false, !take_if(r, '"'));
+        e = take_rest(r, &l->value, &l->is_long, em);
+    }
     l->has_value = true;
+    if (e == ERR_OK && r->is_json && l->value.ptr[0] == 'n')
+        return syntax_error(em, ENTRY_VALUE_NULL);
     if (e == ERR_OK && l->is_long && !l->has_key)
         return syntax_error(em, "a long value must come after its key");
     return e;
@@ -372,6 +418,10 @@ static enum err take_member(struct doc_lines *r, struct entry_line *l,
             e = take_flag(r, &l->is_delete, em);
         else if (strcmp(n, "prefix") == 0)
             e = take_flag(r, &l->is_prefix, em);
+        else if (strcmp(n, "value_omitted") == 0)
+            e = syntax_error(em, ENTRY_VALUE_OMITTED);
+        else if (entry_field_is_read_only((struct slice){name.ptr, strlen(n)}))
+            e = skip_member(r, em);
         else
             e = syntax_error(
                 em, "the only valid fields are key, value, delete and prefix");
@@ -591,6 +641,22 @@ static enum err skip_entry(struct dump *d, enum err e, struct errmsg *em)
     return ERR_OK;
 }
 
+/* Pass on the value that the list contains, or request it. */
+static enum err read_entry(struct dump *d, struct errmsg *em)
+{
+    const json_t *text = json_object_get(d->entry, "value");
+    const char *base64 = api_str(d->entry, "value_b64");
+    uint8_t bytes[BASE64_SIZE(TEXT_MAX)];
+    size_t len = strlen(base64);
+
+    if (json_is_string(text))
+        return on_bytes(d, json_string_value(text), json_string_length(text));
+    if (len > 0 && len < sizeof bytes &&
+        base64_parse(base64, len, bytes, &len) == ERR_OK)
+        return on_bytes(d, bytes, len);
+    return doc_value_read(d->c, &d->value, em);
+}
+
 static enum err on_entry(const json_t *v, void *arg)
 {
     struct dump *d = arg;
@@ -603,7 +669,7 @@ static enum err on_entry(const json_t *v, void *arg)
     d->is_long = false;
     d->head.len = 0;
     d->value.key = (struct slice){d->key.ptr, d->key.len};
-    e = doc_value_read(d->c, &d->value, &em);
+    e = read_entry(d, &em);
     if (e == ERR_NOT_FOUND) /* deleted since the list was made */
         return ERR_OK;
     if (e == ERR_TIMEOUT && !d->is_long)
@@ -619,22 +685,38 @@ static enum err on_entry(const json_t *v, void *arg)
     return e;
 }
 
+static enum err walk_entries(struct dump *d, const struct buf *prefix,
+                             bool has_values, struct errmsg *em)
+{
+    struct path p;
+    enum err e;
+
+    doc_path(&p, d->value.doc, "/entries");
+    doc_query_prefix(&p, (struct slice){prefix->ptr, prefix->len});
+    path_query(&p, "author", d->value.author);
+    path_query(&p, "values", has_values ? "true" : NULL);
+    e = pages_walk(d->c, &p, on_entry, d, em);
+    path_clear(&p);
+    return e;
+}
+
 static enum err dump_all(struct dump *d, const struct opts *o,
                          struct errmsg *em)
 {
     struct buf prefix;
-    struct path p;
     enum err e = doc_key_typed(o, opts_arg(o, 1), &prefix, em);
 
-    doc_path(&p, d->value.doc, "/entries");
-    doc_query_prefix(&p, (struct slice){prefix.ptr, prefix.len});
-    path_query(&p, "author", d->value.author);
     if (e == ERR_OK)
-        e = pages_walk(d->c, &p, on_entry, d, em);
+        e = walk_entries(d, &prefix, true, em);
+    /* An older node refuses the parameter `values`. */
+    if (e != ERR_OK && d->entry == NULL &&
+        strcmp(d->c->problem, "invalid_request") == 0) {
+        err_set(em, "%s", "");
+        e = walk_entries(d, &prefix, false, em);
+    }
     /* An interrupted walk can return ERR_OK, but a partial export must fail. */
     if (e == ERR_OK)
         e = interrupt_seen() ? ERR_CANCELLED : flush(d);
-    path_clear(&p);
     buf_clear(&prefix);
     return e;
 }
@@ -689,6 +771,10 @@ struct import_job {
     bool is_prefix; /* --prefix */
     struct infile in;
     struct text_in text_in;
+    struct json_lines forms; /* converts `raw` to lines */
+    uint8_t raw[16 * 1024];
+    struct slice unread; /* of `raw` */
+    bool is_read;        /* no more input follows `raw` */
     struct doc_lines lines;
     struct entry_line line;
     struct errmsg *em;
@@ -702,11 +788,30 @@ struct import_job {
 static void report_line(struct import_job *l, uint64_t number, enum err e,
                         struct errmsg *em)
 {
-    err_wrap(em, "docs import %s: line %" PRIu64, l->doc, number);
+    err_wrap(em, "docs import %s: %s %" PRIu64, l->doc,
+             l->forms.is_list ? "entry" : "line", number);
     cli_complain(e, em);
     l->failed++;
     if (l->first == ERR_OK)
         l->first = e;
+}
+
+/* An http_read_fn that returns the input with one object per line. */
+static enum err read_input(void *arg, void *out, size_t cap, size_t *len_out)
+{
+    struct import_job *l = arg;
+    enum err e = ERR_OK;
+
+    while (e == ERR_OK) {
+        *len_out =
+            json_lines_convert(&l->forms, &l->unread, l->is_read, out, cap);
+        if (*len_out > 0 || l->is_read)
+            break;
+        l->unread.ptr = l->raw;
+        e = text_in_read(&l->text_in, l->raw, sizeof l->raw, &l->unread.len);
+        l->is_read = l->unread.len == 0;
+    }
+    return e;
 }
 
 /* ---- short values: many in one request ---- */
@@ -936,6 +1041,13 @@ static enum err load_all(struct import_job *l, struct errmsg *em)
         if (e == ERR_OK && l->line.is_long)
             e = send_long(l, em);
     }
+    if (e == ERR_OK && (l->forms.is_utf16 || json_lines_is_open(&l->forms))) {
+        struct errmsg why = {0};
+
+        err_set(&why, "%s",
+                l->forms.is_utf16 ? "the input is not text" : ENTRY_LIST_OPEN);
+        report_line(l, l->lines.number + 1, ERR_PARSE, &why);
+    }
     return e;
 }
 
@@ -966,7 +1078,7 @@ static enum err import(struct import_job *l, const char *from,
     if (e != ERR_OK)
         err_wrap(em, "%s", from);
     text_in_init(&l->text_in, infile_read, &l->in);
-    doc_lines_init(&l->lines, text_in_read, &l->text_in);
+    doc_lines_init(&l->lines, read_input, l);
     doc_line_init(&l->line);
     buf_init(&l->text, 1024 * 1024);
     progress_start(&l->in.bar, e == ERR_OK && cli_shows_progress(l->c), from, 0,

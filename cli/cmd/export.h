@@ -6,6 +6,7 @@
 
 #include "base/buf.h"
 #include "base/err.h"
+#include "base/json_text.h"
 #include "cli/client/http.h"
 
 /* Base64 in pieces of any size, both ways, for what is too long to be held:
@@ -46,6 +47,8 @@ ERR_RESULT enum err base64_stream_all(struct slice bytes, struct buf *text);
  *     {"key":"a","value":"text"}      {"key_b64":"_wA","value_b64":"AAEC"}
  *     {"key":"a","delete":true}       any of them with "prefix":true
  *
+ * A value that is not a string stands for its JSON text.
+ *
  * Text is UTF-8; a byte that is none is refused with its line, as its encoding
  * can only be guessed.
  *
@@ -78,6 +81,8 @@ struct doc_lines {
     bool is_open;    /* a long value is being read */
     bool is_base64;  /* and how it is written */
     struct base64_stream base64;
+    bool is_json; /* it is not a string */
+    struct json_scan json;
 };
 
 void doc_lines_init(struct doc_lines *r, http_read_fn *read, void *arg);

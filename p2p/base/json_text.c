@@ -200,7 +200,6 @@ static int step_start(struct json_lines *j, uint8_t c)
 {
     if (is_space(c) &&
         (j->matched < PAGE_NAME_BEGIN || j->matched > PAGE_NAME_END)) {
-        /* The first object is on line 1 or later, as in the input. */
         j->deferred += c == '\n' && j->matched > 0;
         j->blank += c == '\n' && j->matched == 0 && !j->is_list;
         return DROP;
@@ -212,7 +211,6 @@ static int step_start(struct json_lines *j, uint8_t c)
         j->place = PLACE_LIST;
         return DROP;
     }
-    /* A line that holds only "{" and is followed by another "{" is a broken object. */
     if (c == (uint8_t)page_start[j->matched]) {
         j->matched++;
         return DROP;

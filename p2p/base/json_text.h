@@ -17,8 +17,9 @@
 struct json_scan {
     int state;
     unsigned depth;
-    uint64_t objects; /* a bit for each open object or array; set for an object */
-    bool is_name;     /* the string is the name of a member */
+    uint64_t
+        objects;  /* a bit for each open object or array; set for an object */
+    bool is_name; /* the string is the name of a member */
     const char *word; /* the rest of true, false or null */
     uint8_t held[4];  /* a UTF-8 character so far */
     size_t count;     /* of `held`, or of the digits of a \u escape */
@@ -54,8 +55,9 @@ struct json_lines {
     size_t head_len, head_at;
     size_t matched, replayed; /* bytes of the beginning of a page */
     uint64_t depth;
-    bool is_page, is_in_string, is_escaped, is_line_start;
+    bool is_page, is_in_string, is_escaped, is_line_start, is_indented;
     uint8_t last;      /* byte outside strings and white space */
+    uint64_t blank;    /* line breaks before the first object */
     uint64_t deferred; /* line breaks that follow the current object */
     uint64_t owed;     /* line breaks that are written next */
 };

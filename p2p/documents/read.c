@@ -17,7 +17,7 @@ struct page {
     bool has_after, has_author, has_values, more;
     struct node_id author;
     uint64_t since;
-    size_t limit;
+    size_t limit, max_value_bytes;
     struct db *db;
     struct doc_item *items;
     struct buf keys;   /* of the items, one after the other */
@@ -58,6 +58,8 @@ static enum err add_item(const struct doc_entry *e, void *arg)
 
     if (p->len == p->limit)
         return ERR_INTERNAL;
+    if (p->max_value_bytes > 0 && p->values.len >= p->max_value_bytes)
+        return ERR_LIMIT;
     if (e->size > 0)
         err = doc_has_content(p->db, &e->hash, &item.is_here);
     if (err == ERR_OK && p->has_values && item.is_here &&
@@ -102,9 +104,19 @@ static enum err find_step(struct db *db, void *arg)
         .limit = p->limit,
         .max_looks = MAX_LOOKS,
     };
+    enum err e;
+    size_t key_len;
 
     p->db = db;
-    return doc_list(db, p->number, &q, add_item, p, &p->next, &p->more);
+    e = doc_list(db, p->number, &q, add_item, p, &p->next, &p->more);
+    if (e != ERR_LIMIT || p->len == 0)
+        return e;
+    key_len = p->items[p->len - 1].key.len;
+    p->more = true;
+    p->next.len = 0;
+    return key_len == 0 ? ERR_OK
+                        : buf_add(&p->next, p->keys.ptr + p->keys.len - key_len,
+                                  key_len);
 }
 
 /* ---- on the loop -------------------------------------------------------*/
@@ -202,6 +214,7 @@ void doc_find(struct doc *doc, const struct doc_find *f, doc_page_fn *done,
     p->prefix_len = f->prefix.len;
     p->has_after = f->has_after;
     p->has_values = f->has_values;
+    p->max_value_bytes = f->max_value_bytes;
     e = buf_add(&p->text, f->prefix.ptr, f->prefix.len);
     if (e == ERR_OK && f->has_after)
         e = buf_add(&p->text, f->after.ptr, f->after.len);

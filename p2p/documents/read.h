@@ -49,6 +49,8 @@ struct doc_find {
     uint64_t since;               /* microseconds; 0: all */
     size_t limit;                 /* 1..1000 */
     bool has_values;
+    size_t
+        max_value_bytes; /* the page ends when its values reach this; 0: no limit */
 };
 
 /* A page of entries. It may have fewer items than `limit`, or none, though

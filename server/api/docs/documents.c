@@ -385,18 +385,23 @@ static enum err key_base64(struct buf *out, struct slice key)
     return e;
 }
 
-enum err doc_json_key(struct buf *out, struct slice key)
+enum err doc_json_bytes(struct buf *out, const char *name, struct slice bytes)
 {
     enum err e;
 
-    if (is_text(key)) {
-        e = buf_printf(out, "\"key\":");
-        return e == ERR_OK ? escape_json_string(out, key) : e;
+    if (is_text(bytes)) {
+        e = buf_printf(out, "\"%s\":", name);
+        return e == ERR_OK ? escape_json_string(out, bytes) : e;
     }
-    e = buf_printf(out, "\"key_b64\":\"");
+    e = buf_printf(out, "\"%s_b64\":\"", name);
     if (e == ERR_OK)
-        e = key_base64(out, key);
+        e = key_base64(out, bytes);
     return e == ERR_OK ? buf_add_u8(out, '"') : e;
+}
+
+enum err doc_json_key(struct buf *out, struct slice key)
+{
+    return doc_json_bytes(out, "key", key);
 }
 
 static enum err add_peer(struct buf *out, const struct doc_record *r)

@@ -49,6 +49,9 @@ json_t *json_doc_key(struct slice key);
 /* `"key":"a"`, or `"key_b64":"_wA"` for a key that is not UTF-8 or contains a zero
  * byte. */
 ERR_RESULT enum err doc_json_key(struct buf *out, struct slice key);
+/* The same for a field of another name. */
+ERR_RESULT enum err doc_json_bytes(struct buf *out, const char *name,
+                                   struct slice bytes);
 /* An entry as it appears in a list. */
 ERR_RESULT enum err doc_json_item(struct buf *out, const struct doc_item *it);
 /* The data of a document event. The caller frees it; NULL: out of memory. */

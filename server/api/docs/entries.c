@@ -24,6 +24,7 @@
 
 /* Other nodes may write long keys. A page ends early when its keys reach this size. */
 #define PAGE_KEY_BYTES (1u << 20)
+#define PAGE_VALUE_BYTES (1u << 20) /* the same for values */
 
 /* A key may even be too long for a request target. The cursor then holds a prefix of
  * the key, and the next page continues after all keys with that prefix. */
@@ -42,10 +43,11 @@ struct doc_find_job {
     struct node_id author;
     uint64_t since; /* microseconds; 0: all */
     size_t limit;
+    bool has_values;
     /* ---- */
     struct doc_item *items;
     size_t len;
-    uint8_t *keys; /* of all items */
+    uint8_t *keys; /* and values, of all items */
     struct buf next;
     bool more;
 };
@@ -93,12 +95,22 @@ static size_t items_that_fit(const struct doc_page *page, size_t *bytes)
     return n;
 }
 
+static void move_bytes(struct slice *bytes, uint8_t **to)
+{
+    if (bytes->len > 0)
+        memcpy(*to, bytes->ptr, bytes->len);
+    bytes->ptr = *to;
+    *to += bytes->len;
+}
+
 static enum err take_page(struct doc_find_job *f, const struct doc_page *page)
 {
     size_t bytes, len = items_that_fit(page, &bytes);
     struct slice next = page->next;
     uint8_t *to;
 
+    for (size_t i = 0; i < len; i++)
+        bytes += page->items[i].value.len;
     f->items = calloc(len + 1, sizeof *f->items);
     f->keys = to = malloc(bytes + 1);
     if (f->items == NULL || f->keys == NULL)
@@ -107,10 +119,8 @@ static enum err take_page(struct doc_find_job *f, const struct doc_page *page)
         struct doc_item *it = &f->items[f->len];
 
         *it = page->items[f->len];
-        if (it->key.len > 0)
-            memcpy(to, it->key.ptr, it->key.len);
-        it->key.ptr = to;
-        to += it->key.len;
+        move_bytes(&it->key, &to);
+        move_bytes(&it->value, &to);
     }
     f->more = page->more || len < page->len;
     if (len < page->len)
@@ -144,6 +154,8 @@ static void find_run(void *arg)
                  .author = f->has_author ? &f->author : NULL,
                  .since = f->since,
                  .limit = f->limit,
+                 .has_values = f->has_values,
+                 .max_value_bytes = PAGE_VALUE_BYTES,
              },
              found, f);
 }
@@ -250,6 +262,22 @@ static void fetch_release(void *arg)
 
 /* ---- http: a page -------------------------------------------------------*/
 
+/* Add the value to the item at the end of `out`. It is the last field, as `firn docs import` needs
+ * it for a long value. */
+static enum err write_value(struct buf *out, const struct doc_item *it)
+{
+    const char *reason = it->size > STORE_INLINE_MAX ? "too_large" : "missing";
+    struct hash hash;
+    enum err e;
+
+    out->ptr[out->len - 1] = ',';
+    hash_bytes(it->value.ptr, it->value.len, &hash);
+    e = hash_equal(&hash, &it->hash)
+            ? doc_json_bytes(out, "value", it->value)
+            : buf_printf(out, "\"value_omitted\":\"%s\"", reason);
+    return e == ERR_OK ? buf_add_u8(out, '}') : e;
+}
+
 static enum err write_items(struct buf *out, const struct doc_find_job *f)
 {
     enum err e = buf_printf(out, "{\"items\":[");
@@ -259,6 +287,8 @@ static enum err write_items(struct buf *out, const struct doc_find_job *f)
             e = buf_add_u8(out, ',');
         if (e == ERR_OK)
             e = doc_json_item(out, &f->items[i]);
+        if (e == ERR_OK && f->has_values)
+            e = write_value(out, &f->items[i]);
     }
     return e;
 }
@@ -317,7 +347,8 @@ static bool read_find(struct call *c, struct doc_find_job *f)
     bool is_base64;
 
     f->has_after = uri_param(&c->uri, "cursor") != NULL;
-    return read_limit(c, &f->limit) && read_encoding(c, &is_base64) &&
+    return read_limit(c, &f->limit) && read_flag(c, "values", &f->has_values) &&
+           read_encoding(c, &is_base64) &&
            read_doc_bytes(c, "prefix", is_base64, &f->prefix) &&
            read_doc_bytes(c, "cursor", true, &f->after) &&
            read_since(c, &f->since) &&

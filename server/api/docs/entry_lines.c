@@ -5,6 +5,8 @@
  *           too much in flight: suspends <----- on_written ----+
  *     http: end: waits for all batches, replies
  *
+ * json_lines_convert() first turns the other forms of the body into lines.
+ *
  * Each line is written as soon as it arrives, and the next batch is read while the
  * previous one is signed and stored. The memory in flight is bounded for a body of any
  * length. Batches take effect in order, and a line that fails does not stop the
@@ -18,6 +20,8 @@
 #include <string.h>
 
 #include "base/base64.h"
+#include "base/entry_fields.h"
+#include "base/json_text.h"
 #include "base/text.h"
 #include "server/api/blobs/blobs.h"
 #include "server/api/docs/documents.h"
@@ -30,6 +34,7 @@
 #define LINE_MAX_BYTES (6 * (STORE_INLINE_MAX + DOC_WRITE_KEY_MAX) + 256)
 /* Sizes a batch. With shorter lines, a batch reaches its maximum count earlier. */
 #define LINE_USUAL_BYTES 64
+#define CONVERT_BYTES 32768
 
 /* The limit for batches in flight: enough to sign the next ones during a commit. */
 #define BUSY_BYTES (8u << 20)
@@ -52,11 +57,12 @@ struct lines {
     const struct caller *caller;
     bool has_author;
     struct node_id author;
+    struct json_lines input;
     struct buf partial; /* the incomplete current line */
     bool is_too_long;   /* skip the rest of the current line */
     uint64_t number;    /* of the last line read */
     struct line_batch *batch;
-    bool has_posted;
+    bool has_posted, has_ended;
 
     struct api *api;
     struct MHD_Connection *conn;
@@ -85,12 +91,17 @@ struct line_reader {
     unsigned seen; /* a bit for each field */
 };
 
-enum field { KEY, KEY_B64, VALUE, VALUE_B64, DELETE, PREFIX, FIELDS };
+/* FIELDS also stands for a field that is ignored. */
+enum field { KEY, KEY_B64, VALUE, VALUE_B64, OMITTED, DELETE, PREFIX, FIELDS };
 
 static const char *const names[FIELDS] = {
-    [KEY] = "key",       [KEY_B64] = "key_b64",
-    [VALUE] = "value",   [VALUE_B64] = "value_b64",
-    [DELETE] = "delete", [PREFIX] = "prefix",
+    [KEY] = "key",
+    [KEY_B64] = "key_b64",
+    [VALUE] = "value",
+    [VALUE_B64] = "value_b64",
+    [DELETE] = "delete",
+    [PREFIX] = "prefix",
+    [OMITTED] = "value_omitted",
 };
 
 static enum err reject_line(struct line_reader *r, const char *what)
@@ -258,6 +269,38 @@ static enum err read_bytes(struct line_reader *r, bool is_base64,
     return e;
 }
 
+/* Copy a JSON value without its white space into the output buffer, without advancing the buffer. */
+static enum err read_json(struct line_reader *r, struct slice *out)
+{
+    struct json_scan scan = {0};
+
+    for (size_t len = 0;; r->at++) {
+        enum json_step step =
+            json_scan_byte(&scan, r->at < r->end ? (uint8_t)*r->at : -1);
+
+        *out = (struct slice){r->output, len};
+        if (step == JSON_STEP_END)
+            return ERR_OK;
+        if (step == JSON_STEP_INVALID)
+            return reject_line(r, ENTRY_VALUE_INVALID);
+        if (step == JSON_STEP_KEEP)
+            r->output[len++] = (uint8_t)*r->at;
+    }
+}
+
+static enum err read_value(struct line_reader *r, struct slice *out)
+{
+    enum err e;
+
+    if (r->at < r->end && *r->at == '"')
+        return read_bytes(r, false, out);
+    e = read_json(r, out);
+    if (e == ERR_OK && out->ptr[0] == 'n')
+        return reject_line(r, ENTRY_VALUE_NULL);
+    r->output += out->len;
+    return e;
+}
+
 static enum err read_name(struct line_reader *r, enum field *out)
 {
     struct slice name;
@@ -271,7 +314,9 @@ static enum err read_name(struct line_reader *r, enum field *out)
             break;
     }
     if (*out == FIELDS)
-        return reject_line(r, "the line has an unknown field");
+        return entry_field_is_read_only(name)
+                   ? ERR_OK
+                   : reject_line(r, "the line has an unknown field");
     if ((r->seen & 1u << *out) != 0)
         return reject_line(r, "the line has a duplicate field");
     r->seen |= 1u << *out;
@@ -292,8 +337,13 @@ static enum err read_field(struct line_reader *r, struct doc_line *out)
     case KEY_B64:
         return read_bytes(r, f == KEY_B64, &out->key);
     case VALUE:
+        return read_value(r, &out->value);
     case VALUE_B64:
-        return read_bytes(r, f == VALUE_B64, &out->value);
+        return read_bytes(r, true, &out->value);
+    case OMITTED:
+        return reject_line(r, ENTRY_VALUE_OMITTED);
+    case FIELDS:
+        return read_json(r, &(struct slice){0});
     case DELETE:
         return read_json_flag(r, &out->deletes);
     default:
@@ -673,11 +723,45 @@ static void reply_report(struct call *c, const struct lines *l)
     else if (r->failed > 0)
         reply_problem_with(c, PROBLEM_DOC_LINES_FAILED, report,
                            "%" PRIu64 " of %" PRIu64
-                           "lines failed; the first is line %" PRIu64 ": %s",
-                           r->failed, l->number, r->errors[0].line,
-                           r->errors[0].detail);
+                           " %s failed; the first is %s %" PRIu64 ": %s",
+                           r->failed, l->number,
+                           l->input.is_list ? "entries" : "lines",
+                           l->input.is_list ? "entry" : "line",
+                           r->errors[0].line, r->errors[0].detail);
     else
         reply_json(c, 200, report);
+}
+
+/* Process the next bytes of the body. */
+static enum err read_lines(struct lines *l, struct slice in, bool is_last)
+{
+    char text[CONVERT_BYTES];
+    enum err e = ERR_OK;
+    size_t len;
+
+    while (e == ERR_OK &&
+           (len = json_lines_convert(&l->input, &in, is_last, (uint8_t *)text,
+                                     sizeof text)) > 0) {
+        for (size_t at = 0; at < len && e == ERR_OK;) {
+            const char *end = memchr(text + at, '\n', len - at);
+            size_t to = end != NULL ? (size_t)(end - text) : len;
+
+            e = end != NULL ? end_part(l, text + at, to - at, len - to + in.len)
+                            : keep_part(l, text + at, to - at);
+            at = to + 1;
+        }
+    }
+    return e == ERR_OK && l->input.is_utf16 ? ERR_UNSUPPORTED : e;
+}
+
+static void reply_unread(struct call *c, enum err e)
+{
+    if (e == ERR_UNSUPPORTED)
+        reply_invalid(c, "",
+                      "the body is UTF-16 text; convert it to UTF-8, or use "
+                      "`firn docs import`");
+    else
+        reply_err(c, e, SUBJECT_NODE, NULL);
 }
 
 static size_t take(struct call *c, const char *bytes, size_t len)
@@ -690,33 +774,39 @@ static size_t take(struct call *c, const char *bytes, size_t len)
         return 0;
     if (failed && c->response == NULL)
         reply_report(c, l);
-    for (size_t at = 0; at < len && e == ERR_OK && c->response == NULL;) {
-        const char *end = memchr(bytes + at, '\n', len - at);
-        size_t to = end != NULL ? (size_t)(end - bytes) : len;
-
-        e = end != NULL ? end_part(l, bytes + at, to - at, len - to)
-                        : keep_part(l, bytes + at, to - at);
-        at = to + 1;
-    }
+    if (c->response == NULL)
+        e = read_lines(l, (struct slice){(const uint8_t *)bytes, len}, false);
     post_batch(l);
     if (e != ERR_OK)
-        reply_err(c, e, SUBJECT_NODE, NULL);
+        reply_unread(c, e);
     return len;
+}
+
+static enum err end_input(struct lines *l)
+{
+    enum err e = read_lines(l, (struct slice){0}, true);
+
+    l->has_ended = true;
+    if (e == ERR_OK && json_lines_is_open(&l->input)) {
+        l->number++;
+        fail_line(l, PROBLEM_INVALID_REQUEST, ENTRY_LIST_OPEN);
+    } else if (e == ERR_OK && (l->partial.len > 0 || l->is_too_long)) {
+        e = end_part(l, "", 0, 0);
+    }
+    return e;
 }
 
 /* Runs again after each wait. */
 static void end(struct call *c)
 {
     struct lines *l = c->state;
-    enum err e = ERR_OK;
+    enum err e = l->has_ended ? ERR_OK : end_input(l);
 
-    if (l->partial.len > 0 || l->is_too_long)
-        e = end_part(l, "", 0, 0);
     /* If the body had no lines, post an empty batch to check that the document exists. */
     if (e == ERR_OK && !l->has_posted && l->batch == NULL)
         e = begin_batch(l, 0);
     if (e != ERR_OK) {
-        reply_err(c, e, SUBJECT_NODE, NULL);
+        reply_unread(c, e);
         return;
     }
     post_batch(l);

@@ -14,6 +14,7 @@
  * a tree, for they come by ten thousands.
  *
  *     {"key":"a","value":"text"}             also key_b64, value_b64
+ *     {"key":"a","value":[1.50]}             stored as its JSON text
  *     {"key":"a","delete":true}
  *     ... ,"prefix":true
  *

@@ -79,7 +79,7 @@ TEST(doc_lines, a_bad_line_costs_only_itself)
         "{\"key\":\"a\",\"value\":\"b\"",
         "{\"key\":\"a\",\"value\":\"b\"} x",
         "{\"key\":\"a\",\"value\":\"b\",\"delete\":true}",
-        "{\"key\":\"a\",\"value\":1}",
+        "{\"key\":\"a\",\"value\":01}",
         "{\"key\":\"a\",\"value\":\"b}",
         "{\"key\":\"a\",\"value\":\"\\x\"}",
         "{\"key\":\"a\",\"value\":\"\\u12",

@@ -1,0 +1,89 @@
+// Documents that are listed with their values, and the forms that an import accepts.
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+
+import { code, firn, lines } from '../lib/cli.mjs';
+import { Contract } from '../lib/contract.mjs';
+import { Firnd } from '../lib/firnd.mjs';
+import { releasedPrograms } from '../lib/released.mjs';
+
+const released = releasedPrograms('6f22737');
+
+test('documents with their values', async (t) => {
+  const node = await Firnd.start(t);
+  const contract = new Contract();
+  let count = 0;
+  const newDoc = async () => (await node.api('POST', '/docs', { json: { name: `d${count++}` } })).name;
+  const list = (doc, query = '') => node.api('GET', `/docs/${doc}/entries?values=true${query}`);
+  const post = (doc, body) => node.call('POST', `/api/v1/docs/${doc}/entries`, { body });
+  const run = (args, input) => firn(['docs', ...args], { url: node.url(''), input });
+  const values = async (doc) => Object.fromEntries((await list(doc)).items.map((e) => [e.key, e.value]));
+
+  /** Import by the route and by the client. Both must write `want`, and fail at `failed`. */
+  async function check(input, want, failed = []) {
+    const [a, b] = [await newDoc(), await newDoc()];
+    const [{ body }, { err }] = await Promise.all([post(a, input), run(['import', b], input)]);
+    assert.deepEqual(body.errors.map((e) => e.line), failed, input);
+    assert.deepEqual([...err.matchAll(/(?:line|entry) (\d+):/g)].map((m) => Number(m[1])), failed, input);
+    assert.deepEqual([await values(a), await values(b)], [want, want], input);
+  }
+
+  await t.test('an import accepts any JSON value, arrays, and files as people save them', async () => {
+    const want = { a: '12345678901234567890.10', b: 'false', c: '{"x":[1,{"y":"}] ü\\n"}]}', d: 'text' };
+    const objects = [{ key: 'a', value: 7 }, { value: false, key: 'b' },
+      { key: 'c', value: JSON.parse(want.c) }, { key: 'd', value: 'text' }];
+    const row = (indent) => objects.map((o) => JSON.stringify(o, null, indent)).join('\n');
+    for (const text of [row(), `\ufeff${row(2).replaceAll('\n', '\r\n')}`, JSON.stringify(objects),
+      `\n${JSON.stringify(objects, null, '\t')}\n`])
+      await check(text.replace('7', want.a), want);
+  });
+
+  await t.test('a bad entry is reported by its number, and costs only itself', async () => {
+    const good = '{"key":"k",\n "value":1}';
+    await check(`\n{\n${good}\n{"key":"a","value":null}\n{"key":"b","value":no}`, { k: '1' }, [2, 5, 6]);
+    await check(`[5, {"key":"a"}, ${good},`, { k: '1' }, [1, 2, 4]);
+    const { status, body } = await post(await newDoc(), Buffer.from(`\ufeff${good}`, 'utf16le'));
+    assert.equal(status, 400);
+    assert.match(body.detail, /UTF-16/);
+  });
+
+  await t.test('the client imports an object of any length', async () => {
+    const doc = await newDoc();
+    const value = Array(5000).fill('text');
+    assert.equal((await run(['import', doc], JSON.stringify([{ key: 'k', value }], null, 2))).code, code.ok);
+    assert.equal((await run(['get', doc, 'k'])).out, JSON.stringify(value));
+  });
+
+  await t.test('a list has text, base64 and marks, and can be imported', async () => {
+    const doc = await newDoc();
+    const all = { bytes: Buffer.from([0, 255]), large: 'x'.repeat(16_385), limit: 'x'.repeat(16_384),
+      text: 'ü "\n\u001b' };
+    for (const [key, body] of Object.entries(all)) await node.api('PUT', `/docs/${doc}/entries/${key}`, { body });
+    const page = await list(doc);
+    for (const item of page.items) contract.checkData('DocEntry', item);
+    assert.deepEqual(page.items.map((e) => [e.value, e.value_b64, e.value_omitted].filter(Boolean)),
+      [['AP8'], ['too_large'], [all.limit], [all.text]]);
+    await check(JSON.stringify(page).repeat(2), { bytes: undefined, limit: all.limit, text: all.text }, [2, 6]);
+
+    assert.deepEqual(lines((await run(['export', doc])).out)
+      .map((e) => Buffer.from(e.value ?? e.value_b64, e.value ? 'utf8' : 'base64url')),
+    Object.values(all).map((v) => Buffer.from(v)));
+  });
+
+  await t.test('a page is bounded in bytes', async () => {
+    const doc = await newDoc();
+    const entries = Array.from({ length: 100 }, (_, i) => ({ key: `${100 + i}`, value: 'x'.repeat(16_384) }));
+    await post(doc, JSON.stringify(entries));
+    const first = await list(doc, '&limit=1000');
+    const second = await list(doc, `&limit=1000&cursor=${first.next}`);
+    assert.equal(first.items.length, 64);
+    assert.deepEqual([...first.items, ...second.items].map(({ key, value }) => ({ key, value })), entries);
+  });
+
+  await t.test('import and export work with a released node', { skip: released.skip }, async () => {
+    const url = (await Firnd.start(t, { program: released.firnd })).url('');
+    await firn(['docs', 'import', 'metadata'], { url, input: '[{"key":"a","value":1.0}]' });
+    const { out, err } = await firn(['docs', 'export', 'metadata'], { url });
+    assert.deepEqual([out, err], ['{"key":"a","value":"1.0"}\n', '']);
+  });
+});
