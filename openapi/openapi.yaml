@@ -2578,7 +2578,7 @@ paths:
       operationId: listDocEntries
       security: [{token: ["docs:read"]}]
       tags: [docs]
-      summary: Entries by key, without their values
+      summary: Entries by key, with or without their values
       description: |
         Lists the newest entry for each key, across all authors or for one author. Keys that are
         added or removed between two pages cause no duplicates and no gaps. A page may be
@@ -2601,6 +2601,12 @@ paths:
           in: query
           description: "`base64url`: encoding of `prefix`, which can then contain any bytes."
           schema: {type: string, enum: [base64url]}
+        - name: values
+          in: query
+          description: |
+            Add `value`, `value_b64` or `value_omitted` to each entry. A page then ends after 1 MiB
+            of values, and can be the body of `writeDocEntries`.
+          schema: {type: boolean, default: false}
       responses:
         "200":
           description: One page.
@@ -2635,8 +2641,13 @@ paths:
         |---|---|
         | `{"key":"a","value":"text"}` | writes a value |
         | `{"key_b64":"_wA","value_b64":"AAEC"}` | the same with any bytes, as base64 or base64url |
+        | `{"key":"a","value":[1.50,true]}` | writes any other JSON value except `null` as its text, without white space |
         | `{"key":"a","delete":true}` | deletes a key |
         | with `"prefix":true` | writes or deletes even if that removes longer keys that begin with this key |
+
+        An object may span several lines. The body may also be a JSON array of such objects, or
+        pages of `listDocEntries` with `values`, whose other fields are ignored. `line` and `lines`
+        then count the entries. The body must be UTF-8, and may have a byte order mark.
 
         Lines are processed in order, each when it arrives, so a body of any length needs little
         memory. The node responds when all entries are on disk. A value may be at most 16 KiB in
@@ -7203,6 +7214,12 @@ components:
         size: {$ref: "#/components/schemas/Bytes"}
         timestamp: {$ref: "#/components/schemas/Time", description: "Time of writing by the clock of its author, in microseconds."}
         held: {type: boolean, description: The value is on this node.}
+        value: {type: string, description: "With `values`, if the value is UTF-8 without a zero byte."}
+        value_b64: {$ref: "#/components/schemas/Base64Url", description: "With `values`, for other bytes."}
+        value_omitted:
+          type: string
+          enum: [too_large, missing]
+          description: "With `values`: the value exceeds 16 KiB, or this node has no intact copy. `getDocValue` returns it."
     DocEvent:
       type: object
       description: Data of `insert_local` and `insert_remote`.

@@ -1624,7 +1624,10 @@ static const struct cmd docs_subcommands[] = {
          "standard input, and write them into the document in order. The line\n"
          "{\"key\":...,\"delete\":true} deletes a key. A line that cannot be\n"
          "written is reported with its line number, and the import continues.\n"
-         "The input is UTF-8, or UTF-16 as saved by Windows.",
+         "The input is UTF-8, or UTF-16 as saved by Windows.\n"
+         "\n"
+         "The input may also be a JSON array of such objects. A value that is\n"
+         "a number, a boolean, an object or an array is stored as JSON text.",
      .options = import_options,
      .min_args = 1,
      .max_args = 2,

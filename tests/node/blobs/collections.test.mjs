@@ -236,7 +236,7 @@ test('a file can be read by its path', async () => {
     `${file}/a/${encoded}?download`);
   assert.match(named.headers.get('content-disposition'),
     /filename\*=UTF-8''%C3%BC%20%E2%98%83%25\.txt$/);
-  for (const path of ['a', 'b/', 'one/', 'x', '', 'On%65', '%2e%2e%2fone']) {
+  for (const path of ['a', 'b/', 'one/', 'x', '/', 'On%65', '%2e%2e%2fone']) {
     await refused(404, 'file_not_found', 'getCollectionFile',
       `${file}/${path}`);
   }

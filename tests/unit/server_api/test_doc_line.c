@@ -43,6 +43,23 @@ TEST(doc_line, a_value_is_put)
     CHECK(line.key.len == 0 && line.value.len == 0 && line.may_remove);
 }
 
+TEST(doc_line, other_values_are_their_json_text)
+{
+    static const char *const bad[] = {
+        "null", "01",  "1.",    "-",       "1e",        "tru",        "text",
+        "[1,]", "[1}", "{1:2}", "{\"a\"}", "[\"\\x\"]", "[\"\xe9\"]", ""};
+    char text[64];
+
+    CHECK_OK(parse("{\"value\":-1.50E+400,\"key\":\"a\",\"size\":3}"));
+    CHECK(is(line.value, "-1.50E+400", 10) && is(line.key, "a", 1));
+    CHECK_OK(parse("{\"key\":\"a\",\"value\": [ null, {\" \": 0} ] }"));
+    CHECK(is(line.value, "[null,{\" \":0}]", 14));
+    for (size_t i = 0; i < sizeof bad / sizeof *bad; i++) {
+        snprintf(text, sizeof text, "{\"key\":\"a\",\"value\":%s}", bad[i]);
+        CHECK_ERR(parse(text), ERR_PARSE);
+    }
+}
+
 TEST(doc_line, any_bytes_come_as_base64)
 {
     CHECK_OK(parse("{\"key_b64\":\"_wA\",\"value_b64\":\"AAEC/w==\"}"));
