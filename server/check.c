@@ -35,7 +35,7 @@ static bool has_address(struct addr a)
     return is_bound;
 }
 
-/* A node starts if it can use at least one address of the list. */
+/* One usable address of the list is sufficient. */
 static enum err check_listen(const char *name, const struct config_addrs *list,
                              struct errmsg *em)
 {
@@ -106,8 +106,11 @@ enum err check_start(const struct config *c, struct config_warnings *warnings,
         e = node_provision_check(c, warnings, em);
     if (e == ERR_OK)
         e = check_listen("http.listen", &c->http_listen, em);
-    if (e == ERR_OK && c->p2p_enabled)
-        e = check_listen("p2p.listen", &c->p2p_listen, em);
+    /* A node starts without its p2p addresses, but reaches no peer. */
+    if (c->p2p_enabled && warnings->len < CONFIG_MAX_WARNINGS &&
+        check_listen("p2p.listen", &c->p2p_listen,
+                     &warnings->at[warnings->len]) != ERR_OK)
+        warnings->len++;
     if (e == ERR_OK)
         e = check_certificate(c, dir, em);
     if (e == ERR_OK)

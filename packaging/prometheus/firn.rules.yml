@@ -139,6 +139,20 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} cannot write the consistent keys of the cluster"
           description: "`firn kv set` and locks fail on this node. Run `firn cluster ls` to see which voters are offline."
+      - alert: FirnKeysNearCountLimit
+        expr: max by (job, cluster, owner) (firn_keys_stored / clamp_min(firn_keys_limit, 1)) > 0.9
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "The number of the consistent keys ({{ $labels.owner }}) is {{ $value | humanizePercentage }} of the limit"
+          description: "Writes fail at the limit. Find unused keys with `firn kv ls`, and delete them with `firn kv rm`."
+      - alert: FirnKeysNearSizeLimit
+        expr: max by (job, cluster, owner) (firn_keys_stored_bytes / clamp_min(firn_keys_limit_bytes, 1)) > 0.9
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "The size of the consistent keys ({{ $labels.owner }}) is {{ $value | humanizePercentage }} of the limit"
+          description: "Writes fail at the limit. Find unused keys with `firn kv ls`, and delete them with `firn kv rm`."
       - alert: FirnVoterOffline
         expr: firn_cluster_voters{state="offline"} > 0 and ignoring (state) firn_raft_leader == 1
         for: 5m

@@ -243,3 +243,27 @@ tests:
           - {labels: '{alertname="FirnImportFailed", image="debian:13"}', value: 1}
       - expr: count without (alertstate, job, severity) (ALERTS{alertstate="firing", severity="critical"})
         eval_time: 62m
+
+  - name: keys near their limits
+    interval: 1m
+    input_series:
+      - {series: 'up{job="firn", instance="a"}', values: 1x9}
+      - {series: 'firn_keys_stored{instance="a", owner="user"}', values: 91x9}
+      - {series: 'firn_keys_limit{instance="a", owner="user"}', values: 100x9}
+      - {series: 'firn_keys_stored{instance="b", owner="user"}', values: 91x9}
+      - {series: 'firn_keys_limit{instance="b", owner="user"}', values: 100x9}
+      - {series: 'firn_keys_stored{instance="a", owner="firn"}', values: 89x9}
+      - {series: 'firn_keys_limit{instance="a", owner="firn"}', values: 100x9}
+      - {series: 'firn_keys_stored_bytes{instance="a", owner="user"}', values: 91x9}
+      - {series: 'firn_keys_limit_bytes{instance="a", owner="user"}', values: 100x9}
+      - {series: 'firn_keys_stored_bytes{instance="b", owner="user"}', values: 91x9}
+      - {series: 'firn_keys_limit_bytes{instance="b", owner="user"}', values: 100x9}
+      - {series: 'firn_keys_stored_bytes{instance="a", owner="firn"}', values: 89x9}
+      - {series: 'firn_keys_limit_bytes{instance="a", owner="firn"}', values: 100x9}
+    promql_expr_test:
+      - {expr: 'ALERTS{alertstate="firing"}', eval_time: 4m}
+      - expr: count by (alertname, owner) (ALERTS{alertstate="firing"})
+        eval_time: 5m
+        exp_samples:
+          - {labels: '{alertname="FirnKeysNearCountLimit", owner="user"}', value: 1}
+          - {labels: '{alertname="FirnKeysNearSizeLimit", owner="user"}', value: 1}

@@ -873,6 +873,31 @@ static void add_beats(struct metrics *m, const struct consensus_beats *b)
     metrics_add(m, "_count %" PRIu64, sum);
 }
 
+static void add_by_owner(struct metrics *m, const char *name, const char *help,
+                         uint64_t user, uint64_t own)
+{
+    metrics_family(m, name, "gauge", help);
+    metrics_add(m, "{owner=\"user\"} %" PRIu64, user);
+    metrics_add(m, "{owner=\"firn\"} %" PRIu64, own);
+}
+
+static void add_key_usage(struct metrics *m, const struct kv_quota *user,
+                          const struct kv_quota *own)
+{
+    add_by_owner(m, "firn_keys_stored",
+                 "Consistent keys, by owner. The owner firn has the keys below "
+                 "firn/, such as channels and settings.",
+                 user->keys, own->keys);
+    add_by_owner(m, "firn_keys_limit", "Maximum number of consistent keys.",
+                 user->max_keys, own->max_keys);
+    add_by_owner(m, "firn_keys_stored_bytes",
+                 "Bytes of the consistent keys and their values.", user->bytes,
+                 own->bytes);
+    add_by_owner(m, "firn_keys_limit_bytes",
+                 "Maximum bytes of the consistent keys and their values.",
+                 user->max_bytes, own->max_bytes);
+}
+
 static void metrics_keys(struct metrics *m, const struct stats_job *s)
 {
     if (s->keys.state == CONSENSUS_NONE)
@@ -890,6 +915,8 @@ static void metrics_keys(struct metrics *m, const struct stats_job *s)
                   "Current Raft term, which rises with each election.",
                   s->keys.term);
     add_beats(m, &s->keys.beats);
+    if (s->keys.has_usage)
+        add_key_usage(m, &s->keys.user, &s->keys.own);
 }
 
 static void add_by_state(struct metrics *m, const char *name, const char *help,

@@ -79,14 +79,13 @@ test('--check-config refuses what a start refuses, and creates nothing', async (
   writeFileSync(junk, 'junk\n');
   const remote = ['--http.listen=0.0.0.0:0', `--http.tls_cert=${junk}`];
   const guarded = await Firnd.start(t);
-  await guarded.api('POST', '/tokens', { name: 'a', scopes: ['admin'] });
+  await guarded.api('POST', '/tokens', { json: { name: 'a', scopes: ['admin'] } });
   await guarded.stop();
   for (const [args, words] of [
     [['--discovery.static=hub.example'], /"hub\.example" must be/],
     [['--discovery.dns.domains=a..b'], /not a valid search domain/],
     [['--discovery.dns.publish=a.example', `--discovery.dns.update_key=${junk}`], /update_key/],
     [['--http.listen=192.0.2.1:0', '--http.insecure'], /http\.listen.*192\.0\.2\.1/],
-    [['--p2p.listen=192.0.2.1:0'], /p2p\.listen.*192\.0\.2\.1/],
     [[`--data_dir=${junk}`], /junk/],
     [[`--data_dir=${junk}/below`], /junk/],
     [[...remote, `--data_dir=${guarded.dir}`], /http\.tls_cert/],
@@ -99,8 +98,9 @@ test('--check-config refuses what a start refuses, and creates nothing', async (
     assert.match(start.stderr, words);
   }
   const partial = await run([...QUIET, `--data_dir=${dir}/checked`, '--check-config',
-    '--p2p.listen=192.0.2.1:0,127.0.0.1:0']);
+    '--http.listen=192.0.2.1:0,127.0.0.1:0', '--http.insecure', '--p2p.listen=192.0.2.1:0']);
   assert.equal(partial.code, 0, partial.stderr);
+  assert.match(partial.stderr, /p2p\.listen.*192\.0\.2\.1/);
   assert.deepEqual(readdirSync(dir).sort(), ['junk', 'started']);
 });
 

@@ -5,6 +5,7 @@ import { test } from 'node:test';
 
 import { cli } from '../lib/kv.mjs';
 import { noHost as skip, openNode } from '../lib/login.mjs';
+import { until } from '../lib/wait.mjs';
 
 const inRepository = (path) => new URL(`../../../${path}`, import.meta.url);
 
@@ -16,7 +17,11 @@ test('docs/metrics.md lists every metric', { skip }, async (t) => {
     await cli(first, 'cluster', 'new');
   } });
   const headers = { Authorization: `Bearer ${token}` };
-  const text = await (await fetch(node.url('/metrics'), { headers })).text();
+  let text;
+  await until('the node has loaded its keys', async () => {
+    text = await (await fetch(node.url('/metrics'), { headers })).text();
+    return text.includes('firn_keys_stored');
+  });
   const families = [...text.matchAll(/^# HELP (\w+) (.*)\n# TYPE \1 (\w+)$/gm)];
   const source = readFileSync(inRepository('server/api/status/metrics.c'), 'utf8');
   const missing = [...source.matchAll(/"((?:firn|process)_\w+)"/g)].map(([, name]) => name)

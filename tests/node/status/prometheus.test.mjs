@@ -198,6 +198,19 @@ test('faults of a real cluster raise their alerts', { skip: skip || noHost }, as
     await untilFiring('FirnStoreFull', []);
   });
 
+  await t.test('keys near their limit', async () => {
+    const write = (batch) => birch.api('POST', '/cluster/txn', { json: { writes: Array.from(
+      { length: 128 }, (_, i) => ({ key: `k/${batch}/${i}`, value: '' })) } });
+    for (let round = 0; round < 88; round++) {
+      await Promise.all(Array.from({ length: 8 }, (_, i) => write(8 * round + i)));
+    }
+    await untilFiring('FirnKeysNearCountLimit',
+      ['The number of the consistent keys (user) is 90.11% of the limit']);
+    await untilFiring('FirnKeysNearSizeLimit', []);
+    await birch.api('DELETE', '/cluster/kv?prefix=k/');
+    await untilFiring('FirnKeysNearCountLimit', []);
+  });
+
   await t.test('members that are offline since before the reporting node started', async () => {
     assert.ok(!(await keysOf(birch)).voters.includes(atlas.id));
     await Promise.all([cedar, dune, atlas].map((node) => node.stop()));
