@@ -56,13 +56,16 @@ static enum err check_certificate(const struct config *c, const char *dir,
 {
     struct http_tls *tls = NULL;
     bool is_used = false;
-    enum err e = ERR_OK;
+    enum err e;
 
     for (size_t i = 0; i < c->http_listen.len; i++)
         is_used |= !addr_is_loopback(&c->http_listen.at[i]);
     /* Without http.tls_cert, http_tls_open() would create a certificate. */
-    if (is_used && !c->http_insecure && *c->http_tls_cert != '\0')
-        e = http_tls_open(c, dir, &tls, em);
+    if (!is_used || c->http_insecure || *c->http_tls_cert == '\0')
+        return ERR_OK;
+    e = http_tls_open(c, dir, &tls, em);
+    if (e != ERR_OK)
+        err_wrap(em, "http.tls_cert");
     http_tls_free(tls);
     return e;
 }

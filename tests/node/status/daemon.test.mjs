@@ -88,7 +88,7 @@ test('--check-config refuses what a start refuses, and creates nothing', async (
     [['--http.listen=192.0.2.1:0', '--http.insecure'], /http\.listen.*192\.0\.2\.1/],
     [[`--data_dir=${junk}`], /junk/],
     [[`--data_dir=${junk}/below`], /junk/],
-    [[...remote, `--data_dir=${guarded.dir}`], /http\.tls_cert/],
+    [[...remote, `--data_dir=${guarded.dir}`], /certificate or its key is invalid/],
   ]) {
     const check = await run([...QUIET, `--data_dir=${dir}/checked`, ...args, '--check-config']);
     assert.equal(check.code, 2, `${args}`);
