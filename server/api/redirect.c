@@ -1,0 +1,199 @@
+#include "server/api/redirect.h"
+
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/loop.h"
+#include "server/api/auth/login.h"
+#include "server/daemon.h"
+#include "server/http/reply.h"
+
+#define API_ROOT "/api/v1/"
+
+struct begun_download {
+    struct list node; /* in daemon->downloads, oldest first */
+    struct hash id;
+    uint64_t begun_ms;
+    char target[REDIRECT_TARGET_SIZE];
+};
+
+/* ---- on the loop --------------------------------------------------------*/
+
+static void forget(struct begun_download *d)
+{
+    list_remove(&d->node);
+    free(d);
+}
+
+static struct begun_download *oldest(const struct daemon *d)
+{
+    return LIST_ENTRY(d->downloads.next, struct begun_download, node);
+}
+
+void redirects_forget(struct daemon *d, uint64_t before_ms)
+{
+    LIST_FOREACH (it, tmp, &d->downloads) {
+        struct begun_download *b = LIST_ENTRY(it, struct begun_download, node);
+
+        if (b->begun_ms >= before_ms)
+            return;
+        forget(b);
+    }
+}
+
+/* `*len` receives the number of remembered downloads. */
+static struct begun_download *find_download(const struct redirect_job *r,
+                                            size_t *len)
+{
+    struct begun_download *found = NULL;
+
+    *len = 0;
+    LIST_FOREACH (it, tmp, &r->job.daemon->downloads) {
+        struct begun_download *d = LIST_ENTRY(it, struct begun_download, node);
+
+        if (hash_equal(&d->id, &r->download))
+            found = d;
+        ++*len;
+    }
+    return found;
+}
+
+static enum err follow_download(struct redirect_job *r)
+{
+    struct daemon *daemon = r->job.daemon;
+    size_t len;
+    struct begun_download *d = find_download(r, &len);
+
+    if (r->role == REDIRECT_CONTINUES && d != NULL)
+        memcpy(r->target, d->target, sizeof r->target);
+    if (r->role != REDIRECT_BEGINS)
+        return ERR_OK;
+    if (d == NULL && len == REDIRECT_DOWNLOADS_MAX)
+        d = oldest(daemon);
+    if (d != NULL)
+        list_remove(&d->node);
+    else
+        d = malloc(sizeof *d);
+    if (d == NULL)
+        return ERR_NOMEM;
+    *d = (struct begun_download){.id = r->download,
+                                 .begun_ms = loop_now_ms(r->job.node->loop)};
+    memcpy(d->target, r->target, sizeof d->target);
+    list_push_back(&daemon->downloads, &d->node);
+    return ERR_OK;
+}
+
+void redirect_finish(struct redirect_job *r, const char *fmt, ...)
+{
+    va_list args;
+
+    if (!job_is_open(&r->job)) {
+        job_finish(&r->job, ERR_CLOSED);
+        return;
+    }
+    va_start(args, fmt);
+    vsnprintf(r->target, sizeof r->target, fmt, args);
+    va_end(args);
+    job_finish(&r->job, follow_download(r));
+}
+
+/* ---- http ---------------------------------------------------------------*/
+
+static bool skips_first_byte(const struct call *c)
+{
+    struct byte_ranges r;
+
+    return byte_ranges_parse(call_header(c, "Range"), INT64_MAX, &r) ==
+               BYTE_RANGES_SOME &&
+           r.at[0].begin > 0;
+}
+
+static void identify_download(const struct call *c, struct hash *out)
+{
+    const char *agent = call_header(c, "User-Agent");
+    char client[CALL_CLIENT_SIZE], text[URI_MAX + 1024];
+
+    call_client(c, client);
+    snprintf(text, sizeof text, "%s\n%s\n%s\n%.256s\n%.*s", client,
+             c->caller.node, c->caller.name, agent != NULL ? agent : "",
+             (int)strcspn(c->target, "?"), c->target);
+    hash_bytes(text, strlen(text), out);
+}
+
+void *redirect_job_new(struct call *c, size_t size, job_fn *run)
+{
+    struct redirect_job *r = call_job(c, size, run, NULL);
+
+    /* With If-Range, the target itself detects that the content is another. */
+    if (r == NULL || c->is_head || call_header(c, "If-Range") != NULL)
+        return r;
+    r->role = skips_first_byte(c) ? REDIRECT_CONTINUES : REDIRECT_BEGINS;
+    identify_download(c, &r->download);
+    return r;
+}
+
+/* Append a part of the request target. Bytes that a URL must not contain are encoded. */
+static enum err add_encoded(struct buf *out, char separator, const char *text)
+{
+    enum err e = buf_add_u8(out, (uint8_t)separator);
+
+    for (; *text != '\0' && e == ERR_OK; text++) {
+        uint8_t byte = (uint8_t)*text;
+
+        e = byte <= ' ' || byte >= 0x7f || strchr("#\\", byte) != NULL
+                ? buf_printf(out, "%%%02X", byte)
+                : buf_add_u8(out, byte);
+    }
+    return e;
+}
+
+/* A relative address stays correct under the path prefix of a proxy. A node that forwards the
+ * response accepts only an absolute path, to which it adds its own prefix. */
+static enum err add_root(struct buf *out, const struct call *c)
+{
+    size_t depth = c->uri.segments_len - 3; /* below API_ROOT */
+    enum err e = ERR_OK;
+
+    if (c->is_forwarded)
+        return buf_printf(out, API_ROOT);
+    depth += c->uri.rest != NULL;
+    for (const char *p = c->uri.rest; p != NULL && *p != '\0'; p++)
+        depth += *p == '/';
+    while (depth-- > 0 && e == ERR_OK)
+        e = buf_printf(out, "../");
+    return e;
+}
+
+void reply_redirect(struct call *c, const char *path)
+{
+    const struct redirect_job *r = c->job;
+    const char *query = strchr(c->target, '?');
+    struct buf location;
+    enum err e;
+
+    buf_init(&location, URI_MAX);
+    e = add_root(&location, c);
+    if (e == ERR_OK)
+        e = buf_printf(&location, "%s", r->target);
+    if (e == ERR_OK && path != NULL)
+        e = add_encoded(&location, '/', path);
+    if (e == ERR_OK && query != NULL && query[1] != '\0')
+        e = add_encoded(&location, strchr(r->target, '?') != NULL ? '&' : '?',
+                        query + 1);
+    if (e == ERR_OK)
+        e = buf_add_u8(&location, '\0');
+    if (e == ERR_OK) {
+        reply_empty(c, 307);
+        reply_header(c, "Location", (const char *)location.ptr);
+        reply_header(c, "Cache-Control", "no-store");
+    } else if (e == ERR_NOMEM) {
+        reply_err(c, e, SUBJECT_NODE, NULL);
+    } else {
+        reply_problem(c, PROBLEM_URI_TOO_LONG,
+                      "the address of the content would exceed %d bytes",
+                      URI_MAX);
+    }
+    buf_clear(&location);
+}

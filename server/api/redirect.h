@@ -1,0 +1,45 @@
+/* Redirects from a name that can move, a tag or a channel, to the immutable address of its content.
+ *
+ * `curl -C -`, `wget -c` and each connection of aria2c request the name again, with a Range but
+ * without If-Range. If the name has moved meanwhile, they would join the parts of two versions. The
+ * node therefore remembers the target of each client's latest download from the first byte, and
+ * sends that client's requests for later bytes to the same target.
+ *
+ * Thread: as each function says. */
+#pragma once
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "base/list.h"
+#include "crypto/hash.h"
+#include "server/http/call.h"
+
+#define REDIRECT_MEMORY_MS (24 * 3600 * UINT64_C(1000))
+#define REDIRECT_DOWNLOADS_MAX 1024
+#define REDIRECT_TARGET_SIZE 320
+
+/* Begins the struct of a handler's job. */
+struct redirect_job {
+    struct http_job job;
+    struct hash download; /* identifies the client and the requested path */
+    enum { REDIRECT_READS, REDIRECT_BEGINS, REDIRECT_CONTINUES } role;
+    /* ---- */
+    /* Below /api/v1/, encoded, and possibly with a query: "blobs/HASH". */
+    char target[REDIRECT_TARGET_SIZE];
+};
+
+/* [http] As call_job(), for a struct that begins with a struct redirect_job. */
+void *redirect_job_new(struct call *c, size_t size, job_fn *run);
+
+/* [loop] Finish the job with the name's current target, or with the target of the download that
+ * the request continues. */
+void redirect_finish(struct redirect_job *r, const char *fmt, ...)
+    __attribute__((format(printf, 2, 3)));
+
+/* [http] Reply with the redirect. The query of the request is kept, and so is `path`, which is not
+ * decoded, is appended after a slash, and may be NULL. */
+void reply_redirect(struct call *c, const char *path);
+
+/* [loop] Free the remembered downloads that began before `before_ms`, by the loop's clock. */
+void redirects_forget(struct daemon *d, uint64_t before_ms);

@@ -1,0 +1,263 @@
+#include "server/api/status/fleet_events.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "peers/members.h"
+#include "server/api/status/events.h"
+#include "server/http/json.h"
+
+/* A flood ends after a second with at most this many changes. */
+#define CALM_PER_S 20
+
+struct rate_limit {
+    unsigned changes; /* in this second */
+    unsigned omitted; /* of those */
+    bool is_flooded;
+};
+
+/* What was last reported about a member. */
+struct known_member {
+    char name[NODE_NAME_MAX + 1];
+    bool is_online;
+};
+
+struct fleet_events {
+    struct daemon *daemon;
+    struct rate_limit limits[EVENT_TYPE_COUNT];
+    struct map members; /* node id -> struct known_member; without this node */
+    bool is_member;     /* this node was on a member list at the last check */
+    struct hash cluster; /* of the secret at the last check */
+    struct defer check;
+};
+
+/* ---- the rate limit -----------------------------------------------------*/
+
+/* Count a change. Returns false if it gets no event of its own. */
+static bool admit(struct fleet_events *f, enum event_type type)
+{
+    struct rate_limit *l = &f->limits[type];
+
+    l->is_flooded |= ++l->changes > FLEET_EVENTS_PER_S;
+    l->omitted += l->is_flooded;
+    return !l->is_flooded;
+}
+
+static void publish_many(struct fleet_events *f, enum event_type type,
+                         json_t *count)
+{
+    events_publish_json(f->daemon->events, type,
+                        json_pack("{s:s, s:o}", "news", "many", "count", count));
+}
+
+static void end_second(struct fleet_events *f, enum event_type type)
+{
+    struct rate_limit *l = &f->limits[type];
+
+    if (l->omitted > 0)
+        publish_many(f, type, json_u64(l->omitted));
+    *l = (struct rate_limit){.is_flooded =
+                                 l->is_flooded && l->changes > CALM_PER_S};
+}
+
+/* ---- images -------------------------------------------------------------*/
+
+static json_t *json_news(const char *word, const struct image_news *n)
+{
+    json_t *out = json_pack("{s:s, s:s, s:s?}", "news", word, "name", n->name,
+                            "version", n->version);
+
+    if (n->channel != NULL)
+        return json_merge(out, json_pack("{s:s, s:s?}", "channel", n->channel,
+                                         "previous", n->previous));
+    out = json_put(out, "hash", json_hash(n->hash));
+    if (n->count == NULL)
+        return out;
+    return json_merge(out, json_pack("{s:o, s:o, s:b}", "wanted",
+                                     json_u64(n->count->wanted), "online",
+                                     json_u64(n->count->online), "short",
+                                     (int)n->count->is_short));
+}
+
+void fleet_events_note_image(struct fleet_events *f,
+                             const struct image_news *news)
+{
+    static const struct {
+        enum event_type type;
+        const char *word;
+    } kinds[] = {[NEWS_IMAGE_ADDED] = {EVENT_IMAGE, "added"},
+                 [NEWS_IMAGE_CHANGED] = {EVENT_IMAGE, "changed"},
+                 [NEWS_IMAGE_DELETED] = {EVENT_IMAGE, "deleted"},
+                 [NEWS_CHANNEL_MOVED] = {EVENT_CHANNEL, "moved"},
+                 [NEWS_CHANNEL_DELETED] = {EVENT_CHANNEL, "deleted"},
+                 [NEWS_REPLICAS_CHANGED] = {EVENT_REPLICAS, "changed"},
+                 [NEWS_REPLICAS_REACHED] = {EVENT_REPLICAS, "reached"},
+                 [NEWS_REPLICAS_TOO_FEW] = {EVENT_REPLICAS, "too_few"}};
+
+    if (news->kind == NEWS_CATALOGUE_REPLACED)
+        publish_many(f, EVENT_IMAGE, json_null());
+    else if (admit(f, kinds[news->kind].type))
+        events_publish_json(f->daemon->events, kinds[news->kind].type,
+                            json_news(kinds[news->kind].word, news));
+}
+
+/* ---- members ------------------------------------------------------------*/
+
+static void publish_member(struct fleet_events *f, const char *news,
+                           const struct node_id *id, const char *name)
+{
+    if (admit(f, EVENT_MEMBER))
+        events_publish_json(f->daemon->events, EVENT_MEMBER,
+                            json_pack("{s:s, s:o, s:o}", "news", news, "id",
+                                      json_node_id(id), "name",
+                                      json_text(name)));
+}
+
+static const char *departure_of(const struct node *n, const struct node_id *id)
+{
+    const struct members *list =
+        n->cluster.now != NULL ? n->cluster.now->members : NULL;
+
+    return list != NULL && (members_was_expelled(list, id) ||
+                            members_was_expired(list, id))
+               ? "removed"
+               : "left";
+}
+
+static void forget_members(struct fleet_events *f)
+{
+    void *known;
+
+    for (size_t it = 0; (known = map_next(&f->members, &it, NULL)) != NULL;)
+        free(known);
+    map_clear(&f->members);
+}
+
+/* `has_joined` applies if the member is not known yet. */
+static void check_member(struct fleet_events *f, const struct node_id *id,
+                         bool has_joined)
+{
+    struct node *n = f->daemon->node;
+    struct known_member *known = map_get(&f->members, id);
+    bool is_new = known == NULL;
+    const char *name = node_name_of(n, id);
+
+    if (is_new) {
+        known = calloc(1, sizeof *known);
+        if (known == NULL || map_set(&f->members, id, known) != ERR_OK) {
+            free(known);
+            return;
+        }
+    }
+    if (*name != '\0' && strcmp(name, known->name) != 0)
+        snprintf(known->name, sizeof known->name, "%s", name);
+    if (is_new && has_joined)
+        publish_member(f, "joined", id, known->name);
+    if (known->is_online == node_is_online(n, id))
+        return;
+    known->is_online = !known->is_online;
+    publish_member(f, known->is_online ? "online" : "offline", id, known->name);
+}
+
+/* Without a member list, a node is a member only while it is connected. */
+static void check_departures(struct fleet_events *f)
+{
+    const struct node *n = f->daemon->node;
+    struct known_member *known;
+    const void *key;
+
+    for (size_t it = 0; (known = map_next(&f->members, &it, &key)) != NULL;) {
+        struct node_id id = *(const struct node_id *)key;
+
+        if (node_is_member(n, &id))
+            continue;
+        if (f->is_member || known->is_online)
+            publish_member(f, f->is_member ? departure_of(n, &id) : "offline",
+                           &id, known->name);
+        free(map_remove(&f->members, &id));
+    }
+}
+
+/* Returns true if this node has entered or left a cluster since the last check. */
+static bool check_cluster(struct fleet_events *f, bool reports)
+{
+    const struct node *n = f->daemon->node;
+    const char *secret = node_cluster_secret(n);
+    bool is_member = n->cluster.now != NULL && node_is_member(n, &n->key.id);
+    struct hash cluster;
+
+    hash_bytes(secret, strlen(secret), &cluster);
+    if (is_member == f->is_member && hash_equal(&cluster, &f->cluster))
+        return false;
+    if (reports && f->is_member)
+        publish_member(f, departure_of(n, &n->key.id), &n->key.id, n->name);
+    if (reports && is_member)
+        publish_member(f, "joined", &n->key.id, n->name);
+    f->is_member = is_member;
+    f->cluster = cluster;
+    forget_members(f);
+    return true;
+}
+
+static void check_members(struct fleet_events *f, bool is_first)
+{
+    const struct node *n = f->daemon->node;
+    bool is_new_list = check_cluster(f, !is_first);
+    const struct cluster_member *m;
+    const struct peer *p;
+    size_t it = 0;
+
+    check_departures(f);
+    while (f->is_member &&
+           (m = members_next(n->cluster.now->members, &it)) != NULL)
+        if (!node_id_equal(&m->id, &n->key.id))
+            check_member(f, &m->id, !is_new_list);
+    if (n->cluster.now != NULL || !node_has_cluster(n) || n->peers == NULL)
+        return;
+    while ((p = peers_next(n->peers, &it)) != NULL)
+        if (p->is_member)
+            check_member(f, &p->id, false);
+}
+
+static void on_check(struct defer *d)
+{
+    check_members(LIST_ENTRY(d, struct fleet_events, check), false);
+}
+
+void fleet_events_note_members(struct fleet_events *f)
+{
+    loop_defer(f->daemon->node->loop, &f->check);
+}
+
+/* ---- start and end ------------------------------------------------------*/
+
+void fleet_events_tick(struct fleet_events *f)
+{
+    for (int type = 0; type < EVENT_TYPE_COUNT; type++)
+        end_second(f, (enum event_type)type);
+    check_members(f, false);
+}
+
+enum err fleet_events_new(struct daemon *d, struct fleet_events **out)
+{
+    struct fleet_events *f = calloc(1, sizeof *f);
+
+    if (f == NULL)
+        return ERR_NOMEM;
+    f->daemon = d;
+    f->check.fn = on_check;
+    map_init(&f->members, NODE_ID_LEN, SIZE_MAX);
+    check_members(f, true);
+    *out = f;
+    return ERR_OK;
+}
+
+void fleet_events_free(struct fleet_events *f)
+{
+    if (f == NULL)
+        return;
+    loop_defer_cancel(&f->check);
+    forget_members(f);
+    free(f);
+}

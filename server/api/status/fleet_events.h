@@ -1,0 +1,30 @@
+/* The events `image`, `channel`, `replicas` and `member`.
+ *
+ * One cause can change thousands of images: a join, or a member that goes offline. Each type is
+ * therefore limited to FLEET_EVENTS_PER_S. Beyond that rate, one event with the news "many" replaces
+ * the events of each second, until the rate has dropped.
+ *
+ * Thread: the loop. */
+#pragma once
+
+#include "base/err.h"
+#include "images/image_news.h"
+
+struct daemon;
+struct fleet_events;
+
+#define FLEET_EVENTS_PER_S 200
+
+/* `d` is borrowed, and must have its events. ERR_NOMEM */
+ERR_RESULT enum err fleet_events_new(struct daemon *d,
+                                     struct fleet_events **out);
+void fleet_events_free(struct fleet_events *f); /* may be NULL */
+
+/* Call this once a second. It also notices the members without a link to this node, whose state
+ * changes without a callback. */
+void fleet_events_tick(struct fleet_events *f);
+
+void fleet_events_note_image(struct fleet_events *f,
+                             const struct image_news *news);
+/* The member list has changed, or a member has connected or disconnected. */
+void fleet_events_note_members(struct fleet_events *f);
