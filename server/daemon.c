@@ -16,8 +16,10 @@
 #include "server/api/blobs/collection_open.h"
 #include "server/api/cluster/forward.h"
 #include "server/api/long_poll.h"
+#include "server/api/redirect.h"
 #include "server/api/routes.h"
 #include "server/api/status/events.h"
+#include "server/api/status/fleet_events.h"
 #include "server/api/status/health.h"
 #include "server/api/status/history.h"
 #include "server/api/uploads/resumable.h"
@@ -53,6 +55,10 @@ static void on_tick(struct timer *t, void *arg)
     if (d->ticks % TICKS_PER_SECOND != 0)
         return;
     diag_look(d->diag);
+    fleet_events_tick(d->fleet_events);
+    if (d->ticks % (FAILED_CALLS_PERIOD_S * TICKS_PER_SECOND) == 0)
+        failed_calls_end_period(d);
+    redirects_expire(d);
     transfers_tick(d->node->transfers);
     collection_cache_sweep(d->collections);
     resumables_tick(d->uploads);
@@ -73,6 +79,7 @@ enum err daemon_new(const struct config *config, struct daemon **out,
     if (d == NULL)
         return ERR_NOMEM;
     list_init(&d->long_polls);
+    list_init(&d->downloads);
     snprintf(d->boot, sizeof d->boot, "%06x", (unsigned)rng_below(1u << 24));
     e = node_open(config, &d->node, em);
     atomic_init(&d->last_tick_ms, clock_mono_ms());
@@ -84,6 +91,8 @@ enum err daemon_new(const struct config *config, struct daemon **out,
         e = diag_new(d, &d->diag);
     if (e == ERR_OK)
         e = events_new(d, &d->events);
+    if (e == ERR_OK)
+        e = fleet_events_new(d, &d->fleet_events);
     if (e == ERR_OK)
         e = history_new(d->node->loop, d->node->workers, d->node->data_dir,
                         &d->history);
@@ -113,6 +122,12 @@ static void on_images_changed(void *arg)
         leases_reconcile(d->leases);
     if (d->copies != NULL)
         copies_reconcile(d->copies);
+    long_polls_notify(d, LONG_POLL_IMAGES);
+}
+
+static void on_image_news(const struct image_news *news, void *arg)
+{
+    fleet_events_note_image(((struct daemon *)arg)->fleet_events, news);
 }
 
 static bool is_online(const struct node_id *id, void *arg)
@@ -162,6 +177,8 @@ static void on_members_changed(void *arg)
 
     if (d->copies != NULL)
         copies_note_members(d->copies);
+    if (d->fleet_events != NULL)
+        fleet_events_note_members(d->fleet_events);
 }
 
 static void on_tag_found(const struct peers_match *at, size_t len, void *arg)
@@ -255,6 +272,7 @@ static enum err open_images(struct daemon *d)
                                    .docs = d->node->docs,
                                    .document = NODE_DOC_IMAGES,
                                    .changed = on_images_changed,
+                                   .news = on_image_news,
                                    .trusts_writers = trusts_writers,
                                    .arg = d};
     struct copies_config copies = {.loop = d->node->loop,
@@ -354,9 +372,15 @@ static void on_stopped(struct daemon *d)
     loop_stop(d->node->loop);
 }
 
+static void record_call(struct call *c)
+{
+    call_audit(c);
+    failed_calls_report(c);
+}
+
 static const struct api_hooks hooks = {
     .is_allowed = call_is_allowed,
-    .audit = call_audit,
+    .audit = record_call,
     .login_is_valid = caller_is_valid,
     .add_options = tus_add_options,
     .unlogged_handler = handle_logs,
@@ -501,6 +525,9 @@ void daemon_free(struct daemon *d)
     collection_cache_free(d->collections);
     presence_free(d->presence);
     history_free(d->history);
+    redirects_clear(d);
+    fleet_events_free(d->fleet_events);
+    d->fleet_events = NULL; /* members may still disconnect */
     events_free(d->events);
     diag_free(d->diag);
     job_queue_free(d->jobs);

@@ -18,6 +18,7 @@
 #include "base/clock.h"
 #include "base/err.h"
 #include "base/list.h"
+#include "server/api/status/failed_calls.h"
 #include "server/http/job.h"
 #include "server/node/node.h"
 #include "transfers/transfer.h"
@@ -29,12 +30,15 @@ struct daemon {
     struct node *node;
     struct http_job_queue *jobs;
     struct events *events;
+    struct fleet_events *fleet_events;
+    struct failed_calls failed_calls;
     struct diag *diag;
     struct history *history;
     struct presence *presence;
     struct collection_cache *collections;
     struct resumables *uploads;
     struct list long_polls; /* struct long_poll */
+    struct list downloads;  /* see api/redirect.h */
     struct timer *tick;
     unsigned ticks;
     atomic_ullong last_tick_ms; /* monotonic clock */

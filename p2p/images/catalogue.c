@@ -141,6 +141,7 @@ static void drop_record(struct catalogue *c, struct catalogue_record *r)
 
     hash_bytes(r->key, strlen(r->key), &id);
     map_remove(&c->by_key, &id);
+    news_note_dropped(c, r);
     if (r->copies_head != NULL)
         unlink_copy(c, r);
     mark_unsorted(c, r->kind);
@@ -214,6 +215,7 @@ static enum err update_record(struct catalogue *c, const struct doc_item *item)
     if (!r->is_missing || (r->kind != ENTRY_NODE && r->kind != ENTRY_LEASE &&
                            r->kind != ENTRY_AUTO && r->kind != ENTRY_PROGRESS))
         r->is_read = entry_parse_value(r, &item->value);
+    news_note_value(c, r);
     return ERR_OK;
 }
 
@@ -363,6 +365,7 @@ static void drop_all(struct catalogue *c)
         free(head);
     map_clear(&c->copies);
     clear_records(&c->by_key);
+    news_note_reset(c);
     c->images_len = c->channels_len = c->nodes_len = 0;
     c->is_sorted = c->are_nodes_sorted = false;
 }
@@ -409,6 +412,7 @@ static void end_reading(struct catalogue *c, enum err e)
     if (!c->has_missing)
         backoff_reset(&c->backoff);
     c->has_missing = false;
+    news_note_read(c);
     notify_changed(c);
     finish_waits(c, ERR_OK);
     read_next(c);
@@ -1027,6 +1031,7 @@ enum err catalogue_agree(struct catalogue *c, const char *name,
     r->is_read = true;
     r->seen = c->agreeing;
     snprintf(r->image.version, sizeof r->image.version, "%s", version);
+    news_note_value(c, r);
     c->is_sorted = false;
     return ERR_OK;
 }
@@ -1043,6 +1048,7 @@ void catalogue_agreed(struct catalogue *c)
             continue;
         hash_bytes(r->key, strlen(r->key), &id);
         map_remove(&c->agreed, &id);
+        news_note_dropped(c, r);
         entry_free(r);
         c->is_sorted = false;
     }
@@ -1451,6 +1457,7 @@ enum err catalogue_new(const struct catalogue_config *cfg,
     map_init(&c->by_key, HASH_SIZE, SIZE_MAX);
     map_init(&c->copies, HASH_SIZE, SIZE_MAX);
     map_init(&c->agreed, HASH_SIZE, SIZE_MAX);
+    news_init(c);
     list_init(&c->queue);
     list_init(&c->waits);
     list_init(&c->todo);
@@ -1482,6 +1489,7 @@ void catalogue_free(struct catalogue *c)
     clear_queue(c);
     drop_all(c);
     clear_records(&c->agreed);
+    news_clear(c);
     buf_clear(&c->after);
     free(c->images);
     free(c->channels);

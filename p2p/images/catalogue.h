@@ -34,6 +34,7 @@
 #include "crypto/id.h"
 #include "images/image_format.h"
 #include "images/image_name.h"
+#include "images/image_news.h"
 
 struct catalogue;
 struct docs;
@@ -68,6 +69,7 @@ struct catalogue_config {
     /* Called when the catalogue has changed. The callback must not modify the catalogue. May be
      * NULL. */
     void (*changed)(void *arg);
+    image_news_fn *news; /* may be NULL */
     /* Returns whether other writers of the document may change this node's images. Called before
      * each full read of the document. A change of cluster, for example, causes a full read. If the
      * callback is NULL, all writers are trusted. */
@@ -111,6 +113,11 @@ const struct image *catalogue_find(struct catalogue *c, const char *name,
 const struct image *catalogue_content(struct catalogue *c, const char *name,
                                       const char *version,
                                       const struct hash *hash);
+
+/* Is there an entry with this name, version and hash? Unlike catalogue_content(), this function
+ * also finds an entry whose value has not arrived yet. That can happen just after an edit on
+ * another node. */
+bool catalogue_has_entry(const struct catalogue *c, const struct image *im);
 
 /* A version whose content is this blob, or NULL. Takes time linear in the number of versions. */
 const struct image *catalogue_find_hash(struct catalogue *c,

@@ -57,7 +57,8 @@ struct catalogue_record {
     uint64_t known_ms; /* when the key was first read, by the loop's clock */
     /* This node wrote the entry, and other authors cannot override it. */
     bool is_guarded;
-    bool is_inherited; /* COPY: the replica is from a former cluster */
+    struct news_of_image news; /* IMAGE */
+    bool is_inherited;         /* COPY: the replica is from a former cluster */
     /* POLICY: `image.hash` is the content that the policy was set for, or zero if unknown. */
     struct image image;
     char *json, *description; /* owned; `image` points to them */
@@ -107,6 +108,8 @@ struct catalogue {
     size_t nodes_len, nodes_cap;
     bool are_nodes_sorted;
 
+    struct news_of_catalogue news;
+
     struct list queue; /* struct changed_key */
     size_t queue_len;
     struct changed_key *key; /* the key that is being read */
@@ -155,10 +158,6 @@ const struct image *catalogue_version(struct catalogue *c, const char *name,
 const struct catalogue_record *
 catalogue_channel(struct catalogue *c, const char *name, const char *channel);
 
-/* Is there an entry with this name, version and hash? Unlike catalogue_version(), this function
- * also finds an entry whose value has not arrived yet. That can happen just after an edit on
- * another node. */
-bool catalogue_has_entry(const struct catalogue *c, const struct image *im);
 /* Is the catalogue guarded (see catalogue.h), and was this version added or edited on this
  * node? */
 bool catalogue_guards(const struct catalogue *c, const struct image *im);

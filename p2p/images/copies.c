@@ -1225,6 +1225,7 @@ static void count_shortage(struct copies *k, const struct image *im,
 {
     struct copies_shortage *s = &k->counted;
 
+    news_note_count(k->cfg.catalogue, im, count);
     /* An image without a replica counts as a shortage once it is no longer new. */
     if (count->online == 0 && survey_is_new(&k->survey, im))
         schedule_pass_soon(k);

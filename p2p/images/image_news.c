@@ -140,7 +140,8 @@ void news_note_read(struct catalogue *c)
     if (c->news.is_reporting)
         return;
     /* Forget the channels that only the former document had. */
-    for (size_t it = 0; (ch = map_next(&c->news.channels, &it, &key)) != NULL;) {
+    for (size_t it = 0;
+         (ch = map_next(&c->news.channels, &it, &key)) != NULL;) {
         struct hash id = *(const struct hash *)key;
 
         update_channel(c, &id, ch);

@@ -182,18 +182,18 @@ struct store;
       "max_bps, deadline_ms, first, attempts, size, done, "                    \
       "fetched, err, error, created_ms, started_ms, ended_ms, keep, "          \
       "base, copied, wire, saved_zeros, saved_compression, "                   \
-      "url, image, checksum, etag, import_key "                                \
+      "url, image, checksum, etag, import_key, request_id "                    \
       "FROM transfers ORDER BY id")                                            \
     X(TRANSFER_SET, "REPLACE INTO transfers (id, hash, sequence, tag, state, " \
                     "priority, rank, max_bps, deadline_ms, first, attempts, "  \
                     "size, done, fetched, err, error, created_ms, "            \
                     "started_ms, ended_ms, keep, base, copied, wire, "         \
                     "saved_zeros, saved_compression, url, image, checksum, "   \
-                    "etag, import_key) VALUES (?1, "                           \
+                    "etag, import_key, request_id) VALUES (?1, "               \
                     "?2, ?3, ?4, ?5, ?6, "                                     \
                     "?7, ?8, ?9, ?10, ?11, ?12, ?13, ?14, ?15, ?16, ?17, "     \
                     "?18, ?19, ?20, ?21, ?22, ?23, ?24, ?25, "                 \
-                    "?26, ?27, ?28, ?29, ?30)")                                \
+                    "?26, ?27, ?28, ?29, ?30, ?31)")                           \
     X(TRANSFER_DELETE, "DELETE FROM transfers WHERE id = ?1")                  \
     X(TRANSFER_TRIM, "DELETE FROM transfers WHERE ended_ms > 0 AND id NOT IN " \
                      "(SELECT id FROM transfers WHERE ended_ms > 0 "           \

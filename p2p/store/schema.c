@@ -230,6 +230,7 @@ static const char version_7[] =
     "ALTER TABLE transfers ADD COLUMN checksum TEXT NOT NULL DEFAULT '';"
     "ALTER TABLE transfers ADD COLUMN etag TEXT NOT NULL DEFAULT '';"
     "ALTER TABLE transfers ADD COLUMN import_key TEXT NOT NULL DEFAULT '';"
+    "ALTER TABLE transfers ADD COLUMN request_id TEXT NOT NULL DEFAULT '';"
     "CREATE TABLE summaries (" /* of collections: named/named.h */
     " hash BLOB PRIMARY KEY,"
     " name BLOB,"

@@ -540,6 +540,8 @@ struct store_import {
     char key[HASH_TEXT_SIZE]; /* equal for imports with the same result */
 };
 
+#define STORE_REQUEST_ID_SIZE 32
+
 struct store_transfer {
     uint64_t id;
     struct hash hash;
@@ -553,6 +555,7 @@ struct store_transfer {
     uint64_t attempts, size, done, fetched, copied;
     uint64_t wire, saved_zeros, saved_compression;
     char err[24], error[512];
+    char request_id[STORE_REQUEST_ID_SIZE];    /* "": none */
     uint64_t created_ms, started_ms, ended_ms; /* wall clock; 0: not yet */
     struct store_import import;
     struct store_transfer_peer *peers;

@@ -61,6 +61,7 @@ static bool read_transfer(sqlite3_stmt *st, struct store_transfer *t)
            db_column_text(st, 9, t->first, sizeof t->first) &&
            db_column_text(st, 14, t->err, sizeof t->err) &&
            db_column_text(st, 15, t->error, sizeof t->error) &&
+           db_column_text(st, 30, t->request_id, sizeof t->request_id) &&
            read_import(st, &t->import);
 }
 
@@ -243,6 +244,7 @@ static enum err set_transfer(struct db *db, const struct store_transfer *t)
     db_bind_text(st, 28, t->import.checksum);
     db_bind_text(st, 29, t->import.etag);
     db_bind_text(st, 30, t->import.key);
+    db_bind_text(st, 31, t->request_id);
     return db_done(db, st);
 }
 

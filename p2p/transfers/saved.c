@@ -116,6 +116,7 @@ static void write_row(const struct transfer *t, struct store_transfer *row,
         .peers_len = write_peers(t, peers),
     };
     memcpy(row->tag, t->tag, sizeof row->tag);
+    memcpy(row->request_id, t->request_id, sizeof row->request_id);
     memcpy(row->error, t->error, sizeof row->error);
     snprintf(row->keep, sizeof row->keep, "%s", transfer_keep_name(t->keep));
     snprintf(row->state, sizeof row->state, "%s", kept_state(t));
@@ -310,6 +311,7 @@ static enum err read_row(const struct store_transfer *row, struct transfer *t)
     t->hash = row->hash;
     t->is_sequence = row->is_sequence;
     memcpy(t->tag, row->tag, sizeof t->tag);
+    memcpy(t->request_id, row->request_id, sizeof t->request_id);
     t->turn = (struct queue_entry){.priority = p, .rank = row->rank};
     limit_own_init(&t->own, p, row->max_bps);
     t->deadline_ms = row->deadline_ms;

@@ -608,14 +608,23 @@ static const char *log_name(const struct transfer *t,
     return t->import != NULL ? t->import->saved.url : hash;
 }
 
+/* Returns the prefix that the log lines of an API request have, or "". */
+#define LOG_REQUEST_SIZE (STORE_REQUEST_ID_SIZE + sizeof "request : ")
+static const char *log_request(const struct transfer *t,
+                               char out[static LOG_REQUEST_SIZE])
+{
+    snprintf(out, LOG_REQUEST_SIZE, "request %s: ", t->request_id);
+    return t->request_id[0] != '\0' ? out : "";
+}
+
 static void log_end(const struct transfer *t)
 {
-    char hash[HASH_SHORT_SIZE];
+    char hash[HASH_SHORT_SIZE], request[LOG_REQUEST_SIZE];
     const char *h = log_name(t, hash);
 
     if (t->state == TRANSFER_FAILED)
-        log_warn(LOG_BLOBS, "transfer %" PRIu64 " of %s: failed: %s", t->id, h,
-                 t->error);
+        log_warn(LOG_BLOBS, "%stransfer %" PRIu64 " of %s: failed: %s",
+                 log_request(t, request), t->id, h, t->error);
     else
         log_info(LOG_BLOBS,
                  "transfer %" PRIu64 " of %s: %s, %" PRIu64 " bytes, %" PRIu64
@@ -744,13 +753,13 @@ static bool may_retry(const struct transfer *t, enum err e)
 
 static void log_retry(const struct transfer *t, uint64_t pause)
 {
-    char hash[HASH_SHORT_SIZE];
+    char hash[HASH_SHORT_SIZE], request[LOG_REQUEST_SIZE];
     const char *h = log_name(t, hash);
 
     log_info(LOG_BLOBS,
-             "transfer %" PRIu64
+             "%stransfer %" PRIu64
              " of %s: attempt %u failed, retrying in %" PRIu64 " ms: %s",
-             t->id, h, t->attempts, pause, t->error);
+             log_request(t, request), t->id, h, t->attempts, pause, t->error);
 }
 
 static void wait_for_retry(struct transfer *t, enum err e,

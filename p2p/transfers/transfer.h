@@ -126,6 +126,8 @@ struct transfer_request {
     struct transfer_watcher *watch; /* may be NULL; unused if the start fails */
     /* Not NULL: an import (transfer_import.h), which has no hash yet; copied. */
     const struct store_import *import;
+    /* The id of the API request that starts the transfer, for the log; "": none. */
+    char request_id[STORE_REQUEST_ID_SIZE];
 };
 
 enum source_state {
@@ -184,6 +186,7 @@ struct transfer_info {
     unsigned attempts;        /* since the last that made progress */
     uint64_t next_attempt_ms; /* wall clock; QUEUED after a failed attempt */
     size_t requests;          /* in flight */
+    char request_id[STORE_REQUEST_ID_SIZE]; /* see transfer_request */
     struct bottleneck bottleneck;
     /* NULL: not an import. Borrowed for the call. While an import reads its origin, `hash` is
      * all zeros, and `size` and `bytes_done` describe the file at the origin. */

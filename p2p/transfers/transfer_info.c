@@ -175,6 +175,7 @@ void transfer_describe(struct transfer *t, struct transfer_info *out)
     transfer_get_bottleneck(worker_of(t), &out->bottleneck);
     memcpy(out->name, t->name, sizeof out->name);
     memcpy(out->error, t->error, sizeof out->error);
+    memcpy(out->request_id, t->request_id, sizeof out->request_id);
     for (size_t i = 0; i < t->sources.len; i++) {
         if (!t->sources.at[i]->is_second)
             source_total(&t->sources, i, &out->sources[out->sources_len++]);

@@ -118,9 +118,10 @@ struct transfer {
     struct ranges first; /* bytes wanted before all others */
     bool has_base;
     struct hash base;
-    struct limit_own own;     /* priority, speed limit */
-    uint64_t deadline_ms;     /* wall clock; 0: none */
-    transfer_ready_fn *ready; /* NULL once it has run */
+    struct limit_own own;                   /* priority, speed limit */
+    uint64_t deadline_ms;                   /* wall clock; 0: none */
+    char request_id[STORE_REQUEST_ID_SIZE]; /* see transfer_request */
+    transfer_ready_fn *ready;               /* NULL once it has run */
     void *ready_arg;
     struct transfer_watcher *watch;     /* borrowed; NULL: none */
     struct transfer_import *import;     /* NULL: not an import */

@@ -472,6 +472,7 @@ static enum err fill_transfer(struct transfer *t,
         t->base = *rq->base;
     t->keep = rq->keep;
     t->deadline_ms = rq->deadline_ms;
+    memcpy(t->request_id, rq->request_id, sizeof t->request_id);
     t->turn.priority = p;
     limit_own_init(&t->own, p, rq->max_bps);
     if (rq->tag != NULL && strlen(rq->tag) > STORE_TAG_MAX)

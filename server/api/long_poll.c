@@ -1,14 +1,40 @@
 #include "server/api/long_poll.h"
-#include "server/daemon.h"
 
+#include <poll.h>
+
+#include "server/daemon.h"
 #include "server/http/job.h"
 #include "server/http/json.h"
+#include "server/http/server.h"
 
 #define WAIT_MAX_S 600
 
 bool long_poll_read_wait(struct call *c, uint64_t *wait_ms)
 {
     return read_seconds(c, "wait", 0, WAIT_MAX_S, wait_ms);
+}
+
+bool long_poll_is_requested(const struct call *c)
+{
+    return uri_param(&c->uri, "wait") != NULL;
+}
+
+bool long_poll_prepare(struct long_poll *p, struct call *c)
+{
+    struct http_job *job = c->job;
+
+    job->timeout_ms = 0;
+    p->has_client = true;
+    p->client_fd =
+        MHD_get_connection_info(c->conn, MHD_CONNECTION_INFO_CONNECTION_FD)
+            ->connect_fd;
+    return long_poll_read_wait(c, &p->wait_ms);
+}
+
+enum problem long_poll_problem(const struct call *c)
+{
+    return api_is_stopping(c->api) ? PROBLEM_SHUTTING_DOWN
+                                   : PROBLEM_WAIT_TIMEOUT;
 }
 
 void long_poll_end(struct long_poll *p, enum err e)
@@ -55,12 +81,35 @@ bool long_poll_start(struct long_poll *p, struct http_job *job)
     return true;
 }
 
+static bool is_ready(struct long_poll *p)
+{
+    return p->is_ready != NULL && p->is_ready(p);
+}
+
+void long_polls_notify(struct daemon *daemon, enum long_poll_source source)
+{
+    LIST_FOREACH (it, tmp, &daemon->long_polls) {
+        struct long_poll *p = LIST_ENTRY(it, struct long_poll, node);
+
+        if (p->source == source && is_ready(p))
+            long_poll_end(p, ERR_OK);
+    }
+}
+
+/* libmicrohttpd does not watch a suspended connection. */
+static bool has_lost_client(const struct long_poll *p)
+{
+    struct pollfd fd = {.fd = p->client_fd, .events = POLLRDHUP};
+
+    return p->has_client && poll(&fd, 1, 0) == 1;
+}
+
 void long_polls_check(struct daemon *daemon, bool is_stopping)
 {
     LIST_FOREACH (it, tmp, &daemon->long_polls) {
         struct long_poll *p = LIST_ENTRY(it, struct long_poll, node);
 
-        if (is_stopping || (p->is_ready != NULL && p->is_ready(p)))
+        if (is_stopping || has_lost_client(p) || is_ready(p))
             long_poll_end(p, ERR_OK);
     }
 }

@@ -32,12 +32,18 @@ static struct begun_download *oldest(const struct daemon *d)
     return LIST_ENTRY(d->downloads.next, struct begun_download, node);
 }
 
-void redirects_forget(struct daemon *d, uint64_t before_ms)
+void redirects_clear(struct daemon *d)
+{
+    LIST_FOREACH (it, tmp, &d->downloads)
+        forget(LIST_ENTRY(it, struct begun_download, node));
+}
+
+void redirects_expire(struct daemon *d)
 {
     LIST_FOREACH (it, tmp, &d->downloads) {
         struct begun_download *b = LIST_ENTRY(it, struct begun_download, node);
 
-        if (b->begun_ms >= before_ms)
+        if (loop_now_ms(d->node->loop) - b->begun_ms < REDIRECT_MEMORY_MS)
             return;
         forget(b);
     }

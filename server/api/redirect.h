@@ -41,5 +41,6 @@ void redirect_finish(struct redirect_job *r, const char *fmt, ...)
  * decoded, is appended after a slash, and may be NULL. */
 void reply_redirect(struct call *c, const char *path);
 
-/* [loop] Free the remembered downloads that began before `before_ms`, by the loop's clock. */
-void redirects_forget(struct daemon *d, uint64_t before_ms);
+/* [loop] Free the downloads that began more than REDIRECT_MEMORY_MS ago, or all downloads. */
+void redirects_expire(struct daemon *d);
+void redirects_clear(struct daemon *d);

@@ -192,6 +192,11 @@ ROUTE("POST", V1 "/cluster/recover", "recoverKeys", "", BODY_NONE, SCOPE_ADMIN,
 
 ROUTE("GET", V1 "/tags", "listTags", "cursor limit", BODY_NONE,
       SCOPE_BLOBS_READ, handle_tag_list)
+ROUTE("GET", V1 "/tags/{name}/content", "getTagContent",
+      "download fetch follow timeout format", BODY_NONE, SCOPE_BLOBS_READ,
+      handle_tag_content)
+ROUTE("GET", V1 "/tags/{name}/content/{+path}", "getTagFile",
+      "download fetch timeout", BODY_NONE, SCOPE_BLOBS_READ, handle_tag_content)
 ROUTE("GET", V1 "/tags/{name}", "getTag", "", BODY_NONE, SCOPE_BLOBS_READ,
       handle_tag_get)
 ROUTE("PUT", V1 "/tags/{name}", "putTag", "", BODY_JSON, SCOPE_BLOBS_WRITE,
@@ -215,20 +220,22 @@ ROUTE("DELETE", V1 "/images/{name}/{version}", "deleteImage", "hash", BODY_NONE,
       SCOPE_IMAGES_WRITE, handle_image_delete)
 ROUTE("GET", V1 "/images/{name}/{version}/disk", "getImageDisk",
       "hash download timeout", BODY_NONE, SCOPE_IMAGES_READ, handle_image_disk)
+ROUTE("GET", V1 "/images/{name}/{version}/content", "getImageContent",
+      "download timeout", BODY_NONE, SCOPE_IMAGES_READ, handle_image_content)
 ROUTE("GET", V1 "/images/{name}/{version}/zeros", "getImageZeros",
       "hash offset", BODY_NONE, SCOPE_IMAGES_READ, handle_image_zeros)
 ROUTE("PUT", V1 "/images/{name}/{version}/open", "openImage", "hash client",
       BODY_NONE, SCOPE_IMAGES_READ, handle_image_open)
 ROUTE("DELETE", V1 "/images/{name}/{version}/open", "closeImage", "hash client",
       BODY_NONE, SCOPE_IMAGES_READ, handle_image_close)
-ROUTE("GET", V1 "/images/{name}/{version}/import", "getImageImport", "id",
+ROUTE("GET", V1 "/images/{name}/{version}/import", "getImageImport", "id wait",
       BODY_NONE, SCOPE_IMAGES_READ, handle_image_import_get)
-ROUTE("POST", V1 "/images/{name}/{version}/import", "importImage", "",
+ROUTE("POST", V1 "/images/{name}/{version}/import", "importImage", "wait",
       BODY_JSON, SCOPE_IMAGES_WRITE, handle_image_import)
-ROUTE("GET", V1 "/images/{name}/{version}/placement", "getImagePlacement", "",
-      BODY_NONE, SCOPE_IMAGES_READ, handle_placement_get)
-ROUTE("PUT", V1 "/images/{name}/{version}/placement", "putImagePlacement", "",
-      BODY_JSON, SCOPE_IMAGES_WRITE, handle_placement_put)
+ROUTE("GET", V1 "/images/{name}/{version}/placement", "getImagePlacement",
+      "wait", BODY_NONE, SCOPE_IMAGES_READ, handle_placement_get)
+ROUTE("PUT", V1 "/images/{name}/{version}/placement", "putImagePlacement",
+      "wait", BODY_JSON, SCOPE_IMAGES_WRITE, handle_placement_put)
 ROUTE("DELETE", V1 "/images/{name}/{version}/placement", "deleteImagePlacement",
       "auto", BODY_NONE, SCOPE_IMAGES_WRITE, handle_placement_delete)
 
@@ -276,13 +283,13 @@ ROUTE("GET", V1 "/authors/{id}", "getAuthor", "secret", BODY_NONE,
 ROUTE("GET", V1 "/transfers", "listTransfers",
       "cursor limit state peer direction", BODY_NONE, SCOPE_BLOBS_READ,
       handle_transfer_list)
-ROUTE("POST", V1 "/transfers", "startTransfer", "", BODY_JSON,
+ROUTE("POST", V1 "/transfers", "startTransfer", "wait", BODY_JSON,
       SCOPE_BLOBS_WRITE, handle_transfer_start)
-ROUTE("POST", V1 "/imports", "importFile", "", BODY_JSON, SCOPE_BLOBS_WRITE,
+ROUTE("POST", V1 "/imports", "importFile", "wait", BODY_JSON, SCOPE_BLOBS_WRITE,
       handle_import)
 ROUTE("GET", V1 "/transfers/stats", "getTransferStats", "", BODY_NONE,
       SCOPE_NODE_READ, handle_transfer_stats)
-ROUTE("GET", V1 "/transfers/{id}", "getTransfer", "", BODY_NONE,
+ROUTE("GET", V1 "/transfers/{id}", "getTransfer", "wait", BODY_NONE,
       SCOPE_BLOBS_READ, handle_transfer_get)
 ROUTE("PATCH", V1 "/transfers/{id}", "patchTransfer", "", BODY_JSON,
       SCOPE_BLOBS_WRITE, handle_transfer_patch)

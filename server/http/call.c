@@ -557,11 +557,24 @@ static const char *override_method(const struct call *c, const char *method)
                : method;
 }
 
+/* A forwarded call keeps the id that the entry node gave it, so that one id finds the call in the
+ * logs of both nodes. */
+static void adopt_id(struct call *c)
+{
+    const char *id = call_header(c, "X-Request-Id");
+    size_t len = id != NULL ? strlen(id) : 0;
+
+    if (len > 0 && len < sizeof c->id && strspn(id, "0123456789abcdef-") == len)
+        memcpy(c->id, id, len + 1);
+}
+
 static void begin(struct call *c, const char *method, const char *version)
 {
     bool has_capacity = api_call_has_headers(c->api, c->conn);
 
     c->has_begun = true;
+    if (c->is_forwarded)
+        adopt_id(c);
     c->is_head = strcmp(method, "HEAD") == 0;
     if (!framing_check(c, version) || !check_capacity(c, has_capacity) ||
         !parse_target(c) || !check_origin(c))

@@ -234,6 +234,15 @@
     X(TRANSFER_ENDED, "transfer_ended", 409, false,                            \
       "The transfer has already ended",                                        \
       "An ended transfer cannot be changed or cancelled.")                     \
+    X(TRANSFER_CANCELLED, "transfer_cancelled", 409, false,                    \
+      "The transfer was cancelled",                                            \
+      "To continue the download, start the transfer again.")                   \
+    X(TRANSFER_FAILED, "transfer_failed", 424, false, "The transfer failed",   \
+      "Fix the cause that `detail` names, then start the transfer again.")     \
+    X(WAIT_TIMEOUT, "wait_timeout", 504, true,                                 \
+      "The work did not finish within the wait time",                          \
+      "The work continues. To wait longer, send GET with ?wait= for the "      \
+      "transfer or the placement.")                                            \
     X(PEER_NOT_CONNECTED, "peer_not_connected", 409, true,                     \
       "The peer is not connected",                                             \
       "GET /api/v1/peers/{id} shows the reason. To connect to the peer, "      \

@@ -4,7 +4,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/log.h"
 #include "base/redact.h"
 #include "server/http/json.h"
 #include "server/http/problem.h"
@@ -122,8 +121,6 @@ static void reply_document(struct call *c, enum problem p, const char *pointer,
 
     vsnprintf(detail, sizeof detail, fmt, args);
     text = problem_document(p, detail, pointer, c->id, more);
-    if (problem_status(p) == 500 || problem_status(p) == 507)
-        log_warn(LOG_HTTP, CALL_LOG "%s: %s", c->id, problem_code(p), detail);
     reply_owned(c, problem_status(p), "application/problem+json", text,
                 text == NULL ? 0 : strlen(text));
     reply_header(c, "Cache-Control", "no-store");

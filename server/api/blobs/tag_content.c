@@ -23,9 +23,9 @@ static void on_tag(enum err e, const struct store_tag *tags, size_t len,
         return;
     }
     hash_format(&tags->hash, hash);
-    redirect_finish(&get->redirect, "%s/%s",
-                    tags->is_sequence || get->has_path ? "collections" : "blobs",
-                    hash);
+    redirect_finish(
+        &get->redirect, "%s/%s",
+        tags->is_sequence || get->has_path ? "collections" : "blobs", hash);
 }
 
 static void get_run(void *arg)

@@ -34,8 +34,9 @@
 #define PROOF_POLL_MS 20
 #define PROBE_MS 2000   /* ping a silent member after this time */
 #define SILENT_MS 10000 /* give up on it after this time */
-#define ANSWER_MS                                                              \
-    600000 /* until the response head; allows for slow requests such as verifying a large blob */
+/* Until the response head. It exceeds the longest `wait`, and allows for slow requests such as
+ * verifying a large blob. */
+#define ANSWER_MS 630000
 #define UP_MAX (1u << 20)
 #define PREFIX_MIN 8 /* digits of an id */
 

@@ -60,14 +60,15 @@ enum forward_code {
     X(23, UPLOAD_LENGTH, "Upload-Length")                                      \
     X(24, UPLOAD_OFFSET, "Upload-Offset")                                      \
     X(25, UPLOAD_METADATA, "Upload-Metadata")                                  \
-    X(26, UPLOAD_EXPIRES, "Upload-Expires")
+    X(26, UPLOAD_EXPIRES, "Upload-Expires")                                    \
+    X(27, REQUEST_ID, "X-Request-Id")
 
 enum forward_field {
 #define FORWARD_FIELD_ENUM(number, name, text) FORWARD_##name = (number),
     FORWARD_FIELD_LIST(FORWARD_FIELD_ENUM)
 #undef FORWARD_FIELD_ENUM
 };
-#define FORWARD_FIELD_END 27 /* one more than the highest */
+#define FORWARD_FIELD_END 28 /* one more than the highest */
 
 /* The name of a field, such as "Accept"; NULL for an unknown number. */
 const char *forward_field_name(unsigned field);

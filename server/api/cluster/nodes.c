@@ -422,6 +422,7 @@ static void start_forward(struct call *c, struct forward_request r,
     write_scopes(c->caller.scopes & mask, scopes, sizeof scopes);
     r.caller = slice_of(forwarded_name(&c->caller));
     r.scopes = slice_of(scopes);
+    r.fields.at[FORWARD_REQUEST_ID] = slice_of(c->id);
     e = forward_new(c->daemon->forwards, c, c->args[0], &r, &f);
     if (e == ERR_INVALID) {
         reply_problem(c, PROBLEM_BAD_REQUEST,

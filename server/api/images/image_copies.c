@@ -7,7 +7,9 @@
 #include "images/copies.h"
 #include "images/labels.h"
 #include "images/usage.h"
+#include "server/api/auth/login.h"
 #include "server/api/images/images.h"
+#include "server/api/long_poll.h"
 #include "server/api/routes.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
@@ -25,7 +27,10 @@ struct placement_job {
     size_t replicas;
     struct buf where; /* as in struct placement_policy */
     char spread[IMAGE_WORD_SIZE];
+    bool waits; /* until the version has the required replicas */
+    struct long_poll poll;
     /* ---- */
+    enum err wait_err;
     bool has_policy;
     json_t *items, *automatic;
     struct copies_count count;
@@ -232,6 +237,52 @@ static enum err read_places(struct placement_job *p, const struct image *im)
     return p->items != NULL ? ERR_OK : ERR_NOMEM;
 }
 
+/* A wait follows the version that a channel named at its start, even if the channel moves. */
+static const struct image *find_awaited(const struct placement_job *p)
+{
+    const struct image *im = &p->image.image;
+
+    return catalogue_content(p->image.job.daemon->images, im->name, im->version,
+                             &im->hash);
+}
+
+static bool is_reached(const struct copies_count *count)
+{
+    return count->online >= count->wanted;
+}
+
+static bool is_wait_over(struct long_poll *poll)
+{
+    struct placement_job *p = LIST_ENTRY(poll, struct placement_job, poll);
+    const struct image *im = find_awaited(p);
+
+    /* The entry has no value for a moment after another node has edited it. */
+    if (im == NULL)
+        return !catalogue_has_entry(p->image.job.daemon->images,
+                                    &p->image.image);
+    copies_count(p->image.job.daemon->copies, im, &p->count);
+    return is_reached(&p->count);
+}
+
+static void on_wait_over(struct long_poll *poll)
+{
+    struct placement_job *p = LIST_ENTRY(poll, struct placement_job, poll);
+    const struct image *im = find_awaited(p);
+
+    if (job_is_open(&p->image.job))
+        p->wait_err = im != NULL ? read_places(p, im) : ERR_NOT_FOUND;
+}
+
+static void start_wait(struct placement_job *p, const struct image *im)
+{
+    p->image.image = *im;
+    p->poll.source = LONG_POLL_IMAGES;
+    p->poll.is_ready = is_wait_over;
+    p->poll.detach = on_wait_over;
+    if (long_poll_start(&p->poll, &p->image.job) && is_wait_over(&p->poll))
+        long_poll_end(&p->poll, ERR_OK);
+}
+
 static void get_synced(enum err e, void *arg)
 {
     struct placement_job *p = arg;
@@ -243,6 +294,10 @@ static void get_synced(enum err e, void *arg)
     if (e == ERR_OK)
         im = catalogue_find(job->job.daemon->images, job->name, job->word,
                             &job->is_fixed);
+    if (im != NULL && p->waits) {
+        start_wait(p, im);
+        return;
+    }
     if (e == ERR_OK)
         e = im != NULL ? read_places(p, im) : ERR_NOT_FOUND;
     job_finish(&job->job, e);
@@ -326,7 +381,10 @@ static void reply_placement(struct call *c)
 {
     struct placement_job *p = c->job;
     json_t *items = p->items, *replicas = json_null(), *where = json_null();
+    json_t *placement;
 
+    if (p->image.job.err == ERR_OK)
+        p->image.job.err = p->wait_err;
     if (p->image.job.err != ERR_OK) {
         image_reply_err(c, &p->image.job);
         return;
@@ -342,26 +400,47 @@ static void reply_placement(struct call *c)
         where = labels_to_json((const char *)p->where.ptr);
     }
     p->items = NULL;
-    reply_json(c, 200,
-               json_pack("{s:o, s:O, s:o, s:o, s:o, s:o, s:b, s:o, s:o}",
-                         "replicas", replicas, "auto", p->automatic, "where",
-                         where, "spread", json_text(p->spread), "wanted",
-                         json_u64(p->count.wanted), "online",
-                         json_u64(p->count.online), "satisfiable",
-                         (int)(p->count.possible >= p->count.wanted), "warning",
-                         json_text(p->warning), "items", items));
-    reply_header(c, "Cache-Control", "no-store");
+    placement =
+        json_pack("{s:o, s:O, s:o, s:o, s:o, s:o, s:b, s:o, s:o}", "replicas",
+                  replicas, "auto", p->automatic, "where", where, "spread",
+                  json_text(p->spread), "wanted", json_u64(p->count.wanted),
+                  "online", json_u64(p->count.online), "satisfiable",
+                  (int)(p->count.possible >= p->count.wanted), "warning",
+                  json_text(p->warning), "items", items);
+    if (p->waits && !is_reached(&p->count))
+        reply_problem_with(
+            c, long_poll_problem(c), json_pack("{s:o}", "placement", placement),
+            "%s.", *p->warning != '\0' ? p->warning : "No replica is online");
+    else
+        reply_json(c, 200, placement);
 }
 
-static void show_placement(struct call *c)
+/* `version` replaces the word in the request URL, unless it is NULL. */
+static void show_placement(struct call *c, const char *version)
 {
-    if (make_job(c, get_run) != NULL)
+    struct placement_job *p = make_job(c, get_run);
+
+    if (p == NULL)
+        return;
+    if (version != NULL)
+        snprintf(p->image.word, sizeof p->image.word, "%s", version);
+    p->waits = long_poll_is_requested(c);
+    if (!p->waits || long_poll_prepare(&p->poll, c))
         call_run_any(c, reply_placement);
 }
 
 void handle_placement_get(struct call *c)
 {
-    show_placement(c);
+    show_placement(c, NULL);
+}
+
+/* The audit log records the change now, whatever ends a wait for its replicas. */
+static void show_changed_placement(struct call *c, const char *version)
+{
+    reply_empty(c, 200);
+    call_audit(c);
+    reply_discard(c);
+    show_placement(c, version);
 }
 
 static void reply_policy_changed(struct call *c)
@@ -373,7 +452,7 @@ static void reply_policy_changed(struct call *c)
     else if (p->is_delete)
         reply_no_content(c);
     else
-        show_placement(c);
+        show_changed_placement(c, p->image.image.version);
 }
 
 static void read_automatic(struct json_in *in, struct placement_job *p)
@@ -441,7 +520,8 @@ void handle_placement_put(struct call *c)
     const char *spread;
     struct json_in in;
 
-    if (p == NULL || !json_in_open(&in, c))
+    if (p == NULL || !long_poll_read_wait(c, &(uint64_t){0}) ||
+        !json_in_open(&in, c))
         return;
     if (image_read_replicas(&in, &p->replicas))
         read_automatic(&in, p);

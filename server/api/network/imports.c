@@ -26,6 +26,7 @@ struct import_call_job {
     uint64_t id;                     /* of one of its imports; 0: the latest */
     /* ---- */
     json_t *transfer;
+    uint64_t transfer_id;
 };
 
 /* ---- on the loop --------------------------------------------------------*/
@@ -40,9 +41,11 @@ static void describe_transfer(enum err e, uint64_t id, void *arg)
         e = info != NULL ? transfer_get(start->job.node->transfers, id, info)
                          : ERR_NOMEM;
     }
-    if (e == ERR_OK && info != NULL)
+    if (e == ERR_OK && info != NULL) {
+        start->transfer_id = id;
         start->transfer =
             json_transfer(info, daemon_transfer_tag(start->job.daemon));
+    }
     if (e == ERR_OK && info != NULL && start->id != 0 &&
         (info->import == NULL ||
          strcmp(info->import->saved.image, start->image) != 0))
@@ -165,14 +168,8 @@ static json_t *read_request(struct json_in *in, bool unpacks,
 static void start_answered(struct call *c)
 {
     struct import_call_job *start = c->job;
-    char location[96];
 
-    snprintf(location, sizeof location, "/api/v1/transfers/%s",
-             start->transfer != NULL
-                 ? json_string_value(json_object_get(start->transfer, "id"))
-                 : "");
-    reply_json(c, 202, json_incref(start->transfer));
-    reply_header(c, "Location", location);
+    reply_transfer_started(c, start->transfer_id, json_incref(start->transfer));
 }
 
 /* Adds the fields of one route to the request, which it takes over and returns. */
@@ -302,9 +299,10 @@ void handle_image_import(struct call *c)
 
 static void get_answered(struct call *c)
 {
-    reply_json(c, 200,
-               json_incref(((struct import_call_job *)c->job)->transfer));
-    reply_header(c, "Cache-Control", "no-store");
+    const struct import_call_job *get = c->job;
+
+    if (!transfer_wait(c, get->transfer_id))
+        reply_json(c, 200, json_incref(get->transfer));
 }
 
 /* The routes of transfers need blobs:read, which a client that only adds images may lack. */

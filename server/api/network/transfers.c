@@ -16,6 +16,7 @@
 #include "images/catalogue.h"
 #include "server/api/blobs/blobs.h"
 #include "server/api/files/files.h"
+#include "server/api/long_poll.h"
 #include "server/api/routes.h"
 #include "server/api/status/events.h"
 #include "server/api/status/history.h"
@@ -424,6 +425,7 @@ json_t *json_transfer(const struct transfer_info *t, const char *tag)
 
     out = json_merge(out, json_savings(t));
     out = json_put(out, "import", json_import(t->import));
+    out = json_put(out, "request_id", json_text(t->request_id));
     out = json_put(out, "bottleneck", json_bottleneck(t));
     return json_merge(
         out, json_pack("{s:s, s:s, s:o, s:o, s:o, s:i, s:o, s:o, s:o, s:o}",
@@ -444,17 +446,14 @@ static void start_answered(struct call *c)
 {
     const struct transfer_start_job *start = c->job;
     const char *tag = daemon_transfer_tag(c->daemon);
-    char location[96];
 
     if (start->job.err != ERR_OK) {
         if (start->job.err != ERR_UNREACHABLE || check_p2p(c))
             reply_err(c, start->job.err, SUBJECT_TRANSFER, &start->job.em);
         return;
     }
-    snprintf(location, sizeof location, "/api/v1/transfers/%s-%" PRIu64, tag,
-             start->transfer->info.id);
-    reply_json(c, 202, json_transfer(&start->transfer->info, tag));
-    reply_header(c, "Location", location);
+    reply_transfer_started(c, start->transfer->info.id,
+                           json_transfer(&start->transfer->info, tag));
 }
 
 static void read_ticket(struct json_in *in, const char *text,
@@ -583,6 +582,9 @@ void read_transfer_options(struct json_in *in, struct transfer_request *out,
 {
     double deadline_s = 0;
 
+    if (!in->failed)
+        in->failed = !long_poll_read_wait(in->call, &(uint64_t){0});
+    snprintf(out->request_id, sizeof out->request_id, "%s", in->call->id);
     out->has_priority = true;
     out->priority = PRIORITY_NORMAL;
     read_priority(in, json_in_text(in, "priority"), &out->priority);
@@ -685,7 +687,10 @@ static void transfer_answered(struct call *c)
 
 void handle_transfer_get(struct call *c)
 {
-    if (make_job(c, get_run) != NULL)
+    uint64_t id;
+
+    if (read_transfer_id(c, &id) && !transfer_wait(c, id) &&
+        make_job(c, get_run) != NULL)
         call_run(c, SUBJECT_TRANSFER, transfer_answered);
 }
 

@@ -56,6 +56,12 @@ static json_t *json_event(const struct event_facts *f, const char *tag)
                          "kind", f->name, "id", json_hash_of(f));
     case EVENT_TASK_ERROR:
         return json_pack("{s:s, s:s}", "task", f->name, "text", f->text);
+    case EVENT_IMAGE:
+    case EVENT_CHANNEL:
+    case EVENT_REPLICAS:
+    case EVENT_MEMBER:
+    case EVENT_REQUEST_FAILED:
+        return json_incref(f->data);
     case EVENT_BLOB_ADDED: /* format_blob_event() */
     case EVENT_BLOB_STATE:
     case EVENT_TYPE_COUNT:
@@ -316,6 +322,8 @@ static void on_transfer(const struct transfer_info *info, void *arg)
                                           .hash = &info->hash,
                                           .transfer = info,
                                       });
+    if (info->state >= TRANSFER_COMPLETED)
+        long_polls_notify(f->daemon, LONG_POLL_TRANSFERS);
     if (info->state == TRANSFER_FAILED)
         diag_told(f->daemon->diag, DIAG_TRANSFERS,
                   info->error[0] != '\0' ? info->error : err_text(info->err));

@@ -274,6 +274,12 @@ static enum acl_kind kind_of(const struct event_facts *facts)
         return strcmp(facts->name, "blob") == 0 ? ACL_BLOB : ACL_DOCUMENT;
     case EVENT_TASK_ERROR:
         return diag_task_kind(facts->name);
+    case EVENT_IMAGE:
+    case EVENT_CHANNEL:
+    case EVENT_REPLICAS:
+        return ACL_IMAGE;
+    case EVENT_MEMBER:
+    case EVENT_REQUEST_FAILED:
     case EVENT_PEER:
     case EVENT_DISCOVERY:
     case EVENT_P2P:
@@ -330,6 +336,12 @@ void events_publish(struct events *ev, const struct event_facts *facts)
         if (wants(sink, e))
             send_event(ev, sink, e);
     }
+}
+
+void events_publish_json(struct events *ev, enum event_type type, json_t *data)
+{
+    events_publish(ev, &(struct event_facts){.type = type, .data = data});
+    json_decref(data);
 }
 
 /* ---- on the loop: subscribing -------------------------------------------*/
@@ -672,9 +684,8 @@ static void poll_for(struct call *c, const struct event_sink *what)
         call_job(c, sizeof *poll, event_poll_run, event_poll_release);
 
     if (poll == NULL || !read_since(c, false, &poll->since) ||
-        !long_poll_read_wait(c, &poll->poll.wait_ms))
+        !long_poll_prepare(&poll->poll, c))
         return;
-    poll->job.timeout_ms = 0;
     poll->sink = *what;
     poll->max_bytes = c->config->events_backlog;
     call_run_any(c, poll_answered);
@@ -788,7 +799,7 @@ bool call_wants_poll(const struct call *c)
 {
     const char *accept = call_header(c, "Accept");
 
-    return uri_param(&c->uri, "wait") != NULL ||
+    return long_poll_is_requested(c) ||
            (accept != NULL && strstr(accept, "application/json") != NULL &&
             strstr(accept, "text/event-stream") == NULL);
 }
@@ -809,6 +820,8 @@ void handle_events(struct call *c)
         what.hidden |= 1u << ACL_BLOB;
     if (!caller_may_read(&c->caller, ACL_DOCUMENT))
         what.hidden |= 1u << ACL_DOCUMENT;
+    if (!caller_may_read(&c->caller, ACL_IMAGE))
+        what.hidden |= 1u << ACL_IMAGE;
     if (read_types(c, &what.types))
         send_events(c, &what);
 }

@@ -15,6 +15,7 @@
  * Thread: the loop, but for events_leave(). */
 #pragma once
 
+#include <jansson.h>
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -46,7 +47,12 @@ struct transfer_info;
     X(P2P, "p2p")                                                              \
     X(TASK_ERROR, "task_error")                                                \
     X(DOC, "doc")                                                              \
-    X(ACCESS, "access")
+    X(ACCESS, "access")                                                        \
+    X(IMAGE, "image")                                                          \
+    X(CHANNEL, "channel")                                                      \
+    X(REPLICAS, "replicas")                                                    \
+    X(MEMBER, "member")                                                        \
+    X(REQUEST_FAILED, "request_failed")
 
 enum event_type {
 #define EVENT_ENUM(name, text) EVENT_##name,
@@ -74,6 +80,7 @@ struct event_facts {
     const char *state;   /* DISCOVERY, P2P */
     const char *text;    /* what went wrong; NULL: nothing */
     const struct doc_event *doc; /* DOC */
+    json_t *data;                /* see events_publish_json() */
 };
 
 /* The last event that a client saw. */
@@ -168,6 +175,9 @@ void events_end(struct events *ev, struct event_sink *sink);
 
 /* Record and send. */
 void events_publish(struct events *ev, const struct event_facts *facts);
+
+/* Record and send an event of the types from IMAGE on. Takes over `data`, which may be NULL. */
+void events_publish_json(struct events *ev, enum event_type type, json_t *data);
 
 /* How many clients listen now. */
 size_t events_sinks(const struct events *ev);

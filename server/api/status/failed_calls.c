@@ -77,12 +77,12 @@ static void publish(struct call *c, const char *code)
 
     if (p == NULL)
         return;
-    p->data = json_pack("{s:s, s:s, s:s?, s:s?, s:s?, s:i, s:s?, s:o}", "news",
-                        "failed", "request_id", c->id, "operation",
-                        r != NULL ? r->id : NULL, "method",
-                        r != NULL ? r->method : NULL, "route",
-                        r != NULL ? r->path : NULL, "status", (int)c->status,
-                        "code", code, "forwarded_by", json_text(c->caller.node));
+    p->data = json_pack(
+        "{s:s, s:s, s:s?, s:s?, s:s?, s:i, s:s?, s:o}", "news", "failed",
+        "request_id", c->id, "operation", r != NULL ? r->id : NULL, "method",
+        r != NULL ? r->method : NULL, "route", r != NULL ? r->path : NULL,
+        "status", (int)c->status, "code", code, "forwarded_by",
+        json_text(c->caller.node));
     p->job.done = ignore_completion;
     daemon_post(c->daemon, &p->job);
     job_unref(&p->job);
@@ -117,10 +117,12 @@ void failed_calls_report(struct call *c)
     const char *code;
     json_t *problem;
 
-    if (c->status < 400)
+    if (c->status < 400 || c->is_failure_reported)
         return;
+    c->is_failure_reported = true;
     /* The response of another node is a stream, so its problem is not known here. */
-    problem = c->text != NULL ? json_loadb(c->text, c->text_len, 0, NULL) : NULL;
+    problem =
+        c->text != NULL ? json_loadb(c->text, c->text_len, 0, NULL) : NULL;
     code = json_string_value(json_object_get(problem, "code"));
     if (!is_routine(c, code) &&
         atomic_fetch_add(&c->daemon->failed_calls.counts[class], 1) <

@@ -22,7 +22,7 @@ struct failed_calls {
     atomic_uint counts[FAILURE_CLASSES]; /* in this period */
 };
 
-/* [http] Report the call if its reply, which is about to be sent, is an error. */
+/* [http] Report the call if its reply, which is about to be sent, is an error. Further calls do nothing. */
 void failed_calls_report(struct call *c);
 
 /* [loop] Report how many calls exceeded the limit. Call this once in each period. */

@@ -26,8 +26,8 @@ struct known_member {
 struct fleet_events {
     struct daemon *daemon;
     struct rate_limit limits[EVENT_TYPE_COUNT];
-    struct map members; /* node id -> struct known_member; without this node */
-    bool is_member;     /* this node was on a member list at the last check */
+    struct map members;  /* node id -> struct known_member; without this node */
+    bool is_member;      /* this node was on a member list at the last check */
     struct hash cluster; /* of the secret at the last check */
     struct defer check;
 };
@@ -47,8 +47,9 @@ static bool admit(struct fleet_events *f, enum event_type type)
 static void publish_many(struct fleet_events *f, enum event_type type,
                          json_t *count)
 {
-    events_publish_json(f->daemon->events, type,
-                        json_pack("{s:s, s:o}", "news", "many", "count", count));
+    events_publish_json(
+        f->daemon->events, type,
+        json_pack("{s:s, s:o}", "news", "many", "count", count));
 }
 
 static void end_second(struct fleet_events *f, enum event_type type)

@@ -114,7 +114,7 @@ static json_t *json_request_id(const struct log_entry *e)
 {
     char id[CALL_ID_SIZE];
 
-    if (e->subject != LOG_HTTP || sscanf(e->text, CALL_LOG_SCAN, id) != 1)
+    if (sscanf(e->text, CALL_LOG_SCAN, id) != 1)
         return json_null();
     return json_string(id);
 }
@@ -216,16 +216,14 @@ static void reply_lines(struct call *c, const struct log_filter *f,
 }
 
 static void wait_for_line(struct call *c, const struct log_filter *f,
-                          uint64_t since, uint64_t wait_ms)
+                          uint64_t since)
 {
     struct log_wait *w = call_job(c, sizeof *w, wait_run, NULL);
 
-    if (w == NULL)
+    if (w == NULL || !long_poll_prepare(&w->poll, c))
         return;
-    w->job.timeout_ms = 0;
     w->filter = *f;
     w->since = since;
-    w->poll.wait_ms = wait_ms;
     call_run(c, SUBJECT_NODE, handle_logs);
 }
 
@@ -245,5 +243,5 @@ void handle_logs(struct call *c)
     if (wait_ms == 0 || c->job != NULL || next_line(&filter, &at, &e))
         reply_lines(c, &filter, limit, since);
     else
-        wait_for_line(c, &filter, at, wait_ms);
+        wait_for_line(c, &filter, at);
 }

@@ -317,6 +317,7 @@ TEST(transfers, a_row_from_before_there_were_bases_has_none)
                        "ALTER TABLE transfers DROP COLUMN checksum;"
                        "ALTER TABLE transfers DROP COLUMN etag;"
                        "ALTER TABLE transfers DROP COLUMN import_key;"
+                       "ALTER TABLE transfers DROP COLUMN request_id;"
                        "DROP INDEX blobs_cached_by_uses;"
                        "ALTER TABLE blobs DROP COLUMN uses;"
                        "ALTER TABLE blobs DROP COLUMN holes;"
