@@ -332,13 +332,16 @@ paths:
       security: [{token: ["node:read"]}]
       tags: [node]
       summary: All settings, with their values and sources
+      parameters:
+        - {$ref: "#/components/parameters/Cursor"}
+        - {$ref: "#/components/parameters/OptionalLimit"}
       responses:
         "200":
           description: |
             All settings, in the order of the reference page, with their current values. A limit
             changed by `PATCH /api/v1/limits` is stored in the file `limits` in `data_dir`, and
             reports that file as its source.
-          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}}
+          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}, Link: {$ref: "#/components/headers/Link"}}
           content:
             application/json:
               schema: {$ref: "#/components/schemas/Settings"}
@@ -354,6 +357,7 @@ paths:
                     where: null
                     next: null
                     help: close a QUIC connection on which nothing was received for this long
+                next: null
         "400": {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
   /api/v1/events:
@@ -866,21 +870,25 @@ paths:
           description: Seconds to wait for responses.
           schema: {type: number, minimum: 0.1, maximum: 30, default: 2}
           example: 2
+        - {$ref: "#/components/parameters/Cursor"}
+        - {$ref: "#/components/parameters/OptionalLimit"}
       responses:
         "200":
           description: The peers that have the blob, completely or in part.
-          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}}
+          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}, Link: {$ref: "#/components/headers/Link"}}
           content:
             application/json:
               schema:
                 type: object
-                required: [items]
+                required: [items, next]
                 properties:
                   items: {type: array, items: {$ref: "#/components/schemas/Provider"}}
+                  next: {$ref: "#/components/schemas/Next"}
                   missing: {$ref: "#/components/schemas/Missing"}
               example:
                 items:
                   - {peer: ae58ff8833241ac82d6ff7611046ed67b5072d142c588d0063e942d9a75502b6, state: complete, size: 1073741824, held_bytes: 1073741824, heard: "2026-11-20T10:11:12.345Z"}
+                next: null
         "400": {$ref: "#/components/responses/Problem"}
         "503": {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
@@ -891,6 +899,9 @@ paths:
       tags: [uploads]
       summary: Unfinished uploads of blobs
       description: Lists the caller's uploads. A caller with the scope `admin` sees those of all logins.
+      parameters:
+        - {$ref: "#/components/parameters/Cursor"}
+        - {$ref: "#/components/parameters/OptionalLimit"}
       responses:
         "200": {$ref: "#/components/responses/ResumableUploads"}
         "400": {$ref: "#/components/responses/Problem"}
@@ -987,6 +998,9 @@ paths:
       tags: [uploads]
       summary: Unfinished uploads of images
       description: Lists the caller's uploads. A caller with the scope `admin` sees those of all logins.
+      parameters:
+        - {$ref: "#/components/parameters/Cursor"}
+        - {$ref: "#/components/parameters/OptionalLimit"}
       responses:
         "200": {$ref: "#/components/responses/ResumableUploads"}
         "400": {$ref: "#/components/responses/Problem"}
@@ -1160,15 +1174,17 @@ paths:
           description: Seconds to wait for responses.
           schema: {type: number, minimum: 0.1, maximum: 30, default: 2}
           example: 2
+        - {$ref: "#/components/parameters/Cursor"}
+        - {$ref: "#/components/parameters/OptionalLimit"}
       responses:
         "200":
           description: For each hash, in request order, the peers that have the complete blob.
-          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}}
+          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}, Link: {$ref: "#/components/headers/Link"}}
           content:
             application/json:
               schema:
                 type: object
-                required: [items]
+                required: [items, next]
                 properties:
                   items:
                     type: array
@@ -1178,10 +1194,12 @@ paths:
                       properties:
                         hash: {$ref: "#/components/schemas/Hash"}
                         peers: {type: array, items: {$ref: "#/components/schemas/NodeId"}}
+                  next: {$ref: "#/components/schemas/Next"}
                   missing: {$ref: "#/components/schemas/Missing"}
               example:
                 items:
                   - {hash: af1349b9f5f9a1a6a0404dea36dcc9499bcb25c9adc112b7cc9a93cae41f3262, peers: [ae58ff8833241ac82d6ff7611046ed67b5072d142c588d0063e942d9a75502b6]}
+                next: null
         "400": {$ref: "#/components/responses/Problem"}
         "503": {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
@@ -1329,10 +1347,13 @@ paths:
       tags: [blobs]
       summary: List the shares of this node, newest first
       description: Shares of documents are included only with the scope `docs:read`.
+      parameters:
+        - {$ref: "#/components/parameters/Cursor"}
+        - {$ref: "#/components/parameters/OptionalLimit"}
       responses:
         "200":
           description: All shares that have not expired.
-          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}}
+          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}, Link: {$ref: "#/components/headers/Link"}}
           content:
             application/json:
               schema:
@@ -1691,7 +1712,7 @@ paths:
       - name: name
         in: path
         required: true
-        description: Percent-encoded where necessary, including `/`.
+        description: Percent-encoded where necessary. A slash may be raw, unless the second part of the name is `content`.
         schema: {$ref: "#/components/schemas/TagName"}
         example: base
     get:
@@ -1699,13 +1720,17 @@ paths:
       security: [{token: ["blobs:read"]}]
       tags: [tags]
       summary: The blob of a tag
+      parameters:
+        - {$ref: "#/components/parameters/IfNoneMatch"}
       responses:
         "200":
           description: The tag.
-          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}}
+          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}, ETag: {$ref: "#/components/headers/Version"}}
           content:
             application/json: {schema: {$ref: "#/components/schemas/Tag"}}
+        "304": {$ref: "#/components/responses/NotModified"}
         "404": {$ref: "#/components/responses/Problem"}
+        "412": {$ref: "#/components/responses/PreconditionFailed"}
         default: {$ref: "#/components/responses/Problem"}
     put:
       operationId: putTag
@@ -1716,6 +1741,9 @@ paths:
         The blob does not have to be on this node yet. The tags `image:NAME:VERSION` and
         `image-lease:HASH` belong to images; every operation that sets a tag refuses them
         with `tag_reserved`.
+      parameters:
+        - {$ref: "#/components/parameters/IfMatch"}
+        - {$ref: "#/components/parameters/IfNoneMatch"}
       requestBody:
         required: true
         content:
@@ -1725,10 +1753,11 @@ paths:
       responses:
         "200":
           description: The changed tag.
-          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}}
+          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}, ETag: {$ref: "#/components/headers/Version"}}
           content:
             application/json: {schema: {$ref: "#/components/schemas/Tag"}}
         "400": {$ref: "#/components/responses/Problem"}
+        "412": {$ref: "#/components/responses/PreconditionFailed"}
         "413": {$ref: "#/components/responses/Problem"}
         "415": {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
@@ -1740,10 +1769,15 @@ paths:
       description: |
         Removing the tag of a lease fails with `tag_reserved`. The same applies to the tag of a
         replica while its image exists.
+      parameters:
+        - {$ref: "#/components/parameters/IfMatch"}
+        - {$ref: "#/components/parameters/IfNoneMatch"}
       responses:
         "204": {$ref: "#/components/responses/Done"}
+        "400": {$ref: "#/components/responses/Problem"}
         "404": {$ref: "#/components/responses/Problem"}
         "409": {$ref: "#/components/responses/Problem"}
+        "412": {$ref: "#/components/responses/PreconditionFailed"}
         default: {$ref: "#/components/responses/Problem"}
   /api/v1/images:
     get:
@@ -1881,11 +1915,12 @@ paths:
       responses:
         "200":
           description: The image.
-          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}}
+          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}, ETag: {$ref: "#/components/headers/Version"}}
           content:
             application/json: {schema: {$ref: "#/components/schemas/Image"}}
         "400": {$ref: "#/components/responses/Problem"}
         "404": {$ref: "#/components/responses/Problem"}
+        "412": {$ref: "#/components/responses/PreconditionFailed"}
         default: {$ref: "#/components/responses/Problem"}
     put:
       operationId: putImage
@@ -1937,6 +1972,8 @@ paths:
           description: "`KEY=VALUE` pairs, separated by commas."
           schema: {type: string}
           example: site=berlin,tier=test
+        - {$ref: "#/components/parameters/IfMatch"}
+        - {$ref: "#/components/parameters/IfNoneMatch"}
       requestBody:
         required: true
         content:
@@ -1947,17 +1984,18 @@ paths:
       responses:
         "200":
           description: The image, which already existed.
-          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}}
+          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}, ETag: {$ref: "#/components/headers/Version"}}
           content:
             application/json: {schema: {$ref: "#/components/schemas/Image"}}
         "201":
           description: The new image, or the image of the new channel.
-          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}}
+          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}, ETag: {$ref: "#/components/headers/Version"}}
           content:
             application/json: {schema: {$ref: "#/components/schemas/Image"}}
         "400": {$ref: "#/components/responses/Problem"}
         "404": {$ref: "#/components/responses/Problem"}
         "409": {$ref: "#/components/responses/Problem"}
+        "412": {$ref: "#/components/responses/PreconditionFailed"}
         "413": {$ref: "#/components/responses/Problem"}
         "415": {$ref: "#/components/responses/Problem"}
         "422": {$ref: "#/components/responses/Problem"}
@@ -1971,6 +2009,9 @@ paths:
       description: |
         Fields that are absent from the body are unchanged. `null` deletes a field or an
         individual label.
+      parameters:
+        - {$ref: "#/components/parameters/IfMatch"}
+        - {$ref: "#/components/parameters/IfNoneMatch"}
       requestBody:
         required: true
         content:
@@ -1980,11 +2021,12 @@ paths:
       responses:
         "200":
           description: The changed image.
-          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}}
+          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}, ETag: {$ref: "#/components/headers/Version"}}
           content:
             application/json: {schema: {$ref: "#/components/schemas/Image"}}
         "400": {$ref: "#/components/responses/Problem"}
         "404": {$ref: "#/components/responses/Problem"}
+        "412": {$ref: "#/components/responses/PreconditionFailed"}
         "413": {$ref: "#/components/responses/Problem"}
         "415": {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
@@ -2001,10 +2043,13 @@ paths:
           in: query
           description: If the version is in conflict, delete only this content.
           schema: {$ref: "#/components/schemas/Hash"}
+        - {$ref: "#/components/parameters/IfMatch"}
+        - {$ref: "#/components/parameters/IfNoneMatch"}
       responses:
         "204": {$ref: "#/components/responses/Done"}
         "400": {$ref: "#/components/responses/Problem"}
         "404": {$ref: "#/components/responses/Problem"}
+        "412": {$ref: "#/components/responses/PreconditionFailed"}
         default: {$ref: "#/components/responses/Problem"}
   /api/v1/images/{name}/{version}/disk:
     parameters:
@@ -2242,11 +2287,12 @@ paths:
       responses:
         "200":
           description: The placement policy and the state of each node.
-          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}}
+          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}, ETag: {$ref: "#/components/headers/Version"}}
           content:
             application/json: {schema: {$ref: "#/components/schemas/Placement"}}
         "400": {$ref: "#/components/responses/Problem"}
         "404": {$ref: "#/components/responses/Problem"}
+        "412": {$ref: "#/components/responses/PreconditionFailed"}
         default: {$ref: "#/components/responses/Problem"}
     put:
       operationId: putImagePlacement
@@ -2265,6 +2311,9 @@ paths:
         version. Each version without a policy of its own gets `minimum` replicas. In addition, a
         node keeps each version that its VMs use, and each later version that is `latest` or has
         a channel.
+      parameters:
+        - {$ref: "#/components/parameters/IfMatch"}
+        - {$ref: "#/components/parameters/IfNoneMatch"}
       requestBody:
         required: true
         content:
@@ -2274,11 +2323,12 @@ paths:
       responses:
         "200":
           description: The new placement.
-          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}}
+          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}, ETag: {$ref: "#/components/headers/Version"}}
           content:
             application/json: {schema: {$ref: "#/components/schemas/Placement"}}
         "400": {$ref: "#/components/responses/Problem"}
         "404": {$ref: "#/components/responses/Problem"}
+        "412": {$ref: "#/components/responses/PreconditionFailed"}
         "413": {$ref: "#/components/responses/Problem"}
         "415": {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
@@ -2292,10 +2342,13 @@ paths:
           in: query
           description: Also end placement by usage, for all versions of this name.
           schema: {type: boolean}
+        - {$ref: "#/components/parameters/IfMatch"}
+        - {$ref: "#/components/parameters/IfNoneMatch"}
       responses:
         "204": {$ref: "#/components/responses/Done"}
         "400": {$ref: "#/components/responses/Problem"}
         "404": {$ref: "#/components/responses/Problem"}
+        "412": {$ref: "#/components/responses/PreconditionFailed"}
         default: {$ref: "#/components/responses/Problem"}
   /api/v1/docs:
     get:
@@ -2468,7 +2521,7 @@ paths:
         - name: since
           in: query
           description: Only entries written at this time or later.
-          schema: {$ref: "#/components/schemas/Time"}
+          schema: {$ref: "#/components/schemas/Moment"}
           example: "2026-11-20T10:11:12.345678Z"
         - {$ref: "#/components/parameters/Cursor"}
         - {$ref: "#/components/parameters/Limit"}
@@ -2630,8 +2683,8 @@ paths:
         - {$ref: "#/components/parameters/KeyEncoding"}
         - {$ref: "#/components/parameters/AuthorQuery"}
         - {$ref: "#/components/parameters/PrefixFlag"}
-        - {$ref: "#/components/parameters/IfMatchEntry"}
-        - {$ref: "#/components/parameters/IfNoneMatchEntry"}
+        - {$ref: "#/components/parameters/IfMatch"}
+        - {$ref: "#/components/parameters/IfNoneMatch"}
       requestBody:
         required: true
         description: |
@@ -2646,7 +2699,7 @@ paths:
         "403": {$ref: "#/components/responses/Problem"}
         "404": {$ref: "#/components/responses/Problem"}
         "409": {$ref: "#/components/responses/Problem"}
-        "412": {$ref: "#/components/responses/Problem"}
+        "412": {$ref: "#/components/responses/PreconditionFailed"}
         "413": {$ref: "#/components/responses/Problem"}
         "415": {$ref: "#/components/responses/Problem"}
         "507": {$ref: "#/components/responses/Problem"}
@@ -2664,15 +2717,15 @@ paths:
         - {$ref: "#/components/parameters/KeyEncoding"}
         - {$ref: "#/components/parameters/AuthorQuery"}
         - {$ref: "#/components/parameters/PrefixFlag"}
-        - {$ref: "#/components/parameters/IfMatchEntry"}
-        - {$ref: "#/components/parameters/IfNoneMatchEntry"}
+        - {$ref: "#/components/parameters/IfMatch"}
+        - {$ref: "#/components/parameters/IfNoneMatch"}
       responses:
         "204": {$ref: "#/components/responses/Done"}
         "400": {$ref: "#/components/responses/Problem"}
         "403": {$ref: "#/components/responses/Problem"}
         "404": {$ref: "#/components/responses/Problem"}
         "409": {$ref: "#/components/responses/Problem"}
-        "412": {$ref: "#/components/responses/Problem"}
+        "412": {$ref: "#/components/responses/PreconditionFailed"}
         "507": {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
   /api/v1/docs/{doc}/events:
@@ -2733,6 +2786,9 @@ paths:
       security: [{token: ["docs:read"]}]
       tags: [docs]
       summary: Result of the syncs with each peer
+      parameters:
+        - {$ref: "#/components/parameters/Cursor"}
+        - {$ref: "#/components/parameters/OptionalLimit"}
       responses:
         "200": {$ref: "#/components/responses/DocSync"}
         "404": {$ref: "#/components/responses/Problem"}
@@ -2771,9 +2827,13 @@ paths:
       security: [{token: ["docs:read"]}]
       tags: [docs]
       summary: Get the policy for fetching values automatically
+      parameters:
+        - {$ref: "#/components/parameters/IfNoneMatch"}
       responses:
         "200": {$ref: "#/components/responses/DocPolicy"}
+        "304": {$ref: "#/components/responses/NotModified"}
         "404": {$ref: "#/components/responses/Problem"}
+        "412": {$ref: "#/components/responses/PreconditionFailed"}
         default: {$ref: "#/components/responses/Problem"}
     put:
       operationId: putDocPolicy
@@ -2786,6 +2846,7 @@ paths:
         always fetches it.
       parameters:
         - {$ref: "#/components/parameters/IfMatch"}
+        - {$ref: "#/components/parameters/IfNoneMatch"}
       requestBody:
         required: true
         content:
@@ -2796,7 +2857,7 @@ paths:
         "200": {$ref: "#/components/responses/DocPolicy"}
         "400": {$ref: "#/components/responses/Problem"}
         "404": {$ref: "#/components/responses/Problem"}
-        "412": {$ref: "#/components/responses/Problem"}
+        "412": {$ref: "#/components/responses/PreconditionFailed"}
         "413": {$ref: "#/components/responses/Problem"}
         "415": {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
@@ -2806,20 +2867,25 @@ paths:
       security: [{token: ["docs:read"]}]
       tags: [docs]
       summary: List the authors that this node can write as
+      parameters:
+        - {$ref: "#/components/parameters/Cursor"}
+        - {$ref: "#/components/parameters/OptionalLimit"}
       responses:
         "200":
           description: All authors, the default one first.
-          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}}
+          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}, Link: {$ref: "#/components/headers/Link"}}
           content:
             application/json:
               schema:
                 type: object
-                required: [items]
+                required: [items, next]
                 properties:
                   items: {type: array, items: {$ref: "#/components/schemas/Author"}}
+                  next: {$ref: "#/components/schemas/Next"}
               example:
                 items:
                   - {id: 9f3a1c5be0d2847766554433221100ffeeddccbbaa99887766554433221100ff, default: true}
+                next: null
         "400": {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
     post:
@@ -2877,6 +2943,7 @@ paths:
       responses:
         "200": {$ref: "#/components/responses/Limits"}
         "400": {$ref: "#/components/responses/Problem"}
+        "412": {$ref: "#/components/responses/PreconditionFailed"}
         default: {$ref: "#/components/responses/Problem"}
     patch:
       operationId: patchLimits
@@ -2893,6 +2960,7 @@ paths:
         transfers of equal priority take turns. Traffic other than blobs is not limited.
       parameters:
         - {$ref: "#/components/parameters/IfMatch"}
+        - {$ref: "#/components/parameters/IfNoneMatch"}
       requestBody:
         required: true
         content:
@@ -2902,7 +2970,7 @@ paths:
       responses:
         "200": {$ref: "#/components/responses/Limits"}
         "400": {$ref: "#/components/responses/Problem"}
-        "412": {$ref: "#/components/responses/Problem"}
+        "412": {$ref: "#/components/responses/PreconditionFailed"}
         "413": {$ref: "#/components/responses/Problem"}
         "415": {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
@@ -2912,9 +2980,13 @@ paths:
       security: [{token: ["node:read"]}]
       tags: [limits]
       summary: The weekly schedule of speed limits
+      parameters:
+        - {$ref: "#/components/parameters/IfNoneMatch"}
       responses:
         "200": {$ref: "#/components/responses/Schedules"}
+        "304": {$ref: "#/components/responses/NotModified"}
         "400": {$ref: "#/components/responses/Problem"}
+        "412": {$ref: "#/components/responses/PreconditionFailed"}
         default: {$ref: "#/components/responses/Problem"}
     put:
       operationId: putSchedules
@@ -2927,6 +2999,7 @@ paths:
         including daylight saving time. The entries are saved before the response.
       parameters:
         - {$ref: "#/components/parameters/IfMatch"}
+        - {$ref: "#/components/parameters/IfNoneMatch"}
       requestBody:
         required: true
         content:
@@ -2936,7 +3009,7 @@ paths:
       responses:
         "200": {$ref: "#/components/responses/Schedules"}
         "400": {$ref: "#/components/responses/Problem"}
-        "412": {$ref: "#/components/responses/Problem"}
+        "412": {$ref: "#/components/responses/PreconditionFailed"}
         "413": {$ref: "#/components/responses/Problem"}
         "415": {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
@@ -3107,7 +3180,7 @@ paths:
       responses:
         "200":
           description: The transfer.
-          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}}
+          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}, ETag: {$ref: "#/components/headers/Version"}}
           content:
             application/json:
               schema: {$ref: "#/components/schemas/Transfer"}
@@ -3144,6 +3217,7 @@ paths:
                 saved_compression: 179306496
                 remaining_s: 2
         "404": {$ref: "#/components/responses/Problem"}
+        "412": {$ref: "#/components/responses/PreconditionFailed"}
         default: {$ref: "#/components/responses/Problem"}
     patch:
       operationId: patchTransfer
@@ -3154,6 +3228,9 @@ paths:
         Changes only the given fields. A paused transfer keeps its verified parts, lets the next
         transfer run, and stays paused after a restart. The response is `409` if the transfer
         has ended, or if `position` is given and the transfer is not queued.
+      parameters:
+        - {$ref: "#/components/parameters/IfMatch"}
+        - {$ref: "#/components/parameters/IfNoneMatch"}
       requestBody:
         required: true
         content:
@@ -3165,12 +3242,13 @@ paths:
       responses:
         "200":
           description: The changed transfer.
-          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}}
+          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}, ETag: {$ref: "#/components/headers/Version"}}
           content:
             application/json: {schema: {$ref: "#/components/schemas/Transfer"}}
         "400": {$ref: "#/components/responses/Problem"}
         "404": {$ref: "#/components/responses/Problem"}
         "409": {$ref: "#/components/responses/Problem"}
+        "412": {$ref: "#/components/responses/PreconditionFailed"}
         "413": {$ref: "#/components/responses/Problem"}
         "415": {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
@@ -3180,10 +3258,15 @@ paths:
       tags: [transfers]
       summary: Cancel a transfer
       description: Verified parts are kept. The response is `409` if the transfer has already ended.
+      parameters:
+        - {$ref: "#/components/parameters/IfMatch"}
+        - {$ref: "#/components/parameters/IfNoneMatch"}
       responses:
         "204": {$ref: "#/components/responses/Done"}
+        "400": {$ref: "#/components/responses/Problem"}
         "404": {$ref: "#/components/responses/Problem"}
         "409": {$ref: "#/components/responses/Problem"}
+        "412": {$ref: "#/components/responses/PreconditionFailed"}
         default: {$ref: "#/components/responses/Problem"}
   /api/v1/transfers/{id}/events:
     parameters:
@@ -3622,8 +3705,8 @@ paths:
           in: query
           description: |
             Only lines with a larger `seq`. A `seq` is approximately the Unix time in
-            milliseconds, so a timestamp also works.
-          schema: {type: string, pattern: "^[0-9]{1,18}$"}
+            milliseconds, so a time in either form also works.
+          schema: {$ref: "#/components/schemas/Moment"}
         - {$ref: "#/components/parameters/Limit"}
         - name: wait
           in: query
@@ -3812,20 +3895,25 @@ paths:
       security: [{token: ["node:read"]}]
       tags: [diag]
       summary: Background tasks, with the number of runs and failures
+      parameters:
+        - {$ref: "#/components/parameters/Cursor"}
+        - {$ref: "#/components/parameters/OptionalLimit"}
       responses:
         "200":
           description: All tasks.
-          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}}
+          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}, Link: {$ref: "#/components/headers/Link"}}
           content:
             application/json:
               schema:
                 type: object
-                required: [items]
+                required: [items, next]
                 properties:
                   items: {type: array, items: {$ref: "#/components/schemas/DiagTask"}}
+                  next: {$ref: "#/components/schemas/Next"}
               example:
                 items:
                   - {name: peers.sweep, runs: 3600, errors: 0, last_run: "2026-11-20T10:11:12.345Z", last_error: null, last_error_at: null}
+                next: null
         "400": {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
   /api/v1/diag/errors:
@@ -3834,22 +3922,27 @@ paths:
       security: [{token: ["node:read"]}]
       tags: [diag]
       summary: The latest errors of background tasks, newest first
+      parameters:
+        - {$ref: "#/components/parameters/Cursor"}
+        - {$ref: "#/components/parameters/OptionalLimit"}
       responses:
         "200":
           description: At most 200 errors. `total` counts all errors since startup.
-          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}}
+          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}, Link: {$ref: "#/components/headers/Link"}}
           content:
             application/json:
               schema:
                 type: object
-                required: [total, items]
+                required: [total, items, next]
                 properties:
                   total: {type: integer, minimum: 0}
                   items: {type: array, items: {$ref: "#/components/schemas/DiagError"}}
+                  next: {$ref: "#/components/schemas/Next"}
               example:
                 total: 1
                 items:
-                  - {time: "2026-11-20T10:11:12.345Z", task: discovery.mdns, text: avahi-daemon is not running}
+                  - {seq: 1, time: "2026-11-20T10:11:12.345Z", task: discovery.mdns, text: avahi-daemon is not running}
+                next: null
         "400": {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
   /api/v1/diag/services:
@@ -3858,10 +3951,13 @@ paths:
       security: [{token: ["node:read"]}]
       tags: [diag]
       summary: Message types of the node protocol, with the number received and sent
+      parameters:
+        - {$ref: "#/components/parameters/Cursor"}
+        - {$ref: "#/components/parameters/OptionalLimit"}
       responses:
         "200":
           description: All types of `/firn/node/1`.
-          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}}
+          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}, Link: {$ref: "#/components/headers/Link"}}
           content:
             application/json:
               schema: {$ref: "#/components/schemas/DiagServices"}
@@ -3869,6 +3965,7 @@ paths:
                 protocol: /firn/node/1
                 items:
                   - {type: 2, name: ping, rx: 17, tx: 17}
+                next: null
                 unknown: 0
                 malformed: 0
                 limited: 0
@@ -3881,20 +3978,25 @@ paths:
       security: [{token: ["admin"]}]
       tags: [tokens]
       summary: All tokens, without their secrets
+      parameters:
+        - {$ref: "#/components/parameters/Cursor"}
+        - {$ref: "#/components/parameters/OptionalLimit"}
       responses:
         "200":
           description: All tokens, the oldest first.
-          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}}
+          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}, Link: {$ref: "#/components/headers/Link"}}
           content:
             application/json:
               schema:
                 type: object
-                required: [items]
+                required: [items, next]
                 properties:
                   items: {type: array, items: {$ref: "#/components/schemas/Token"}}
+                  next: {$ref: "#/components/schemas/Next"}
               example:
                 items:
                   - {name: prometheus, scopes: ["metrics:read"], created: "2026-11-20T10:11:12.345Z", expires: null, used: null}
+                next: null
         "400": {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
     post:
@@ -4072,12 +4174,13 @@ paths:
       responses:
         "200":
           description: The state of the drain.
-          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}}
+          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}, ETag: {$ref: "#/components/headers/Version"}}
           content:
             application/json:
               schema: {$ref: "#/components/schemas/Drain"}
               example: {node: ae58ff8833241ac82d6ff7611046ed67b5072d142c588d0063e942d9a75502b6, state: none, images: 4, remaining: 1, remaining_bytes: 1048576, at_risk: 1, items: [{name: debian, version: "12.4", size: 1048576, wanted: 1, placed: 0, elsewhere: 0, online_elsewhere: 0, state: copying, reason: other nodes can take its replicas}]}
         "404": {$ref: "#/components/responses/Problem"}
+        "412": {$ref: "#/components/responses/PreconditionFailed"}
         default: {$ref: "#/components/responses/Problem"}
     put:
       operationId: startDrain
@@ -4090,16 +4193,20 @@ paths:
         member accepts it. A cluster with a member list needs feature level 3.
       parameters:
         - {name: id, in: path, required: true, description: Id of the node., schema: {type: string}, example: ae58ff8833241ac82d6ff7611046ed67b5072d142c588d0063e942d9a75502b6}
+        - {$ref: "#/components/parameters/IfMatch"}
+        - {$ref: "#/components/parameters/IfNoneMatch"}
       responses:
         "200":
           description: The state of the drain.
-          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}}
+          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}, ETag: {$ref: "#/components/headers/Version"}}
           content:
             application/json:
               schema: {$ref: "#/components/schemas/Drain"}
               example: {node: ae58ff8833241ac82d6ff7611046ed67b5072d142c588d0063e942d9a75502b6, state: copying, images: 4, remaining: 1, remaining_bytes: 1048576, at_risk: 1, items: [{name: debian, version: "12.4", size: 1048576, wanted: 1, placed: 0, elsewhere: 0, online_elsewhere: 0, state: copying, reason: other nodes can take its replicas}]}
+        "400": {$ref: "#/components/responses/Problem"}
         "404": {$ref: "#/components/responses/Problem"}
         "409": {$ref: "#/components/responses/Problem"}
+        "412": {$ref: "#/components/responses/PreconditionFailed"}
         default: {$ref: "#/components/responses/Problem"}
     delete:
       operationId: endDrain
@@ -4108,9 +4215,13 @@ paths:
       summary: Let a member take replicas again
       parameters:
         - {name: id, in: path, required: true, description: Id of the node., schema: {type: string}, example: ae58ff8833241ac82d6ff7611046ed67b5072d142c588d0063e942d9a75502b6}
+        - {$ref: "#/components/parameters/IfMatch"}
+        - {$ref: "#/components/parameters/IfNoneMatch"}
       responses:
         "204": {$ref: "#/components/responses/Done"}
+        "400": {$ref: "#/components/responses/Problem"}
         "404": {$ref: "#/components/responses/Problem"}
+        "412": {$ref: "#/components/responses/PreconditionFailed"}
         default: {$ref: "#/components/responses/Problem"}
   /api/v1/cluster/invitations:
     get:
@@ -4118,14 +4229,17 @@ paths:
       security: [{token: ["admin"]}]
       tags: [cluster]
       summary: List the valid invitations
+      parameters:
+        - {$ref: "#/components/parameters/Cursor"}
+        - {$ref: "#/components/parameters/OptionalLimit"}
       responses:
         "200":
           description: The invitations, without their secrets.
-          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}}
+          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}, Link: {$ref: "#/components/headers/Link"}}
           content:
             application/json:
-              schema: {type: object, required: [items], properties: {items: {type: array, items: {$ref: "#/components/schemas/Invitation"}}}}
-              example: {items: [{id: ae58ff8833241ac82d6ff7611046ed67b5072d142c588d0063e942d9a75502b6, made_by: ae58ff8833241ac82d6ff7611046ed67b5072d142c588d0063e942d9a75502b6, created: "2026-11-20T10:11:12.345Z", expires: "2026-11-20T10:11:12.345Z", reusable: false, ephemeral: false, used_by: null}]}
+              schema: {type: object, required: [items, next], properties: {items: {type: array, items: {$ref: "#/components/schemas/Invitation"}}, next: {$ref: "#/components/schemas/Next"}}}
+              example: {items: [{id: ae58ff8833241ac82d6ff7611046ed67b5072d142c588d0063e942d9a75502b6, made_by: ae58ff8833241ac82d6ff7611046ed67b5072d142c588d0063e942d9a75502b6, created: "2026-11-20T10:11:12.345Z", expires: "2026-11-20T10:11:12.345Z", reusable: false, ephemeral: false, used_by: null}], next: null}
         "400": {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
     post:
@@ -4184,13 +4298,13 @@ paths:
         has it on disk. The keys require a cluster with a member list (`newCluster`).
       parameters:
         - {name: prefix, in: query, description: Only keys that begin with this prefix., schema: {type: string, maxLength: 512}, example: app/}
-        - {name: cursor, in: query, description: "`next` of the previous page.", schema: {type: string}}
+        - {$ref: "#/components/parameters/Cursor"}
         - {$ref: "#/components/parameters/Limit"}
         - {$ref: "#/components/parameters/Consistency"}
       responses:
         "200":
           description: The keys, in byte order.
-          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}}
+          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}, Link: {$ref: "#/components/headers/Link"}}
           content:
             application/json:
               schema: {$ref: "#/components/schemas/KeyList"}
@@ -4201,7 +4315,7 @@ paths:
         default: {$ref: "#/components/responses/Problem"}
   /api/v1/cluster/kv/{key}:
     parameters:
-      - {name: key, in: path, required: true, description: A string of at most 512 bytes. Encode a slash as `%2F`., schema: {type: string}, example: app%2Freleased}
+      - {name: key, in: path, required: true, description: A string of at most 512 bytes. A slash may be raw or `%2F`., schema: {type: string}, example: app/released}
     get:
       operationId: getKey
       security: [{token: ["docs:read"]}]
@@ -4209,15 +4323,18 @@ paths:
       summary: The value of a key
       parameters:
         - {$ref: "#/components/parameters/Consistency"}
+        - {$ref: "#/components/parameters/IfNoneMatch"}
       responses:
         "200":
           description: The value, as it was written. Its ETag is the revision.
           headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}, ETag: {$ref: "#/components/headers/Version"}}
           content:
             application/octet-stream: {schema: {type: string, format: binary}}
+        "304": {$ref: "#/components/responses/NotModified"}
         "400": {$ref: "#/components/responses/Problem"}
         "404": {$ref: "#/components/responses/Problem"}
         "409": {$ref: "#/components/responses/Problem"}
+        "412": {$ref: "#/components/responses/PreconditionFailed"}
         "503": {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
     put:
@@ -4234,8 +4351,8 @@ paths:
         again.
       parameters:
         - {name: ttl, in: query, description: Delete the key after this many seconds unless it is renewed with `renewKey`., schema: {type: number, minimum: 1, maximum: 86400}, example: 15}
-        - {name: If-Match, in: header, description: Fail with 412 unless the key has this ETag., schema: {type: string}, example: "\"17\""}
-        - {name: If-None-Match, in: header, description: "`*`: fail with 412 if the key exists.", schema: {type: string}, example: "*"}
+        - {$ref: "#/components/parameters/IfMatch"}
+        - {$ref: "#/components/parameters/IfNoneMatch"}
       requestBody:
         description: The value, at most 64 KiB.
         required: false
@@ -4251,7 +4368,7 @@ paths:
               example: {key: app/released, revision: 18}
         "400": {$ref: "#/components/responses/Problem"}
         "409": {$ref: "#/components/responses/Problem"}
-        "412": {$ref: "#/components/responses/Problem"}
+        "412": {$ref: "#/components/responses/PreconditionFailed"}
         "413": {$ref: "#/components/responses/Problem"}
         "503": {$ref: "#/components/responses/Problem"}
         "504": {$ref: "#/components/responses/Problem"}
@@ -4263,13 +4380,14 @@ paths:
       tags: [cluster]
       summary: Delete a key
       parameters:
-        - {name: If-Match, in: header, description: Fail with 412 unless the key has this ETag., schema: {type: string}, example: "*"}
+        - {$ref: "#/components/parameters/IfMatch"}
+        - {$ref: "#/components/parameters/IfNoneMatch"}
       responses:
         "204": {$ref: "#/components/responses/Done"}
         "400": {$ref: "#/components/responses/Problem"}
         "404": {$ref: "#/components/responses/Problem"}
         "409": {$ref: "#/components/responses/Problem"}
-        "412": {$ref: "#/components/responses/Problem"}
+        "412": {$ref: "#/components/responses/PreconditionFailed"}
         "503": {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
     post:
@@ -4279,7 +4397,8 @@ paths:
       summary: Renew the TTL of a key
       description: Restarts the TTL. The value and the revision are unchanged.
       parameters:
-        - {name: If-Match, in: header, description: Fail with 412 unless the key has this ETag., schema: {type: string}, example: "*"}
+        - {$ref: "#/components/parameters/IfMatch"}
+        - {$ref: "#/components/parameters/IfNoneMatch"}
       responses:
         "200":
           description: The TTL was renewed.
@@ -4291,7 +4410,7 @@ paths:
         "400": {$ref: "#/components/responses/Problem"}
         "404": {$ref: "#/components/responses/Problem"}
         "409": {$ref: "#/components/responses/Problem"}
-        "412": {$ref: "#/components/responses/Problem"}
+        "412": {$ref: "#/components/responses/PreconditionFailed"}
         "503": {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
   /api/v1/cluster/changes:
@@ -4329,18 +4448,22 @@ paths:
       tags: [cluster]
       summary: List the cluster-wide settings
       description: "`getConfig` shows which of these settings are in effect on a node."
+      parameters:
+        - {$ref: "#/components/parameters/Cursor"}
+        - {$ref: "#/components/parameters/OptionalLimit"}
       responses:
         "200":
           description: The settings, by name.
-          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}}
+          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}, Link: {$ref: "#/components/headers/Link"}}
           content:
             application/json:
               schema:
                 type: object
-                required: [items]
+                required: [items, next]
                 properties:
                   items: {type: array, items: {$ref: "#/components/schemas/SharedSetting"}}
-              example: {items: [{name: log.level, label: rack=a, value: debug, revision: 17}]}
+                  next: {$ref: "#/components/schemas/Next"}
+              example: {items: [{name: log.level, label: rack=a, value: debug, revision: 17}], next: null}
         "409": {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
     patch:
@@ -4410,12 +4533,13 @@ paths:
       responses:
         "200":
           description: The rule, and the shares that grant additional access.
-          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}}
+          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}, ETag: {$ref: "#/components/headers/Version"}}
           content:
             application/json:
               schema: {$ref: "#/components/schemas/Access"}
               example: {peers: members, open_without_cluster: true, tickets: [{kind: blob, id: ae58ff8833241ac82d6ff7611046ed67b5072d142c588d0063e942d9a75502b6, created: "2026-11-20T10:11:12.345Z", expires: "2026-11-20T10:11:12.345Z"}]}
         "400": {$ref: "#/components/responses/Problem"}
+        "412": {$ref: "#/components/responses/PreconditionFailed"}
         default: {$ref: "#/components/responses/Problem"}
     put:
       operationId: setAccess
@@ -4425,6 +4549,9 @@ paths:
       description: |
         The change takes effect immediately, also on open connections, and persists across
         restarts.
+      parameters:
+        - {$ref: "#/components/parameters/IfMatch"}
+        - {$ref: "#/components/parameters/IfNoneMatch"}
       requestBody:
         required: true
         content:
@@ -4432,8 +4559,9 @@ paths:
             schema: {$ref: "#/components/schemas/AccessSet"}
             example: {peers: members}
       responses:
-        "204": {$ref: "#/components/responses/Done"}
+        "204": {$ref: "#/components/responses/Changed"}
         "400": {$ref: "#/components/responses/Problem"}
+        "412": {$ref: "#/components/responses/PreconditionFailed"}
         "413": {$ref: "#/components/responses/Problem"}
         "415": {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
@@ -4467,8 +4595,8 @@ paths:
           in: query
           description: |
             Only lines with a larger id. An id is approximately the Unix time in milliseconds,
-            so a timestamp also works.
-          schema: {type: string, pattern: "^[0-9]{1,18}$"}
+            so a time in either form also works.
+          schema: {$ref: "#/components/schemas/Moment"}
         - {name: name, in: query, description: "Only this token, user or peer. A user includes the tokens named USER@MACHINE.", schema: {type: string}}
         - {name: address, in: query, description: Only this client address., schema: {type: string}}
         - {name: action, in: query, description: Only this `operationId`., schema: {type: string}}
@@ -4504,20 +4632,25 @@ paths:
         Lists this node and each member of its cluster, without querying any of them. The values
         of an offline member are the last known ones. A cluster with `cluster.secret` has no member
         list, so only linked nodes are listed. Without a cluster, the list contains only this node.
+      parameters:
+        - {$ref: "#/components/parameters/Cursor"}
+        - {$ref: "#/components/parameters/OptionalLimit"}
       responses:
         "200":
           description: The nodes, beginning with this node.
-          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}}
+          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}, Link: {$ref: "#/components/headers/Link"}}
           content:
             application/json:
               schema:
                 type: object
-                required: [items]
+                required: [items, next]
                 properties:
                   items: {type: array, items: {$ref: "#/components/schemas/ClusterNode"}}
+                  next: {$ref: "#/components/schemas/Next"}
               example:
                 items:
                   - {id: ae58ff8833241ac82d6ff7611046ed67b5072d142c588d0063e942d9a75502b6, name: atlas, self: true, connected: true, linked: false, address: "192.0.2.7:8421", version: 0.1.0, labels: {rack: a}, free_bytes: 500000000000, state: online, last_seen: null, role: leader}
+                next: null
         "400": {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
   /api/v1/nodes/{node}/{path}:
@@ -4533,6 +4666,8 @@ paths:
         required: true
         description: |
           The path on that node without the leading slash, such as `api/v1/blobs` or `metrics`.
+          If it has no raw slash, it is decoded once: `api%2Fv1%2Ftags%2Fa%252Fb` means
+          `api/v1/tags/a%2Fb`. Query parameters are not part of it.
         schema: {type: string}
         example: api/v1/node
     get:
@@ -4762,12 +4897,13 @@ paths:
       responses:
         "200":
           description: The state of remote access.
-          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}}
+          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}, ETag: {$ref: "#/components/headers/Version"}}
           content:
             application/json:
               schema: {$ref: "#/components/schemas/Remote"}
               example: {enabled: true, listen: "0.0.0.0:8420", configured: [], urls: ["https://192.0.2.7:8420"], fingerprint: 47DEQpj8HBSa-_TImW-5JCeuQeRkm5NMpJWZG3hSuFU, problem: null}
         "400": {$ref: "#/components/responses/Problem"}
+        "412": {$ref: "#/components/responses/PreconditionFailed"}
         default: {$ref: "#/components/responses/Problem"}
     put:
       operationId: enableRemote
@@ -4777,6 +4913,9 @@ paths:
       description: |
         Only the node's owner may do this (`owner_required`), and a password must exist
         (`no_password`). The address opens at once, and again after a restart.
+      parameters:
+        - {$ref: "#/components/parameters/IfMatch"}
+        - {$ref: "#/components/parameters/IfNoneMatch"}
       requestBody:
         required: false
         content:
@@ -4794,7 +4933,7 @@ paths:
       responses:
         "200":
           description: The state of remote access.
-          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}}
+          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}, ETag: {$ref: "#/components/headers/Version"}}
           content:
             application/json:
               schema: {$ref: "#/components/schemas/Remote"}
@@ -4802,6 +4941,7 @@ paths:
         "400": {$ref: "#/components/responses/Problem"}
         "403": {$ref: "#/components/responses/Problem"}
         "409": {$ref: "#/components/responses/Problem"}
+        "412": {$ref: "#/components/responses/PreconditionFailed"}
         "413": {$ref: "#/components/responses/Problem"}
         "415": {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
@@ -4811,15 +4951,20 @@ paths:
       tags: [users]
       summary: Close that address and its connections
       description: Only the node's owner may do this. The addresses in `http.listen` stay open.
+      parameters:
+        - {$ref: "#/components/parameters/IfMatch"}
+        - {$ref: "#/components/parameters/IfNoneMatch"}
       responses:
         "200":
           description: The state of remote access.
-          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}}
+          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}, ETag: {$ref: "#/components/headers/Version"}}
           content:
             application/json:
               schema: {$ref: "#/components/schemas/Remote"}
               example: {enabled: false, listen: null, configured: [], urls: [], fingerprint: null, problem: null}
+        "400": {$ref: "#/components/responses/Problem"}
         "403": {$ref: "#/components/responses/Problem"}
+        "412": {$ref: "#/components/responses/PreconditionFailed"}
         default: {$ref: "#/components/responses/Problem"}
   /api/v1/users:
     get:
@@ -4827,25 +4972,49 @@ paths:
       security: [{token: ["admin"]}]
       tags: [users]
       summary: List the users
+      parameters:
+        - {$ref: "#/components/parameters/Cursor"}
+        - {$ref: "#/components/parameters/OptionalLimit"}
       responses:
         "200":
           description: All users, by name.
-          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}}
+          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}, Link: {$ref: "#/components/headers/Link"}}
           content:
             application/json:
               schema:
                 type: object
-                required: [items]
+                required: [items, next]
                 properties:
                   items: {type: array, items: {$ref: "#/components/schemas/User"}}
+                  next: {$ref: "#/components/schemas/Next"}
               example:
                 items:
                   - {name: admin, role: admin, changed: "2026-11-20T10:11:12.345Z"}
+                next: null
         "400": {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
   /api/v1/users/{name}:
     parameters:
       - {name: name, in: path, required: true, schema: {type: string}, example: admin}
+    get:
+      operationId: getUser
+      security: [{token: ["admin"]}]
+      tags: [users]
+      summary: One user
+      parameters:
+        - {$ref: "#/components/parameters/IfNoneMatch"}
+      responses:
+        "200":
+          description: The user.
+          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}, ETag: {$ref: "#/components/headers/Version"}}
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/User"}
+              example: {name: admin, role: admin, changed: "2026-11-20T10:11:12.345Z"}
+        "304": {$ref: "#/components/responses/NotModified"}
+        "404": {$ref: "#/components/responses/Problem"}
+        "412": {$ref: "#/components/responses/PreconditionFailed"}
+        default: {$ref: "#/components/responses/Problem"}
     put:
       operationId: putUser
       security: [{token: ["admin"]}]
@@ -4855,6 +5024,9 @@ paths:
         Ends all logins of this user. This operation is not available through local access
         without a login. Setting the first password requires the token in the file `owner` in
         the data directory, which `firn passwd` reads.
+      parameters:
+        - {$ref: "#/components/parameters/IfMatch"}
+        - {$ref: "#/components/parameters/IfNoneMatch"}
       requestBody:
         required: true
         content:
@@ -4862,9 +5034,10 @@ paths:
             schema: {$ref: "#/components/schemas/UserPut"}
             example: {password: correct horse battery staple, role: operator}
       responses:
-        "204": {$ref: "#/components/responses/Done"}
+        "204": {$ref: "#/components/responses/Changed"}
         "400": {$ref: "#/components/responses/Problem"}
         "403": {$ref: "#/components/responses/Problem"}
+        "412": {$ref: "#/components/responses/PreconditionFailed"}
         "413": {$ref: "#/components/responses/Problem"}
         "415": {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
@@ -4873,10 +5046,15 @@ paths:
       security: [{token: ["admin"]}]
       tags: [users]
       summary: Remove a user, and end all logins of this user
+      parameters:
+        - {$ref: "#/components/parameters/IfMatch"}
+        - {$ref: "#/components/parameters/IfNoneMatch"}
       responses:
         "204": {$ref: "#/components/responses/Done"}
+        "400": {$ref: "#/components/responses/Problem"}
         "403": {$ref: "#/components/responses/Problem"}
         "404": {$ref: "#/components/responses/Problem"}
+        "412": {$ref: "#/components/responses/PreconditionFailed"}
         default: {$ref: "#/components/responses/Problem"}
 components:
   securitySchemes:
@@ -4900,7 +5078,21 @@ components:
       required: true
       schema: {$ref: "#/components/schemas/ImageWord"}
       example: "12.4"
-    IfMatch: {name: If-Match, in: header, description: Fail with 412 unless this is the current ETag., schema: {type: string}, example: "*"}
+    IfMatch:
+      name: If-Match
+      in: header
+      description: |
+        Fail with 412 unless the resource has one of these ETags, separated by commas. `*` requires
+        that the resource exists. A write without this parameter refuses the header with 400.
+      schema: {type: string}
+      example: "*"
+    IfNoneMatch:
+      name: If-None-Match
+      in: header
+      description: |
+        The opposite of `If-Match`: `*` only creates the resource. A write fails with 412, and must
+        not have both headers. A read responds with 304.
+      schema: {type: string}
     AnyQuery:
       name: query
       in: query
@@ -4948,19 +5140,6 @@ components:
       in: query
       description: Write or delete even if that removes longer keys that begin with this key.
       schema: {type: boolean, default: false}
-    IfMatchEntry:
-      name: If-Match
-      in: header
-      description: |
-        Fail with 412 unless the newest value of the key has this ETag. `*` matches any value.
-      schema: {type: string}
-    IfNoneMatchEntry:
-      name: If-None-Match
-      in: header
-      description: |
-        `*`: fail with 412 if the key has a value. An ETag: fail with 412 if the newest value
-        has this ETag.
-      schema: {type: string}
     TransferId:
       name: id
       in: path
@@ -4996,6 +5175,11 @@ components:
       in: query
       description: Maximum number of entries.
       schema: {type: integer, minimum: 1, maximum: 1000, default: 100}
+    OptionalLimit:
+      name: limit
+      in: query
+      description: Maximum number of entries. Without it, the response has all entries.
+      schema: {type: integer, minimum: 1, maximum: 1000}
     UploadId: {name: id, in: path, required: true, schema: {type: string}, example: 5f03a1c2d4e6f8a05f03a1c2d4e6f8a0}
     TusResumable: {name: Tus-Resumable, in: header, required: true, schema: {type: string, enum: [1.0.0]}, example: 1.0.0}
     UploadLength: {name: Upload-Length, in: header, required: true, description: The size of the content., schema: {$ref: "#/components/schemas/Bytes"}, example: 1000}
@@ -5164,14 +5348,15 @@ components:
         application/json: {schema: {$ref: "#/components/schemas/ResumableUpload"}}
     ResumableUploads:
       description: The uploads.
-      headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}}
+      headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}, Link: {$ref: "#/components/headers/Link"}}
       content:
         application/json:
           schema:
             type: object
-            required: [items]
+            required: [items, next]
             properties:
               items: {type: array, items: {$ref: "#/components/schemas/ResumableUpload"}}
+              next: {$ref: "#/components/schemas/Next"}
     DocMade:
       description: "`201`: new on this node. `200`: already on this node."
       headers:
@@ -5192,17 +5377,19 @@ components:
           example: {key: config/node/settings, author: 9f3a1c5be0d2847766554433221100ffeeddccbbaa99887766554433221100ff, hash: af1349b9f5f9a1a6a0404dea36dcc9499bcb25c9adc112b7cc9a93cae41f3262, size: 5, timestamp: "2026-11-20T10:11:12.345678Z", held: true}
     DocSync:
       description: The syncs with each peer since the start of the node.
-      headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}}
+      headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}, Link: {$ref: "#/components/headers/Link"}}
       content:
         application/json:
           schema:
             type: object
-            required: [items]
+            required: [items, next]
             properties:
               items: {type: array, items: {$ref: "#/components/schemas/DocSyncPeer"}}
+              next: {$ref: "#/components/schemas/Next"}
           example:
             items:
               - {peer: ae58ff8833241ac82d6ff7611046ed67b5072d142c588d0063e942d9a75502b6, neighbor: true, syncing: false, syncs: 3, failed: 0, rounds: 9, entries_in: 120, entries_out: 7, bytes_in: 40960, bytes_out: 2048, conflicts: 1, refused: 0, last: "2026-11-20T10:11:12.345Z", last_ok: "2026-11-20T10:11:12.345Z", last_took_ms: 12, lag_ms: 3.5, error: null}
+            next: null
     DocPolicy:
       description: The policy.
       headers:
@@ -5224,6 +5411,17 @@ components:
     Done:
       description: Success. The response has no body.
       headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}}
+    Changed:
+      description: Success. The response has no body.
+      headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}, ETag: {$ref: "#/components/headers/Version"}}
+    PreconditionFailed:
+      description: The condition does not hold, and nothing was changed.
+      headers:
+        X-Request-Id: {$ref: "#/components/headers/RequestId"}
+        ETag: {description: The current ETag if the resource exists., schema: {type: string}}
+      content:
+        application/problem+json:
+          schema: {$ref: "#/components/schemas/Problem"}
     EventStream:
       description: Server-sent events, UTF-8.
       headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}}
@@ -5710,6 +5908,13 @@ components:
     NodeId: {type: string, pattern: "^[0-9a-f]{64}$"}
     Bytes: {type: integer, minimum: 0}
     Time: {type: string, format: date-time}
+
+    Moment:
+      description: A time in a request, as RFC 3339 with any offset or as Unix milliseconds.
+      anyOf:
+        - {type: string, format: date-time}
+        - {type: string, pattern: "^[0-9]{1,18}$"}
+        - {type: integer, minimum: 0}
     TagName:
       type: string
       minLength: 1
@@ -6116,13 +6321,14 @@ components:
           required: [sources]
           properties:
             sources: {type: array, items: {$ref: "#/components/schemas/DiscoverySource"}}
-        tasks: {type: object, required: [items], properties: {items: {type: array, items: {$ref: "#/components/schemas/DiagTask"}}}}
+        tasks: {type: object, required: [items], properties: {items: {type: array, items: {$ref: "#/components/schemas/DiagTask"}}, next: {$ref: "#/components/schemas/Next"}}}
         errors:
           type: object
           required: [total, items]
           properties:
             total: {type: integer, minimum: 0}
             items: {type: array, items: {$ref: "#/components/schemas/DiagError"}}
+            next: {$ref: "#/components/schemas/Next"}
         log: {$ref: "#/components/schemas/LogLines", description: The latest 200 warnings and errors.}
         metrics: {type: array, items: {type: string}, description: Lines of `/metrics` without comments.}
         failed:
@@ -6183,14 +6389,15 @@ components:
         last_error_at: {type: [string, "null"], format: date-time}
     DiagError:
       type: object
-      required: [time, task, text]
+      required: [seq, time, task, text]
       properties:
+        seq: {type: integer, minimum: 1, description: Number of the error since startup.}
         time: {$ref: "#/components/schemas/Time"}
         task: {type: string}
         text: {type: string}
     DiagServices:
       type: object
-      required: [protocol, items, unknown, malformed, limited]
+      required: [protocol, items, unknown, malformed, limited, next]
       properties:
         protocol: {type: string}
         items:
@@ -6203,6 +6410,7 @@ components:
               name: {type: string}
               rx: {type: integer, minimum: 0}
               tx: {type: integer, minimum: 0}
+        next: {$ref: "#/components/schemas/Next"}
         unknown: {type: integer, minimum: 0, description: Number of messages of unknown types. The node replies to them and otherwise ignores them.}
         malformed: {type: integer, minimum: 0}
         limited: {type: integer, minimum: 0, description: Number of messages above a limit.}
@@ -6257,9 +6465,10 @@ components:
         libraries: {type: object, additionalProperties: {type: string}}
     Settings:
       type: object
-      required: [items, trouble]
+      required: [items, trouble, next]
       properties:
         items: {type: array, items: {$ref: "#/components/schemas/Setting"}}
+        next: {$ref: "#/components/schemas/Next"}
         trouble: {type: [string, "null"], description: Why the cluster-wide settings are not in effect on this node.}
     Setting:
       type: object
@@ -6491,7 +6700,7 @@ components:
         kind: {$ref: "#/components/schemas/EntryKind"}
         hash: {$ref: "#/components/schemas/Hash", description: Hash of a file.}
         mode: {$ref: "#/components/schemas/EntryMode", description: Mode of a file or folder; the defaults are `0644` and `0755`.}
-        mtime: {type: string, format: date-time, description: "Modification time in UTC, with at most nine digits of fraction: `2019-07-01T12:00:00Z`. It is part of the collection's hash."}
+        mtime: {$ref: "#/components/schemas/Moment", description: "Modification time, with at most nine digits of fraction: `2019-07-01T12:00:00Z`. It is part of the collection's hash."}
         target: {type: string, minLength: 1, maxLength: 4095, description: Target of a link.}
         target_b64: {type: string, format: byte, description: Alternative to `target`.}
     CollectionEntry:
@@ -7339,6 +7548,7 @@ components:
         - upload_conflict
         - upload_version
         - too_many_uploads
+        - condition_unsupported
         - precondition_failed
         - too_large
         - uri_too_long

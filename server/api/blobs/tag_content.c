@@ -4,6 +4,7 @@
 #include "server/api/blobs/blobs.h"
 #include "server/api/redirect.h"
 #include "server/api/routes.h"
+#include "server/http/json.h"
 #include "store/store.h"
 
 struct tag_content_job {

@@ -205,6 +205,22 @@ static json_t *json_automatic(const struct catalogue *c, const char *name)
         labels_to_json(u.minimum.where), "spread", json_text(u.minimum.spread));
 }
 
+/* The ETag covers the policies, but not the nodes. It includes the version, because a channel in
+ * the path may move. */
+static enum err placement_etag(struct image_job *job, const struct image *im)
+{
+    struct daemon *d = job->job.daemon;
+    struct placement_policy own;
+    json_t *policy = json_null();
+
+    if (copies_get_policy(d->copies, im, &own))
+        policy = json_pack("[o, s, s, b]", json_u64(own.replicas), own.where,
+                           own.spread, (int)usage_sets_minimum(d->images, im));
+    return etag_of_json(json_pack("[s, o, o]", im->version, policy,
+                                  json_automatic(d->images, im->name)),
+                        job->etag);
+}
+
 static enum err read_places(struct placement_job *p, const struct image *im)
 {
     struct copies *k = p->image.job.daemon->copies;
@@ -234,7 +250,7 @@ static enum err read_places(struct placement_job *p, const struct image *im)
     for (size_t i = 0; i < len && i < PLACES_MAX; i++)
         p->items = json_push(p->items, json_place(p, &at[i], has_source));
     free(at);
-    return p->items != NULL ? ERR_OK : ERR_NOMEM;
+    return p->items != NULL ? placement_etag(&p->image, im) : ERR_NOMEM;
 }
 
 /* A wait follows the version that a channel named at its start, even if the channel moves. */
@@ -339,6 +355,11 @@ static void put_synced(enum err e, void *arg)
         job_finish(&job->job, e != ERR_OK ? e : ERR_NOT_FOUND);
         return;
     }
+    e = placement_etag(job, im);
+    if (e != ERR_OK || !job_check(&job->job, job->etag)) {
+        job_finish(&job->job, e != ERR_OK ? e : ERR_MISMATCH);
+        return;
+    }
     job->image = *im;
     if (p->is_auto)
         usage_set_policy(job->job.daemon->images, im->name,
@@ -352,7 +373,7 @@ static void put_run(void *arg)
 {
     struct placement_job *p = arg;
 
-    catalogue_sync(p->image.job.daemon->images, put_synced, p);
+    catalogue_take_turn(p->image.job.daemon->images, put_synced, p);
 }
 
 static void release_job(void *arg)
@@ -407,12 +428,14 @@ static void reply_placement(struct call *c)
                   "online", json_u64(p->count.online), "satisfiable",
                   (int)(p->count.possible >= p->count.wanted), "warning",
                   json_text(p->warning), "items", items);
-    if (p->waits && !is_reached(&p->count))
+    if (p->waits && !is_reached(&p->count)) {
         reply_problem_with(
             c, long_poll_problem(c), json_pack("{s:o}", "placement", placement),
             "%s.", *p->warning != '\0' ? p->warning : "No replica is online");
-    else
-        reply_json(c, 200, placement);
+return;
+}
+    reply_json(c, 200, placement);
+    reply_etag(c, p->image.etag, ETAG_PARTIAL);
 }
 
 /* `version` replaces the word in the request URL, unless it is NULL. */

@@ -224,6 +224,10 @@ test('tags', async () => {
   assert.equal(set.body.name, 'a/b ü ☃');
   assert.equal(set.body.format, 'raw');
   await expect(200, 'getTag', tag);
+  for (const [id, path] of [['getTagContent', 'content'], ['getTagFile', 'content/a/b']]) {
+    await expect(307, id, `${tag}/${path}`, { redirect: 'manual' });
+    await refused(404, 'tag_not_found', id, `${API}/tags/none/${path}`);
+  }
   const all = await expect(200, 'listTags', `${API}/tags?limit=1`);
   assert.equal(all.body.items.length, 1);
   const rest = await expect(200, 'listTags',
@@ -816,6 +820,8 @@ test('users and sessions', async () => {
   await good(204, 'putUser', `${users}/admin`, { json: { role: 'admin' }, headers });
   const { items } = (await good(200, 'listUsers', users, { headers })).body;
   assert.deepEqual(items.map(({ name, role }) => [name, role]), [['admin', 'admin']]);
+  assert.deepEqual((await good(200, 'getUser', `${users}/admin`, { headers })).body, items[0]);
+  await bad(404, 'user_not_found', 'getUser', `${users}/nobody`, { headers });
   await bad(401, 'token_required', 'listUsers', users);
   await bad(400, 'invalid_request', 'listUsers', `${users}?x`, { headers });
 

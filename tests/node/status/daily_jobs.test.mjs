@@ -87,7 +87,7 @@ test('a failed import carries the id of its request', async () => {
 test('a timeout and a disconnect leave the transfer running', async () => {
   const { transfer: { id } } = await refused(504, 'wait_timeout', 'importFile',
     `${API}/imports?wait=0.05`, { json: { url: stalled('/slow') } });
-  const waiting = 'firn_http_requests_in_flight';
+  const waiting = 'firn_http_requests_running';
   const request = get(a.url(`${API}/transfers/${id}?wait=600`)).on('error', () => {});
   await until('the client waits', async () => await a.metric(waiting) === 2);
   request.destroy();
@@ -166,10 +166,10 @@ test('every member reports images and channels, but only to their readers', asyn
 
   const printer = start(['events', '--since', since, '--types', 'image,channel'], { url: c.url('') });
   let printed = '';
-  printer.child.stdout.on('data', (text) => { printed += text; });
+  printer.stdout.on('data', (text) => { printed += text; });
   await until('the events are printed', () =>
     printed.includes('image  os:2  deleted') && printed.includes('channel  os:stable  deleted from 2'))
-    .finally(() => printer.child.kill('SIGINT'));
+    .finally(() => printer.kill('SIGINT'));
   await printer.done;
 });
 
