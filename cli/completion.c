@@ -449,7 +449,8 @@ static const struct {
                     "failed\nclosed"},
     {"peer-orders", "id\nname\nscore\nrtt\ngoodput\nsince"},
     {"event-types", "blob_added\nblob_state\nblob_removed\ntag\ntransfer\n"
-                    "peer\ndiscovery\np2p\naccess\ntask_error\ndoc"},
+                    "peer\ndiscovery\np2p\naccess\ntask_error\ndoc\n"
+                    "image\nchannel\nreplicas\nmember\nrequest_failed"},
 };
 
 static const char *fixed_words(const char *kind)

@@ -368,8 +368,8 @@ paths:
       summary: All changes, as server-sent events or by long poll
       description: |
         Events about blobs, tags and transfers are sent only to a caller with `blobs:read`, and
-        events about documents only to one with `docs:read`. The node closes the connection when
-        the login ends.
+        events about documents only to one with `docs:read`. The types `image`, `channel` and
+        `replicas` need `images:read`. The node closes the connection when the login ends.
 
         Event types and their data (JSON):
 
@@ -386,7 +386,17 @@ paths:
         | `access` | `{"peer","kind","id"}`: this peer may not read the blob or document |
         | `task_error` | `{"task","text"}`: a background task failed |
         | `doc` | `{"news","id","name","peer","error"}` of a document; `news` is `created`, `deleted`, `sync_finished` (if it transferred entries or failed), `neighbor_up` or `neighbor_down`. `/api/v1/docs/{doc}/events` reports single entries |
+        | `image` | `{"news","name","version","hash"}`; `news` is `added`, `changed` or `deleted` |
+        | `channel` | `{"news","name","channel","version","previous"}`; `news` is `moved` or `deleted`. `previous` is null for a new channel, and `version` for a deleted one |
+        | `replicas` | `{"news","name","version","hash","wanted","online","short"}`; `news` is `too_few` when a shortage begins, `reached` when it ends, and otherwise `changed` |
+        | `member` | `{"news","id","name"}`; `news` is `joined`, `left`, `removed`, `offline` or `online`. When this node joins or leaves, the event has its own id |
+        | `request_failed` | `{"news","request_id","operation","method","route","status","code","forwarded_by"}` with `news` `failed`; the log has the details under `request_id`. `code` is null if another node sent the error |
         | `reset` | `{"reason"}`: events between the last one received and the next were lost; read the lists again |
+
+        Each member reports images, channels, replicas and members, whichever node made the change.
+        Beyond 200 events of one of these types in a second, or 50 failed requests in ten seconds, the
+        node sends `{"news":"many","count"}` instead: read the lists again. `count` is null if the
+        node has changed clusters.
 
         Each event has an `id`. A client that reconnects with `Last-Event-ID` (or `?since=`)
         gets the events that it missed, if the node still has them; only the latest `transfer`
@@ -1707,6 +1717,45 @@ paths:
                   next: {$ref: "#/components/schemas/Next"}
         "400": {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
+  /api/v1/tags/{name}/content:
+    parameters:
+      - {name: name, in: path, required: true, description: "Percent-encoded where necessary, including `/`.", schema: {$ref: "#/components/schemas/TagName"}, example: base}
+    get:
+      operationId: getTagContent
+      security: [{token: ["blobs:read"]}]
+      tags: [tags]
+      summary: Download by tag
+      description: Redirects to `getBlob`, or to `getCollection` if the tag has the format `hash_seq`.
+      parameters:
+        - {name: download, in: query, description: Passed on to the target., schema: {type: string, maxLength: 255}}
+        - {name: fetch, in: query, description: Passed on to the target., schema: {type: string, enum: [peers]}}
+        - {name: follow, in: query, description: Passed on to the target., schema: {type: boolean}}
+        - {name: timeout, in: query, description: Passed on to the target., schema: {type: number, minimum: 0.1, maximum: 3600}}
+        - {name: format, in: query, description: Passed on to the target., schema: {type: string}}
+      responses:
+        "307": {$ref: "#/components/responses/Redirect"}
+        "400": {$ref: "#/components/responses/Problem"}
+        "404": {$ref: "#/components/responses/Problem"}
+        default: {$ref: "#/components/responses/Problem"}
+  /api/v1/tags/{name}/content/{path}:
+    parameters:
+      - {name: name, in: path, required: true, description: "Percent-encoded where necessary, including `/`.", schema: {$ref: "#/components/schemas/TagName"}, example: base}
+      - {name: path, in: path, required: true, description: The path in the collection., schema: {type: string}, example: photos/1.jpg}
+    get:
+      operationId: getTagFile
+      security: [{token: ["blobs:read"]}]
+      tags: [tags]
+      summary: Download a file of a tagged collection
+      description: Redirects to `getCollectionFile`.
+      parameters:
+        - {name: download, in: query, description: Passed on to the target., schema: {type: string, maxLength: 255}}
+        - {name: fetch, in: query, description: Passed on to the target., schema: {type: string, enum: [peers]}}
+        - {name: timeout, in: query, description: Passed on to the target., schema: {type: number, minimum: 0.1, maximum: 3600}}
+      responses:
+        "307": {$ref: "#/components/responses/Redirect"}
+        "400": {$ref: "#/components/responses/Problem"}
+        "404": {$ref: "#/components/responses/Problem"}
+        default: {$ref: "#/components/responses/Problem"}
   /api/v1/tags/{name}:
     parameters:
       - name: name
@@ -2118,6 +2167,26 @@ paths:
         "503": {$ref: "#/components/responses/Problem"}
         "504": {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
+  /api/v1/images/{name}/{version}/content:
+    parameters:
+      - {$ref: "#/components/parameters/ImageName"}
+      - {$ref: "#/components/parameters/ImageVersion"}
+    get:
+      operationId: getImageContent
+      security: [{token: ["images:read"]}]
+      tags: [images]
+      summary: Download an image by version, channel or `latest`
+      description: |
+        Redirects to `getImageDisk` with the version and its hash. Give a VM the target of the
+        redirect, never this URL: a hypervisor may follow the redirect for each read.
+      parameters:
+        - {name: download, in: query, description: Passed on to the target., schema: {type: string, maxLength: 255}}
+        - {name: timeout, in: query, description: Passed on to the target., schema: {type: number, minimum: 0.1, maximum: 3600}}
+      responses:
+        "307": {$ref: "#/components/responses/Redirect"}
+        "400": {$ref: "#/components/responses/Problem"}
+        "404": {$ref: "#/components/responses/Problem"}
+        default: {$ref: "#/components/responses/Problem"}
   /api/v1/images/{name}/{version}/zeros:
     parameters:
       - {$ref: "#/components/parameters/ImageName"}
@@ -2230,6 +2299,7 @@ paths:
       summary: Show this node's latest import of a version
       description: Unlike `getTransfer`, this operation does not need `blobs:read`.
       parameters:
+        - {$ref: "#/components/parameters/TransferWait"}
         - name: id
           in: query
           description: Show this import of the version instead.
@@ -2242,6 +2312,9 @@ paths:
             application/json: {schema: {$ref: "#/components/schemas/Transfer"}}
         "400": {$ref: "#/components/responses/Problem"}
         "404": {$ref: "#/components/responses/Problem"}
+        "409": {$ref: "#/components/responses/Problem"}
+        "424": {$ref: "#/components/responses/Problem"}
+        "504": {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
     post:
       operationId: importImage
@@ -2253,11 +2326,14 @@ paths:
         before the transfer completes. A failed import publishes nothing. If the version was
         already imported from this URL, or with this checksum and file name, the file is not
         downloaded again.
+      parameters:
+        - {$ref: "#/components/parameters/TransferWait"}
       requestBody:
         required: true
         content:
           application/json: {schema: {$ref: "#/components/schemas/ImageImport"}}
       responses:
+        "200": {$ref: "#/components/responses/CompletedTransfer"}
         "202":
           description: The import is saved, and runs as this transfer.
           headers:
@@ -2270,6 +2346,8 @@ paths:
         "409": {$ref: "#/components/responses/Problem"}
         "413": {$ref: "#/components/responses/Problem"}
         "415": {$ref: "#/components/responses/Problem"}
+        "424": {$ref: "#/components/responses/Problem"}
+        "504": {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
   /api/v1/images/{name}/{version}/placement:
     parameters:
@@ -2284,6 +2362,8 @@ paths:
         Lists all nodes that are eligible for a replica, in order of preference. Every node
         computes the same order from the id of the image and the ids and disk sizes of the
         nodes.
+      parameters:
+        - {$ref: "#/components/parameters/ReplicaWait"}
       responses:
         "200":
           description: The placement policy and the state of each node.
@@ -2293,6 +2373,7 @@ paths:
         "400": {$ref: "#/components/responses/Problem"}
         "404": {$ref: "#/components/responses/Problem"}
         "412": {$ref: "#/components/responses/PreconditionFailed"}
+        "504": {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
     put:
       operationId: putImagePlacement
@@ -2312,6 +2393,7 @@ paths:
         node keeps each version that its VMs use, and each later version that is `latest` or has
         a channel.
       parameters:
+        - {$ref: "#/components/parameters/ReplicaWait"}
         - {$ref: "#/components/parameters/IfMatch"}
         - {$ref: "#/components/parameters/IfNoneMatch"}
       requestBody:
@@ -2331,6 +2413,7 @@ paths:
         "412": {$ref: "#/components/responses/PreconditionFailed"}
         "413": {$ref: "#/components/responses/Problem"}
         "415": {$ref: "#/components/responses/Problem"}
+        "504": {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
     delete:
       operationId: deleteImagePlacement
@@ -3085,6 +3168,8 @@ paths:
         the older version has at any multiple of 4 KiB is copied. That helps for disk images that
         were written in place or rebuilt. It does not help for compressed files, or for data that
         follows an insertion of another length.
+      parameters:
+        - {$ref: "#/components/parameters/TransferWait"}
       requestBody:
         required: true
         content:
@@ -3101,6 +3186,7 @@ paths:
                   ticket: blobadvvq...
                   base: af1349b9f5f9a1a6a0404dea36dcc9499bcb25c9adc112b7cc9a93cae41f3262
       responses:
+        "200": {$ref: "#/components/responses/CompletedTransfer"}
         "202":
           description: The transfer.
           headers:
@@ -3112,6 +3198,9 @@ paths:
         "413": {$ref: "#/components/responses/Problem"}
         "415": {$ref: "#/components/responses/Problem"}
         "503": {$ref: "#/components/responses/Problem"}
+        "409": {$ref: "#/components/responses/Problem"}
+        "424": {$ref: "#/components/responses/Problem"}
+        "504": {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
   /api/v1/imports:
     post:
@@ -3126,11 +3215,14 @@ paths:
 
         The request also needs the scope `import`, which `admin` implies. An operator or a
         forwarded request can import only from the hosts in `import.allowed_hosts`.
+      parameters:
+        - {$ref: "#/components/parameters/TransferWait"}
       requestBody:
         required: true
         content:
           application/json: {schema: {$ref: "#/components/schemas/FileImport"}}
       responses:
+        "200": {$ref: "#/components/responses/CompletedTransfer"}
         "202":
           description: The import is saved, and runs as this transfer.
           headers:
@@ -3142,6 +3234,9 @@ paths:
         "403": {$ref: "#/components/responses/Problem"}
         "413": {$ref: "#/components/responses/Problem"}
         "415": {$ref: "#/components/responses/Problem"}
+        "409": {$ref: "#/components/responses/Problem"}
+        "424": {$ref: "#/components/responses/Problem"}
+        "504": {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
   /api/v1/transfers/stats:
     get:
@@ -3177,6 +3272,8 @@ paths:
       security: [{token: ["blobs:read"]}]
       tags: [transfers]
       summary: One transfer
+      parameters:
+        - {$ref: "#/components/parameters/TransferWait"}
       responses:
         "200":
           description: The transfer.
@@ -3218,6 +3315,10 @@ paths:
                 remaining_s: 2
         "404": {$ref: "#/components/responses/Problem"}
         "412": {$ref: "#/components/responses/PreconditionFailed"}
+        "400": {$ref: "#/components/responses/Problem"}
+        "409": {$ref: "#/components/responses/Problem"}
+        "424": {$ref: "#/components/responses/Problem"}
+        "504": {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
     patch:
       operationId: patchTransfer
@@ -5140,6 +5241,23 @@ components:
       in: query
       description: Write or delete even if that removes longer keys that begin with this key.
       schema: {type: boolean, default: false}
+    TransferWait:
+      name: wait
+      in: query
+      description: |
+        Respond when the transfer has ended, or after this many seconds. The status is `200` if the
+        transfer has completed, `424` (`transfer_failed`), `409` (`transfer_cancelled`), or `504`
+        (`wait_timeout`) if it has not ended. Each of these problems has the member `transfer`. The
+        transfer continues after a timeout, and if the client disconnects.
+      schema: {type: number, minimum: 0, maximum: 600}
+    ReplicaWait:
+      name: wait
+      in: query
+      description: |
+        Respond when `online` has reached `wanted`. After this many seconds, the status is `504`
+        (`wait_timeout`), and the problem has the member `placement`. A new policy stays in effect.
+        If a channel moves meanwhile, the request still waits for its former version.
+      schema: {type: number, minimum: 0, maximum: 600}
     TransferId:
       name: id
       in: path
@@ -5280,6 +5398,23 @@ components:
         application/octet-stream: {schema: {type: string, format: binary}}
         application/vnd.firn.sparse: {schema: {type: string, format: binary}}
   responses:
+    CompletedTransfer:
+      description: With `wait`, the completed transfer.
+      headers:
+        X-Request-Id: {$ref: "#/components/headers/RequestId"}
+        Location: {$ref: "#/components/headers/Location"}
+      content:
+        application/json: {schema: {$ref: "#/components/schemas/Transfer"}}
+    Redirect:
+      description: |
+        The immutable address of the content, with the query of the request. A request whose `Range`
+        begins after the first byte, and that has no `If-Range`, gets the address that the same client
+        got for its latest download from the first byte. The node remembers 1,024 such downloads for
+        24 hours, or until it restarts.
+      headers:
+        X-Request-Id: {$ref: "#/components/headers/RequestId"}
+        Location: {description: May be relative to the requested address., required: true, schema: {type: string}}
+        Cache-Control: {$ref: "#/components/headers/CacheControl"}
     Limits:
       description: The current limits.
       headers:
@@ -7312,6 +7447,7 @@ components:
         keep: {type: [string, "null"], enum: [collection, cache, null], description: The value given when the transfer was started.}
         error: {oneOf: [{type: "null"}, {$ref: "#/components/schemas/Failure"}], description: "Why the transfer failed; while `next_attempt` is set, why the last attempt failed."}
         direction: {const: download}
+        request_id: {type: [string, "null"], readOnly: true, description: "The request that started the transfer; null if the node started it."}
         bottleneck: {oneOf: [{type: "null"}, {$ref: "#/components/schemas/Bottleneck"}], description: "Null if the transfer is paused or has ended, and while the measurements show no single cause."}
         part_of: {$ref: "#/components/schemas/PartOf", description: Present only in lists.}
         folder_size: {type: integer, minimum: 0, description: "The total size of the files of a completed collection. In `size`, identical files count once. Present only in lists, and only while the node has the collection."}
@@ -7459,6 +7595,8 @@ components:
           maxItems: 20
           description: Affected keys, for `doc_removes_keys`.
           items: {$ref: "#/components/schemas/DocKeyName"}
+        transfer: {$ref: "#/components/schemas/Transfer", description: The transfer that the request waited for.}
+        placement: {$ref: "#/components/schemas/Placement", description: The placement that the request waited for.}
         nodes: {type: array, maxItems: 16, description: "Ids, for `node_ambiguous`.", items: {$ref: "#/components/schemas/NodeId"}}
         hash: {$ref: "#/components/schemas/Hash", description: "Hash of the file, for `file_missing`."}
         lines: {type: integer, minimum: 0, description: This member and the following ones report the progress of a bulk write.}
@@ -7534,6 +7672,9 @@ components:
         - range_not_held
         - bandwidth_test_runs
         - transfer_ended
+        - transfer_cancelled
+        - transfer_failed
+        - wait_timeout
         - peer_not_connected
         - token_name_taken
         - cluster_exists

@@ -340,12 +340,28 @@ static bool is_node_too_old(const json_t *doc)
             strstr(detail, "there is no such query parameter") != NULL);
 }
 
+static void write_request(const char *id, struct errmsg *em)
+{
+    char clean[41];
+
+    term_clean(id, clean, sizeof clean);
+    if (*clean != '\0')
+        append_text(em, "\nThe node's log has details under request %s.",
+                    clean);
+}
+
+void problem_add_request(struct errmsg *em, const char *id)
+{
+    if (is_verbose)
+        write_request(id, em);
+}
+
 /* Each string is cleaned separately, so that the line breaks survive. */
 static void write_message(const struct http_reply *r, const json_t *doc,
                           struct errmsg *em)
 {
     const struct advice *a = find_advice(api_str(doc, "code"));
-    char title[100], detail[256], hint[200], request[41];
+    char title[100], detail[256], hint[200];
     bool shows_detail;
 
     if (is_node_too_old(doc)) {
@@ -358,7 +374,6 @@ static void write_message(const struct http_reply *r, const json_t *doc,
     term_clean(api_str(doc, "title"), title, sizeof title);
     term_clean(api_str(doc, "detail"), detail, sizeof detail);
     term_clean(api_str(doc, "hint"), hint, sizeof hint);
-    term_clean(api_str(doc, "request_id"), request, sizeof request);
     if (*title == '\0')
         snprintf(title, sizeof title, "The node responded with HTTP status %ld",
                  r->status);
@@ -369,12 +384,11 @@ static void write_message(const struct http_reply *r, const json_t *doc,
         write_advice(r, a, detail, em);
     else if (*hint != '\0' && strstr(hint, "/api/v1") == NULL)
         append_text(em, "\n%s", hint);
-    if (r->status >= 500 && *request != '\0' &&
-        (r->status == 500 || is_verbose))
-        append_text(em,
-                    "\n"
-                    "The node's log has details under request %s.",
-                    request);
+    /* The node does not log a missing item or a missing login. */
+    if (r->status == 500)
+        write_request(api_str(doc, "request_id"), em);
+    else if (r->status != 401 && r->status != 404)
+        problem_add_request(em, api_str(doc, "request_id"));
     if (!shows_detail)
         problem_add_details(em, api_str(doc, "detail"));
 }

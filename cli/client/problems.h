@@ -26,3 +26,6 @@ void problem_reword(struct errmsg *em, const char *text);
 /* The code of the problem in `r`, such as "kv_not_found"; "" if `r` has none. */
 void problem_read_code(const struct http_reply *r,
                        char out[static PROBLEM_CODE_SIZE]);
+
+/* With --verbose, append where the log has the request `id`, unless `id` is "". */
+void problem_add_request(struct errmsg *em, const char *id);

@@ -2,6 +2,7 @@
  * docs watch` also use:
  *
  *   bytes -> sse_feed() -> an event -> a line of text or JSON */
+#include <inttypes.h>
 #include <jansson.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -300,6 +301,73 @@ static void put_doc(const json_t *data)
     }
 }
 
+/* Print the event that stands for many others. Returns false for any other event. */
+static bool put_many(const json_t *data)
+{
+    uint64_t count = api_u64(data, "count", 0);
+
+    if (strcmp(api_str(data, "news"), "many") != 0)
+        return false;
+    if (count > 0)
+        printf("%" PRIu64 " more", count);
+    else
+        fputs("the list was replaced", stdout);
+    return true;
+}
+
+/* Print the field `key` after `before`, unless the field is empty. */
+static void put_field(const char *before, const json_t *data, const char *key)
+{
+    if (*api_str(data, key) == '\0')
+        return;
+    fputs(before, stdout);
+    term_put(stdout, api_str(data, key));
+}
+
+static void put_image(const json_t *data)
+{
+    put_field("", data, "name");
+    put_field(":", data, "version");
+    put_field("  ", data, "news");
+}
+
+static void put_channel(const json_t *data)
+{
+    put_field("", data, "name");
+    put_field(":", data, "channel");
+    put_field("  ", data, "news");
+    put_field(" from ", data, "previous");
+    put_field(" to ", data, "version");
+}
+
+static void put_replicas(const json_t *data)
+{
+    const char *news = api_str(data, "news");
+
+    put_field("", data, "name");
+    put_field(":", data, "version");
+    printf("  %" PRIu64 " of %" PRIu64 " online%s", api_u64(data, "online", 0),
+           api_u64(data, "wanted", 0),
+           strcmp(news, "too_few") == 0   ? "  too few"
+           : strcmp(news, "reached") == 0 ? "  reached"
+                                          : "");
+}
+
+static void put_member(const json_t *data)
+{
+    put_field("", data, *api_str(data, "name") != '\0' ? "name" : "id");
+    put_field("  ", data, "news");
+}
+
+static void put_failed_request(const json_t *data)
+{
+    put_field("", data, "request_id");
+    put_field("  ", data, "method");
+    put_field(" ", data, "route");
+    printf("  %" PRIu64, api_u64(data, "status", 0));
+    put_field(" ", data, "code");
+}
+
 static void put_value(const json_t *v)
 {
     char *text;
@@ -349,6 +417,11 @@ static const struct {
     {"insert_local", put_entry},
     {"insert_remote", put_entry},
     {"doc", put_doc},
+    {"image", put_image},
+    {"channel", put_channel},
+    {"replicas", put_replicas},
+    {"member", put_member},
+    {"request_failed", put_failed_request},
 };
 
 void events_begin_line(const char *type)
@@ -374,7 +447,8 @@ static void print_line(const char *type, const json_t *data)
             put = kinds[i].put;
     }
     events_begin_line(type);
-    put(data);
+    if (!put_many(data))
+        put(data);
     putchar('\n');
 }
 

@@ -67,6 +67,7 @@ void transfer_read(const json_t *v, struct transfer_view *out)
         .state = api_str(v, "state"),
         .error = api_str(v, "error"),
         .error_code = api_str(error, "code"),
+        .request_id = api_str(v, "request_id"),
         .size = api_u64(v, "size", TRANSFER_SIZE_UNKNOWN),
         .expected = api_u64(v, "expected_size", 0),
         .done = api_u64(v, "bytes_done", 0),
@@ -230,6 +231,7 @@ enum err transfer_result(struct cli *c, const struct transfer_view *t,
                 *t->error != '\0'
                     ? t->error
                     : "the transfer failed; see `firn logs` for the reason");
+    problem_add_request(em, t->request_id);
     return err_from_code(t->error_code);
 }
 

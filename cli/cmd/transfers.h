@@ -20,6 +20,7 @@ struct transfer_view {
     const char *state;
     const char *error;      /* the message, or "" */
     const char *error_code; /* "" when there is none */
+    const char *request_id; /* of the request that started it, or "" */
     uint64_t size;          /* bytes, or TRANSFER_SIZE_UNKNOWN */
     uint64_t expected; /* bytes without holes, as a ticket claims; 0: unknown */
     uint64_t done;     /* verified bytes held */

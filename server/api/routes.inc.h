@@ -236,8 +236,8 @@ ROUTE("GET", V1 "/images/{name}/{version}/import", "getImageImport", "id wait",
       BODY_NONE, SCOPE_IMAGES_READ, handle_image_import_get)
 ROUTE("POST", V1 "/images/{name}/{version}/import", "importImage", "wait",
       BODY_JSON, SCOPE_IMAGES_WRITE, handle_image_import)
-ROUTE("GET", V1 "/images/{name}/{version}/placement", "getImagePlacement", "wait",
-      BODY_NONE, SCOPE_IMAGES_READ, handle_placement_get)
+ROUTE("GET", V1 "/images/{name}/{version}/placement", "getImagePlacement",
+      "wait", BODY_NONE, SCOPE_IMAGES_READ, handle_placement_get)
 ROUTE_IF("PUT", V1 "/images/{name}/{version}/placement", "putImagePlacement",
          "wait", BODY_JSON, SCOPE_IMAGES_WRITE, handle_placement_put)
 ROUTE_IF("DELETE", V1 "/images/{name}/{version}/placement",

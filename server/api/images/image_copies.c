@@ -432,8 +432,8 @@ static void reply_placement(struct call *c)
         reply_problem_with(
             c, long_poll_problem(c), json_pack("{s:o}", "placement", placement),
             "%s.", *p->warning != '\0' ? p->warning : "No replica is online");
-return;
-}
+        return;
+    }
     reply_json(c, 200, placement);
     reply_etag(c, p->image.etag, ETAG_PARTIAL);
 }

@@ -35,10 +35,10 @@ export const usersText = (versions) =>
   someOf([...new Set(versions.flatMap((im) => im.in_use ?? []).map(nodeName))], 2) ||
   (versions[0].in_use ? '–' : 'unknown');
 
-/** useLoad() that also reloads after this browser's changes, and every second during a rollout.
+/** useLoad() that also reloads after events and this browser's changes, and every second during a rollout.
  * @type {<Data extends { versions: Rest.Image[] }>(read: () => Promise<Data>, key: string) => ReturnType<typeof useLoad<Data>>} */
 export function useImages(read, key) {
-  const loaded = useLoad(() => inTurn(read), { everyMs: 5000 });
+  const loaded = useLoad(() => inTurn(read), { on: ['image', 'channel', 'replicas', 'member'] });
   useEffect(() => {
     loaded.reload();
   }, [imageChanges.value, key]);

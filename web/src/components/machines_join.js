@@ -53,7 +53,7 @@ function Waiting({ invitation: { id, code, expires, reusable } }) {
     const { items } = await call('GET', routes.invitations());
     await readMachines();
     return { own: items.find((it) => it.id === id) };
-  }, { on: ['peer'], everyMs: 1500 });
+  }, { on: ['peer', 'member'], everyMs: 1500 });
   // The member list records only the first node that used an invitation.
   const joined = (machines.value ?? []).filter((m) => m.id === data?.own?.used_by || (reusable && !before.has(m.id)));
   const isOver = data && !data.own && !joined.length;

@@ -47,19 +47,29 @@ const eventTexts = {
   access: (d) => `${peerName(d.peer)} may not read ` +
     `the ${d.kind} ${shortHash(d.id)}`,
   task_error: (d) => `The task ${d.task} failed`,
+  image: (d) => `${d.name}:${d.version} ${d.news}`,
+  channel: (d) => `${d.name}:${d.channel} ${d.version ? `points to ${d.version}` : 'deleted'}`,
+  replicas: (d) => `${d.name}:${d.version} has ${d.online} of ${d.wanted} replicas`,
+  member: (d) => `${peerOf(d)}: ${d.news}`,
+  request_failed: (d) => `The request ${d.request_id} failed with status ${d.status}`,
   reset: (d) => `events were lost${d.reason ? `: ${d.reason}` : ''}`,
 };
 
+/** @type {(e: LoggedEvent) => string} */
+const textOf = ({ type, data }) =>
+  (data.news === 'many' ? `${data.count ?? 'Many'} more` : eventTexts[type]?.(data) ?? '');
+
 /** @type {(e: LoggedEvent) => boolean} */
 const isBad = (e) =>
-  ['reset', 'task_error'].includes(e.type) || e.data.state === 'failed';
+  ['reset', 'task_error'].includes(e.type) || e.data.state === 'failed' ||
+  ['failed', 'too_few', 'offline'].includes(e.data.news);
 
 /** @param {{ e: LoggedEvent }} props */
 const EventRow = ({ e }) => html`
   <li class="event" data-type=${e.type}>
     <span class="num muted">${e.at ? clock(e.at) : 'earlier'}</span>
     <span class=${`state ${isBad(e) ? 'bad' : ''}`}>${e.type}</span>
-    <details><summary>${visible(eventTexts[e.type]?.(e.data) ?? '')}</summary>
+    <details><summary>${visible(textOf(e))}</summary>
       <pre>${e.id ? `id ${e.id}\n` : ''}${JSON.stringify(e.data, null, 2)}</pre>
     </details>
   </li>`;

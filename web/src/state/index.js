@@ -35,7 +35,7 @@ function onEvent(type, data, id) {
   for (const listener of eventListeners) listener(type, data);
   if (type === 'transfer') transferChanged(data);
   else if (blobEvents.has(type)) storageChanged();
-  else if (type === 'peer') linksChanged();
+  else if (type === 'peer' || type === 'member') linksChanged();
   else if (type === 'doc') docsChanged();
   else if (type === 'p2p') linksChanged();
   else if (type === 'discovery') {
