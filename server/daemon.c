@@ -19,6 +19,7 @@
 #include "server/api/redirect.h"
 #include "server/api/routes.h"
 #include "server/api/status/events.h"
+#include "server/api/status/failed_calls.h"
 #include "server/api/status/fleet_events.h"
 #include "server/api/status/health.h"
 #include "server/api/status/history.h"

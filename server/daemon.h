@@ -18,7 +18,6 @@
 #include "base/clock.h"
 #include "base/err.h"
 #include "base/list.h"
-#include "server/api/status/failed_calls.h"
 #include "server/http/job.h"
 #include "server/node/node.h"
 #include "transfers/transfer.h"
@@ -31,7 +30,8 @@ struct daemon {
     struct http_job_queue *jobs;
     struct events *events;
     struct fleet_events *fleet_events;
-    struct failed_calls failed_calls;
+    /* Of clients and of the server, in this period; see api/status/failed_calls.h. */
+    atomic_uint failed_calls[2];
     struct diag *diag;
     struct history *history;
     struct presence *presence;

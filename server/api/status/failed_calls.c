@@ -8,6 +8,9 @@
 #include "server/http/json.h"
 #include "server/http/routes.h"
 
+/* The indexes of daemon->failed_calls. */
+enum failure_class { FAILURE_OF_CLIENT, FAILURE_OF_SERVER, FAILURE_CLASSES };
+
 struct publish_job {
     struct http_job job;
     json_t *data;
@@ -36,7 +39,7 @@ static void ignore_completion(void *arg)
 void failed_calls_end_period(struct daemon *d)
 {
     for (int i = 0; i < FAILURE_CLASSES; i++) {
-        unsigned count = atomic_exchange(&d->failed_calls.counts[i], 0);
+        unsigned count = atomic_exchange(&d->failed_calls[i], 0);
 
         if (count <= FAILED_CALLS_MAX)
             continue;
@@ -125,7 +128,7 @@ void failed_calls_report(struct call *c)
         c->text != NULL ? json_loadb(c->text, c->text_len, 0, NULL) : NULL;
     code = json_string_value(json_object_get(problem, "code"));
     if (!is_routine(c, code) &&
-        atomic_fetch_add(&c->daemon->failed_calls.counts[class], 1) <
+        atomic_fetch_add(&c->daemon->failed_calls[class], 1) <
             FAILED_CALLS_MAX) {
         write_line(c, code,
                    json_string_value(json_object_get(problem, "detail")));

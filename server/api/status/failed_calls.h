@@ -7,20 +7,11 @@
  * Thread: as each function says. */
 #pragma once
 
-#include <stdatomic.h>
-
 struct call;
 struct daemon;
 
 #define FAILED_CALLS_PERIOD_S 10
 #define FAILED_CALLS_MAX 50 /* reports of each class in one period */
-
-enum failure_class { FAILURE_OF_CLIENT, FAILURE_OF_SERVER, FAILURE_CLASSES };
-
-/* A member of the daemon; starts zeroed. */
-struct failed_calls {
-    atomic_uint counts[FAILURE_CLASSES]; /* in this period */
-};
 
 /* [http] Report the call if its reply, which is about to be sent, is an error. Further calls do nothing. */
 void failed_calls_report(struct call *c);
