@@ -18,6 +18,7 @@ struct transfer_wait_job {
     enum err err; /* of the latest look-up */
     enum transfer_state state;
     json_t *transfer;
+    char etag[ETAG_MAX];
 };
 
 /* ---- on the loop --------------------------------------------------------*/
@@ -30,8 +31,10 @@ static void look_up(struct transfer_wait_job *w, bool describes)
                           : ERR_NOMEM;
     if (w->err == ERR_OK)
         w->state = info->state;
-    if (w->err == ERR_OK && describes)
+    if (w->err == ERR_OK && describes) {
         w->transfer = json_transfer(info, daemon_transfer_tag(w->job.daemon));
+        transfer_etag(info, w->etag);
+    }
     free(info);
 }
 
@@ -105,10 +108,12 @@ static void reply_outcome(struct call *c)
                   NULL);
         return;
     }
-    if (w->state == TRANSFER_COMPLETED)
+    if (w->state == TRANSFER_COMPLETED) {
         reply_json(c, 200, json_incref(w->transfer));
-    else
+        reply_etag(c, w->etag, ETAG_PARTIAL);
+    } else {
         reply_unsuccessful(c, w);
+    }
     add_location(c, w->id);
 }
 

@@ -247,8 +247,7 @@ static void get_run(void *arg)
 }
 
 /* The ETag covers what a client has set, but neither the progress nor the place in the queue. */
-static void transfer_etag(const struct transfer_info *t,
-                          char out[static ETAG_MAX])
+void transfer_etag(const struct transfer_info *t, char out[static ETAG_MAX])
 {
     const uint64_t state[] = {t->id, t->state == TRANSFER_PAUSED, t->priority,
                               t->max_bps};

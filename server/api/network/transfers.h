@@ -6,6 +6,7 @@
 #include <jansson.h>
 
 #include "server/http/call.h"
+#include "server/http/condition.h"
 #include "transfers/transfer.h"
 
 struct json_in;
@@ -21,6 +22,9 @@ bool transfer_wait(struct call *c, uint64_t id);
 /* [http] Reply to the request that has started a transfer: with 202 and `transfer`, which is taken
  * over, or as transfer_wait() does. Validate `wait` before the transfer is started. */
 void reply_transfer_started(struct call *c, uint64_t id, json_t *transfer);
+
+/* The ETag of a transfer, which ignores its progress. */
+void transfer_etag(const struct transfer_info *t, char out[static ETAG_MAX]);
 
 /* Its field `bottleneck`, which may be JSON null (transfer_bottleneck.c). */
 json_t *json_bottleneck(const struct transfer_info *t);
