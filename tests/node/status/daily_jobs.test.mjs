@@ -47,7 +47,8 @@ const untilLogged = (node, id) => until(`the log has ${id}`, async () =>
 before(async () => {
   origin = await startOrigin(scope);
   [a, b, c] = await Promise.all(['a', 'b', 'c'].map((name) =>
-    startImporter(scope, origin.address, { cluster: '', args: [`--node.name=${name}`] })));
+    startImporter(scope, origin.address, { cluster: '',
+      args: [`--node.name=${name}`, '--http.allowed_hosts=127.0.0.1'] })));
   const code = await cli(a, 'cluster', 'new', '--reusable');
   await cli(b, 'cluster', 'join', code);
   await untilEvent(b, 'member', { news: 'joined', id: b.id });
@@ -141,7 +142,7 @@ test('a resumed download by name gets the version that it began', async (t) => {
 
 test('a tag of a folder leads to its files', async () => {
   const hash = await add(a, disks[0], 'part');
-  await a.api('POST', '/collections?tag=site', { json: { entries: [{ name: 'a b/c.bin', hash }] } });
+  await a.api('POST', '/collections?tag=site', { json: { entries: [{ path: 'a b/c.bin', hash }] } });
   assert.deepEqual(await a.api('GET', '/tags/site/content/a%20b/c.bin'), disks[0]);
   assert.match(String(await a.api('GET', '/tags/site/content?format=tar')), /a b\/c\.bin/);
 });
