@@ -585,7 +585,7 @@ static enum err cmd_providers(struct cli *c, const struct opts *o,
 {
     unsigned timeout_s;
     json_t *v = NULL, *items;
-    enum err e = opts_number(o, "timeout", &timeout_s, em);
+    enum err e = opts_seconds(o, "timeout", &timeout_s, em);
 
     if (e == ERR_OK)
         e = query_providers(c, o, &v, em);

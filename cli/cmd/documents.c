@@ -997,7 +997,7 @@ enum err doc_value_options(const struct opts *o, struct doc_value *out,
     out->doc = opts_arg(o, 0);
     out->author = opts_value(o, "author");
     out->timeout_s = TIMEOUT_S;
-    return opts_number(o, "timeout", &out->timeout_s, em);
+    return opts_seconds(o, "timeout", &out->timeout_s, em);
 }
 
 enum err doc_value_read(struct cli *c, const struct doc_value *v,

@@ -124,7 +124,7 @@ enum err fetch_add_scheduling(const struct opts *o, json_t *rq,
     unsigned deadline_s = 0;
     uint64_t max_bps = 0;
     json_t *more = NULL;
-    enum err e = opts_number(o, "deadline", &deadline_s, em);
+    enum err e = opts_seconds(o, "deadline", &deadline_s, em);
 
     if (e == ERR_OK && rate != NULL)
         e = rate_parse(rate, &max_bps, em);
@@ -192,7 +192,7 @@ static enum err follow(struct cli *c, const struct opts *o,
                           .check = f->check,
                           .arg = f->arg};
     unsigned timeout_s = 0;
-    enum err e = opts_number(o, "timeout", &timeout_s, em);
+    enum err e = opts_seconds(o, "timeout", &timeout_s, em);
 
     if (e != ERR_OK)
         return e;
@@ -945,7 +945,7 @@ enum err get_run(struct cli *c, const struct opts *o, struct get_source *src,
 {
     const char *to = opts_value(o, "output");
     unsigned timeout_s = 0;
-    enum err e = opts_number(o, "timeout", &timeout_s, em);
+    enum err e = opts_seconds(o, "timeout", &timeout_s, em);
 
     if (e == ERR_OK && opts_has(o, "base"))
         e = find_base(c, opts_value(o, "base"), src->base, em);

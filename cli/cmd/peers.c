@@ -535,7 +535,7 @@ enum {
 static enum err read_number(const struct opts *o, const char *name,
                             unsigned max, unsigned *out, struct errmsg *em)
 {
-    enum err e = opts_number(o, name, out, em);
+    enum err e = strcmp(name, "timeout") == 0 ? opts_seconds(o, name, out, em) : opts_number(o, name, out, em);
 
     if (e == ERR_OK && *out > max) {
         err_set(em, "--%s must be at most %u", name, max);
@@ -764,7 +764,7 @@ static enum err connect_one(struct cli *c, const struct opts *o,
     char id[PEER_ID_SIZE];
     json_t *rq, *v = NULL;
     unsigned timeout_s = 0;
-    enum err e = opts_number(o, "timeout", &timeout_s, em);
+    enum err e = opts_seconds(o, "timeout", &timeout_s, em);
 
     if (e == ERR_OK)
         e = choose_address(c, whom, &key, &value, id, em);

@@ -124,7 +124,7 @@ enum err cmd_images_prefetch(struct cli *c, const struct opts *o,
     struct prefetch f = {.c = c};
     json_t *image = NULL, *body = NULL;
     struct image_ref ref;
-    enum err e = opts_number(o, "deadline", &deadline, em);
+    enum err e = opts_seconds(o, "deadline", &deadline, em);
 
     if (e == ERR_OK)
         e = image_from_arg(c, o, &ref, &image, em);

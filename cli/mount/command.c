@@ -77,7 +77,7 @@ static enum err read_options(const struct opts *o, struct fs *fs,
     const char *owner = opts_value(o, "owner"), *group = opts_value(o, "group");
     struct stat *root = &fs->root.attr;
     unsigned timeout_s = READ_TIMEOUT_S;
-    enum err e = opts_number(o, "timeout", &timeout_s, em);
+    enum err e = opts_seconds(o, "timeout", &timeout_s, em);
 
     fs->read_timeout_ms = (uint64_t)timeout_s * 1000;
     *root = (struct stat){.st_ino = FUSE_ROOT_ID,

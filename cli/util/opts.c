@@ -7,6 +7,7 @@
 
 #include "base/text.h"
 #include "cli/util/opts.h"
+#include "base/units.h"
 
 struct given_option {
     const struct opt *opt;
@@ -313,6 +314,22 @@ enum err opts_number(const struct opts *o, const char *name, unsigned *out,
         return ERR_INVALID;
     }
     *out = (unsigned)v;
+    return ERR_OK;
+}
+
+enum err opts_seconds(const struct opts *o, const char *name, unsigned *out,
+                      struct errmsg *em)
+{
+    const char *text = opts_value(o, name);
+    uint64_t seconds;
+
+    if (text == NULL)
+        return ERR_OK;
+    if (!units_parse_seconds(text, &seconds) || seconds > 1000000) {
+        err_set(em, "--%s: \"%s\" is not a whole number from 1 to 1000000 seconds, or a duration such as 10m", name, text);
+        return ERR_INVALID;
+    }
+    *out = (unsigned)seconds;
     return ERR_OK;
 }
 

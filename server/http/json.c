@@ -499,6 +499,16 @@ void reply_page_object(struct call *c, json_t *object, const char *next)
         add_link(c, next);
 }
 
+void reply_feed(struct call *c, json_t *object, uint64_t next, bool has_more)
+{
+    char cursor[24];
+
+    snprintf(cursor, sizeof cursor, "%" PRIu64, next);
+    reply_json(c, 200, json_put(object, "next", json_u64(next)));
+    if (has_more && c->status == 200)
+        add_link(c, cursor);
+}
+
 void reply_page_text(struct call *c, const struct buf *text, const char *next)
 {
     reply_text(c, 200, "application/json", (const char *)text->ptr, text->len);

@@ -153,5 +153,8 @@ void reply_bad_cursor(struct call *c);
 void reply_page(struct call *c, json_t *items, const char *next);
 /* Add `next` to `object` and reply with it. Takes ownership of `object`. */
 void reply_page_object(struct call *c, json_t *object, const char *next);
+/* Reply with one part of a feed, which has no last page: `next` is always a number. The Link
+ * is added only if more items are ready. Takes ownership of `object`. */
+void reply_feed(struct call *c, json_t *object, uint64_t next, bool has_more);
 /* Reply with a serialized page, which already contains `next`. */
 void reply_page_text(struct call *c, const struct buf *text, const char *next);

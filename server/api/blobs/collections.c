@@ -330,9 +330,7 @@ bool read_entry_page(struct call *c, size_t len, struct entry_page *out)
         if (strlen(cursor) > 9 || *cursor == '\0' ||
             strspn(cursor, "0123456789") != strlen(cursor) ||
             out->begin > len) {
-            reply_invalid(
-                c, "?cursor",
-                "the cursor must be the `next` value from a previous response");
+            reply_bad_cursor(c);
             return false;
         }
     }

@@ -515,12 +515,13 @@ struct kv_changes_job {
     struct http_job job;
     char prefix[KV_KEY_MAX + 1];
     uint64_t since;
+    size_t limit;
     struct long_poll poll;
     struct kv_watcher watcher; /* private */
     /* ---- */
     json_t *items;
     uint64_t next;
-    bool is_lost;
+    bool is_lost, has_more;
 };
 
 /* False: there are no new changes. */

@@ -568,9 +568,7 @@ void handle_doc_list(struct call *c)
     if (list == NULL || !read_limit(c, &list->limit))
         return;
     if (cursor != NULL && strlen(cursor) > DOC_NAME_MAX) {
-        reply_invalid(
-            c, "?cursor",
-            "the cursor must be the `next` value from a previous response");
+        reply_bad_cursor(c);
         return;
     }
     if (cursor != NULL)

@@ -580,9 +580,7 @@ void handle_image_list(struct call *c)
         !read_word(c, "cursor", list->after, sizeof list->after))
         return;
     if (list->after[0] != '\0' && !image_name_split(list->after, name, version))
-        reply_invalid(
-            c, "?cursor",
-            "the cursor must be the `next` value from a previous response");
+        reply_bad_cursor(c);
     else
         call_run(c, SUBJECT_NODE, reply_image_list);
 }

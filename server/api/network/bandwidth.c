@@ -478,18 +478,13 @@ static void bandwidth_call_free(void *state)
 /* NULL: an error was replied. */
 static struct bandwidth_call *begin_call(struct call *c)
 {
-    const char *text = uri_param(&c->uri, "seconds");
-    unsigned seconds =
-        text != NULL ? (unsigned)strtoul(text, NULL, 10) : SECONDS_DEFAULT;
+    uint64_t ms = SECONDS_DEFAULT * UINT64_C(1000);
     struct bandwidth_call *b;
+    unsigned seconds;
 
-    if (text != NULL &&
-        (strspn(text, "0123456789") != strlen(text) || strlen(text) > 2 ||
-         seconds < 1 || seconds > SECONDS_MAX)) {
-        reply_invalid(c, "?seconds", "the value must be a number from 1 to %d",
-                      SECONDS_MAX);
+    if (!read_seconds(c, "seconds", 1, SECONDS_MAX, &ms))
         return NULL;
-    }
+    seconds = (unsigned)(ms / 1000);
     if (!enter_test(c,
                     c->caller.kind == CALLER_MEMBER ? c->caller.node : c->id))
         return NULL;

@@ -86,9 +86,7 @@ static bool read_upload_cursor(struct call *c, struct upload_list_job *list)
         return true;
     if (!event_since_parse(text, c->daemon->boot, &at) || at.is_foreign ||
         at.number == 0) {
-        reply_invalid(
-            c, "?cursor",
-            "the cursor must be the `next` value from a previous response");
+        reply_bad_cursor(c);
         return false;
     }
     list->before = at.number;

@@ -797,9 +797,7 @@ static bool read_cursor(struct call *c, struct transfer_list_job *list)
 
     if (text == NULL || parse_transfer_id(c, text, &list->before))
         return true;
-    reply_invalid(
-        c, "?cursor",
-        "the cursor must be the `next` value from a previous response");
+    reply_bad_cursor(c);
     return false;
 }
 

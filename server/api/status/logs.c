@@ -208,11 +208,10 @@ static void reply_lines(struct call *c, const struct log_filter *f,
     bool is_lost = since > 0 && since < log_ring_lost();
     json_t *items = since > 0 ? lines_after(f, limit, &since)
                               : last_lines(f, limit, &since);
+    uint64_t ahead = since;
+    struct log_entry e;
 
-    reply_json(c, 200,
-               json_pack("{s:o, s:o, s:b, s:o}", "items", items, "next",
-                         json_u64(since), "lost", (int)is_lost, "subjects",
-                         json_subjects()));
+    reply_feed(c, json_pack("{s:o, s:b, s:o}", "items", items, "lost", (int)is_lost, "subjects", json_subjects()), since, next_line(f, &ahead, &e));
 }
 
 static void wait_for_line(struct call *c, const struct log_filter *f,
@@ -241,7 +240,10 @@ void handle_logs(struct call *c)
         !read_moment(c, "since", &after) || !long_poll_read_wait(c, &wait_ms))
         return;
     /* The number of a line is also its time in milliseconds. */
-    at = since = moment_ms(after);
+    since = moment_ms(after);
+    if (!read_line_number(c, "cursor", &since))
+        return;
+    at = since;
     /* A request that already has a job has finished waiting. */
     if (wait_ms == 0 || c->job != NULL || next_line(&filter, &at, &e))
         reply_lines(c, &filter, limit, since);
