@@ -3779,6 +3779,7 @@ paths:
             Only lines with a larger `seq`. A `seq` is approximately the Unix time in
             milliseconds, so a time in either form also works.
           schema: {$ref: "#/components/schemas/Moment"}
+        - {$ref: "#/components/parameters/FeedCursor"}
         - {$ref: "#/components/parameters/Limit"}
         - name: wait
           in: query
@@ -3788,7 +3789,7 @@ paths:
       responses:
         "200":
           description: The lines, oldest first.
-          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}}
+          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}, Link: {$ref: "#/components/headers/Link"}}
           content:
             application/json:
               schema: {$ref: "#/components/schemas/LogLines"}
@@ -4499,12 +4500,14 @@ paths:
       parameters:
         - {name: prefix, in: query, description: Only keys that begin with this prefix., schema: {type: string, maxLength: 512}, example: app/}
         - {name: since, in: query, description: Only changes after this revision., schema: {type: string, pattern: "^[0-9]{1,18}$"}, example: "17"}
+        - {$ref: "#/components/parameters/FeedCursor"}
+        - {name: limit, in: query, description: "Return one response, which ends with the revision that reaches this number of changes.", schema: {type: integer, minimum: 1, maximum: 1000}}
         - {name: wait, in: query, description: "Use a long poll and wait this many seconds for a change.", schema: {type: number, minimum: 0, maximum: 600}, example: 30}
         - {$ref: "#/components/parameters/LastEventId"}
       responses:
         "200":
           description: Server-sent events in UTF-8, or the changes of a long poll.
-          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}}
+          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}, Link: {$ref: "#/components/headers/Link"}}
           content:
             text/event-stream: {schema: {type: string}}
             application/json:
@@ -5247,6 +5250,11 @@ components:
       in: query
       description: Maximum number of entries.
       schema: {type: integer, minimum: 1, maximum: 1000, default: 100}
+    FeedCursor:
+      name: cursor
+      in: query
+      description: "`next` of the previous response. It takes precedence over `since`. A feed has no last page: `next` is never null, and `Link` is present while more is ready."
+      schema: {type: string, pattern: "^[0-9]{1,18}$"}
     OptionalLimit:
       name: limit
       in: query

@@ -502,14 +502,19 @@ static enum err query_providers(struct cli *c, const struct opts *o,
 {
     struct path p;
     char hash[HASH_TEXT_SIZE];
-    enum err e = get_resolve(c, opts_arg(o, 0), hash, em);
+    char timeout[16];
+    unsigned timeout_s = 0;
+    enum err e = opts_seconds(o, "timeout", &timeout_s, em);
 
+    if (e == ERR_OK)
+        e = get_resolve(c, opts_arg(o, 0), hash, em);
     if (e != ERR_OK)
         return e;
+    snprintf(timeout, sizeof timeout, "%u", timeout_s);
     path_start(&p, "/api/v1/blobs/");
     path_segment(&p, hash);
     path_fixed(&p, "/providers");
-    path_query(&p, "timeout", opts_value(o, "timeout"));
+    path_query(&p, "timeout", timeout_s > 0 ? timeout : NULL);
     e = api_call(c, "GET", path_text(&p), NULL, out, em);
     path_clear(&p);
     return e;
@@ -583,12 +588,9 @@ static void print_ids(const json_t *items)
 static enum err cmd_providers(struct cli *c, const struct opts *o,
                               struct errmsg *em)
 {
-    unsigned timeout_s;
     json_t *v = NULL, *items;
-    enum err e = opts_seconds(o, "timeout", &timeout_s, em);
+    enum err e = query_providers(c, o, &v, em);
 
-    if (e == ERR_OK)
-        e = query_providers(c, o, &v, em);
     items = json_object_get(v, "items");
     if (e == ERR_OK && c->json)
         e = cli_print_items(items);

@@ -535,7 +535,8 @@ enum {
 static enum err read_number(const struct opts *o, const char *name,
                             unsigned max, unsigned *out, struct errmsg *em)
 {
-    enum err e = strcmp(name, "timeout") == 0 ? opts_seconds(o, name, out, em) : opts_number(o, name, out, em);
+    enum err e = strcmp(name, "timeout") == 0 ? opts_seconds(o, name, out, em)
+                                              : opts_number(o, name, out, em);
 
     if (e == ERR_OK && *out > max) {
         err_set(em, "--%s must be at most %u", name, max);

@@ -6,8 +6,8 @@
 #include <string.h>
 
 #include "base/text.h"
-#include "cli/util/opts.h"
 #include "base/units.h"
+#include "cli/util/opts.h"
 
 struct given_option {
     const struct opt *opt;
@@ -326,7 +326,10 @@ enum err opts_seconds(const struct opts *o, const char *name, unsigned *out,
     if (text == NULL)
         return ERR_OK;
     if (!units_parse_seconds(text, &seconds) || seconds > 1000000) {
-        err_set(em, "--%s: \"%s\" is not a whole number from 1 to 1000000 seconds, or a duration such as 10m", name, text);
+        err_set(em,
+                "--%s: \"%s\" is not a whole number from 1 to 1000000 seconds, "
+                "or a duration such as 10m",
+                name, text);
         return ERR_INVALID;
     }
     *out = (unsigned)seconds;

@@ -72,7 +72,8 @@ ERR_RESULT enum err opts_number(const struct opts *o, const char *name,
                                 unsigned *out, struct errmsg *em);
 
 /* The same for a duration, in seconds or with a unit: "90", "10m". */
-ERR_RESULT enum err opts_seconds(const struct opts *o, const char *name, unsigned *out, struct errmsg *em);
+ERR_RESULT enum err opts_seconds(const struct opts *o, const char *name,
+                                 unsigned *out, struct errmsg *em);
 
 /* Is it a hash as users write it: 64 hexadecimal digits, or 52 letters of
  * base32? */

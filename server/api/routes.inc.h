@@ -114,9 +114,8 @@ ROUTE("GET", V1 "/collections", "listCollections", "cursor limit", BODY_NONE,
       SCOPE_BLOBS_READ, handle_collection_list)
 ROUTE("POST", V1 "/collections", "addCollection", "name name_b64 tag keep",
       BODY_JSON_LARGE, SCOPE_BLOBS_WRITE, handle_collection_add)
-ROUTE("PUT", V1 "/collections", "putCollection",
-      "name name_b64 tag keep times", BODY_STREAM, SCOPE_BLOBS_WRITE,
-      handle_tar_upload)
+ROUTE("PUT", V1 "/collections", "putCollection", "name name_b64 tag keep times",
+      BODY_STREAM, SCOPE_BLOBS_WRITE, handle_tar_upload)
 ROUTE("GET", V1 "/collections/{hash}", "getCollection", "cursor limit format",
       BODY_NONE, SCOPE_BLOBS_READ, handle_collection_get)
 ROUTE("GET", V1 "/collections/{hash}/{+path}", "getCollectionFile",
@@ -142,8 +141,9 @@ ROUTE("GET", V1 "/discovery", "getDiscovery", "", BODY_NONE, SCOPE_NODE_READ,
 ROUTE("GET", V1 "/topology", "getTopology", "", BODY_NONE, SCOPE_NODE_READ,
       handle_topology)
 
-ROUTE("GET", V1 "/logs", "getLogs", "level subject text since limit wait",
-      BODY_NONE, SCOPE_NODE_READ, handle_logs)
+ROUTE("GET", V1 "/logs", "getLogs",
+      "level subject text since cursor limit wait", BODY_NONE, SCOPE_NODE_READ,
+      handle_logs)
 ROUTE("GET", V1 "/diag", "getDiag", "download", BODY_NONE, SCOPE_NODE_READ,
       handle_diag)
 ROUTE("GET", V1 "/diag/tasks", "getDiagTasks", "cursor limit", BODY_NONE,
@@ -188,8 +188,9 @@ ROUTE_IF("DELETE", V1 "/cluster/kv/{*key}", "deleteKey", "", BODY_NONE,
          SCOPE_DOCS_WRITE, handle_kv_delete)
 ROUTE_IF("POST", V1 "/cluster/kv/{*key}", "renewKey", "", BODY_NONE,
          SCOPE_DOCS_WRITE, handle_kv_renew)
-ROUTE("GET", V1 "/cluster/changes", "getKeyChanges", "prefix since wait",
-      BODY_NONE, SCOPE_DOCS_READ, handle_kv_changes)
+ROUTE("GET", V1 "/cluster/changes", "getKeyChanges",
+      "prefix since cursor limit wait", BODY_NONE, SCOPE_DOCS_READ,
+      handle_kv_changes)
 ROUTE("GET", V1 "/cluster/settings", "listSharedSettings", "cursor limit",
       BODY_NONE, SCOPE_NODE_READ, handle_shared_settings)
 ROUTE("PATCH", V1 "/cluster/settings", "changeSharedSettings", "", BODY_JSON,

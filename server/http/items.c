@@ -149,12 +149,11 @@ static json_t *select_page(const json_t *items, const char *order,
 
 void reply_items_object(struct call *c, json_t *object, const char *order)
 {
-    size_t limit = SIZE_MAX;
+    size_t limit;
     json_t *after = NULL;
     char *next = NULL;
 
-    if ((uri_param(&c->uri, "limit") == NULL || read_limit(c, &limit)) &&
-        read_cursor(c, order, &after)) {
+    if (read_optional_limit(c, &limit) && read_cursor(c, order, &after)) {
         json_t *page = select_page(json_object_get(object, "items"), order,
                                    after, limit, &next);
 

@@ -310,6 +310,12 @@ bool read_limit(struct call *c, size_t *out)
     return true;
 }
 
+bool read_optional_limit(struct call *c, size_t *out)
+{
+    *out = SIZE_MAX;
+    return uri_param(&c->uri, "limit") == NULL || read_limit(c, out);
+}
+
 bool read_hash_cursor(struct call *c, bool *is_given, struct hash *out)
 {
     const char *text = uri_param(&c->uri, "cursor");

@@ -116,6 +116,7 @@ char *json_line(json_t *doc);
  * Thread: the HTTP thread of the call. */
 bool read_hash(struct call *c, const char *text, struct hash *out);
 bool read_limit(struct call *c, size_t *out); /* 1 to 1000; default 100 */
+bool read_optional_limit(struct call *c, size_t *out); /* default SIZE_MAX */
 /* The `cursor` of a list that is sorted by hash. `*is_given` is false for the first
  * page. */
 bool read_hash_cursor(struct call *c, bool *is_given, struct hash *out);

@@ -532,7 +532,13 @@ static bool gather_changes(struct kv_changes_job *job)
     const struct kv_change *c;
 
     c = node_kv_after(kv, job->since, &job->is_lost);
-    for (; c != NULL && bytes < CHANGES_BYTES; c = node_kv_next(kv, c)) {
+    for (; c != NULL; c = node_kv_next(kv, c)) {
+        /* A response ends only between revisions, because `next` is a revision. */
+        job->has_more = c->revision != job->next &&
+                        (bytes >= CHANGES_BYTES ||
+                         json_array_size(job->items) >= job->limit);
+        if (job->has_more)
+            break;
         job->next = c->revision;
         if (!is_selected(c, job->prefix))
             continue;
@@ -696,9 +702,9 @@ static void reply_changes(struct call *c)
         return;
     }
     job->items = NULL;
-    reply_json(c, 200,
-               json_pack("{s:o, s:o, s:b}", "items", items, "next",
-                         json_u64(job->next), "lost", (int)job->is_lost));
+    reply_feed(
+        c, json_pack("{s:o, s:b}", "items", items, "lost", (int)job->is_lost),
+        job->next, job->has_more);
 }
 
 static void poll_changes(struct call *c, const char *prefix)
@@ -707,6 +713,8 @@ static void poll_changes(struct call *c, const char *prefix)
         call_job(c, sizeof *job, changes_run, changes_release);
 
     if (job == NULL || !read_line_number(c, "since", &job->since) ||
+        !read_line_number(c, "cursor", &job->since) ||
+        !read_optional_limit(c, &job->limit) ||
         !long_poll_read_wait(c, &job->poll.wait_ms))
         return;
     job->job.timeout_ms = 0;
@@ -720,7 +728,8 @@ void handle_kv_changes(struct call *c)
 
     if (!read_key_text(c, "?prefix", uri_param(&c->uri, "prefix"), prefix))
         return;
-    if (call_wants_poll(c))
+    if (call_wants_poll(c) || uri_param(&c->uri, "limit") != NULL ||
+        uri_param(&c->uri, "cursor") != NULL)
         poll_changes(c, prefix);
     else
         stream_changes(c, prefix);

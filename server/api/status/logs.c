@@ -211,7 +211,10 @@ static void reply_lines(struct call *c, const struct log_filter *f,
     uint64_t ahead = since;
     struct log_entry e;
 
-    reply_feed(c, json_pack("{s:o, s:b, s:o}", "items", items, "lost", (int)is_lost, "subjects", json_subjects()), since, next_line(f, &ahead, &e));
+    reply_feed(c,
+               json_pack("{s:o, s:b, s:o}", "items", items, "lost",
+                         (int)is_lost, "subjects", json_subjects()),
+               since, next_line(f, &ahead, &e));
 }
 
 static void wait_for_line(struct call *c, const struct log_filter *f,

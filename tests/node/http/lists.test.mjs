@@ -122,6 +122,25 @@ test('lists, names, times and streams follow one convention each', async (t) => 
     }
   });
 
+  await t.test('the links of a feed lead to its current end', async () => {
+    const path = `/api/v1${remote}/api/v1/cluster/changes?prefix=page/&since=0&limit=2`;
+    const read = async (url) => {
+      const answer = await fetch(url, { headers: viewer });
+      const link = /^<(.*)>/.exec(answer.headers.get('link'))?.[1];
+      const { items } = await answer.json();
+      assert.ok(items.length <= 2);
+      return link ? [...items, ...await read(new URL(link, url))] : items;
+    };
+    await until('the other node has applied the changes', async () =>
+      (await other.api('GET', '/cluster/kv?prefix=page/&consistency=local')).items.length === 3);
+    assert.deepEqual((await read(node.url(path))).map(({ key }) => key),
+      ['page/a', 'page/b', 'page/c&d=/e']);
+    const { items } = await node.api('GET', '/logs?since=1&limit=1000');
+    const lines = await read(node.url('/api/v1/logs?since=1&limit=2'));
+    assert.ok(items.length > 2);
+    assert.deepEqual(lines.slice(0, items.length), items);
+  });
+
   await t.test('a slash in a name may be raw or encoded', async () => {
     for (const name of ['app/released', 'a/b/c/d//ü %2F/']) {
       const encoded = encodeURIComponent(name);
@@ -192,6 +211,7 @@ test('lists, names, times and streams follow one convention each', async (t) => 
     for (const since of forms(Date.now() - 1800_000)) {
       assert.match(await cli(node, 'audit', `--since=${since}`), /tokens/);
     }
+    assert.equal(await cli(node, 'docs', 'get', 'notes', 'a/b', '--timeout=1m'), 'v');
     await node.api('PUT', '/cluster/kv/lease?ttl=90m', { body: 'v' });
     assert.equal((await node.api('GET', '/cluster/kv?prefix=lease')).items[0].ttl_s, 5400);
   });
