@@ -224,6 +224,10 @@ test('tags', async () => {
   assert.equal(set.body.name, 'a/b ü ☃');
   assert.equal(set.body.format, 'raw');
   await expect(200, 'getTag', tag);
+  for (const [id, path] of [['getTagContent', 'content'], ['getTagFile', 'content/a/b']]) {
+    await expect(307, id, `${tag}/${path}`, { redirect: 'manual' });
+    await refused(404, 'tag_not_found', id, `${API}/tags/none/${path}`);
+  }
   const all = await expect(200, 'listTags', `${API}/tags?limit=1`);
   assert.equal(all.body.items.length, 1);
   const rest = await expect(200, 'listTags',
