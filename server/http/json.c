@@ -310,6 +310,12 @@ bool read_limit(struct call *c, size_t *out)
     return true;
 }
 
+bool read_optional_limit(struct call *c, size_t *out)
+{
+    *out = SIZE_MAX;
+    return uri_param(&c->uri, "limit") == NULL || read_limit(c, out);
+}
+
 bool read_hash_cursor(struct call *c, bool *is_given, struct hash *out)
 {
     const char *text = uri_param(&c->uri, "cursor");
@@ -497,6 +503,16 @@ void reply_page_object(struct call *c, json_t *object, const char *next)
                         next != NULL ? json_string(next) : json_null()));
     if (next != NULL && c->status == 200)
         add_link(c, next);
+}
+
+void reply_feed(struct call *c, json_t *object, uint64_t next, bool has_more)
+{
+    char cursor[24];
+
+    snprintf(cursor, sizeof cursor, "%" PRIu64, next);
+    reply_json(c, 200, json_put(object, "next", json_u64(next)));
+    if (has_more && c->status == 200)
+        add_link(c, cursor);
 }
 
 void reply_page_text(struct call *c, const struct buf *text, const char *next)

@@ -116,6 +116,7 @@ char *json_line(json_t *doc);
  * Thread: the HTTP thread of the call. */
 bool read_hash(struct call *c, const char *text, struct hash *out);
 bool read_limit(struct call *c, size_t *out); /* 1 to 1000; default 100 */
+bool read_optional_limit(struct call *c, size_t *out); /* default SIZE_MAX */
 /* The `cursor` of a list that is sorted by hash. `*is_given` is false for the first
  * page. */
 bool read_hash_cursor(struct call *c, bool *is_given, struct hash *out);
@@ -153,5 +154,8 @@ void reply_bad_cursor(struct call *c);
 void reply_page(struct call *c, json_t *items, const char *next);
 /* Add `next` to `object` and reply with it. Takes ownership of `object`. */
 void reply_page_object(struct call *c, json_t *object, const char *next);
+/* Reply with one part of a feed, which has no last page: `next` is always a number. The Link
+ * is added only if more items are ready. Takes ownership of `object`. */
+void reply_feed(struct call *c, json_t *object, uint64_t next, bool has_more);
 /* Reply with a serialized page, which already contains `next`. */
 void reply_page_text(struct call *c, const struct buf *text, const char *next);
