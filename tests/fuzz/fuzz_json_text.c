@@ -1,4 +1,4 @@
-/* links: firn_base PkgConfig::jansson */
+/* links: firn_images */
 /* json_scan_byte() accepts what jansson accepts, and json_lines_convert() gives the same lines
  * however its input and output are cut into pieces. */
 #include <jansson.h>
