@@ -321,33 +321,19 @@ enum err opts_seconds(const struct opts *o, const char *name, unsigned *out,
                       struct errmsg *em)
 {
     const char *text = opts_value(o, name);
-    uint64_t v;
+    uint64_t seconds;
 
-    if (text == NULL || units_is_bare(text))
-        return opts_number(o, name, out, em);
-    if (*text < '0' || *text > '9' || !units_parse_seconds(text, &v) ||
-        v > 1000000) {
-        err_set(
-            em,
-            "--%s: \"%s\" is not a whole number from 1 to 1000000, or as many "
-            "seconds with a unit, such as 5m",
-            name, text);
+    if (text == NULL)
+        return ERR_OK;
+    if (!units_parse_seconds(text, &seconds) || seconds > 1000000) {
+        err_set(em,
+                "--%s: \"%s\" is not a whole number from 1 to 1000000 seconds, "
+                "or a duration such as 10m",
+                name, text);
         return ERR_INVALID;
     }
-    *out = (unsigned)v;
+    *out = (unsigned)seconds;
     return ERR_OK;
-}
-
-const char *opts_seconds_text(const struct opts *o, const char *name,
-                              char out[static OPTS_SECONDS_SIZE])
-{
-    const char *text = opts_value(o, name);
-    uint64_t ms;
-
-    if (text == NULL || units_is_bare(text) || !units_parse_ms(text, &ms))
-        return text;
-    snprintf(out, OPTS_SECONDS_SIZE, "%.15g", (double)ms / 1000);
-    return out;
 }
 
 bool text_is_hash(const char *text)

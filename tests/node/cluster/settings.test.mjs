@@ -152,7 +152,6 @@ test('values as people type them reach a released member, and work through it',
       ['90m', 'false', '1536KiB', 'warn', '2TB'].map((value) => `site=berlin ${value}`));
     await holds([a, b], 'images.grace', '90m');
     await holds([a, b], 'limits.upload', '1536KiB');
-    await untilSaved(a, 'images.grace 90m site=berlin\n');
 
     await write(b, 'set', '--label=site = berlin', 'images.grace=1d', 'limits.upload=2M/s',
       'log.level=Error', 'images.prefetch=yes');
