@@ -128,10 +128,30 @@ json_t *json_in_array(struct json_in *in, const char *name)
     return v;
 }
 
+/* Like find_field(), but first converts a string with a unit to a number if the field is a
+ * duration (NAME_s) or a speed (NAME_bps). */
+static json_t *find_quantity(struct json_in *in, const char *name)
+{
+    json_t *v = find_field(in, name), *number = NULL;
+    const char *text = json_string_value(v), *suffix = strrchr(name, '_');
+    uint64_t n;
+
+    if (text == NULL || suffix == NULL || units_is_bare(text))
+        return v;
+    if (strcmp(suffix, "_s") == 0 && units_parse_ms(text, &n))
+        number =
+            n % 1000 == 0 ? json_u64(n / 1000) : json_real((double)n / 1000);
+    else if (strcmp(suffix, "_bps") == 0 && units_parse_rate(text, &n))
+        number = json_u64(n);
+    if (number != NULL)
+        (void)json_object_set_new(in->root, name, number);
+    return json_object_get(in->root, name);
+}
+
 void json_in_number(struct json_in *in, const char *name, double min,
                     double max, double *out)
 {
-    json_t *v = find_field(in, name);
+    json_t *v = find_quantity(in, name);
     double number = json_number_value(v);
 
     if (v == NULL)
@@ -146,7 +166,7 @@ void json_in_number(struct json_in *in, const char *name, double min,
 void json_in_integer(struct json_in *in, const char *name, uint64_t min,
                      uint64_t max, uint64_t *out)
 {
-    json_t *v = find_field(in, name);
+    json_t *v = find_quantity(in, name);
     json_int_t number = json_integer_value(v);
 
     if (v == NULL)
@@ -370,35 +390,18 @@ bool read_moment(struct call *c, const char *name, struct moment *out)
     return false;
 }
 
-static bool parse_seconds(const char *text, double *out)
-{
-    uint64_t ms;
-    char *end;
-
-    /* A number without a unit means seconds here. */
-    if (text[strspn(text, "0123456789.")] != '\0' &&
-        units_parse_ms(text, &ms)) {
-        *out = (double)ms / 1000;
-        return true;
-    }
-    if (*text < '0' || *text > '9' ||
-        strspn(text, "0123456789.") != strlen(text))
-        return false;
-    *out = strtod(text, &end);
-    return *end == '\0';
-}
-
 bool read_seconds(struct call *c, const char *name, double min, double max,
                   uint64_t *out_ms)
 {
     const char *text = uri_param(&c->uri, name);
     char pointer[32];
-    double s;
+    uint64_t ms;
 
     if (text == NULL)
         return true;
-    if (parse_seconds(text, &s) && s >= min && s <= max) {
-        *out_ms = (uint64_t)(s * 1000);
+    if (units_parse_timeout(text, &ms) && (double)ms / 1000 >= min &&
+        (double)ms / 1000 <= max) {
+        *out_ms = ms;
         return true;
     }
     snprintf(pointer, sizeof pointer, "?%s", name);
