@@ -165,4 +165,6 @@ test('values as people type them reach a released member, and work through it',
     assert.deepEqual((await b.api('GET', '/schedules')).items, [entry]);
     const typed = { days: 'Saturday-Mon', from: '8:00', to: '18:00', upload_bytes_per_s: '1MB/s' };
     assert.deepEqual((await a.api('PUT', '/schedules', { json: { items: [typed] } })).items, [entry]);
+    const json = { name: 'typed', scopes: ['viewer'], expires_s: '1h30m' };
+    assert.equal((await a.call('POST', '/api/v1/tokens', { json })).status, 201);
   });
