@@ -141,6 +141,7 @@ static void drop_record(struct catalogue *c, struct catalogue_record *r)
     index_remove(c, r);
     hash_bytes(r->key, strlen(r->key), &id);
     map_remove(&c->by_key, &id);
+    news_note_dropped(c, r);
     if (r->copies_head != NULL)
         unlink_copy(c, r);
     mark_unsorted(c, r->kind);
@@ -219,6 +220,7 @@ static enum err update_record(struct catalogue *c, const struct doc_item *item)
                            r->kind != ENTRY_AUTO && r->kind != ENTRY_PROGRESS))
         r->is_read = entry_parse_value(r, &item->value);
     index_add(c, r);
+    news_note_value(c, r);
     return ERR_OK;
 }
 
@@ -337,6 +339,7 @@ static void drop_all(struct catalogue *c)
     clear_records(&c->by_key);
     index_clear(c);
     c->channels_len = c->nodes_len = 0;
+    news_note_reset(c);
     c->is_sorted = c->are_nodes_sorted = false;
 }
 
@@ -382,6 +385,7 @@ static void end_reading(struct catalogue *c, enum err e)
     if (!c->has_missing)
         backoff_reset(&c->backoff);
     c->has_missing = false;
+    news_note_read(c);
     notify_changed(c);
     finish_waits(c, ERR_OK);
     read_next(c);
@@ -1014,6 +1018,7 @@ enum err catalogue_agree(struct catalogue *c, const char *name,
     r->is_read = true;
     r->seen = c->agreeing;
     snprintf(r->image.version, sizeof r->image.version, "%s", version);
+    news_note_value(c, r);
     c->is_sorted = false;
     return ERR_OK;
 }
@@ -1030,6 +1035,7 @@ void catalogue_agreed(struct catalogue *c)
             continue;
         hash_bytes(r->key, strlen(r->key), &id);
         map_remove(&c->agreed, &id);
+        news_note_dropped(c, r);
         entry_free(r);
         c->is_sorted = false;
     }
@@ -1476,6 +1482,7 @@ enum err catalogue_new(const struct catalogue_config *cfg,
     map_init(&c->by_key, HASH_SIZE, SIZE_MAX);
     map_init(&c->copies, HASH_SIZE, SIZE_MAX);
     map_init(&c->agreed, HASH_SIZE, SIZE_MAX);
+    news_init(c);
     list_init(&c->queue);
     list_init(&c->waits);
     list_init(&c->todo);
@@ -1507,6 +1514,7 @@ void catalogue_free(struct catalogue *c)
     clear_queue(c);
     drop_all(c);
     clear_records(&c->agreed);
+    news_clear(c);
     buf_clear(&c->after);
     free(c->channels);
     free(c->nodes);

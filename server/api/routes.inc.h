@@ -114,9 +114,8 @@ ROUTE("GET", V1 "/collections", "listCollections", "cursor limit", BODY_NONE,
       SCOPE_BLOBS_READ, handle_collection_list)
 ROUTE("POST", V1 "/collections", "addCollection", "name name_b64 tag keep",
       BODY_JSON_LARGE, SCOPE_BLOBS_WRITE, handle_collection_add)
-ROUTE("PUT", V1 "/collections", "putCollection",
-      "name name_b64 tag keep times", BODY_STREAM, SCOPE_BLOBS_WRITE,
-      handle_tar_upload)
+ROUTE("PUT", V1 "/collections", "putCollection", "name name_b64 tag keep times",
+      BODY_STREAM, SCOPE_BLOBS_WRITE, handle_tar_upload)
 ROUTE("GET", V1 "/collections/{hash}", "getCollection", "cursor limit format",
       BODY_NONE, SCOPE_BLOBS_READ, handle_collection_get)
 ROUTE("GET", V1 "/collections/{hash}/{+path}", "getCollectionFile",
@@ -142,8 +141,9 @@ ROUTE("GET", V1 "/discovery", "getDiscovery", "", BODY_NONE, SCOPE_NODE_READ,
 ROUTE("GET", V1 "/topology", "getTopology", "", BODY_NONE, SCOPE_NODE_READ,
       handle_topology)
 
-ROUTE("GET", V1 "/logs", "getLogs", "level subject text since limit wait",
-      BODY_NONE, SCOPE_NODE_READ, handle_logs)
+ROUTE("GET", V1 "/logs", "getLogs",
+      "level subject text since cursor limit wait", BODY_NONE, SCOPE_NODE_READ,
+      handle_logs)
 ROUTE("GET", V1 "/diag", "getDiag", "download", BODY_NONE, SCOPE_NODE_READ,
       handle_diag)
 ROUTE("GET", V1 "/diag/tasks", "getDiagTasks", "cursor limit", BODY_NONE,
@@ -192,8 +192,9 @@ ROUTE("DELETE", V1 "/cluster/kv", "deleteKeys", "prefix all", BODY_NONE,
       SCOPE_DOCS_WRITE, handle_kv_delete_prefix)
 ROUTE("POST", V1 "/cluster/txn", "transactKeys", "", BODY_JSON_LARGE,
       SCOPE_DOCS_WRITE, handle_kv_txn)
-ROUTE("GET", V1 "/cluster/changes", "getKeyChanges", "prefix since wait",
-      BODY_NONE, SCOPE_DOCS_READ, handle_kv_changes)
+ROUTE("GET", V1 "/cluster/changes", "getKeyChanges",
+      "prefix since cursor limit wait", BODY_NONE, SCOPE_DOCS_READ,
+      handle_kv_changes)
 ROUTE("GET", V1 "/cluster/settings", "listSharedSettings", "cursor limit",
       BODY_NONE, SCOPE_NODE_READ, handle_shared_settings)
 ROUTE("PATCH", V1 "/cluster/settings", "changeSharedSettings", "", BODY_JSON,
@@ -203,6 +204,11 @@ ROUTE("POST", V1 "/cluster/recover", "recoverKeys", "", BODY_NONE, SCOPE_ADMIN,
 
 ROUTE("GET", V1 "/tags", "listTags", "cursor limit", BODY_NONE,
       SCOPE_BLOBS_READ, handle_tag_list)
+ROUTE("GET", V1 "/tags/{name}/content", "getTagContent",
+      "download fetch follow timeout format", BODY_NONE, SCOPE_BLOBS_READ,
+      handle_tag_content)
+ROUTE("GET", V1 "/tags/{name}/content/{+path}", "getTagFile",
+      "download fetch timeout", BODY_NONE, SCOPE_BLOBS_READ, handle_tag_content)
 ROUTE("GET", V1 "/tags/{*name}", "getTag", "", BODY_NONE, SCOPE_BLOBS_READ,
       handle_tag_get)
 ROUTE_IF("PUT", V1 "/tags/{*name}", "putTag", "", BODY_JSON, SCOPE_BLOBS_WRITE,
@@ -226,20 +232,22 @@ ROUTE_IF("DELETE", V1 "/images/{name}/{version}", "deleteImage", "hash",
          BODY_NONE, SCOPE_IMAGES_WRITE, handle_image_delete)
 ROUTE("GET", V1 "/images/{name}/{version}/disk", "getImageDisk",
       "hash download timeout", BODY_NONE, SCOPE_IMAGES_READ, handle_image_disk)
+ROUTE("GET", V1 "/images/{name}/{version}/content", "getImageContent",
+      "download timeout", BODY_NONE, SCOPE_IMAGES_READ, handle_image_content)
 ROUTE("GET", V1 "/images/{name}/{version}/zeros", "getImageZeros",
       "hash offset", BODY_NONE, SCOPE_IMAGES_READ, handle_image_zeros)
 ROUTE("PUT", V1 "/images/{name}/{version}/open", "openImage", "hash client",
       BODY_NONE, SCOPE_IMAGES_READ, handle_image_open)
 ROUTE("DELETE", V1 "/images/{name}/{version}/open", "closeImage", "hash client",
       BODY_NONE, SCOPE_IMAGES_READ, handle_image_close)
-ROUTE("GET", V1 "/images/{name}/{version}/import", "getImageImport", "id",
+ROUTE("GET", V1 "/images/{name}/{version}/import", "getImageImport", "id wait",
       BODY_NONE, SCOPE_IMAGES_READ, handle_image_import_get)
-ROUTE("POST", V1 "/images/{name}/{version}/import", "importImage", "",
+ROUTE("POST", V1 "/images/{name}/{version}/import", "importImage", "wait",
       BODY_JSON, SCOPE_IMAGES_WRITE, handle_image_import)
-ROUTE("GET", V1 "/images/{name}/{version}/placement", "getImagePlacement", "",
-      BODY_NONE, SCOPE_IMAGES_READ, handle_placement_get)
+ROUTE("GET", V1 "/images/{name}/{version}/placement", "getImagePlacement",
+      "wait", BODY_NONE, SCOPE_IMAGES_READ, handle_placement_get)
 ROUTE_IF("PUT", V1 "/images/{name}/{version}/placement", "putImagePlacement",
-         "", BODY_JSON, SCOPE_IMAGES_WRITE, handle_placement_put)
+         "wait", BODY_JSON, SCOPE_IMAGES_WRITE, handle_placement_put)
 ROUTE_IF("DELETE", V1 "/images/{name}/{version}/placement",
          "deleteImagePlacement", "auto", BODY_NONE, SCOPE_IMAGES_WRITE,
          handle_placement_delete)
@@ -257,8 +265,8 @@ ROUTE("DELETE", V1 "/docs/{doc}", "deleteDoc", "", BODY_NONE, SCOPE_DOCS_WRITE,
 ROUTE("POST", V1 "/docs/{doc}/share", "shareDoc", "", BODY_JSON,
       SCOPE_DOCS_WRITE, handle_doc_share)
 ROUTE("GET", V1 "/docs/{doc}/entries", "listDocEntries",
-      "prefix author since cursor limit enc", BODY_NONE, SCOPE_DOCS_READ,
-      handle_doc_entries)
+      "prefix author since cursor limit enc values", BODY_NONE,
+      SCOPE_DOCS_READ, handle_doc_entries)
 ROUTE("POST", V1 "/docs/{doc}/entries", "writeDocEntries", "author",
       BODY_STREAM, SCOPE_DOCS_WRITE, handle_doc_lines)
 ROUTE("GET", V1 "/docs/{doc}/entries/{+key}", "getDocValue",
@@ -289,13 +297,13 @@ ROUTE("GET", V1 "/authors/{id}", "getAuthor", "secret", BODY_NONE,
 ROUTE("GET", V1 "/transfers", "listTransfers",
       "cursor limit state peer direction", BODY_NONE, SCOPE_BLOBS_READ,
       handle_transfer_list)
-ROUTE("POST", V1 "/transfers", "startTransfer", "", BODY_JSON,
+ROUTE("POST", V1 "/transfers", "startTransfer", "wait", BODY_JSON,
       SCOPE_BLOBS_WRITE, handle_transfer_start)
-ROUTE("POST", V1 "/imports", "importFile", "", BODY_JSON, SCOPE_BLOBS_WRITE,
+ROUTE("POST", V1 "/imports", "importFile", "wait", BODY_JSON, SCOPE_BLOBS_WRITE,
       handle_import)
 ROUTE("GET", V1 "/transfers/stats", "getTransferStats", "", BODY_NONE,
       SCOPE_NODE_READ, handle_transfer_stats)
-ROUTE("GET", V1 "/transfers/{id}", "getTransfer", "", BODY_NONE,
+ROUTE("GET", V1 "/transfers/{id}", "getTransfer", "wait", BODY_NONE,
       SCOPE_BLOBS_READ, handle_transfer_get)
 ROUTE_IF("PATCH", V1 "/transfers/{id}", "patchTransfer", "", BODY_JSON,
          SCOPE_BLOBS_WRITE, handle_transfer_patch)

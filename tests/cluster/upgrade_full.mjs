@@ -73,7 +73,7 @@ test('a full key store gains the reserve with the upgrade', { skip: old.skip }, 
   await agree([atlas, birch, cedar]);
   for (const call of [share, promote]) {
     await until('the refusal names the limit and the released member', async () =>
-      /64 MiB.*cedar needs an upgrade/.test(String((await call(birch)).body)));
+      /64 MiB.*cedar needs an upgrade/.test((await call(birch)).body.detail));
   }
   await agree([atlas, birch, cedar]);
 

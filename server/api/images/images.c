@@ -5,6 +5,7 @@
 #include <string.h>
 #include <strings.h>
 
+#include "base/text.h"
 #include "images/copies.h"
 #include "images/leases.h"
 #include "images/usage.h"
@@ -567,6 +568,7 @@ static bool read_filter(struct call *c, struct image_filter *f)
         !read_word(c, "label", f->label, sizeof f->label) ||
         !image_read_format(c, &f->format))
         return false;
+    label_trim(f->label);
     f->text = text != NULL ? strdup(text) : NULL;
     return true;
 }
@@ -584,9 +586,7 @@ void handle_image_list(struct call *c)
         !read_word(c, "cursor", list->after, sizeof list->after))
         return;
     if (list->after[0] != '\0' && !image_name_split(list->after, name, version))
-        reply_invalid(
-            c, "?cursor",
-            "the cursor must be the `next` value from a previous response");
+        reply_bad_cursor(c);
     else
         call_run(c, SUBJECT_NODE, reply_image_list);
 }
