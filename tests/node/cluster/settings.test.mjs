@@ -147,6 +147,7 @@ test('values as people type them reach a released member, and work through it',
 
     await write(a, 'set', '--label=site = berlin', 'images.grace=1h 30m', 'log.level=WARN',
       'limits.upload=1.5 MiB/s', 'images.prefetch=Off', 'store.quota=2TB');
+    await holds([a, b], 'store.quota', '1953125000KiB'); // the last of the five writes
     const { items } = await a.api('GET', '/cluster/settings');
     assert.deepEqual(items.map((item) => `${item.label} ${item.value}`),
       ['90m', 'false', '1536KiB', 'warn', '2TB'].map((value) => `site=berlin ${value}`));
