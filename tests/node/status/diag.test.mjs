@@ -18,13 +18,15 @@ test('the log lines of a request can be found by its id', async (t) => {
   const id = headers.get('x-request-id');
   const { items } = await until('the line is there', async () => {
     const log = await node.api('GET', '/logs?subject=http&limit=1000');
-    return log.items.some((line) => line.request_id === id) && log;
+    return log.items.filter((line) => line.request_id === id).length === 2 && log;
   });
-  const line = items.find(({ request_id }) => request_id === id);
+  const [failure, line] = items.filter(({ request_id }) => request_id === id);
+  assert.equal(failure.level, 'info');
+  assert.match(failure.text, /invalid_hash.*status 400, GET \/api\/v1\/blobs\/zz/);
   assert.equal(line.level, 'debug');
   assert.match(line.text, /\/api\/v1\/blobs\/zz: 400/);
   const text = `REQUEST ${id}:`;
-  assert.deepEqual((await node.api('GET', `/logs?${new URLSearchParams({ text })}`)).items, [line]);
+  assert.deepEqual((await node.api('GET', `/logs?${new URLSearchParams({ text })}`)).items, [failure, line]);
   assert.deepEqual((await node.api('GET', '/logs?level=error')).items, []);
 });
 
