@@ -30,8 +30,14 @@ async function fingerprint(node) {
   return `${page.revision} ${hash.digest('hex')}`;
 }
 
-const agree = (nodes) => until('all members have the same keys',
-  async () => new Set(await Promise.all(nodes.map(fingerprint))).size === 1, LONG_MS);
+async function agree(nodes) {
+  const revisionOf = async (node) =>
+    (await node.api('GET', '/cluster/kv?consistency=local&limit=1')).revision;
+  await until('all members have the same revision',
+    async () => new Set(await Promise.all(nodes.map(revisionOf))).size === 1, LONG_MS);
+  const prints = await Promise.all(nodes.map(fingerprint));
+  assert.deepEqual(prints, nodes.map(() => prints[0]));
+}
 
 /** Write values of falling sizes until not even an empty one fits. */
 async function fill(node) {
