@@ -26,6 +26,7 @@ export class Contract {
   #doc = parse(readFileSync(FILE, 'utf8'));
   #ajv = new Ajv2020({ strict: false, allErrors: true });
   #seen = new Map(); // operationId -> statuses answered
+  #compiled = new Map(); // a schema as JSON -> its validator
 
   constructor() {
     this.#ajv.addFormat('date-time', RFC3339);
@@ -55,11 +56,25 @@ export class Contract {
     return thing.$ref.slice(2).split('/').reduce((o, k) => o[k], this.#doc);
   }
 
+  /** A copy of a part of the document, with each reference replaced by its target. */
+  inline(thing) {
+    if (Array.isArray(thing)) return thing.map((item) => this.inline(item));
+    if (thing === null || typeof thing !== 'object') return thing;
+    const { $ref, ...own } = thing;
+    return {
+      ...($ref && this.inline(this.#deref(thing))),
+      ...Object.fromEntries(Object.entries(own).map(([name, value]) => [name, this.inline(value)])),
+    };
+  }
+
   #validate(schema, value, what) {
-    const absolute = JSON.parse(JSON.stringify(schema)
-      .replaceAll('"$ref":"#/', '"$ref":"doc:#/'));
-    close(absolute);
-    const check = this.#ajv.compile(absolute);
+    const text = JSON.stringify(schema).replaceAll('"$ref":"#/', '"$ref":"doc:#/');
+    if (!this.#compiled.has(text)) {
+      const absolute = JSON.parse(text);
+      close(absolute);
+      this.#compiled.set(text, this.#ajv.compile(absolute));
+    }
+    const check = this.#compiled.get(text);
     assert.ok(check(value),
       `${what}: ${this.#ajv.errorsText(check.errors)}\n` +
       JSON.stringify(value).slice(0, 2000));

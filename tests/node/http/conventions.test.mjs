@@ -1,0 +1,70 @@
+// Holds every operation of openapi.yaml to the conventions of the API, on real nodes. A new operation
+// fails here until its valid request succeeds (conventions_fixtures.mjs) and it follows each rule that
+// applies to its shape (conventions_rules.mjs), or has an exception below.
+
+import assert from 'node:assert/strict';
+import { after, before, test } from 'node:test';
+
+import { Contract } from '../lib/contract.mjs';
+import { Scope } from '../lib/scope.mjs';
+import { requests, resources, startWorld } from './conventions_fixtures.mjs';
+import { rules } from './conventions_rules.mjs';
+import { resourceOf, Trial } from './conventions_trial.mjs';
+
+/** [rule, operations, reason]. The rule still runs, and must fail. */
+const exceptions = [
+  ['paging', ['getSchedules', 'getImagePlacement', 'getDrain'],
+    'The response is one resource, of which `items` is a field.'],
+  ['paging', ['getLogs', 'getKeyChanges'],
+    'A feed has no last page: its released `next` is never null, and continues with `since`.'],
+  ['paging', ['getPrometheusTargets'], 'Prometheus defines the format.'],
+  ['both forms of a time', ['getEvents', 'getDocEvents', 'getTransferEvents', 'getKeyChanges'],
+    '`since` is the id of an event or a revision, not a time.'],
+];
+
+const contract = new Contract();
+const all = contract.operations().map((op) => contract.inline(op));
+const operations = all.map((op) =>
+  ({ ...op, get: all.find(({ path, method }) => path === op.path && method === 'get') }));
+
+const scope = new Scope();
+let world;
+before(async () => {
+  world = await startWorld(scope);
+});
+after(() => scope.close());
+
+/** The reason why the operation need not follow the rule, or undefined. */
+const exceptionFor = (rule, id) =>
+  exceptions.find(([name, ids]) => name === rule && ids.includes(id))?.[2];
+
+for (const op of operations) {
+  test(op.operationId, async (t) => {
+    const own = new Scope();
+    t.after(() => own.close());
+    const trial = new Trial(contract, op, { ...world, scope: own });
+    const problems = [];
+    for (const [name, rule] of Object.entries(rules).filter(([, { applies }]) => applies(op))) {
+      const reason = exceptionFor(name, op.operationId);
+      try {
+        await rule.check(trial);
+        if (reason) problems.push(`${name}: the exception is no longer needed`);
+      } catch (error) {
+        if (reason && error instanceof assert.AssertionError) t.diagnostic(`except ${name}: ${reason}`);
+        else problems.push(`${name}: ${error.message}`);
+      }
+    }
+    await trial.accepts().catch(({ message }) => problems.push(`the valid request: ${message}`));
+    assert.ok(problems.length === 0, problems.join('\n'));
+  });
+}
+
+test('every rule, exception and fixture is in use', () => {
+  const find = (id) => operations.find((op) => op.operationId === id);
+  for (const [name, { applies }] of Object.entries(rules)) assert.ok(operations.some(applies), name);
+  for (const [rule, ids, reason] of exceptions)
+    for (const id of ids) assert.ok(reason && find(id) && rules[rule]?.applies(find(id)), `${rule}: ${id}`);
+  assert.deepEqual(Object.keys(requests).filter((id) => !find(id)), []);
+  const used = operations.map(resourceOf);
+  assert.deepEqual(Object.keys(resources).filter((start) => !used.includes(start)), []);
+});
