@@ -13,6 +13,8 @@ import { resourceOf, Trial } from './conventions_trial.mjs';
 
 /** [rule, operations, reason]. The rule still runs, and must fail. */
 const exceptions = [
+  ['one request id', ['getFromNode', 'postToNode', 'putToNode', 'patchAtNode', 'deleteFromNode'],
+    'Two nodes log the request: the header has the id on the first, and the body that on the second.'],
   ['paging', ['getSchedules', 'getImagePlacement', 'getDrain'],
     'The response is one resource, of which `items` is a field.'],
   ['paging', ['getLogs', 'getKeyChanges'],
@@ -54,7 +56,8 @@ for (const op of operations) {
         else problems.push(`${name}: ${error.message}`);
       }
     }
-    await trial.accepts().catch(({ message }) => problems.push(`the valid request: ${message}`));
+    if (!trial.hasSucceeded)
+      await trial.accepts().catch(({ message }) => problems.push(`the valid request: ${message}`));
     assert.ok(problems.length === 0, problems.join('\n'));
   });
 }

@@ -336,10 +336,10 @@ export const requests = {
     ({ json: { code: (await api(guarded, 'POST', '/session/links')).code } }),
   enableRemote: async ({ guarded }) => {
     await api(guarded, 'DELETE', '/remote');
-    return { json: { listen: '127.0.0.1:0' } };
+    return { json: {} };
   },
   disableRemote: async ({ guarded }) => {
-    await api(guarded, 'PUT', '/remote', { json: { listen: '127.0.0.1:0' } });
+    await api(guarded, 'PUT', '/remote', { json: {} });
   },
   listUsers: listOf(addUser),
   putUser: () => ({ json: { role: 'operator' } }),

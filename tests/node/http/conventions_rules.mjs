@@ -8,7 +8,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { gzipSync } from 'node:zlib';
 
 import { until } from '../lib/wait.mjs';
-import { exchange } from './conventions_trial.mjs';
+import { exchange, isForwarded } from './conventions_trial.mjs';
 
 const STALE = { 'if-match': '"999999999"' };
 const DAY_MS = 86_400_000;
@@ -17,7 +17,6 @@ const parameter = (op, name) => op.parameters.find((it) => it.name === name);
 const responseSchema = (op) => op?.responses[200]?.content?.['application/json']?.schema;
 const requestSchema = (op) => op.requestBody?.content['application/json']?.schema;
 const isWrite = (op) => op.method !== 'get';
-const isForwarded = (op) => op.tags.includes('nodes') && op.path.endsWith('{path}');
 const isConditional = (op) => isWrite(op) && parameter(op, 'If-Match');
 const hasBody = (op) => op.requestBody;
 const takesJson = (op) => requestSchema(op);
@@ -43,8 +42,8 @@ function freeName(op) {
   return new RegExp(parameter(op, name).schema.pattern ?? '').test('a/b') ? name : undefined;
 }
 
-const digest = (algorithm, body) => ({ 'content-digest':
-  `${algorithm}=:${createHash(algorithm.replace('-', '')).update(body).digest('base64')}:` });
+const digest = (algorithms, body) => ({ 'content-digest': algorithms.map((name) =>
+  `${name}=:${createHash(name.replace('-', '')).update(body).digest('base64')}:`).join(', ') });
 
 /** What identifies the items of a response; their other fields may change at any time. */
 const identities = ({ body }) => body.items.map((item) =>
@@ -71,6 +70,13 @@ export const rules = {
       const { headers, body } = await trial.rejects(400, 'invalid_request', { query: { unknown: 1 } });
       assert.equal(headers.get('content-type'), 'application/problem+json');
       assert.ok(body.request_id);
+    },
+  },
+
+  'one request id': {
+    applies: () => true,
+    async check(trial) {
+      const { headers, body } = await trial.send({ query: { unknown: 1 } });
       assert.equal(body.request_id, headers.get('x-request-id'));
     },
   },
@@ -130,10 +136,10 @@ export const rules = {
   digests: {
     applies: hasBody,
     async check(trial) {
-      for (const algorithm of ['sha-256', 'sha-512']) {
-        await trial.rejects(400, 'digest_mismatch', { headers: digest(algorithm, 'other bytes') });
-        await trial.accepts({ headers: digest(algorithm, (await trial.request()).body) });
-      }
+      const algorithms = ['sha-256', 'sha-512'];
+      for (const name of algorithms)
+        await trial.rejects(400, 'digest_mismatch', { headers: digest([name], 'other bytes') });
+      await trial.accepts({ headers: digest(algorithms, (await trial.request()).body) });
       assert.ok(parameter(trial.op, 'Content-Digest'), 'the operation has no parameter Content-Digest');
     },
   },

@@ -5,6 +5,8 @@ import assert from 'node:assert/strict';
 import { STEP_MS } from '../lib/wait.mjs';
 import { asOwner, requests, resources } from './conventions_fixtures.mjs';
 
+export const isForwarded = (op) => op.path === '/api/v1/nodes/{node}/{path}';
+
 /** The entry of `resources` for an operation, or undefined. */
 export function resourceOf(op) {
   const path = `${op.path.replace(/^\/api\/v1/, '')}/`;
@@ -38,6 +40,7 @@ export class Trial {
   #contract;
   #world;
   #request;
+  hasSucceeded = false;
 
   constructor(contract, op, world) {
     this.#contract = contract;
@@ -86,8 +89,12 @@ export class Trial {
         ...request.headers, ...headers,
       },
     });
-    if (this.op.method !== 'get' && response.status < 400) this.#request = undefined;
-    return this.#contract.check(this.op.operationId, response);
+    if (response.status < 400) {
+      this.hasSucceeded = true;
+      if (this.op.method !== 'get') this.#request = undefined;
+    }
+    // The document does not describe the responses of another node.
+    return isForwarded(this.op) ? response : this.#contract.check(this.op.operationId, response);
   }
 
   async accepts(variation) {

@@ -1,0 +1,39 @@
+// A TypeScript client that a stock generator makes from /openapi.json passes a strict type check and
+// runs the tutorial (tutorial.mts).
+
+import assert from 'node:assert/strict';
+import { execFile } from 'node:child_process';
+import { copyFileSync, symlinkSync } from 'node:fs';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import { fileURLToPath, pathToFileURL } from 'node:url';
+import { promisify } from 'node:util';
+
+import { Firnd } from '../lib/firnd.mjs';
+import { tempDir } from '../lib/scope.mjs';
+import { until } from '../lib/wait.mjs';
+
+const local = (path) => fileURLToPath(new URL(path, import.meta.url));
+
+test('a generated TypeScript client runs the tutorial', async (t) => {
+  const names = ['birch', 'cedar', 'atlas'];
+  const started = await Promise.all(names.map((name) =>
+    Firnd.start(t, { cluster: '', discovery: ['exchange'], args: [`--node.name=${name}`] })));
+
+  const dir = tempDir(t);
+  symlinkSync(local('../node_modules'), join(dir, 'node_modules'));
+  copyFileSync(local('tutorial.mts'), join(dir, 'tutorial.mts'));
+  const run = (program, ...args) =>
+    promisify(execFile)(process.execPath, [join('node_modules/.bin', program), ...args], { cwd: dir })
+      .catch((error) => assert.fail(`${program} failed:\n${error.stdout}${error.stderr}`));
+  // The same options as in docs/rest.md.
+  await run('openapi-typescript', started[0].url('/openapi.json'), '--default-non-nullable=false',
+    '-o', 'firn.d.ts');
+  await run('tsc', '--strict', '--skipDefaultLibCheck', '--module', 'nodenext', '--target', 'es2022',
+    '--typeRoots', 'none', 'tutorial.mts');
+
+  const { tutorial } = await import(pathToFileURL(join(dir, 'tutorial.mjs')));
+  const nodes = Object.fromEntries(started.map((node, i) =>
+    [names[i], { url: node.url(''), stop: () => node.stop() }]));
+  await tutorial({ nodes, until, equal: assert.deepEqual });
+});
