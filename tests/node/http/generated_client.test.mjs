@@ -1,19 +1,39 @@
-// A TypeScript client that a stock generator makes from /openapi.json passes a strict type check and
-// runs the tutorial (tutorial.mts).
+// Stock tools can use the OpenAPI document: parsers of YAML 1.1 read it correctly, and a generated
+// TypeScript client passes a strict type check and runs the tutorial (tutorial.mts).
 
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
-import { copyFileSync, symlinkSync } from 'node:fs';
+import { copyFileSync, readFileSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { promisify } from 'node:util';
+
+import { parseDocument, visit } from 'yaml';
 
 import { Firnd } from '../lib/firnd.mjs';
 import { tempDir } from '../lib/scope.mjs';
 import { until } from '../lib/wait.mjs';
 
 const local = (path) => fileURLToPath(new URL(path, import.meta.url));
+
+test('openapi.yaml equals /openapi.json also in YAML 1.1, which PyYAML implements', async (t) => {
+  const document = parseDocument(readFileSync(local('../../../openapi/openapi.yaml'), 'utf8'),
+    { version: '1.1' });
+  const unquoted = [];
+  visit(document, {
+    // Inside {…}, a comma begins a new key, and PyYAML rejects a question mark.
+    Pair(_, { key, value }) {
+      if (value === null || (value.type === 'PLAIN' && value.source === '')) unquoted.push(key.source);
+    },
+    Scalar(_, { type, source }, parents) {
+      if (type === 'PLAIN' && source.includes('?') && parents.some(({ flow }) => flow)) unquoted.push(source);
+    },
+  });
+  assert.deepEqual([...document.errors, ...unquoted], []);
+  const node = await Firnd.start(t);
+  assert.deepEqual(document.toJS(), (await node.call('GET', '/openapi.json')).body);
+});
 
 test('a generated TypeScript client runs the tutorial', async (t) => {
   const names = ['birch', 'cedar', 'atlas'];
