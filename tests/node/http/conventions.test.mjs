@@ -11,10 +11,22 @@ import { requests, resources, startWorld } from './conventions_fixtures.mjs';
 import { rules } from './conventions_rules.mjs';
 import { resourceOf, Trial } from './conventions_trial.mjs';
 
+const OVERWRITES = 'what can be overwritten takes conditions';
+
 /** [rule, operations, reason]. The rule still runs, and must fail. */
 const exceptions = [
   ['one request id', ['getFromNode', 'postToNode', 'putToNode', 'patchAtNode', 'deleteFromNode'],
     'Two nodes log the request: the header has the id on the first, and the body that on the second.'],
+  [OVERWRITES, ['putBlob', 'putBlobVerified', 'deleteBlob'],
+    'The content of a blob never changes. To move its tag on a condition, use putTag.'],
+  [OVERWRITES, ['continueUpload', 'continueImageUpload', 'deleteUpload', 'deleteImageUpload'],
+    'An upload has one writer, and the condition of the tus protocol is Upload-Offset.'],
+  [OVERWRITES, ['openImage', 'logout'], 'The state belongs to one client.'],
+  [OVERWRITES, ['putBandwidthBytes'], 'The node discards the body.'],
+  [OVERWRITES, ['deleteDoc', 'deletePeer', 'leaveCluster'],
+    'Other nodes change this state continuously, and no request replaces it.'],
+  ['conditional writes', ['postToNode'], 'No POST with a body takes a condition.'],
+  ['a write changes the ETag', ['renewKey'], 'A renewal keeps the revision, which identifies a lock.'],
   ['paging', ['getSchedules', 'getImagePlacement', 'getDrain'],
     'The response is one resource, of which `items` is a field.'],
   ['paging', ['getLogs', 'getKeyChanges'],

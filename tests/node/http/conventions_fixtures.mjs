@@ -7,7 +7,7 @@
 //   params, query    the parameters of the path and of the query
 //   headers          additional headers
 //   json, body       the body, as a value or as bytes
-//   observe          the path whose GET shows the effect; the default is the request's path
+//   observe          the path whose GET shows the effect; the default is the request's path; null: none
 //
 // A write must change its resource, a JSON body must contain an integer if its schema allows one,
 // a name must contain a slash if it may, and a list must have at least two items.
@@ -293,7 +293,7 @@ export const requests = {
   pingPeer: ({ node, peers }) => ({ node, params: { id: peers[0].id }, json: { count: 1 } }),
   testConnection: ({ peers }) => ({ json: { peer: peers[0].id } }),
   testBandwidth: ({ peers }) => ({ json: { peer: peers[0].id, seconds: 1 } }),
-  putBandwidthBytes: () => ({ body: bytes() }),
+  putBandwidthBytes: () => ({ body: bytes(), observe: null }),
 
   listTokens: listOf(addToken),
   addToken: () => ({ json: { name: unique(), scopes: ['viewer'], expires_s: 3600 } }),

@@ -101,12 +101,14 @@ export const rules = {
       { headers: { 'if-unmodified-since': new Date(0).toUTCString() } }),
   },
 
-  'conditional reads': {
+  'a read with an ETag takes conditions': {
     applies: (op) => !isWrite(op) && op.responses[200],
     async check(trial) {
-      await trial.rejects(412, 'precondition_failed', { headers: STALE });
-      if (!trial.op.responses[304]) return;
       const etag = (await trial.accepts()).headers.get('etag');
+      const { responses } = trial.op;
+      if (!etag && !responses[304] && !responses[200].headers.ETag) return;
+      await trial.rejects(412, 'precondition_failed', { headers: STALE });
+      if (!responses[304]) return;
       assert.equal((await trial.send({ headers: { 'if-none-match': etag } })).status, 304);
     },
   },

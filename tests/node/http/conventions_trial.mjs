@@ -120,7 +120,8 @@ export class Trial {
   /** A function that reads the resource which the next write changes; undefined if it has no GET. */
   async reader() {
     const { node, observe } = await this.request();
-    if (!observe && (this.op.method === 'get' || !this.op.get)) return undefined;
+    const hasGet = this.op.method !== 'get' && this.op.get;
+    if (observe === null || (!observe && !hasGet)) return undefined;
     const url = node.url(observe ?? this.#path());
     return () => exchange(node, url);
   }
