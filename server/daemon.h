@@ -29,12 +29,17 @@ struct daemon {
     struct node *node;
     struct http_job_queue *jobs;
     struct events *events;
+    struct fleet_events *fleet_events;
+    /* Of clients and of the server, in this period; see api/status/failed_calls.h. */
+    atomic_uint failed_calls[2];
     struct diag *diag;
     struct history *history;
     struct presence *presence;
     struct collection_cache *collections;
     struct resumables *uploads;
-    struct list long_polls; /* struct long_poll */
+    struct list downloads;   /* see api/redirect.h */
+    atomic_uint tar_uploads; /* running */
+    struct list long_polls;  /* struct long_poll */
     struct timer *tick;
     unsigned ticks;
     atomic_ullong last_tick_ms; /* monotonic clock */

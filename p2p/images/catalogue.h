@@ -34,6 +34,7 @@
 #include "crypto/id.h"
 #include "images/image_format.h"
 #include "images/image_name.h"
+#include "images/image_news.h"
 
 struct catalogue;
 struct docs;
@@ -68,6 +69,7 @@ struct catalogue_config {
     /* Called when the catalogue has changed. The callback must not modify the catalogue. May be
      * NULL. */
     void (*changed)(void *arg);
+    image_news_fn *news; /* may be NULL */
     /* Returns whether other writers of the document may change this node's images. Called before
      * each full read of the document. A change of cluster, for example, causes a full read. If the
      * callback is NULL, all writers are trusted. */
@@ -112,7 +114,12 @@ const struct image *catalogue_content(struct catalogue *c, const char *name,
                                       const char *version,
                                       const struct hash *hash);
 
-/* A version whose content is this blob, or NULL. Takes time linear in the number of versions. */
+/* Is there an entry with this name, version and hash? Unlike catalogue_content(), this function
+ * also finds an entry whose value has not arrived yet. That can happen just after an edit on
+ * another node. */
+bool catalogue_has_entry(const struct catalogue *c, const struct image *im);
+
+/* A version whose content is this blob, or NULL. */
 const struct image *catalogue_find_hash(struct catalogue *c,
                                         const struct hash *hash);
 
@@ -134,7 +141,7 @@ size_t catalogue_choose_base(const struct store_presence *others, size_t len);
 
 /* Iterate, in order of name, over the channels that point to this version. Start with
  * *it = 0. */
-const char *catalogue_next_channel(const struct catalogue *c, size_t *it,
+const char *catalogue_next_channel(struct catalogue *c, size_t *it,
                                    const struct image *image);
 
 /* Is there a channel of this image whose entry has arrived without its value, and that is not

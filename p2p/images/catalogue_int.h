@@ -57,7 +57,8 @@ struct catalogue_record {
     uint64_t known_ms; /* when the key was first read, by the loop's clock */
     /* This node wrote the entry, and other authors cannot override it. */
     bool is_guarded;
-    bool is_inherited; /* COPY: the replica is from a former cluster */
+    struct news_of_image news; /* IMAGE */
+    bool is_inherited;         /* COPY: the replica is from a former cluster */
     /* POLICY: `image.hash` is the content that the policy was set for, or zero if unknown. */
     struct image image;
     char *json, *description; /* owned; `image` points to them */
@@ -85,6 +86,12 @@ struct catalogue_record {
     char channel[IMAGE_NAME_SIZE];  /* CHANNEL: points to image.version */
 };
 
+/* Records in a sorted array; see catalogue_index.c. */
+struct record_index {
+    struct catalogue_record **at;
+    size_t len, cap;
+};
+
 struct catalogue {
     struct catalogue_config cfg;
     struct docs_listener listener;
@@ -97,15 +104,19 @@ struct catalogue {
     /* catalogue_version_id() -> struct list of COPY records; with the version "", of LEASE
      * records */
     struct map copies;
-    unsigned agreeing; /* number of calls to catalogue_agreed() */
-    struct catalogue_record **images; /* sorted */
-    size_t images_len, images_cap;
+    unsigned agreeing;           /* number of calls to catalogue_agreed() */
+    struct record_index images;  /* in the order of catalogue_next() */
+    struct record_index by_hash; /* the same records, by content */
+    struct record_index leases;  /* by key */
+    struct record_index missing; /* records whose value has not arrived */
     struct catalogue_record **channels;
     size_t channels_len, channels_cap;
     bool is_sorted;
     struct catalogue_record **nodes; /* NODE and DRAIN, by id, NODE first */
     size_t nodes_len, nodes_cap;
     bool are_nodes_sorted;
+
+    struct news_of_catalogue news;
 
     struct list queue; /* struct changed_key */
     size_t queue_len;
@@ -139,8 +150,20 @@ void entry_parse_key(struct catalogue_record *r);
 bool entry_parse_value(struct catalogue_record *r, const struct slice *value);
 void entry_free(struct catalogue_record *r);
 
-/* Rebuild and sort the lists of images and channels if one of their records has changed. */
-void catalogue_sort(struct catalogue *c);
+/* Make space for one more record in each index, so that index_add() cannot fail. ERR_NOMEM */
+ERR_RESULT enum err index_reserve(struct catalogue *c);
+/* Call index_remove() before a record changes or is freed, and index_add() after the change. */
+void index_add(struct catalogue *c, struct catalogue_record *r);
+void index_remove(struct catalogue *c, struct catalogue_record *r);
+void index_clear(struct catalogue *c);
+/* The position in `missing` of the first record that waits for this value, or for a later one. */
+size_t index_find_missing(const struct catalogue *c, const struct hash *value);
+/* The position in `leases` of the first lease on this version, or on a later one. */
+size_t index_find_leases(const struct catalogue *c, const char *name,
+                         const char *version);
+
+/* Rebuild and sort the list of channels if one of its records has changed. */
+void catalogue_sort_channels(struct catalogue *c);
 /* The same for the list of nodes. */
 void catalogue_sort_nodes(struct catalogue *c);
 
@@ -155,10 +178,6 @@ const struct image *catalogue_version(struct catalogue *c, const char *name,
 const struct catalogue_record *
 catalogue_channel(struct catalogue *c, const char *name, const char *channel);
 
-/* Is there an entry with this name, version and hash? Unlike catalogue_version(), this function
- * also finds an entry whose value has not arrived yet. That can happen just after an edit on
- * another node. */
-bool catalogue_has_entry(const struct catalogue *c, const struct image *im);
 /* Is the catalogue guarded (see catalogue.h), and was this version added or edited on this
  * node? */
 bool catalogue_guards(const struct catalogue *c, const struct image *im);

@@ -236,7 +236,7 @@ test('a file can be read by its path', async () => {
     `${file}/a/${encoded}?download`);
   assert.match(named.headers.get('content-disposition'),
     /filename\*=UTF-8''%C3%BC%20%E2%98%83%25\.txt$/);
-  for (const path of ['a', 'a/', 'one/', 'x', '', 'On%65', '%2e%2e%2fone']) {
+  for (const path of ['a', 'b/', 'one/', 'x', '/', 'On%65', '%2e%2e%2fone']) {
     await refused(404, 'file_not_found', 'getCollectionFile',
       `${file}/${path}`);
   }
@@ -405,6 +405,15 @@ test(`a collection can have ${MANY} files`, async () => {
     next = page.next;
   } while (next);
   assert.deepEqual(paths, entries.map((entry) => entry.path));
+});
+
+test('a collection that is downloaded as tar can be uploaded again', async () => {
+  const { hash } = await collect([
+    { path: 'a/b', kind: 'folder', mode: '0700' }, { path: 'a/b/one', hash: one }]);
+  const { body } = await node.call('GET', `${API}/collections/${hash}?format=tar`);
+  assert.equal((await expect(201, 'putCollection', `${API}/collections`, { body })).body.hash, hash);
+  await refused(400, 'invalid_request', 'putCollection', `${API}/collections`, { body: 'no tar' });
+  await expect(200, 'getCollectionFile', `${API}/collections/${hash}/a/`);
 });
 
 test('every operation was called with good and with bad input', () => {

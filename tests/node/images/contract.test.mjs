@@ -95,6 +95,8 @@ test('images: disk and placement', async () => {
   await expect(200, 'getImageDisk', `${IMAGE}/disk?hash=${hash}`);
   await refused(404, 'image_not_found', 'getImageDisk', `${IMAGE}/disk?hash=${NOWHERE}`);
   await refused(400, 'invalid_hash', 'getImageDisk', `${IMAGE}/disk?hash=x`);
+  await expect(307, 'getImageContent', `${IMAGE}/content`, { redirect: 'manual' });
+  await refused(404, 'image_not_found', 'getImageContent', `${IMAGE}-none/content`);
   const zeros = await expect(200, 'getImageZeros', `${IMAGE}/zeros?hash=${hash}&offset=5`);
   assert.deepEqual(zeros.body, { zeros: [], end: 2 ** 30 });
   await expect(200, 'getImageZeros', `${IMAGE}/zeros?hash=${hash}&offset=999999999999999`);

@@ -258,9 +258,10 @@ export class Firnd {
 
   /** Any request. Gives { status, headers, body }; JSON bodies are parsed,
    * others are Buffers. */
-  async call(method, path, { body, json, headers = {} } = {}) {
+  async call(method, path, { body, json, headers = {}, redirect = 'follow' } = {}) {
     const answer = await fetch(this.url(path), {
       method,
+      redirect,
       headers: json === undefined ? headers
         : { 'content-type': 'application/json', ...headers },
       body: json === undefined ? body : JSON.stringify(json),
