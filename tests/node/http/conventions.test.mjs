@@ -27,6 +27,8 @@ const exceptions = [
     'Other nodes change this state continuously, and no request replaces it.'],
   ['conditional writes', ['postToNode'], 'No POST with a body takes a condition.'],
   ['a write changes the ETag', ['renewKey'], 'A renewal keeps the revision, which identifies a lock.'],
+  ['slashes', ['getAsset', 'getDoc', 'deleteDoc', 'getUser', 'putUser', 'deleteUser'],
+    'These names cannot contain a slash.'],
   ['paging', ['getSchedules', 'getImagePlacement', 'getDrain'],
     'The response is one resource, of which `items` is a field.'],
   ['paging', ['getLogs', 'getKeyChanges'],

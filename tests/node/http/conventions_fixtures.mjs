@@ -13,6 +13,8 @@
 // a name must contain a slash if it may, and a list must have at least two items.
 
 import { randomBytes } from 'node:crypto';
+import { createSocket } from 'node:dgram';
+import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 
@@ -291,6 +293,16 @@ export const requests = {
 
   addPeer: ({ peers }) => ({ json: { address: peers[0].peer } }),
   pingPeer: ({ node, peers }) => ({ node, params: { id: peers[0].id }, json: { count: 1 } }),
+  // Networking fails to start while another socket has its port.
+  getDiagErrors: async ({ scope }) => {
+    const node = await Firnd.start(scope);
+    await node.api('POST', '/p2p/stop');
+    const socket = createSocket('udp4').bind(Number(node.p2p[0].split(':')[1]), '127.0.0.1');
+    scope.after(() => socket.close());
+    await once(socket, 'listening');
+    await twice(() => node.call('POST', `${API}/p2p/start`));
+    return { node };
+  },
   testConnection: ({ peers }) => ({ json: { peer: peers[0].id } }),
   testBandwidth: ({ peers }) => ({ json: { peer: peers[0].id, seconds: 1 } }),
   putBandwidthBytes: () => ({ body: bytes(), observe: null }),
