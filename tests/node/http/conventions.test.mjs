@@ -15,13 +15,12 @@ const OVERWRITES = 'what can be overwritten takes conditions';
 
 /** [rule, operations, reason]. The rule still runs, and must fail. */
 const exceptions = [
-  ['one request id', ['getFromNode', 'postToNode', 'putToNode', 'patchAtNode', 'deleteFromNode'],
-    'Two nodes log the request: the header has the id on the first, and the body that on the second.'],
-  [OVERWRITES, ['putBlob', 'putBlobVerified', 'deleteBlob'],
+  [OVERWRITES, ['putBlob', 'putBlobVerified', 'putCollection', 'deleteBlob'],
     'The content of a blob never changes. To move its tag on a condition, use putTag.'],
   [OVERWRITES, ['continueUpload', 'continueImageUpload', 'deleteUpload', 'deleteImageUpload'],
     'An upload has one writer, and the condition of the tus protocol is Upload-Offset.'],
   [OVERWRITES, ['openImage', 'logout'], 'The state belongs to one client.'],
+  [OVERWRITES, ['deleteKeys'], 'A prefix has no revision. transactKeys deletes one on conditions.'],
   [OVERWRITES, ['putBandwidthBytes'], 'The node discards the body.'],
   [OVERWRITES, ['deleteDoc', 'deletePeer', 'leaveCluster'],
     'Other nodes change this state continuously, and no request replaces it.'],
@@ -32,7 +31,7 @@ const exceptions = [
   ['paging', ['getSchedules', 'getImagePlacement', 'getDrain'],
     'The response is one resource, of which `items` is a field.'],
   ['paging', ['getLogs', 'getKeyChanges'],
-    'A feed has no last page: its released `next` is never null, and continues with `since`.'],
+    'A feed has no last page: its released `next` is never null. lists.test.mjs follows its Link.'],
   ['paging', ['getPrometheusTargets'], 'Prometheus defines the format.'],
   ['both forms of a time', ['getEvents', 'getDocEvents', 'getTransferEvents', 'getKeyChanges'],
     '`since` is the id of an event or a revision, not a time.'],
@@ -54,13 +53,20 @@ after(() => scope.close());
 const exceptionFor = (rule, id) =>
   exceptions.find(([name, ids]) => name === rule && ids.includes(id))?.[2];
 
-for (const op of operations) {
-  test(op.operationId, async (t) => {
+const idOf = (fixture) => fixture.split(' ')[0];
+const operation = (id) => operations.find((op) => op.operationId === id);
+
+for (const fixture of new Set([...operations.map((op) => op.operationId), ...Object.keys(requests)])) {
+  test(fixture, async (t) => {
+    const op = operation(idOf(fixture));
+    assert.ok(op, 'the fixture has no operation');
     const own = new Scope();
     t.after(() => own.close());
-    const trial = new Trial(contract, op, { ...world, scope: own });
+    const trial = new Trial(contract, op, { ...world, scope: own }, fixture);
+    const applicable = Object.entries(rules).filter(([, rule]) =>
+      rule.applies(op) && (fixture === op.operationId || rule.isForAllBodies));
     const problems = [];
-    for (const [name, rule] of Object.entries(rules).filter(([, { applies }]) => applies(op))) {
+    for (const [name, rule] of applicable) {
       const reason = exceptionFor(name, op.operationId);
       try {
         await rule.check(trial);
@@ -77,11 +83,9 @@ for (const op of operations) {
 }
 
 test('every rule, exception and fixture is in use', () => {
-  const find = (id) => operations.find((op) => op.operationId === id);
   for (const [name, { applies }] of Object.entries(rules)) assert.ok(operations.some(applies), name);
   for (const [rule, ids, reason] of exceptions)
-    for (const id of ids) assert.ok(reason && find(id) && rules[rule]?.applies(find(id)), `${rule}: ${id}`);
-  assert.deepEqual(Object.keys(requests).filter((id) => !find(id)), []);
+    for (const id of ids) assert.ok(reason && operation(id) && rules[rule].applies(operation(id)), id);
   const used = operations.map(resourceOf);
   assert.deepEqual(Object.keys(resources).filter((start) => !used.includes(start)), []);
 });

@@ -12,10 +12,9 @@
 // A write must change its resource, a JSON body must contain an integer if its schema allows one,
 // a name must contain a slash if it may, and a list must have at least two items.
 
+import { execFileSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
-import { createSocket } from 'node:dgram';
-import { once } from 'node:events';
-import { readFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 import { batchOf } from '../lib/content.mjs';
@@ -23,6 +22,7 @@ import { Firnd } from '../lib/firnd.mjs';
 import { keysOf, startCluster } from '../lib/kv.mjs';
 import { PASSWORD } from '../lib/login.mjs';
 import { file, startImporter, startOrigin } from '../lib/origin.mjs';
+import { tempDir } from '../lib/scope.mjs';
 import { until } from '../lib/wait.mjs';
 
 const API = '/api/v1';
@@ -41,15 +41,18 @@ const api = (node, method, path, options = {}) =>
 
 /**
  * The nodes that all operations share: `node` and its `peers` form a cluster, `single` is alone and
- * may import from `url`, and `guarded` has users. Nodes for one operation belong to `world.scope`.
+ * may import from `url`, `guarded` has users, and `silent` never responds. Nodes for one
+ * operation belong to `world.scope`.
  */
 export async function startWorld(scope) {
   const origin = await startOrigin(scope);
-  const [[node, ...peers], single, guarded] = await Promise.all([
-    startCluster(scope, 3), startImporter(scope, origin.address), Firnd.start(scope)]);
+  const [[node, ...peers], single, guarded, silent] = await Promise.all([
+    startCluster(scope, 3), startImporter(scope, origin.address), Firnd.start(scope), Firnd.start(scope)]);
+  silent.freeze(true);
+  scope.after(() => silent.kill9());
   for (const peer of peers) await until('the members are linked', () => node.isLinkedTo(peer.id));
   await api(guarded, 'PUT', '/users/admin', { json: { password: PASSWORD } });
-  return { node, peers, single, guarded, url: origin.serve('/file', file(bytes())) };
+  return { node, peers, single, guarded, silent, url: origin.serve('/file', file(bytes())) };
 }
 
 const addBlob = async (node, tag) => (await node.addBytes(bytes(), { tag })).hash;
@@ -89,17 +92,11 @@ async function addKey({ node }, key = `a/${unique()}`) {
   return { params: { key } };
 }
 
-/** A paused transfer from a peer that is suspended, so that nothing but a request changes it. */
-async function addTransfer(world) {
-  if (!world.silent) {
-    world.silent = await Firnd.start(world.scope);
-    world.silent.freeze(true);
-    world.scope.after(() => world.silent.kill9());
-  }
-  const { id } = await world.single.startTransfer(
-    { hash: randomBytes(32).toString('hex'), peers: [world.silent.peer] });
-  await world.single.api('PATCH', `/transfers/${id}`, { json: { state: 'paused' } });
-  return { node: world.single, params: { id } };
+/** A paused transfer from a peer that never responds, so that nothing but a request changes it. */
+async function addTransfer({ single, silent }) {
+  const { id } = await single.startTransfer({ hash: randomBytes(32).toString('hex'), peers: [silent.peer] });
+  await single.api('PATCH', `/transfers/${id}`, { json: { state: 'paused' } });
+  return { node: single, params: { id } };
 }
 
 async function addUpload({ node }, endpoint) {
@@ -205,7 +202,8 @@ async function sharedBlob({ peers }) {
   return (await Promise.all(peers.map((peer) => peer.addBytes(content))))[0].hash;
 }
 
-/** By operation. The second argument is what `resources` has returned. */
+/** By operation. The second argument is what `resources` has returned. Words after the operation's id
+ * name a request with another media type, to which only the rules for all bodies apply. */
 export const requests = {
   listBlobs: listOf(async ({ node }) => addBlob(node)),
   addBlob: taggedUpload,
@@ -235,6 +233,11 @@ export const requests = {
   listCollections: listOf(({ node }) => addFolder(node)),
   addCollection: async (world) => ({ ...await taggedUpload(world), body: undefined,
     json: { entries: [{ path: 'a', hash: await addBlob(world.node) }] } }),
+  putCollection: async (world) => {
+    const dir = tempDir(world.scope);
+    writeFileSync(join(dir, 'a'), bytes());
+    return { ...await taggedUpload(world), body: execFileSync('tar', ['-cf', '-', '-C', dir, 'a']) };
+  },
   pruneStorage: () => ({ json: { dry_run: true } }),
   listTags: listOf(addTag),
   putTag: async ({ node }) => ({ json: { hash: await addBlob(node) } }),
@@ -251,6 +254,7 @@ export const requests = {
     await world.node.api('PUT', `/images/${name}/stable`, { json: { version: '1' } });
     return { params: { name, version: 'stable' }, json: { version: '2' } };
   },
+  'putImage with a disk': (world, { params }) => ({ params: { ...params, version: '2' }, body: bytes() }),
   patchImage: () => ({ json: { description: unique() } }),
   getImageZeros: (world, { hash }) => ({ query: { hash } }),
   openImage: withHash,
@@ -293,16 +297,11 @@ export const requests = {
 
   addPeer: ({ peers }) => ({ json: { address: peers[0].peer } }),
   pingPeer: ({ node, peers }) => ({ node, params: { id: peers[0].id }, json: { count: 1 } }),
-  // Networking fails to start while another socket has its port.
-  getDiagErrors: async ({ scope }) => {
-    const node = await Firnd.start(scope);
-    await node.api('POST', '/p2p/stop');
-    const socket = createSocket('udp4').bind(Number(node.p2p[0].split(':')[1]), '127.0.0.1');
-    scope.after(() => socket.close());
-    await once(socket, 'listening');
-    await twice(() => node.call('POST', `${API}/p2p/start`));
-    return { node };
-  },
+  getDiagErrors: listOf(async ({ node, peers }) => {
+    const { id } = await node.startTransfer(
+      { hash: randomBytes(32).toString('hex'), peers: [peers[0].peer] });
+    await node.ended(id);
+  }),
   testConnection: ({ peers }) => ({ json: { peer: peers[0].id } }),
   testBandwidth: ({ peers }) => ({ json: { peer: peers[0].id, seconds: 1 } }),
   putBandwidthBytes: () => ({ body: bytes(), observe: null }),
@@ -325,6 +324,15 @@ export const requests = {
   listInvitations: listOf(({ node }) => invite(node)),
   addInvitation: () => ({ json: { expires_s: 3600 } }),
   listKeys: listOf(addKey),
+  deleteKeys: async (world) => {
+    const { params: { key } } = await addKey(world);
+    return { query: { prefix: key }, observe: `${API}/cluster/kv/${key}` };
+  },
+  transactKeys: () => {
+    const key = unique();
+    return { json: { conditions: [{ key, revision: 0 }], writes: [{ key, value: 'new' }] },
+      observe: `${API}/cluster/kv/${key}` };
+  },
   putKey: () => ({ body: bytes() }),
   listSharedSettings: async ({ node }) => {
     await node.api('PATCH', '/cluster/settings',

@@ -114,6 +114,7 @@ export const rules = {
   },
 
   'forms and gzip are rejected': {
+    isForAllBodies: true,
     applies: hasBody,
     async check(trial) {
       const { body } = await trial.request();
@@ -136,6 +137,7 @@ export const rules = {
   },
 
   digests: {
+    isForAllBodies: true,
     applies: hasBody,
     async check(trial) {
       const algorithms = ['sha-256', 'sha-512'];

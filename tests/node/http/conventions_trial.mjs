@@ -39,12 +39,14 @@ const describe = ({ url, status, body }) => `${url}: ${status} ${JSON.stringify(
 export class Trial {
   #contract;
   #world;
+  #fixture;
   #request;
   hasSucceeded = false;
 
-  constructor(contract, op, world) {
+  constructor(contract, op, world, fixture) {
+    this.#fixture = requests[fixture];
     this.#contract = contract;
-    this.#world = { ...world };
+    this.#world = world;
     this.op = op;
   }
 
@@ -53,7 +55,7 @@ export class Trial {
   async request() {
     if (!this.#request) {
       const resource = await resources[resourceOf(this.op)]?.(this.#world);
-      const own = await requests[this.op.operationId]?.(this.#world, resource);
+      const own = await this.#fixture?.(this.#world, resource);
       const request = { ...resource, ...own };
       const body = request.json === undefined ? request.body : JSON.stringify(request.json);
       this.#request = { ...request, node: request.node ?? this.#world.node, body };
