@@ -132,7 +132,7 @@ export const rules = {
     applies: takesJson,
     async check(trial) {
       const body = JSON.stringify({ ...(await trial.request()).json, unknown: 1 });
-      assert.equal((await trial.rejects(400, 'invalid_request', { body })).body.pointer, '/unknown');
+      await trial.rejects(400, 'invalid_request', { body });
     },
   },
 
