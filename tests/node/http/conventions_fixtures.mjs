@@ -297,14 +297,12 @@ export const requests = {
 
   addPeer: ({ peers }) => ({ json: { address: peers[0].peer } }),
   pingPeer: ({ node, peers }) => ({ node, params: { id: peers[0].id }, json: { count: 1 } }),
-  // Each attempt to connect finds a node with another identity.
-  getDiagErrors: async ({ scope, peers, guarded }) => {
-    const node = await Firnd.start(scope);
-    for (const { id } of peers)
-      await node.call('POST', `${API}/peers`, { json: { address: `${id}@${guarded.p2p[0]}` } });
-    await until('both errors are listed', async () => (await node.api('GET', '/diag/errors')).items[1]);
-    return { node };
-  },
+  getDiagErrors: listOf(async ({ single, silent }) => {
+    const { id } = await single.startTransfer(
+      { hash: randomBytes(32).toString('hex'), peers: [silent.peer], deadline_s: 0.01 });
+    await single.ended(id);
+    return { node: single };
+  }),
   testConnection: ({ peers }) => ({ json: { peer: peers[0].id } }),
   testBandwidth: ({ peers }) => ({ json: { peer: peers[0].id, seconds: 1 } }),
   putBandwidthBytes: () => ({ body: bytes(), observe: null }),
