@@ -189,8 +189,8 @@ ROUTE("GET", V1 "/cluster/changes", "getKeyChanges", "prefix since wait",
       BODY_NONE, SCOPE_DOCS_READ, handle_kv_changes)
 ROUTE("GET", V1 "/cluster/settings", "listSharedSettings", "cursor limit",
       BODY_NONE, SCOPE_NODE_READ, handle_shared_settings)
-ROUTE("PATCH", V1 "/cluster/settings", "changeSharedSettings", "", BODY_JSON,
-      SCOPE_ADMIN, handle_shared_settings_change)
+ROUTE_IF("PATCH", V1 "/cluster/settings", "changeSharedSettings", "", BODY_JSON,
+         SCOPE_ADMIN, handle_shared_settings_change)
 ROUTE("POST", V1 "/cluster/recover", "recoverKeys", "", BODY_NONE, SCOPE_ADMIN,
       handle_kv_recover)
 

@@ -19,6 +19,13 @@
 #define SETTING_TEXT_MAX 65536
 #define WRITE_MS 10000
 #define LIST_MAX 1000
+#define STALE_AFTER_MS                                                         \
+    2000 /* a reader accepts the local copy after this time */
+
+/* Each conditional change first rewrites this key, so that only one of several changes with the
+ * same ETag proceeds. One read of LIST_PREFIX returns this key and all settings. */
+#define LIST_PREFIX "firn/settings"
+#define GUARD_KEY LIST_PREFIX "-change"
 
 /* ---- GET /config ----------------------------------------------------------*/
 
@@ -167,20 +174,76 @@ void handle_config(struct call *c)
 
 struct shared_job {
     struct http_job job;
-    struct consensus_query read;
+    bool may_be_stale; /* the pending read falls back to the local copy */
+    void (*on_read)(struct shared_job *job, enum err e);
     /* ---- */
     struct buf entries;
+    bool has_more;
+    char etag[ETAG_MAX]; /* "" until a read has succeeded */
 };
+
+static struct slice slice_of(const char *text)
+{
+    return (struct slice){(const uint8_t *)text, strlen(text)};
+}
+
+static bool is_key(const struct kv_entry *e, const char *key)
+{
+    return e->key.len == strlen(key) &&
+           memcmp(e->key.ptr, key, e->key.len) == 0;
+}
+
+static consensus_done_fn on_list;
+
+static void read_list(struct shared_job *job, bool is_strong)
+{
+    const struct consensus_query q = {
+        .is_strong = is_strong, .is_list = true, .limit = LIST_MAX};
+
+    consensus_read(node_kv_consensus(job->job.daemon->kv), &q,
+                   slice_of(LIST_PREFIX), (struct slice){0},
+                   job->may_be_stale ? STALE_AFTER_MS : WRITE_MS, on_list, job);
+}
 
 static void on_list(enum err e, const struct consensus_result *r,
                     struct slice entries, void *arg)
 {
     struct shared_job *job = arg;
 
-    if (e == ERR_OK && job_is_open(&job->job))
+    if (!job_is_open(&job->job)) {
+        job_finish(&job->job, ERR_CLOSED);
+        return;
+    }
+    if (e != ERR_OK && e != ERR_CLOSED && job->may_be_stale) {
+        job->may_be_stale = false;
+        read_list(job, false);
+        return;
+    }
+    buf_clear(&job->entries);
+    buf_init(&job->entries, SIZE_MAX);
+    if (e == ERR_OK) {
+        job->has_more = r->has_more;
+        etag_of_bytes(entries.len > 0 ? entries.ptr : (const uint8_t *)"",
+                      entries.len, job->etag);
         e = buf_add(&job->entries, entries.ptr, entries.len);
-    else if (job_is_open(&job->job))
+    } else {
         kv_describe_missing(job->job.daemon, &job->job.em);
+    }
+    job->on_read(job, e);
+}
+
+/* Prefer the leader's state, so that the ETag is current on every member. */
+static void read_latest(struct shared_job *job)
+{
+    struct consensus_info info;
+
+    consensus_get_info(node_kv_consensus(job->job.daemon->kv), &info);
+    job->may_be_stale = info.has_leader;
+    read_list(job, info.has_leader);
+}
+
+static void finish_list(struct shared_job *job, enum err e)
+{
     job_finish(&job->job, e);
 }
 
@@ -188,12 +251,8 @@ static void shared_run(void *arg)
 {
     struct shared_job *job = arg;
 
-    buf_init(&job->entries, SIZE_MAX);
-    job->read = (struct consensus_query){.is_list = true, .limit = LIST_MAX};
-    consensus_read(
-        node_kv_consensus(job->job.daemon->kv), &job->read,
-        (struct slice){(const uint8_t *)SHARED_PREFIX, strlen(SHARED_PREFIX)},
-        (struct slice){0}, WRITE_MS, on_list, job);
+    job->on_read = finish_list;
+    read_latest(job);
 }
 
 static void shared_release(void *arg)
@@ -211,6 +270,8 @@ static void shared_answered(struct call *c)
     while (job->job.err == ERR_OK && consensus_next_entry(&entries, &e)) {
         char name[SHARED_LABEL_SIZE], label[SHARED_LABEL_SIZE];
 
+        if (is_key(&e, GUARD_KEY))
+            continue;
         shared_key_parts(e.key, name, label);
         items = json_push(
             items,
@@ -221,6 +282,7 @@ static void shared_answered(struct call *c)
     }
     if (job->job.err == ERR_OK) {
         reply_items(c, items, "name label");
+        reply_etag(c, job->etag, ETAG_COMPLETE);
         return;
     }
     json_decref(items);
@@ -249,54 +311,101 @@ struct shared_change {
 
 /* All changes are validated before the first is written. */
 struct change_job {
-    struct http_job job;
-    size_t len, done;
+    struct shared_job
+        list; /* the state that the condition was checked against */
+    size_t len, started;
     struct shared_change *at;
 };
 
-static void write_next(struct change_job *job);
+static consensus_done_fn on_written;
 
-static void on_written(enum err e, const struct consensus_result *r,
-                       struct slice entries, void *arg)
+/* A conditional change writes a key only if it still has the revision that the list has. */
+static void write_key(struct change_job *job, enum kv_kind kind,
+                      const char *key, const char *value)
 {
-    struct change_job *job = arg;
+    struct kv_command command = {
+        .kind = kind, .key = slice_of(key), .value = slice_of(value)};
+    struct slice entries = {job->list.entries.ptr, job->list.entries.len};
+    struct kv_entry e;
 
-    if ((e == ERR_UNREACHABLE || e == ERR_TIMEOUT) && job_is_open(&job->job))
-        kv_describe_missing(job->job.daemon, &job->job.em);
-    /* Removing a setting that is not shared succeeds. */
-    if (e == ERR_NOT_FOUND || e == ERR_RANGE)
-        e = ERR_OK;
-    job->done++;
-    if (e == ERR_OK && job->done < job->len && job_is_open(&job->job))
-        write_next(job);
-    else
-        job_finish(&job->job, e);
+    if (condition_is_set(&job->list.job.condition) && !job->list.has_more)
+        command.condition = KV_ABSENT;
+    while (consensus_next_entry(&entries, &e)) {
+        if (!is_key(&e, key))
+            continue;
+        command.condition = KV_REVISION;
+        command.revision = e.revision;
+    }
+    consensus_write(node_kv_consensus(job->list.job.daemon->kv), &command,
+                    WRITE_MS, on_written, job);
+}
+
+/* The change has succeeded, even if its new ETag cannot be read. */
+static void finish_change(struct shared_job *list, enum err e)
+{
+    job_finish(&list->job, ERR_OK);
 }
 
 static void write_next(struct change_job *job)
 {
-    const struct shared_change *it = &job->at[job->done];
-    struct kv_command command = {
-        .kind = it->is_removed ? KV_DELETE : KV_PUT,
-        .key = {(const uint8_t *)it->key, strlen(it->key)},
-        .value = {(const uint8_t *)it->value, strlen(it->value)}};
+    const struct shared_change *it = &job->at[job->started];
 
-    consensus_write(node_kv_consensus(job->job.daemon->kv), &command, WRITE_MS,
-                    on_written, job);
+    if (job->started++ < job->len) {
+        write_key(job, it->is_removed ? KV_DELETE : KV_PUT, it->key, it->value);
+        return;
+    }
+    job->list.etag[0] = '\0';
+    job->list.on_read = finish_change;
+    read_latest(&job->list);
+}
+
+static void check_condition(struct shared_job *list, enum err e)
+{
+    if (e == ERR_OK && !job_check(&list->job, list->etag))
+        e = ERR_MISMATCH;
+    if (e == ERR_OK)
+        write_key((struct change_job *)list, KV_PUT, GUARD_KEY, "");
+    else
+        job_finish(&list->job, e);
 }
 
 static void change_run(void *arg)
 {
     struct change_job *job = arg;
 
-    if (job->len > 0)
-        write_next(job);
+    job->started = 0;
+    job->list.on_read = check_condition;
+    if (condition_is_set(&job->list.job.condition))
+        read_list(&job->list, true);
     else
-        job_finish(&job->job, ERR_OK);
+        write_next(job);
+}
+
+static void on_written(enum err e, const struct consensus_result *r,
+                       struct slice entries, void *arg)
+{
+    struct change_job *job = arg;
+    struct http_job *base = &job->list.job;
+
+    if ((e == ERR_UNREACHABLE || e == ERR_TIMEOUT) && job_is_open(base))
+        kv_describe_missing(base->daemon, &base->em);
+    /* Removing a setting that is not shared succeeds. A conditional write whose result is lost
+     * may have failed. */
+    if (e == ERR_RANGE && condition_is_set(&base->condition))
+        e = ERR_TIMEOUT;
+    else if (e == ERR_NOT_FOUND || e == ERR_RANGE)
+        e = ERR_OK;
+    if (e == ERR_OK && job_is_open(base))
+        write_next(job);
+    else if (e == ERR_CONFLICT && job_is_open(base))
+        change_run(job); /* another write came first: check again */
+    else
+        job_finish(base, e);
 }
 
 static void change_release(void *arg)
 {
+    shared_release(arg);
     free(((struct change_job *)arg)->at);
 }
 
@@ -385,12 +494,14 @@ static void change_answered(struct call *c)
         if (at < config_settings_len && !setting_is_live(&config_settings[at]))
             at_start = json_push(at_start, json_string(job->at[i].name));
     }
-    if (job->job.err == ERR_OK) {
+    if (job->list.job.err == ERR_OK) {
         reply_json(c, 200, json_pack("{s:o}", "at_start", at_start));
+        if (job->list.etag[0] != '\0')
+            reply_etag(c, job->list.etag, ETAG_COMPLETE);
         return;
     }
     json_decref(at_start);
-    reply_kv_err(c, &job->job);
+    reply_kv_err(c, &job->list.job);
 }
 
 void handle_shared_settings_change(struct call *c)
@@ -409,6 +520,6 @@ void handle_shared_settings_change(struct call *c)
         reply_err(c, ERR_NOMEM, SUBJECT_NODE, NULL);
         return;
     }
-    job->job.timeout_ms = 2 * WRITE_MS;
+    job->list.job.timeout_ms = 2 * WRITE_MS;
     call_run_any(c, change_answered);
 }

@@ -129,6 +129,20 @@ test('a cluster', async (t) => {
     await checkDeletion(a, `/cluster/members/${b.id}/drain`);
   });
 
+  await t.test('of two members that change different shared settings at once, one wins', async () => {
+    const path = '/cluster/settings';
+    const bodies = [{ values: { 'log.level': 'warn' } }, { values: { 'images.grace': '1h' } }];
+    const etag = await checkResource(b, 'PATCH', path, [bodies[0]]);
+    await expect(304, get(a, path, noneMatch(etag)));
+    await expect(200, send(a, 'PATCH', path, { values: { 'log.level': null, 'images.grace': null } }, match('*')));
+    for (let round = 0; round < 10; round++) {
+      const won = await race((await get(b, path)).etag, [a, b].map((node, i) => [node, 'PATCH', path, bodies[i]]));
+      const [name] = Object.keys(bodies[won.index].values);
+      assert.deepEqual((await get(a, path)).json.items.map((item) => item.name), [name]);
+      await expect(200, send(a, 'PATCH', path, { values: { [name]: null } }, match(won.etag)));
+    }
+  });
+
   await t.test('a forwarded write keeps its condition', async () => {
     const path = `/nodes/${b.id}/api/v1/tags/far`;
     await expect(200, send(a, 'PUT', path, { hash: hashOf(1) }, noneMatch('*')));
