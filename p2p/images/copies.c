@@ -1176,7 +1176,8 @@ static void on_store_change(enum store_change change, const struct hash *h,
         note_untagged(k, h, tag);
     else if (change == STORE_DAMAGED)
         note_blob_state(k, h, false);
-    else if (change == STORE_COMPLETED && k->next_pass_ms != 0)
+    else if (change == STORE_COMPLETED && k->next_pass_ms != 0 &&
+             catalogue_find_hash(k->cfg.catalogue, h) != NULL)
         note_blob_state(k, h, true);
 }
 
@@ -1225,6 +1226,7 @@ static void count_shortage(struct copies *k, const struct image *im,
 {
     struct copies_shortage *s = &k->counted;
 
+    news_note_count(k->cfg.catalogue, im, count);
     /* An image without a replica counts as a shortage once it is no longer new. */
     if (count->online == 0 && survey_is_new(&k->survey, im))
         schedule_pass_soon(k);

@@ -368,6 +368,12 @@ void store_look_up(struct store *s, const struct hash *hashes, size_t len,
 void store_delete(struct store *s, const struct hash *h, bool force,
                   store_done_fn *done, void *arg);
 
+/* [loop] Undo the add of a cached file that had finished at `added_ms` (wall clock).
+ *   ERR_CONFLICT  the blob was added again since then, or is no longer a cached file
+ *   ERR_BUSY, ERR_NOT_FOUND */
+void store_discard(struct store *s, const struct hash *h, uint64_t added_ms,
+                   store_done_fn *done, void *arg);
+
 /* [loop] Keep this blob even if the documents that name it are deleted. Adding a blob
  * and setting a tag do the same. If the blob is yet to come, this is remembered. */
 void store_keep(struct store *s, const struct hash *h);
@@ -547,6 +553,8 @@ struct store_import {
     char key[HASH_TEXT_SIZE]; /* equal for imports with the same result */
 };
 
+#define STORE_REQUEST_ID_SIZE 32
+
 struct store_transfer {
     uint64_t id;
     struct hash hash;
@@ -560,6 +568,7 @@ struct store_transfer {
     uint64_t attempts, size, done, fetched, copied;
     uint64_t wire, saved_zeros, saved_compression;
     char err[24], error[512];
+    char request_id[STORE_REQUEST_ID_SIZE];    /* "": none */
     uint64_t created_ms, started_ms, ended_ms; /* wall clock; 0: not yet */
     struct store_import import;
     struct store_transfer_peer *peers;

@@ -5,7 +5,7 @@
  * from their name, such as "verify blob".
  */
 const phrases = Object.fromEntries(Object.entries({
-  'add $': 'addBlob putBlob putBlobVerified addCollection',
+  'add $': 'addBlob putBlob putBlobVerified addCollection putCollection',
   'add small files': 'addBlobBatch',
   'start to upload $': 'createUpload createImageUpload',
   'continue an upload': 'continueUpload continueImageUpload',
@@ -29,6 +29,8 @@ const phrases = Object.fromEntries(Object.entries({
   'change the document $': 'writeDocEntries putDocPolicy',
   'set the key $': 'putKey putDocValue',
   'delete the key $': 'deleteKey deleteDocValue',
+  'delete the keys $': 'deleteKeys',
+  'change the keys $': 'transactKeys',
   'renew the key $': 'renewKey',
   'change the speed limits': 'patchLimits putSchedules',
   'change shared settings': 'changeSharedSettings',
