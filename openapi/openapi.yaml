@@ -4936,7 +4936,7 @@ paths:
         * A node whose `access.peers` does not admit this node refuses operations on blobs,
           documents and images (`only_here`).
         * Content other than JSON, events and plain text is returned as an
-          `application/octet-stream` download.
+          `application/octet-stream` download. The index of a folder is a `text/html` download.
         * If several nodes have the name, `nodes` of the error has their ids (`node_ambiguous`).
       parameters:
         - {$ref: "#/components/parameters/AnyQuery"}

@@ -46,6 +46,17 @@ void reply_response(struct call *c, unsigned status,
     reply_header(c, "X-Content-Type-Options", "nosniff");
 }
 
+/* libmicrohttpd 0.9.75 sends the last chunk even in response to HEAD, where the client takes it
+ * for the next response. */
+void reply_unsized(struct call *c, unsigned status,
+                   struct MHD_Response *response)
+{
+    if (response != NULL && c->is_head)
+        MHD_set_response_options(response, MHD_RF_HTTP_1_0_COMPATIBLE_STRICT,
+                                 MHD_RO_END);
+    reply_response(c, status, response);
+}
+
 void reply_header(struct call *c, const char *name, const char *value)
 {
     if (c->response != NULL)

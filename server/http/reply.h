@@ -25,6 +25,10 @@ void reply_static(struct call *c, const char *type, const void *bytes,
 void reply_response(struct call *c, unsigned status,
                     struct MHD_Response *response);
 
+/* The same for a response of MHD_SIZE_UNKNOWN. */
+void reply_unsized(struct call *c, unsigned status,
+                   struct MHD_Response *response);
+
 /* A problem, with what happened in words. */
 void reply_problem(struct call *c, enum problem p, const char *fmt, ...)
     __attribute__((format(printf, 3, 4)));

@@ -434,7 +434,7 @@ static void reply_archive(struct call *c)
                  (const char *)base.ptr, ending);
     else
         snprintf(name, sizeof name, "%s.%s", hash, ending);
-    reply_response(
+    reply_unsized(
         c, 200,
         archive_response(c->api, c->conn, open->view, format, item->added_ms));
     reply_header(c, "Content-Type",

@@ -353,7 +353,10 @@ static void reply_body(struct call *c, struct forward *f,
         free(b);
     else
         c->state_free = NULL;
-    reply_response(c, r->status, response);
+    if (has_size)
+        reply_response(c, r->status, response);
+    else
+        reply_unsized(c, r->status, response);
     if (response == NULL)
         return;
     add_type(c, r);

@@ -204,7 +204,7 @@ static void sizes_found(struct call *c)
         atomic_fetch_add(&x->sizes->job.refs, 1);
         c->state_free = NULL;
     }
-    reply_response(c, 200, response);
+    reply_unsized(c, 200, response);
     if (response == NULL)
         return;
     reply_header(c, "Content-Type", "text/html; charset=utf-8");

@@ -139,6 +139,7 @@ test('folders with standard tools', async (t) => {
     await sh('rm w/site/sub*/index.html w/site/sub*/empty/index.html && diff -r -x %41 -x A site w/site');
 
     const page = await entry.call('GET', `${forwarded}site/`, { headers });
+    assert.equal((await entry.call('HEAD', forwarded, { headers })).headers.get('transfer-encoding'), null);
     assert.equal(page.headers.get('content-disposition'), 'attachment');
     assert.match(page.headers.get('content-security-policy'), /sandbox$/);
     assert.equal(readFileSync(join(cwd, 'copy/site/index.html'), 'utf8'), '<p>index.html');
@@ -158,6 +159,7 @@ test('folders with standard tools', async (t) => {
       .startsWith(`default-src 'none'; style-src 'sha256-${style}';`));
     assert.equal((await node.call('GET', path)).body.files, 2501);
     assert.ok(Date.parse((await node.call('HEAD', `${path}/d/f1`)).headers.get('last-modified')) > 0);
+    assert.equal((await node.call('HEAD', `${path}/d/`)).headers.get('transfer-encoding'), null);
     for (const rest of ['d', 'nothing/', 'd/f1/', '/'])
       assert.equal((await node.call('GET', `${path}/${rest}`)).body.code, 'file_not_found', rest);
 
