@@ -6192,7 +6192,7 @@ components:
       properties:
         upload_bytes_per_s: {$ref: "#/components/schemas/Rate"}
         download_bytes_per_s: {$ref: "#/components/schemas/Rate"}
-    RatePatch: {type: [integer, "null"], minimum: 0, maximum: 17179869184, description: "Bytes per second; 0: no limit; null: the value of the settings."}
+    RatePatch: {type: [integer, string, "null"], minimum: 0, maximum: 17179869184, description: "Bytes per second, or a string with a unit such as `10MB/s`; 0: no limit; null: the value of the settings."}
     RatesPatch:
       type: [object, "null"]
       properties:
@@ -6244,6 +6244,7 @@ components:
         items: {type: array, maxItems: 64, items: {$ref: "#/components/schemas/ScheduleEntry"}}
     ScheduleEntry:
       type: object
+      description: "A request may also use `Monday` or `Mon-Fri` for days, `8:00` for a time, and `10MB/s` for a speed."
       required: [from, to]
       properties:
         days:
