@@ -1235,8 +1235,6 @@ static void count_shortage(struct copies *k, const struct image *im,
     if (s->underreplicated == 0 || count->online < s->worst_online) {
         s->worst_online = count->online;
         copies_describe(im, count, s->worst);
-        memcpy(s->worst_name, im->name, sizeof s->worst_name);
-        memcpy(s->worst_version, im->version, sizeof s->worst_version);
     }
     s->missing += count->wanted - count->online;
     s->underreplicated++;

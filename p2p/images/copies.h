@@ -130,7 +130,6 @@ struct copies_shortage {
     uint64_t missing; /* replicas, summed over the underreplicated versions */
     /* Describes the version with the fewest replicas; "" if no version has too few. */
     char worst[COPIES_TEXT_SIZE];
-    char worst_name[IMAGE_NAME_SIZE], worst_version[IMAGE_NAME_SIZE];
     size_t worst_online;
 };
 

@@ -225,29 +225,32 @@ static bool is_same_import(const struct store_import *a,
            (a->image[0] != '\0' || strcmp(a->url, b->url) == 0);
 }
 
-static void remove_failure(struct import_failures *f, size_t i)
+static bool is_imported_later(struct transfers *ts,
+                              const struct transfer *failed)
 {
-    memmove(&f->at[i], &f->at[i + 1], (--f->len - i) * sizeof *f->at);
-}
-
-void transfers_list_failed_imports(struct transfers *ts,
-                                   struct import_failures *out)
-{
-    out->len = 0;
-    LIST_FOREACH (it, tmp, &ts->transfers) {
+    for (struct list *it = failed->node.next; it != &ts->transfers;
+         it = it->next) {
         const struct transfer *t = LIST_ENTRY(it, struct transfer, node);
 
-        if (t->import == NULL ||
-            (t->state != TRANSFER_FAILED && t->state != TRANSFER_COMPLETED))
-            continue;
-        for (size_t i = out->len; i-- > 0;)
-            if (is_same_import(out->at[i].import, &t->import->saved))
-                remove_failure(out, i);
-        if (t->state == TRANSFER_COMPLETED)
-            continue;
-        if (out->len == IMPORT_FAILURES_MAX)
-            remove_failure(out, 0);
-        out->at[out->len++] = (struct import_failure){
-            .import = &t->import->saved, .ended_ms = t->ended_ms};
+        if (t->import != NULL && t->state == TRANSFER_COMPLETED &&
+            is_same_import(&t->import->saved, &failed->import->saved))
+            return true;
     }
+    return false;
+}
+
+uint64_t transfers_failed_import_ms(struct transfers *ts)
+{
+    uint64_t latest_ms = 0;
+
+    /* The newest come first, so that most failures need no search. */
+    for (struct list *it = ts->transfers.prev; it != &ts->transfers;
+         it = it->prev) {
+        const struct transfer *t = LIST_ENTRY(it, struct transfer, node);
+
+        if (t->import != NULL && t->state == TRANSFER_FAILED &&
+            t->ended_ms > latest_ms && !is_imported_later(ts, t))
+            latest_ms = t->ended_ms;
+    }
+    return latest_ms;
 }

@@ -119,16 +119,6 @@ const struct store_import *transfers_find_import(struct transfers *ts,
 /* The id of the latest import of "NAME:VERSION", or 0 if there is none. */
 uint64_t transfers_find_image_import(struct transfers *ts, const char *image);
 
-/* The latest imports of the history that failed, unless a later import of the same version has
- * completed. Plain files are compared by their URL. */
-#define IMPORT_FAILURES_MAX 16
-struct import_failures {
-    struct import_failure {
-        /* Borrowed until control returns to the loop. */
-        const struct store_import *import;
-        uint64_t ended_ms; /* wall clock */
-    } at[IMPORT_FAILURES_MAX];
-    size_t len;
-};
-void transfers_list_failed_imports(struct transfers *ts,
-                                   struct import_failures *out);
+/* The wall-clock time of the latest failed import in the history, or 0 if there is none. A
+ * failure does not count once the same version, or the same URL, has been imported. */
+uint64_t transfers_failed_import_ms(struct transfers *ts);

@@ -77,20 +77,17 @@ groups:
         for: 30m
         labels: {severity: critical}
         annotations:
-          summary: >-
-            {{ $value }} image version(s) have too few replicas
-            {{- range printf "bottomk(1, firn_image_fewest_replicas{job=%q, cluster=%q})" $labels.job $labels.cluster | query -}}
-            , such as {{ .Labels.image }}:{{ .Labels.version }}{{ end }}
-          description: "Run `firn images copies NAME:VERSION` to see the cause. Start the offline nodes, add space, or lower the replica count."
+          summary: "{{ $value }} image version(s) have too few replicas"
+          description: "Run `firn status` to see the version with the fewest replicas, and `firn images copies NAME:VERSION` to see the cause. Start the offline nodes, add space, or lower the replica count."
       - alert: FirnImportFailed
-        expr: count by (job, cluster, image) (time() - firn_import_failed_timestamp_seconds < 3600)
+        expr: count by (job, cluster) (time() - (firn_import_failed_timestamp_seconds > 0) < 3600)
         labels: {severity: critical}
         annotations:
           summary: >-
-            The import of {{ or $labels.image "a file" }} has failed on {{ $value }} node(s)
-            {{- range printf "topk(1, firn_import_failed_timestamp_seconds{job=%q, cluster=%q, image=%q})" $labels.job $labels.cluster $labels.image | query -}}
+            An import has failed on {{ $value }} node(s)
+            {{- range printf "topk(1, firn_import_failed_timestamp_seconds{job=%q, cluster=%q})" $labels.job $labels.cluster | query -}}
             , most recently on {{ .Labels.instance }}{{ end }}
-          description: "Run `firn transfers` on that node to see the error, and then repeat the import."
+          description: "Run `firn transfers` on that node to see the image and the error, and then repeat the import."
       - alert: FirnDiskAlmostFull
         expr: firn_disk_free_bytes / firn_disk_size_bytes < 0.05
         for: 10m

@@ -228,19 +228,20 @@ tests:
     interval: 1m
     input_series:
       - {series: 'up{job="firn", instance="a"}', values: 1x99}
-      - {series: 'firn_import_failed_timestamp_seconds{job="firn", instance="a", image="debian:13"}', values: _ 60x98}
-      - {series: 'firn_import_failed_timestamp_seconds{job="firn", instance="b", image="debian:13"}', values: _ 60x98}
+      - {series: 'firn_import_failed_timestamp_seconds{job="firn", instance="a"}', values: 0 60x98}
+      - {series: 'firn_import_failed_timestamp_seconds{job="firn", instance="b"}', values: 0 60x98}
+      - {series: 'firn_import_failed_timestamp_seconds{job="firn", instance="c"}', values: 0x99}
     promql_expr_test:
       - expr: count without (alertstate, job, severity) (ALERTS{alertstate="firing", severity="critical"})
         eval_time: 0m
       - expr: count without (alertstate, job, severity) (ALERTS{alertstate="firing", severity="critical"})
         eval_time: 1m
         exp_samples:
-          - {labels: '{alertname="FirnImportFailed", image="debian:13"}', value: 1}
+          - {labels: '{alertname="FirnImportFailed"}', value: 1}
       - expr: count without (alertstate, job, severity) (ALERTS{alertstate="firing", severity="critical"})
         eval_time: 60m
         exp_samples:
-          - {labels: '{alertname="FirnImportFailed", image="debian:13"}', value: 1}
+          - {labels: '{alertname="FirnImportFailed"}', value: 1}
       - expr: count without (alertstate, job, severity) (ALERTS{alertstate="firing", severity="critical"})
         eval_time: 62m
 

@@ -5,7 +5,8 @@
  *
  * Names: `firn_`, base units, `_total` for counters; no ids as labels, except those
  * of the metrics.max_peers peers with the most traffic. A family with names as labels has a fixed
- * maximum of samples. */
+ * maximum of samples. The scope metrics:read does not allow a caller to list images, so only
+ * firn_image_in_use names any. */
 #include <dirent.h>
 #include <inttypes.h>
 #include <stdarg.h>
@@ -41,11 +42,7 @@ struct metrics_job {
     /* The first offline members in order of id, so that all nodes name the same members. */
     char offline[OFFLINE_MAX][PROMETHEUS_INSTANCE_SIZE];
     size_t offline_len;
-    struct failed_import {
-        char image[NAME_SIZE]; /* "": any plain file */
-        uint64_t ended_ms;
-    } failed[IMPORT_FAILURES_MAX];
-    size_t failed_len;
+    uint64_t failed_import_ms;
 };
 
 struct metrics {
@@ -384,21 +381,6 @@ static void add_blobs(struct metrics *m, const struct blobs_stats *b)
         b->serving);
 }
 
-static void add_failed_imports(struct metrics *m, const struct metrics_job *job)
-{
-    char image[LABEL_SIZE];
-
-    metrics_family(m, "firn_import_failed_timestamp_seconds", "gauge",
-                   "Unix time at which the import of an image version failed, "
-                   "for the latest 16 failures in the list of transfers that "
-                   "no successful import has followed. The label image is "
-                   "empty for plain files.");
-    for (size_t i = 0; i < job->failed_len; i++)
-        metrics_add(m, "{image=\"%s\"} %" PRIu64,
-                    escape_label(job->failed[i].image, image),
-                    job->failed[i].ended_ms / 1000);
-}
-
 static void add_limits(struct metrics *m, const struct limits_stats *l)
 {
     metrics_family(m, "firn_limit_waits_total", "counter",
@@ -426,12 +408,6 @@ static void add_shortage(struct metrics *m, const struct copies_shortage *s)
                   "Replicas that are required but not online, summed over all "
                   "image versions.",
                   s->missing);
-    metrics_family(m, "firn_image_fewest_replicas", "gauge",
-                   "Online replicas of the one underreplicated image version "
-                   "that has the fewest.");
-    if (s->underreplicated > 0)
-        metrics_add(m, "{image=\"%s\",version=\"%s\"} %zu", s->worst_name,
-                    s->worst_version, s->worst_online);
 }
 
 static void add_images(struct metrics *m, const struct stats_job *s)
@@ -1074,25 +1050,6 @@ static enum err list_offline(struct metrics_job *job)
     return e;
 }
 
-/* Plain files share one sample, because a token for metrics may not read their names. */
-static void list_failed_imports(struct metrics_job *job)
-{
-    struct import_failures all;
-
-    transfers_list_failed_imports(job->stats.job.daemon->node->transfers, &all);
-    for (size_t i = 0; i < all.len; i++) {
-        const char *image = all.at[i].import->image;
-        struct failed_import *f = job->failed, *end = f + job->failed_len;
-
-        while (f < end && strcmp(f->image, image) != 0)
-            f++;
-        job->failed_len += f == end;
-        snprintf(f->image, sizeof f->image, "%s", image);
-        if (all.at[i].ended_ms > f->ended_ms)
-            f->ended_ms = all.at[i].ended_ms;
-    }
-}
-
 static void metrics_run(void *arg)
 {
     struct metrics_job *job = arg;
@@ -1103,7 +1060,8 @@ static void metrics_run(void *arg)
         return;
     }
     job->space = store_get_space(job->stats.job.daemon->node->store);
-    list_failed_imports(job);
+    job->failed_import_ms =
+        transfers_failed_import_ms(job->stats.job.daemon->node->transfers);
     stats_run(&job->stats);
 }
 
@@ -1119,7 +1077,10 @@ static void answered(struct call *c)
     add_space(&m, &s->store, &job->space);
     add_quic(&m, &s->quic);
     add_blobs(&m, &s->blobs);
-    add_failed_imports(&m, job);
+    metrics_gauge(&m, "firn_import_failed_timestamp_seconds",
+                  "Unix time of the latest failed import in the list of "
+                  "transfers that has not succeeded since; 0 means none.",
+                  job->failed_import_ms / 1000);
     add_limits(&m, &s->limits);
     metrics_docs(&m, &s->docs);
     add_images(&m, s);

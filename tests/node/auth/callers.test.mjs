@@ -11,7 +11,9 @@ import { test } from 'node:test';
 
 import { pattern } from '../lib/content.mjs';
 import { Firnd } from '../lib/firnd.mjs';
+import { LISTED } from '../lib/imports.mjs';
 import { PAGE, PASSWORD } from '../lib/login.mjs';
+import { startOrigin } from '../lib/origin.mjs';
 import { until, within } from '../lib/wait.mjs';
 
 const DEADLINE_MS = 20_000;
@@ -199,7 +201,7 @@ test('each role and scope reaches only its objects, directly and forwarded', asy
 });
 
 test('the state of the node names only objects that the caller may read', async (t) => {
-  const node = await startNode(t, 'alder', randomUUID(), ['--log.level=debug']);
+  const node = await startNode(t, 'alder', randomUUID(), ['--log.level=debug', LISTED]);
   const source = await Firnd.start(t);
   await node.requireLogin();
   const { next: since } = await node.admin('GET', '/events?wait=0');
@@ -213,6 +215,18 @@ test('the state of the node names only objects that the caller may read', async 
     { json: { hash: missing, peers: [source.peer] } });
   await until('the transfer has failed', async () =>
     (await node.admin('GET', `/transfers/${id}`)).state === 'failed');
+  const origin = await startOrigin(t);
+  const failed = await node.admin('POST', '/images/secret-import/1/import',
+    { json: { url: `${origin.url}/secret-url` } });
+  await until('the import has failed', async () =>
+    (await node.admin('GET', `/transfers/${failed.id}`)).state === 'failed');
+  const operator = client(node, await node.token(['operator']));
+  const refused = await operator('POST', '/images/secret-import/1/import',
+    { json: { url: 'secret-url' } });
+  assert.equal(refused.status, 400);
+  assert.equal((await operator('DELETE', '/images/secret-import/2')).status, 404);
+  await until('both failed requests are reported', async () => (await node.admin('GET',
+    `/events?wait=0&since=${since}&types=request_failed`)).events.length >= 2);
   await until('the shortage is reported', async () =>
     JSON.stringify((await node.admin('GET', '/diag')).health).includes('secret-image'));
 
@@ -220,7 +234,8 @@ test('the state of the node names only objects that the caller may read', async 
     hash: hash.slice(0, 10), missing: missing.slice(0, 10), tag: 'secret-tag', doc: 'secret-doc',
     image: 'secret-image',
   };
-  async function seenBy(headers) {
+  const importNames = { import: 'secret-import', url: 'secret-url' };
+  async function seenBy(headers, wanted = names) {
     let text = '';
     for (const path of [`/events?wait=0&since=${since}`, '/logs?level=debug&limit=1000', '/diag',
       '/diag/errors', '/diag/tasks', '/history', '/storage', '/transfers/stats', '/node', '/peers',
@@ -229,7 +244,7 @@ test('the state of the node names only objects that the caller may read', async 
       const { body } = await node.call('GET', path, { headers });
       text += Buffer.isBuffer(body) ? body : JSON.stringify(body);
     }
-    return Object.keys(names).filter((name) => text.includes(names[name]));
+    return Object.keys(wanted).filter((name) => text.includes(wanted[name]));
   }
   const seenWith = async (...scopes) =>
     seenBy(await node.token(['node:read', 'metrics:read', ...scopes]));
@@ -241,6 +256,13 @@ test('the state of the node names only objects that the caller may read', async 
   // The tag of a replica contains the name of its image.
   assert.deepEqual(await seenWith('blobs:read'), ['hash', 'missing', 'tag', 'image']);
   assert.deepEqual(await seenWith('viewer'), Object.keys(names));
+
+  const importSeenWith = async (...scopes) =>
+    seenBy(await node.token(['node:read', 'metrics:read', ...scopes]), importNames);
+  assert.deepEqual(await seenBy({}, importNames), []);
+  assert.deepEqual(await importSeenWith(), []);
+  assert.deepEqual(await importSeenWith('docs:read'), []);
+  assert.ok((await importSeenWith('viewer')).includes('import'));
 });
 
 test('no shared cache may keep a response that needed a login', async (t) => {

@@ -189,7 +189,7 @@ test('faults of a real cluster raise their alerts', { skip: skip || noHost }, as
       'The store of cedar is full: store.quota']);
     await untilFiring('FirnDataDamaged', ['dune has found damaged files on its disk']);
     await until('one alert reports both imports', async () => (await alerts()).some((it) =>
-      /^The import of debian:13 has failed on 2 node\(s\), most recently on (atlas|dune)$/
+      /^An import has failed on 2 node\(s\), most recently on (atlas|dune)$/
         .test(it.annotations.summary)));
 
     for (const [i, node] of [birch, cedar].entries()) {
@@ -226,9 +226,9 @@ test('faults of a real cluster raise their alerts', { skip: skip || noHost }, as
       .map((name) => `${name} cannot write the consistent keys of the cluster`));
     await untilFiring('FirnNoMajority', ['No member of firn can write the consistent keys']);
     await untilFiring('FirnImagesUnderreplicated',
-      ['1 image version(s) have too few replicas, such as debian:12']);
+      ['1 image version(s) have too few replicas']);
     await untilFiring('FirnImportFailed',
-      ['The import of debian:13 has failed on 1 node(s), most recently on atlas']);
+      ['An import has failed on 1 node(s), most recently on atlas']);
   });
 
   await t.test('the alerts resolve', async () => {
