@@ -359,7 +359,7 @@ size_t json_lines_convert(struct json_lines *j, struct slice *in, bool is_last,
             j->owed--;
             c = '\n';
         } else if (j->place == PLACE_ROW && j->replayed < j->matched) {
-            c = page_start[j->replayed++];
+            c = (uint8_t)page_start[j->replayed++];
             track_byte(j, (uint8_t)c);
         } else if (j->head_at < j->head_len) {
             c = step_byte(j, j->head[j->head_at]);
