@@ -35,7 +35,7 @@ static const char *const targets[] = {
     "cluster/kv?cursor=",
     "cluster/changes?wait=0&since=",
     "authors?limit=1&cursor=",
-    "nodes?limit=1&cursor=",
+    "shares?limit=1&cursor=",
 };
 
 /* The node has no images and no keys: these calls end after their parameters. */

@@ -181,7 +181,7 @@ test('entries: list, and write many', async () => {
     `&prefix=bQ&enc=base64url&since=${first.timestamp}&author=${first.author}`);
   assert.deepEqual(same.body.items, [first]);
   assert.ok(same.headers.get('link').includes(same.body.next));
-  for (const bad of ['limit=0', 'since=x', 'since=1', 'author=x', 'enc=x',
+  for (const bad of ['limit=0', 'since=x', 'since=-1', 'author=x', 'enc=x',
     'cursor=!', 'enc=base64url&prefix=!', 'after=a']) {
     await refused(400, 'invalid_request', 'listDocEntries',
       `${DOC}/entries?${bad}`);

@@ -114,8 +114,8 @@ test('lists, names, times and streams follow one convention each', async (t) => 
     assert.deepEqual(items.map(({ name }) => name), ['x3', 'x4']);
   });
 
-  await t.test('a link keeps its filter through a proxy and another node', async (t) => {
-    const proxy = await pathProxy(t, node);
+  await t.test('a link keeps its filter through a proxy and another node', async (step) => {
+    const proxy = await pathProxy(step, node);
     for (const path of ['api/v1/cluster/kv', 'api%2Fv1%2Fcluster%2Fkv']) {
       const items = await follow(`${proxy}api/v1${remote}/${path}?prefix=page/&limit=1`, viewer);
       assert.deepEqual(items.map(({ key }) => key), ['page/a', 'page/b', 'page/c&d=/e']);
@@ -229,15 +229,15 @@ test('lists, names, times and streams follow one convention each', async (t) => 
     }
   });
 
-  await t.test('an EventSource that is cut off before its first event loses nothing', async (t) => {
+  await t.test('an EventSource that is cut off before its first event loses nothing', async (step) => {
     const paths = ['/events?types=tag', '/cluster/changes?prefix=missed', '/docs/notes/events'];
     let open;
-    const proxy = await cuttingProxy(t, node, new Promise((resolve) => { open = resolve; }));
+    const proxy = await cuttingProxy(step, node, new Promise((resolve) => { open = resolve; }));
     const urls = paths.map((path) => `${proxy.url}/api/v1${path}`);
     const child = guard(spawn(process.execPath, ['--experimental-eventsource', '--no-warnings',
       fileURLToPath(new URL('../lib/event_source.child.mjs', import.meta.url)), ...urls],
     { stdio: ['ignore', 'pipe', 'inherit'] }));
-    t.after(() => child.kill());
+    step.after(() => child.kill());
     const events = [];
     createInterface(child.stdout).on('line', (line) => events.push(JSON.parse(line)));
     await until('all streams are cut off', () => proxy.cut.size === paths.length);
