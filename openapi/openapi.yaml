@@ -4700,10 +4700,11 @@ paths:
       parameters:
         - {$ref: "#/components/parameters/Cursor"}
         - {$ref: "#/components/parameters/OptionalLimit"}
+        - {$ref: "#/components/parameters/IfNoneMatch"}
       responses:
         "200":
           description: The settings, by name.
-          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}, Link: {$ref: "#/components/headers/Link"}}
+          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}, ETag: {$ref: "#/components/headers/Version"}, Link: {$ref: "#/components/headers/Link"}}
           content:
             application/json:
               schema:
@@ -4713,7 +4714,9 @@ paths:
                   items: {type: array, items: {$ref: "#/components/schemas/SharedSetting"}}
                   next: {$ref: "#/components/schemas/Next"}
               example: {items: [{name: log.level, label: rack=a, value: debug, revision: 17}], next: null}
+        "304": {$ref: "#/components/responses/NotModified"}
         "409": {$ref: "#/components/responses/Problem"}
+        "412": {$ref: "#/components/responses/PreconditionFailed"}
         default: {$ref: "#/components/responses/Problem"}
     patch:
       operationId: changeSharedSettings
@@ -4728,6 +4731,13 @@ paths:
 
         `data_dir` and the groups `node`, `cluster`, `http`, `p2p`, `discovery` and `access` can
         only be set locally.
+
+        Of several changes with the same `If-Match`, one succeeds. The values are written one by
+        one. If another client changes one of these settings meanwhile, the response is 412, and
+        the values before that one remain written.
+      parameters:
+        - {$ref: "#/components/parameters/IfMatch"}
+        - {$ref: "#/components/parameters/IfNoneMatch"}
       requestBody:
         required: true
         content:
@@ -4746,7 +4756,7 @@ paths:
       responses:
         "200":
           description: The settings were written.
-          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}}
+          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}, ETag: {$ref: "#/components/headers/Version"}}
           content:
             application/json:
               schema:
@@ -4757,6 +4767,7 @@ paths:
               example: {at_start: []}
         "400": {$ref: "#/components/responses/Problem"}
         "409": {$ref: "#/components/responses/Problem"}
+        "412": {$ref: "#/components/responses/PreconditionFailed"}
         default: {$ref: "#/components/responses/Problem"}
   /api/v1/cluster/recover:
     post:
@@ -4936,7 +4947,7 @@ paths:
         * A node whose `access.peers` does not admit this node refuses operations on blobs,
           documents and images (`only_here`).
         * Content other than JSON, events and plain text is returned as an
-          `application/octet-stream` download.
+          `application/octet-stream` download. The index of a folder is a `text/html` download.
         * If several nodes have the name, `nodes` of the error has their ids (`node_ambiguous`).
       parameters:
         - {$ref: "#/components/parameters/AnyQuery"}
@@ -6181,7 +6192,7 @@ components:
       properties:
         upload_bytes_per_s: {$ref: "#/components/schemas/Rate"}
         download_bytes_per_s: {$ref: "#/components/schemas/Rate"}
-    RatePatch: {type: [integer, "null"], minimum: 0, maximum: 17179869184, description: "Bytes per second; 0: no limit; null: the value of the settings."}
+    RatePatch: {type: [integer, string, "null"], minimum: 0, maximum: 17179869184, description: "Bytes per second, or a string with a unit such as `10MB/s`; 0: no limit; null: the value of the settings."}
     RatesPatch:
       type: [object, "null"]
       properties:
@@ -6233,6 +6244,7 @@ components:
         items: {type: array, maxItems: 64, items: {$ref: "#/components/schemas/ScheduleEntry"}}
     ScheduleEntry:
       type: object
+      description: "A request may also use `Monday` or `Mon-Fri` for days, `8:00` for a time, and `10MB/s` for a speed."
       required: [from, to]
       properties:
         days:
