@@ -753,7 +753,7 @@ static void listen_answered(struct call *c)
         return;
     }
     r = sse_response(s);
-    reply_response(c, 200, r);
+    reply_unsized(c, 200, r);
     if (r == NULL)
         return;
     c->state_free = NULL;
