@@ -181,6 +181,12 @@ static const char *inner_target(const struct call *c)
     return p;
 }
 
+/* Did the client send the path after NODE as one encoded segment? */
+static bool is_folded(const struct call *c)
+{
+    return strchr(c->args[1], '/') == NULL;
+}
+
 /* Is this a relative path that cannot leave the folder of the request? */
 static bool is_plain_relative(struct slice s)
 {
@@ -189,6 +195,19 @@ static bool is_plain_relative(struct slice s)
             (s.ptr[i] != '/' || i == 0))
             return false;
     return s.len > 0;
+}
+
+/* A client would resolve a relative address against the folded path, so it receives an
+ * absolute one. */
+static void add_relative_location(struct call *c, const struct forward_reply *r)
+{
+    const char *full = full_target(c);
+    const char *slash = memrchr(full, '/', strcspn(full, "?"));
+    char folder[URI_MAX];
+
+    snprintf(folder, sizeof folder, "%.*s",
+             is_folded(c) ? (int)(slash + 1 - full) : 0, full);
+    add_field(c, r, FORWARD_LOCATION, folder);
 }
 
 /* Prefix the member's absolute path with /nodes/NODE. */
@@ -203,7 +222,7 @@ static void add_location(struct call *c, const struct forward_reply *r)
     if (location.len > 1 && location.ptr[0] == '/' && location.ptr[1] != '/')
         add_field(c, r, FORWARD_LOCATION, node_prefix);
     else if (is_plain_relative(location))
-        add_field(c, r, FORWARD_LOCATION, "");
+        add_relative_location(c, r);
 }
 
 static void add_upload_fields(struct call *c, const struct forward_reply *r)
@@ -381,6 +400,7 @@ static size_t take(struct call *c, const char *bytes, size_t len)
 static void reply_without_body(struct call *c, const struct forward_reply *r)
 {
     reply_no_content(c);
+    add_field(c, r, FORWARD_ETAG, "");
     add_upload_fields(c, r);
 }
 
@@ -436,19 +456,72 @@ static void start_forward(struct call *c, struct forward_request r,
     c->state_free = leave;
 }
 
+/* Does the release 6f22737 evaluate the condition of this write? */
+static bool is_checked_by_release(const struct call *c, const char *target)
+{
+    static const struct {
+        const char *id;
+        bool takes_none_match; /* only "*" */
+    } checked[] = {{"putKey", true},         {"deleteKey", true},
+                   {"renewKey", true},       {"putDocValue", true},
+                   {"deleteDocValue", true}, {"patchLimits", false},
+                   {"putSchedules", false},  {"putDocPolicy", false}};
+    const char *args[CALL_MAX_PATH_ARGS], *none = c->condition.none_match;
+    const struct route *route = NULL;
+    struct uri u;
+
+    if (uri_parse(target, &u, NULL) != ERR_OK)
+        return false;
+    (void)route_find(&routes, &u, c->route->method, &route, args);
+    uri_clear(&u);
+    for (size_t i = 0; route != NULL && i < sizeof checked / sizeof *checked;
+         i++)
+        if (strcmp(route->id, checked[i].id) == 0)
+            return none == NULL ||
+                   (checked[i].takes_none_match && *none == '*');
+    return false;
+}
+
+/* Forward the complete condition, so that the member evaluates it or refuses the request.
+ * r->target must end with a NUL, and may be replaced by `marked`. */
+#define MARKED_SIZE (URI_MAX + sizeof "&" CONDITION_MARK "=1")
+static void add_condition(struct call *c, struct forward_request *r,
+                          char marked[static MARKED_SIZE])
+{
+    const struct condition *k = &c->condition;
+    const char *target = (const char *)r->target.ptr;
+
+    if (k->match != NULL)
+        r->fields.at[FORWARD_IF_MATCH] = slice_of(k->match);
+    if (k->none_match != NULL)
+        r->fields.at[FORWARD_IF_NONE_MATCH] = slice_of(k->none_match);
+    c->is_checked = true;
+    if (!route_is_write(c->route) || !condition_is_set(k) ||
+        is_checked_by_release(c, target))
+        return;
+    snprintf(marked, MARKED_SIZE, "%s%c" CONDITION_MARK "=1", target,
+             strchr(target, '?') != NULL ? '&' : '?');
+    r->target = slice_of(marked);
+}
+
 void handle_node_call(struct call *c)
 {
     struct forward_request r = {
         .method = slice_of(c->is_head ? "HEAD" : c->route->method),
-        .target = slice_of(inner_target(c)),
         .size = c->is_chunked ? FORWARD_SIZE_UNKNOWN : c->body_len};
+    char marked[MARKED_SIZE];
 
+    /* From here on, both forms are the same request, for this node and for the member. */
+    if (is_folded(c))
+        uri_unfold(c->target + (inner_target(c) - c->target));
+    r.target = slice_of(inner_target(c));
     for (unsigned i = 1; i < FORWARD_FIELD_END; i++) {
         const char *value = call_header(c, forward_field_name(i));
 
         if (value != NULL)
             r.fields.at[i] = slice_of(value);
     }
+    add_condition(c, &r, marked);
     c->take = take;
     c->end = end;
     start_forward(c, r, UINT_MAX);
