@@ -4,6 +4,8 @@
 # NAME.gz, for clients that take it.
 add_executable(yaml_to_json ${PROJECT_SOURCE_DIR}/openapi/yaml_to_json.c)
 target_link_libraries(yaml_to_json PRIVATE PkgConfig::yaml)
+add_executable(response_fields ${PROJECT_SOURCE_DIR}/openapi/response_fields.c)
+target_link_libraries(response_fields PRIVATE PkgConfig::jansson)
 
 function(firn_embed target)
   set(yaml ${PROJECT_SOURCE_DIR}/openapi/openapi.yaml)
@@ -11,6 +13,10 @@ function(firn_embed target)
   add_custom_command(OUTPUT ${json}
     COMMAND yaml_to_json ${yaml} ${json}
     DEPENDS yaml_to_json ${yaml} VERBATIM)
+  set(fields ${PROJECT_BINARY_DIR}/response_fields.c)
+  add_custom_command(OUTPUT ${fields}
+    COMMAND response_fields ${json} ${fields}
+    DEPENDS response_fields ${json} VERBATIM)
 
   set(dist ${PROJECT_SOURCE_DIR}/web/dist)
   file(GLOB_RECURSE pages CONFIGURE_DEPENDS RELATIVE ${dist} ${dist}/*)
@@ -51,7 +57,7 @@ function(firn_embed target)
   set(out ${PROJECT_BINARY_DIR}/embedded.c)
   file(CONFIGURE OUTPUT ${out} CONTENT "${code}" @ONLY)
   # ccache does not see through .incbin, so the object must not be cached.
-  add_library(${target}_files OBJECT ${out})
+  add_library(${target}_files OBJECT ${out} ${fields})
   set_target_properties(${target}_files PROPERTIES C_COMPILER_LAUNCHER "")
   set_source_files_properties(${out} PROPERTIES OBJECT_DEPENDS "${files}")
   target_include_directories(${target}_files PRIVATE ${PROJECT_SOURCE_DIR})

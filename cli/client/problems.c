@@ -184,6 +184,8 @@ static const struct advice {
     {"range_not_satisfiable", SHOW, "`firn ls` shows the size of the file."},
     {"host_not_allowed", HIDE,
      "Use localhost in --url, or add the name to http.allowed_hosts."},
+    {"digest_mismatch", HIDE,
+     "Check that no proxy changes the requests to the node."},
     {"hash_mismatch", HIDE,
      "Nothing was stored. Check that the file is not changing, then try "
      "again."},

@@ -39,14 +39,14 @@ ROUTE("GET", V1 "/events", "getEvents", "types since wait", BODY_NONE,
 
 ROUTE("GET", V1 "/blobs", "listBlobs", "cursor limit state tag q sort order",
       BODY_NONE, SCOPE_BLOBS_READ, handle_blob_list)
-ROUTE("POST", V1 "/blobs", "addBlob", "tag name name_b64 keep", BODY_STREAM,
+ROUTE("POST", V1 "/blobs", "addBlob", "tag name name_b64 keep", BODY_UPLOAD,
       SCOPE_BLOBS_WRITE, handle_upload)
-ROUTE("PUT", V1 "/blobs", "putBlob", "tag name name_b64 keep", BODY_STREAM,
+ROUTE("PUT", V1 "/blobs", "putBlob", "tag name name_b64 keep", BODY_UPLOAD,
       SCOPE_BLOBS_WRITE, handle_upload)
 ROUTE("GET", V1 "/blobs/{hash}", "getBlob", "download fetch follow timeout",
       BODY_NONE, SCOPE_BLOBS_READ, handle_blob_get)
 ROUTE("PUT", V1 "/blobs/{hash}", "putBlobVerified", "tag name name_b64 keep",
-      BODY_STREAM, SCOPE_BLOBS_WRITE, handle_upload)
+      BODY_UPLOAD, SCOPE_BLOBS_WRITE, handle_upload)
 ROUTE("DELETE", V1 "/blobs/{hash}", "deleteBlob", "force", BODY_NONE,
       SCOPE_BLOBS_WRITE, handle_blob_delete)
 ROUTE("GET", V1 "/blobs/{hash}/status", "getBlobStatus", "", BODY_NONE,
@@ -86,7 +86,7 @@ ROUTE("DELETE", V1 "/image-uploads/{id}", "deleteImageUpload", "", BODY_NONE,
 
 ROUTE("GET", V1 "/blob-batch", "getBlobBatch", "hashes sizes", BODY_NONE,
       SCOPE_BLOBS_READ, handle_batch_get)
-ROUTE("POST", V1 "/blob-batch", "addBlobBatch", "keep", BODY_STREAM,
+ROUTE("POST", V1 "/blob-batch", "addBlobBatch", "keep", BODY_UPLOAD,
       SCOPE_BLOBS_WRITE, handle_batch_put)
 
 ROUTE("GET", V1 "/blobs/{hash}/providers", "getBlobProviders",
@@ -160,7 +160,7 @@ ROUTE("POST", V1 "/diag/bandwidth-test", "testBandwidth", "", BODY_JSON,
 ROUTE("GET", V1 "/diag/bandwidth-test", "getBandwidthBytes", "seconds",
       BODY_NONE, SCOPE_NODE_READ, handle_bandwidth_get)
 ROUTE("PUT", V1 "/diag/bandwidth-test", "putBandwidthBytes", "seconds",
-      BODY_STREAM, SCOPE_NODE_READ, handle_bandwidth_put)
+      BODY_UPLOAD, SCOPE_NODE_READ, handle_bandwidth_put)
 
 ROUTE("GET", V1 "/limits", "getLimits", "", BODY_NONE, SCOPE_NODE_READ,
       handle_limits_get)
@@ -182,7 +182,7 @@ ROUTE("GET", V1 "/cluster/kv", "listKeys", "prefix cursor limit consistency",
       BODY_NONE, SCOPE_DOCS_READ, handle_kv_list)
 ROUTE("GET", V1 "/cluster/kv/{*key}", "getKey", "consistency", BODY_NONE,
       SCOPE_DOCS_READ, handle_kv_get)
-ROUTE_IF("PUT", V1 "/cluster/kv/{*key}", "putKey", "ttl", BODY_STREAM,
+ROUTE_IF("PUT", V1 "/cluster/kv/{*key}", "putKey", "ttl", BODY_UPLOAD,
          SCOPE_DOCS_WRITE, handle_kv_put)
 ROUTE_IF("DELETE", V1 "/cluster/kv/{*key}", "deleteKey", "", BODY_NONE,
          SCOPE_DOCS_WRITE, handle_kv_delete)
@@ -215,7 +215,7 @@ ROUTE("DELETE", V1 "/images/{name}", "deleteOldImages", "keep_last dry_run",
 ROUTE("GET", V1 "/images/{name}/{version}", "getImage", "", BODY_NONE,
       SCOPE_IMAGES_READ, handle_image_get)
 ROUTE_IF("PUT", V1 "/images/{name}/{version}", "putImage",
-         "format os arch description labels", BODY_STREAM, SCOPE_IMAGES_WRITE,
+         "format os arch description labels", BODY_UPLOAD, SCOPE_IMAGES_WRITE,
          handle_image_put)
 ROUTE_IF("PATCH", V1 "/images/{name}/{version}", "patchImage", "", BODY_JSON,
          SCOPE_IMAGES_WRITE, handle_image_patch)
@@ -261,7 +261,7 @@ ROUTE("POST", V1 "/docs/{doc}/entries", "writeDocEntries", "author",
 ROUTE("GET", V1 "/docs/{doc}/entries/{+key}", "getDocValue",
       "enc author timeout", BODY_NONE, SCOPE_DOCS_READ, handle_doc_value)
 ROUTE_IF("PUT", V1 "/docs/{doc}/entries/{+key}", "putDocValue",
-         "enc author prefix", BODY_STREAM, SCOPE_DOCS_WRITE, handle_doc_put)
+         "enc author prefix", BODY_UPLOAD, SCOPE_DOCS_WRITE, handle_doc_put)
 ROUTE_IF("DELETE", V1 "/docs/{doc}/entries/{+key}", "deleteDocValue",
          "enc author prefix", BODY_NONE, SCOPE_DOCS_WRITE,
          handle_doc_delete_value)

@@ -266,9 +266,9 @@ static void add_to_spool(struct call *c, const char *bytes, size_t len)
     enum err e = ERR_OK;
 
     if (max != 0 && check->hashed > max) {
-        reply_problem(c, PROBLEM_TOO_LARGE,
-                      "the body exceeds http.max_upload_bytes, which is %" PRIu64,
-                      max);
+        reply_problem(
+            c, PROBLEM_TOO_LARGE,
+            "the body exceeds http.max_upload_bytes, which is %" PRIu64, max);
         return;
     }
     if (check->spool == NULL)
@@ -331,7 +331,7 @@ bool body_open(struct call *c)
 
     if (!read_fields(c, MHD_HEADER_KIND, &f))
         return false;
-    c->is_sparse = is_used && f.sparse_codings > 0;
+    c->is_sparse = c->route->body != BODY_NONE && f.sparse_codings > 0;
     if (is_used && f.refused_coding != NULL)
         refuse_coding(c, f.refused_coding);
     else if (takes_json(c))

@@ -14,6 +14,7 @@
 #include "base/clock.h"
 #include "base/fd_pass.h"
 #include "base/log.h"
+#include "server/http/body.h"
 #include "server/http/reply.h"
 #include "server/http/routes.h"
 #include "server/http/server.h"
@@ -435,7 +436,8 @@ static void reply_options(struct call *c)
             c, "Access-Control-Allow-Headers",
             "Content-Type, Range, Last-Event-ID, If-Match, "
             "If-None-Match, Tus-Resumable, Upload-Length, Upload-Offset, "
-            "Upload-Metadata, X-HTTP-Method-Override");
+            "Upload-Metadata, X-HTTP-Method-Override, Content-Digest, "
+            "Repr-Digest");
     }
 }
 
@@ -498,48 +500,6 @@ static bool check_content_range(struct call *c)
     return false;
 }
 
-static bool is_json_type(const char *type)
-{
-    size_t len = strlen("application/json");
-
-    return type != NULL && strncasecmp(type, "application/json", len) == 0 &&
-           (type[len] == '\0' || type[len] == ';' || type[len] == ' ');
-}
-
-static bool takes_json(const struct call *c)
-{
-    return c->route->body == BODY_JSON || c->route->body == BODY_JSON_LARGE ||
-           c->route->body == BODY_JSON_OPTIONAL;
-}
-
-static void reply_json_too_large(struct call *c)
-{
-    reply_problem(c, PROBLEM_TOO_LARGE, "%s is %zu",
-                  c->route->body == BODY_JSON_LARGE
-                      ? "the body size limit of this path"
-                      : "http.max_json_bytes",
-                  c->body.max);
-}
-
-static void open_json(struct call *c)
-{
-    uint64_t max = c->route->body == BODY_JSON_LARGE
-                       ? JSON_LARGE_MAX
-                       : c->config->http_max_json_bytes;
-    const char *type = call_header(c, "Content-Type");
-
-    buf_init(&c->body, max);
-    if (c->route->body == BODY_JSON_OPTIONAL && !c->is_chunked &&
-        c->body_len == 0)
-        return;
-    if (!is_json_type(type))
-        reply_problem(c, PROBLEM_UNSUPPORTED_MEDIA_TYPE,
-                      "Content-Type is %.80s",
-                      type != NULL ? type : "not given");
-    else if (c->body_len > max)
-        reply_json_too_large(c);
-}
-
 static bool check_capacity(struct call *c, bool has_capacity)
 {
     if (has_capacity)
@@ -575,14 +535,11 @@ static void begin(struct call *c, const char *method, const char *version)
         reply_options(c);
     else if (!find_route(c, override_method(c, method)) ||
              !hooks_of(c)->is_allowed(c) || !condition_read(c) ||
-             !check_content_range(c))
+             !check_content_range(c) || !body_open(c))
         return;
-    else if (takes_json(c))
-        open_json(c);
-    else if (c->route->body == BODY_STREAM)
+    else if (route_streams(c->route))
         c->route->handle(c);
-    if (c->response == NULL && c->route != NULL &&
-        c->route->body == BODY_STREAM)
+    if (c->response == NULL && c->route != NULL && route_streams(c->route))
         api_call_takes_body(c->api, c->conn, true);
     if (c->response == NULL && c->caller.kind != CALLER_NOBODY)
         api_watch_login(c->conn, c->listen, &c->caller);
@@ -689,11 +646,12 @@ static bool linger_continues(struct call *c, size_t len)
 
 /* ---- responding -----------------------------------------------------------*/
 
-/* The headers for tus and CORS, which refusals need too. */
+/* The headers for digests, tus and CORS, which refusals need too. */
 static void add_common_headers(struct call *c)
 {
     const struct origin_rules rules = rules_of(c);
 
+    body_add_headers(c);
     if (call_header(c, "Tus-Resumable") != NULL)
         reply_header(c, "Tus-Resumable", TUS_VERSION);
     /* Vary is needed even without Origin, because a cache may reuse the response for a
@@ -836,12 +794,6 @@ static void resume_after_job(struct call *c)
     job_unref(completed);
 }
 
-static void buffer_body(struct call *c, const char *data, size_t len)
-{
-    if (takes_json(c) && buf_add(&c->body, data, len) != ERR_OK)
-        reply_json_too_large(c);
-}
-
 /* Sets *len to the number of unconsumed bytes, which libmicrohttpd delivers again after
  * the job. */
 static enum MHD_Result take_body(struct call *c, const char *data, size_t *len)
@@ -862,10 +814,8 @@ static enum MHD_Result take_body(struct call *c, const char *data, size_t *len)
         *len = 0;
         return continues ? MHD_YES : MHD_NO;
     }
-    if (c->route->body != BODY_STREAM)
-        buffer_body(c, data, *len);
-    else if (c->response == NULL)
-        left = *len - c->take(c, data, *len);
+    if (c->response == NULL)
+        left = *len - body_take(c, data, *len);
     if (c->response != NULL) {
         c->discards = true;
         add_common_headers(c);
@@ -876,18 +826,22 @@ static enum MHD_Result take_body(struct call *c, const char *data, size_t *len)
     return MHD_YES;
 }
 
-static void handle(struct call *c)
+/* Returns false if the call continues later, although it waits for no job. */
+static bool handle(struct call *c)
 {
     /* A change that has arrived completely takes effect, so its client gets the
      * response, even if the change ends the client's own login. */
     if (is_change(c))
         api_watch_login(c->conn, NULL, NULL);
-    if (c->route->body == BODY_STREAM) {
+    if (route_streams(c->route))
         api_call_takes_body(c->api, c->conn, false);
+    if (!body_end(c))
+        return c->response != NULL || c->is_waiting;
+    if (route_streams(c->route))
         c->end(c);
-    } else {
+    else
         c->route->handle(c);
-    }
+    return true;
 }
 
 /* Runs when the request is complete, and again after each job. */
@@ -900,8 +854,8 @@ static enum MHD_Result proceed(struct call *c)
     if (c->is_waiting)
         resume_after_job(c);
     /* A job that processed a piece of the body leaves the call without a reply. */
-    if (c->response == NULL && !c->is_waiting)
-        handle(c);
+    if (c->response == NULL && !c->is_waiting && !handle(c))
+        return MHD_YES;
     if (!c->is_waiting && c->on_reply != NULL) {
         call_fn *on_reply = c->on_reply;
 
@@ -919,6 +873,8 @@ static enum MHD_Result proceed(struct call *c)
 static enum MHD_Result leave_headers(struct call *c)
 {
     c->is_before_body = c->is_waiting;
+    if (c->response == NULL && !c->is_waiting)
+        body_accept(c);
     return c->response != NULL ? send_early_reply(c) : MHD_YES;
 }
 
@@ -1012,7 +968,7 @@ void call_on_completed(void *cls, struct MHD_Connection *conn, void **context,
         MHD_destroy_response(c->response);
     if (c->descriptor >= 0)
         close(c->descriptor);
-    buf_clear(&c->body);
+    body_clear(c);
     condition_clear(&c->condition);
     uri_clear(&c->uri);
     free(c->target);

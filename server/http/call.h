@@ -1,8 +1,8 @@
 /* One HTTP call, from its headers to its response.
  *
- *     headers      the request is checked and routed; a BODY_STREAM handler runs, and
- *                  may run jobs before the client is told to send the body
- *     body         the body is buffered, or passed to c->take in pieces
+ *     headers      the request is checked and routed; the handler of a streamed body runs,
+ *                  and may run jobs before the client is told to send the body
+ *     body         the body is buffered, or passed to c->take in pieces (body.h)
  *     end of body  the handler or c->end replies, or runs a job
  *     job          the connection is suspended while the loop runs the job; then
  *                  the `finish` function of call_run() replies
@@ -32,6 +32,7 @@
 #include "server/http/uri.h"
 
 struct api;
+struct body_check;
 struct call;
 struct route;
 
@@ -85,8 +86,15 @@ struct call {
     const char *args[CALL_MAX_PATH_ARGS]; /* values of "{...}" in the path */
 
     struct buf body;    /* JSON routes */
-    call_take_fn *take; /* BODY_STREAM: set by the handler, as is `end` */
+    call_take_fn *take; /* streamed bodies: set by the handler, as is `end` */
     call_fn *end;
+    bool is_sparse;      /* the body has the coding of base/sparse_stream.h */
+    bool decodes_sparse; /* set by a handler that accepts this coding */
+    struct body_check *check; /* NULL: the request has no digest */
+    bool ignores_digest;      /* the request has only unknown algorithms */
+    /* `take` runs only after the digest is checked. A handler may clear this flag if it keeps
+     * the promise of BODY_UPLOAD for this request. */
+    bool is_spooled;
     bool discards;        /* the rest of the body is discarded */
     bool is_answered_raw; /* the response is sent; see linger_start() */
     uint64_t discarded;

@@ -1,6 +1,5 @@
 #include "server/http/digest.h"
 
-#include <sodium.h>
 #include <string.h>
 #include <strings.h>
 
@@ -10,8 +9,7 @@
 #define UPPER "ABCDEFGHIJKLMNOPQRSTUVWXYZ"
 #define DIGITS "0123456789"
 
-#define TEXT_SIZE                                                              \
-    sodium_base64_ENCODED_LEN(DIGEST_MAX_BYTES, sodium_base64_VARIANT_ORIGINAL)
+#define TEXT_SIZE (BASE64_SIZE(DIGEST_MAX_BYTES) + 2) /* with padding */
 
 static const struct {
     const char *name;
@@ -114,6 +112,19 @@ enum err digests_parse(const char *text, struct digests *out, struct errmsg *em)
     return ERR_OK;
 }
 
+/* RFC 8941 uses the standard alphabet, with padding. */
+static void format_digest(const uint8_t *bytes, size_t len,
+                          char out[static TEXT_SIZE])
+{
+    size_t end = base64_format(bytes, len, out);
+
+    for (char *at = out; (at = strpbrk(at, "-_")) != NULL;)
+        *at = *at == '-' ? '+' : '/';
+    while (end % 4 != 0)
+        out[end++] = '=';
+    out[end] = '\0';
+}
+
 bool digests_match(const struct digests *expected, const struct digests *actual,
                    struct errmsg *em)
 {
@@ -123,8 +134,7 @@ bool digests_match(const struct digests *expected, const struct digests *actual,
         if ((expected->algorithms & actual->algorithms & 1u << a) == 0 ||
             memcmp(expected->at[a], actual->at[a], known[a].len) == 0)
             continue;
-        sodium_bin2base64(text, sizeof text, actual->at[a], known[a].len,
-                          sodium_base64_VARIANT_ORIGINAL);
+        format_digest(actual->at[a], known[a].len, text);
         err_set(em, "the received bytes have the digest %s=:%s:", known[a].name,
                 text);
         return false;

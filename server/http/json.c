@@ -1,5 +1,6 @@
 #include "server/http/json.h"
 
+#include <assert.h>
 #include <inttypes.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -9,6 +10,7 @@
 #include "base/clock.h"
 #include "base/units.h"
 #include "server/http/reply.h"
+#include "server/http/response_fields.h"
 #include "server/http/routes.h"
 #include "store/store.h"
 
@@ -20,6 +22,26 @@
 #define LINK_MAX 16384 /* bytes of a Link header */
 
 /* ---- in -----------------------------------------------------------------*/
+
+/* JSON has one type of number, so 1e6 and 5.0 are integers. Returns a replacement for `v`, or NULL
+ * to keep it. jansson limits the depth. */
+static json_t *convert_integers(json_t *v)
+{
+    double real = json_real_value(v);
+    json_t *other;
+
+    for (size_t i = 0; i < json_array_size(v); i++)
+        if ((other = convert_integers(json_array_get(v, i))) != NULL)
+            (void)json_array_set_new(v, i, other);
+    for (void *it = json_object_iter(v); it != NULL;
+         it = json_object_iter_next(v, it))
+        if ((other = convert_integers(json_object_iter_value(it))) != NULL)
+            (void)json_object_iter_set_new(v, it, other);
+    if (!json_is_real(v) || real <= -0x1p63 || real >= 0x1p63 ||
+        (double)(json_int_t)real != real)
+        return NULL;
+    return json_integer((json_int_t)real);
+}
 
 bool json_in_open(struct json_in *in, struct call *c)
 {
@@ -33,8 +55,10 @@ bool json_in_open(struct json_in *in, struct call *c)
             ? json_object()
             : json_loadb((const char *)c->body.ptr, c->body.len,
                          JSON_REJECT_DUPLICATES | JSON_DECODE_ANY, &error);
-    if (json_is_object(in->root))
+    if (json_is_object(in->root)) {
+        (void)convert_integers(in->root);
         return true;
+    }
     if (in->root == NULL)
         reply_invalid(c, "", "the body is not JSON: line %d: %s", error.line,
                       error.text);
@@ -87,9 +111,20 @@ void json_in_refuse_at(struct json_in *in, const char *pointer,
     reply_invalid(in->call, pointer, "%s", what);
 }
 
+static bool is_known(const struct json_in *in, const char *name)
+{
+    for (size_t i = 0; i < in->known_len; i++)
+        if (strcmp(in->known[i], name) == 0)
+            return true;
+    return false;
+}
+
 json_t *json_in_any(struct json_in *in, const char *name)
 {
-    in->known[in->known_len++] = name;
+    if (!is_known(in, name)) {
+        assert(in->known_len < JSON_IN_MAX_FIELDS);
+        in->known[in->known_len++] = name;
+    }
     return in->failed ? NULL : json_object_get(in->root, name);
 }
 
@@ -161,6 +196,27 @@ void json_in_integer(struct json_in *in, const char *name, uint64_t min,
         *out = (uint64_t)number;
 }
 
+static bool is_response_field(const struct route *route, const char *name)
+{
+    for (const struct response_field *f = response_fields;
+         route != NULL && f->operation != NULL; f++)
+        if (strcmp(f->name, name) == 0 && strcmp(f->operation, route->id) == 0)
+            return true;
+    return false;
+}
+
+static void refuse_unknown(struct json_in *in, const char *name)
+{
+    char list[208] = "";
+    size_t len = 0;
+
+    for (size_t i = 0; i < in->known_len && len < sizeof list; i++)
+        len += (size_t)snprintf(list + len, sizeof list - len, "%s%s",
+                                i > 0 ? ", " : "", in->known[i]);
+    json_in_refuse(in, name, "the field is unknown; the known fields are %s",
+                   list);
+}
+
 bool json_in_end(struct json_in *in)
 {
     const char *name;
@@ -168,12 +224,9 @@ bool json_in_end(struct json_in *in)
 
     json_object_foreach(in->root, name, v)
     {
-        bool is_known = false;
-
-        for (size_t i = 0; i < in->known_len && !is_known; i++)
-            is_known = strcmp(in->known[i], name) == 0;
-        if (!is_known)
-            json_in_refuse(in, name, "the field is unknown");
+        if (!in->failed && !is_known(in, name) &&
+            !is_response_field(in->call->route, name))
+            refuse_unknown(in, name);
     }
     json_decref(in->root);
     return !in->failed;

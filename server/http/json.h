@@ -16,7 +16,8 @@
 /* ---- input ----------------------------------------------------------------
  *
  * A strict reader for the JSON object in the body of a call. It refuses duplicate
- * fields, unknown fields and wrong types.
+ * fields, unknown fields and wrong types. A number with an integral value is an integer at any
+ * depth. PUT and PATCH ignore the read-only fields of their resource (response_fields.h).
  *
  *     struct json_in in;
  *     if (!json_in_open(&in, c))
@@ -43,7 +44,7 @@ struct json_in {
 /* On false, the error has been replied, and json_in_end() must not be called. */
 bool json_in_open(struct json_in *in, struct call *c);
 
-/* Refuse any field that was not read, and free the values. Returns false after any
+/* Refuse unknown fields, and free the values. Returns false after any
  * error. */
 bool json_in_end(struct json_in *in);
 

@@ -24,6 +24,10 @@
       "The node does not accept partial uploads",                              \
       "Send the complete content again, or use the resumable uploads of "      \
       "/api/v1/uploads.")                                                      \
+    X(DIGEST_MISMATCH, "digest_mismatch", 400, false,                          \
+      "The request body does not match its digest",                            \
+      "The request had no effect. Compute the digest of the body exactly as "  \
+      "it is sent, and send the request again.")                               \
     X(INVALID_HASH, "invalid_hash", 400, false, "The hash is not valid",       \
       "A hash has 64 hex digits or 52 base32 letters.")                        \
     X(INVALID_TICKET, "invalid_ticket", 400, false,                            \

@@ -15,7 +15,8 @@ enum route_body {
     BODY_JSON,          /* gathered before the handler runs */
     BODY_JSON_LARGE,    /* the same, up to JSON_LARGE_MAX */
     BODY_JSON_OPTIONAL, /* the same, and there may be none */
-    BODY_STREAM /* the handler runs first, and sets c->take and c->end */
+    BODY_STREAM, /* the handler runs first, and sets c->take and c->end */
+    BODY_UPLOAD /* the same, but nothing takes effect before c->end; see body.h */
 };
 
 struct route {
@@ -58,6 +59,12 @@ void route_allow(const struct route_table *t, const struct uri *u,
 static inline bool route_is_write(const struct route *r)
 {
     return strcmp(r->method, "GET") != 0;
+}
+
+/* Does the handler run before the body arrives? */
+static inline bool route_streams(const struct route *r)
+{
+    return r->body == BODY_STREAM || r->body == BODY_UPLOAD;
 }
 
 /* Is this parameter in the route's list? */

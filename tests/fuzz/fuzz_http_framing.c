@@ -49,7 +49,7 @@ bool __wrap_call_is_allowed(struct call *c)
     check_framing(c);
     if (strcmp(r->id, "getVersion") == 0 ||
         r->handle == handle_collection_add ||
-        (r->body == BODY_STREAM && strcmp(r->path, "/api/v1/blobs") == 0))
+        (route_streams(r) && strcmp(r->path, "/api/v1/blobs") == 0))
         return __real_call_is_allowed(c);
     reply_problem(c, PROBLEM_SCOPE_MISSING, "the route is not fuzzed");
     return false;

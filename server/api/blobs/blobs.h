@@ -89,8 +89,8 @@ void reply_byte_headers(struct call *c, const char *etag, bool is_complete);
 
 /* These functions apply to every body that is content: a blob, or a document's value. */
 
-/* Check from the headers that the body is raw content, is within the size limits, and
- * fits on the disk. False: replied. */
+/* Check from the headers that the body is within the size limits, and fits on the disk.
+ * False: replied. */
 bool upload_is_welcome(struct call *c);
 
 /* How the content of an upload is stored. A zeroed struct specifies nothing. */
@@ -147,7 +147,7 @@ job_fn upload_release;
 dev_t upload_device(const struct call *c);
 
 /* Store the body, plain or sparse, as a blob, then run `answered`. Call it from the handler of a
- * BODY_STREAM route. `size` is the size of a struct that begins with a struct
+ * BODY_UPLOAD route. `size` is the size of a struct that begins with a struct
  * upload_job. NULL: replied. */
 void *upload_begin(struct call *c, size_t size, call_fn *answered);
 
@@ -158,9 +158,6 @@ void *upload_begin(struct call *c, size_t size, call_fn *answered);
 struct upload_job *upload_begin_part(struct call *c, struct store_add *add,
                                      uint64_t offset, uint64_t size,
                                      call_fn *ended);
-
-/* Returns whether the request announces the sparse encoding. */
-bool upload_is_sparse(const struct call *c);
 
 /* Store the file name from the query, if there is one. Replies with an error if the
  * name is invalid. */

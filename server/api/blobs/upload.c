@@ -18,7 +18,6 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
-#include <strings.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -26,6 +25,7 @@
 #include "base/holes.h"
 #include "crypto/tree.h"
 #include "server/api/routes.h"
+#include "server/http/body.h"
 #include "server/http/descriptors.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
@@ -142,28 +142,6 @@ void upload_release(void *arg)
 
 /* ---- http: checks -------------------------------------------------------*/
 
-/* A form would add bytes of its own, a coding would hide the content. */
-static bool check_type(struct call *c)
-{
-    const char *type = call_header(c, "Content-Type");
-    const char *coding = call_header(c, "Content-Encoding");
-
-    if (type != NULL && strncasecmp(type, "multipart/form-data", 19) == 0) {
-        reply_problem(c, PROBLEM_UNSUPPORTED_MEDIA_TYPE,
-                      "the body must be the file itself, not a form; use curl "
-                      "-T FILE, not -F");
-        return false;
-    }
-    if (coding != NULL && strcasecmp(coding, "identity") != 0) {
-        reply_problem(
-            c, PROBLEM_UNSUPPORTED_MEDIA_TYPE,
-            "Content-Encoding %.40s is not supported; send the bytes unencoded",
-            coding);
-        return false;
-    }
-    return true;
-}
-
 bool upload_fits(struct call *c, uint64_t size)
 {
     const struct config *cfg = c->config;
@@ -250,8 +228,7 @@ static bool waits_for_room(struct call *c, size_t len)
 
 bool upload_is_welcome(struct call *c)
 {
-    return check_type(c) && upload_fits(c, c->body_len) &&
-           upload_has_space(c, c->body_len);
+    return upload_fits(c, c->body_len) && upload_has_space(c, c->body_len);
 }
 
 /* ---- http: the body -----------------------------------------------------*/
@@ -456,6 +433,33 @@ static void read_step(struct call *c)
         refuse_descriptor(c);
 }
 
+/* The file takes the place of the body, so the digest applies to it. The node copies the bytes
+ * that it has hashed, because the file may change before a clone is made. */
+static void copy_step(struct call *c)
+{
+    struct upload_job *u = c->job;
+    char bytes[FIRST_BYTES];
+
+    for (uint64_t sum = 0; sum < READ_STEP && u->size < u->sparse.size;) {
+        uint64_t left = u->sparse.size - u->size;
+        size_t len = left < sizeof bytes ? (size_t)left : sizeof bytes;
+
+        if (waits_for_room(c, len))
+            return;
+        if (pread(u->sparse.fd, bytes, len, (off_t)u->size) != (ssize_t)len) {
+            refuse_descriptor(c);
+            return;
+        }
+        body_digest_add(c, bytes, len);
+        add_bytes(c, bytes, len);
+        if (c->response != NULL)
+            return;
+        sum += len;
+    }
+    if (!report_progress(u))
+        refuse_descriptor(c);
+}
+
 /* Runs again after each wait, until the file is read. */
 static void end_descriptor(struct call *c)
 {
@@ -468,9 +472,13 @@ static void end_descriptor(struct call *c)
         else if (u->begun != NULL)
             inspect_first_bytes(c);
     } else if (u->size < u->sparse.size) {
-        read_step(c);
+        if (body_has_digest(c))
+            copy_step(c);
+        else
+            read_step(c);
     } else {
-        end(c);
+        if (body_digest_check(c))
+            end(c);
         return;
     }
     /* The wait also lets this thread serve its other connections. */
@@ -479,13 +487,6 @@ static void end_descriptor(struct call *c)
 }
 
 /* ---- http: the start of an upload -------------------------------------------*/
-
-bool upload_is_sparse(const struct call *c)
-{
-    const char *coding = call_header(c, "Content-Encoding");
-
-    return coding != NULL && strcasecmp(coding, SPARSE_CODING) == 0;
-}
 
 /* Read the parameters of the media type. False: replied. */
 static bool prepare_sparse(struct call *c, struct upload_job *u)
@@ -500,6 +501,7 @@ static bool prepare_sparse(struct call *c, struct upload_job *u)
                       " requires Content-Type " SPARSE_TYPE);
         return false;
     }
+    c->decodes_sparse = true;
     c->take = take_sparse;
     c->end = end_sparse;
     s->has_size = sparse_type_number(type, "size", &s->size);
@@ -507,6 +509,7 @@ static bool prepare_sparse(struct call *c, struct upload_job *u)
         s->reserved = c->body_len;
     if (sparse_type_number(type, "channel", &id)) {
         c->end = end_descriptor;
+        body_digest_defer(c);
         if (s->has_size && !c->is_forwarded && !u->is_part)
             s->channel = descriptors_take(api_descriptors(c->api), id);
         if (s->channel < 0) {
@@ -600,12 +603,12 @@ void *upload_begin(struct call *c, size_t size, call_fn *answered)
     struct upload_job *u;
     enum err e;
 
-    if (!upload_is_sparse(c) && !upload_is_welcome(c))
+    if (!c->is_sparse && !upload_is_welcome(c))
         return NULL;
     u = new_upload(c, size, answered);
-    if (u == NULL || (upload_is_sparse(c) && !prepare_sparse(c, u)) ||
+    if (u == NULL || (c->is_sparse && !prepare_sparse(c, u)) ||
         !upload_fits(c, u->sparse.size) ||
-        (upload_is_sparse(c) && !upload_has_space(c, u->sparse.reserved)))
+        (c->is_sparse && !upload_has_space(c, u->sparse.reserved)))
         return NULL;
     e = store_add_begin(c->daemon->node->store, &u->add);
     if (e == ERR_OK)
@@ -628,11 +631,11 @@ struct upload_job *upload_begin_part(struct call *c, struct store_add *add,
     u->is_part = true;
     u->size = offset;
     u->sparse.reserved = size - offset;
-    if (upload_is_sparse(c) ? !prepare_sparse(c, u) : !check_type(c))
+    if (c->is_sparse && !prepare_sparse(c, u))
         return NULL;
     u->sparse.has_size = true;
     u->sparse.size = size;
-    if ((!upload_is_sparse(c) && !is_within_size(c, c->body_len)) ||
+    if ((!c->is_sparse && !is_within_size(c, c->body_len)) ||
         !upload_fits(c, size) ||
         (add != NULL && !upload_has_space(c, u->sparse.reserved)))
         return NULL;
@@ -666,7 +669,7 @@ static void claim_blob(struct call *c)
     struct upload_job *u = new_upload(c, sizeof *u, claim_answered);
     enum err e;
 
-    if (u == NULL || !check_type(c) || !upload_fits(c, c->body_len) ||
+    if (u == NULL || !upload_fits(c, c->body_len) ||
         !upload_read_target(c, c->args[0], &u->target))
         return;
     e = store_add_begin(c->daemon->node->store, &u->add);
@@ -680,11 +683,12 @@ static void claim_blob(struct call *c)
 }
 
 /* A caller that may not read blobs must prove that it has the content. Otherwise it could
- * learn of content, and name it, by its hash alone. */
+ * learn of content, and name it, by its hash alone. A digest can be checked only if the body is
+ * sent. */
 void handle_upload(struct call *c)
 {
-    if (c->args[0] != NULL && c->expects_100 && !upload_is_sparse(c) &&
-        caller_may_read(&c->caller, ACL_BLOB))
+    if (c->args[0] != NULL && c->expects_100 && !c->is_sparse &&
+        !body_has_digest(c) && caller_may_read(&c->caller, ACL_BLOB))
         claim_blob(c);
     else
         begin_blob(c);

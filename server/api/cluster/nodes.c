@@ -472,8 +472,22 @@ static void start_forward(struct call *c, struct forward_request r,
     c->state_free = leave;
 }
 
+/* The route of the request after NODE; NULL if this node does not know it. */
+static const struct route *find_inner_route(const struct call *c)
+{
+    const char *args[CALL_MAX_PATH_ARGS];
+    const struct route *route = NULL;
+    struct uri u;
+
+    if (uri_parse(inner_target(c), &u, NULL) != ERR_OK)
+        return NULL;
+    (void)route_find(&routes, &u, c->route->method, &route, args);
+    uri_clear(&u);
+    return route;
+}
+
 /* Does the release 6f22737 evaluate the condition of this write? */
-static bool is_checked_by_release(const struct call *c, const char *target)
+static bool is_checked_by_release(const struct call *c)
 {
     static const struct {
         const char *id;
@@ -482,14 +496,9 @@ static bool is_checked_by_release(const struct call *c, const char *target)
                    {"renewKey", true},       {"putDocValue", true},
                    {"deleteDocValue", true}, {"patchLimits", false},
                    {"putSchedules", false},  {"putDocPolicy", false}};
-    const char *args[CALL_MAX_PATH_ARGS], *none = c->condition.none_match;
-    const struct route *route = NULL;
-    struct uri u;
+    const char *none = c->condition.none_match;
+    const struct route *route = find_inner_route(c);
 
-    if (uri_parse(target, &u, NULL) != ERR_OK)
-        return false;
-    (void)route_find(&routes, &u, c->route->method, &route, args);
-    uri_clear(&u);
     for (size_t i = 0; route != NULL && i < sizeof checked / sizeof *checked;
          i++)
         if (strcmp(route->id, checked[i].id) == 0)
@@ -513,23 +522,20 @@ static void add_condition(struct call *c, struct forward_request *r,
         r->fields.at[FORWARD_IF_NONE_MATCH] = slice_of(k->none_match);
     c->is_checked = true;
     if (!route_is_write(c->route) || !condition_is_set(k) ||
-        is_checked_by_release(c, target))
+        is_checked_by_release(c))
         return;
     snprintf(marked, MARKED_SIZE, "%s%c" CONDITION_MARK "=1", target,
              strchr(target, '?') != NULL ? '&' : '?');
     r->target = slice_of(marked);
 }
 
-void handle_node_call(struct call *c)
+static void forward_call(struct call *c)
 {
     struct forward_request r = {
         .method = slice_of(c->is_head ? "HEAD" : c->route->method),
         .size = c->is_chunked ? FORWARD_SIZE_UNKNOWN : c->body_len};
     char marked[MARKED_SIZE];
 
-    /* From here on, both forms are the same request, for this node and for the member. */
-    if (is_folded(c))
-        uri_unfold(c->target + (inner_target(c) - c->target));
     r.target = slice_of(inner_target(c));
     for (unsigned i = 1; i < FORWARD_FIELD_END; i++) {
         const char *value = call_header(c, forward_field_name(i));
@@ -541,6 +547,50 @@ void handle_node_call(struct call *c)
     c->take = take;
     c->end = end;
     start_forward(c, r, UINT_MAX);
+}
+
+static size_t take_first(struct call *c, const char *bytes, size_t len)
+{
+    forward_call(c);
+    return c->response == NULL ? take(c, bytes, len) : len;
+}
+
+static void end_empty(struct call *c)
+{
+    forward_call(c);
+    if (c->response == NULL)
+        end(c);
+}
+
+/* This node checks the digest, because a released member would ignore it. Most requests have no
+ * effect if their end is withheld. The others must wait here until the digest is checked, unless
+ * the member will refuse the caller anyway. */
+static bool needs_spool(const struct call *c)
+{
+    const struct route *route = find_inner_route(c);
+    const struct acl_object object = {
+        .kind = ACL_ROUTE,
+        .scope = route != NULL ? route->scope : SCOPE_BLOBS_WRITE};
+
+    if (!c->is_chunked && c->body_len == 0)
+        return true;
+    return (route == NULL || route->body == BODY_STREAM) &&
+           caller_decide_object(&c->caller, ACL_CALL, &object).verdict ==
+               ACL_ALLOWED;
+}
+
+void handle_node_call(struct call *c)
+{
+    /* From here on, both forms are the same request, for this node and for the member. */
+    if (is_folded(c))
+        uri_unfold(c->target + (inner_target(c) - c->target));
+    c->decodes_sparse = true;
+    if (c->is_spooled && has_login(c))
+        c->is_spooled = needs_spool(c);
+    c->take = take_first;
+    c->end = end_empty;
+    if (!c->is_spooled)
+        forward_call(c);
 }
 
 void forward_scrape(struct call *c)

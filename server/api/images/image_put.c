@@ -8,13 +8,13 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <strings.h>
 
 #include "images/copies.h"
 #include "server/api/auth/login.h"
 #include "server/api/blobs/blobs.h"
 #include "server/api/images/images.h"
 #include "server/api/routes.h"
+#include "server/http/body.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
 #include "server/import/image_publish.h"
@@ -349,25 +349,34 @@ static void file_release(void *arg)
     blob_unref(file->blob);
 }
 
-/* `curl -d JSON` and `curl --data-binary @FILE` both send the Content-Type of a form. Only the
- * body shows whether the client meant to send a JSON request or a file. */
-static bool is_json_sent_as_form(const struct call *c, struct blob *b)
+/* `curl -d JSON` and `curl --data-binary @FILE` both send the Content-Type of a form, and other
+ * clients send text/plain or no type. Only the body shows whether the client meant to send a JSON
+ * request or a file. `curl -T FILE` sends no type either, so a body without a type is a request
+ * only if it has one of the required fields. */
+static bool is_mislabeled_json(const struct call *c, struct blob *b)
 {
-    static const char form[] = "application/x-www-form-urlencoded";
-    const char *type = call_header(c, "Content-Type");
+    bool has_type = call_header(c, "Content-Type") != NULL;
     uint64_t size = blob_size(b, NULL);
     json_t *doc = NULL;
     bool is_request;
     char *text;
 
-    if (type == NULL || strncasecmp(type, form, strlen(form)) != 0 ||
+    if ((has_type && !body_has_type(c, "application/x-www-form-urlencoded") &&
+         !body_has_type(c, "text/plain")) ||
         size == 0 || size > c->config->http_max_json_bytes)
         return false;
-    text = malloc(size);
-    if (text != NULL && image_read_blob(b, 0, text, size) == ERR_OK)
+    text = calloc(1, size + 1);
+    if (text == NULL || image_read_blob(b, 0, text, size) != ERR_OK) {
+        free(text);
+        return false;
+    }
+    if (!has_type)
         doc = json_loadb(text, size, 0, NULL);
-    is_request = json_object_get(doc, "hash") != NULL ||
-                 json_object_get(doc, "version") != NULL;
+    /* A shell may have removed the quotes of the JSON, or kept its own. */
+    is_request =
+        has_type ? text[strspn(text, " \t\r\n'")] == '{' && strlen(text) == size
+                 : json_object_get(doc, "hash") != NULL ||
+                       json_object_get(doc, "version") != NULL;
     json_decref(doc);
     free(text);
     return is_request;
@@ -385,7 +394,7 @@ static void on_file_uploaded(struct call *c)
         return;
     }
     b = take_blob(file);
-    if (is_json_sent_as_form(c, b))
+    if (is_mislabeled_json(c, b))
         reply_problem(c, PROBLEM_UNSUPPORTED_MEDIA_TYPE,
                       "The body is a JSON request, but it was sent as a form. "
                       "Send it with Content-Type: application/json.");
@@ -474,15 +483,6 @@ static void json_arrived(struct call *c)
         run_channel(c, version);
 }
 
-static size_t take_json(struct call *c, const char *bytes, size_t len)
-{
-    if (buf_add(&c->body, bytes, len) != ERR_OK)
-        reply_problem(c, PROBLEM_TOO_LARGE,
-                      "the body exceeds http.max_json_bytes, which is %zu",
-                      c->body.max);
-    return len;
-}
-
 /* The first bytes of an upload, as input for image_format_read(). */
 struct image_begin {
     const char *bytes;
@@ -565,16 +565,13 @@ void image_put_stored(struct call *c, const struct hash *h)
 
 void handle_image_put(struct call *c)
 {
-    const char *type = call_header(c, "Content-Type");
     struct image_file_job *file;
 
     if (!image_check_name(c, "?name", c->args[0]) ||
         !image_check_name(c, "?version", c->args[1]))
         return;
-    if (type != NULL && strncasecmp(type, "application/json", 16) == 0) {
-        buf_init(&c->body, c->config->http_max_json_bytes);
-        c->take = take_json;
-        c->end = json_arrived;
+    if (body_is_json(c)) {
+        body_gather_json(c, json_arrived);
         return;
     }
     if (!image_check_query(c))

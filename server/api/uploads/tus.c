@@ -15,7 +15,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <strings.h>
 #include <time.h>
 
 #include "base/clock.h"
@@ -25,6 +24,7 @@
 #include "server/api/routes.h"
 #include "server/api/uploads/resumable.h"
 #include "server/api/uploads/tus_metadata.h"
+#include "server/http/body.h"
 #include "server/http/items.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
@@ -655,10 +655,7 @@ static void begin_body(struct call *c)
 
 static bool check_patch_type(struct call *c)
 {
-    const char *type = call_header(c, "Content-Type");
-
-    if (upload_is_sparse(c) ||
-        (type != NULL && strcasecmp(type, PATCH_TYPE) == 0))
+    if (c->is_sparse || body_has_type(c, PATCH_TYPE))
         return true;
     reply_problem(c, PROBLEM_UNSUPPORTED_MEDIA_TYPE,
                   "Content-Type must be " PATCH_TYPE);
