@@ -134,13 +134,18 @@ static struct addr default_address(const struct api *api)
 }
 
 /* `*out` is unchanged if the request names no address. */
-static bool read_address(struct call *c, struct addr *out)
+static bool read_remote(struct call *c, bool *is_enabled, struct addr *out)
 {
     struct json_in in;
+    const json_t *enabled;
     const char *text;
 
     if (!json_in_open(&in, c))
         return false;
+    enabled = json_in_any(&in, "enabled");
+    *is_enabled = !json_is_false(enabled);
+    if (enabled != NULL && !json_is_boolean(enabled))
+        json_in_refuse(&in, "enabled", "the value must be true or false");
     text = json_in_text(&in, "listen");
     if (text != NULL &&
         (addr_parse(text, out, NULL) != ERR_OK || addr_is_loopback(out)))
@@ -181,10 +186,14 @@ static void enable_remote(struct call *c, const struct addr *at)
 void handle_remote_enable(struct call *c)
 {
     struct addr at = {0};
+    bool is_enabled;
 
-    if (!call_check_owner(c, "change remote access") || !read_address(c, &at))
+    if (!call_check_owner(c, "change remote access") ||
+        !read_remote(c, &is_enabled, &at))
         return;
-    if (users_any(access_users(api_access(c->api))))
+    if (!is_enabled)
+        change_if(c, change_remote, NULL);
+    else if (users_any(access_users(api_access(c->api))))
         change_if(c, enable_remote, &at);
     else
         reply_problem(c, PROBLEM_NO_PASSWORD,

@@ -318,14 +318,13 @@ static bool read_value(const json_t *v, struct shared_change *out)
            !json_is_array(v) && !json_is_real(v);
 }
 
-static bool read_change(struct json_in *in, const char *name, const json_t *v,
-                        const char *label, struct shared_change *out)
+static bool read_change(struct json_in *in, const char *pointer,
+                        const char *name, const json_t *v, const char *label,
+                        struct shared_change *out)
 {
-    char pointer[SHARED_KEY_SIZE];
     struct errmsg em = {0};
     size_t at = config_find(name);
 
-    snprintf(pointer, sizeof pointer, "/values/%.200s", name);
     if (!read_value(v, out)) {
         json_in_refuse_at(
             in, pointer,
@@ -346,29 +345,73 @@ static bool read_change(struct json_in *in, const char *name, const json_t *v,
     return true;
 }
 
+static bool check_label(struct json_in *in, const char *pointer,
+                        const char *label)
+{
+    if (label == NULL ||
+        (strchr(label, '=') != NULL && strlen(label) < SHARED_LABEL_SIZE))
+        return true;
+    json_in_refuse_at(in, pointer,
+                      "the value must be KEY=VALUE, as in node.labels");
+    return false;
+}
+
+/* Read the list in the form that GET returns. `revision` is read-only. */
+static bool read_items(struct json_in *in, json_t *items,
+                       struct change_job *job)
+{
+    job->at = calloc(json_array_size(items) + 1, sizeof *job->at);
+    for (size_t i = 0; job->at != NULL && i < json_array_size(items); i++) {
+        json_t *value, *label = NULL, *revision;
+        const char *name;
+        char pointer[32];
+
+        snprintf(pointer, sizeof pointer, "/items/%zu", i);
+        if (json_unpack(json_array_get(items, i), "{s:s, s:o, s?o, s?o !}",
+                        "name", &name, "value", &value, "label", &label,
+                        "revision", &revision) != 0 ||
+            (label != NULL && !json_is_null(label) && !json_is_string(label))) {
+            json_in_refuse_at(
+                in, pointer,
+                "an item must have the fields name and value, and "
+                "may have label and revision");
+            return false;
+        }
+        if (!check_label(in, pointer, json_string_value(label)) ||
+            !read_change(in, pointer, name, value, json_string_value(label),
+                         &job->at[job->len++]))
+            return false;
+    }
+    return job->at != NULL;
+}
+
 static bool read_changes(struct json_in *in, struct change_job *job)
 {
     json_t *values = json_in_any(in, "values"), *v;
     const char *label = json_in_text(in, "label"), *name;
+    json_t *items = json_in_array(in, "items");
+    char pointer[SHARED_KEY_SIZE];
 
+    if (items != NULL && values == NULL && label == NULL)
+        return read_items(in, items, job);
+    if (items != NULL)
+        json_in_refuse(in, "items",
+                       "`items` cannot be combined with `values` or `label`");
     if (!json_is_object(values)) {
         json_in_refuse(
             in, "values",
             "the body must be an object such as {\"log.level\": \"debug\"}");
         return false;
     }
-    if (label != NULL &&
-        (strchr(label, '=') == NULL || strlen(label) >= SHARED_LABEL_SIZE)) {
-        json_in_refuse(in, "label",
-                       "the value must be KEY=VALUE, as in node.labels");
+    if (!check_label(in, "/label", label))
         return false;
-    }
     job->at = calloc(json_object_size(values) + 1, sizeof *job->at);
     if (job->at == NULL)
         return false;
     json_object_foreach(values, name, v)
     {
-        if (!read_change(in, name, v, label, &job->at[job->len++]))
+        snprintf(pointer, sizeof pointer, "/values/%.200s", name);
+        if (!read_change(in, pointer, name, v, label, &job->at[job->len++]))
             return false;
     }
     return true;

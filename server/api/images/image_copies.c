@@ -472,10 +472,19 @@ static void reply_policy_changed(struct call *c)
 
     if (p->image.job.err != ERR_OK)
         image_reply_err(c, &p->image.job);
-    else if (p->is_delete)
+    else if (c->route->handle == handle_placement_delete)
         reply_no_content(c);
     else
         show_changed_placement(c, p->image.image.version);
+}
+
+/* GET reports the parameters inside `auto`. A field at the top level takes precedence. */
+static void lift_automatic(struct json_in *in, const char *name)
+{
+    json_t *v = json_object_get(json_in_any(in, "auto"), name);
+
+    if (v != NULL && json_object_get(in->root, name) == NULL)
+        (void)json_object_set(in->root, name, v);
 }
 
 static void read_automatic(struct json_in *in, struct placement_job *p)
@@ -484,6 +493,8 @@ static void read_automatic(struct json_in *in, struct placement_job *p)
 
     p->is_auto = true;
     p->unused_after_s = USAGE_UNUSED_AFTER_S;
+    lift_automatic(in, "minimum");
+    lift_automatic(in, "unused_after_s");
     json_in_integer(in, "minimum", 1, REPLICAS_MAX, &minimum);
     json_in_integer(in, "unused_after_s", 0, USAGE_UNUSED_AFTER_MAX_S,
                     &p->unused_after_s);
@@ -546,7 +557,9 @@ void handle_placement_put(struct call *c)
     if (p == NULL || !long_poll_read_wait(c, &(uint64_t){0}) ||
         !json_in_open(&in, c))
         return;
-    if (image_read_replicas(&in, &p->replicas))
+    /* GET reports a version without a policy in this form. */
+    p->is_delete = json_is_null(json_in_any(&in, "replicas"));
+    if (!p->is_delete && image_read_replicas(&in, &p->replicas))
         read_automatic(&in, p);
     read_where(&in, &p->where);
     spread = json_in_text(&in, "spread");

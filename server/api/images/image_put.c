@@ -4,6 +4,7 @@
  *     PUT of a hash       the blob is opened -> put_blob()
  *     put_blob()          detects the format, writes the catalogue, keeps a replica
  *     PUT of a version    points a channel to that version
+ *     PUT of an Image     a channel as above; an existing version like PATCH
  *     PATCH               changes the metadata in the catalogue */
 #include <stdio.h>
 #include <stdlib.h>
@@ -64,7 +65,12 @@ static void put_run(void *arg)
 static void patch_synced(enum err e, void *arg)
 {
     struct image_job *patch = arg;
+    const struct image *im = catalogue_find(
+        patch->job.daemon->images, patch->name, patch->word, &patch->is_fixed);
 
+    if (e == ERR_OK && patch->has_hash &&
+        (im == NULL || !hash_equal(&im->hash, &patch->hash)))
+        e = ERR_NOT_FOUND;
     if (e != ERR_OK)
         job_finish(&patch->job, e);
     else if (image_check_version(patch))
@@ -209,22 +215,32 @@ json_t *image_metadata_of_body(struct json_in *in)
     return metadata;
 }
 
+/* Create the job that writes the metadata in `in`, and end `in`. NULL: replied. */
+static struct image_job *read_patch(struct json_in *in)
+{
+    json_t *metadata = image_metadata_of_body(in);
+    char *json = json_dumps(metadata, JSON_COMPACT);
+    struct image_job *patch = NULL;
+
+    json_decref(metadata);
+    if (json_in_end(in))
+        patch = image_job_new(in->call, patch_run);
+    if (patch == NULL) {
+        free(json);
+        return NULL;
+    }
+    patch->json = json;
+    if (json != NULL)
+        return patch;
+    reply_err(in->call, ERR_NOMEM, SUBJECT_NODE, NULL);
+    return NULL;
+}
+
 void handle_image_patch(struct call *c)
 {
-    struct image_job *patch = image_job_new(c, patch_run);
     struct json_in in;
-    json_t *metadata;
 
-    if (patch == NULL || !json_in_open(&in, c))
-        return;
-    metadata = image_metadata_of_body(&in);
-    patch->json = json_dumps(metadata, JSON_COMPACT);
-    json_decref(metadata);
-    if (!json_in_end(&in))
-        return;
-    if (patch->json == NULL)
-        reply_err(c, ERR_NOMEM, SUBJECT_NODE, NULL);
-    else
+    if (json_in_open(&in, c) && read_patch(&in) != NULL)
         call_run_any(c, image_changed);
 }
 
@@ -453,28 +469,71 @@ static void run_channel(struct call *c, const char *version)
     call_run_any(c, image_changed);
 }
 
+static void on_version_patched(struct call *c)
+{
+    const struct image_job *patch = c->job;
+
+    if (patch->job.err == ERR_NOT_FOUND)
+        run_hash(c, &patch->hash);
+    else
+        image_changed(c);
+}
+
+/* The fields of a version would be ignored as parts of a response, although they are writable. */
+static void refuse_metadata(struct json_in *in)
+{
+    json_t *metadata = image_metadata_of_body(in);
+    const char *name = json_object_iter_key(json_object_iter(metadata));
+
+    if (name != NULL)
+        json_in_refuse(in, name, "a channel has only the field `version`");
+    json_decref(metadata);
+}
+
+/* A version that already has this hash needs no local copy of its disk. */
+static void run_existing(struct json_in *in, const struct hash *h)
+{
+    struct image_job *patch = read_patch(in);
+
+    if (patch == NULL)
+        return;
+    patch->has_hash = true;
+    patch->hash = *h;
+    call_run_any(in->call, on_version_patched);
+}
+
 static void json_arrived(struct call *c)
 {
     char version[IMAGE_NAME_SIZE + 1] = "";
     const char *hash_text, *version_text;
     struct hash hash = {0};
     struct json_in in;
-    bool is_hash;
+    bool is_hash, is_image;
 
     if (!json_in_open(&in, c))
         return;
     hash_text = json_in_text(&in, "hash");
     version_text = json_in_text(&in, "version");
-    is_hash = hash_text != NULL;
-    if (is_hash == (version_text != NULL))
+    /* A response to GET has both. It describes a channel if it names another version. */
+    is_image = hash_text != NULL && version_text != NULL &&
+               json_object_get(in.root, "name") != NULL;
+    is_hash =
+        is_image ? strcmp(version_text, c->args[1]) == 0 : hash_text != NULL;
+    if (!is_image && is_hash == (version_text != NULL))
         json_in_refuse(&in, "",
                        "the body must have either `hash` or `version`");
     else if (is_hash && hash_parse(hash_text, &hash) != ERR_OK)
         json_in_refuse(&in, "hash", "the value must be a hash");
     else if (is_hash)
         json_decref(image_metadata_of_body(&in));
-    else
+    else if (!is_image)
+        refuse_metadata(&in);
+    if (!is_hash && !in.failed)
         snprintf(version, sizeof version, "%s", version_text);
+    if (is_image && is_hash) {
+        run_existing(&in, &hash);
+        return;
+    }
     if (!json_in_end(&in))
         return;
     if (is_hash)

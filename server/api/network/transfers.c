@@ -59,6 +59,8 @@ struct transfer_job {
     struct http_job job;
     uint64_t id;
     struct transfer_patch patch;
+    bool names_end; /* the patch has the state of an ended transfer: `end` */
+    enum transfer_state end;
     /* ---- */
     struct transfer_copy *transfer;
 };
@@ -268,12 +270,37 @@ static enum err check_transfer(struct transfer_job *job)
     return job_check(&job->job, etag) ? ERR_OK : ERR_MISMATCH;
 }
 
+/* An ended transfer accepts only a patch that changes nothing, such as its own description.
+ * ERR_RANGE: the transfer has not ended. */
+static enum err patch_ended(struct transfer_job *job)
+{
+    const struct transfer_patch *p = &job->patch;
+    enum err e =
+        copy_transfer(job->job.node->transfers, job->id, &job->transfer);
+    const struct transfer_info *t;
+
+    if (e != ERR_OK)
+        return e;
+    t = &job->transfer->info;
+    if (t->state < TRANSFER_COMPLETED)
+        return ERR_RANGE;
+    return t->state == job->end && p->position == 0 &&
+                   (!p->has_priority || p->priority == t->priority) &&
+                   (!p->has_max_bps || p->max_bps == t->max_bps)
+               ? ERR_OK
+               : ERR_CONFLICT;
+}
+
 static void patch_run(void *arg)
 {
     struct transfer_job *patch = arg;
     struct transfers *b = patch->job.node->transfers;
     enum err e = check_transfer(patch);
 
+    if (e == ERR_OK && patch->names_end) {
+        job_finish(&patch->job, patch_ended(patch));
+        return;
+    }
     if (e == ERR_OK)
         e = transfer_patch(b, patch->id, &patch->patch);
     if (e == ERR_OK)
@@ -729,8 +756,27 @@ void handle_transfer_cancel(struct call *c)
         call_run(c, SUBJECT_TRANSFER, reply_no_content);
 }
 
-static void read_patch(struct json_in *in, struct transfer_patch *out)
+#define PATCH_STATES "the value must be paused or running"
+
+/* Every state that GET reports is accepted. "queued" means the same as "running". */
+static void read_patch_state(struct json_in *in, const char *text,
+                             struct transfer_job *job)
 {
+    enum transfer_state s = 0;
+
+    while (s < TRANSFER_CANCELLED && strcmp(text, transfer_state_name(s)) != 0)
+        s++;
+    if (strcmp(text, transfer_state_name(s)) != 0)
+        json_in_refuse(in, "state", PATCH_STATES);
+    job->patch.has_paused = true;
+    job->patch.is_paused = s == TRANSFER_PAUSED;
+    job->names_end = s >= TRANSFER_COMPLETED;
+    job->end = s;
+}
+
+static void read_patch(struct json_in *in, struct transfer_job *job)
+{
+    struct transfer_patch *out = &job->patch;
     const char *state = json_in_text(in, "state");
     const char *priority = json_in_text(in, "priority");
     uint64_t position = 0;
@@ -739,14 +785,23 @@ static void read_patch(struct json_in *in, struct transfer_patch *out)
     json_in_integer(in, "max_bps", 0, BUCKET_MAX_RATE, &out->max_bps);
     json_in_integer(in, "position", 1, 1000000, &position);
     read_priority(in, priority, &out->priority);
-    if (state != NULL && strcmp(state, "paused") != 0 &&
-        strcmp(state, "running") != 0)
-        json_in_refuse(in, "state", "the value must be paused or running");
-    out->has_paused = state != NULL;
-    out->is_paused = state != NULL && strcmp(state, "paused") == 0;
+    if (state != NULL)
+        read_patch_state(in, state, job);
     out->has_priority = priority != NULL;
     out->has_max_bps = out->max_bps != UINT64_MAX;
     out->position = (size_t)position;
+}
+
+static void patch_answered(struct call *c)
+{
+    const struct http_job *job = c->job;
+
+    if (job->err == ERR_RANGE)
+        reply_invalid(c, "/state", PATCH_STATES);
+    else if (job->err != ERR_OK)
+        reply_err(c, job->err, SUBJECT_TRANSFER, &job->em);
+    else
+        transfer_answered(c);
 }
 
 void handle_transfer_patch(struct call *c)
@@ -756,9 +811,9 @@ void handle_transfer_patch(struct call *c)
 
     if (patch == NULL || !json_in_open(&in, c))
         return;
-    read_patch(&in, &patch->patch);
+    read_patch(&in, patch);
     if (json_in_end(&in))
-        call_run(c, SUBJECT_TRANSFER, transfer_answered);
+        call_run_any(c, patch_answered);
 }
 
 /* ---- http: lists --------------------------------------------------------*/
