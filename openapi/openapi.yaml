@@ -18,7 +18,10 @@ info:
       suggests a solution for REST clients. Only input that is not an HTTP request is rejected
       with a plain-text response.
     * Request bodies are strict: an unknown field or a wrong type is rejected, with a JSON
-      pointer to it.
+      pointer to it. PUT and PATCH accept the response of GET, and ignore its `readOnly` fields.
+    * JSON may have any media type that ends in `+json`. `1e6` and `5.0` are integers.
+    * A body of type `multipart/form-data`, or with a `Content-Encoding` that the operation does
+      not describe, is rejected with status 415.
     * Lists are paged: use `next` of one page as `cursor` of the next request.
     * `HEAD` works wherever `GET` does, `OPTIONS` everywhere.
     * Every response contains `X-Request-Id`, which also appears in the log.
@@ -507,6 +510,7 @@ paths:
         - {$ref: "#/components/parameters/NameQuery"}
         - {$ref: "#/components/parameters/NameBase64Query"}
         - {$ref: "#/components/parameters/KeepQuery"}
+        - {$ref: "#/components/parameters/ContentDigest"}
       requestBody: {$ref: "#/components/requestBodies/Content"}
       responses:
         "200": {$ref: "#/components/responses/Added"}
@@ -527,6 +531,7 @@ paths:
         - {$ref: "#/components/parameters/NameQuery"}
         - {$ref: "#/components/parameters/NameBase64Query"}
         - {$ref: "#/components/parameters/KeepQuery"}
+        - {$ref: "#/components/parameters/ContentDigest"}
       requestBody: {$ref: "#/components/requestBodies/Content"}
       responses:
         "200": {$ref: "#/components/responses/Added"}
@@ -667,6 +672,7 @@ paths:
         - {$ref: "#/components/parameters/NameQuery"}
         - {$ref: "#/components/parameters/NameBase64Query"}
         - {$ref: "#/components/parameters/KeepQuery"}
+        - {$ref: "#/components/parameters/ContentDigest"}
       requestBody: {$ref: "#/components/requestBodies/Content"}
       responses:
         "200": {$ref: "#/components/responses/Added"}
@@ -979,6 +985,7 @@ paths:
       parameters:
         - {$ref: "#/components/parameters/TusResumable"}
         - {$ref: "#/components/parameters/UploadOffset"}
+        - {$ref: "#/components/parameters/ContentDigest"}
       requestBody: {$ref: "#/components/requestBodies/UploadPart"}
       responses:
         "204": {$ref: "#/components/responses/UploadContinued"}
@@ -1068,6 +1075,7 @@ paths:
       parameters:
         - {$ref: "#/components/parameters/TusResumable"}
         - {$ref: "#/components/parameters/UploadOffset"}
+        - {$ref: "#/components/parameters/ContentDigest"}
       requestBody: {$ref: "#/components/requestBodies/UploadPart"}
       responses:
         "204": {$ref: "#/components/responses/UploadContinued"}
@@ -1144,6 +1152,7 @@ paths:
         stores nothing. After any other error, some of the blobs may be stored.
       parameters:
         - {$ref: "#/components/parameters/KeepQuery"}
+        - {$ref: "#/components/parameters/ContentDigest"}
       requestBody: {$ref: "#/components/requestBodies/Content"}
       responses:
         "200":
@@ -1160,6 +1169,7 @@ paths:
                 hashes: [af1349b9f5f9a1a6a0404dea36dcc9499bcb25c9adc112b7cc9a93cae41f3262]
         "400": {$ref: "#/components/responses/Problem"}
         "413": {$ref: "#/components/responses/Problem"}
+        "415": {$ref: "#/components/responses/Problem"}
         "507": {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
   /api/v1/providers:
@@ -1441,6 +1451,7 @@ paths:
         - {$ref: "#/components/parameters/NameBase64Query"}
         - {$ref: "#/components/parameters/TagQuery"}
         - {$ref: "#/components/parameters/KeepQuery"}
+        - {$ref: "#/components/parameters/ContentDigest"}
       requestBody:
         required: true
         content:
@@ -1500,6 +1511,7 @@ paths:
         - {$ref: "#/components/parameters/TagQuery"}
         - {$ref: "#/components/parameters/KeepQuery"}
         - {name: times, in: query, description: Keep modification times., schema: {type: boolean, default: false}}
+        - {$ref: "#/components/parameters/ContentDigest"}
       requestBody:
         required: true
         content:
@@ -1747,6 +1759,8 @@ paths:
         Deletes all cached files. With `untagged`, also deletes every untagged blob that is not
         referenced by a document or a tagged collection. Blobs in use are kept. The files of
         deleted collections are deleted after the response.
+      parameters:
+        - {$ref: "#/components/parameters/ContentDigest"}
       requestBody:
         required: false
         content:
@@ -1865,6 +1879,7 @@ paths:
       parameters:
         - {$ref: "#/components/parameters/IfMatch"}
         - {$ref: "#/components/parameters/IfNoneMatch"}
+        - {$ref: "#/components/parameters/ContentDigest"}
       requestBody:
         required: true
         content:
@@ -2095,6 +2110,7 @@ paths:
           example: site=berlin,tier=test
         - {$ref: "#/components/parameters/IfMatch"}
         - {$ref: "#/components/parameters/IfNoneMatch"}
+        - {$ref: "#/components/parameters/ContentDigest"}
       requestBody:
         required: true
         content:
@@ -2133,6 +2149,7 @@ paths:
       parameters:
         - {$ref: "#/components/parameters/IfMatch"}
         - {$ref: "#/components/parameters/IfNoneMatch"}
+        - {$ref: "#/components/parameters/ContentDigest"}
       requestBody:
         required: true
         content:
@@ -2400,6 +2417,7 @@ paths:
         downloaded again.
       parameters:
         - {$ref: "#/components/parameters/TransferWait"}
+        - {$ref: "#/components/parameters/ContentDigest"}
       requestBody:
         required: true
         content:
@@ -2468,6 +2486,7 @@ paths:
         - {$ref: "#/components/parameters/ReplicaWait"}
         - {$ref: "#/components/parameters/IfMatch"}
         - {$ref: "#/components/parameters/IfNoneMatch"}
+        - {$ref: "#/components/parameters/ContentDigest"}
       requestBody:
         required: true
         content:
@@ -2546,6 +2565,8 @@ paths:
         `metadata`, `node-state` and `cluster-config` exist from the first start. All nodes with
         the same `cluster.secret` share them; nodes without a secret share them on the local
         network only.
+      parameters:
+        - {$ref: "#/components/parameters/ContentDigest"}
       requestBody:
         required: true
         content:
@@ -2570,6 +2591,8 @@ paths:
         Requires a ticket from Firn or stock iroh. The node responds immediately, and the first
         sync runs in the background. If the document already exists on this node (`200`), the
         ticket may add write access.
+      parameters:
+        - {$ref: "#/components/parameters/ContentDigest"}
       requestBody:
         required: true
         content:
@@ -2625,6 +2648,8 @@ paths:
         A write ticket contains the secret of the document. Anyone who has the ticket can write,
         and this access cannot be revoked. The response is `403` (`doc_read_only`) if this node
         has only read access.
+      parameters:
+        - {$ref: "#/components/parameters/ContentDigest"}
       requestBody:
         required: true
         content:
@@ -2743,6 +2768,7 @@ paths:
         disk: no line after `lines` was written.
       parameters:
         - {$ref: "#/components/parameters/AuthorQuery"}
+        - {$ref: "#/components/parameters/ContentDigest"}
       requestBody:
         required: true
         description: Any media type except that of a form (`multipart/form-data`).
@@ -2851,6 +2877,7 @@ paths:
         - {$ref: "#/components/parameters/PrefixFlag"}
         - {$ref: "#/components/parameters/IfMatch"}
         - {$ref: "#/components/parameters/IfNoneMatch"}
+        - {$ref: "#/components/parameters/ContentDigest"}
       requestBody:
         required: true
         description: |
@@ -2970,6 +2997,8 @@ paths:
         transit. When syncing with all peers, the node stops waiting for peers that have been
         silent for a second, once any other peer is in sync. Those peers are reported as
         `syncing`, with an `error`.
+      parameters:
+        - {$ref: "#/components/parameters/ContentDigest"}
       requestBody:
         content:
           application/json:
@@ -3013,6 +3042,7 @@ paths:
       parameters:
         - {$ref: "#/components/parameters/IfMatch"}
         - {$ref: "#/components/parameters/IfNoneMatch"}
+        - {$ref: "#/components/parameters/ContentDigest"}
       requestBody:
         required: true
         content:
@@ -3059,6 +3089,8 @@ paths:
       security: [{token: ["docs:write"]}]
       tags: [docs]
       summary: Create an author, or import one from another node
+      parameters:
+        - {$ref: "#/components/parameters/ContentDigest"}
       requestBody:
         required: true
         content:
@@ -3127,6 +3159,7 @@ paths:
       parameters:
         - {$ref: "#/components/parameters/IfMatch"}
         - {$ref: "#/components/parameters/IfNoneMatch"}
+        - {$ref: "#/components/parameters/ContentDigest"}
       requestBody:
         required: true
         content:
@@ -3166,6 +3199,7 @@ paths:
       parameters:
         - {$ref: "#/components/parameters/IfMatch"}
         - {$ref: "#/components/parameters/IfNoneMatch"}
+        - {$ref: "#/components/parameters/ContentDigest"}
       requestBody:
         required: true
         content:
@@ -3253,6 +3287,7 @@ paths:
         follows an insertion of another length.
       parameters:
         - {$ref: "#/components/parameters/TransferWait"}
+        - {$ref: "#/components/parameters/ContentDigest"}
       requestBody:
         required: true
         content:
@@ -3300,6 +3335,7 @@ paths:
         forwarded request can import only from the hosts in `import.allowed_hosts`.
       parameters:
         - {$ref: "#/components/parameters/TransferWait"}
+        - {$ref: "#/components/parameters/ContentDigest"}
       requestBody:
         required: true
         content:
@@ -3415,6 +3451,7 @@ paths:
       parameters:
         - {$ref: "#/components/parameters/IfMatch"}
         - {$ref: "#/components/parameters/IfNoneMatch"}
+        - {$ref: "#/components/parameters/ContentDigest"}
       requestBody:
         required: true
         content:
@@ -3620,6 +3657,8 @@ paths:
         | `peer_timeout` | 504 | the peer did not respond |
 
         The peer is then pinned: the node reconnects whenever the connection is lost.
+      parameters:
+        - {$ref: "#/components/parameters/ContentDigest"}
       requestBody:
         required: true
         content:
@@ -3728,6 +3767,8 @@ paths:
         not reply to pings, so the node reports the round-trip time measured by QUIC (`by` is
         `quic`). If the timeout expires after some replies, the response contains their
         measurements and an `error`.
+      parameters:
+        - {$ref: "#/components/parameters/ContentDigest"}
       requestBody:
         required: false
         content:
@@ -3950,6 +3991,8 @@ paths:
       description: |
         Opens a temporary link if the peer has none, and sends four pings. The test takes at most
         ten seconds and does not pin the peer. The response is `200` for an unreachable peer too.
+      parameters:
+        - {$ref: "#/components/parameters/ContentDigest"}
       requestBody:
         required: true
         content:
@@ -3994,6 +4037,8 @@ paths:
         Speed limits do not apply, and the ramp-up time of the connection is excluded. The test
         creates no transfer and stores nothing. A node runs one test at a time
         (`bandwidth_test_runs`).
+      parameters:
+        - {$ref: "#/components/parameters/ContentDigest"}
       requestBody:
         required: true
         content:
@@ -4055,6 +4100,7 @@ paths:
         - name: seconds
           in: query
           schema: {type: integer, minimum: 1, maximum: 10, default: 3}
+        - {$ref: "#/components/parameters/ContentDigest"}
       requestBody:
         required: true
         content:
@@ -4073,6 +4119,7 @@ paths:
               example: {bytes_per_s: 116000000}
         "400": {$ref: "#/components/responses/Problem"}
         "409": {$ref: "#/components/responses/Problem"}
+        "415": {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
   /api/v1/diag/tasks:
     get:
@@ -4189,6 +4236,8 @@ paths:
       security: [{token: ["admin"]}]
       tags: [tokens]
       summary: Create a token
+      parameters:
+        - {$ref: "#/components/parameters/ContentDigest"}
       requestBody:
         required: true
         content:
@@ -4253,6 +4302,8 @@ paths:
       tags: [cluster]
       summary: Create a cluster with this node as its first member
       description: The new cluster keeps the contents of the node's shared documents.
+      parameters:
+        - {$ref: "#/components/parameters/ContentDigest"}
       requestBody:
         required: false
         content:
@@ -4303,6 +4354,8 @@ paths:
         A node that is already a member of that cluster reconnects to the addresses of the code,
         even if the code is used or expired, and responds with `204` whether or not a member is
         reached.
+      parameters:
+        - {$ref: "#/components/parameters/ContentDigest"}
       requestBody:
         required: true
         content:
@@ -4436,6 +4489,8 @@ paths:
         A single-use invitation is bound to the first node that uses it, and must be redeemed at
         the node that created it. A reusable invitation admits any number of nodes through any
         member.
+      parameters:
+        - {$ref: "#/components/parameters/ContentDigest"}
       requestBody:
         required: false
         content:
@@ -4538,6 +4593,7 @@ paths:
         - {name: ttl, in: query, description: Delete the key after this many seconds unless it is renewed with `renewKey`., schema: {type: number, minimum: 1, maximum: 86400}, example: 15}
         - {$ref: "#/components/parameters/IfMatch"}
         - {$ref: "#/components/parameters/IfNoneMatch"}
+        - {$ref: "#/components/parameters/ContentDigest"}
       requestBody:
         description: The value, at most 64 KiB.
         required: false
@@ -4555,6 +4611,7 @@ paths:
         "409": {$ref: "#/components/responses/Problem"}
         "412": {$ref: "#/components/responses/PreconditionFailed"}
         "413": {$ref: "#/components/responses/Problem"}
+        "415": {$ref: "#/components/responses/Problem"}
         "503": {$ref: "#/components/responses/Problem"}
         "504": {$ref: "#/components/responses/Problem"}
         "507": {$ref: "#/components/responses/Problem"}
@@ -4649,7 +4706,7 @@ paths:
                 required: [items, next]
                 properties:
                   items: {type: array, items: {$ref: "#/components/schemas/SharedSetting"}}
-                  next: {$ref: "#/components/schemas/Next"}
+                  next: {$ref: "#/components/schemas/Next", readOnly: true}
               example: {items: [{name: log.level, label: rack=a, value: debug, revision: 17}], next: null}
         "409": {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
@@ -4666,15 +4723,20 @@ paths:
 
         `data_dir` and the groups `node`, `cluster`, `http`, `p2p`, `discovery` and `access` can
         only be set locally.
+      parameters:
+        - {$ref: "#/components/parameters/ContentDigest"}
       requestBody:
         required: true
         content:
           application/json:
             schema:
               type: object
-              required: [values]
-              additionalProperties: false
+              description: Either `values` with an optional `label`, or `items`.
               properties:
+                items:
+                  type: array
+                  description: Settings as `listSharedSettings` returns them. Settings that are not listed stay.
+                  items: {$ref: "#/components/schemas/SharedSetting"}
                 label: {type: [string, "null"], maxLength: 303, description: "Only nodes with this label in `node.labels`. `id=NODE_ID` selects one node, and `null` selects all."}
                 values:
                   type: object
@@ -4695,6 +4757,7 @@ paths:
               example: {at_start: []}
         "400": {$ref: "#/components/responses/Problem"}
         "409": {$ref: "#/components/responses/Problem"}
+        "415": {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
   /api/v1/cluster/recover:
     post:
@@ -4739,6 +4802,7 @@ paths:
       parameters:
         - {$ref: "#/components/parameters/IfMatch"}
         - {$ref: "#/components/parameters/IfNoneMatch"}
+        - {$ref: "#/components/parameters/ContentDigest"}
       requestBody:
         required: true
         content:
@@ -4891,6 +4955,7 @@ paths:
       summary: Forward a POST request to another member
       parameters:
         - {$ref: "#/components/parameters/AnyQuery"}
+        - {$ref: "#/components/parameters/ContentDigest"}
       requestBody:
         required: false
         content:
@@ -4902,6 +4967,7 @@ paths:
         "202": {$ref: "#/components/responses/FromNode"}
         "204": {$ref: "#/components/responses/FromNode204"}
         "400": {$ref: "#/components/responses/Problem"}
+        "415": {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
     put:
       operationId: putToNode
@@ -4910,6 +4976,7 @@ paths:
       summary: Forward a PUT request to another member
       parameters:
         - {$ref: "#/components/parameters/AnyQuery"}
+        - {$ref: "#/components/parameters/ContentDigest"}
       requestBody:
         required: false
         content:
@@ -4920,6 +4987,7 @@ paths:
         "201": {$ref: "#/components/responses/FromNode"}
         "204": {$ref: "#/components/responses/FromNode204"}
         "400": {$ref: "#/components/responses/Problem"}
+        "415": {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
     patch:
       operationId: patchAtNode
@@ -4928,6 +4996,7 @@ paths:
       summary: Forward a PATCH request to another member
       parameters:
         - {$ref: "#/components/parameters/AnyQuery"}
+        - {$ref: "#/components/parameters/ContentDigest"}
       requestBody:
         required: false
         content:
@@ -4937,6 +5006,7 @@ paths:
         "200": {$ref: "#/components/responses/FromNode"}
         "204": {$ref: "#/components/responses/FromNode204"}
         "400": {$ref: "#/components/responses/Problem"}
+        "415": {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
     delete:
       operationId: deleteFromNode
@@ -4975,6 +5045,8 @@ paths:
         After several failed attempts, the node responds with 429 for an increasing period. The
         cookie is intended for this node's dashboard: a modifying request must also send the
         header `X-Firn-Page: 1`.
+      parameters:
+        - {$ref: "#/components/parameters/ContentDigest"}
       requestBody:
         required: true
         content:
@@ -5051,6 +5123,8 @@ paths:
       security: []
       tags: [users]
       summary: Log in with the code of a login link
+      parameters:
+        - {$ref: "#/components/parameters/ContentDigest"}
       requestBody:
         required: true
         content:
@@ -5103,16 +5177,17 @@ paths:
       parameters:
         - {$ref: "#/components/parameters/IfMatch"}
         - {$ref: "#/components/parameters/IfNoneMatch"}
+        - {$ref: "#/components/parameters/ContentDigest"}
       requestBody:
         required: false
         content:
           application/json:
             schema:
               type: object
-              additionalProperties: false
               properties:
+                enabled: {type: boolean, description: "`false` has the effect of `disableRemote`."}
                 listen:
-                  type: string
+                  type: [string, "null"]
                   description: |
                     IP:PORT. By default, an address that is already open is kept. Otherwise the
                     node opens 0.0.0.0 at the port of its first address.
@@ -5214,6 +5289,7 @@ paths:
       parameters:
         - {$ref: "#/components/parameters/IfMatch"}
         - {$ref: "#/components/parameters/IfNoneMatch"}
+        - {$ref: "#/components/parameters/ContentDigest"}
       requestBody:
         required: true
         content:
@@ -5253,6 +5329,19 @@ components:
         set, it is required on all addresses, unless `http.local_trust` is true. `Authorization:
         Basic` with the token as password works as well, and so does the cookie of a session.
   parameters:
+    ContentDigest:
+      name: Content-Digest
+      in: header
+      description: |
+        Digests of the body as it is sent (RFC 9530). If a `sha-256` or `sha-512` digest does not
+        match, the request has no effect and fails with `digest_mismatch`. Other algorithms are
+        ignored; if there are only such, the response has `Want-Content-Digest`.
+
+        `Repr-Digest` is checked in the same way. Either may follow a chunked body, if `Trailer`
+        announces it. The digest of a sparse upload covers the encoded body, or the file if its
+        descriptor is passed.
+      schema: {type: string}
+      example: "sha-256=:47DEQpj8HBSa+/TImW+5JCeuQeRkm5NMpJWZG3hSuFU=:"
     ImageName:
       name: name
       in: path
@@ -5815,7 +5904,7 @@ components:
         name: {type: string}
         label: {type: [string, "null"], description: "The label in `node.labels` that selects nodes, or `id=NODE_ID`. `null` selects all nodes."}
         value: {type: string, description: As written in the settings file.}
-        revision: {type: integer, minimum: 1}
+        revision: {type: integer, minimum: 1, readOnly: true}
     KeyChanges:
       type: object
       required: [items, next, lost]
@@ -5899,8 +5988,9 @@ components:
       required: [peers, open_without_cluster, tickets]
       properties:
         peers: {$ref: "#/components/schemas/AccessPeers"}
-        open_without_cluster: {type: boolean, description: Nodes on the local network may read while this node has no cluster.}
+        open_without_cluster: {type: boolean, description: Nodes on the local network may read while this node has no cluster., readOnly: true}
         tickets:
+          readOnly: true
           type: array
           items:
             type: object
@@ -5933,7 +6023,6 @@ components:
         - {type: array, maxItems: 1000, items: {type: string}}
     AccessSet:
       type: object
-      additionalProperties: false
       required: [peers]
       properties:
         peers:
@@ -5966,10 +6055,10 @@ components:
       properties:
         enabled: {type: boolean, description: The node listens at an address that is not a loopback address.}
         listen: {type: [string, "null"], description: The address that `enableRemote` has opened.}
-        configured: {type: array, items: {type: string}, description: The external addresses in `http.listen`.}
-        urls: {type: array, items: {type: string}, description: Where other machines reach the node.}
-        fingerprint: {type: [string, "null"], description: "As in `Session`; null with `http.tls_cert`."}
-        problem: {type: [string, "null"], description: Why the stored address could not be opened at startup.}
+        configured: {type: array, items: {type: string}, description: The external addresses in `http.listen`., readOnly: true}
+        urls: {type: array, items: {type: string}, description: Where other machines reach the node., readOnly: true}
+        fingerprint: {type: [string, "null"], description: "As in `Session`; null with `http.tls_cert`.", readOnly: true}
+        problem: {type: [string, "null"], description: Why the stored address could not be opened at startup., readOnly: true}
     Login:
       type: object
       additionalProperties: false
@@ -5984,13 +6073,12 @@ components:
       type: object
       required: [name, role, changed]
       properties:
-        name: {type: string}
+        name: {type: string, readOnly: true}
         role: {$ref: "#/components/schemas/Role"}
-        changed: {$ref: "#/components/schemas/Time"}
+        changed: {$ref: "#/components/schemas/Time", readOnly: true}
     Role: {type: string, enum: [viewer, operator, admin]}
     UserPut:
       type: object
-      additionalProperties: false
       properties:
         password: {type: string, minLength: 8, maxLength: 256, description: Required for a new user.}
         role: {$ref: "#/components/schemas/Role"}
@@ -6092,6 +6180,7 @@ components:
             critical: {$ref: "#/components/schemas/Rates"}
         exempt_local: {type: boolean, description: "Peers at private, link-local and loopback addresses have no limits."}
         now:
+          readOnly: true
           allOf: [{$ref: "#/components/schemas/Rates"}]
           description: Current total limits of the node, with the schedule and slow mode applied.
         slow_mode: {type: boolean, description: "While true, `slow_mode_limits` cap the total limits, including those of the schedule."}
@@ -7002,13 +7091,14 @@ components:
       description: "`raw` is any file that is not in one of the other formats."
     PlacementPut:
       type: object
-      additionalProperties: false
       required: [replicas]
       properties:
         replicas:
           oneOf:
             - {type: integer, minimum: 1, maximum: 1000}
             - {type: string, enum: [all, auto]}
+            - {type: "null", description: Remove the policy of this version.}
+        auto: {type: [object, "null"], description: "As in `Placement`. With `replicas: auto`, it provides the defaults of `minimum` and `unused_after_s`."}
         minimum: {type: integer, minimum: 1, maximum: 1000, description: "Only with `auto`: the replicas of an unused version. The default is 2."}
         unused_after_s: {type: integer, minimum: 0, maximum: 31622400, description: "Only with `auto`: how long a node keeps a replica after its VMs have stopped using the image. The default is 7 days."}
         where:
@@ -7039,17 +7129,21 @@ components:
             spread: {type: [string, "null"]}
         where: {type: [object, "null"], additionalProperties: {type: string}}
         spread: {type: [string, "null"]}
-        wanted: {type: integer, description: "`replicas` as a number; 1 without a policy."}
+        wanted: {type: integer, description: "`replicas` as a number; 1 without a policy.", readOnly: true}
         online:
+          readOnly: true
           type: integer
           description: Replicas on nodes that are online and have the labels of `where`.
         satisfiable:
+          readOnly: true
           type: boolean
           description: Whether enough nodes can hold a replica.
         warning:
+          readOnly: true
           type: [string, "null"]
           description: Why there are too few replicas; `null` if there are enough.
         items:
+          readOnly: true
           type: array
           items:
             type: object
@@ -7145,7 +7239,6 @@ components:
               reason: {type: string, description: A human-readable explanation of the state.}
     ImageFacts:
       type: object
-      additionalProperties: false
       properties:
         os: {type: [string, "null"], maxLength: 64}
         arch: {type: [string, "null"], maxLength: 64}
@@ -7156,8 +7249,10 @@ components:
           additionalProperties: {type: [string, "null"], maxLength: 255}
     ImagePut:
       type: object
-      additionalProperties: false
-      description: Either `version` alone, or `hash` with any fields other than `version`.
+      description: |
+        Either `version` alone, or `hash` with any fields other than `version`. An `Image` from GET
+        is accepted too: it sets the metadata if its `version` is the one in the path, and
+        otherwise points the channel in the path to that version.
       properties:
         hash: {$ref: "#/components/schemas/Hash"}
         version: {$ref: "#/components/schemas/ImageWord"}
@@ -7172,11 +7267,12 @@ components:
       type: object
       required: [name, version, hash, size, format, virtual_size, added, node, conflict, channels, state]
       properties:
-        name: {$ref: "#/components/schemas/ImageWord"}
-        version: {$ref: "#/components/schemas/ImageWord"}
-        hash: {$ref: "#/components/schemas/Hash"}
-        size: {type: integer, description: Bytes of the file.}
+        name: {$ref: "#/components/schemas/ImageWord", readOnly: true}
+        version: {$ref: "#/components/schemas/ImageWord", readOnly: true}
+        hash: {$ref: "#/components/schemas/Hash", readOnly: true}
+        size: {type: integer, description: Bytes of the file., readOnly: true}
         origin:
+          readOnly: true
           type: object
           description: The download from which the version was first imported.
           required: [url]
@@ -7188,34 +7284,39 @@ components:
             checksum_url: {type: string, description: "The sums file, unless its URL had credentials or a query."}
             unpack: {type: boolean}
             convert: {type: string}
-        format: {$ref: "#/components/schemas/ImageFormat"}
-        virtual_size: {type: integer, description: Bytes of the disk that a guest sees.}
-        allocated_size: {type: integer, description: "Bytes that a copy occupies, without holes. Absent if an older node added the version."}
+        format: {$ref: "#/components/schemas/ImageFormat", readOnly: true}
+        virtual_size: {type: integer, description: Bytes of the disk that a guest sees., readOnly: true}
+        allocated_size: {type: integer, description: "Bytes that a copy occupies, without holes. Absent if an older node added the version.", readOnly: true}
         os: {type: string}
         arch: {type: string}
         description: {type: string}
         labels: {type: object, additionalProperties: {type: string}}
-        added: {type: string, format: date-time}
-        node: {type: string, description: Id of the node that added it.}
+        added: {type: string, format: date-time, readOnly: true}
+        node: {type: string, description: Id of the node that added it., readOnly: true}
         conflict:
+          readOnly: true
           type: boolean
           description: Another node concurrently added this version with different content.
         channels:
+          readOnly: true
           type: array
           items: {$ref: "#/components/schemas/ImageWord"}
           description: The channels that point to this version.
         archive:
+          readOnly: true
           type: string
           description: >-
             The file must be unpacked before a VM can start from it: `ova`, `tar`, `zip`, `7z`,
             `gzip`, `bzip2`, `xz` or `zstd`. Absent for other files.
         nbd_socket:
+          readOnly: true
           type: string
           description: >-
             Path of the Unix socket on which the answering node exports this version through NBD,
             as `NAME:VERSION@HASH`. Absent in lists, and if `nbd.listen` is empty.
-        in_use: {$ref: "#/components/schemas/ImageUsers"}
+        in_use: {$ref: "#/components/schemas/ImageUsers", readOnly: true}
         replicas:
+          readOnly: true
           type: object
           description: A summary of the version's placement. Present only in lists.
           required: [wanted, online, fetching, short]
@@ -7225,6 +7326,7 @@ components:
             fetching: {type: integer, description: Online nodes that are assigned a replica and have a source for it.}
             short: {type: boolean, description: Too few replicas are online.}
         readers:
+          readOnly: true
           type: array
           description: >-
             The nodes on which the disk of this version was read in the last day. Absent in
@@ -7241,6 +7343,7 @@ components:
                 format: date-time
                 description: The latest read was at this time or up to an hour later.
         state:
+          readOnly: true
           type: string
           enum: [complete, partial, absent]
           description: The state of the file on this node.
@@ -7248,12 +7351,11 @@ components:
       type: object
       required: [name, hash, format]
       properties:
-        name: {$ref: "#/components/schemas/TagName"}
+        name: {$ref: "#/components/schemas/TagName", readOnly: true}
         hash: {$ref: "#/components/schemas/Hash"}
         format: {$ref: "#/components/schemas/Format"}
     TagWrite:
       type: object
-      additionalProperties: false
       required: [hash]
       properties:
         hash: {$ref: "#/components/schemas/Hash"}
@@ -7299,12 +7401,11 @@ components:
         - {required: [hash]}
     TransferPatch:
       type: object
-      additionalProperties: false
       properties:
-        state: {type: string, enum: [paused, running], description: "`running`: put a paused transfer back into the queue, or start the next attempt now."}
+        state: {type: string, enum: [paused, running, queued, completed, failed, cancelled], description: "`running` or `queued`: put a paused transfer back into the queue, or start the next attempt now. An ended transfer accepts only its own state and values."}
         priority: {$ref: "#/components/schemas/Priority"}
         max_bps: {type: integer, minimum: 0, description: "Speed limit in bytes per second; 0: none."}
-        position: {type: integer, minimum: 1, maximum: 1000000, description: Position in the queue. Transfers of higher priority remain ahead.}
+        position: {type: [integer, "null"], minimum: 1, maximum: 1000000, description: Position in the queue. Transfers of higher priority remain ahead.}
     DocName:
       type: string
       maxLength: 255
@@ -7530,43 +7631,43 @@ components:
       type: object
       required: [id, hash, format, state, size, bytes_done, bytes_fetched, rate_bps, sources, tag, name, keep, error, created, started, ended, direction, priority, position, max_bps, deadline, attempts, next_attempt, requests, base, bytes_copied, bytes_wire, saved_zeros, saved_compression, remaining_s]
       properties:
-        id: {$ref: "#/components/schemas/TransferId"}
-        hash: {$ref: "#/components/schemas/Hash"}
-        format: {$ref: "#/components/schemas/Format"}
+        id: {$ref: "#/components/schemas/TransferId", readOnly: true}
+        hash: {$ref: "#/components/schemas/Hash", readOnly: true}
+        format: {$ref: "#/components/schemas/Format", readOnly: true}
         state: {$ref: "#/components/schemas/TransferState"}
-        size: {type: [integer, "null"], minimum: 0, description: Null while unknown.}
-        bytes_done: {$ref: "#/components/schemas/Bytes", description: "Verified bytes on this node, from any source."}
-        bytes_fetched: {$ref: "#/components/schemas/Bytes", description: "Content bytes fetched by this transfer, including zeros and before compression."}
-        rate_bps: {type: integer, minimum: 0, description: "Fetched bytes per second, after the savings by zeros and compression."}
-        sources: {type: array, items: {$ref: "#/components/schemas/Source"}}
-        tag: {oneOf: [{type: "null"}, {$ref: "#/components/schemas/TagName"}]}
-        name: {type: [string, "null"], description: Name of the file on this node or on another member of the cluster.}
-        keep: {type: [string, "null"], enum: [collection, cache, null], description: The value given when the transfer was started.}
-        error: {oneOf: [{type: "null"}, {$ref: "#/components/schemas/Failure"}], description: "Why the transfer failed; while `next_attempt` is set, why the last attempt failed."}
-        direction: {const: download}
+        size: {type: [integer, "null"], minimum: 0, description: Null while unknown., readOnly: true}
+        bytes_done: {$ref: "#/components/schemas/Bytes", description: "Verified bytes on this node, from any source.", readOnly: true}
+        bytes_fetched: {$ref: "#/components/schemas/Bytes", description: "Content bytes fetched by this transfer, including zeros and before compression.", readOnly: true}
+        rate_bps: {type: integer, minimum: 0, description: "Fetched bytes per second, after the savings by zeros and compression.", readOnly: true}
+        sources: {type: array, items: {$ref: "#/components/schemas/Source"}, readOnly: true}
+        tag: {oneOf: [{type: "null"}, {$ref: "#/components/schemas/TagName"}], readOnly: true}
+        name: {type: [string, "null"], description: Name of the file on this node or on another member of the cluster., readOnly: true}
+        keep: {type: [string, "null"], enum: [collection, cache, null], description: The value given when the transfer was started., readOnly: true}
+        error: {oneOf: [{type: "null"}, {$ref: "#/components/schemas/Failure"}], description: "Why the transfer failed; while `next_attempt` is set, why the last attempt failed.", readOnly: true}
+        direction: {const: download, readOnly: true}
         request_id: {type: [string, "null"], readOnly: true, description: "The request that started the transfer; null if the node started it."}
-        bottleneck: {oneOf: [{type: "null"}, {$ref: "#/components/schemas/Bottleneck"}], description: "Null if the transfer is paused or has ended, and while the measurements show no single cause."}
-        part_of: {$ref: "#/components/schemas/PartOf", description: Present only in lists.}
-        folder_size: {type: integer, minimum: 0, description: "The total size of the files of a completed collection. In `size`, identical files count once. Present only in lists, and only while the node has the collection."}
-        import: {oneOf: [{type: "null"}, {$ref: "#/components/schemas/Import"}], description: Null unless the transfer is an import from a URL.}
+        bottleneck: {oneOf: [{type: "null"}, {$ref: "#/components/schemas/Bottleneck"}], description: "Null if the transfer is paused or has ended, and while the measurements show no single cause.", readOnly: true}
+        part_of: {$ref: "#/components/schemas/PartOf", description: Present only in lists., readOnly: true}
+        folder_size: {type: integer, minimum: 0, description: "The total size of the files of a completed collection. In `size`, identical files count once. Present only in lists, and only while the node has the collection.", readOnly: true}
+        import: {oneOf: [{type: "null"}, {$ref: "#/components/schemas/Import"}], description: Null unless the transfer is an import from a URL., readOnly: true}
         priority: {$ref: "#/components/schemas/Priority"}
         position: {type: [integer, "null"], minimum: 1, description: Position in the queue; null if the transfer is not queued.}
         max_bps: {type: integer, minimum: 0, description: "Speed limit in bytes per second; 0: none."}
-        deadline: {type: [string, "null"], format: date-time}
-        attempts: {type: integer, minimum: 0, description: Number of attempts since the last one that received data.}
-        next_attempt: {type: [string, "null"], format: date-time}
-        requests: {type: integer, minimum: 0, description: Number of open requests to its sources.}
-        base: {oneOf: [{type: "null"}, {$ref: "#/components/schemas/Hash"}], description: "The value given when the transfer was started. For an image, the default is the nearest version that this node has."}
-        bytes_copied: {$ref: "#/components/schemas/Bytes", description: "Bytes copied from `base`; `bytes_fetched` does not contain them."}
-        bytes_wire: {$ref: "#/components/schemas/Bytes", description: "Bytes received from peers: `bytes_fetched` minus `saved_zeros` and `saved_compression`, plus hashes, block lists and discarded data. Packet headers are not counted."}
-        saved_zeros: {$ref: "#/components/schemas/Bytes", description: "The part of `bytes_fetched` that consists of zeros and was not sent."}
-        saved_compression: {$ref: "#/components/schemas/Bytes", description: "The number of bytes by which compression reduced the rest of `bytes_fetched`."}
-        space_needed: {type: [integer, "null"], minimum: 0, description: "Estimated bytes that the complete blob takes on disk, without holes. Null for a hash sequence, and while the node has no estimate."}
-        expected_size: {type: [integer, "null"], minimum: 0, description: "The total size without holes that the ticket claims; an estimate while `size` is null. It is not kept across a restart."}
-        remaining_s: {type: [integer, "null"], minimum: 0, description: "Estimated seconds until the transfer is complete; null if no estimate is possible."}
-        created: {$ref: "#/components/schemas/Time"}
-        started: {type: [string, "null"], format: date-time}
-        ended: {type: [string, "null"], format: date-time}
+        deadline: {type: [string, "null"], format: date-time, readOnly: true}
+        attempts: {type: integer, minimum: 0, description: Number of attempts since the last one that received data., readOnly: true}
+        next_attempt: {type: [string, "null"], format: date-time, readOnly: true}
+        requests: {type: integer, minimum: 0, description: Number of open requests to its sources., readOnly: true}
+        base: {oneOf: [{type: "null"}, {$ref: "#/components/schemas/Hash"}], description: "The value given when the transfer was started. For an image, the default is the nearest version that this node has.", readOnly: true}
+        bytes_copied: {$ref: "#/components/schemas/Bytes", description: "Bytes copied from `base`; `bytes_fetched` does not contain them.", readOnly: true}
+        bytes_wire: {$ref: "#/components/schemas/Bytes", description: "Bytes received from peers: `bytes_fetched` minus `saved_zeros` and `saved_compression`, plus hashes, block lists and discarded data. Packet headers are not counted.", readOnly: true}
+        saved_zeros: {$ref: "#/components/schemas/Bytes", description: "The part of `bytes_fetched` that consists of zeros and was not sent.", readOnly: true}
+        saved_compression: {$ref: "#/components/schemas/Bytes", description: "The number of bytes by which compression reduced the rest of `bytes_fetched`.", readOnly: true}
+        space_needed: {type: [integer, "null"], minimum: 0, description: "Estimated bytes that the complete blob takes on disk, without holes. Null for a hash sequence, and while the node has no estimate.", readOnly: true}
+        expected_size: {type: [integer, "null"], minimum: 0, description: "The total size without holes that the ticket claims; an estimate while `size` is null. It is not kept across a restart.", readOnly: true}
+        remaining_s: {type: [integer, "null"], minimum: 0, description: "Estimated seconds until the transfer is complete; null if no estimate is possible.", readOnly: true}
+        created: {$ref: "#/components/schemas/Time", readOnly: true}
+        started: {type: [string, "null"], format: date-time, readOnly: true}
+        ended: {type: [string, "null"], format: date-time, readOnly: true}
     Bottleneck:
       type: object
       description: What has limited a transfer for most of the last three seconds.
@@ -7793,6 +7894,7 @@ components:
         - unsupported_media_type
         - range_not_satisfiable
         - hash_mismatch
+        - digest_mismatch
         - peer_wrong_identity
         - doc_lines_failed
         - peer_refused

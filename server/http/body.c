@@ -6,11 +6,11 @@
 #include <strings.h>
 
 #include "base/sparse_stream.h"
+#include "server/http/body_spool.h"
 #include "server/http/digest.h"
 #include "server/http/reply.h"
 #include "server/http/routes.h"
 #include "server/http/server.h"
-#include "server/http/spool.h"
 
 /* After this many bytes of a spool, the thread serves its other connections. */
 #define REPLAY_STEP_BYTES (4u << 20)
@@ -31,9 +31,9 @@ struct body_check {
     struct digests actual; /* once the digester has finished */
     bool is_deferred;      /* see body_digest_defer() */
     bool is_verified;
-    uint64_t hashed;     /* bytes of the body */
-    size_t unconsumed;   /* hashed bytes that will be delivered again */
-    struct spool *spool; /* NULL: no byte is spooled */
+    uint64_t hashed;          /* bytes of the body */
+    size_t unconsumed;        /* hashed bytes that will be delivered again */
+    struct body_spool *spool; /* NULL: no byte is spooled */
 };
 
 /* What the header or trailer section says about the body. */
@@ -272,9 +272,9 @@ static void add_to_spool(struct call *c, const char *bytes, size_t len)
         return;
     }
     if (check->spool == NULL)
-        e = spool_new(node->store, node->data_dir, &check->spool);
+        e = body_spool_new(node->store, node->data_dir, &check->spool);
     if (e == ERR_OK)
-        e = spool_write(check->spool, bytes, len);
+        e = body_spool_write(check->spool, bytes, len);
     if (e == ERR_OK)
         return;
     err_set(&em, "the body cannot be kept until its digest is checked: %s",
@@ -294,17 +294,18 @@ static void yield_thread(struct call *c)
 /* Returns true when the handler has consumed the spool. */
 static bool replay_spool(struct call *c)
 {
-    struct spool *spool = c->check->spool;
+    struct body_spool *spool = c->check->spool;
     struct slice piece;
 
     for (size_t sum = 0; sum < REPLAY_STEP_BYTES; sum += piece.len) {
-        if (spool_peek(spool, &piece) != ERR_OK) {
+        if (body_spool_peek(spool, &piece) != ERR_OK) {
             reply_err(c, ERR_IO, SUBJECT_NODE, NULL);
             return false;
         }
         if (piece.len == 0)
             return true;
-        spool_consume(spool, c->take(c, (const char *)piece.ptr, piece.len));
+        body_spool_consume(spool,
+                           c->take(c, (const char *)piece.ptr, piece.len));
         if (c->response != NULL || c->is_waiting)
             return false;
     }
@@ -393,7 +394,7 @@ void body_clear(struct call *c)
     if (c->check == NULL)
         return;
     digester_finish(&c->check->digester, NULL);
-    spool_free(c->check->spool);
+    body_spool_free(c->check->spool);
     free(c->check);
     c->check = NULL;
 }

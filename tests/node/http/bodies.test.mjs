@@ -15,6 +15,7 @@ import { batchOf, noise } from '../lib/content.mjs';
 import { Firnd } from '../lib/firnd.mjs';
 import { startCluster } from '../lib/kv.mjs';
 import { releasedPrograms } from '../lib/released.mjs';
+import { tempDir } from '../lib/scope.mjs';
 import { until } from '../lib/wait.mjs';
 
 const old = releasedPrograms('6f22737');
@@ -225,18 +226,6 @@ test('a cluster', async (t) => {
     }
   });
 
-  await t.test('the digest of a passed descriptor covers the file', async () => {
-    const file = join(a.dir, 'passed');
-    const content = noise(200_000);
-    writeFileSync(file, content);
-    const { socket } = await get(a, '/upload-options');
-    const pass = async (digest) => JSON.parse((await promisify(execFile)('python3',
-      ['-c', PASS_DESCRIPTOR, socket, file, 'passed', digest])).stdout);
-    assert.equal((await pass(WRONG)).code, 'digest_mismatch');
-    assert.equal(await exists(a, '/tags/passed'), false);
-    await succeeds(a, 'PUT', `/blobs/${(await pass(digestOf(content))).hash}`, content);
-  });
-
   await t.test('the forms of the header', async () => {
     const put = (headers, trailers) => [a, 'PUT', '/blobs', 'body', headers, trailers];
     const right = digestOf('body');
@@ -251,6 +240,19 @@ test('a cluster', async (t) => {
     assert.match((await succeeds(...put({ 'content-digest': 'md5=:AAAA:' }))).headers['want-content-digest'], /sha-256/);
     await fails('digest_mismatch', a, 'PUT', `/blobs/${hash}`, 'body', { expect: '100-continue', 'content-digest': WRONG });
   });
+});
+
+test('the digest of a passed descriptor covers the file', async (t) => {
+  const socket = join(tempDir(t), 'firn.sock');
+  const node = await Firnd.start(t, { args: [`--http.listen=127.0.0.1:0,unix:${socket}`] });
+  const file = join(node.dir, 'passed');
+  const content = noise(200_000);
+  writeFileSync(file, content);
+  const pass = async (digest) => JSON.parse((await promisify(execFile)('python3',
+    ['-c', PASS_DESCRIPTOR, socket, file, 'passed', digest])).stdout);
+  assert.equal((await pass(WRONG)).code, 'digest_mismatch');
+  assert.equal(await exists(node, '/tags/passed'), false);
+  await succeeds(node, 'PUT', `/blobs/${(await pass(digestOf(content))).hash}`, content);
 });
 
 test('the digest is checked for a released member', { skip: old.skip }, async (t) => {

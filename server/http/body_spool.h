@@ -10,20 +10,21 @@
 #include "base/buf.h"
 #include "base/err.h"
 
-struct spool;
+struct body_spool;
 struct store;
 
 /* Create the file in the folder `dir`. ERR_NOMEM, and the errors of open() */
-ERR_RESULT enum err spool_new(struct store *store, const char *dir,
-                              struct spool **out);
-void spool_free(struct spool *s); /* may be NULL */
+ERR_RESULT enum err body_spool_new(struct store *store, const char *dir,
+                                   struct body_spool **out);
+void body_spool_free(struct body_spool *s); /* may be NULL */
 
 /* ERR_NO_SPACE, ERR_TOO_LARGE, ERR_IO */
-ERR_RESULT enum err spool_write(struct spool *s, const void *bytes, size_t len);
+ERR_RESULT enum err body_spool_write(struct body_spool *s, const void *bytes,
+                                     size_t len);
 
 /* Get the first bytes that are not consumed yet; none at the end. They are valid until the next
  * call. ERR_IO */
-ERR_RESULT enum err spool_peek(struct spool *s, struct slice *out);
+ERR_RESULT enum err body_spool_peek(struct body_spool *s, struct slice *out);
 
-/* Drop the first `len` bytes of the latest spool_peek(), and release their space. */
-void spool_consume(struct spool *s, size_t len);
+/* Drop the first `len` bytes of the latest body_spool_peek(), and release their space. */
+void body_spool_consume(struct body_spool *s, size_t len);

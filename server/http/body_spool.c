@@ -1,4 +1,4 @@
-#include "server/http/spool.h"
+#include "server/http/body_spool.h"
 
 #include <assert.h>
 #include <errno.h>
@@ -11,17 +11,18 @@
 
 #define PIECE_BYTES (128u << 10)
 
-struct spool {
+struct body_spool {
     struct store *store;
     int fd;
     uint64_t begin, end; /* the bytes that are not consumed */
     uint8_t piece[PIECE_BYTES];
 };
 
-enum err spool_new(struct store *store, const char *dir, struct spool **out)
+enum err body_spool_new(struct store *store, const char *dir,
+                        struct body_spool **out)
 {
     int fd = open(dir, O_TMPFILE | O_RDWR | O_CLOEXEC, 0600);
-    struct spool *s;
+    struct body_spool *s;
 
     if (fd < 0)
         return err_from_errno(errno);
@@ -37,7 +38,7 @@ enum err spool_new(struct store *store, const char *dir, struct spool **out)
     return ERR_OK;
 }
 
-void spool_free(struct spool *s)
+void body_spool_free(struct body_spool *s)
 {
     if (s == NULL)
         return;
@@ -46,7 +47,7 @@ void spool_free(struct spool *s)
     free(s);
 }
 
-static enum err append(struct spool *s, const uint8_t *bytes, size_t len)
+static enum err append(struct body_spool *s, const uint8_t *bytes, size_t len)
 {
     while (len > 0) {
         ssize_t put = write(s->fd, bytes, len);
@@ -63,7 +64,7 @@ static enum err append(struct spool *s, const uint8_t *bytes, size_t len)
     return ERR_OK;
 }
 
-enum err spool_write(struct spool *s, const void *bytes, size_t len)
+enum err body_spool_write(struct body_spool *s, const void *bytes, size_t len)
 {
     enum err e;
 
@@ -76,7 +77,7 @@ enum err spool_write(struct spool *s, const void *bytes, size_t len)
     return e;
 }
 
-enum err spool_peek(struct spool *s, struct slice *out)
+enum err body_spool_peek(struct body_spool *s, struct slice *out)
 {
     ssize_t got = pread(s->fd, s->piece, PIECE_BYTES, (off_t)s->begin);
 
@@ -86,7 +87,7 @@ enum err spool_peek(struct spool *s, struct slice *out)
     return ERR_OK;
 }
 
-void spool_consume(struct spool *s, size_t len)
+void body_spool_consume(struct body_spool *s, size_t len)
 {
     assert(len <= s->end - s->begin);
     if (len == 0)
