@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/redact.h"
+#include "base/text.h"
 #include "server/api/cluster/kv.h"
 #include "server/api/routes.h"
 #include "server/config/config.h"
@@ -261,8 +262,7 @@ static void on_written(enum err e, const struct consensus_result *r,
 {
     struct change_job *job = arg;
 
-    if ((e == ERR_UNREACHABLE || e == ERR_TIMEOUT) && job_is_open(&job->job))
-        kv_describe_missing(job->job.daemon, &job->job.em);
+    kv_describe_err(&job->job, e, true);
     /* Removing a setting that is not shared succeeds. */
     if (e == ERR_NOT_FOUND || e == ERR_RANGE)
         e = ERR_OK;
@@ -332,16 +332,34 @@ static bool read_change(struct json_in *in, const char *pointer,
         return false;
     }
     /* A setting that only a later version knows can still be removed. */
-    if (shared_check(name,
-                     out->is_removed && at < config_settings_len
-                         ? config_settings[at].initial
-                         : out->value,
-                     &em) != ERR_OK) {
+    if ((out->is_removed && at < config_settings_len
+             ? shared_check(name, config_settings[at].initial, &em)
+             : shared_normalize(name, out->value, &em)) != ERR_OK) {
         json_in_refuse_at(in, pointer, em.text);
         return false;
     }
     snprintf(out->name, sizeof out->name, "%s", name);
     shared_key(name, label, out->key);
+    return true;
+}
+
+/* Adds at most two changes to the job. */
+static bool add_change(struct json_in *in, const char *pointer,
+                       const char *name, const json_t *v, const char *label,
+                       struct change_job *job)
+{
+    char trimmed[SHARED_LABEL_SIZE];
+
+    snprintf(trimmed, sizeof trimmed, "%s", label != NULL ? label : "");
+    label_trim(trimmed);
+    if (!read_change(in, pointer, name, v, label != NULL ? trimmed : NULL,
+                     &job->at[job->len++]))
+        return false;
+    /* An older version stored the label with its spaces. */
+    if (label != NULL && strcmp(label, trimmed) != 0) {
+        job->at[job->len].is_removed = true;
+        shared_key(name, label, job->at[job->len++].key);
+    }
     return true;
 }
 
@@ -360,7 +378,7 @@ static bool check_label(struct json_in *in, const char *pointer,
 static bool read_items(struct json_in *in, json_t *items,
                        struct change_job *job)
 {
-    job->at = calloc(json_array_size(items) + 1, sizeof *job->at);
+    job->at = calloc(2 * json_array_size(items) + 1, sizeof *job->at);
     for (size_t i = 0; job->at != NULL && i < json_array_size(items); i++) {
         json_t *value, *label = NULL, *revision;
         const char *name;
@@ -378,8 +396,8 @@ static bool read_items(struct json_in *in, json_t *items,
             return false;
         }
         if (!check_label(in, pointer, json_string_value(label)) ||
-            !read_change(in, pointer, name, value, json_string_value(label),
-                         &job->at[job->len++]))
+            !add_change(in, pointer, name, value, json_string_value(label),
+                        job))
             return false;
     }
     return job->at != NULL;
@@ -405,13 +423,13 @@ static bool read_changes(struct json_in *in, struct change_job *job)
     }
     if (!check_label(in, "/label", label))
         return false;
-    job->at = calloc(json_object_size(values) + 1, sizeof *job->at);
+    job->at = calloc(2 * json_object_size(values) + 1, sizeof *job->at);
     if (job->at == NULL)
         return false;
     json_object_foreach(values, name, v)
     {
         snprintf(pointer, sizeof pointer, "/values/%.200s", name);
-        if (!read_change(in, pointer, name, v, label, &job->at[job->len++]))
+        if (!add_change(in, pointer, name, v, label, job))
             return false;
     }
     return true;

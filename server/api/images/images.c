@@ -5,6 +5,7 @@
 #include <string.h>
 #include <strings.h>
 
+#include "base/text.h"
 #include "images/copies.h"
 #include "images/leases.h"
 #include "images/usage.h"
@@ -425,7 +426,11 @@ void image_reply_err(struct call *c, const struct http_job *job)
                       word);
         break;
     case ERR_TOO_LARGE:
-        reply_problem(c, PROBLEM_TOO_LARGE, "the labels are too large");
+        /* Only the key of a channel has an explanation: see kv_describe_err(). */
+        if (job->em.text[0] != '\0')
+            reply_kv_err(c, job);
+        else
+            reply_problem(c, PROBLEM_TOO_LARGE, "the labels are too large");
         break;
     case ERR_UNREACHABLE:
     case ERR_TIMEOUT:
@@ -563,6 +568,7 @@ static bool read_filter(struct call *c, struct image_filter *f)
         !read_word(c, "label", f->label, sizeof f->label) ||
         !image_read_format(c, &f->format))
         return false;
+    label_trim(f->label);
     f->text = text != NULL ? strdup(text) : NULL;
     return true;
 }

@@ -1,7 +1,7 @@
 // Request bodies: forms and codings, digests, and JSON that GET has returned.
 
 import assert from 'node:assert/strict';
-import { execFile } from 'node:child_process';
+import { execFile, execFileSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { once } from 'node:events';
 import { readFileSync, writeFileSync } from 'node:fs';
@@ -214,6 +214,7 @@ test('a cluster', async (t) => {
   });
 
   await t.test('a body that does not match its digest has no effect', async () => {
+    const folder = tempDir(t);
     for (const [prefix, name] of [['', 'near'], [far, 'far']]) {
       const has = (path) => () => exists(a, prefix + path);
       const count = async () => (await get(a, `${prefix}/blobs?limit=1000`)).items.length;
@@ -223,6 +224,9 @@ test('a cluster', async (t) => {
       await checkDigests(a, ['PUT', `${prefix}/blobs?tag=sparse`, sparseOf(noise(1000)), SPARSE], has('/tags/sparse'));
       const before = await count();
       await checkDigests(a, ['POST', `${prefix}/blob-batch`, batchOf([noise(10)])], async () => await count() > before);
+      writeFileSync(join(folder, 'file'), noise(600_000));
+      const tar = execFileSync('tar', ['-C', folder, '-c', 'file']);
+      await checkDigests(a, ['PUT', `${prefix}/collections?tag=tar`, tar], async () => await count() > before + 1);
     }
   });
 
