@@ -4,11 +4,11 @@
  *     PUT of a hash       the blob is opened -> put_blob()
  *     put_blob()          detects the format, writes the catalogue, keeps a replica
  *     PUT of a version    points a channel to that version
+ *     PUT of an Image     a channel as above; an existing version like PATCH
  *     PATCH               changes the metadata in the catalogue */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <strings.h>
 
 #include "base/text.h"
 #include "images/copies.h"
@@ -16,6 +16,7 @@
 #include "server/api/blobs/blobs.h"
 #include "server/api/images/images.h"
 #include "server/api/routes.h"
+#include "server/http/body.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
 #include "server/import/image_publish.h"
@@ -65,7 +66,12 @@ static void put_run(void *arg)
 static void patch_synced(enum err e, void *arg)
 {
     struct image_job *patch = arg;
+    const struct image *im = catalogue_find(
+        patch->job.daemon->images, patch->name, patch->word, &patch->is_fixed);
 
+    if (e == ERR_OK && patch->has_hash &&
+        (im == NULL || !hash_equal(&im->hash, &patch->hash)))
+        e = ERR_NOT_FOUND;
     if (e != ERR_OK)
         job_finish(&patch->job, e);
     else if (image_check_version(patch))
@@ -213,22 +219,32 @@ json_t *image_metadata_of_body(struct json_in *in)
     return metadata;
 }
 
+/* Create the job that writes the metadata in `in`, and end `in`. NULL: replied. */
+static struct image_job *read_patch(struct json_in *in)
+{
+    json_t *metadata = image_metadata_of_body(in);
+    char *json = json_dumps(metadata, JSON_COMPACT);
+    struct image_job *patch = NULL;
+
+    json_decref(metadata);
+    if (json_in_end(in))
+        patch = image_job_new(in->call, patch_run);
+    if (patch == NULL) {
+        free(json);
+        return NULL;
+    }
+    patch->json = json;
+    if (json != NULL)
+        return patch;
+    reply_err(in->call, ERR_NOMEM, SUBJECT_NODE, NULL);
+    return NULL;
+}
+
 void handle_image_patch(struct call *c)
 {
-    struct image_job *patch = image_job_new(c, patch_run);
     struct json_in in;
-    json_t *metadata;
 
-    if (patch == NULL || !json_in_open(&in, c))
-        return;
-    metadata = image_metadata_of_body(&in);
-    patch->json = json_dumps(metadata, JSON_COMPACT);
-    json_decref(metadata);
-    if (!json_in_end(&in))
-        return;
-    if (patch->json == NULL)
-        reply_err(c, ERR_NOMEM, SUBJECT_NODE, NULL);
-    else
+    if (json_in_open(&in, c) && read_patch(&in) != NULL)
         call_run_any(c, image_changed);
 }
 
@@ -353,25 +369,34 @@ static void file_release(void *arg)
     blob_unref(file->blob);
 }
 
-/* `curl -d JSON` and `curl --data-binary @FILE` both send the Content-Type of a form. Only the
- * body shows whether the client meant to send a JSON request or a file. */
-static bool is_json_sent_as_form(const struct call *c, struct blob *b)
+/* `curl -d JSON` and `curl --data-binary @FILE` both send the Content-Type of a form, and other
+ * clients send text/plain or no type. Only the body shows whether the client meant to send a JSON
+ * request or a file. `curl -T FILE` sends no type either, so a body without a type is a request
+ * only if it has one of the required fields. */
+static bool is_mislabeled_json(const struct call *c, struct blob *b)
 {
-    static const char form[] = "application/x-www-form-urlencoded";
-    const char *type = call_header(c, "Content-Type");
+    bool has_type = call_header(c, "Content-Type") != NULL;
     uint64_t size = blob_size(b, NULL);
     json_t *doc = NULL;
     bool is_request;
     char *text;
 
-    if (type == NULL || strncasecmp(type, form, strlen(form)) != 0 ||
+    if ((has_type && !body_has_type(c, "application/x-www-form-urlencoded") &&
+         !body_has_type(c, "text/plain")) ||
         size == 0 || size > c->config->http_max_json_bytes)
         return false;
-    text = malloc(size);
-    if (text != NULL && image_read_blob(b, 0, text, size) == ERR_OK)
+    text = calloc(1, size + 1);
+    if (text == NULL || image_read_blob(b, 0, text, size) != ERR_OK) {
+        free(text);
+        return false;
+    }
+    if (!has_type)
         doc = json_loadb(text, size, 0, NULL);
-    is_request = json_object_get(doc, "hash") != NULL ||
-                 json_object_get(doc, "version") != NULL;
+    /* A shell may have removed the quotes of the JSON, or kept its own. */
+    is_request =
+        has_type ? text[strspn(text, " \t\r\n'")] == '{' && strlen(text) == size
+                 : json_object_get(doc, "hash") != NULL ||
+                       json_object_get(doc, "version") != NULL;
     json_decref(doc);
     free(text);
     return is_request;
@@ -389,7 +414,7 @@ static void on_file_uploaded(struct call *c)
         return;
     }
     b = take_blob(file);
-    if (is_json_sent_as_form(c, b))
+    if (is_mislabeled_json(c, b))
         reply_problem(c, PROBLEM_UNSUPPORTED_MEDIA_TYPE,
                       "The body is a JSON request, but it was sent as a form. "
                       "Send it with Content-Type: application/json.");
@@ -448,43 +473,77 @@ static void run_channel(struct call *c, const char *version)
     call_run_any(c, image_changed);
 }
 
+static void on_version_patched(struct call *c)
+{
+    const struct image_job *patch = c->job;
+
+    if (patch->job.err == ERR_NOT_FOUND)
+        run_hash(c, &patch->hash);
+    else
+        image_changed(c);
+}
+
+/* The fields of a version would be ignored as parts of a response, although they are writable. */
+static void refuse_metadata(struct json_in *in)
+{
+    json_t *metadata = image_metadata_of_body(in);
+    const char *name = json_object_iter_key(json_object_iter(metadata));
+
+    if (name != NULL)
+        json_in_refuse(in, name, "a channel has only the field `version`");
+    json_decref(metadata);
+}
+
+/* A version that already has this hash needs no local copy of its disk. */
+static void run_existing(struct json_in *in, const struct hash *h)
+{
+    struct image_job *patch = read_patch(in);
+
+    if (patch == NULL)
+        return;
+    patch->has_hash = true;
+    patch->hash = *h;
+    call_run_any(in->call, on_version_patched);
+}
+
 static void json_arrived(struct call *c)
 {
     char version[IMAGE_NAME_SIZE + 1] = "";
     const char *hash_text, *version_text;
     struct hash hash = {0};
     struct json_in in;
-    bool is_hash;
+    bool is_hash, is_image;
 
     if (!json_in_open(&in, c))
         return;
     hash_text = json_in_text(&in, "hash");
     version_text = json_in_text(&in, "version");
-    is_hash = hash_text != NULL;
-    if (is_hash == (version_text != NULL))
+    /* A response to GET has both. It describes a channel if it names another version. */
+    is_image = hash_text != NULL && version_text != NULL &&
+               json_object_get(in.root, "name") != NULL;
+    is_hash =
+        is_image ? strcmp(version_text, c->args[1]) == 0 : hash_text != NULL;
+    if (!is_image && is_hash == (version_text != NULL))
         json_in_refuse(&in, "",
                        "the body must have either `hash` or `version`");
     else if (is_hash && hash_parse(hash_text, &hash) != ERR_OK)
         json_in_refuse(&in, "hash", "the value must be a hash");
     else if (is_hash)
         json_decref(image_metadata_of_body(&in));
-    else
+    else if (!is_image)
+        refuse_metadata(&in);
+    if (!is_hash && !in.failed)
         snprintf(version, sizeof version, "%s", version_text);
+    if (is_image && is_hash) {
+        run_existing(&in, &hash);
+        return;
+    }
     if (!json_in_end(&in))
         return;
     if (is_hash)
         run_hash(c, &hash);
     else
         run_channel(c, version);
-}
-
-static size_t take_json(struct call *c, const char *bytes, size_t len)
-{
-    if (buf_add(&c->body, bytes, len) != ERR_OK)
-        reply_problem(c, PROBLEM_TOO_LARGE,
-                      "the body exceeds http.max_json_bytes, which is %zu",
-                      c->body.max);
-    return len;
 }
 
 /* The first bytes of an upload, as input for image_format_read(). */
@@ -569,16 +628,13 @@ void image_put_stored(struct call *c, const struct hash *h)
 
 void handle_image_put(struct call *c)
 {
-    const char *type = call_header(c, "Content-Type");
     struct image_file_job *file;
 
     if (!image_check_name(c, "?name", c->args[0]) ||
         !image_check_name(c, "?version", c->args[1]))
         return;
-    if (type != NULL && strncasecmp(type, "application/json", 16) == 0) {
-        buf_init(&c->body, c->config->http_max_json_bytes);
-        c->take = take_json;
-        c->end = json_arrived;
+    if (body_is_json(c)) {
+        body_gather_json(c, json_arrived);
         return;
     }
     if (!image_check_query(c))
