@@ -232,7 +232,7 @@ export const requests = {
   listShares: listOf(addShare),
   listCollections: listOf(({ node }) => addFolder(node)),
   addCollection: async (world) => ({ ...await taggedUpload(world), body: undefined,
-    json: { entries: [{ path: 'a', hash: await addBlob(world.node) }] } }),
+    json: { entries: [{ path: 'a', hash: await addBlob(world.node), mtime: 1_700_000_000_000 }] } }),
   putCollection: async (world) => {
     const dir = tempDir(world.scope);
     writeFileSync(join(dir, 'a'), bytes());

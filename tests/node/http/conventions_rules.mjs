@@ -197,8 +197,13 @@ export const rules = {
       const before = await read();
       assert.equal(before.status, 200);
       await trial.accepts({ body: JSON.stringify(before.body) });
-      const state = ({ headers, body }) => headers.get('etag') ?? body;
-      assert.deepEqual(state(await read()), state(before));
+      const writable = Object.entries(requestSchema(trial.op).properties)
+        .filter(([name, { readOnly }]) => !readOnly && name in before.body);
+      assert.ok(writable.length > 0, 'GET returns no field that can be written');
+      // Any write may advance a revision, and with it the ETag.
+      const state = ({ body }) => JSON.stringify(writable.map(([name]) => body[name]),
+        (name, value) => (name === 'revision' ? undefined : value));
+      assert.equal(state(await read()), state(before));
     },
   },
 
