@@ -4590,6 +4590,8 @@ paths:
         condition, and the key's current `revision`. A transaction has at most 128 operations,
         with at most 256 KiB of keys and values. It cannot name keys below `firn/`. A condition on
         a value also needs the scope `docs:read`. The cluster needs feature level 3.
+      parameters:
+        - {$ref: "#/components/parameters/ContentDigest"}
       requestBody:
         required: true
         content:

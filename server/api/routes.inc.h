@@ -265,8 +265,8 @@ ROUTE("DELETE", V1 "/docs/{doc}", "deleteDoc", "", BODY_NONE, SCOPE_DOCS_WRITE,
 ROUTE("POST", V1 "/docs/{doc}/share", "shareDoc", "", BODY_JSON,
       SCOPE_DOCS_WRITE, handle_doc_share)
 ROUTE("GET", V1 "/docs/{doc}/entries", "listDocEntries",
-      "prefix author since cursor limit enc values", BODY_NONE,
-      SCOPE_DOCS_READ, handle_doc_entries)
+      "prefix author since cursor limit enc values", BODY_NONE, SCOPE_DOCS_READ,
+      handle_doc_entries)
 ROUTE("POST", V1 "/docs/{doc}/entries", "writeDocEntries", "author",
       BODY_STREAM, SCOPE_DOCS_WRITE, handle_doc_lines)
 ROUTE("GET", V1 "/docs/{doc}/entries/{+key}", "getDocValue",
@@ -316,7 +316,7 @@ ROUTE("GET", V1 "/tokens", "listTokens", "cursor limit", BODY_NONE, SCOPE_ADMIN,
       handle_token_list)
 ROUTE("POST", V1 "/tokens", "addToken", "", BODY_JSON, SCOPE_ADMIN,
       handle_token_add)
-ROUTE("DELETE", V1 "/tokens/{name}", "deleteToken", "", BODY_NONE, SCOPE_ADMIN,
+ROUTE("DELETE", V1 "/tokens/{*name}", "deleteToken", "", BODY_NONE, SCOPE_ADMIN,
       handle_token_delete)
 
 ROUTE("GET", V1 "/cluster", "getCluster", "", BODY_NONE, SCOPE_NODE_READ,
