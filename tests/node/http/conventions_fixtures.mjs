@@ -76,7 +76,7 @@ async function addShare({ node }) {
 }
 
 async function addImage({ node }, name = unique(), version = '1') {
-  const { hash } = await node.api('PUT', `/images/${name}/${version}`, { body: bytes() });
+  const { hash } = await node.api('PUT', `/images/${name}/${version}?os=linux`, { body: bytes() });
   return { params: { name, version }, hash };
 }
 
