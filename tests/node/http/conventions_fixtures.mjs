@@ -304,7 +304,7 @@ export const requests = {
     return { node: single };
   }),
   testConnection: ({ peers }) => ({ json: { peer: peers[0].id } }),
-  testBandwidth: ({ peers }) => ({ json: { peer: peers[0].id, seconds: 1 } }),
+  testBandwidth: ({ peers }) => ({ json: { peer: peers[0].id, seconds: 1 }, observe: null }),
   putBandwidthBytes: () => ({ body: bytes(), observe: null }),
 
   listTokens: listOf(addToken),

@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 
-import { STEP_MS } from '../lib/wait.mjs';
+import { STEP_MS, until } from '../lib/wait.mjs';
 import { asOwner, requests, resources } from './conventions_fixtures.mjs';
 
 export const isForwarded = (op) => op.path === '/api/v1/nodes/{node}/{path}';
@@ -83,13 +83,18 @@ export class Trial {
     const request = await this.request();
     const search = String(new URLSearchParams({ ...request.query, ...query }));
     const url = request.node.url(this.#path(encode) + (search && `?${search}`));
-    const response = await exchange(request.node, url, {
+    const options = {
       method: this.op.method.toUpperCase(),
       body: body ?? request.body,
       headers: {
         ...(this.op.requestBody && { 'content-type': this.#contentType() }),
         ...request.headers, ...headers,
       },
+    };
+    // A node notices the end of a bandwidth test slightly later than its client.
+    const response = await until('no bandwidth test is running', async () => {
+      const attempt = await exchange(request.node, url, options);
+      return attempt.body.code !== 'bandwidth_test_runs' && attempt;
     });
     if (response.status < 400) {
       this.hasSucceeded = true;
