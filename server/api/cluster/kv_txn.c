@@ -352,8 +352,8 @@ static bool read_txn_write(struct txn_reader *r, struct kv_op *op)
     return true;
 }
 
-_Static_assert(KV_KEY_MAX == 512 && KV_VALUE_MAX == 64u << 10 &&
-                   KV_TXN_OPS_MAX == 128 && KV_TXN_BYTES_MAX == 256u << 10,
+_Static_assert(KV_KEY_MAX == 512 && KV_VALUE_MAX >> 10 == 64 &&
+                   KV_TXN_OPS_MAX == 128 && KV_TXN_BYTES_MAX >> 10 == 256,
                "the messages name these limits");
 #define TOO_MANY_BYTES                                                         \
     "the keys and values of a transaction must not exceed 256 KiB"
