@@ -244,7 +244,13 @@ void handle_image_patch(struct call *c)
 {
     struct json_in in;
 
-    if (json_in_open(&in, c) && read_patch(&in) != NULL)
+    if (!json_in_open(&in, c))
+        return;
+    /* The client would conclude from a success that it has replaced the disk. */
+    if (json_object_size(in.root) == 1 &&
+        json_object_get(in.root, "hash") != NULL)
+        json_in_refuse(&in, "hash", "the disk of a version cannot be changed");
+    if (read_patch(&in) != NULL)
         call_run_any(c, image_changed);
 }
 
@@ -369,6 +375,16 @@ static void file_release(void *arg)
     blob_unref(file->blob);
 }
 
+/* The text need not be valid JSON, because a shell may have removed its quotes or kept its own. */
+static bool is_braced_text(const char *text, size_t len)
+{
+    static const char outside[] = " \t\r\n'";
+    const char *last = strrchr(text, '}');
+
+    return strlen(text) == len && text[strspn(text, outside)] == '{' &&
+           last != NULL && last[1 + strspn(last + 1, outside)] == '\0';
+}
+
 /* `curl -d JSON` and `curl --data-binary @FILE` both send the Content-Type of a form, and other
  * clients send text/plain or no type. Only the body shows whether the client meant to send a JSON
  * request or a file. `curl -T FILE` sends no type either, so a body without a type is a request
@@ -392,11 +408,9 @@ static bool is_mislabeled_json(const struct call *c, struct blob *b)
     }
     if (!has_type)
         doc = json_loadb(text, size, 0, NULL);
-    /* A shell may have removed the quotes of the JSON, or kept its own. */
-    is_request =
-        has_type ? text[strspn(text, " \t\r\n'")] == '{' && strlen(text) == size
-                 : json_object_get(doc, "hash") != NULL ||
-                       json_object_get(doc, "version") != NULL;
+    is_request = has_type ? is_braced_text(text, size)
+                          : json_object_get(doc, "hash") != NULL ||
+                                json_object_get(doc, "version") != NULL;
     json_decref(doc);
     free(text);
     return is_request;

@@ -75,11 +75,11 @@ test('images: add, list, get, change, delete', async () => {
 
 test('images: JSON that is sent as a form does not become a disk', async () => {
   const form = (body) => ({ body, headers: { 'content-type': 'application/x-www-form-urlencoded' } });
-  for (const body of [`{"hash":"${NOWHERE}"}`, ' {"version": "12.4"}\n']) {
+  for (const body of [`{"hash":"${NOWHERE}"}`, ' {"version": "12.4"}\n', '{"name":"x"}']) {
     await refused(415, 'unsupported_media_type', 'putImage', `${IMAGES}/debian/13`, form(body));
   }
   assert.equal((await expect(200, 'getImage', `${IMAGES}/debian/latest`)).body.version, '12.4');
-  const files = [form(pattern(40_000)), form('{"name":"x"}'), form('{"hash"'), bytes('{"version":"1"}')];
+  const files = [form(pattern(40_000)), form('{"hash"'), bytes('{"version":"1"}')];
   for (const [i, file] of files.entries()) await expect(201, 'putImage', `${IMAGES}/file/${i}`, file);
 });
 
