@@ -56,7 +56,10 @@ export async function startOrigin(scope, { host = '127.0.0.1', tls } = {}) {
   });
   server.on('connection', () => origin.connections++);
   await once(server.listen(0, host), 'listening');
-  scope.after(() => server.close().closeAllConnections());
+  scope.after(() => {
+    server.close(); // returns nothing in Node.js 18
+    server.closeAllConnections();
+  });
   origin.port = server.address().port;
   origin.address = `${host}:${origin.port}`;
   origin.url = `${tls ? 'https' : 'http'}://${origin.address}`;
