@@ -603,6 +603,22 @@ static enum err get_by_transfer(struct cli *c, const struct opts *o,
     return e;
 }
 
+/* For compatibility, a complete hash with -o names the blob itself, which a user who wanted the
+ * folder does not expect. A short hash names the folder. */
+static void note_hash_list(struct cli *c, const char *hash, const char *to)
+{
+    json_t *v = NULL;
+
+    if (query_status(c, hash, &v, NULL) == ERR_OK &&
+        strcmp(api_str(v, "format"), "hash_seq") == 0)
+        cli_note(c,
+                 "%s contains the hash list of a folder, not its files.\n"
+                 "To get the files, use the folder's name or a short hash: "
+                 "firn get %.12s -o DIR",
+                 to, hash);
+    json_decref(v);
+}
+
 /* Handle a blob that is already complete on the node. */
 static enum err get_held(struct cli *c, const char *hash, const char *to,
                          struct errmsg *em)
@@ -611,6 +627,8 @@ static enum err get_held(struct cli *c, const char *hash, const char *to,
 
     if (e == ERR_OK && c->json && (to == NULL || strcmp(to, "-") != 0))
         e = get_print_held(c, hash);
+    else if (e == ERR_OK && to != NULL && strcmp(to, "-") != 0)
+        note_hash_list(c, hash, to);
     return e;
 }
 
