@@ -48,7 +48,8 @@ struct doctor {
     uint64_t asked_ms;    /* wall clock before and after the node said */
     uint64_t answered_ms; /* its own time, `date` */
     char date[40];
-    char data_dir[1024]; /* "" not known */
+    char trouble[ERRMSG_MAX]; /* why the shared settings do not apply, or "" */
+    char data_dir[1024];      /* "" not known */
     size_t counts[DOCTOR_VERDICTS];
     enum err failed; /* of writing */
 };
@@ -174,6 +175,7 @@ static void ask_settings(struct doctor *d)
 
     if (api_call(d->c, "GET", "/api/v1/config", NULL, &v, NULL) == ERR_OK)
         d->settings = by_name(json_object_get(v, "items"));
+    snprintf(d->trouble, sizeof d->trouble, "%s", api_str(v, "trouble"));
     json_decref(v);
 }
 
@@ -247,6 +249,16 @@ static double doctor_number(const struct doctor *d, const char *name,
 static bool find_metric(const struct doctor *d, const char *sample, double *out)
 {
     return d->metrics != NULL && metrics_find(d->metrics, sample, out);
+}
+
+static void check_shared_settings(struct doctor *d)
+{
+    if (*d->trouble != '\0')
+        doctor_say(d, DOCTOR_WARN, "settings",
+                   "`firn config ls --shared` lists them; correct them with "
+                   "`firn config set` or `firn config rm`.",
+                   "changes to the shared settings are not applied: %s",
+                   d->trouble);
 }
 
 /* ---- version ---- */
@@ -1416,10 +1428,13 @@ static void doctor_limits(struct doctor *d)
 typedef void check_fn(struct doctor *d);
 
 static check_fn *const of_node[] = {
-    check_version,  check_health,     check_http,       doctor_p2p,
-    doctor_cluster, doctor_addresses, doctor_discovery, doctor_peers,
-    check_clock,    check_disk,       check_data,       check_files,
-    check_tasks,
+    check_version,    check_health,
+    check_http,       doctor_p2p,
+    doctor_cluster,   doctor_addresses,
+    doctor_discovery, doctor_peers,
+    check_clock,      check_disk,
+    check_data,       check_files,
+    check_tasks,      check_shared_settings,
 };
 
 static check_fn *const of_machine[] = {

@@ -232,6 +232,21 @@ static enum err send_trimmed(struct cli *c, const char *label, json_t *values,
     return e;
 }
 
+/* Each node combines the values with its own settings, so a conflict appears only after the
+ * write. The check covers only the node that responds. */
+static void note_trouble(struct cli *c)
+{
+    json_t *v = NULL;
+
+    if (api_call(c, "GET", "/api/v1/config", NULL, &v, NULL) == ERR_OK &&
+        *api_str(v, "trouble") != '\0')
+        cli_note(c,
+                 "warning: the change is stored, but this node cannot apply "
+                 "the shared settings: %s",
+                 api_str(v, "trouble"));
+    json_decref(v);
+}
+
 static enum err change_settings(struct cli *c, const struct opts *o,
                                 bool is_removed, struct errmsg *em)
 {
@@ -254,6 +269,8 @@ static enum err change_settings(struct cli *c, const struct opts *o,
                                                values, is_removed, &answer, em);
     json_array_foreach(json_object_get(answer, "at_start"), i, name) cli_note(
         c, "%s takes effect when firnd restarts", json_string_value(name));
+    if (e == ERR_OK)
+        note_trouble(c);
     json_decref(label);
     json_decref(values);
     json_decref(answer);

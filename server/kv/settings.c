@@ -244,8 +244,14 @@ static void end_read(void *arg)
     if (are_same(&s->next, &s->read))
         return;
     s->read = s->next;
-    if (!are_same(&s->read, &s->held))
+    if (!are_same(&s->read, &s->held)) {
         begin_trial(s);
+        return;
+    }
+    /* The change that could not be applied has been withdrawn. */
+    s->problem[0] = '\0';
+    s->is_faulty = false;
+    s->retry_ms = 0;
 }
 
 /* ---- creation and shutdown ------------------------------------------------*/

@@ -100,6 +100,20 @@ test('an invalid or per-node setting is rejected, and nothing is written', async
   assert.equal(status, 400, 'not past the checks either');
 });
 
+test('firn doctor reports conflicting shared settings until they are withdrawn', async (t) => {
+  const [a] = await startCluster(t, 1);
+  const trouble = async () => (await a.api('GET', '/config')).trouble;
+  const findings = async () => (await firn(['doctor'], { url: a.url('') })).out;
+  await set(a, '--all', 'peers.ping_interval=1m');
+  await until('the node finds the conflict', trouble);
+  assert.match(await set(a, '--all', 'images.grace=5m'), /warning: .*peers\.dead_after/);
+  assert.equal((await run(a, 'rm', '--all', 'images.grace')).code, 0);
+  assert.match(await findings(), /^warn +settings .*peers\.dead_after/m);
+  assert.equal((await run(a, 'rm', '--all', 'peers.ping_interval')).code, 0);
+  await until('the conflict is gone', async () => await trouble() === null);
+  assert.doesNotMatch(await findings(), /^warn +settings/m);
+});
+
 test('shared settings apply after a restart, even while the others are offline', async (t) => {
   const [a, b, c] = await startCluster(t, 3);
   const said = await set(a, '--all', 'workers.threads=3', 'log.level=warn');
