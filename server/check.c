@@ -2,6 +2,7 @@
 
 #include <errno.h>
 #include <limits.h>
+#include <stdio.h>
 #include <string.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
@@ -35,17 +36,45 @@ static bool has_address(struct addr a)
     return is_bound;
 }
 
+/* A start creates the data directory and its parents before it listens. */
+static enum err check_socket(const char *path, const char *data_dir,
+                             struct errmsg *em)
+{
+    int len = (int)(strrchr(path, '/') - path);
+    char dir[PATH_MAX];
+    struct stat st;
+
+    snprintf(dir, sizeof dir, "%.*s/", len, path);
+    if (lstat(path, &st) == 0 && !S_ISSOCK(st.st_mode)) {
+        err_set(em, "unix:%s: the file exists and is not a socket", path);
+        return ERR_INVALID;
+    }
+    if (stat(dir, &st) == 0 || errno == EACCES ||
+        (strncmp(data_dir, path, (size_t)len) == 0 &&
+         (data_dir[len] == '/' || data_dir[len] == '\0')))
+        return ERR_OK;
+    err_set(em, "unix:%s: its directory is missing", path);
+    return ERR_INVALID;
+}
+
 /* One usable address of the list is sufficient. */
 static enum err check_listen(const char *name, const struct config_addrs *list,
-                             struct errmsg *em)
+                             const char *data_dir, struct errmsg *em)
 {
     char text[ADDR_TEXT_SIZE];
 
-    if (list->len == 0 || list->socket[0] != '\0')
-        return ERR_OK;
     for (size_t i = 0; i < list->len; i++)
         if (has_address(list->at[i]))
             return ERR_OK;
+    if (list->socket[0] != '\0') {
+        enum err e = check_socket(list->socket, data_dir, em);
+
+        if (e != ERR_OK)
+            err_wrap(em, "%s", name);
+        return e;
+    }
+    if (list->len == 0)
+        return ERR_OK;
     addr_format(&list->at[0], text);
     err_set(em, "%s: this machine does not have the address %s", name, text);
     return ERR_INVALID;
@@ -108,10 +137,10 @@ enum err check_start(const struct config *c, struct config_warnings *warnings,
     if (e == ERR_OK)
         e = node_provision_check(c, warnings, em);
     if (e == ERR_OK)
-        e = check_listen("http.listen", &c->http_listen, em);
+        e = check_listen("http.listen", &c->http_listen, dir, em);
     /* A node starts without its p2p addresses, but reaches no peer. */
-    if (c->p2p_enabled && warnings->len < CONFIG_MAX_WARNINGS &&
-        check_listen("p2p.listen", &c->p2p_listen,
+    if (e == ERR_OK && c->p2p_enabled && warnings->len < CONFIG_MAX_WARNINGS &&
+        check_listen("p2p.listen", &c->p2p_listen, dir,
                      &warnings->at[warnings->len]) != ERR_OK)
         warnings->len++;
     if (e == ERR_OK)
