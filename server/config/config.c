@@ -351,8 +351,11 @@ void config_allowed(const struct setting *s, char *out, size_t size)
         allowed_range(s, "a number", format_plain, out, size);
         break;
     case SETTING_SIZE:
-        allowed_range(s, "a size (such as 16MiB)", units_format_size, out,
-                      size);
+        allowed_range(s,
+                      s->is_speed
+                          ? "a speed in bytes per second (such as 10MB/s)"
+                          : "a size (such as 16MiB)",
+                      units_format_size, out, size);
         break;
     case SETTING_DURATION:
         allowed_range(s, "a duration (such as 1500ms, 30s, 5m, 1h)",

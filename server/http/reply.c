@@ -273,8 +273,12 @@ char *problem_document(enum problem p, const char *detail, const char *pointer,
 {
     const struct kind *k = &kinds[p];
     char clean_detail[TEXT_MAX], clean_pointer[TEXT_MAX];
+    const char *hint = k->hint;
     json_t *doc;
 
+    /* The usual hint refers to a field. */
+    if (p == PROBLEM_INVALID_REQUEST && (pointer == NULL || *pointer == '\0'))
+        hint = "Correct what `detail` describes, and send the request again.";
     sanitize_utf8(detail, clean_detail, sizeof clean_detail);
     redact(clean_detail, sizeof clean_detail);
     sanitize_utf8(pointer != NULL ? pointer : "", clean_pointer,
@@ -282,7 +286,7 @@ char *problem_document(enum problem p, const char *detail, const char *pointer,
     doc = json_pack("{s:o, s:s, s:i, s:s, s:s, s:s, s:o, s:s, s:b}", "type",
                     json_sprintf("urn:firn:problem:%s", k->code), "title",
                     k->title, "status", (int)k->status, "detail", clean_detail,
-                    "code", k->code, "hint", k->hint, "instance",
+                    "code", k->code, "hint", hint, "instance",
                     json_sprintf("urn:firn:request:%s", request_id),
                     "request_id", request_id, "retryable", (int)k->retryable);
     if (doc != NULL && pointer != NULL)

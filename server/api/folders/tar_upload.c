@@ -154,7 +154,7 @@ static void reply_failure(struct call *c, const struct tar_upload *u)
     } else if (u->err == ERR_TOO_LARGE) {
         reply_problem(c, PROBLEM_TOO_LARGE, "%s", u->em.text);
     } else {
-        reply_invalid(c, "", "%s", u->em.text);
+        reply_problem(c, PROBLEM_INVALID_REQUEST, "%s", u->em.text);
     }
 }
 

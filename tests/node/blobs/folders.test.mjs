@@ -83,6 +83,17 @@ test('folders with standard tools', async (t) => {
       await add('p/dir', '--times'));
   });
 
+  await t.test('firn get HASH -o writes the hash list, and says how to get the files', async () => {
+    const get = (...args) => firn(['get', ...args], { url: node.url(''), cwd });
+    const { body: { hash } } = await put(tar(member('photos/a', 'photo')));
+    const list = await get(hash, '-o', 'list');
+    assert.equal(list.code, 0, list.err);
+    assert.equal(readFileSync(join(cwd, 'list')).length % 32, 0);
+    const [, short] = list.err.match(/hash list of a folder.*firn get (\w+) -o DIR/s);
+    assert.equal((await get(short, '-o', 'got')).code, 0);
+    assert.equal((await sh('find got -type f -exec cat {} +')).stdout, 'photo');
+  });
+
   await t.test('a bad archive is refused, and leaves nothing', async () => {
     const old = member('d/old', 'stored before');
     await node.api('PUT', '/blobs?keep=cache', { body: 'stored before' });
@@ -106,6 +117,8 @@ test('folders with standard tools', async (t) => {
       const { status, body: problem } = await put(body);
       assert.equal(status, 400, String(detail));
       assert.match(problem.detail, detail);
+      assert.equal(problem.pointer, undefined);
+      assert.doesNotMatch(problem.hint, /pointer/);
       assert.deepEqual(await stored(), before);
     }
     const big = Array.from({ length: 20 }, (_, i) => member(`big${i}`, Buffer.alloc(1 << 20, i + 1)));

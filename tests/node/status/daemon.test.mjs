@@ -61,6 +61,7 @@ test('wrong settings are refused with where they stand', async (t) => {
   };
   await refused(['--http.lisen=x'], ["did you mean 'http.listen'?"]);
   await refused(['--http.threads=0'], ['http.threads', "'0'", 'from 1 to 64']);
+  await refused(['--limits.download=10mb/s'], ['a speed in bytes', '10MB/s']);
   await refused(['extra'], ["'extra'"]);
   await refused(['--config=/nowhere.yaml'], ['/nowhere.yaml', 'not found']);
   await refused([], ['FIRN_LOG_LEVEL', "'loud'"], { FIRN_LOG_LEVEL: 'loud' });
@@ -86,6 +87,8 @@ test('--check-config refuses what a start refuses, and creates nothing', async (
     [['--discovery.dns.domains=a..b'], /not a valid search domain/],
     [['--discovery.dns.publish=a.example', `--discovery.dns.update_key=${junk}`], /update_key/],
     [['--http.listen=192.0.2.1:0', '--http.insecure'], /http\.listen.*192\.0\.2\.1/],
+    [[`--http.listen=unix:${dir}/missing/x.sock`], /http\.listen.*x\.sock: its directory is missing/],
+    [[`--http.listen=unix:${junk}`], /http\.listen.*is not a socket/],
     [[`--data_dir=${junk}`], /junk/],
     [[`--data_dir=${junk}/below`], /junk/],
     [[...remote, `--data_dir=${guarded.dir}`], /certificate or its key is invalid/],
@@ -101,6 +104,11 @@ test('--check-config refuses what a start refuses, and creates nothing', async (
     '--http.listen=192.0.2.1:0,127.0.0.1:0', '--http.insecure', '--p2p.listen=192.0.2.1:0']);
   assert.equal(partial.code, 0, partial.stderr);
   assert.match(partial.stderr, /p2p\.listen.*192\.0\.2\.1/);
+  for (const listen of [`unix:${dir}/x.sock`, `unix:${dir}/checked/x.sock`,
+    `127.0.0.1:0,unix:${dir}/missing/x.sock`]) {
+    const good = await run([...QUIET, `--data_dir=${dir}/checked`, `--http.listen=${listen}`, '--check-config']);
+    assert.equal(good.code, 0, good.stderr);
+  }
   assert.deepEqual(readdirSync(dir).sort(), ['junk', 'started']);
 });
 
