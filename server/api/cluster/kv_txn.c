@@ -106,8 +106,11 @@ static void reply_unmet(struct call *c, const struct txn_job *job)
                                                : "has",
                  revision);
     reply_problem_with(c, PROBLEM_PRECONDITION_FAILED,
-                       json_pack("{s:s, s:o, s:o}", "pointer", pointer, "key",
-                                 json_key(op), "revision", json_u64(revision)),
+                       json_pack("{s:s, s:o, s:o, s:s}", "pointer", pointer,
+                                 "key", json_key(op), "revision",
+                                 json_u64(revision), "hint",
+                                 "Read the keys again, then repeat the "
+                                 "transaction with new `conditions`."),
                        "the key \"%.*s\" %s, so nothing was changed",
                        op->key.len < 200 ? (int)op->key.len : 200,
                        (const char *)op->key.ptr, state);

@@ -378,9 +378,33 @@ static bool waits(struct call *c, struct forward *f)
     return c->is_waiting || c->response != NULL;
 }
 
-/* The member responded before the body was complete, which means that it refuses the
- * request. Such a response is short, and is buffered completely before it is
- * forwarded. */
+/* Might this response refuse the parameter that add_condition() adds? */
+static bool may_refuse_mark(const struct call *c, const struct forward_reply *r)
+{
+    return r->status == 400 && route_is_write(c->route) &&
+           condition_is_set(&c->condition);
+}
+
+static bool names_mark(const char *problem, size_t len)
+{
+    static const char pointer[] = "\"?" CONDITION_MARK "\"";
+
+    return len > 0 && memmem(problem, len, pointer, sizeof pointer - 1) != NULL;
+}
+
+static void reply_too_old(struct call *c)
+{
+    reply_problem_with(c, PROBLEM_CONDITION_UNSUPPORTED,
+                       json_pack("{s:s}", "hint",
+                                 "Nothing was changed. Upgrade that node, or "
+                                 "send the request without the condition."),
+                       "the node %.100s is too old to check the condition",
+                       c->args[0]);
+}
+
+/* The member refuses the request, as any response before the end of the body implies. Such
+ * a response is short, and is buffered completely before it is forwarded. Returns false
+ * while it is incomplete. */
 static bool reply_early(struct call *c, struct forward *f)
 {
     enum forward_end end = forward_ended(f, NULL);
@@ -396,11 +420,15 @@ static bool reply_early(struct call *c, struct forward *f)
     }
     text = malloc(EARLY_ANSWER_MAX);
     len = text != NULL ? forward_take(f, text, EARLY_ANSWER_MAX) : 0;
-    reply_text(c, r->status,
-               is_data(r) ? "application/problem+json"
-                          : "application/octet-stream",
-               text, len);
-    add_fields(c, r);
+    if (may_refuse_mark(c, r) && names_mark(text, len)) {
+        reply_too_old(c);
+    } else {
+        reply_text(c, r->status,
+                   is_data(r) ? "application/problem+json"
+                              : "application/octet-stream",
+                   text, len);
+        add_fields(c, r);
+    }
     free(text);
     return true;
 }
@@ -437,6 +465,8 @@ static void end(struct call *c)
             reply_end(c, f);
         else if (r != NULL && r->status == 204)
             reply_without_body(c, r);
+        else if (r != NULL && may_refuse_mark(c, r))
+            (void)reply_early(c, f);
         else if (r != NULL)
             reply_body(c, f, r);
     } while (c->response == NULL && !waits(c, f));

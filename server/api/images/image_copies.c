@@ -338,6 +338,18 @@ static void on_auto_written(enum err e, void *arg)
         job_finish(&job->job, e);
 }
 
+/* A placement that is not set has an ETag for If-Match, but does not exist for "If-None-Match: *". */
+static bool check_placement(struct image_job *job, const struct image *im)
+{
+    const struct daemon *d = job->job.daemon;
+    const char *none = job->job.condition.none_match;
+    struct placement_policy policy;
+    bool is_absent = none != NULL && *none == '*' &&
+                     !copies_get_policy(d->copies, im, &policy);
+
+    return job_check(&job->job, is_absent ? NULL : job->etag);
+}
+
 static void put_synced(enum err e, void *arg)
 {
     struct placement_job *p = arg;
@@ -356,7 +368,7 @@ static void put_synced(enum err e, void *arg)
         return;
     }
     e = placement_etag(job, im);
-    if (e != ERR_OK || !job_check(&job->job, job->etag)) {
+    if (e != ERR_OK || !check_placement(job, im)) {
         job_finish(&job->job, e != ERR_OK ? e : ERR_MISMATCH);
         return;
     }

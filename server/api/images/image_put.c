@@ -69,6 +69,8 @@ static void patch_synced(enum err e, void *arg)
     const struct image *im = catalogue_find(
         patch->job.daemon->images, patch->name, patch->word, &patch->is_fixed);
 
+    if (im != NULL && !patch->is_fixed)
+        snprintf(patch->version, sizeof patch->version, "%s", im->version);
     if (e == ERR_OK && patch->has_hash &&
         (im == NULL || !hash_equal(&im->hash, &patch->hash)))
         e = ERR_NOT_FOUND;
@@ -240,6 +242,23 @@ static struct image_job *read_patch(struct json_in *in)
     return NULL;
 }
 
+static void on_patched(struct call *c)
+{
+    const struct image_job *patch = c->job;
+
+    if (patch->job.err == ERR_NOT_FOUND && patch->version[0] != '\0')
+        reply_problem_with(
+            c, PROBLEM_IMAGE_NOT_FOUND,
+            json_pack("{s:o}", "hint",
+                      json_sprintf("Patch the version %s:%s instead.",
+                                   patch->name, patch->version)),
+            "%s:%s is a channel, which has no metadata; it points to the "
+            "version %s",
+            patch->name, patch->word, patch->version);
+    else
+        image_changed(c);
+}
+
 void handle_image_patch(struct call *c)
 {
     struct json_in in;
@@ -251,7 +270,7 @@ void handle_image_patch(struct call *c)
         json_object_get(in.root, "hash") != NULL)
         json_in_refuse(&in, "hash", "the disk of a version cannot be changed");
     if (read_patch(&in) != NULL)
-        call_run_any(c, image_changed);
+        call_run_any(c, on_patched);
 }
 
 /* ---- http: adding a local file --------------------------------------------*/

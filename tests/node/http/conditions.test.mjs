@@ -129,6 +129,12 @@ test('a cluster', async (t) => {
     await checkDeletion(a, `/cluster/members/${b.id}/drain`);
   });
 
+  await t.test('the hint of a failed transaction refers to its conditions', async () => {
+    const txn = { conditions: [{ key: 'absent', revision: 999999 }], writes: [{ key: 'absent', value: 'x' }] };
+    const { json } = await expect(412, send(a, 'POST', '/cluster/txn', txn));
+    assert.match(json.hint, /repeat the transaction with new `conditions`/);
+  });
+
   await t.test('of two members that change different shared settings at once, one wins', async () => {
     const path = '/cluster/settings';
     const bodies = [{ values: { 'log.level': 'warn' } }, { values: { 'images.grace': '1h' } }];
@@ -205,6 +211,30 @@ test('a single node', async (t) => {
       await checkDeletion(node, path);
     }
   });
+
+  await t.test('If-None-Match: * sets a placement only if none is set', async () => {
+    await addVersions(node, 'placed', [1]);
+    const path = '/images/placed/1/placement';
+    for (const body of [{ replicas: 1 }, { replicas: 'auto', minimum: 1 }]) {
+      const { etag } = await get(node, path);
+      await expect(412, send(node, 'PUT', path, body, noneMatch(etag)));
+      await expect(200, send(node, 'PUT', path, body, noneMatch('*')));
+      await expect(412, send(node, 'PUT', path, body, noneMatch('*')));
+      if (body.replicas === 1) await checkDeletion(node, path);
+    }
+  });
+
+  await t.test('PATCH of a channel names the version to patch', async () => {
+    await addVersions(node, 'app', [1, 2]);
+    await expect(201, send(node, 'PUT', '/images/app/stable', { version: '1' }));
+    const patch = (word) => expect(404, send(node, 'PATCH', `/images/app/${word}`, { description: 'x' }));
+    for (const [word, version] of [['stable', 1], ['latest', 2]]) {
+      const { json } = await patch(word);
+      assert.match(json.detail, /is a channel, which has no metadata/);
+      assert.equal(json.hint, `Patch the version app:${version} instead.`);
+    }
+    assert.match((await patch('other')).json.detail, /has no version or channel other/);
+  });
 });
 
 test('a released member never receives a condition that it would ignore', { skip: old.skip }, async (t) => {
@@ -214,7 +244,15 @@ test('a released member never receives a condition that it would ignore', { skip
   const far = `/nodes/${released.id}/api/v1`;
   await until('the member responds', async () => (await get(node, `${far}/tags`)).status === 200);
 
-  await expect(400, send(node, 'PUT', `${far}/tags/t`, { hash: hashOf(1) }, match(STALE)));
+  for (const [method, path, body, headers] of [
+    ['PUT', '/tags/t', { hash: hashOf(1) }, match(STALE)],
+    ['PUT', '/tags/t', { hash: hashOf(1) }, noneMatch('*')],
+    ['DELETE', '/tags/t', undefined, match(STALE)],
+  ]) {
+    const { json } = await expect(400, send(node, method, far + path, body, headers));
+    assert.equal(json.code, 'condition_unsupported');
+    assert.match(json.detail, /too old to check the condition/);
+  }
   await expect(404, get(node, `${far}/tags/t`));
   const { etag } = await get(node, `${far}/limits`);
   const patch = (headers) => send(node, 'PATCH', `${far}/limits`, { upload_bytes_per_s: 1e9 }, headers);
