@@ -54,7 +54,9 @@ async function race(etag, writes) {
 async function checkResource(node, method, path, bodies) {
   const { etag } = await expect(200, get(node, path), path);
   assert.match(etag, /^".+"$/, path);
-  for (const headers of [match(STALE), match(`W/${etag}`), noneMatch('*'), noneMatch(`"a", W/${etag}`)]) {
+  // A placement begins unset, and "*" then holds.
+  const any = path.endsWith('/placement') ? [] : [noneMatch('*')];
+  for (const headers of [match(STALE), match(`W/${etag}`), ...any, noneMatch(`"a", W/${etag}`)]) {
     const refused = await expect(412, send(node, method, path, bodies[0], headers), path);
     assert.deepEqual([refused.json.code, refused.etag], ['precondition_failed', etag], path);
   }
@@ -62,6 +64,7 @@ async function checkResource(node, method, path, bodies) {
   assert.equal((await expect(200, get(node, path, match(etag)), path)).etag, etag, path);
   const won = await race(`${STALE}, "a,b", ${etag}`, bodies.map((body) => [node, method, path, body]));
   assert.notEqual(won.etag, etag, path);
+  await expect(412, send(node, method, path, bodies[0], noneMatch('*')), path);
   assert.equal((await get(node, path)).etag, won.etag, path);
   return won.etag;
 }
