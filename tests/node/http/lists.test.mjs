@@ -57,7 +57,10 @@ async function cuttingProxy(t, node, isOpen) {
     res.on('close', () => out.destroy());
   }).listen(0, '127.0.0.1');
   await once(server, 'listening');
-  t.after(() => server.close().closeAllConnections());
+  t.after(() => {
+    server.close();
+    server.closeAllConnections();
+  });
   return { cut, url: `http://127.0.0.1:${server.address().port}` };
 }
 

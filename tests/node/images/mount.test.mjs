@@ -239,7 +239,10 @@ async function startFake(t) {
     }
   }).listen(0, '127.0.0.1');
   await once(server, 'listening');
-  t.after(() => server.close().closeAllConnections());
+  t.after(() => {
+    server.close();
+    server.closeAllConnections();
+  });
   return Object.assign(server, { waiting: 0, marks: [], url: `http://127.0.0.1:${server.address().port}` });
 }
 
