@@ -232,7 +232,9 @@ test('lists, names, times and streams follow one convention each', async (t) => 
     }
   });
 
-  await t.test('an EventSource that is cut off before its first event loses nothing', async (step) => {
+  const skip = !process.allowedNodeEnvironmentFlags.has('--experimental-eventsource') &&
+    'this version of Node.js has no EventSource';
+  await t.test('an EventSource that is cut off before its first event loses nothing', { skip }, async (step) => {
     const paths = ['/events?types=tag', '/cluster/changes?prefix=missed', '/docs/notes/events'];
     let open;
     const proxy = await cuttingProxy(step, node, new Promise((resolve) => { open = resolve; }));
