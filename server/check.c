@@ -36,7 +36,8 @@ static bool has_address(struct addr a)
     return is_bound;
 }
 
-/* A start creates the data directory and its parents before it listens. */
+/* A start creates the data directory and its parents before it listens, and systemd creates the
+ * service's directory below /run. */
 static enum err check_socket(const char *path, const char *data_dir,
                              struct errmsg *em)
 {
@@ -50,6 +51,7 @@ static enum err check_socket(const char *path, const char *data_dir,
         return ERR_INVALID;
     }
     if (stat(dir, &st) == 0 || errno == EACCES ||
+        strcmp(dir, "/run/firn/") == 0 ||
         (strncmp(data_dir, path, (size_t)len) == 0 &&
          (data_dir[len] == '/' || data_dir[len] == '\0')))
         return ERR_OK;

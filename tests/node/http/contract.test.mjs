@@ -51,8 +51,6 @@ before(async () => {
 });
 after(() => scope.close());
 
-test('the examples fit their schemas', () => contract.checkExamples());
-
 test('the page, its parts and the document', async () => {
   const page = await expect(200, 'getDashboard', '/');
   assert.match(page.headers.get('content-security-policy'),
@@ -991,3 +989,7 @@ test('every operation was called with good and with bad input', () => {
     !['docs', 'images', 'collections', 'uploads'].some((tag) => tags.includes(tag))),
   { good: [], bad: [] });
 });
+
+// This check blocks the event loop, so a request after it could use a connection that the node
+// has closed meanwhile.
+test('the examples fit their schemas', () => contract.checkExamples());
