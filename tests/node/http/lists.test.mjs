@@ -57,7 +57,10 @@ async function cuttingProxy(t, node, isOpen) {
     res.on('close', () => out.destroy());
   }).listen(0, '127.0.0.1');
   await once(server, 'listening');
-  t.after(() => server.close().closeAllConnections());
+  t.after(() => {
+    server.close();
+    server.closeAllConnections();
+  });
   return { cut, url: `http://127.0.0.1:${server.address().port}` };
 }
 
@@ -229,7 +232,9 @@ test('lists, names, times and streams follow one convention each', async (t) => 
     }
   });
 
-  await t.test('an EventSource that is cut off before its first event loses nothing', async (step) => {
+  const skip = !process.allowedNodeEnvironmentFlags.has('--experimental-eventsource') &&
+    'this version of Node.js has no EventSource';
+  await t.test('an EventSource that is cut off before its first event loses nothing', { skip }, async (step) => {
     const paths = ['/events?types=tag', '/cluster/changes?prefix=missed', '/docs/notes/events'];
     let open;
     const proxy = await cuttingProxy(step, node, new Promise((resolve) => { open = resolve; }));
