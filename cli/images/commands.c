@@ -214,6 +214,7 @@ static const struct cmd images_subcommands[] = {
              "that accept a version also accept a channel.\n"
              "\n"
              "  firn images promote debian:12.4 stable\n"
+             "  firn images add debian:12.5 disk.qcow2\n"
              "  firn images promote debian:12.5 stable --from 12.4\n"
              "  firn images get debian:stable",
      .options = promote_options,
