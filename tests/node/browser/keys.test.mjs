@@ -200,19 +200,20 @@ test('keys, settings and logs', { skip: missing }, async (t) => {
     await assertAccessible(page);
     await page.getByLabel('Search the logs').fill(`${await failOnAlder('first')}:`);
     await lines.getByText('blobs/first: 400').waitFor();
-    assert.equal(await lines.count(), 1);
+    await lines.getByText("invalid_hash: 'first'").waitFor();
+    assert.equal(await lines.count(), 2);
   });
 
   await t.test('logs are live unless paused', async () => {
     await page.goto(birch.url('/#/logs/blobs%2F'));
     await until('the search is applied', async () =>
       await page.getByLabel('Search the logs').inputValue() === 'blobs/');
-    await lines.getByText('blobs/first').waitFor();
+    await lines.getByText('blobs/first: 400').waitFor();
     await press('Pause');
     await page.getByText('Paused').waitFor();
     await failOnAlder('second');
     await press('Resume');
-    await lines.getByText('blobs/second').waitFor();
+    await lines.getByText('blobs/second: 400').waitFor();
     await page.getByLabel('Level').selectOption('error');
     await page.getByText('No lines match').waitFor();
     await page.setViewportSize({ width: 360, height: 700 });
