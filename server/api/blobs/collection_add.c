@@ -744,7 +744,9 @@ void collection_add(struct call *c, struct collection_body *body)
 
 void handle_collection_add(struct call *c)
 {
-    struct collection_body *body = read_body(c);
+    struct store_tag tag;
+    struct collection_body *body =
+        read_new_tag_param(c, tag.name) ? read_body(c) : NULL;
 
     if (body != NULL)
         collection_add(c, body);
