@@ -487,7 +487,8 @@ collection_held_job(struct call *c, const struct hash *hashes, size_t len)
         reply_err(c, ERR_NOMEM, SUBJECT_NODE, NULL);
         return NULL;
     }
-    memcpy(held->hashes, hashes, len * HASH_SIZE);
+    if (len > 0)
+        memcpy(held->hashes, hashes, len * HASH_SIZE);
     return held;
 }
 
