@@ -48,8 +48,9 @@ struct doctor {
     uint64_t asked_ms;    /* wall clock before and after the node said */
     uint64_t answered_ms; /* its own time, `date` */
     char date[40];
-    char trouble[ERRMSG_MAX]; /* why the shared settings do not apply, or "" */
-    char data_dir[1024];      /* "" not known */
+    /* The reason why the shared settings do not apply, or "". */
+    char settings_error[ERRMSG_MAX];
+    char data_dir[1024]; /* "" not known */
     size_t counts[DOCTOR_VERDICTS];
     enum err failed; /* of writing */
 };
@@ -175,7 +176,8 @@ static void ask_settings(struct doctor *d)
 
     if (api_call(d->c, "GET", "/api/v1/config", NULL, &v, NULL) == ERR_OK)
         d->settings = by_name(json_object_get(v, "items"));
-    snprintf(d->trouble, sizeof d->trouble, "%s", api_str(v, "trouble"));
+    snprintf(d->settings_error, sizeof d->settings_error, "%s",
+             api_str(v, "trouble"));
     json_decref(v);
 }
 
@@ -253,12 +255,12 @@ static bool find_metric(const struct doctor *d, const char *sample, double *out)
 
 static void check_shared_settings(struct doctor *d)
 {
-    if (*d->trouble != '\0')
+    if (*d->settings_error != '\0')
         doctor_say(d, DOCTOR_WARN, "settings",
                    "`firn config ls --shared` lists them; correct them with "
                    "`firn config set` or `firn config rm`.",
                    "changes to the shared settings are not applied: %s",
-                   d->trouble);
+                   d->settings_error);
 }
 
 /* ---- version ---- */

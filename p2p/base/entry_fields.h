@@ -1,4 +1,4 @@
-/* What the client and the node share about the fields of a document's entry in an import.
+/* Rules for the fields of an imported document entry, which the client and the node both apply.
  *
  * Thread: any; no state. */
 #pragma once

@@ -16,7 +16,7 @@ static bool is_among(int c, const char *bytes)
 
 /* ---- one value ---------------------------------------------------------------*/
 
-/* What the next byte may be. White space may come in the states before SCAN_STRING. */
+/* Each state names the expected token. The states before SCAN_STRING allow white space. */
 enum {
     SCAN_VALUE,
     SCAN_FIRST_VALUE,

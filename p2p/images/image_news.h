@@ -44,7 +44,7 @@ typedef void image_news_fn(const struct image_news *news, void *arg);
 
 /* ---- for this folder ----------------------------------------------------*/
 
-/* What was last reported about a version; a member of its record. */
+/* The last reported state of a version. The version's record contains this struct. */
 struct news_of_image {
     bool is_reported;
     bool has_count; /* false: the next count is recorded silently */

@@ -702,7 +702,7 @@ struct remove_op {
     enum remove_kind kind;
     struct hash hash;
     bool force;
-    bool takes_any;       /* not only by-products */
+    bool takes_any;       /* not only cached files */
     uint64_t max_used_ms; /* a blob that was used later stays; 0: no limit */
     int64_t doubt;        /* the note of REMOVE_DOUBTFUL */
     bool stays;           /* it is needed */

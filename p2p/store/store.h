@@ -479,9 +479,9 @@ typedef bool store_tag_test_fn(const struct store_tag *present, void *arg);
 void store_tag_change_if(struct store *s, const struct store_tag *tag,
                          bool is_delete, store_tag_test_fn *test,
                          store_done_fn *done, void *arg);
-/* Like store_tag_set(), for a blob that need only be here as long as it has the tag: a by-product is
- * none meanwhile, and is one again without it. A blob that somebody has asked for stays in
- * any case. ERR_NOT_FOUND: it is not held. */
+/* Like store_tag_set(), for a blob that is needed only while it has the tag. A cached blob is
+ * pinned until the tag is removed. A blob that a user has requested stays in any case.
+ * ERR_NOT_FOUND: the store does not have the blob. */
 void store_tag_hold(struct store *s, const struct store_tag *tag,
                     store_done_fn *done, void *arg);
 void store_tag_get(struct store *s, const char *name, store_tag_fn *done,

@@ -36,7 +36,7 @@ struct body_check {
     struct body_spool *spool; /* NULL: no byte is spooled */
 };
 
-/* What the header or trailer section says about the body. */
+/* The header or trailer fields that describe the body. */
 struct body_fields {
     bool has_representation; /* otherwise Repr-Digest is about something else */
     const char *refused_coding;

@@ -17,7 +17,7 @@ struct rate_limit {
     bool is_flooded;
 };
 
-/* What was last reported about a member. */
+/* The last reported state of a member. */
 struct known_member {
     char name[NODE_NAME_MAX + 1];
     bool is_online;

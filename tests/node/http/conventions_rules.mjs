@@ -45,7 +45,7 @@ function freeName(op) {
 const digest = (algorithms, body) => ({ 'content-digest': algorithms.map((name) =>
   `${name}=:${createHash(name.replace('-', '')).update(body).digest('base64')}:`).join(', ') });
 
-/** What identifies the items of a response; their other fields may change at any time. */
+/** The identifying fields of each item in a response. The other fields may change at any time. */
 const identities = ({ body }) => body.items.map((item) =>
   JSON.stringify([Object.values(item)[0], item.name, item.version, item.key]));
 

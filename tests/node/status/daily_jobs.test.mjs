@@ -1,4 +1,4 @@
-// What a script does in one call: waiting for a result and downloading by name. Also the events of
+// Tests of the calls that wait for a result or download by name, of the events of
 // the fleet, and the ids of failed requests.
 
 import assert from 'node:assert/strict';
