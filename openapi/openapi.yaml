@@ -6210,7 +6210,7 @@ components:
         role: {$ref: "#/components/schemas/Role"}
     Scope:
       type: string
-      enum: ["metrics:read", "node:read", "node:write", "blobs:read", "blobs:write", "docs:read", "docs:write", "images:read", "images:write", "admin", "import"]
+      enum: ["metrics:read", "node:read", "node:write", "blobs:read", "blobs:write", "docs:read", "docs:write", "images:read", "images:write", "admin", "import", "configs:read", "configs:follow", "configs:publish", "services:call"]
     ClusterNode:
       type: object
       required: [id, name, self, connected, linked, address, version, labels, free_bytes, state, last_seen, role]

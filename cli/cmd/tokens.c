@@ -233,7 +233,10 @@ const struct cmd tokens_commands[] = {
          "  metrics:read  node:read  node:write  blobs:read  blobs:write\n"
          "  docs:read  docs:write  images:read  images:write\n"
          "                read or write one part of the API\n"
-         "  import        with a write scope, import from a URL on any host",
+         "  import        with a write scope, import from a URL on any host\n"
+         "  configs:read  configs:follow  configs:publish\n"
+         "                read, follow or publish configurations\n"
+         "  services:call call the services of members",
      .min_args = 1,
      .max_args = CMD_MANY,
      .group = token_subcommands},

@@ -26,7 +26,11 @@
     X(IMAGES_READ, "images:read", "read images and their disks")               \
     X(IMAGES_WRITE, "images:write", "add, change and delete images and disks") \
     X(ADMIN, "admin", "everything, including tokens and secret keys")          \
-    X(IMPORT, "import", "make the node download from any host")
+    X(IMPORT, "import", "make the node download from any host")                \
+    X(CONFIGS_READ, "configs:read", "read configurations and their status")    \
+    X(CONFIGS_FOLLOW, "configs:follow", "follow configurations")               \
+    X(CONFIGS_PUBLISH, "configs:publish", "publish and delete configurations") \
+    X(SERVICES_CALL, "services:call", "call the services of all members")
 
 enum scope_number {
 #define SCOPE_ENUM(name, text, help) SCOPE_NUMBER_##name,
@@ -40,8 +44,11 @@ enum scope {
 #define SCOPE_ENUM(name, text, help) SCOPE_##name = 1 << SCOPE_NUMBER_##name,
     SCOPE_LIST(SCOPE_ENUM)
 #undef SCOPE_ENUM
-    /* The roles. No role contains `import`: acl_check() derives it from the others. */
-    SCOPE_ALL = ((1 << SCOPES) - 1) & ~SCOPE_IMPORT,
+    /* No role contains these scopes: acl_check() derives them from the others. */
+    SCOPE_DERIVED = SCOPE_IMPORT | SCOPE_CONFIGS_READ | SCOPE_CONFIGS_FOLLOW |
+                    SCOPE_CONFIGS_PUBLISH | SCOPE_SERVICES_CALL,
+    /* The roles. */
+    SCOPE_ALL = ((1 << SCOPES) - 1) & ~SCOPE_DERIVED,
     SCOPE_OPERATOR = SCOPE_ALL & ~SCOPE_ADMIN
 };
 

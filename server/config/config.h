@@ -62,7 +62,7 @@ struct config_origin {
                     for a default */
 };
 
-#define CONFIG_MAX_SETTINGS 128
+#define CONFIG_MAX_SETTINGS 144
 
 struct config {
     char *data_dir;

@@ -87,20 +87,32 @@ enum scope acl_scope(enum acl_action action, const struct acl_object *object)
 static bool can_be_forwarded(enum acl_action action,
                              const struct acl_object *object)
 {
+    /* A forwarded caller never has these scopes. */
+    const unsigned direct =
+        SCOPE_CONFIGS_FOLLOW | SCOPE_CONFIGS_PUBLISH | SCOPE_SERVICES_CALL;
+
     if (object->kind == ACL_URL)
         return object->is_listed_host;
+    if (object->kind == ACL_ROUTE && (object->scope & direct) != 0)
+        return false;
     return action != ACL_GET_KEY && !object->is_local_only &&
            object->kind != ACL_BAN && acl_scope(action, object) != SCOPE_ADMIN;
 }
 
-/* `import` is derived here, so that tokens from before that scope need no change. */
+/* Some scopes are derived here, so that tokens that are older than those scopes need no change.
+ * An operator can neither publish nor call services: both act on other machines. */
 static unsigned effective_scopes(unsigned scopes,
                                  const struct acl_object *object)
 {
     bool is_operator = (scopes & SCOPE_OPERATOR) == SCOPE_OPERATOR;
 
-    if ((scopes & SCOPE_ADMIN) != 0 || (is_operator && object->is_listed_host))
-        return scopes | SCOPE_IMPORT;
+    if ((scopes & SCOPE_ADMIN) != 0)
+        scopes |= SCOPE_DERIVED;
+    if (is_operator && object->is_listed_host)
+        scopes |= SCOPE_IMPORT;
+    if ((scopes & (SCOPE_BLOBS_READ | SCOPE_CONFIGS_FOLLOW |
+                   SCOPE_CONFIGS_PUBLISH)) != 0)
+        scopes |= SCOPE_CONFIGS_READ;
     return scopes;
 }
 

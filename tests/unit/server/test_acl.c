@@ -173,6 +173,41 @@ TEST(acl, imports_need_their_scope_or_a_listed_host)
     }
 }
 
+TEST(acl, only_admin_implies_the_scopes_that_act_on_other_machines)
+{
+    static const enum scope needed[] = {
+        SCOPE_CONFIGS_READ, SCOPE_CONFIGS_FOLLOW, SCOPE_CONFIGS_PUBLISH,
+        SCOPE_SERVICES_CALL};
+    static const struct {
+        const char *scope;
+        bool is_allowed[LEN(needed)];
+    } rows[] = {
+        {"admin", {true, true, true, true}},
+        {"operator", {true, false, false, false}},
+        {"viewer", {true, false, false, false}},
+        {"node:read", {false, false, false, false}},
+        {"configs:follow", {true, true, false, false}},
+        {"configs:publish", {true, false, true, false}},
+        {"services:call", {false, false, false, true}},
+    };
+    const struct acl_peer member = {ACL_CLUSTER_LIST, ACCESS_MEMBERS,
+                                    ACL_MEMBER, false};
+
+    for (size_t i = 0; i < LEN(rows); i++) {
+        for (size_t k = 0; k < LEN(needed); k++) {
+            const struct acl_object route = {.kind = ACL_ROUTE,
+                                             .scope = needed[k]};
+            struct acl_who who = {NULL, true, scope_parse(rows[i].scope)};
+
+            CHECK((acl_check(&who, ACL_READ, &route) == ACL_ALLOWED) ==
+                  rows[i].is_allowed[k]);
+            who.peer = &member;
+            CHECK((acl_check(&who, ACL_READ, &route) == ACL_DENIED_FORWARDED) ==
+                  (needed[k] != SCOPE_CONFIGS_READ));
+        }
+    }
+}
+
 TEST(acl, a_forwarded_caller_never_exceeds_its_peer)
 {
     for (size_t i = 0; i < LEN(peers); i++) {
