@@ -271,6 +271,7 @@ void core_free(struct core *c)
     map_clear(&c->reachable);
     buf_clear(&c->body);
     buf_clear(&c->record);
+    buf_clear(&c->services);
     free(c->links_body);
     free(c->relays_body);
     records_free(c->records);

@@ -206,6 +206,9 @@ void core_free(struct core *c);
 /* Take its limits and times from now on: `max_links` to `links_ms`, `is_reconnect_on`. */
 void core_configure(struct core *c, const struct core_config *cfg);
 
+/* See peers_set_services(). Returns true after a change, which may advance core_next_ms(). */
+bool core_set_services(struct core *c, struct slice names);
+
 /* `now`: monotonic milliseconds; `wall`: wall clock, for people. Removes the
  * actions of the last step first. */
 void core_step(struct core *c, uint64_t now, uint64_t wall,

@@ -147,6 +147,7 @@ struct core {
     size_t own_addrs_len;
     uint64_t blobs, bytes, room, used;
     char site[NODE_NAME_MAX + 1];
+    struct buf services; /* see struct record_links */
     uint64_t told_bytes; /* as our last link record says */
     uint64_t started_ms; /* core's time; for uptime */
 

@@ -573,6 +573,7 @@ static uint64_t sum_facts(const struct core *c, const struct record_key *key)
         return mix_bytes(sum, r->record.body, r->record.body_len);
     core_read_links_of(c, &key->origin, c->links_body);
     sum = mix_bytes(sum, (const uint8_t *)b->site, strlen(b->site));
+    sum = mix_bytes(sum, r->services.ptr, r->services.len);
     sum += (b->bytes >> 20 << 16) + (b->level << 8) + b->level_limit;
     /* The order of the links has no meaning. */
     for (size_t i = 0; i < b->len; i++)
@@ -725,6 +726,7 @@ static void gather_links(struct core *c, struct record_links *b)
     b->room = c->room;
     b->has_used = true;
     b->used = c->used;
+    b->services = (struct slice){c->services.ptr, c->services.len};
     b->level = FEATURE_LEVEL_MAX;
     b->level_limit = c->cfg.level_limit;
     memcpy(b->site, c->site, sizeof b->site);
@@ -795,6 +797,24 @@ void core_links_changed(struct core *c)
     if (own->seq != 0 && own->last_ms + gap > at)
         at = own->last_ms + gap;
     publish_by(own, at);
+}
+
+bool core_set_services(struct core *c, struct slice names)
+{
+    struct buf copy;
+
+    assert(names.len <= RECORD_SERVICES_MAX);
+    buf_init(&copy, RECORD_SERVICES_MAX);
+    if (names.len == c->services.len &&
+        (names.len == 0 || memcmp(names.ptr, c->services.ptr, names.len) == 0))
+        return false;
+    if (names.len > 0 && buf_add(&copy, names.ptr, names.len) != ERR_OK)
+        return false;
+    buf_clear(&c->services);
+    c->services = copy;
+    if (c->is_online)
+        core_links_changed(c);
+    return true;
 }
 
 void core_links_measured(struct core *c)

@@ -657,6 +657,12 @@ void peers_reach(struct peers *p, const struct node_id *id)
         peers_step(p, &(struct core_event){.kind = CORE_REACH, .id = *id});
 }
 
+void peers_set_services(struct peers *p, struct slice names)
+{
+    if (core_set_services(p->core, names) && p->is_online)
+        peers_step(p, &(struct core_event){.kind = CORE_TICK});
+}
+
 /* ---- reading ------------------------------------------------------------*/
 
 const struct peer *peers_get(const struct peers *p, const struct node_id *id)

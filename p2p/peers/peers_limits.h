@@ -29,6 +29,7 @@
 #define RECORD_BODY_MAX (24u << 10)
 #define RECORD_MAX_ADDRS 16
 #define RECORD_MAX_LINKS 256
+#define RECORD_SERVICES_MAX 4096  /* bytes of the names of services */
 #define RECORDS_MAX 4096          /* one for each origin and kind */
 #define RECORDS_MAX_UNPROVEN 2048 /* of nodes that were never connected */
 #define RECORDS_MAX_BYTES (32u << 20)

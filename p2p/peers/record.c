@@ -19,8 +19,9 @@ _Static_assert(NODE_ID_LEN + 1 + 10 + 5 + 5 + KEY_SIG_LEN + RECORD_BODY_MAX <=
                    RECORD_MAX,
                "the longest record is no longer than RECORD_MAX");
 
-/* Two texts, counts, and links of an id, five varints and the path. */
-_Static_assert(2 * (1 + NODE_NAME_MAX) + 3 * 10 + 5 + 2 +
+/* Three texts, counts, services, and links of an id, five varints and the path. */
+_Static_assert(3 * (1 + NODE_NAME_MAX) + 5 * 10 + 3 * 5 + 2 * 2 +
+                       RECORD_SERVICES_MAX +
                        RECORD_MAX_LINKS * (NODE_ID_LEN + 4 * 10 + 3 + 1) <=
                    RECORD_BODY_MAX,
                "the longest list of links fits a body");
@@ -252,6 +253,11 @@ enum err record_write_links(struct buf *b, const struct record_links *l)
         field_put_varint(&w, l->level_limit);
         if (l->has_used)
             field_put_varint(&w, l->used);
+        if (l->has_used && l->services.len > 0) {
+            assert(l->services.len <= RECORD_SERVICES_MAX);
+            field_put_varint(&w, l->services.len);
+            field_put_bytes(&w, l->services.ptr, l->services.len);
+        }
     }
     return field_end(&w);
 }
@@ -276,7 +282,7 @@ static bool read_link(struct cursor *c, struct record_link *l)
 static bool read_links(struct cursor *c, const struct record *r,
                        struct record_links *out)
 {
-    uint64_t interval_s, count, level, limit;
+    uint64_t interval_s, count, level, limit, len;
 
     if (!read_names(c, out->name, out->agent) ||
         !cursor_varint(c, &out->uptime_s) || !cursor_varint(c, &out->blobs) ||
@@ -304,6 +310,9 @@ static bool read_links(struct cursor *c, const struct record *r,
     out->has_used = level > 0 && cursor_varint(c, &out->used);
     if (!out->has_used)
         out->used = 0;
+    if (!out->has_used || !field_number(c, RECORD_SERVICES_MAX, &len) ||
+        !cursor_slice(c, (size_t)len, &out->services))
+        out->services = (struct slice){0};
     return true;
 }
 

@@ -116,6 +116,9 @@ struct record_links {
     uint32_t level, level_limit;
     bool has_used; /* needs `level` */
     uint64_t used; /* bytes, as store_used() */
+    /* The names of its services, which this folder does not interpret. At most
+     * RECORD_SERVICES_MAX bytes, borrowed from the body; needs `has_used`. */
+    struct slice services;
 };
 
 /* Append a body, or nothing on failure. Arguments must keep to the limits:

@@ -165,7 +165,7 @@ bool records_wants(const struct records *rs, const struct record_key *key,
 }
 
 /* Only records with a valid body are passed on. */
-static bool is_body_good(const struct record *r)
+static bool is_body_good(const struct record *r, struct slice *services)
 {
     union {
         struct record_addresses addresses;
@@ -174,7 +174,10 @@ static bool is_body_good(const struct record *r)
 
     if (r->key.kind == RECORD_ADDRESSES)
         return record_read_addresses(r, &body.addresses) == ERR_OK;
-    return record_read_links(r, &body.links) == ERR_OK;
+    if (record_read_links(r, &body.links) != ERR_OK)
+        return false;
+    *services = body.links.services;
+    return true;
 }
 
 /* Is there room for `len` bytes, without those of `old` (may be NULL)? */
@@ -241,6 +244,7 @@ struct arrival {
     const uint8_t *bytes;
     size_t len;
     struct record record;
+    struct slice services;
     uint64_t made_ms, expires_ms;
     bool is_proven;
 };
@@ -258,6 +262,9 @@ static void fill_entry(struct record_entry *e, const struct arrival *a,
     e->is.len = a->len;
     e->is.record = a->record;
     e->is.record.body = bytes + (a->record.body - a->bytes);
+    e->is.services = a->services;
+    if (a->services.ptr != NULL)
+        e->is.services.ptr = bytes + (a->services.ptr - a->bytes);
     e->until_ms = a->expires_ms;
 }
 
@@ -297,7 +304,7 @@ enum err records_put(struct records *rs, uint64_t now, const uint8_t *bytes,
     if (!records_wants(rs, &a.record.key, a.record.seq) ||
         age_ms >= a.record.ttl_s * UINT64_C(1000))
         return ERR_EXISTS;
-    if (!is_body_good(&a.record))
+    if (!is_body_good(&a.record, &a.services))
         return ERR_PROTO;
     old = find(rs, &a.record.key);
     a.is_proven = is_proven || (old != NULL && old->is.is_proven);

@@ -21,7 +21,8 @@ struct records_entry {
     bool is_proven;       /* its origin is or was connected to us */
     const uint8_t *bytes; /* the whole record */
     size_t len;
-    struct record record; /* into bytes */
+    struct record record;  /* into bytes */
+    struct slice services; /* of a link record; into bytes */
 };
 
 /* ERR_NOMEM */
