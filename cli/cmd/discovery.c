@@ -209,6 +209,7 @@ const struct cmd discovery_commands[] = {
          "  mdns      Avahi, on the local network\n"
          "  lan       iroh's own multicast, on the local network\n"
          "  dns       TXT records at _iroh.<id>.<domain>\n"
+         "  dht       signed addresses in the BitTorrent DHT\n"
          "  exchange  addresses that peers send to each other",
      .exec = cmd_discovery},
     {0},

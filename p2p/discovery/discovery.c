@@ -11,6 +11,7 @@
 #include "base/text.h"
 #include "discovery/discovery.h"
 #include "discovery/discovery_int.h"
+#include "discovery/txt.h"
 
 /* What one source sees: a table of sightings with their ages, and the list of
  * those of which the listener has not heard yet.
@@ -110,6 +111,7 @@ const char *discovery_kind_name(enum discovery_kind k)
         [DISCOVERY_MDNS] = "mdns",
         [DISCOVERY_LAN] = "lan",
         [DISCOVERY_DNS] = "dns",
+        [DISCOVERY_DHT] = "dht",
     };
 
     assert(k < DISCOVERY_KINDS);
@@ -280,6 +282,21 @@ void source_seen(struct source_host *h, const struct node_addr *node,
         expire_at(h->d, expires);
     if (!list_is_empty(&h->seen.untold))
         tell_soon(h);
+}
+
+void source_seen_txt(struct source_host *h, const struct node_id *id,
+                     const struct txt *t, uint64_t ttl_ms)
+{
+    struct node_addr node;
+
+    if (t->addrs_len == 0 && t->relay[0] == '\0')
+        return;
+    node_addr_init(&node, id);
+    for (size_t i = 0; i < t->addrs_len; i++)
+        if (node_addr_add(&node, &t->addrs[i]) != ERR_OK)
+            break;
+    memcpy(node.relay, t->relay, strlen(t->relay) + 1);
+    source_seen(h, &node, t->name, t->version, ttl_ms);
 }
 
 void source_at(struct source_host *h, const struct addr *addrs, size_t len)
@@ -453,7 +470,7 @@ static enum err copy_config(struct discovery *d,
     *own = *cfg;
     own->id = &d->id;
     own->name = own->version = NULL;
-    own->entries = own->domains = NULL;
+    own->entries = own->domains = own->bootstrap = NULL;
     own->dns_servers = NULL;
     e = copy_text(cfg->name, &own->name);
     if (e == ERR_OK)
@@ -462,6 +479,8 @@ static enum err copy_config(struct discovery *d,
         e = copy_texts(cfg->entries, cfg->entries_len, &own->entries);
     if (e == ERR_OK)
         e = copy_texts(cfg->domains, cfg->domains_len, &own->domains);
+    if (e == ERR_OK)
+        e = copy_texts(cfg->bootstrap, cfg->bootstrap_len, &own->bootstrap);
     if (e == ERR_OK)
         e = copy_servers(own, cfg);
     return e;
@@ -473,6 +492,7 @@ static void free_config(struct discovery_config *own)
     free((char *)own->version);
     free_texts(own->entries);
     free_texts(own->domains);
+    free_texts(own->bootstrap);
     free((struct addr *)own->dns_servers);
 }
 
@@ -869,6 +889,7 @@ static const struct source_ops *const sources[] = {
     &avahi_source,
     &lan_source,
     &dns_source,
+    &dht_source,
 };
 
 enum err discovery_new(const struct discovery_config *cfg,

@@ -15,6 +15,7 @@
  *     mdns     Avahi: DNS-SD service _firn._udp, also our own entry
  *     lan      iroh's own multicast format, both ways
  *     dns      TXT records at _iroh.<id>.<domain>, for ids that are known
+ *     dht      signed addresses in the BitTorrent DHT, both ways
  *
  * Each source is a module of its own behind `struct source_ops` (below); it
  * can be switched off, and when it fails the others and the node go on: it
@@ -33,13 +34,16 @@
  * runs inside a call by the user; inside one, everything but discovery_free()
  * may be called. */
 struct discovery;
+struct key;
 struct loop;
+struct txt;
 
 enum discovery_kind {
     DISCOVERY_STATIC,
     DISCOVERY_MDNS,
     DISCOVERY_LAN,
     DISCOVERY_DNS,
+    DISCOVERY_DHT,
     DISCOVERY_KINDS
 };
 const char *discovery_kind_name(enum discovery_kind k); /* "static", ... */
@@ -80,7 +84,7 @@ struct discovery_config {
     const char *name;         /* ours */
     const char *version;      /* ours */
     bool is_enabled[DISCOVERY_KINDS];
-    /* static: "ID@ip:port", "ID@host:port", "ID" (for dns to find), a ticket of
+    /* static: "ID@ip:port", "ID@host:port", "ID" (for dns or dht to find), a ticket of
      * any kind, "host:port" or "ip:port" */
     const char *const *entries;
     size_t entries_len;
@@ -90,19 +94,25 @@ struct discovery_config {
     size_t domains_len;
     const struct addr *dns_servers;
     size_t dns_servers_len;
+    /* dht: entry points, "host:port" or "ip:port"; the key that belongs to `id`,
+     * which is borrowed and must outlive */
+    const char *const *bootstrap;
+    size_t bootstrap_len;
+    const struct key *key;
     uint16_t lan_port;                  /* 5353; tests choose another */
     struct discovery_listener listener; /* required, all three */
 };
 
 /* Start what is enabled. Sources that cannot start are FAILED, which is no
  * error of this call.
- *   ERR_INVALID  an entry of `entries` or `domains` is malformed, or there are
- *                too many; `em` says which and how
+ *   ERR_INVALID  an entry of `entries`, `domains` or `bootstrap` is malformed, or
+ *                there are too many; `em` says which and how
  *   ERR_NOMEM */
 ERR_RESULT enum err discovery_new(const struct discovery_config *cfg,
                                   struct discovery **out, struct errmsg *em);
 
-/* Validate `entries` and `domains` as discovery_new() does; the other fields are not read.
+/* Validate `entries`, `domains` and `bootstrap` as discovery_new() does. Of the other
+ * fields, only `is_enabled` is read.
  * ERR_INVALID */
 ERR_RESULT enum err discovery_check(const struct discovery_config *cfg,
                                     struct errmsg *em);
@@ -122,7 +132,7 @@ void discovery_announce(struct discovery *d, const struct addr *addrs,
  * query then do so more often. */
 void discovery_set_looking(struct discovery *d, bool is_looking);
 
-/* Ask the sources that can find a node by its id (dns). What they find comes
+/* Ask the sources that can find a node by its id (dns, dht). What they find comes
  * by `seen`. Asking again soon does nothing. */
 void discovery_resolve(struct discovery *d, const struct node_id *id);
 
@@ -206,6 +216,7 @@ extern const struct source_ops static_source;
 extern const struct source_ops avahi_source;
 extern const struct source_ops lan_source;
 extern const struct source_ops dns_source;
+extern const struct source_ops dht_source;
 
 /* The source sees a node. `ttl_ms`: forget it when nothing is heard for so
  * long; 0: until source_lost(). Copies. Our own id is dropped here. `name` and
@@ -213,6 +224,10 @@ extern const struct source_ops dns_source;
  * here. */
 void source_seen(struct source_host *h, const struct node_addr *node,
                  const char *name, const char *version, uint64_t ttl_ms);
+/* The same for a node that TXT records describe. Records without an address or a
+ * relay are ignored. */
+void source_seen_txt(struct source_host *h, const struct node_id *id,
+                     const struct txt *t, uint64_t ttl_ms);
 /* The source knows addresses without an id. */
 void source_at(struct source_host *h, const struct addr *addrs, size_t len);
 void source_lost(struct source_host *h, const struct node_id *id);

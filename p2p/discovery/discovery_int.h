@@ -27,6 +27,7 @@ ERR_RESULT enum err discovery_new_with(const struct discovery_config *cfg,
 /* Entries and domains in the settings. */
 #define DISCOVERY_MAX_ENTRIES 256
 #define DISCOVERY_MAX_DOMAINS 8
+#define DISCOVERY_MAX_BOOTSTRAP 16
 
 /* dns: look-ups under way, and the shortest time between two of one id. */
 #define DISCOVERY_MAX_LOOKUPS 64

@@ -71,20 +71,13 @@ static enum err check(const struct discovery_config *cfg, struct errmsg *em)
 
 static void tell(const struct dns_query *a)
 {
-    const struct txt *t = &a->txt;
     uint64_t ttl_s = a->ttl_s;
-    struct node_addr node;
 
     if (ttl_s < TTL_MIN_S)
         ttl_s = TTL_MIN_S;
     if (ttl_s > TTL_MAX_S)
         ttl_s = TTL_MAX_S;
-    node_addr_init(&node, &a->of->id);
-    for (size_t i = 0; i < t->addrs_len; i++)
-        if (node_addr_add(&node, &t->addrs[i]) != ERR_OK)
-            break;
-    memcpy(node.relay, t->relay, strlen(t->relay) + 1);
-    source_seen(a->s->host, &node, t->name, t->version, ttl_s * 1000);
+    source_seen_txt(a->s->host, &a->of->id, &a->txt, ttl_s * 1000);
 }
 
 static void on_string(const uint8_t *text, size_t len, void *arg)
@@ -93,11 +86,6 @@ static void on_string(const uint8_t *text, size_t len, void *arg)
 
     if (txt_read(&a->txt, text, len) == ERR_PARSE)
         source_fault(a->s->host, DISCOVERY_FAULT_MALFORMED, NULL);
-}
-
-static bool has_hints(const struct txt *t)
-{
-    return t->addrs_len > 0 || t->relay[0] != '\0';
 }
 
 static void read_answer(struct dns_query *a, const uint8_t *answer, size_t len)
@@ -109,8 +97,7 @@ static void read_answer(struct dns_query *a, const uint8_t *answer, size_t len)
                      "a DNS server sent a malformed response");
     if (ttl_s < a->ttl_s)
         a->ttl_s = ttl_s;
-    if (has_hints(&a->txt))
-        tell(a);
+    tell(a);
 }
 
 static void end_ask(struct dns_query *a)
