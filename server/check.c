@@ -106,6 +106,9 @@ static enum err check_discovery(const struct config *c, struct errmsg *em)
     struct discovery_config cfg = {
         .entries = (const char *const *)c->discovery_static.at,
         .entries_len = c->discovery_static.len,
+        .bootstrap = (const char *const *)c->discovery_dht_bootstrap.at,
+        .bootstrap_len = c->discovery_dht_bootstrap.len,
+        .is_enabled[DISCOVERY_DHT] = c->discovery_dht_enabled,
         .domains = (const char *const *)c->discovery_dns_domains.at,
         .domains_len = c->discovery_dns_domains.len};
     enum err e = discovery_check(&cfg, em);

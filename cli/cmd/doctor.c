@@ -845,6 +845,9 @@ static const char *source_hint(const char *name)
                "set discovery.lan.enabled=false.";
     if (strcmp(name, "dns") == 0)
         return "Check discovery.dns.domains and discovery.dns.servers.";
+    if (strcmp(name, "dht") == 0)
+        return "The DHT needs outgoing UDP over IPv4. To disable it, set "
+               "discovery.dht.enabled=false.";
     return strcmp(name, "static") == 0 ? "Check discovery.static." : NULL;
 }
 

@@ -107,10 +107,8 @@ struct discovery {
 const char *discovery_kind_name(enum discovery_kind k)
 {
     static const char *const names[DISCOVERY_KINDS] = {
-        [DISCOVERY_STATIC] = "static",
-        [DISCOVERY_MDNS] = "mdns",
-        [DISCOVERY_LAN] = "lan",
-        [DISCOVERY_DNS] = "dns",
+        [DISCOVERY_STATIC] = "static", [DISCOVERY_MDNS] = "mdns",
+        [DISCOVERY_LAN] = "lan",       [DISCOVERY_DNS] = "dns",
         [DISCOVERY_DHT] = "dht",
     };
 
@@ -885,11 +883,7 @@ static void sightings_each(const struct sightings *t,
 /* Which sources there are. In a file of its own, so that the host can be
  * tested without them. */
 static const struct source_ops *const sources[] = {
-    &static_source,
-    &avahi_source,
-    &lan_source,
-    &dns_source,
-    &dht_source,
+    &static_source, &avahi_source, &lan_source, &dns_source, &dht_source,
 };
 
 enum err discovery_new(const struct discovery_config *cfg,

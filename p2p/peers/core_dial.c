@@ -4,7 +4,7 @@
  *   plan     a wanted peer with an address and without a link waits for a dial
  *   due      dial, PEERS_MAX_DIALS at a time, with the node protocol
  *   refused  it may be a stock iroh node: dial once more, with its protocol
- *   failed   wait, longer each time; if all addresses are old, ask discovery
+ *   failed   wait, longer each time; ask discovery for other addresses
  *
  * A sighting, a new address or an operator ends the wait. */
 #include <assert.h>
@@ -26,8 +26,10 @@
 #define FEW_FAILING 4
 #define FAILING_SHARE 2
 
-/* Discovery is asked for the addresses of one peer at most every RESOLVE_MS,
- * and when all known ones were not confirmed for STALE_MS. */
+/* Discovery is asked for the addresses of one peer at most every RESOLVE_MS:
+ * after RESOLVE_FAILURES dials in a row have failed, or when none of its addresses
+ * was confirmed for STALE_MS. */
+#define RESOLVE_FAILURES 2
 #define RESOLVE_MS 30000
 #define STALE_MS 120000
 
@@ -303,6 +305,7 @@ void core_plan_dial(struct core *c, struct core_peer *cp)
     if (cp->is_dialling)
         return;
     if (!is_needed) {
+        core_resolve_bare_id(c, cp);
         list_remove(&cp->dial);
         cp->p.next_dial_ms = 0;
         return;
@@ -420,11 +423,18 @@ static bool has_old_addrs(const struct core *c, const struct core_peer *cp)
 
 static void ask_discovery(struct core *c, struct core_peer *cp)
 {
-    if (!has_old_addrs(c, cp) ||
+    if ((cp->p.failures < RESOLVE_FAILURES && !has_old_addrs(c, cp)) ||
         (cp->resolve_ms != 0 && c->now - cp->resolve_ms < RESOLVE_MS))
         return;
     cp->resolve_ms = c->now;
     core_act(c, CORE_DO_RESOLVE, &cp->p.id);
+}
+
+void core_resolve_bare_id(struct core *c, struct core_peer *cp)
+{
+    if (cp->p.addrs_len == 0 && c->is_online && core_wants(c, cp) &&
+        !has_link(cp))
+        ask_discovery(c, cp);
 }
 
 /* The peer may be a stock iroh node: dial the same addresses with its

@@ -283,6 +283,8 @@ void core_delay_mesh(struct core *c);
 bool core_wants(const struct core *c, const struct core_peer *cp);
 /* Put the peer among those that wait to be dialled, or take it out. */
 void core_plan_dial(struct core *c, struct core_peer *cp);
+/* A wanted peer without an address has no dial that could fail: ask discovery. */
+void core_resolve_bare_id(struct core *c, struct core_peer *cp);
 /* Set when to dial it, or let it wait longer after each failure. If the peer
  * does not wait to be dialled yet, core_plan_dial() must follow. */
 void core_dial_at(struct core *c, struct core_peer *cp, uint64_t at_ms);

@@ -191,6 +191,7 @@ void core_sweep(struct core *c)
         uint64_t seen_ms = cp->p.last_seen_ms;
 
         halve_reputation(c, cp);
+        core_resolve_bare_id(c, cp);
         if (may_go(cp) && c->wall > seen_ms &&
             c->wall - seen_ms > c->cfg.forget_ms)
             forget_peer(c, cp);

@@ -41,7 +41,8 @@ const char *peer_kind_name(enum peer_kind k); /* "unknown", "firn", "iroh" */
     X(TICKET, "ticket")                                                        \
     X(STATIC, "static")                                                        \
     X(MDNS, "mdns")                                                            \
-    X(LAN, "lan") X(DNS, "dns") X(EXCHANGE, "exchange") X(INBOUND, "inbound")
+    X(LAN, "lan")                                                              \
+    X(DNS, "dns") X(DHT, "dht") X(EXCHANGE, "exchange") X(INBOUND, "inbound")
 enum peer_source {
 #define PEER_SOURCE_ENUM(name, text) PEER_SOURCE_##name,
     PEER_SOURCES(PEER_SOURCE_ENUM)

@@ -576,6 +576,8 @@ static enum peer_source source_of(enum discovery_kind k)
         return PEER_SOURCE_MDNS;
     case DISCOVERY_LAN:
         return PEER_SOURCE_LAN;
+    case DISCOVERY_DHT:
+        return PEER_SOURCE_DHT;
     default:
         return PEER_SOURCE_DNS;
     }

@@ -118,6 +118,8 @@ struct config {
     bool discovery_dns_enabled;
     struct config_texts discovery_dns_domains;
     struct config_addrs discovery_dns_servers;
+    bool discovery_dht_enabled;
+    struct config_texts discovery_dht_bootstrap;
 
     char *cluster_secret;
     char *cluster_join, *cluster_join_file;

@@ -256,6 +256,13 @@ const struct setting config_settings[] = {
     ADDRS("discovery.dns.servers", discovery_dns_servers, "", 0,
           "DNS servers to query for node ids; if empty, the system's DNS "
           "servers are used"),
+    BOOL("discovery.dht.enabled", discovery_dht_enabled, "false",
+         "publish this node's signed addresses in the BitTorrent DHT, and look "
+         "up known node ids there; this makes the addresses public"),
+    TEXTS("discovery.dht.bootstrap", discovery_dht_bootstrap,
+          "router.bittorrent.com:6881,dht.transmissionbt.com:6881,"
+          "dht.libtorrent.org:25401",
+          "entry points of the DHT, each written as host:port; at most 16"),
     BOOL("discovery.exchange.enabled", peers.is_exchange_on, "true",
          "exchange the addresses of known nodes with peers"),
 

@@ -638,6 +638,8 @@ bool node_discovery_is_on(const struct node *n, enum discovery_kind k)
         return c->discovery_lan_enabled;
     case DISCOVERY_DNS:
         return c->discovery_dns_enabled;
+    case DISCOVERY_DHT:
+        return c->discovery_dht_enabled;
     case DISCOVERY_KINDS:
         break;
     }
@@ -658,6 +660,9 @@ enum err node_discovery_open(struct node *n, struct errmsg *em)
         .domains_len = c->discovery_dns_domains.len,
         .dns_servers = c->discovery_dns_servers.at,
         .dns_servers_len = c->discovery_dns_servers.len,
+        .bootstrap = (const char *const *)c->discovery_dht_bootstrap.at,
+        .bootstrap_len = c->discovery_dht_bootstrap.len,
+        .key = &n->key,
         .lan_port = (uint16_t)c->discovery_lan_port,
         .listener = {.seen = on_seen,
                      .lost = on_lost,
