@@ -3842,6 +3842,7 @@ paths:
         | `mdns` | Avahi |
         | `lan` | iroh's own multicast format |
         | `dns` | `_iroh` TXT records |
+        | `dht` | signed addresses in the BitTorrent DHT |
         | `exchange` | records that peers pass on |
       responses:
         "200":
@@ -6458,7 +6459,7 @@ components:
       type: string
       enum: [unknown, firn, iroh]
       description: "`iroh`: a stock iroh endpoint, which does not speak `/firn/node/1`."
-    PeerSource: {type: string, enum: [manual, ticket, static, mdns, lan, dns, exchange, inbound]}
+    PeerSource: {type: string, enum: [manual, ticket, static, mdns, lan, dns, dht, exchange, inbound]}
     PathKind: {type: string, enum: [unknown, ipv4, ipv6, relay, https], description: "`relay`: through other nodes. `https`: through an HTTPS tunnel to the peer, because UDP is blocked."}
     PeerPath:
       type: object
@@ -6661,7 +6662,7 @@ components:
         addresses: {type: array, items: {$ref: "#/components/schemas/Address"}}
         since: {$ref: "#/components/schemas/Time"}
         last_seen: {$ref: "#/components/schemas/Time"}
-    DiscoveryName: {type: string, enum: [static, mdns, lan, dns, exchange]}
+    DiscoveryName: {type: string, enum: [static, mdns, lan, dns, dht, exchange]}
     DiscoveryState:
       type: string
       enum: ["off", starting, running, failed]

@@ -39,6 +39,8 @@
 #   mdns: {enabled: true}
 #   lan: {enabled: true}
 #   dns: {enabled: false, domains: [example.org]}
+#   # Publish this node's addresses in the public BitTorrent DHT, and find peers there:
+#   dht: {enabled: false}
 
 # blobs:
 #   max_size: 0

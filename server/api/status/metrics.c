@@ -779,6 +779,19 @@ static void add_discovery(struct metrics *m, const struct stats_job *s)
         metrics_add(m, "{method=\"%s\"} %d",
                     discovery_kind_name((enum discovery_kind)k),
                     s->discovery[k].state == DISCOVERY_RUNNING);
+    metrics_family(m, "firn_discovery_announced", "gauge",
+                   "1 if the discovery source has published this node's "
+                   "addresses, otherwise 0.");
+    for (int k = 0; k < DISCOVERY_KINDS; k++)
+        metrics_add(m, "{method=\"%s\"} %d",
+                    discovery_kind_name((enum discovery_kind)k),
+                    s->discovery[k].is_announced);
+    metrics_family(m, "firn_discovery_runs_total", "counter",
+                   "Lookups and announcements of discovery sources.");
+    for (int k = 0; k < DISCOVERY_KINDS; k++)
+        metrics_add(m, "{method=\"%s\"} %" PRIu64,
+                    discovery_kind_name((enum discovery_kind)k),
+                    s->discovery[k].runs);
 }
 
 /* One sample for each of the peers with the most traffic; how many is bounded,

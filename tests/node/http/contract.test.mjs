@@ -500,7 +500,7 @@ test('peers: ban, unban, delete', async () => {
 test('what lies around: discovery, topology, providers', async () => {
   const { body } = await expect(200, 'getDiscovery', `${API}/discovery`);
   assert.deepEqual(body.sources.map((s) => s.name),
-    ['static', 'mdns', 'lan', 'dns', 'exchange']);
+    ['static', 'mdns', 'lan', 'dns', 'dht', 'exchange']);
   await refused(400, 'invalid_request', 'getDiscovery', `${API}/discovery?x`);
   const graph = await expect(200, 'getTopology', `${API}/topology`);
   assert.ok(graph.body.nodes.some((n) => n.id === node.id &&
