@@ -48,10 +48,11 @@ if(FIRN_PROGRAMS)
   firn_folder(server/nat firn_server_node PkgConfig::curl PkgConfig::gnutls PkgConfig::ldns
     PkgConfig::miniupnpc)
   firn_folder(server/nbd firn_server_node firn_images)
+  firn_folder(server/services firn_server_node)
   firn_folder(server/import firn_server_kv firn_server_origin PkgConfig::jansson)
   firn_folder(server/http firn_server_node PkgConfig::microhttpd PkgConfig::jansson)
   firn_embed(firn_server_http)
-  firn_folder(server/api firn_server_http firn_server_import firn_server_nbd firn_server_kv PkgConfig::archive)
+  firn_folder(server/api firn_server_http firn_server_services firn_server_import firn_server_nbd firn_server_kv PkgConfig::archive)
   add_library(firn_daemon STATIC server/check.c server/daemon.c server/signals.c)
   target_link_libraries(firn_daemon PUBLIC firn_server_api firn_server_nat PkgConfig::systemd)
   firn_folder(cli firn_store firn_unpack PkgConfig::fuse PkgConfig::curl PkgConfig::jansson

@@ -448,9 +448,10 @@ static const struct {
     {"peer-states", "connected\nconnecting\ndisconnected\ndisconnecting\n"
                     "failed\nclosed"},
     {"peer-orders", "id\nname\nscore\nrtt\ngoodput\nsince"},
-    {"event-types", "blob_added\nblob_state\nblob_removed\ntag\ntransfer\n"
-                    "peer\ndiscovery\np2p\naccess\ntask_error\ndoc\n"
-                    "image\nchannel\nreplicas\nmember\nrequest_failed"},
+    {"event-types",
+     "blob_added\nblob_state\nblob_removed\ntag\ntransfer\n"
+     "peer\ndiscovery\np2p\naccess\ntask_error\ndoc\n"
+     "image\nchannel\nreplicas\nmember\nservice\nrequest_failed"},
 };
 
 static const char *fixed_words(const char *kind)

@@ -63,6 +63,8 @@ tags:
     description: The audit log
   - name: nodes
     description: Requests forwarded to other members of the cluster
+  - name: services
+    description: Local programs that other members can call
   - name: users
     description: Users, passwords and browser sessions
 paths:
@@ -393,10 +395,11 @@ paths:
         | `channel` | `{"news","name","channel","version","previous"}`; `news` is `moved` or `deleted`. `previous` is null for a new channel, and `version` for a deleted one |
         | `replicas` | `{"news","name","version","hash","wanted","online","short"}`; `news` is `too_few` when a shortage begins, `reached` when it ends, and otherwise `changed` |
         | `member` | `{"news","id","name"}`; `news` is `joined`, `left`, `removed`, `offline` or `online`. When this node joins or leaves, the event has its own id |
+        | `service` | `{"news","name","node","node_name"}`; `news` is `added` or `removed` |
         | `request_failed` | `{"news","request_id","operation","method","route","status","code","forwarded_by"}` with `news` `failed`; the log has the details under `request_id`. `code` is null if another node sent the error |
         | `reset` | `{"reason"}`: events between the last one received and the next were lost; read the lists again |
 
-        Each member reports images, channels, replicas and members, whichever node made the change.
+        Each member reports images, channels, replicas, members and services, whichever node made the change.
         Beyond 200 events of one of these types in a second, or 50 failed requests in ten seconds, the
         node sends `{"news":"many","count"}` instead: read the lists again. `count` is null if the
         node has changed clusters.
@@ -5095,6 +5098,114 @@ paths:
         "204": {$ref: "#/components/responses/FromNode204"}
         "400": {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
+  /api/v1/services:
+    get:
+      operationId: listServices
+      security: [{token: ["node:read"]}]
+      tags: [services]
+      summary: List which members offer which services
+      description: |
+        The node answers from what the members have announced. A change on another member appears
+        after a few seconds. The services of an offline member stay listed until the member is
+        removed or this node restarts.
+      parameters:
+        - {$ref: "#/components/parameters/Cursor"}
+        - {$ref: "#/components/parameters/OptionalLimit"}
+        - {name: name, in: query, description: List only this service., schema: {$ref: "#/components/schemas/ServiceName"}}
+      responses:
+        "200":
+          description: One item for each service and member, by name.
+          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}, Link: {$ref: "#/components/headers/Link"}}
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [items, next]
+                properties:
+                  items: {type: array, items: {$ref: "#/components/schemas/ServiceOffer"}}
+                  next: {$ref: "#/components/schemas/Next"}
+              example:
+                items:
+                  - {name: vm, node: ae58ff8833241ac82d6ff7611046ed67b5072d142c588d0063e942d9a75502b6, node_name: atlas, self: false, online: true}
+                next: null
+        "400": {$ref: "#/components/responses/Problem"}
+        default: {$ref: "#/components/responses/Problem"}
+  /api/v1/services/{name}:
+    parameters:
+      - {name: name, in: path, required: true, schema: {$ref: "#/components/schemas/ServiceName"}, example: vm}
+    get:
+      operationId: getService
+      security: [{token: ["admin"]}]
+      tags: [services]
+      summary: The registration of a service on this node
+      parameters:
+        - {$ref: "#/components/parameters/IfNoneMatch"}
+        - {name: probe, in: query, description: "Connect to the service without sending a request, and add `problem`.", schema: {type: boolean, default: false}}
+      responses:
+        "200":
+          description: The registration.
+          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}, ETag: {$ref: "#/components/headers/Version"}}
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/Registration"}
+              example: {name: vm, address: "unix:/run/vm/api.sock", ttl_s: null, expires: null}
+        "400": {$ref: "#/components/responses/Problem"}
+        "404": {$ref: "#/components/responses/Problem"}
+        "412": {$ref: "#/components/responses/PreconditionFailed"}
+        default: {$ref: "#/components/responses/Problem"}
+    put:
+      operationId: putService
+      security: [{token: ["admin"]}]
+      tags: [services]
+      summary: Register a service on this node, or renew its lease
+      description: |
+        Every member can then call the service. A registration without `ttl_s` is stored, and lasts
+        until it is deleted. With `ttl_s`, it ends after that time unless the request is repeated,
+        and also when the node restarts. A node has at most 64 services.
+      parameters:
+        - {$ref: "#/components/parameters/IfMatch"}
+        - {$ref: "#/components/parameters/IfNoneMatch"}
+        - {$ref: "#/components/parameters/ContentDigest"}
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: "#/components/schemas/RegistrationPut"}
+            example: {address: "http://127.0.0.1:9000", ttl_s: 30}
+      responses:
+        "200":
+          description: The registration was replaced or renewed.
+          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}, ETag: {$ref: "#/components/headers/Version"}}
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/Registration"}
+              example: {name: vm, address: "http://127.0.0.1:9000", ttl_s: 30, expires: "2026-11-20T10:11:42.345Z"}
+        "201":
+          description: The service is new on this node.
+          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}, ETag: {$ref: "#/components/headers/Version"}}
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/Registration"}
+              example: {name: vm, address: "http://127.0.0.1:9000", ttl_s: 30, expires: "2026-11-20T10:11:42.345Z"}
+        "400": {$ref: "#/components/responses/Problem"}
+        "412": {$ref: "#/components/responses/PreconditionFailed"}
+        "413": {$ref: "#/components/responses/Problem"}
+        "415": {$ref: "#/components/responses/Problem"}
+        default: {$ref: "#/components/responses/Problem"}
+    delete:
+      operationId: deleteService
+      security: [{token: ["admin"]}]
+      tags: [services]
+      summary: Remove a service from this node
+      parameters:
+        - {$ref: "#/components/parameters/IfMatch"}
+        - {$ref: "#/components/parameters/IfNoneMatch"}
+      responses:
+        "204": {$ref: "#/components/responses/Done"}
+        "400": {$ref: "#/components/responses/Problem"}
+        "404": {$ref: "#/components/responses/Problem"}
+        "412": {$ref: "#/components/responses/PreconditionFailed"}
+        default: {$ref: "#/components/responses/Problem"}
   /api/v1/session:
     get:
       operationId: getSession
@@ -6212,6 +6323,33 @@ components:
     Scope:
       type: string
       enum: ["metrics:read", "node:read", "node:write", "blobs:read", "blobs:write", "docs:read", "docs:write", "images:read", "images:write", "admin", "import", "configs:read", "configs:follow", "configs:publish", "services:call"]
+    ServiceName: {type: string, pattern: "^[a-z0-9][a-z0-9._-]{0,62}$"}
+    ServiceOffer:
+      type: object
+      required: [name, node, node_name, self, online]
+      properties:
+        name: {$ref: "#/components/schemas/ServiceName"}
+        node: {$ref: "#/components/schemas/NodeId"}
+        node_name: {type: string}
+        self: {type: boolean, description: The member is the responding node.}
+        online: {type: boolean, description: The member is online. The node does not check the service itself.}
+    Registration:
+      type: object
+      required: [name, address, ttl_s, expires]
+      properties:
+        name: {$ref: "#/components/schemas/ServiceName", readOnly: true}
+        address: {type: string}
+        ttl_s: {type: [integer, "null"], description: The duration of the lease; null without a lease.}
+        expires: {type: [string, "null"], format: date-time, readOnly: true}
+        problem: {type: [string, "null"], readOnly: true, description: "With `probe`: why the node cannot connect to the service, or null."}
+    RegistrationPut:
+      type: object
+      required: [address]
+      properties:
+        address:
+          type: string
+          description: "`unix:/PATH`, or `http://HOST:PORT` with a loopback address or `localhost`. The node refuses its own ports and sockets."
+        ttl_s: {type: [integer, "null"], minimum: 1, maximum: 86400, description: The duration of the lease.}
     ClusterNode:
       type: object
       required: [id, name, self, connected, linked, address, version, labels, free_bytes, state, last_seen, role]
@@ -7973,6 +8111,7 @@ components:
         - blob_not_found
         - collection_not_found
         - file_not_found
+        - service_not_found
         - token_not_found
         - cluster_not_found
         - ticket_not_found

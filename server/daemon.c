@@ -35,6 +35,8 @@
 #include "server/nat/tunnels.h"
 #include "server/nbd/nbd.h"
 #include "server/node/presence.h"
+#include "server/services/directory.h"
+#include "server/services/registry.h"
 #include "transfers/transfers.h"
 
 #define TICK_MS 500
@@ -64,11 +66,25 @@ static void on_tick(struct timer *t, void *arg)
     collection_cache_sweep(d->collections);
     resumables_tick(d->uploads);
     presence_tick(d->presence);
+    directory_update(d->directory);
     if (d->expiry != NULL)
         member_expiry_tick(
             d->expiry, node_settings_now(d->settings)->cluster_expire_after_ms);
     if (d->api != NULL)
         api_sweep(d->api);
+}
+
+static bool is_api_port(uint16_t port, void *arg)
+{
+    struct api *api = ((struct daemon *)arg)->api;
+    struct addr at[CONFIG_MAX_ADDRS + 1];
+    size_t len = api_bound(api, at, CONFIG_MAX_ADDRS);
+
+    len += api_remote(api, &at[len], NULL);
+    for (size_t i = 0; i < len; i++)
+        if (addr_port(&at[i]) == port)
+            return true;
+    return false;
 }
 
 enum err daemon_new(const struct config *config, struct daemon **out,
@@ -99,6 +115,13 @@ enum err daemon_new(const struct config *config, struct daemon **out,
                         &d->history);
     if (e == ERR_OK)
         e = presence_new(d->node, &d->presence);
+    if (e == ERR_OK)
+        e = registry_new(&(struct registry_config){d->node->data_dir, config,
+                                                   is_api_port, d},
+                         &d->registry, em);
+    if (e == ERR_OK)
+        e = directory_new(d->node, d->registry, fleet_events_note_service,
+                          d->fleet_events, &d->directory);
     if (e == ERR_OK)
         e = collection_cache_new(&d->collections);
     if (e == ERR_OK)
@@ -524,6 +547,8 @@ void daemon_free(struct daemon *d)
     if (d->node != NULL)
         loop_run_once(d->node->loop, 0);
     collection_cache_free(d->collections);
+    directory_free(d->directory);
+    registry_free(d->registry);
     presence_free(d->presence);
     history_free(d->history);
     redirects_clear(d);

@@ -35,6 +35,8 @@ struct daemon {
     struct diag *diag;
     struct history *history;
     struct presence *presence;
+    struct registry *registry;
+    struct directory *directory;
     struct collection_cache *collections;
     struct resumables *uploads;
     struct list downloads;   /* see api/redirect.h */

@@ -92,6 +92,7 @@ static const struct advice {
      "with FIRN_DATA_DIR set to the node's data directory."},
     {"user_not_found", HIDE, "`firn user ls` lists the users."},
     {"scope_missing", SHOW, "`firn help token` lists the scopes."},
+    {"service_not_found", HIDE, "`firn services ls` lists the services."},
     {"token_not_found", HIDE, "`firn token ls` lists the tokens."},
     {"token_name_taken", HIDE,
      "Choose another name, or delete the old token with `firn token rm`."},

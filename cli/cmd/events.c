@@ -359,6 +359,14 @@ static void put_member(const json_t *data)
     put_field("  ", data, "news");
 }
 
+static void put_service(const json_t *data)
+{
+    put_field("", data, "name");
+    put_field("  ", data, "news");
+    put_field(" on ", data,
+              *api_str(data, "node_name") != '\0' ? "node_name" : "node");
+}
+
 static void put_failed_request(const json_t *data)
 {
     put_field("", data, "request_id");
@@ -421,6 +429,7 @@ static const struct {
     {"channel", put_channel},
     {"replicas", put_replicas},
     {"member", put_member},
+    {"service", put_service},
     {"request_failed", put_failed_request},
 };
 

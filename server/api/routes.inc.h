@@ -363,6 +363,15 @@ ROUTE_IF("PATCH", V1 "/nodes/{node}/{+path}", "patchAtNode", "*", BODY_STREAM,
 ROUTE_IF("DELETE", V1 "/nodes/{node}/{+path}", "deleteFromNode", "*",
          BODY_STREAM, SCOPE_NODE_READ, handle_node_call)
 
+ROUTE("GET", V1 "/services", "listServices", "cursor limit name", BODY_NONE,
+      SCOPE_NODE_READ, handle_service_list)
+ROUTE("GET", V1 "/services/{name}", "getService", "probe", BODY_NONE,
+      SCOPE_ADMIN, handle_service_get)
+ROUTE_IF("PUT", V1 "/services/{name}", "putService", "", BODY_JSON, SCOPE_ADMIN,
+         handle_service_put)
+ROUTE_IF("DELETE", V1 "/services/{name}", "deleteService", "", BODY_NONE,
+         SCOPE_ADMIN, handle_service_delete)
+
 ROUTE("GET", V1 "/session", "getSession", "", BODY_NONE, SCOPE_NONE,
       handle_session_get)
 ROUTE("POST", V1 "/session", "login", "", BODY_JSON, SCOPE_NONE, handle_login)

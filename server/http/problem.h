@@ -142,6 +142,9 @@
     X(SCOPE_MISSING, "scope_missing", 403, false,                              \
       "This login does not have the required permission",                      \
       "Use a login or token with the scope that `detail` names.")              \
+    X(SERVICE_NOT_FOUND, "service_not_found", 404, false,                      \
+      "The service is not registered",                                         \
+      "GET /api/v1/services lists which nodes offer which services.")          \
     X(TOKEN_NOT_FOUND, "token_not_found", 404, false,                          \
       "The token does not exist", "GET /api/v1/tokens lists all tokens.")      \
     X(TOKEN_NAME_TAKEN, "token_name_taken", 409, false,                        \

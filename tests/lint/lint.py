@@ -42,13 +42,14 @@ ARROWS: dict[str, set[str]] = {
     "server/kv": {*NODE, "images", "raft"},
     "server/nbd": {*NODE, "images"},
     "server/import": {*NODE, "images", "raft", "server/kv", "server/origin"},
+    "server/services": NODE,
     "server/http": NODE,
     "server/daemon.h": {*NODE, "server/http"},  # the struct that handlers read
     "server/api": {*NODE, "images", "raft", "server/kv", "server/http",
-                   "server/import", "server/origin", "unpack",
+                   "server/import", "server/origin", "unpack", "server/services",
                    "server/nbd", "server/daemon.h"},
     "server": {*NODE, "images", "raft", "server/kv", "server/nat", "server/nbd",
-               "server/http", "server/daemon.h", "server/api",
+               "server/http", "server/daemon.h", "server/api", "server/services",
                "server/import"},
     "lib": NODE,
     "cli": {*LOW, "store", "unpack"},  # store/backup.h: a directory, not a node

@@ -8,6 +8,7 @@
 
 #include "base/clock.h"
 #include "base/log.h"
+#include "base/text.h"
 #include "server/api/auth/login.h"
 #include "server/api/routes.h"
 #include "server/daemon.h"
@@ -54,11 +55,13 @@ static void list_run(void *arg)
     list->node_names = calloc(list->len + 1, sizeof *list->node_names);
     if (list->node_names == NULL)
         e = ERR_NOMEM;
-    for (size_t i = 0; e == ERR_OK && i < list->len; i++)
-        snprintf(list->node_names[i], sizeof *list->node_names, "%s",
-                 list->offers[i].is_self
-                     ? n->name
-                     : node_name_of(n, &list->offers[i].node));
+    for (size_t i = 0; e == ERR_OK && i < list->len; i++) {
+        const struct service_offer *o = &list->offers[i];
+        const char *name = o->is_self ? n->name : node_name_of(n, &o->node);
+
+        utf8_copy_text(list->node_names[i], sizeof *list->node_names, name,
+                       strlen(name));
+    }
     job_finish(&list->job, e);
 }
 

@@ -60,6 +60,7 @@ static json_t *json_event(const struct event_facts *f, const char *tag)
     case EVENT_CHANNEL:
     case EVENT_REPLICAS:
     case EVENT_MEMBER:
+    case EVENT_SERVICE:
     case EVENT_REQUEST_FAILED:
         return json_incref(f->data);
     case EVENT_BLOB_ADDED: /* format_blob_event() */

@@ -298,6 +298,7 @@ static enum acl_kind kind_of(const struct event_facts *facts)
     case EVENT_REPLICAS:
         return ACL_IMAGE;
     case EVENT_MEMBER:
+    case EVENT_SERVICE:
     case EVENT_REQUEST_FAILED:
     case EVENT_PEER:
     case EVENT_DISCOVERY:

@@ -52,6 +52,7 @@ struct transfer_info;
     X(CHANNEL, "channel")                                                      \
     X(REPLICAS, "replicas")                                                    \
     X(MEMBER, "member")                                                        \
+    X(SERVICE, "service")                                                      \
     X(REQUEST_FAILED, "request_failed")
 
 enum event_type {

@@ -103,6 +103,24 @@ void fleet_events_note_image(struct fleet_events *f,
                             json_news(kinds[news->kind].word, news));
 }
 
+/* ---- services -----------------------------------------------------------*/
+
+void fleet_events_note_service(const struct node_id *node, const char *name,
+                               bool is_offered, void *arg)
+{
+    struct fleet_events *f = arg;
+    const struct node *n = f->daemon->node;
+    const char *node_name =
+        node_id_equal(node, &n->key.id) ? n->name : node_name_of(n, node);
+
+    if (admit(f, EVENT_SERVICE))
+        events_publish_json(f->daemon->events, EVENT_SERVICE,
+                            json_pack("{s:s, s:s, s:o, s:s}", "news",
+                                      is_offered ? "added" : "removed", "name",
+                                      name, "node", json_node_id(node),
+                                      "node_name", node_name));
+}
+
 /* ---- members ------------------------------------------------------------*/
 
 static void publish_member(struct fleet_events *f, const char *news,

@@ -1,4 +1,4 @@
-/* The events `image`, `channel`, `replicas` and `member`.
+/* The events `image`, `channel`, `replicas`, `member` and `service`.
  *
  * One cause can change thousands of images: a join, or a member that goes offline. Each type is
  * therefore limited to FLEET_EVENTS_PER_S. Beyond that rate, one event with the news "many" replaces
@@ -8,6 +8,7 @@
 #pragma once
 
 #include "base/err.h"
+#include "crypto/id.h"
 #include "images/image_news.h"
 
 struct daemon;
@@ -26,5 +27,8 @@ void fleet_events_tick(struct fleet_events *f);
 
 void fleet_events_note_image(struct fleet_events *f,
                              const struct image_news *news);
+/* A directory_news_fn; `arg` is the struct fleet_events. */
+void fleet_events_note_service(const struct node_id *node, const char *name,
+                               bool is_offered, void *arg);
 /* The member list has changed, or a member has connected or disconnected. */
 void fleet_events_note_members(struct fleet_events *f);

@@ -29,6 +29,8 @@
 #include "server/api/status/prometheus.h"
 #include "server/http/reply.h"
 #include "server/http/server.h"
+#include "server/services/directory.h"
+#include "server/services/registry.h"
 #include "transfers/transfer_import.h"
 
 #define OFFLINE_MAX 32
@@ -43,6 +45,7 @@ struct metrics_job {
     char offline[OFFLINE_MAX][PROMETHEUS_INSTANCE_SIZE];
     size_t offline_len;
     uint64_t failed_import_ms;
+    uint64_t own_services, online_services, offline_services;
 };
 
 struct metrics {
@@ -1063,11 +1066,44 @@ static enum err list_offline(struct metrics_job *job)
     return e;
 }
 
+static enum err count_services(struct metrics_job *job)
+{
+    struct service_offer *all = NULL;
+    size_t len = 0;
+    enum err e =
+        directory_list(job->stats.job.daemon->directory, NULL, &all, &len);
+
+    for (size_t i = 0; i < len; i++) {
+        job->own_services += all[i].is_self;
+        job->online_services += all[i].is_online;
+    }
+    job->offline_services = len - job->online_services;
+    free(all);
+    return e;
+}
+
+static void add_services(struct metrics *m, const struct metrics_job *job)
+{
+    metrics_gauge(m, "firn_services_registered",
+                  "Services that are registered on this node.",
+                  job->own_services);
+    metrics_family(m, "firn_services_offered", "gauge",
+                   "Registrations of services on all members, by the state of "
+                   "the member.");
+    metrics_add(m, "{state=\"online\"} %" PRIu64, job->online_services);
+    metrics_add(m, "{state=\"offline\"} %" PRIu64, job->offline_services);
+    metrics_counter(m, "firn_service_leases_expired_total",
+                    "Registrations on this node whose lease was not renewed.",
+                    registry_expire(job->stats.job.daemon->registry));
+}
+
 static void metrics_run(void *arg)
 {
     struct metrics_job *job = arg;
     enum err e = list_offline(job);
 
+    if (e == ERR_OK)
+        e = count_services(job);
     if (e != ERR_OK) {
         job_finish(&job->stats.job, e);
         return;
@@ -1102,6 +1138,7 @@ static void answered(struct call *c)
     metrics_members(&m, &s->members);
     add_offline(&m, job);
     metrics_keys(&m, s);
+    add_services(&m, job);
     metrics_gauge(&m, "firn_http_sse_clients", "Open event streams.",
                   s->event_clients);
     metrics_http(&m, api_stats(c->api));
