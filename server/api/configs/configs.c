@@ -1,0 +1,256 @@
+/* GET of a configuration and of its revisions. */
+#include "server/api/configs/configs.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+
+#include "server/api/cluster/kv.h"
+#include "server/api/long_poll.h"
+#include "server/api/routes.h"
+#include "server/configs/replicas.h"
+#include "server/daemon.h"
+#include "server/http/items.h"
+#include "server/http/json.h"
+#include "server/http/reply.h"
+
+/* ---- jobs -----------------------------------------------------------------*/
+
+static void config_job_release(void *arg)
+{
+    json_decref(((struct config_job *)arg)->result);
+}
+
+void *config_job_new(struct call *c, size_t size, job_fn *run)
+{
+    struct config_job *j;
+
+    if (c->args[0] != NULL && !image_name_is_valid(c->args[0])) {
+        reply_invalid(c, "?name", IMAGE_NAME_RULE);
+        return NULL;
+    }
+    j = call_job(c, size, run, config_job_release);
+    if (j == NULL || !read_line_number(c, "revision", &j->revision))
+        return NULL;
+    if (c->args[0] != NULL)
+        snprintf(j->name, sizeof j->name, "%s", c->args[0]);
+    j->job.timeout_ms = 0;
+    return j;
+}
+
+void config_job_finish(struct config_job *j, enum err e)
+{
+    kv_describe_err(&j->job, e, true);
+    job_finish(&j->job, e);
+}
+
+static void on_refreshed(enum err e, void *arg)
+{
+    struct config_job *j = arg;
+    const struct config_revision *r =
+        e == ERR_OK && job_is_open(&j->job)
+            ? configs_find_revision(j->job.daemon->configs, j->name, j->revision)
+            : NULL;
+
+    if (r != NULL)
+        j->found(j, r);
+    else
+        job_finish(&j->job, e != ERR_OK ? e : ERR_NOT_FOUND);
+}
+
+/* A numbered revision never changes, so the leader is needed only if this node lacks it. */
+void config_job_find(struct config_job *j, config_found_fn *then)
+{
+    struct configs *k = j->job.daemon->configs;
+
+    j->found = then;
+    if (j->revision != 0 &&
+        configs_find_revision(k, j->name, j->revision) != NULL)
+        on_refreshed(ERR_OK, j);
+    else
+        configs_refresh(k, j->name, true, on_refreshed, j);
+}
+
+bool config_job_succeeded(struct call *c)
+{
+    const struct config_job *j = c->job;
+
+    if (j->job.err == ERR_OK)
+        return true;
+    if (j->job.err == ERR_NOT_FOUND && j->job.em.text[0] != '\0')
+        reply_problem(c, PROBLEM_CONFIG_NOT_FOUND, "%s", j->job.em.text);
+    else if (j->job.err == ERR_NOT_FOUND && j->revision != 0)
+        reply_problem(c, PROBLEM_CONFIG_NOT_FOUND,
+                      "The configuration %s has no revision %" PRIu64 ".",
+                      j->name, j->revision);
+    else if (j->job.err == ERR_NOT_FOUND)
+        reply_problem(c, PROBLEM_CONFIG_NOT_FOUND,
+                      "No configuration has the name %s.", j->name);
+    else if (j->job.err == ERR_UNSUPPORTED)
+        reply_problem(c, PROBLEM_NO_CLUSTER,
+                      "configurations require a cluster with a member list");
+    else if (j->job.err == ERR_REFUSED)
+        reply_problem(c, PROBLEM_CONFIG_LIMIT, "%s", j->job.em.text);
+    else
+        reply_kv_err(c, &j->job);
+    return false;
+}
+
+json_t *config_job_take(struct config_job *j)
+{
+    json_t *result = j->result;
+
+    j->result = NULL;
+    return result;
+}
+
+/* ---- JSON -----------------------------------------------------------------*/
+
+const char *config_etag(uint64_t revision, char out[static ETAG_MAX])
+{
+    snprintf(out, ETAG_MAX, "\"%" PRIu64 "\"", revision);
+    return revision != 0 ? out : NULL;
+}
+
+static json_t *json_revision(const struct node *n,
+                             const struct config_revision *r)
+{
+    return json_pack(
+        "{s:o, s:o, s:s, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o}", "revision",
+        json_u64(r->number), "hash", json_hash(&r->hash), "kind",
+        r->is_file ? "file" : "folder", "files", json_u64(r->files), "bytes",
+        json_u64(r->bytes), "published", json_time(r->published_ms), "by",
+        json_text(r->by), "node", json_node_id(&r->node), "node_name",
+        json_text(config_node_name(n, &r->node)), "message",
+        json_text(r->message), "rollback_of",
+        r->rollback_of != 0 ? json_u64(r->rollback_of) : json_null());
+}
+
+const char *config_node_name(const struct node *n, const struct node_id *id)
+{
+    return node_id_equal(id, &n->key.id) ? n->name : node_name_of(n, id);
+}
+
+json_t *json_configuration(struct daemon *d, const struct configuration *c)
+{
+    const struct config_revision *r = &c->record.at[0];
+    struct config_replica_count count =
+        config_replicas_count(d->config_replicas, c, &r->hash);
+
+    return json_merge(json_pack("{s:s, s:o, s:o}", "name", c->name, "replicas",
+                                json_u64(count.online), "replicas_wanted",
+                                json_u64(count.wanted)),
+                      json_revision(d->node, r));
+}
+
+/* ---- GET /configs/{name} --------------------------------------------------*/
+
+struct get_job {
+    struct config_job config;
+    struct long_poll poll;
+    uint64_t after;
+    /* ---- */
+    uint64_t current; /* 0: there is none */
+};
+
+static bool is_newer(struct long_poll *p)
+{
+    const struct get_job *get = LIST_ENTRY(p, struct get_job, poll);
+    const struct config_revision *r = configs_find_revision(
+        get->config.job.daemon->configs, get->config.name, 0);
+
+    return r != NULL && r->number > get->after;
+}
+
+static void take_current(struct long_poll *p)
+{
+    struct get_job *get = LIST_ENTRY(p, struct get_job, poll);
+    struct daemon *d = get->config.job.daemon;
+    const struct configuration *c = configs_find(d->configs, get->config.name);
+
+    if (c == NULL || c->record.len == 0 || !job_is_open(&get->config.job))
+        return;
+    config_replicas_survey(d->config_replicas);
+    get->current = c->record.last;
+    get->config.result = json_configuration(d, c);
+}
+
+static void start_poll(enum err e, void *arg)
+{
+    struct get_job *get = arg;
+
+    if (e != ERR_OK || !job_is_open(&get->config.job))
+        job_finish(&get->config.job, e);
+    else if (long_poll_start(&get->poll, &get->config.job) &&
+             is_newer(&get->poll))
+        long_poll_end(&get->poll, ERR_OK);
+}
+
+/* A follower that waits causes no request to the leader. */
+static void get_run(void *arg)
+{
+    struct get_job *get = arg;
+
+    if (get->poll.wait_ms > 0)
+        start_poll(ERR_OK, get);
+    else
+        configs_refresh(get->config.job.daemon->configs, get->config.name, true,
+                        start_poll, get);
+}
+
+static void get_answered(struct call *c)
+{
+    struct get_job *get = c->job;
+    char etag[ETAG_MAX];
+
+    if (get->config.job.err == ERR_OK && get->current == 0)
+        get->config.job.err = ERR_NOT_FOUND;
+    if (!config_job_succeeded(c))
+        return;
+    reply_json(c, 200, config_job_take(&get->config));
+    reply_etag(c, config_etag(get->current, etag), ETAG_PARTIAL);
+}
+
+void handle_config_get(struct call *c)
+{
+    struct get_job *get = config_job_new(c, sizeof *get, get_run);
+
+    if (get == NULL)
+        return;
+    get->poll = (struct long_poll){.source = LONG_POLL_CONFIGS,
+                                   .is_ready = is_newer,
+                                   .detach = take_current};
+    if (read_line_number(c, "after", &get->after) &&
+        long_poll_prepare(&get->poll, c))
+        call_run_any(c, get_answered);
+}
+
+/* ---- GET /configs/{name}/revisions ----------------------------------------*/
+
+static void list_revisions(struct config_job *j,
+                           const struct config_revision *current)
+{
+    const struct config_record *r =
+        &configs_find(j->job.daemon->configs, j->name)->record;
+
+    j->result = json_array();
+    for (size_t i = 0; i < r->len; i++)
+        j->result = json_push(j->result, json_revision(j->job.node, &r->at[i]));
+    job_finish(&j->job, ERR_OK);
+}
+
+static void revisions_run(void *arg)
+{
+    config_job_find(arg, list_revisions);
+}
+
+static void revisions_answered(struct call *c)
+{
+    if (config_job_succeeded(c))
+        reply_items(c, config_job_take(c->job), "-revision");
+}
+
+void handle_config_revisions(struct call *c)
+{
+    if (config_job_new(c, sizeof(struct config_job), revisions_run) != NULL)
+        call_run_any(c, revisions_answered);
+}

@@ -1,0 +1,379 @@
+/* The reports of followers, and GET /configs, which counts them. No node keeps the reports in
+ * memory: each request walks their keys. */
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/clock.h"
+#include "base/text.h"
+#include "server/api/configs/configs.h"
+#include "server/api/routes.h"
+#include "server/configs/key_walk.h"
+#include "server/configs/replicas.h"
+#include "server/daemon.h"
+#include "server/http/items.h"
+#include "server/http/json.h"
+#include "server/http/reply.h"
+#include "server/kv/kv.h"
+
+#define PATHS_MAX 32 /* of one node, for one configuration */
+#define PATH_RULE "the path must be one line of 1 to 1024 bytes"
+_Static_assert(CONFIG_PATH_MAX == 1024, "see PATH_RULE");
+
+struct followers_job {
+    struct config_job config;
+    struct key_walk walk;
+    struct config_report report; /* of the request; DELETE: only its path */
+    struct node_id node;         /* DELETE */
+    /* ---- */
+    uint64_t current;
+    size_t count; /* of the keys that the walk has matched */
+    bool is_known, is_repeated;
+};
+
+static struct followers_job *job_of(struct key_walk *w)
+{
+    return LIST_ENTRY(w, struct followers_job, walk);
+}
+
+static void finish_walk(struct key_walk *w, enum err e)
+{
+    config_job_finish(&job_of(w)->config, e);
+}
+
+/* `name` and `node` may be NULL, as for config_report_key(). */
+static void start_walk(struct followers_job *j, const char *name,
+                       const struct node_id *node)
+{
+    config_report_key(name, node, NULL, j->walk.prefix);
+    key_walk_start(&j->walk, node_kv_consensus(j->config.job.daemon->kv));
+}
+
+/* ---- reading --------------------------------------------------------------*/
+
+static bool is_online(struct node *n, const struct node_id *id)
+{
+    return node_id_equal(id, &n->key.id) || node_is_online(n, id);
+}
+
+static const char *state_of(const struct config_report *r, uint64_t current,
+                            bool is_online)
+{
+    if (r->failed >= current)
+        return "failed";
+    if (r->applied >= current)
+        return "applied";
+    return is_online ? "pending" : "offline";
+}
+
+/* The leader deletes the reports of a former member only after a while. */
+static bool read_report(const struct followers_job *j,
+                        const struct config_key *key, struct slice value,
+                        struct config_report *out)
+{
+    return job_is_open(&j->config.job) &&
+           node_is_member(j->config.job.node, &key->node) &&
+           config_report_parse(value, out) == ERR_OK;
+}
+
+static json_t *json_number_or_null(uint64_t n)
+{
+    return n != 0 ? json_u64(n) : json_null();
+}
+
+static bool add_follower(struct key_walk *w, const struct config_key *key,
+                         struct slice value)
+{
+    struct followers_job *j = job_of(w);
+    struct node *n = j->config.job.node;
+    struct config_report r;
+    bool online;
+
+    if (!read_report(j, key, value, &r))
+        return true;
+    online = is_online(n, &key->node);
+    j->config.result = json_push(
+        j->config.result,
+        json_pack("{s:o, s:o, s:b, s:s, s:s, s:o, s:o, s:o, s:o}", "node",
+                  json_node_id(&key->node), "node_name",
+                  json_text(config_node_name(n, &key->node)), "online",
+                  (int)online, "path", r.path, "state",
+                  state_of(&r, j->current, online), "revision",
+                  json_number_or_null(r.applied), "failed_revision",
+                  json_number_or_null(r.failed), "error", json_text(r.error),
+                  "reported", json_time(r.reported_ms)));
+    return true;
+}
+
+static void list_followers(struct config_job *job,
+                           const struct config_revision *current)
+{
+    struct followers_job *j = (struct followers_job *)job;
+
+    j->current = current->number;
+    job->result = json_array();
+    j->walk = (struct key_walk){.source = KEY_WALK_FRESHEST,
+                                .visit = add_follower,
+                                .done = finish_walk};
+    start_walk(j, job->name, NULL);
+}
+
+static void followers_run(void *arg)
+{
+    config_job_find(arg, list_followers);
+}
+
+static void followers_answered(struct call *c)
+{
+    struct followers_job *j = c->job;
+
+    if (config_job_succeeded(c))
+        reply_items_object(c,
+                           json_pack("{s:o, s:o}", "revision",
+                                     json_u64(j->current), "items",
+                                     config_job_take(&j->config)),
+                           "node path");
+}
+
+void handle_config_followers(struct call *c)
+{
+    if (config_job_new(c, sizeof(struct followers_job), followers_run) != NULL)
+        call_run_any(c, followers_answered);
+}
+
+/* ---- GET /configs: the result maps each name to its item --------------------*/
+
+static bool count_follower(struct key_walk *w, const struct config_key *key,
+                           struct slice value)
+{
+    struct followers_job *j = job_of(w);
+    struct config_report r;
+    json_t *item, *count;
+    json_int_t current;
+
+    if (!read_report(j, key, value, &r))
+        return true;
+    item = json_object_get(j->config.result, key->name);
+    current = json_integer_value(json_object_get(item, "revision"));
+    count = json_object_get(json_object_get(item, "followers"),
+                            state_of(&r, (uint64_t)current,
+                                     is_online(j->config.job.node, &key->node)));
+    if (count != NULL)
+        json_integer_set(count, json_integer_value(count) + 1);
+    return true;
+}
+
+static void list_run(void *arg)
+{
+    struct followers_job *j = arg;
+    struct daemon *d = j->config.job.daemon;
+    const struct configuration *c;
+
+    j->config.result = json_object();
+    config_replicas_survey(d->config_replicas);
+    for (size_t it = 0; (c = configs_next(d->configs, &it)) != NULL;)
+        if (c->record.len > 0)
+            j->config.result = json_put(
+                j->config.result, c->name,
+                json_put(json_configuration(d, c), "followers",
+                         json_pack("{s:i, s:i, s:i, s:i}", "applied", 0,
+                                   "failed", 0, "pending", 0, "offline", 0)));
+    j->walk = (struct key_walk){.visit = count_follower, .done = finish_walk};
+    if (json_object_size(j->config.result) > 0)
+        start_walk(j, NULL, NULL);
+    else
+        job_finish(&j->config.job, ERR_OK);
+}
+
+static void list_answered(struct call *c)
+{
+    const struct config_job *j = c->job;
+    json_t *items, *item;
+    const char *name;
+
+    if (!config_job_succeeded(c))
+        return;
+    items = j->result != NULL ? json_array() : NULL;
+    json_object_foreach(j->result, name, item)
+    {
+        items = json_push(items, json_incref(item));
+    }
+    reply_items(c, items, "name");
+}
+
+void handle_config_list(struct call *c)
+{
+    if (config_job_new(c, sizeof(struct followers_job), list_run) != NULL)
+        call_run_any(c, list_answered);
+}
+
+/* ---- reporting ------------------------------------------------------------*/
+
+static bool compare_report(struct key_walk *w, const struct config_key *key,
+                           struct slice value)
+{
+    struct followers_job *j = job_of(w);
+    struct config_report old;
+
+    j->count++;
+    if (config_report_parse(value, &old) == ERR_OK &&
+        strcmp(old.path, j->report.path) == 0) {
+        j->is_known = true;
+        j->is_repeated = old.applied == j->report.applied &&
+                         old.failed == j->report.failed &&
+                         strcmp(old.error, j->report.error) == 0;
+    }
+    return true;
+}
+
+static void on_written(enum err e, const struct consensus_result *r,
+                       struct slice entries, void *arg)
+{
+    struct followers_job *j = arg;
+
+    if (e == ERR_OK && j->report.failed != 0)
+        j->config.job.daemon->config_failures++;
+    config_job_finish(&j->config, e);
+}
+
+static void write_report(struct key_walk *w, enum err e)
+{
+    struct followers_job *j = job_of(w);
+    char key[CONFIG_KEY_SIZE], *value = NULL;
+    bool is_needed = !j->is_repeated && job_is_open(&j->config.job);
+
+    if (e == ERR_OK && is_needed && !j->is_known && j->count >= PATHS_MAX) {
+        err_set(&j->config.job.em,
+                "A node can follow a configuration at up to %d paths.",
+                PATHS_MAX);
+        e = ERR_REFUSED;
+    }
+    if (e == ERR_OK && is_needed &&
+        (value = config_report_format(&j->report)) == NULL)
+        e = ERR_NOMEM;
+    if (value == NULL) {
+        finish_walk(w, e);
+        return;
+    }
+    consensus_write(
+        w->consensus,
+        &(struct kv_command){
+            .kind = KV_PUT,
+            .key = config_report_key(j->config.name, &j->config.job.node->key.id,
+                                     j->report.path, key),
+            .value = {(const uint8_t *)value, strlen(value)}},
+        CONFIGS_KEY_MS, on_written, j);
+    free(value);
+}
+
+/* A report about a revision that does not exist yet would count for every revision before it. */
+static void check_report(struct config_job *job,
+                         const struct config_revision *current)
+{
+    struct followers_job *j = (struct followers_job *)job;
+
+    if (j->report.applied > current->number)
+        j->report.applied = 0;
+    if (j->report.failed > current->number) {
+        job->revision = j->report.failed;
+        job_finish(&job->job, ERR_NOT_FOUND);
+        return;
+    }
+    j->walk = (struct key_walk){.source = KEY_WALK_FRESHEST,
+                                .visit = compare_report,
+                                .done = write_report};
+    start_walk(j, job->name, &job->job.node->key.id);
+}
+
+static void report_run(void *arg)
+{
+    config_job_find(arg, check_report);
+}
+
+static void write_answered(struct call *c)
+{
+    if (config_job_succeeded(c))
+        reply_no_content(c);
+}
+
+static bool copy_path(const char *path, struct config_report *out)
+{
+    size_t len = path != NULL ? strlen(path) : 0;
+
+    if (len == 0 || len > CONFIG_PATH_MAX || !utf8_is_text(path, len))
+        return false;
+    memcpy(out->path, path, len + 1);
+    return true;
+}
+
+void handle_config_report(struct call *c)
+{
+    struct followers_job *j = config_job_new(c, sizeof *j, report_run);
+    struct json_in in;
+    const char *error;
+
+    if (j == NULL || !json_in_open(&in, c))
+        return;
+    if (!copy_path(json_in_text(&in, "path"), &j->report))
+        json_in_refuse(&in, "path", PATH_RULE);
+    json_in_integer(&in, "revision", 1, CONFIG_REVISION_MAX, &j->report.applied);
+    json_in_integer(&in, "failed_revision", 1, CONFIG_REVISION_MAX,
+                    &j->report.failed);
+    error = json_in_text(&in, "error");
+    config_report_set_error(&j->report, error != NULL ? error : "");
+    j->report.reported_ms = clock_wall_ms();
+    if (json_in_end(&in))
+        call_run_any(c, write_answered);
+}
+
+/* ---- forgetting -----------------------------------------------------------*/
+
+static bool is_other_path(struct key_walk *w, const struct config_key *key,
+                          struct slice value)
+{
+    struct followers_job *j = job_of(w);
+    struct config_report r;
+
+    if (j->report.path[0] != '\0' &&
+        (config_report_parse(value, &r) != ERR_OK ||
+         strcmp(r.path, j->report.path) != 0))
+        return true;
+    j->count++;
+    return false;
+}
+
+static void on_forgotten(struct key_walk *w, enum err e)
+{
+    struct followers_job *j = job_of(w);
+
+    if (e == ERR_OK && j->count == 0 && job_is_open(&j->config.job)) {
+        err_set(&j->config.job.em, "The configuration %s has no such follower.",
+                j->config.name);
+        e = ERR_NOT_FOUND;
+    }
+    finish_walk(w, e);
+}
+
+static void forget_run(void *arg)
+{
+    struct followers_job *j = arg;
+
+    j->walk = (struct key_walk){
+        .source = KEY_WALK_LEADER, .visit = is_other_path, .done = on_forgotten};
+    start_walk(j, j->config.name, &j->node);
+}
+
+void handle_config_forget(struct call *c)
+{
+    struct followers_job *j = config_job_new(c, sizeof *j, forget_run);
+    const char *node = uri_param(&c->uri, "node");
+    const char *path = uri_param(&c->uri, "path");
+
+    if (j == NULL)
+        return;
+    if (node == NULL || !node_id_reread(node, &j->node))
+        reply_invalid(c, "?node", "the value must be a node id of 64 hex digits");
+    else if (path != NULL && !copy_path(path, &j->report))
+        reply_invalid(c, "?path", PATH_RULE);
+    else
+        call_run_any(c, write_answered);
+}

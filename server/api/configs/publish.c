@@ -1,0 +1,360 @@
+/* The routes that change a configuration: PUT, rollback and DELETE.
+ *
+ *     http  PUT only: store the tar stream as a cached collection
+ *     loop  PUT only: keep the collection
+ *           -> change the record -> wait until another member has the content
+ *
+ * The content arrives in the request, and never by its hash. Otherwise a publisher could read any
+ * blob of the node by publishing it. */
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "base/clock.h"
+#include "base/text.h"
+#include "server/api/auth/login.h"
+#include "server/api/configs/configs.h"
+#include "server/api/folders/tar_upload.h"
+#include "server/api/long_poll.h"
+#include "server/api/routes.h"
+#include "server/configs/replicas.h"
+#include "server/daemon.h"
+#include "server/http/json.h"
+#include "server/http/reply.h"
+
+#define DEFAULT_WAIT_MS 30000
+#define MESSAGE_RULE "the message must be one line of at most 200 bytes"
+_Static_assert(CONFIG_MESSAGE_MAX == 200, "see MESSAGE_RULE");
+
+struct change_job {
+    struct config_job config;
+    struct config_change change;
+    struct long_poll poll;
+    /* Receives the number, and for a rollback the content. */
+    struct config_revision revision;
+    /* ---- */
+    bool is_changed, is_replicated;
+};
+
+static struct change_job *job_of(struct config_change *x)
+{
+    return LIST_ENTRY(x, struct change_job, change);
+}
+
+/* ---- editing the record ---------------------------------------------------*/
+
+static enum err check_condition(struct change_job *j,
+                                const struct config_record *record)
+{
+    char etag[ETAG_MAX];
+
+    if (!job_is_open(&j->config.job))
+        return ERR_CLOSED;
+    return job_check(&j->config.job,
+                     config_etag(record->len > 0 ? record->last : 0, etag))
+               ? ERR_OK
+               : ERR_MISMATCH;
+}
+
+static enum err add_revision(struct config_change *x,
+                             struct config_record *record)
+{
+    struct change_job *j = job_of(x);
+    enum err e = check_condition(j, record);
+
+    if (e != ERR_OK)
+        return e;
+    j->is_changed = record->len == 0 ||
+                    record->at[0].is_file != j->revision.is_file ||
+                    !hash_equal(&record->at[0].hash, &j->revision.hash);
+    j->revision.node = j->config.job.node->key.id;
+    j->revision.published_ms = clock_wall_ms();
+    if (j->is_changed)
+        config_record_add(record, &j->revision);
+    return ERR_OK;
+}
+
+/* A repeated attempt keeps its target, so that concurrent rollbacks do not undo each other. */
+static enum err roll_back(struct config_change *x, struct config_record *record)
+{
+    struct change_job *j = job_of(x);
+    const struct config_revision *old;
+
+    if (!job_is_open(&j->config.job))
+        return ERR_CLOSED;
+    if (record->len == 0) {
+        j->config.revision = 0;
+        return ERR_NOT_FOUND;
+    }
+    if (j->config.revision == 0 && record->len == 1) {
+        err_set(&j->config.job.em,
+                "The configuration %s has no earlier revision.", x->name);
+        return ERR_NOT_FOUND;
+    }
+    if (j->config.revision == 0)
+        j->config.revision = record->at[1].number;
+    old = config_record_find(record, j->config.revision);
+    if (old == NULL)
+        return ERR_NOT_FOUND;
+    j->revision.hash = old->hash;
+    j->revision.is_file = old->is_file;
+    j->revision.files = old->files;
+    j->revision.bytes = old->bytes;
+    j->revision.rollback_of = old->number;
+    return add_revision(x, record);
+}
+
+static enum err clear_revisions(struct config_change *x,
+                                struct config_record *record)
+{
+    enum err e = check_condition(job_of(x), record);
+
+    if (e == ERR_OK && record->len == 0)
+        e = ERR_NOT_FOUND;
+    record->len = 0;
+    return e;
+}
+
+/* ---- waiting for a replica ------------------------------------------------*/
+
+/* Content that has left the record in the meantime needs no replica. */
+static bool is_replicated(struct long_poll *p)
+{
+    const struct change_job *j = LIST_ENTRY(p, struct change_job, poll);
+    struct daemon *d = j->config.job.daemon;
+    const struct configuration *c = configs_find(d->configs, j->config.name);
+
+    if (c == NULL || config_record_find(&c->record, j->change.record.last) == NULL)
+        return true;
+    config_replicas_survey(d->config_replicas);
+    return config_replicas_count(d->config_replicas, c, &j->revision.hash)
+        .outlives_this_node;
+}
+
+/* The response describes this request's revision, even if a later one exists by now. */
+static void take_result(struct long_poll *p)
+{
+    struct change_job *j = LIST_ENTRY(p, struct change_job, poll);
+    struct daemon *d = j->config.job.daemon;
+    const struct configuration *now = configs_find(d->configs, j->config.name);
+    struct configuration own = {.record = j->change.record};
+
+    if (!job_is_open(&j->config.job))
+        return;
+    memcpy(own.name, j->config.name, sizeof own.name);
+    if (now != NULL) {
+        own.holders = now->holders;
+        own.holders_len = now->holders_len;
+    }
+    j->is_replicated = is_replicated(p);
+    config_replicas_survey(d->config_replicas);
+    j->config.result = json_configuration(d, &own);
+}
+
+static void on_changed(struct config_change *x, enum err e)
+{
+    struct change_job *j = job_of(x);
+    bool is_open = job_is_open(&j->config.job);
+
+    if (e == ERR_REFUSED && is_open)
+        err_set(&j->config.job.em, "A cluster can have at most %d configurations.",
+                CONFIGS_MAX);
+    if (e != ERR_OK || !is_open || x->record.len == 0)
+        config_job_finish(&j->config, e);
+    else if (long_poll_start(&j->poll, &j->config.job) && is_replicated(&j->poll))
+        long_poll_end(&j->poll, ERR_OK);
+}
+
+static void change_run(void *arg)
+{
+    struct change_job *j = arg;
+
+    configs_change(j->config.job.daemon->configs, &j->change);
+}
+
+static void on_kept(enum err e, void *arg)
+{
+    struct change_job *j = arg;
+
+    /* A prune has deleted the collection since it was stored. */
+    if (e == ERR_NOT_FOUND)
+        e = ERR_BUSY;
+    if (e == ERR_OK && job_is_open(&j->config.job))
+        change_run(j);
+    else
+        job_finish(&j->config.job, e);
+}
+
+static void put_run(void *arg)
+{
+    struct change_job *j = arg;
+
+    config_replicas_keep(j->config.job.daemon->config_replicas, j->config.name,
+                         &j->revision.hash, on_kept, j);
+}
+
+/* ---- http -----------------------------------------------------------------*/
+
+static void change_answered(struct call *c)
+{
+    struct change_job *j = c->job;
+    uint64_t number = j->change.record.last;
+    char etag[ETAG_MAX];
+    json_t *result;
+
+    if (!config_job_succeeded(c))
+        return;
+    if (j->change.record.len == 0) {
+        reply_no_content(c);
+        return;
+    }
+    call_name_change(c, "revision=%" PRIu64, number);
+    result = json_put(config_job_take(&j->config), "changed",
+                      json_boolean(j->is_changed));
+    if (j->is_replicated || j->poll.wait_ms == 0) {
+        reply_json(c, j->is_changed ? 201 : 200, result);
+        reply_etag(c, config_etag(number, etag), ETAG_PARTIAL);
+    } else {
+        reply_problem_with(c, PROBLEM_CONFIG_UNREPLICATED,
+                           json_pack("{s:o}", "configuration", result),
+                           "Revision %" PRIu64 " of %s is published, but no "
+                           "other member has fetched it yet.",
+                           number, j->config.name);
+    }
+}
+
+/* NULL: replied. */
+static struct change_job *
+make_job(struct call *c, job_fn *run,
+         enum err (*edit)(struct config_change *, struct config_record *))
+{
+    struct change_job *j = config_job_new(c, sizeof *j, run);
+
+    if (j == NULL)
+        return NULL;
+    memcpy(j->change.name, j->config.name, sizeof j->change.name);
+    j->change.edit = edit;
+    j->change.done = on_changed;
+    j->poll = (struct long_poll){.wait_ms = DEFAULT_WAIT_MS,
+                                 .source = LONG_POLL_CONFIGS,
+                                 .is_ready = is_replicated,
+                                 .detach = take_result};
+    utf8_copy_text(j->revision.by, sizeof j->revision.by, c->caller.name,
+                   strlen(c->caller.name));
+    return long_poll_prepare(&j->poll, c) ? j : NULL;
+}
+
+/* `text` may be NULL. */
+static bool copy_message(const char *text, struct config_revision *out)
+{
+    size_t len = text != NULL ? strlen(text) : 0;
+
+    if (len > CONFIG_MESSAGE_MAX || !utf8_is_text(text, len))
+        return false;
+    snprintf(out->message, sizeof out->message, "%s", len > 0 ? text : "");
+    return true;
+}
+
+/* False: replied. */
+static bool read_put_params(struct call *c, struct config_revision *out)
+{
+    static const char *const kinds[] = {"folder", "file"};
+    int kind;
+
+    if (!image_name_is_valid(c->args[0]))
+        reply_invalid(c, "?name", IMAGE_NAME_RULE);
+    else if (!copy_message(uri_param(&c->uri, "message"), out))
+        reply_invalid(c, "?message", MESSAGE_RULE);
+    else if (read_enum(c, "kind", kinds, 2, &kind) &&
+             long_poll_read_wait(c, &(uint64_t){0}))
+        out->is_file = kind == 1;
+    return c->response == NULL;
+}
+
+static bool refuse_entry(struct call *c, const struct manifest_entry *e,
+                         const char *why)
+{
+    char path[400];
+
+    utf8_copy_text(path, sizeof path, e->path.ptr, e->path.len);
+    reply_problem(c, PROBLEM_INVALID_REQUEST, "%s cannot be published: %s", path,
+                  why);
+    return false;
+}
+
+/* Refuse what every follower would refuse, and what would silently be missing. */
+static bool is_publishable(struct call *c, const struct tar_list *l)
+{
+    const struct manifest_entry *first = &l->entries[0];
+    struct config_revision params = {0};
+
+    if (!read_put_params(c, &params))
+        return false;
+    if (l->skipped_count > 0)
+        return refuse_entry(c, &l->skipped[0], l->skipped[0].fault);
+    for (size_t i = 0; i < l->len; i++) {
+        const struct manifest_entry *e = &l->entries[i];
+
+        if (e->kind == MANIFEST_LINK && manifest_link_fault(e) != NULL)
+            return refuse_entry(c, e, manifest_link_fault(e));
+    }
+    if (params.is_file &&
+        (l->len > 1 || first->kind != MANIFEST_FILE ||
+         manifest_top(&first->path).len != first->path.len)) {
+        reply_invalid(c, "?kind",
+                      "the archive must contain exactly one file, and no folder");
+        return false;
+    }
+    return true;
+}
+
+static uint64_t get_count(const json_t *object, const char *name)
+{
+    return (uint64_t)json_integer_value(json_object_get(object, name));
+}
+
+static void publish_collection(struct call *c, json_t *collection)
+{
+    const char *hash = json_string_value(json_object_get(collection, "hash"));
+    struct change_job *j = hash != NULL ? make_job(c, put_run, add_revision) : NULL;
+
+    if (hash == NULL) {
+        reply_err(c, ERR_NOMEM, SUBJECT_NODE, NULL);
+    } else if (j != NULL && read_put_params(c, &j->revision) &&
+               read_hash(c, hash, &j->revision.hash)) {
+        j->revision.files = get_count(collection, "files");
+        j->revision.bytes = get_count(collection, "bytes");
+        call_run_any(c, change_answered);
+    }
+    json_decref(collection);
+}
+
+void handle_config_put(struct call *c)
+{
+    static const struct tar_consumer consumer = {.accepts = is_publishable,
+                                                 .take = publish_collection};
+
+    if (read_put_params(c, &(struct config_revision){0}))
+        tar_upload_begin(c, &consumer);
+}
+
+void handle_config_rollback(struct call *c)
+{
+    struct change_job *j = make_job(c, change_run, roll_back);
+    struct json_in in;
+
+    if (j == NULL || !json_in_open(&in, c))
+        return;
+    json_in_integer(&in, "revision", 1, CONFIG_REVISION_MAX,
+                    &j->config.revision);
+    if (!copy_message(json_in_text(&in, "message"), &j->revision))
+        json_in_refuse(&in, "message", MESSAGE_RULE);
+    if (json_in_end(&in))
+        call_run_any(c, change_answered);
+}
+
+void handle_config_delete(struct call *c)
+{
+    if (make_job(c, change_run, clear_revisions) != NULL)
+        call_run_any(c, change_answered);
+}

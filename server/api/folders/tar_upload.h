@@ -1,0 +1,21 @@
+/* Stores a tar stream as a collection, for a route that uses the collection itself.
+ *
+ * Thread: the http thread of the call. */
+#pragma once
+
+#include <jansson.h>
+#include <stdbool.h>
+
+#include "server/api/folders/tar_list.h"
+#include "server/http/call.h"
+
+struct tar_consumer {
+    /* Inspects the list, which is not empty. False: replied; the files are discarded. */
+    bool (*accepts)(struct call *c, const struct tar_list *list);
+    /* As collection_body.created. It may run a job instead of replying. */
+    void (*take)(struct call *c, json_t *collection);
+};
+
+/* Call this from the handler of a BODY_STREAM route. The collection is a cached file without
+ * names. `consumer` must outlive the call. */
+void tar_upload_begin(struct call *c, const struct tar_consumer *consumer);

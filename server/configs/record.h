@@ -1,0 +1,111 @@
+/* The keys in which a cluster stores its configurations, and their values:
+ *
+ *     firn/configs/NAME                  struct config_record
+ *     firn/configs/NAME/NODE             struct config_holding
+ *     firn/followers/NAME/NODE/PATH_ID   struct config_report
+ *
+ * docs/protocol.md, "Configurations", specifies the encoding. Any member can write these keys, so
+ * the parsers trust nothing. They fail with ERR_PARSE, also if memory runs out.
+ *
+ * Thread: any; no state. */
+#pragma once
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "base/buf.h"
+#include "base/err.h"
+#include "crypto/hash.h"
+#include "crypto/id.h"
+#include "images/image_name.h"
+#include "raft/kv.h"
+
+#define CONFIG_KEY_PREFIX KV_OWN_PREFIX "configs/"
+#define CONFIG_FOLLOWER_PREFIX KV_OWN_PREFIX "followers/"
+#define CONFIG_KEY_SIZE 256
+
+#define CONFIG_HISTORY 10 /* revisions that are kept */
+#define CONFIG_REVISION_MAX (UINT64_C(1) << 53)
+#define CONFIG_MESSAGE_MAX 200 /* bytes, as are the next two */
+#define CONFIG_PATH_MAX 1024
+#define CONFIG_ERROR_MAX 2000
+
+enum config_key_kind {
+    CONFIG_KEY_RECORD,
+    CONFIG_KEY_HOLDING,
+    CONFIG_KEY_REPORT
+};
+
+struct config_key {
+    enum config_key_kind kind;
+    char name[IMAGE_NAME_SIZE];
+    struct node_id node; /* not for CONFIG_KEY_RECORD */
+};
+
+ERR_RESULT enum err config_key_parse(struct slice key, struct config_key *out);
+/* The key of a record, or that of a holding if `node` is not NULL. The result points into `out`. */
+struct slice config_key(const char *name, const struct node_id *node,
+                        char out[static CONFIG_KEY_SIZE]);
+/* The key of a report. If `path`, `node` or `name` is NULL, the result ends before that part, and
+ * is the prefix of the matching keys. */
+struct slice config_report_key(const char *name, const struct node_id *node,
+                               const char *path,
+                               char out[static CONFIG_KEY_SIZE]);
+
+struct config_revision {
+    uint64_t number;
+    struct hash hash; /* of the collection */
+    bool is_file;
+    uint64_t files, bytes;
+    uint64_t published_ms; /* wall clock */
+    struct node_id node;   /* of the publisher */
+    uint64_t rollback_of;  /* 0: not a rollback */
+    char by[72];           /* the publisher's user or token; "": a local caller */
+    char message[CONFIG_MESSAGE_MAX + 1];
+};
+
+/* A deleted configuration keeps `last`, so that no number is used twice. */
+struct config_record {
+    uint64_t last;
+    size_t len;                                /* 0: deleted */
+    struct config_revision at[CONFIG_HISTORY]; /* newest first */
+};
+
+/* After an error, `out` is zeroed. */
+ERR_RESULT enum err config_record_parse(struct slice value,
+                                        struct config_record *out);
+/* The caller frees the result. NULL: out of memory. */
+char *config_record_format(const struct config_record *r);
+/* Add a revision under the next number, and drop the oldest one if necessary. */
+void config_record_add(struct config_record *r,
+                       const struct config_revision *revision);
+/* Number 0 selects the current revision. Returns NULL if there is no such revision. */
+const struct config_revision *config_record_find(const struct config_record *r,
+                                                 uint64_t number);
+
+/* The collections of one configuration that a node keeps. The value of the key is `hashes`. */
+struct config_holding {
+    struct hash hashes[CONFIG_HISTORY];
+    size_t len;
+};
+
+ERR_RESULT enum err config_holding_parse(struct slice value,
+                                         struct config_holding *out);
+bool config_holding_has(const struct config_holding *h, const struct hash *hash);
+
+/* The status of one follower. */
+struct config_report {
+    char path[CONFIG_PATH_MAX + 1];
+    uint64_t applied, failed; /* revisions; 0: none */
+    char error[CONFIG_ERROR_MAX + 1];
+    uint64_t reported_ms; /* wall clock */
+};
+
+ERR_RESULT enum err config_report_parse(struct slice value,
+                                        struct config_report *out);
+/* The caller frees the result. NULL: out of memory. */
+char *config_report_format(const struct config_report *r);
+/* Copy the output of a command so that a terminal can show it: lines remain, other control
+ * characters become spaces, and a long text is truncated. */
+void config_report_set_error(struct config_report *r, const char *text);
