@@ -1,12 +1,23 @@
 #include "server/configs/cleanup.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "peers/members.h"
 #include "raft/consensus.h"
 #include "server/configs/configs.h"
+#include "server/configs/key_walk.h"
 #include "server/node/node.h"
+
+struct config_cleanup {
+    struct node *node;
+    struct consensus *consensus;
+    const struct configs *configs;
+    struct key_walk walk;
+    bool is_running;
+    uint64_t fingerprint; /* of the state that the last walk has seen */
+};
 
 static bool is_needed(struct key_walk *w, const struct config_key *key,
                       struct slice value)
@@ -72,4 +83,19 @@ void config_cleanup_tick(struct config_cleanup *c)
     c->is_running = true;
     c->walk = (struct key_walk){.visit = is_needed, .done = on_walked};
     walk_prefix(c, CONFIG_KEY_PREFIX);
+}
+
+enum err config_cleanup_new(struct node *n, struct consensus *consensus,
+   const struct configs *configs, struct config_cleanup **out)
+{
+    *out = malloc(sizeof **out);
+    if (*out == NULL)
+        return ERR_NOMEM;
+    **out = (struct config_cleanup){.node = n, .consensus = consensus, .configs = configs};
+    return ERR_OK;
+}
+
+void config_cleanup_free(struct config_cleanup *c)
+{
+    free(c);
 }

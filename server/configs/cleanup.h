@@ -4,25 +4,18 @@
  * Thread: the loop. */
 #pragma once
 
-#include <stdbool.h>
-#include <stdint.h>
+#include "base/err.h"
 
-#include "server/configs/key_walk.h"
-
+struct config_cleanup;
 struct configs;
+struct consensus;
 struct node;
 
-struct config_cleanup {
-    /* The owner sets these borrowed pointers, and zeroes the other fields. It keeps the struct
-     * until node_kv_free() has returned. */
-    struct node *node;
-    struct consensus *consensus;
-    const struct configs *configs;
-
-    struct key_walk walk;
-    bool is_running;
-    uint64_t fingerprint; /* of the state that the last walk has seen */
-};
+/* The arguments are borrowed. ERR_NOMEM */
+ERR_RESULT enum err config_cleanup_new(struct node *n, struct consensus *consensus,
+   const struct configs *configs, struct config_cleanup **out);
+/* Call this after node_kv_free(). `c` may be NULL. */
+void config_cleanup_free(struct config_cleanup *c);
 
 /* Call this once a second. It reads keys only after a relevant change. */
 void config_cleanup_tick(struct config_cleanup *c);
