@@ -6,6 +6,10 @@
  *   3. the request body flows through `up`, and the response through `down`
  *   4. forward_leave: the http thread releases the call, and the loop frees it
  *
+ * A call of a service holds `up` back until the callee is connected to the service. A failure
+ * before that moment has no effect, so the call may continue at the next nearest node. After
+ * that moment, the request is never sent again.
+ *
  * on_sweep() detects three failures: the member or the path to it is lost; the member
  * never responds; or the client disconnects while its connection is suspended, which
  * libmicrohttpd does not notice. */
@@ -14,6 +18,8 @@
 #include <assert.h>
 #include <poll.h>
 #include <pthread.h>
+#include <stdatomic.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -24,9 +30,11 @@
 #include "quic/conn.h"
 #include "quic/endpoint.h"
 #include "quic/stream.h"
+#include "server/daemon.h"
 #include "server/http/call.h"
 #include "server/http/routes.h"
 #include "server/http/server.h"
+#include "server/services/directory.h"
 
 #define SWEEP_MS 1000
 #define DIAL_MS 10000
@@ -39,13 +47,19 @@
 #define ANSWER_MS 630000
 #define UP_MAX (1u << 20)
 #define PREFIX_MIN 8 /* digits of an id */
+#define ATTEMPTS_MAX 3 /* nodes that a call of the nearest service tries */
+
+/* Each kind has limits of its own. */
+enum forward_kind { KIND_API, KIND_SCRAPE, KIND_SERVICE };
 
 struct forward {
     struct forwards *home;
     struct MHD_Connection *conn;
     int client_fd;
-    char to[256];
-    bool is_scrape; /* counts against the limits for scrapes */
+    enum forward_kind kind;
+    char service[SERVICE_NAME_SIZE];
+    bool wants_nearest;
+    uint64_t timeout_ms;
 
     pthread_mutex_t lock; /* guards all up to `matches_len` */
     struct mail mail;
@@ -68,7 +82,12 @@ struct forward {
     size_t matches_len;
 
     struct list node; /* loop only, as all that follow */
+    char to[256];
+    struct node_id tried[ATTEMPTS_MAX];
+    size_t tried_len;
     bool has_begun;
+    bool awaits_service; /* FORWARD_READY has not arrived, so nothing is delivered */
+    bool is_counted;
     bool is_free; /* released; a pending dial still holds it */
     struct node_id peer;
     uint64_t
@@ -76,7 +95,10 @@ struct forward {
     struct dial *dial;
     struct conn *link;
     struct stream *stream;
-    uint64_t request_sent_ms; /* when the request was complete; 0: not yet */
+    struct conn_wait stream_wait;
+    struct served *local; /* replaces `stream` for a service of this node */
+    bool is_request_sent; /* completely, or as far as the member has read it */
+    uint64_t progress_ms; /* the start, or when bytes of the request were last sent */
 };
 
 struct forwards {
@@ -87,6 +109,7 @@ struct forwards {
     struct list all;
     size_t len;
     bool is_closing;
+    atomic_ullong outcomes[SERVICE_OUTCOMES];
 };
 
 bool forward_is_member(const struct node *n, const struct node_id *id)
@@ -109,7 +132,7 @@ static void unlock(struct forward *f)
     pthread_mutex_unlock(&f->lock);
 }
 
-/* [http, lock] */
+/* [any, lock] */
 static void post(struct forward *f)
 {
     if (f->is_posted)
@@ -140,27 +163,70 @@ static void leave_member(struct forward *f)
         stream_stop(f->stream, FORWARD_OK);
     }
     f->stream = NULL;
+    served_free(f->local);
+    f->local = NULL;
+    conn_await_cancel(&f->stream_wait);
     conn_unref(f->link);
     f->link = NULL;
 }
 
+/* Only the first outcome of a call counts. */
+static void count_outcome(struct forward *f, enum service_outcome outcome)
+{
+    if (f->kind == KIND_SERVICE && !f->is_counted)
+        atomic_fetch_add(&f->home->outcomes[outcome], 1);
+    f->is_counted = true;
+}
+
+/* The name of the node that is called, for messages. */
+static const char *callee_name(const struct forward *f)
+{
+    const struct node *n = f->home->node;
+    const struct node_id *id = f->matches;
+    const struct peer *p = n->peers != NULL ? peers_get(n->peers, id) : NULL;
+
+    if (f->matches_len == 1 && node_id_equal(id, &n->key.id))
+        return n->name;
+    return f->matches_len == 1 && p != NULL && *p->name != '\0' ? p->name
+                                                                : f->to;
+}
+
+static bool try_next_node(struct forward *f);
+
 /* Only the first end of a call takes effect. */
 static void end_call(struct forward *f, enum forward_end end, const char *why)
 {
+    bool is_service = f->kind == KIND_SERVICE;
+
+    leave_member(f);
+    if (f->end == FORWARD_RUNNING && f->awaits_service &&
+        end != FORWARD_CLOSED && end != FORWARD_LATE && try_next_node(f))
+        return;
+    if (is_service && !f->awaits_service && end != FORWARD_DONE)
+        end = FORWARD_OUTCOME_UNKNOWN;
+    count_outcome(f, end == FORWARD_OUTCOME_UNKNOWN ? SERVICE_OUTCOME_UNKNOWN
+                     : end == FORWARD_NOT_OFFERED   ? SERVICE_UNKNOWN
+                                                    : SERVICE_NOT_DELIVERED);
     lock(f);
     if (f->end == FORWARD_RUNNING) {
         f->end = end;
-        err_set(&f->em, "%s", why);
+        if (is_service && *f->to != '\0')
+            err_set(&f->em, "%s on %s: %s", f->service, callee_name(f), why);
+        else if (is_service)
+            err_set(&f->em, "%s: %s", f->service, why);
+        else
+            err_set(&f->em, "%s", why);
     }
     wake(f);
     unlock(f);
-    leave_member(f);
 }
 
 /* Called after the http thread has released the call. */
 static void free_call(struct forward *f)
 {
     leave_member(f);
+    count_outcome(f, f->awaits_service ? SERVICE_NOT_DELIVERED
+                                       : SERVICE_OUTCOME_UNKNOWN);
     f->is_free = true;
     if (f->dial != NULL)
         return;
@@ -175,34 +241,51 @@ static void free_call(struct forward *f)
 
 /* ---- the loop: the stream -------------------------------------------------------*/
 
+/* Takes ownership of `up`. The call may end. */
+static void send_request(struct forward *f, struct buf up, bool is_last)
+{
+    f->progress_ms = loop_now_ms(f->home->node->loop);
+    f->is_request_sent |= is_last;
+    if (f->local != NULL) {
+        served_feed(f->local, up.ptr, up.len, is_last);
+        free(up.ptr);
+        return;
+    }
+    if (up.len > 0 &&
+        stream_send(f->stream, up.ptr, up.len, free, up.ptr) != ERR_OK)
+        free(up.ptr);
+    if (is_last)
+        stream_finish(f->stream);
+}
+
 /* Send the client's buffered bytes, and credit the stream for the bytes that it has
  * read. */
 static void exchange(struct forward *f)
 {
     struct buf up = {0};
-    bool is_request_complete;
+    bool is_last;
     size_t owed;
 
-    if (f->stream == NULL)
+    if ((f->stream == NULL && f->local == NULL) || f->awaits_service)
         return;
     lock(f);
     owed = f->down_uncredited;
     f->down_uncredited = 0;
-    if (f->up.len > 0 && stream_unsent(f->stream) < STREAM_LOW_WATER) {
+    if (f->up.len > 0 &&
+        (f->local != NULL ? served_is_writable(f->local)
+                          : stream_unsent(f->stream) < STREAM_LOW_WATER)) {
         up = f->up;
         buf_init(&f->up, SIZE_MAX);
         wake(f);
     }
-    is_request_complete = f->is_request_complete && f->up.len == 0;
+    is_last = f->is_request_complete && f->up.len == 0 && !f->is_request_sent;
     unlock(f);
-    stream_consume(f->stream, owed);
-    if (up.len > 0 &&
-        stream_send(f->stream, up.ptr, up.len, free, up.ptr) != ERR_OK)
-        free(up.ptr);
-    if (is_request_complete && f->request_sent_ms == 0) {
-        f->request_sent_ms = loop_now_ms(f->home->node->loop);
-        stream_finish(f->stream);
-    }
+    if (f->local != NULL)
+        served_resume(f->local);
+    else
+        stream_consume(f->stream, owed);
+    if (up.len > 0 || is_last)
+        send_request(f, up, is_last);
 }
 
 /* [lock] */
@@ -212,6 +295,14 @@ static enum err buffer_response(struct forward *f, const uint8_t *bytes,
     size_t used;
     enum err e;
 
+    if (f->awaits_service && len > 0) {
+        /* Nothing else can arrive before the request has been sent. */
+        if (len > 1 || *bytes != FORWARD_READY)
+            return ERR_PROTO;
+        f->awaits_service = false;
+        post(f);
+        return ERR_OK;
+    }
     if (f->has_reply)
         return buf_add(&f->down, bytes, len);
     e = buf_add(&f->head, bytes, len);
@@ -220,6 +311,7 @@ static enum err buffer_response(struct forward *f, const uint8_t *bytes,
     if (e != ERR_OK)
         return e == ERR_AGAIN ? ERR_OK : e;
     f->has_reply = true;
+    count_outcome(f, SERVICE_RESPONDED);
     return buf_add(&f->down, f->head.ptr + used, f->head.len - used);
 }
 
@@ -250,10 +342,8 @@ static void on_data(struct stream *s, const uint8_t *bytes, size_t len,
                  "the node ended the request without a response");
 }
 
-static void on_reset(struct stream *s, uint64_t code, void *arg)
+static void end_by_code(struct forward *f, uint64_t code)
 {
-    struct forward *f = arg;
-
     if (code == FORWARD_NO_MEMBER)
         end_call(f, FORWARD_REFUSED,
                  "this node is not a member of that node's cluster");
@@ -262,8 +352,26 @@ static void on_reset(struct stream *s, uint64_t code, void *arg)
                  "the node has too many requests in progress");
     else if (code == FORWARD_NO_SERVICE)
         end_call(f, FORWARD_UNREACHABLE, "the node is stopping");
-    else
+    else if (f->kind != KIND_SERVICE)
         end_call(f, FORWARD_UNREACHABLE, "the node's response was interrupted");
+    else if (code == FORWARD_UNKNOWN_SERVICE)
+        end_call(f, FORWARD_NOT_OFFERED, "the service is not registered");
+    else if (code == FORWARD_DEAD_SERVICE)
+        end_call(f, FORWARD_UNREACHABLE,
+                 "the service is registered, but does not accept connections");
+    else if (code == FORWARD_DENIED)
+        end_call(f, FORWARD_REFUSED,
+                 "the node's access rule or its setting access.calls excludes "
+                 "this node");
+    else
+        end_call(f, FORWARD_UNREACHABLE,
+                 "the response of the service is missing, incomplete or "
+                 "malformed");
+}
+
+static void on_reset(struct stream *s, uint64_t code, void *arg)
+{
+    end_by_code(arg, code);
 }
 
 /* The member stopped reading the body. Its response, which gives the reason, follows. */
@@ -271,13 +379,17 @@ static void on_stopped(struct stream *s, uint64_t code, void *arg)
 {
     struct forward *f = arg;
 
+    /* A reset follows, and another node may need the request. */
+    if (f->awaits_service)
+        return;
     lock(f);
     f->is_body_refused = true;
     buf_clear(&f->up);
     wake(f);
     unlock(f);
-    if (f->request_sent_ms == 0)
-        f->request_sent_ms = loop_now_ms(f->home->node->loop);
+    if (!f->is_request_sent)
+        f->progress_ms = loop_now_ms(f->home->node->loop);
+    f->is_request_sent = true;
 }
 
 static void on_writable(struct stream *s, void *arg)
@@ -305,7 +417,90 @@ static const struct stream_ops ops = {
     .closed = on_closed,
 };
 
+/* Begin a call of a service on the new stream, or on f->local. */
+static void send_name(struct forward *f)
+{
+    char line[SERVICE_NAME_SIZE + 1];
+    size_t len = (size_t)snprintf(line, sizeof line, "%s\n", f->service);
+
+    if (f->local != NULL)
+        served_feed(f->local, (const uint8_t *)line, len, false);
+    else if (stream_send_copy(f->stream, line, len) != ERR_OK)
+        end_call(f, FORWARD_UNREACHABLE, "the connection was lost");
+}
+
+/* ---- the loop: a service of this node ---------------------------------------*/
+
+static enum err on_local_data(const uint8_t *bytes, size_t len, void *arg)
+{
+    struct forward *f = arg;
+    enum err e;
+
+    lock(f);
+    e = buffer_response(f, bytes, len);
+    wake(f);
+    unlock(f);
+    return e;
+}
+
+static size_t on_local_held(void *arg)
+{
+    return forward_held(arg);
+}
+
+static void on_local_writable(void *arg)
+{
+    lock(arg);
+    post(arg);
+    unlock(arg);
+}
+
+static void on_local_end(enum forward_code code, void *arg)
+{
+    struct forward *f = arg;
+
+    f->local = NULL;
+    if (code == FORWARD_OK)
+        end_call(f, FORWARD_DONE, "");
+    else
+        end_by_code(f, code);
+}
+
+static void call_own_service(struct forward *f)
+{
+    static const struct served_ops local_ops = {.data = on_local_data,
+                                                .held = on_local_held,
+                                                .writable = on_local_writable,
+                                                .ended = on_local_end};
+
+    f->local =
+        served_new(api_daemon(f->home->api)->forward_server, &local_ops, f);
+    if (f->local != NULL)
+        send_name(f);
+    else
+        end_by_code(f, FORWARD_LIMIT);
+}
+
 /* ---- the loop: the member ---------------------------------------------------------*/
+
+/* The member allows a new stream only some time after an old one has ended, so a series of
+ * short calls of services may have to wait although it is within the limits. */
+static void open_stream(struct conn_wait *w)
+{
+    struct forward *f = LIST_ENTRY(w, struct forward, stream_wait);
+    enum err e = conn_open_stream(f->link, &ops, f, &f->stream);
+
+    if (e == ERR_OK && f->kind == KIND_SERVICE)
+        send_name(f);
+    else if (e == ERR_OK)
+        exchange(f);
+    else if (e == ERR_AGAIN && f->kind == KIND_SERVICE)
+        conn_await_stream(f->link, w);
+    else if (e == ERR_AGAIN)
+        end_by_code(f, FORWARD_LIMIT);
+    else
+        end_call(f, FORWARD_UNREACHABLE, err_text(e));
+}
 
 static void on_dialled(struct conn *c, enum err e, const struct errmsg *em,
                        void *arg)
@@ -322,20 +517,22 @@ static void on_dialled(struct conn *c, enum err e, const struct errmsg *em,
     f->link = c;
     if (e == ERR_OK) {
         conn_set_probe(c, PROBE_MS);
-        e = conn_open_stream(c, &ops, f, &f->stream);
-    }
-    if (e == ERR_OK)
-        exchange(f);
-    else if (e == ERR_AGAIN)
-        end_call(f, FORWARD_TOO_MANY,
-                 "the node has too many requests in progress");
-    else if (e == ERR_REFUSED)
+        f->stream_wait.fn = open_stream;
+        open_stream(&f->stream_wait);
+    } else if (e == ERR_REFUSED && f->kind == KIND_SERVICE) {
+        end_call(f, FORWARD_UNREACHABLE,
+                 "the node runs an older version without services, or refuses "
+                 "connections from this node");
+    } else if (e == ERR_REFUSED) {
         end_call(f, FORWARD_REFUSED,
                  "the node refuses requests from this node, or runs an older "
                  "version");
-    else
+    } else if (e == ERR_TIMEOUT && f->kind == KIND_SERVICE) {
+        end_call(f, FORWARD_UNREACHABLE, "the node does not respond");
+    } else {
         end_call(f, FORWARD_UNREACHABLE,
                  em->text[0] != '\0' ? em->text : err_text(e));
+    }
 }
 
 static void dial(struct forward *f)
@@ -346,7 +543,7 @@ static void dial(struct forward *f)
 
     node_addr_init(&at, &f->peer);
     (void)peers_find(n->peers, &f->peer, &at);
-    e = quic_dial(n->quic, &f->peer, at.addrs, at.len, FORWARD_ALPN,
+    e = quic_dial(n->quic, &f->peer, at.addrs, at.len, f->kind == KIND_SERVICE ? FORWARD_SERVICE_ALPN : FORWARD_ALPN,
                   node_is_online(n, &f->peer) ? DIAL_MS : OFFLINE_DIAL_MS,
                   on_dialled, f, &f->dial);
     if (e != ERR_OK)
@@ -472,13 +669,13 @@ static bool exceeds_limits(const struct forward *f, const struct node_id *id)
     LIST_FOREACH (it, tmp, &f->home->all) {
         const struct forward *other = LIST_ENTRY(it, struct forward, node);
 
-        if (other->is_scrape != f->is_scrape)
+        if (other->kind != f->kind)
             continue;
         total++;
         to_member +=
             other->end == FORWARD_RUNNING && node_id_equal(&other->peer, id);
     }
-    if (f->is_scrape)
+    if (f->kind == KIND_SCRAPE)
         return total > FORWARD_MAX_SCRAPES ||
                to_member >= FORWARD_MAX_SCRAPES_PER_NODE;
     return total > FORWARD_MAX || to_member >= FORWARD_MAX_PER_NODE;
@@ -493,7 +690,8 @@ static enum forward_end choose_member(struct forward *f, const char **why)
     lock(f);
     end = forward_find(fs->node, f->to, f->matches, &f->matches_len, why);
     unlock(f);
-    if (end != FORWARD_RUNNING)
+    if (end != FORWARD_RUNNING &&
+        (end != FORWARD_SELF || f->kind != KIND_SERVICE))
         return end;
     *why = "this node has too many forwarded requests in progress";
     if (exceeds_limits(f, f->matches))
@@ -505,15 +703,18 @@ static enum forward_end choose_member(struct forward *f, const char **why)
 static void call_member(struct forward *f)
 {
     enum forward_end end = FORWARD_CLOSED;
-    const char *why = "";
+    const char *why = "this node is stopping";
 
     f->proof_end_ms = 0;
+    f->peer = (struct node_id){0};
     if (!f->home->is_closing)
         end = choose_member(f, &why);
-    if (end == FORWARD_RUNNING)
-        dial(f);
-    else
+    if (end != FORWARD_RUNNING)
         end_call(f, end, why);
+    else if (node_id_equal(&f->peer, &f->home->node->key.id))
+        call_own_service(f);
+    else
+        dial(f);
 }
 
 static void on_proof_poll(struct timer *t, void *arg)
@@ -534,16 +735,14 @@ static void on_proof_poll(struct timer *t, void *arg)
     }
 }
 
-static void begin(struct forward *f)
+/* Call the node f->to. */
+static void begin_attempt(struct forward *f)
 {
     struct forwards *fs = f->home;
     struct node *n = fs->node;
     struct node_id ids[FORWARD_MATCHES_MAX];
     size_t len = fs->is_closing ? 0 : find_unproven(n, f->to, ids);
 
-    f->has_begun = true;
-    list_push_back(&fs->all, &f->node);
-    fs->len++;
     if (len == 0) {
         call_member(f);
         return;
@@ -555,6 +754,80 @@ static void begin(struct forward *f)
     timer_start(fs->proof_poll, PROOF_POLL_MS);
 }
 
+/* ---- the loop: the nearest service ------------------------------------------*/
+
+/* The round-trip time in microseconds. A member without a link is farther than all others. */
+static uint64_t distance_to(const struct node *n, const struct service_offer *o)
+{
+    const struct peer *p = o->is_self ? NULL : peers_get(n->peers, &o->node);
+
+    if (o->is_self)
+        return 0;
+    return p != NULL && p->state == PEER_CONNECTED && p->quality.rtt_us > 0
+               ? p->quality.rtt_us
+               : UINT64_MAX;
+}
+
+static bool was_tried(const struct forward *f, const struct node_id *id)
+{
+    for (size_t i = 0; i < f->tried_len; i++)
+        if (node_id_equal(&f->tried[i], id))
+            return true;
+    return false;
+}
+
+/* Set f->to to the nearest online node that offers the service and was not tried yet.
+ * ERR_NOT_FOUND (no offer), ERR_UNREACHABLE (no such node), ERR_NOMEM */
+static enum err choose_nearest(struct forward *f)
+{
+    const struct node *n = f->home->node;
+    struct service_offer *offers, *best = NULL;
+    size_t len;
+    enum err e = directory_list(api_daemon(f->home->api)->directory, f->service,
+                                &offers, &len);
+
+    if (e != ERR_OK)
+        return e;
+    for (size_t i = 0; i < len; i++)
+        if (offers[i].is_online && !was_tried(f, &offers[i].node) &&
+            (best == NULL || distance_to(n, &offers[i]) < distance_to(n, best)))
+            best = &offers[i];
+    if (best != NULL) {
+        f->tried[f->tried_len++] = best->node;
+        node_id_hex(&best->node, f->to);
+    } else {
+        e = len > 0 ? ERR_UNREACHABLE : ERR_NOT_FOUND;
+    }
+    free(offers);
+    return e;
+}
+
+/* Returns false if the failure of this attempt is final. */
+static bool try_next_node(struct forward *f)
+{
+    if (f->tried_len == 0 || f->tried_len == ATTEMPTS_MAX ||
+        choose_nearest(f) != ERR_OK)
+        return false;
+    begin_attempt(f);
+    return true;
+}
+
+static void begin(struct forward *f)
+{
+    enum err e = f->wants_nearest ? choose_nearest(f) : ERR_OK;
+
+    f->progress_ms = loop_now_ms(f->home->node->loop);
+    if (e == ERR_OK)
+        begin_attempt(f);
+    else if (e == ERR_NOT_FOUND)
+        end_call(f, FORWARD_NOT_OFFERED, "no member offers this service");
+    else
+        end_call(f, FORWARD_UNREACHABLE,
+                 e == ERR_UNREACHABLE
+                     ? "every node that offers this service is offline"
+                     : err_text(e));
+}
+
 static void on_mail(struct mail *m, void *arg)
 {
     struct forward *f = LIST_ENTRY(m, struct forward, mail);
@@ -564,8 +837,13 @@ static void on_mail(struct mail *m, void *arg)
     f->is_posted = false;
     is_released = f->is_released;
     unlock(f);
-    if (!f->has_begun)
-        begin(f);
+    if (!f->has_begun) {
+        f->has_begun = true;
+        list_push_back(&f->home->all, &f->node);
+        f->home->len++;
+        if (!is_released)
+            begin(f);
+    }
     if (is_released)
         free_call(f);
     else
@@ -587,6 +865,16 @@ static bool has_client(struct forward *f)
     return !has_gone;
 }
 
+/* libmicrohttpd cannot send a response before the end of the request. A service that reads no
+ * more until its response is read would therefore wait forever. */
+static bool is_late(const struct forward *f, uint64_t now)
+{
+    bool is_due = f->kind == KIND_SERVICE ? !f->has_reply || !f->is_request_sent
+                                          : !f->has_reply && f->is_request_sent;
+
+    return is_due && f->progress_ms + f->timeout_ms < now;
+}
+
 static void on_sweep(struct timer *t, void *arg)
 {
     struct forwards *fs = arg;
@@ -601,9 +889,11 @@ static void on_sweep(struct timer *t, void *arg)
             end_call(f, FORWARD_CLOSED, "the client disconnected");
         else if (f->link != NULL && conn_heard_ms(f->link) + SILENT_MS < now)
             end_call(f, FORWARD_UNREACHABLE, "contact with the node was lost");
-        else if (f->request_sent_ms != 0 && !f->has_reply &&
-                 f->request_sent_ms + ANSWER_MS < now)
-            end_call(f, FORWARD_LATE, "the node did not respond in time");
+        else if (is_late(f, now))
+            end_call(f, FORWARD_LATE,
+                     f->kind == KIND_SERVICE && !f->awaits_service
+                         ? "the service did not read the request and respond in time"
+                         : "the node did not respond in time");
     }
 }
 
@@ -631,11 +921,17 @@ enum err forwards_new(struct api *api, struct node *node, struct forwards **out)
     return ERR_OK;
 }
 
+uint64_t forwards_count(const struct forwards *fs, enum service_outcome outcome)
+{
+    return atomic_load(&fs->outcomes[outcome]);
+}
+
 void forwards_close(struct forwards *fs)
 {
     fs->is_closing = true;
     LIST_FOREACH (it, tmp, &fs->all)
-        end_call(LIST_ENTRY(it, struct forward, node), FORWARD_CLOSED, "");
+        end_call(LIST_ENTRY(it, struct forward, node), FORWARD_CLOSED,
+ "this node is stopping");
 }
 
 void forwards_free(struct forwards *fs)
@@ -655,17 +951,25 @@ void forwards_free(struct forwards *fs)
 
 /* ---- http ------------------------------------------------------------------------------*/
 
-enum err forward_new(struct forwards *fs, const struct call *c, const char *to,
+enum err forward_new(struct forwards *fs, const struct call *c, const struct forward_to *to,
                      const struct forward_request *r, struct forward **out)
 {
     struct forward *f = calloc(1, sizeof *f);
+    const char *node = to->node != NULL ? to->node : "";
     enum err e = ERR_NOMEM;
 
     if (f == NULL)
         return ERR_NOMEM;
     f->home = fs;
     f->conn = c->conn;
-    f->is_scrape = c->route->scope == SCOPE_METRICS_READ;
+    f->kind = c->route->scope == SCOPE_METRICS_READ ? KIND_SCRAPE : KIND_API;
+    if (to->service != NULL) {
+        f->kind = KIND_SERVICE;
+        f->awaits_service = true;
+        snprintf(f->service, sizeof f->service, "%s", to->service);
+    }
+    f->wants_nearest = to->node == NULL;
+    f->timeout_ms = to->timeout_ms != 0 ? to->timeout_ms : ANSWER_MS;
     f->client_fd =
         MHD_get_connection_info(c->conn, MHD_CONNECTION_INFO_CONNECTION_FD)
             ->connect_fd;
@@ -673,8 +977,8 @@ enum err forward_new(struct forwards *fs, const struct call *c, const char *to,
     buf_init(&f->head,
              fs->node->config->quic.max_stream_window + FORWARD_HEAD_MAX);
     buf_init(&f->down, SIZE_MAX);
-    if (strlen(to) < sizeof f->to) {
-        memcpy(f->to, to, strlen(to) + 1);
+    if (strlen(node) < sizeof f->to) {
+        memcpy(f->to, node, strlen(node) + 1);
         e = forward_write_request(&f->up, r);
     }
     if (e != ERR_OK) {
@@ -684,7 +988,8 @@ enum err forward_new(struct forwards *fs, const struct call *c, const char *to,
     }
     pthread_mutex_init(&f->lock, NULL);
     lock(f);
-    post(f);
+    if (!c->is_spooled)
+        post(f);
     unlock(f);
     *out = f;
     return ERR_OK;
@@ -703,7 +1008,7 @@ bool forward_put(struct forward *f, const void *bytes, size_t len)
     bool has_room;
 
     lock(f);
-    has_room = f->is_body_refused ||
+    has_room = f->is_body_refused || f->end != FORWARD_RUNNING ||
                (f->up.len < UP_MAX && buf_add(&f->up, bytes, len) == ERR_OK);
     post(f);
     unlock(f);

@@ -8,14 +8,19 @@
  *   4. when the stream or the socket ends, the other is closed too
  *
  * Header fields of the request identify the caller. They cannot be forged, because
- * only this file connects to that libmicrohttpd instance. */
+ * only this file connects to that libmicrohttpd instance.
+ *
+ * A call of a service begins with the name of the service (gather_name). Its socket is a
+ * connection to the service, which exists before the caller sends the head. */
 #include <assert.h>
 #include <errno.h>
 #include <inttypes.h>
+#include <netinet/in.h>
+#include <netinet/tcp.h>
+#include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <strings.h>
 #include <sys/socket.h>
 #include <sys/un.h>
 #include <unistd.h>
@@ -26,13 +31,15 @@
 #include "quic/conn.h"
 #include "quic/stream.h"
 #include "server/api/cluster/forward.h"
+#include "server/api/cluster/forward_parse.h"
 #include "server/api/routes.h"
+#include "server/daemon.h"
 #include "server/http/reply.h"
 #include "server/http/server.h"
+#include "server/services/registry.h"
 
 #define CALLER_NAME "X-Firn-Caller-Name"
 #define CALLER_SCOPES "X-Firn-Caller-Scopes"
-#define CALLER_NODE "X-Firn-Caller-Node"
 #define CALLER_PEER                                                            \
     "X-Firn-Caller-Peer" /* struct acl_peer, one digit per field */
 
@@ -41,35 +48,26 @@
 #define PIECES_AT_ONCE 16 /* before yielding to other calls */
 #define UNSENT_MAX (2 * (size_t)STREAM_LOW_WATER)
 
-/* ---- the response of libmicrohttpd --------------------------------------*/
-
-enum answer_state {
-    ANSWER_HEAD,
-    ANSWER_BYTES,      /* `left` bytes of the body */
-    ANSWER_CHUNK_SIZE, /* a line with hex digits */
-    ANSWER_CHUNK,
-    ANSWER_CHUNK_END, /* the line end after a chunk */
-    ANSWER_TRAILER,   /* lines up to an empty one */
-    ANSWER_WHOLE,
-    ANSWER_WRONG
+enum served_state {
+    SERVED_NAME,       /* services only: the name is incomplete */
+    SERVED_CONNECTING, /* services only */
+    SERVED_HEAD,       /* the head is incomplete */
+    SERVED_BODY
 };
 
-struct http_answer {
-    enum answer_state state;
-    bool is_head; /* the request was HEAD */
-    struct buf head;
-    uint64_t left; /* bytes of the body or chunk */
-    size_t line;   /* length of the current line */
-};
-
-/* A request from another member. */
+/* A request from another member, or from this node to one of its services. */
 struct served {
     struct list node;
     struct forward_server *server;
+    enum served_state state;
+    bool is_service;
+    struct registration service;
     struct stream *stream;
+    const struct served_ops *local; /* replaces `stream`; may be NULL */
+    void *local_arg;
     struct node_id from;
     struct acl_peer peer; /* `from`, when the head was complete */
-    int fd;               /* -1: the head is not complete */
+    int fd;               /* -1: none yet */
     struct poller *poller;
     struct buf in;            /* first the head, then HTTP for the socket */
     size_t in_sent;           /* of `in` */
@@ -77,8 +75,8 @@ struct served {
     uint64_t left;            /* of the announced body */
     bool is_chunked;          /* the length of the body is not known */
     bool is_request_complete; /* the stream has ended */
-    bool is_body_refused;     /* libmicrohttpd stopped reading */
-    struct http_answer answer;
+    bool is_body_refused;     /* the other end stopped reading */
+    struct forward_parser response;
 };
 
 struct served_conn {
@@ -94,200 +92,95 @@ struct forward_server {
     struct MHD_Daemon *daemon; /* NULL until the first request */
     struct timer *sweep;
     struct list conns, calls;
-    size_t calls_len;
+    atomic_ullong outcomes[SERVICE_OUTCOMES];
     bool is_closing;
     uint8_t piece[PIECE];
 };
 
-/* ---- the end of a call ------------------------------------------------------*/
+/* ---- the caller's end: a stream, or this node ------------------------------*/
 
-/* Free the call. The stream continues to send its queued bytes. */
-static void drop_call(struct served *c)
+static enum err send_to_caller(const uint8_t *bytes, size_t len, void *arg)
 {
+    struct served *c = arg;
+
+    return c->local != NULL ? c->local->data(bytes, len, c->local_arg)
+                            : stream_send_copy(c->stream, bytes, len);
+}
+
+static bool caller_has_space(const struct served *c)
+{
+    return (c->local != NULL ? c->local->held(c->local_arg)
+                             : stream_unsent(c->stream)) < UNSENT_MAX;
+}
+
+static void credit_caller(struct served *c, size_t len)
+{
+    if (c->stream != NULL)
+        stream_consume(c->stream, len);
+    c->unread = 0;
+}
+
+/* The stream continues to send its queued bytes. */
+void served_free(struct served *c)
+{
+    if (c == NULL)
+        return;
     if (c->stream != NULL)
         stream_set_ops(c->stream, NULL, NULL);
     poller_free(c->poller);
     if (c->fd >= 0)
         close(c->fd);
     buf_clear(&c->in);
-    buf_clear(&c->answer.head);
+    forward_parser_clear(&c->response);
     list_remove(&c->node);
-    c->server->calls_len--;
     free(c);
 }
 
 static void refuse_call(struct served *c, enum forward_code why)
 {
-    stream_reset(c->stream, why);
-    stream_stop(c->stream, why);
-    drop_call(c);
+    if (c->local != NULL) {
+        c->local->ended(why, c->local_arg);
+    } else {
+        stream_reset(c->stream, why);
+        stream_stop(c->stream, why);
+    }
+    served_free(c);
+}
+
+static void finish_call(struct served *c)
+{
+    if (c->local != NULL) {
+        c->local->ended(FORWARD_OK, c->local_arg);
+    } else {
+        stream_finish(c->stream);
+        if (!c->is_request_complete)
+            stream_stop(c->stream, FORWARD_OK);
+    }
+    served_free(c);
 }
 
 /* ---- the response -------------------------------------------------------*/
 
-static struct slice text_of(const char *s, size_t len)
-{
-    return (struct slice){.ptr = (const uint8_t *)s, .len = len};
-}
-
-/* "Name: value" */
-static void read_header(const char *line, size_t len, struct forward_reply *r,
-                        bool *is_chunked)
-{
-    const char *colon = memchr(line, ':', len);
-    size_t name_len = colon != NULL ? (size_t)(colon - line) : len;
-    const char *value = line + name_len;
-    unsigned field = forward_field_number(line, name_len);
-
-    if (colon == NULL)
-        return;
-    value += 1 + strspn(value + 1, " ");
-    if (field != 0)
-        r->fields.at[field] = text_of(value, (size_t)(line + len - value));
-    else if (strncasecmp(line, "Content-Length:", name_len + 1) == 0)
-        r->size = strtoull(value, NULL, 10);
-    else if (strncasecmp(line, "Transfer-Encoding:", name_len + 1) == 0)
-        *is_chunked = true;
-}
-
-/* The head is terminated by a zero byte. */
-static enum err send_head(struct served *c, const char *text)
-{
-    struct http_answer *a = &c->answer;
-    struct forward_reply r = {.size = FORWARD_SIZE_UNKNOWN};
-    bool is_chunked = false;
-    struct buf out;
-    enum err e;
-
-    if (strncmp(text, "HTTP/1.1 ", 9) != 0)
-        return ERR_PROTO;
-    r.status = (unsigned)strtoul(text + 9, NULL, 10);
-    for (const char *line = strstr(text, "\r\n"); line != NULL;) {
-        const char *end = strstr(line + 2, "\r\n");
-
-        if (end != NULL)
-            read_header(line + 2, (size_t)(end - line - 2), &r, &is_chunked);
-        line = end;
-    }
-    if (a->is_head || r.status == 204 || r.status == 304)
-        a->state = ANSWER_WHOLE;
-    else if (is_chunked)
-        a->state = ANSWER_CHUNK_SIZE;
-    else
-        a->state = r.size > 0 ? ANSWER_BYTES : ANSWER_WHOLE;
-    a->left = is_chunked ? 0 : r.size;
-    buf_init(&out, FORWARD_HEAD_MAX + 8);
-    e = forward_write_reply(&out, &r);
-    if (e == ERR_OK)
-        e = stream_send_copy(c->stream, out.ptr, out.len);
-    buf_clear(&out);
-    return e;
-}
-
-/* Returns the number of bytes that belong to the head. */
-static size_t feed_head(struct served *c, const uint8_t *bytes, size_t len)
-{
-    struct buf *head = &c->answer.head;
-    size_t before = head->len;
-    char *end;
-
-    if (buf_add(head, bytes, len) != ERR_OK ||
-        buf_add_u8(head, '\0') != ERR_OK) {
-        c->answer.state = ANSWER_WRONG;
-        return len;
-    }
-    head->len--;
-    end = strstr((char *)head->ptr, "\r\n\r\n");
-    if (end == NULL)
-        return len;
-    end[2] = '\0';
-    if (send_head(c, (char *)head->ptr) != ERR_OK)
-        c->answer.state = ANSWER_WRONG;
-    return (size_t)(end + 4 - (char *)head->ptr) - before;
-}
-
-static size_t feed_body(struct served *c, const uint8_t *bytes, size_t len)
-{
-    struct http_answer *a = &c->answer;
-
-    if (len > a->left)
-        len = (size_t)a->left;
-    if (stream_send_copy(c->stream, bytes, len) != ERR_OK)
-        a->state = ANSWER_WRONG;
-    if (a->left != FORWARD_SIZE_UNKNOWN)
-        a->left -= len;
-    if (a->left == 0)
-        a->state = a->state == ANSWER_CHUNK ? ANSWER_CHUNK_END : ANSWER_WHOLE;
-    return len;
-}
-
-/* Consume one character of the chunk framing. */
-static void feed_line(struct http_answer *a, char ch)
-{
-    static const char digits[] = "0123456789abcdef";
-    const char *digit = strchr(digits, ch | 0x20);
-
-    if (ch == '\r')
-        return;
-    if (ch != '\n') {
-        a->line++;
-        if (a->state == ANSWER_CHUNK_SIZE) {
-            if (digit == NULL || ch == '\0' || a->left >> 56 != 0)
-                a->state = ANSWER_WRONG;
-            else
-                a->left = a->left << 4 | (uint64_t)(digit - digits);
-        }
-        return;
-    }
-    if (a->state == ANSWER_CHUNK_SIZE)
-        a->state = a->left > 0 ? ANSWER_CHUNK : ANSWER_TRAILER;
-    else if (a->state == ANSWER_CHUNK_END)
-        a->state = ANSWER_CHUNK_SIZE;
-    else if (a->line == 0)
-        a->state = ANSWER_WHOLE;
-    a->line = 0;
-}
-
-static void answer_feed(struct served *c, const uint8_t *bytes, size_t len)
-{
-    struct http_answer *a = &c->answer;
-
-    while (len > 0 && a->state < ANSWER_WHOLE) {
-        size_t used = 1;
-
-        if (a->state == ANSWER_HEAD)
-            used = feed_head(c, bytes, len);
-        else if (a->state == ANSWER_BYTES || a->state == ANSWER_CHUNK)
-            used = feed_body(c, bytes, len);
-        else
-            feed_line(a, (char)*bytes);
-        bytes += used;
-        len -= used;
-    }
-}
-
 /* Returns false if the call has ended. */
-static bool read_answer(struct served *c)
+static bool read_response(struct served *c)
 {
-    struct http_answer *a = &c->answer;
+    struct forward_parser *p = &c->response;
     ssize_t got = 1;
 
-    for (int i = 0; i < PIECES_AT_ONCE && got > 0 && a->state < ANSWER_WHOLE &&
-                    stream_unsent(c->stream) < UNSENT_MAX;
+    for (int i = 0; i < PIECES_AT_ONCE && got > 0 &&
+                    p->state < RESPONSE_COMPLETE && caller_has_space(c);
          i++) {
         got = recv(c->fd, c->server->piece, PIECE, MSG_DONTWAIT);
         if (got > 0)
-            answer_feed(c, c->server->piece, (size_t)got);
+            forward_parser_feed(p, c->server->piece, (size_t)got);
+        else if (got == 0)
+            forward_parser_end(p);
     }
-    if (a->state == ANSWER_WHOLE || (got == 0 && a->state == ANSWER_BYTES &&
-                                     a->left == FORWARD_SIZE_UNKNOWN)) {
-        stream_finish(c->stream);
-        if (!c->is_request_complete)
-            stream_stop(c->stream, FORWARD_OK);
-        drop_call(c);
+    if (p->state == RESPONSE_COMPLETE) {
+        finish_call(c);
         return false;
     }
-    if (a->state == ANSWER_WRONG || got == 0 ||
+    if (p->state == RESPONSE_INVALID ||
         (got < 0 && errno != EAGAIN && errno != EINTR)) {
         refuse_call(c, FORWARD_BROKEN);
         return false;
@@ -309,28 +202,41 @@ static void write_request(struct served *c)
             continue;
         if (put < 0 && errno == EAGAIN)
             return;
-        /* libmicrohttpd refused the body; its response gives the reason. */
+        /* The other end refused the body; its response gives the reason. */
         c->is_body_refused = put < 0;
         c->in_sent += put > 0 ? (size_t)put : 0;
     }
     c->in.len = c->in_sent = 0;
-    stream_consume(c->stream, c->unread);
-    c->unread = 0;
+    credit_caller(c, c->unread);
 }
 
-static void want(struct served *c)
+bool served_is_writable(const struct served *c)
 {
-    poller_want(c->poller, stream_unsent(c->stream) < UNSENT_MAX,
-                c->in_sent < c->in.len);
+    return c->in.len == 0;
 }
+
+void served_resume(struct served *c)
+{
+    if (c->state == SERVED_BODY)
+        poller_want(c->poller, caller_has_space(c), c->in_sent < c->in.len);
+}
+
+static void announce_service(struct served *c);
 
 static void on_socket(struct poller *p, void *arg)
 {
     struct served *c = arg;
+    bool was_writable = served_is_writable(c);
 
+    if (c->state == SERVED_CONNECTING) {
+        announce_service(c);
+        return;
+    }
     write_request(c);
-    if (read_answer(c))
-        want(c);
+    if (c->local != NULL && !was_writable && served_is_writable(c))
+        c->local->writable(c->local_arg);
+    if (read_response(c))
+        served_resume(c);
 }
 
 static enum err put_piece(struct served *c, const uint8_t *bytes, size_t len)
@@ -366,8 +272,9 @@ static bool take_body(struct served *c, const uint8_t *bytes, size_t len)
         return false;
     }
     write_request(c);
-    stream_keep(c->stream, c->unread);
-    want(c);
+    if (c->stream != NULL)
+        stream_keep(c->stream, c->unread);
+    served_resume(c);
     return true;
 }
 
@@ -380,6 +287,7 @@ static enum err put_header(struct buf *out, const char *name, struct slice s)
     return e == ERR_OK ? buf_add(out, "\r\n", 2) : e;
 }
 
+/* `peer` is NULL for a service, which receives no scopes. */
 static enum err put_request(struct buf *out, const struct forward_request *r,
                             const struct node_id *from,
                             const struct acl_peer *peer)
@@ -390,16 +298,16 @@ static enum err put_request(struct buf *out, const struct forward_request *r,
     node_id_hex(from, id);
     e = buf_printf(out,
                    "%.*s %.*s HTTP/1.1\r\nHost: localhost\r\n"
-                   "Connection: close\r\n" CALLER_NODE ": %s\r\n",
+                   "Connection: close\r\n" FORWARD_CALLER_NODE ": %s\r\n",
                    (int)r->method.len, (const char *)r->method.ptr,
                    (int)r->target.len, (const char *)r->target.ptr, id);
-    if (e == ERR_OK)
+    if (e == ERR_OK && peer != NULL)
         e = buf_printf(out, CALLER_PEER ": %d%d%d%d\r\n", (int)peer->cluster,
                        (int)peer->rule, (int)peer->standing,
                        (int)peer->is_listed);
     if (e == ERR_OK)
         e = put_header(out, CALLER_NAME, r->caller);
-    if (e == ERR_OK)
+    if (e == ERR_OK && peer != NULL)
         e = put_header(out, CALLER_SCOPES, r->scopes);
     for (unsigned i = 1; i < FORWARD_FIELD_END && e == ERR_OK; i++)
         if (r->fields.at[i].ptr != NULL)
@@ -492,27 +400,64 @@ static void open_call(struct served *c, const struct forward_request *r,
                       size_t used)
 {
     struct buf head = c->in;
+    const struct node *n = c->server->node;
     bool fits = r->size == FORWARD_SIZE_UNKNOWN || r->size < INT64_MAX;
     enum err e;
 
-    c->answer.is_head =
+    c->state = SERVED_BODY;
+    c->response.is_head =
         r->method.len == 4 && memcmp(r->method.ptr, "HEAD", 4) == 0;
     c->is_chunked = r->size == FORWARD_SIZE_UNKNOWN;
     c->left = c->is_chunked ? 0 : r->size;
     /* Flow control limits how much a caller can send ahead of the socket. */
-    buf_init(&c->in, 2 * c->server->node->config->quic.max_stream_window +
-                         4 * FORWARD_HEAD_MAX);
-    c->unread = 0;
-    stream_consume(c->stream, used);
-    c->peer = node_acl_peer(c->server->node, &c->from);
-    e = fits ? put_request(&c->in, r, &c->from, &c->peer) : ERR_PROTO;
-    if (e == ERR_OK)
+    buf_init(&c->in, c->local != NULL ? SIZE_MAX
+                                      : 2 * n->config->quic.max_stream_window +
+                                            4 * FORWARD_HEAD_MAX);
+    credit_caller(c, used);
+    if (!c->is_service)
+        c->peer = node_acl_peer(n, &c->from);
+    e = fits ? put_request(&c->in, r, &c->from, c->is_service ? NULL : &c->peer)
+             : ERR_PROTO;
+    if (e == ERR_OK && !c->is_service)
         e = connect_call(c);
     if (e != ERR_OK)
         refuse_call(c, e == ERR_PROTO ? FORWARD_PROTO : FORWARD_LIMIT);
     else
         (void)take_body(c, head.ptr + used, head.len - used);
     buf_clear(&head);
+}
+
+/* Returns FORWARD_OK if the caller may make this call now, and the reason otherwise. */
+static enum forward_code check_caller(const struct served *c)
+{
+    static const struct acl_object service = {.kind = ACL_SERVICE};
+    const struct node *n = c->server->node;
+    struct acl_peer peer;
+
+    if (c->local != NULL)
+        return FORWARD_OK;
+    if (!forward_is_member(n, &c->from))
+        return FORWARD_NO_MEMBER;
+    if (!c->is_service)
+        return FORWARD_OK;
+    peer = node_acl_peer(n, &c->from);
+    return n->config->access_calls != CALLS_NONE &&
+                   acl_check(&(struct acl_who){.peer = &peer}, ACL_CALL,
+                             &service) == ACL_ALLOWED
+               ? FORWARD_OK
+               : FORWARD_DENIED;
+}
+
+/* Returns false after refusing the call. */
+static bool admit_call(struct served *c)
+{
+    enum forward_code why = check_caller(c);
+
+    if (why == FORWARD_OK && c->server->is_closing)
+        why = FORWARD_NO_SERVICE;
+    if (why != FORWARD_OK)
+        refuse_call(c, why);
+    return why == FORWARD_OK;
 }
 
 static void gather_head(struct served *c, const uint8_t *bytes, size_t len)
@@ -528,26 +473,118 @@ static void gather_head(struct served *c, const uint8_t *bytes, size_t len)
         return;
     if (e != ERR_OK)
         refuse_call(c, FORWARD_PROTO);
-    else if (!forward_is_member(c->server->node, &c->from))
-        refuse_call(c, FORWARD_NO_MEMBER);
-    else if (c->server->is_closing)
-        refuse_call(c, FORWARD_NO_SERVICE);
-    else
+    else if (admit_call(c))
         open_call(c, &r, used);
+}
+
+/* ---- connecting to a service ------------------------------------------------*/
+
+static struct registry *registry_of(const struct served *c)
+{
+    return api_daemon(c->server->api)->registry;
+}
+
+static void fail_connection(struct served *c, const char *why)
+{
+    char target[SERVICE_TARGET_SIZE];
+
+    service_target_format(&c->service.target, target);
+    log_debug(LOG_HTTP, "cannot connect to the service %s at %s: %s",
+              c->service.name, target, why);
+    atomic_fetch_add(&c->server->outcomes[SERVICE_NOT_DELIVERED], 1);
+    refuse_call(c, FORWARD_DEAD_SERVICE);
+}
+
+/* connect() has ended. If it has succeeded, ask the caller for the request. */
+static void announce_service(struct served *c)
+{
+    static const uint8_t ready = FORWARD_READY;
+    int error = 0;
+    socklen_t len = sizeof error;
+
+    if (getsockopt(c->fd, SOL_SOCKET, SO_ERROR, &error, &len) != 0)
+        error = errno;
+    if (error != 0) {
+        fail_connection(c, strerror(error));
+        return;
+    }
+    if (registry_is_own_listener(registry_of(c), &c->service.target, c->fd)) {
+        fail_connection(c, "the address belongs to this node's API");
+        return;
+    }
+    atomic_fetch_add(&c->server->outcomes[SERVICE_RESPONDED], 1);
+    c->state = SERVED_HEAD;
+    poller_want(c->poller, false, false);
+    if (send_to_caller(&ready, 1, c) != ERR_OK)
+        refuse_call(c, FORWARD_LIMIT);
+}
+
+static void connect_service(struct served *c, const char *name)
+{
+    const struct service_target *t = &c->service.target;
+
+    if (!registry_find(registry_of(c), name, &c->service)) {
+        atomic_fetch_add(&c->server->outcomes[SERVICE_UNKNOWN], 1);
+        refuse_call(c, FORWARD_UNKNOWN_SERVICE);
+        return;
+    }
+    c->state = SERVED_CONNECTING;
+    c->fd =
+        socket(t->sa.sa_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+    if (c->fd >= 0 && t->sa.sa_family != AF_UNIX)
+        (void)setsockopt(c->fd, IPPROTO_TCP, TCP_NODELAY, &(int){1},
+                         sizeof(int));
+    if (c->fd < 0 ||
+        (connect(c->fd, &t->sa, t->len) != 0 && errno != EINPROGRESS))
+        fail_connection(c, strerror(errno));
+    else if (poller_new(c->server->node->loop, c->fd, on_socket, c,
+                        &c->poller) != ERR_OK)
+        refuse_call(c, FORWARD_LIMIT);
+    else
+        poller_want(c->poller, false, true);
+}
+
+/* Nothing may follow the line with the name until the caller has received FORWARD_READY. */
+static void gather_name(struct served *c, const uint8_t *bytes, size_t len)
+{
+    char name[SERVICE_NAME_SIZE] = "";
+    size_t size = c->in.len + len;
+
+    if (c->is_request_complete || size > sizeof name ||
+        buf_add(&c->in, bytes, len) != ERR_OK) {
+        refuse_call(c, FORWARD_PROTO);
+        return;
+    }
+    if (len == 0 || memchr(bytes, '\n', len) == NULL)
+        return;
+    memcpy(name, c->in.ptr, size - 1);
+    c->in.len = 0;
+    credit_caller(c, size);
+    if (strlen(name) != size - 1 || !service_name_is_valid(name))
+        refuse_call(c, FORWARD_PROTO);
+    else if (admit_call(c))
+        connect_service(c, name);
 }
 
 /* ---- the stream -------------------------------------------------------------*/
 
-static void on_data(struct stream *s, const uint8_t *bytes, size_t len,
-                    bool fin, void *arg)
+void served_feed(struct served *c, const uint8_t *bytes, size_t len, bool fin)
 {
-    struct served *c = arg;
-
     c->is_request_complete = fin;
-    if (c->fd < 0)
+    if (c->state == SERVED_NAME)
+        gather_name(c, bytes, len);
+    else if (c->state == SERVED_CONNECTING)
+        refuse_call(c, FORWARD_PROTO);
+    else if (c->state == SERVED_HEAD)
         gather_head(c, bytes, len);
     else
         (void)take_body(c, bytes, len);
+}
+
+static void on_data(struct stream *s, const uint8_t *bytes, size_t len,
+                    bool fin, void *arg)
+{
+    served_feed(arg, bytes, len, fin);
 }
 
 /* The caller has cancelled the request. */
@@ -558,10 +595,7 @@ static void on_reset(struct stream *s, uint64_t code, void *arg)
 
 static void on_writable(struct stream *s, void *arg)
 {
-    struct served *c = arg;
-
-    if (c->poller != NULL)
-        want(c);
+    served_resume(arg);
 }
 
 static void on_closed(struct stream *s, enum err e, void *arg)
@@ -569,10 +603,10 @@ static void on_closed(struct stream *s, enum err e, void *arg)
     struct served *c = arg;
 
     c->stream = NULL;
-    drop_call(c);
+    served_free(c);
 }
 
-static const struct stream_ops served_ops = {
+static const struct stream_ops served_stream_ops = {
     .data = on_data,
     .reset = on_reset,
     .stopped = on_reset,
@@ -580,39 +614,65 @@ static const struct stream_ops served_ops = {
     .closed = on_closed,
 };
 
-static size_t calls_of(const struct forward_server *s, const struct node_id *id)
+/* Returns NULL if the call would exceed the limits, or if memory runs out. */
+static struct served *add_call(struct forward_server *s,
+                               const struct node_id *from, bool is_service)
 {
-    size_t len = 0;
+    size_t total = 0, of_node = 0;
+    struct served *c;
 
-    LIST_FOREACH (it, tmp, &s->calls)
-        len += node_id_equal(&LIST_ENTRY(it, struct served, node)->from, id);
-    return len;
+    LIST_FOREACH (it, tmp, &s->calls) {
+        c = LIST_ENTRY(it, struct served, node);
+        total += c->is_service == is_service;
+        of_node += c->is_service == is_service && node_id_equal(&c->from, from);
+    }
+    if (total >= FORWARD_MAX || of_node >= FORWARD_MAX_PER_NODE)
+        return NULL;
+    c = calloc(1, sizeof *c);
+    if (c == NULL)
+        return NULL;
+    c->server = s;
+    c->state = is_service ? SERVED_NAME : SERVED_HEAD;
+    c->is_service = is_service;
+    c->from = *from;
+    c->fd = -1;
+    /* The buffer also holds body bytes that arrive with the end of the head. */
+    buf_init(&c->in, s->node->config->quic.max_stream_window + FORWARD_HEAD_MAX);
+    forward_parser_init(&c->response, send_to_caller, c);
+    list_push_back(&s->calls, &c->node);
+    return c;
+}
+
+struct served *served_new(struct forward_server *s, const struct served_ops *ops,
+                          void *arg)
+{
+    struct served *c = add_call(s, &s->node->key.id, true);
+
+    if (c == NULL)
+        return NULL;
+    c->local = ops;
+    c->local_arg = arg;
+    buf_init(&c->in, SIZE_MAX); /* the caller obeys served_is_writable() */
+    return c;
+}
+
+static bool is_for_services(const struct conn *c)
+{
+    return strcmp(conn_alpn(c), FORWARD_SERVICE_ALPN) == 0;
 }
 
 static void on_stream(struct conn *conn, struct stream *s, void *arg)
 {
-    struct forward_server *server = ((struct served_conn *)arg)->server;
-    struct served *c = NULL;
+    struct served *c = add_call(((struct served_conn *)arg)->server,
+                                conn_peer(conn), is_for_services(conn));
 
-    if (server->calls_len < FORWARD_MAX &&
-        calls_of(server, conn_peer(conn)) < FORWARD_MAX_PER_NODE)
-        c = calloc(1, sizeof *c);
     if (c == NULL) {
         stream_reset(s, FORWARD_LIMIT);
         stream_stop(s, FORWARD_LIMIT);
         return;
     }
-    c->server = server;
     c->stream = s;
-    c->from = *conn_peer(conn);
-    c->fd = -1;
-    /* The buffer also holds body bytes that arrive with the end of the head. */
-    buf_init(&c->in,
-             server->node->config->quic.max_stream_window + FORWARD_HEAD_MAX);
-    buf_init(&c->answer.head, FORWARD_HEAD_MAX + 2 * PIECE);
-    list_push_back(&server->calls, &c->node);
-    server->calls_len++;
-    stream_set_ops(s, &served_ops, c);
+    stream_set_ops(s, &served_stream_ops, c);
 }
 
 /* ---- connections --------------------------------------------------------------*/
@@ -636,7 +696,8 @@ static void on_accept(struct conn *c, void *arg)
     struct forward_server *s = arg;
     struct served_conn *sc;
 
-    if (s->is_closing || s->node->config->access_calls == CALLS_NONE) {
+    if (s->is_closing || (s->node->config->access_calls == CALLS_NONE &&
+                          !is_for_services(c))) {
         conn_close(c, FORWARD_NO_SERVICE, "no calls are taken");
         return;
     }
@@ -668,10 +729,11 @@ static void on_sweep(struct timer *t, void *arg)
     LIST_FOREACH (it, tmp, &s->calls) {
         struct served *c = LIST_ENTRY(it, struct served, node);
         struct acl_peer now = node_acl_peer(s->node, &c->from);
+        enum forward_code why = check_caller(c);
 
-        if (!forward_is_member(s->node, &c->from))
-            refuse_call(c, FORWARD_NO_MEMBER);
-        else if (c->fd >= 0 && may_read_blobs(&c->peer) &&
+        if (why != FORWARD_OK)
+            refuse_call(c, why);
+        else if (!c->is_service && c->fd >= 0 && may_read_blobs(&c->peer) &&
                  !may_read_blobs(&now))
             refuse_call(c, FORWARD_BROKEN);
     }
@@ -702,7 +764,7 @@ void forward_find_caller(struct call *c)
 {
     struct caller *who = &c->caller;
     const char *name = call_header(c, CALLER_NAME);
-    const char *node = call_header(c, CALLER_NODE);
+    const char *node = call_header(c, FORWARD_CALLER_NODE);
     const char *peer = call_header(c, CALLER_PEER);
 
     assert(peer != NULL && strlen(peer) == 4); /* written by put_request() */
@@ -747,6 +809,12 @@ enum err forward_server_new(struct api *api, struct node *node,
     node->calls = (struct node_calls){.accept = on_accept, .arg = s};
     *out = s;
     return ERR_OK;
+}
+
+uint64_t forward_server_count(const struct forward_server *s,
+                              enum service_outcome outcome)
+{
+    return atomic_load(&s->outcomes[outcome]);
 }
 
 void forward_server_close(struct forward_server *s)

@@ -4,6 +4,10 @@
  * A stream carries one call. Each side sends a head, prefixed by its length as a
  * varint, and then the body up to the end of the stream.
  *
+ * `/firn/service/1` carries calls of services in the same way, after one more exchange: the
+ * caller sends the name of the service and a line feed, and waits for the byte FORWARD_READY.
+ * Until then it has sent nothing of the request, so it knows that the call was not delivered.
+ *
  * A parsed head points into the input bytes. Unknown fields are ignored, because later
  * versions may add some.
  *
@@ -18,6 +22,8 @@
 #include "base/err.h"
 
 #define FORWARD_ALPN "/firn/http/1"
+#define FORWARD_SERVICE_ALPN "/firn/service/1"
+#define FORWARD_READY 0 /* the callee is connected to the service */
 #define FORWARD_HEAD_MAX 32768 /* bytes of a head, excluding its length */
 #define FORWARD_VALUE_MAX 8192 /* bytes of one string in a head */
 #define FORWARD_SIZE_UNKNOWN UINT64_MAX
@@ -31,6 +37,9 @@ enum forward_code {
     FORWARD_BROKEN = 4,    /* the response was interrupted */
     FORWARD_NO_SERVICE =
         5, /* this node has no REST interface, or is stopping */
+    FORWARD_UNKNOWN_SERVICE = 6, /* the name is not registered */
+    FORWARD_DEAD_SERVICE = 7, /* the service does not accept the connection */
+    FORWARD_DENIED = 8 /* the caller may not call services */
 };
 
 /* Only these header fields are forwarded. X(NUMBER, NAME, text) */

@@ -1,11 +1,11 @@
-/* Client requests that are forwarded to a member.
+/* Client requests that are forwarded to a member, or to a service.
  *
- *     headers      handle_node_call: checks the login, starts the call
+ *     headers      forward_client_request: checks the login, starts the call
  *     body         take: forwards it as buffer space allows
  *     end of body  end: waits for the response head
  *     response     read_body, as the member sends it
  *
- * Another node writes the response, but a browser attributes it to this node's origin.
+ * Another node or a service writes the response, but a browser attributes it to this node's origin.
  * Therefore only a few header fields are forwarded, and content that a browser would
  * execute or render becomes a download. */
 #include <ctype.h>
@@ -27,6 +27,11 @@
 #define STREAM_BLOCK_BYTES 2048 /* for a body of unknown length */
 #define EARLY_ANSWER_MAX 65536  /* size of a response to an incomplete body */
 #define ANSWER_CSP "default-src 'none'; sandbox"
+
+static bool calls_service(const struct call *c)
+{
+    return c->route->scope == SCOPE_SERVICES_CALL;
+}
 
 /* ---- the caller ---------------------------------------------------------*/
 
@@ -94,6 +99,25 @@ void reply_forward_end(struct call *c, const char *to, enum forward_end end,
         reply_problem(c, problems[end], "%.255s: %s", to, why);
 }
 
+/* Every problem except outcome_unknown promises that the service has received nothing. */
+static enum problem service_problem(enum forward_end end)
+{
+    switch (end) {
+    case FORWARD_OUTCOME_UNKNOWN:
+        return PROBLEM_OUTCOME_UNKNOWN;
+    case FORWARD_NOT_OFFERED:
+        return PROBLEM_SERVICE_NOT_FOUND;
+    case FORWARD_NOT_FOUND:
+        return PROBLEM_NODE_NOT_FOUND;
+    case FORWARD_NO_CLUSTER:
+        return PROBLEM_NO_CLUSTER;
+    case FORWARD_REFUSED:
+        return PROBLEM_NODE_REFUSED;
+    default:
+        return PROBLEM_NOT_DELIVERED;
+    }
+}
+
 static void reply_end(struct call *c, struct forward *f)
 {
     struct node_id at[FORWARD_MATCHES_MAX];
@@ -101,7 +125,12 @@ static void reply_end(struct call *c, struct forward *f)
     struct errmsg em;
     enum forward_end end = forward_ended(f, &em);
 
-    reply_forward_end(c, c->args[0], end, em.text, at, len);
+    if (!calls_service(c))
+        reply_forward_end(c, c->args[0], end, em.text, at, len);
+    else if (end == FORWARD_AMBIGUOUS)
+        reply_ambiguous(c, call_header(c, FORWARD_TO_NODE), at, len);
+    else
+        reply_problem(c, service_problem(end), "%s", em.text);
 }
 
 /* ---- the response -------------------------------------------------------*/
@@ -187,12 +216,12 @@ static const char *full_target(const struct call *c)
                              : strchr(strstr(c->target, "://") + 3, '/');
 }
 
-/* The part of the request target after NODE. */
+/* The part of the request target after NODE, or after "NAME/call". */
 static const char *inner_target(const struct call *c)
 {
     const char *p = full_target(c);
 
-    for (int slashes = 0; slashes < 4; slashes++)
+    for (int slashes = 0; slashes < (calls_service(c) ? 5 : 4); slashes++)
         p = strchr(p + 1, '/');
     return p;
 }
@@ -226,7 +255,28 @@ static void add_relative_location(struct call *c, const struct forward_reply *r)
     add_field(c, r, FORWARD_LOCATION, folder);
 }
 
-/* Prefix the member's absolute path with /nodes/NODE. */
+/* Could a client resolve a part of this path as "..", and so leave the prefix? A browser reads
+ * "%2e" as a dot and a backslash as a slash, and drops tabs and final spaces. */
+static bool may_leave_prefix(struct slice s)
+{
+    char text[FORWARD_VALUE_MAX + 1], *rest = text;
+
+    snprintf(text, sizeof text, "%.*s", (int)s.len, (const char *)s.ptr);
+    text[strcspn(text, "?#")] = '\0';
+    if (strpbrk(text, "\\\t ") != NULL)
+        return true;
+    while (rest != NULL) {
+        char *segment = strsep(&rest, "/");
+        size_t len;
+
+        if (uri_bytes(segment, (uint8_t *)segment, &len) == ERR_OK &&
+            len == 2 && memcmp(segment, "..", 2) == 0)
+            return true;
+    }
+    return false;
+}
+
+/* Prefix an absolute path with /nodes/NODE or /services/NAME/call. */
 static void add_location(struct call *c, const struct forward_reply *r)
 {
     struct slice location = r->fields.at[FORWARD_LOCATION];
@@ -235,7 +285,8 @@ static void add_location(struct call *c, const struct forward_reply *r)
 
     snprintf(node_prefix, sizeof node_prefix, "%.*s",
              (int)(inner_target(c) - full), full);
-    if (location.len > 1 && location.ptr[0] == '/' && location.ptr[1] != '/')
+    if (location.len > 1 && location.ptr[0] == '/' && location.ptr[1] != '/' &&
+ !may_leave_prefix(location))
         add_field(c, r, FORWARD_LOCATION, node_prefix);
     else if (is_plain_relative(location))
         add_relative_location(c, r);
@@ -245,6 +296,19 @@ static void add_upload_fields(struct call *c, const struct forward_reply *r)
 {
     for (unsigned i = FORWARD_TUS_VERSION; i <= FORWARD_UPLOAD_EXPIRES; i++)
         add_field(c, r, i, "");
+}
+
+/* This field distinguishes a response of the service from an error of a node. */
+static void add_service_node(struct call *c)
+{
+    struct node_id at[FORWARD_MATCHES_MAX];
+    char id[NODE_ID_HEX_SIZE];
+
+    if (!calls_service(c))
+        return;
+    (void)forward_matches(c->state, at);
+    node_id_hex(at, id);
+    reply_header(c, "X-Firn-Service-Node", id);
 }
 
 /* Add the response's header fields, except for the content type. */
@@ -260,7 +324,8 @@ static void add_fields(struct call *c, const struct forward_reply *r)
         add_field(c, r, plain[i], "");
     add_upload_fields(c, r);
     add_disposition(c, r);
-    if (c->route->handle == handle_node_call)
+    add_service_node(c);
+    if (c->route->handle == handle_node_call || calls_service(c))
         add_location(c, r);
     /* Links are relative and need no prefix. */
     if (link.len > 2 && memcmp(link.ptr, "<?", 2) == 0)
@@ -375,6 +440,9 @@ static bool suspend_call(void *arg)
 static bool waits(struct call *c, struct forward *f)
 {
     forward_wait(f, suspend_call, c);
+    if (c->response != NULL && calls_service(c))
+        reply_problem(c, PROBLEM_OUTCOME_UNKNOWN, "%s: this node is stopping",
+                      c->args[0]);
     return c->is_waiting || c->response != NULL;
 }
 
@@ -433,22 +501,53 @@ static bool reply_early(struct call *c, struct forward *f)
     return true;
 }
 
-static size_t take(struct call *c, const char *bytes, size_t len)
-{
-    struct forward *f = c->state;
-
-    do {
-        if (reply_early(c, f) || forward_put(f, bytes, len))
-            return len;
-    } while (!waits(c, f));
-    return 0;
-}
-
 static void reply_without_body(struct call *c, const struct forward_reply *r)
 {
     reply_no_content(c);
     add_field(c, r, FORWARD_ETAG, "");
     add_upload_fields(c, r);
+    add_service_node(c);
+}
+
+/* A service may respond with anything before it has read the body. Only a short, complete
+ * response can be sent at once; any other waits for the end of the request. Returns false if
+ * the request continues. */
+static bool reply_early_for_service(struct call *c, struct forward *f)
+{
+    enum forward_end end = forward_ended(f, NULL);
+    const struct forward_reply *r = forward_answer(f);
+    size_t len = forward_held(f);
+    char text[EARLY_ANSWER_MAX], type[FORWARD_VALUE_MAX + 1];
+
+    if (end == FORWARD_RUNNING || (end == FORWARD_DONE && len > sizeof text))
+        return false;
+    if (end != FORWARD_DONE) {
+        reply_end(c, f);
+        return true;
+    }
+    if (r->size != FORWARD_SIZE_UNKNOWN && r->size != len)
+        return false;
+    snprintf(type, sizeof type, "application/octet-stream");
+    if (is_data(r))
+        snprintf(type, sizeof type, "%.*s",
+                 (int)r->fields.at[FORWARD_CONTENT_TYPE].len,
+                 (const char *)r->fields.at[FORWARD_CONTENT_TYPE].ptr);
+    reply_text(c, r->status, type, text, forward_take(f, text, len));
+    add_fields(c, r);
+    return true;
+}
+
+static size_t take(struct call *c, const char *bytes, size_t len)
+{
+    struct forward *f = c->state;
+
+    do {
+        if ((calls_service(c) ? reply_early_for_service(c, f)
+                              : reply_early(c, f)) ||
+            forward_put(f, bytes, len))
+            return len;
+    } while (!waits(c, f));
+    return 0;
 }
 
 static void end(struct call *c)
@@ -479,7 +578,7 @@ static struct slice slice_of(const char *text)
 
 /* Forward `r` with the caller's name and those of its scopes that are in `mask`. On failure, replies
  * and leaves c->state NULL. */
-static void start_forward(struct call *c, struct forward_request r,
+static void start_forward(struct call *c, const struct forward_to *to, struct forward_request r,
                           unsigned mask)
 {
     struct forward *f;
@@ -492,7 +591,7 @@ static void start_forward(struct call *c, struct forward_request r,
     r.caller = slice_of(forwarded_name(&c->caller));
     r.scopes = slice_of(scopes);
     r.fields.at[FORWARD_REQUEST_ID] = slice_of(c->id);
-    e = forward_new(c->daemon->forwards, c, c->args[0], &r, &f);
+    e = forward_new(c->daemon->forwards, c, to, &r, &f);
     if (e == ERR_INVALID) {
         reply_problem(c, PROBLEM_BAD_REQUEST,
                       "the path or a header field cannot be forwarded");
@@ -555,7 +654,7 @@ static void add_condition(struct call *c, struct forward_request *r,
     if (k->none_match != NULL)
         r->fields.at[FORWARD_IF_NONE_MATCH] = slice_of(k->none_match);
     c->is_checked = true;
-    if (!route_is_write(c->route) || !condition_is_set(k) ||
+    if (calls_service(c) || !route_is_write(c->route) || !condition_is_set(k) ||
         is_checked_by_release(c))
         return;
     snprintf(marked, MARKED_SIZE, "%s%c" CONDITION_MARK "=1", target,
@@ -563,7 +662,13 @@ static void add_condition(struct call *c, struct forward_request *r,
     r->target = slice_of(marked);
 }
 
-static void forward_call(struct call *c)
+void forward_unfold(struct call *c)
+{
+    if (is_folded(c))
+        uri_unfold(c->target + (inner_target(c) - c->target));
+}
+
+void forward_client_request(struct call *c, const struct forward_to *to)
 {
     struct forward_request r = {
         .method = slice_of(c->is_head ? "HEAD" : c->route->method),
@@ -580,20 +685,7 @@ static void forward_call(struct call *c)
     add_condition(c, &r, marked);
     c->take = take;
     c->end = end;
-    start_forward(c, r, UINT_MAX);
-}
-
-static size_t take_first(struct call *c, const char *bytes, size_t len)
-{
-    forward_call(c);
-    return c->response == NULL ? take(c, bytes, len) : len;
-}
-
-static void end_empty(struct call *c)
-{
-    forward_call(c);
-    if (c->response == NULL)
-        end(c);
+    start_forward(c, to, r, calls_service(c) ? 0 : UINT_MAX);
 }
 
 /* This node checks the digest, because a released member would ignore it. Most requests have no
@@ -615,16 +707,12 @@ static bool needs_spool(const struct call *c)
 
 void handle_node_call(struct call *c)
 {
-    /* From here on, both forms are the same request, for this node and for the member. */
-    if (is_folded(c))
-        uri_unfold(c->target + (inner_target(c) - c->target));
+    forward_unfold(c);
     c->decodes_sparse = true;
     if (c->is_spooled && has_login(c))
         c->is_spooled = needs_spool(c);
-    c->take = take_first;
-    c->end = end_empty;
-    if (!c->is_spooled)
-        forward_call(c);
+    if (c->response == NULL)
+        forward_client_request(c, &(struct forward_to){.node = c->args[0]});
 }
 
 void forward_scrape(struct call *c)
@@ -633,7 +721,7 @@ void forward_scrape(struct call *c)
                                 .target = slice_of("/metrics")};
 
     if (c->state == NULL)
-        start_forward(c, r, SCOPE_METRICS_READ);
+        start_forward(c, &(struct forward_to){.node = c->args[0]}, r, SCOPE_METRICS_READ);
     if (c->state != NULL)
         end(c);
 }
