@@ -11,6 +11,7 @@
 #include "server/http/reply.h"
 #include "server/services/service.h"
 
+#define NODE_TEXT_MAX 255
 #define TIMEOUT "X-Firn-Timeout"
 #define TIMEOUT_DEFAULT_MS 60000
 #define TIMEOUT_MAX_MS 600000
@@ -28,7 +29,7 @@ static bool read_destination(struct call *c, struct forward_to *to)
                       "\"%.100s\" is not a valid name of a service",
                       to->service);
     else if (to->node != NULL &&
-             (*to->node == '\0' || strlen(to->node) > NODE_NAME_MAX ||
+             (*to->node == '\0' || strlen(to->node) > NODE_TEXT_MAX ||
               !uri_is_text(to->node)))
         reply_invalid(c, "",
                       FORWARD_TO_NODE " must be the name or id of a node");
