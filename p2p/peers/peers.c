@@ -576,6 +576,8 @@ static enum peer_source source_of(enum discovery_kind k)
         return PEER_SOURCE_MDNS;
     case DISCOVERY_LAN:
         return PEER_SOURCE_LAN;
+    case DISCOVERY_DHT:
+        return PEER_SOURCE_DHT;
     default:
         return PEER_SOURCE_DNS;
     }
@@ -655,6 +657,12 @@ void peers_reach(struct peers *p, const struct node_id *id)
 {
     if (p->is_online)
         peers_step(p, &(struct core_event){.kind = CORE_REACH, .id = *id});
+}
+
+void peers_set_services(struct peers *p, struct slice names)
+{
+    if (core_set_services(p->core, names) && p->is_online)
+        peers_step(p, &(struct core_event){.kind = CORE_TICK});
 }
 
 /* ---- reading ------------------------------------------------------------*/
