@@ -50,6 +50,8 @@ static enum acl_verdict check_peer(const struct acl_peer *peer,
     if (object->kind == ACL_IMAGE && action != ACL_READ &&
         peer->standing != ACL_MEMBER)
         return ACL_DENIED_NON_MEMBER;
+    if (object->kind == ACL_SERVICE && peer->standing != ACL_MEMBER)
+        return ACL_DENIED_NON_MEMBER;
     return is_admitted_by_rule(peer) || object->has_ticket ? ACL_ALLOWED
                                                            : ACL_DENIED_RULE;
 }
@@ -76,6 +78,8 @@ enum scope acl_scope(enum acl_action action, const struct acl_object *object)
         return is_read ? SCOPE_NODE_READ : SCOPE_ADMIN;
     case ACL_URL:
         return SCOPE_IMPORT;
+    case ACL_SERVICE:
+        return SCOPE_SERVICES_CALL;
     default:
         assert(object->kind == ACL_ROUTE);
         return object->scope;

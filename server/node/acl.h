@@ -58,7 +58,7 @@ enum acl_action {
     ACL_GET_KEY, /* obtain the secret key of a document or an author */
     ACL_JOIN,    /* present an invitation; the object is ACL_CLUSTER */
     ACL_LINK, /* exchange which nodes are linked; the object is ACL_CLUSTER */
-    ACL_CALL  /* call an API route; the object is ACL_ROUTE */
+    ACL_CALL  /* the object is ACL_ROUTE or ACL_SERVICE */
 };
 
 enum acl_kind {
@@ -70,7 +70,8 @@ enum acl_kind {
     ACL_BAN,             /* a ban on a peer */
     ACL_CLUSTER, /* names, announcements, relays, Raft, forwarded calls */
     ACL_ROUTE,
-    ACL_URL /* that the node requests for an import */
+    ACL_URL,    /* that the node requests for an import */
+    ACL_SERVICE /* that is registered on this node */
 };
 
 struct acl_object {
