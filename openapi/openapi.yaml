@@ -5206,6 +5206,115 @@ paths:
         "404": {$ref: "#/components/responses/Problem"}
         "412": {$ref: "#/components/responses/PreconditionFailed"}
         default: {$ref: "#/components/responses/Problem"}
+  /api/v1/services/{name}/call/{path}:
+    parameters:
+      - {name: name, in: path, required: true, schema: {$ref: "#/components/schemas/ServiceName"}, example: vm}
+      - name: path
+        in: path
+        required: true
+        description: |
+          The path at the service without the leading slash; it may be empty. If it has no raw
+          slash, `%2F` and `%25` are decoded once.
+        schema: {type: string}
+        example: vms/web
+      - name: X-Firn-Node
+        in: header
+        description: |
+          Name or id of the node to call, or an id prefix of at least 8 digits. The default is the
+          nearest online node that offers the service and can connect to it.
+        schema: {type: string, minLength: 1, maxLength: 255}
+      - name: X-Firn-Timeout
+        in: header
+        description: |
+          The time from the last byte that was sent to the start of the response, in seconds or
+          with a unit. The maximum is 10 minutes.
+        schema: {type: string, default: 60s}
+    get:
+      operationId: getFromService
+      security: [{token: ["services:call"]}]
+      tags: [services]
+      summary: Send a GET request to a service
+      description: |
+        The service receives the path, the query and the body, and the proven id of this node in
+        `X-Firn-Caller-Node`. It never receives `Authorization` or cookies.
+
+        * The request needs a login, also at a loopback address (`login_ends_here`).
+        * A response of the service has the header `X-Firn-Service-Node`, whatever its status.
+        * After the error `outcome_unknown`, the service may have received the request. After any
+          other error of a node, it has received nothing. No node sends a request twice.
+        * Content other than JSON, events and plain text is returned as an
+          `application/octet-stream` download.
+      parameters:
+        - {$ref: "#/components/parameters/AnyQuery"}
+      responses:
+        "200": {$ref: "#/components/responses/FromService"}
+        "400": {$ref: "#/components/responses/Problem"}
+        default: {$ref: "#/components/responses/Problem"}
+    post:
+      operationId: postToService
+      security: [{token: ["services:call"]}]
+      tags: [services]
+      summary: Send a POST request to a service
+      parameters:
+        - {$ref: "#/components/parameters/AnyQuery"}
+        - {$ref: "#/components/parameters/ContentDigest"}
+      requestBody:
+        required: false
+        content:
+          "*/*":
+            schema: {}
+      responses:
+        "200": {$ref: "#/components/responses/FromService"}
+        "400": {$ref: "#/components/responses/Problem"}
+        "415": {$ref: "#/components/responses/Problem"}
+        default: {$ref: "#/components/responses/Problem"}
+    put:
+      operationId: putToService
+      security: [{token: ["services:call"]}]
+      tags: [services]
+      summary: Send a PUT request to a service
+      parameters:
+        - {$ref: "#/components/parameters/AnyQuery"}
+        - {$ref: "#/components/parameters/ContentDigest"}
+      requestBody:
+        required: false
+        content:
+          "*/*":
+            schema: {}
+      responses:
+        "200": {$ref: "#/components/responses/FromService"}
+        "400": {$ref: "#/components/responses/Problem"}
+        "415": {$ref: "#/components/responses/Problem"}
+        default: {$ref: "#/components/responses/Problem"}
+    patch:
+      operationId: patchAtService
+      security: [{token: ["services:call"]}]
+      tags: [services]
+      summary: Send a PATCH request to a service
+      parameters:
+        - {$ref: "#/components/parameters/AnyQuery"}
+        - {$ref: "#/components/parameters/ContentDigest"}
+      requestBody:
+        required: false
+        content:
+          "*/*":
+            schema: {}
+      responses:
+        "200": {$ref: "#/components/responses/FromService"}
+        "400": {$ref: "#/components/responses/Problem"}
+        "415": {$ref: "#/components/responses/Problem"}
+        default: {$ref: "#/components/responses/Problem"}
+    delete:
+      operationId: deleteFromService
+      security: [{token: ["services:call"]}]
+      tags: [services]
+      summary: Send a DELETE request to a service
+      parameters:
+        - {$ref: "#/components/parameters/AnyQuery"}
+      responses:
+        "200": {$ref: "#/components/responses/FromService"}
+        "400": {$ref: "#/components/responses/Problem"}
+        default: {$ref: "#/components/responses/Problem"}
   /api/v1/session:
     get:
       operationId: getSession
@@ -5954,6 +6063,17 @@ components:
     FromNode:
       description: The response of the target node.
       headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}}
+      content:
+        "*/*":
+          schema: {}
+    FromService:
+      description: The response of the service, which may also have any other status.
+      headers:
+        X-Request-Id: {$ref: "#/components/headers/RequestId"}
+        X-Firn-Service-Node:
+          description: The id of the node whose service has responded.
+          required: true
+          schema: {type: string, pattern: "^[0-9a-f]{64}$"}
       content:
         "*/*":
           schema: {}
@@ -8180,6 +8300,8 @@ components:
         - shutting_down
         - fetch_timeout
         - node_unreachable
+        - not_delivered
+        - outcome_unknown
         - timeout
         - peer_unreachable
         - peer_timeout

@@ -138,6 +138,12 @@ static const struct advice {
     {"node_unreachable", HIDE,
      "Check that the node is running; `firn nodes` shows which members are "
      "online."},
+    {"not_delivered", SHOW,
+     "The service has received nothing. `firn services ls` shows which nodes "
+     "offer it."},
+    {"outcome_unknown", SHOW,
+     "The service may have received the request. Check its effect before you "
+     "repeat the call."},
     {"method_not_allowed", HIDE,
      "The node runs an older or newer version than this program; see `firn "
      "version`."},

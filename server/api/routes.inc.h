@@ -371,6 +371,16 @@ ROUTE_IF("PUT", V1 "/services/{name}", "putService", "", BODY_JSON, SCOPE_ADMIN,
          handle_service_put)
 ROUTE_IF("DELETE", V1 "/services/{name}", "deleteService", "", BODY_NONE,
          SCOPE_ADMIN, handle_service_delete)
+ROUTE("GET", V1 "/services/{name}/call/{+path}", "getFromService", "*",
+      BODY_STREAM, SCOPE_SERVICES_CALL, handle_service_call)
+ROUTE_IF("POST", V1 "/services/{name}/call/{+path}", "postToService", "*",
+         BODY_STREAM, SCOPE_SERVICES_CALL, handle_service_call)
+ROUTE_IF("PUT", V1 "/services/{name}/call/{+path}", "putToService", "*",
+         BODY_STREAM, SCOPE_SERVICES_CALL, handle_service_call)
+ROUTE_IF("PATCH", V1 "/services/{name}/call/{+path}", "patchAtService", "*",
+         BODY_STREAM, SCOPE_SERVICES_CALL, handle_service_call)
+ROUTE_IF("DELETE", V1 "/services/{name}/call/{+path}", "deleteFromService", "*",
+         BODY_STREAM, SCOPE_SERVICES_CALL, handle_service_call)
 
 ROUTE("GET", V1 "/session", "getSession", "", BODY_NONE, SCOPE_NONE,
       handle_session_get)

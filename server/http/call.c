@@ -437,7 +437,7 @@ static void reply_options(struct call *c)
             "Content-Type, Range, Last-Event-ID, If-Match, "
             "If-None-Match, Tus-Resumable, Upload-Length, Upload-Offset, "
             "Upload-Metadata, X-HTTP-Method-Override, Content-Digest, "
-            "Repr-Digest");
+            "Repr-Digest, X-Firn-Node, X-Firn-Timeout");
     }
 }
 
@@ -678,7 +678,7 @@ static void add_common_headers(struct call *c)
                  "Location, Link, ETag, X-Request-Id, X-Firn-State, "
                  "X-Firn-Author, Tus-Resumable, Tus-Version, Tus-Extension, "
                  "Tus-Max-Size, Upload-Length, Upload-Offset, Upload-Metadata, "
-                 "Upload-Expires");
+                 "Upload-Expires, X-Firn-Service-Node");
 }
 
 static enum MHD_Result queue_response(struct call *c)

@@ -215,6 +215,13 @@
       "The other node is not responding",                                      \
       "Check that the node is running. GET /api/v1/peers shows the state of "  \
       "the connection.")                                                       \
+    X(NOT_DELIVERED, "not_delivered", 503, true, "The call was not delivered", \
+      "The service has received nothing, so the call can be repeated. Check "  \
+      "that the service and its node are running.")                            \
+    X(OUTCOME_UNKNOWN, "outcome_unknown", 504, false,                          \
+      "The outcome of the call is unknown",                                    \
+      "The service may have received the request. Check its effect before "    \
+      "you repeat the call.")                                                  \
     X(METHOD_NOT_ALLOWED, "method_not_allowed", 405, false,                    \
       "The path does not support this method",                                 \
       "The Allow header lists the supported methods.")                         \

@@ -178,6 +178,14 @@ static char *strip_authority(struct uri *u, char *text)
     return path;
 }
 
+/* The query of /api/v1/services/{name}/call/ is for the service to read. */
+static bool has_foreign_query(const struct uri *u)
+{
+    return u->rest != NULL && u->segments_len == URI_MAX_SEGMENTS &&
+           strcmp(u->segments[2], "services") == 0 &&
+           strcmp(u->segments[4], "call") == 0;
+}
+
 static enum err parse(struct uri *u, char *copy, struct errmsg *em)
 {
     static char root[] = "/";
@@ -200,7 +208,7 @@ static enum err parse(struct uri *u, char *copy, struct errmsg *em)
         return ERR_PARSE;
     }
     e = split_path(u, path, copy, em);
-    return e == ERR_OK ? split_query(u, query, em) : e;
+    return e == ERR_OK && !has_foreign_query(u) ? split_query(u, query, em) : e;
 }
 
 enum err uri_parse(const char *target, struct uri *out, struct errmsg *em)

@@ -16,6 +16,7 @@
  * "." and ".." are names like any other. What follows URI_MAX_SEGMENTS of them
  * is left as it came: it may stand for any bytes, see uri_bytes(). So are the path of a
  * file in a collection and the path of a call to another node, behind the fourth segment.
+ * The query of a call of a service is not parsed.
  *
  * Thread: any; no state. */
 #define URI_MAX 8192

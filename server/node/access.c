@@ -650,7 +650,9 @@ static bool is_cluster_protocol(const char *alpn)
     for (size_t i = 0; i < FEATURE_LEVEL_MAX; i++)
         if (strcmp(alpn, raft[i]) == 0)
             return true;
-    return strcmp(alpn, RELAY_ALPN) == 0 || strcmp(alpn, NODE_CALLS_ALPN) == 0;
+    return strcmp(alpn, RELAY_ALPN) == 0 ||
+           strcmp(alpn, NODE_CALLS_ALPN) == 0 ||
+           strcmp(alpn, NODE_SERVICES_ALPN) == 0;
 }
 
 /* The blob and document protocols check each request themselves. Their connections are

@@ -186,6 +186,7 @@ struct node_watch {
 /* The layer above serves calls that other nodes send to the REST interface. Without it
  * they are refused. */
 #define NODE_CALLS_ALPN "/firn/http/1"
+#define NODE_SERVICES_ALPN "/firn/service/1" /* calls of registered services */
 struct node_calls {
     void (*accept)(struct conn *c, void *arg); /* as quic_protocol.accept */
     void *arg;

@@ -289,6 +289,13 @@ bool call_check_route(struct call *c)
 bool call_is_allowed(struct call *c)
 {
     c->caller = (struct caller){.kind = CALLER_NOBODY};
+    /* A service may be a proxy for this API, where a member must not count as a local client. */
+    if (!c->is_forwarded && call_header(c, FORWARD_CALLER_NODE) != NULL) {
+        reply_problem(c, PROBLEM_ONLY_HERE,
+                      "The API cannot be called as a service, so a request "
+                      "must not have the header " FORWARD_CALLER_NODE ".");
+        return false;
+    }
     if (c->is_forwarded)
         forward_find_caller(c);
     else if (c->route->scope != SCOPE_NONE)

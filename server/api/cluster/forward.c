@@ -46,7 +46,7 @@
  * verifying a large blob. */
 #define ANSWER_MS 630000
 #define UP_MAX (1u << 20)
-#define PREFIX_MIN 8 /* digits of an id */
+#define PREFIX_MIN 8   /* digits of an id */
 #define ATTEMPTS_MAX 3 /* nodes that a call of the nearest service tries */
 
 /* Each kind has limits of its own. */
@@ -86,7 +86,8 @@ struct forward {
     struct node_id tried[ATTEMPTS_MAX];
     size_t tried_len;
     bool has_begun;
-    bool awaits_service; /* FORWARD_READY has not arrived, so nothing is delivered */
+    bool
+        awaits_service; /* FORWARD_READY has not arrived, so nothing is delivered */
     bool is_counted;
     bool is_free; /* released; a pending dial still holds it */
     struct node_id peer;
@@ -98,7 +99,8 @@ struct forward {
     struct conn_wait stream_wait;
     struct served *local; /* replaces `stream` for a service of this node */
     bool is_request_sent; /* completely, or as far as the member has read it */
-    uint64_t progress_ms; /* the start, or when bytes of the request were last sent */
+    uint64_t
+        progress_ms; /* the start, or when bytes of the request were last sent */
 };
 
 struct forwards {
@@ -543,7 +545,8 @@ static void dial(struct forward *f)
 
     node_addr_init(&at, &f->peer);
     (void)peers_find(n->peers, &f->peer, &at);
-    e = quic_dial(n->quic, &f->peer, at.addrs, at.len, f->kind == KIND_SERVICE ? FORWARD_SERVICE_ALPN : FORWARD_ALPN,
+    e = quic_dial(n->quic, &f->peer, at.addrs, at.len,
+                  f->kind == KIND_SERVICE ? FORWARD_SERVICE_ALPN : FORWARD_ALPN,
                   node_is_online(n, &f->peer) ? DIAL_MS : OFFLINE_DIAL_MS,
                   on_dialled, f, &f->dial);
     if (e != ERR_OK)
@@ -890,10 +893,11 @@ static void on_sweep(struct timer *t, void *arg)
         else if (f->link != NULL && conn_heard_ms(f->link) + SILENT_MS < now)
             end_call(f, FORWARD_UNREACHABLE, "contact with the node was lost");
         else if (is_late(f, now))
-            end_call(f, FORWARD_LATE,
-                     f->kind == KIND_SERVICE && !f->awaits_service
-                         ? "the service did not read the request and respond in time"
-                         : "the node did not respond in time");
+            end_call(
+                f, FORWARD_LATE,
+                f->kind == KIND_SERVICE && !f->awaits_service
+                    ? "the service did not read the request and respond in time"
+                    : "the node did not respond in time");
     }
 }
 
@@ -931,7 +935,7 @@ void forwards_close(struct forwards *fs)
     fs->is_closing = true;
     LIST_FOREACH (it, tmp, &fs->all)
         end_call(LIST_ENTRY(it, struct forward, node), FORWARD_CLOSED,
- "this node is stopping");
+                 "this node is stopping");
 }
 
 void forwards_free(struct forwards *fs)
@@ -951,7 +955,8 @@ void forwards_free(struct forwards *fs)
 
 /* ---- http ------------------------------------------------------------------------------*/
 
-enum err forward_new(struct forwards *fs, const struct call *c, const struct forward_to *to,
+enum err forward_new(struct forwards *fs, const struct call *c,
+                     const struct forward_to *to,
                      const struct forward_request *r, struct forward **out)
 {
     struct forward *f = calloc(1, sizeof *f);

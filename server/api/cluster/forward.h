@@ -95,7 +95,8 @@ enum service_outcome {
 };
 
 /* [any] Count the calls of this node's clients. */
-uint64_t forwards_count(const struct forwards *fs, enum service_outcome outcome);
+uint64_t forwards_count(const struct forwards *fs,
+                        enum service_outcome outcome);
 
 /* [loop] Find the member `to`, which is a name, an id or an id prefix. On
  * FORWARD_RUNNING the member is at[0] and can be called. Otherwise `*why` gives the
@@ -212,8 +213,8 @@ struct served_ops {
 };
 
 /* Returns NULL if this node serves too many calls, or memory runs out. */
-struct served *served_new(struct forward_server *s, const struct served_ops *ops,
-                          void *arg);
+struct served *served_new(struct forward_server *s,
+                          const struct served_ops *ops, void *arg);
 /* Pass bytes of the caller, which are the last ones if `fin` is set. */
 void served_feed(struct served *c, const uint8_t *bytes, size_t len, bool fin);
 bool served_is_writable(const struct served *c);

@@ -637,14 +637,15 @@ static struct served *add_call(struct forward_server *s,
     c->from = *from;
     c->fd = -1;
     /* The buffer also holds body bytes that arrive with the end of the head. */
-    buf_init(&c->in, s->node->config->quic.max_stream_window + FORWARD_HEAD_MAX);
+    buf_init(&c->in,
+             s->node->config->quic.max_stream_window + FORWARD_HEAD_MAX);
     forward_parser_init(&c->response, send_to_caller, c);
     list_push_back(&s->calls, &c->node);
     return c;
 }
 
-struct served *served_new(struct forward_server *s, const struct served_ops *ops,
-                          void *arg)
+struct served *served_new(struct forward_server *s,
+                          const struct served_ops *ops, void *arg)
 {
     struct served *c = add_call(s, &s->node->key.id, true);
 
@@ -696,8 +697,8 @@ static void on_accept(struct conn *c, void *arg)
     struct forward_server *s = arg;
     struct served_conn *sc;
 
-    if (s->is_closing || (s->node->config->access_calls == CALLS_NONE &&
-                          !is_for_services(c))) {
+    if (s->is_closing ||
+        (s->node->config->access_calls == CALLS_NONE && !is_for_services(c))) {
         conn_close(c, FORWARD_NO_SERVICE, "no calls are taken");
         return;
     }

@@ -23,7 +23,7 @@
 
 #define FORWARD_ALPN "/firn/http/1"
 #define FORWARD_SERVICE_ALPN "/firn/service/1"
-#define FORWARD_READY 0 /* the callee is connected to the service */
+#define FORWARD_READY 0        /* the callee is connected to the service */
 #define FORWARD_HEAD_MAX 32768 /* bytes of a head, excluding its length */
 #define FORWARD_VALUE_MAX 8192 /* bytes of one string in a head */
 #define FORWARD_SIZE_UNKNOWN UINT64_MAX
@@ -39,7 +39,7 @@ enum forward_code {
         5, /* this node has no REST interface, or is stopping */
     FORWARD_UNKNOWN_SERVICE = 6, /* the name is not registered */
     FORWARD_DEAD_SERVICE = 7, /* the service does not accept the connection */
-    FORWARD_DENIED = 8 /* the caller may not call services */
+    FORWARD_DENIED = 8        /* the caller may not call services */
 };
 
 /* Only these header fields are forwarded. X(NUMBER, NAME, text) */

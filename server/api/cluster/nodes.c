@@ -286,7 +286,7 @@ static void add_location(struct call *c, const struct forward_reply *r)
     snprintf(node_prefix, sizeof node_prefix, "%.*s",
              (int)(inner_target(c) - full), full);
     if (location.len > 1 && location.ptr[0] == '/' && location.ptr[1] != '/' &&
- !may_leave_prefix(location))
+        !may_leave_prefix(location))
         add_field(c, r, FORWARD_LOCATION, node_prefix);
     else if (is_plain_relative(location))
         add_relative_location(c, r);
@@ -578,8 +578,8 @@ static struct slice slice_of(const char *text)
 
 /* Forward `r` with the caller's name and those of its scopes that are in `mask`. On failure, replies
  * and leaves c->state NULL. */
-static void start_forward(struct call *c, const struct forward_to *to, struct forward_request r,
-                          unsigned mask)
+static void start_forward(struct call *c, const struct forward_to *to,
+                          struct forward_request r, unsigned mask)
 {
     struct forward *f;
     char scopes[200];
@@ -721,7 +721,8 @@ void forward_scrape(struct call *c)
                                 .target = slice_of("/metrics")};
 
     if (c->state == NULL)
-        start_forward(c, &(struct forward_to){.node = c->args[0]}, r, SCOPE_METRICS_READ);
+        start_forward(c, &(struct forward_to){.node = c->args[0]}, r,
+                      SCOPE_METRICS_READ);
     if (c->state != NULL)
         end(c);
 }

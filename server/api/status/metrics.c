@@ -24,6 +24,7 @@
 #include "base/log.h"
 #include "base/text.h"
 #include "documents/documents.h"
+#include "server/api/cluster/forward.h"
 #include "server/api/routes.h"
 #include "server/api/status/node.h"
 #include "server/api/status/prometheus.h"
@@ -1082,6 +1083,28 @@ static enum err count_services(struct metrics_job *job)
     return e;
 }
 
+static void add_service_calls(struct metrics *m, const struct daemon *d)
+{
+    static const char *const outcomes[SERVICE_OUTCOMES] = {
+        [SERVICE_RESPONDED] = "responded",
+        [SERVICE_UNKNOWN] = "unknown_service",
+        [SERVICE_NOT_DELIVERED] = "not_delivered",
+        [SERVICE_OUTCOME_UNKNOWN] = "outcome_unknown"};
+
+    metrics_family(m, "firn_service_calls_total", "counter",
+                   "Calls of services by clients of this node, by outcome.");
+    for (enum service_outcome i = 0; i < SERVICE_OUTCOMES; i++)
+        metrics_add(m, "{outcome=\"%s\"} %" PRIu64, outcomes[i],
+                    forwards_count(d->forwards, i));
+    metrics_family(m, "firn_service_calls_served_total", "counter",
+                   "Calls of services on this node, by whether the node "
+                   "connected to the service.");
+    for (enum service_outcome i = 0; i < SERVICE_OUTCOME_UNKNOWN; i++)
+        metrics_add(m, "{outcome=\"%s\"} %" PRIu64,
+                    i == SERVICE_RESPONDED ? "delivered" : outcomes[i],
+                    forward_server_count(d->forward_server, i));
+}
+
 static void add_services(struct metrics *m, const struct metrics_job *job)
 {
     metrics_gauge(m, "firn_services_registered",
@@ -1139,6 +1162,7 @@ static void answered(struct call *c)
     add_offline(&m, job);
     metrics_keys(&m, s);
     add_services(&m, job);
+    add_service_calls(&m, c->daemon);
     metrics_gauge(&m, "firn_http_sse_clients", "Open event streams.",
                   s->event_clients);
     metrics_http(&m, api_stats(c->api));

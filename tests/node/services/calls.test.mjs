@@ -1,0 +1,369 @@
+// Calls of services: what a service receives, what its client receives, and how calls fail.
+
+import assert from 'node:assert/strict';
+import { createHash } from 'node:crypto';
+import { once } from 'node:events';
+import { createServer, request } from 'node:http';
+import { createServer as createRawServer } from 'node:net';
+import { join } from 'node:path';
+import { after, before, test } from 'node:test';
+
+import { join as joinCluster, pathOf, startHosts } from '../lib/cables.mjs';
+import { pattern, writeRandom } from '../lib/content.mjs';
+import { Contract } from '../lib/contract.mjs';
+import { Firnd } from '../lib/firnd.mjs';
+import { netnsMissing } from '../lib/netns.mjs';
+import { releasedPrograms } from '../lib/released.mjs';
+import { Scope, tempDir } from '../lib/scope.mjs';
+import { until } from '../lib/wait.mjs';
+
+const SECRET = 'calls.test';
+const sha256 = (bytes) => createHash('sha256').update(bytes).digest('hex');
+const named = (t, name, { args = [], ...options } = {}) =>
+  Firnd.start(t, { cluster: SECRET, ...options, args: [`--node.name=${name}`, ...args] });
+const register = (node, name, address) => node.api('PUT', `/services/${name}`, { json: { address } });
+
+async function login(node, scope) {
+  const { token } = await node.api('POST', '/tokens', { json: { name: scope, scopes: [scope] } });
+  return { authorization: `Bearer ${token}` };
+}
+
+/** Lets the server listen on a Unix socket or a TCP port, and returns its address. */
+async function listen(t, server, isTcp = false) {
+  const sockets = new Set();
+  server.on('connection', (socket) => sockets.add(socket.on('error', () => {})));
+  t.after(() => {
+    server.close();
+    for (const socket of sockets) socket.destroy();
+  });
+  server.listen(isTcp ? { host: '127.0.0.1', port: 0 } : join(tempDir(t), 'service'));
+  await once(server, 'listening');
+  return isTcp ? `http://127.0.0.1:${server.address().port}` : `unix:${server.address()}`;
+}
+
+const scope = new Scope();
+let alder, birch, caller, address, handle, received;
+
+/** Replaces the handler of the service "app", which alder and birch offer. */
+function serve(handler) {
+  handle = handler;
+  received = [];
+}
+
+async function describeRequest(req, res) {
+  const hash = createHash('sha256');
+  for await (const piece of req) hash.update(piece);
+  res.setHeader('content-type', 'application/json');
+  res.end(JSON.stringify({ method: req.method, url: req.url, headers: req.headers, sha256: hash.digest('hex') }));
+}
+
+const pathTo = (path) => `/api/v1/services/${path.replace(/\/|$/, '/call/')}`;
+
+/** Calls "NAME/PATH" through alder. Without a `node`, alder chooses one. */
+const call = (node, method, path, { headers, ...options } = {}) => alder.call(method, pathTo(path),
+  { redirect: 'manual', ...options, headers: { ...caller, ...(node && { 'x-firn-node': node }), ...headers } });
+
+/** The same as a request that the test writes and reads piece by piece. */
+const open = (node, method, path, headers) => request(alder.url(pathTo(path)),
+  { method, agent: false, headers: { ...caller, 'x-firn-node': node, ...headers } }).on('error', () => {});
+
+function assertProblem({ status, headers, body }, expected, code, detail = /./) {
+  assert.deepEqual([status, body.code, headers.get('x-firn-service-node')], [expected, code, null],
+    JSON.stringify(body));
+  assert.match(body.detail, detail);
+}
+
+async function untilMembers(x, y) {
+  for (const [one, other] of [[x, y], [y, x]])
+    await until('both nodes are members', async () =>
+      (await one.api('GET', '/nodes')).items.some(({ id }) => id === other.id));
+}
+
+async function addMember(t, name, options) {
+  const node = await named(t, name, options);
+  await alder.connect(node.peer);
+  await untilMembers(alder, node);
+  return node;
+}
+
+const untilOffered = (name, count) => until(`${count} nodes offer ${name}`, async () =>
+  (await alder.api('GET', `/services?name=${name}`)).items.filter(({ online }) => online).length === count);
+
+before(async () => {
+  const server = () => createServer((req, res) => {
+    received.push(req.url);
+    return handle(req, res);
+  });
+  alder = await named(scope, 'alder');
+  birch = await addMember(scope, 'birch');
+  caller = await login(alder, 'services:call');
+  address = await listen(scope, server());
+  await register(alder, 'app', address);
+  await register(birch, 'app', await listen(scope, server(), true));
+});
+after(() => scope.close());
+
+for (const node of ['alder', 'birch']) {
+  test(`a service on ${node} receives the request and the proven caller, but no credentials`, async () => {
+    serve(describeRequest);
+    const query = `?node=x&timeout=y&a=%0A&a=%ff${'&b'.repeat(20)}`;
+    const { status, headers, body } = await call(node, 'POST', `app/a%2Fb/c${query}`, { body: 'hello',
+      headers: { 'content-type': 'text/plain', cookie: 'a=b', 'x-firn-caller-name': 'root', 'if-match': '"1"' } });
+    assert.deepEqual([status, headers.get('x-firn-service-node')], [200, { alder, birch }[node].id]);
+    assert.deepEqual(body, { method: 'POST', url: `/a%2Fb/c${query}`, sha256: sha256('hello'), headers: {
+      host: 'localhost', connection: 'close', accept: '*/*', 'content-type': 'text/plain',
+      'content-length': '5', 'if-match': '"1"', 'x-request-id': headers.get('x-request-id'),
+      'x-firn-caller-node': alder.id, 'x-firn-caller-name': 'services:call' } });
+    assert.equal((await call(node, 'GET', 'app')).body.url, '/');
+    assertProblem(await call(node, 'GET', 'app', { headers: { 'x-firn-caller-node': birch.id } }),
+      403, 'only_here');
+  });
+
+  test(`bodies stream to and from ${node} before they are complete`, async () => {
+    let response;
+    let upload = '';
+    serve((req, res) => req.on('data', (piece) => { upload += piece; }).on('end', () => {
+      response = res;
+      res.write('first');
+    }));
+    const req = open(node, 'PUT', 'app');
+    req.write('one');
+    await until('the first piece has arrived', () => upload === 'one');
+    req.end('two');
+    const [res] = await once(req, 'response');
+    assert.deepEqual([upload, String(await once(res, 'data'))], ['onetwo', 'first']);
+    req.destroy();
+    await until('the service sees that its client has left', () => response.destroyed);
+  });
+
+  test(`a slow reader holds back the writer at ${node}, and loses nothing`, async () => {
+    const bytes = pattern(48 << 20);
+    const arrived = new Promise((resolve) => serve((req, res) => resolve([req, res])));
+    /** Reads only after the writer has stalled, and returns the digest. */
+    async function pump(writer, getReader) {
+      let written = 0;
+      (async () => {
+        for (; written < bytes.length; written += 1 << 20)
+          if (!writer.write(bytes.subarray(written, written + (1 << 20)))) await once(writer, 'drain');
+        writer.end();
+      })();
+      const reader = await getReader();
+      for (let last = -1; last !== written;) {
+        last = written;
+        for (let i = 0; i < 20; i++) await alder.node();
+      }
+      assert.ok(written < bytes.length, 'the nodes have buffered the complete body');
+      const hash = createHash('sha256');
+      for await (const piece of reader) hash.update(piece);
+      return hash.digest('hex');
+    }
+    const req = open(node, 'PUT', 'app', { 'content-length': bytes.length });
+    assert.equal(await pump(req, async () => (await arrived)[0]), sha256(bytes));
+    assert.equal(await pump((await arrived)[1], async () => (await once(req, 'response'))[0]), sha256(bytes));
+  });
+
+  test(`a service on ${node} may respond before the end of the request`, async () => {
+    serve((req, res) => res.writeHead(413, { 'content-type': 'text/plain', 'content-length': 2 }).write('no'));
+    const req = open(node, 'PUT', 'app');
+    const writer = setInterval(() => req.write('more'), 5);
+    const [res] = await once(req, 'response').finally(() => clearInterval(writer));
+    assert.deepEqual([res.statusCode, res.headers['content-type'], String(await once(res, 'data'))],
+      [413, 'text/plain', 'no']);
+    req.destroy();
+
+    const body = pattern(500_000);
+    serve((req, res) => req.pipe(res));
+    assert.equal(sha256((await call(node, 'POST', 'app', { body })).body), sha256(body));
+  });
+
+  test(`an unknown and a dead service on ${node} are not delivered`, async (t) => {
+    const callee = { alder, birch }[node];
+    const counts = () => Promise.all([[alder, 'calls'], [callee, 'calls_served']].flatMap(([at, name]) =>
+      ['unknown_service', 'not_delivered'].map((it) => at.metric(`firn_service_${name}_total{outcome="${it}"}`))));
+    const earlier = await counts();
+    assertProblem(await call(node, 'POST', 'none'), 404, 'service_not_found', RegExp(`^none on ${node}: `));
+    await register(callee, 'dead', `unix:${tempDir(t)}/none`);
+    assertProblem(await call(node, 'POST', 'dead', { body: 'x' }), 503, 'not_delivered',
+      /does not accept connections/);
+    assert.deepEqual(await counts(), earlier.map((count) => count + 1));
+  });
+}
+
+test('the operations follow their description', async () => {
+  serve(describeRequest);
+  const { expect, refused } = new Contract().calls(() => alder);
+  for (const id of ['getFromService', 'postToService', 'putToService', 'patchAtService', 'deleteFromService']) {
+    const { body } = await expect(200, id, pathTo('app/a%2Fb'), { headers: caller });
+    assert.deepEqual([body.url, id.startsWith(body.method.toLowerCase())], ['/a/b', true]);
+    await refused(400, 'invalid_request', id, pathTo('app'), { headers: { ...caller, 'x-firn-timeout': '1h' } });
+  }
+});
+
+test('a refused request does not reach the service', async () => {
+  serve(describeRequest);
+  const refused = async (headers, ...problem) =>
+    assertProblem(await call('birch', 'POST', 'app', { body: 'x', headers }), ...problem);
+  await refused(await login(alder, 'operator'), 403, 'scope_missing', /services:call/);
+  await refused({ authorization: '' }, 403, 'login_ends_here');
+  await refused({ 'x-firn-node': 'nobody' }, 404, 'node_not_found');
+  await refused({ 'content-encoding': 'firn-sparse' }, 415, 'unsupported_media_type');
+  await refused({ 'content-digest': `sha-256=:${btoa('x'.repeat(32))}:` }, 400, 'digest_mismatch');
+  assertProblem(await call(null, 'GET', 'none'), 404, 'service_not_found', /no member offers/);
+  assertProblem(await alder.call('GET', `/api/v1/nodes/birch${pathTo('app')}`,
+    { headers: await login(alder, 'admin') }), 403, 'only_here');
+  assert.deepEqual(received, []);
+});
+
+test('a node refuses the calls of a member that it excludes, and ends running ones', async (t) => {
+  const cedar = await addMember(t, 'cedar');
+  const closed = await addMember(t, 'closed', { args: ['--access.calls=none'] });
+  for (const node of [cedar, closed]) await register(node, 'app', address);
+  serve(() => {});
+  const running = call('cedar', 'POST', 'app/running');
+  await until('the call has arrived', () => received.length === 1);
+  await cedar.api('PUT', '/access', { json: { peers: [birch.id] } });
+  assertProblem(await running, 504, 'outcome_unknown');
+  for (const name of ['cedar', 'closed'])
+    assertProblem(await call(name, 'POST', 'app'), 502, 'node_refused', /excludes this node/);
+  assert.deepEqual(received, ['/running']);
+});
+
+test('a browser cannot run a response, or be redirected out of the service', async () => {
+  serve((req, res) => res.writeHead(307, { 'content-type': 'text/html', 'set-cookie': 'a=b',
+    'x-firn-service-node': 'x', location: decodeURIComponent(req.url.slice(2)) }).end('<script>'));
+  const redirect = async (to) => (await call('birch', 'GET', `app/?${encodeURIComponent(to)}`)).headers;
+  const headers = await redirect('/a/.b?c=/../');
+  assert.deepEqual(['content-type', 'content-disposition', 'set-cookie', 'x-firn-service-node', 'location']
+    .map((name) => headers.get(name)),
+  ['application/octet-stream', 'attachment', null, birch.id, pathTo('app/a/.b?c=/../')]);
+  assert.match(headers.get('content-security-policy'), /sandbox/);
+  for (const to of ['//example.invalid/', '/../../../tokens', '/%2E./x', '/a\\..\\..', '/.\t./x', '../x'])
+    assert.equal((await redirect(to)).get('location'), null, to);
+});
+
+test('every form of an HTTP/1 response is understood, and a malformed one is not', async (t) => {
+  let text;
+  await register(birch, 'raw', await listen(t, createRawServer((s) => s.once('data', () => s.end(text)))));
+  const respond = (response, method = 'GET') => {
+    text = response;
+    return call('birch', method, 'raw', { headers: { 'if-match': '"1"' } });
+  };
+  const OK = 'HTTP/1.1 200 OK\r\n';
+  const CHUNKED = `${OK}Transfer-Encoding: chunked\r\n\r\n`;
+  for (const [response, status, body, method] of [
+    ['HTTP/1.0 500 Error\nETag: "2"\n\nuntil the end', 500, 'until the end'],
+    [`HTTP/1.1 100 Continue\r\n\r\n${OK}ETag: "2"\r\nContent-Length: 2 \r\n\r\nokay`, 200, 'ok'],
+    [`${CHUNKED}1;a=b\r\no\r\n1\r\nk\r\n0\r\nA: b\r\n\r\n`, 200, 'ok'],
+    ['HTTP/1.1 204\r\n\r\n', 204, ''],
+    ['HTTP/1.1 304 Not Modified\r\n\r\n', 304, ''],
+    [`${OK}Content-Length: 9\r\n\r\n`, 200, '', 'HEAD'],
+  ]) {
+    const got = await respond(response, method);
+    assert.deepEqual([got.status, String(got.body), got.headers.get('x-firn-service-node')],
+      [status, body, birch.id], response);
+  }
+  for (const response of ['', 'SSH-2.0\r\n\r\n', 'HTTP/1.1 101 Switching Protocols\r\n\r\n',
+    `${OK}Content-Length: -1\r\n\r\n`, `${OK}Content-Length: 1\r\nContent-Length: 2\r\n\r\nok`,
+    `${OK}Transfer-Encoding: gzip\r\n\r\n`, `${OK}ETag: a\rb\r\n\r\n`, `${OK}A: ${'b'.repeat(40_000)}\r\n\r\n`])
+    assertProblem(await respond(response), 504, 'outcome_unknown', /malformed/);
+  // The client may have received the head already. In that case its connection is aborted.
+  for (const response of [`${OK}Content-Length: 9\r\n\r\nshort`, `${CHUNKED}2\r\nok\r\n`, `${CHUNKED}1\r\nok\r\n0\r\n\r\n`])
+    await respond(response).then((got) => assertProblem(got, 504, 'outcome_unknown'),
+      (error) => assert.ok(error instanceof TypeError, error));
+});
+
+test('the nearest node that can deliver a call is the only one to receive it', async (t) => {
+  const server = createServer((req, res) => res.end());
+  await register(alder, 'near', await listen(t, server));
+  await register(birch, 'near', address);
+  await untilOffered('near', 2);
+  serve(describeRequest);
+  assert.equal((await call(null, 'POST', 'near')).headers.get('x-firn-service-node'), alder.id);
+
+  server.removeAllListeners('request').on('request', (req) => req.socket.destroy());
+  assertProblem(await call(null, 'POST', 'near'), 504, 'outcome_unknown', /^near on alder: /);
+  assert.deepEqual(received, []);
+
+  server.close();
+  const bytes = pattern(3_000_000);
+  const { headers, body } = await call(null, 'POST', 'near', { body: bytes });
+  assert.deepEqual([headers.get('x-firn-service-node'), body.sha256, received], [birch.id, sha256(bytes), ['/']]);
+});
+
+test('a timeout has an unknown outcome only if the node has reached the service', async (t) => {
+  const dogwood = await addMember(t, 'dogwood');
+  const paths = [];
+  await register(dogwood, 'app', await listen(t, createServer((req, res) => paths.push(req.url) === 1 && res.end())));
+  assert.equal((await call('dogwood', 'POST', 'app/quick')).status, 200);
+  const options = { headers: { 'x-firn-timeout': '10ms' } };
+  dogwood.freeze(true);
+  const frozen = await call('dogwood', 'POST', 'app/frozen', options).finally(() => dogwood.freeze(false));
+  assertProblem(frozen, 503, 'not_delivered', /in time/);
+
+  // On a loaded machine, so short a time may end before the delivery.
+  const late = await until('a call is delivered', async () => {
+    const response = await call('dogwood', 'POST', 'app/late', options);
+    return response.body.code !== 'not_delivered' && response;
+  });
+  assertProblem(late, 504, 'outcome_unknown', /in time/);
+  assert.ok(!paths.includes('/frozen'));
+});
+
+test('calls of services have limits of their own', async () => {
+  const waiting = [];
+  serve((req, res) => waiting.push(res));
+  const calls = Array.from({ length: 64 }, () => call('birch', 'GET', 'app'));
+  await until('all calls have arrived', () => waiting.length === 64);
+  assertProblem(await call('birch', 'GET', 'app'), 503, 'not_delivered', /too many/);
+  const headers = await login(alder, 'viewer');
+  assert.equal((await alder.api('GET', '/nodes/birch/api/v1/node', { headers })).id, birch.id);
+  for (const res of waiting) res.end();
+  for (const { status } of await Promise.all(calls)) assert.equal(status, 200);
+});
+
+const released = releasedPrograms('6f22737');
+test('a released node is too old for calls', { skip: released.skip }, async (t) => {
+  const old = await addMember(t, 'old', { program: released.firnd });
+  assertProblem(await call('old', 'POST', 'app'), 503, 'not_delivered', /^app on old: .* older version/);
+  assert.ok(await alder.isConnectedTo(old.id));
+});
+
+test('1,000 direct and 1,000 relayed calls beside a transfer are each delivered once',
+  { skip: netnsMissing() }, async (t) => {
+    const CALLS = 1000;
+    const { nodes } = await startHosts(t, ['a', 'b', 'c'], [['a', 'b'], ['b', 'c']]);
+    const { a, b, c } = nodes;
+    await joinCluster(nodes, 'a', [['b', 'a'], ['c', 'b']]);
+    await until('a and c are connected', () => a.isConnectedTo(c.id));
+    for (const node of [b, c]) await untilMembers(a, node);
+    assert.deepEqual([(await pathOf(a, b)).kind, (await pathOf(a, c)).kind], ['ipv4', 'relay']);
+    for (const node of [b, c]) await register(node, 'app', address);
+    const headers = await login(a, 'services:call');
+    serve((req, res) => req.pipe(res));
+
+    // The transfer from c shares both paths with the calls, and is repeated until they end.
+    const { hash } = await c.addFile(writeRandom(`${tempDir(t)}/file`, 20_000_000));
+    let isCalling = true;
+    const transfers = (async () => {
+      while (isCalling) {
+        await a.fetch({ hash, peers: [c.id], max_bps: 20_000_000 });
+        await a.remove(hash, { force: true });
+      }
+    })();
+    const sent = Array.from({ length: 2 * CALLS }, (_, i) => `/${'bc'[i % 2]}/${i}`);
+    const queue = sent.values();
+    const began = performance.now();
+    await Promise.all(Array.from({ length: 16 }, async () => {
+      for (const path of queue) {
+        const req = request(a.url(pathTo(`app${path}`)),
+          { method: 'POST', headers: { ...headers, 'x-firn-node': path[1] } });
+        const [res] = await once(req.end(path), 'response');
+        assert.deepEqual([(await res.toArray()).join(''), res.headers['x-firn-service-node']],
+          [path, nodes[path[1]].id]);
+      }
+    })).finally(() => { isCalling = false; });
+    t.diagnostic(`${2 * CALLS} calls in ${Math.round(performance.now() - began)} ms`);
+    await transfers;
+    assert.deepEqual(received.sort(), sent.sort());
+    assert.equal(await a.metric('firn_service_calls_total{outcome="responded"}'), 2 * CALLS);
+  });
