@@ -58,7 +58,7 @@ enum err traversal_new(const struct node_id *owner, uint64_t now_ms,
     }
     t->owner = *owner;
     t->started_ms = now_ms;
-    /* No routing table contains a read-only client, so it needs no lasting id. */
+    /* A read-only client has no place in the DHT, so it needs no lasting id. */
     rng_bytes(t->sender, sizeof t->sender);
     *out = t;
     return ERR_OK;

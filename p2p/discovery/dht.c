@@ -11,6 +11,7 @@
 
 #include "base/clock.h"
 #include "base/list.h"
+#include "base/log.h"
 #include "base/loop.h"
 #include "base/rng.h"
 #include "discovery/dht_job.h"
@@ -79,15 +80,33 @@ static uint64_t now_ms(const struct dht_source *s)
     return loop_now_ms(s->client.cfg->loop);
 }
 
+static void end_publication(struct dht_source *s, bool is_published)
+{
+    dht_job_free(s->publication);
+    s->publication = NULL;
+    s->is_published = is_published;
+    source_announced(s->client.host, is_published);
+}
+
+static void retry_publication(struct dht_source *s)
+{
+    end_publication(s, false);
+    timer_start(s->timer, backoff_fail(&s->backoff, rng_u64()));
+}
+
 /* Set the state of the source from the result of a job. */
 static void report_status(struct dht_source *s, enum err status)
 {
     struct source_host *host = s->client.host;
 
+    /* Only a publication is retried by the source, so a publication must find out when
+     * the DHT responds again. */
+    if (status != ERR_OK && s->is_published)
+        retry_publication(s);
     if (status == ERR_OK) {
         source_ran(host);
         /* A lookup must not hide that the publication fails. */
-        if (s->backoff.failures == 0)
+        if (s->own.len > 0 && s->backoff.failures == 0)
             source_running(host);
     } else if (status == ERR_NOT_FOUND) {
         source_failed(host, DISCOVERY_FAULT_UNRESOLVABLE,
@@ -106,6 +125,8 @@ static void report_status(struct dht_source *s, enum err status)
 
 static void report_not_started(struct dht_source *s, enum err e)
 {
+    if (s->is_published)
+        retry_publication(s);
     source_failed(s->client.host, DISCOVERY_FAULT_SOCKET,
                   "cannot query the DHT: %s", err_text(e));
 }
@@ -133,7 +154,12 @@ static void on_lookup_done(enum err status, const struct dht_item *item,
                            void *arg)
 {
     struct dht_target *t = arg;
+    char id[NODE_ID_SHORT_SIZE];
 
+    node_id_short(&t->id, id);
+    log_debug(
+        LOG_DISCOVERY, "dht: lookup of %s: %s", id,
+        err_text(status == ERR_OK && item == NULL ? ERR_NOT_FOUND : status));
     report_status(t->s, status);
     if (item != NULL)
         accept_item(t, item);
@@ -221,25 +247,12 @@ static void repeat_recent_lookups(struct dht_source *s)
 
 /* ---- publication --------------------------------------------------------*/
 
-static void end_publication(struct dht_source *s, bool is_published)
-{
-    dht_job_free(s->publication);
-    s->publication = NULL;
-    s->is_published = is_published;
-    source_announced(s->client.host, is_published);
-}
-
-static void retry_publication(struct dht_source *s)
-{
-    end_publication(s, false);
-    timer_start(s->timer, backoff_fail(&s->backoff, rng_u64()));
-}
-
 static void on_published(enum err status, const struct dht_item *item,
                          void *arg)
 {
     struct dht_source *s = arg;
 
+    log_debug(LOG_DISCOVERY, "dht: publication: %s", err_text(status));
     if (status == ERR_OK) {
         if (!s->is_published)
             repeat_recent_lookups(s);

@@ -193,7 +193,7 @@ enum err dht_job_start(struct dht_client *client, const struct node_id *owner,
         dht_job_free(j);
         return e;
     }
-    /* A publication always uses the entry points, so that malicious nodes that refer
+    /* A publication also uses the entry points, so that malicious nodes that refer
      * only to each other cannot keep the client among themselves. */
     if (publish != NULL) {
         j->is_publication = true;
