@@ -27,8 +27,8 @@
 #define FAILING_SHARE 2
 
 /* Discovery is asked for the addresses of one peer at most every RESOLVE_MS:
- * after RESOLVE_FAILURES dials in a row have failed, or when none of its addresses
- * was confirmed for STALE_MS. */
+ * if its connection was lost, if RESOLVE_FAILURES dials in a row have failed, or if
+ * none of its addresses was confirmed for STALE_MS. */
 #define RESOLVE_FAILURES 2
 #define RESOLVE_MS 30000
 #define STALE_MS 120000
@@ -423,7 +423,10 @@ static bool has_old_addrs(const struct core *c, const struct core_peer *cp)
 
 static void ask_discovery(struct core *c, struct core_peer *cp)
 {
-    if ((cp->p.failures < RESOLVE_FAILURES && !has_old_addrs(c, cp)) ||
+    bool may_have_moved = cp->p.is_lost || cp->p.failures >= RESOLVE_FAILURES ||
+                          has_old_addrs(c, cp);
+
+    if (!may_have_moved ||
         (cp->resolve_ms != 0 && c->now - cp->resolve_ms < RESOLVE_MS))
         return;
     cp->resolve_ms = c->now;

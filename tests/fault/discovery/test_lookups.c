@@ -93,19 +93,25 @@ static void on_changed(enum discovery_kind k, void *arg)
 
 static void run_sources(void *arg)
 {
-    static const struct source_ops *const ops[] = {&static_source, &dns_source};
+    static const struct source_ops *const ops[] = {&static_source, &dns_source,
+                                                   &dht_source};
     static const char *const domains[] = {"one.example"};
+    static const char *const bootstrap[] = {"missing.example:6881"};
     const uint8_t ours[KEY_SEED_LEN] = {1}, theirs[KEY_SEED_LEN] = {2};
     char entry[NODE_ID_HEX_SIZE + 32], hex[NODE_ID_HEX_SIZE];
     const char *const entries[] = {entry};
     struct discovery_config cfg = {
         .name = "node",
         .version = "1",
-        .is_enabled = {[DISCOVERY_STATIC] = true, [DISCOVERY_DNS] = true},
+        .is_enabled = {[DISCOVERY_STATIC] = true,
+                       [DISCOVERY_DNS] = true,
+                       [DISCOVERY_DHT] = true},
         .entries = entries,
         .entries_len = 1,
         .domains = domains,
         .domains_len = 1,
+        .bootstrap = bootstrap,
+        .bootstrap_len = 1,
         .dns_servers_len = 1,
         .listener = {on_seen, on_lost, on_changed, NULL},
     };
@@ -119,11 +125,12 @@ static void run_sources(void *arg)
     node_id_hex(&other.id, hex);
     snprintf(entry, sizeof entry, "%s@nas.example:8421", hex);
     cfg.id = &key.id;
+    cfg.key = &key;
     if (loop_new(&cfg.loop) != ERR_OK)
         return;
     dns_server_start(&dns, cfg.loop, rules);
     cfg.dns_servers = &dns.addr;
-    if (discovery_new_with(&cfg, ops, 2, &d, NULL) == ERR_OK) {
+    if (discovery_new_with(&cfg, ops, 3, &d, NULL) == ERR_OK) {
         discovery_resolve(d, &other.id);
         loop_run_once(cfg.loop, 0);
         discovery_free(d); /* with look-ups under way */

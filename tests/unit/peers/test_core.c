@@ -194,6 +194,35 @@ TEST(core, discovery_is_asked_when_all_that_is_known_is_old)
     rig_clear(&r);
 }
 
+TEST(core, discovery_is_asked_after_two_failed_dials)
+{
+    struct rig r;
+
+    rig_init(&r);
+    rig_start(&r);
+    rig_seen(&r, HIGHER);
+    rig_fail(&r, HIGHER, ERR_TIMEOUT);
+    CHECK(rig_until_dial(&r, HIGHER, 9000) <= 9000);
+    rig_fail(&r, HIGHER, ERR_TIMEOUT);
+    CHECK(rig_about(&r, HIGHER, CORE_DO_RESOLVE) != NULL);
+    rig_clear(&r);
+}
+
+TEST(core, discovery_is_asked_repeatedly_for_an_id_without_an_address)
+{
+    struct node_addr node;
+    struct rig r;
+
+    rig_init(&r);
+    rig_start(&r);
+    node_addr_init(&node, &r.peer[HIGHER].id);
+    rig_step(&r, (struct core_event){.kind = CORE_SEEN, .node = &node});
+    CHECK(rig_about(&r, HIGHER, CORE_DO_RESOLVE) != NULL);
+    rig_tick(&r, 60000);
+    CHECK(rig_about(&r, HIGHER, CORE_DO_RESOLVE) != NULL);
+    rig_clear(&r);
+}
+
 TEST(core, without_reconnecting_only_what_is_wanted_is_dialled_and_once)
 {
     struct rig r;

@@ -1,9 +1,9 @@
 /* Traversals of a DHT in virtual time. No datagram leaves the process. */
 #include <stdlib.h>
 
-#include "../../unit/dht/responder.h"
 #include "crypto/sha1.h"
 #include "dht/traversal.h"
+#include "responder.h"
 
 #define NODES 4000
 #define BUCKET 8
