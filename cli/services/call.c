@@ -1,0 +1,221 @@
+#include "cli/services/call.h"
+
+#include <ctype.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "cli/util/infile.h"
+#include "cli/util/output.h"
+
+struct call_body {
+    struct slice rest; /* of --data */
+    struct infile file;
+    atomic_uint_fast64_t sent; /* replaces the progress bar of `file` */
+};
+
+/* ---- the request ---- */
+
+static enum err read_data(void *arg, void *out, size_t cap, size_t *len_out)
+{
+    struct slice *rest = arg;
+    size_t len = rest->len < cap ? rest->len : cap;
+
+    memcpy(out, rest->ptr, len);
+    *rest = (struct slice){rest->ptr + len, rest->len - len};
+    *len_out = len;
+    return ERR_OK;
+}
+
+/* The body may be a stream of events, so each piece is flushed. */
+static enum err write_output(void *arg, const void *bytes, size_t len)
+{
+    if (len > 0 && fwrite(bytes, 1, len, stdout) != len)
+        return output_error();
+    return output_flush();
+}
+
+/* The user has escaped the path and the query; only bytes that no URL may contain remain. */
+static void make_path(const struct opts *o, struct path *out)
+{
+    const char *rest = opts_args(o) > 1 ? opts_arg(o, 1) : "";
+
+    path_start(out, SERVICES_PATH "/");
+    path_segment(out, opts_arg(o, 0));
+    path_fixed(out, "/call/");
+    for (rest += *rest == '/'; *rest != '\0'; rest++) {
+        const char one[] = {*rest, '\0'};
+
+        if (isgraph((unsigned char)*rest) && *rest != '#')
+            path_fixed(out, one);
+        else
+            path_segment(out, one);
+    }
+}
+
+static bool is_header_value(const char *text)
+{
+    size_t len = 0;
+
+    while (isprint((unsigned char)text[len]))
+        len++;
+    return len > 0 && len < 200 && text[len] == '\0';
+}
+
+static enum err check_options(const struct cli *c, const struct opts *o,
+                              struct errmsg *em)
+{
+    static const char *const methods[] = {"GET", "HEAD",  "POST",
+                                          "PUT", "PATCH", "DELETE"};
+    const char *method = opts_value(o, "method"), *type = opts_value(o, "type");
+    bool is_known = method == NULL;
+
+    for (size_t i = 0; i < sizeof methods / sizeof *methods; i++)
+        is_known = is_known || strcmp(method, methods[i]) == 0;
+    if (!is_known)
+        err_set(em, "--method must be GET, HEAD, POST, PUT, PATCH or DELETE");
+    else if (opts_has(o, "data") && opts_has(o, "file"))
+        err_set(em, "--data and --file exclude each other");
+    else if (type != NULL && !is_header_value(type))
+        err_set(em, "--type must be a media type, such as text/plain");
+    else if (c->node != NULL &&
+             (*c->node == '\0' || strpbrk(c->node, "\r\n") != NULL))
+        err_set(em, "--node must be the name or the id of a node");
+    else
+        return ERR_OK;
+    return ERR_INVALID;
+}
+
+static enum err open_body(const struct opts *o, struct call_body *body,
+                          struct http_request *rq, struct errmsg *em)
+{
+    const char *data = opts_value(o, "data"), *file = opts_value(o, "file");
+    enum err e;
+
+    rq->type = opts_value(o, "type");
+    if (data != NULL) {
+        body->rest = (struct slice){(const uint8_t *)data, strlen(data)};
+        rq->read = read_data;
+        rq->arg = &body->rest;
+        rq->size = body->rest.len;
+        rq->type = rq->type != NULL ? rq->type : "application/json";
+    } else if (file != NULL) {
+        e = infile_open(&body->file, file, em);
+        if (e != ERR_OK)
+            return cli_result(e, em, "%s", file);
+        body->file.count = &body->sent;
+        body->file.em = em;
+        rq->read = infile_read;
+        rq->arg = &body->file;
+        rq->size = body->file.size;
+    }
+    return ERR_OK;
+}
+
+/* ---- the outcome ---- */
+
+static enum err report_response(const char *name, const struct http_reply *r,
+                                struct errmsg *em)
+{
+    enum err e = write_output(NULL, r->body.ptr, r->body.len);
+
+    if (e != ERR_OK || (r->status >= 200 && r->status <= 299))
+        return e;
+    err_set(em, "The service %s responded with status %ld.", name, r->status);
+    return ERR_REFUSED;
+}
+
+static enum err fail_with(struct cli *c, enum exit_code code)
+{
+    c->exit_code = code;
+    return ERR_REFUSED;
+}
+
+/* `e` is the result of http_send(). */
+static enum err report_outcome(struct cli *c, const char *name, enum err e,
+                               const struct http_reply *r, struct errmsg *em)
+{
+    char code[PROBLEM_CODE_SIZE] = "";
+    struct errmsg why = *em;
+
+    if (e == ERR_CANCELLED || e == ERR_CLOSED)
+        return e;
+    if (r->is_from_service && e == ERR_OK)
+        return report_response(name, r, em);
+    if (!r->was_sent)
+        return e == ERR_UNREACHABLE ? e : fail_with(c, EXIT_NOT_DELIVERED);
+    if (!r->is_from_service)
+        problem_read_code(r, code);
+    if (*code != '\0') {
+        e = api_check_reply(c, r, em);
+        if (strcmp(code, "outcome_unknown") == 0)
+            return fail_with(c, EXIT_OUTCOME_UNKNOWN);
+        return e == ERR_NOT_FOUND || e == ERR_INVALID
+                   ? e
+                   : fail_with(c, EXIT_NOT_DELIVERED);
+    }
+    if (e == ERR_OK)
+        err_set(&why, "a proxy responded with status %ld", r->status);
+    err_set(em,
+            "The outcome of the call is unknown: %s.\nThe service %s may have "
+            "acted; check that before you repeat the call.",
+            *why.text != '\0' ? why.text : err_text(e), name);
+    return fail_with(c, EXIT_OUTCOME_UNKNOWN);
+}
+
+static enum err send_call(struct cli *c, const struct opts *o,
+                          struct http_request rq, unsigned timeout_s,
+                          struct errmsg *em)
+{
+    char node[300], timeout[40];
+    const char *headers[3] = {NULL};
+    struct http_reply reply;
+    struct path path;
+    size_t len = 0;
+    enum err e;
+
+    if (c->node != NULL) {
+        snprintf(node, sizeof node, "X-Firn-Node: %s", c->node);
+        headers[len++] = node;
+    }
+    if (timeout_s > 0) {
+        snprintf(timeout, sizeof timeout, "X-Firn-Timeout: %u", timeout_s);
+        headers[len] = timeout;
+    }
+    make_path(o, &path);
+    rq.path = path_text(&path);
+    rq.headers = headers;
+    http_serve_output(c->http, true);
+    e = http_send(c->http, &rq, &reply, em);
+    e = report_outcome(c, opts_arg(o, 0), e, &reply, em);
+    http_reply_clear(&reply);
+    path_clear(&path);
+    return e;
+}
+
+enum err cmd_services_call(struct cli *c, const struct opts *o,
+                           struct errmsg *em)
+{
+    struct http_request rq = {.method = opts_value(o, "method"),
+                              .accept = "*/*",
+                              .write = write_output,
+                              .is_sent_once = true};
+    struct call_body body = {.file.fd = -1};
+    unsigned timeout_s = 0;
+    enum err e = check_options(c, o, em);
+
+    if (e == ERR_OK)
+        e = opts_seconds(o, "timeout", &timeout_s, em);
+    /* --node selects the service's node; the call itself does not go through /nodes. */
+    if (e == ERR_OK)
+        e = http_choose_node(c->http, NULL);
+    if (e == ERR_OK)
+        e = open_body(o, &body, &rq, em);
+    if (e != ERR_OK)
+        return e;
+    if (rq.method == NULL)
+        rq.method = rq.read != NULL ? "POST" : "GET";
+    http_prefer_socket(c->http);
+    e = send_call(c, o, rq, timeout_s, em);
+    infile_close(&body.file);
+    return e;
+}
