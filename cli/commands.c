@@ -62,6 +62,7 @@ static const struct {
     {peers_commands, NULL},
     {discovery_commands, NULL},
     {topology_commands, NULL},
+    {services_commands, NULL},
     {documents_commands, "Keys and settings"},
     {kv_commands, NULL},
     {settings_commands, NULL},

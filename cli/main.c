@@ -29,7 +29,8 @@ static const struct opt first_options[] = {
 struct line {
     struct opts *parts[3];
     size_t len;
-    int at; /* in argv: what is not parsed yet */
+    int at;        /* in argv: what is not parsed yet */
+    int exit_code; /* see struct cli */
 };
 
 static bool any_has(const struct line *l, const char *name)
@@ -109,11 +110,13 @@ static enum err check_args(const struct cmd *cmd, const struct opts *o,
     return ERR_INVALID;
 }
 
-static enum err run_command(const struct cmd *cmd, const struct line *l,
+static enum err run_command(const struct cmd *cmd, struct line *l,
                             struct errmsg *em)
 {
     const struct opts *o = l->parts[l->len - 1];
-    struct cli c = {.json = any_has(l, "json"), .quiet = any_has(l, "quiet")};
+    struct cli c = {.json = any_has(l, "json"),
+                    .quiet = any_has(l, "quiet"),
+                    .node = last_value(l, "node")};
     enum err e;
 
     if (opts_has(o, "help")) {
@@ -131,6 +134,7 @@ static enum err run_command(const struct cmd *cmd, const struct line *l,
         e = cmd->exec(&c, o, em);
     if (e == ERR_OK)
         summary_print(&c);
+    l->exit_code = c.exit_code;
     http_free(c.http);
     return e;
 }
@@ -199,7 +203,8 @@ static enum err find_command(struct line *l, const struct cmd *group,
     return ERR_INVALID;
 }
 
-static enum err run(int argc, const char *const *argv, struct errmsg *em)
+static enum err run(int argc, const char *const *argv, int *exit_code,
+                    struct errmsg *em)
 {
     struct line l = {.at = 1};
     const struct cmd *cmd = NULL;
@@ -220,6 +225,7 @@ static enum err run(int argc, const char *const *argv, struct errmsg *em)
 done:
     for (size_t i = 0; i < l.len; i++)
         opts_free(l.parts[i]);
+    *exit_code = l.exit_code;
     return e;
 }
 
@@ -241,12 +247,13 @@ static void fill_standard_streams(void)
 int main(int argc, char **argv)
 {
     struct errmsg em = {0};
+    int exit_code;
     enum err e;
 
     fill_standard_streams();
     setlocale(LC_ALL, "C");
     interrupt_install();
-    e = run(argc, (const char *const *)argv, &em);
+    e = run(argc, (const char *const *)argv, &exit_code, &em);
     if (e == ERR_OK) {
         e = output_flush();
         if (e != ERR_OK)
@@ -257,5 +264,5 @@ int main(int argc, char **argv)
     /* An empty message: the command has told its failures itself. */
     if (e != ERR_OK && em.text[0] != '\0')
         cli_complain(e, &em);
-    return (int)exit_from_err(e);
+    return exit_code != 0 ? exit_code : (int)exit_from_err(e);
 }

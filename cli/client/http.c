@@ -574,6 +574,7 @@ static void set_limits(struct http *h)
     curl_easy_setopt(h->curl, CURLOPT_PROTOCOLS_STR, "http,https");
     curl_easy_setopt(h->curl, CURLOPT_CONNECTTIMEOUT_MS, CONNECT_TIMEOUT_MS);
     curl_easy_setopt(h->curl, CURLOPT_NOPROGRESS, 0L);
+    curl_easy_setopt(h->curl, CURLOPT_FRESH_CONNECT, (long)h->rq->is_sent_once);
     curl_easy_setopt(h->curl, CURLOPT_XFERINFOFUNCTION, on_tick);
     curl_easy_setopt(h->curl, CURLOPT_XFERINFODATA, h);
     if (h->is_loopback)
@@ -642,7 +643,7 @@ static bool explain_proxy(struct http *h, CURLcode rc, struct errmsg *em)
     long status = h->reply->status;
     char text[200];
 
-    if (h->is_loopback)
+    if (h->is_loopback || h->reply->is_from_service)
         return false;
     proxy.is_unresolved = rc == CURLE_COULDNT_RESOLVE_PROXY;
     proxy.error = curl_easy_strerror(rc);
@@ -743,6 +744,7 @@ static void note_reply(struct http *h)
     const char *offset = reply_header(h, "Upload-Offset");
     const char *type = NULL;
     curl_off_t wait_s = 0;
+    long sent = 0;
     size_t len;
 
     h->reply->upload_offset =
@@ -750,6 +752,9 @@ static void note_reply(struct http *h)
     curl_easy_getinfo(h->curl, CURLINFO_RETRY_AFTER, &wait_s);
     h->reply->retry_after_s = wait_s > 0 ? (unsigned)wait_s : 0;
     h->reply->is_sparse = is_sparse(h->curl);
+    curl_easy_getinfo(h->curl, CURLINFO_REQUEST_SIZE, &sent);
+    h->reply->was_sent = sent > 0;
+    h->reply->is_from_service = *reply_header(h, "X-Firn-Service-Node") != '\0';
     h->reply->used_stored_login = h->login.is_stored;
     snprintf(h->reply->date, sizeof h->reply->date, "%s",
              reply_header(h, "Date"));

@@ -53,6 +53,8 @@ struct http_request {
     uint32_t stall_s;     /* give up after so long without a byte; 0: never */
     uint64_t deadline_ms; /* on clock_mono_ms(); 0: none */
     const atomic_bool *stop; /* NULL, or ends the request when it is true */
+    /* Use a new connection: libcurl repeats a request if a reused one breaks. */
+    bool is_sent_once;
 };
 
 #define HTTP_ETAG_SIZE 128
@@ -67,6 +69,8 @@ struct http_reply {
     uint64_t upload_offset;    /* of tus; HTTP_SIZE_UNKNOWN when not given */
     unsigned retry_after_s;    /* 0: not given */
     bool used_stored_login;    /* see `is_stored` below */
+    bool was_sent;             /* bytes of the request have left this process */
+    bool is_from_service;      /* a service has responded, and not the node */
     struct buf body;           /* what `write` did not take; at most 64 MiB */
 };
 

@@ -1428,6 +1428,64 @@ static void doctor_limits(struct doctor *d)
                    (uint64_t)r.rlim_max);
 }
 
+/* ---- services -----------------------------------------------------------*/
+
+/* Returns true after a warning. Only an administrator may probe a service. */
+static bool check_own_service(struct doctor *d, const char *name)
+{
+    const struct thing probe = {.method = "GET",
+                                .prefix = "/api/v1/services/",
+                                .name = name,
+                                .query = "?probe=true"};
+    json_t *v = NULL;
+    bool is_broken = !http_is_forwarded(d->c->http) &&
+                     thing_call(d->c, &probe, NULL, &v, NULL) == ERR_OK &&
+                     *api_str(v, "problem") != '\0';
+
+    if (is_broken)
+        doctor_say(d, DOCTOR_WARN, "services",
+                   "Start the program, and let the node's account connect to "
+                   "it; or run `firn services rm`.",
+                   "the node cannot connect to %s at %s: %s", name,
+                   api_str(v, "address"), api_str(v, "problem"));
+    json_decref(v);
+    return is_broken;
+}
+
+static void check_services(struct doctor *d)
+{
+    size_t i, names = 0, warnings = 0;
+    const json_t *items, *offer;
+    bool is_online = false;
+    json_t *v = NULL;
+
+    if (api_call(d->c, "GET", "/api/v1/services", NULL, &v, NULL) != ERR_OK)
+        return;
+    items = json_object_get(v, "items");
+    json_array_foreach(items, i, offer)
+    {
+        const char *name = api_str(offer, "name");
+
+        if (json_is_true(json_object_get(offer, "self")))
+            warnings += check_own_service(d, name);
+        is_online |= json_is_true(json_object_get(offer, "online"));
+        /* The list is sorted by name. */
+        if (strcmp(name, api_str(json_array_get(items, i + 1), "name")) == 0)
+            continue;
+        if (!is_online)
+            doctor_say(d, DOCTOR_WARN, "services",
+                       "`firn services ls` names the members.",
+                       "only offline members offer %s", name);
+        warnings += !is_online;
+        names++;
+        is_online = false;
+    }
+    if (names > 0 && warnings == 0)
+        doctor_say(d, DOCTOR_OK, "services", NULL,
+                   "an online member offers each service (%zu)", names);
+    json_decref(v);
+}
+
 /* ---- the command ---- */
 
 typedef void check_fn(struct doctor *d);
@@ -1440,6 +1498,7 @@ static check_fn *const of_node[] = {
     check_clock,      check_disk,
     check_data,       check_files,
     check_tasks,      check_shared_settings,
+    check_services,
 };
 
 static check_fn *const of_machine[] = {

@@ -19,6 +19,8 @@ struct cli {
     bool json;         /* --json: one JSON object a line */
     bool quiet;        /* --quiet: only names, no notes, no progress bars */
     char problem[PROBLEM_CODE_SIZE]; /* code of the latest api_call(), or "" */
+    const char *node;                /* --node, or NULL */
+    int exit_code; /* of a failed command, if exit_from_err() does not fit; else 0 */
 };
 
 /* ---- output ---- */
@@ -79,7 +81,9 @@ ERR_RESULT enum err cli_each(struct cli *c, const struct opts *o, size_t from,
     X(NOT_FOUND, 4, "the file, image, node or key was not found")              \
     X(MISMATCH, 5, "the content is damaged")                                   \
     X(TIMEOUT, 6, "the operation timed out")                                   \
-    X(CANCELLED, 7, "the operation was interrupted or cancelled")
+    X(CANCELLED, 7, "the operation was interrupted or cancelled")              \
+    X(NOT_DELIVERED, 8, "the call of a service was not delivered")             \
+    X(OUTCOME_UNKNOWN, 9, "the call of a service may have been delivered")
 
 enum exit_code {
 #define EXIT_ENUM(name, number, text) EXIT_##name = number,

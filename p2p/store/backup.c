@@ -277,7 +277,7 @@ static bool is_setting(const char *name)
 {
     static const char *const names[] = {"limits",   "key",      "tokens",
                                         "http.key", "http.crt", "cluster",
-                                        "access",   "users"};
+                                        "access",   "users",    "services"};
 
     for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
         if (strcmp(name, names[i]) == 0)

@@ -1,7 +1,7 @@
 # bash completion for firn; made by `firn completion bash`
 _firn()
 {
-    local groups=' uploads images docs kv config cluster remote user token '
+    local groups=' uploads images services docs kv config cluster remote user token '
     # By blanks only: bash's own words end at the colons of a URL.
     local line=${COMP_LINE:0:COMP_POINT} cmd='' kind=commands i
     local cur prev options=' --url --node --json --quiet --help --version '
@@ -70,6 +70,12 @@ _firn()
         ping) kind=peers; options=" --count --size --timeout --bandwidth --url --node --json --quiet --verbose --help " ;;
         discovery) kind=nothing; options=" --url --node --json --quiet --verbose --help " ;;
         topology) kind=nothing; options=" --dot --url --node --json --quiet --verbose --help " ;;
+        services) kind=services-commands; options=" --url --node --json --quiet --verbose --help " ;;
+        services\ ls) kind=nothing; options=" --url --node --json --quiet --verbose --help " ;;
+        services\ register) kind=nothing; options=" --ttl --url --node --json --quiet --verbose --help " ;;
+        services\ show) kind=nothing; options=" --url --node --json --quiet --verbose --help " ;;
+        services\ rm) kind=nothing; options=" --url --node --json --quiet --verbose --help " ;;
+        services\ call) kind=nothing; options=" --method --data --file --type --timeout --url --node --json --quiet --verbose --help " ;;
         docs) kind=docs-commands; options=" --url --node --json --quiet --verbose --help " ;;
         docs\ new) kind=nothing; options=" --url --node --json --quiet --verbose --help " ;;
         docs\ ls) kind=doc-keys; options=" --author --escaped --url --node --json --quiet --verbose --help " ;;
@@ -212,6 +218,12 @@ _firn()
         ping:--count|ping:-c) kind=nothing ;;
         ping:--size|ping:-s) kind=nothing ;;
         ping:--timeout) kind=nothing ;;
+        services\ register:--ttl) kind=nothing ;;
+        services\ call:--method|services\ call:-X) kind=nothing ;;
+        services\ call:--data|services\ call:-d) kind=nothing ;;
+        services\ call:--file) kind=files ;;
+        services\ call:--type) kind=nothing ;;
+        services\ call:--timeout) kind=nothing ;;
         docs\ ls:--author|docs\ ls:-a) kind=nothing ;;
         docs\ set:--author|docs\ set:-a) kind=nothing ;;
         docs\ get:--output|docs\ get:-o) kind=files ;;
@@ -273,7 +285,7 @@ _firn()
         files)
             compopt -o filenames 2> /dev/null
             mapfile -t COMPREPLY < <(compgen -f -- "$cur") ;;
-        commands) line='send get add ls rm tag tags untag ticket verify providers prune shares uploads images mount transfers watch cancel pause resume priority limits schedule status peers peer connect disconnect ban unban ping discovery topology docs kv config cluster access dashboard remote login logout use passwd user token node version nodes doctor diag logs events audit backup demo help completion'
+        commands) line='send get add ls rm tag tags untag ticket verify providers prune shares uploads images mount transfers watch cancel pause resume priority limits schedule status peers peer connect disconnect ban unban ping discovery topology services docs kv config cluster access dashboard remote login logout use passwd user token node version nodes doctor diag logs events audit backup demo help completion'
             mapfile -t COMPREPLY < <(compgen -W "$line" -- "$cur") ;;
         shells)
             mapfile -t COMPREPLY < <(compgen -W 'bash zsh fish' -- "$cur") ;;

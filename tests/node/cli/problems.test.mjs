@@ -119,7 +119,7 @@ The REST API reports an error as a problem document (RFC 9457) of type
 
 \`firn\` prints the title with advice for the command line, and ends with the
 [exit code](cli.md) in the last column. \`--verbose\` adds addresses, protocol names and
-attempts.
+attempts. \`firn services call\` has [exit codes of its own](services.md#exit-codes).
 
 | Code | Status | Retryable | Meaning | Hint | Exit code |
 |---|---|---|---|---|---|

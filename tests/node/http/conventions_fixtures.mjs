@@ -112,6 +112,12 @@ async function addToken({ node }) {
   return { params: { name } };
 }
 
+async function addService({ single }) {
+  const name = unique();
+  await single.api('PUT', `/services/${name}`, { json: { address: `unix:${single.dir}/absent.sock` } });
+  return { node: single, params: { name } };
+}
+
 async function addUser({ guarded }) {
   const name = unique();
   await api(guarded, 'PUT', `/users/${name}`, { json: { password: PASSWORD, role: 'viewer' } });
@@ -181,6 +187,7 @@ export const resources = {
     return { params: { node: peer.id, path: `api/v1/tags/${name}` } };
   },
   '/p2p': async ({ scope }) => ({ node: await Firnd.start(scope) }),
+  '/services/{name}': addService,
   '/session': ({ guarded }) => ({ node: guarded }),
   '/remote': ({ guarded }) => ({ node: guarded }),
   '/users/{name}': addUser,
@@ -362,6 +369,8 @@ export const requests = {
   disableRemote: async ({ guarded }) => {
     await api(guarded, 'PUT', '/remote', { json: {} });
   },
+  listServices: listOf(addService),
+  putService: ({ single }) => ({ json: { address: `unix:${single.dir}/other.sock`, ttl_s: 3600 } }),
   listUsers: listOf(addUser),
   putUser: () => ({ json: { role: 'operator' } }),
 };

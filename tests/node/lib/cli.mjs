@@ -7,7 +7,7 @@ export const program = process.env.FIRN;
 
 export const code = {
   ok: 0, failed: 1, usage: 2, noNode: 3, notFound: 4, mismatch: 5, timeout: 6,
-  cancelled: 7,
+  cancelled: 7, notDelivered: 8, outcomeUnknown: 9,
 };
 
 /** Start `firn ARGS`; `.done` gives { code, signal, out, err }. */
