@@ -3911,14 +3911,15 @@ paths:
       tags: [diag]
       summary: The latest lines of the node's log
       description: |
-        The node keeps its latest 2,000 lines in memory, at most 1 MiB. Lines below `log.level`
-        are not written or kept.
+        The node keeps its log on disk, within `log.max_bytes`. Lines below `log.level` are not
+        written or kept.
 
         The subjects `store` and `blobs` require `blobs:read`, `docs` requires `docs:read`, and
         `images` requires `images:read`. Lines about a request require all three scopes. The
         node omits lines that the caller may not read.
 
-        To read the log of another member, use `/api/v1/nodes/NODE/api/v1/logs`.
+        To read the log of another member, use `/api/v1/nodes/NODE/api/v1/logs`. If that member
+        is offline or was removed, `node` returns the lines that it shipped to other members.
 
         Without `since`, the response contains the latest `limit` lines. With `since`, it
         contains the first `limit` lines after that point. To follow the log, pass `next` as
@@ -3940,9 +3941,10 @@ paths:
         - {$ref: "#/components/parameters/Limit"}
         - name: wait
           in: query
-          description: If no line matches, wait this many seconds for one.
+          description: If no line matches, wait this many seconds for one. Not allowed with `node`.
           schema: {type: number, minimum: 0, maximum: 600}
           example: 30
+        - {$ref: "#/components/parameters/ShippedNode"}
       responses:
         "200":
           description: The lines, oldest first.
@@ -3955,6 +3957,23 @@ paths:
                   - {seq: 1763633472345, time: "2026-11-20T10:11:12.345Z", level: warn, subject: http, text: "request 3fa2c1-88: no_space: the disk is full", request_id: 3fa2c1-88}
                 next: 1763633472345
                 lost: false
+        "400": {$ref: "#/components/responses/Problem"}
+        "503": {$ref: "#/components/responses/Problem"}
+        default: {$ref: "#/components/responses/Problem"}
+  /api/v1/log-shipping:
+    get:
+      operationId: getLogShipping
+      security: [{token: ["node:read"]}]
+      tags: [diag]
+      summary: Whether this node's log reaches its disk and its log holders
+      responses:
+        "200":
+          description: The state.
+          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}}
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/LogShipping"}
+              example: {ship_level: warn, holders: [], shipped_lines: 0, dropped_lines: 0, error: null, disk_error: null}
         "400": {$ref: "#/components/responses/Problem"}
         "503": {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
@@ -4931,6 +4950,7 @@ paths:
         - {name: action, in: query, description: Only this `operationId`., schema: {type: string}}
         - {name: target, in: query, description: Only targets that contain this string., schema: {type: string}}
         - {name: refused, in: query, description: "`true`: only rejected requests. `false`: only the others.", schema: {type: boolean}}
+        - {$ref: "#/components/parameters/ShippedNode"}
       responses:
         "200":
           description: |
@@ -4945,6 +4965,7 @@ paths:
                 properties:
                   items: {type: array, items: {$ref: "#/components/schemas/AuditLine"}}
                   next: {$ref: "#/components/schemas/Next"}
+                  shipped: {$ref: "#/components/schemas/Shipped"}
               example:
                 items:
                   - {id: 1763633472345, time: "2026-11-20T10:11:12.345Z", by: token, name: laptop, address: 192.0.2.7, status: 204, method: DELETE, action: deleteTag, target: /api/v1/tags/base, request: 3fa2c1-88}
@@ -5763,6 +5784,14 @@ components:
       in: query
       description: Maximum number of entries.
       schema: {type: integer, minimum: 1, maximum: 1000, default: 100}
+    ShippedNode:
+      name: node
+      in: query
+      description: |
+        Return the lines that this node shipped to its log holders, even if it is offline or was
+        removed. The value is a name, an id, or at least 8 digits of an id. The request needs a
+        login, as for `/api/v1/nodes/NODE/`, and may take several seconds.
+      schema: {type: string, minLength: 1, maxLength: 255}
     FeedCursor:
       name: cursor
       in: query
@@ -6995,8 +7024,45 @@ components:
       properties:
         items: {type: array, items: {$ref: "#/components/schemas/LogLine"}}
         next: {type: integer, minimum: 0, description: The `since` of the next request.}
-        lost: {type: boolean, description: Lines after `since` are no longer in memory.}
+        lost: {type: boolean, description: Lines after `since` are no longer available.}
+        shipped: {$ref: "#/components/schemas/Shipped"}
         subjects: {type: array, items: {$ref: "#/components/schemas/LogSubject"}, description: All subjects that the node has. An older node omits this field and does not accept the parameter `text`.}
+    Shipped:
+      type: object
+      description: The origin of the lines, if the request has the parameter `node`.
+      required: [id, name, last_line, holders]
+      properties:
+        id: {$ref: "#/components/schemas/NodeId"}
+        name: {type: string}
+        last_line: {type: [string, "null"], format: date-time, description: "The time of the newest line, regardless of filters."}
+        holders:
+          type: array
+          description: The members that supplied lines.
+          items:
+            type: object
+            required: [id, name]
+            properties:
+              id: {$ref: "#/components/schemas/NodeId"}
+              name: {type: string}
+    LogShipping:
+      type: object
+      required: [ship_level, holders, shipped_lines, dropped_lines, error, disk_error]
+      properties:
+        ship_level: {type: string, enum: [info, warn, error, "off"], description: "`log.ship_level`, or `off` if `access.calls` is `none`."}
+        holders:
+          type: array
+          description: Empty until the node has shipped a line.
+          items:
+            type: object
+            required: [id, name, current]
+            properties:
+              id: {$ref: "#/components/schemas/NodeId"}
+              name: {type: string}
+              current: {type: boolean, description: The holder has acknowledged every line.}
+        shipped_lines: {type: integer, minimum: 0, description: "Since the start, counted for each holder."}
+        dropped_lines: {type: integer, minimum: 0, description: Lines that were not shipped because of a flood.}
+        error: {type: [string, "null"], description: Why no member accepts the lines.}
+        disk_error: {type: [string, "null"], description: Why the latest line was not written to this node's disk.}
     DiagReport:
       type: object
       required: [generated_at, system, failed]

@@ -31,6 +31,9 @@
 #include "server/kv/kv.h"
 #include "server/kv/member_expiry.h"
 #include "server/kv/settings.h"
+#include "server/logs/exchange.h"
+#include "server/logs/own_log.h"
+#include "server/logs/shipper.h"
 #include "server/nat/nat.h"
 #include "server/nat/tunnels.h"
 #include "server/nbd/nbd.h"
@@ -44,6 +47,20 @@
 #define TICKS_PER_SAMPLE 4 /* of the history */
 #define TICKS_PER_TRIM (HEAP_TRIM_MS / TICK_MS)
 
+/* A node that accepts no forwarded request does not show its log to other members either. */
+static void tick_logs(struct daemon *d)
+{
+    const struct config *now =
+        d->settings != NULL ? node_settings_now(d->settings) : d->node->config;
+
+    own_log_set_limit(d->log, now->log_max_bytes);
+    log_exchanges_tick(d->log_exchanges, now->log_held_max_bytes);
+    shipper_tick(d->shipper,
+                 d->node->config->access_calls == CALLS_NONE
+                     ? LOG_OFF
+                     : (enum log_level)(LOG_INFO + now->log_ship_level));
+}
+
 static void on_tick(struct timer *t, void *arg)
 {
     struct daemon *d = arg;
@@ -51,6 +68,7 @@ static void on_tick(struct timer *t, void *arg)
     atomic_store(&d->last_tick_ms, clock_mono_ms());
     job_queue_expire(d->jobs);
     long_polls_check(d, false);
+    tick_logs(d);
     if (++d->ticks % TICKS_PER_SAMPLE == 0)
         history_sample(d);
     if (d->ticks % TICKS_PER_TRIM == 0)
@@ -101,6 +119,12 @@ enum err daemon_new(const struct config *config, struct daemon **out,
     e = node_open(config, &d->node, em);
     atomic_init(&d->last_tick_ms, clock_mono_ms());
     if (e == ERR_OK)
+        e = own_log_open(d->node->data_dir, config->log_max_bytes, &d->log);
+    if (e == ERR_OK)
+        e = log_exchanges_new(d->node, &d->log_exchanges);
+    if (e == ERR_OK)
+        e = shipper_new(d->node, d->log, d->log_exchanges, &d->shipper);
+    if (e == ERR_OK)
         e = job_queue_new(d->node, d, &d->jobs);
     if (e == ERR_OK)
         e = timer_new(d->node->loop, on_tick, d, &d->tick);
@@ -131,6 +155,7 @@ enum err daemon_new(const struct config *config, struct daemon **out,
         daemon_free(d);
         return e;
     }
+    tick_logs(d);
     timer_start_repeat(d->tick, TICK_MS);
     *out = d;
     return ERR_OK;
@@ -525,6 +550,9 @@ void daemon_free(struct daemon *d)
     if (d->events != NULL)
         daemon_close(d);
     resumables_close(d->uploads);
+    log_exchanges_close(d->log_exchanges);
+    shipper_free(d->shipper);
+    log_exchanges_free(d->log_exchanges);
 
     nbd_free(d->nbd);
     d->nbd = NULL;
@@ -559,6 +587,7 @@ void daemon_free(struct daemon *d)
     job_queue_free(d->jobs);
     nat_free(d->nat);
     tunnels_free(d->tunnels);
+    own_log_close(d->log);
     node_close(d->node);
     resumables_free(d->uploads);
     free(d);

@@ -32,6 +32,10 @@ struct daemon {
     struct fleet_events *fleet_events;
     /* Of clients and of the server, in this period; see api/status/failed_calls.h. */
     atomic_uint failed_calls[2];
+    struct own_log *log;
+    struct log_exchanges *log_exchanges;
+    struct shipper *shipper;
+    unsigned log_searches; /* running; see api/status/shipping.h */
     struct diag *diag;
     struct history *history;
     struct presence *presence;

@@ -5,6 +5,7 @@
 #include <time.h>
 
 #include "base/clock.h"
+#include "cli/cmd/diag.h"
 #include "cli/commands.h"
 #include "cli/util/cli.h"
 #include "cli/util/opts.h"
@@ -108,6 +109,7 @@ static enum err read_lines(struct cli *c, const struct opts *o, uint64_t since,
 
     snprintf(id, sizeof id, "%" PRIu64, since);
     path_start(&p, "/api/v1/audit");
+    path_query(&p, "node", c->node);
     path_query(&p, "since", id);
     path_query(&p, "name", opts_value(o, "name"));
     path_query(&p, "address", opts_value(o, "from"));
@@ -135,16 +137,49 @@ static enum err read_since(const struct opts *o, uint64_t *out,
     return ERR_INVALID;
 }
 
-/* Reads the id of the newest line, ignoring filters. An empty log leaves
- * *out unchanged. */
+/* Reads a page with only the newest line, ignoring filters. */
+static enum err request_newest(struct cli *c, json_t **page, struct errmsg *em)
+{
+    struct path p;
+    enum err e;
+
+    path_start(&p, "/api/v1/audit");
+    path_query(&p, "limit", "1");
+    path_query(&p, "node", c->node);
+    e = api_call(c, "GET", path_text(&p), NULL, page, em);
+    path_clear(&p);
+    return e;
+}
+
+/* Reads the id of the newest line. An empty log leaves *out unchanged. */
 static enum err read_newest(struct cli *c, uint64_t *out, struct errmsg *em)
 {
     json_t *page = NULL;
-    enum err e = api_call(c, "GET", "/api/v1/audit?limit=1", NULL, &page, em);
+    enum err e = request_newest(c, &page, em);
 
     if (e == ERR_OK)
         *out = api_u64(json_array_get(json_object_get(page, "items"), 0), "id",
                        *out);
+    json_decref(page);
+    return e;
+}
+
+/* A forwarded request never has the scope admin, so --node reads the lines that the node has
+ * shipped. A node that predates shipping forwards the request, which explains the refusal. */
+static enum err choose_shipped(struct cli *c, struct errmsg *em)
+{
+    json_t *page = NULL;
+    enum err e = http_choose_node(c->http, NULL);
+
+    if (e == ERR_OK)
+        e = request_newest(c, &page, em);
+    if (e == ERR_OK) {
+        logs_note_shipped(c, page, "");
+    } else if (strcmp(c->problem, "invalid_request") == 0) {
+        *em = (struct errmsg){0};
+        e = http_choose_node(c->http, c->node);
+        c->node = NULL;
+    }
     json_decref(page);
     return e;
 }
@@ -199,6 +234,8 @@ static enum err cmd_audit(struct cli *c, const struct opts *o,
 
     if (e == ERR_OK)
         e = read_since(o, &since, em);
+    if (e == ERR_OK && c->node != NULL)
+        e = choose_shipped(c, em);
     l.max = opts_has(o, "since") && !opts_has(o, "lines") ? 0 : lines;
     if (e == ERR_OK)
         e = read_lines(c, o, since, &l, em);
@@ -238,6 +275,9 @@ const struct cmd audit_commands[] = {
          "node's\n"
          "own machine. If you run the command from another machine, you need\n"
          "the admin scope.\n"
+         "\n"
+         "With --node, the command shows the lines that the node shipped to\n"
+         "other members, even if it is offline or was removed.\n"
          "\n"
          "In a pipe, the fields are separated by tabs and times are in UTC.",
      .options = audit_options,

@@ -1,4 +1,6 @@
 /* firn logs and firn diag: the node's log and its diagnostic report. */
+#include "cli/cmd/diag.h"
+
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -11,6 +13,7 @@
 #include "cli/util/opts.h"
 #include "cli/util/output.h"
 #include "cli/util/table.h"
+#include "cli/util/when.h"
 
 enum { LINES = 100, LINES_MAX = 1000, GIVE_UP_MS = 30000 };
 #define WAIT_S "30"
@@ -39,12 +42,34 @@ static enum err print_log(const struct cli *c, const json_t *items)
     return output_flush();
 }
 
+void logs_note_shipped(const struct cli *c, const json_t *response,
+                       const char *state)
+{
+    const json_t *about = json_object_get(response, "shipped"), *holder;
+    const char *name = api_str(about, "name");
+    char holders[512] = "", age[HUMAN_SIZE];
+    uint64_t last_ms, now_ms = clock_wall_ms();
+    size_t i;
+
+    json_array_foreach(json_object_get(about, "holders"), i, holder)
+        snprintf(holders + strlen(holders), sizeof holders - strlen(holders),
+                 "%s%s", i > 0 ? ", " : "", api_str(holder, "name"));
+    if (!when_parse(api_str(about, "last_line"), &last_ms)) {
+        cli_note(c, "%s: %sno online member holds lines of this node", name,
+                 state);
+        return;
+    }
+    human_age(now_ms > last_ms ? (now_ms - last_ms) / 1000 : 0, age);
+    cli_note(c, "%s: %sits last shipped line is %s old (held by %s)", name,
+             state, age, holders);
+}
+
 /* Reads the lines after `*since`, or the latest `lines` lines if `*since` is
  * 0, and advances `*since`. `wait` is the long-poll time in seconds, or
- * NULL. */
+ * NULL. Unless `lost_node` is NULL, the lines are those that it has shipped. */
 static enum err request_log(struct cli *c, const struct opts *o, unsigned lines,
-                            const char *wait, uint64_t *since, json_t **items,
-                            struct errmsg *em)
+                            const char *lost_node, const char *wait,
+                            uint64_t *since, json_t **items, struct errmsg *em)
 {
     char limit[16], after[24];
     json_t *doc = NULL;
@@ -58,6 +83,7 @@ static enum err request_log(struct cli *c, const struct opts *o, unsigned lines,
     path_query(&p, "level", opts_value(o, "level"));
     path_query(&p, "since", after);
     path_query(&p, "wait", wait);
+    path_query(&p, "node", lost_node);
     e = api_call(c, "GET", path_text(&p), NULL, &doc, em);
     path_clear(&p);
     if (e == ERR_OK) {
@@ -65,6 +91,8 @@ static enum err request_log(struct cli *c, const struct opts *o, unsigned lines,
         if (json_is_true(json_object_get(doc, "lost")))
             cli_note(c, "some lines are missing, because the node logged "
                         "faster than they were read");
+        if (lost_node != NULL)
+            logs_note_shipped(c, doc, "the node cannot be reached; ");
         *items = json_incref(json_object_get(doc, "items"));
     }
     json_decref(doc);
@@ -75,12 +103,35 @@ static enum err read_log(struct cli *c, const struct opts *o, unsigned lines,
                          const char *wait, uint64_t *since, struct errmsg *em)
 {
     json_t *items = NULL;
-    enum err e = request_log(c, o, lines, wait, since, &items, em);
+    enum err e = request_log(c, o, lines, NULL, wait, since, &items, em);
 
     if (e == ERR_OK)
         e = print_log(c, items);
     json_decref(items);
     return e;
+}
+
+/* For a --node that is dead or removed. On failure the caller keeps its first error. */
+static bool read_shipped(struct cli *c, const struct opts *o, unsigned lines,
+                         uint64_t *since)
+{
+    struct errmsg ignored = {0};
+    json_t *items = NULL;
+    enum err e = http_choose_node(c->http, NULL);
+
+    if (e == ERR_OK)
+        e = request_log(c, o, lines, c->node, NULL, since, &items, &ignored);
+    if (e == ERR_OK)
+        e = print_log(c, items);
+    json_decref(items);
+    return http_choose_node(c->http, c->node) == ERR_OK && e == ERR_OK;
+}
+
+static bool is_node_lost(const struct cli *c)
+{
+    return strcmp(c->problem, "node_unreachable") == 0 ||
+           strcmp(c->problem, "node_not_found") == 0 ||
+           strcmp(c->problem, "node_refused") == 0;
 }
 
 /* Runs until Ctrl-C, and retries while the node is unreachable. */
@@ -123,25 +174,28 @@ static enum err request_node_log(struct cli *c, const struct opts *o,
     if (!json_is_true(json_object_get(node, "self")))
         e = http_choose_node(c->http, api_str(node, "id"));
     if (e == ERR_OK)
-        e = request_log(c, o, lines, NULL, since, items, em);
+        e = request_log(c, o, lines, NULL, NULL, since, items, em);
     (void)!http_choose_node(c->http, NULL);
     return e;
 }
 
 /* Adds the new lines of one node. `cursors` maps the id of each node to its position in the log. An
- * unreachable node is reported only once. */
+ * unreachable node is reported only once, with the lines that it has shipped. */
 static void add_log(struct cli *c, const struct opts *o, const json_t *node,
                     unsigned lines, json_t *cursors, json_t *all)
 {
     const json_t *cursor = json_object_get(cursors, api_str(node, "id"));
     uint64_t since = api_u64(cursor, "since", 0);
-    struct errmsg em = {0};
+    struct errmsg em = {0}, ignored = {0};
     json_t *items = NULL, *line;
     enum err e = request_node_log(c, o, node, since > 0 ? LINES_MAX : lines,
                                   &since, &items, &em);
     size_t i;
 
-    if (e != ERR_OK && !json_is_true(json_object_get(cursor, "failed")))
+    if (e != ERR_OK && !json_is_true(json_object_get(cursor, "failed")) &&
+        ((e != ERR_UNREACHABLE && !is_node_lost(c)) ||
+         request_log(c, o, since > 0 ? LINES_MAX : lines, api_str(node, "id"),
+                     NULL, &since, &items, &ignored) != ERR_OK))
         cli_note(c, "%s: %s", api_str(node, "name"),
                  em.text[0] != '\0' ? em.text : err_text(e));
     json_object_set_new(cursors, api_str(node, "id"),
@@ -229,6 +283,11 @@ static enum err cmd_logs(struct cli *c, const struct opts *o, struct errmsg *em)
 
     if (e == ERR_OK)
         e = read_log(c, o, lines, NULL, &since, em);
+    if (e != ERR_OK && c->node != NULL && is_node_lost(c) &&
+        read_shipped(c, o, lines, &since)) {
+        *em = (struct errmsg){0};
+        e = ERR_OK;
+    }
     if (e == ERR_OK && opts_has(o, "follow"))
         e = follow_log(c, o, since, em);
     return e;
@@ -279,10 +338,13 @@ const struct cmd diag_commands[] = {
     {.name = "logs",
      .synopsis = "",
      .summary = "print the latest lines of the node's log",
-     .help =
-         "Print log lines, oldest first. The node keeps the latest 2000 lines\n"
-         "in memory. With --all, the logs of all nodes of the cluster are\n"
-         "merged by time; this requires a login (`firn login`).",
+     .help = "Print log lines, oldest first, including those from before a\n"
+             "restart. With --all, the logs of all nodes of the cluster are\n"
+             "merged by time; this requires a login (`firn login`).\n"
+             "\n"
+             "If a node is offline, --all and --node print the lines that it\n"
+             "shipped to other members: by default its warnings and errors.\n"
+             "--node also accepts a node that was removed.",
      .options = logs_options,
      .exec = cmd_logs},
     {0},

@@ -562,6 +562,30 @@ static void check_tasks(struct doctor *d)
     json_decref(v);
 }
 
+/* Prints nothing for a node that has no log holder and no problem. */
+static void check_logs(struct doctor *d)
+{
+    json_t *v = NULL;
+    size_t holders;
+
+    if (api_call(d->c, "GET", "/api/v1/log-shipping", NULL, &v, NULL) != ERR_OK)
+        return;
+    holders = json_array_size(json_object_get(v, "holders"));
+    if (*api_str(v, "disk_error") != '\0')
+        doctor_say(d, DOCTOR_WARN, "logs",
+                   "Check the free space and the folder `logs` in the data "
+                   "directory.",
+                   "the log cannot be written to disk: %s",
+                   api_str(v, "disk_error"));
+    if (*api_str(v, "error") != '\0')
+        doctor_say(d, DOCTOR_WARN, "logs", "Run `firn doctor` on that member.",
+                   "%s", api_str(v, "error"));
+    else if (holders > 0)
+        doctor_say(d, DOCTOR_OK, "logs", NULL, "lines are shipped to %zu %s",
+                   holders, holders == 1 ? "member" : "members");
+    json_decref(v);
+}
+
 /* ---- checks of the network and of peers ---- */
 
 /* The texts of a list, joined by commas. */
@@ -1498,7 +1522,7 @@ static check_fn *const of_node[] = {
     check_clock,      check_disk,
     check_data,       check_files,
     check_tasks,      check_shared_settings,
-    check_services,
+    check_services,   check_logs,
 };
 
 static check_fn *const of_machine[] = {

@@ -333,6 +333,18 @@ static void write_line(const char *bytes, size_t len)
 
 /* ---- the thread ---------------------------------------------------------*/
 
+static pthread_mutex_t hook_lock = PTHREAD_MUTEX_INITIALIZER; /* the next two */
+static void (*hook)(void *arg);
+static void *hook_arg;
+
+void log_after_write(void (*fn)(void *arg), void *arg)
+{
+    pthread_mutex_lock(&hook_lock);
+    hook = fn;
+    hook_arg = arg;
+    pthread_mutex_unlock(&hook_lock);
+}
+
 static void write_batch(struct log_batch *b)
 {
     for (size_t at = 0; at < b->len;) {
@@ -345,6 +357,10 @@ static void write_batch(struct log_batch *b)
     }
     missing += b->gap;
     write_notice();
+    pthread_mutex_lock(&hook_lock);
+    if (hook != NULL)
+        hook(hook_arg);
+    pthread_mutex_unlock(&hook_lock);
     atomic_fetch_sub(&unwritten, b->len);
     b->len = 0;
     b->gap = 0;

@@ -63,6 +63,11 @@ typedef void log_sink_fn(enum log_level level, const char *subject,
                          const char *message, void *arg);
 void log_divert(log_sink_fn *fn, void *arg);
 
+/* The thread of log_start() calls `fn` after it has written lines to standard error, and
+ * log_drain() waits for that call. `fn` may block and may log. NULL removes the function, and
+ * waits for a call that is running. */
+void log_after_write(void (*fn)(void *arg), void *arg);
+
 /* [main] Let a thread write the lines. Without it, each is written by the
  * thread that logs it. log_stop() waits a second for what is left.
  *   ERR_LIMIT  no thread */
@@ -83,7 +88,7 @@ unsigned long long log_count(enum log_level level);
 unsigned long long log_dropped(void);
 
 /* At LOG_INFO a line with a secret in it. It goes to standard error and nowhere else:
- * log_ring.h does not keep it, because more people read the log of a node over HTTP. */
+ * log_ring.h does not keep it, so it is never served, stored or shipped. */
 void log_secret(enum log_subject subject, const char *fmt, ...)
     __attribute__((format(printf, 2, 3)));
 

@@ -9,16 +9,18 @@
 
 struct log_record {
     struct replay_record head; /* its size is the length of `text` */
-    uint64_t wall_ms;
+    uint64_t index, wall_ms;
     enum log_level level;
     enum log_subject subject;
     char text[]; /* not terminated */
 };
 
-static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER; /* protects `lines` */
+static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER; /* all below */
 static struct replay_record *slots[LOG_RING_LINES];
 static struct replay lines = {
     .slots = slots, .max_len = LOG_RING_LINES, .max_bytes = LOG_RING_BYTES};
+static uint64_t added;
+static uint64_t newest_from[LOG_OFF + 1]; /* see log_ring_newest() */
 
 void log_ring_add(enum log_level level, enum log_subject subject,
                   const char *text)
@@ -33,8 +35,13 @@ void log_ring_add(enum log_level level, enum log_subject subject,
         memcpy(r->text, text, len);
     }
     pthread_mutex_lock(&lock);
+    if (r != NULL)
+        r->index = added;
+    added++;
     replay_add(&lines, now_ms > lines.newest ? now_ms : lines.newest + 1, r,
                len);
+    for (size_t i = 0; i <= level; i++)
+        newest_from[i] = lines.newest;
     pthread_mutex_unlock(&lock);
 }
 
@@ -47,6 +54,7 @@ static bool copy_line(const void *(*find)(const struct replay *, uint64_t),
     r = find(&lines, number);
     if (r != NULL) {
         out->number = r->head.number;
+        out->index = r->index;
         out->wall_ms = r->wall_ms;
         out->level = r->level;
         out->subject = r->subject;
@@ -75,4 +83,31 @@ uint64_t log_ring_lost(void)
     number = lines.lost;
     pthread_mutex_unlock(&lock);
     return number;
+}
+
+uint64_t log_ring_newest(enum log_level level)
+{
+    uint64_t number;
+
+    pthread_mutex_lock(&lock);
+    number = newest_from[level];
+    pthread_mutex_unlock(&lock);
+    return number;
+}
+
+void log_ring_continue(uint64_t number)
+{
+    pthread_mutex_lock(&lock);
+    for (size_t i = 0; i < lines.len; i++) {
+        struct log_record *r =
+            (struct log_record *)slots[(lines.first + i) % LOG_RING_LINES];
+
+        number = r->head.number > number ? r->head.number : number + 1;
+        r->head.number = number;
+        for (size_t level = 0; level <= r->level; level++)
+            newest_from[level] = number;
+    }
+    if (number > lines.newest)
+        lines.newest = number;
+    pthread_mutex_unlock(&lock);
 }

@@ -20,6 +20,7 @@
 
 struct log_entry {
     uint64_t number;
+    uint64_t index; /* how many lines this process added before */
     uint64_t wall_ms;
     enum log_level level;
     enum log_subject subject;
@@ -40,3 +41,10 @@ bool log_ring_before(uint64_t number, struct log_entry *out);
 
 /* The number of the newest evicted line, or 0 if none was evicted. */
 uint64_t log_ring_lost(void);
+
+/* The number of the newest line of at least `level`, even if it was evicted; 0 if none exists. */
+uint64_t log_ring_newest(enum log_level level);
+
+/* Renumber the lines if necessary, so that they and all later lines are above `number`, the last
+ * number of an earlier process. Call this before anything reads the ring. */
+void log_ring_continue(uint64_t number);

@@ -142,8 +142,10 @@ ROUTE("GET", V1 "/topology", "getTopology", "", BODY_NONE, SCOPE_NODE_READ,
       handle_topology)
 
 ROUTE("GET", V1 "/logs", "getLogs",
-      "level subject text since cursor limit wait", BODY_NONE, SCOPE_NODE_READ,
-      handle_logs)
+      "level subject text since cursor limit wait node", BODY_NONE,
+      SCOPE_NODE_READ, handle_logs)
+ROUTE("GET", V1 "/log-shipping", "getLogShipping", "", BODY_NONE,
+      SCOPE_NODE_READ, handle_log_shipping)
 ROUTE("GET", V1 "/diag", "getDiag", "download", BODY_NONE, SCOPE_NODE_READ,
       handle_diag)
 ROUTE("GET", V1 "/diag/tasks", "getDiagTasks", "cursor limit", BODY_NONE,
@@ -348,7 +350,7 @@ ROUTE_IF("PUT", V1 "/access", "setAccess", "", BODY_JSON, SCOPE_ADMIN,
 ROUTE("DELETE", V1 "/access/tickets/{id}", "withdrawTicket", "", BODY_NONE,
       SCOPE_ADMIN, handle_ticket_delete)
 ROUTE("GET", V1 "/audit", "getAudit",
-      "limit cursor since name address action target refused", BODY_NONE,
+      "limit cursor since name address action target refused node", BODY_NONE,
       SCOPE_ADMIN, handle_audit)
 ROUTE("GET", V1 "/nodes", "listNodes", "cursor limit", BODY_NONE,
       SCOPE_NODE_READ, handle_node_list)

@@ -156,8 +156,10 @@ struct config {
     bool
         is_alone; /* not a setting: the node does not join the cluster documents */
 
-    unsigned log_level;  /* enum log_level */
-    unsigned log_format; /* enum log_format */
+    unsigned log_level;      /* enum log_level */
+    unsigned log_format;     /* enum log_format */
+    unsigned log_ship_level; /* enum log_level, minus LOG_INFO */
+    uint64_t log_max_bytes, log_held_max_bytes;
 
     struct config_origin origin[CONFIG_MAX_SETTINGS]; /* by table index */
 };

@@ -463,6 +463,15 @@ const struct setting config_settings[] = {
     CHOICE("log.format", log_format, "text", "text|json",
            "format of the log: text writes a readable line for each event, and "
            "json writes a JSON object for each event"),
+    SIZE("log.max_bytes", log_max_bytes, "16MiB", 0, 256 * MIB,
+         "maximum size of this node's log on disk. When the log reaches this "
+         "size, the older half is deleted. 0 keeps the log only in memory"),
+    CHOICE("log.ship_level", log_ship_level, "warn", "info|warn|error|off",
+           "lowest level of the log lines that are shipped to two other "
+           "members. Audit lines are shipped too, unless the value is off"),
+    SIZE("log.held_max_bytes", log_held_max_bytes, "64MiB", 0, 64 * GIB,
+         "maximum size of the lines that this node holds for other members, "
+         "each of which uses at most 2MiB. 0 refuses all lines"),
 };
 
 const size_t config_settings_len =

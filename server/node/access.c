@@ -652,7 +652,8 @@ static bool is_cluster_protocol(const char *alpn)
             return true;
     return strcmp(alpn, RELAY_ALPN) == 0 ||
            strcmp(alpn, NODE_CALLS_ALPN) == 0 ||
-           strcmp(alpn, NODE_SERVICES_ALPN) == 0;
+           strcmp(alpn, NODE_SERVICES_ALPN) == 0 ||
+           strcmp(alpn, NODE_LOGS_ALPN) == 0;
 }
 
 /* The blob and document protocols check each request themselves. Their connections are

@@ -1,17 +1,12 @@
-/* The audit log is appended to, and read backwards from its end. */
 #include "server/node/audit.h"
 
 #include <assert.h>
-#include <errno.h>
-#include <fcntl.h>
 #include <inttypes.h>
-#include <limits.h>
 #include <pthread.h>
+#include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
-#include <unistd.h>
 
 #include "base/clock.h"
 #include "base/escape.h"
@@ -19,7 +14,6 @@
 
 #define VALUE_MAX 1000 /* bytes of a value, escaped */
 #define LINE_SIZE 11264
-#define BLOCK_SIZE 65536
 
 /* The number of slots for repeatedly refused callers. The last slot is shared
  * by all callers that found no free one, so that many addresses cannot flood
@@ -41,12 +35,10 @@ struct audit_source {
 };
 
 struct audit {
-    char path[PATH_MAX + 16], old_path[PATH_MAX + 16];
-    uint64_t max_bytes;   /* of one file */
+    uint64_t max_bytes;
+    atomic_ullong last_id;
     pthread_mutex_t lock; /* protects the following fields */
-    int fd;               /* -1: not open */
-    uint64_t size;
-    uint64_t last_id;
+    struct line_file file;
     uint64_t lost; /* lines lost since the last successful write */
     struct audit_source sources[SOURCES];
 };
@@ -111,48 +103,6 @@ static void add_action(struct audit_text *t, const struct audit_entry *e)
 
 /* ---- writing ------------------------------------------------------------*/
 
-static enum err open_file(struct audit *a, int flags)
-{
-    struct stat st;
-
-    a->fd = open(a->path, O_RDWR | O_APPEND | O_CLOEXEC | flags, 0600);
-    if (a->fd < 0 || fstat(a->fd, &st) != 0)
-        return err_from_errno(errno);
-    a->size = (uint64_t)st.st_size;
-    return ERR_OK;
-}
-
-static enum err rotate_if_full(struct audit *a, size_t len)
-{
-    if (a->fd >= 0 && a->size + len > a->max_bytes && a->size > 0) {
-        /* An operator may have deleted the file. */
-        if (rename(a->path, a->old_path) != 0 && errno != ENOENT)
-            return err_from_errno(errno);
-        close(a->fd);
-        a->fd = -1;
-    }
-    return a->fd < 0 ? open_file(a, O_CREAT) : ERR_OK;
-}
-
-/* Append the complete line or nothing. */
-static enum err append_line(struct audit *a, const char *line, size_t len)
-{
-    enum err e = rotate_if_full(a, len);
-    ssize_t n;
-
-    if (e != ERR_OK)
-        return e;
-    n = write(a->fd, line, len);
-    if (n == (ssize_t)len) {
-        a->size += len;
-        return ERR_OK;
-    }
-    e = n < 0 ? err_from_errno(errno) : ERR_NO_SPACE;
-    if (n > 0)
-        (void)!ftruncate(a->fd, (off_t)a->size);
-    return e;
-}
-
 static enum err write_members(struct audit *a, const char *members)
 {
     uint64_t now = clock_wall_ms();
@@ -165,7 +115,7 @@ static enum err write_members(struct audit *a, const char *members)
     len =
         snprintf(line, sizeof line, "{\"id\":%" PRIu64 ",\"time\":\"%s\"%s}\n",
                  id, time, members);
-    e = append_line(a, line, (size_t)len);
+    e = line_file_append(&a->file, a->max_bytes, line, (size_t)len);
     if (e == ERR_OK)
         a->last_id = id;
     return e;
@@ -191,7 +141,7 @@ static void write_line(struct audit *a, const struct audit_text *t)
         log_warn(LOG_NODE,
                  "cannot write the audit log %s: %s; entries are lost until "
                  "writing succeeds",
-                 a->path, err_text(e));
+                 a->file.path, err_text(e));
 }
 
 /* ---- repeated refusals --------------------------------------------------*/
@@ -281,141 +231,22 @@ void audit_add(struct audit *a, const struct audit_entry *e)
 
 /* ---- reading ------------------------------------------------------------*/
 
-struct audit_reader {
-    uint64_t before;
-    audit_line_fn *fn;
-    void *arg;
-    bool has_ended;
-};
-
-static void report_line(struct audit_reader *r, const char *line, size_t len)
+enum err audit_walk(struct audit *a, uint64_t before, line_fn *fn, void *arg)
 {
-    static const char head[] = "{\"id\":";
-    uint64_t id = 0;
-    size_t at = strlen(head);
+    struct line_range range = {.id = before != 0 ? before : UINT64_MAX};
 
-    /* After a power failure a line may contain arbitrary bytes. */
-    if (len <= at || memcmp(line, head, at) != 0 || line[len - 1] != '}')
-        return;
-    for (; at < len && line[at] >= '0' && line[at] <= '9'; at++)
-        id = id * 10 + (uint64_t)(line[at] - '0');
-    if (r->before == 0 || id < r->before)
-        r->has_ended = !r->fn(id, line, len, r->arg);
-}
-
-/* Report the lines of a block, last first, except for a partial line at its
- * start. Returns the number of bytes consumed. */
-static size_t report_block(struct audit_reader *r, const char *block,
-                           size_t len, bool is_first)
-{
-    size_t end = len, done = len;
-
-    while (end > 0 && !r->has_ended) {
-        const char *before = memrchr(block, '\n', end);
-        size_t begin = before != NULL ? (size_t)(before - block) + 1 : 0;
-
-        if (before == NULL && !is_first)
-            break;
-        report_line(r, block + begin, end - begin);
-        done = end = begin > 0 ? begin - 1 : 0;
-    }
-    return len - done;
-}
-
-static enum err read_lines(struct audit_reader *r, int fd, uint64_t size)
-{
-    char *block = malloc(BLOCK_SIZE);
-    enum err e = block != NULL ? ERR_OK : ERR_NOMEM;
-
-    while (e == ERR_OK && size > 0 && !r->has_ended) {
-        size_t len = size < BLOCK_SIZE ? (size_t)size : BLOCK_SIZE, done;
-        ssize_t n = pread(fd, block, len, (off_t)(size - len));
-
-        if (n != (ssize_t)len) {
-            e = n < 0 ? err_from_errno(errno) : ERR_IO;
-            break;
-        }
-        done = report_block(r, block, len, len == size);
-        /* No line is as long as a block. */
-        size -= done > 0 ? done : len;
-    }
-    free(block);
-    return e;
-}
-
-/* A missing file counts as empty. */
-static enum err open_to_read(const char *path, int *fd, uint64_t *size)
-{
-    struct stat st;
-
-    *size = 0;
-    *fd = open(path, O_RDONLY | O_CLOEXEC);
-    if (*fd < 0)
-        return errno == ENOENT ? ERR_OK : err_from_errno(errno);
-    if (fstat(*fd, &st) != 0)
-        return err_from_errno(errno);
-    *size = (uint64_t)st.st_size;
-    return ERR_OK;
-}
-
-enum err audit_walk(struct audit *a, uint64_t before, audit_line_fn *fn,
-                    void *arg)
-{
-    struct audit_reader r = {.before = before, .fn = fn, .arg = arg};
-    uint64_t size, old_size = 0;
-    int fd, old_fd = -1;
-    enum err e;
-
-    /* The lock excludes a rotation between the two opens. Open files only grow. */
     pthread_mutex_lock(&a->lock);
     end_windows(a, clock_mono_ms());
-    e = open_to_read(a->path, &fd, &size);
-    if (e == ERR_OK)
-        e = open_to_read(a->old_path, &old_fd, &old_size);
     pthread_mutex_unlock(&a->lock);
-    if (e == ERR_OK)
-        e = read_lines(&r, fd, size);
-    if (e == ERR_OK && !r.has_ended)
-        e = read_lines(&r, old_fd, old_size);
-    if (fd >= 0)
-        close(fd);
-    if (old_fd >= 0)
-        close(old_fd);
-    return e;
+    return line_file_walk(a->file.path, range, fn, arg);
+}
+
+uint64_t audit_last_id(const struct audit *a)
+{
+    return a->last_id;
 }
 
 /* ---- opening ------------------------------------------------------------*/
-
-/* Remove an incomplete last line, which a crash during a write leaves behind. */
-static enum err drop_torn_line(struct audit *a)
-{
-    char block[LINE_SIZE];
-    uint64_t end = a->size;
-
-    while (end > 0) {
-        size_t len = end < sizeof block ? (size_t)end : sizeof block;
-        const char *last;
-
-        if (pread(a->fd, block, len, (off_t)(end - len)) != (ssize_t)len)
-            return ERR_IO;
-        last = memrchr(block, '\n', len);
-        end -= len;
-        if (last != NULL) {
-            end += (size_t)(last - block) + 1;
-            break;
-        }
-    }
-    if (end < a->size && ftruncate(a->fd, (off_t)end) != 0)
-        return err_from_errno(errno);
-    a->size = end;
-    return ERR_OK;
-}
-
-static bool store_last_id(uint64_t id, const char *line, size_t len, void *arg)
-{
-    *(uint64_t *)arg = id;
-    return false;
-}
 
 enum err audit_open(const char *data_dir, uint64_t max_bytes,
                     struct audit **out)
@@ -425,17 +256,12 @@ enum err audit_open(const char *data_dir, uint64_t max_bytes,
 
     if (a == NULL)
         return ERR_NOMEM;
-    snprintf(a->path, sizeof a->path, "%s/audit", data_dir);
-    snprintf(a->old_path, sizeof a->old_path, "%s/audit.old", data_dir);
-    a->max_bytes = max_bytes / 2;
+    a->max_bytes = max_bytes;
     pthread_mutex_init(&a->lock, NULL);
-    e = open_file(a, 0);
-    if (e == ERR_OK)
-        e = drop_torn_line(a);
-    if (e == ERR_OK || e == ERR_NOT_FOUND)
-        e = audit_walk(a, 0, store_last_id, &a->last_id);
+    e = line_file_open(&a->file, data_dir, "audit");
+    a->last_id = a->file.last_id;
     if (e != ERR_OK)
-        log_warn(LOG_NODE, "cannot open the audit log %s: %s", a->path,
+        log_warn(LOG_NODE, "cannot open the audit log %s: %s", a->file.path,
                  err_text(e));
     *out = a;
     return ERR_OK;
@@ -452,8 +278,7 @@ void audit_close(struct audit *a)
             write_count(a, s);
         free(s->who);
     }
-    if (a->fd >= 0)
-        close(a->fd);
+    line_file_close(&a->file);
     pthread_mutex_destroy(&a->lock);
     free(a);
 }

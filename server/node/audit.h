@@ -19,6 +19,7 @@
 #include <stdint.h>
 
 #include "base/err.h"
+#include "server/node/line_file.h"
 
 struct audit;
 
@@ -61,7 +62,8 @@ void audit_add(struct audit *a, const struct audit_entry *e);
  * first, until it returns false. The line has no newline and no NUL. Ids
  * increase strictly; an id is the Unix time in milliseconds, or slightly more.
  *   ERR_IO, ERR_NOMEM, ERR_ACCESS */
-typedef bool audit_line_fn(uint64_t id, const char *line, size_t len,
-                           void *arg);
-ERR_RESULT enum err audit_walk(struct audit *a, uint64_t before,
-                               audit_line_fn *fn, void *arg);
+ERR_RESULT enum err audit_walk(struct audit *a, uint64_t before, line_fn *fn,
+                               void *arg);
+
+/* The id of the newest line, or 0. Never blocks. */
+uint64_t audit_last_id(const struct audit *a);

@@ -47,6 +47,14 @@ static bool read_levels(const struct node *n, const struct node_id *member,
     return true;
 }
 
+bool node_level_is_below(const struct node *n, const struct node_id *member,
+                         uint32_t level)
+{
+    struct member_levels levels;
+
+    return read_levels(n, member, &levels) && levels.supported < level;
+}
+
 enum level_obstacle node_level_obstacle(const struct node *n,
                                         const struct node_id *member)
 {

@@ -9,6 +9,7 @@
  * Thread: the loop. */
 #pragma once
 
+#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/err.h"
@@ -33,6 +34,10 @@ void node_level_close(struct node *n);
 
 /* The highest level that the settings of this node allow. */
 uint32_t node_level_limit(const struct node *n);
+
+/* Has the member reported that its program does not support `level`? */
+bool node_level_is_below(const struct node *n, const struct node_id *member,
+                         uint32_t level);
 
 /* Asserts that the node has a member list. */
 enum level_obstacle node_level_obstacle(const struct node *n,

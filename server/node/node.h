@@ -187,6 +187,7 @@ struct node_watch {
  * they are refused. */
 #define NODE_CALLS_ALPN "/firn/http/1"
 #define NODE_SERVICES_ALPN "/firn/service/1" /* calls of registered services */
+#define NODE_LOGS_ALPN "/firn/logs/1" /* likewise; see server/logs/exchange.h */
 struct node_calls {
     void (*accept)(struct conn *c, void *arg); /* as quic_protocol.accept */
     void *arg;
@@ -261,7 +262,7 @@ struct node {
     struct node_repair repair;
     struct node_relays relays;
     struct node_watch watch;
-    struct node_calls calls;
+    struct node_calls calls, logs;
     struct node_raft raft;
     struct node_images images;
     struct node_tunnels tunnels;

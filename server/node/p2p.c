@@ -62,10 +62,10 @@ static void note_listen(struct node *n)
 
 static void accept_call(struct conn *c, void *arg)
 {
-    const struct node *n = arg;
+    const struct node_calls *calls = arg;
 
-    if (n->calls.accept != NULL)
-        n->calls.accept(c, n->calls.arg);
+    if (calls->accept != NULL)
+        calls->accept(c, calls->arg);
 }
 
 static void accept_raft(struct conn *c, void *arg)
@@ -91,21 +91,22 @@ static void set_advertised(const struct config_texts *t,
 static enum err open_endpoint(struct node *n, struct errmsg *em)
 {
     static const char *const raft_alpns[] = FEATURE_LEVEL_RAFT_ALPNS;
-    struct quic_protocol
-        protocols[7 + NODE_DOCS_PROTOCOLS + FEATURE_LEVEL_MAX] = {
-            transfers_protocol(n->transfers),
-            transfers_trees_protocol(n->transfers),
-            peers_protocol(n->peers),
-            join_protocol(n->cluster.join),
-            relay_protocol(n->relays.relay),
-            {.alpn = NODE_SERVICES_ALPN, .accept = accept_call, .arg = n},
-            {.alpn = NODE_CALLS_ALPN, .accept = accept_call, .arg = n}};
+    struct quic_protocol protocols[8 + NODE_DOCS_PROTOCOLS +
+                                   FEATURE_LEVEL_MAX] = {
+        transfers_protocol(n->transfers),
+        transfers_trees_protocol(n->transfers),
+        peers_protocol(n->peers),
+        join_protocol(n->cluster.join),
+        relay_protocol(n->relays.relay),
+        {.alpn = NODE_SERVICES_ALPN, .accept = accept_call, .arg = &n->calls},
+        {.alpn = NODE_CALLS_ALPN, .accept = accept_call, .arg = &n->calls},
+        {.alpn = NODE_LOGS_ALPN, .accept = accept_call, .arg = &n->logs}};
     struct quic_config cfg = n->config->quic;
     enum err e;
 
-    node_docs_protocols(n, protocols + 7);
+    node_docs_protocols(n, protocols + 8);
     for (size_t i = 0; i < FEATURE_LEVEL_MAX; i++)
-        protocols[7 + NODE_DOCS_PROTOCOLS + i] = (struct quic_protocol){
+        protocols[8 + NODE_DOCS_PROTOCOLS + i] = (struct quic_protocol){
             .alpn = raft_alpns[i], .accept = accept_raft, .arg = n};
     cfg.listen = n->config->p2p_listen.at;
     cfg.listen_len = n->config->p2p_listen.len;

@@ -185,11 +185,11 @@ static void check_member(const char *path)
             c.member.is_first == first.is_first);
 }
 
-static bool check_audit_line(uint64_t id, const char *line, size_t len,
-                             void *arg)
+static bool check_audit_line(uint64_t id, struct slice line, void *arg)
 {
-    REQUIRE(memchr(line, '\n', len) == NULL);
-    REQUIRE(++*(size_t *)arg > 1 || memmem(line, len, "\"newest\"", 8) != NULL);
+    REQUIRE(memchr(line.ptr, '\n', line.len) == NULL);
+    REQUIRE(++*(size_t *)arg > 1 ||
+            memmem(line.ptr, line.len, "\"newest\"", 8) != NULL);
     return true;
 }
 

@@ -39,6 +39,7 @@ ARROWS: dict[str, set[str]] = {
     "server/node": {*P2P, "server/config", "server/auth"},
     "server/origin": {*LOW, "limits", "store", "unpack"},
     "server/nat": NODE,
+    "server/logs": NODE,
     "server/kv": {*NODE, "images", "raft"},
     "server/nbd": {*NODE, "images"},
     "server/import": {*NODE, "images", "raft", "server/kv", "server/origin"},
@@ -47,10 +48,10 @@ ARROWS: dict[str, set[str]] = {
     "server/daemon.h": {*NODE, "server/http"},  # the struct that handlers read
     "server/api": {*NODE, "images", "raft", "server/kv", "server/http",
                    "server/import", "server/origin", "unpack", "server/services",
-                   "server/nbd", "server/daemon.h"},
+                   "server/nbd", "server/logs", "server/daemon.h"},
     "server": {*NODE, "images", "raft", "server/kv", "server/nat", "server/nbd",
                "server/http", "server/daemon.h", "server/api", "server/services",
-               "server/import"},
+               "server/logs", "server/import"},
     "lib": NODE,
     "cli": {*LOW, "store", "unpack"},  # store/backup.h: a directory, not a node
 }

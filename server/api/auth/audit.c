@@ -10,6 +10,7 @@
 #include "base/redact.h"
 #include "server/api/auth/login.h"
 #include "server/api/routes.h"
+#include "server/api/status/shipping.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
 #include "server/node/audit.h"
@@ -202,7 +203,7 @@ static bool matches_filter(const struct audit_list *list, const json_t *line)
            (!list->has_refused || is_refused == list->refused);
 }
 
-static bool scan_line(uint64_t id, const char *text, size_t len, void *arg)
+static bool scan_line(uint64_t id, struct slice text, void *arg)
 {
     struct audit_list *list = arg;
     json_t *line;
@@ -216,13 +217,14 @@ static bool scan_line(uint64_t id, const char *text, size_t len, void *arg)
     }
     list->scanned++;
     list->last = id;
-    line = json_loadb(text, len, 0, NULL);
+    line = json_loadb((const char *)text.ptr, text.len, 0, NULL);
     if (line != NULL && matches_filter(list, line))
         list->items = json_push(list->items, json_incref(line));
     json_decref(line);
     return list->items != NULL;
 }
 
+/* With `node`, runs again after its job. */
 void handle_audit(struct call *c)
 {
     struct audit_list list = {.name = uri_param(&c->uri, "name"),
@@ -234,22 +236,34 @@ void handle_audit(struct call *c)
     struct moment since = {0};
     uint64_t before = 0;
     char next[24];
-    enum err e;
+    enum err e = ERR_OK;
 
     if (!read_limit(c, &list.limit) ||
         !read_line_number(c, "cursor", &before) ||
         !read_moment(c, "since", &since) ||
         !read_flag(c, "refused", &list.refused))
         return;
+    if (uri_param(&c->uri, "node") != NULL && call_shipped(c) == NULL) {
+        call_collect(c, LOG_KIND_AUDIT, handle_audit);
+        return;
+    }
     /* The id of a line is also its time in milliseconds. */
     list.since = moment_ms(since);
     list.items = json_array();
-    e = audit_walk(c->daemon->node->audit, before, scan_line, &list);
+    if (call_shipped(c) != NULL)
+        shipped_walk(
+            call_shipped(c),
+            (struct line_range){.id = before > 0 ? before : UINT64_MAX},
+            scan_line, &list);
+    else
+        e = audit_walk(c->daemon->node->audit, before, scan_line, &list);
     if (e != ERR_OK) {
         json_decref(list.items);
         reply_err(c, e, SUBJECT_NODE, NULL);
         return;
     }
     snprintf(next, sizeof next, "%llu", (unsigned long long)list.last);
-    reply_page(c, list.items, list.has_more ? next : NULL);
+    reply_page_object(
+        c, json_put_shipped(json_pack("{s:o}", "items", list.items), c),
+        list.has_more ? next : NULL);
 }

@@ -1,8 +1,5 @@
-/* GET /logs: the latest lines of the node's log. The http thread reads them itself, so
- * they remain available while the loop is stalled. Only a request that waits for a
- * line runs a job. */
-#include "base/log_ring.h"
-
+/* GET /logs: the lines of the node's log, or the shipped lines of another node. The http thread
+ * reads the node's own lines itself, so they remain available while the loop is stalled. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -10,8 +7,10 @@
 #include "base/text.h"
 #include "server/api/long_poll.h"
 #include "server/api/routes.h"
+#include "server/api/status/shipping.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
+#include "server/logs/own_log.h"
 
 #define TEXT_MAX 200 /* bytes of the string to search for */
 
@@ -30,8 +29,15 @@ struct log_wait {
     struct long_poll poll;
 };
 
+static bool may_read_all(const struct caller *who)
+{
+    return caller_may_read(who, ACL_BLOB) &&
+           caller_may_read(who, ACL_DOCUMENT) &&
+           caller_may_read(who, ACL_IMAGE);
+}
+
 /* Log lines can name blobs, documents and images; the lines of a request quote its
- * path. */
+ * path. A subject of a later version may name anything. */
 static bool may_read(const struct caller *who, const struct log_entry *e)
 {
     char id[CALL_ID_SIZE];
@@ -45,10 +51,9 @@ static bool may_read(const struct caller *who, const struct log_entry *e)
     case LOG_IMAGES:
         return caller_may_read(who, ACL_IMAGE);
     case LOG_HTTP:
-        return sscanf(e->text, CALL_LOG_SCAN, id) != 1 ||
-               (caller_may_read(who, ACL_BLOB) &&
-                caller_may_read(who, ACL_DOCUMENT) &&
-                caller_may_read(who, ACL_IMAGE));
+        return sscanf(e->text, CALL_LOG_SCAN, id) != 1 || may_read_all(who);
+    case LOG_SUBJECT_COUNT:
+        return may_read_all(who);
     default:
         return true;
     }
@@ -61,19 +66,6 @@ static bool passes(const struct log_filter *f, const struct log_entry *e)
            strcasestr(e->text, f->text) != NULL && may_read(&f->reader, e);
 }
 
-/* Find the next line after `*since` that passes the filter. `*since` becomes the
- * number of that line, or of the newest line if none passes. */
-static bool next_line(const struct log_filter *f, uint64_t *since,
-                      struct log_entry *out)
-{
-    while (log_ring_after(*since, out)) {
-        *since = out->number;
-        if (passes(f, out))
-            return true;
-    }
-    return false;
-}
-
 /* ---- on the loop: waiting -----------------------------------------------*/
 
 static bool has_new_line(struct long_poll *p)
@@ -81,7 +73,12 @@ static bool has_new_line(struct long_poll *p)
     struct log_wait *w = LIST_ENTRY(p, struct log_wait, poll);
     struct log_entry e;
 
-    return next_line(&w->filter, &w->since, &e);
+    while (log_ring_after(w->since, &e)) {
+        if (passes(&w->filter, &e))
+            return true;
+        w->since = e.number;
+    }
+    return false;
 }
 
 static void wait_run(void *arg)
@@ -122,47 +119,65 @@ static json_t *json_request_id(const struct log_entry *e)
 static json_t *json_log_entry(struct log_entry *e)
 {
     json_t *request_id = json_request_id(e);
+    bool is_known = e->subject < LOG_SUBJECT_COUNT;
 
     return json_pack("{s:o, s:o, s:s, s:s, s:o, s:o}", "seq",
                      json_u64(e->number), "time", json_time(e->wall_ms),
                      "level", log_level_name(e->level), "subject",
-                     log_subject_name(e->subject), "text",
+                     log_subject_name(is_known ? e->subject : LOG_BASE), "text",
                      json_log_text(e->text), "request_id", request_id);
 }
 
-/* At most `limit` lines after `*since`. `*since` becomes the cursor for the next
- * request. */
-static json_t *lines_after(const struct log_filter *f, size_t limit,
-                           uint64_t *since)
-{
-    json_t *items = json_array();
-    struct log_entry e;
+/* The first `limit` lines after a number, or the latest `limit` lines. */
+struct log_page {
+    struct log_filter filter;
+    size_t limit;
+    bool is_forward;
+    json_t *items;
+    uint64_t next; /* the cursor for the next request */
+    bool has_more;
+};
 
-    while (limit-- > 0 && next_line(f, since, &e))
-        items = json_push(items, json_log_entry(&e));
-    return items;
+static bool add_entry(struct log_entry *e, void *arg)
+{
+    struct log_page *p = arg;
+    bool is_match = passes(&p->filter, e);
+    size_t len = json_array_size(p->items);
+
+    if (is_match && len == p->limit) {
+        p->has_more = true;
+        return false;
+    }
+    if (e->number > p->next && (len < p->limit || !p->is_forward))
+        p->next = e->number;
+    if (is_match && json_array_insert_new(p->items, p->is_forward ? len : 0,
+                                          json_log_entry(e)) != 0) {
+        json_decref(p->items);
+        p->items = NULL;
+    }
+    return p->items != NULL &&
+           (p->is_forward || json_array_size(p->items) < p->limit);
 }
 
-/* The latest `limit` lines, and the number of the newest line. */
-static json_t *last_lines(const struct log_filter *f, size_t limit,
-                          uint64_t *newest)
+static bool add_shipped_line(uint64_t id, struct slice line, void *arg)
 {
-    json_t *items = json_array();
-    struct log_entry e = {.number = UINT64_MAX};
+    struct log_entry e;
 
-    *newest = 0;
-    while (limit > 0 && items != NULL && log_ring_before(e.number, &e)) {
-        if (*newest == 0)
-            *newest = e.number;
-        if (!passes(f, &e))
-            continue;
-        limit--;
-        if (json_array_insert_new(items, 0, json_log_entry(&e)) != 0) {
-            json_decref(items);
-            items = NULL;
-        }
-    }
-    return items;
+    return !log_entry_decode(line, LOG_DEBUG, &e) || add_entry(&e, arg);
+}
+
+static void fill_page(struct call *c, struct log_page *p, uint64_t since)
+{
+    struct line_range range =
+        since > 0 ? (struct line_range){true, since} : LINES_NEWEST_FIRST;
+
+    p->is_forward = range.is_forward;
+    p->next = since;
+    p->items = json_array();
+    if (call_shipped(c) != NULL)
+        shipped_walk(call_shipped(c), range, add_shipped_line, p);
+    else
+        own_log_walk(c->daemon->log, range, p->filter.level, add_entry, p);
 }
 
 static bool read_filter(struct call *c, struct log_filter *out)
@@ -202,19 +217,15 @@ static json_t *json_subjects(void)
     return out;
 }
 
-static void reply_lines(struct call *c, const struct log_filter *f,
-                        size_t limit, uint64_t since)
+static void reply_lines(struct call *c, const struct log_page *p,
+                        uint64_t since)
 {
-    bool is_lost = since > 0 && since < log_ring_lost();
-    json_t *items = since > 0 ? lines_after(f, limit, &since)
-                              : last_lines(f, limit, &since);
-    uint64_t ahead = since;
-    struct log_entry e;
+    bool is_lost = since > 0 && call_shipped(c) == NULL &&
+                   own_log_has_gap(c->daemon->log, since);
+    json_t *doc = json_pack("{s:o, s:b, s:o}", "items", p->items, "lost",
+                            (int)is_lost, "subjects", json_subjects());
 
-    reply_feed(c,
-               json_pack("{s:o, s:b, s:o}", "items", items, "lost",
-                         (int)is_lost, "subjects", json_subjects()),
-               since, next_line(f, &ahead, &e));
+    reply_feed(c, json_put_shipped(doc, c), p->next, p->has_more);
 }
 
 static void wait_for_line(struct call *c, const struct log_filter *f,
@@ -229,25 +240,35 @@ static void wait_for_line(struct call *c, const struct log_filter *f,
     call_run(c, SUBJECT_NODE, handle_logs);
 }
 
+/* Runs again after its job. */
 void handle_logs(struct call *c)
 {
-    uint64_t since, at, wait_ms = 0;
+    bool has_node = uri_param(&c->uri, "node") != NULL;
+    uint64_t since, wait_ms = 0;
     struct moment after = {0};
-    struct log_filter filter;
-    struct log_entry e;
-    size_t limit;
+    struct log_page page = {0};
 
-    if (!read_filter(c, &filter) || !read_limit(c, &limit) ||
+    if (!read_filter(c, &page.filter) || !read_limit(c, &page.limit) ||
         !read_moment(c, "since", &after) || !long_poll_read_wait(c, &wait_ms))
         return;
     /* The number of a line is also its time in milliseconds. */
     since = moment_ms(after);
     if (!read_line_number(c, "cursor", &since))
         return;
-    at = since;
+    if (has_node && wait_ms > 0) {
+        reply_invalid(c, "?wait", "a request for shipped lines cannot wait");
+        return;
+    }
+    if (has_node && call_shipped(c) == NULL) {
+        call_collect(c, LOG_KIND_LOG, handle_logs);
+        return;
+    }
+    fill_page(c, &page, since);
     /* A request that already has a job has finished waiting. */
-    if (wait_ms == 0 || c->job != NULL || next_line(&filter, &at, &e))
-        reply_lines(c, &filter, limit, since);
-    else
-        wait_for_line(c, &filter, at);
+    if (wait_ms == 0 || c->job != NULL || json_array_size(page.items) > 0) {
+        reply_lines(c, &page, since);
+        return;
+    }
+    json_decref(page.items);
+    wait_for_line(c, &page.filter, page.next);
 }

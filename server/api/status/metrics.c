@@ -466,7 +466,7 @@ static void add_nbd(struct metrics *m, const struct nbd_stats *s)
                     "Bytes read by NBD clients, including zeros.", s->bytes);
 }
 
-static void add_log(struct metrics *m)
+static void add_log(struct metrics *m, const struct stats_job *s)
 {
     metrics_family(m, "firn_log_lines_total", "counter",
                    "Lines logged, by level.");
@@ -478,6 +478,21 @@ static void add_log(struct metrics *m)
         m, "firn_log_lines_dropped_total",
         "Log lines dropped because standard error did not accept them.",
         log_dropped());
+    metrics_counter(m, "firn_log_lines_unsaved_total",
+                    "Log lines that were not written to disk, because of an "
+                    "error or a flood.",
+                    s->log_unsaved);
+    metrics_counter(m, "firn_log_lines_shipped_total",
+                    "Log and audit lines that log holders acknowledged, "
+                    "counted for each holder.",
+                    s->shipping.shipped);
+    metrics_counter(m, "firn_log_lines_unshipped_total",
+                    "Log and audit lines that were not shipped, because of a "
+                    "flood.",
+                    s->shipping.dropped);
+    metrics_gauge(m, "firn_log_holders",
+                  "Members that currently receive this node's lines.",
+                  s->shipping.holders_len);
 }
 
 static void add_syncs(struct metrics *m, const struct docs_stats *s)
@@ -1167,7 +1182,7 @@ static void answered(struct call *c)
                   s->event_clients);
     metrics_http(&m, api_stats(c->api));
     add_certificate(&m, api_tls(c->api));
-    add_log(&m);
+    add_log(&m, s);
     metrics_process(&m);
     if (m.failed)
         reply_err(c, ERR_NOMEM, SUBJECT_NODE, NULL);

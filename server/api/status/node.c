@@ -17,6 +17,7 @@
 #include "server/http/reply.h"
 #include "server/http/server.h"
 #include "server/kv/kv.h"
+#include "server/logs/own_log.h"
 #include "server/node/level.h"
 #include "server/node/limits.h"
 
@@ -251,6 +252,8 @@ void stats_run(void *arg)
         e = add_uses(daemon->leases, false, stats);
     boot_profiles_get_stats(daemon->profiles, &stats->profiles);
     nbd_get_stats(daemon->nbd, &stats->nbd);
+    shipper_get_status(daemon->shipper, &stats->shipping);
+    stats->log_unsaved = own_log_get_status(daemon->log).dropped;
     consensus_get_info(node_kv_consensus(daemon->kv), &stats->keys);
     if (stats->keys.write == ERR_OK)
         err_set(&stats->keys_missing, "%s", stats->keys.why);

@@ -13,6 +13,7 @@
 #include "server/api/cluster/member_status.h"
 #include "server/api/status/health.h"
 #include "server/http/job.h"
+#include "server/logs/shipper.h"
 #include "server/nbd/nbd.h"
 #include "store/store.h"
 #include "transfers/transfers.h"
@@ -42,8 +43,10 @@ struct stats_job {
     size_t uses_len;
     struct boot_profiles_stats profiles;
     struct nbd_stats nbd;
-    struct consensus_info keys; /* without `servers` */
-    struct errmsg keys_missing; /* why keys are unavailable, or "" */
+    struct shipper_status shipping; /* without `error` */
+    uint64_t log_unsaved;           /* lines that did not reach the disk */
+    struct consensus_info keys;     /* without `servers` */
+    struct errmsg keys_missing;     /* why keys are unavailable, or "" */
     struct provision_status join;
     bool leads;
     struct member_counts members;

@@ -590,6 +590,8 @@ test('the log, and a report', async () => {
   assert.equal(body.next, body.items[1].seq);
   const later = await expect(200, 'getLogs', `${API}/logs?since=${body.items[0].seq}`);
   assert.deepEqual(later.body.items[0], body.items[1]);
+  await expect(200, 'getLogShipping', `${API}/log-shipping`);
+  await refused(400, 'invalid_request', 'getLogShipping', `${API}/log-shipping?x`);
   await expect(200, 'getLogs', `${API}/logs?level=warn&subject=store&text=full&wait=0.1&since=1`);
   for (const bad of ['level=all', 'subject=cats', 'since=x', 'limit=0', 'wait=601',
     `text=${'x'.repeat(201)}`]) {

@@ -20,13 +20,14 @@ struct walked {
     char newest[2000], oldest[2000];
 };
 
-static bool take(uint64_t id, const char *line, size_t len, void *arg)
+static bool take(uint64_t id, struct slice line, void *arg)
 {
     struct walked *w = arg;
 
     CHECK(w->len == 0 || id < w->id);
     w->id = id;
-    snprintf(w->oldest, sizeof w->oldest, "%.*s", (int)len, line);
+    snprintf(w->oldest, sizeof w->oldest, "%.*s", (int)line.len,
+             (const char *)line.ptr);
     if (w->len == 0)
         memcpy(w->newest, w->oldest, sizeof w->newest);
     return ++w->len != w->until;

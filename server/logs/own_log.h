@@ -1,0 +1,47 @@
+/* This node's log: the latest lines in memory (base/log_ring.h), and the file "logs/own".
+ *
+ * The thread that writes to standard error also copies the lines from the ring to the file, so no
+ * other thread waits for the disk. A line that leaves the ring before that, or that the disk
+ * refuses, is dropped and counted. A process has at most one struct own_log.
+ *
+ * Thread: any, except for opening and closing. */
+#pragma once
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "base/err.h"
+#include "base/log_ring.h"
+#include "server/node/line_file.h"
+
+/* The folder in the data directory. */
+#define LOGS_FOLDER "logs"
+
+struct own_log;
+
+/* No other process may use `data_dir`. A `max_bytes` of 0 deletes the file and keeps none. A
+ * failure to open the file is only logged. ERR_NOMEM */
+ERR_RESULT enum err own_log_open(const char *data_dir, uint64_t max_bytes,
+                                 struct own_log **out);
+/* Write the remaining lines. May be NULL. */
+void own_log_close(struct own_log *o);
+
+/* The new limit takes effect with the next line. */
+void own_log_set_limit(struct own_log *o, uint64_t max_bytes);
+
+/* Call `fn` for the lines in the range until it returns false. Lines below `min_level` may be
+ * omitted. `fn` may change the entry. Blocks if it reaches the file, and treats an unreadable file
+ * as empty. */
+typedef bool log_entry_fn(struct log_entry *e, void *arg);
+void own_log_walk(const struct own_log *o, struct line_range range,
+                  enum log_level min_level, log_entry_fn *fn, void *arg);
+
+/* Did this process log a line above `number` that is no longer available? May block. */
+bool own_log_has_gap(const struct own_log *o, uint64_t number);
+
+struct own_log_status {
+    uint64_t start_number; /* of the last line of earlier processes; 0: none */
+    uint64_t dropped;      /* lines that did not reach the file */
+    enum err error;        /* of the latest write */
+};
+struct own_log_status own_log_get_status(const struct own_log *o);
