@@ -142,8 +142,10 @@ ROUTE("GET", V1 "/topology", "getTopology", "", BODY_NONE, SCOPE_NODE_READ,
       handle_topology)
 
 ROUTE("GET", V1 "/logs", "getLogs",
-      "level subject text since cursor limit wait", BODY_NONE, SCOPE_NODE_READ,
-      handle_logs)
+      "level subject text since cursor limit wait node", BODY_NONE,
+      SCOPE_NODE_READ, handle_logs)
+ROUTE("GET", V1 "/log-shipping", "getLogShipping", "", BODY_NONE,
+      SCOPE_NODE_READ, handle_log_shipping)
 ROUTE("GET", V1 "/diag", "getDiag", "download", BODY_NONE, SCOPE_NODE_READ,
       handle_diag)
 ROUTE("GET", V1 "/diag/tasks", "getDiagTasks", "cursor limit", BODY_NONE,
@@ -348,7 +350,7 @@ ROUTE_IF("PUT", V1 "/access", "setAccess", "", BODY_JSON, SCOPE_ADMIN,
 ROUTE("DELETE", V1 "/access/tickets/{id}", "withdrawTicket", "", BODY_NONE,
       SCOPE_ADMIN, handle_ticket_delete)
 ROUTE("GET", V1 "/audit", "getAudit",
-      "limit cursor since name address action target refused", BODY_NONE,
+      "limit cursor since name address action target refused node", BODY_NONE,
       SCOPE_ADMIN, handle_audit)
 ROUTE("GET", V1 "/nodes", "listNodes", "cursor limit", BODY_NONE,
       SCOPE_NODE_READ, handle_node_list)
@@ -371,6 +373,16 @@ ROUTE_IF("PUT", V1 "/services/{name}", "putService", "", BODY_JSON, SCOPE_ADMIN,
          handle_service_put)
 ROUTE_IF("DELETE", V1 "/services/{name}", "deleteService", "", BODY_NONE,
          SCOPE_ADMIN, handle_service_delete)
+ROUTE("GET", V1 "/services/{name}/call/{+path}", "getFromService", "*",
+      BODY_STREAM, SCOPE_SERVICES_CALL, handle_service_call)
+ROUTE_IF("POST", V1 "/services/{name}/call/{+path}", "postToService", "*",
+         BODY_STREAM, SCOPE_SERVICES_CALL, handle_service_call)
+ROUTE_IF("PUT", V1 "/services/{name}/call/{+path}", "putToService", "*",
+         BODY_STREAM, SCOPE_SERVICES_CALL, handle_service_call)
+ROUTE_IF("PATCH", V1 "/services/{name}/call/{+path}", "patchAtService", "*",
+         BODY_STREAM, SCOPE_SERVICES_CALL, handle_service_call)
+ROUTE_IF("DELETE", V1 "/services/{name}/call/{+path}", "deleteFromService", "*",
+         BODY_STREAM, SCOPE_SERVICES_CALL, handle_service_call)
 
 ROUTE("GET", V1 "/session", "getSession", "", BODY_NONE, SCOPE_NONE,
       handle_session_get)
