@@ -25,6 +25,9 @@
 #include "server/api/status/history.h"
 #include "server/api/uploads/resumable.h"
 #include "server/api/uploads/tus.h"
+#include "server/configs/cleanup.h"
+#include "server/configs/fetches.h"
+#include "server/configs/replicas.h"
 #include "server/http/server.h"
 #include "server/import/imports.h"
 #include "server/kv/channels.h"
@@ -85,6 +88,10 @@ static void on_tick(struct timer *t, void *arg)
     resumables_tick(d->uploads);
     presence_tick(d->presence);
     directory_update(d->directory);
+    if (d->config_replicas != NULL) {
+        config_replicas_tick(d->config_replicas);
+        config_cleanup_tick(d->config_cleanup);
+    }
     if (d->expiry != NULL)
         member_expiry_tick(
             d->expiry, node_settings_now(d->settings)->cluster_expire_after_ms);
@@ -115,6 +122,7 @@ enum err daemon_new(const struct config *config, struct daemon **out,
         return ERR_NOMEM;
     list_init(&d->long_polls);
     list_init(&d->downloads);
+    list_init(&d->config_fetches);
     snprintf(d->boot, sizeof d->boot, "%06x", (unsigned)rng_below(1u << 24));
     e = node_open(config, &d->node, em);
     atomic_init(&d->last_tick_ms, clock_mono_ms());
@@ -365,6 +373,32 @@ static enum err open_images(struct daemon *d)
     return e == ERR_OK ? boot_profiles_new(&profiles, &d->profiles) : e;
 }
 
+static void on_configs_changed(void *arg)
+{
+    struct daemon *d = arg;
+
+    if (d->config_replicas != NULL)
+        config_replicas_reconcile(d->config_replicas);
+    long_polls_notify(d, LONG_POLL_CONFIGS);
+}
+
+static void on_config_news(enum config_news news, const char *name, uint64_t revision, const struct node_id *node, void *arg)
+{
+    fleet_events_note_config(((struct daemon *)arg)->fleet_events, news, name, revision, node);
+}
+
+static enum err open_configs(struct daemon *d)
+{
+    struct consensus *consensus = node_kv_consensus(d->kv);
+    enum err e = configs_new(&(struct configs_config){d->kv, on_configs_changed, on_config_news, d}, &d->configs);
+
+    if (e == ERR_OK)
+        e = config_cleanup_new(d->node, consensus, d->configs, &d->config_cleanup);
+    if (e != ERR_OK)
+        return e;
+    return config_replicas_new(&(struct config_replicas_config){d->node, consensus, d->configs, copies_survey(d->copies), &d->config_fetches}, &d->config_replicas);
+}
+
 enum err daemon_open_services(struct daemon *d, struct errmsg *em)
 {
     enum err e = tunnels_new(d->node, &d->tunnels);
@@ -387,6 +421,8 @@ enum err daemon_open_services(struct daemon *d, struct errmsg *em)
                               &d->settings);
     if (e == ERR_OK)
         e = node_channels_new(d->kv, d->images, &d->channels);
+    if (e == ERR_OK)
+        e = open_configs(d);
     if (e == ERR_OK)
         e = imports_new(
             &(struct imports_config){d->node, d->kv, d->images, d->copies},
@@ -556,6 +592,9 @@ void daemon_free(struct daemon *d)
 
     nbd_free(d->nbd);
     d->nbd = NULL;
+    config_replicas_close(d->config_replicas);
+    config_fetches_close(&d->config_fetches);
+    configs_close(d->configs);
     imports_free(d->imports);
     member_expiry_free(d->expiry);
     node_channels_free(d->channels);
@@ -590,5 +629,8 @@ void daemon_free(struct daemon *d)
     own_log_close(d->log);
     node_close(d->node);
     resumables_free(d->uploads);
+    config_replicas_free(d->config_replicas);
+    config_cleanup_free(d->config_cleanup);
+    configs_free(d->configs);
     free(d);
 }

@@ -66,6 +66,11 @@ struct daemon {
     struct node_channels *channels;
     struct imports *imports;
     struct member_expiry *expiry;
+    struct configs *configs;
+    struct config_replicas *config_replicas;
+    struct config_cleanup *config_cleanup;
+    struct list config_fetches; /* see configs/fetches.h */
+    uint64_t config_failures;   /* that this node's followers have reported */
 
     /* Set by daemon_serve(). */
     struct api *api;

@@ -322,6 +322,7 @@ void store_tag_hold(struct store *s, const struct store_tag *tag,
     struct tag_request r = {.store = s, .done = done, .arg = arg};
 
     r.tag.hash = tag->hash;
+    r.tag.is_sequence = tag->is_sequence;
     start_request(&r, tag->name, STORE_WRITE, hold_tag, answer_set);
 }
 

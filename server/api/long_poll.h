@@ -23,6 +23,7 @@ struct http_job;
 enum long_poll_source {
     LONG_POLL_OTHER,
     LONG_POLL_TRANSFERS,
+    LONG_POLL_CONFIGS,
     LONG_POLL_IMAGES
 };
 

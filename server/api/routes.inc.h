@@ -254,6 +254,34 @@ ROUTE_IF("DELETE", V1 "/images/{name}/{version}/placement",
          "deleteImagePlacement", "auto", BODY_NONE, SCOPE_IMAGES_WRITE,
          handle_placement_delete)
 
+ROUTE("GET", V1 "/configs", "listConfigurations", "cursor limit", BODY_NONE,
+      SCOPE_CONFIGS_READ, handle_config_list)
+ROUTE("GET", V1 "/configs/{name}", "getConfiguration", "after wait", BODY_NONE,
+      SCOPE_CONFIGS_READ, handle_config_get)
+ROUTE_IF("PUT", V1 "/configs/{name}", "publishConfiguration",
+         "kind message wait", BODY_STREAM, SCOPE_CONFIGS_PUBLISH,
+         handle_config_put)
+ROUTE_IF("DELETE", V1 "/configs/{name}", "deleteConfiguration", "", BODY_NONE,
+         SCOPE_CONFIGS_PUBLISH, handle_config_delete)
+ROUTE_IF("POST", V1 "/configs/{name}/rollback", "rollBackConfiguration", "wait",
+         BODY_JSON_OPTIONAL, SCOPE_CONFIGS_PUBLISH, handle_config_rollback)
+ROUTE("GET", V1 "/configs/{name}/revisions", "listRevisions", "cursor limit",
+      BODY_NONE, SCOPE_CONFIGS_READ, handle_config_revisions)
+ROUTE("GET", V1 "/configs/{name}/content", "getRevisionContent",
+      "revision cursor limit format", BODY_NONE, SCOPE_CONFIGS_READ,
+      handle_config_content)
+ROUTE("GET", V1 "/configs/{name}/blob-batch", "getRevisionBatch",
+      "revision hashes sizes", BODY_NONE, SCOPE_CONFIGS_READ,
+      handle_config_batch)
+ROUTE("GET", V1 "/configs/{name}/blobs/{hash}", "getRevisionBlob", "revision",
+      BODY_NONE, SCOPE_CONFIGS_READ, handle_config_blob)
+ROUTE("GET", V1 "/configs/{name}/followers", "listFollowers", "cursor limit",
+      BODY_NONE, SCOPE_CONFIGS_READ, handle_config_followers)
+ROUTE("POST", V1 "/configs/{name}/followers", "reportFollower", "", BODY_JSON,
+      SCOPE_CONFIGS_FOLLOW, handle_config_report)
+ROUTE("DELETE", V1 "/configs/{name}/followers", "forgetFollower", "node path",
+      BODY_NONE, SCOPE_CONFIGS_PUBLISH, handle_config_forget)
+
 ROUTE("GET", V1 "/docs", "listDocs", "cursor limit", BODY_NONE, SCOPE_DOCS_READ,
       handle_doc_list)
 ROUTE("POST", V1 "/docs", "createDoc", "", BODY_JSON, SCOPE_DOCS_WRITE,

@@ -44,6 +44,7 @@ ARROWS: dict[str, set[str]] = {
     "server/nbd": {*NODE, "images"},
     "server/import": {*NODE, "images", "raft", "server/kv", "server/origin"},
     "server/services": NODE,
+    "server/configs": {*NODE, "images", "raft", "server/kv"},
     "server/http": NODE,
     "server/daemon.h": {*NODE, "server/http"},  # the struct that handlers read
     "server/api": {*NODE, "images", "raft", "server/kv", "server/http",

@@ -19,6 +19,7 @@
 #include "server/api/blobs/missing.h"
 #include "server/api/routes.h"
 #include "server/api/share.h"
+#include "server/configs/replicas.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
 #include "server/http/server.h"
@@ -367,15 +368,15 @@ static void delete_unless_last(enum err e, void *arg)
                            on_force_deleted, del);
 }
 
-/* Force deletes the tags of a blob, including those that belong to images. */
+/* Force deletes the tags of a blob, including those that belong to images and configurations. */
 static void delete_if_allowed(enum err e, const struct store_item *items,
                               size_t len, bool more, void *arg)
 {
     struct blob_delete_job *del = arg;
 
     for (size_t i = 0; e == ERR_OK && i < items->tags_len; i++)
-        if (is_image_tag(items->tags[i]) &&
-            !job_may(&del->job, ACL_WRITE, ACL_IMAGE))
+        if ((is_image_tag(items->tags[i]) &&
+            !job_may(&del->job, ACL_WRITE, ACL_IMAGE)) || (config_is_replica_tag(items->tags[i]) && !job_may(&del->job, ACL_WRITE, ACL_CLUSTER)))
             e = ERR_ACCESS;
     if (e == ERR_OK)
         catalogue_sync(del->job.daemon->images, delete_unless_last, del);

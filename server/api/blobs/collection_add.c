@@ -716,7 +716,7 @@ void collection_add(struct call *c, struct collection_body *body)
     add->body = body;
     add->job.timeout_ms = 0;
     e = take_children(add, body);
-    if (e == ERR_OK)
+    if (e == ERR_OK && !body->is_anonymous)
         e = name_files(add, body);
     if (e == ERR_OK)
         e = collection_begin_metadata(store, body->entries, body->len,
@@ -729,7 +729,9 @@ void collection_add(struct call *c, struct collection_body *body)
     if (e == ERR_OK && body->default_name.len > 0)
         e = store_add_name(add->sequence, body->default_name.ptr,
                            body->default_name.len);
-    if (e == ERR_OK && uri_param(&c->uri, "keep") == NULL)
+    if (e == ERR_OK && body->is_anonymous)
+        store_add_keep(add->sequence, STORE_KEEP_CACHE);
+    else if (e == ERR_OK && uri_param(&c->uri, "keep") == NULL)
         e = collection_parts_new(store, body->entries, body->len,
                                  add->children + 1, &add->parts);
     if (e != ERR_OK)

@@ -4,6 +4,7 @@
 #pragma once
 
 #include <jansson.h>
+#include <stdbool.h>
 #include <stddef.h>
 
 #include "base/manifest.h"
@@ -18,6 +19,7 @@ struct collection_body {
     struct hash *children;
     size_t children_len;
     struct slice default_name; /* if the query has none; may be empty */
+    bool is_anonymous; /* a cached collection that gives its files no names */
     /* Makes the reply after success, and takes over `result`. NULL: `result` is the reply. */
     void (*created)(struct call *c, json_t *result);
 };

@@ -651,7 +651,7 @@ static void sequence_found(struct call *c)
     }
 }
 
-void collection_open(struct call *c, call_fn *opened)
+void collection_open_hash(struct call *c, const struct hash *h, call_fn *opened)
 {
     struct find_sequence_job *find =
         call_job(c, sizeof *find, find_sequence_run, find_sequence_release);
@@ -661,10 +661,19 @@ void collection_open(struct call *c, call_fn *opened)
     c->state_free = open != NULL ? open_collection_free : NULL;
     if (open == NULL)
         reply_err(c, ERR_NOMEM, SUBJECT_NODE, NULL);
-    if (find == NULL || open == NULL || !read_hash(c, c->args[0], &find->hash))
+    if (find == NULL || open == NULL)
         return;
+    find->hash = *h;
     open->opened = opened;
     open->view = collection_cache_get(c->daemon->collections, &find->hash);
     find->is_known = open->view != NULL;
     call_run_any(c, sequence_found);
+}
+
+void collection_open(struct call *c, call_fn *opened)
+{
+    struct hash h;
+
+    if (read_hash(c, c->args[0], &h))
+        collection_open_hash(c, &h, opened);
 }

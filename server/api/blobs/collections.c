@@ -443,11 +443,17 @@ static void reply_archive(struct call *c)
     reply_attachment(c, name);
 }
 
+void collection_reply(struct call *c)
+{
+    if (uri_param(&c->uri, "format") != NULL)
+        reply_archive(c);
+    else
+        list_entries(c);
+}
+
 void handle_collection_get(struct call *c)
 {
-    bool is_archive = uri_param(&c->uri, "format") != NULL;
-
-    collection_open(c, is_archive ? reply_archive : list_entries);
+    collection_open(c, collection_reply);
 }
 
 /* ---- one file of it --------------------------------------------------------*/

@@ -1,6 +1,7 @@
 /* Tags: names that keep blobs. Clients can read the tags of replicas (images/copies.h) and of
- * leases (images/leases.h) but not change them. The exception: they can delete the tag of a
- * replica whose image is not in the catalogue, as after the node has left a cluster. */
+ * leases (images/leases.h) and of configurations (configs/replicas.h) but not change them. The
+ * exception: they can delete the tag of a replica whose image is not in the catalogue, as after the
+ * node has left a cluster. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -9,6 +10,7 @@
 #include "images/leases.h"
 #include "server/api/blobs/blobs.h"
 #include "server/api/routes.h"
+#include "server/configs/replicas.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
 #include "store/store.h"
@@ -171,10 +173,10 @@ bool check_new_tag(struct call *c, const char *pointer, const char *name)
 {
     if (!check_tag(c, pointer, name))
         return false;
-    if (!is_image_tag(name))
+    if (!is_image_tag(name) && !config_is_replica_tag(name))
         return true;
-    reply_problem(c, PROBLEM_TAG_RESERVED, "The tag %s is reserved for images.",
-                  name);
+    reply_problem(c, PROBLEM_TAG_RESERVED, "The tag %s is reserved for %s.",
+ name, is_image_tag(name) ? "images" : "configurations");
     return false;
 }
 

@@ -17,6 +17,7 @@
 #include "server/api/routes.h"
 #include "server/api/status/events.h"
 #include "server/api/status/sse.h"
+#include "server/configs/record.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
 #include "server/import/import_lock.h"
@@ -46,12 +47,15 @@ static struct slice slice_of_text(const char *s)
     return (struct slice){(const uint8_t *)s, strlen(s)};
 }
 
-/* The keys of imports contain hashes and URLs, which the scopes of this API do not cover. */
+/* The keys of imports and configurations contain hashes, URLs and the output of commands, which
+ * the scopes of this API do not cover. */
 static bool is_hidden(const uint8_t *key, size_t len)
 {
-    size_t prefix = strlen(IMPORT_KEY_PREFIX);
+    struct slice all = {key, len};
 
-    return len >= prefix && memcmp(key, IMPORT_KEY_PREFIX, prefix) == 0;
+    return kv_has_prefix(all, slice_of_text(IMPORT_KEY_PREFIX)) ||
+           kv_has_prefix(all, slice_of_text(CONFIG_KEY_PREFIX)) ||
+           kv_has_prefix(all, slice_of_text(CONFIG_FOLLOWER_PREFIX));
 }
 
 void kv_describe_missing(const struct daemon *daemon, struct errmsg *em)

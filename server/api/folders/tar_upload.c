@@ -9,6 +9,8 @@
  *
  * The reader works only while the connection is suspended. The two threads thus share their state
  * without a lock, and a call that ends finds its reader waiting. */
+#include "server/api/folders/tar_upload.h"
+
 #include <pthread.h>
 #include <semaphore.h>
 #include <stdatomic.h>
@@ -31,6 +33,7 @@
 
 struct tar_upload {
     struct call *call;
+    const struct tar_consumer *consumer; /* NULL: PUT /collections */
     struct upload_target target;
     struct tar_config config;
     struct tar_files *files;
@@ -189,6 +192,10 @@ static void collection_created(struct call *c, json_t *result)
     /* Otherwise the content of the skipped files is discarded. */
     if (count == 0)
         tar_files_keep(u->files);
+    if (u->consumer != NULL) {
+        u->consumer->take(c, result);
+        return;
+    }
     result = json_put(result, "skipped_count", json_u64(count));
     reply_json(
         c, 201,
@@ -204,13 +211,17 @@ static void create_collection(struct call *c, struct tar_upload *u)
     struct slice first = manifest_top(&l->entries[0].path);
     struct slice last = manifest_top(&l->entries[l->len - 1].path);
 
+    if (u->consumer != NULL && !u->consumer->accepts(c, l))
+        return;
     u->body = (struct collection_body){.entries = l->entries,
                                        .len = l->len,
                                        .children = l->children,
                                        .children_len = l->children_len,
+                                       .is_anonymous = u->consumer != NULL,
                                        .created = collection_created};
     l->children = NULL;
-    if (u->target.name_len == 0 && manifest_compare(&first, &last) == 0)
+    if (u->consumer == NULL && u->target.name_len == 0 &&
+        manifest_compare(&first, &last) == 0)
         u->body.default_name = first;
     collection_add(c, &u->body);
 }
@@ -268,7 +279,7 @@ static void start_reader(struct call *c, struct tar_upload *u)
         reply_err(c, ERR_NOMEM, SUBJECT_NODE, NULL);
 }
 
-void handle_tar_upload(struct call *c)
+void tar_upload_begin(struct call *c, const struct tar_consumer *consumer)
 {
     struct tar_upload *u = calloc(1, sizeof *u);
 
@@ -277,6 +288,7 @@ void handle_tar_upload(struct call *c)
         return;
     }
     u->call = c;
+    u->consumer = consumer;
     buf_init(&u->input, INPUT_BYTES);
     sem_init(&u->turn, 0, 0);
     c->state = u;
@@ -290,4 +302,9 @@ void handle_tar_upload(struct call *c)
     else if (upload_is_welcome(c) && upload_read_target(c, NULL, &u->target) &&
              read_flag(c, "times", &u->config.keeps_times))
         start_reader(c, u);
+}
+
+void handle_tar_upload(struct call *c)
+{
+    tar_upload_begin(c, NULL);
 }

@@ -286,6 +286,7 @@ static enum acl_kind kind_of(const struct event_facts *facts)
     case EVENT_BLOB_REMOVED:
     case EVENT_TAG:
     case EVENT_TRANSFER:
+    case EVENT_CONFIG:
         return ACL_BLOB;
     case EVENT_DOC:
         return ACL_DOCUMENT;

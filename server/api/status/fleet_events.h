@@ -1,4 +1,4 @@
-/* The events `image`, `channel`, `replicas`, `member` and `service`.
+/* The events `image`, `channel`, `replicas`, `member`, `service` and `config`.
  *
  * One cause can change thousands of images: a join, or a member that goes offline. Each type is
  * therefore limited to FLEET_EVENTS_PER_S. Beyond that rate, one event with the news "many" replaces
@@ -10,6 +10,7 @@
 #include "base/err.h"
 #include "crypto/id.h"
 #include "images/image_news.h"
+#include "server/configs/configs.h"
 
 struct daemon;
 struct fleet_events;
@@ -30,5 +31,8 @@ void fleet_events_note_image(struct fleet_events *f,
 /* A directory_news_fn; `arg` is the struct fleet_events. */
 void fleet_events_note_service(const struct node_id *node, const char *name,
                                bool is_offered, void *arg);
+/* As configs_config.news. */
+void fleet_events_note_config(struct fleet_events *f, enum config_news news,
+                              const char *name, uint64_t revision, const struct node_id *node);
 /* The member list has changed, or a member has connected or disconnected. */
 void fleet_events_note_members(struct fleet_events *f);

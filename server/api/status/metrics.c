@@ -28,6 +28,7 @@
 #include "server/api/routes.h"
 #include "server/api/status/node.h"
 #include "server/api/status/prometheus.h"
+#include "server/configs/replicas.h"
 #include "server/http/reply.h"
 #include "server/http/server.h"
 #include "server/services/directory.h"
@@ -46,6 +47,7 @@ struct metrics_job {
     char offline[OFFLINE_MAX][PROMETHEUS_INSTANCE_SIZE];
     size_t offline_len;
     uint64_t failed_import_ms;
+    uint64_t configs, short_configs, config_failures;
     uint64_t own_services, online_services, offline_services;
 };
 
@@ -1135,11 +1137,41 @@ static void add_services(struct metrics *m, const struct metrics_job *job)
                     registry_expire(job->stats.job.daemon->registry));
 }
 
+static void count_configs(struct metrics_job *job)
+{
+    struct daemon *d = job->stats.job.daemon;
+    const struct configuration *c;
+
+    job->config_failures = d->config_failures;
+    if (d->config_replicas == NULL)
+        return;
+    config_replicas_survey(d->config_replicas);
+    for (size_t it = 0; (c = configs_next(d->configs, &it)) != NULL;) {
+        struct config_replica_count count;
+
+        if (c->record.len == 0)
+            continue;
+        count = config_replicas_count(d->config_replicas, c, &c->record.at[0].hash);
+        job->configs++;
+        job->short_configs += count.online < count.wanted;
+    }
+}
+
+static void add_configs(struct metrics *m, const struct metrics_job *job)
+{
+    metrics_gauge(m, "firn_configs", "Configurations of the cluster.", job->configs);
+    metrics_gauge(m, "firn_configs_underreplicated",
+                  "Configurations whose current revision has too few replicas online.", job->short_configs);
+    metrics_counter(m, "firn_config_failures_total",
+                    "Revisions that a follower on this node could not apply.", job->config_failures);
+}
+
 static void metrics_run(void *arg)
 {
     struct metrics_job *job = arg;
     enum err e = list_offline(job);
 
+    count_configs(job);
     if (e == ERR_OK)
         e = count_services(job);
     if (e != ERR_OK) {
@@ -1177,6 +1209,7 @@ static void answered(struct call *c)
     add_offline(&m, job);
     metrics_keys(&m, s);
     add_services(&m, job);
+    add_configs(&m, job);
     add_service_calls(&m, c->daemon);
     metrics_gauge(&m, "firn_http_sse_clients", "Open event streams.",
                   s->event_clients);
