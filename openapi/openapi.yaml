@@ -43,6 +43,8 @@ tags:
     description: Names for blobs; a blob with a tag is kept
   - name: images
     description: VM disks and other large files, with versions and replicas
+  - name: configs
+    description: Files and folders that followers keep current on other machines
   - name: docs
     description: Documents, which are sets of keys replicated among nodes
   - name: transfers
@@ -396,6 +398,7 @@ paths:
         | `replicas` | `{"news","name","version","hash","wanted","online","short"}`; `news` is `too_few` when a shortage begins, `reached` when it ends, and otherwise `changed` |
         | `member` | `{"news","id","name"}`; `news` is `joined`, `left`, `removed`, `offline` or `online`. When this node joins or leaves, the event has its own id |
         | `service` | `{"news","name","node","node_name"}`; `news` is `added` or `removed` |
+        | `config` | `{"news","name","revision","node","node_name"}`; `news` is `published` or `deleted`, or `applied` or `failed` for a follower. The event requires `blobs:read` |
         | `request_failed` | `{"news","request_id","operation","method","route","status","code","forwarded_by"}` with `news` `failed`; the log has the details under `request_id`. `code` is null if another node sent the error |
         | `reset` | `{"reason"}`: events between the last one received and the next were lost; read the lists again |
 
@@ -2526,6 +2529,341 @@ paths:
         "400": {$ref: "#/components/responses/Problem"}
         "404": {$ref: "#/components/responses/Problem"}
         "412": {$ref: "#/components/responses/PreconditionFailed"}
+        default: {$ref: "#/components/responses/Problem"}
+  /api/v1/configs:
+    get:
+      operationId: listConfigurations
+      security: [{token: ["configs:read"]}]
+      tags: [configs]
+      summary: List the configurations
+      description: |
+        The list comes from this node's copy of the keys. It is empty without a cluster.
+      parameters:
+        - {$ref: "#/components/parameters/Cursor"}
+        - {$ref: "#/components/parameters/OptionalLimit"}
+      responses:
+        "200":
+          description: The current revision of each configuration, by name.
+          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}, Link: {$ref: "#/components/headers/Link"}}
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [items, next]
+                properties:
+                  items: {type: array, items: {$ref: "#/components/schemas/Configuration"}}
+                  next: {$ref: "#/components/schemas/Next"}
+        "400": {$ref: "#/components/responses/Problem"}
+        default: {$ref: "#/components/responses/Problem"}
+  /api/v1/configs/{name}:
+    parameters:
+      - {$ref: "#/components/parameters/ConfigName"}
+    get:
+      operationId: getConfiguration
+      security: [{token: ["configs:read"]}]
+      tags: [configs]
+      summary: The current revision of a configuration
+      description: |
+        Without `wait`, the node asks the Raft leader, and uses its own copy of the keys if the leader
+        does not respond. With `wait`, the response comes as soon as that copy has a revision greater
+        than `after`. When the time is over, the response is the unchanged revision, or `404`.
+      parameters:
+        - {name: after, in: query, description: The revision that the client already has., schema: {type: integer, minimum: 0, default: 0}, example: 6}
+        - {name: wait, in: query, description: Seconds to wait for a later revision., schema: {type: number, minimum: 0, maximum: 600, default: 0}, example: 30}
+        - {$ref: "#/components/parameters/IfNoneMatch"}
+      responses:
+        "200": {$ref: "#/components/responses/Configuration"}
+        "400": {$ref: "#/components/responses/Problem"}
+        "404": {$ref: "#/components/responses/Problem"}
+        "412": {$ref: "#/components/responses/PreconditionFailed"}
+        default: {$ref: "#/components/responses/Problem"}
+    put:
+      operationId: publishConfiguration
+      security: [{token: ["configs:publish"]}]
+      tags: [configs]
+      summary: Publish a file or folder as the next revision
+      description: |
+        The body is an archive as for `putCollection`, such as the output of `tar c -C FOLDER .`.
+        Modes, symbolic links and empty folders are kept; owners and times are not. The node refuses
+        a link that leaves the folder, and any entry that `putCollection` would skip.
+
+        The response is `201` for a new revision, and `200` if the current revision has this content.
+        It is sent once another permanent member has the content, or at once if none is online.
+        The `ETag` is the number of the revision. Of several publishers with one `If-Match`, one wins.
+      parameters:
+        - {name: kind, in: query, description: "With `file`, the archive has one file, which followers write under a name of their own.", schema: {type: string, enum: [folder, file], default: folder}}
+        - {name: message, in: query, description: One line of at most 200 bytes for the history., schema: {type: string, maxLength: 200}, example: Raise the timeout}
+        - {$ref: "#/components/parameters/ConfigWait"}
+        - {$ref: "#/components/parameters/IfMatch"}
+        - {$ref: "#/components/parameters/IfNoneMatch"}
+        - {$ref: "#/components/parameters/ContentDigest"}
+      requestBody:
+        required: true
+        content:
+          application/x-tar: {schema: {type: string, format: binary}}
+      responses:
+        "200": {$ref: "#/components/responses/Configuration"}
+        "201": {$ref: "#/components/responses/Configuration"}
+        "400": {$ref: "#/components/responses/Problem"}
+        "409": {$ref: "#/components/responses/Problem"}
+        "412": {$ref: "#/components/responses/PreconditionFailed"}
+        "413": {$ref: "#/components/responses/Problem"}
+        "415": {$ref: "#/components/responses/Problem"}
+        "503": {$ref: "#/components/responses/Problem"}
+        "504": {$ref: "#/components/responses/Problem"}
+        "507": {$ref: "#/components/responses/Problem"}
+        default: {$ref: "#/components/responses/Problem"}
+    delete:
+      operationId: deleteConfiguration
+      security: [{token: ["configs:publish"]}]
+      tags: [configs]
+      summary: Delete a configuration with all its revisions
+      description: |
+        Followers keep their files. If the name is published again, its numbering continues.
+      parameters:
+        - {$ref: "#/components/parameters/IfMatch"}
+        - {$ref: "#/components/parameters/IfNoneMatch"}
+      responses:
+        "204": {$ref: "#/components/responses/Done"}
+        "400": {$ref: "#/components/responses/Problem"}
+        "404": {$ref: "#/components/responses/Problem"}
+        "409": {$ref: "#/components/responses/Problem"}
+        "412": {$ref: "#/components/responses/PreconditionFailed"}
+        "503": {$ref: "#/components/responses/Problem"}
+        default: {$ref: "#/components/responses/Problem"}
+  /api/v1/configs/{name}/rollback:
+    parameters:
+      - {$ref: "#/components/parameters/ConfigName"}
+    post:
+      operationId: rollBackConfiguration
+      security: [{token: ["configs:publish"]}]
+      tags: [configs]
+      summary: Publish the content of an earlier revision again
+      description: |
+        The content gets a new number. Conditions and responses are those of `publishConfiguration`.
+      parameters:
+        - {$ref: "#/components/parameters/ConfigWait"}
+        - {$ref: "#/components/parameters/IfMatch"}
+        - {$ref: "#/components/parameters/IfNoneMatch"}
+        - {$ref: "#/components/parameters/ContentDigest"}
+      requestBody:
+        required: false
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              properties:
+                revision: {type: [integer, "null"], minimum: 1, description: The default is the revision before the current one.}
+                message: {type: [string, "null"], maxLength: 200}
+            example: {revision: 5}
+      responses:
+        "200": {$ref: "#/components/responses/Configuration"}
+        "201": {$ref: "#/components/responses/Configuration"}
+        "400": {$ref: "#/components/responses/Problem"}
+        "404": {$ref: "#/components/responses/Problem"}
+        "409": {$ref: "#/components/responses/Problem"}
+        "412": {$ref: "#/components/responses/PreconditionFailed"}
+        "413": {$ref: "#/components/responses/Problem"}
+        "415": {$ref: "#/components/responses/Problem"}
+        "503": {$ref: "#/components/responses/Problem"}
+        "504": {$ref: "#/components/responses/Problem"}
+        default: {$ref: "#/components/responses/Problem"}
+  /api/v1/configs/{name}/revisions:
+    parameters:
+      - {$ref: "#/components/parameters/ConfigName"}
+    get:
+      operationId: listRevisions
+      security: [{token: ["configs:read"]}]
+      tags: [configs]
+      summary: List the latest ten revisions
+      parameters:
+        - {$ref: "#/components/parameters/Cursor"}
+        - {$ref: "#/components/parameters/OptionalLimit"}
+      responses:
+        "200":
+          description: The revisions, newest first.
+          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}, Link: {$ref: "#/components/headers/Link"}}
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [items, next]
+                properties:
+                  items: {type: array, items: {$ref: "#/components/schemas/Revision"}}
+                  next: {$ref: "#/components/schemas/Next"}
+        "400": {$ref: "#/components/responses/Problem"}
+        "404": {$ref: "#/components/responses/Problem"}
+        default: {$ref: "#/components/responses/Problem"}
+  /api/v1/configs/{name}/content:
+    parameters:
+      - {$ref: "#/components/parameters/ConfigName"}
+    get:
+      operationId: getRevisionContent
+      security: [{token: ["configs:read"]}]
+      tags: [configs]
+      summary: List the entries of a revision, or download it as an archive
+      description: |
+        The response is that of `getCollection`. Unless the request has a `cursor`, the node first
+        fetches the files that it lacks, and stores them as cached files.
+      parameters:
+        - {$ref: "#/components/parameters/Revision"}
+        - {$ref: "#/components/parameters/Cursor"}
+        - {$ref: "#/components/parameters/Limit"}
+        - {name: format, in: query, schema: {type: string, enum: [tar, zip]}}
+      responses:
+        "200":
+          description: One page, or the archive.
+          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}, Link: {$ref: "#/components/headers/Link"}}
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [hash, names, files, bytes, items, next]
+                properties:
+                  hash: {$ref: "#/components/schemas/Hash"}
+                  names: {$ref: "#/components/schemas/FileNames"}
+                  files: {type: integer, minimum: 0}
+                  bytes: {type: [integer, "null"], minimum: 0}
+                  items: {type: array, items: {$ref: "#/components/schemas/CollectionEntry"}}
+                  next: {$ref: "#/components/schemas/Next"}
+            application/x-tar: {schema: {type: string, format: binary}}
+            application/zip: {schema: {type: string, format: binary}}
+        "400": {$ref: "#/components/responses/Problem"}
+        "404": {$ref: "#/components/responses/Problem"}
+        "503": {$ref: "#/components/responses/Problem"}
+        "507": {$ref: "#/components/responses/Problem"}
+        default: {$ref: "#/components/responses/Problem"}
+  /api/v1/configs/{name}/blob-batch:
+    parameters:
+      - {$ref: "#/components/parameters/ConfigName"}
+    get:
+      operationId: getRevisionBatch
+      security: [{token: ["configs:read"]}]
+      tags: [configs]
+      summary: Download many small files of a revision
+      description: |
+        The response is that of `getBlobBatch`. Call `getRevisionContent` first, which fetches the files.
+      parameters:
+        - {$ref: "#/components/parameters/Revision"}
+        - {name: hashes, in: query, required: true, description: "1 to 100 hashes, separated by commas.", schema: {type: string, pattern: "^[0-9a-f]{64}(,[0-9a-f]{64}){0,99}$"}, example: af1349b9f5f9a1a6a0404dea36dcc9499bcb25c9adc112b7cc9a93cae41f3262}
+        - {name: sizes, in: query, description: Omit all content., schema: {type: boolean, default: false}}
+      responses:
+        "200":
+          description: The items.
+          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}}
+          content:
+            application/octet-stream: {schema: {type: string, format: binary}}
+        "400": {$ref: "#/components/responses/Problem"}
+        "404": {$ref: "#/components/responses/Problem"}
+        default: {$ref: "#/components/responses/Problem"}
+  /api/v1/configs/{name}/blobs/{hash}:
+    parameters:
+      - {$ref: "#/components/parameters/ConfigName"}
+      - {$ref: "#/components/parameters/Hash"}
+    get:
+      operationId: getRevisionBlob
+      security: [{token: ["configs:read"]}]
+      tags: [configs]
+      summary: Download one file of a revision
+      description: |
+        The response is that of `getBlob`. Call `getRevisionContent` first, which fetches the files.
+      parameters:
+        - {$ref: "#/components/parameters/Revision"}
+        - {name: Range, in: header, schema: {type: string}, example: bytes=0-99}
+        - {name: If-None-Match, in: header, schema: {type: string}}
+      responses:
+        "200":
+          description: All bytes.
+          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}, ETag: {$ref: "#/components/headers/ETag"}}
+          content:
+            application/octet-stream: {schema: {type: string, format: binary}}
+            application/vnd.firn.sparse: {schema: {type: string, format: binary}}
+        "206":
+          description: The requested ranges.
+          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}, ETag: {$ref: "#/components/headers/ETag"}}
+          content:
+            application/octet-stream: {schema: {type: string, format: binary}}
+            multipart/byteranges: {schema: {type: string, format: binary}}
+        "304": {$ref: "#/components/responses/NotModified"}
+        "400": {$ref: "#/components/responses/Problem"}
+        "404": {$ref: "#/components/responses/Problem"}
+        "416": {$ref: "#/components/responses/Problem"}
+        default: {$ref: "#/components/responses/Problem"}
+  /api/v1/configs/{name}/followers:
+    parameters:
+      - {$ref: "#/components/parameters/ConfigName"}
+    get:
+      operationId: listFollowers
+      security: [{token: ["configs:read"]}]
+      tags: [configs]
+      summary: List which follower has applied which revision
+      parameters:
+        - {$ref: "#/components/parameters/Cursor"}
+        - {$ref: "#/components/parameters/OptionalLimit"}
+      responses:
+        "200":
+          description: The followers, by node and path.
+          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}, Link: {$ref: "#/components/headers/Link"}}
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [revision, items, next]
+                properties:
+                  revision: {type: integer, minimum: 1, description: The current revision.}
+                  items: {type: array, items: {$ref: "#/components/schemas/Follower"}}
+                  next: {$ref: "#/components/schemas/Next"}
+        "400": {$ref: "#/components/responses/Problem"}
+        "404": {$ref: "#/components/responses/Problem"}
+        default: {$ref: "#/components/responses/Problem"}
+    post:
+      operationId: reportFollower
+      security: [{token: ["configs:follow"]}]
+      tags: [configs]
+      summary: Report the status of a follower on this node
+      description: |
+        The path identifies the follower, and a node can have 32 for one configuration. A report that
+        equals the previous one writes nothing. Any other report is a write of a consistent key.
+      parameters:
+        - {$ref: "#/components/parameters/ContentDigest"}
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              required: [path]
+              properties:
+                path: {type: string, minLength: 1, maxLength: 1024}
+                revision: {type: [integer, "null"], minimum: 1, description: The revision that is at the path.}
+                failed_revision: {type: [integer, "null"], minimum: 1}
+                error: {type: [string, "null"], description: "The reason for the failure, of which 2,000 bytes are kept."}
+            example: {path: /etc/nginx/conf.d, revision: 7}
+      responses:
+        "204": {$ref: "#/components/responses/Done"}
+        "400": {$ref: "#/components/responses/Problem"}
+        "404": {$ref: "#/components/responses/Problem"}
+        "409": {$ref: "#/components/responses/Problem"}
+        "413": {$ref: "#/components/responses/Problem"}
+        "415": {$ref: "#/components/responses/Problem"}
+        "503": {$ref: "#/components/responses/Problem"}
+        default: {$ref: "#/components/responses/Problem"}
+    delete:
+      operationId: forgetFollower
+      security: [{token: ["configs:publish"]}]
+      tags: [configs]
+      summary: Remove a follower that no longer runs from the list
+      parameters:
+        - {name: node, in: query, required: true, schema: {$ref: "#/components/schemas/NodeId"}}
+        - {name: path, in: query, description: The default is all paths of the node., schema: {type: string}}
+      responses:
+        "204": {$ref: "#/components/responses/Done"}
+        "400": {$ref: "#/components/responses/Problem"}
+        "404": {$ref: "#/components/responses/Problem"}
+        "409": {$ref: "#/components/responses/Problem"}
+        "503": {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
   /api/v1/docs:
     get:
@@ -5658,6 +5996,9 @@ components:
         descriptor is passed.
       schema: {type: string}
       example: "sha-256=:47DEQpj8HBSa+/TImW+5JCeuQeRkm5NMpJWZG3hSuFU=:"
+    ConfigName: {name: name, in: path, required: true, schema: {$ref: "#/components/schemas/ImageWord"}, example: nginx}
+    Revision: {name: revision, in: query, description: The default is the current revision., schema: {type: integer, minimum: 0}, example: 7}
+    ConfigWait: {name: wait, in: query, description: "Seconds to wait for a replica on another member, before the request fails with `config_unreplicated`. 0 does not wait.", schema: {type: number, minimum: 0, maximum: 600, default: 30}, example: 30}
     ImageName:
       name: name
       in: path
@@ -5902,6 +6243,11 @@ components:
         application/octet-stream: {schema: {type: string, format: binary}}
         application/vnd.firn.sparse: {schema: {type: string, format: binary}}
   responses:
+    Configuration:
+      description: The configuration.
+      headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}, ETag: {$ref: "#/components/headers/Version"}}
+      content:
+        application/json: {schema: {$ref: "#/components/schemas/Configuration"}}
     CompletedTransfer:
       description: With `wait`, the completed transfer.
       headers:
@@ -7799,6 +8145,63 @@ components:
           type: string
           enum: [complete, partial, absent]
           description: The state of the file on this node.
+    Revision:
+      type: object
+      required: [revision, hash, kind, files, bytes, published, by, node, node_name, message, rollback_of]
+      properties:
+        revision: {type: integer, minimum: 1}
+        hash: {$ref: "#/components/schemas/Hash"}
+        kind: {type: string, enum: [folder, file]}
+        files: {type: integer, minimum: 0}
+        bytes: {$ref: "#/components/schemas/Bytes"}
+        published: {$ref: "#/components/schemas/Time"}
+        by: {type: [string, "null"], description: The user or token of the publisher; null for a local caller.}
+        node: {$ref: "#/components/schemas/NodeId", description: The node of the publisher.}
+        node_name: {type: [string, "null"]}
+        message: {type: [string, "null"]}
+        rollback_of: {type: [integer, "null"], description: The revision whose content was restored.}
+    Configuration:
+      type: object
+      description: A name with its current revision.
+      required: [name, replicas, replicas_wanted, revision, hash, kind, files, bytes, published, by, node, node_name, message, rollback_of]
+      properties:
+        name: {$ref: "#/components/schemas/ImageWord"}
+        revision: {type: integer, minimum: 1}
+        hash: {$ref: "#/components/schemas/Hash"}
+        kind: {type: string, enum: [folder, file]}
+        files: {type: integer, minimum: 0}
+        bytes: {$ref: "#/components/schemas/Bytes"}
+        published: {$ref: "#/components/schemas/Time"}
+        by: {type: [string, "null"], description: The user or token of the publisher; null for a local caller.}
+        node: {$ref: "#/components/schemas/NodeId", description: The node of the publisher.}
+        node_name: {type: [string, "null"]}
+        message: {type: [string, "null"]}
+        rollback_of: {type: [integer, "null"], description: The revision whose content was restored.}
+        replicas: {type: integer, minimum: 0, description: Online members that keep this revision.}
+        replicas_wanted: {type: integer, minimum: 0}
+        changed: {type: boolean, description: "After a publication or rollback: the request has created the revision."}
+        followers:
+          type: object
+          description: In the list, the number of followers in each state.
+          required: [applied, failed, pending, offline]
+          properties:
+            applied: {type: integer, minimum: 0}
+            failed: {type: integer, minimum: 0}
+            pending: {type: integer, minimum: 0}
+            offline: {type: integer, minimum: 0}
+    Follower:
+      type: object
+      required: [node, node_name, online, path, state, revision, failed_revision, error, reported]
+      properties:
+        node: {$ref: "#/components/schemas/NodeId"}
+        node_name: {type: [string, "null"]}
+        online: {type: boolean, description: The node is online. The follower itself may have stopped.}
+        path: {type: string}
+        state: {type: string, enum: [applied, failed, pending, offline], description: "With regard to the current revision. `offline` is `pending` on a node that is offline."}
+        revision: {type: [integer, "null"], description: The revision that is at the path.}
+        failed_revision: {type: [integer, "null"]}
+        error: {type: [string, "null"]}
+        reported: {$ref: "#/components/schemas/Time"}
     Tag:
       type: object
       required: [name, hash, format]
@@ -8249,6 +8652,7 @@ components:
         revision: {type: integer, description: "The current revision of `key`, or 0 if it does not exist."}
         transfer: {$ref: "#/components/schemas/Transfer", description: The transfer that the request waited for.}
         placement: {$ref: "#/components/schemas/Placement", description: The placement that the request waited for.}
+        configuration: {$ref: "#/components/schemas/Configuration", description: "The published revision, for `config_unreplicated`."}
         nodes: {type: array, maxItems: 16, description: "Ids, for `node_ambiguous`.", items: {$ref: "#/components/schemas/NodeId"}}
         hash: {$ref: "#/components/schemas/Hash", description: "Hash of the file, for `file_missing`."}
         lines: {type: integer, minimum: 0, description: This member and the following ones report the progress of a bulk write.}
@@ -8283,6 +8687,10 @@ components:
         - login_ends_here
         - cannot_listen
         - no_cluster
+        - config_not_found
+        - config_limit
+        - config_unavailable
+        - config_unreplicated
         - kv_not_found
         - kv_no_majority
         - kv_unknown

@@ -90,8 +90,10 @@ struct config_holding {
     size_t len;
 };
 
+/* An empty holding has no key, so an empty value is invalid. */
 ERR_RESULT enum err config_holding_parse(struct slice value,
                                          struct config_holding *out);
+/* Does the holding list this collection? */
 bool config_holding_has(const struct config_holding *h, const struct hash *hash);
 
 /* The status of one follower. */

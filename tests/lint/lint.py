@@ -49,10 +49,11 @@ ARROWS: dict[str, set[str]] = {
     "server/daemon.h": {*NODE, "server/http"},  # the struct that handlers read
     "server/api": {*NODE, "images", "raft", "server/kv", "server/http",
                    "server/import", "server/origin", "unpack", "server/services",
-                   "server/nbd", "server/logs", "server/daemon.h"},
+                   "server/nbd", "server/logs", "server/daemon.h",
+                   "server/configs"},
     "server": {*NODE, "images", "raft", "server/kv", "server/nat", "server/nbd",
                "server/http", "server/daemon.h", "server/api", "server/services",
-               "server/logs", "server/import"},
+               "server/logs", "server/import", "server/configs"},
     "lib": NODE,
     "cli": {*LOW, "store", "unpack"},  # store/backup.h: a directory, not a node
 }
@@ -81,7 +82,7 @@ FOREIGN = [
     ("systemd/", r"server/[^/]*$"),
     ("microhttpd.h", r"server/(http|api)/"),
     ("archive", r"server/api/"),
-    ("jansson.h", r"server/(http|import|api)/|cli/|p2p/images/"),
+    ("jansson.h", r"server/(configs|http|import|api)/|cli/|p2p/images/"),
     ("fuse", r"cli/mount/"),
     ("ldns/", r"server/nat/"),
     ("miniupnpc/", r"server/nat/"),

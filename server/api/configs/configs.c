@@ -17,12 +17,12 @@
 
 static void config_job_release(void *arg)
 {
-    json_decref(((struct config_job *)arg)->result);
+    json_decref(((struct configuration_job *)arg)->result);
 }
 
 void *config_job_new(struct call *c, size_t size, job_fn *run)
 {
-    struct config_job *j;
+    struct configuration_job *j;
 
     if (c->args[0] != NULL && !image_name_is_valid(c->args[0])) {
         reply_invalid(c, "?name", IMAGE_NAME_RULE);
@@ -37,7 +37,7 @@ void *config_job_new(struct call *c, size_t size, job_fn *run)
     return j;
 }
 
-void config_job_finish(struct config_job *j, enum err e)
+void config_job_finish(struct configuration_job *j, enum err e)
 {
     kv_describe_err(&j->job, e, true);
     job_finish(&j->job, e);
@@ -45,10 +45,11 @@ void config_job_finish(struct config_job *j, enum err e)
 
 static void on_refreshed(enum err e, void *arg)
 {
-    struct config_job *j = arg;
+    struct configuration_job *j = arg;
     const struct config_revision *r =
         e == ERR_OK && job_is_open(&j->job)
-            ? configs_find_revision(j->job.daemon->configs, j->name, j->revision)
+            ? configs_find_revision(j->job.daemon->configs, j->name,
+                                    j->revision)
             : NULL;
 
     if (r != NULL)
@@ -58,7 +59,7 @@ static void on_refreshed(enum err e, void *arg)
 }
 
 /* A numbered revision never changes, so the leader is needed only if this node lacks it. */
-void config_job_find(struct config_job *j, config_found_fn *then)
+void config_job_find(struct configuration_job *j, config_found_fn *then)
 {
     struct configs *k = j->job.daemon->configs;
 
@@ -72,7 +73,7 @@ void config_job_find(struct config_job *j, config_found_fn *then)
 
 bool config_job_succeeded(struct call *c)
 {
-    const struct config_job *j = c->job;
+    const struct configuration_job *j = c->job;
 
     if (j->job.err == ERR_OK)
         return true;
@@ -95,7 +96,7 @@ bool config_job_succeeded(struct call *c)
     return false;
 }
 
-json_t *config_job_take(struct config_job *j)
+json_t *config_job_take(struct configuration_job *j)
 {
     json_t *result = j->result;
 
@@ -144,8 +145,8 @@ json_t *json_configuration(struct daemon *d, const struct configuration *c)
 
 /* ---- GET /configs/{name} --------------------------------------------------*/
 
-struct get_job {
-    struct config_job config;
+struct current_job {
+    struct configuration_job config;
     struct long_poll poll;
     uint64_t after;
     /* ---- */
@@ -154,7 +155,7 @@ struct get_job {
 
 static bool is_newer(struct long_poll *p)
 {
-    const struct get_job *get = LIST_ENTRY(p, struct get_job, poll);
+    const struct current_job *get = LIST_ENTRY(p, struct current_job, poll);
     const struct config_revision *r = configs_find_revision(
         get->config.job.daemon->configs, get->config.name, 0);
 
@@ -163,7 +164,7 @@ static bool is_newer(struct long_poll *p)
 
 static void take_current(struct long_poll *p)
 {
-    struct get_job *get = LIST_ENTRY(p, struct get_job, poll);
+    struct current_job *get = LIST_ENTRY(p, struct current_job, poll);
     struct daemon *d = get->config.job.daemon;
     const struct configuration *c = configs_find(d->configs, get->config.name);
 
@@ -176,7 +177,7 @@ static void take_current(struct long_poll *p)
 
 static void start_poll(enum err e, void *arg)
 {
-    struct get_job *get = arg;
+    struct current_job *get = arg;
 
     if (e != ERR_OK || !job_is_open(&get->config.job))
         job_finish(&get->config.job, e);
@@ -188,7 +189,7 @@ static void start_poll(enum err e, void *arg)
 /* A follower that waits causes no request to the leader. */
 static void get_run(void *arg)
 {
-    struct get_job *get = arg;
+    struct current_job *get = arg;
 
     if (get->poll.wait_ms > 0)
         start_poll(ERR_OK, get);
@@ -199,7 +200,7 @@ static void get_run(void *arg)
 
 static void get_answered(struct call *c)
 {
-    struct get_job *get = c->job;
+    struct current_job *get = c->job;
     char etag[ETAG_MAX];
 
     if (get->config.job.err == ERR_OK && get->current == 0)
@@ -212,7 +213,7 @@ static void get_answered(struct call *c)
 
 void handle_config_get(struct call *c)
 {
-    struct get_job *get = config_job_new(c, sizeof *get, get_run);
+    struct current_job *get = config_job_new(c, sizeof *get, get_run);
 
     if (get == NULL)
         return;
@@ -226,7 +227,7 @@ void handle_config_get(struct call *c)
 
 /* ---- GET /configs/{name}/revisions ----------------------------------------*/
 
-static void list_revisions(struct config_job *j,
+static void list_revisions(struct configuration_job *j,
                            const struct config_revision *current)
 {
     const struct config_record *r =
@@ -251,6 +252,7 @@ static void revisions_answered(struct call *c)
 
 void handle_config_revisions(struct call *c)
 {
-    if (config_job_new(c, sizeof(struct config_job), revisions_run) != NULL)
+    if (config_job_new(c, sizeof(struct configuration_job), revisions_run) !=
+        NULL)
         call_run_any(c, revisions_answered);
 }

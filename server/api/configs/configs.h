@@ -9,12 +9,12 @@
 #include "server/configs/configs.h"
 #include "server/http/call.h"
 
-struct config_job;
-typedef void config_found_fn(struct config_job *j,
+struct configuration_job;
+typedef void config_found_fn(struct configuration_job *j,
                              const struct config_revision *r);
 
 /* The beginning of every job about one configuration. */
-struct config_job {
+struct configuration_job {
     struct http_job job;
     char name[IMAGE_NAME_SIZE];
     uint64_t revision; /* that the request names; 0: none */
@@ -24,15 +24,15 @@ struct config_job {
 };
 
 /* [http] Create the job for the name in the path. `size` is that of a struct that begins with a
- * struct config_job. The job has no timeout, because each of its steps has one. NULL: replied. */
+ * struct configuration_job. The job has no timeout, because each of its steps has one. NULL: replied. */
 void *config_job_new(struct call *c, size_t size, job_fn *run);
 
 /* [loop] Run `then` with the job's revision, or with the current one if the request names none.
  * The job fails with ERR_NOT_FOUND if there is no such revision. */
-void config_job_find(struct config_job *j, config_found_fn *then);
+void config_job_find(struct configuration_job *j, config_found_fn *then);
 
 /* [loop] Finish the job with a result of consensus.h, and explain it. */
-void config_job_finish(struct config_job *j, enum err e);
+void config_job_finish(struct configuration_job *j, enum err e);
 
 /* [http] Reply with the error of the job, if it has one. False: replied. */
 bool config_job_succeeded(struct call *c);
@@ -45,7 +45,7 @@ json_t *json_configuration(struct daemon *d, const struct configuration *c);
 const char *config_etag(uint64_t revision, char out[static ETAG_MAX]);
 
 /* [any] Take the job's result, for a reply. */
-json_t *config_job_take(struct config_job *j);
+json_t *config_job_take(struct configuration_job *j);
 
 /* [loop] The name of this node or of a member, or "". */
 const char *config_node_name(const struct node *n, const struct node_id *id);

@@ -2,6 +2,7 @@
  * with the files of the revision, so that a follower needs no access to other blobs. */
 #include <string.h>
 
+#include "base/batch.h"
 #include "server/api/blobs/blobs.h"
 #include "server/api/blobs/collection_open.h"
 #include "server/api/configs/configs.h"
@@ -11,10 +12,9 @@
 #include "server/daemon.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
-#include "base/batch.h"
 
 struct content_job {
-    struct config_job config;
+    struct configuration_job config;
     bool fetches;
     call_fn *opened; /* as for collection_open() */
     struct long_poll poll;
@@ -44,7 +44,8 @@ static void stop_waiting(struct long_poll *p)
     list_remove(&LIST_ENTRY(p, struct content_job, poll)->waiter.node);
 }
 
-static void on_found(struct config_job *job, const struct config_revision *r)
+static void on_found(struct configuration_job *job,
+                     const struct config_revision *r)
 {
     struct content_job *j = (struct content_job *)job;
     struct daemon *d = job->job.daemon;

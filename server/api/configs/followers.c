@@ -20,7 +20,7 @@
 _Static_assert(CONFIG_PATH_MAX == 1024, "see PATH_RULE");
 
 struct followers_job {
-    struct config_job config;
+    struct configuration_job config;
     struct key_walk walk;
     struct config_report report; /* of the request; DELETE: only its path */
     struct node_id node;         /* DELETE */
@@ -104,7 +104,7 @@ static bool add_follower(struct key_walk *w, const struct config_key *key,
     return true;
 }
 
-static void list_followers(struct config_job *job,
+static void list_followers(struct configuration_job *job,
                            const struct config_revision *current)
 {
     struct followers_job *j = (struct followers_job *)job;
@@ -154,9 +154,10 @@ static bool count_follower(struct key_walk *w, const struct config_key *key,
         return true;
     item = json_object_get(j->config.result, key->name);
     current = json_integer_value(json_object_get(item, "revision"));
-    count = json_object_get(json_object_get(item, "followers"),
-                            state_of(&r, (uint64_t)current,
-                                     is_online(j->config.job.node, &key->node)));
+    count =
+        json_object_get(json_object_get(item, "followers"),
+                        state_of(&r, (uint64_t)current,
+                                 is_online(j->config.job.node, &key->node)));
     if (count != NULL)
         json_integer_set(count, json_integer_value(count) + 1);
     return true;
@@ -186,7 +187,7 @@ static void list_run(void *arg)
 
 static void list_answered(struct call *c)
 {
-    const struct config_job *j = c->job;
+    const struct configuration_job *j = c->job;
     json_t *items, *item;
     const char *name;
 
@@ -254,19 +255,19 @@ static void write_report(struct key_walk *w, enum err e)
         finish_walk(w, e);
         return;
     }
-    consensus_write(
-        w->consensus,
-        &(struct kv_command){
-            .kind = KV_PUT,
-            .key = config_report_key(j->config.name, &j->config.job.node->key.id,
-                                     j->report.path, key),
-            .value = {(const uint8_t *)value, strlen(value)}},
-        CONFIGS_KEY_MS, on_written, j);
+    consensus_write(w->consensus,
+                    &(struct kv_command){
+                        .kind = KV_PUT,
+                        .key = config_report_key(j->config.name,
+                                                 &j->config.job.node->key.id,
+                                                 j->report.path, key),
+                        .value = {(const uint8_t *)value, strlen(value)}},
+                    CONFIGS_KEY_MS, on_written, j);
     free(value);
 }
 
 /* A report about a revision that does not exist yet would count for every revision before it. */
-static void check_report(struct config_job *job,
+static void check_report(struct configuration_job *job,
                          const struct config_revision *current)
 {
     struct followers_job *j = (struct followers_job *)job;
@@ -315,7 +316,8 @@ void handle_config_report(struct call *c)
         return;
     if (!copy_path(json_in_text(&in, "path"), &j->report))
         json_in_refuse(&in, "path", PATH_RULE);
-    json_in_integer(&in, "revision", 1, CONFIG_REVISION_MAX, &j->report.applied);
+    json_in_integer(&in, "revision", 1, CONFIG_REVISION_MAX,
+                    &j->report.applied);
     json_in_integer(&in, "failed_revision", 1, CONFIG_REVISION_MAX,
                     &j->report.failed);
     error = json_in_text(&in, "error");
@@ -357,8 +359,9 @@ static void forget_run(void *arg)
 {
     struct followers_job *j = arg;
 
-    j->walk = (struct key_walk){
-        .source = KEY_WALK_LEADER, .visit = is_other_path, .done = on_forgotten};
+    j->walk = (struct key_walk){.source = KEY_WALK_LEADER,
+                                .visit = is_other_path,
+                                .done = on_forgotten};
     start_walk(j, j->config.name, &j->node);
 }
 
@@ -371,7 +374,8 @@ void handle_config_forget(struct call *c)
     if (j == NULL)
         return;
     if (node == NULL || !node_id_reread(node, &j->node))
-        reply_invalid(c, "?node", "the value must be a node id of 64 hex digits");
+        reply_invalid(c, "?node",
+                      "the value must be a node id of 64 hex digits");
     else if (path != NULL && !copy_path(path, &j->report))
         reply_invalid(c, "?path", PATH_RULE);
     else

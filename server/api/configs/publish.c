@@ -26,8 +26,8 @@
 #define MESSAGE_RULE "the message must be one line of at most 200 bytes"
 _Static_assert(CONFIG_MESSAGE_MAX == 200, "see MESSAGE_RULE");
 
-struct change_job {
-    struct config_job config;
+struct publish_job {
+    struct configuration_job config;
     struct config_change change;
     struct long_poll poll;
     /* Receives the number, and for a rollback the content. */
@@ -36,14 +36,14 @@ struct change_job {
     bool is_changed, is_replicated;
 };
 
-static struct change_job *job_of(struct config_change *x)
+static struct publish_job *job_of(struct config_change *x)
 {
-    return LIST_ENTRY(x, struct change_job, change);
+    return LIST_ENTRY(x, struct publish_job, change);
 }
 
 /* ---- editing the record ---------------------------------------------------*/
 
-static enum err check_condition(struct change_job *j,
+static enum err check_condition(struct publish_job *j,
                                 const struct config_record *record)
 {
     char etag[ETAG_MAX];
@@ -59,7 +59,7 @@ static enum err check_condition(struct change_job *j,
 static enum err add_revision(struct config_change *x,
                              struct config_record *record)
 {
-    struct change_job *j = job_of(x);
+    struct publish_job *j = job_of(x);
     enum err e = check_condition(j, record);
 
     if (e != ERR_OK)
@@ -77,7 +77,7 @@ static enum err add_revision(struct config_change *x,
 /* A repeated attempt keeps its target, so that concurrent rollbacks do not undo each other. */
 static enum err roll_back(struct config_change *x, struct config_record *record)
 {
-    struct change_job *j = job_of(x);
+    struct publish_job *j = job_of(x);
     const struct config_revision *old;
 
     if (!job_is_open(&j->config.job))
@@ -120,11 +120,12 @@ static enum err clear_revisions(struct config_change *x,
 /* Content that has left the record in the meantime needs no replica. */
 static bool is_replicated(struct long_poll *p)
 {
-    const struct change_job *j = LIST_ENTRY(p, struct change_job, poll);
+    const struct publish_job *j = LIST_ENTRY(p, struct publish_job, poll);
     struct daemon *d = j->config.job.daemon;
     const struct configuration *c = configs_find(d->configs, j->config.name);
 
-    if (c == NULL || config_record_find(&c->record, j->change.record.last) == NULL)
+    if (c == NULL ||
+        config_record_find(&c->record, j->change.record.last) == NULL)
         return true;
     config_replicas_survey(d->config_replicas);
     return config_replicas_count(d->config_replicas, c, &j->revision.hash)
@@ -134,7 +135,7 @@ static bool is_replicated(struct long_poll *p)
 /* The response describes this request's revision, even if a later one exists by now. */
 static void take_result(struct long_poll *p)
 {
-    struct change_job *j = LIST_ENTRY(p, struct change_job, poll);
+    struct publish_job *j = LIST_ENTRY(p, struct publish_job, poll);
     struct daemon *d = j->config.job.daemon;
     const struct configuration *now = configs_find(d->configs, j->config.name);
     struct configuration own = {.record = j->change.record};
@@ -153,28 +154,29 @@ static void take_result(struct long_poll *p)
 
 static void on_changed(struct config_change *x, enum err e)
 {
-    struct change_job *j = job_of(x);
+    struct publish_job *j = job_of(x);
     bool is_open = job_is_open(&j->config.job);
 
     if (e == ERR_REFUSED && is_open)
-        err_set(&j->config.job.em, "A cluster can have at most %d configurations.",
-                CONFIGS_MAX);
+        err_set(&j->config.job.em,
+                "A cluster can have at most %d configurations.", CONFIGS_MAX);
     if (e != ERR_OK || !is_open || x->record.len == 0)
         config_job_finish(&j->config, e);
-    else if (long_poll_start(&j->poll, &j->config.job) && is_replicated(&j->poll))
+    else if (long_poll_start(&j->poll, &j->config.job) &&
+             is_replicated(&j->poll))
         long_poll_end(&j->poll, ERR_OK);
 }
 
 static void change_run(void *arg)
 {
-    struct change_job *j = arg;
+    struct publish_job *j = arg;
 
     configs_change(j->config.job.daemon->configs, &j->change);
 }
 
 static void on_kept(enum err e, void *arg)
 {
-    struct change_job *j = arg;
+    struct publish_job *j = arg;
 
     /* A prune has deleted the collection since it was stored. */
     if (e == ERR_NOT_FOUND)
@@ -187,7 +189,7 @@ static void on_kept(enum err e, void *arg)
 
 static void put_run(void *arg)
 {
-    struct change_job *j = arg;
+    struct publish_job *j = arg;
 
     config_replicas_keep(j->config.job.daemon->config_replicas, j->config.name,
                          &j->revision.hash, on_kept, j);
@@ -197,7 +199,7 @@ static void put_run(void *arg)
 
 static void change_answered(struct call *c)
 {
-    struct change_job *j = c->job;
+    struct publish_job *j = c->job;
     uint64_t number = j->change.record.last;
     char etag[ETAG_MAX];
     json_t *result;
@@ -224,11 +226,11 @@ static void change_answered(struct call *c)
 }
 
 /* NULL: replied. */
-static struct change_job *
-make_job(struct call *c, job_fn *run,
-         enum err (*edit)(struct config_change *, struct config_record *))
+static struct publish_job *make_job(struct call *c, job_fn *run,
+                                    enum err (*edit)(struct config_change *,
+                                                     struct config_record *))
 {
-    struct change_job *j = config_job_new(c, sizeof *j, run);
+    struct publish_job *j = config_job_new(c, sizeof *j, run);
 
     if (j == NULL)
         return NULL;
@@ -277,8 +279,8 @@ static bool refuse_entry(struct call *c, const struct manifest_entry *e,
     char path[400];
 
     utf8_copy_text(path, sizeof path, e->path.ptr, e->path.len);
-    reply_problem(c, PROBLEM_INVALID_REQUEST, "%s cannot be published: %s", path,
-                  why);
+    reply_problem(c, PROBLEM_INVALID_REQUEST, "%s cannot be published: %s",
+                  path, why);
     return false;
 }
 
@@ -298,11 +300,11 @@ static bool is_publishable(struct call *c, const struct tar_list *l)
         if (e->kind == MANIFEST_LINK && manifest_link_fault(e) != NULL)
             return refuse_entry(c, e, manifest_link_fault(e));
     }
-    if (params.is_file &&
-        (l->len > 1 || first->kind != MANIFEST_FILE ||
-         manifest_top(&first->path).len != first->path.len)) {
-        reply_invalid(c, "?kind",
-                      "the archive must contain exactly one file, and no folder");
+    if (params.is_file && (l->len > 1 || first->kind != MANIFEST_FILE ||
+                           manifest_top(&first->path).len != first->path.len)) {
+        reply_invalid(
+            c, "?kind",
+            "the archive must contain exactly one file, and no folder");
         return false;
     }
     return true;
@@ -316,7 +318,8 @@ static uint64_t get_count(const json_t *object, const char *name)
 static void publish_collection(struct call *c, json_t *collection)
 {
     const char *hash = json_string_value(json_object_get(collection, "hash"));
-    struct change_job *j = hash != NULL ? make_job(c, put_run, add_revision) : NULL;
+    struct publish_job *j =
+        hash != NULL ? make_job(c, put_run, add_revision) : NULL;
 
     if (hash == NULL) {
         reply_err(c, ERR_NOMEM, SUBJECT_NODE, NULL);
@@ -340,7 +343,7 @@ void handle_config_put(struct call *c)
 
 void handle_config_rollback(struct call *c)
 {
-    struct change_job *j = make_job(c, change_run, roll_back);
+    struct publish_job *j = make_job(c, change_run, roll_back);
     struct json_in in;
 
     if (j == NULL || !json_in_open(&in, c))
