@@ -26,7 +26,7 @@
 #define MESSAGE_RULE "the message must be one line of at most 200 bytes"
 _Static_assert(CONFIG_MESSAGE_MAX == 200, "see MESSAGE_RULE");
 
-struct publish_job {
+struct revision_job {
     struct configuration_job config;
     struct config_change change;
     struct long_poll poll;
@@ -36,14 +36,14 @@ struct publish_job {
     bool is_changed, is_replicated;
 };
 
-static struct publish_job *job_of(struct config_change *x)
+static struct revision_job *job_of(struct config_change *x)
 {
-    return LIST_ENTRY(x, struct publish_job, change);
+    return LIST_ENTRY(x, struct revision_job, change);
 }
 
 /* ---- editing the record ---------------------------------------------------*/
 
-static enum err check_condition(struct publish_job *j,
+static enum err check_condition(struct revision_job *j,
                                 const struct config_record *record)
 {
     char etag[ETAG_MAX];
@@ -59,7 +59,7 @@ static enum err check_condition(struct publish_job *j,
 static enum err add_revision(struct config_change *x,
                              struct config_record *record)
 {
-    struct publish_job *j = job_of(x);
+    struct revision_job *j = job_of(x);
     enum err e = check_condition(j, record);
 
     if (e != ERR_OK)
@@ -77,7 +77,7 @@ static enum err add_revision(struct config_change *x,
 /* A repeated attempt keeps its target, so that concurrent rollbacks do not undo each other. */
 static enum err roll_back(struct config_change *x, struct config_record *record)
 {
-    struct publish_job *j = job_of(x);
+    struct revision_job *j = job_of(x);
     const struct config_revision *old;
 
     if (!job_is_open(&j->config.job))
@@ -120,7 +120,7 @@ static enum err clear_revisions(struct config_change *x,
 /* Content that has left the record in the meantime needs no replica. */
 static bool is_replicated(struct long_poll *p)
 {
-    const struct publish_job *j = LIST_ENTRY(p, struct publish_job, poll);
+    const struct revision_job *j = LIST_ENTRY(p, struct revision_job, poll);
     struct daemon *d = j->config.job.daemon;
     const struct configuration *c = configs_find(d->configs, j->config.name);
 
@@ -135,7 +135,7 @@ static bool is_replicated(struct long_poll *p)
 /* The response describes this request's revision, even if a later one exists by now. */
 static void take_result(struct long_poll *p)
 {
-    struct publish_job *j = LIST_ENTRY(p, struct publish_job, poll);
+    struct revision_job *j = LIST_ENTRY(p, struct revision_job, poll);
     struct daemon *d = j->config.job.daemon;
     const struct configuration *now = configs_find(d->configs, j->config.name);
     struct configuration own = {.record = j->change.record};
@@ -154,7 +154,7 @@ static void take_result(struct long_poll *p)
 
 static void on_changed(struct config_change *x, enum err e)
 {
-    struct publish_job *j = job_of(x);
+    struct revision_job *j = job_of(x);
     bool is_open = job_is_open(&j->config.job);
 
     if (e == ERR_REFUSED && is_open)
@@ -169,14 +169,14 @@ static void on_changed(struct config_change *x, enum err e)
 
 static void change_run(void *arg)
 {
-    struct publish_job *j = arg;
+    struct revision_job *j = arg;
 
     configs_change(j->config.job.daemon->configs, &j->change);
 }
 
 static void on_kept(enum err e, void *arg)
 {
-    struct publish_job *j = arg;
+    struct revision_job *j = arg;
 
     /* A prune has deleted the collection since it was stored. */
     if (e == ERR_NOT_FOUND)
@@ -189,7 +189,7 @@ static void on_kept(enum err e, void *arg)
 
 static void put_run(void *arg)
 {
-    struct publish_job *j = arg;
+    struct revision_job *j = arg;
 
     config_replicas_keep(j->config.job.daemon->config_replicas, j->config.name,
                          &j->revision.hash, on_kept, j);
@@ -199,7 +199,7 @@ static void put_run(void *arg)
 
 static void change_answered(struct call *c)
 {
-    struct publish_job *j = c->job;
+    struct revision_job *j = c->job;
     uint64_t number = j->change.record.last;
     char etag[ETAG_MAX];
     json_t *result;
@@ -226,11 +226,11 @@ static void change_answered(struct call *c)
 }
 
 /* NULL: replied. */
-static struct publish_job *make_job(struct call *c, job_fn *run,
-                                    enum err (*edit)(struct config_change *,
-                                                     struct config_record *))
+static struct revision_job *make_job(struct call *c, job_fn *run,
+                                     enum err (*edit)(struct config_change *,
+                                                      struct config_record *))
 {
-    struct publish_job *j = config_job_new(c, sizeof *j, run);
+    struct revision_job *j = config_job_new(c, sizeof *j, run);
 
     if (j == NULL)
         return NULL;
@@ -318,7 +318,7 @@ static uint64_t get_count(const json_t *object, const char *name)
 static void publish_collection(struct call *c, json_t *collection)
 {
     const char *hash = json_string_value(json_object_get(collection, "hash"));
-    struct publish_job *j =
+    struct revision_job *j =
         hash != NULL ? make_job(c, put_run, add_revision) : NULL;
 
     if (hash == NULL) {
@@ -343,7 +343,7 @@ void handle_config_put(struct call *c)
 
 void handle_config_rollback(struct call *c)
 {
-    struct publish_job *j = make_job(c, change_run, roll_back);
+    struct revision_job *j = make_job(c, change_run, roll_back);
     struct json_in in;
 
     if (j == NULL || !json_in_open(&in, c))
