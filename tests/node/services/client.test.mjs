@@ -1,0 +1,145 @@
+// firn services call, and the example that starts a VM on another node.
+
+import assert from 'node:assert/strict';
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { readdirSync, writeFileSync } from 'node:fs';
+import { createServer } from 'node:http';
+import { dirname, join } from 'node:path';
+import { buffer } from 'node:stream/consumers';
+import { after, before, test } from 'node:test';
+import { fileURLToPath } from 'node:url';
+
+import { code, firn } from '../lib/cli.mjs';
+import { noise, writeRandom } from '../lib/content.mjs';
+import { Firnd } from '../lib/firnd.mjs';
+import { expected, guestArguments, guestMissing, scatter } from '../lib/guest.mjs';
+import { cli } from '../lib/kv.mjs';
+import { guard, Scope, tempDir } from '../lib/scope.mjs';
+import { until } from '../lib/wait.mjs';
+
+const scope = new Scope();
+const dir = tempDir(scope, '/tmp');
+const requests = [];
+let host, caller, env;
+
+const run = (args, options) => firn(args, { url: caller.url(''), env, ...options });
+const tokenFor = async (scopes) =>
+  ({ FIRN_TOKEN: (await caller.api('POST', '/tokens', { json: { name: scopes[0], scopes } })).token });
+
+async function listen(t, handler, ...at) {
+  const server = createServer(handler).listen(...at);
+  await once(server, 'listening');
+  t.after(() => server.close().closeAllConnections());
+  return server;
+}
+
+async function echo(request, response) {
+  const { method, url, headers } = request;
+  const body = await buffer(request);
+  requests.push({ method, url, type: headers['content-type'] });
+  if (url === '/lost') request.socket.destroy();
+  else if (url === '/cut') response.writeHead(200, { 'content-length': 10 }).write('12345', () => response.destroy());
+  else if (url === '/forged') response.writeHead(503, { 'content-type': 'application/problem+json' })
+    .end('{"code":"not_delivered"}');
+  else response.end(body);
+}
+
+before(async () => {
+  [host, caller] = await Promise.all(['atlas', 'birch'].map((name) =>
+    Firnd.start(scope, { cluster: '', args: [`--node.name=${name}`, `--nbd.listen=unix:${dir}/${name}.nbd`] })));
+  await cli(caller, 'cluster', 'join', await cli(host, 'cluster', 'new'));
+  await listen(scope, echo, join(dir, 'echo.sock'));
+  for (const name of ['dead', 'echo']) await cli(host, 'services', 'register', name, `unix:${dir}/${name}.sock`);
+  env = await tokenFor(['services:call']);
+  await until('the caller lists both services', async () =>
+    (await caller.api('GET', '/services')).items.filter(({ online }) => online).length === 2);
+});
+after(() => scope.close());
+
+test('a call sends its method, path and body, and prints the response', async () => {
+  const content = noise(300_000);
+  writeFileSync(join(dir, 'body'), content);
+  for (const [args, input, output, request] of [
+    [['services', 'call', 'echo'], undefined, '', { method: 'GET', url: '/', type: undefined }],
+    [['services', 'call', 'echo', 'a b/%41?x=1#', '--data', '{}'], undefined, '{}',
+      { method: 'POST', url: '/a%20b/%41?x=1%23', type: 'application/json' }],
+    [['services', 'call', 'echo', '/f', '--node', 'atlas', '--method', 'PUT', '--file', join(dir, 'body')],
+      undefined, content, { method: 'PUT', url: '/f', type: 'application/octet-stream' }],
+    [['services', 'call', 'echo', '--file', '-', '--type', 'text/plain'], 'piped', 'piped',
+      { method: 'POST', url: '/', type: 'text/plain' }],
+  ]) {
+    const done = await run(args, { input });
+    assert.equal(done.code, code.ok, done.err);
+    assert.ok(done.bytes.equals(Buffer.from(output)));
+    assert.deepEqual(requests.splice(0), [request]);
+  }
+});
+
+test('the exit code tells an undelivered call from an unknown outcome', async () => {
+  for (const [args, exit, deliveries, options] of [
+    [['echo', '--method', 'TRACE'], code.usage, 0],
+    [['echo', '--data', '{}', '--file', '-'], code.usage, 0],
+    [['echo', '--type', 'a\r\nb: c', '--data', '{}'], code.usage, 0],
+    [['echo'], code.noNode, 0, { url: `unix:${dir}/absent.sock` }],
+    [['unknown'], code.notFound, 0],
+    [['echo', '--node', 'unknown'], code.notFound, 0],
+    [['echo', '--node', 'birch'], code.notFound, 0],
+    [['dead'], code.notDelivered, 0],
+    [['echo'], code.notDelivered, 0, { env: await tokenFor(['operator']) }],
+    [['echo', '/forged'], code.failed, 1],
+    [['echo', '/lost', '--data', '{}'], code.outcomeUnknown, 1],
+    [['echo', '/cut'], code.outcomeUnknown, 1],
+  ]) {
+    const done = await run(['services', 'call', ...args], options);
+    assert.equal(done.code, exit, `${args}: ${done.err}`);
+    assert.match(done.err, /^firn: \S/);
+    assert.equal(requests.splice(0).length, deliveries, `${args}`);
+  }
+});
+
+test('the outcome is unknown if the node or a proxy fails after the request', async (t) => {
+  const timeouts = [];
+  const node = await listen(t, (request, response) => {
+    timeouts.push(request.headers['x-firn-timeout']);
+    if (request.url.endsWith('/proxy')) response.writeHead(502).end('Bad Gateway');
+    else request.socket.destroy();
+  }, 0, '127.0.0.1');
+  for (const path of ['/crash', '/proxy']) {
+    const done = await run(['services', 'call', 'echo', path, '--timeout', '2m'],
+      { url: `http://127.0.0.1:${node.address().port}` });
+    assert.equal(done.code, code.outcomeUnknown, done.err);
+    assert.match(done.err, /may have acted/);
+  }
+  assert.deepEqual(timeouts, ['120', '120']);
+});
+
+test('vm_service.py boots a VM from an image of the calling node', { skip: guestMissing() }, async (t) => {
+  const size = 4 << 20;
+  const disk = writeRandom(join(dir, 'disk'), size);
+  const reads = scatter({ size, bytes: 500_000, piece: 65536, readers: 1 });
+  const vms = tempDir(t, '/tmp');
+  const service = guard(spawn(fileURLToPath(new URL('../../../examples/vm_service.py', import.meta.url)),
+    [vms, ...guestArguments(reads)], { stdio: 'ignore', env: { ...process.env, CALLERS: caller.id,
+      FIRN_URL: host.url(''), PATH: `${dirname(process.env.FIRN)}:${process.env.PATH}` } }));
+  const ended = once(service, 'close');
+  const call = (...args) => run(['services', 'call', '--node', 'atlas', 'vm', ...args]);
+  const start = (image) => call('/vms/web', '-X', 'PUT', '--data', JSON.stringify({ image }));
+  try {
+    await cli(caller, 'images', 'add', 'guest:1', disk);
+    await cli(host, 'services', 'register', 'vm', `unix:${vms}/api.sock`);
+    await until('the host knows the image', async () => (await host.api('GET', '/images')).items.length === 1);
+    await until('the service responds', async () => /There is no VM/.test((await call('/vms/web')).out));
+
+    assert.match((await start('--help')).out, /The body must be/);
+    assert.match((await start('absent:1')).out, /"error".*absent/);
+    for (let i = 0; i < 2; i++) assert.equal((await start('guest:1')).code, code.ok);
+    await until('the guest has powered off', async () => !JSON.parse((await call('/vms/web')).out).running, 300_000);
+    assert.match((await call('/vms/web/console')).out, new RegExp(`has read ${expected(disk, reads)[0]}`));
+    assert.equal((await call('/vms/web', '-X', 'DELETE')).code, code.ok);
+    assert.deepEqual(readdirSync(vms), ['api.sock']);
+  } finally {
+    service.kill();
+    await ended;
+  }
+});

@@ -1,0 +1,170 @@
+// Registering and listing services: the contract, leases, restarts, and the view of other members.
+
+import assert from 'node:assert/strict';
+import { appendFileSync, existsSync, linkSync, mkdirSync, rmSync, symlinkSync } from 'node:fs';
+import { createServer } from 'node:http';
+import { join } from 'node:path';
+import { after, before, test } from 'node:test';
+
+import { code, firn, lines } from '../lib/cli.mjs';
+import { Contract } from '../lib/contract.mjs';
+import { Firnd } from '../lib/firnd.mjs';
+import { cli } from '../lib/kv.mjs';
+import { releasedPrograms } from '../lib/released.mjs';
+import { Scope, tempDir } from '../lib/scope.mjs';
+import { until } from '../lib/wait.mjs';
+
+const API = '/api/v1/services';
+const old = releasedPrograms('6f22737');
+const contract = new Contract();
+const scope = new Scope();
+const dir = tempDir(scope, '/tmp');
+const ABSENT = `unix:${dir}/absent.sock`;
+let atlas, birch, hub;
+
+const { expect, refused } = contract.calls(() => atlas);
+const run = (node, args) => firn(args, { url: node.url('') });
+const put = (status, name, json) => expect(status, 'putService', `${API}/${name}`, { json });
+const register = (node, name, json) => node.api('PUT', `/services/${name}`, { json: { address: ABSENT, ...json } });
+const offers = async (node, name) => (await node.api('GET', `/services?name=${name}`)).items;
+const findings = async (node) =>
+  lines((await run(node, ['doctor', '--json'])).out).filter(({ check }) => check === 'services');
+
+async function removeAll(node) {
+  const own = (await node.api('GET', '/services')).items.filter(({ self }) => self);
+  for (const { name } of own) await node.api('DELETE', `/services/${name}`);
+}
+
+/** Waits for an event since the start of the node. Reading events does not update the list. */
+const untilEvent = (node, fields) => until(`the event ${JSON.stringify(fields)}`, async () => {
+  const { next } = await node.api('GET', '/events?wait=0');
+  const { events } = await node.api('GET', `/events?wait=0&types=service&since=${next.split('-')[0]}-0`);
+  return events.some(({ data }) => Object.entries(fields).every(([key, value]) => data[key] === value));
+});
+
+// The members learn only the address of the founder, which is a released node if there is one.
+before(async () => {
+  const start = (name, args, options) =>
+    Firnd.start(scope, { cluster: '', args: [`--node.name=${name}`, ...args], ...options });
+  [atlas, birch, hub] = await Promise.all([
+    start('atlas', [`--http.listen=127.0.0.1:0,unix:${dir}/api.sock`, `--nbd.listen=unix:${dir}/nbd.sock`]),
+    start('birch', []),
+    start('hub', [], old.skip ? {} : { program: old.firnd })]);
+  const invitation = await cli(hub, 'cluster', 'new', '--reusable');
+  for (const node of [atlas, birch]) await cli(node, 'cluster', 'join', invitation);
+});
+after(() => scope.close());
+
+test('a service is registered, replaced, listed and removed', async () => {
+  const made = await put(201, 'vm', { address: 'localhost:9/' });
+  assert.deepEqual(made.body, { name: 'vm', address: 'http://127.0.0.1:9', ttl_s: null, expires: null });
+  await put(200, 'vm', { address: ABSENT });
+  assert.equal((await expect(200, 'getService', `${API}/vm`)).body.address, ABSENT);
+  assert.deepEqual((await expect(200, 'listServices', API)).body.items,
+    [{ name: 'vm', node: atlas.id, node_name: 'atlas', self: true, online: true }]);
+  await expect(204, 'deleteService', `${API}/vm`);
+  await refused(404, 'service_not_found', 'deleteService', `${API}/vm`);
+  await refused(404, 'service_not_found', 'getService', `${API}/vm`);
+  await refused(400, 'invalid_request', 'listServices', `${API}?name=VM`);
+  assert.deepEqual(contract.missing((tags) => tags.includes('services')).good
+    .filter((id) => !/call/i.test(id)), []);
+});
+
+test('only a valid name and a local address of another program are accepted', async () => {
+  const port = atlas.http.split(':')[1];
+  symlinkSync(join(dir, 'api.sock'), join(dir, 'symbolic'));
+  linkSync(join(dir, 'api.sock'), join(dir, 'hard'));
+  const own = [`127.0.0.1:${port}`, `http://localhost:${port}/`, `[::ffff:127.0.0.1]:${port}`, `[::1]:${port}`,
+    ...['api.sock', './/api.sock', 'symbolic', 'hard', 'nbd.sock'].map((name) => `unix:${dir}/${name}`)];
+  const malformed = [null, '', '192.0.2.7:80', '0.0.0.0:80', 'example.org:80', '127.0.0.1', '127.0.0.1:0',
+    'https://127.0.0.1:9', 'http://127.0.0.1:9/path', 'unix:relative', 'unix:/a\nb', `unix:/${'x'.repeat(107)}`];
+  for (const address of [...own, ...malformed]) {
+    const problem = await refused(400, 'invalid_request', 'putService', `${API}/x`, { json: { address } });
+    assert.equal(problem.pointer, '/address');
+    assert.equal(/node itself/.test(problem.detail), own.includes(address), address);
+  }
+  for (const name of ['VM', '-a', 'a%20b', 'x'.repeat(64)]) await put(400, name, { address: ABSENT });
+  for (const ttl_s of [0, 86_401, 'soon']) await put(400, 'x', { address: ABSENT, ttl_s });
+  assert.deepEqual(await offers(atlas, 'x'), []);
+});
+
+test('show and doctor report whether the node can connect', async (t) => {
+  const socket = join(dir, 'late.sock');
+  const state = async () => (await run(atlas, ['services', 'show', 'late'])).out;
+  assert.equal((await run(atlas, ['services', 'register', 'late', `unix:${socket}`])).code, code.ok);
+  assert.match(await state(), /the socket does not exist/);
+  assert.match((await findings(atlas))[0].text, /cannot connect to late/);
+
+  symlinkSync(join(dir, 'api.sock'), socket);
+  assert.match(await state(), /belongs to the node itself/);
+  rmSync(socket);
+
+  const server = createServer();
+  await new Promise((resolve) => server.listen(socket, resolve));
+  t.after(() => server.close());
+  assert.match(await state(), /accepts connections/);
+  assert.deepEqual((await findings(atlas)).map(({ verdict }) => verdict), ['ok']);
+  assert.equal((await run(atlas, ['services', 'rm', 'late'])).code, code.ok);
+  assert.equal((await run(atlas, ['services', 'rm', 'late'])).code, code.notFound);
+});
+
+test('a renewal extends a lease without an audit line', async () => {
+  const made = await run(atlas, ['services', 'register', 'leased', ABSENT, '--ttl', '1h', '--json']);
+  const [first] = lines(made.out);
+  assert.equal(first.ttl_s, 3600);
+  await until('the lease is longer', async () =>
+    Date.parse((await register(atlas, 'leased', { ttl_s: 3600 })).expires) > Date.parse(first.expires) + 10);
+  const { items } = await atlas.api('GET', '/audit?action=putService&target=leased');
+  assert.deepEqual(items.map(({ change }) => change), [`address=${ABSENT}`]);
+});
+
+test('another member sees a service come, and go with its lease', async () => {
+  await untilEvent(birch, { news: 'added', name: 'leased', node: atlas.id, node_name: 'atlas' });
+  await until('birch lists the service as online', async () =>
+    (await run(birch, ['services', 'ls', 'leased'])).out === `leased\tatlas\tonline\t${atlas.id}\n`);
+  await register(atlas, 'leased', { ttl_s: 1 });
+  await untilEvent(birch, { news: 'removed', name: 'leased' });
+  assert.deepEqual(await offers(birch, 'leased'), []);
+  await until('the expiry is counted', async () => await atlas.metric('firn_service_leases_expired_total') === 1);
+});
+
+test('the longest list reaches another member, and one more service is refused', async () => {
+  for (let i = 0; i < 64; i++) await register(atlas, String(i).padStart(63, 'x'), { ttl_s: 3600 });
+  await refused(413, 'too_large', 'putService', `${API}/more`, { json: { address: ABSENT } });
+  await until('birch lists all', async () => (await birch.api('GET', '/services')).items.length === 64);
+  await removeAll(atlas);
+});
+
+test('a change that cannot be saved has no effect', async (t) => {
+  const node = await Firnd.start(t);
+  mkdirSync(join(node.dir, 'services'));
+  await assert.rejects(register(node, 'vm'));
+  assert.deepEqual(await offers(node, 'vm'), []);
+  await register(node, 'vm', { ttl_s: 3600 });
+});
+
+test('only registrations without a lease survive kill -9, also beside a damaged line', async (t) => {
+  const node = await Firnd.start(t);
+  for (const name of ['kept', 'removed', 'leased']) await register(node, name);
+  await register(node, 'leased', { ttl_s: 3600 });
+  await node.api('DELETE', '/services/removed');
+  await node.kill9();
+  appendFileSync(join(node.dir, 'services'), 'remote http://192.0.2.7:80\ntruncated http://127.0.0.1:90');
+  await node.restart();
+  assert.equal(await cli(node, 'services', 'ls'), 'kept');
+
+  const backup = join(tempDir(t), 'backup');
+  const done = await firn(['backup', backup], { url: node.url(''), env: { FIRN_DATA_DIR: node.dir } });
+  assert.ok(existsSync(join(backup, 'services')), done.err);
+});
+
+test('the services of an offline member are listed until the member is removed', async () => {
+  await register(birch, 'db');
+  await untilEvent(atlas, { news: 'added', name: 'db' });
+  await birch.stop();
+  await until('birch is offline', async () => (await offers(atlas, 'db'))[0].online === false);
+  assert.match((await findings(atlas))[0].text, /only offline members offer db/);
+  await atlas.api('DELETE', `/cluster/members/${birch.id}`);
+  await untilEvent(atlas, { news: 'removed', name: 'db', node: birch.id });
+  assert.deepEqual(await offers(atlas, 'db'), []);
+});
