@@ -4,7 +4,7 @@
  * and the result does not depend on how the bytes are split.
  *
  * Input: the size of a piece (0: all), the caller's stream with its length as a varint,
- * then the HTTP response. */
+ * then the HTTP response. The caller's stream is also tried as a call of a service. */
 #include "mock_quic.inc.h"
 #include "real_node.inc.h"
 #include "server/api/cluster/forward_wire.h"
@@ -93,6 +93,21 @@ static struct mock_stream *run_call(struct slice call, struct slice response,
     return s;
 }
 
+/* No service is registered, so any name is refused. */
+static void run_service_call(struct slice call, size_t piece)
+{
+    struct mock_stream *s =
+        mock_connect((struct quic_protocol){.alpn = FORWARD_SERVICE_ALPN,
+                                            .accept = real.node->calls.accept,
+                                            .arg = real.node->calls.arg},
+                     false);
+
+    REQUIRE(s != NULL);
+    mock_deliver(s, call, piece, false);
+    mock_deliver(s, (struct slice){0}, 0, true);
+    REQUIRE(s->is_reset && s->sent.len == 0 && server < 0);
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
 {
     const struct mock_stream *at_once, *in_pieces;
@@ -119,6 +134,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
     if (at_once->is_finished)
         REQUIRE_OK(forward_read_reply(at_once->sent.ptr, at_once->sent.len, &r,
                                       &used));
+    run_service_call(call, piece);
     mock_quic_close();
     mock_quic_reset();
     return 0;

@@ -12,6 +12,7 @@ import { rules } from './conventions_rules.mjs';
 import { resourceOf, Trial } from './conventions_trial.mjs';
 
 const OVERWRITES = 'what can be overwritten takes conditions';
+const CALLS = ['getFromService', 'postToService', 'putToService', 'patchAtService', 'deleteFromService'];
 
 /** [rule, operations, reason]. The rule still runs, and must fail. */
 const exceptions = [
@@ -24,6 +25,8 @@ const exceptions = [
   [OVERWRITES, ['putBandwidthBytes'], 'The node discards the body.'],
   [OVERWRITES, ['deleteDoc', 'deletePeer', 'leaveCluster'],
     'Other nodes change this state continuously, and no request replaces it.'],
+  ['problem documents', CALLS, 'The query belongs to the service.'],
+  ['one request id', CALLS, 'The query belongs to the service.'],
   ['conditional writes', ['postToNode'], 'No POST with a body takes a condition.'],
   ['a write changes the ETag', ['renewKey'], 'A renewal keeps the revision, which identifies a lock.'],
   ['slashes', ['getAsset', 'getDoc', 'deleteDoc', 'getUser', 'putUser', 'deleteUser'],

@@ -14,7 +14,9 @@
 
 import { execFileSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
+import { once } from 'node:events';
 import { readFileSync, writeFileSync } from 'node:fs';
+import { createServer } from 'node:http';
 import { join } from 'node:path';
 
 import { batchOf } from '../lib/content.mjs';
@@ -118,6 +120,23 @@ async function addService({ single }) {
   return { node: single, params: { name } };
 }
 
+/** A service with one resource, whose ETag changes with each write. */
+async function startService({ single, scope }) {
+  let version = 0;
+  const server = createServer((req, res) => req.resume().on('end', () => {
+    const etag = `"${version}"`;
+    const holds = (req.headers['if-match'] ?? etag) === etag && !req.headers['if-none-match'];
+    if (holds && req.method !== 'GET') version++;
+    res.writeHead(holds ? 200 : 412, { etag, 'content-type': 'application/json' });
+    res.end(JSON.stringify(holds ? {} : { code: 'precondition_failed' }));
+  }));
+  scope.after(() => server.close());
+  await once(server.listen(join(tempDir(scope), 'service')), 'listening');
+  const name = unique();
+  await single.api('PUT', `/services/${name}`, { json: { address: `unix:${server.address()}` } });
+  return { node: single, params: { name, path: 'a/b' } };
+}
+
 async function addUser({ guarded }) {
   const name = unique();
   await api(guarded, 'PUT', `/users/${name}`, { json: { password: PASSWORD, role: 'viewer' } });
@@ -188,6 +207,7 @@ export const resources = {
   },
   '/p2p': async ({ scope }) => ({ node: await Firnd.start(scope) }),
   '/services/{name}': addService,
+  '/services/{name}/call/{path}': startService,
   '/session': ({ guarded }) => ({ node: guarded }),
   '/remote': ({ guarded }) => ({ node: guarded }),
   '/users/{name}': addUser,
@@ -371,6 +391,9 @@ export const requests = {
   },
   listServices: listOf(addService),
   putService: ({ single }) => ({ json: { address: `unix:${single.dir}/other.sock`, ttl_s: 3600 } }),
+  postToService: () => ({ body: bytes() }),
+  putToService: () => ({ body: bytes() }),
+  patchAtService: () => ({ body: bytes() }),
   listUsers: listOf(addUser),
   putUser: () => ({ json: { role: 'operator' } }),
 };

@@ -5,7 +5,8 @@ import assert from 'node:assert/strict';
 import { STEP_MS, until } from '../lib/wait.mjs';
 import { asOwner, requests, resources } from './conventions_fixtures.mjs';
 
-export const isForwarded = (op) => op.path === '/api/v1/nodes/{node}/{path}';
+export const isForwarded = (op) =>
+  ['/api/v1/nodes/{node}/{path}', '/api/v1/services/{name}/call/{path}'].includes(op.path);
 
 /** The entry of `resources` for an operation, or undefined. */
 export function resourceOf(op) {

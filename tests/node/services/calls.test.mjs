@@ -103,9 +103,9 @@ before(async () => {
 });
 after(() => scope.close());
 
-for (const node of ['alder', 'birch']) {
-  test(`a service on ${node} receives the request and the proven caller, but no credentials`, async () => {
-    serve(describeRequest);
+test('a service receives the request and the proven caller, but no credentials', async () => {
+  serve(describeRequest);
+  for (const node of ['alder', 'birch']) {
     const query = `?node=x&timeout=y&a=%0A&a=%ff${'&b'.repeat(20)}`;
     const { status, headers, body } = await call(node, 'POST', `app/a%2Fb/c${query}`, { body: 'hello',
       headers: { 'content-type': 'text/plain', cookie: 'a=b', 'x-firn-caller-name': 'root', 'if-match': '"1"' } });
@@ -117,8 +117,10 @@ for (const node of ['alder', 'birch']) {
     assert.equal((await call(node, 'GET', 'app')).body.url, '/');
     assertProblem(await call(node, 'GET', 'app', { headers: { 'x-firn-caller-node': birch.id } }),
       403, 'only_here');
-  });
+  }
+});
 
+for (const node of ['alder', 'birch']) {
   test(`bodies stream to and from ${node} before they are complete`, async () => {
     let response;
     let upload = '';

@@ -173,6 +173,31 @@ TEST(acl, imports_need_their_scope_or_a_listed_host)
     }
 }
 
+TEST(acl, only_admitted_members_call_services)
+{
+    static const struct {
+        struct acl_peer peer;
+        enum acl_verdict verdict;
+    } rows[] = {
+        {{ACL_CLUSTER_LIST, ACCESS_MEMBERS, ACL_MEMBER, false}, ACL_ALLOWED},
+        {{ACL_CLUSTER_SECRET, ACCESS_LIST, ACL_MEMBER, true}, ACL_ALLOWED},
+        {{ACL_CLUSTER_LIST, ACCESS_LIST, ACL_MEMBER, false}, ACL_DENIED_RULE},
+        {{ACL_CLUSTER_LIST, ACCESS_LIST, ACL_REMOVED, true},
+         ACL_DENIED_REMOVED},
+        {{ACL_CLUSTER_LIST, ACCESS_LIST, ACL_NON_MEMBER, true},
+         ACL_DENIED_NON_MEMBER},
+        {{ACL_CLUSTER_SECRET, ACCESS_ANYONE, ACL_NON_MEMBER, false},
+         ACL_DENIED_NON_MEMBER},
+        {{ACL_CLUSTER_NONE, ACCESS_ANYONE, ACL_NEIGHBOUR, false},
+         ACL_DENIED_NON_MEMBER},
+    };
+    const struct acl_object service = {.kind = ACL_SERVICE};
+
+    for (size_t i = 0; i < LEN(rows); i++)
+        CHECK(acl_check(&(struct acl_who){.peer = &rows[i].peer}, ACL_CALL,
+                        &service) == rows[i].verdict);
+}
+
 TEST(acl, only_admin_implies_the_scopes_that_act_on_other_machines)
 {
     static const enum scope needed[] = {
