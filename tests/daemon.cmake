@@ -119,5 +119,5 @@ foreach(file ${files})
     ENVIRONMENT "${programs}" FIXTURES_REQUIRED "${fixtures}"
     LABELS daemon PROCESSORS ${quarters} COST ${cost} TIMEOUT 600)
 endforeach()
-set_tests_properties(node/images/vm node/programs/examples PROPERTIES
+set_tests_properties(node/images/vm node/programs/examples node/services/client PROPERTIES
   FIXTURES_REQUIRED "node_packages;guest")

@@ -17,9 +17,9 @@ static void check_list(struct slice list)
     size_t count = 0;
 
     while (service_list_next(&rest, name))
-        REQUIRE(!is_valid || (++count <= SERVICES_MAX &&
-                              service_name_is_valid(name) &&
-                              service_list_has(list, name)));
+        REQUIRE(!is_valid ||
+                (++count <= SERVICES_MAX && service_name_is_valid(name) &&
+                 service_list_has(list, name)));
     REQUIRE(!is_valid || rest.len == 0);
 }
 

@@ -13,6 +13,7 @@
 #include "server/kv/shared_settings.h"
 #include "server/node/audit.h"
 #include "server/node/presence.h"
+#include "server/services/registry.h"
 
 /* No ticket may expire between two reads. */
 MOCK(clock_wall_ms);
@@ -222,6 +223,19 @@ static void check_presence(const char *path)
     presence_free(r);
 }
 
+static void check_services(const char *path)
+{
+    uint8_t list[SERVICES_MAX * SERVICE_NAME_SIZE];
+    struct registry *r;
+
+    if (registry_new(&(struct registry_config){.data_dir = fuzz_dir()}, &r,
+                     NULL) != ERR_OK)
+        return;
+    REQUIRE(
+        service_list_is_valid((struct slice){list, registry_list(r, list)}));
+    registry_free(r);
+}
+
 static void check_key(const char *path)
 {
     struct key key;
@@ -240,7 +254,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
         {"limits", check_limits},      {"settings", check_settings},
         {"disk-leases", check_leases}, {"member", check_member},
         {"audit", check_audit},        {"key", check_key},
-        {"presence", check_presence},
+        {"presence", check_presence},  {"services", check_services},
     };
     const struct slice in = {data, len};
     char path[PATH_MAX + 16];

@@ -63,6 +63,14 @@ export function expected(path, { piece, lists }) {
   return sums;
 }
 
+/** The arguments of qemu that boot the guest, without those for its disk and console. */
+export const guestArguments = (reads) => [
+  '-accel', 'tcg', '-m', '256', '-nodefaults', '-no-reboot',
+  '-kernel', join(process.env.GUEST, 'kernel'),
+  '-initrd', join(process.env.GUEST, 'initrd'),
+  '-append', `console=ttyS0 quiet panic=-1 read=${reads.piece / 1024} ` +
+    `readers=${reads.lists.map((list) => list.join(',')).join('/')}`];
+
 export class Guest {
   #child;
   #heard = new Map(); // line of the console -> when it came
@@ -76,13 +84,7 @@ export class Guest {
     const guest = new Guest();
     const [program, ...first] = command ??
       ['qemu-system-x86_64', '-drive', `${disk},if=virtio`];
-    const args = [...first,
-      '-accel', 'tcg', '-m', '256', '-nodefaults', '-no-reboot',
-      '-display', 'none', '-serial', 'stdio',
-      '-kernel', join(process.env.GUEST, 'kernel'),
-      '-initrd', join(process.env.GUEST, 'initrd'),
-      '-append', `console=ttyS0 quiet panic=-1 read=${reads.piece / 1024} ` +
-        `readers=${reads.lists.map((list) => list.join(',')).join('/')}`];
+    const args = [...first, '-display', 'none', '-serial', 'stdio', ...guestArguments(reads)];
     const options = { stdio: ['ignore', 'pipe', 'pipe'] };
     const child = ns ? ns.spawn(program, args, options)
       : guard(spawn(program, args, options));

@@ -289,7 +289,19 @@ TEST(record, room_and_site_are_read_if_they_are_told)
         CHECK_OK(record_read_links(&r, &got));
         CHECK(got.has_used == l.has_used);
         CHECK_EQ_U64(got.used, has_used ? 7000 : 0);
+        CHECK_EQ_U64(got.services.len, 0);
     }
+    /* The names of services come last. A truncated list counts as absent. */
+    l.services = (struct slice){(const uint8_t *)"db vm ", 6};
+    b.len = 0;
+    CHECK_OK(record_write_links(&b, &l));
+    r.body = b.ptr;
+    r.body_len = b.len;
+    CHECK_OK(record_read_links(&r, &got));
+    CHECK(got.services.len == 6 && memcmp(got.services.ptr, "db vm ", 6) == 0);
+    r.body_len--;
+    CHECK_OK(record_read_links(&r, &got));
+    CHECK(got.has_used && got.services.len == 0);
     buf_clear(&b);
 }
 
