@@ -1,8 +1,8 @@
 """A private DHT of libtorrent nodes: dht.py IP COUNT
 
 Prints the nodes' addresses as one line of JSON. Then, for each input line
-"KEY TEXT", waits until libtorrent has found and verified an item of the public key
-KEY (in hex) that contains TEXT, and prints the item.
+"KEY TEXT", waits until libtorrent has found and verified an item of the public
+key KEY (in hex) that contains TEXT, and prints the item.
 """
 import json
 import sys
@@ -49,8 +49,8 @@ def known_nodes(session):
 
 
 def find(session, key, text):
-    """Does not wait for the end of a lookup, which can take 15 seconds: libtorrent
-    also queries read-only clients that have stored an item."""
+    """Does not wait for the end of a lookup, which can take 15 seconds:
+    libtorrent also queries read-only clients that have stored an item."""
     while True:
         session.dht_get_mutable_item(key, b"")
         time.sleep(0.1)
