@@ -1,0 +1,22 @@
+/* The actions of `firn publish` that show configurations and their followers.
+ *
+ * Thread: main. */
+#pragma once
+
+#include "cli/commands.h"
+
+#define CONFIGS_PATH "/api/v1/configs"
+
+/* --list, --history, --status and --forget. */
+cmd_fn publish_list, publish_history, publish_status, publish_forget;
+
+/* Wait until each follower on an online node has applied or rejected the current revision, and
+ * print the followers unless `is_silent` and all is well.
+ *   ERR_CONFLICT  a follower has failed
+ *   ERR_TIMEOUT   --timeout has passed */
+ERR_RESULT enum err publish_wait(struct cli *c, const struct opts *o,
+                                 bool is_silent, struct errmsg *em);
+
+/* Read --timeout, or its default. ERR_INVALID */
+ERR_RESULT enum err publish_timeout(const struct opts *o, unsigned *out_s,
+                                    struct errmsg *em);

@@ -1,0 +1,35 @@
+/* Produces the tar stream of a local file or folder, for PUT /configs/{name}.
+ *
+ * Thread: main. */
+#pragma once
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "base/buf.h"
+#include "base/err.h"
+
+struct tree_list;
+
+struct tar_source {
+    const struct tree_list *list;
+    bool is_file;
+    struct errmsg *em;
+    size_t next;         /* the entry after the current one */
+    struct buf pending;  /* headers or padding */
+    size_t pending_sent; /* bytes */
+    int fd;              /* of the current file, or -1 */
+    uint64_t left;       /* bytes of that file */
+};
+
+/* `list` comes from tree_read() of one path, and is borrowed like `em`. The top folder is named
+ * "." in the stream. */
+void tar_source_init(struct tar_source *s, const struct tree_list *list,
+                     struct errmsg *em);
+void tar_source_clear(struct tar_source *s);
+
+/* An http_read_fn. The errors are those of the file system, and ERR_CONFLICT if a file has changed
+ * its size. The stream then lacks its end, so the node publishes nothing. */
+ERR_RESULT enum err tar_source_read(void *arg, void *out, size_t cap,
+                                    size_t *len_out);
