@@ -65,6 +65,7 @@ static const struct {
     {services_commands, NULL},
     {documents_commands, "Keys and settings"},
     {kv_commands, NULL},
+    {publish_commands, NULL},
     {settings_commands, NULL},
     {cluster_commands, "Cluster and access"},
     {owner_commands, NULL},

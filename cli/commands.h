@@ -59,6 +59,7 @@ extern const struct cmd node_commands[];
 extern const struct cmd nodes_commands[];
 extern const struct cmd owner_commands[];
 extern const struct cmd peers_commands[];
+extern const struct cmd publish_commands[];
 extern const struct cmd services_commands[];
 extern const struct cmd settings_commands[];
 extern const struct cmd shares_commands[];

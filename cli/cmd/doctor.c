@@ -1510,6 +1510,46 @@ static void check_services(struct doctor *d)
     json_decref(v);
 }
 
+/* ---- configurations -----------------------------------------------------*/
+
+static void check_configs(struct doctor *d)
+{
+    size_t i, warnings = 0;
+    const json_t *items, *item;
+    json_t *v = NULL;
+
+    if (api_call(d->c, "GET", "/api/v1/configs", NULL, &v, NULL) != ERR_OK)
+        return;
+    items = json_object_get(v, "items");
+    json_array_foreach(items, i, item)
+    {
+        uint64_t failed =
+            api_u64(json_object_get(item, "followers"), "failed", 0);
+        uint64_t replicas = api_u64(item, "replicas", 0);
+        uint64_t wanted = api_u64(item, "replicas_wanted", 0);
+
+        if (failed > 0)
+            doctor_say(d, DOCTOR_WARN, "configs",
+                       "`firn publish --status NAME` shows the reason.",
+                       "the current revision of %s failed on %" PRIu64
+                       " of its followers",
+                       api_str(item, "name"), failed);
+        if (replicas < wanted)
+            doctor_say(d, DOCTOR_WARN, "configs",
+                       "Start the offline members, or check their free space "
+                       "and access.peers.",
+                       "%s has %" PRIu64 " of %" PRIu64 " replicas",
+                       api_str(item, "name"), replicas, wanted);
+        warnings += failed > 0 || replicas < wanted;
+    }
+    if (i > 0 && warnings == 0)
+        doctor_say(d, DOCTOR_OK, "configs", NULL,
+                   "each configuration (%zu) has its replicas, and no follower "
+                   "has failed",
+                   i);
+    json_decref(v);
+}
+
 /* ---- the command ---- */
 
 typedef void check_fn(struct doctor *d);
@@ -1523,6 +1563,7 @@ static check_fn *const of_node[] = {
     check_data,       check_files,
     check_tasks,      check_shared_settings,
     check_services,   check_logs,
+    check_configs,
 };
 
 static check_fn *const of_machine[] = {

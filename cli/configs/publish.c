@@ -43,7 +43,8 @@ static enum err send_change(struct cli *c, const struct opts *o,
     if (e == ERR_OK)
         e = api_check_reply(c, &reply, em);
     if (reply.status == 412)
-        err_set(em, "The current revision of %s is %.*s, so nothing was changed.",
+        err_set(em,
+                "The current revision of %s is %.*s, so nothing was changed.",
                 opts_arg(o, 0),
                 reply.etag[0] == '"' ? (int)strcspn(reply.etag + 1, "\"") : 4,
                 reply.etag[0] == '"' ? reply.etag + 1 : "none");
@@ -62,7 +63,8 @@ static void start_path(struct path *p, const struct opts *o, const char *suffix)
 
 static enum err print_revision(const struct cli *c, const json_t *v)
 {
-    uint64_t revision = api_u64(v, "revision", 0), files = api_u64(v, "files", 0);
+    uint64_t revision = api_u64(v, "revision", 0),
+             files = api_u64(v, "files", 0);
     const char *name = api_str(v, "name");
     char size[HUMAN_SIZE];
 
@@ -72,8 +74,8 @@ static enum err print_revision(const struct cli *c, const json_t *v)
     if (c->quiet)
         printf("%" PRIu64 "\n", revision);
     else if (!json_is_true(json_object_get(v, "changed")))
-        printf("Revision %" PRIu64 " of %s already has this content.\n", revision,
-               name);
+        printf("Revision %" PRIu64 " of %s already has this content.\n",
+               revision, name);
     else if (api_u64(v, "rollback_of", 0) != 0)
         printf("Published revision %" PRIu64 " of %s with the content of "
                "revision %" PRIu64 ".\n",
@@ -85,8 +87,9 @@ static enum err print_revision(const struct cli *c, const json_t *v)
 }
 
 /* Send a request that makes a revision, and print the result. */
-static enum err make_revision(struct cli *c, const struct opts *o, struct path *p,
-                              struct http_request rq, struct errmsg *em)
+static enum err make_revision(struct cli *c, const struct opts *o,
+                              struct path *p, struct http_request rq,
+                              struct errmsg *em)
 {
     json_t *v = NULL;
     unsigned timeout_s;
@@ -102,7 +105,8 @@ static enum err make_revision(struct cli *c, const struct opts *o, struct path *
     if (e == ERR_OK)
         e = print_revision(c, v);
     json_decref(v);
-    return e == ERR_OK && opts_has(o, "wait") ? publish_wait(c, o, true, em) : e;
+    return e == ERR_OK && opts_has(o, "wait") ? publish_wait(c, o, true, em)
+                                              : e;
 }
 
 static void note_skipped(void *arg, const char *path, const char *why)
@@ -111,8 +115,7 @@ static void note_skipped(void *arg, const char *path, const char *why)
 }
 
 static enum err upload_tree(struct cli *c, const struct opts *o,
-                                      const struct tree_list *list,
-                                      struct errmsg *em)
+                            const struct tree_list *list, struct errmsg *em)
 {
     struct tar_source tar;
     struct path p;
@@ -145,7 +148,8 @@ static enum err publish_path(struct cli *c, const struct opts *o,
     struct tree_list list = {0};
     enum err e = tree_read(&path, 1, &config, &list, em);
 
-    if (e == ERR_OK && list.len == 1 && list.entries[0].kind == MANIFEST_FOLDER &&
+    if (e == ERR_OK && list.len == 1 &&
+        list.entries[0].kind == MANIFEST_FOLDER &&
         manifest_top(&list.entries[0].path).len == list.entries[0].path.len) {
         err_set(em, "%s is empty, and was not published.", path);
         e = ERR_CONFLICT;
@@ -166,13 +170,17 @@ static enum err publish_rollback(struct cli *c, const struct opts *o,
     char *text;
     enum err e;
 
-    if (target != NULL && (!parse_revision(target, &revision) || revision == 0)) {
-        err_set(em, "the revision must be a number; see `firn publish --history %s`",
-                opts_arg(o, 0));
+    if (target != NULL &&
+        (!parse_revision(target, &revision) || revision == 0)) {
+        err_set(
+            em,
+            "the revision must be a number; see `firn publish --history %s`",
+            opts_arg(o, 0));
         return ERR_INVALID;
     }
     body = json_pack("{s:o, s:s?}", "revision",
-                     revision != 0 ? json_integer((json_int_t)revision) : json_null(),
+                     revision != 0 ? json_integer((json_int_t)revision)
+                                   : json_null(),
                      "message", opts_value(o, "message"));
     text = body != NULL ? json_dumps(body, JSON_COMPACT) : NULL;
     json_decref(body);
@@ -181,8 +189,8 @@ static enum err publish_rollback(struct cli *c, const struct opts *o,
         return ERR_INVALID;
     }
     start_path(&p, o, "/rollback");
-    e = make_revision(c, o, &p, (struct http_request){.method = "POST", .json = text},
-                      em);
+    e = make_revision(
+        c, o, &p, (struct http_request){.method = "POST", .json = text}, em);
     path_clear(&p);
     free(text);
     return e;
@@ -195,20 +203,23 @@ static enum err publish_delete(struct cli *c, const struct opts *o,
     enum err e;
 
     start_path(&p, o, "");
-    e = send_change(c, o,
-                    (struct http_request){.method = "DELETE", .path = path_text(&p)},
-                    NULL, em);
+    e = send_change(
+        c, o, (struct http_request){.method = "DELETE", .path = path_text(&p)},
+        NULL, em);
     path_clear(&p);
     if (e == ERR_OK)
-        cli_note(c, "Deleted %s. Its followers keep their files.", opts_arg(o, 0));
+        cli_note(c, "Deleted %s. Its followers keep their files.",
+                 opts_arg(o, 0));
     return e;
 }
 
 /* ---- choosing the action ---- */
 
 static const struct opt publish_options[] = {
-    {"message", 'm', "TEXT", OPT_NOTHING, "describe the revision in the history"},
-    {"exclude", 0, "PATTERN", OPT_FILES, "skip matching paths; can be repeated"},
+    {"message", 'm', "TEXT", OPT_NOTHING,
+     "describe the revision in the history"},
+    {"exclude", 0, "PATTERN", OPT_FILES,
+     "skip matching paths; can be repeated"},
     {"if-revision", 0, "N", OPT_NOTHING,
      "fail unless N is the current revision; 0: a new name"},
     {"wait", 0, NULL, OPT_NOTHING, "wait until the followers have applied it"},
@@ -248,8 +259,10 @@ static enum err cmd_publish(struct cli *c, const struct opts *o,
 
     while (a->option != NULL && !opts_has(o, a->option))
         a++;
-    for (const struct opt *other = publish_options; other->name != NULL; other++) {
-        if (opts_has(o, other->name) && strstr(a->allows, other->name) == NULL &&
+    for (const struct opt *other = publish_options; other->name != NULL;
+         other++) {
+        if (opts_has(o, other->name) &&
+            strstr(a->allows, other->name) == NULL &&
             (a->option == NULL || strcmp(a->option, other->name) != 0)) {
             err_set(em, "--%s does not apply to `firn publish %s`", other->name,
                     a->usage);
@@ -267,16 +280,22 @@ const struct cmd publish_commands[] = {
      .synopsis = "[NAME [PATH]]",
      .summary = "publish configuration files for followers",
      .help =
-         "Store the file or folder PATH as the next revision of the configuration\n"
-         "NAME. `firn follow` applies it on other members. The command returns once\n"
-         "another member has the content. Unchanged content makes no revision.\n"
+         "Store the file or folder PATH as the next revision of the "
+         "configuration\n"
+         "NAME. `firn follow` applies it on other members. The command returns "
+         "once\n"
+         "another member has the content. Unchanged content makes no "
+         "revision.\n"
          "\n"
-         "With --wait, the command also waits for the followers on online nodes. It\n"
+         "With --wait, the command also waits for the followers on online "
+         "nodes. It\n"
          "exits with 1 if one of them fails, and with 6 after --timeout.\n"
          "\n"
          "Instead of PATH, --status, --history and --delete take only NAME.\n"
-         "--rollback takes NAME and a revision, by default the previous one, and\n"
-         "publishes that content under a new number. --forget takes NAME, a node and\n"
+         "--rollback takes NAME and a revision, by default the previous one, "
+         "and\n"
+         "publishes that content under a new number. --forget takes NAME, a "
+         "node and\n"
          "optionally the path of a follower that no longer runs.\n"
          "\n"
          "Publishing needs a cluster, and the scope configs:publish.",

@@ -63,7 +63,8 @@ static void put_time(struct table *t, const char *time)
 
 static const char *node_label(const json_t *item)
 {
-    return api_str(item, *api_str(item, "node_name") != '\0' ? "node_name" : "node");
+    return api_str(item,
+                   *api_str(item, "node_name") != '\0' ? "node_name" : "node");
 }
 
 static enum err get_list(struct cli *c, const char *name, const char *suffix,
@@ -81,7 +82,8 @@ static enum err get_list(struct cli *c, const char *name, const char *suffix,
 
 static void put_configuration(struct table *t, const json_t *item)
 {
-    static const char *const states[] = {"applied", "failed", "pending", "offline"};
+    static const char *const states[] = {"applied", "failed", "pending",
+                                         "offline"};
 
     table_cell(t, api_str(item, "name"));
     if (t->columns_len == 1)
@@ -97,9 +99,14 @@ static void put_configuration(struct table *t, const json_t *item)
 enum err publish_list(struct cli *c, const struct opts *o, struct errmsg *em)
 {
     static const struct table_column columns[] = {
-        {"NAME"},          {"REVISION", true}, {"PUBLISHED", .spare = 2},
-        {"REPLICAS", true, .spare = 1}, {"APPLIED", true}, {"FAILED", true},
-        {"PENDING", true}, {"OFFLINE", true}};
+        {"NAME"},
+        {"REVISION", true},
+        {"PUBLISHED", .spare = 2},
+        {"REPLICAS", true, .spare = 1},
+        {"APPLIED", true},
+        {"FAILED", true},
+        {"PENDING", true},
+        {"OFFLINE", true}};
     json_t *list = NULL;
     enum err e = api_call(c, "GET", CONFIGS_PATH, NULL, &list, em);
 
@@ -161,8 +168,9 @@ static size_t count_state(const json_t *list, const char *state)
 
 static const char *current_error(const json_t *item)
 {
-    return strcmp(api_str(item, "state"), "failed") == 0 ? api_str(item, "error")
-                                                         : "";
+    return strcmp(api_str(item, "state"), "failed") == 0
+               ? api_str(item, "error")
+               : "";
 }
 
 /* A terminal gets the errors below the table, where they are not cut. */
@@ -208,7 +216,8 @@ static void print_error(const json_t *item)
 static enum err print_followers(const struct cli *c, const json_t *list)
 {
     static const struct table_column columns[] = {
-        {"NODE"}, {"STATE"}, {"REVISION", true}, {"REPORTED", .spare = 1}, {"PATH"}, {"ERROR"}};
+        {"NODE"}, {"STATE"}, {"REVISION", true}, {"REPORTED", .spare = 1},
+        {"PATH"}, {"ERROR"}};
     bool is_tty = term_is_tty(stdout);
     size_t i, len = is_tty ? 5 : 6;
     enum err e = print_list(c, list, columns, c->quiet ? 1 : len, put_follower);
@@ -231,12 +240,14 @@ static void note_summary(const struct cli *c, const char *name,
 
     fflush(stdout);
     if (all == 0)
-        cli_note(c, "%s has no followers. Run `firn follow %s PATH` on a member.",
+        cli_note(c,
+                 "%s has no followers. Run `firn follow %s PATH` on a member.",
                  name, name);
     else
         cli_note(c, "Revision %" PRIu64 " of %s is applied by %zu of %zu %s.",
-                 api_u64(list, "revision", 0), name, count_state(list, "applied"),
-                 all, all == 1 ? "follower" : "followers");
+                 api_u64(list, "revision", 0), name,
+                 count_state(list, "applied"), all,
+                 all == 1 ? "follower" : "followers");
     if (offline > 0)
         cli_note(c, "%zu %s offline, and will catch up later.", offline,
                  offline == 1 ? "follower is" : "followers are");
@@ -355,8 +366,8 @@ static enum err find_node(const json_t *list, const struct opts *o,
     }
     if (*id != NULL)
         return ERR_OK;
-    err_set(em, "No node \"%s\" follows %s. See `firn publish --status %s`.", word,
-            opts_arg(o, 0), opts_arg(o, 0));
+    err_set(em, "No node \"%s\" follows %s. See `firn publish --status %s`.",
+            word, opts_arg(o, 0), opts_arg(o, 0));
     return ERR_NOT_FOUND;
 }
 

@@ -40,7 +40,8 @@ static void copy_name(char out[static 100], struct slice name)
 
 /* The size is a binary number, because eleven octal digits end at 8 GiB. */
 static enum err add_header(struct buf *out, char type, unsigned mode,
-                           uint64_t size, struct slice name, struct slice target)
+                           uint64_t size, struct slice name,
+                           struct slice target)
 {
     struct tar_header h = {.type = type, .magic = "ustar  ", .size = {0x80}};
     unsigned sum = 0;
@@ -109,7 +110,8 @@ static enum err open_file(struct tar_source *s, uint64_t size)
 {
     struct stat st;
 
-    s->fd = open(s->list->sources[s->next - 1], O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+    s->fd =
+        open(s->list->sources[s->next - 1], O_RDONLY | O_NONBLOCK | O_CLOEXEC);
     if (s->fd < 0 || fstat(s->fd, &st) != 0)
         return fail_file(s, false);
     s->left = size;
