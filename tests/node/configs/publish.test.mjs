@@ -1,0 +1,311 @@
+// Configurations: the contract of their routes, `firn publish`, scopes, and replicas through
+// failures. The cases share one cluster, and the last ones take it apart.
+
+import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
+import { randomBytes } from 'node:crypto';
+import {
+  chmodSync, mkdirSync, readdirSync, readFileSync, readlinkSync, statSync, symlinkSync, writeFileSync,
+} from 'node:fs';
+import { dirname, join } from 'node:path';
+import { after, before, test } from 'node:test';
+
+import { code, firn, lines, start } from '../lib/cli.mjs';
+import { Contract } from '../lib/contract.mjs';
+import { Firnd } from '../lib/firnd.mjs';
+import { callKey, cli, keysOf, startCluster } from '../lib/kv.mjs';
+import { releasedPrograms } from '../lib/released.mjs';
+import { Scope, tempDir } from '../lib/scope.mjs';
+import { until } from '../lib/wait.mjs';
+
+const CONFIGS = '/api/v1/configs';
+
+const contract = new Contract();
+const scope = new Scope();
+const released = releasedPrograms('6f22737');
+let nodes;
+let node;
+
+const { expect, refused } = contract.calls(() => node);
+const publish = (at, args, env) => firn(['publish', ...args], { url: at.url(''), env });
+const running = () => nodes.filter((it) => it.isRunning);
+
+function folderOf(files) {
+  const dir = tempDir(scope);
+  for (const [path, content] of Object.entries(files)) {
+    mkdirSync(dirname(join(dir, path)), { recursive: true });
+    writeFileSync(join(dir, path), content);
+  }
+  return dir;
+}
+
+const tarOfFolder = (dir) => execFileSync('tar', ['-cf', '-', '-C', dir, '.']);
+const tarOf = (files, headers) => ({ body: tarOfFolder(folderOf(files)), headers });
+const put = (at, name, files) => at.api('PUT', `/configs/${name}`, tarOf(files));
+const report = (at, name, json) => at.api('POST', `/configs/${name}/followers`, { json });
+
+/** Unpacks a revision into a new folder. */
+async function download(at, name, query = '') {
+  const dir = tempDir(scope);
+  execFileSync('tar', ['-xpf', '-', '-C', dir],
+    { input: await at.api('GET', `/configs/${name}/content?format=tar${query}`) });
+  return dir;
+}
+const readAt = async (at, name, query) => readFileSync(join(await download(at, name, query), 'a'), 'utf8');
+
+const tagsOf = async (at, name) => (await at.api('GET', '/tags?limit=1000')).items
+  .map((tag) => tag.name).filter((tag) => tag.startsWith(`config:${name}:`));
+
+/** The nodes with replicas, once exactly three of them keep `count` revisions. */
+const holdersOf = (name, count) => until(`three nodes keep ${count} revisions of ${name}`, async () => {
+  const counts = await Promise.all(running().map(async (it) => (await tagsOf(it, name)).length));
+  return counts.filter((it) => it > 0).join() === `${count},${count},${count}` &&
+    running().filter((it, i) => counts[i] > 0);
+});
+
+before(async () => {
+  nodes = await startCluster(scope, 4);
+  [node] = nodes;
+  await until('all members are linked', async () => (await Promise.all(nodes.flatMap((a) =>
+    nodes.map((b) => a === b || a.isLinkedTo(b.id))))).every(Boolean));
+});
+after(() => scope.close());
+
+test('revisions: numbers, conditions, rollback and deletion', async () => {
+  const path = `${CONFIGS}/web`;
+  await refused(404, 'config_not_found', 'getConfiguration', path);
+  const first = await expect(201, 'publishConfiguration', `${path}?message=first`,
+    tarOf({ a: '1' }, { 'if-none-match': '*' }));
+  assert.equal(first.headers.get('etag'), '"1"');
+  assert.deepEqual([first.body.message, first.body.files, first.body.bytes], ['first', 1, 1]);
+  await refused(404, 'config_not_found', 'rollBackConfiguration', `${path}/rollback`);
+
+  const same = await expect(200, 'publishConfiguration', path, tarOf({ a: '1' }));
+  assert.deepEqual([same.body.revision, same.body.changed], [1, false]);
+  await refused(412, 'precondition_failed', 'publishConfiguration', path,
+    tarOf({ a: '2' }, { 'if-match': '"7"' }));
+  await expect(201, 'publishConfiguration', path, tarOf({ a: '2' }, { 'if-match': '"1"' }));
+  assert.equal((await nodes[3].api('GET', '/configs/web')).revision, 2);
+
+  const back = await expect(201, 'rollBackConfiguration', `${path}/rollback`);
+  assert.deepEqual([back.body.revision, back.body.rollback_of, back.body.hash], [3, 1, first.body.hash]);
+  await expect(200, 'rollBackConfiguration', `${path}/rollback`, { json: { revision: 1 } });
+  await refused(404, 'config_not_found', 'rollBackConfiguration', `${path}/rollback`, { json: { revision: 4 } });
+  const history = await expect(200, 'listRevisions', `${path}/revisions`);
+  assert.deepEqual(history.body.items.map((it) => it.revision), [3, 2, 1]);
+  assert.equal(await readAt(nodes[2], 'web', '&revision=2'), '2');
+  await expect(200, 'getConfiguration', path);
+  await expect(200, 'listConfigurations', CONFIGS);
+
+  await expect(204, 'deleteConfiguration', path);
+  await refused(404, 'config_not_found', 'deleteConfiguration', path);
+  await refused(404, 'config_not_found', 'listRevisions', `${path}/revisions`);
+  assert.equal((await put(node, 'web', { a: '1' })).revision, 4);
+  await holdersOf('web', 1);
+
+  const { items } = await node.api('GET', '/events?types=config&since=0');
+  assert.deepEqual(items.slice(0, 4).map(({ data }) => `${data.news} ${data.revision}`),
+    ['published 1', 'published 2', 'published 3', 'deleted 3']);
+  const audit = await node.api('GET', '/audit?action=rollBackConfiguration');
+  assert.ok(audit.items.some((it) => it.change === 'revision=3'));
+});
+
+test('invalid requests publish nothing', async () => {
+  const path = `${CONFIGS}/bad`;
+  const outside = folderOf({ a: '1' });
+  symlinkSync('../../etc/passwd', join(outside, 'link'));
+  const pipe = folderOf({ a: '1' });
+  execFileSync('mkfifo', [join(pipe, 'pipe')]);
+  for (const [query, options] of [
+    ['', { body: tarOfFolder(outside) }], ['', { body: tarOfFolder(pipe) }], ['', tarOf({})],
+    ['', { body: tarOf({ a: 'x'.repeat(9000) }).body.subarray(0, 5000) }],
+    ['?kind=file', tarOf({ a: '1', b: '2' })], ['?kind=file', tarOf({ 'a/b': '1' })],
+    ['?kind=x', tarOf({ a: '1' })], ['?message=a%0Ab', tarOf({ a: '1' })], ['%20', tarOf({ a: '1' })],
+  ]) {
+    await refused(400, 'invalid_request', 'publishConfiguration', path + query, options);
+  }
+  await refused(404, 'config_not_found', 'getConfiguration', `${path}?wait=0.05`);
+  await refused(400, 'invalid_request', 'getConfiguration', `${path}?after=x`);
+  await refused(400, 'invalid_request', 'listConfigurations', `${CONFIGS}?limit=0`);
+  await refused(404, 'config_not_found', 'listFollowers', `${path}/followers`);
+  await refused(404, 'config_not_found', 'reportFollower', `${path}/followers`, { json: { path: '/a' } });
+  await refused(400, 'invalid_request', 'reportFollower', `${path}/followers`, { json: { path: 'a\n' } });
+  await refused(400, 'invalid_request', 'forgetFollower', `${path}/followers?node=x`);
+});
+
+test('concurrent publishers get distinct numbers, and ten revisions remain', async () => {
+  const waiting = nodes[3].api('GET', '/configs/race?after=11&wait=40');
+  const all = await Promise.all(Array.from({ length: 12 }, (_, i) =>
+    put(nodes[i % nodes.length], 'race', { a: `${i}` })));
+  assert.deepEqual(all.map((it) => it.revision).sort((a, b) => a - b),
+    Array.from({ length: 12 }, (_, i) => i + 1));
+  assert.equal((await waiting).revision, 12);
+  assert.equal((await node.api('GET', '/configs/race/revisions')).items.length, 10);
+  assert.equal(await readAt(node, 'race', '&revision=3'), `${all.findIndex((it) => it.revision === 3)}`);
+  await refused(404, 'config_not_found', 'getRevisionContent', `${CONFIGS}/race/content?revision=2`);
+
+  const rivals = await Promise.all(nodes.map((it, i) =>
+    it.call('PUT', `${CONFIGS}/race`, tarOf({ b: `${i}` }, { 'if-match': '"12"' }))));
+  assert.deepEqual(rivals.map((it) => it.status).sort(), [201, 412, 412, 412]);
+  await node.api('DELETE', '/configs/race');
+});
+
+test('firn publish keeps modes, links, empty folders and long names', async () => {
+  const long = `${'d'.repeat(120)}/${'é'.repeat(100)}`;
+  const large = randomBytes(300_001);
+  const dir = folderOf({ 'sub/run': '#!/bin/sh\n', [long]: large, none: '', 'a.swp': 'x' });
+  chmodSync(join(dir, 'sub/run'), 0o750);
+  mkdirSync(join(dir, 'empty'));
+  symlinkSync(long, join(dir, 'link'));
+  const done = await publish(node, ['tree', `${dir}/`, '--exclude', '*.swp', '-m', 'a tree']);
+  assert.match(done.out, /^Published revision 1 of tree \(3 files, /, done.err);
+
+  const copy = await download(nodes[1], 'tree');
+  assert.deepEqual(readdirSync(copy).sort(), ['d'.repeat(120), 'empty', 'link', 'none', 'sub']);
+  assert.equal(statSync(join(copy, 'sub/run')).mode & 0o777, 0o750);
+  assert.equal(readlinkSync(join(copy, 'link')), long);
+  assert.deepEqual(readFileSync(join(copy, long)), large);
+  assert.match((await publish(node, ['tree', copy])).out, /^Revision 1 of tree already has/);
+  assert.equal((await node.api('PUT', '/configs/tree', { body: tarOfFolder(copy) })).changed, false);
+
+  const stale = await publish(node, ['tree', dir, '--if-revision', '0']);
+  assert.equal(stale.code, code.failed);
+  assert.match(stale.err, /current revision of tree is 1/);
+  const [file] = lines((await publish(node, ['tree', join(dir, 'sub/run'), '--if-revision', '1', '--json'])).out);
+  assert.deepEqual([file.revision, file.kind], [2, 'file']);
+  assert.equal((await publish(node, ['--rollback', 'tree', '1', '-q'])).out, '3\n');
+  assert.match((await publish(node, ['--history', 'tree'])).out, /^3\t.*\trollback to 1\n2\t.*\n1\t.*\ta tree\n$/);
+  assert.match((await publish(node, ['--list'])).out, /^tree\t3\t/m);
+
+  assert.match((await publish(node, ['tree', join(dir, 'empty')])).err, /is empty/);
+  for (const args of [['tree'], ['--status'], ['--list', '--wait'], ['--rollback', 'tree', 'x']]) {
+    assert.equal((await publish(node, args)).code, code.usage, args.join(' '));
+  }
+  assert.equal((await publish(node, ['--delete', 'tree'])).code, code.ok);
+  assert.equal((await publish(node, ['--status', 'tree'])).code, code.notFound);
+});
+
+test('the scopes of configurations give access to nothing else', async () => {
+  const token = async (name) => (await node.api('POST', '/tokens',
+    { json: { name, scopes: [`configs:${name}`] } })).token;
+  const [publisher, follower] = [await token('publish'), await token('follow')];
+  const done = await publish(node, ['scoped', folderOf({ a: 'text' }), '--wait'], { FIRN_TOKEN: publisher });
+  assert.equal(done.code, code.ok, done.err);
+
+  const path = `${CONFIGS}/scoped`;
+  const headers = { authorization: `Bearer ${follower}` };
+  assert.equal((await expect(200, 'getConfiguration', path, { headers })).body.by, 'publish');
+  const [{ hash }] = (await expect(200, 'getRevisionContent', `${path}/content`, { headers })).body.items;
+  assert.equal(`${(await expect(200, 'getRevisionBlob', `${path}/blobs/${hash}`, { headers })).body}`, 'text');
+  assert.match(`${(await expect(200, 'getRevisionBatch', `${path}/blob-batch?hashes=${hash}`, { headers })).body}`,
+    /text$/);
+  await expect(204, 'reportFollower', `${path}/followers`, { headers, json: { path: '/a', revision: 1 } });
+
+  const other = (await node.addBytes(Buffer.from('not published'))).hash;
+  await refused(404, 'file_not_found', 'getRevisionBlob', `${path}/blobs/${other}`, { headers });
+  await refused(404, 'file_not_found', 'getRevisionBatch', `${path}/blob-batch?hashes=${hash},${other}`, { headers });
+  await refused(403, 'scope_missing', 'publishConfiguration', path, tarOf({ a: '2' }, headers));
+  assert.equal((await callKey(node, 'GET', 'firn/configs/scoped')).status, 404);
+  assert.equal((await callKey(node, 'PUT', 'firn/configs/scoped', { body: '{}' })).status, 400);
+  assert.deepEqual((await node.api('GET', '/cluster/kv?prefix=firn/followers/')).items, []);
+});
+
+test('--status and --wait show what the followers report', async () => {
+  const [, b, c] = nodes;
+  await put(node, 'app', { a: '1' });
+  for (const at of [b, c]) await report(at, 'app', { path: '/etc/app', revision: 1 });
+  const lastWrite = async () => (await b.api('GET', '/configs/app/followers')).items.map((it) => it.reported);
+  const written = await lastWrite();
+  await report(b, 'app', { path: '/etc/app', revision: 1 });
+  assert.deepEqual(await lastWrite(), written);
+
+  const waiting = start(['publish', 'app', folderOf({ a: '2' }), '--wait'], { url: node.url('') });
+  await b.api('GET', '/configs/app?after=1&wait=40');
+  await report(b, 'app', { path: '/etc/app', revision: 2 });
+  await report(c, 'app', { path: '/etc/app', revision: 1, failed_revision: 2, error: 'line 3:\u001b bad\nend' });
+  const failed = await waiting.done;
+  assert.equal(failed.code, code.failed);
+  assert.match(failed.out, /\tfailed\t1\t.*\t\/etc\/app\tline 3: {2}bad/);
+  assert.match(failed.err, /Revision 2 of app failed on 1 follower/);
+  assert.equal(await c.metric('firn_config_failures_total'), 1);
+  await until('doctor warns', async () =>
+    /revision of app failed on 1/.test((await firn(['doctor'], { url: c.url('') })).out));
+
+  await node.api('POST', '/configs/app/rollback');
+  const states = (await expect(200, 'listFollowers', `${CONFIGS}/app/followers`)).body.items;
+  assert.deepEqual(states.map((it) => it.state), ['pending', 'pending']);
+  await report(b, 'app', { path: '/etc/app', revision: 3 });
+  assert.equal((await publish(node, ['--status', 'app', '--wait', '--timeout', '1'])).code, code.timeout);
+  assert.equal((await publish(node, ['--forget', 'app', c.id, '/other'])).code, code.notFound);
+  await expect(204, 'forgetFollower', `${CONFIGS}/app/followers?node=${c.id}`);
+  assert.equal((await publish(node, ['--status', 'app', '--wait'])).code, code.ok);
+  assert.equal((await publish(node, ['--forget', 'app', b.id])).code, code.ok);
+  assert.equal((await publish(node, ['--status', 'app'])).out, '');
+});
+
+test('a replica survives pruning, and is restored after a forced deletion', async () => {
+  const { hash } = await put(node, 'kept', { a: 'kept' });
+  const [holder] = await holdersOf('kept', 1);
+  const [tag] = await tagsOf(holder, 'kept');
+  assert.equal((await holder.call('DELETE', `/api/v1/tags/${tag}`)).body.code, 'tag_reserved');
+  for (const at of nodes) await at.api('POST', '/storage/prune', { json: { untagged: true } });
+  assert.equal(`${await holder.api('GET', `/collections/${hash}/a`)}`, 'kept');
+  await holder.remove(hash, { force: true });
+  await until('the node has its replica again', async () => (await tagsOf(holder, 'kept')).length === 1);
+});
+
+test('publishing fails visibly if no other member may read the content', async () => {
+  await node.api('PUT', '/access', { json: { peers: [] } });
+  const { body } = await refused(504, 'config_unreplicated', 'publishConfiguration',
+    `${CONFIGS}/closed?wait=0.2`, tarOf({ a: 'closed' }));
+  assert.equal(body.configuration.revision, 1);
+  assert.equal((await nodes[1].call('GET', `${CONFIGS}/closed/content`)).body.code, 'config_unavailable');
+  await node.api('PUT', '/access', { json: { peers: 'members' } });
+  assert.equal((await put(node, 'closed', { a: 'closed' })).changed, false);
+});
+
+test('a node without a cluster cannot publish; a released member holds no replica',
+  { skip: released.skip }, async (t) => {
+    const options = { cluster: '', discovery: ['exchange'] };
+    const [own, old] = await Promise.all(
+      [Firnd.start(t, options), Firnd.start(t, { ...options, program: released.firnd })]);
+    const dir = folderOf({ a: 'mixed' });
+    assert.match((await publish(own, ['mixed', dir])).err, /firn cluster new/);
+    assert.deepEqual((await own.api('GET', '/configs')).items, []);
+    assert.match((await publish(old, ['mixed', dir])).err, /older or newer version/);
+
+    await cli(old, 'cluster', 'join', await cli(own, 'cluster', 'new'));
+    const [result] = lines((await publish(own, ['mixed', dir, '--json'])).out);
+    assert.equal(result.revision, 1);
+    await until('the node is the only holder', async () => {
+      const { replicas, replicas_wanted: wanted } = await own.api('GET', '/configs/mixed');
+      return replicas === 1 && wanted === 1;
+    });
+  });
+
+test('content outlives its publisher, and stays readable without a majority', async () => {
+  await put(node, 'last', { a: 'old' });
+  const holders = await holdersOf('last', 1);
+  const spare = nodes.find((it) => !holders.includes(it));
+  const [publisher, reader, third] = holders;
+  await report(publisher, 'last', { path: '/a', revision: 1 });
+  await put(publisher, 'last', { a: 'new' });
+  await publisher.stop();
+  assert.ok((await holdersOf('last', 2)).includes(spare));
+  await until('the follower is offline', async () =>
+    (await reader.api('GET', '/configs/last/followers')).items[0].state === 'offline');
+  assert.equal((await publish(reader, ['--status', 'last', '--wait'])).code, code.ok);
+
+  await Promise.all([spare.stop(), third.stop()]);
+  await reader.kill9();
+  await reader.restart();
+  assert.equal((await reader.api('GET', '/configs/last')).revision, 2);
+  assert.notEqual((await keysOf(reader)).state, 'ready');
+  assert.equal(await readAt(reader, 'last'), 'new');
+  assert.equal(await readAt(reader, 'last', '&revision=1'), 'old');
+  await until('the shortage is counted', async () => await reader.metric('firn_configs_underreplicated') > 0);
+});
+
+test('each operation has succeeded and failed', () => {
+  assert.deepEqual(contract.untried(({ tags }) => tags.includes('configs')), []);
+});
