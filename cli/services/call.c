@@ -75,6 +75,9 @@ static enum err check_options(const struct cli *c, const struct opts *o,
         err_set(em, "--method must be GET, HEAD, POST, PUT, PATCH or DELETE");
     else if (opts_has(o, "data") && opts_has(o, "file"))
         err_set(em, "--data and --file exclude each other");
+    else if (method != NULL && strcmp(method, "HEAD") == 0 &&
+             (opts_has(o, "data") || opts_has(o, "file")))
+        err_set(em, "a HEAD request must not have a body");
     else if (type != NULL && !is_header_value(type))
         err_set(em, "--type must be a media type, such as text/plain");
     else if (c->node != NULL &&
@@ -210,8 +213,10 @@ enum err cmd_services_call(struct cli *c, const struct opts *o,
         e = http_choose_node(c->http, NULL);
     if (e == ERR_OK)
         e = open_body(o, &body, &rq, em);
-    if (e != ERR_OK)
-        return e;
+    if (e != ERR_OK) {
+        infile_close(&body.file);
+        return e == ERR_INVALID ? e : fail_with(c, EXIT_NOT_DELIVERED);
+    }
     if (rq.method == NULL)
         rq.method = rq.read != NULL ? "POST" : "GET";
     http_prefer_socket(c->http);

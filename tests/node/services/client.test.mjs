@@ -80,11 +80,13 @@ test('the exit code tells an undelivered call from an unknown outcome', async ()
   for (const [args, exit, deliveries, options] of [
     [['echo', '--method', 'TRACE'], code.usage, 0],
     [['echo', '--data', '{}', '--file', '-'], code.usage, 0],
+    [['echo', '--method', 'HEAD', '--data', '{}'], code.usage, 0],
     [['echo', '--type', 'a\r\nb: c', '--data', '{}'], code.usage, 0],
     [['echo'], code.noNode, 0, { url: `unix:${dir}/absent.sock` }],
     [['unknown'], code.notFound, 0],
     [['echo', '--node', 'unknown'], code.notFound, 0],
     [['echo', '--node', 'birch'], code.notFound, 0],
+    [['echo', '--file', join(dir, 'absent')], code.notDelivered, 0],
     [['dead'], code.notDelivered, 0],
     [['echo'], code.notDelivered, 0, { env: await tokenFor(['operator']) }],
     [['echo', '/forged'], code.failed, 1],

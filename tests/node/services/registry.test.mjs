@@ -168,3 +168,12 @@ test('the services of an offline member are listed until the member is removed',
   await untilEvent(atlas, { news: 'removed', name: 'db', node: birch.id });
   assert.deepEqual(await offers(atlas, 'db'), []);
 });
+
+test('the services of a neighbour that is not a member are not listed', async (t) => {
+  const [node, other] = await Promise.all([1, 2].map(() => Firnd.start(t, { cluster: '' })));
+  await register(other, 'foreign');
+  await node.connect(other.peer);
+  await until('the link record of the neighbour has arrived', async () =>
+    (await node.topology()).nodes.find(({ id }) => id === other.id)?.blobs === 0);
+  assert.deepEqual(await offers(node, 'foreign'), []);
+});
