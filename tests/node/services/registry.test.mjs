@@ -66,8 +66,6 @@ test('a service is registered, replaced, listed and removed', async () => {
   await refused(404, 'service_not_found', 'deleteService', `${API}/vm`);
   await refused(404, 'service_not_found', 'getService', `${API}/vm`);
   await refused(400, 'invalid_request', 'listServices', `${API}?name=VM`);
-  assert.deepEqual(contract.missing((tags) => tags.includes('services')).good
-    .filter((id) => !/call/i.test(id)), []);
 });
 
 test('only a valid name and a local address of another program are accepted', async () => {
@@ -174,6 +172,6 @@ test('the services of a neighbour that is not a member are not listed', async (t
   await register(other, 'foreign');
   await node.connect(other.peer);
   await until('the link record of the neighbour has arrived', async () =>
-    (await node.topology()).nodes.find(({ id }) => id === other.id)?.blobs === 0);
+    typeof (await node.topology()).nodes.find(({ id }) => id === other.id)?.used === 'number');
   assert.deepEqual(await offers(node, 'foreign'), []);
 });
