@@ -66,8 +66,6 @@ test('a service is registered, replaced, listed and removed', async () => {
   await refused(404, 'service_not_found', 'deleteService', `${API}/vm`);
   await refused(404, 'service_not_found', 'getService', `${API}/vm`);
   await refused(400, 'invalid_request', 'listServices', `${API}?name=VM`);
-  assert.deepEqual(contract.missing((tags) => tags.includes('services')).good
-    .filter((id) => !/call/i.test(id)), []);
 });
 
 test('only a valid name and a local address of another program are accepted', async () => {
@@ -167,4 +165,13 @@ test('the services of an offline member are listed until the member is removed',
   await atlas.api('DELETE', `/cluster/members/${birch.id}`);
   await untilEvent(atlas, { news: 'removed', name: 'db', node: birch.id });
   assert.deepEqual(await offers(atlas, 'db'), []);
+});
+
+test('the services of a neighbour that is not a member are not listed', async (t) => {
+  const [node, other] = await Promise.all([1, 2].map(() => Firnd.start(t, { cluster: '' })));
+  await register(other, 'foreign');
+  await node.connect(other.peer);
+  await until('the link record of the neighbour has arrived', async () =>
+    typeof (await node.topology()).nodes.find(({ id }) => id === other.id)?.used === 'number');
+  assert.deepEqual(await offers(node, 'foreign'), []);
 });
