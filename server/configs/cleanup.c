@@ -86,12 +86,14 @@ void config_cleanup_tick(struct config_cleanup *c)
 }
 
 enum err config_cleanup_new(struct node *n, struct consensus *consensus,
-   const struct configs *configs, struct config_cleanup **out)
+                            const struct configs *configs,
+                            struct config_cleanup **out)
 {
     *out = malloc(sizeof **out);
     if (*out == NULL)
         return ERR_NOMEM;
-    **out = (struct config_cleanup){.node = n, .consensus = consensus, .configs = configs};
+    **out = (struct config_cleanup){
+        .node = n, .consensus = consensus, .configs = configs};
     return ERR_OK;
 }
 

@@ -12,8 +12,10 @@ struct consensus;
 struct node;
 
 /* The arguments are borrowed. ERR_NOMEM */
-ERR_RESULT enum err config_cleanup_new(struct node *n, struct consensus *consensus,
-   const struct configs *configs, struct config_cleanup **out);
+ERR_RESULT enum err config_cleanup_new(struct node *n,
+                                       struct consensus *consensus,
+                                       const struct configs *configs,
+                                       struct config_cleanup **out);
 /* Call this after node_kv_free(). `c` may be NULL. */
 void config_cleanup_free(struct config_cleanup *c);
 

@@ -13,7 +13,7 @@
 
 struct configs {
     struct configs_config cfg;
-    struct map by_name; /* padded name -> struct configuration */
+    struct map by_name; /* config_name_hash() -> struct configuration */
     struct kv_follow *keys;
     uint64_t pass;   /* counts the reads of all keys */
     uint64_t resets; /* node_kv_resets() at the end of the last read */
@@ -26,10 +26,9 @@ struct configs {
 
 static struct configuration *find(const struct configs *k, const char *name)
 {
-    char padded[IMAGE_NAME_SIZE] = {0};
+    struct hash key = config_name_hash(name);
 
-    snprintf(padded, sizeof padded, "%s", name);
-    return map_get(&k->by_name, padded);
+    return map_get(&k->by_name, &key);
 }
 
 static void free_configuration(struct configuration *c)
@@ -40,12 +39,13 @@ static void free_configuration(struct configuration *c)
 
 static struct configuration *find_or_add(struct configs *k, const char *name)
 {
-    struct configuration *c = find(k, name);
+    struct hash key = config_name_hash(name);
+    struct configuration *c = map_get(&k->by_name, &key);
 
     if (c != NULL || (c = calloc(1, sizeof *c)) == NULL)
         return c;
     snprintf(c->name, sizeof c->name, "%s", name);
-    if (map_set(&k->by_name, c->name, c) == ERR_OK)
+    if (map_set(&k->by_name, &key, c) == ERR_OK)
         return c;
     free(c);
     return NULL;
@@ -163,17 +163,17 @@ const struct configuration *configs_next(const struct configs *k, size_t *it)
     return map_next(&k->by_name, it, NULL);
 }
 
-const struct config_revision *
-configs_find_revision(const struct configs *k, const char *name,
-                      uint64_t number)
+const struct config_revision *configs_find_revision(const struct configs *k,
+                                                    const char *name,
+                                                    uint64_t number)
 {
     const struct configuration *c = find(k, name);
 
     return c != NULL ? config_record_find(&c->record, number) : NULL;
 }
 
-const struct config_holding *configuration_holding(const struct configuration *c,
-                                                   const struct node_id *node)
+const struct config_holding *
+configuration_holding(const struct configuration *c, const struct node_id *node)
 {
     static const struct config_holding none;
     const struct config_holder *h = find_holder(c, node);
@@ -212,7 +212,8 @@ static void on_change(struct kv_watcher *w)
     struct configs *k = LIST_ENTRY(w, struct configs, watcher);
     bool is_lost;
 
-    for (const struct kv_change *x = node_kv_after(k->cfg.kv, k->seen, &is_lost);
+    for (const struct kv_change *x =
+             node_kv_after(k->cfg.kv, k->seen, &is_lost);
          x != NULL; x = node_kv_next(k->cfg.kv, x))
         report_change(k, x);
     k->seen = node_kv_revision(k->cfg.kv);
@@ -259,7 +260,8 @@ void configs_refresh(struct configs *k, const char *name, bool may_be_stale,
     consensus_get_info(consensus, &info);
     consensus_read(
         consensus,
-        &(struct consensus_query){.is_strong = !may_be_stale || info.has_leader},
+        &(struct consensus_query){.is_strong =
+                                      !may_be_stale || info.has_leader},
         config_key(name, NULL, key), (struct slice){(const uint8_t *)"", 0},
         may_be_stale ? CONFIGS_STALE_MS : CONFIGS_KEY_MS, on_refreshed, x);
 }
@@ -349,7 +351,7 @@ enum err configs_new(const struct configs_config *cfg, struct configs **out)
     if (k == NULL)
         return ERR_NOMEM;
     k->cfg = *cfg;
-    map_init(&k->by_name, IMAGE_NAME_SIZE, SIZE_MAX);
+    map_init(&k->by_name, HASH_SIZE, SIZE_MAX);
     e = kv_follow_new(&(struct kv_follow_config){.kv = cfg->kv,
                                                  .prefix = CONFIG_KEY_PREFIX,
                                                  .begin = begin_keys,

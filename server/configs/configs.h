@@ -18,7 +18,8 @@
 
 #define CONFIGS_MAX 500      /* that are not deleted */
 #define CONFIGS_KEY_MS 10000 /* the timeout of a read or write of a key */
-#define CONFIGS_STALE_MS 2000 /* a reader accepts the local copy after this time */
+#define CONFIGS_STALE_MS                                                       \
+    2000 /* a reader accepts the local copy after this time */
 
 struct configs;
 struct node_kv;
@@ -35,7 +36,7 @@ struct configuration {
     struct config_holder *holders;
     size_t holders_len;
     uint64_t key_revision; /* of the record; 0: it has no key */
-    uint64_t pass; /* private */
+    uint64_t pass;         /* private */
 };
 
 enum config_news {
@@ -71,12 +72,13 @@ const struct configuration *configs_find(const struct configs *k,
                                          const char *name);
 const struct configuration *configs_next(const struct configs *k, size_t *it);
 /* As config_record_find(), by name. */
-const struct config_revision *
-configs_find_revision(const struct configs *k, const char *name,
-                      uint64_t number);
+const struct config_revision *configs_find_revision(const struct configs *k,
+                                                    const char *name,
+                                                    uint64_t number);
 /* The holding is empty if the node reports none. */
-const struct config_holding *configuration_holding(const struct configuration *c,
-                                                   const struct node_id *node);
+const struct config_holding *
+configuration_holding(const struct configuration *c,
+                      const struct node_id *node);
 
 /* Enter a holding that this node has written, without waiting for its own keys. */
 void configs_note_holding(struct configs *k, const char *name,

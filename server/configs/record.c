@@ -75,6 +75,14 @@ struct slice config_report_key(const char *name, const struct node_id *node,
     return (struct slice){(const uint8_t *)out, strlen(out)};
 }
 
+struct hash config_name_hash(const char *name)
+{
+    struct hash h;
+
+    hash_bytes(name, strlen(name), &h);
+    return h;
+}
+
 /* ---- fields ---------------------------------------------------------------*/
 
 static json_t *load(struct slice value)

@@ -53,6 +53,9 @@ struct slice config_report_key(const char *name, const struct node_id *node,
                                const char *path,
                                char out[static CONFIG_KEY_SIZE]);
 
+/* A key of fixed size for maps and for placement. */
+struct hash config_name_hash(const char *name);
+
 struct config_revision {
     uint64_t number;
     struct hash hash; /* of the collection */
@@ -61,7 +64,7 @@ struct config_revision {
     uint64_t published_ms; /* wall clock */
     struct node_id node;   /* of the publisher */
     uint64_t rollback_of;  /* 0: not a rollback */
-    char by[72];           /* the publisher's user or token; "": a local caller */
+    char by[72]; /* the publisher's user or token; "": a local caller */
     char message[CONFIG_MESSAGE_MAX + 1];
 };
 
@@ -94,7 +97,8 @@ struct config_holding {
 ERR_RESULT enum err config_holding_parse(struct slice value,
                                          struct config_holding *out);
 /* Does the holding list this collection? */
-bool config_holding_has(const struct config_holding *h, const struct hash *hash);
+bool config_holding_has(const struct config_holding *h,
+                        const struct hash *hash);
 
 /* The status of one follower. */
 struct config_report {

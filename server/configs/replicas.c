@@ -23,8 +23,8 @@
 #define PASS_EVERY_MS 10000
 
 struct replica_id {
-    char name[IMAGE_NAME_SIZE]; /* padded with zeros */
-    struct hash hash;
+    struct hash of_name, hash; /* together the key of `by_id` */
+    char name[IMAGE_NAME_SIZE];
 };
 
 /* Content that this node keeps, or tries to get. */
@@ -75,7 +75,7 @@ static void schedule_pass(struct config_replicas *k, uint64_t at_ms)
 
 static struct replica_id make_id(const char *name, const struct hash *hash)
 {
-    struct replica_id id = {.hash = *hash};
+    struct replica_id id = {.of_name = config_name_hash(name), .hash = *hash};
 
     snprintf(id.name, sizeof id.name, "%s", name);
     return id;
@@ -102,6 +102,7 @@ static bool parse_tag(const char *tag, struct replica_id *out)
         return false;
     *out = (struct replica_id){0};
     memcpy(out->name, name, (size_t)(colon - name));
+    out->of_name = config_name_hash(out->name);
     return image_name_is_valid(out->name) &&
            hash_parse(colon + 1, &out->hash) == ERR_OK &&
            strcmp(make_tag(out).name, tag) == 0;
@@ -293,9 +294,8 @@ static struct chosen choose(struct survey *s, const struct configuration *c)
 {
     struct placement_pool *pool = roster_pool(&s->roster, &policy);
     struct chosen out = {0};
-    struct hash of_name;
+    struct hash of_name = config_name_hash(c->name);
 
-    hash_bytes(c->name, strlen(c->name), &of_name);
     placement_start(pool, &of_name);
     for (size_t i = 0;
          i < pool->len && out.others_len + out.has_self < CONFIG_REPLICAS;
@@ -342,12 +342,14 @@ struct config_replica_count config_replicas_count(struct config_replicas *k,
     const struct cluster_member *m;
     bool has_candidate = false;
 
-    for (size_t it = 0; n->cluster.now != NULL &&
-                        (m = members_next(n->cluster.now->members, &it)) != NULL;) {
+    for (size_t it = 0;
+         n->cluster.now != NULL &&
+         (m = members_next(n->cluster.now->members, &it)) != NULL;) {
         size_t node = roster_find(roster, &m->id);
         bool is_self = node_id_equal(&m->id, &n->key.id);
-        bool is_online = node != ROSTER_NONE ? roster->status[node].is_online
-                                             : is_self || node_is_online(n, &m->id);
+        bool is_online = node != ROSTER_NONE
+                             ? roster->status[node].is_online
+                             : is_self || node_is_online(n, &m->id);
         bool is_able = node == ROSTER_NONE || can_hold(roster, node);
         bool holds = is_online &&
                      config_holding_has(configuration_holding(c, &m->id), hash);
@@ -441,8 +443,8 @@ static void reconcile_one(struct config_replicas *k,
 
         if (r != NULL)
             r->pinned_until_ms = 0;
-        if (!(is_chosen || is_held || is_own) || is_surplus(&chosen, &id.hash) ||
-            (r = find_or_add(k, &id)) == NULL)
+        if (!(is_chosen || is_held || is_own) ||
+            is_surplus(&chosen, &id.hash) || (r = find_or_add(k, &id)) == NULL)
             continue;
         r->is_wanted = true;
         if (is_held && !config_holding_has(&held, &id.hash))
@@ -491,9 +493,9 @@ static void run_pass(struct defer *d)
     consensus_get_info(k->cfg.consensus, &info);
     survey_nodes(k->cfg.survey);
     k->fingerprint = k->cfg.survey->roster.fingerprint;
-    k->next_pass_ms = now_ms(k) + (info.write == ERR_UNREACHABLE
-                                       ? RETRY_FIRST_MS
-                                       : PASS_EVERY_MS);
+    k->next_pass_ms =
+        now_ms(k) +
+        (info.write == ERR_UNREACHABLE ? RETRY_FIRST_MS : PASS_EVERY_MS);
     LIST_FOREACH (it, tmp, &k->all)
         LIST_ENTRY(it, struct replica, node)->is_wanted = false;
     for (size_t it = 0; (c = configs_next(k->cfg.configs, &it)) != NULL;)
@@ -537,7 +539,7 @@ enum err config_replicas_new(const struct config_replicas_config *cfg,
     k->pass.fn = run_pass;
     k->watcher = (struct store_watcher){.fn = on_store_change, .arg = k};
     list_init(&k->all);
-    map_init(&k->by_id, sizeof(struct replica_id), SIZE_MAX);
+    map_init(&k->by_id, offsetof(struct replica_id, name), SIZE_MAX);
     store_watch(cfg->node->store, &k->watcher);
     store_tag_list(cfg->node->store, TAG_PREFIX, TAG_PAGE, on_tags, k);
     *out = k;

@@ -34,8 +34,9 @@ struct config_replicas_config {
 };
 
 /* ERR_NOMEM */
-ERR_RESULT enum err config_replicas_new(const struct config_replicas_config *cfg,
-                                        struct config_replicas **out);
+ERR_RESULT enum err
+config_replicas_new(const struct config_replicas_config *cfg,
+                    struct config_replicas **out);
 /* Both functions accept NULL. */
 void config_replicas_close(struct config_replicas *k);
 void config_replicas_free(struct config_replicas *k);

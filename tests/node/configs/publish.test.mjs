@@ -256,7 +256,7 @@ test('a replica survives pruning, and is restored after a forced deletion', asyn
 
 test('publishing fails visibly if no other member may read the content', async () => {
   await node.api('PUT', '/access', { json: { peers: [] } });
-  const { body } = await refused(504, 'config_unreplicated', 'publishConfiguration',
+  const body = await refused(504, 'config_unreplicated', 'publishConfiguration',
     `${CONFIGS}/closed?wait=0.2`, tarOf({ a: 'closed' }));
   assert.equal(body.configuration.revision, 1);
   assert.equal((await nodes[1].call('GET', `${CONFIGS}/closed/content`)).body.code, 'config_unavailable');
@@ -306,6 +306,6 @@ test('content outlives its publisher, and stays readable without a majority', as
   await until('the shortage is counted', async () => await reader.metric('firn_configs_underreplicated') > 0);
 });
 
-test('each operation has succeeded and failed', () => {
-  assert.deepEqual(contract.untried(({ tags }) => tags.includes('configs')), []);
+test('every operation was called with good and with bad input', () => {
+  assert.deepEqual(contract.missing((tags) => tags.includes('configs')), { good: [], bad: [] });
 });

@@ -988,7 +988,7 @@ test('imports', async () => {
 test('every operation was called with good and with bad input', () => {
   // Others are called by contract_docs, contract_images and blobs/collections.test.mjs.
   assert.deepEqual(contract.missing((tags) =>
-    !['docs', 'images', 'collections', 'services', 'uploads'].some((tag) => tags.includes(tag))),
+    !['docs', 'images', 'collections', 'configs', 'services', 'uploads'].some((tag) => tags.includes(tag))),
   { good: [], bad: [] });
 });
 
