@@ -635,7 +635,7 @@ static bool takes_empty(const struct setting *s)
     case SETTING_ADDRS:
         return s->min == 0;
     case SETTING_TEXTS:
-        return true;
+        return *s->initial == '\0';
     default:
         return false;
     }
