@@ -1,0 +1,72 @@
+/* links: firn_server_configs */
+/* The keys of configurations and their values: each parser gets the complete input. What a parser
+ * accepts survives being formatted and parsed again. */
+#include <stdlib.h>
+#include <string.h>
+
+#include "server/configs/record.h"
+#include "tests/fuzz/fuzz.h"
+
+static struct slice slice_of(const char *text)
+{
+    return (struct slice){(const uint8_t *)text, strlen(text)};
+}
+
+static void try_key(struct slice input)
+{
+    char text[CONFIG_KEY_SIZE];
+    struct config_key key, again;
+    struct slice made;
+
+    if (config_key_parse(input, &key) != ERR_OK)
+        return;
+    made = key.kind == CONFIG_KEY_REPORT
+               ? config_report_key(key.name, &key.node, "/path", text)
+               : config_key(key.name, key.kind == CONFIG_KEY_HOLDING ? &key.node : NULL, text);
+    REQUIRE(config_key_parse(made, &again) == ERR_OK);
+    REQUIRE(again.kind == key.kind && strcmp(again.name, key.name) == 0);
+}
+
+static void try_record(struct slice input)
+{
+    struct config_record record, again;
+    char *text;
+
+    if (config_record_parse(input, &record) != ERR_OK)
+        return;
+    for (size_t i = 0; i < record.len; i++)
+        REQUIRE(config_record_find(&record, record.at[i].number) == &record.at[i]);
+    REQUIRE(config_record_find(&record, record.last + 1) == NULL);
+    text = config_record_format(&record);
+    REQUIRE(text != NULL && strlen(text) <= KV_VALUE_MAX);
+    REQUIRE(config_record_parse(slice_of(text), &again) == ERR_OK);
+    REQUIRE(again.last == record.last && again.len == record.len);
+    free(text);
+}
+
+static void try_report(struct slice input)
+{
+    struct config_report report, again;
+    char *text;
+
+    if (config_report_parse(input, &report) != ERR_OK)
+        return;
+    text = config_report_format(&report);
+    REQUIRE(text != NULL);
+    REQUIRE(config_report_parse(slice_of(text), &again) == ERR_OK);
+    REQUIRE(strcmp(again.path, report.path) == 0 && strcmp(again.error, report.error) == 0);
+    free(text);
+}
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
+{
+    struct slice input = {data, len};
+    struct config_holding holding;
+
+    try_key(input);
+    try_record(input);
+    try_report(input);
+    if (config_holding_parse(input, &holding) == ERR_OK)
+        REQUIRE(config_holding_has(&holding, &holding.hashes[holding.len - 1]));
+    return 0;
+}
