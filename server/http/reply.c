@@ -46,12 +46,12 @@ void reply_response(struct call *c, unsigned status,
     reply_header(c, "X-Content-Type-Options", "nosniff");
 }
 
-/* libmicrohttpd 0.9.75 sends the last chunk even in response to HEAD, where the client takes it
- * for the next response. */
+/* libmicrohttpd 0.9.75 sends the last chunk even in response to HEAD and with status 304, where
+ * the client takes it for the next response. */
 void reply_unsized(struct call *c, unsigned status,
                    struct MHD_Response *response)
 {
-    if (response != NULL && c->is_head)
+    if (response != NULL && (c->is_head || status == 304))
         MHD_set_response_options(response, MHD_RF_HTTP_1_0_COMPATIBLE_STRICT,
                                  MHD_RO_END);
     reply_response(c, status, response);

@@ -88,6 +88,7 @@ struct forward {
     bool has_begun;
     bool
         awaits_service; /* FORWARD_READY has not arrived, so nothing is delivered */
+    bool has_redialled;
     bool is_counted;
     bool is_free; /* released; a pending dial still holds it */
     struct node_id peer;
@@ -399,16 +400,24 @@ static void on_writable(struct stream *s, void *arg)
     exchange(arg);
 }
 
+static void call_member(struct forward *f);
+
 static void on_closed(struct stream *s, enum err e, void *arg)
 {
     struct forward *f = arg;
 
     f->stream = NULL;
-    if (e == ERR_REFUSED)
+    if (e == ERR_REFUSED) {
         end_call(f, FORWARD_REFUSED,
                  "the node refuses requests from this node");
-    else
+    } else if (f->awaits_service && !f->has_redialled) {
+        /* The connection may be older than the member's last restart. */
+        f->has_redialled = true;
+        leave_member(f);
+        call_member(f);
+    } else {
         end_call(f, FORWARD_UNREACHABLE, "the connection was lost");
+    }
 }
 
 static const struct stream_ops ops = {
@@ -617,7 +626,7 @@ enum forward_end forward_find(struct node *n, const char *to,
 
     find_matches(n, to, &m);
     *len = m.len;
-    member = m.len > 0 ? peers_get(n->peers, at) : NULL;
+    member = m.len > 0 && n->peers != NULL ? peers_get(n->peers, at) : NULL;
     *why = "several nodes have this name";
     if (m.len > 1)
         return FORWARD_AMBIGUOUS;

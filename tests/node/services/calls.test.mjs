@@ -13,6 +13,7 @@ import { pattern, writeRandom } from '../lib/content.mjs';
 import { Contract } from '../lib/contract.mjs';
 import { Firnd } from '../lib/firnd.mjs';
 import { netnsMissing } from '../lib/netns.mjs';
+import { exchange } from '../lib/raw.mjs';
 import { releasedPrograms } from '../lib/released.mjs';
 import { Scope, tempDir } from '../lib/scope.mjs';
 import { until } from '../lib/wait.mjs';
@@ -264,6 +265,10 @@ test('every form of an HTTP/1 response is understood, and a malformed one is not
     assert.deepEqual([got.status, String(got.body), got.headers.get('x-firn-service-node')],
       [status, body, birch.id], response);
   }
+  text = 'HTTP/1.1 304 Not Modified\r\n\r\n';
+  const head = await exchange(alder.http, `GET ${pathTo('raw')} HTTP/1.1\r\nHost: localhost\r\n` +
+    `Authorization: ${caller.authorization}\r\nX-Firn-Node: birch\r\nConnection: close\r\n\r\n`);
+  assert.match(head, /^HTTP\/1.1 304 (.+\r\n)+\r\n$/, 'status 304 has no body');
   for (const response of ['', 'SSH-2.0\r\n\r\n', 'HTTP/1.1 101 Switching Protocols\r\n\r\n',
     `${OK}Content-Length: -1\r\n\r\n`, `${OK}Content-Length: 1\r\nContent-Length: 2\r\n\r\nok`,
     `${OK}Transfer-Encoding: gzip\r\n\r\n`, `${OK}ETag: a\rb\r\n\r\n`, `${OK}A: ${'b'.repeat(40_000)}\r\n\r\n`])
@@ -309,6 +314,28 @@ test('a timeout has an unknown outcome only if the node has reached the service'
   });
   assertProblem(late, 504, 'outcome_unknown', /in time/);
   assert.ok(!paths.includes('/frozen'));
+});
+
+test('the first call after a crash of the other node is delivered', async (t) => {
+  const elm = await addMember(t, 'elm');
+  await register(elm, 'app', address);
+  serve(describeRequest);
+  assert.equal((await call('elm', 'POST', 'app/before')).status, 200);
+  await elm.kill9();
+  await elm.restart({ samePort: true });
+  await until('the nodes are connected again', () => elm.isConnectedTo(alder.id));
+  await untilMembers(alder, elm);
+  assert.equal((await call('elm', 'POST', 'app/after')).status, 200);
+  assert.deepEqual(received, ['/before', '/after']);
+});
+
+test('a node without p2p calls its own services', async (t) => {
+  const alone = await named(t, 'alone', { cluster: '', args: ['--p2p.enabled=false'] });
+  await register(alone, 'app', address);
+  serve(describeRequest);
+  const headers = await login(alone, 'admin');
+  assert.equal((await alone.call('GET', pathTo('app'), { headers })).body.headers['x-firn-caller-node'], alone.id);
+  assert.equal((await alone.call('GET', '/api/v1/nodes/alone/livez', { headers })).body.code, 'peer_is_self');
 });
 
 test('calls of services have limits of their own', async () => {
