@@ -8179,6 +8179,7 @@ components:
         rollback_of: {type: [integer, "null"], description: The revision whose content was restored.}
         replicas: {type: integer, minimum: 0, description: Online members that keep this revision.}
         replicas_wanted: {type: integer, minimum: 0}
+        confirmed: {type: boolean, description: "From `getConfiguration`: the Raft leader has confirmed that this is the current revision. Otherwise it may be older than one that the client has seen."}
         changed: {type: boolean, description: "After a publication or rollback: the request has created the revision."}
         followers:
           type: object

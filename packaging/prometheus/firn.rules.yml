@@ -79,6 +79,12 @@ groups:
         annotations:
           summary: "{{ $value }} image version(s) have too few replicas"
           description: "Run `firn status` to see the version with the fewest replicas, and `firn images copies NAME:VERSION` to see the cause. Start the offline nodes, add space, or lower the replica count."
+      - alert: FirnConfigFailed
+        expr: sum by (job, cluster) (increase(firn_config_failures_total[15m])) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "A follower could not apply a revision of a configuration"
+          description: "Run `firn publish --list` to find the configuration, and `firn publish --status NAME` to see the reason. Publish a correction, or use `firn publish --rollback NAME`."
       - alert: FirnImportFailed
         expr: count by (job, cluster) (time() - (firn_import_failed_timestamp_seconds > 0) < 3600)
         labels: {severity: critical}

@@ -273,7 +273,7 @@ ROUTE("GET", V1 "/configs/{name}/content", "getRevisionContent",
 ROUTE("GET", V1 "/configs/{name}/blob-batch", "getRevisionBatch",
       "revision hashes sizes", BODY_NONE, SCOPE_CONFIGS_READ,
       handle_config_batch)
-ROUTE("GET", V1 "/configs/{name}/blobs/{hash}", "getRevisionBlob", "revision",
+ROUTE("GET", V1 "/configs/{name}/blobs/{+hash}", "getRevisionBlob", "revision",
       BODY_NONE, SCOPE_CONFIGS_READ, handle_config_blob)
 ROUTE("GET", V1 "/configs/{name}/followers", "listFollowers", "cursor limit",
       BODY_NONE, SCOPE_CONFIGS_READ, handle_config_followers)

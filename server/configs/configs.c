@@ -224,7 +224,7 @@ static void on_change(struct kv_watcher *w)
 struct refresh {
     struct configs *configs;
     char name[IMAGE_NAME_SIZE];
-    bool may_be_stale;
+    bool may_be_stale, is_strong;
     configs_done_fn *done;
     void *arg;
 };
@@ -237,11 +237,13 @@ static void on_refreshed(enum err e, const struct consensus_result *r,
 
     if (e == ERR_OK && consensus_next_entry(&entries, &entry))
         e = take_record(x->configs, x->name, &entry, false);
-    x->done(x->may_be_stale && e != ERR_CLOSED ? ERR_OK : e, x->arg);
+    if (x->may_be_stale && e != ERR_CLOSED && (e != ERR_OK || !x->is_strong))
+        e = ERR_AGAIN;
+    x->done(e, x->arg);
     free(x);
 }
 
-/* Until the copy is loaded, a reader must not conclude that the name does not exist. */
+/* Without a leader, the local key is read, because the copy may not be loaded yet. */
 void configs_refresh(struct configs *k, const char *name, bool may_be_stale,
                      configs_done_fn *done, void *arg)
 {
@@ -258,12 +260,12 @@ void configs_refresh(struct configs *k, const char *name, bool may_be_stale,
         .configs = k, .may_be_stale = may_be_stale, .done = done, .arg = arg};
     snprintf(x->name, sizeof x->name, "%s", name);
     consensus_get_info(consensus, &info);
+    x->is_strong = !may_be_stale || info.has_leader;
     consensus_read(
-        consensus,
-        &(struct consensus_query){.is_strong =
-                                      !may_be_stale || info.has_leader},
+        consensus, &(struct consensus_query){.is_strong = x->is_strong},
         config_key(name, NULL, key), (struct slice){(const uint8_t *)"", 0},
-        may_be_stale ? CONFIGS_STALE_MS : CONFIGS_KEY_MS, on_refreshed, x);
+        may_be_stale && x->is_strong ? CONFIGS_STALE_MS : CONFIGS_KEY_MS,
+        on_refreshed, x);
 }
 
 /* ---- changes --------------------------------------------------------------*/

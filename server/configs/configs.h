@@ -87,9 +87,9 @@ void configs_note_holding(struct configs *k, const char *name,
 
 typedef void configs_done_fn(enum err e, void *arg);
 
-/* Read one record from the leader into the copy. If `may_be_stale`, a read that is impossible or
- * slow is no error. Otherwise the errors are those of consensus_read(). `done` may run inside the
- * call. */
+/* Read one record from the leader into the copy. If `may_be_stale`, the result is ERR_AGAIN if the
+ * leader does not respond soon; the copy is then the best that the node has. Otherwise
+ * the errors are those of consensus_read(). `done` may run inside the call. */
 void configs_refresh(struct configs *k, const char *name, bool may_be_stale,
                      configs_done_fn *done, void *arg);
 

@@ -119,7 +119,8 @@ struct call {
     int descriptor; /* see call_attach(); -1: none */
     unsigned status;
     bool has_complete_etag; /* see reply_etag() */
-    bool is_change; /* set by the handler of a GET that must be audited */
+    bool
+        is_change; /* set by the handler of a GET or a report that must be audited */
     char audit_object[256]; /* see call_name_object() */
     char audit_change[128]; /* see call_name_change() */
     bool is_audited;

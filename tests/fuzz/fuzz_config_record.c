@@ -4,8 +4,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "fuzz.h"
 #include "server/configs/record.h"
-#include "tests/fuzz/fuzz.h"
 
 static struct slice slice_of(const char *text)
 {
@@ -22,7 +22,9 @@ static void try_key(struct slice input)
         return;
     made = key.kind == CONFIG_KEY_REPORT
                ? config_report_key(key.name, &key.node, "/path", text)
-               : config_key(key.name, key.kind == CONFIG_KEY_HOLDING ? &key.node : NULL, text);
+               : config_key(key.name,
+                            key.kind == CONFIG_KEY_HOLDING ? &key.node : NULL,
+                            text);
     REQUIRE(config_key_parse(made, &again) == ERR_OK);
     REQUIRE(again.kind == key.kind && strcmp(again.name, key.name) == 0);
 }
@@ -35,7 +37,8 @@ static void try_record(struct slice input)
     if (config_record_parse(input, &record) != ERR_OK)
         return;
     for (size_t i = 0; i < record.len; i++)
-        REQUIRE(config_record_find(&record, record.at[i].number) == &record.at[i]);
+        REQUIRE(config_record_find(&record, record.at[i].number) ==
+                &record.at[i]);
     REQUIRE(config_record_find(&record, record.last + 1) == NULL);
     text = config_record_format(&record);
     REQUIRE(text != NULL && strlen(text) <= KV_VALUE_MAX);
@@ -54,7 +57,8 @@ static void try_report(struct slice input)
     text = config_report_format(&report);
     REQUIRE(text != NULL);
     REQUIRE(config_report_parse(slice_of(text), &again) == ERR_OK);
-    REQUIRE(strcmp(again.path, report.path) == 0 && strcmp(again.error, report.error) == 0);
+    REQUIRE(strcmp(again.path, report.path) == 0 &&
+            strcmp(again.error, report.error) == 0);
     free(text);
 }
 

@@ -108,6 +108,18 @@ tests:
         eval_time: 35m
         exp_samples: [{labels: '{alertname="FirnImagesUnderreplicated"}', value: 1}]
 
+  - name: a follower that fails once
+    interval: 1m
+    input_series:
+      - {series: 'up{job="firn", instance="a"}', values: 1x30}
+      - {series: 'firn_config_failures_total{instance="a"}', values: 0x4 1x25}
+    promql_expr_test:
+      - {expr: 'ALERTS', eval_time: 4m}
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 6m
+        exp_samples: [{labels: '{alertname="FirnConfigFailed"}', value: 1}]
+      - {expr: 'ALERTS', eval_time: 25m}
+
   - name: a node that is the only one
     interval: 1m
     input_series:

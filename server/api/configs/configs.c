@@ -46,16 +46,16 @@ void config_job_finish(struct configuration_job *j, enum err e)
 static void on_refreshed(enum err e, void *arg)
 {
     struct configuration_job *j = arg;
+    bool is_usable = (e == ERR_OK || e == ERR_AGAIN) && job_is_open(&j->job);
     const struct config_revision *r =
-        e == ERR_OK && job_is_open(&j->job)
-            ? configs_find_revision(j->job.daemon->configs, j->name,
-                                    j->revision)
-            : NULL;
+        is_usable ? configs_find_revision(j->job.daemon->configs, j->name,
+                                          j->revision)
+                  : NULL;
 
     if (r != NULL)
         j->found(j, r);
     else
-        job_finish(&j->job, e != ERR_OK ? e : ERR_NOT_FOUND);
+        job_finish(&j->job, is_usable ? ERR_NOT_FOUND : e);
 }
 
 /* A numbered revision never changes, so the leader is needed only if this node lacks it. */
@@ -149,6 +149,7 @@ struct current_job {
     struct configuration_job config;
     struct long_poll poll;
     uint64_t after;
+    bool is_confirmed; /* by the leader */
     /* ---- */
     uint64_t current; /* 0: there is none */
 };
@@ -172,14 +173,16 @@ static void take_current(struct long_poll *p)
         return;
     config_replicas_survey(d->config_replicas);
     get->current = c->record.last;
-    get->config.result = json_configuration(d, c);
+    get->config.result = json_put(json_configuration(d, c), "confirmed",
+                                  json_boolean(get->is_confirmed));
 }
 
 static void start_poll(enum err e, void *arg)
 {
     struct current_job *get = arg;
 
-    if (e != ERR_OK || !job_is_open(&get->config.job))
+    get->is_confirmed = e == ERR_OK;
+    if ((e != ERR_OK && e != ERR_AGAIN) || !job_is_open(&get->config.job))
         job_finish(&get->config.job, e);
     else if (long_poll_start(&get->poll, &get->config.job) &&
              is_newer(&get->poll))
@@ -192,7 +195,7 @@ static void get_run(void *arg)
     struct current_job *get = arg;
 
     if (get->poll.wait_ms > 0)
-        start_poll(ERR_OK, get);
+        start_poll(ERR_AGAIN, get);
     else
         configs_refresh(get->config.job.daemon->configs, get->config.name, true,
                         start_poll, get);

@@ -292,6 +292,7 @@ static void report_run(void *arg)
 
 static void write_answered(struct call *c)
 {
+    c->is_change = !((const struct followers_job *)c->job)->is_repeated;
     if (config_job_succeeded(c))
         reply_no_content(c);
 }

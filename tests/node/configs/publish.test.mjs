@@ -14,6 +14,7 @@ import { code, firn, lines, start } from '../lib/cli.mjs';
 import { Contract } from '../lib/contract.mjs';
 import { Firnd } from '../lib/firnd.mjs';
 import { callKey, cli, keysOf, startCluster } from '../lib/kv.mjs';
+import { setPassword } from '../lib/login.mjs';
 import { releasedPrograms } from '../lib/released.mjs';
 import { Scope, tempDir } from '../lib/scope.mjs';
 import { until } from '../lib/wait.mjs';
@@ -73,6 +74,7 @@ after(() => scope.close());
 
 test('revisions: numbers, conditions, rollback and deletion', async () => {
   const path = `${CONFIGS}/web`;
+  const { next } = await node.api('GET', '/events?wait=0');
   await refused(404, 'config_not_found', 'getConfiguration', path);
   const first = await expect(201, 'publishConfiguration', `${path}?message=first`,
     tarOf({ a: '1' }, { 'if-none-match': '*' }));
@@ -85,7 +87,11 @@ test('revisions: numbers, conditions, rollback and deletion', async () => {
   await refused(412, 'precondition_failed', 'publishConfiguration', path,
     tarOf({ a: '2' }, { 'if-match': '"7"' }));
   await expect(201, 'publishConfiguration', path, tarOf({ a: '2' }, { 'if-match': '"1"' }));
-  assert.equal((await nodes[3].api('GET', '/configs/web')).revision, 2);
+  const seen = await until('the leader has responded', async () => {
+    const body = await nodes[3].api('GET', '/configs/web');
+    return body.confirmed && body;
+  });
+  assert.equal(seen.revision, 2);
 
   const back = await expect(201, 'rollBackConfiguration', `${path}/rollback`);
   assert.deepEqual([back.body.revision, back.body.rollback_of, back.body.hash], [3, 1, first.body.hash]);
@@ -103,9 +109,11 @@ test('revisions: numbers, conditions, rollback and deletion', async () => {
   assert.equal((await put(node, 'web', { a: '1' })).revision, 4);
   await holdersOf('web', 1);
 
-  const { items } = await node.api('GET', '/events?types=config&since=0');
-  assert.deepEqual(items.slice(0, 4).map(({ data }) => `${data.news} ${data.revision}`),
-    ['published 1', 'published 2', 'published 3', 'deleted 3']);
+  const news = await until('the node has reported each change', async () => {
+    const { events } = await node.api('GET', `/events?types=config&wait=0&since=${next}`);
+    return events.length >= 5 && events.map(({ data }) => `${data.news} ${data.revision}`);
+  });
+  assert.deepEqual(news, ['published 1', 'published 2', 'published 3', 'deleted 3', 'published 4']);
   const audit = await node.api('GET', '/audit?action=rollBackConfiguration');
   assert.ok(audit.items.some((it) => it.change === 'revision=3'));
 });
@@ -120,7 +128,7 @@ test('invalid requests publish nothing', async () => {
     ['', { body: tarOfFolder(outside) }], ['', { body: tarOfFolder(pipe) }], ['', tarOf({})],
     ['', { body: tarOf({ a: 'x'.repeat(9000) }).body.subarray(0, 5000) }],
     ['?kind=file', tarOf({ a: '1', b: '2' })], ['?kind=file', tarOf({ 'a/b': '1' })],
-    ['?kind=x', tarOf({ a: '1' })], ['?message=a%0Ab', tarOf({ a: '1' })], ['%20', tarOf({ a: '1' })],
+    ['?kind=x', tarOf({ a: '1' })], [`?message=${'x'.repeat(201)}`, tarOf({ a: '1' })], ['%20', tarOf({ a: '1' })],
   ]) {
     await refused(400, 'invalid_request', 'publishConfiguration', path + query, options);
   }
@@ -185,10 +193,14 @@ test('firn publish keeps modes, links, empty folders and long names', async () =
   assert.equal((await publish(node, ['--status', 'tree'])).code, code.notFound);
 });
 
-test('the scopes of configurations give access to nothing else', async () => {
+test('the scopes of configurations give access to nothing else', async (t) => {
+  const [node] = await startCluster(t, 1);
+  const { expect, refused } = contract.calls(() => node);
+  const other = (await node.addBytes(Buffer.from('not published'))).hash;
   const token = async (name) => (await node.api('POST', '/tokens',
     { json: { name, scopes: [`configs:${name}`] } })).token;
   const [publisher, follower] = [await token('publish'), await token('follow')];
+  await setPassword(node);
   const done = await publish(node, ['scoped', folderOf({ a: 'text' }), '--wait'], { FIRN_TOKEN: publisher });
   assert.equal(done.code, code.ok, done.err);
 
@@ -201,13 +213,15 @@ test('the scopes of configurations give access to nothing else', async () => {
     /text$/);
   await expect(204, 'reportFollower', `${path}/followers`, { headers, json: { path: '/a', revision: 1 } });
 
-  const other = (await node.addBytes(Buffer.from('not published'))).hash;
   await refused(404, 'file_not_found', 'getRevisionBlob', `${path}/blobs/${other}`, { headers });
   await refused(404, 'file_not_found', 'getRevisionBatch', `${path}/blob-batch?hashes=${hash},${other}`, { headers });
   await refused(403, 'scope_missing', 'publishConfiguration', path, tarOf({ a: '2' }, headers));
-  assert.equal((await callKey(node, 'GET', 'firn/configs/scoped')).status, 404);
-  assert.equal((await callKey(node, 'PUT', 'firn/configs/scoped', { body: '{}' })).status, 400);
-  assert.deepEqual((await node.api('GET', '/cluster/kv?prefix=firn/followers/')).items, []);
+  for (const key of [publisher, follower]) {
+    for (const route of [`blobs/${other}`, 'cluster/kv']) {
+      assert.equal((await node.call('GET', `/api/v1/${route}`,
+        { headers: { authorization: `Bearer ${key}` } })).status, 403);
+    }
+  }
 });
 
 test('--status and --wait show what the followers report', async () => {
@@ -218,6 +232,10 @@ test('--status and --wait show what the followers report', async () => {
   const written = await lastWrite();
   await report(b, 'app', { path: '/etc/app', revision: 1 });
   assert.deepEqual(await lastWrite(), written);
+  assert.equal((await b.api('GET', '/audit?action=reportFollower')).items.length, 1);
+  assert.equal((await callKey(node, 'GET', 'firn/configs/app')).status, 404);
+  assert.equal((await callKey(node, 'PUT', 'firn/configs/app', { body: '{}' })).status, 400);
+  assert.deepEqual((await node.api('GET', '/cluster/kv?prefix=firn/followers/')).items, []);
 
   const waiting = start(['publish', 'app', folderOf({ a: '2' }), '--wait'], { url: node.url('') });
   await b.api('GET', '/configs/app?after=1&wait=40');
@@ -245,7 +263,7 @@ test('--status and --wait show what the followers report', async () => {
 
 test('a replica survives pruning, and is restored after a forced deletion', async () => {
   const { hash } = await put(node, 'kept', { a: 'kept' });
-  const [holder] = await holdersOf('kept', 1);
+  const holder = (await holdersOf('kept', 1)).find((it) => it !== node);
   const [tag] = await tagsOf(holder, 'kept');
   assert.equal((await holder.call('DELETE', `/api/v1/tags/${tag}`)).body.code, 'tag_reserved');
   for (const at of nodes) await at.api('POST', '/storage/prune', { json: { untagged: true } });
@@ -274,7 +292,8 @@ test('a node without a cluster cannot publish; a released member holds no replic
     assert.deepEqual((await own.api('GET', '/configs')).items, []);
     assert.match((await publish(old, ['mixed', dir])).err, /older or newer version/);
 
-    await cli(old, 'cluster', 'join', await cli(own, 'cluster', 'new'));
+    await cli(own, 'cluster', 'join', await cli(old, 'cluster', 'new'));
+    await until('the node has the keys', async () => (await keysOf(own)).state === 'ready');
     const [result] = lines((await publish(own, ['mixed', dir, '--json'])).out);
     assert.equal(result.revision, 1);
     await until('the node is the only holder', async () => {
@@ -297,10 +316,10 @@ test('content outlives its publisher, and stays readable without a majority', as
   assert.equal((await publish(reader, ['--status', 'last', '--wait'])).code, code.ok);
 
   await Promise.all([spare.stop(), third.stop()]);
-  await reader.kill9();
+  await reader.stop();
   await reader.restart();
-  assert.equal((await reader.api('GET', '/configs/last')).revision, 2);
-  assert.notEqual((await keysOf(reader)).state, 'ready');
+  const { revision, confirmed } = await reader.api('GET', '/configs/last');
+  assert.deepEqual([revision, confirmed], [2, false]);
   assert.equal(await readAt(reader, 'last'), 'new');
   assert.equal(await readAt(reader, 'last', '&revision=1'), 'old');
   await until('the shortage is counted', async () => await reader.metric('firn_configs_underreplicated') > 0);

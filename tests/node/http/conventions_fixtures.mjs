@@ -153,6 +153,22 @@ async function newFounder(world) {
 }
 
 /** Runs `make` twice, for a list of what it makes. */
+function configurationTar({ scope }) {
+  const dir = tempDir(scope);
+  for (const name of ['a', 'b']) writeFileSync(join(dir, name), bytes());
+  return execFileSync('tar', ['-cf', '-', '-C', dir, '.']);
+}
+
+/** A configuration with two revisions and two followers. */
+async function addConfiguration(world) {
+  const { node } = world;
+  const name = unique();
+  await twice(() => node.api('PUT', `/configs/${name}?wait=0`, { body: configurationTar(world) }));
+  for (const path of ['/a', '/b']) await node.api('POST', `/configs/${name}/followers`, { json: { path } });
+  const { items: [{ hash }] } = await node.api('GET', `/configs/${name}/content`);
+  return { params: { name, hash } };
+}
+
 const listOf = (make) => async (world) => ({ node: (await twice(() => make(world)))[0]?.node });
 
 /** By the beginning of a path; the longest one applies. */
@@ -206,6 +222,7 @@ export const resources = {
     return { params: { node: peer.id, path: `api/v1/tags/${name}` } };
   },
   '/p2p': async ({ scope }) => ({ node: await Firnd.start(scope) }),
+  '/configs/{name}': addConfiguration,
   '/services/{name}': addService,
   '/services/{name}/call/{path}': startService,
   '/session': ({ guarded }) => ({ node: guarded }),
@@ -292,6 +309,14 @@ export const requests = {
   importImage: ({ url }) => ({ json: { url, max_bps: rate() } }),
   importFile: ({ single, url }) => ({ node: single, json: { url, max_bps: rate() } }),
   putImagePlacement: () => ({ json: { replicas: 2 } }),
+
+  listConfigurations: listOf(addConfiguration),
+  publishConfiguration: (world) => ({ body: configurationTar(world) }),
+  rollBackConfiguration: (world, { params }) =>
+    ({ json: { revision: 1 }, observe: `${API}/configs/${params.name}` }),
+  getRevisionBatch: (world, { params }) => ({ query: { hashes: params.hash } }),
+  reportFollower: () => ({ json: { path: '/c', revision: 1 } }),
+  forgetFollower: ({ node }) => ({ query: { node: node.id } }),
 
   listDocs: listOf(addDoc),
   createDoc: () => {
