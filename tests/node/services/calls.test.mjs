@@ -173,7 +173,9 @@ for (const node of ['alder', 'birch']) {
     assert.deepEqual([res.statusCode, res.headers['content-type'], String(await once(res, 'data'))],
       [413, 'text/plain', 'no']);
     req.destroy();
+  });
 
+  test(`a service on ${node} may echo a request while it arrives`, async () => {
     const body = pattern(500_000);
     serve((req, res) => req.pipe(res));
     assert.equal(sha256((await call(node, 'POST', 'app', { body })).body), sha256(body));
