@@ -407,7 +407,7 @@ static void on_closed(struct stream *s, enum err e, void *arg)
     struct forward *f = arg;
 
     f->stream = NULL;
-    if (e == ERR_REFUSED) {
+    if (e == ERR_REFUSED && (f->kind != KIND_SERVICE || f->awaits_service)) {
         end_call(f, FORWARD_REFUSED,
                  "the node refuses requests from this node");
     } else if (f->awaits_service && !f->has_redialled) {

@@ -13,7 +13,7 @@ import { pattern, writeRandom } from '../lib/content.mjs';
 import { Contract } from '../lib/contract.mjs';
 import { Firnd } from '../lib/firnd.mjs';
 import { netnsMissing } from '../lib/netns.mjs';
-import { exchange } from '../lib/raw.mjs';
+import { Raw } from '../lib/raw.mjs';
 import { releasedPrograms } from '../lib/released.mjs';
 import { Scope, tempDir } from '../lib/scope.mjs';
 import { until } from '../lib/wait.mjs';
@@ -268,9 +268,10 @@ test('every form of an HTTP/1 response is understood, and a malformed one is not
       [status, body, birch.id], response);
   }
   text = 'HTTP/1.1 304 Not Modified\r\n\r\n';
-  const head = await exchange(alder.http, `GET ${pathTo('raw')} HTTP/1.1\r\nHost: localhost\r\n` +
+  const raw = await Raw.open(alder.http);
+  await raw.send(`GET ${pathTo('raw')} HTTP/1.1\r\nHost: localhost\r\n` +
     `Authorization: ${caller.authorization}\r\nX-Firn-Node: birch\r\nConnection: close\r\n\r\n`);
-  assert.match(head, /^HTTP\/1.1 304 (.+\r\n)+\r\n$/, 'status 304 has no body');
+  assert.match(await raw.rest(), /^HTTP\/1.1 304 (.+\r\n)+\r\n$/, 'status 304 has no body');
   for (const response of ['', 'SSH-2.0\r\n\r\n', 'HTTP/1.1 101 Switching Protocols\r\n\r\n',
     `${OK}Content-Length: -1\r\n\r\n`, `${OK}Content-Length: 1\r\nContent-Length: 2\r\n\r\nok`,
     `${OK}Transfer-Encoding: gzip\r\n\r\n`, `${OK}ETag: a\rb\r\n\r\n`, `${OK}A: ${'b'.repeat(40_000)}\r\n\r\n`])
