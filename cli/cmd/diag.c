@@ -66,7 +66,8 @@ void logs_note_shipped(const struct cli *c, const json_t *response,
 
 /* Reads the lines after `*since`, or the latest `lines` lines if `*since` is
  * 0, and advances `*since`. `wait` is the long-poll time in seconds, or
- * NULL. Unless `lost_node` is NULL, the lines are those that it has shipped. */
+ * NULL. Unless `lost_node` is NULL, the lines are those that it has shipped; ERR_NOT_FOUND if
+ * there are none. */
 static enum err request_log(struct cli *c, const struct opts *o, unsigned lines,
                             const char *lost_node, const char *wait,
                             uint64_t *since, json_t **items, struct errmsg *em)
@@ -86,6 +87,9 @@ static enum err request_log(struct cli *c, const struct opts *o, unsigned lines,
     path_query(&p, "node", lost_node);
     e = api_call(c, "GET", path_text(&p), NULL, &doc, em);
     path_clear(&p);
+    if (e == ERR_OK && lost_node != NULL &&
+        *api_str(json_object_get(doc, "shipped"), "last_line") == '\0')
+        e = ERR_NOT_FOUND;
     if (e == ERR_OK) {
         *since = api_u64(doc, "next", *since);
         if (json_is_true(json_object_get(doc, "lost")))
@@ -168,7 +172,8 @@ static enum err request_node_log(struct cli *c, const struct opts *o,
     enum err e = ERR_OK;
 
     if (strcmp(api_str(node, "state"), "offline") == 0) {
-        err_set(em, "the node is offline, so its log was not requested");
+        err_set(em,
+                "the node is offline, and no shipped lines of it were found");
         return ERR_UNREACHABLE;
     }
     if (!json_is_true(json_object_get(node, "self")))

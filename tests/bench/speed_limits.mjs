@@ -41,6 +41,9 @@ export const LIMITS = {
   'node/http/contract': {
     'bandwidth test on loopback, bytes/s': ['>', 1e6],
   },
+  'node/status/logs': {
+    'a warning is on the disks of two log holders, ms': ['<', 5000],
+  },
   'node/status/diag': {
     'RTT of a path of 20 ms, ms': ['<', 60],
     'measured rate / rate of the path': ['>', 0.8],

@@ -76,6 +76,9 @@ test('the setup code in the log sets the first password only once', { skip }, as
   assert.deepEqual([done.status, done.body.name], [200, 'admin']);
   assert.equal((await first({ password: 'another one', code })).status, 401);
   await logIn();
+  await node.stop();
+  const stored = readFileSync(join(node.dir, 'logs/own'), 'utf8');
+  assert.ok(stored.includes('serving on') && !stored.includes(code));
 });
 
 test('a session uses a cookie, and ends at logout or with a new password', { skip }, async (t) => {

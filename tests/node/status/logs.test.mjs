@@ -1,0 +1,202 @@
+// The log on disk, and lines that outlive their node at its log holders.
+
+import assert from 'node:assert/strict';
+import { appendFileSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { test } from 'node:test';
+
+import { code, firn, lines } from '../lib/cli.mjs';
+import { Contract } from '../lib/contract.mjs';
+import { Firnd } from '../lib/firnd.mjs';
+import { cli } from '../lib/kv.mjs';
+import { releasedPrograms } from '../lib/released.mjs';
+import { tempDir } from '../lib/scope.mjs';
+import { record } from '../lib/speed.mjs';
+import { until } from '../lib/wait.mjs';
+
+const WARNING = /transfer \d+ of \w+: failed/;
+const released = releasedPrograms('6f22737');
+
+const run = (node, ...args) => firn(args, { url: node.url(''), env: { FIRN_DATA_DIR: node.dir } });
+const bearer = (token) => ({ headers: { authorization: `Bearer ${token}` } });
+const owner = (node) => bearer(readFileSync(join(node.dir, 'owner'), 'utf8').split('\n')[1]);
+const shipping = (node) => node.api('GET', '/log-shipping');
+
+async function startNamed(t, name, { args = [], ...options } = {}) {
+  const node = await Firnd.start(t,
+    { cluster: '', discovery: ['exchange'], args: [`--node.name=${name}`, ...args], ...options });
+  return Object.assign(node, { name });
+}
+
+/** Causes a warning that names a blob. */
+async function failTransfer(node, source) {
+  await node.api('POST', '/transfers', { json: { hash: 'ab'.repeat(32), peers: [source.peer] } });
+  await until('the node warns', () => WARNING.test(node.log));
+}
+
+/** The content of the files in the folder `logs` whose names contain `part`. */
+function stored(node, part = '') {
+  const folder = join(node.dir, 'logs');
+  return readdirSync(folder).filter((name) => name.includes(part) && /own|\.log|\.audit/.test(name))
+    .map((name) => readFileSync(join(folder, name), 'utf8')).join('');
+}
+
+/** Waits until `count` holders that pass `accept` have every line, and returns their ids. */
+function shippedTo(node, count, accept = () => true) {
+  return until(`${count} holders have the lines`, async () => {
+    const ids = (await shipping(node)).holders.filter(({ current }) => current).map(({ id }) => id);
+    return ids.length === count && ids.every(accept) && ids;
+  });
+}
+
+test('the log survives kill -9 and a torn line', async (t) => {
+  const node = await Firnd.start(t);
+  await node.call('GET', '/api/v1/blobs/before-the-crash');
+  await until('the line is on disk', () => stored(node).includes('before-the-crash'));
+  await node.kill9();
+  appendFileSync(join(node.dir, 'logs/own'), '{"id":9999999999999,"time":"20');
+  await node.restart();
+
+  const { items } = await node.api('GET', '/logs?limit=1000');
+  assert.equal(items.filter(({ text }) => text.includes('before-the-crash')).length, 1);
+  assert.equal(items.filter(({ text }) => text.includes('serving on http')).length, 2);
+  const forward = await node.api('GET', `/logs?since=1&limit=${items.length}`);
+  assert.deepEqual(forward.items, items);
+  assert.ok(items.every(({ seq }, i) => i === 0 || seq > items[i - 1].seq));
+});
+
+test('a node that cannot write its log says so, and continues later', async (t) => {
+  const dir = tempDir(t);
+  writeFileSync(join(dir, 'logs'), '');
+  const node = await Firnd.start(t, { dir });
+  await until('the node warns', async () => (await node.api('GET', '/logs?text=cannot+write+the+log+file')).items.length > 0);
+  assert.ok(await node.metric('firn_log_lines_unsaved_total') > 0);
+  const finding = lines((await run(node, 'doctor', '--json')).out).find(({ check }) => check === 'logs');
+  assert.equal(finding.verdict, 'warn');
+
+  rmSync(join(dir, 'logs'));
+  await node.call('GET', '/api/v1/blobs/afterwards');
+  await until('the line is on disk', async () =>
+    (await shipping(node)).disk_error === null && stored(node).includes('afterwards'));
+  await node.stop();
+});
+
+test('lines outlive their node', async (t) => {
+  const nodes = await Promise.all(['atlas', 'birch', 'cedar', 'delta', 'grove'].map((name) => startNamed(t, name)));
+  const [atlas, grove] = [nodes[0], nodes[4]];
+  const invitation = await cli(atlas, 'cluster', 'new', 'logs', '--reusable');
+  for (const node of nodes.slice(1)) await cli(node, 'cluster', 'join', invitation);
+  await until('all are online', async () => (await Promise.all(nodes.map((node) => node.api('GET', '/nodes'))))
+    .every(({ items }) => items.filter(({ connected }) => connected).length === nodes.length));
+  const members = () => nodes.filter((node) => node.isRunning && node !== grove);
+
+  await t.test('two holders receive warnings and audit lines, and nothing below the level', async () => {
+    await failTransfer(grove, atlas);
+    const begin = performance.now();
+    const ids = await shippedTo(grove, 2);
+    record('a warning is on the disks of two log holders, ms', performance.now() - begin);
+    for (const holder of nodes.filter(({ id }) => ids.includes(id))) {
+      const held = stored(holder, grove.id);
+      assert.match(held, WARNING);
+      assert.match(held, /"action":"joinCluster"/);
+      assert.doesNotMatch(held, /"level":"info"/);
+    }
+    assert.equal(await grove.metric('firn_log_holders'), 2);
+  });
+
+  await t.test('another member replaces a holder that stops, and receives the earlier lines', async () => {
+    const [first] = await shippedTo(grove, 2);
+    await nodes.find(({ id }) => id === first).stop();
+    const ids = await shippedTo(grove, 2, (id) => id !== first);
+    for (const holder of nodes.filter(({ id }) => ids.includes(id))) assert.match(stored(holder, grove.id), WARNING);
+  });
+
+  await t.test('every member shows the lines of a node whose disk is gone, each once', async () => {
+    await grove.stop();
+    rmSync(grove.dir, { recursive: true });
+    for (const node of members()) {
+      await until('grove is offline', async () =>
+        (await node.api('GET', '/nodes')).items.filter(({ state }) => state === 'offline').length === 2);
+      const { items, shipped } = await node.api('GET', '/logs?node=grove', owner(node));
+      assert.equal(items.filter(({ text }) => WARNING.test(text)).length, 1);
+      assert.deepEqual([shipped.id, shipped.name, shipped.last_line], [grove.id, 'grove', items.at(-1).time]);
+      assert.ok(shipped.holders.length >= 2);
+    }
+    const [node] = members();
+    const note = /grove: the node cannot be reached; its last shipped line is \d+ \w+ old \(held by \w+, \w+/;
+    for (const [args, line] of [[['--node', 'grove', 'logs'], /^20.* warn .*transfer \d+ of/m],
+      [['logs', '--all'], /^grove 20.* warn .*transfer \d+ of/m]]) {
+      const done = await run(node, ...args);
+      assert.equal(done.code, 0, done.err);
+      assert.match(done.out, line);
+      assert.match(done.err, note);
+    }
+    assert.equal((await run(node, '--node', 'grove', 'logs', '--level=error')).out, '');
+  });
+
+  await t.test('shipped lines need a login, and shipped audit lines need admin', async () => {
+    const [node, other] = members();
+    const [viewer, operator, admin] = await Promise.all(['viewer', 'operator', 'admin'].map(async (role) =>
+      bearer((await node.api('POST', '/tokens', { json: { name: role, scopes: [role] }, ...owner(node) })).token)));
+    const problem = async (path, login) => (await node.call('GET', `/api/v1${path}`, login)).body.code;
+    for (const path of ['/logs?node=grove', '/audit?node=grove']) {
+      assert.equal(await problem(path), 'login_ends_here');
+      assert.equal(await problem(path, admin), undefined);
+    }
+    assert.equal(await problem('/logs?node=grove', viewer), undefined);
+    const { token } = await node.api('POST', '/tokens', { json: { name: 'status', scopes: ['node:read'] }, ...owner(node) });
+    assert.doesNotMatch(JSON.stringify(await node.api('GET', '/logs?node=grove', bearer(token))), WARNING);
+    assert.equal(await problem('/audit?node=grove', operator), 'scope_missing');
+    assert.equal(await problem(`/nodes/${other.name}/api/v1/audit?node=grove`, admin), 'only_here');
+    assert.equal(await problem('/logs?node=nobody', viewer), 'node_not_found');
+    for (const query of ['node=', 'node=grove&wait=1'])
+      assert.equal(await problem(`/logs?${query}`, viewer), 'invalid_request');
+    const contract = new Contract();
+    for (const [id, path] of [['getLogs', '/logs'], ['getAudit', '/audit']])
+      contract.check(id, await node.call('GET', `/api/v1${path}?node=grove`, admin));
+  });
+
+  await t.test('a removed node is found by its name and by its id', async () => {
+    const [node] = members();
+    await cli(node, 'cluster', 'remove', grove.id);
+    for (const name of ['grove', grove.id.slice(0, 8), grove.id]) {
+      const logs = await run(node, '--node', name, 'logs');
+      assert.match(logs.out, WARNING, logs.err);
+      const { out, err } = await run(node, '--node', name, 'audit', '--json');
+      assert.equal(lines(out).filter(({ action }) => action === 'joinCluster').length, 1, err);
+    }
+    assert.equal((await run(node, '--node', 'nobody', 'logs')).code, code.notFound);
+  });
+});
+
+test('shipping passes over released and refusing members, and drops a flood', { skip: released.skip }, async (t) => {
+  const cluster = 'logs.test.secret';
+  const [sender, old, full, holder, closed, outsider] = await Promise.all([
+    startNamed(t, 'sender', { cluster }),
+    startNamed(t, 'old', { cluster, program: released.firnd }),
+    startNamed(t, 'full', { cluster, args: ['--log.held_max_bytes=0'] }),
+    startNamed(t, 'holder', { cluster }),
+    startNamed(t, 'closed', { cluster, args: ['--access.calls=none'] }),
+    startNamed(t, 'outsider', { cluster: 'another secret' })]);
+  assert.equal((await shipping(closed)).ship_level, 'off');
+
+  // The lines accumulate while the sender has no holder.
+  const FLOOD = 400;
+  for (let i = 0; i < FLOOD; i++) await sender.call('DELETE', `/api/v1/tags/${'x'.repeat(900)}-${i}`);
+  await sender.connect(old.peer);
+  await sender.connect(full.peer);
+  await until('the refusal is reported', async () => /full: .*held_max_bytes/.test((await shipping(sender)).error));
+  await sender.connect(holder.peer);
+  assert.deepEqual(await shippedTo(sender, 1), [holder.id]);
+
+  const held = stored(holder, sender.id);
+  const { dropped_lines: dropped, error } = await shipping(sender);
+  assert.equal(error, null);
+  assert.ok(dropped > 0 && dropped + held.match(/"action":"deleteTag"/g).length >= FLOOD, `${dropped}`);
+  assert.ok(held.includes(`x-${FLOOD - 1}"`) && !held.includes('x-0"'));
+  assert.match(held, /lines were not shipped/);
+  assert.doesNotMatch(held, /cannot ship/);
+
+  await outsider.call('POST', '/api/v1/peers', { json: { address: holder.peer } });
+  assert.equal((await outsider.call('GET', `/api/v1/audit?node=${sender.id}`, owner(outsider))).status, 404);
+});
