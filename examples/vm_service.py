@@ -3,9 +3,9 @@
 
 usage: vm_service.py DIR [ARGUMENT...]
 
-DIR       folder for the socket api.sock, and for the disks and consoles of the VMs
+DIR       folder for the socket api.sock, and for the files of the VMs
 ARGUMENT  more arguments for qemu
-CALLERS   in the environment: the ids of the nodes that may call; the default is all members
+CALLERS   in the environment: the ids of the nodes that may call (default: all)
 
   PUT /vms/NAME {"image": "debian:stable"}   start a VM, unless it exists
   GET /vms/NAME                              its state
@@ -30,7 +30,7 @@ if len(sys.argv) < 2:
 DIR = Path(sys.argv[1]).resolve()
 QEMU = ["-display", "none", "-serial", "stdio", *sys.argv[2:]]
 CALLERS = os.environ.get("CALLERS", "").split()
-vms = {}  # name -> (image, process)
+vms: dict[str, tuple[str, subprocess.Popen]] = {}  # name -> image, process
 
 
 def describe(name):
@@ -41,7 +41,7 @@ def describe(name):
 def start(name, image):
     """Returns the status and the body of the response."""
     if name in vms:
-        # A caller that did not receive the first response may repeat its request.
+        # A caller that has missed the response may repeat its request.
         return 200 if vms[name][0] == image else 409, describe(name)
     disk = DIR / f"{name}.qcow2"
     disk.unlink(missing_ok=True)
@@ -90,10 +90,13 @@ class Handler(BaseHTTPRequestHandler):
         name = path[1]
         if self.command == "PUT":
             try:
+                image = json.loads(body)["image"]
                 # The pattern excludes options and URLs.
-                image = re.fullmatch(r"\w[\w.:+-]*", json.loads(body)["image"])[0]
+                is_valid = bool(re.fullmatch(r"\w[\w.:+-]*", image))
             except (ValueError, KeyError, TypeError):
-                return 400, {"error": 'The body must be {"image": "NAME:VERSION"}.'}
+                is_valid = False
+            if not is_valid:
+                return 400, {"error": 'The body must be {"image": IMAGE}.'}
             return start(name, image)
         if name not in vms:
             return 404, {"error": f"There is no VM {name}."}
@@ -107,7 +110,8 @@ class Handler(BaseHTTPRequestHandler):
         is_text = isinstance(body, bytes)
         body = body if is_text else f"{json.dumps(body)}\n".encode()
         self.send_response(status)
-        self.send_header("Content-Type", "text/plain" if is_text else "application/json")
+        self.send_header("Content-Type",
+                         "text/plain" if is_text else "application/json")
         self.send_header("Content-Length", str(len(body)))
         self.end_headers()
         self.wfile.write(body)
@@ -118,7 +122,7 @@ class Handler(BaseHTTPRequestHandler):
 def main():
     socket = DIR / "api.sock"
     socket.unlink(missing_ok=True)
-    # Only this account and its group, which must include the node's account, may connect.
+    # Only this account and the folder's group, that of the node, may connect.
     os.umask(0o007)
     signal.signal(signal.SIGTERM, lambda *_: sys.exit())
     try:

@@ -175,3 +175,8 @@ test('the services of a neighbour that is not a member are not listed', async (t
     typeof (await node.topology()).nodes.find(({ id }) => id === other.id)?.used === 'number');
   assert.deepEqual(await offers(node, 'foreign'), []);
 });
+
+test('every operation except the call was used with good and with bad input', () => {
+  const { good, bad } = contract.missing((tags) => tags.includes('services'));
+  assert.deepEqual([...good, ...bad].filter((id) => !contract.operation(id).path.includes('/call')), []);
+});
