@@ -161,7 +161,8 @@ test('each route checks each kind of login', { skip }, async (t) => {
   const scopes = [...new Set(all.map(({ scope }) => scope).filter(Boolean))];
   const roles = {
     viewer: scopes.filter((s) => s.endsWith(':read')),
-    operator: scopes.filter((s) => s !== 'admin'), admin: scopes,
+    operator: scopes.filter((s) => !['admin', 'configs:publish', 'configs:follow', 'services:call'].includes(s)),
+    admin: scopes,
   };
   const kinds = [{ name: 'nothing', may: [] }];
   await openNode(t, { before: async (node) => {
