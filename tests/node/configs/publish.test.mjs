@@ -5,7 +5,8 @@ import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import {
-  chmodSync, mkdirSync, readdirSync, readFileSync, readlinkSync, statSync, symlinkSync, writeFileSync,
+  chmodSync, existsSync, mkdirSync, readdirSync, readFileSync, readlinkSync, statSync, symlinkSync,
+  writeFileSync,
 } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { after, before, test } from 'node:test';
@@ -308,15 +309,18 @@ test('content outlives its publisher, and stays readable without a majority', as
   const spare = nodes.find((it) => !holders.includes(it));
   const [publisher, reader, third] = holders;
   await report(publisher, 'last', { path: '/a', revision: 1 });
-  await put(publisher, 'last', { a: 'new' });
+  const { hash } = await put(publisher, 'last', { a: 'new' });
   await publisher.stop();
   assert.ok((await holdersOf('last', 2)).includes(spare));
   await until('the follower is offline', async () =>
     (await reader.api('GET', '/configs/last/followers')).items[0].state === 'offline');
   assert.equal((await publish(reader, ['--status', 'last', '--wait'])).code, code.ok);
 
-  await Promise.all([spare.stop(), third.stop()]);
-  await reader.stop();
+  await Promise.all([spare.kill9(), third.kill9()]);
+  // Without a leader, a node starts with the keys that it has saved, which it does every five seconds.
+  const saved = join(reader.dir, 'raft/state');
+  await until('the node has saved its keys', () => existsSync(saved) && readFileSync(saved).includes(hash));
+  await reader.kill9();
   await reader.restart();
   const { revision, confirmed } = await reader.api('GET', '/configs/last');
   assert.deepEqual([revision, confirmed], [2, false]);
