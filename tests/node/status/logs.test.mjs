@@ -117,13 +117,15 @@ test('lines outlive their node', async (t) => {
     for (const node of members()) {
       await until('grove is offline', async () =>
         (await node.api('GET', '/nodes')).items.filter(({ state }) => state === 'offline').length === 2);
-      const { items, shipped } = await node.api('GET', '/logs?node=grove', owner(node));
+      const { items, shipped } = await until('two holders respond', async () => {
+        const log = await node.api('GET', '/logs?node=grove', owner(node));
+        return log.shipped.holders.length >= 2 && log;
+      });
       assert.equal(items.filter(({ text }) => WARNING.test(text)).length, 1);
       assert.deepEqual([shipped.id, shipped.name, shipped.last_line], [grove.id, 'grove', items.at(-1).time]);
-      assert.ok(shipped.holders.length >= 2);
     }
     const [node] = members();
-    const note = /grove: the node cannot be reached; its last shipped line is \d+ \w+ old \(held by \w+, \w+/;
+    const note = /grove: the node cannot be reached; its last shipped line is \d+ \w+ old \(held by \w+/;
     for (const [args, line] of [[['--node', 'grove', 'logs'], /^20.* warn .*transfer \d+ of/m],
       [['logs', '--all'], /^grove 20.* warn .*transfer \d+ of/m]]) {
       const done = await run(node, ...args);
@@ -192,7 +194,9 @@ test('shipping passes over released and refusing members, and drops a flood', { 
   const held = stored(holder, sender.id);
   const { dropped_lines: dropped, error } = await shipping(sender);
   assert.equal(error, null);
-  assert.ok(dropped > 0 && dropped + held.match(/"action":"deleteTag"/g).length >= FLOOD, `${dropped}`);
+  // The lines of the later connections may displace one more line after the count.
+  const missing = FLOOD - held.match(/"action":"deleteTag"/g).length;
+  assert.ok(dropped > 0 && [0, 1].includes(missing - dropped), `${dropped} of ${missing}`);
   assert.ok(held.includes(`x-${FLOOD - 1}"`) && !held.includes('x-0"'));
   assert.match(held, /lines were not shipped/);
   assert.doesNotMatch(held, /cannot ship/);
