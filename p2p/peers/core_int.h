@@ -147,6 +147,7 @@ struct core {
     size_t own_addrs_len;
     uint64_t blobs, bytes, room, used;
     char site[NODE_NAME_MAX + 1];
+    struct buf services; /* see struct record_links */
     uint64_t told_bytes; /* as our last link record says */
     uint64_t started_ms; /* core's time; for uptime */
 
@@ -283,6 +284,8 @@ void core_delay_mesh(struct core *c);
 bool core_wants(const struct core *c, const struct core_peer *cp);
 /* Put the peer among those that wait to be dialled, or take it out. */
 void core_plan_dial(struct core *c, struct core_peer *cp);
+/* A wanted peer without an address has no dial that could fail: ask discovery. */
+void core_resolve_bare_id(struct core *c, struct core_peer *cp);
 /* Set when to dial it, or let it wait longer after each failure. If the peer
  * does not wait to be dialled yet, core_plan_dial() must follow. */
 void core_dial_at(struct core *c, struct core_peer *cp, uint64_t at_ms);

@@ -142,8 +142,10 @@ ROUTE("GET", V1 "/topology", "getTopology", "", BODY_NONE, SCOPE_NODE_READ,
       handle_topology)
 
 ROUTE("GET", V1 "/logs", "getLogs",
-      "level subject text since cursor limit wait", BODY_NONE, SCOPE_NODE_READ,
-      handle_logs)
+      "level subject text since cursor limit wait node", BODY_NONE,
+      SCOPE_NODE_READ, handle_logs)
+ROUTE("GET", V1 "/log-shipping", "getLogShipping", "", BODY_NONE,
+      SCOPE_NODE_READ, handle_log_shipping)
 ROUTE("GET", V1 "/diag", "getDiag", "download", BODY_NONE, SCOPE_NODE_READ,
       handle_diag)
 ROUTE("GET", V1 "/diag/tasks", "getDiagTasks", "cursor limit", BODY_NONE,
@@ -252,6 +254,34 @@ ROUTE_IF("DELETE", V1 "/images/{name}/{version}/placement",
          "deleteImagePlacement", "auto", BODY_NONE, SCOPE_IMAGES_WRITE,
          handle_placement_delete)
 
+ROUTE("GET", V1 "/configs", "listConfigurations", "cursor limit", BODY_NONE,
+      SCOPE_CONFIGS_READ, handle_config_list)
+ROUTE("GET", V1 "/configs/{name}", "getConfiguration", "after wait", BODY_NONE,
+      SCOPE_CONFIGS_READ, handle_config_get)
+ROUTE_IF("PUT", V1 "/configs/{name}", "publishConfiguration",
+         "kind message wait", BODY_STREAM, SCOPE_CONFIGS_PUBLISH,
+         handle_config_put)
+ROUTE_IF("DELETE", V1 "/configs/{name}", "deleteConfiguration", "", BODY_NONE,
+         SCOPE_CONFIGS_PUBLISH, handle_config_delete)
+ROUTE_IF("POST", V1 "/configs/{name}/rollback", "rollBackConfiguration", "wait",
+         BODY_JSON_OPTIONAL, SCOPE_CONFIGS_PUBLISH, handle_config_rollback)
+ROUTE("GET", V1 "/configs/{name}/revisions", "listRevisions", "cursor limit",
+      BODY_NONE, SCOPE_CONFIGS_READ, handle_config_revisions)
+ROUTE("GET", V1 "/configs/{name}/content", "getRevisionContent",
+      "revision cursor limit format", BODY_NONE, SCOPE_CONFIGS_READ,
+      handle_config_content)
+ROUTE("GET", V1 "/configs/{name}/blob-batch", "getRevisionBatch",
+      "revision hashes sizes", BODY_NONE, SCOPE_CONFIGS_READ,
+      handle_config_batch)
+ROUTE("GET", V1 "/configs/{name}/blobs/{+hash}", "getRevisionBlob", "revision",
+      BODY_NONE, SCOPE_CONFIGS_READ, handle_config_blob)
+ROUTE("GET", V1 "/configs/{name}/followers", "listFollowers", "cursor limit",
+      BODY_NONE, SCOPE_CONFIGS_READ, handle_config_followers)
+ROUTE("POST", V1 "/configs/{name}/followers", "reportFollower", "", BODY_JSON,
+      SCOPE_CONFIGS_FOLLOW, handle_config_report)
+ROUTE("DELETE", V1 "/configs/{name}/followers", "forgetFollower", "node path",
+      BODY_NONE, SCOPE_CONFIGS_PUBLISH, handle_config_forget)
+
 ROUTE("GET", V1 "/docs", "listDocs", "cursor limit", BODY_NONE, SCOPE_DOCS_READ,
       handle_doc_list)
 ROUTE("POST", V1 "/docs", "createDoc", "", BODY_JSON, SCOPE_DOCS_WRITE,
@@ -348,7 +378,7 @@ ROUTE_IF("PUT", V1 "/access", "setAccess", "", BODY_JSON, SCOPE_ADMIN,
 ROUTE("DELETE", V1 "/access/tickets/{id}", "withdrawTicket", "", BODY_NONE,
       SCOPE_ADMIN, handle_ticket_delete)
 ROUTE("GET", V1 "/audit", "getAudit",
-      "limit cursor since name address action target refused", BODY_NONE,
+      "limit cursor since name address action target refused node", BODY_NONE,
       SCOPE_ADMIN, handle_audit)
 ROUTE("GET", V1 "/nodes", "listNodes", "cursor limit", BODY_NONE,
       SCOPE_NODE_READ, handle_node_list)
@@ -362,6 +392,25 @@ ROUTE_IF("PATCH", V1 "/nodes/{node}/{+path}", "patchAtNode", "*", BODY_STREAM,
          SCOPE_NODE_READ, handle_node_call)
 ROUTE_IF("DELETE", V1 "/nodes/{node}/{+path}", "deleteFromNode", "*",
          BODY_STREAM, SCOPE_NODE_READ, handle_node_call)
+
+ROUTE("GET", V1 "/services", "listServices", "cursor limit name", BODY_NONE,
+      SCOPE_NODE_READ, handle_service_list)
+ROUTE("GET", V1 "/services/{name}", "getService", "probe", BODY_NONE,
+      SCOPE_ADMIN, handle_service_get)
+ROUTE_IF("PUT", V1 "/services/{name}", "putService", "", BODY_JSON, SCOPE_ADMIN,
+         handle_service_put)
+ROUTE_IF("DELETE", V1 "/services/{name}", "deleteService", "", BODY_NONE,
+         SCOPE_ADMIN, handle_service_delete)
+ROUTE("GET", V1 "/services/{name}/call/{+path}", "getFromService", "*",
+      BODY_STREAM, SCOPE_SERVICES_CALL, handle_service_call)
+ROUTE_IF("POST", V1 "/services/{name}/call/{+path}", "postToService", "*",
+         BODY_STREAM, SCOPE_SERVICES_CALL, handle_service_call)
+ROUTE_IF("PUT", V1 "/services/{name}/call/{+path}", "putToService", "*",
+         BODY_STREAM, SCOPE_SERVICES_CALL, handle_service_call)
+ROUTE_IF("PATCH", V1 "/services/{name}/call/{+path}", "patchAtService", "*",
+         BODY_STREAM, SCOPE_SERVICES_CALL, handle_service_call)
+ROUTE_IF("DELETE", V1 "/services/{name}/call/{+path}", "deleteFromService", "*",
+         BODY_STREAM, SCOPE_SERVICES_CALL, handle_service_call)
 
 ROUTE("GET", V1 "/session", "getSession", "", BODY_NONE, SCOPE_NONE,
       handle_session_get)

@@ -256,6 +256,13 @@ const struct setting config_settings[] = {
     ADDRS("discovery.dns.servers", discovery_dns_servers, "", 0,
           "DNS servers to query for node ids; if empty, the system's DNS "
           "servers are used"),
+    BOOL("discovery.dht.enabled", discovery_dht_enabled, "false",
+         "publish this node's signed addresses in the BitTorrent DHT, and look "
+         "up known node ids there; this makes the addresses public"),
+    TEXTS("discovery.dht.bootstrap", discovery_dht_bootstrap,
+          "router.bittorrent.com:6881,dht.transmissionbt.com:6881,"
+          "dht.libtorrent.org:25401",
+          "entry points of the DHT, each written as host:port; at most 16"),
     BOOL("discovery.exchange.enabled", peers.is_exchange_on, "true",
          "exchange the addresses of known nodes with peers"),
 
@@ -456,6 +463,15 @@ const struct setting config_settings[] = {
     CHOICE("log.format", log_format, "text", "text|json",
            "format of the log: text writes a readable line for each event, and "
            "json writes a JSON object for each event"),
+    SIZE("log.max_bytes", log_max_bytes, "16MiB", 0, 256 * MIB,
+         "maximum size of this node's log on disk. When the log reaches this "
+         "size, the older half is deleted. 0 keeps the log only in memory"),
+    CHOICE("log.ship_level", log_ship_level, "warn", "info|warn|error|off",
+           "lowest level of the log lines that are shipped to two other "
+           "members. Audit lines are shipped too, unless the value is off"),
+    SIZE("log.held_max_bytes", log_held_max_bytes, "64MiB", 0, 64 * GIB,
+         "maximum size of the lines that this node holds for other members, "
+         "each of which uses at most 2MiB. 0 refuses all lines"),
 };
 
 const size_t config_settings_len =

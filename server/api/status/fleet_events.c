@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "peers/members.h"
+#include "server/api/configs/configs.h"
 #include "server/api/status/events.h"
 #include "server/http/json.h"
 
@@ -101,6 +102,39 @@ void fleet_events_note_image(struct fleet_events *f,
     else if (admit(f, kinds[news->kind].type))
         events_publish_json(f->daemon->events, kinds[news->kind].type,
                             json_news(kinds[news->kind].word, news));
+}
+
+/* ---- services -----------------------------------------------------------*/
+
+void fleet_events_note_service(const struct node_id *node, const char *name,
+                               bool is_offered, void *arg)
+{
+    struct fleet_events *f = arg;
+    const struct node *n = f->daemon->node;
+    const char *node_name =
+        node_id_equal(node, &n->key.id) ? n->name : node_name_of(n, node);
+
+    if (admit(f, EVENT_SERVICE))
+        events_publish_json(f->daemon->events, EVENT_SERVICE,
+                            json_pack("{s:s, s:s, s:o, s:s}", "news",
+                                      is_offered ? "added" : "removed", "name",
+                                      name, "node", json_node_id(node),
+                                      "node_name", node_name));
+}
+
+/* ---- configurations -----------------------------------------------------*/
+
+void fleet_events_note_config(struct fleet_events *f, enum config_news news,
+                              const char *name, uint64_t revision, const struct node_id *node)
+{
+    static const char *const words[] = {[CONFIG_PUBLISHED] = "published", [CONFIG_DELETED] = "deleted",
+        [CONFIG_APPLIED] = "applied", [CONFIG_FAILED] = "failed"};
+
+    if (admit(f, EVENT_CONFIG))
+        events_publish_json(f->daemon->events, EVENT_CONFIG,
+            json_pack("{s:s, s:s, s:o, s:o, s:o}", "news", words[news], "name", name, "revision", json_u64(revision),
+             "node", node != NULL ? json_node_id(node) : json_null(),
+             "node_name", json_text(node != NULL ? config_node_name(f->daemon->node, node) : "")));
 }
 
 /* ---- members ------------------------------------------------------------*/

@@ -76,6 +76,9 @@ test('the setup code in the log sets the first password only once', { skip }, as
   assert.deepEqual([done.status, done.body.name], [200, 'admin']);
   assert.equal((await first({ password: 'another one', code })).status, 401);
   await logIn();
+  await node.stop();
+  const stored = readFileSync(join(node.dir, 'logs/own'), 'utf8');
+  assert.ok(stored.includes('serving on') && !stored.includes(code));
 });
 
 test('a session uses a cookie, and ends at logout or with a new password', { skip }, async (t) => {
@@ -158,7 +161,8 @@ test('each route checks each kind of login', { skip }, async (t) => {
   const scopes = [...new Set(all.map(({ scope }) => scope).filter(Boolean))];
   const roles = {
     viewer: scopes.filter((s) => s.endsWith(':read')),
-    operator: scopes.filter((s) => s !== 'admin'), admin: scopes,
+    operator: scopes.filter((s) => !['admin', 'configs:publish', 'configs:follow', 'services:call'].includes(s)),
+    admin: scopes,
   };
   const kinds = [{ name: 'nothing', may: [] }];
   await openNode(t, { before: async (node) => {

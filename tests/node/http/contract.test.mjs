@@ -500,7 +500,7 @@ test('peers: ban, unban, delete', async () => {
 test('what lies around: discovery, topology, providers', async () => {
   const { body } = await expect(200, 'getDiscovery', `${API}/discovery`);
   assert.deepEqual(body.sources.map((s) => s.name),
-    ['static', 'mdns', 'lan', 'dns', 'exchange']);
+    ['static', 'mdns', 'lan', 'dns', 'dht', 'exchange']);
   await refused(400, 'invalid_request', 'getDiscovery', `${API}/discovery?x`);
   const graph = await expect(200, 'getTopology', `${API}/topology`);
   assert.ok(graph.body.nodes.some((n) => n.id === node.id &&
@@ -590,6 +590,8 @@ test('the log, and a report', async () => {
   assert.equal(body.next, body.items[1].seq);
   const later = await expect(200, 'getLogs', `${API}/logs?since=${body.items[0].seq}`);
   assert.deepEqual(later.body.items[0], body.items[1]);
+  await expect(200, 'getLogShipping', `${API}/log-shipping`);
+  await refused(400, 'invalid_request', 'getLogShipping', `${API}/log-shipping?x`);
   await expect(200, 'getLogs', `${API}/logs?level=warn&subject=store&text=full&wait=0.1&since=1`);
   for (const bad of ['level=all', 'subject=cats', 'since=x', 'limit=0', 'wait=601',
     `text=${'x'.repeat(201)}`]) {
@@ -986,7 +988,7 @@ test('imports', async () => {
 test('every operation was called with good and with bad input', () => {
   // Others are called by contract_docs, contract_images and blobs/collections.test.mjs.
   assert.deepEqual(contract.missing((tags) =>
-    !['docs', 'images', 'collections', 'uploads'].some((tag) => tags.includes(tag))),
+    !['docs', 'images', 'collections', 'configs', 'services', 'uploads'].some((tag) => tags.includes(tag))),
   { good: [], bad: [] });
 });
 

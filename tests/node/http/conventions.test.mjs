@@ -12,6 +12,7 @@ import { rules } from './conventions_rules.mjs';
 import { resourceOf, Trial } from './conventions_trial.mjs';
 
 const OVERWRITES = 'what can be overwritten takes conditions';
+const CALLS = ['getFromService', 'postToService', 'putToService', 'patchAtService', 'deleteFromService'];
 
 /** [rule, operations, reason]. The rule still runs, and must fail. */
 const exceptions = [
@@ -21,9 +22,12 @@ const exceptions = [
     'An upload has one writer, and the condition of the tus protocol is Upload-Offset.'],
   [OVERWRITES, ['openImage', 'logout'], 'The state belongs to one client.'],
   [OVERWRITES, ['deleteKeys'], 'A prefix has no revision. transactKeys deletes one on conditions.'],
+  [OVERWRITES, ['forgetFollower'], 'A follower that still runs replaces its report without a condition.'],
   [OVERWRITES, ['putBandwidthBytes'], 'The node discards the body.'],
   [OVERWRITES, ['deleteDoc', 'deletePeer', 'leaveCluster'],
     'Other nodes change this state continuously, and no request replaces it.'],
+  ['problem documents', CALLS, 'The query belongs to the service.'],
+  ['one request id', CALLS, 'The query belongs to the service.'],
   ['conditional writes', ['postToNode'], 'No POST with a body takes a condition.'],
   ['a write changes the ETag', ['renewKey'], 'A renewal keeps the revision, which identifies a lock.'],
   ['slashes', ['getAsset', 'getDoc', 'deleteDoc', 'getUser', 'putUser', 'deleteUser'],
@@ -32,6 +36,7 @@ const exceptions = [
     'The response is one resource, of which `items` is a field.'],
   ['paging', ['getLogs', 'getKeyChanges'],
     'A feed has no last page: its released `next` is never null. lists.test.mjs follows its Link.'],
+  ['both forms of a time', ['getConfiguration'], '`after` is a revision, not a time.'],
   ['paging', ['getPrometheusTargets'], 'Prometheus defines the format.'],
   ['both forms of a time', ['getEvents', 'getDocEvents', 'getTransferEvents', 'getKeyChanges'],
     '`since` is the id of an event or a revision, not a time.'],

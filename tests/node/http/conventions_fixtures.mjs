@@ -14,7 +14,9 @@
 
 import { execFileSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
+import { once } from 'node:events';
 import { readFileSync, writeFileSync } from 'node:fs';
+import { createServer } from 'node:http';
 import { join } from 'node:path';
 
 import { batchOf } from '../lib/content.mjs';
@@ -112,6 +114,29 @@ async function addToken({ node }) {
   return { params: { name } };
 }
 
+async function addService({ single }) {
+  const name = unique();
+  await single.api('PUT', `/services/${name}`, { json: { address: `unix:${single.dir}/absent.sock` } });
+  return { node: single, params: { name } };
+}
+
+/** A service with one resource, whose ETag changes with each write. */
+async function startService({ single, scope }) {
+  let version = 0;
+  const server = createServer((req, res) => req.resume().on('end', () => {
+    const etag = `"${version}"`;
+    const holds = (req.headers['if-match'] ?? etag) === etag && !req.headers['if-none-match'];
+    if (holds && req.method !== 'GET') version++;
+    res.writeHead(holds ? 200 : 412, { etag, 'content-type': 'application/json' });
+    res.end(JSON.stringify(holds ? {} : { code: 'precondition_failed' }));
+  }));
+  scope.after(() => server.close());
+  await once(server.listen(join(tempDir(scope), 'service')), 'listening');
+  const name = unique();
+  await single.api('PUT', `/services/${name}`, { json: { address: `unix:${server.address()}` } });
+  return { node: single, params: { name, path: 'a/b' } };
+}
+
 async function addUser({ guarded }) {
   const name = unique();
   await api(guarded, 'PUT', `/users/${name}`, { json: { password: PASSWORD, role: 'viewer' } });
@@ -128,6 +153,22 @@ async function newFounder(world) {
 }
 
 /** Runs `make` twice, for a list of what it makes. */
+function configurationTar({ scope }) {
+  const dir = tempDir(scope);
+  for (const name of ['a', 'b']) writeFileSync(join(dir, name), bytes());
+  return execFileSync('tar', ['-cf', '-', '-C', dir, '.']);
+}
+
+/** A configuration with two revisions and two followers. */
+async function addConfiguration(world) {
+  const { node } = world;
+  const name = unique();
+  await twice(() => node.api('PUT', `/configs/${name}?wait=0`, { body: configurationTar(world) }));
+  for (const path of ['/a', '/b']) await node.api('POST', `/configs/${name}/followers`, { json: { path } });
+  const { items: [{ hash }] } = await node.api('GET', `/configs/${name}/content`);
+  return { params: { name, hash } };
+}
+
 const listOf = (make) => async (world) => ({ node: (await twice(() => make(world)))[0]?.node });
 
 /** By the beginning of a path; the longest one applies. */
@@ -181,6 +222,9 @@ export const resources = {
     return { params: { node: peer.id, path: `api/v1/tags/${name}` } };
   },
   '/p2p': async ({ scope }) => ({ node: await Firnd.start(scope) }),
+  '/configs/{name}': addConfiguration,
+  '/services/{name}': addService,
+  '/services/{name}/call/{path}': startService,
   '/session': ({ guarded }) => ({ node: guarded }),
   '/remote': ({ guarded }) => ({ node: guarded }),
   '/users/{name}': addUser,
@@ -265,6 +309,14 @@ export const requests = {
   importImage: ({ url }) => ({ json: { url, max_bps: rate() } }),
   importFile: ({ single, url }) => ({ node: single, json: { url, max_bps: rate() } }),
   putImagePlacement: () => ({ json: { replicas: 2 } }),
+
+  listConfigurations: listOf(addConfiguration),
+  publishConfiguration: (world) => ({ body: configurationTar(world) }),
+  rollBackConfiguration: (world, { params }) =>
+    ({ json: { revision: 1 }, observe: `${API}/configs/${params.name}` }),
+  getRevisionBatch: (world, { params }) => ({ query: { hashes: params.hash } }),
+  reportFollower: () => ({ json: { path: '/c', revision: 1 } }),
+  forgetFollower: ({ node }) => ({ query: { node: node.id } }),
 
   listDocs: listOf(addDoc),
   createDoc: () => {
@@ -362,6 +414,11 @@ export const requests = {
   disableRemote: async ({ guarded }) => {
     await api(guarded, 'PUT', '/remote', { json: {} });
   },
+  listServices: listOf(addService),
+  putService: ({ single }) => ({ json: { address: `unix:${single.dir}/other.sock`, ttl_s: 3600 } }),
+  postToService: () => ({ body: bytes() }),
+  putToService: () => ({ body: bytes() }),
+  patchAtService: () => ({ body: bytes() }),
   listUsers: listOf(addUser),
   putUser: () => ({ json: { role: 'operator' } }),
 };
