@@ -1880,8 +1880,8 @@ paths:
       summary: Set a tag
       description: |
         The blob does not have to be on this node yet. The tags `image:NAME:VERSION` and
-        `image-lease:HASH` belong to images; every operation that sets a tag refuses them
-        with `tag_reserved`.
+        `image-lease:HASH` belong to images, and `config:NAME:HASH` to configurations; every
+        operation that sets a tag refuses them with `tag_reserved`.
       parameters:
         - {$ref: "#/components/parameters/IfMatch"}
         - {$ref: "#/components/parameters/IfNoneMatch"}

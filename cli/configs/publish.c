@@ -138,7 +138,33 @@ static enum err upload_tree(struct cli *c, const struct opts *o,
     return e;
 }
 
-/* An empty folder is more often a mistake than the wish to empty the folder of every follower. */
+/* The node would refuse the same, but only after the upload. An empty folder is more often a
+ * mistake than the wish to empty the folder of every follower. */
+static enum err check_tree(const char *path, const struct tree_list *list,
+                           struct errmsg *em)
+{
+    for (size_t i = 0; i < list->len; i++) {
+        struct manifest_entry e = list->entries[i];
+        size_t top = manifest_top(&e.path).len;
+
+        if (list->len == 1 && e.kind == MANIFEST_FOLDER && top == e.path.len) {
+            err_set(em, "%s is empty, and was not published.", path);
+            return ERR_CONFLICT;
+        }
+        if (e.kind != MANIFEST_LINK || top == e.path.len)
+            continue;
+        e.path = (struct slice){e.path.ptr + top + 1, e.path.len - top - 1};
+        if (manifest_link_fault(&e) != NULL) {
+            err_set(em,
+                    "%s cannot be published: %s.\nReplace the link with a "
+                    "copy, or skip it with --exclude.",
+                    list->sources[i], manifest_link_fault(&e));
+            return ERR_CONFLICT;
+        }
+    }
+    return ERR_OK;
+}
+
 static enum err publish_path(struct cli *c, const struct opts *o,
                              struct errmsg *em)
 {
@@ -148,12 +174,8 @@ static enum err publish_path(struct cli *c, const struct opts *o,
     struct tree_list list = {0};
     enum err e = tree_read(&path, 1, &config, &list, em);
 
-    if (e == ERR_OK && list.len == 1 &&
-        list.entries[0].kind == MANIFEST_FOLDER &&
-        manifest_top(&list.entries[0].path).len == list.entries[0].path.len) {
-        err_set(em, "%s is empty, and was not published.", path);
-        e = ERR_CONFLICT;
-    }
+    if (e == ERR_OK)
+        e = check_tree(path, &list, em);
     if (e == ERR_OK)
         e = upload_tree(c, o, &list, em);
     tree_list_clear(&list);

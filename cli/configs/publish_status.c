@@ -240,9 +240,9 @@ static void note_summary(const struct cli *c, const char *name,
 
     fflush(stdout);
     if (all == 0)
-        cli_note(c,
-                 "%s has no followers. Run `firn follow %s PATH` on a member.",
-                 name, name);
+        cli_note(
+            c, "No follower has reported on %s yet. `firn follow` starts one.",
+            name);
     else
         cli_note(c, "Revision %" PRIu64 " of %s is applied by %zu of %zu %s.",
                  api_u64(list, "revision", 0), name,

@@ -104,7 +104,10 @@ test('revisions: numbers, conditions, rollback and deletion', async () => {
   await expect(200, 'getConfiguration', path);
   await expect(200, 'listConfigurations', CONFIGS);
 
+  await report(nodes[1], 'web', { path: '/a', revision: 3 });
   await expect(204, 'deleteConfiguration', path);
+  await until('only the key with the last number remains', async () =>
+    /^firn_keys_stored\{owner="firn"\} 1$/m.test((await node.call('GET', '/metrics')).body));
   await refused(404, 'config_not_found', 'deleteConfiguration', path);
   await refused(404, 'config_not_found', 'listRevisions', `${path}/revisions`);
   assert.equal((await put(node, 'web', { a: '1' })).revision, 4);
@@ -112,9 +115,10 @@ test('revisions: numbers, conditions, rollback and deletion', async () => {
 
   const news = await until('the node has reported each change', async () => {
     const { events } = await node.api('GET', `/events?types=config&wait=0&since=${next}`);
-    return events.length >= 5 && events.map(({ data }) => `${data.news} ${data.revision}`);
+    return events.length >= 6 && events.map(({ data }) => `${data.news} ${data.revision}`);
   });
-  assert.deepEqual(news, ['published 1', 'published 2', 'published 3', 'deleted 3', 'published 4']);
+  assert.deepEqual(news,
+    ['published 1', 'published 2', 'published 3', 'applied 3', 'deleted 3', 'published 4']);
   const audit = await node.api('GET', '/audit?action=rollBackConfiguration');
   assert.ok(audit.items.some((it) => it.change === 'revision=3'));
 });
@@ -187,6 +191,8 @@ test('firn publish keeps modes, links, empty folders and long names', async () =
   assert.match((await publish(node, ['--list'])).out, /^tree\t3\t/m);
 
   assert.match((await publish(node, ['tree', join(dir, 'empty')])).err, /is empty/);
+  symlinkSync('../outside', join(dir, 'up'));
+  assert.match((await publish(node, ['tree', dir])).err, /up cannot be published: the link points outside/);
   for (const args of [['tree'], ['--status'], ['--list', '--wait'], ['--rollback', 'tree', 'x']]) {
     assert.equal((await publish(node, args)).code, code.usage, args.join(' '));
   }
