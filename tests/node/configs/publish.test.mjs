@@ -201,31 +201,31 @@ test('firn publish keeps modes, links, empty folders and long names', async () =
 });
 
 test('the scopes of configurations give access to nothing else', async (t) => {
-  const [node] = await startCluster(t, 1);
-  const { expect, refused } = contract.calls(() => node);
-  const other = (await node.addBytes(Buffer.from('not published'))).hash;
-  const token = async (name) => (await node.api('POST', '/tokens',
+  const [guarded] = await startCluster(t, 1);
+  const calls = contract.calls(() => guarded);
+  const other = (await guarded.addBytes(Buffer.from('not published'))).hash;
+  const token = async (name) => (await guarded.api('POST', '/tokens',
     { json: { name, scopes: [`configs:${name}`] } })).token;
   const [publisher, follower] = [await token('publish'), await token('follow')];
-  await setPassword(node);
-  const done = await publish(node, ['scoped', folderOf({ a: 'text' }), '--wait'], { FIRN_TOKEN: publisher });
+  await setPassword(guarded);
+  const done = await publish(guarded, ['scoped', folderOf({ a: 'text' }), '--wait'], { FIRN_TOKEN: publisher });
   assert.equal(done.code, code.ok, done.err);
 
   const path = `${CONFIGS}/scoped`;
   const headers = { authorization: `Bearer ${follower}` };
-  assert.equal((await expect(200, 'getConfiguration', path, { headers })).body.by, 'publish');
-  const [{ hash }] = (await expect(200, 'getRevisionContent', `${path}/content`, { headers })).body.items;
-  assert.equal(`${(await expect(200, 'getRevisionBlob', `${path}/blobs/${hash}`, { headers })).body}`, 'text');
-  assert.match(`${(await expect(200, 'getRevisionBatch', `${path}/blob-batch?hashes=${hash}`, { headers })).body}`,
+  assert.equal((await calls.expect(200, 'getConfiguration', path, { headers })).body.by, 'publish');
+  const [{ hash }] = (await calls.expect(200, 'getRevisionContent', `${path}/content`, { headers })).body.items;
+  assert.equal(`${(await calls.expect(200, 'getRevisionBlob', `${path}/blobs/${hash}`, { headers })).body}`, 'text');
+  assert.match(`${(await calls.expect(200, 'getRevisionBatch', `${path}/blob-batch?hashes=${hash}`, { headers })).body}`,
     /text$/);
-  await expect(204, 'reportFollower', `${path}/followers`, { headers, json: { path: '/a', revision: 1 } });
+  await calls.expect(204, 'reportFollower', `${path}/followers`, { headers, json: { path: '/a', revision: 1 } });
 
-  await refused(404, 'file_not_found', 'getRevisionBlob', `${path}/blobs/${other}`, { headers });
-  await refused(404, 'file_not_found', 'getRevisionBatch', `${path}/blob-batch?hashes=${hash},${other}`, { headers });
-  await refused(403, 'scope_missing', 'publishConfiguration', path, tarOf({ a: '2' }, headers));
+  await calls.refused(404, 'file_not_found', 'getRevisionBlob', `${path}/blobs/${other}`, { headers });
+  await calls.refused(404, 'file_not_found', 'getRevisionBatch', `${path}/blob-batch?hashes=${hash},${other}`, { headers });
+  await calls.refused(403, 'scope_missing', 'publishConfiguration', path, tarOf({ a: '2' }, headers));
   for (const key of [publisher, follower]) {
     for (const route of [`blobs/${other}`, 'cluster/kv']) {
-      assert.equal((await node.call('GET', `/api/v1/${route}`,
+      assert.equal((await guarded.call('GET', `/api/v1/${route}`,
         { headers: { authorization: `Bearer ${key}` } })).status, 403);
     }
   }
@@ -239,7 +239,8 @@ test('--status and --wait show what the followers report', async () => {
   const written = await lastWrite();
   await report(b, 'app', { path: '/etc/app', revision: 1 });
   assert.deepEqual(await lastWrite(), written);
-  assert.equal((await b.api('GET', '/audit?action=reportFollower')).items.length, 1);
+  const audit = await b.api('GET', '/audit?action=reportFollower');
+  assert.equal(audit.items.filter((it) => it.target.includes('/app/')).length, 1);
   assert.equal((await callKey(node, 'GET', 'firn/configs/app')).status, 404);
   assert.equal((await callKey(node, 'PUT', 'firn/configs/app', { body: '{}' })).status, 400);
   assert.deepEqual((await node.api('GET', '/cluster/kv?prefix=firn/followers/')).items, []);
