@@ -32,9 +32,6 @@
 #include "cli/util/space.h"
 #include "cli/util/summary.h"
 #include "cli/util/table.h"
-#include "crypto/tree.h"
-
-#define PIECE_SIZE ((size_t)256 * 1024)
 
 /* The state of one call of get_files(). */
 struct get_job {
@@ -229,31 +226,14 @@ static enum err compare_file(void *arg, size_t i, int fd, bool *is_same_out,
                              struct errmsg *em)
 {
     struct get_job *g = arg;
-    uint8_t *piece = malloc(PIECE_SIZE);
     char text[HASH_TEXT_SIZE];
-    struct hasher h;
-    struct hash root;
     uint64_t size = 0;
-    ssize_t n = 1;
-    enum err e = piece != NULL ? ERR_OK : ERR_NOMEM;
+    enum err e = file_hash(fd, -1, text, &size);
 
-    hasher_init(&h, NULL, NULL);
-    while (e == ERR_OK && n > 0) {
-        n = read(fd, piece, PIECE_SIZE);
-        if (interrupt_seen())
-            e = ERR_CANCELLED;
-        else if (n > 0)
-            e = hasher_feed(&h, piece, (size_t)n);
-        size += n > 0 ? (uint64_t)n : 0;
-    }
-    if (e == ERR_OK)
-        e = hasher_finish(&h, &root);
-    free(piece);
-    if (e != ERR_OK)
-        return e;
     /* An unreadable file counts as different. */
-    hash_format(&root, text);
-    *is_same_out = n == 0 && strcmp(text, g->list.blobs[i].hash) == 0;
+    if (e != ERR_OK && e != ERR_IO)
+        return e;
+    *is_same_out = e == ERR_OK && strcmp(text, g->list.blobs[i].hash) == 0;
     g->same_bytes += *is_same_out ? size : 0;
     return ERR_OK;
 }

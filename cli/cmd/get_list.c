@@ -1,13 +1,19 @@
 /* The JSON items are not kept, because they take five times the memory. */
 #include "cli/cmd/get_list.h"
 
+#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "base/base64.h"
 #include "base/file_tree.h"
+#include "base/holes.h"
 #include "cli/util/cli.h"
+#include "crypto/tree.h"
+
+#define PIECE_SIZE ((size_t)256 * 1024)
 
 static void free_slice(const struct slice *s)
 {
@@ -103,4 +109,37 @@ enum err file_list_add(const json_t *item, void *arg)
                    read_bytes(item, "target", "target_b64", &entry->target)
                ? ERR_OK
                : ERR_NOMEM;
+}
+
+enum err file_hash(int fd, int copy_fd, char hash[static HASH_TEXT_SIZE],
+                   uint64_t *size)
+{
+    uint8_t *piece = malloc(PIECE_SIZE);
+    struct hasher h;
+    struct hash root;
+    uint64_t done = 0;
+    ssize_t n;
+    enum err e = piece != NULL ? ERR_OK : ERR_NOMEM;
+
+    hasher_init(&h, NULL, NULL);
+    while (e == ERR_OK && (n = read(fd, piece, PIECE_SIZE)) != 0) {
+        if (interrupt_seen() || n < 0) {
+            e = interrupt_seen() ? ERR_CANCELLED : ERR_IO;
+            break;
+        }
+        e = hasher_feed(&h, piece, (size_t)n);
+        if (e == ERR_OK && copy_fd >= 0)
+            e = holes_write_at(copy_fd, piece, (size_t)n, done);
+        done += (uint64_t)n;
+    }
+    free(piece);
+    if (e == ERR_OK && copy_fd >= 0 && ftruncate(copy_fd, (off_t)done) != 0)
+        e = err_from_errno(errno);
+    if (e == ERR_OK)
+        e = hasher_finish(&h, &root);
+    if (e == ERR_OK) {
+        hash_format(&root, hash);
+        *size = done;
+    }
+    return e;
 }

@@ -29,3 +29,9 @@ struct file_list {
  * a pages_fn. ERR_NOMEM */
 ERR_RESULT enum err file_list_add(const json_t *item, void *arg);
 void file_list_clear(struct file_list *l);
+
+/* Read `fd` to its end, for a comparison with an entry. Unless `copy_fd` is -1, the bytes are also
+ * written to that empty file, with holes. Errors: ERR_IO, ERR_NO_SPACE, ERR_NOMEM, and
+ * ERR_CANCELLED after interrupt_seen(). Thread: any. */
+ERR_RESULT enum err file_hash(int fd, int copy_fd,
+                              char hash[static HASH_TEXT_SIZE], uint64_t *size);

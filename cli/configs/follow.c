@@ -1,0 +1,285 @@
+/* firn follow: keeps a path equal to the current revision of a configuration.
+ *
+ *   1. finish what an earlier process has left: an unchecked revision, a pending --exec
+ *   2. wait for a revision
+ *   3. refuse it if the path has files that the follower did not write
+ *   4. stage it, and swap it in
+ *   5. run --check, then --exec; or restore the previous content
+ *   6. report the outcome to the node, and continue with 2
+ *
+ * Errors of the node and a full disk are retried with backoff. Any other failure stands until the
+ * next revision or the next start. */
+#include <poll.h>
+#include <signal.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "base/clock.h"
+#include "base/rng.h"
+#include "cli/commands.h"
+#include "cli/configs/follow_hook.h"
+#include "cli/configs/follow_inventory.h"
+#include "cli/configs/follow_node.h"
+#include "cli/configs/follow_stage.h"
+#include "cli/configs/follow_target.h"
+#include "cli/util/output.h"
+#include "cli/util/table.h"
+
+enum {
+    HOOK_TIMEOUT_S = 60,
+    RETRY_FIRST_MS = 200,
+    RETRY_NODE_MS = 5000,   /* the longest wait for a node that is down */
+    RETRY_APPLY_MS = 60000, /* the longest wait before a revision is staged again */
+    NAMED_MAX = 5,          /* files that a refusal names */
+};
+
+struct follower {
+    struct cli *c;
+    const char *name;
+    bool is_once, is_forced;
+    struct hook check, exec;
+    char cwd[PATH_MAX];
+    struct target target;
+
+    /* The latest attempt. */
+    json_int_t revision;       /* 0: none */
+    char hash[HASH_TEXT_SIZE]; /* of that revision */
+    enum err result;
+    struct errmsg reason;
+    char output[HOOK_OUTPUT_SIZE];
+    bool is_reported;
+
+    struct errmsg printed; /* the latest error, which is not printed again */
+};
+
+static json_int_t revision_of(const json_t *record)
+{
+    return json_integer_value(json_object_get(record, "revision"));
+}
+
+/* The record of the path, unless it is that of another configuration. */
+static json_t *own_record(const struct follower *f)
+{
+    json_t *record = f->target.record;
+
+    return strcmp(api_str(record, "name"), f->name) == 0 ? record : NULL;
+}
+
+/* ---- the commands ---- */
+
+static enum err run_hook(struct follower *f, const struct hook *hook,
+                         const json_t *record, struct errmsg *em)
+{
+    char number[24];
+
+    snprintf(number, sizeof number, "%" JSON_INTEGER_FORMAT, revision_of(record));
+    if (setenv("FIRN_FOLLOW_NAME", api_str(record, "name"), 1) != 0 ||
+        setenv("FIRN_FOLLOW_REVISION", number, 1) != 0 ||
+        setenv("FIRN_FOLLOW_PATH", f->target.path, 1) != 0)
+        return ERR_NOMEM;
+    /* If the working directory is inside the path, it has moved with the previous content. */
+    (void)!chdir(f->cwd);
+    return hook_run(hook, f->output, em);
+}
+
+static enum err check_content(struct follower *f, struct errmsg *em)
+{
+    enum err e = run_hook(f, &f->check, f->target.unchecked, em), restored;
+    struct errmsg why = {0};
+
+    if (e == ERR_OK)
+        return target_accept(&f->target, em);
+    restored = target_restore(&f->target, &why);
+    if (restored != ERR_OK)
+        err_set(em, "%s, and restoring the previous content failed: %s", em->text, why.text);
+    else
+        err_set(em, "%s; the previous content was restored.", em->text);
+    return e;
+}
+
+/* Run the commands that the state of the path requires. */
+static enum err finish_swap(struct follower *f, struct errmsg *em)
+{
+    enum err e = f->target.unchecked != NULL ? check_content(f, em) : ERR_OK;
+
+    if (e != ERR_OK || !f->target.needs_exec)
+        return e;
+    e = run_hook(f, &f->exec, f->target.record, em);
+    if (e == ERR_OK)
+        return target_settle(&f->target, em);
+    err_set(em, "%s; the new content remains.", em->text);
+    return e;
+}
+
+/* ---- applying a revision ---- */
+
+/* Read the inventory of the path. ERR_CONFLICT if replacing the path would lose a file that is
+ * neither the follower's nor part of the revision. */
+static enum err survey_path(const struct follower *f, json_t *files,
+                            json_t **present, struct errmsg *em)
+{
+    json_t *known = json_pack("[O,O?]", files, json_object_get(own_record(f), "files"));
+    enum err e = known != NULL ? inventory_scan(f->target.path, known, present, em) : ERR_NOMEM;
+    struct errmsg names = {0};
+    size_t count = 0;
+    const char *key;
+    json_t *value;
+
+    json_object_foreach (e == ERR_OK && !f->is_forced ? *present : NULL, key, value) {
+        if (!inventory_is_known(known, key, value) && ++count <= NAMED_MAX)
+            err_set(&names, "%s%s%.60s", names.text, count > 1 ? ", " : "",
+                    *key != '\0' ? key + 1 : strrchr(f->target.path, '/') + 1);
+    }
+    json_decref(known);
+    if (count == 0)
+        return e;
+    if (count > NAMED_MAX)
+        err_set(&names, "%s and %zu more", names.text, count - NAMED_MAX);
+    err_set(em, "The follower would delete content that it did not write: %s. Move that content away and start the follower again, or use --force.", names.text);
+    return ERR_CONFLICT;
+}
+
+static enum err swap_staged(struct follower *f, const struct revision *r, struct errmsg *em)
+{
+    json_t *present = NULL, *record = NULL, *deletable = NULL;
+    /* The path may have been edited during the download. */
+    enum err e = survey_path(f, r->files, &present, em);
+
+    if (e == ERR_OK) {
+        record = json_pack("{s:s, s:I, s:s, s:i, s:O}", "name", f->name, "revision", r->number, "hash", r->hash, "mode", r->is_file ? (int)r->list.entries[0].mode : 0, "files", r->files);
+        deletable = f->is_forced ? json_true() : json_pack("[O,O]", present, r->files);
+        e = record != NULL && deletable != NULL ? target_swap_in(&f->target, record, deletable, em) : ERR_NOMEM;
+    }
+    json_decref(present);
+    json_decref(record);
+    json_decref(deletable);
+    return e;
+}
+
+static enum err replace_path(struct follower *f, struct revision *r, size_t *fetched, struct errmsg *em)
+{
+    json_t *present = NULL;
+    enum err e = revision_list(f->c, r, em);
+
+    if (e == ERR_OK)
+        e = survey_path(f, r->files, &present, em);
+    if (e == ERR_OK)
+        e = target_begin(&f->target, em);
+    if (e == ERR_OK) {
+        e = stage_revision(f->c, &f->target, r, present, fetched, em);
+        if (e == ERR_OK)
+            e = swap_staged(f, r, em);
+        if (f->target.unchecked == NULL)
+            target_discard(&f->target);
+    }
+    json_decref(present);
+    /* Content that is in place must be checked, even if flushing it has failed. */
+    return f->target.unchecked != NULL ? finish_swap(f, em) : e;
+}
+
+/* Returns whether the follower has written the content of `r`, and the path still has it. */
+static bool has_content(const struct follower *f, const struct revision *r)
+{
+    json_t *files = json_object_get(own_record(f), "files");
+    json_t *known = json_pack("[O?]", files), *present = NULL;
+    bool has = strcmp(api_str(own_record(f), "hash"), r->hash) == 0 &&
+               inventory_scan(f->target.path, known, &present, NULL) == ERR_OK &&
+               json_equal(present, files);
+
+    json_decref(known);
+    json_decref(present);
+    return has;
+}
+
+static void print_applied(const struct follower *f, size_t fetched)
+{
+    json_t *v;
+
+    cli_note(f->c, "Applied revision %" JSON_INTEGER_FORMAT " of %s to %s (%zu file%s downloaded).",
+             f->revision, f->name, f->target.path, fetched, fetched == 1 ? "" : "s");
+    if (!f->c->json)
+        return;
+    v = json_pack("{s:s, s:I, s:s, s:I}", "name", f->name, "revision", f->revision, "hash", f->hash, "downloaded", (json_int_t)fetched);
+    if (v != NULL && cli_print_json(v) == ERR_OK)
+        (void)!output_flush();
+    json_decref(v);
+}
+
+static enum err apply_revision(struct follower *f, struct revision *r, struct errmsg *em)
+{
+    size_t fetched = 0;
+    enum err e = f->target.unchecked != NULL ? finish_swap(f, em) : ERR_OK;
+
+    if (e != ERR_OK)
+        return e;
+    if (has_content(f, r)) {
+        if (revision_of(f->target.record) != r->number)
+            e = target_renumber(&f->target, r->number, em);
+        return e == ERR_OK ? finish_swap(f, em) : e;
+    }
+    e = replace_path(f, r, &fetched, em);
+    if (e == ERR_OK)
+        print_applied(f, fetched);
+    return e;
+}
+
+/* ---- attempts and their outcome ---- */
+
+static void begin_attempt(struct follower *f, json_int_t revision, const char *hash)
+{
+    f->revision = revision;
+    snprintf(f->hash, sizeof f->hash, "%s", hash);
+    f->reason.text[0] = f->output[0] = '\0';
+    f->is_reported = false;
+}
+
+/* Returns whether the message was printed. */
+static bool complain_once(struct follower *f, enum err e, const struct errmsg *em)
+{
+    if (interrupt_seen() || strcmp(f->printed.text, em->text) == 0)
+        return false;
+    f->printed = *em;
+    cli_complain(e, em);
+    return true;
+}
+
+static void end_attempt(struct follower *f, enum err e)
+{
+    char output[HOOK_OUTPUT_SIZE], *rest = output, *line;
+    struct errmsg em = {0};
+
+    f->result = e;
+    if (e == ERR_OK) {
+        f->printed = em;
+        return;
+    }
+    if (f->reason.text[0] == '\0')
+        err_set(&f->reason, "%s", err_text(e));
+    err_set(&em, "Revision %" JSON_INTEGER_FORMAT " of %s failed: %s", f->revision, f->name, f->reason.text);
+    if (!complain_once(f, e, &em) || f->output[0] == '\0')
+        return;
+    memcpy(output, f->output, sizeof output);
+    while ((line = strsep(&rest, "\n")) != NULL) {
+        fputs("      ", stderr);
+        term_line(stderr, line);
+    }
+}
+
+/* This needs no node, so that unchecked content does not stay while the node is down. */
+static void resume_swap(struct follower *f)
+{
+    const struct target *t = &f->target;
+    const json_t *record = t->unchecked != NULL ? t->unchecked : t->record;
+
+    if ((t->unchecked == NULL && !t->needs_exec) || strcmp(api_str(record, "name"), f->name) != 0)
+        return;
+    begin_attempt(f, revision_of(record), api_str(record, "hash"));
+    end_attempt(f, finish_swap(f, &f->reason));
+}
+
+static bool needs_retry(const struct follower *f)
+{
+    /* Waiting does not help with a failed command, a refusal or an unsuitable path. */
+    return f->result != ERR_OK && f->result != ERR_CONFLICT && f->result != ERR_UNSUPPORTED;
+}

@@ -1,0 +1,23 @@
+/* Runs the commands of --check and --exec.
+ *
+ * Thread: main, while no other thread runs. */
+#pragma once
+
+#include "base/err.h"
+
+#define HOOK_OUTPUT_SIZE 1024
+
+struct hook {
+    const char *option;  /* "--check", for messages */
+    const char *command; /* for /bin/sh; NULL or "": none */
+    unsigned timeout_s;
+};
+
+/* Run the command in a process group of its own, without standard input. After a failure, `output`
+ * has the end of what the command has printed, as UTF-8 without credentials.
+ *   ERR_CONFLICT   the command has failed or timed out
+ *   ERR_CANCELLED  interrupt_seen(); the process group has been ended
+ *   ERR_IO         the shell cannot be started */
+ERR_RESULT enum err hook_run(const struct hook *h,
+                             char output[static HOOK_OUTPUT_SIZE],
+                             struct errmsg *em);

@@ -1,0 +1,49 @@
+/* An inventory lists what a file or folder contains, so that a follower can distinguish its own
+ * files from those that somebody else has added or edited. It is a JSON object:
+ *
+ *     {"": "folder", "/a.conf": HASH, "/b.conf": "link HASH"}
+ *
+ * The key "" is the file or folder itself. Modes and times are not listed.
+ *
+ * The functions follow no symbolic link below `path`, and fail with ERR_UNSUPPORTED at a mount
+ * point. Other errors are ERR_CANCELLED after interrupt_seen(), and those of the file system.
+ *
+ * Thread: main. */
+#pragma once
+
+#include <jansson.h>
+#include <stdbool.h>
+#include <sys/types.h>
+
+#include "base/err.h"
+
+struct file_list;
+
+/* The inventory that `list` has once it is written. With `is_file`, its only entry is the file
+ * itself. Returns NULL if out of memory. */
+json_t *inventory_of_list(const struct file_list *list, bool is_file);
+
+/* Returns whether `inventory` has entry `i` of `list`, with the same content. */
+bool inventory_has_entry(const json_t *inventory, const struct file_list *list,
+                         bool is_file, size_t i);
+
+/* Read the inventory of `path`, which is empty if `path` does not exist. `known` is an array of
+ * inventories; a file that none of them lists is not read. The caller releases *out. */
+ERR_RESULT enum err inventory_scan(const char *path, const json_t *known,
+                                   json_t **out, struct errmsg *em);
+
+/* Returns whether an inventory in the array `known` has this key and value. */
+bool inventory_is_known(const json_t *known, const char *key,
+                        const json_t *value);
+
+/* Delete the entries of `path` that are in the array `known`, or all entries if `known` is not an
+ * array. Returns ERR_CONFLICT if an entry remains. */
+ERR_RESULT enum err inventory_remove(const char *path, const json_t *known,
+                                     struct errmsg *em);
+
+/* Give all entries of `path` this owner and group, as far as this user may. */
+ERR_RESULT enum err inventory_chown(const char *path, uid_t owner, gid_t group,
+                                    struct errmsg *em);
+
+/* Set the message "PATH: reason" from errno, and return the corresponding error. */
+ERR_RESULT enum err follow_fail_errno(const char *path, struct errmsg *em);

@@ -1,0 +1,28 @@
+/* Writes a complete revision into the private folder of a target.
+ *
+ * Thread: main, which runs a pool. */
+#pragma once
+
+#include <jansson.h>
+#include <stddef.h>
+
+#include "base/err.h"
+
+struct cli;
+struct revision;
+struct target;
+
+/* Write `r`, whose list is loaded, to `t->content`; verify it and flush it. `present` is the
+ * inventory of the path. Files that are unchanged there are copied, and the others are downloaded;
+ * `*fetched` is their number.
+ *
+ * The content gets the owner and group of the path. Its top gets the mode and the ACLs of the path,
+ * except that a single file whose mode has not been changed locally gets that of the revision. Other
+ * modes are those of the revision, without write permission for the group and others.
+ *
+ * Errors are those of revision_download() and tree_writer_fetch(), and:
+ *   ERR_CONFLICT  an entry is invalid, or the file system refuses it
+ *   ERR_MISMATCH  the written content differs from the list */
+ERR_RESULT enum err stage_revision(struct cli *c, const struct target *t,
+                                   struct revision *r, const json_t *present,
+                                   size_t *fetched, struct errmsg *em);

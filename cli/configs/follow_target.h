@@ -1,0 +1,75 @@
+/* The path that a follower keeps current, and the private folder ".NAME.firn" beside it:
+ *
+ *     current         the record of the content at the path
+ *     accepted        replaces `current` once --exec has succeeded
+ *     next/content    the staged revision; after the swap, the previous content
+ *     next/deletable  an array of the inventories that may be deleted from next/content, or true
+ *     next/record     the record of the staged revision
+ *     old.MS/         a former `next`, which readers may still have open
+ *     kept.MS/        an old folder with files that the follower did not write
+ *
+ * A record is a JSON object with `name`, `revision`, `hash`, `mode`, `inode` and the inventory
+ * `files`. All files are flushed before the swap, and each later step is one rename. Therefore, a
+ * crash leaves one of these states, and a full disk does not prevent a restore:
+ *
+ *     SETTLED --target_swap_in()--> UNCHECKED --target_accept()--> ACCEPTED
+ *     UNCHECKED --target_restore()--> the state before the swap
+ *     ACCEPTED --target_settle()--> SETTLED
+ *
+ * The path is UNCHECKED if it has the inode in next/record.
+ *
+ * Errors are ERR_NO_SPACE, ERR_IO and those of follow_inventory.h, unless stated.
+ *
+ * Thread: main. */
+#pragma once
+
+#include <jansson.h>
+#include <limits.h>
+#include <stdbool.h>
+
+#include "base/err.h"
+
+struct cli;
+
+struct target {
+    char path[PATH_MAX];    /* absolute, without symbolic links */
+    char work[PATH_MAX];    /* the private folder */
+    char content[PATH_MAX]; /* where a revision is staged */
+    int work_fd;            /* holds the lock */
+    json_t *record;         /* NULL if nothing has been applied */
+    json_t *unchecked;      /* the record in the state UNCHECKED, otherwise NULL */
+    bool needs_exec;        /* `record` is not settled */
+};
+
+/* Lock `path` and read its state. A symbolic link stands for its destination. The caller always
+ * calls target_close().
+ *   ERR_BUSY     another follower has the path
+ *   ERR_ACCESS   the private folder belongs to another user
+ *   ERR_CORRUPT  a record is damaged */
+ERR_RESULT enum err target_open(struct target *t, const char *path,
+                                struct errmsg *em);
+void target_close(struct target *t);
+
+/* Prepare for staging at `t->content`, which does not exist afterwards. Not in the state
+ * UNCHECKED. */
+ERR_RESULT enum err target_begin(struct target *t, struct errmsg *em);
+
+/* Delete what was staged and not swapped in. */
+void target_discard(struct target *t);
+
+/* Exchange the path and the staged revision. `record` gets its `inode`.
+ *   ERR_UNSUPPORTED  the file system cannot exchange them */
+ERR_RESULT enum err target_swap_in(struct target *t, json_t *record,
+                                   const json_t *deletable, struct errmsg *em);
+
+ERR_RESULT enum err target_accept(struct target *t, struct errmsg *em);
+ERR_RESULT enum err target_restore(struct target *t, struct errmsg *em);
+ERR_RESULT enum err target_settle(struct target *t, struct errmsg *em);
+
+/* Record that the content at the path is also that of another revision. */
+ERR_RESULT enum err target_renumber(struct target *t, json_int_t revision,
+                                    struct errmsg *em);
+
+/* Delete the old folders, except the newest and those of the last minute. A note names each folder
+ * that cannot be deleted. */
+void target_prune(const struct target *t, const struct cli *c);
