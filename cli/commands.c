@@ -65,6 +65,7 @@ static const struct {
     {documents_commands, "Keys and settings"},
     {kv_commands, NULL},
     {settings_commands, NULL},
+    {follow_commands, NULL},
     {cluster_commands, "Cluster and access"},
     {owner_commands, NULL},
     {login_commands, NULL},

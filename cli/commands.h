@@ -49,6 +49,7 @@ extern const struct cmd discovery_commands[];
 extern const struct cmd doctor_commands[];
 extern const struct cmd documents_commands[];
 extern const struct cmd events_commands[];
+extern const struct cmd follow_commands[];
 extern const struct cmd get_commands[];
 extern const struct cmd images_commands[];
 extern const struct cmd kv_commands[];

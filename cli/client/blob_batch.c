@@ -3,7 +3,7 @@
 #include <assert.h>
 #include <string.h>
 
-#define BATCH_PATH "/api/v1/blob-batch"
+#include "cli/client/download.h"
 
 enum { STALL_S = 300 }; /* the node's flush may wait for other writes */
 
@@ -22,8 +22,9 @@ enum err blob_batch_get(struct cli *c, struct blob_batch *b,
     enum err e;
 
     assert(b->len > 0 && b->len <= BATCH_GET_MAX);
-    path_start(&p, b->omits_content ? BATCH_PATH "?sizes=true&hashes="
-                                    : BATCH_PATH "?hashes=");
+    blob_origin_path(&p, b->origin, "/blob-batch", NULL);
+    path_query(&p, "sizes", b->omits_content ? "true" : NULL);
+    path_query(&p, "hashes", "");
     for (size_t i = 0; i < b->len; i++) {
         path_fixed(&p, i > 0 ? "," : "");
         path_segment(&p, b->hashes[i]);
@@ -85,7 +86,7 @@ enum err blob_batch_put(struct cli *c, const struct buf *body,
 {
     struct cursor rest;
     struct http_request rq = {.method = "POST",
-                              .path = BATCH_PATH "?keep=cache",
+                              .path = "/api/v1/blob-batch?keep=cache",
                               .read = read_batch_body,
                               .size = body->len,
                               .arg = &rest,

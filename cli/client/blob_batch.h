@@ -13,12 +13,15 @@
 #include "cli/util/cli.h"
 #include "crypto/hash.h"
 
+struct blob_origin;
+
 /* Returns whether the node accepts batches. Older nodes do not. Any other failure
  * also gives false, so that a request for a single blob reports it. */
 bool blob_batch_is_supported(struct cli *c);
 
 struct blob_batch {
     /* The request. */
+    const struct blob_origin *origin; /* see download.h; may be NULL */
     const char *hashes[BATCH_GET_MAX];
     size_t len; /* at least 1 */
     bool omits_content;

@@ -300,6 +300,16 @@ static enum err check_complete(struct download_attempt *r)
 
 /* ---- the request ---- */
 
+void blob_origin_path(struct path *p, const struct blob_origin *origin,
+                      const char *route, const char *hash)
+{
+    path_start(p, origin != NULL ? "/api/v1/configs/" : "/api/v1");
+    path_segment(p, origin != NULL ? origin->config : "");
+    path_fixed(p, route);
+    path_segment(p, hash != NULL ? hash : "");
+    path_query(p, "revision", origin != NULL ? origin->revision : NULL);
+}
+
 /* A pipe or a device gets the plain bytes. While it consumed the zeros of a large hole, the
  * connection would stand still until the node or a proxy closed it. */
 static const char *choose_type(const struct download_attempt *r)
@@ -324,8 +334,7 @@ static enum err request(struct cli *c, struct download_attempt *r)
     struct path p;
     enum err e;
 
-    path_start(&p, "/api/v1/blobs/");
-    path_segment(&p, d->hash);
+    blob_origin_path(&p, d->origin, "/blobs/", d->hash);
     path_query(&p, "fetch", d->fetches ? "peers" : NULL);
     if (r->follows) {
         path_query(&p, "follow", "true");
@@ -389,18 +398,19 @@ static enum err attempt(struct cli *c, const struct download *d,
                         struct download_state *s, struct errmsg *em)
 {
     struct addr here;
-    struct download_attempt r = {
-        .d = d,
-        .em = em,
-        .follows = s->follows,
-        .done = s->piped,
-        .skip = s->piped,
-        .asks_for_source = d->is_new_file && !atomic_load(&avoids_source) &&
-                           http_is_here(c->http, &here),
-        .size = HTTP_SIZE_UNKNOWN,
-        .bulk = {.fd = d->fd},
-        .origin = find_origin(d),
-        .source = -1};
+    struct download_attempt r = {.d = d,
+                                 .em = em,
+                                 .follows = s->follows,
+                                 .done = s->piped,
+                                 .skip = s->piped,
+                                 .asks_for_source =
+                                     d->is_new_file && d->origin == NULL &&
+                                     !atomic_load(&avoids_source) &&
+                                     http_is_here(c->http, &here),
+                                 .size = HTTP_SIZE_UNKNOWN,
+                                 .bulk = {.fd = d->fd},
+                                 .origin = find_origin(d),
+                                 .source = -1};
     enum err e = request(c, &r);
 
     http_reply_clear(&r.reply);

@@ -15,7 +15,19 @@
 #include "base/err.h"
 #include "cli/util/cli.h"
 
+/* A revision of a configuration. Its routes serve its blobs without the scope blobs:read. */
+struct blob_origin {
+    const char *config;
+    char revision[24];
+};
+
+/* Start `p` as the path of `route`, such as "/blobs/", followed by `hash` unless that is NULL. The
+ * route is that of `origin`, or the general one if `origin` is NULL. */
+void blob_origin_path(struct path *p, const struct blob_origin *origin,
+                      const char *route, const char *hash);
+
 struct download {
+    const struct blob_origin *origin; /* may be NULL */
     const char *hash;
     int fd;
     const char *name; /* of the output, for messages; NULL: none */

@@ -132,7 +132,8 @@ static enum err write_item(struct file_job *job, struct errmsg *em)
 static enum err request_file(struct file_job *job,
                              const struct listed_blob *blob, struct errmsg *em)
 {
-    const struct download d = {.hash = blob->hash,
+    const struct download d = {.origin = job->k->config->origin,
+                               .hash = blob->hash,
                                .fd = job->fd,
                                .is_new_file = true,
                                .is_arriving =
@@ -234,7 +235,7 @@ static enum err copy_batch(struct copier *k, struct pool_worker *w,
 {
     bool is_running = await_arrival(k, 0) == ARRIVAL_RUNNING;
     struct file_job job = {.k = k, .worker = w};
-    struct blob_batch b = {.len = batch->len};
+    struct blob_batch b = {.origin = k->config->origin, .len = batch->len};
     enum err e;
 
     for (size_t i = 0; i < batch->len; i++)
@@ -369,7 +370,7 @@ static enum err plan_batches(struct copier *k, struct cli *c)
 
     for (size_t i = 0; i < config->len; i++)
         fitting += fits_batch(config, config->wanted[i]);
-    if (fitting < 2 || !blob_batch_is_supported(c))
+    if (fitting < 2 || (config->origin == NULL && !blob_batch_is_supported(c)))
         return ERR_OK;
     k->batch_len = config->len / BATCHES_MIN + 1;
     if (k->batch_len > BATCH_GET_MAX)

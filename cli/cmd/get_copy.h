@@ -12,6 +12,7 @@
 #include "base/file_tree.h"
 #include "cli/util/pool.h"
 
+struct blob_origin;
 struct file_list;
 
 /* Make the node fetch one blob. Runs on a thread of the pool. */
@@ -20,6 +21,8 @@ typedef enum err copy_fetch_fn(void *arg, struct cli *c, const char *hash,
 
 struct copy_config {
     const struct file_list *list;
+    const struct blob_origin
+        *origin; /* NULL, unless the node holds all files of a revision */
     struct tree_writer *writer; /* its `fetch` is copy_fill() */
     const size_t *wanted;       /* indexes of the entries to write */
     size_t len;

@@ -48,7 +48,8 @@ static int spawn_shell(const char *command, int output, pid_t *pid)
     posix_spawnattr_setsigdefault(&attr, &all);
     posix_spawnattr_setflags(&attr, POSIX_SPAWN_SETSID | POSIX_SPAWN_SETSIGDEF);
     posix_spawn_file_actions_init(&files);
-    errnum = posix_spawn_file_actions_addopen(&files, STDIN_FILENO, "/dev/null", O_RDONLY, 0);
+    errnum = posix_spawn_file_actions_addopen(&files, STDIN_FILENO, "/dev/null",
+                                              O_RDONLY, 0);
     for (int fd = STDOUT_FILENO; errnum == 0 && fd <= STDERR_FILENO; fd++)
         errnum = posix_spawn_file_actions_adddup2(&files, output, fd);
     if (errnum == 0)
@@ -78,12 +79,14 @@ static void read_output(struct hook_process *p, int timeout_ms)
 }
 
 /* Returns whether the shell has ended. */
-static bool await_shell(struct hook_process *p, uint64_t ms, bool is_interruptible)
+static bool await_shell(struct hook_process *p, uint64_t ms,
+                        bool is_interruptible)
 {
     uint64_t deadline_ms = clock_mono_ms() + ms;
 
     while (waitpid(p->pid, &p->status, WNOHANG) != p->pid) {
-        if (clock_mono_ms() >= deadline_ms || (is_interruptible && interrupt_seen()))
+        if (clock_mono_ms() >= deadline_ms ||
+            (is_interruptible && interrupt_seen()))
             return false;
         read_output(p, POLL_MS);
     }
@@ -110,7 +113,8 @@ static void copy_tail(struct hook_process *p, char out[static HOOK_OUTPUT_SIZE])
 
     for (size_t i = 0; i < p->len; i += len) {
         len = utf8_len(p->tail + i, p->len - i);
-        if (len == 0 || (p->tail[i] != '\n' && !utf8_is_text(p->tail + i, len))) {
+        if (len == 0 ||
+            (p->tail[i] != '\n' && !utf8_is_text(p->tail + i, len))) {
             len += len == 0;
             memset(p->tail + i, ' ', len);
         }
@@ -127,15 +131,18 @@ static void copy_tail(struct hook_process *p, char out[static HOOK_OUTPUT_SIZE])
     memcpy(out, start, strlen(start) + 1);
 }
 
-static enum err finish_hook(const struct hook *h, struct hook_process *p, struct errmsg *em)
+static enum err finish_hook(const struct hook *h, struct hook_process *p,
+                            struct errmsg *em)
 {
     if (!await_shell(p, (uint64_t)h->timeout_s * 1000, true)) {
         end_group(p);
         err_set(em, "%s did not end within %u s", h->option, h->timeout_s);
     } else if (!WIFEXITED(p->status)) {
-        err_set(em, "%s was ended by signal %d", h->option, WTERMSIG(p->status));
+        err_set(em, "%s was ended by signal %d", h->option,
+                WTERMSIG(p->status));
     } else if (WEXITSTATUS(p->status) != 0) {
-        err_set(em, "%s failed with exit code %d", h->option, WEXITSTATUS(p->status));
+        err_set(em, "%s failed with exit code %d", h->option,
+                WEXITSTATUS(p->status));
     } else {
         return ERR_OK;
     }

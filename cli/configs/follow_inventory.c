@@ -46,7 +46,8 @@ static size_t extend_key(char key[static KEY_SIZE], size_t at, const void *name,
         memcpy(key + at, bytes + i, n);
         at += n;
         if (n == 0) {
-            at += (size_t)snprintf(key + at, sizeof "\\xff", "\\x%02x", bytes[i]);
+            at +=
+                (size_t)snprintf(key + at, sizeof "\\xff", "\\x%02x", bytes[i]);
             n = 1;
         }
     }
@@ -149,7 +150,8 @@ static bool walk_entry(struct inventory_walk *w, int folder, const char *name);
 
 static bool walk_folder(struct inventory_walk *w, int parent, const char *name)
 {
-    int fd = openat(parent, name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+    int fd =
+        openat(parent, name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
     DIR *dir = fd >= 0 ? fdopendir(fd) : NULL;
     size_t len = strlen(w->key);
     const struct dirent *d;
@@ -236,7 +238,8 @@ static json_t *read_value(const struct inventory_walk *w, int folder,
         if (len >= 0)
             describe_link(target, (size_t)len, value);
     } else if (S_ISREG(mode) && is_listed(w)) {
-        int fd = openat(folder, name, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
+        int fd = openat(folder, name,
+                        O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
         uint64_t size;
         enum err e = fd >= 0 ? file_hash(fd, -1, value, &size) : ERR_IO;
 
@@ -261,7 +264,10 @@ static bool scan_entry(struct inventory_walk *w, int folder, const char *name,
 enum err inventory_scan(const char *path, const json_t *known, json_t **out,
                         struct errmsg *em)
 {
-    struct inventory_walk w = {.visit = scan_entry, .path = path, .known = known, .found = json_object()};
+    struct inventory_walk w = {.visit = scan_entry,
+                               .path = path,
+                               .known = known,
+                               .found = json_object()};
     enum err e = w.found != NULL ? walk_path(&w, em) : ERR_NOMEM;
 
     if (e == ERR_OK)
@@ -284,7 +290,8 @@ static bool remove_entry(struct inventory_walk *w, int folder, const char *name,
         may_delete = inventory_is_known(w->known, w->key, value);
         json_decref(value);
     }
-    if (may_delete && unlinkat(folder, name, S_ISDIR(mode) ? AT_REMOVEDIR : 0) == 0)
+    if (may_delete &&
+        unlinkat(folder, name, S_ISDIR(mode) ? AT_REMOVEDIR : 0) == 0)
         return true;
     w->has_kept = true;
     return !may_delete || errno == ENOTEMPTY;
@@ -293,7 +300,8 @@ static bool remove_entry(struct inventory_walk *w, int folder, const char *name,
 enum err inventory_remove(const char *path, const json_t *known,
                           struct errmsg *em)
 {
-    struct inventory_walk w = {.visit = remove_entry, .path = path, .known = known};
+    struct inventory_walk w = {
+        .visit = remove_entry, .path = path, .known = known};
     enum err e = walk_path(&w, em);
 
     if (e != ERR_OK || !w.has_kept)
@@ -316,7 +324,8 @@ static bool chown_entry(struct inventory_walk *w, int folder, const char *name,
 enum err inventory_chown(const char *path, uid_t owner, gid_t group,
                          struct errmsg *em)
 {
-    struct inventory_walk w = {.visit = chown_entry, .path = path, .owner = owner, .group = group};
+    struct inventory_walk w = {
+        .visit = chown_entry, .path = path, .owner = owner, .group = group};
 
     return walk_path(&w, em);
 }

@@ -2,8 +2,8 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <stdatomic.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <sys/xattr.h>
@@ -14,7 +14,6 @@
 #include "cli/configs/follow_node.h"
 #include "cli/configs/follow_target.h"
 #include "cli/util/human.h"
-#include "cli/util/pool.h"
 
 /* cron, sudo and sshd ignore files that others can write. */
 #define MODE_MASK 022u
@@ -25,15 +24,9 @@ struct stager {
     const struct revision *revision;
     const json_t *present;
     struct tree_writer writer;
-    atomic_size_t fetched;
+    size_t fetched;
     atomic_flag has_fault;
     struct errmsg fault; /* the first entry that was left out */
-};
-
-/* The argument of fill_entry(). */
-struct stage_job {
-    struct stager *s;
-    struct pool_worker *worker;
 };
 
 /* ---- the files ---- */
@@ -47,54 +40,50 @@ static void note_fault(void *arg, const char *path, const char *why)
 }
 
 /* Two entries with one path, as a file system without case has them, are different. */
-static enum err compare_entry(void *arg, size_t i, int fd, bool *is_same_out, struct errmsg *em)
+static enum err compare_entry(void *arg, size_t i, int fd, bool *is_same_out,
+                              struct errmsg *em)
 {
     (void)arg, (void)i, (void)fd, (void)em;
     *is_same_out = false;
     return ERR_OK;
 }
 
-/* Returns whether the present file was copied. A hard link would not do, because setting its mode
- * would modify the present revision. */
-static bool copy_present(const struct stager *s, size_t i, int fd)
+/* A hard link would not do, because setting its mode would modify the present revision. */
+static enum err copy_present(void *arg, size_t i, int fd, struct errmsg *em)
 {
+    const struct stager *s = arg;
     const struct revision *r = s->revision;
     const struct slice *name = &r->list.entries[i].path;
     char path[2 * PATH_MAX], hash[HASH_TEXT_SIZE];
     uint64_t size;
-    bool is_copied;
+    enum err e;
     int from;
 
-    if (!inventory_has_entry(s->present, &r->list, r->is_file, i))
-        return false;
-    snprintf(path, sizeof path, "%s%s%.*s", s->target->path, r->is_file ? "" : "/",
-             r->is_file ? 0 : (int)name->len, (const char *)name->ptr);
+    snprintf(path, sizeof path, "%s%s%.*s", s->target->path,
+             r->is_file ? "" : "/", r->is_file ? 0 : (int)name->len,
+             (const char *)name->ptr);
     from = open(path, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
     if (from < 0)
-        return false;
-    is_copied = file_hash(from, fd, hash, &size) == ERR_OK && strcmp(hash, r->list.blobs[i].hash) == 0;
+        return follow_fail_errno(path, em);
+    e = file_hash(from, fd, hash, &size);
     close(from);
-    return is_copied;
+    return e == ERR_OK && strcmp(hash, r->list.blobs[i].hash) != 0
+               ? ERR_MISMATCH
+               : e;
 }
 
-static enum err fill_entry(void *arg, size_t i, int fd, struct errmsg *em)
+/* A file whose copy fails remains wanted, and is downloaded. */
+static void copy_unchanged(struct stager *s)
 {
-    const struct stage_job *job = arg;
-    struct stager *s = job->s;
+    const struct revision *r = s->revision;
+    struct tree_cursor cursor = {0};
+    struct errmsg ignored = {0};
 
-    if (copy_present(s, i, fd))
-        return ERR_OK;
-    if (ftruncate(fd, 0) != 0)
-        return follow_fail_errno(s->target->work, em);
-    atomic_fetch_add(&s->fetched, 1);
-    return revision_download(job->worker, s->revision, i, fd, em);
-}
-
-static enum err run_stage_job(struct pool_worker *w, void *arg, size_t i, struct errmsg *em)
-{
-    struct stage_job job = {.s = arg, .worker = w};
-
-    return tree_writer_wants(&job.s->writer, i) ? tree_writer_fetch(&job.s->writer, i, &job, em) : ERR_OK;
+    for (size_t i = 0; i < r->list.len && !interrupt_seen(); i++)
+        if (tree_writer_wants(&s->writer, i) &&
+            inventory_has_entry(s->present, &r->list, r->is_file, i))
+            (void)!tree_writer_fetch_at(&s->writer, &cursor, i, s, &ignored);
+    tree_cursor_clear(&cursor);
 }
 
 /* This check keeps a retry from filling the disk again. */
@@ -111,22 +100,24 @@ static enum err check_free_space(const struct stager *s, struct errmsg *em)
         return ERR_OK;
     human_size(need, need_text);
     human_size(free_bytes, free_text);
-    err_set(em, "The disk of %s is full: the revision needs %s, and %s are free.", s->target->path, need_text, free_text);
+    err_set(em,
+            "The disk of %s is full: the revision needs %s, and %s are free.",
+            s->target->path, need_text, free_text);
     return ERR_NO_SPACE;
 }
 
-static enum err write_entries(struct cli *c, struct stager *s, struct tree_config *config, struct errmsg *em)
+static enum err write_entries(struct cli *c, struct stager *s,
+                              struct tree_config *config, struct errmsg *em)
 {
-    const struct pool_config pool = {.len = config->len, .fn = run_stage_job, .arg = s, .label = "", .total = PROGRESS_UNKNOWN};
-    struct cli quiet = *c;
     enum err e = tree_writer_open(&s->writer, config, em);
 
     if (e != ERR_OK)
         return e;
-    quiet.quiet = true;
     e = check_free_space(s, em);
-    if (e == ERR_OK && config->len > 0 && s->fault.text[0] == '\0')
-        e = pool_run(&quiet, &pool, em);
+    if (e == ERR_OK && s->fault.text[0] == '\0') {
+        copy_unchanged(s);
+        e = revision_download(c, s->revision, &s->writer, &s->fetched, em);
+    }
     if (e == ERR_OK)
         e = tree_writer_finish(&s->writer, em);
     tree_writer_close(&s->writer);
@@ -139,7 +130,9 @@ static enum err write_entries(struct cli *c, struct stager *s, struct tree_confi
 static enum err verify_content(const struct stager *s, struct errmsg *em)
 {
     json_t *known = json_pack("[O]", s->revision->files), *found = NULL;
-    enum err e = known != NULL ? inventory_scan(s->target->content, known, &found, em) : ERR_NOMEM;
+    enum err e = known != NULL
+                     ? inventory_scan(s->target->content, known, &found, em)
+                     : ERR_NOMEM;
 
     if (e == ERR_OK && !json_equal(found, s->revision->files)) {
         err_set(em, "The downloaded files do not match their hashes.");
@@ -156,7 +149,9 @@ static enum err verify_content(const struct stager *s, struct errmsg *em)
  * ignored, because not every file system and user can set them. */
 static void copy_attributes(const struct target *t)
 {
-    static const char *const names[] = {"system.posix_acl_access", "system.posix_acl_default", "security.selinux"};
+    static const char *const names[] = {"system.posix_acl_access",
+                                        "system.posix_acl_default",
+                                        "security.selinux"};
     char value[XATTR_MAX];
 
     for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
@@ -169,11 +164,13 @@ static void copy_attributes(const struct target *t)
     }
 }
 
-static enum err set_top(const struct stager *s, const struct stat *old, struct errmsg *em)
+static enum err set_top(const struct stager *s, const struct stat *old,
+                        struct errmsg *em)
 {
     const struct target *t = s->target;
     bool is_file = s->revision->is_file;
-    mode_t mode = is_file ? s->revision->list.entries[0].mode : MANIFEST_FOLDER_MODE;
+    mode_t mode =
+        is_file ? s->revision->list.entries[0].mode : MANIFEST_FOLDER_MODE;
     enum err e = ERR_OK;
     int fd;
 
@@ -184,7 +181,8 @@ static enum err set_top(const struct stager *s, const struct stat *old, struct e
         if ((old->st_mode & 0777) != api_u64(t->record, "mode", 0))
             mode = old->st_mode & 0777;
     }
-    if (old->st_mode != 0 && (old->st_uid != geteuid() || old->st_gid != getegid()))
+    if (old->st_mode != 0 &&
+        (old->st_uid != geteuid() || old->st_gid != getegid()))
         e = inventory_chown(t->content, old->st_uid, old->st_gid, em);
     if (e != ERR_OK)
         return e;
@@ -196,12 +194,22 @@ static enum err set_top(const struct stager *s, const struct stat *old, struct e
     return e;
 }
 
-enum err stage_revision(struct cli *c, const struct target *t, struct revision *r,
-                        const json_t *present, size_t *fetched, struct errmsg *em)
+enum err stage_revision(struct cli *c, const struct target *t,
+                        struct revision *r, const json_t *present,
+                        size_t *fetched, struct errmsg *em)
 {
-    struct stager s = {.target = t, .revision = r, .present = present, .has_fault = ATOMIC_FLAG_INIT};
-    struct tree_config config = {.target = t->content, .entries = r->list.entries, .len = r->list.len, .mode_mask = MODE_MASK,
-                                 .fetch = fill_entry, .compare = compare_entry, .note = note_fault, .arg = &s};
+    struct stager s = {.target = t,
+                       .revision = r,
+                       .present = present,
+                       .has_fault = ATOMIC_FLAG_INIT};
+    struct tree_config config = {.target = t->content,
+                                 .entries = r->list.entries,
+                                 .len = r->list.len,
+                                 .mode_mask = MODE_MASK,
+                                 .fetch = copy_present,
+                                 .compare = compare_entry,
+                                 .note = note_fault,
+                                 .arg = &s};
     const char *name = strrchr(t->content, '/') + 1;
     struct manifest_entry file;
     char parent[PATH_MAX];
@@ -212,14 +220,16 @@ enum err stage_revision(struct cli *c, const struct target *t, struct revision *
     for (size_t i = 0; i < config.len; i++) {
         struct manifest_entry *entry = &config.entries[i];
 
-        entry->mode = (entry->mode & ~MODE_MASK) | (entry->kind == MANIFEST_FOLDER ? S_IRWXU : S_IRUSR);
+        entry->mode = (entry->mode & ~MODE_MASK) |
+                      (entry->kind == MANIFEST_FOLDER ? S_IRWXU : S_IRUSR);
     }
     if (lstat(t->path, &old) != 0)
         old = (struct stat){0};
     if (r->is_file) {
         file = r->list.entries[0];
         file.path = (struct slice){(const uint8_t *)name, strlen(name)};
-        snprintf(parent, sizeof parent, "%.*s", (int)(name - t->content), t->content);
+        snprintf(parent, sizeof parent, "%.*s", (int)(name - t->content),
+                 t->content);
         config.target = parent;
         config.entries = &file;
     } else if (mkdir(t->content, 0700) != 0) {
@@ -231,6 +241,6 @@ enum err stage_revision(struct cli *c, const struct target *t, struct revision *
     e = write_entries(c, &s, &config, em);
     if (e == ERR_OK)
         e = verify_content(&s, em);
-    *fetched = atomic_load(&s.fetched);
+    *fetched = s.fetched;
     return e == ERR_OK ? set_top(&s, &old, em) : e;
 }

@@ -29,7 +29,8 @@ enum {
 static const char *locate(const struct target *t, const char *name,
                           char out[static PATH_MAX])
 {
-    snprintf(out, PATH_MAX, "%.*s/%.*s", PATH_MAX - INNER_MAX - 2, t->work, INNER_MAX, name);
+    snprintf(out, PATH_MAX, "%.*s/%.*s", PATH_MAX - INNER_MAX - 2, t->work,
+             INNER_MAX, name);
     return out;
 }
 
@@ -49,7 +50,9 @@ static enum err load_json(const struct target *t, const char *name,
     fclose(f);
     if (*out != NULL)
         return ERR_OK;
-    err_set(em, "%s is damaged. Delete that file, and start the follower again.", path);
+    err_set(em,
+            "%s is damaged. Delete that file, and start the follower again.",
+            path);
     return ERR_CORRUPT;
 }
 
@@ -74,7 +77,8 @@ static bool has_inode(const struct target *t, const json_t *record)
     struct stat st;
 
     return record != NULL && lstat(t->path, &st) == 0 &&
-           (json_int_t)st.st_ino == json_integer_value(json_object_get(record, "inode"));
+           (json_int_t)st.st_ino ==
+               json_integer_value(json_object_get(record, "inode"));
 }
 
 static enum err load_state(struct target *t, struct errmsg *em)
@@ -95,7 +99,8 @@ static enum err load_state(struct target *t, struct errmsg *em)
 
 /* ---- opening ---- */
 
-static enum err resolve_path(struct target *t, const char *given, struct errmsg *em)
+static enum err resolve_path(struct target *t, const char *given,
+                             struct errmsg *em)
 {
     char copy[PATH_MAX], parent[PATH_MAX];
     const char *name;
@@ -107,13 +112,18 @@ static enum err resolve_path(struct target *t, const char *given, struct errmsg 
             return follow_fail_errno(given, em);
         snprintf(copy, sizeof copy, "%s", given);
         if (realpath(dirname(copy), parent) == NULL) {
-            err_set(em, "The folder that is to contain %s does not exist. Create that folder first.", given);
+            err_set(em,
+                    "The folder that is to contain %s does not exist. Create "
+                    "that folder first.",
+                    given);
             return ERR_IO;
         }
         snprintf(copy, sizeof copy, "%s", given);
-        len = snprintf(t->path, PATH_MAX, "%s/%s", parent[1] != '\0' ? parent : "", basename(copy));
+        len = snprintf(t->path, PATH_MAX, "%s/%s",
+                       parent[1] != '\0' ? parent : "", basename(copy));
         if (len < PATH_MAX && lstat(t->path, &st) == 0) {
-            err_set(em, "%s is a symbolic link to a path that does not exist.", given);
+            err_set(em, "%s is a symbolic link to a path that does not exist.",
+                    given);
             return ERR_IO;
         }
     }
@@ -122,7 +132,8 @@ static enum err resolve_path(struct target *t, const char *given, struct errmsg 
         err_set(em, "The root folder cannot be replaced.");
         return ERR_INVALID;
     }
-    len = snprintf(t->work, PATH_MAX, "%.*s.%s.firn", (int)(name - t->path), t->path, name);
+    len = snprintf(t->work, PATH_MAX, "%.*s.%s.firn", (int)(name - t->path),
+                   t->path, name);
     if (len > PATH_MAX - INNER_MAX - 2) {
         errno = ENAMETOOLONG;
         return follow_fail_errno(given, em);
@@ -138,15 +149,21 @@ static enum err lock_work(struct target *t, struct errmsg *em)
     int fd = -1;
 
     if ((mkdir(t->work, 0700) != 0 && errno != EEXIST) ||
-        (fd = open(t->work, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC)) < 0 ||
+        (fd = open(t->work, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC)) <
+            0 ||
         fstat(fd, &st) != 0) {
         e = follow_fail_errno(t->work, em);
-        err_wrap(em, "The follower needs a folder of its own beside %s", t->path);
+        err_wrap(em, "The follower needs a folder of its own beside %s",
+                 t->path);
     } else if (st.st_uid != geteuid()) {
         /* The records decide which files may be deleted. */
-        err_set(em, "%s belongs to another user. Run the follower as that user, or delete that folder.", t->work);
+        err_set(em,
+                "%s belongs to another user. Run the follower as that user, or "
+                "delete that folder.",
+                t->work);
         e = ERR_ACCESS;
-    } else if (flock(fd, LOCK_EX | LOCK_NB) != 0 || fstat(fd, &st) != 0 || st.st_nlink == 0) {
+    } else if (flock(fd, LOCK_EX | LOCK_NB) != 0 || fstat(fd, &st) != 0 ||
+               st.st_nlink == 0) {
         err_set(em, "Another `firn follow` is running for %s.", t->path);
         e = ERR_BUSY;
     }
@@ -182,7 +199,8 @@ void target_close(struct target *t)
 /* ---- old folders ---- */
 
 /* `deletable` is deleted after the content, so that an interrupted deletion resumes with it. */
-static enum err delete_old(const struct target *t, const char *old, struct errmsg *em)
+static enum err delete_old(const struct target *t, const char *old,
+                           struct errmsg *em)
 {
     char name[INNER_MAX], path[PATH_MAX];
     json_t *deletable;
@@ -200,7 +218,9 @@ static enum err delete_old(const struct target *t, const char *old, struct errms
 /* Returns the time in the name of an old folder, or 0 for any other name. */
 static uint64_t parse_old(const char *name)
 {
-    return strncmp(name, OLD, strlen(OLD)) == 0 ? strtoull(name + strlen(OLD), NULL, 10) : 0;
+    return strncmp(name, OLD, strlen(OLD)) == 0
+               ? strtoull(name + strlen(OLD), NULL, 10)
+               : 0;
 }
 
 void target_prune(const struct target *t, const struct cli *c)
@@ -220,12 +240,14 @@ void target_prune(const struct target *t, const struct cli *c)
         struct errmsg em = {0};
         char kept[INNER_MAX];
 
-        if (ms == 0 || ms == newest || (now > ms ? now - ms : ms - now) < KEEP_MS ||
+        if (ms == 0 || ms == newest ||
+            (now > ms ? now - ms : ms - now) < KEEP_MS ||
             delete_old(t, d->d_name, &em) == ERR_OK || interrupt_seen())
             continue;
         snprintf(kept, sizeof kept, "kept.%" PRIu64, ms);
         if (renameat(t->work_fd, d->d_name, t->work_fd, kept) == 0)
-            cli_note(c, "Earlier content remains in %s/%s: %s", t->work, kept, em.text);
+            cli_note(c, "Earlier content remains in %s/%s: %s", t->work, kept,
+                     em.text);
     }
     closedir(dir);
 }
@@ -252,7 +274,8 @@ enum err target_begin(struct target *t, struct errmsg *em)
 
     assert(t->unchecked == NULL);
     /* Without `deletable`, an interrupted run did not reach the swap. */
-    if (faccessat(t->work_fd, "next/deletable", F_OK, 0) == 0 || errno != ENOENT)
+    if (faccessat(t->work_fd, "next/deletable", F_OK, 0) == 0 ||
+        errno != ENOENT)
         e = retire_next(t, em);
     else
         e = inventory_remove(locate(t, "next", next), NULL, em);
@@ -276,12 +299,21 @@ static enum err exchange(const struct target *t, const char *from,
                          const char *to, struct errmsg *em)
 {
     if (renameat2(AT_FDCWD, from, AT_FDCWD, to, RENAME_EXCHANGE) == 0 ||
-        (errno == ENOENT && renameat2(AT_FDCWD, from, AT_FDCWD, to, RENAME_NOREPLACE) == 0))
+        (errno == ENOENT &&
+         renameat2(AT_FDCWD, from, AT_FDCWD, to, RENAME_NOREPLACE) == 0))
         return ERR_OK;
     if (errno == EINVAL || errno == ENOSYS)
-        err_set(em, "The file system of %s cannot exchange two paths atomically. Use a path on a local file system, such as ext4, XFS or Btrfs.", t->path);
+        err_set(
+            em,
+            "The file system of %s cannot exchange two paths atomically. Use a "
+            "path on a local file system, such as ext4, XFS or Btrfs.",
+            t->path);
     else if (errno == EXDEV || errno == EBUSY)
-        err_set(em, "%s cannot be replaced atomically, because it is a mount point or part of a container's image. Use a path that does not exist yet.", t->path);
+        err_set(
+            em,
+            "%s cannot be replaced atomically, because it is a mount point or "
+            "part of a container's image. Use a path that does not exist yet.",
+            t->path);
     else
         return follow_fail_errno(t->path, em);
     return ERR_UNSUPPORTED;
@@ -294,7 +326,8 @@ static enum err flush_exchange(const struct target *t, struct errmsg *em)
     enum err e = ERR_OK;
 
     for (size_t i = 0; i < 2 && e == ERR_OK; i++) {
-        int fd = openat(t->work_fd, folders[i], O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+        int fd =
+            openat(t->work_fd, folders[i], O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 
         if (fd < 0 || fsync(fd) != 0)
             e = follow_fail_errno(t->path, em);
@@ -313,7 +346,8 @@ enum err target_swap_in(struct target *t, json_t *record,
     assert(t->unchecked == NULL);
     if (lstat(t->content, &st) != 0)
         return follow_fail_errno(t->content, em);
-    if (json_object_set_new(record, "inode", json_integer((json_int_t)st.st_ino)) != 0)
+    if (json_object_set_new(record, "inode",
+                            json_integer((json_int_t)st.st_ino)) != 0)
         return ERR_NOMEM;
     e = save_json(t, "next/deletable", deletable, em);
     if (e == ERR_OK)
@@ -335,15 +369,21 @@ enum err target_accept(struct target *t, struct errmsg *em)
     t->record = t->unchecked;
     t->unchecked = NULL;
     t->needs_exec = true;
-    return fsync(t->work_fd) == 0 ? retire_next(t, em) : follow_fail_errno(t->work, em);
+    return fsync(t->work_fd) == 0 ? retire_next(t, em)
+                                  : follow_fail_errno(t->work, em);
 }
 
 enum err target_restore(struct target *t, struct errmsg *em)
 {
-    enum err e;
+    enum err e = ERR_OK;
 
     assert(t->unchecked != NULL);
-    e = exchange(t, t->path, t->content, em);
+    /* Either of the two can be missing: the path if --check has deleted it, and the previous
+     * content before the first revision. */
+    if (access(t->path, F_OK) == 0)
+        e = exchange(t, t->path, t->content, em);
+    else if (access(t->content, F_OK) == 0)
+        e = exchange(t, t->content, t->path, em);
     if (e != ERR_OK)
         return e;
     json_decref(t->unchecked);
@@ -361,7 +401,8 @@ enum err target_settle(struct target *t, struct errmsg *em)
     return fsync(t->work_fd) == 0 ? ERR_OK : follow_fail_errno(t->work, em);
 }
 
-enum err target_renumber(struct target *t, json_int_t revision, struct errmsg *em)
+enum err target_renumber(struct target *t, json_int_t revision,
+                         struct errmsg *em)
 {
     if (json_object_set_new(t->record, "revision", json_integer(revision)) != 0)
         return ERR_NOMEM;

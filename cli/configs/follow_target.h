@@ -37,8 +37,8 @@ struct target {
     char content[PATH_MAX]; /* where a revision is staged */
     int work_fd;            /* holds the lock */
     json_t *record;         /* NULL if nothing has been applied */
-    json_t *unchecked;      /* the record in the state UNCHECKED, otherwise NULL */
-    bool needs_exec;        /* `record` is not settled */
+    json_t *unchecked; /* the record in the state UNCHECKED, otherwise NULL */
+    bool needs_exec;   /* `record` is not settled */
 };
 
 /* Lock `path` and read its state. A symbolic link stands for its destination. The caller always

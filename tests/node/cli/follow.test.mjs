@@ -1,0 +1,325 @@
+// firn follow: a publishing node, and a second node with the followers.
+import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
+import { randomBytes } from 'node:crypto';
+import {
+  chmodSync, closeSync, existsSync, lstatSync, mkdirSync, openSync, readdirSync, readFileSync,
+  readlinkSync, renameSync, rmSync, statSync, symlinkSync, writeFileSync,
+} from 'node:fs';
+import { dirname, join } from 'node:path';
+import { after, before, test } from 'node:test';
+
+import { code, firn, lines, start } from '../lib/cli.mjs';
+import { fakeNode, problem } from '../lib/fake_node.mjs';
+import { cli, startCluster } from '../lib/kv.mjs';
+import { Scope, tempDir } from '../lib/scope.mjs';
+import { until } from '../lib/wait.mjs';
+
+const scope = new Scope();
+let publisher;
+let host;
+let socket; // of the host; unlike its port, it outlives a restart
+let token;
+
+before(async () => {
+  socket = join(tempDir(scope), 'host.sock');
+  [publisher, host] = await startCluster(scope, 2, { env: (i) => (i === 1 ? { FIRN_HTTP_SOCKET: socket } : {}) });
+  token = await cli(host, 'token', 'new', 'follower', '--scope', 'configs:follow');
+});
+after(() => scope.close());
+
+const read = (path) => (existsSync(path) ? readFileSync(path, 'utf8') : undefined);
+const modeOf = (path) => (statSync(path).mode & 0o7777).toString(8);
+
+function write(dir, files) {
+  for (const [name, content] of Object.entries(files)) {
+    mkdirSync(dirname(join(dir, name)), { recursive: true });
+    writeFileSync(join(dir, name), content);
+  }
+}
+
+const contentOf = (dir) => Object.fromEntries(readdirSync(dir, { recursive: true })
+  .filter((name) => lstatSync(join(dir, name)).isFile()).map((name) => [name, read(join(dir, name))]));
+
+/** A configuration, and a working directory in which its follower keeps `path`. */
+class Site {
+  constructor(t, name) {
+    this.t = t;
+    this.name = name;
+    this.cwd = tempDir(t);
+    this.path = join(this.cwd, 'conf.d');
+  }
+
+  /** Returns the revision. `prepare` may change the folder before it is published. */
+  async publish(files, { prepare, query = '' } = {}) {
+    const source = tempDir(this.t);
+    write(source, files);
+    prepare?.(source);
+    const body = execFileSync('tar', ['-c', '-C', source, ...readdirSync(source)]);
+    const { revision } = await publisher.api('PUT', `/configs/${this.name}${query}`, { body });
+    await until('the host has the revision', async () => (await host.call(
+      'GET', `/api/v1/configs/${this.name}?after=${revision - 1}&wait=5`)).body.revision === revision);
+    return revision;
+  }
+
+  start(...args) {
+    const child = start(['follow', this.name, 'conf.d', ...args],
+      { url: host.url(''), cwd: this.cwd, env: { FIRN_TOKEN: token } });
+    this.t.after(() => child.kill('SIGKILL'));
+    return child;
+  }
+
+  async once(exit, ...args) {
+    const got = await this.start('--once', ...args).done;
+    assert.equal(got.code, exit, got.err);
+    return got;
+  }
+
+  /** Waits until the publisher has a report with these fields, and returns that report. */
+  reported(fields) {
+    return until(`the status has ${JSON.stringify(fields)}`, async () =>
+      (await publisher.api('GET', `/configs/${this.name}/followers`)).items.find((item) =>
+        Object.entries(fields).every(([key, value]) => item[key] === value)));
+  }
+
+  file(name) {
+    return read(join(this.cwd, name));
+  }
+}
+
+// Writes its process group to "pid", and waits to be killed.
+const HANG = 'echo $$ >pid.new; mv pid.new pid; exec sleep 600';
+
+async function untilHanging(site) {
+  const pid = Number(await until('the command runs', () => site.file('pid')));
+  rmSync(join(site.cwd, 'pid'));
+  return pid;
+}
+
+test('--once writes a folder, and later downloads only what has changed', async (t) => {
+  const site = new Site(t, 'once');
+  const files = { 'a.conf': 'a', 'sub/b.conf': 'b', 'run': '#!', 'big': randomBytes(200_000).toString('hex') };
+  const prepare = (dir) => {
+    chmodSync(join(dir, 'run'), 0o6777);
+    mkdirSync(join(dir, 'empty'));
+    symlinkSync('sub/b.conf', join(dir, 'link'));
+  };
+  const log = 'echo $FIRN_FOLLOW_NAME $FIRN_FOLLOW_REVISION $FIRN_FOLLOW_PATH >>log';
+  await site.publish(files, { prepare });
+  const first = await firn(['follow', 'once', 'conf.d/', '--once', '--json', '--exec', log],
+    { url: host.url(''), cwd: site.cwd, env: { FIRN_TOKEN: token } });
+  assert.deepEqual([first.code, first.err, lines(first.out)[0].downloaded], [code.ok, '', 4]);
+  assert.deepEqual(contentOf(site.path), files);
+  assert.equal(modeOf(join(site.path, 'run')), '755');
+  assert.equal(readlinkSync(join(site.path, 'link')), 'sub/b.conf');
+  assert.deepEqual(readdirSync(join(site.path, 'empty')), []);
+  await site.reported({ node: host.id, path: site.path, state: 'applied', revision: 1 });
+
+  const unchanged = await site.once(code.ok, '--exec', log);
+  assert.equal(unchanged.out + unchanged.err, '', 'cron has nothing to mail');
+
+  chmodSync(site.path, 0o750);
+  const next = { 'a.conf': 'new', 'run': '#!', 'big': files.big };
+  await site.publish(next);
+  assert.match((await site.once(code.ok, '--exec', log)).err, /revision 2 of once .*\(1 file downloaded\)/);
+  assert.deepEqual(contentOf(site.path), next);
+  assert.deepEqual([modeOf(site.path), modeOf(join(site.path, 'run'))], ['750', '644']);
+  assert.equal(site.file('log'), `once 1 ${site.path}\nonce 2 ${site.path}\n`);
+  assert.deepEqual(readdirSync(site.cwd).sort(), ['.conf.d.firn', 'conf.d', 'log']);
+});
+
+test('a single file keeps a mode that was set locally', async (t) => {
+  const site = new Site(t, 'file');
+  await site.publish({ motd: 'one' }, { query: '?kind=file' });
+  assert.equal((await site.once(code.ok, '-q')).out, '1\n');
+  chmodSync(site.path, 0o600);
+  await site.publish({ motd: 'two' }, { query: '?kind=file' });
+  await site.once(code.failed, '--check', 'rm conf.d; false');
+  assert.equal(read(site.path), 'one');
+  await site.once(code.ok);
+  assert.deepEqual([read(site.path), modeOf(site.path)], ['two', '600']);
+});
+
+test('files that were added or edited locally are replaced only with --force', async (t) => {
+  const site = new Site(t, 'foreign');
+  write(site.path, { a: '1', mine: 'precious' });
+  await site.publish({ a: '1' });
+  assert.match((await site.once(code.failed)).err, /did not write: mine\..*--force/);
+  assert.match((await site.reported({ state: 'failed', revision: null })).error, /mine/);
+  assert.deepEqual(contentOf(site.path), { a: '1', mine: 'precious' });
+  rmSync(join(site.path, 'mine'));
+  await site.once(code.ok);
+
+  write(site.path, { a: 'edited' });
+  await site.publish({ a: '2' });
+  assert.match((await site.once(code.failed)).err, /did not write: a\./);
+  assert.deepEqual(contentOf(site.path), { a: 'edited' });
+  const forced = await firn(['follow', 'foreign', site.path, '--once', '--force'], { url: host.url('') });
+  assert.equal(forced.code, code.ok, forced.err);
+  assert.deepEqual(contentOf(site.path), { a: '2' });
+});
+
+test('old content is deleted after a minute, except files of others', async (t) => {
+  const site = new Site(t, 'old');
+  const work = join(site.cwd, '.conf.d.firn');
+  const olds = () => readdirSync(work).filter((name) => name.startsWith('old.')).sort();
+  for (const a of ['1', '2', '3']) {
+    await site.publish({ a });
+    await site.once(code.ok);
+  }
+  // A program that had the folder of revision 1 open has written into it.
+  write(join(work, olds().at(-2), 'content'), { late: 'precious' });
+  olds().forEach((name, i, all) => renameSync(join(work, name), join(work, `old.${9 - all.length + i}`)));
+  assert.match((await site.once(code.ok)).err, /Earlier content remains in .*kept\.7/);
+  assert.deepEqual(readdirSync(work).sort(), ['current', 'kept.7', 'old.8']);
+  assert.deepEqual(contentOf(join(work, 'kept.7/content')), { late: 'precious' });
+});
+
+test('a running follower applies revisions, restores after a failed check, and outlives its node', async (t) => {
+  const site = new Site(t, 'live');
+  const check = 'echo $FIRN_FOLLOW_REVISION >>checks; ! grep -r bad conf.d';
+  const follower = start(['follow', 'live', 'conf.d', '--check', check, '--exec', 'cat conf.d/a >>applied'],
+    { url: `unix:${socket}`, cwd: site.cwd });
+  t.after(() => follower.kill('SIGKILL'));
+  await site.publish({ a: '1', b: '1' });
+  await site.reported({ state: 'applied', revision: 1 });
+  assert.match((await site.once(code.failed)).err, /Another `firn follow` is running/);
+
+  const held = openSync(site.path, 'r');
+  t.after(() => closeSync(held));
+  await site.publish({ a: '2', b: 'bad' });
+  const { error } = await site.reported({ state: 'failed', revision: 1, failed_revision: 2 });
+  assert.equal(error, '--check failed with exit code 1; the previous content was restored.\nconf.d/b:bad');
+  assert.deepEqual(contentOf(site.path), { a: '1', b: '1' });
+
+  await host.stop();
+  await host.restart({ samePort: true });
+  await site.publish({ a: '3', b: '3' });
+  await site.reported({ state: 'applied', revision: 3, error: null });
+  assert.deepEqual(contentOf(site.path), { a: '3', b: '3' });
+  assert.deepEqual(contentOf(`/proc/self/fd/${held}/`), { a: '1', b: '1' });
+  assert.deepEqual([site.file('checks'), site.file('applied')], ['1\n2\n3\n', '13']);
+  follower.kill('SIGTERM');
+  assert.equal((await follower.done).code, code.ok);
+});
+
+test('a follower that was killed during a command finishes at its next start, even without a node', async (t) => {
+  const site = new Site(t, 'killed');
+  const killDuring = async (option) => {
+    const follower = site.start(option, HANG);
+    const pid = await untilHanging(site);
+    follower.kill('SIGKILL');
+    await follower.done;
+    process.kill(pid, 'SIGKILL');
+  };
+  const offline = (...args) => firn(['follow', 'killed', 'conf.d', '--once', ...args],
+    { url: `unix:${site.cwd}/none.sock`, cwd: site.cwd });
+  await site.publish({ a: '1' });
+  await site.once(code.ok);
+  await site.publish({ a: '2' });
+
+  await killDuring('--check');
+  assert.deepEqual(contentOf(site.path), { a: '2' });
+  assert.equal((await offline('--check', 'false')).code, code.noNode);
+  assert.deepEqual(contentOf(site.path), { a: '1' });
+
+  await killDuring('--exec');
+  await offline('--check', 'false', '--exec', 'echo ran >>log');
+  await site.once(code.ok, '--exec', 'echo again >>log');
+  assert.deepEqual([contentOf(site.path), site.file('log')], [{ a: '2' }, 'ran\n']);
+});
+
+test('SIGTERM and --timeout end a check, and a failed --exec is repeated at the next start', async (t) => {
+  const site = new Site(t, 'commands');
+  await site.publish({ a: '1' });
+  const follower = site.start('--check', HANG);
+  const pid = await untilHanging(site);
+  follower.kill('SIGTERM');
+  await follower.done;
+  assert.throws(() => process.kill(pid, 0), { code: 'ESRCH' });
+  assert.ok(!existsSync(site.path));
+
+  const late = await firn(['follow', 'commands', 'conf.d', '--once', '--check', HANG, '--timeout', '1'],
+    { url: host.url(''), cwd: site.cwd });
+  assert.equal(late.code, code.failed);
+  assert.match(late.err, /--check did not end within 1 s; the previous content was restored/);
+  assert.ok(!existsSync(site.path));
+
+  await site.once(code.failed, '--exec', 'seq 100000; printf "\\377\\033[0m no such unit"; exit 5');
+  const { error } = await site.reported({ state: 'failed', revision: 1, failed_revision: 1 });
+  assert.match(error, /^--exec failed with exit code 5; the new content remains\.\n[^]{900,1100} no such unit$/);
+  assert.deepEqual(contentOf(site.path), { a: '1' });
+  await site.once(code.ok, '--exec', 'echo ran >>log');
+  assert.equal(site.file('log'), 'ran\n');
+  await site.reported({ state: 'applied', revision: 1 });
+});
+
+test('a wrong name, path, option or login is reported, and leaves nothing behind', async (t) => {
+  const cwd = tempDir(t);
+  const reader = await cli(host, 'token', 'new', 'status', '--scope', 'node:read');
+  for (const [args, exit, message, env] of [
+    [['nope', 'x', '--once'], code.notFound, /nope/],
+    [['nope', 'no/x'], code.failed, /Create that folder first/],
+    [['nope', ''], code.usage, /must not be empty/],
+    [['nope', 'x', '--node', publisher.id], code.usage, /does not accept --node/],
+    [['nope', 'x'], code.failed, /configs:/, { FIRN_TOKEN: reader }],
+  ]) {
+    const got = await firn(['follow', ...args], { url: host.url(''), cwd, env });
+    assert.match(got.err, message);
+    assert.equal(got.code, exit, got.err);
+  }
+  assert.deepEqual(readdirSync(cwd), []);
+});
+
+/** A node whose configuration "x" has these entries, and serves `content` for each file. */
+async function serveEntries(t, items, content, routes = {}) {
+  const fake = await fakeNode({
+    'GET /api/v1/configs/x': (request, response, url) => {
+      const reply = () => fake.answer(response, { json: { revision: 1, hash: 'a'.repeat(64), kind: 'folder' } });
+      setTimeout(reply, url.searchParams.has('wait') ? 100 : 0);
+    },
+    'GET /api/v1/configs/x/content': { json: { items, next: null } },
+    'POST /api/v1/configs/x/followers': { status: 204 },
+    other: (request) => (request.url.includes('/blobs/') ? { type: 'application/octet-stream', text: content } : null),
+    ...routes,
+  });
+  t.after(() => fake.close());
+  return fake;
+}
+
+test('a path or link that leaves the folder, or wrong content, is never applied', async (t) => {
+  const { hash } = await host.api('POST', '/blobs', { body: 'good' });
+  const file = (path) => ({ path, kind: 'file', hash, size: 4 });
+  const link = (path, target) => ({ path, kind: 'link', target });
+  const cwd = tempDir(t);
+  for (const [items, content, exit] of [
+    [[file('../../../escaped')], 'good', code.failed],
+    [[file(join(cwd, 'escaped'))], 'good', code.failed],
+    [[link('up', '../../..')], 'good', code.failed],
+    [[link('up', cwd), file('up/escaped')], 'good', code.failed],
+    [[file('a')], 'evil', code.mismatch],
+  ]) {
+    const fake = await serveEntries(t, items, content);
+    const got = await firn(['follow', 'x', 'conf.d', '--once'], { url: fake.url, cwd });
+    assert.equal(got.code, exit, got.err);
+    assert.deepEqual(readdirSync(cwd), [], got.err);
+  }
+});
+
+test('unavailable content and a refused report are retried, and a failed check is not', async (t) => {
+  const cwd = tempDir(t);
+  let lists = 0;
+  let reports = 0;
+  const fake = await serveEntries(t, [], '', {
+    'GET /api/v1/configs/x/content': (request, response) => fake.answer(response,
+      ++lists < 2 ? problem(503, 'config_unavailable', 'no holder is online') : { json: { items: [], next: null } }),
+    'POST /api/v1/configs/x/followers': (request, response) => fake.answer(response,
+      ++reports < 2 ? problem(503, 'no_majority', 'no majority') : { status: 204 }),
+  });
+  const follower = start(['follow', 'x', 'conf.d', '--check', 'echo ran >>log; false'], { url: fake.url, cwd });
+  t.after(() => follower.kill('SIGKILL'));
+  await until('the report is accepted', () => reports >= 2);
+  const seen = fake.requests.length;
+  await until('the follower has polled twice more', () => fake.requests.length >= seen + 2);
+  assert.deepEqual([lists, reports, read(join(cwd, 'log'))], [2, 2, 'ran\n']);
+});
