@@ -69,7 +69,7 @@ await scoped(async (scope) => {
     if (worst > LIMIT_MS) process.exitCode = 1;
     rows.push([`${count} of ${files}`, followers, spread(times, 0), worst > LIMIT_MS ? 'MISSED' : 'ok']);
   }
-  console.log(table(['Changed files', 'Followers', 'Until applied everywhere, ms', `${LIMIT_MS} ms`], rows));
+  console.log(table('Configurations', ['Changed files', 'Followers', 'Until applied everywhere, ms', `${LIMIT_MS} ms`], rows));
   for (const child of running) child.kill();
   await Promise.all(running.map((child) => child.done));
 

@@ -11,7 +11,7 @@ import { after, before, test } from 'node:test';
 
 import { code, firn, lines, start } from '../lib/cli.mjs';
 import { fakeNode, problem } from '../lib/fake_node.mjs';
-import { cli, startCluster } from '../lib/kv.mjs';
+import { cli, joinCluster, startCluster } from '../lib/kv.mjs';
 import { Scope, tempDir } from '../lib/scope.mjs';
 import { until } from '../lib/wait.mjs';
 
@@ -23,7 +23,8 @@ let token;
 
 before(async () => {
   socket = join(tempDir(scope), 'host.sock');
-  [publisher, host] = await startCluster(scope, 2, { env: (i) => (i === 1 ? { FIRN_HTTP_SOCKET: socket } : {}) });
+  [publisher] = await startCluster(scope, 1);
+  host = await joinCluster(scope, publisher, { args: [`--http.listen=127.0.0.1:0,unix:${socket}`] });
   token = await cli(host, 'token', 'new', 'follower', '--scope', 'configs:follow');
 });
 after(() => scope.close());
