@@ -52,6 +52,7 @@ struct follow_report {
     const char *reason, *output; /* of the failure */
 };
 
+/* Send the status that `firn publish --status` shows. */
 ERR_RESULT enum err follow_report_send(struct cli *c,
                                        const struct follow_report *report,
                                        struct errmsg *em);

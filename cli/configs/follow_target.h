@@ -62,8 +62,13 @@ void target_discard(struct target *t);
 ERR_RESULT enum err target_swap_in(struct target *t, json_t *record,
                                    const json_t *deletable, struct errmsg *em);
 
+/* --check has passed. */
 ERR_RESULT enum err target_accept(struct target *t, struct errmsg *em);
+
+/* --check has failed: put the previous content back. */
 ERR_RESULT enum err target_restore(struct target *t, struct errmsg *em);
+
+/* --exec has succeeded. */
 ERR_RESULT enum err target_settle(struct target *t, struct errmsg *em);
 
 /* Record that the content at the path is also that of another revision. */
