@@ -32,6 +32,10 @@ struct daemon {
     struct fleet_events *fleet_events;
     /* Of clients and of the server, in this period; see api/status/failed_calls.h. */
     atomic_uint failed_calls[2];
+    struct own_log *log;
+    struct log_exchanges *log_exchanges;
+    struct shipper *shipper;
+    unsigned log_searches; /* running; see api/status/shipping.h */
     struct diag *diag;
     struct history *history;
     struct presence *presence;
@@ -62,6 +66,11 @@ struct daemon {
     struct node_channels *channels;
     struct imports *imports;
     struct member_expiry *expiry;
+    struct configs *configs;
+    struct config_replicas *config_replicas;
+    struct config_cleanup *config_cleanup;
+    struct list config_fetches; /* see configs/fetches.h */
+    uint64_t config_failures;   /* that this node's followers have reported */
 
     /* Set by daemon_serve(). */
     struct api *api;

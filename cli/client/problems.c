@@ -93,6 +93,10 @@ static const struct advice {
     {"user_not_found", HIDE, "`firn user ls` lists the users."},
     {"scope_missing", SHOW, "`firn help token` lists the scopes."},
     {"service_not_found", HIDE, "`firn services ls` lists the services."},
+    {"config_not_found", SHOW, "`firn publish --list` lists the configurations."},
+    {"config_limit", SHOW, "`firn publish --delete` deletes a configuration, and `firn publish --forget` a follower."},
+    {"config_unavailable", SHOW, "Start a node that has a replica, or publish the content again."},
+    {"config_unreplicated", SHOW, "Keep this node running, and run the command again to continue waiting."},
     {"token_not_found", HIDE, "`firn token ls` lists the tokens."},
     {"token_name_taken", HIDE,
      "Choose another name, or delete the old token with `firn token rm`."},
@@ -138,6 +142,12 @@ static const struct advice {
     {"node_unreachable", HIDE,
      "Check that the node is running; `firn nodes` shows which members are "
      "online."},
+    {"not_delivered", SHOW,
+     "The service has received nothing. `firn services ls` shows which nodes "
+     "offer it."},
+    {"outcome_unknown", SHOW,
+     "The service may have received the request. Check its effect before you "
+     "repeat the call."},
     {"method_not_allowed", HIDE,
      "The node runs an older or newer version than this program; see `firn "
      "version`."},
