@@ -1880,8 +1880,8 @@ paths:
       summary: Set a tag
       description: |
         The blob does not have to be on this node yet. The tags `image:NAME:VERSION` and
-        `image-lease:HASH` belong to images; every operation that sets a tag refuses them
-        with `tag_reserved`.
+        `image-lease:HASH` belong to images, and `config:NAME:HASH` to configurations; every
+        operation that sets a tag refuses them with `tag_reserved`.
       parameters:
         - {$ref: "#/components/parameters/IfMatch"}
         - {$ref: "#/components/parameters/IfNoneMatch"}
@@ -8179,6 +8179,7 @@ components:
         rollback_of: {type: [integer, "null"], description: The revision whose content was restored.}
         replicas: {type: integer, minimum: 0, description: Online members that keep this revision.}
         replicas_wanted: {type: integer, minimum: 0}
+        confirmed: {type: boolean, description: "From `getConfiguration`: the Raft leader has confirmed that this is the current revision. Otherwise it may be older than one that the client has seen."}
         changed: {type: boolean, description: "After a publication or rollback: the request has created the revision."}
         followers:
           type: object

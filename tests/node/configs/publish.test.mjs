@@ -5,7 +5,8 @@ import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import {
-  chmodSync, mkdirSync, readdirSync, readFileSync, readlinkSync, statSync, symlinkSync, writeFileSync,
+  chmodSync, existsSync, mkdirSync, readdirSync, readFileSync, readlinkSync, statSync, symlinkSync,
+  writeFileSync,
 } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { after, before, test } from 'node:test';
@@ -14,6 +15,7 @@ import { code, firn, lines, start } from '../lib/cli.mjs';
 import { Contract } from '../lib/contract.mjs';
 import { Firnd } from '../lib/firnd.mjs';
 import { callKey, cli, keysOf, startCluster } from '../lib/kv.mjs';
+import { setPassword } from '../lib/login.mjs';
 import { releasedPrograms } from '../lib/released.mjs';
 import { Scope, tempDir } from '../lib/scope.mjs';
 import { until } from '../lib/wait.mjs';
@@ -73,6 +75,7 @@ after(() => scope.close());
 
 test('revisions: numbers, conditions, rollback and deletion', async () => {
   const path = `${CONFIGS}/web`;
+  const { next } = await node.api('GET', '/events?wait=0');
   await refused(404, 'config_not_found', 'getConfiguration', path);
   const first = await expect(201, 'publishConfiguration', `${path}?message=first`,
     tarOf({ a: '1' }, { 'if-none-match': '*' }));
@@ -85,7 +88,11 @@ test('revisions: numbers, conditions, rollback and deletion', async () => {
   await refused(412, 'precondition_failed', 'publishConfiguration', path,
     tarOf({ a: '2' }, { 'if-match': '"7"' }));
   await expect(201, 'publishConfiguration', path, tarOf({ a: '2' }, { 'if-match': '"1"' }));
-  assert.equal((await nodes[3].api('GET', '/configs/web')).revision, 2);
+  const seen = await until('the leader has responded', async () => {
+    const body = await nodes[3].api('GET', '/configs/web');
+    return body.confirmed && body;
+  });
+  assert.equal(seen.revision, 2);
 
   const back = await expect(201, 'rollBackConfiguration', `${path}/rollback`);
   assert.deepEqual([back.body.revision, back.body.rollback_of, back.body.hash], [3, 1, first.body.hash]);
@@ -97,15 +104,21 @@ test('revisions: numbers, conditions, rollback and deletion', async () => {
   await expect(200, 'getConfiguration', path);
   await expect(200, 'listConfigurations', CONFIGS);
 
+  await report(nodes[1], 'web', { path: '/a', revision: 3 });
   await expect(204, 'deleteConfiguration', path);
+  await until('only the key with the last number remains', async () =>
+    /^firn_keys_stored\{owner="firn"\} 1$/m.test((await node.call('GET', '/metrics')).body));
   await refused(404, 'config_not_found', 'deleteConfiguration', path);
   await refused(404, 'config_not_found', 'listRevisions', `${path}/revisions`);
   assert.equal((await put(node, 'web', { a: '1' })).revision, 4);
   await holdersOf('web', 1);
 
-  const { items } = await node.api('GET', '/events?types=config&since=0');
-  assert.deepEqual(items.slice(0, 4).map(({ data }) => `${data.news} ${data.revision}`),
-    ['published 1', 'published 2', 'published 3', 'deleted 3']);
+  const news = await until('the node has reported each change', async () => {
+    const { events } = await node.api('GET', `/events?types=config&wait=0&since=${next}`);
+    return events.length >= 6 && events.map(({ data }) => `${data.news} ${data.revision}`);
+  });
+  assert.deepEqual(news,
+    ['published 1', 'published 2', 'published 3', 'applied 3', 'deleted 3', 'published 4']);
   const audit = await node.api('GET', '/audit?action=rollBackConfiguration');
   assert.ok(audit.items.some((it) => it.change === 'revision=3'));
 });
@@ -120,7 +133,7 @@ test('invalid requests publish nothing', async () => {
     ['', { body: tarOfFolder(outside) }], ['', { body: tarOfFolder(pipe) }], ['', tarOf({})],
     ['', { body: tarOf({ a: 'x'.repeat(9000) }).body.subarray(0, 5000) }],
     ['?kind=file', tarOf({ a: '1', b: '2' })], ['?kind=file', tarOf({ 'a/b': '1' })],
-    ['?kind=x', tarOf({ a: '1' })], ['?message=a%0Ab', tarOf({ a: '1' })], ['%20', tarOf({ a: '1' })],
+    ['?kind=x', tarOf({ a: '1' })], [`?message=${'x'.repeat(201)}`, tarOf({ a: '1' })], ['%20', tarOf({ a: '1' })],
   ]) {
     await refused(400, 'invalid_request', 'publishConfiguration', path + query, options);
   }
@@ -178,6 +191,8 @@ test('firn publish keeps modes, links, empty folders and long names', async () =
   assert.match((await publish(node, ['--list'])).out, /^tree\t3\t/m);
 
   assert.match((await publish(node, ['tree', join(dir, 'empty')])).err, /is empty/);
+  symlinkSync('../outside', join(dir, 'up'));
+  assert.match((await publish(node, ['tree', dir])).err, /up cannot be published: the link points outside/);
   for (const args of [['tree'], ['--status'], ['--list', '--wait'], ['--rollback', 'tree', 'x']]) {
     assert.equal((await publish(node, args)).code, code.usage, args.join(' '));
   }
@@ -185,10 +200,14 @@ test('firn publish keeps modes, links, empty folders and long names', async () =
   assert.equal((await publish(node, ['--status', 'tree'])).code, code.notFound);
 });
 
-test('the scopes of configurations give access to nothing else', async () => {
+test('the scopes of configurations give access to nothing else', async (t) => {
+  const [node] = await startCluster(t, 1);
+  const { expect, refused } = contract.calls(() => node);
+  const other = (await node.addBytes(Buffer.from('not published'))).hash;
   const token = async (name) => (await node.api('POST', '/tokens',
     { json: { name, scopes: [`configs:${name}`] } })).token;
   const [publisher, follower] = [await token('publish'), await token('follow')];
+  await setPassword(node);
   const done = await publish(node, ['scoped', folderOf({ a: 'text' }), '--wait'], { FIRN_TOKEN: publisher });
   assert.equal(done.code, code.ok, done.err);
 
@@ -201,13 +220,15 @@ test('the scopes of configurations give access to nothing else', async () => {
     /text$/);
   await expect(204, 'reportFollower', `${path}/followers`, { headers, json: { path: '/a', revision: 1 } });
 
-  const other = (await node.addBytes(Buffer.from('not published'))).hash;
   await refused(404, 'file_not_found', 'getRevisionBlob', `${path}/blobs/${other}`, { headers });
   await refused(404, 'file_not_found', 'getRevisionBatch', `${path}/blob-batch?hashes=${hash},${other}`, { headers });
   await refused(403, 'scope_missing', 'publishConfiguration', path, tarOf({ a: '2' }, headers));
-  assert.equal((await callKey(node, 'GET', 'firn/configs/scoped')).status, 404);
-  assert.equal((await callKey(node, 'PUT', 'firn/configs/scoped', { body: '{}' })).status, 400);
-  assert.deepEqual((await node.api('GET', '/cluster/kv?prefix=firn/followers/')).items, []);
+  for (const key of [publisher, follower]) {
+    for (const route of [`blobs/${other}`, 'cluster/kv']) {
+      assert.equal((await node.call('GET', `/api/v1/${route}`,
+        { headers: { authorization: `Bearer ${key}` } })).status, 403);
+    }
+  }
 });
 
 test('--status and --wait show what the followers report', async () => {
@@ -218,6 +239,10 @@ test('--status and --wait show what the followers report', async () => {
   const written = await lastWrite();
   await report(b, 'app', { path: '/etc/app', revision: 1 });
   assert.deepEqual(await lastWrite(), written);
+  assert.equal((await b.api('GET', '/audit?action=reportFollower')).items.length, 1);
+  assert.equal((await callKey(node, 'GET', 'firn/configs/app')).status, 404);
+  assert.equal((await callKey(node, 'PUT', 'firn/configs/app', { body: '{}' })).status, 400);
+  assert.deepEqual((await node.api('GET', '/cluster/kv?prefix=firn/followers/')).items, []);
 
   const waiting = start(['publish', 'app', folderOf({ a: '2' }), '--wait'], { url: node.url('') });
   await b.api('GET', '/configs/app?after=1&wait=40');
@@ -245,7 +270,7 @@ test('--status and --wait show what the followers report', async () => {
 
 test('a replica survives pruning, and is restored after a forced deletion', async () => {
   const { hash } = await put(node, 'kept', { a: 'kept' });
-  const [holder] = await holdersOf('kept', 1);
+  const holder = (await holdersOf('kept', 1)).find((it) => it !== node);
   const [tag] = await tagsOf(holder, 'kept');
   assert.equal((await holder.call('DELETE', `/api/v1/tags/${tag}`)).body.code, 'tag_reserved');
   for (const at of nodes) await at.api('POST', '/storage/prune', { json: { untagged: true } });
@@ -274,7 +299,8 @@ test('a node without a cluster cannot publish; a released member holds no replic
     assert.deepEqual((await own.api('GET', '/configs')).items, []);
     assert.match((await publish(old, ['mixed', dir])).err, /older or newer version/);
 
-    await cli(old, 'cluster', 'join', await cli(own, 'cluster', 'new'));
+    await cli(own, 'cluster', 'join', await cli(old, 'cluster', 'new'));
+    await until('the node has the keys', async () => (await keysOf(own)).state === 'ready');
     const [result] = lines((await publish(own, ['mixed', dir, '--json'])).out);
     assert.equal(result.revision, 1);
     await until('the node is the only holder', async () => {
@@ -289,18 +315,21 @@ test('content outlives its publisher, and stays readable without a majority', as
   const spare = nodes.find((it) => !holders.includes(it));
   const [publisher, reader, third] = holders;
   await report(publisher, 'last', { path: '/a', revision: 1 });
-  await put(publisher, 'last', { a: 'new' });
+  const { hash } = await put(publisher, 'last', { a: 'new' });
   await publisher.stop();
   assert.ok((await holdersOf('last', 2)).includes(spare));
   await until('the follower is offline', async () =>
     (await reader.api('GET', '/configs/last/followers')).items[0].state === 'offline');
   assert.equal((await publish(reader, ['--status', 'last', '--wait'])).code, code.ok);
 
-  await Promise.all([spare.stop(), third.stop()]);
+  await Promise.all([spare.kill9(), third.kill9()]);
+  // Without a leader, a node starts with the keys that it has saved, which it does every five seconds.
+  const saved = join(reader.dir, 'raft/state');
+  await until('the node has saved its keys', () => existsSync(saved) && readFileSync(saved).includes(hash));
   await reader.kill9();
   await reader.restart();
-  assert.equal((await reader.api('GET', '/configs/last')).revision, 2);
-  assert.notEqual((await keysOf(reader)).state, 'ready');
+  const { revision, confirmed } = await reader.api('GET', '/configs/last');
+  assert.deepEqual([revision, confirmed], [2, false]);
   assert.equal(await readAt(reader, 'last'), 'new');
   assert.equal(await readAt(reader, 'last', '&revision=1'), 'old');
   await until('the shortage is counted', async () => await reader.metric('firn_configs_underreplicated') > 0);
