@@ -378,6 +378,13 @@ static unsigned choose_wait(const struct follower *f)
     return REVISION_WAIT_MAX_S;
 }
 
+/* A lower number is valid after a recovery or in another cluster, but only the leader knows that. */
+static bool is_stale(const struct follower *f, const struct revision *r)
+{
+    return !r->is_confirmed &&
+           (r->number < f->revision || r->number < revision_of(own_record(f)));
+}
+
 /* Wait for a revision, apply it, and report the outcome. Returns the error of the first step. */
 static enum err follow_step(struct follower *f, struct errmsg *em)
 {
@@ -385,10 +392,17 @@ static enum err follow_step(struct follower *f, struct errmsg *em)
     unsigned wait_s = choose_wait(f);
     enum err e = revision_read(f->c, &r, f->revision, wait_s, em);
 
-    /* A lower number is that of a stale copy of the keys, unless the leader confirms it. */
-    f->is_in_step = e == ERR_OK && (wait_s == 0 || r.number >= f->revision);
-    if (!f->is_in_step)
+    f->is_in_step = e == ERR_OK && !is_stale(f, &r);
+    /* After a long poll, the next request asks the leader. */
+    if (e != ERR_OK || (!f->is_in_step && wait_s > 0))
         return e;
+    if (!f->is_in_step) {
+        err_set(em,
+                "The node knows only an earlier revision of %s, and cannot "
+                "reach the majority of its cluster. %s keeps its content.",
+                f->name, f->target.path);
+        return ERR_AGAIN;
+    }
     f->retries += wait_s > 0;
     if (!is_attempted(f, r.number, r.hash) || needs_retry(f)) {
         begin_attempt(f, r.number, r.hash);

@@ -44,6 +44,7 @@ enum err revision_read(struct cli *c, struct revision *r, json_int_t after,
     if (e != ERR_OK)
         return translate(e);
     r->number = (json_int_t)api_u64(v, "revision", 0);
+    r->is_confirmed = json_is_true(json_object_get(v, "confirmed"));
     r->is_file = strcmp(api_str(v, "kind"), "file") == 0;
     snprintf(r->hash, sizeof r->hash, "%s", api_str(v, "hash"));
     snprintf(r->origin.revision, sizeof r->origin.revision,

@@ -23,7 +23,8 @@ struct revision {
         origin; /* the caller sets `config` and zeroes all else */
     json_int_t number;
     char hash[HASH_TEXT_SIZE];
-    bool is_file; /* `list` has one entry, whose path is irrelevant */
+    bool is_confirmed; /* by the leader; otherwise a later revision may exist */
+    bool is_file;      /* `list` has one entry, whose path is irrelevant */
     struct file_list list;
     json_t *files; /* the inventory of `list` */
 };

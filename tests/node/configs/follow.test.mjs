@@ -12,20 +12,24 @@ import { after, before, test } from 'node:test';
 import { code, firn, lines, start } from '../lib/cli.mjs';
 import { fakeNode, problem } from '../lib/fake_node.mjs';
 import { cli, joinCluster, startCluster } from '../lib/kv.mjs';
+import { setPassword } from '../lib/login.mjs';
 import { Scope, tempDir } from '../lib/scope.mjs';
-import { until } from '../lib/wait.mjs';
+import { STEP_MS, until, within } from '../lib/wait.mjs';
 
 const scope = new Scope();
 let publisher;
 let host;
 let socket; // of the host; unlike its port, it outlives a restart
-let token;
+let token; // with only configs:follow
+let statusToken;
 
 before(async () => {
   socket = join(tempDir(scope), 'host.sock');
   [publisher] = await startCluster(scope, 1);
   host = await joinCluster(scope, publisher, { args: [`--http.listen=127.0.0.1:0,unix:${socket}`] });
   token = await cli(host, 'token', 'new', 'follower', '--scope', 'configs:follow');
+  statusToken = await cli(host, 'token', 'new', 'status', '--scope', 'node:read');
+  await setPassword(host);
 });
 after(() => scope.close());
 
@@ -59,7 +63,8 @@ class Site {
     const body = execFileSync('tar', ['-c', '-C', source, ...readdirSync(source)]);
     const { revision } = await publisher.api('PUT', `/configs/${this.name}${query}`, { body });
     await until('the host has the revision', async () => (await host.call(
-      'GET', `/api/v1/configs/${this.name}?after=${revision - 1}&wait=5`)).body.revision === revision);
+      'GET', `/api/v1/configs/${this.name}?after=${revision - 1}&wait=5`,
+      { headers: { authorization: `Bearer ${token}` } })).body.revision === revision);
     return revision;
   }
 
@@ -109,7 +114,7 @@ test('--once writes a folder, and later downloads only what has changed', async 
   await site.publish(files, { prepare });
   const first = await firn(['follow', 'once', 'conf.d/', '--once', '--json', '--exec', log],
     { url: host.url(''), cwd: site.cwd, env: { FIRN_TOKEN: token } });
-  assert.deepEqual([first.code, first.err, lines(first.out)[0].downloaded], [code.ok, '', 4]);
+  assert.deepEqual([first.code, first.err, lines(first.out)[0]?.downloaded], [code.ok, '', 4]);
   assert.deepEqual(contentOf(site.path), files);
   assert.equal(modeOf(join(site.path, 'run')), '755');
   assert.equal(readlinkSync(join(site.path, 'link')), 'sub/b.conf');
@@ -155,7 +160,7 @@ test('files that were added or edited locally are replaced only with --force', a
   await site.publish({ a: '2' });
   assert.match((await site.once(code.failed)).err, /did not write: a\./);
   assert.deepEqual(contentOf(site.path), { a: 'edited' });
-  const forced = await firn(['follow', 'foreign', site.path, '--once', '--force'], { url: host.url('') });
+  const forced = await firn(['follow', 'foreign', site.path, '--once', '--force'], { url: `unix:${socket}` });
   assert.equal(forced.code, code.ok, forced.err);
   assert.deepEqual(contentOf(site.path), { a: '2' });
 });
@@ -241,7 +246,7 @@ test('SIGTERM and --timeout end a check, and a failed --exec is repeated at the 
   assert.ok(!existsSync(site.path));
 
   const late = await firn(['follow', 'commands', 'conf.d', '--once', '--check', HANG, '--timeout', '1'],
-    { url: host.url(''), cwd: site.cwd });
+    { url: `unix:${socket}`, cwd: site.cwd });
   assert.equal(late.code, code.failed);
   assert.match(late.err, /--check did not end within 1 s; the previous content was restored/);
   assert.ok(!existsSync(site.path));
@@ -257,15 +262,15 @@ test('SIGTERM and --timeout end a check, and a failed --exec is repeated at the 
 
 test('a wrong name, path, option or login is reported, and leaves nothing behind', async (t) => {
   const cwd = tempDir(t);
-  const reader = await cli(host, 'token', 'new', 'status', '--scope', 'node:read');
-  for (const [args, exit, message, env] of [
+  for (const [args, exit, message, FIRN_TOKEN = token] of [
     [['nope', 'x', '--once'], code.notFound, /nope/],
     [['nope', 'no/x'], code.failed, /Create that folder first/],
     [['nope', ''], code.usage, /must not be empty/],
     [['nope', 'x', '--node', publisher.id], code.usage, /does not accept --node/],
-    [['nope', 'x'], code.failed, /configs:/, { FIRN_TOKEN: reader }],
+    [['nope', 'x'], code.failed, /configs:/, statusToken],
   ]) {
-    const got = await firn(['follow', ...args], { url: host.url(''), cwd, env });
+    const got = await within(STEP_MS, 'firn follow ends',
+      firn(['follow', ...args], { url: host.url(''), cwd, env: { FIRN_TOKEN } }));
     assert.match(got.err, message);
     assert.equal(got.code, exit, got.err);
   }
@@ -289,7 +294,7 @@ async function serveEntries(t, items, content, routes = {}) {
 }
 
 test('a path or link that leaves the folder, or wrong content, is never applied', async (t) => {
-  const { hash } = await host.api('POST', '/blobs', { body: 'good' });
+  const { hash } = await publisher.api('POST', '/blobs', { body: 'good' });
   const file = (path) => ({ path, kind: 'file', hash, size: 4 });
   const link = (path, target) => ({ path, kind: 'link', target });
   const cwd = tempDir(t);
@@ -323,4 +328,19 @@ test('unavailable content and a refused report are retried, and a failed check i
   const seen = fake.requests.length;
   await until('the follower has polled twice more', () => fake.requests.length >= seen + 2);
   assert.deepEqual([lists, reports, read(join(cwd, 'log'))], [2, 2, 'ran\n']);
+});
+
+test('an earlier revision is applied only if the leader confirms it', async (t) => {
+  const cwd = tempDir(t);
+  let current;
+  const fake = await serveEntries(t, [], '', {
+    'GET /api/v1/configs/x': (request, response) => fake.answer(response, { json: current }),
+  });
+  for (const [revision, confirmed, exit, out] of [
+    [5, false, code.ok, '5\n'], [4, false, code.failed, ''], [4, true, code.ok, '4\n'],
+  ]) {
+    current = { revision, confirmed, hash: `${revision}`.repeat(64), kind: 'folder' };
+    const got = await firn(['follow', 'x', 'conf.d', '--once', '-q'], { url: fake.url, cwd });
+    assert.deepEqual([got.code, got.out], [exit, out], got.err);
+  }
 });
