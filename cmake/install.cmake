@@ -34,6 +34,7 @@ endif()
 
 install(FILES ${PROJECT_SOURCE_DIR}/packaging/firnd.service
   ${PROJECT_SOURCE_DIR}/packaging/firn-mount.service
+  ${PROJECT_SOURCE_DIR}/packaging/firn-follow@.service
   DESTINATION lib/systemd/system)
 install(FILES ${PROJECT_SOURCE_DIR}/packaging/sysusers.conf RENAME firn.conf
   DESTINATION lib/sysusers.d)

@@ -99,6 +99,7 @@ _firn()
         kv\ watch) kind=nothing; options=" --url --node --json --quiet --verbose --help " ;;
         kv\ lock) kind=nothing; options=" --ttl --timeout --url --node --json --quiet --verbose --help " ;;
         publish) kind=files; options=" --message --exclude --if-revision --wait --timeout --status --history --rollback --list --delete --forget --url --node --json --quiet --verbose --help " ;;
+        follow) kind=files; options=" --check --exec --timeout --once --force --url --node --json --quiet --verbose --help " ;;
         config) kind=config-commands; options=" --url --node --json --quiet --verbose --help " ;;
         config\ ls) kind=nothing; options=" --defaults --shared --url --node --json --quiet --verbose --help " ;;
         config\ set) kind=nothing; options=" --all --label --url --node --json --quiet --verbose --help " ;;
@@ -248,6 +249,9 @@ _firn()
         publish:--exclude) kind=files ;;
         publish:--if-revision) kind=nothing ;;
         publish:--timeout) kind=nothing ;;
+        follow:--check) kind=nothing ;;
+        follow:--exec) kind=nothing ;;
+        follow:--timeout) kind=nothing ;;
         config\ set:--label) kind=nothing ;;
         config\ rm:--label) kind=nothing ;;
         cluster\ new:--expires) kind=nothing ;;
@@ -290,7 +294,7 @@ _firn()
         files)
             compopt -o filenames 2> /dev/null
             mapfile -t COMPREPLY < <(compgen -f -- "$cur") ;;
-        commands) line='send get add ls rm tag tags untag ticket verify providers prune shares uploads images mount transfers watch cancel pause resume priority limits schedule status peers peer connect disconnect ban unban ping discovery topology services docs kv publish config cluster access dashboard remote login logout use passwd user token node version nodes doctor diag logs events audit backup demo help completion'
+        commands) line='send get add ls rm tag tags untag ticket verify providers prune shares uploads images mount transfers watch cancel pause resume priority limits schedule status peers peer connect disconnect ban unban ping discovery topology services docs kv publish follow config cluster access dashboard remote login logout use passwd user token node version nodes doctor diag logs events audit backup demo help completion'
             mapfile -t COMPREPLY < <(compgen -W "$line" -- "$cur") ;;
         shells)
             mapfile -t COMPREPLY < <(compgen -W 'bash zsh fish' -- "$cur") ;;

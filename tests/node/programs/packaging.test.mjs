@@ -62,6 +62,14 @@ test('systemd finds nothing wrong with it, and it is exposed to little',
       ['security', '--offline=true', '--threshold=20', '--no-pager', copy]);
   });
 
+test('the unit of a follower is valid', { skip: !hasSystemd && 'systemd-analyze is not installed' }, (t) => {
+  const text = readFileSync(new URL('../../../packaging/firn-follow@.service', import.meta.url), 'utf8');
+  const copy = join(tempDir(t), 'firn-follow@nginx.service');
+  writeFileSync(copy, text.replace(/^ExecStart=firn/m, `ExecStart=${process.env.FIRN}`));
+  const verified = spawnSync('systemd-analyze', ['verify', copy], { encoding: 'utf8' });
+  assert.deepEqual([verified.status, verified.stderr], [0, '']);
+});
+
 test('the unit of the mount is valid, and creates no mount namespace that would hide the mount',
   { skip: !hasSystemd && 'systemd-analyze is not installed' }, (t) => {
     const text = readFileSync(new URL('../../../packaging/firn-mount.service', import.meta.url), 'utf8');
