@@ -176,8 +176,8 @@ export class Iroh1 {
 
   /** Send requests to a peer; gives its id and the answers.
    * The peer: another of these, or { id, addresses }, or { ticket }. */
-  ask({ id, addresses, ticket }, requests) {
-    return this.#child.ask('ask', { id, addresses, ticket, requests });
+  ask({ id, addresses, ticket }, requests, alpn) {
+    return this.#child.ask('ask', { id, addresses, ticket, requests, alpn });
   }
 
   /** `list`: [{ request or hash, response, then }]. The answer is for that

@@ -74,11 +74,11 @@ serve({
   },
 
   /** Open one connection and send each request on a stream of its own. */
-  async ask({ id, addresses, ticket, requests }) {
+  async ask({ id, addresses, ticket, requests, alpn }) {
     const addr = ticket
       ? EndpointTicket.fromString(ticket).endpointAddr()
       : new EndpointAddr(EndpointId.fromString(id), undefined, addresses);
-    const conn = await endpoint.connect(addr, ALPN);
+    const conn = await endpoint.connect(addr, alpn ? [...Buffer.from(alpn)] : ALPN);
     const responses = [];
     for (const r of requests) responses.push(await ask(conn, Buffer.from(r)));
     const remote = conn.remoteId().toString();

@@ -8,6 +8,7 @@ import { test } from 'node:test';
 import { code, firn, lines } from '../lib/cli.mjs';
 import { Contract } from '../lib/contract.mjs';
 import { Firnd } from '../lib/firnd.mjs';
+import { Iroh1 } from '../lib/iroh.mjs';
 import { cli } from '../lib/kv.mjs';
 import { releasedPrograms } from '../lib/released.mjs';
 import { tempDir } from '../lib/scope.mjs';
@@ -179,7 +180,7 @@ test('shipping passes over released and refusing members, and drops a flood', { 
     startNamed(t, 'full', { cluster, args: ['--log.held_max_bytes=0'] }),
     startNamed(t, 'holder', { cluster }),
     startNamed(t, 'closed', { cluster, args: ['--access.calls=none'] }),
-    startNamed(t, 'outsider', { cluster: 'another secret' })]);
+    Iroh1.start(t)]);
   assert.equal((await shipping(closed)).ship_level, 'off');
 
   // The lines accumulate while the sender has no holder.
@@ -201,6 +202,8 @@ test('shipping passes over released and refusing members, and drops a flood', { 
   assert.match(held, /lines were not shipped/);
   assert.doesNotMatch(held, /cannot ship/);
 
-  await outsider.call('POST', '/api/v1/peers', { json: { address: holder.peer } });
-  assert.equal((await outsider.call('GET', `/api/v1/audit?node=${sender.id}`, owner(outsider))).status, 404);
+  const queryAudit = Buffer.concat([Buffer.from([3]), Buffer.alloc(32), Buffer.from('\x06sender\0\0')]);
+  const target = { id: holder.id, addresses: holder.p2p };
+  assert.equal((await outsider.ask(target, [])).remote, holder.id);
+  await assert.rejects(outsider.ask(target, [queryAudit], '/firn/logs/1'), 'a non-member gets no lines');
 });
