@@ -108,6 +108,10 @@ static void end_phase(struct dht_job *j)
     struct dht_client *c = j->client;
     enum err status = ERR_OK;
 
+    /* Otherwise the recent nodes could exclude the entry points by responding faster than the
+     * DNS. on_name() continues the job. */
+    if (j->names_pending > 0 && !j->has_entry_point)
+        return;
     c->recent_len = traversal_closest(j->traversal, c->recent);
     if (c->recent_len > 0) {
         if (j->is_publication && !j->is_putting) {

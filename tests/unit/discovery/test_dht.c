@@ -164,6 +164,29 @@ TEST(dht, the_best_addresses_replace_an_item_from_a_clock_that_was_ahead)
     rig_close(&r);
 }
 
+TEST(dht, a_publication_waits_for_the_name_of_an_entry_point)
+{
+    struct dht_rig r;
+
+    rig_open(&r, "router.example");
+    move(&r);
+    WATCH_UNTIL(&r.w, watch_status(&r.w).is_announced);
+    CHECK(uv_udp_recv_stop(&r.dns.udp) == 0);
+    move(&r);
+    /* These lookups need more round trips to the known node than the publication. */
+    for (int i = 0; i < 4; i++) {
+        uint64_t runs = watch_status(&r.w).runs;
+
+        key_generate(&r.other);
+        discovery_resolve(r.w.d, &r.other.id);
+        WATCH_UNTIL(&r.w, watch_status(&r.w).runs > runs);
+    }
+    CHECK(!watch_status(&r.w).is_announced);
+    CHECK(uv_udp_recv_start(&r.dns.udp, dns_alloc, dns_on_question) == 0);
+    WATCH_UNTIL(&r.w, watch_status(&r.w).is_announced);
+    rig_close(&r);
+}
+
 TEST(dht, a_failed_publication_is_reported_and_retried)
 {
     struct dht_rig r;
