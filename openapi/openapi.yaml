@@ -5598,6 +5598,8 @@ paths:
         `X-Firn-Caller-Node`. It never receives `Authorization` or cookies.
 
         * The request needs a login, also at a loopback address (`login_ends_here`).
+        * `Idempotency-Key`, `Traceparent`, `Tracestate` and an application's `X-` headers are
+          forwarded in both directions.
         * A response of the service has the header `X-Firn-Service-Node`, whatever its status.
         * After the error `outcome_unknown`, the service may have received the request. After any
           other error of a node, it has received nothing. No node sends a request twice.

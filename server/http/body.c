@@ -271,6 +271,13 @@ static void add_to_spool(struct call *c, const char *bytes, size_t len)
             "the body exceeds http.max_upload_bytes, which is %" PRIu64, max);
         return;
     }
+    if (c->spool_max != 0 && check->hashed > c->spool_max) {
+        reply_problem(c, PROBLEM_TOO_LARGE,
+                      "on this path, a body with a digest may have at most "
+                      "%" PRIu64 " bytes",
+                      c->spool_max);
+        return;
+    }
     if (check->spool == NULL)
         e = body_spool_new(node->store, node->data_dir, &check->spool);
     if (e == ERR_OK)

@@ -95,6 +95,7 @@ struct call {
     /* `take` runs only after the digest is checked. A handler may clear this flag if it keeps
      * the promise of BODY_UPLOAD for this request. */
     bool is_spooled;
+    uint64_t spool_max;   /* bytes; 0: only http.max_upload_bytes applies */
     bool discards;        /* the rest of the body is discarded */
     bool is_answered_raw; /* the response is sent; see linger_start() */
     uint64_t discarded;

@@ -10,12 +10,20 @@
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len);
 
+static bool has_line_break(struct slice s)
+{
+    return s.ptr != NULL && (memchr(s.ptr, '\n', s.len) != NULL ||
+                             memchr(s.ptr, '\r', s.len) != NULL);
+}
+
 static void check_fields(const struct forward_fields *f)
 {
+    for (size_t i = 0; i < f->custom_len; i++)
+        if (has_line_break(f->custom[i].name) ||
+            has_line_break(f->custom[i].value))
+            abort();
     for (size_t i = 0; i < FORWARD_FIELD_END; i++)
-        if (f->at[i].ptr != NULL &&
-            (memchr(f->at[i].ptr, '\n', f->at[i].len) != NULL ||
-             memchr(f->at[i].ptr, '\r', f->at[i].len) != NULL))
+        if (has_line_break(f->at[i]))
             abort();
 }
 

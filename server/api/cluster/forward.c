@@ -64,6 +64,7 @@ struct forward {
     pthread_mutex_t lock; /* guards all up to `matches_len` */
     struct mail mail;
     bool is_posted;
+    bool was_posted;   /* at least once, which starts the call */
     bool is_released;  /* the http thread has released the call */
     bool is_suspended; /* the connection is suspended */
     bool has_change;   /* since the http thread last waited */
@@ -86,8 +87,8 @@ struct forward {
     struct node_id tried[ATTEMPTS_MAX];
     size_t tried_len;
     bool has_begun;
-    bool
-        awaits_service; /* FORWARD_READY has not arrived, so nothing is delivered */
+    /* FORWARD_READY has not arrived, so nothing is delivered. */
+    bool awaits_service;
     bool has_redialled;
     bool is_counted;
     bool is_free; /* released; a pending dial still holds it */
@@ -100,8 +101,8 @@ struct forward {
     struct conn_wait stream_wait;
     struct served *local; /* replaces `stream` for a service of this node */
     bool is_request_sent; /* completely, or as far as the member has read it */
-    uint64_t
-        progress_ms; /* the start, or when bytes of the request were last sent */
+    /* The start, or when bytes of the request were last sent. */
+    uint64_t progress_ms;
 };
 
 struct forwards {
@@ -140,7 +141,7 @@ static void post(struct forward *f)
 {
     if (f->is_posted)
         return;
-    f->is_posted = true;
+    f->is_posted = f->was_posted = true;
     mailbox_post(f->home->mailbox, &f->mail);
 }
 
@@ -314,7 +315,7 @@ static enum err buffer_response(struct forward *f, const uint8_t *bytes,
     if (e != ERR_OK)
         return e == ERR_AGAIN ? ERR_OK : e;
     f->has_reply = true;
-    count_outcome(f, SERVICE_RESPONDED);
+    count_outcome(f, SERVICE_DELIVERED);
     return buf_add(&f->down, f->head.ptr + used, f->head.len - used);
 }
 
@@ -820,6 +821,7 @@ static bool try_next_node(struct forward *f)
     if (f->tried_len == 0 || f->tried_len == ATTEMPTS_MAX ||
         choose_nearest(f) != ERR_OK)
         return false;
+    f->has_redialled = false;
     begin_attempt(f);
     return true;
 }
@@ -1066,6 +1068,18 @@ enum forward_end forward_ended(struct forward *f, struct errmsg *em)
         *em = f->em;
     unlock(f);
     return end;
+}
+
+bool forward_may_be_delivered(struct forward *f)
+{
+    bool may;
+
+    lock(f);
+    may =
+        f->was_posted && (f->end == FORWARD_RUNNING || f->end == FORWARD_DONE ||
+                          f->end == FORWARD_OUTCOME_UNKNOWN);
+    unlock(f);
+    return may;
 }
 
 size_t forward_matches(struct forward *f,

@@ -87,7 +87,7 @@ struct forward_to {
 
 /* How calls of services have ended since the start. */
 enum service_outcome {
-    SERVICE_RESPONDED,
+    SERVICE_DELIVERED, /* at the entry node: and the response has begun */
     SERVICE_UNKNOWN,
     SERVICE_NOT_DELIVERED,
     SERVICE_OUTCOME_UNKNOWN,
@@ -152,6 +152,9 @@ const struct forward_reply *forward_answer(struct forward *f);
 /* [http] The outcome of the call, or FORWARD_RUNNING. `em` receives the details. */
 enum forward_end forward_ended(struct forward *f, struct errmsg *em);
 
+/* [http] Has the call started, and not failed before its delivery? */
+bool forward_may_be_delivered(struct forward *f);
+
 /* [http] The ids of the matching nodes after FORWARD_AMBIGUOUS, or the id of the node that
  * has responded. */
 size_t forward_matches(struct forward *f,
@@ -185,8 +188,8 @@ void forward_server_stop(struct forward_server *s);
 /* [loop] May be NULL. */
 void forward_server_free(struct forward_server *s);
 
-/* [any] Count the calls that were addressed to services of this node, once for each connection to
- * a service (SERVICE_RESPONDED) or failure to connect. */
+/* [any] Count the calls that were addressed to services of this node. A call that its caller
+ * cancels before the delivery is not counted. */
 uint64_t forward_server_count(const struct forward_server *s,
                               enum service_outcome outcome);
 

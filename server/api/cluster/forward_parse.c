@@ -36,10 +36,12 @@ static unsigned read_status(const char *line)
 
 /* Read "Name: value", and overwrite its separators. Returns false if the line is malformed, or
  * makes the end of the body uncertain. */
-static bool read_field(char *line, struct forward_reply *r, bool *is_chunked)
+static bool read_field(char *line, const char *connection,
+                       struct forward_reply *r, bool *is_chunked)
 {
-    char *value = line + strcspn(line, ": \t");
-    unsigned field = forward_field_number(line, (size_t)(value - line));
+    struct slice name = {(const uint8_t *)line, strcspn(line, ": \t")};
+    char *value = line + name.len;
+    unsigned field = forward_field_number(line, name.len);
     uint64_t size;
     size_t len;
 
@@ -52,6 +54,11 @@ static bool read_field(char *line, struct forward_reply *r, bool *is_chunked)
         value[--len] = '\0';
     if (field != 0)
         r->fields.at[field] = (struct slice){(const uint8_t *)value, len};
+    /* The service has acted, so too many custom fields must not cost the response. */
+    (void)forward_add_custom(
+        &r->fields,
+        (struct forward_custom){name, {(const uint8_t *)value, len}},
+        connection);
     if (strcasecmp(line, "Transfer-Encoding") == 0) {
         *is_chunked = true;
         return strcasecmp(value, "chunked") == 0;
@@ -79,12 +86,24 @@ static enum err output_head(struct forward_parser *p,
     return e;
 }
 
+/* Returns the value of the field Connection, or NULL. */
+static const char *find_connection(const char *line)
+{
+    static const char name[] = "Connection:";
+
+    for (; *line != '\0'; line += strlen(line) + 1)
+        if (strncasecmp(line, name, strlen(name)) == 0)
+            return line + strlen(name);
+    return NULL;
+}
+
 /* Each line of the head ends with a NUL, and the last line is empty. */
 static enum forward_parse_state read_head(struct forward_parser *p)
 {
     char *line = (char *)p->text.ptr, *next;
     struct forward_reply r = {.status = read_status(line),
                               .size = FORWARD_SIZE_UNKNOWN};
+    const char *connection = find_connection(line);
     bool is_chunked = false;
 
     if (r.status < 100 || r.status == 101)
@@ -93,7 +112,7 @@ static enum forward_parse_state read_head(struct forward_parser *p)
         return RESPONSE_HEAD;
     for (line += strlen(line) + 1; *line != '\0'; line = next) {
         next = line + strlen(line) + 1;
-        if (!read_field(line, &r, &is_chunked))
+        if (!read_field(line, connection, &r, &is_chunked))
             return RESPONSE_INVALID;
     }
     if (is_chunked)

@@ -287,6 +287,19 @@ static enum err put_header(struct buf *out, const char *name, struct slice s)
     return e == ERR_OK ? buf_add(out, "\r\n", 2) : e;
 }
 
+static enum err put_custom_headers(struct buf *out,
+                                   const struct forward_fields *f)
+{
+    enum err e = ERR_OK;
+
+    for (size_t i = 0; i < f->custom_len && e == ERR_OK; i++) {
+        e = buf_add(out, f->custom[i].name.ptr, f->custom[i].name.len);
+        if (e == ERR_OK)
+            e = put_header(out, "", f->custom[i].value);
+    }
+    return e;
+}
+
 /* `peer` is NULL for a service, which receives no scopes. */
 static enum err put_request(struct buf *out, const struct forward_request *r,
                             const struct node_id *from,
@@ -310,8 +323,11 @@ static enum err put_request(struct buf *out, const struct forward_request *r,
     if (e == ERR_OK && peer != NULL)
         e = put_header(out, CALLER_SCOPES, r->scopes);
     for (unsigned i = 1; i < FORWARD_FIELD_END && e == ERR_OK; i++)
-        if (r->fields.at[i].ptr != NULL)
+        if (r->fields.at[i].ptr != NULL &&
+            (peer != NULL || !forward_field_is_firns(i)))
             e = put_header(out, forward_field_name(i), r->fields.at[i]);
+    if (e == ERR_OK && peer == NULL)
+        e = put_custom_headers(out, &r->fields);
     if (e != ERR_OK)
         return e;
     if (r->size == FORWARD_SIZE_UNKNOWN)
@@ -420,6 +436,8 @@ static void open_call(struct served *c, const struct forward_request *r,
              : ERR_PROTO;
     if (e == ERR_OK && !c->is_service)
         e = connect_call(c);
+    if (e == ERR_OK && c->is_service)
+        atomic_fetch_add(&c->server->outcomes[SERVICE_DELIVERED], 1);
     if (e != ERR_OK)
         refuse_call(c, e == ERR_PROTO ? FORWARD_PROTO : FORWARD_LIMIT);
     else
@@ -512,7 +530,6 @@ static void announce_service(struct served *c)
         fail_connection(c, "the address belongs to this node's API");
         return;
     }
-    atomic_fetch_add(&c->server->outcomes[SERVICE_RESPONDED], 1);
     c->state = SERVED_HEAD;
     poller_want(c->poller, false, false);
     if (send_to_caller(&ready, 1, c) != ERR_OK)

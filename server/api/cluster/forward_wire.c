@@ -1,5 +1,6 @@
 #include "server/api/cluster/forward_wire.h"
 
+#include <ctype.h>
 #include <string.h>
 #include <strings.h>
 
@@ -9,6 +10,9 @@
 #define METHOD_MAX 16
 #define STATUS_MIN 200
 #define STATUS_MAX 599
+#define CUSTOM_NUMBER 28 /* may be repeated; the value is "NAME:VALUE" */
+
+_Static_assert(FORWARD_FIELD_END <= CUSTOM_NUMBER, "the number is in use");
 
 static const char *const names[FORWARD_FIELD_END] = {
 #define FORWARD_FIELD_NAME(number, name, text) [number] = text,
@@ -27,6 +31,75 @@ unsigned forward_field_number(const char *name, size_t len)
         if (strlen(names[i]) == len && strncasecmp(names[i], name, len) == 0)
             return i;
     return 0;
+}
+
+bool forward_field_is_firns(unsigned field)
+{
+    return field >= FORWARD_FIRN_STATE && field <= FORWARD_FIRN_AUTHOR;
+}
+
+/* ---- custom fields --------------------------------------------------------*/
+
+/* A pattern that ends with "-" matches any longer name. */
+static bool matches_any(struct slice name, const char *const *patterns)
+{
+    for (; *patterns != NULL; patterns++) {
+        size_t len = strlen(*patterns);
+
+        if (((*patterns)[len - 1] == '-' ? name.len > len : name.len == len) &&
+            strncasecmp((const char *)name.ptr, *patterns, len) == 0)
+            return true;
+    }
+    return false;
+}
+
+static bool is_custom(struct slice name)
+{
+    static const char *const allowed[] = {"X-", "Idempotency-Key",
+                                          "Traceparent", "Tracestate", NULL};
+    static const char *const reserved[] = {
+        "X-Firn-", "X-Request-Id",
+        /* A proxy describes its client or the original request. */
+        "X-Forwarded-", "X-Real-IP", "X-Original-", "X-Rewrite-URL",
+        "X-Remote-", "X-Auth-Request-", "X-HTTP-Method-Override",
+        /* A proxy in front of the API would obey the service, and send a local file. */
+        "X-Accel-", "X-Sendfile", "X-Sendfile2", "X-Lighttpd-", "X-LiteSpeed-",
+        "X-Reproxy-",
+        /* A browser would apply them to the origin of the API. */
+        "X-Content-Type-Options", "X-Frame-Options", "X-XSS-Protection", NULL};
+
+    /* CGI and WSGI would read "X-Firn_Caller_Node" as "X-Firn-Caller-Node". */
+    for (size_t i = 0; i < name.len; i++)
+        if (!isalnum(name.ptr[i]) && name.ptr[i] != '-')
+            return false;
+    return matches_any(name, allowed) && !matches_any(name, reserved);
+}
+
+static bool is_in_list(struct slice name, const char *list)
+{
+    while (list != NULL && *list != '\0') {
+        size_t len = strcspn(list, ", \t");
+
+        if (len == name.len &&
+            strncasecmp(list, (const char *)name.ptr, len) == 0)
+            return true;
+        list += len + strspn(list + len, ", \t");
+    }
+    return false;
+}
+
+bool forward_add_custom(struct forward_fields *f, struct forward_custom field,
+                        const char *connection)
+{
+    size_t bytes = f->custom_bytes + field.name.len + field.value.len;
+
+    if (!is_custom(field.name) || is_in_list(field.name, connection))
+        return true;
+    if (f->custom_len == FORWARD_CUSTOM_MAX || bytes > FORWARD_CUSTOM_BYTES)
+        return false;
+    f->custom[f->custom_len++] = field;
+    f->custom_bytes = bytes;
+    return true;
 }
 
 /* ---- validation ---------------------------------------------------------
@@ -85,6 +158,20 @@ static enum err put_size(struct buf *out, uint64_t size)
     return buf_add_varint(out, size + 1);
 }
 
+static enum err put_custom(struct buf *out, const struct forward_custom *field)
+{
+    enum err e = is_value(field->value) ? buf_add_varint(out, CUSTOM_NUMBER)
+                                        : ERR_INVALID;
+
+    if (e == ERR_OK)
+        e = buf_add_varint(out, field->name.len + 1 + field->value.len);
+    if (e == ERR_OK)
+        e = buf_add(out, field->name.ptr, field->name.len);
+    if (e == ERR_OK)
+        e = buf_add_u8(out, ':');
+    return e == ERR_OK ? buf_add(out, field->value.ptr, field->value.len) : e;
+}
+
 static enum err put_fields(struct buf *out, const struct forward_fields *f)
 {
     enum err e = ERR_OK;
@@ -98,6 +185,8 @@ static enum err put_fields(struct buf *out, const struct forward_fields *f)
         if (e == ERR_OK)
             e = put_text(out, f->at[i]);
     }
+    for (size_t i = 0; i < f->custom_len && e == ERR_OK; i++)
+        e = put_custom(out, &f->custom[i]);
     return e;
 }
 
@@ -182,6 +271,21 @@ static void read_text(struct cursor *c, struct slice *out)
         c->failed = true;
 }
 
+/* The receiver filters the names again, because it does not trust the sender. */
+static void read_custom(struct slice text, struct forward_fields *out)
+{
+    const uint8_t *colon =
+        text.len > 0 ? memchr(text.ptr, ':', text.len) : NULL;
+    size_t len = colon != NULL ? (size_t)(colon - text.ptr) : 0;
+
+    if (colon != NULL)
+        (void)forward_add_custom(
+            out,
+            (struct forward_custom){{text.ptr, len},
+                                    {colon + 1, text.len - len - 1}},
+            NULL);
+}
+
 static void read_fields(struct cursor *c, struct forward_fields *out)
 {
     while (!c->failed && cursor_left(c) > 0) {
@@ -192,6 +296,8 @@ static void read_fields(struct cursor *c, struct forward_fields *out)
         read_text(c, &value);
         if (!is_value(value))
             c->failed = true;
+        else if (!c->failed && number == CUSTOM_NUMBER)
+            read_custom(value, out);
         else if (!c->failed && number > 0 && number < FORWARD_FIELD_END)
             out->at[number] = value;
     }

@@ -42,7 +42,7 @@ enum forward_code {
     FORWARD_DENIED = 8        /* the caller may not call services */
 };
 
-/* Only these header fields are forwarded. X(NUMBER, NAME, text) */
+/* The header fields that have a number. X(NUMBER, NAME, text) */
 #define FORWARD_FIELD_LIST(X)                                                  \
     X(1, ACCEPT, "Accept")                                                     \
     X(2, CONTENT_TYPE, "Content-Type")                                         \
@@ -85,10 +85,30 @@ const char *forward_field_name(unsigned field);
 /* The field number of a header; 0 if the header is not forwarded. */
 unsigned forward_field_number(const char *name, size_t len);
 
-/* Values, indexed by field number. `ptr` is NULL for an absent field. */
-struct forward_fields {
-    struct slice at[FORWARD_FIELD_END];
+/* Is this one of the numbered fields X-Firn-*? A service neither receives nor sets them. */
+bool forward_field_is_firns(unsigned field);
+
+/* A custom field is a header field of an application, such as Idempotency-Key. Only calls of
+ * services use them. */
+#define FORWARD_CUSTOM_MAX 32     /* fields of one head */
+#define FORWARD_CUSTOM_BYTES 4096 /* of all their names and values */
+
+struct forward_custom {
+    struct slice name, value;
 };
+
+struct forward_fields {
+    /* Values, indexed by field number. `ptr` is NULL for an absent field. */
+    struct slice at[FORWARD_FIELD_END];
+    struct forward_custom custom[FORWARD_CUSTOM_MAX];
+    size_t custom_len, custom_bytes;
+};
+
+/* Add `field`, whose bytes are borrowed, if it is a custom field, and otherwise ignore it.
+ * `connection` is the value of the header Connection, or NULL; the fields that it names are
+ * ignored too. Returns false if the field exceeds the limits above. */
+bool forward_add_custom(struct forward_fields *f, struct forward_custom field,
+                        const char *connection);
 
 struct forward_request {
     struct slice method; /* "GET" */

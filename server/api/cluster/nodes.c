@@ -26,6 +26,7 @@
 #define BLOCK_BYTES 65536
 #define STREAM_BLOCK_BYTES 2048 /* for a body of unknown length */
 #define EARLY_ANSWER_MAX 65536  /* size of a response to an incomplete body */
+#define SERVICE_NODE "X-Firn-Service-Node"
 #define ANSWER_CSP "default-src 'none'; sandbox"
 
 static bool calls_service(const struct call *c)
@@ -54,6 +55,9 @@ static const char *forwarded_name(const struct caller *who)
         return "(local)";
     return who->kind == CALLER_OWNER ? USERS_OWNER : who->name;
 }
+
+#define SCOPE_WORD(name, text, help) text " "
+#define SCOPES_SIZE sizeof(SCOPE_LIST(SCOPE_WORD))
 
 static void write_scopes(unsigned scopes, char *out, size_t size)
 {
@@ -131,6 +135,20 @@ static void reply_end(struct call *c, struct forward *f)
         reply_ambiguous(c, call_header(c, FORWARD_TO_NODE), at, len);
     else
         reply_problem(c, service_problem(end), "%s", em.text);
+}
+
+/* Other modules may replace the response with an error of their own, for example while they replay
+ * a spool. Any such error would promise that the service has received nothing. */
+static void correct_service_error(struct call *c)
+{
+    if (c->response != NULL && c->state != NULL &&
+        MHD_get_response_header(c->response, SERVICE_NODE) == NULL &&
+        c->status != MHD_HTTP_GATEWAY_TIMEOUT && /* outcome_unknown already */
+        forward_may_be_delivered(c->state))
+        reply_problem(c, PROBLEM_OUTCOME_UNKNOWN, "%s: %s", c->args[0],
+                      api_is_stopping(c->api)
+                          ? "this node is stopping"
+                          : "this node could not complete the call");
 }
 
 /* ---- the response -------------------------------------------------------*/
@@ -285,7 +303,8 @@ static void add_location(struct call *c, const struct forward_reply *r)
 
     snprintf(node_prefix, sizeof node_prefix, "%.*s",
              (int)(inner_target(c) - full), full);
-    if (location.len > 1 && location.ptr[0] == '/' && location.ptr[1] != '/' &&
+    if (location.len > 0 && location.ptr[0] == '/' &&
+        (location.len == 1 || location.ptr[1] != '/') &&
         !may_leave_prefix(location))
         add_field(c, r, FORWARD_LOCATION, node_prefix);
     else if (is_plain_relative(location))
@@ -298,17 +317,28 @@ static void add_upload_fields(struct call *c, const struct forward_reply *r)
         add_field(c, r, i, "");
 }
 
-/* This field distinguishes a response of the service from an error of a node. */
-static void add_service_node(struct call *c)
+static void add_custom_field(struct call *c, const struct forward_custom *field)
+{
+    char name[FORWARD_CUSTOM_BYTES + 1], value[FORWARD_CUSTOM_BYTES + 1];
+
+    snprintf(name, sizeof name, "%.*s", (int)field->name.len,
+             (const char *)field->name.ptr);
+    snprintf(value, sizeof value, "%.*s", (int)field->value.len,
+             (const char *)field->value.ptr);
+    reply_header(c, name, value);
+}
+
+/* SERVICE_NODE distinguishes a response of the service from an error of a node. */
+static void add_service_fields(struct call *c, const struct forward_reply *r)
 {
     struct node_id at[FORWARD_MATCHES_MAX];
     char id[NODE_ID_HEX_SIZE];
 
-    if (!calls_service(c))
-        return;
     (void)forward_matches(c->state, at);
     node_id_hex(at, id);
-    reply_header(c, "X-Firn-Service-Node", id);
+    reply_header(c, SERVICE_NODE, id);
+    for (size_t i = 0; i < r->fields.custom_len; i++)
+        add_custom_field(c, &r->fields.custom[i]);
 }
 
 /* Add the response's header fields, except for the content type. */
@@ -321,10 +351,12 @@ static void add_fields(struct call *c, const struct forward_reply *r)
     struct slice link = r->fields.at[FORWARD_LINK];
 
     for (size_t i = 0; i < sizeof plain / sizeof *plain; i++)
-        add_field(c, r, plain[i], "");
+        if (!calls_service(c) || !forward_field_is_firns(plain[i]))
+            add_field(c, r, plain[i], "");
     add_upload_fields(c, r);
     add_disposition(c, r);
-    add_service_node(c);
+    if (calls_service(c))
+        add_service_fields(c, r);
     if (c->route->handle == handle_node_call || calls_service(c))
         add_location(c, r);
     /* Links are relative and need no prefix. */
@@ -440,9 +472,6 @@ static bool suspend_call(void *arg)
 static bool waits(struct call *c, struct forward *f)
 {
     forward_wait(f, suspend_call, c);
-    if (c->response != NULL && calls_service(c))
-        reply_problem(c, PROBLEM_OUTCOME_UNKNOWN, "%s: this node is stopping",
-                      c->args[0]);
     return c->is_waiting || c->response != NULL;
 }
 
@@ -504,9 +533,12 @@ static bool reply_early(struct call *c, struct forward *f)
 static void reply_without_body(struct call *c, const struct forward_reply *r)
 {
     reply_no_content(c);
-    add_field(c, r, FORWARD_ETAG, "");
-    add_upload_fields(c, r);
-    add_service_node(c);
+    if (calls_service(c)) {
+        add_fields(c, r);
+    } else {
+        add_field(c, r, FORWARD_ETAG, "");
+        add_upload_fields(c, r);
+    }
 }
 
 /* A service may respond with anything before it has read the body. Only a short, complete
@@ -550,6 +582,15 @@ static size_t take(struct call *c, const char *bytes, size_t len)
     return 0;
 }
 
+/* c->on_reply does not run for a reply before the end of the body. */
+static size_t take_for_service(struct call *c, const char *bytes, size_t len)
+{
+    size_t taken = take(c, bytes, len);
+
+    correct_service_error(c);
+    return taken;
+}
+
 static void end(struct call *c)
 {
     struct forward *f = c->state;
@@ -582,7 +623,7 @@ static void start_forward(struct call *c, const struct forward_to *to,
                           struct forward_request r, unsigned mask)
 {
     struct forward *f;
-    char scopes[200];
+    char scopes[SCOPES_SIZE];
     enum err e;
 
     if (!has_login(c))
@@ -662,6 +703,38 @@ static void add_condition(struct call *c, struct forward_request *r,
     r->target = slice_of(marked);
 }
 
+struct custom_search {
+    struct forward_fields *out;
+    const char *connection;
+    bool fits;
+};
+
+static enum MHD_Result on_header(void *cls, enum MHD_ValueKind kind,
+                                 const char *name, const char *value)
+{
+    struct custom_search *s = cls;
+    struct forward_custom field = {slice_of(name),
+                                   slice_of(value != NULL ? value : "")};
+
+    s->fits = forward_add_custom(s->out, field, s->connection);
+    return s->fits ? MHD_YES : MHD_NO;
+}
+
+/* Returns false after replying. A request that lost its Idempotency-Key would be unsafe, so no
+ * field is dropped for lack of space. */
+static bool read_custom_fields(struct call *c, struct forward_fields *out)
+{
+    struct custom_search s = {out, call_header(c, "Connection"), true};
+
+    MHD_get_connection_values(c->conn, MHD_HEADER_KIND, on_header, &s);
+    if (!s.fits)
+        reply_problem(c, PROBLEM_HEADERS_TOO_LARGE,
+                      "a call may have at most %d custom header fields with "
+                      "%d bytes in total",
+                      FORWARD_CUSTOM_MAX, FORWARD_CUSTOM_BYTES);
+    return s.fits;
+}
+
 void forward_unfold(struct call *c)
 {
     if (is_folded(c))
@@ -682,8 +755,11 @@ void forward_client_request(struct call *c, const struct forward_to *to)
         if (value != NULL)
             r.fields.at[i] = slice_of(value);
     }
+    if (calls_service(c) && !read_custom_fields(c, &r.fields))
+        return;
     add_condition(c, &r, marked);
-    c->take = take;
+    c->take = calls_service(c) ? take_for_service : take;
+    c->on_reply = calls_service(c) ? correct_service_error : NULL;
     c->end = end;
     start_forward(c, to, r, calls_service(c) ? 0 : UINT_MAX);
 }

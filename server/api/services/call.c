@@ -15,6 +15,8 @@
 #define TIMEOUT "X-Firn-Timeout"
 #define TIMEOUT_DEFAULT_MS 60000
 #define TIMEOUT_MAX_MS 600000
+/* A spool evicts cached files and takes space from the store, to which the caller has no right. */
+#define SPOOL_MAX_BYTES (16u << 20)
 
 /* Returns false after replying. */
 static bool read_destination(struct call *c, struct forward_to *to)
@@ -50,6 +52,7 @@ void handle_service_call(struct call *c)
     body_accept(c);
     if (c->response != NULL || !read_destination(c, &to))
         return;
+    c->spool_max = SPOOL_MAX_BYTES;
     forward_unfold(c);
     forward_client_request(c, &to);
     /* Only the service evaluates a condition. */

@@ -1103,7 +1103,7 @@ static enum err count_services(struct metrics_job *job)
 static void add_service_calls(struct metrics *m, const struct daemon *d)
 {
     static const char *const outcomes[SERVICE_OUTCOMES] = {
-        [SERVICE_RESPONDED] = "responded",
+        [SERVICE_DELIVERED] = "responded",
         [SERVICE_UNKNOWN] = "unknown_service",
         [SERVICE_NOT_DELIVERED] = "not_delivered",
         [SERVICE_OUTCOME_UNKNOWN] = "outcome_unknown"};
@@ -1115,10 +1115,10 @@ static void add_service_calls(struct metrics *m, const struct daemon *d)
                     forwards_count(d->forwards, i));
     metrics_family(m, "firn_service_calls_served_total", "counter",
                    "Calls of services on this node, by whether the node "
-                   "connected to the service.");
+                   "delivered them.");
     for (enum service_outcome i = 0; i < SERVICE_OUTCOME_UNKNOWN; i++)
         metrics_add(m, "{outcome=\"%s\"} %" PRIu64,
-                    i == SERVICE_RESPONDED ? "delivered" : outcomes[i],
+                    i == SERVICE_DELIVERED ? "delivered" : outcomes[i],
                     forward_server_count(d->forward_server, i));
 }
 

@@ -16,6 +16,7 @@ import { netnsMissing } from '../lib/netns.mjs';
 import { Raw } from '../lib/raw.mjs';
 import { releasedPrograms } from '../lib/released.mjs';
 import { Scope, tempDir } from '../lib/scope.mjs';
+import { delayed } from '../lib/udp_relay.mjs';
 import { until } from '../lib/wait.mjs';
 
 const SECRET = 'calls.test';
@@ -121,6 +122,54 @@ test('a service receives the request and the proven caller, but no credentials',
   }
 });
 
+/** Sends a request without a body, and returns the response after its end. */
+async function exchange(node, headers) {
+  const [res] = await once(open(node, 'GET', 'app', headers).end(), 'response');
+  await res.toArray();
+  return res;
+}
+
+test('only the custom header fields of an application pass, in both directions', async () => {
+  const passing = { 'idempotency-key': 'a:1', traceparent: '00-ab', 'x-job': ['1', '2'] };
+  const dropped = Object.fromEntries(['x-firn-author', 'x-firn-other', 'x-firn_caller_node', 'x-forwarded-for',
+    'forwarded', 'x-real-ip', 'x-accel-redirect', 'x-sendfile', 'x-frame-options', 'x-hop', 'cookie',
+    'proxy-authorization'].map((name) => [name, 'a']));
+  const sent = { ...passing, ...dropped, connection: 'close, X-Hop' };
+  for (const [node, status] of [['alder', 200], ['birch', 200], ['birch', 204]]) {
+    let arrived;
+    serve((req, res) => {
+      arrived = req;
+      res.writeHead(status, { ...sent, location: '/' }).end();
+    });
+    const res = await exchange(node, sent);
+    assert.deepEqual([res.statusCode, res.headers.location], [status, pathTo('app')]);
+    for (const { headersDistinct: got } of [arrived, res]) {
+      for (const [name, value] of Object.entries(passing)) assert.deepEqual(got[name], [value].flat(), name);
+      assert.deepEqual(Object.keys(dropped).filter((name) => name in got), []);
+    }
+  }
+});
+
+test('too many custom fields refuse a request, but do not cost a response', async () => {
+  const many = Object.fromEntries(Array.from({ length: 33 }, (_, i) => [`x-${i}`, 'a']));
+  serve((req, res) => res.writeHead(200, { 'x-long': 'a'.repeat(9000), ...many }).end());
+  for (const headers of [many, { 'x-long': 'a'.repeat(4096) }])
+    assertProblem(await call('birch', 'GET', 'app', { headers }), 431, 'headers_too_large');
+  assert.deepEqual(received, []);
+  const { statusCode, headers } = await exchange('birch');
+  assert.deepEqual([statusCode, headers['x-long'], headers['x-31'], headers['x-32']], [200, undefined, 'a', undefined]);
+});
+
+test('a caller can keep only a small body on the disk of the node', async () => {
+  serve(describeRequest);
+  const post = (body) => call('birch', 'POST', 'app', { body,
+    headers: { 'content-digest': `sha-256=:${Buffer.from(sha256(body), 'hex').toString('base64')}:` } });
+  const bytes = pattern((16 << 20) + 1);
+  assertProblem(await post(bytes), 413, 'too_large', /with a digest/);
+  assert.deepEqual(received, []);
+  assert.equal((await post(bytes.subarray(1))).body.sha256, sha256(bytes.subarray(1)));
+});
+
 for (const node of ['alder', 'birch']) {
   test(`bodies stream to and from ${node} before they are complete`, async () => {
     let response;
@@ -196,12 +245,16 @@ for (const node of ['alder', 'birch']) {
 
 test('the operations follow their description', async () => {
   serve(describeRequest);
-  const { expect, refused } = new Contract().calls(() => alder);
+  const contract = new Contract();
+  const { expect, refused } = contract.calls(() => alder);
   for (const id of ['getFromService', 'postToService', 'putToService', 'patchAtService', 'deleteFromService']) {
     const { body } = await expect(200, id, pathTo('app/a%2Fb'), { headers: caller });
     assert.deepEqual([body.url, id.startsWith(body.method.toLowerCase())], ['/a/b', true]);
     await refused(400, 'invalid_request', id, pathTo('app'), { headers: { ...caller, 'x-firn-timeout': '1h' } });
   }
+  // registry.test.mjs covers the other operations.
+  const { good, bad } = contract.missing((tags) => tags.includes('services'));
+  assert.deepEqual([...good, ...bad].filter((id) => contract.operation(id).path.includes('/call')), []);
 });
 
 test('a refused request does not reach the service', async () => {
@@ -309,6 +362,7 @@ test('a timeout has an unknown outcome only if the node has reached the service'
   dogwood.freeze(true);
   const frozen = await call('dogwood', 'POST', 'app/frozen', options).finally(() => dogwood.freeze(false));
   assertProblem(frozen, 503, 'not_delivered', /in time/);
+  assert.equal(await dogwood.metric('firn_service_calls_served_total{outcome="delivered"}'), 1);
 
   // On a loaded machine, so short a time may end before the delivery.
   const late = await until('a call is delivered', async () => {
@@ -317,6 +371,55 @@ test('a timeout has an unknown outcome only if the node has reached the service'
   });
   assertProblem(late, 504, 'outcome_unknown', /in time/);
   assert.ok(!paths.includes('/frozen'));
+});
+
+for (const [stopped, node] of [['entry', 'entry'], ['entry', 'callee'], ['callee', 'callee']])
+  test(`running calls on the ${node} node have an unknown outcome when the ${stopped} node stops`, async (t) => {
+    const nodes = { entry: await named(t, 'entry', { args: ['--http.drain_timeout=0'] }) };
+    if (node === 'callee') {
+      nodes.callee = await named(t, 'callee');
+      await nodes.entry.connect(nodes.callee.peer);
+      await untilMembers(nodes.entry, nodes.callee);
+    }
+    await register(nodes[node], 'app', address);
+    const headers = { ...await login(nodes.entry, 'services:call'), 'x-firn-node': node };
+    const body = pattern(12 << 20);
+    const digest = { 'content-digest': `sha-256=:${Buffer.from(sha256(body), 'hex').toString('base64')}:` };
+    serve(() => {});
+    // The calls wait for a response, for buffer space, and in the replay of a spool.
+    const calls = [{ headers }, { headers, body }, { headers: { ...headers, ...digest }, body }]
+      .map((options) => nodes.entry.call('POST', pathTo('app'), options).catch((error) => error));
+    await until('the calls have arrived', () => received.length === calls.length);
+    assert.equal(await nodes[stopped].stop(), 0);
+    for (const result of await Promise.all(calls))
+      if (!(result instanceof TypeError)) assertProblem(result, 504, 'outcome_unknown');
+    assert.equal(received.length, calls.length);
+  });
+
+test('the remote node with the shortest round-trip time is the nearest', { skip: netnsMissing() }, async (t) => {
+  const { hosts, nodes } = await startHosts(t, ['a', 'b', 'c'], [['a', 'b'], ['a', 'c']],
+    () => ({ cluster: SECRET, discovery: [] }));
+  const { a, b: far, c: near } = nodes;
+  const headers = await login(a, 'services:call');
+  await a.connect(`${far.id}@${await delayed(t, hosts.a, { to: far.peerInNetwork.split('@')[1], ms: 150 })}`);
+  await a.connect(near.peerInNetwork);
+  for (const node of [far, near]) await register(node, 'app', address);
+  await until('both nodes offer the service', async () => (await a.api('GET', '/services')).items.length === 2);
+  serve(describeRequest);
+  const nearest = async () =>
+    (await a.call('GET', pathTo('app'), { headers })).headers.get('x-firn-service-node');
+  // Load, or a direct path that the nodes find later, can change the order.
+  const order = async () => {
+    const [x, y] = await Promise.all([near, far].map(({ id }) => a.peerNamed(id)));
+    return x.rtt_ms > 0 && y.rtt_ms > 0 && x.rtt_ms !== y.rtt_ms && (x.rtt_ms < y.rtt_ms ? near : far);
+  };
+  const [expected, called] = await until('the order is the same before and after a call', async () => {
+    const [earlier, id, later] = [await order(), await nearest(), await order()];
+    return earlier && earlier === later && [earlier, id];
+  });
+  assert.equal(called, expected.id);
+  await register(expected, 'app', `unix:${tempDir(t)}/none`);
+  assert.equal(await nearest(), (expected === near ? far : near).id);
 });
 
 test('the first call after a crash of the other node is delivered', async (t) => {

@@ -129,3 +129,26 @@ TEST(forward_wire, fields_of_later_versions_are_ignored)
     CHECK_EQ_U64(r.fields.at[FORWARD_RANGE].len, 0);
     CHECK(r.fields.at[FORWARD_RANGE].ptr != NULL);
 }
+
+TEST(forward_wire, the_reader_filters_the_custom_fields_of_the_sender)
+{
+    static const char *const names[] = {"X-Firn-Caller-Node", "X-Firn_Node",
+                                        "Content-Length",     "X-A B",
+                                        "X-Accel-Redirect",   "X-Job"};
+    struct forward_request r = request(), got;
+    struct buf out;
+    size_t used;
+
+    for (size_t i = 0; i < sizeof names / sizeof *names; i++)
+        r.fields.custom[r.fields.custom_len++] =
+            (struct forward_custom){text(names[i]), text("a:b")};
+    buf_init(&out, SIZE_MAX);
+    CHECK_OK(forward_write_request(&out, &r));
+    CHECK_OK(forward_read_request(out.ptr, out.len, &got, &used));
+    CHECK_EQ_U64(got.fields.custom_len, 1);
+    check_text(got.fields.custom[0].name, "X-Job");
+    check_text(got.fields.custom[0].value, "a:b");
+    out.ptr[out.len - 1] = '\n';
+    CHECK_ERR(forward_read_request(out.ptr, out.len, &got, &used), ERR_PROTO);
+    buf_clear(&out);
+}
