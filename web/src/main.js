@@ -23,6 +23,7 @@ import { Dialog, Reason } from './components/controls.js';
 import { Banners, isDrawerOpen, Notices, Sidebar } from './components/header.js';
 import { Access } from './pages/access.js';
 import { Api } from './pages/api.js';
+import { Configurations } from './pages/configurations.js';
 import { Documents } from './pages/documents.js';
 import { Events } from './pages/events.js';
 import { Files } from './pages/files.js';
@@ -34,6 +35,7 @@ import { Login } from './pages/login.js';
 import { Nodes } from './pages/machines.js';
 import { ThisMachine } from './pages/node.js';
 import { Overview } from './pages/overview.js';
+import { Services } from './pages/services.js';
 import { Settings } from './pages/settings.js';
 import { Transfers } from './pages/transfers.js';
 
@@ -47,6 +49,8 @@ const shown = {
   limits: Limits,
   keys: Keys,
   docs: Documents,
+  configurations: Configurations,
+  services: Services,
   access: Access,
   settings: Settings,
   node: ThisMachine,

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setImmediate as settled } from 'node:timers/promises';
 
-import { logReader, tickMs } from '../../../web/src/lib/log_reader.js';
+import { logReader, shippedBy, tickMs } from '../../../web/src/lib/log_reader.js';
 
 /** Nodes whose name begins with "old" cannot search, and "down" does not respond. */
 function fleet(t, ids, text = '') {
@@ -15,9 +15,10 @@ function fleet(t, ids, text = '') {
     requests.push(id);
     const isOld = id.startsWith('old');
     if (id === 'down' || (isOld && query.text)) throw new Error('refused');
-    const all = logs.get(id).filter((it) => it.seq > (query.since ?? 0) && it.text.includes(query.text ?? ''));
+    const all = logs.get(query.node ?? id).filter((it) => it.seq > (query.since ?? 0) && it.text.includes(query.text ?? ''));
     const items = query.since ? all.slice(0, query.limit) : all.slice(-query.limit);
-    return { items, next: items.at(-1)?.seq ?? seq, lost: false, ...!isOld && { subjects: [] } };
+    return { items, next: items.at(-1)?.seq ?? seq, lost: false, ...!isOld && { subjects: [] },
+      ...query.node && { shipped: { id: query.node } } };
   };
   const reader = logReader({ level: '', subject: '', text }, read, () => {});
   return {
@@ -71,4 +72,21 @@ test('the entire log of an older node is searched', async (t) => {
     for (let i = 0; i < 2000; i++) log(id, i === 1200 ? `${id} 3fa2c1-88` : 'noise');
   await run(1000);
   assert.deepEqual(texts(), ['new 3fa2c1-88', 'old 3fa2c1-88']);
+});
+
+test('shipped lines are read once for each outage, and no line appears twice', async (t) => {
+  const ids = ['a'];
+  const { requests, log, texts, run } = fleet(t, ids);
+  const expected = [];
+  for (const outage of [1, 2]) {
+    ids[0] = 'a';
+    log('a', `before ${outage}`);
+    await run(3000);
+    log('a', `last ${outage}`);
+    ids[0] = shippedBy('a');
+    requests.length = 0;
+    await run(60_000);
+    expected.unshift(`last ${outage}`, `before ${outage}`);
+    assert.deepEqual([requests, texts()], [[''], expected]);
+  }
 });

@@ -1,6 +1,6 @@
 // Calls of the REST interface. Every failed call throws a Problem.
 import { describeProblem } from '../lib/problems.js';
-/** @import { Path } from './routes.js' */
+/** @import { Page, Path, Query } from './routes.js' */
 
 /** An error that the node reported, or a failure of the connection to it. */
 export class Problem extends Error {
@@ -123,6 +123,22 @@ async function jsonOf(response) {
  */
 export const call = async (method, path, body, headers, options) =>
   jsonOf(await send(method, path, body, headers, options));
+
+/**
+ * The items of all pages of a list.
+ * @template Item
+ * @param {(filter: Query) => Path<Page<Item>, any>} route
+ */
+export async function callAll(route) {
+  /** @type {Item[]} */
+  const all = [];
+  for (let cursor = /** @type {string | null} */ (''); cursor !== null;) {
+    const page = await call('GET', route({ limit: 1000, cursor }));
+    all.push(...page.items);
+    cursor = page.next;
+  }
+  return all;
+}
 
 /**
  * The first `most` bytes of a resource, its size and its version. The browser's

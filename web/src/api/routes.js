@@ -64,7 +64,7 @@ import { machinePath } from '../lib/machine.js';
  * @property {() => Path<{ items: Rest.Invitation[] }, Rest.Invitation & { code: string }>} invitations
  * @property {(id: string) => Path<never, null>} invitation
  * @property {() => Path<Rest.Access, null>} access
- * @property {(filter: Query) => Path<Page<Rest.AuditLine>>} audit
+ * @property {(filter: Query) => Path<Page<Rest.AuditLine> & Pick<Rest.LogLines, 'shipped'>>} audit
  * @property {(hash: string) => Path<never, Rest.Verified>} blobVerify
  * @property {(node: string) => Path<never, Rest.Transfer>} transfersOf of another node; '': of the serving node
  * @property {(node: string, id: string) => Path<Rest.Transfer>} transferOf the same
@@ -90,6 +90,15 @@ import { machinePath } from '../lib/machine.js';
  * @property {(name: string, options: Query) => Path<{ items: { version: string, deleted: boolean }[],
  *   unreported: { node: string, name: string }[] }>} oldImages
  * @property {(name: string, version: string) => Path<Rest.Placement, Rest.Placement | null>} placement
+ * @property {(filter?: Query) => Path<Page<Rest.ListedConfig>>} configurations
+ * @property {(name: string) => string} configuration
+ * @property {(name: string, filter: Query) => Path<Page<Rest.ConfigRevision>>} configRevisions
+ * @property {(name: string, filter: Query) => Path<Page<Rest.ConfigFollower>, null>} configFollowers
+ * @property {(name: string, options: Query) => string} configContent
+ * @property {(name: string) => string} configRollback
+ * @property {() => Path<Rest.LogShipping>} logShipping
+ * @property {(filter?: Query) => Path<Page<Rest.ServiceOffer>>} services
+ * @property {(name: string) => Path<Rest.Registration>} service its registration on the node
  * @property {(options?: Query) => Path<never, { hash: string }>} collections
  * @property {(hash: string, options?: Query) =>
  *   Path<Page<Rest.CollectionEntry> & { bytes: number | null }>} collection
@@ -217,6 +226,15 @@ export const routes = /** @type {Routes} */ ({
   resumableImages: (options = {}) => `${base}/image-uploads${query(options)}`,
   oldImages: (name, options) => `${base}/images/${part(name)}${query(options)}`,
   placement: (name, version) => `${base}/images/${part(name)}/${part(version)}/placement`,
+  configurations: (filter = {}) => `${base}/configs${query(filter)}`,
+  configuration: (name) => `${base}/configs/${part(name)}`,
+  configRevisions: (name, filter) => `${routes.configuration(name)}/revisions${query(filter)}`,
+  configFollowers: (name, filter) => `${routes.configuration(name)}/followers${query(filter)}`,
+  configContent: (name, options) => `${routes.configuration(name)}/content${query(options)}`,
+  configRollback: (name) => `${routes.configuration(name)}/rollback`,
+  logShipping: () => `${base}/log-shipping`,
+  services: (filter = {}) => `${base}/services${query(filter)}`,
+  service: (name) => `${base}/services/${part(name)}`,
   collections: (options = {}) => `${base}/collections${query(options)}`,
   collection: (hash, options = {}) =>
     `${base}/collections/${part(hash)}${query(options)}`,

@@ -6,9 +6,11 @@ import { visible } from '../lib/format.js';
 import { call } from '../api/client.js';
 import { routes } from '../api/routes.js';
 import { usePaged } from '../state/lists.js';
+import { whyNotForward } from '../state/login.js';
+import { machines } from '../state/machines.js';
 import { watchPeers } from '../state/peers.js';
 import { ask, Badge, Button, Fact, Pager, withText } from './controls.js';
-import { FilterField, nodeName, When } from './lists.js';
+import { FilterField, nodeName, ShippedText, When } from './lists.js';
 import { Card, Empty, Pending, Table } from './page.js';
 /** @import { Columns } from './lists.js' */
 
@@ -32,13 +34,14 @@ const showDetails = (line) => ask({
 
 export function Audit() {
   useEffect(watchPeers, []); // the member list does not name former members
-  const [filter, setFilter] = useState({ name: '', target: '', refused: '' });
+  const [filter, setFilter] = useState({ name: '', target: '', refused: '', node: '' });
   /** @type {(key: string) => (text: string) => void} */
   const set = (key) => (text) => setFilter((old) => ({ ...old, [key]: text }));
   const loaded = usePaged(async (cursor) => {
     const page = await call('GET', routes.audit({ limit: pageSize, cursor, ...filter }));
     return { ...page, names: await readNames(page.items).catch(() => null) };
   }, { keys: [filter] });
+  const others = whyNotForward() ? [] : machines.value?.filter((it) => !it.self) ?? [];
   const members = memberNames(loaded.data ?? []);
   /** @param {string} id */
   const nameOf = (id) => loaded.page?.names?.get(id) ?? members.get(id) ?? nodeName(id);
@@ -61,8 +64,13 @@ export function Audit() {
           <option value="false">Changes</option>
           <option value="true">Refusals</option>
         </select>
+        ${others.length > 0 && html`<select aria-label="Node" onChange=${withText(set('node'))}>
+          <option value="">This node</option>
+          ${others.map(({ id }) => html`<option key=${id} value=${id}>${nodeName(id)}</option>`)}
+        </select>`}
       </div>`}>
-      ${!loaded.data ? html`<${Pending} of=${loaded} what="the audit log" />`
+      ${loaded.page?.shipped && !loaded.problem && html`<p class="hint"><${ShippedText} of=${loaded.page.shipped} /></p>`}
+      ${!loaded.data || loaded.problem ? html`<${Pending} of=${loaded} what="the audit log" />`
         : loaded.data.length ? html`<${Table} label="Audit log" rows=${loaded.data} columns=${columns}
           keyOf=${(/** @type {Rest.AuditLine} */ line) => line.id} />` : html`
           <${Empty} icon="logs" title=${Object.values(filter).some(Boolean) ? 'No events match.' : 'No events yet.'}>

@@ -17,6 +17,7 @@ import { Card, Empty, Pending, Table } from './page.js';
 
 const reading = ['metrics', 'node', 'blobs', 'docs', 'images'].map((it) => `${it}:read`);
 const writing = ['node', 'blobs', 'docs', 'images'].map((it) => `${it}:write`);
+const special = ['import', 'configs:read', 'configs:follow', 'configs:publish', 'services:call'];
 
 /** The role that has exactly these scopes, otherwise the scopes. @param {string[]} scopes */
 function accessOf(scopes) {
@@ -33,7 +34,9 @@ function TokenFields() {
     <${Field} label="Role" name="role" options=${[...roles, ['', 'Selected scopes…']]}
       onChange=${withText(setRole)} />
     ${!role && html`<${Choices} legend="Scopes (blobs are files; docs are keys)" name="scope"
-      choices=${[...reading, ...writing, 'import'].sort().map((value) => ({ value, text: value }))} />`}
+      choices=${[...reading, ...writing, ...special].sort().map((value) => ({ value, text: value }))} />
+      <p class="hint">The holder of configs:publish writes files on every follower, and the holder of
+        services:call uses the services of all nodes. Of the roles, only admin includes these two and configs:follow.</p>`}
     <${Field} label="Expires after" name="expires" options=${[...lifetimes, ['', 'Never']]}
       defaultValue="2592000" />`;
 }

@@ -11,6 +11,7 @@ const aboutSource = {
   mdns: 'DNS-SD by Avahi',
   lan: 'iroh’s multicast',
   dns: '_iroh TXT records',
+  dht: 'signed addresses in the BitTorrent DHT',
   exchange: 'addresses from other nodes',
 };
 const sourceStates = {

@@ -1,10 +1,11 @@
-// Parts that the pages Files and Access have in common.
-import { useRef } from 'preact/hooks';
+// Parts that the lists of several pages have in common.
+import { useRef, useState } from 'preact/hooks';
 import { html } from 'htm/preact';
 import { ago, duration, shortHash, visible } from '../lib/format.js';
 import { timeText } from '../lib/share.js';
 import { machines } from '../state/machines.js';
 import { now } from '../state/node.js';
+import { hrefOf } from '../state/page.js';
 import { nameOf } from '../state/peers.js';
 import { withText } from './controls.js';
 import { Empty } from './page.js';
@@ -44,6 +45,38 @@ export function FilterField({ id, label, text, onText }) {
 /** @type {(id: string) => string} */
 export const nodeName = (id) =>
   visible(machines.value?.find((it) => it.id === id)?.name || nameOf(id)) || shortHash(id);
+
+/** @typedef {{ node: string, node_name: string | null }} OnNode */
+
+/** @param {OnNode} it */
+export const nodeNameOf = (it) => visible(it.node_name) || shortHash(it.node);
+
+/** @param {OnNode} it */
+export const NodeLink = (it) => html`<a href=${hrefOf('nodes', it.node)}>${nodeNameOf(it)}</a>`;
+
+/** How recent the shipped lines of a node are, and who holds them. @param {{ of: NonNullable<Rest.LogLines['shipped']> }} props */
+export function ShippedText({ of }) {
+  /** @param {{ id: string, name: string | null }} it */
+  const named = (it) => visible(it.name) || shortHash(it.id);
+  return of.last_line ? html`The last line that <strong>${named(of)}</strong> shipped is from${' '}
+    ${timeText(of.last_line)} (${ago(of.last_line, now.value)}). Log holders: ${of.holders.map(named).join(', ')}.`
+    : html`No online node holds lines of <strong>${named(of)}</strong>.`;
+}
+
+/**
+ * The first `most` items of a list, and the button that shows all of them.
+ * @template Item
+ * @param {Item[]} all
+ * @param {number} most
+ */
+export function useFew(all, most) {
+  const [showsAll, setShowsAll] = useState(false);
+  return {
+    few: showsAll ? all : all.slice(0, most),
+    toggle: all.length > most && html`<button type="button" class="link-button"
+      onClick=${() => setShowsAll(!showsAll)}>${showsAll ? 'Show fewer' : `Show all ${all.length}`}</button>`,
+  };
+}
 
 /**
  * Checkboxes with the form name `name`.

@@ -69,6 +69,8 @@ function Diagnostics({ row }) {
         <${Button} kind="small" icon="download" scope="node:read" download=${`firn-${row.name}.json`}
           href=${row.isOwn ? routes.diag() : routes.diagOf(row.id)}
           why=${!row.isOwn && (whyNotMember(row) || whyNotForward())}>Diagnostic report</${Button}>
+        ${row.isMember && html`<${Button} kind="small" icon="logs" href=${hrefOf('logs', 'of', row.id)}
+          why=${!row.isOwn && whyNotForward()}>Log</${Button}>`}
       </div>
       <p role="status" class=${text ? 'note' : 'offscreen'}>${text}</p>
       <${FormErrorText} error=${error} />

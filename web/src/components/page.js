@@ -1,5 +1,5 @@
 // The parts that give every page the same structure: header, tabs, cards, tables, empty states.
-import { useId } from 'preact/hooks';
+import { useEffect, useId } from 'preact/hooks';
 import { html } from 'htm/preact';
 import { Icon, ProblemBox } from './controls.js';
 /** @import { ComponentChildren } from 'preact' */
@@ -24,6 +24,11 @@ export const Page = ({ title, about, actions, back, className = '', children }) 
     </div>
     ${children}
   </main>`;
+
+/** Focuses the page of the item `name`, because the link that led to it no longer exists. @param {string} [name] */
+export const useFocusAfterLink = (name) => useEffect(() => {
+  if (name && document.activeElement === document.body) document.getElementById('main')?.focus();
+}, [name]);
 
 /**
  * Links to the views of a page. `current` is the `href` of the view that is shown.

@@ -1,5 +1,5 @@
-// The search field in the sidebar. It matches the names of nodes, images, files, keys and
-// documents, then files on other nodes. The "/" key focuses it.
+// The search field in the sidebar. It matches the names of nodes, images, files, keys,
+// documents, configurations and services, then files on other nodes. The "/" key focuses it.
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { html } from 'htm/preact';
 import { call } from '../api/client.js';
@@ -12,6 +12,7 @@ import { whyNotForward } from '../state/login.js';
 import { isOlderNode, node } from '../state/node.js';
 import { hrefOf } from '../state/page.js';
 import { elementsOf, withText } from './controls.js';
+/** @import { Page, Path, Query } from '../api/routes.js' */
 
 /** @typedef {{ href: string, kind: string, text: string }} Hit */
 
@@ -28,6 +29,15 @@ const pauseMs = 200; // after the last keystroke
  */
 const items = (answer) => answer.then((it) => it.items, () => []);
 
+/**
+ * The distinct names that contain `low`, in a list that released nodes lack.
+ * @type {(list: (filter: Query) => Path<Page<{ name: string }>>, low: string) => Promise<string[]>}
+ */
+async function namesIn(list, low) {
+  const all = isOlderNode() ? [] : await items(call('GET', list({ limit: 1000 })));
+  return [...new Set(all.map((it) => it.name))].filter((name) => name.toLowerCase().includes(low));
+}
+
 /** @param {string} text */
 const filesCalled = (text) => ({ q: text, limit: mostHits, sort: 'added', order: 'desc' });
 
@@ -35,12 +45,14 @@ const filesCalled = (text) => ({ q: text, limit: mostHits, sort: 'added', order:
 async function find(text) {
   const low = text.toLowerCase();
   const hasKeys = node.value?.cluster?.state === 'member';
-  const [machines, images, files, docs, ...keys] = await Promise.all([
+  const [machines, images, files, docs, configs, services, ...keys] = await Promise.all([
     items(call('GET', routes.nodes())),
     items(call('GET', routes.images({ q: text }))),
     items(call('GET', /** @type {typeof routes.files} */ (
       isOlderNode() ? routes.blobs : routes.files)(filesCalled(text)))),
     items(call('GET', routes.docs({ limit: 1000 }))),
+    namesIn(routes.configurations, low),
+    namesIn(routes.services, low),
     ...(hasKeys ? [{ prefix: text, limit: mostHits }, { limit: mostKeys }] : [])
       .map((filter) => items(call('GET', routes.kvList(filter)))),
   ]);
@@ -57,6 +69,8 @@ async function find(text) {
     [...new Set(keys.flat().map((it) => it.key))].filter((key) => key.toLowerCase().includes(low))
       .map((key) => ({ href: hrefOf('keys', 'key', key), kind: 'Key', text: visible(key) })),
     named(docs, 'docs', 'Document'),
+    configs.map((name) => ({ href: hrefOf('configurations', name), kind: 'Configuration', text: name })),
+    services.map((name) => ({ href: hrefOf('services', name), kind: 'Service', text: name })),
   ].flatMap((hits) => hits.slice(0, mostHits));
 }
 
@@ -161,7 +175,7 @@ export function Search() {
   return html`
     <form class="find" role="search" ref=${box} onSubmit=${submit} onKeyDown=${keys}
       onFocusOut=${leave}>
-      <label class="offscreen" for="find">Search nodes, images, files and keys</label>
+      <label class="offscreen" for="find">Search nodes, images, files, keys, configurations and services</label>
       <input id="find" type="search" autocomplete="off" placeholder="Search  /" value=${text}
         onInput=${type} />
       ${hits && html`

@@ -1,11 +1,13 @@
 // Reads the logs of several nodes, and merges them by time.
 //
-// Each node keeps only its own log. The reader first queries every node once. After that, it sends
-// one request per tick, however many nodes there are, to the node that has waited longest.
+// The reader first queries every node once. After that, it sends one request per tick, however many
+// nodes there are, to the node that has waited longest. The lines that an offline node has shipped
+// are a source of their own, which is read only once.
 
 /** @typedef {{ level: string, subject: string, text: string }} Filter */
-/** @typedef {Rest.LogLine & { node: string }} Line */
+/** @typedef {Rest.LogLine & { node: string, isShipped: boolean }} Line */
 /**
+ * The node '' is the one that serves the page.
  * @typedef {(node: string, query: Record<string, string | number>, signal: AbortSignal) =>
  *   Promise<Rest.LogLines>} Read
  */
@@ -15,6 +17,7 @@
  * @property {number} dueMs the earliest time of the next request; 0 before the first one
  * @property {boolean} [isBusy]
  * @property {boolean} [canSearch] older nodes do not accept the parameter `text`
+ * @property {Rest.LogLines['shipped']} [shipped]
  * @property {unknown} [error] of the latest request
  */
 
@@ -23,7 +26,16 @@ const mostLines = 500;
 const restMs = 2000; // between two requests to one node
 const failedMs = 15_000;
 const timeoutMs = 8000;
+const shippedTimeoutMs = 30_000; // the node waits for each log holder
 const mostRequests = 3; // a browser has six connections to a node, and the page needs some
+
+const shippedMark = '/'; // no id begins with it
+
+/** The id of the source with the lines that a node has shipped. @param {string} node */
+export const shippedBy = (node) => shippedMark + node;
+
+/** @param {Line} line */
+const identityOf = ({ node, time, text }) => `${node} ${time} ${text}`;
 
 /**
  * @param {Filter} filter
@@ -55,6 +67,8 @@ export function logReader({ level, subject, text }, read, onChange) {
     tick(ids, pause) {
       nodes = ids;
       isPaused = pause;
+      // A node that has returned may ship more lines before it fails again.
+      for (const it of ids) sources.delete(shippedBy(it));
       startNew();
       const [id] = ids.filter((it) => sources.has(it) && !sourceOf(it).isBusy)
         .sort((a, b) => sourceOf(a).dueMs - sourceOf(b).dueMs);
@@ -77,21 +91,26 @@ export function logReader({ level, subject, text }, read, onChange) {
 
   /** Returns true if the node has more lines. @type {(id: string, source: Source) => Promise<boolean>} */
   async function readMore(id, source) {
-    const signal = AbortSignal.any([aborter.signal, AbortSignal.timeout(timeoutMs)]);
-    if (text) source.canSearch ??= 'subjects' in await read(id, { limit: 1 }, signal);
+    const isShipped = id.startsWith(shippedMark);
+    const node = isShipped ? id.slice(1) : id;
+    const signal = AbortSignal.any([aborter.signal, AbortSignal.timeout(isShipped ? shippedTimeoutMs : timeoutMs)]);
+    if (text) source.canSearch ??= isShipped || 'subjects' in await read(id, { limit: 1 }, signal);
     const isScan = text && !source.canSearch; // the entire log is read, and filtered here
     const since = source.next || (isScan ? 1 : 0);
     const limit = since ? 1000 : Math.max(100, Math.ceil(mostLines / nodes.length));
-    const page = await read(id, { level, subject, text: isScan ? '' : text, since, limit }, signal);
+    const page = await read(isShipped ? '' : id,
+      { level, subject, text: isScan ? '' : text, since, limit, ...isShipped && { node } }, signal);
     if (isPaused && source.dueMs) return false; // the lines are read again after the pause
     const isFull = page.items.length >= limit;
     if (!since && isFull && page.items[0].time > horizon) horizon = page.items[0].time;
     reader.hasGap ||= page.lost && source.next > 0;
     reader.subjects = page.subjects ?? reader.subjects;
     source.next = page.next;
+    source.shipped = page.shipped;
     if (!page.items.length) return false;
-    const all = [...reader.lines, ...page.items.map((line) => ({ ...line, node: id }))
-      .filter((line) => line.text.toLowerCase().includes(text.toLowerCase()))];
+    const known = new Set(reader.lines.filter((line) => isShipped || line.isShipped).map(identityOf));
+    const all = [...reader.lines, ...page.items.map((line) => ({ ...line, node, isShipped }))
+      .filter((line) => !known.has(identityOf(line)) && line.text.toLowerCase().includes(text.toLowerCase()))];
     reader.lines = all.filter((line) => line.time >= horizon)
       .sort((a, b) => (a.time === b.time ? b.seq - a.seq : a.time < b.time ? 1 : -1)).slice(0, mostLines);
     reader.isCut ||= horizon !== '' || all.length > mostLines;
@@ -104,7 +123,7 @@ export function logReader({ level, subject, text }, read, onChange) {
     source.isBusy = true;
     running++;
     try {
-      source.dueMs = await readMore(id, source) ? Date.now() : Date.now() + restMs;
+      source.dueMs = await readMore(id, source) ? Date.now() : source.shipped ? Infinity : Date.now() + restMs;
       source.error = undefined;
     } catch (error) {
       source.dueMs = Date.now() + failedMs;

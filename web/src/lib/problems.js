@@ -12,6 +12,8 @@ const advice = {
   blob_damaged: checkDisk,
   blob_partial: 'Fetch it again under Transfers.',
   blob_tagged: 'Remove the tags, folders or keys that refer to it first.',
+  config_unavailable: checkSources,
+  config_unreplicated: 'No other node has its content yet. Keep this node running until one does.',
   database_damaged: checkDisk,
   doc_clock: 'Run “firn doctor” to check the clocks.',
   doc_read_only: 'Join it again with a write ticket.',

@@ -22,6 +22,7 @@ import { titleOf } from './names.js';
  * @property {Rest.Storage | null} storage
  * @property {Member[] | null} machines
  * @property {Rest.Image[] | null} [images]
+ * @property {Rest.ListedConfig[] | null} [configs]
  * @property {Rest.Transfer[] | null} transfers
  * @property {(Rest.File | Rest.Blob)[] | null} [files] at least those of the failed transfers
  * @property {string[]} [dismissed] the ids of failed transfers
@@ -169,6 +170,21 @@ function ofImages({ parts, images }) {
 }
 
 /** @type {(known: Known) => Issue[]} */
+function ofConfigs({ configs }) {
+  const failed = (configs ?? []).filter((it) => it.followers.failed > 0);
+  if (!failed.length) return [];
+  const [{ name, revision, followers }] = failed;
+  return [{
+    tone: 'warn', action: 'View configurations',
+    remedy: 'Read the reason, and then publish a corrected revision or roll back.',
+    ...failed.length === 1
+      ? { text: `${count(followers.failed, 'follower')} could not apply revision ${revision} of ${name}.`,
+        href: `#/configurations/${name}` }
+      : { text: `Some followers could not apply ${listed(failed.map((it) => it.name))}.`, href: '#/configurations' },
+  }];
+}
+
+/** @type {(known: Known) => Issue[]} */
 const ofStorage = ({ storage }) => (storage && storageUsage(storage).isFull ? [{
   tone: 'warn', text: `Storage is almost full: ${size(storage.free)} free.`,
   remedy: `Delete files or old images, or ${storage.quota ? 'raise the setting store.quota' : 'enlarge the disk'}.`,
@@ -231,7 +247,7 @@ function ofTransfers(known) {
 
 /** The most severe first. @type {(known: Known) => Issue[]} */
 export const issuesOf = (known) => [
-  ofP2p, ofAccess, ofCluster, ofParts, ofStorage, ofOffline, ofFullNodes, ofImages, ofTransfers,
+  ofP2p, ofAccess, ofCluster, ofParts, ofStorage, ofOffline, ofFullNodes, ofImages, ofConfigs, ofTransfers,
 ].flatMap((find) => find(known)).sort((a, b) => Number(b.tone === 'bad') - Number(a.tone === 'bad'));
 
 /**

@@ -51,6 +51,9 @@ const eventTexts = {
   channel: (d) => `${d.name}:${d.channel} ${d.version ? `points to ${d.version}` : 'deleted'}`,
   replicas: (d) => `${d.name}:${d.version} has ${d.online} of ${d.wanted} replicas`,
   member: (d) => `${peerOf(d)}: ${d.news}`,
+  config: (d) => (d.news === 'deleted' ? `${d.name} deleted`
+    : `${d.name}: revision ${d.revision} ${d.news}${d.node ? ` on ${d.node_name || peerName(d.node)}` : ''}`),
+  service: (d) => `${d.name} ${d.news} on ${d.node_name || peerName(d.node)}`,
   request_failed: (d) => `The request ${d.request_id} failed with status ${d.status}`,
   reset: (d) => `events were lost${d.reason ? `: ${d.reason}` : ''}`,
 };

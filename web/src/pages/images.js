@@ -1,6 +1,6 @@
 // The list of images, with the replicas of the most notable version. An address with a name shows
 // that image instead.
-import { useEffect, useRef, useState } from 'preact/hooks';
+import { useRef, useState } from 'preact/hooks';
 import { html } from 'htm/preact';
 import { count, size } from '../lib/format.js';
 import { descriptionOf, latestOf, missingOf } from '../lib/images.js';
@@ -11,7 +11,7 @@ import { Button, Command, CopyButton, withText } from '../components/controls.js
 import { addImage, Additions, useAdditions } from '../components/image_add.js';
 import { ImagePage, replicaBadge, useImages, usersText } from '../components/image_page.js';
 import { Rollout } from '../components/image_rollout.js';
-import { Card, Empty, Page, Pending, Table } from '../components/page.js';
+import { Card, Empty, Page, Pending, Table, useFocusAfterLink } from '../components/page.js';
 
 /** @typedef {{ latest: Rest.Image, versions: Rest.Image[] }} Row */
 
@@ -72,9 +72,6 @@ function ImageList() {
 
 export function Images() {
   const [name, word] = route.value.parts;
-  useEffect(() => {
-    // The link that was followed no longer exists.
-    if (name && document.activeElement === document.body) document.getElementById('main')?.focus();
-  }, [name]);
+  useFocusAfterLink(name);
   return name ? html`<${ImagePage} key=${name} name=${name} word=${word} />` : html`<${ImageList} />`;
 }

@@ -1,18 +1,20 @@
-// Logs: the lines of all nodes, merged by time.
+// Logs: the lines of all nodes, merged by time. Those of an offline node come from its log holders.
 import { useEffect, useMemo, useState } from 'preact/hooks';
 import { html } from 'htm/preact';
-import { count, visible } from '../lib/format.js';
-import { logReader, tickMs } from '../lib/log_reader.js';
+import { compare, count, visible } from '../lib/format.js';
+import { logReader, shippedBy, tickMs } from '../lib/log_reader.js';
 import { machine } from '../lib/machine.js';
 import { asProblem, call } from '../api/client.js';
 import { curl, routes } from '../api/routes.js';
+import { useLoad } from '../state/loading.js';
 import { whyNotForward } from '../state/login.js';
 import { machines, watchMachines } from '../state/machines.js';
-import { node } from '../state/node.js';
+import { isOlderNode, node } from '../state/node.js';
 import { hrefOf, route } from '../state/page.js';
 import { watchPeers, withNames } from '../state/peers.js';
-import { Badge, Button, CopyButton, withText } from '../components/controls.js';
+import { ask, Badge, Button, CopyButton, Field } from '../components/controls.js';
 import { SearchField } from '../components/key_list.js';
+import { ShippedText } from '../components/lists.js';
 import { Card, Empty, Page } from '../components/page.js';
 /** @import { Filter, Line } from '../lib/log_reader.js' */
 
@@ -20,6 +22,8 @@ const levels = [['', 'All levels'], ['info', 'Info and above'], ['warn', 'Warnin
   ['error', 'Errors']];
 /** @type {Record<string, string>} */
 const tones = { warn: 'warn', error: 'bad' };
+const mostOffline = 5; // whose shipped lines are read; each request may take seconds
+const removed = '?'; // the choice that asks for a name
 const timeFormat = new Intl.DateTimeFormat(undefined, { month: 'short', day: 'numeric',
   hour: '2-digit', minute: '2-digit', second: '2-digit', hourCycle: 'h23' });
 
@@ -55,16 +59,21 @@ const namesOf = (list) => new Intl.ListFormat('en').format([...list.slice(0, 5).
   ...list.length > 5 ? [`${list.length - 5} more`] : []]);
 
 /**
+ * It shows `value` again if `onText` does not accept the choice.
  * @param {{ label: string, value: string, options: string[][], onText: (text: string) => void }} props
  */
 const Choice = ({ label, value, options, onText }) => html`
-  <select class="narrow" aria-label=${label} value=${value} onChange=${withText(onText)}>
+  <select class="narrow" aria-label=${label} value=${value}
+    onChange=${(/** @type {{ currentTarget: HTMLSelectElement }} */ { currentTarget: select }) => {
+      onText(select.value);
+      select.value = value;
+    }}>
     ${options.map(([it, text = it]) => html`<option key=${it} value=${it}>${text}</option>`)}</select>`;
 
 /** @param {{ lines: Line[], names: Map<string, string> }} props */
 const Lines = ({ lines, names }) => html`
   <ol class="log" aria-label="Lines, newest first">${lines.map((line) => html`
-    <li key=${`${line.node} ${line.seq}`}>
+    <li key=${`${line.node} ${line.time} ${line.seq}`}>
       <time class="num muted" datetime=${line.time} title=${line.time}>${timeFormat.format(new Date(line.time))}</time>
       <strong class="cut">${names.get(line.node)}</strong>
       <span class=${`state ${tones[line.level] ?? ''}`}>${line.level}</span>
@@ -72,45 +81,81 @@ const Lines = ({ lines, names }) => html`
       <code class="wrap">${withNames(line.text)}</code>
     </li>`)}</ol>`;
 
+const askForName = () => ask({
+  title: 'Log of a removed node', confirm: 'Show log',
+  body: html`<${Field} label="Name or id" name="name" required
+    hint="Other nodes may still hold the warnings and errors that it shipped." />`,
+});
+
+/** Where the lines of the shown node would survive it. */
+function Shipping() {
+  const { data } = useLoad(async () => (isOlderNode() ? null : call('GET', routes.logShipping())), { keys: [!node.value] });
+  const name = visible(node.value?.name);
+  return data && html`
+    ${data.disk_error && html`<p class="note warn">${name} cannot write its log to disk: ${visible(data.disk_error)}.</p>`}
+    ${data.error ? html`<p class="note warn">No other node has the latest lines of ${name}: ${visible(data.error)}.</p>`
+      : data.holders.length > 0 && html`<p class="hint">${name} ships its lines from the level ${data.ship_level} to ${
+        namesOf(data.holders)}.${data.dropped_lines > 0 && ` It has dropped ${count(data.dropped_lines, 'line')}.`}</p>`}`;
+}
+
+/** "#/logs/TEXT" is a search, and "#/logs/of/NODE" the log of one node. */
+function readAddress() {
+  const [first = '', of] = route.value.parts;
+  return of ? { search: '', of } : { search: first, of: null };
+}
+
 export function Log() {
   useEffect(watchMachines, []);
   useEffect(watchPeers, []); // their names
-  const [choice, setChoice] = useState(/** @type {string | null} */ (null));
+  const { search, of } = readAddress();
+  const [choice, setChoice] = useState(of);
   const [level, setLevel] = useState('');
   const [subject, setSubject] = useState('');
-  const [text, setText] = useState(route.value.part);
+  const [text, setText] = useState(search);
   const [isPaused, setPaused] = useState(false);
-  useEffect(() => setText(route.value.part), [route.value.part]);
+  useEffect(() => setText(search), [search]);
+  useEffect(() => setChoice(of), [of]);
 
   const all = knownNodes();
   const whyOnlySelf = all.length > 1 ? whyNotForward() : '';
   const allowed = whyOnlySelf ? all.filter((it) => it.self) : all;
   // The page of another node starts with the log of that node.
   const chosen = choice ?? (machine && (node.value?.id ?? all.find((it) => it.name === machine)?.id ?? machine));
-  const wanted = allowed.filter((it) => !chosen || it.id === chosen);
+  /** A chosen node that is not a member. @type {typeof all} */
+  const former = chosen && machines.value && !whyOnlySelf && !all.some((it) => it.id === chosen)
+    ? [{ id: chosen, name: chosen, self: false }] : [];
+  const wanted = [...allowed, ...former].filter((it) => !chosen || it.id === chosen);
   const online = wanted.filter((it) => it.self || (it.state ? it.state !== 'offline' : it.connected));
-  const reader = useLogs({ level, subject, text: text.trim() }, chosen, online.map((it) => it.id), isPaused);
-
   const offline = wanted.filter((it) => !online.includes(it));
-  const failed = online.filter((it) => reader.sources.get(it.id)?.error);
-  const unread = online.filter((it) => !reader.sources.get(it.id)?.dueMs).length;
+  const held = offline.toSorted((a, b) => compare(a.last_seen, b.last_seen, true)).slice(0, mostOffline)
+    .map((it) => ({ ...it, id: shippedBy(it.id) }));
+  const asked = [...online, ...held];
+  const reader = useLogs({ level, subject, text: text.trim() }, chosen, asked.map((it) => it.id), isPaused);
+  /** @param {string} name */
+  const choose = (name) => setChoice(all.find((it) => it.name === name)?.id ?? name);
+
+  const shipped = held.flatMap((it) => reader.sources.get(it.id)?.shipped ?? []);
+  const failed = asked.filter((it) => reader.sources.get(it.id)?.error);
+  const unread = asked.filter((it) => !reader.sources.get(it.id)?.dueMs).length;
   const roundS = Math.ceil((online.length * tickMs) / 1000);
   const notes = [
     whyOnlySelf && `Only the log of ${namesOf(allowed)} is shown. ${whyOnlySelf}`,
-    offline.length > 0 && `New lines of ${namesOf(offline)} are missing, because ${
+    offline.length > former.length && `New lines of ${namesOf(offline)} are missing, because ${
       offline.length > 1 ? 'these nodes are' : 'that node is'} offline.`,
+    offline.length > held.length && 'Select an offline node to read the lines that it has shipped.',
     failed.length > 0 && `The log of ${namesOf(failed)} cannot be read. ${
       asProblem(reader.sources.get(failed[0].id)?.error).message}`,
     reader.hasGap && 'Some lines were overwritten before they could be read.',
   ].filter(Boolean);
   const subjects = new Set([...reader.subjects, ...reader.lines.map((it) => it.subject), subject]);
-  const names = new Map(all.map((it) => [it.id, visible(it.name)]));
+  const names = new Map([...all, ...former.map((it) => ({ ...it, name: shipped[0]?.name ?? it.name }))]
+    .map((it) => [it.id, visible(it.name)]));
   // Most responses contain no new line, and 500 rows are too many to render for each response.
   const lines = useMemo(() => html`<${Lines} lines=${reader.lines} names=${names} />`, [reader.lines]);
   const isLoading = !wanted.length || unread > 0;
 
   return html`
-    <${Page} title="Logs" about="The latest lines that each node keeps in memory, newest first." actions=${html`
+    <${Page} title="Logs" about="The latest lines of each node, newest first." actions=${html`
       <${Button} href=${hrefOf('events')}>Events<//>
       <${Button} icon="download" href=${routes.diag({ download: 'firn-report.json' })} download="firn-report.json"
         title="Diagnostics for a bug report, without passwords or keys">Save a report<//>
@@ -119,21 +164,26 @@ export function Log() {
       <${Card} className="logs" actions=${html`
         <${SearchField} label="Search the logs" placeholder="Text or request id" maxlength="66"
           value=${text} onText=${setText} />
-        <${Choice} label="Node" value=${chosen} onText=${setChoice}
-          options=${[['', 'All nodes'], ...allowed.map((it) => [it.id, visible(it.name)])]} />
+        <${Choice} label="Node" value=${chosen}
+          onText=${async (/** @type {string} */ id) => choose(id === removed ? (await askForName())?.name.trim() ?? chosen : id)}
+          options=${[['', 'All nodes'], ...[...allowed, ...former].map((it) => [it.id, names.get(it.id)]),
+            ...whyNotForward() ? [] : [[removed, 'A removed node…']]]} />
         <${Choice} label="Level" value=${level} onText=${setLevel} options=${levels} />
         <${Choice} label="Subject" value=${subject} onText=${setSubject}
           options=${[['', 'All subjects'], ...[...subjects].filter(Boolean).sort().map((it) => [it])]} />
         <span class="spring"></span>
         ${unread > 0 ? html`<${Badge} tone="busy">Reading ${count(unread, 'node')}<//>`
           : isPaused ? html`<${Badge} tone="warn">Paused<//>`
-          : html`<${Badge} tone="good">Live${roundS > 2 && `, each node every ${roundS} s`}<//>`}
+          : online.length > 0 && html`<${Badge} tone="good">Live${roundS > 2 && `, each node every ${roundS} s`}<//>`}
         <${CopyButton} text=${curl('GET', routes.logs({ level, subject, text }))} what="Curl command" label="curl" />`}>
         ${notes.length > 0 && html`<p class="note warn" role="status">${notes.join(' ')}</p>`}
+        ${shipped.map((it) => html`<p class="hint" key=${it.id}><${ShippedText} of=${it} /></p>`)}
+        ${wanted.some((it) => it.id === node.value?.id) && html`<${Shipping} />`}
         ${reader.lines.length ? lines
           : isLoading ? html`<p class="muted">Loading…</p>` : html`
-          <${Empty} icon="logs" title="No lines match.">A node logs every request, with its id, only
-            while its setting <code>log.level</code> is <code>debug</code>.<//>`}
+          <${Empty} icon="logs" title="No lines match.">${online.length ? html`A node logs every request, with its id, only
+            while its setting <code>log.level</code> is <code>debug</code>.`
+            : html`A node ships only the lines from its setting <code>log.ship_level</code> upwards.`}<//>`}
         ${reader.isCut && html`<p class="hint">Older lines are not shown. Filter or search to find them.</p>`}
       <//>
     <//>`;

@@ -1,7 +1,7 @@
 // The first page: the health of the cluster, its problems, the topology and recent activity.
 import { useEffect } from 'preact/hooks';
 import { html } from 'htm/preact';
-import { call } from '../api/client.js';
+import { call, callAll } from '../api/client.js';
 import { routes } from '../api/routes.js';
 import { ago, count, percent } from '../lib/format.js';
 import { happenings } from '../lib/happened.js';
@@ -127,22 +127,16 @@ const readFailedFiles = async (hashes) => (hashes ? (await call('GET', routes.fi
 
 const mostHashes = 100; // in one request
 
-async function readImages() {
-  /** @type {Rest.Image[]} */
-  const all = [];
-  for (let cursor = whyNot('images:read') ? null : ''; cursor !== null;) {
-    const page = await call('GET', routes.images({ limit: 1000, cursor }));
-    all.push(...page.items);
-    cursor = page.next;
-  }
-  return all;
-}
+const readImages = async () => (whyNot('images:read') ? [] : callAll(routes.images));
+
+const readConfigs = async () => (isOlderNode() || whyNot('configs:read') ? [] : callAll(routes.configurations));
 
 const mostBeside = 60; // the topology of more nodes needs the full width
 
 export function Overview() {
   for (const watch of [watchHealth, watchNode, watchStorage, watchMachines, watchPeers]) useEffect(watch, []);
   const { data: images } = useLoad(readImages, { on: ['peer', 'tag'] });
+  const { data: configs } = useLoad(readConfigs, { on: ['config'], keys: [!node.value] });
   const { data: files } = useLoad(readNewestFiles,
     { on: ['blob_added', 'blob_removed', 'blob_state', 'tag'], keys: [!node.value] });
   const failedHashes = isOlderNode() ? ''
@@ -150,7 +144,7 @@ export function Overview() {
   const { data: failedFiles } = useLoad(() => readFailedFiles(failedHashes),
     { on: ['blob_added', 'blob_state'], keys: [failedHashes] });
   const known = node.value && {
-    node: node.value, parts: parts.value, storage: storage.value, machines: expected.value, images,
+    node: node.value, parts: parts.value, storage: storage.value, machines: expected.value, images, configs,
     transfers: transfers.value, files: failedFiles, dismissed: dismissed.value, now: now.value,
     host: location.hostname,
   };

@@ -15,7 +15,7 @@ import { wantedLogin } from './login.js';
 export const eventTypes = [
   'blob_added', 'blob_removed', 'blob_state', 'transfer', 'tag', 'peer',
   'discovery', 'p2p', 'doc', 'access', 'task_error', 'image', 'channel', 'replicas', 'member',
-  'request_failed', 'reset',
+  'config', 'service', 'request_failed', 'reset',
 ];
 
 /** @typedef {'waiting' | 'live' | 'lost'} Connection */

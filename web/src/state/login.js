@@ -80,16 +80,23 @@ export async function loadSession() {
   if (session.value?.kind === 'nobody') requireLogin();
 }
 
+/** The scopes that no other role has. Nodes do not forward their requests. */
+const adminScopes = ['admin', 'configs:follow', 'configs:publish', 'services:call'];
+
+/** @type {(held: string, scope: Rest.Scope) => boolean} as in server/node/acl.c */
+const implies = (held, scope) => held === scope || held === 'admin' ||
+  (scope === 'configs:read' && /^(blobs:read$|configs:)/.test(held));
+
 /**
  * Why the user may not do what needs `scope`, as a sentence; '' if the user may. `isLocal` marks
  * a request that nodes do not forward. If the login is unknown, the node's response decides.
  * @type {(scope: Rest.Scope, isLocal?: boolean) => string}
  */
-export function whyNot(scope, isLocal = scope === 'admin') {
+export function whyNot(scope, isLocal = adminScopes.includes(scope)) {
   if (machine && isLocal) return 'This is possible only in the node’s own dashboard.';
   const scopes = session.value?.scopes;
-  if (!scopes || scopes.includes(scope) || scopes.includes('admin')) return '';
-  if (scope === 'admin' || scope === 'import') return 'This needs the admin role.';
+  if (!scopes || scopes.some((held) => implies(held, scope))) return '';
+  if (adminScopes.includes(scope) || scope === 'import') return 'This needs the admin role.';
   return `This needs the ${scope.endsWith('read') ? 'viewer' : 'operator'} role${
     machine && ', and a node that accepts such requests from other nodes'}.`;
 }

@@ -15,8 +15,8 @@ import { asProblem } from '../api/client.js';
 /** @typedef {{ name: string, title: string, of?: string }} Page */
 
 /** The pages of the sidebar. @type {Page[]} */
-export const pages = ['Overview', 'Nodes', 'Images', 'Files', 'Transfers', 'Keys', 'Access',
-  'Settings', 'Logs'].map((title) => ({ name: title.toLowerCase(), title }));
+export const pages = ['Overview', 'Nodes', 'Images', 'Files', 'Transfers', 'Keys',
+  'Configurations', 'Services', 'Access', 'Settings', 'Logs'].map((title) => ({ name: title.toLowerCase(), title }));
 
 /** `of` is the page of the sidebar that each belongs to. @type {Page[]} */
 export const morePages = [

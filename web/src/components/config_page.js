@@ -1,0 +1,147 @@
+// The page of one configuration: its followers and its revisions.
+import { html } from 'htm/preact';
+import { byUrgency, countsOf, followerTones, progressOf } from '../lib/configs.js';
+import { count, size, visible } from '../lib/format.js';
+import { changedElsewhere } from '../lib/problems.js';
+import { call, callAll } from '../api/client.js';
+import { routes } from '../api/routes.js';
+import { edit } from '../state/lists.js';
+import { useLoad } from '../state/loading.js';
+import { go, hrefOf, say } from '../state/page.js';
+import { ask, Badge, Button, Command, confirmLoss, Field } from './controls.js';
+import { NodeLink, nodeNameOf, useFew, When } from './lists.js';
+import { Card, Empty, Page, Pending, Table } from './page.js';
+/** @import { Columns } from './lists.js' */
+/** @import { Counts } from '../lib/configs.js' */
+
+const scope = 'configs:publish';
+const mostFollowers = 12; // shown at first, so that the revisions stay within reach
+
+/** The events after which the list or the page of a configuration may be out of date. */
+export const configEvents = ['config', 'member', 'edited'];
+
+/** @param {Counts} counts */
+export function progressBadge(counts) {
+  const { tone, text } = progressOf(counts);
+  return html`<${Badge} tone=${tone}>${text}<//>`;
+}
+
+/** @param {Rest.ConfigRevision} it */
+export const contentText = (it) => `${count(it.files, 'file')}, ${size(it.bytes)}`;
+
+// ---- actions ----------------------------------------------------------------
+
+/**
+ * Sends a change that fails if another revision was published after `current` was shown.
+ * @type {(method: string, path: string, current: Rest.ConfigRevision, body?: unknown) => Promise<boolean>}
+ */
+const changeIfCurrent = (method, path, current, body) =>
+  edit(call(method, path, body, { 'If-Match': `"${current.revision}"` })).then(() => true, (error) => {
+    if (error.status === 412) say('Nothing was changed', changedElsewhere);
+    else if (error.code === 'config_unreplicated') say('The revision was published', error.hint);
+    else throw error;
+    return false;
+  });
+
+/** @type {(name: string, to: Rest.ConfigRevision, current: Rest.ConfigRevision) => unknown} */
+const rollBack = (name, { revision }, current) => ask({
+  title: `Roll back ${name} to revision ${revision}?`, confirm: 'Roll back',
+  body: html`
+    <p>The content of revision ${revision} is published again as a new revision. Every follower applies it
+      immediately, and runs its commands.</p>
+    <${Field} label="Message (optional)" name="message" />`,
+  async run({ message }) {
+    if (await changeIfCurrent('POST', routes.configRollback(name), current, { revision, message: message || undefined }))
+      say(`${name} was rolled back to revision ${revision}`);
+  },
+});
+
+/** @type {(name: string, current: Rest.ConfigRevision) => unknown} */
+const deleteConfig = (name, current) => confirmLoss({
+  title: `Delete the configuration ${name}?`, confirm: 'Delete',
+  lost: 'All its revisions are deleted on all nodes, and cannot be restored. Followers keep the files that they have.',
+  async run() {
+    if (await changeIfCurrent('DELETE', routes.configuration(name), current)) go('configurations');
+  },
+});
+
+/** @type {(name: string, follower: Rest.ConfigFollower) => unknown} */
+const forget = (name, follower) => ask({
+  title: `Forget the follower on ${nodeNameOf(follower)}?`, confirm: 'Forget',
+  body: html`<p class="wrap">Only the status of ${visible(follower.path)} is removed; its files stay. A follower
+    that is still running appears again with its next report.</p>`,
+  run: () => edit(call('DELETE', routes.configFollowers(name, { node: follower.node, path: follower.path }))),
+});
+
+// ---- cards ------------------------------------------------------------------
+
+/** @param {Rest.ConfigFollower} it */
+const stateOf = (it) => html`
+  <${Badge} tone=${followerTones[it.state]}>${it.state}<//>
+  ${it.error && html`<pre class="follower-error" tabindex="0">Revision ${it.failed_revision}: ${
+    it.error.trim().split('\n').map((line) => visible(line.replaceAll('\t', ' '))).join('\n')}</pre>`}`;
+
+/** @param {{ name: string, followers: Rest.ConfigFollower[] }} props */
+function Followers({ name, followers }) {
+  const { few, toggle } = useFew(followers.toSorted(byUrgency), mostFollowers);
+  /** @type {Columns<Rest.ConfigFollower>} */
+  const columns = [
+    { title: 'Node', cell: (it) => html`<${NodeLink} ...${it} />` },
+    { title: 'Path', cell: (it) => html`<code class="wrap">${visible(it.path)}</code>` },
+    { title: 'Revision', cell: (it) => it.revision ?? 'none' },
+    { title: 'State', cell: stateOf },
+    { title: 'Reported', className: 'extra', cell: (it) => html`<${When} time=${it.reported} />` },
+    { cell: (it) => html`<${Button} kind="small" scope=${scope} onClick=${() => forget(name, it)}
+      aria-label=${`Forget ${visible(it.path)} on ${nodeNameOf(it)}`}>Forget<//>` },
+  ];
+  return html`
+    <${Card} title="Followers" className="followers" actions=${progressBadge(countsOf(followers))}>
+      ${few.length > 0 && html`<${Table} label="Followers" columns=${columns} rows=${few}
+        keyOf=${(/** @type {Rest.ConfigFollower} */ it) => it.node + it.path} />`}
+      ${toggle}
+      <p class="muted">To keep a path equal to the current revision, run this on any node:</p>
+      <${Command} text=${`firn follow ${name} PATH`} />
+    <//>`;
+}
+
+/** @param {{ name: string, revisions: Rest.ConfigRevision[] }} props */
+function Revisions({ name, revisions }) {
+  const [current] = revisions;
+  /** @type {Columns<Rest.ConfigRevision>} */
+  const columns = [
+    { title: 'Revision', cell: (it) => html`${it.revision}${it === current && html` <span class="tag">current</span>`}` },
+    { title: 'Message', className: 'wrap', cell: (it) => [it.rollback_of && `Rollback to ${it.rollback_of}`,
+      visible(it.message)].filter(Boolean).join(': ') || '–' },
+    { title: 'Content', cell: (it) => html`<a download=${`${name}-${it.revision}.tar`} title="Download as a tar archive"
+      href=${routes.configContent(name, { revision: it.revision, format: 'tar' })}>${contentText(it)}</a>` },
+    { title: 'Publisher', cell: (it) => `${it.by ? `${visible(it.by)} on ` : ''}${nodeNameOf(it)}` },
+    { title: 'Published', cell: (it) => html`<${When} time=${it.published} />` },
+    { cell: (it) => it !== current && html`<${Button} kind="small" scope=${scope}
+      why=${it.hash === current.hash ? 'The current revision has the same content.' : ''}
+      aria-label=${`Roll back to revision ${it.revision}`} onClick=${() => rollBack(name, it, current)}>Roll back<//>` },
+  ];
+  return html`
+    <${Card} title="Revisions">
+      <${Table} label="Revisions" columns=${columns} rows=${revisions}
+        keyOf=${(/** @type {Rest.ConfigRevision} */ it) => it.revision} /><//>`;
+}
+
+/** @param {{ name: string }} props */
+export function ConfigPage({ name }) {
+  const loaded = useLoad(() => Promise.all([
+    callAll((filter) => routes.configRevisions(name, filter)),
+    callAll((filter) => routes.configFollowers(name, filter)),
+  ]), { on: configEvents });
+  const isAbsent = loaded.problem?.code === 'config_not_found';
+  const [revisions = [], followers = []] = (!isAbsent && loaded.data) || [];
+  const [current] = revisions;
+  return html`
+    <${Page} title=${visible(name)} back=${{ href: hrefOf('configurations'), title: 'Configurations' }}
+      about=${current && `Revision ${current.revision} is current: ${contentText(current)}.`}
+      actions=${current && html`<${Button} icon="trash" scope=${scope} onClick=${() => deleteConfig(name, current)}>Delete<//>`}>
+      ${isAbsent ? html`<${Card}><${Empty} icon="configurations" title="No configuration has this name.">
+          It may have been deleted.<//><//>`
+        : (!loaded.data || loaded.problem) && html`<${Pending} of=${loaded} what="the configuration" />`}
+      ${current && html`<${Followers} name=${name} followers=${followers} /><${Revisions} name=${name} revisions=${revisions} />`}
+    <//>`;
+}
