@@ -8,6 +8,8 @@
 
 #include "cli/util/cli.h"
 
+#define DEMO_CHILDREN_MAX 8
+
 enum demo_name { ATLAS, BIRCH, CEDAR, ELM, GROVE, DEMO_NODES };
 
 struct demo_node {
@@ -21,7 +23,8 @@ struct demo {
     char dir[PATH_MAX];     /* "": not created */
     char program[PATH_MAX]; /* path of firnd */
     struct demo_node nodes[DEMO_NODES];
-    pid_t lock_holder; /* 0: not started */
+    pid_t children[DEMO_CHILDREN_MAX]; /* those that run beside the nodes */
+    size_t children_len;
     unsigned release;  /* the minor number of the latest rolled-out version */
 };
 
@@ -33,6 +36,13 @@ ERR_RESULT enum err demo_start(struct demo *d, struct errmsg *em);
 
 /* End all processes, and delete the directory. */
 void demo_stop(struct demo *d);
+
+/* Make the calling child process end with the demo, and clear its environment, so that the
+ * settings and logins for another node do not apply. Returns false if that fails. */
+bool demo_isolate_child(void);
+
+/* demo_stop() will end this process before the nodes. A `pid` of -1 is ignored. */
+void demo_add_child(struct demo *d, pid_t pid);
 
 /* Start `firn` with the NULL-terminated `args` as the owner of a node. Its standard error goes to
  * the descriptor `errors`, or nowhere if that is -1. Returns the pid, or -1. */
@@ -46,9 +56,15 @@ ERR_RESULT enum err demo_run(const struct demo_node *n, const char *const *args,
 /* Returns false after Ctrl-C. */
 bool demo_sleep(unsigned ms);
 
+/* ---- service.c ---- */
+
+/* Start an HTTP server on 127.0.0.1, at a port that the system chooses. */
+ERR_RESULT enum err demo_start_service(struct demo *d, unsigned *port,
+                                       struct errmsg *em);
+
 /* ---- samples.c ---- */
 
-/* Add the files, images and keys, and start the first rollout. */
+/* Add the files, images, keys, a configuration and a service, and start the first rollout. */
 ERR_RESULT enum err demo_add_samples(struct demo *d, struct errmsg *em);
 
 /* Start another rollout whenever the previous one has ended, until Ctrl-C. */

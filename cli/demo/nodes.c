@@ -1,4 +1,5 @@
 /* The processes of the demo: its nodes, and the commands that fill them. */
+#include <assert.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <ftw.h>
@@ -37,9 +38,7 @@ bool demo_sleep(unsigned ms)
     return !interrupt_seen();
 }
 
-/* Runs in a child process. The environment is cleared, so that the settings and logins for another
- * node do not apply. */
-static bool isolate_child(void)
+bool demo_isolate_child(void)
 {
     char path[PATH_MAX];
 
@@ -54,6 +53,13 @@ static void wait_for_exit(pid_t pid)
 {
     while (pid > 0 && waitpid(pid, NULL, 0) < 0 && errno == EINTR)
         continue;
+}
+
+void demo_add_child(struct demo *d, pid_t pid)
+{
+    assert(d->children_len < DEMO_CHILDREN_MAX);
+    if (pid > 0)
+        d->children[d->children_len++] = pid;
 }
 
 /* ---- commands ---- */
@@ -74,7 +80,7 @@ pid_t demo_spawn(const struct demo_node *n, const char *const *args, int errors)
     if (null >= 0 && dup2(null, STDIN_FILENO) >= 0 &&
         dup2(null, STDOUT_FILENO) >= 0 &&
         dup2(errors >= 0 ? errors : null, STDERR_FILENO) >= 0 &&
-        isolate_child() && setenv("FIRN_URL", n->url, 1) == 0 &&
+        demo_isolate_child() && setenv("FIRN_URL", n->url, 1) == 0 &&
         setenv("FIRN_DATA_DIR", n->data_dir, 1) == 0)
         execv("/proc/self/exe", (char *const *)argv);
     _exit(127);
@@ -139,7 +145,7 @@ static _Noreturn void become_node(const struct demo *d, int n, int out)
     if (strlen(d->dir) <= NBD_DIR_MAX)
         snprintf(nbd, sizeof nbd, "--nbd.listen=unix:%s/%s.nbd", d->dir,
                  plan[n].name);
-    if (isolate_child())
+    if (demo_isolate_child())
         execlp(d->program, "firnd", "--config=/dev/null", dir, name, labels,
                nbd, "--http.listen=127.0.0.1:0", "--http.local_forwarding=true",
                "--p2p.listen=127.0.0.1:0", "--discovery.mdns.enabled=false",
@@ -275,9 +281,10 @@ static int remove_one(const char *path, const struct stat *st, int type,
 
 void demo_stop(struct demo *d)
 {
-    if (d->lock_holder > 0)
-        kill(d->lock_holder, SIGTERM);
-    wait_for_exit(d->lock_holder);
+    for (size_t i = 0; i < d->children_len; i++)
+        kill(d->children[i], SIGTERM);
+    for (size_t i = 0; i < d->children_len; i++)
+        wait_for_exit(d->children[i]);
     for (int i = 0; i < DEMO_NODES; i++)
         if (d->nodes[i].pid > 0)
             kill(d->nodes[i].pid, SIGTERM);

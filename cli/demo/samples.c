@@ -237,6 +237,41 @@ static const struct demo_step limits[] = {
     {0},
 };
 
+/* These commands run until the demo ends. */
+static const struct demo_step background[] = {
+    {CEDAR, {"kv", "lock", "nightly-backup", "--", "sleep", "1000000"}},
+    {BIRCH, {"follow", "nginx", "birch-conf.d"}},
+    {CEDAR, {"follow", "nginx", "cedar-conf.d"}},
+    {ELM, {"follow", "nginx", "elm-conf.d"}},
+    {0},
+};
+
+static enum err publish_site(struct demo *d, unsigned port, const char *message,
+                             struct errmsg *em)
+{
+    FILE *file;
+
+    (void)mkdir("conf.d", 0755); /* a failure shows when the file is written */
+    file = fopen("conf.d/site.conf", "we");
+    if (file != NULL)
+        fprintf(file, "server {\n    listen %u;\n}\n", port);
+    if (file == NULL || fclose(file) != 0)
+        return cli_result(err_from_errno(errno), em, "write a sample");
+    return RUN(ATLAS, "publish", "nginx", "conf.d", "--message", message);
+}
+
+static enum err add_service(struct demo *d, struct errmsg *em)
+{
+    unsigned port = 0;
+    enum err e = demo_start_service(d, &port, em);
+    char address[32];
+
+    snprintf(address, sizeof address, "http://127.0.0.1:%u", port);
+    if (e == ERR_OK)
+        e = RUN(ATLAS, "services", "add", "hello", address);
+    return e == ERR_OK ? RUN(ELM, "services", "add", "hello", address) : e;
+}
+
 enum err demo_add_samples(struct demo *d, struct errmsg *em)
 {
     enum err e = write_samples(em);
@@ -246,15 +281,18 @@ enum err demo_add_samples(struct demo *d, struct errmsg *em)
     if (e == ERR_OK)
         e = run_steps(d, content, em);
     if (e == ERR_OK)
+        e = publish_site(d, 8080, "Add the site", em);
+    if (e == ERR_OK)
+        e = publish_site(d, 80, "Use the standard port", em);
+    if (e == ERR_OK)
+        e = add_service(d, em);
+    if (e == ERR_OK)
         e = wait_for_base(d, em);
     if (e == ERR_OK)
         e = run_steps(d, limits, em);
     if (e != ERR_OK)
         return e;
-    d->lock_holder =
-        demo_spawn(&d->nodes[CEDAR],
-                   (const char *const[]){"kv", "lock", "nightly-backup", "--",
-                                         "sleep", "1000000", NULL},
-                   -1);
+    for (const struct demo_step *s = background; s->args[0] != NULL; s++)
+        demo_add_child(d, demo_spawn(&d->nodes[s->node], s->args, -1));
     return add_release(d, em);
 }

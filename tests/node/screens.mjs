@@ -11,15 +11,16 @@ import { startShowcase } from './lib/showcase.mjs';
 
 /** The address of each picture. ":name" stands for an id in the cluster. */
 const addresses = {
-  overview: '/', nodes: '/nodes', 'nodes-one': '/nodes/:node',
+  overview: '/', nodes: '/nodes', 'nodes-one': '/nodes/:node', 'nodes-discovery': '/nodes/discovery',
   images: '/images', 'images-one': '/images/debian/13',
   files: '/files', 'files-one': '/files/:file', 'files-folder': '/files/:folder/browse',
   transfers: '/transfers', 'transfers-done': '/transfers/done', 'transfers-limits': '/limits',
   keys: '/keys', 'keys-locks': '/keys/locks', 'keys-docs': '/docs', 'keys-one': '/docs/:doc',
+  configurations: '/configurations', 'configurations-one': '/configurations/nginx', services: '/services',
   access: '/access', 'access-tokens': '/access/tokens', 'access-invitations': '/access/invitations',
   'access-shares': '/access/shares', 'access-audit': '/access/audit',
   settings: '/settings', 'settings-node': '/node',
-  logs: '/logs', events: '/events', api: '/api',
+  logs: '/logs', 'logs-one': '/logs/of/:offline', events: '/events', api: '/api',
 };
 
 const options = Object.fromEntries(process.argv.slice(2).map((arg) => arg.replace('--', '').split('=')));

@@ -57,6 +57,25 @@ async function addKeys(scope, [atlas, birch]) {
   return id;
 }
 
+/** Grove has the first revision only, and the second one fails on elm. Nothing listens for the services. */
+async function addConfigsAndServices(scope, nodes) {
+  const [atlas, birch, cedar, dune, elm, , grove] = nodes;
+  const dir = tempDir(scope);
+  for (const [name, message] of [['nginx', 'Add the site'], ['nginx', 'Require TLS 1.3'], ['ssh-keys', 'Add maria']]) {
+    writeFileSync(join(dir, 'site.conf'), message);
+    await cli(atlas, 'publish', name, dir, '--message', message);
+  }
+  const report = (node, json) => until('the report is accepted', () =>
+    node.api('POST', '/configs/nginx/followers', { json: { path: '/etc/nginx/conf.d', ...json } }).then(() => true, () => false));
+  for (const node of [birch, cedar, dune]) await report(node, { revision: 2 });
+  await report(grove, { revision: 1 });
+  await report(elm, { revision: 1, failed_revision: 2,
+    error: 'The check failed with exit code 1:\nnginx: [emerg] invalid value "TLSv1.3" in /etc/nginx/conf.d/site.conf:4' });
+  for (const [node, name] of [...nodes.map((it) => [it, 'vm']), [atlas, 'scheduler'], [grove, 'backup']])
+    await node.api('PUT', `/services/${name}`, { json: { address: `unix:${dir}/${name}.sock`, ...name === 'vm' && { ttl_s: 3600 } } });
+  await until('atlas knows the services', async () => (await atlas.api('GET', '/services')).items.length === nodes.length + 2);
+}
+
 async function addImage(node, name, version, parts, replicas) {
   const path = `/images/${name}/${version}`;
   await node.api('PUT', `${path}?os=linux&arch=amd64`, { body: Buffer.concat(parts) });
@@ -96,7 +115,8 @@ async function addActivity(nodes) {
 export async function startShowcase(scope) {
   const nodes = await startNodes(scope);
   const [atlas] = nodes;
-  const ids = { ...await addFiles(scope, nodes), doc: await addKeys(scope, nodes), node: nodes[4].id };
+  const ids = { ...await addFiles(scope, nodes), doc: await addKeys(scope, nodes), node: nodes[4].id, offline: nodes[6].id };
+  await addConfigsAndServices(scope, nodes);
   await addActivity(nodes);
   const tokens = {};
   for (const [role, name] of [['admin', 'terraform'], ['operator', 'ci'], ['viewer', 'grafana']])

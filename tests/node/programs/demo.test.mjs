@@ -42,6 +42,10 @@ test('a cluster with sites, images, files, keys and a rollout, of which nothing 
   assert.equal((await get(urls[0], '/session')).may_forward, true);
   assert.equal((await run('--node', 'birch', 'kv', 'get', 'db/primary')).trim(), 'cedar');
 
+  await until('three followers have the configuration', async () =>
+    (await get(urls[0], '/configs')).items[0].followers.applied === 3);
+  assert.equal(await run('services', 'call', 'hello', '/'), 'Hello from the demo.\n');
+
   child.kill('SIGINT');
   assert.equal((await child.done).code, code.ok);
   assert.deepEqual(readdirSync(dir), []);

@@ -1,0 +1,204 @@
+// Configurations, services, the logs of a dead node and the DHT in the dashboard. Atlas serves the
+// page and is the only voter; birch dies.
+import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { test } from 'node:test';
+
+import { assertAccessible, assertCalm, goTo, missing, openBrowser, openPage, overflow }
+  from '../lib/browser.mjs';
+import { Firnd } from '../lib/firnd.mjs';
+import { cli, joinCluster, startCluster } from '../lib/kv.mjs';
+import { releasedPrograms } from '../lib/released.mjs';
+import { tempDir } from '../lib/scope.mjs';
+import { until } from '../lib/wait.mjs';
+
+const evil = '<img src=x onerror=alert(1)>';
+const released = releasedPrograms('6f22737');
+
+test('configurations, services, shipped logs and the DHT', { skip: missing }, async (t) => {
+  const [atlas] = await startCluster(t, 1, { options: { args: ['--node.name=atlas'] } });
+  const birch = await joinCluster(t, atlas, { args: ['--node.name=birch'] });
+  const browser = await openBrowser(t);
+  const context = await browser.newContext();
+  const logIn = async (name) => {
+    const { token } = await atlas.api('POST', '/tokens', { json: { name, scopes: [name] } });
+    await context.setExtraHTTPHeaders({ authorization: `Bearer ${token}` });
+    return { authorization: `Bearer ${token}` };
+  };
+  const headers = await logIn('admin');
+  const page = await openPage(context, atlas.url('/#/configurations'));
+  const dialog = page.locator('dialog');
+  const button = (name, at = page) => at.getByRole('button', { name, exact: true });
+  const row = (table, text) => page.getByRole('table', { name: table, exact: true }).getByRole('row', { name: text });
+  const confirm = async (name) => {
+    await button(name, dialog).click();
+    await dialog.waitFor({ state: 'detached' });
+  };
+  const assertUsable = async () => {
+    await assertAccessible(page);
+    await page.setViewportSize({ width: 360, height: 700 });
+    assert.equal(await overflow(page), 0);
+    await page.setViewportSize({ width: 1280, height: 720 });
+  };
+  const dir = tempDir(t);
+  const publish = (text) => {
+    writeFileSync(join(dir, 'site.conf'), text);
+    return cli(atlas, 'publish', 'nginx', dir, '--message', text);
+  };
+  const report = (node, json) => until('the node knows the configuration', async () =>
+    (await node.call('POST', '/configs/nginx/followers', { json: { path: '/etc/nginx', ...json } })).status === 204);
+
+  await t.test('a failed follower appears in the list, on the overview, and with its reason', async () => {
+    await page.getByText('No configurations yet').waitFor();
+    await publish('first');
+    await publish(evil);
+    await row('Configurations', /nginx.* 2 No followers 1 file/).waitFor();
+    await report(atlas, { revision: 2 });
+    await report(birch, { revision: 1, failed_revision: 2, error: `check failed\n${evil} ${'x'.repeat(300)}` });
+    await row('Configurations', '1 of 2 applied, 1 failed').waitFor();
+    await goTo(page, 'Overview');
+    await page.locator('.issue', { hasText: '1 follower could not apply revision 2 of nginx.' }).getByRole('link').click();
+    await row('Followers', 'birch').getByText(`Revision 2: check failed ${evil}`).waitFor();
+    assert.deepEqual(await page.locator('.followers tbody th').allInnerTexts(), ['birch', 'atlas']);
+    await assertUsable();
+    assertCalm(page);
+  });
+
+  await t.test('a revision is downloaded and restored', async () => {
+    const download = page.waitForEvent('download');
+    await row('Revisions', 'first').getByRole('link').click();
+    const input = readFileSync(await (await download).path());
+    assert.equal(execFileSync('tar', ['xO'], { input }).toString(), 'first');
+    await button('Roll back to revision 1').click();
+    await dialog.getByLabel('Message').fill('undo');
+    await confirm('Roll back');
+    await row('Revisions', /3 current Rollback to 1: undo .* admin on atlas/).waitFor();
+    await row('Followers', /atlas .* 2 pending/).waitFor();
+    assertCalm(page);
+  });
+
+  await t.test('a rollback does not overwrite a revision that was published meanwhile', async () => {
+    await button('Roll back to revision 2').click();
+    await publish('fourth');
+    await confirm('Roll back');
+    await page.getByText('Someone else changed it first').waitFor();
+    assert.equal((await atlas.api('GET', '/configs/nginx')).revision, 4);
+  });
+
+  await t.test('a service is registered, and those of other nodes are listed', async () => {
+    await goTo(page, 'Services');
+    await page.getByText('No services yet').waitFor();
+    await button('Register service').click();
+    await dialog.getByLabel('Name').fill('vm');
+    await dialog.getByLabel('Address').fill('nonsense');
+    await button('Register', dialog).click();
+    await dialog.getByRole('alert').waitFor();
+    await dialog.getByLabel('Address').fill(`unix:${dir}/vm.sock`);
+    await confirm('Register');
+    await birch.api('PUT', '/services/vm', { json: { address: `unix:${dir}/other.sock` } });
+    await row('Services', 'vm 2 of 2 online atlas birch').waitFor();
+    await row('Registered on this node', `vm unix:${dir}/vm.sock never`).waitFor();
+    await assertUsable();
+    await page.getByRole('searchbox', { name: /^Search nodes/ }).fill('NGI');
+    await page.getByRole('link', { name: 'nginx Configuration' }).click();
+    await row('Revisions', 'fourth').waitFor();
+  });
+
+  await t.test('a token gets a scope of the followers, and the audit log names the changes', async () => {
+    await page.goto(atlas.url('/#/access/tokens'));
+    await button('Create token').click();
+    await dialog.getByLabel('Name').fill('web');
+    await dialog.getByLabel('Role').selectOption('');
+    await dialog.getByLabel('configs:follow').check();
+    await button('Create token', dialog).click();
+    await confirm('Close');
+    await row('Tokens', 'web configs:follow').waitFor();
+    await page.goto(atlas.url('/#/access/audit'));
+    await row('Audit log', 'Token admin rolled back the configuration nginx').waitFor();
+    await row('Audit log', 'Token admin registered the service vm').waitFor();
+  });
+
+  await t.test('the DHT is listed as a discovery source', async () => {
+    await page.goto(atlas.url('/#/nodes/discovery'));
+    await page.locator('.source', { hasText: 'BitTorrent DHT' }).getByText('disabled by discovery.dht.enabled').waitFor();
+  });
+
+  await t.test('an operator, and an admin on the page of another node, only read', async () => {
+    const readsOnly = async (query, reason) => {
+      const other = await openPage(context, atlas.url(`/${query}#/configurations/nginx`));
+      for (const name of ['Roll back to revision 1', 'Forget /etc/nginx on birch', 'Delete'])
+        assert.match(await button(name, other).getAttribute('aria-description'), reason);
+      await goTo(other, 'Services');
+      await other.getByRole('row', { name: /^vm/ }).waitFor();
+      assert.match(await button('Register service', other).getAttribute('aria-description'), reason);
+      assert.equal(await other.getByText('unix:').count(), 0);
+      assertCalm(other);
+      await other.close();
+    };
+    await until('birch has the revisions', async () => (await birch.api('GET', '/configs')).items[0]?.revision === 4);
+    await readsOnly('?node=birch', /own dashboard/);
+    await logIn('operator');
+    await readsOnly('', /admin role/);
+    await context.setExtraHTTPHeaders(headers);
+  });
+
+  await t.test('the warnings and audit lines of a dead node stay readable, also after its removal', async () => {
+    await birch.api('POST', '/tokens', { json: { name: 'last-token', scopes: ['viewer'] } });
+    await birch.call('GET', '/blobs/last-words');
+    const held = async (path) => JSON.stringify((await atlas.api('GET', `${path}?node=birch`, { headers })).items);
+    await until('atlas holds the lines', async () =>
+      (await held('/logs')).includes('last-words') && (await held('/audit')).includes('last-token'));
+    await birch.stop();
+    await page.goto(atlas.url('/#/services'));
+    await row('Services', 'vm 1 of 2 online birch (offline) atlas').waitFor({ timeout: 60_000 });
+
+    const lastWords = page.locator('.log li', { hasText: 'last-words' }).first().getByText('birch', { exact: true });
+    await page.goto(atlas.url(`/#/nodes/${birch.id}`));
+    await page.getByRole('link', { name: 'Log', exact: true }).click();
+    await page.getByText(/The last line that birch shipped is from .*\. Log holders: atlas\./).waitFor();
+    await lastWords.waitFor();
+    await assertUsable();
+    await page.goto(atlas.url('/#/access/audit'));
+    await page.getByLabel('Node', { exact: true }).selectOption('birch');
+    await row('Audit log', 'created the token last-token').waitFor();
+
+    await atlas.api('DELETE', `/cluster/members/${birch.id}`);
+    await goTo(page, 'Logs');
+    await page.getByRole('option', { name: 'birch' }).waitFor({ state: 'detached' });
+    await page.getByLabel('Node', { exact: true }).selectOption('A removed node…');
+    await dialog.getByLabel('Name or id').fill('birch');
+    await confirm('Show log');
+    await lastWords.waitFor();
+  });
+
+  await t.test('a follower is forgotten, a configuration deleted, and a service unregistered', async () => {
+    await page.goto(atlas.url('/#/configurations/nginx'));
+    await button('Forget /etc/nginx on atlas').click();
+    await confirm('Forget');
+    await row('Followers', 'atlas').waitFor({ state: 'detached' });
+    await button('Delete').click();
+    await confirm('Delete');
+    await page.getByText('No configurations yet').waitFor();
+    await page.goBack();
+    await page.getByText('No configuration has this name').waitFor();
+    await goTo(page, 'Services');
+    await button('Unregister vm').click();
+    await confirm('Unregister');
+    await page.getByText('No services yet').waitFor();
+    // The browser itself reports each refused request.
+    assert.deepEqual(page.complaints.filter((it) => !/status of (400|404|412) /.test(it)), []);
+  });
+
+  await t.test('the pages of a released node say that it is older', { skip: released.skip }, async () => {
+    const old = await Firnd.start(t, { cluster: '', program: released.firnd, args: ['--node.name=old'] });
+    await old.api('POST', '/cluster/join', { json: { code: await cli(atlas, 'cluster', 'invite') } });
+    await until('the node accepts forwarded requests', async () =>
+      (await atlas.call('GET', '/nodes/old/api/v1/node', { headers })).status === 200);
+    await page.goto(atlas.url('/?node=old#/configurations'));
+    await page.getByText('older version, which cannot show the configurations').waitFor();
+    await goTo(page, 'Services');
+    await page.getByText('older version, which cannot show the services').waitFor();
+  });
+});
