@@ -92,6 +92,7 @@ static const struct advice {
      "with FIRN_DATA_DIR set to the node's data directory."},
     {"user_not_found", HIDE, "`firn user ls` lists the users."},
     {"scope_missing", SHOW, "`firn help token` lists the scopes."},
+    {"service_not_found", HIDE, "`firn services ls` lists the services."},
     {"token_not_found", HIDE, "`firn token ls` lists the tokens."},
     {"token_name_taken", HIDE,
      "Choose another name, or delete the old token with `firn token rm`."},
@@ -137,6 +138,12 @@ static const struct advice {
     {"node_unreachable", HIDE,
      "Check that the node is running; `firn nodes` shows which members are "
      "online."},
+    {"not_delivered", SHOW,
+     "The service has received nothing. `firn services ls` shows which nodes "
+     "offer it."},
+    {"outcome_unknown", SHOW,
+     "The service may have received the request. Check its effect before you "
+     "repeat the call."},
     {"method_not_allowed", HIDE,
      "The node runs an older or newer version than this program; see `firn "
      "version`."},

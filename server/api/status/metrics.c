@@ -24,11 +24,14 @@
 #include "base/log.h"
 #include "base/text.h"
 #include "documents/documents.h"
+#include "server/api/cluster/forward.h"
 #include "server/api/routes.h"
 #include "server/api/status/node.h"
 #include "server/api/status/prometheus.h"
 #include "server/http/reply.h"
 #include "server/http/server.h"
+#include "server/services/directory.h"
+#include "server/services/registry.h"
 #include "transfers/transfer_import.h"
 
 #define OFFLINE_MAX 32
@@ -43,6 +46,7 @@ struct metrics_job {
     char offline[OFFLINE_MAX][PROMETHEUS_INSTANCE_SIZE];
     size_t offline_len;
     uint64_t failed_import_ms;
+    uint64_t own_services, online_services, offline_services;
 };
 
 struct metrics {
@@ -462,7 +466,7 @@ static void add_nbd(struct metrics *m, const struct nbd_stats *s)
                     "Bytes read by NBD clients, including zeros.", s->bytes);
 }
 
-static void add_log(struct metrics *m)
+static void add_log(struct metrics *m, const struct stats_job *s)
 {
     metrics_family(m, "firn_log_lines_total", "counter",
                    "Lines logged, by level.");
@@ -474,6 +478,21 @@ static void add_log(struct metrics *m)
         m, "firn_log_lines_dropped_total",
         "Log lines dropped because standard error did not accept them.",
         log_dropped());
+    metrics_counter(m, "firn_log_lines_unsaved_total",
+                    "Log lines that were not written to disk, because of an "
+                    "error or a flood.",
+                    s->log_unsaved);
+    metrics_counter(m, "firn_log_lines_shipped_total",
+                    "Log and audit lines that log holders acknowledged, "
+                    "counted for each holder.",
+                    s->shipping.shipped);
+    metrics_counter(m, "firn_log_lines_unshipped_total",
+                    "Log and audit lines that were not shipped, because of a "
+                    "flood.",
+                    s->shipping.dropped);
+    metrics_gauge(m, "firn_log_holders",
+                  "Members that currently receive this node's lines.",
+                  s->shipping.holders_len);
 }
 
 static void add_syncs(struct metrics *m, const struct docs_stats *s)
@@ -779,6 +798,19 @@ static void add_discovery(struct metrics *m, const struct stats_job *s)
         metrics_add(m, "{method=\"%s\"} %d",
                     discovery_kind_name((enum discovery_kind)k),
                     s->discovery[k].state == DISCOVERY_RUNNING);
+    metrics_family(m, "firn_discovery_announced", "gauge",
+                   "1 if the discovery source has published this node's "
+                   "addresses, otherwise 0.");
+    for (int k = 0; k < DISCOVERY_KINDS; k++)
+        metrics_add(m, "{method=\"%s\"} %d",
+                    discovery_kind_name((enum discovery_kind)k),
+                    s->discovery[k].is_announced);
+    metrics_family(m, "firn_discovery_runs_total", "counter",
+                   "Lookups and announcements of discovery sources.");
+    for (int k = 0; k < DISCOVERY_KINDS; k++)
+        metrics_add(m, "{method=\"%s\"} %" PRIu64,
+                    discovery_kind_name((enum discovery_kind)k),
+                    s->discovery[k].runs);
 }
 
 /* One sample for each of the peers with the most traffic; how many is bounded,
@@ -1050,11 +1082,66 @@ static enum err list_offline(struct metrics_job *job)
     return e;
 }
 
+static enum err count_services(struct metrics_job *job)
+{
+    struct service_offer *all = NULL;
+    size_t len = 0;
+    enum err e =
+        directory_list(job->stats.job.daemon->directory, NULL, &all, &len);
+
+    for (size_t i = 0; i < len; i++) {
+        job->own_services += all[i].is_self;
+        job->online_services += all[i].is_online;
+    }
+    job->offline_services = len - job->online_services;
+    free(all);
+    return e;
+}
+
+static void add_service_calls(struct metrics *m, const struct daemon *d)
+{
+    static const char *const outcomes[SERVICE_OUTCOMES] = {
+        [SERVICE_RESPONDED] = "responded",
+        [SERVICE_UNKNOWN] = "unknown_service",
+        [SERVICE_NOT_DELIVERED] = "not_delivered",
+        [SERVICE_OUTCOME_UNKNOWN] = "outcome_unknown"};
+
+    metrics_family(m, "firn_service_calls_total", "counter",
+                   "Calls of services by clients of this node, by outcome.");
+    for (enum service_outcome i = 0; i < SERVICE_OUTCOMES; i++)
+        metrics_add(m, "{outcome=\"%s\"} %" PRIu64, outcomes[i],
+                    forwards_count(d->forwards, i));
+    metrics_family(m, "firn_service_calls_served_total", "counter",
+                   "Calls of services on this node, by whether the node "
+                   "connected to the service.");
+    for (enum service_outcome i = 0; i < SERVICE_OUTCOME_UNKNOWN; i++)
+        metrics_add(m, "{outcome=\"%s\"} %" PRIu64,
+                    i == SERVICE_RESPONDED ? "delivered" : outcomes[i],
+                    forward_server_count(d->forward_server, i));
+}
+
+static void add_services(struct metrics *m, const struct metrics_job *job)
+{
+    metrics_gauge(m, "firn_services_registered",
+                  "Services that are registered on this node.",
+                  job->own_services);
+    metrics_family(m, "firn_services_offered", "gauge",
+                   "Registrations of services on all members, by the state of "
+                   "the member.");
+    metrics_add(m, "{state=\"online\"} %" PRIu64, job->online_services);
+    metrics_add(m, "{state=\"offline\"} %" PRIu64, job->offline_services);
+    metrics_counter(m, "firn_service_leases_expired_total",
+                    "Registrations on this node whose lease was not renewed.",
+                    registry_expire(job->stats.job.daemon->registry));
+}
+
 static void metrics_run(void *arg)
 {
     struct metrics_job *job = arg;
     enum err e = list_offline(job);
 
+    if (e == ERR_OK)
+        e = count_services(job);
     if (e != ERR_OK) {
         job_finish(&job->stats.job, e);
         return;
@@ -1089,11 +1176,13 @@ static void answered(struct call *c)
     metrics_members(&m, &s->members);
     add_offline(&m, job);
     metrics_keys(&m, s);
+    add_services(&m, job);
+    add_service_calls(&m, c->daemon);
     metrics_gauge(&m, "firn_http_sse_clients", "Open event streams.",
                   s->event_clients);
     metrics_http(&m, api_stats(c->api));
     add_certificate(&m, api_tls(c->api));
-    add_log(&m);
+    add_log(&m, s);
     metrics_process(&m);
     if (m.failed)
         reply_err(c, ERR_NOMEM, SUBJECT_NODE, NULL);
