@@ -268,8 +268,8 @@ static enum err add_service(struct demo *d, struct errmsg *em)
 
     snprintf(address, sizeof address, "http://127.0.0.1:%u", port);
     if (e == ERR_OK)
-        e = RUN(ATLAS, "services", "add", "hello", address);
-    return e == ERR_OK ? RUN(ELM, "services", "add", "hello", address) : e;
+        e = RUN(ATLAS, "services", "register", "hello", address);
+    return e == ERR_OK ? RUN(ELM, "services", "register", "hello", address) : e;
 }
 
 enum err demo_add_samples(struct demo *d, struct errmsg *em)

@@ -100,6 +100,9 @@ test('configurations, services, shipped logs and the DHT', { skip: missing }, as
     await birch.api('PUT', '/services/vm', { json: { address: `unix:${dir}/other.sock` } });
     await row('Services', 'vm 2 of 2 online atlas birch').waitFor();
     await row('Registered on this node', `vm unix:${dir}/vm.sock never`).waitFor();
+    await button('Test vm').click();
+    await page.getByText('The test of vm failed. The node cannot connect').waitFor();
+    await button('Dismiss').last().click();
     await assertUsable();
     await page.getByRole('searchbox', { name: /^Search nodes/ }).fill('NGI');
     await page.getByRole('link', { name: 'nginx Configuration' }).click();

@@ -90,15 +90,15 @@ import { machinePath } from '../lib/machine.js';
  * @property {(name: string, options: Query) => Path<{ items: { version: string, deleted: boolean }[],
  *   unreported: { node: string, name: string }[] }>} oldImages
  * @property {(name: string, version: string) => Path<Rest.Placement, Rest.Placement | null>} placement
- * @property {(filter?: Query) => Path<Page<Rest.ListedConfig>>} configurations
+ * @property {(filter?: Query) => Path<Page<Rest.Configuration>>} configurations
  * @property {(name: string) => string} configuration
- * @property {(name: string, filter: Query) => Path<Page<Rest.ConfigRevision>>} configRevisions
- * @property {(name: string, filter: Query) => Path<Page<Rest.ConfigFollower>, null>} configFollowers
+ * @property {(name: string, filter: Query) => Path<Page<Rest.Revision>>} configRevisions
+ * @property {(name: string, filter: Query) => Path<Page<Rest.Follower>, null>} configFollowers
  * @property {(name: string, options: Query) => string} configContent
  * @property {(name: string) => string} configRollback
  * @property {() => Path<Rest.LogShipping>} logShipping
  * @property {(filter?: Query) => Path<Page<Rest.ServiceOffer>>} services
- * @property {(name: string) => Path<Rest.Registration>} service its registration on the node
+ * @property {(name: string, options?: Query) => Path<Rest.Registration>} service its registration on the node
  * @property {(options?: Query) => Path<never, { hash: string }>} collections
  * @property {(hash: string, options?: Query) =>
  *   Path<Page<Rest.CollectionEntry> & { bytes: number | null }>} collection
@@ -234,7 +234,7 @@ export const routes = /** @type {Routes} */ ({
   configRollback: (name) => `${routes.configuration(name)}/rollback`,
   logShipping: () => `${base}/log-shipping`,
   services: (filter = {}) => `${base}/services${query(filter)}`,
-  service: (name) => `${base}/services/${part(name)}`,
+  service: (name, options = {}) => `${base}/services/${part(name)}${query(options)}`,
   collections: (options = {}) => `${base}/collections${query(options)}`,
   collection: (hash, options = {}) =>
     `${base}/collections/${part(hash)}${query(options)}`,

@@ -26,14 +26,14 @@ export function progressBadge(counts) {
   return html`<${Badge} tone=${tone}>${text}<//>`;
 }
 
-/** @param {Rest.ConfigRevision} it */
+/** @param {Rest.Revision} it */
 export const contentText = (it) => `${count(it.files, 'file')}, ${size(it.bytes)}`;
 
 // ---- actions ----------------------------------------------------------------
 
 /**
  * Sends a change that fails if another revision was published after `current` was shown.
- * @type {(method: string, path: string, current: Rest.ConfigRevision, body?: unknown) => Promise<boolean>}
+ * @type {(method: string, path: string, current: Rest.Revision, body?: unknown) => Promise<boolean>}
  */
 const changeIfCurrent = (method, path, current, body) =>
   edit(call(method, path, body, { 'If-Match': `"${current.revision}"` })).then(() => true, (error) => {
@@ -43,7 +43,7 @@ const changeIfCurrent = (method, path, current, body) =>
     return false;
   });
 
-/** @type {(name: string, to: Rest.ConfigRevision, current: Rest.ConfigRevision) => unknown} */
+/** @type {(name: string, to: Rest.Revision, current: Rest.Revision) => unknown} */
 const rollBack = (name, { revision }, current) => ask({
   title: `Roll back ${name} to revision ${revision}?`, confirm: 'Roll back',
   body: html`
@@ -56,7 +56,7 @@ const rollBack = (name, { revision }, current) => ask({
   },
 });
 
-/** @type {(name: string, current: Rest.ConfigRevision) => unknown} */
+/** @type {(name: string, current: Rest.Revision) => unknown} */
 const deleteConfig = (name, current) => confirmLoss({
   title: `Delete the configuration ${name}?`, confirm: 'Delete',
   lost: 'All its revisions are deleted on all nodes, and cannot be restored. Followers keep the files that they have.',
@@ -65,7 +65,7 @@ const deleteConfig = (name, current) => confirmLoss({
   },
 });
 
-/** @type {(name: string, follower: Rest.ConfigFollower) => unknown} */
+/** @type {(name: string, follower: Rest.Follower) => unknown} */
 const forget = (name, follower) => ask({
   title: `Forget the follower on ${nodeNameOf(follower)}?`, confirm: 'Forget',
   body: html`<p class="wrap">Only the status of ${visible(follower.path)} is removed; its files stay. A follower
@@ -75,16 +75,16 @@ const forget = (name, follower) => ask({
 
 // ---- cards ------------------------------------------------------------------
 
-/** @param {Rest.ConfigFollower} it */
+/** @param {Rest.Follower} it */
 const stateOf = (it) => html`
   <${Badge} tone=${followerTones[it.state]}>${it.state}<//>
   ${it.error && html`<pre class="follower-error" tabindex="0">Revision ${it.failed_revision}: ${
     it.error.trim().split('\n').map((line) => visible(line.replaceAll('\t', ' '))).join('\n')}</pre>`}`;
 
-/** @param {{ name: string, followers: Rest.ConfigFollower[] }} props */
+/** @param {{ name: string, followers: Rest.Follower[] }} props */
 function Followers({ name, followers }) {
   const { few, toggle } = useFew(followers.toSorted(byUrgency), mostFollowers);
-  /** @type {Columns<Rest.ConfigFollower>} */
+  /** @type {Columns<Rest.Follower>} */
   const columns = [
     { title: 'Node', cell: (it) => html`<${NodeLink} ...${it} />` },
     { title: 'Path', cell: (it) => html`<code class="wrap">${visible(it.path)}</code>` },
@@ -97,17 +97,17 @@ function Followers({ name, followers }) {
   return html`
     <${Card} title="Followers" className="followers" actions=${progressBadge(countsOf(followers))}>
       ${few.length > 0 && html`<${Table} label="Followers" columns=${columns} rows=${few}
-        keyOf=${(/** @type {Rest.ConfigFollower} */ it) => it.node + it.path} />`}
+        keyOf=${(/** @type {Rest.Follower} */ it) => it.node + it.path} />`}
       ${toggle}
       <p class="muted">To keep a path equal to the current revision, run this on any node:</p>
       <${Command} text=${`firn follow ${name} PATH`} />
     <//>`;
 }
 
-/** @param {{ name: string, revisions: Rest.ConfigRevision[] }} props */
+/** @param {{ name: string, revisions: Rest.Revision[] }} props */
 function Revisions({ name, revisions }) {
   const [current] = revisions;
-  /** @type {Columns<Rest.ConfigRevision>} */
+  /** @type {Columns<Rest.Revision>} */
   const columns = [
     { title: 'Revision', cell: (it) => html`${it.revision}${it === current && html` <span class="tag">current</span>`}` },
     { title: 'Message', className: 'wrap', cell: (it) => [it.rollback_of && `Rollback to ${it.rollback_of}`,
@@ -123,7 +123,7 @@ function Revisions({ name, revisions }) {
   return html`
     <${Card} title="Revisions">
       <${Table} label="Revisions" columns=${columns} rows=${revisions}
-        keyOf=${(/** @type {Rest.ConfigRevision} */ it) => it.revision} /><//>`;
+        keyOf=${(/** @type {Rest.Revision} */ it) => it.revision} /><//>`;
 }
 
 /** @param {{ name: string }} props */

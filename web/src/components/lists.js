@@ -54,7 +54,7 @@ export const nodeNameOf = (it) => visible(it.node_name) || shortHash(it.node);
 /** @param {OnNode} it */
 export const NodeLink = (it) => html`<a href=${hrefOf('nodes', it.node)}>${nodeNameOf(it)}</a>`;
 
-/** How recent the shipped lines of a node are, and who holds them. @param {{ of: NonNullable<Rest.LogLines['shipped']> }} props */
+/** How recent the shipped lines of a node are, and who holds them. @param {{ of: Rest.Shipped }} props */
 export function ShippedText({ of }) {
   /** @param {{ id: string, name: string | null }} it */
   const named = (it) => visible(it.name) || shortHash(it.id);

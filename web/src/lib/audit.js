@@ -23,6 +23,14 @@ const phrases = Object.fromEntries(Object.entries({
   'delete the image $': 'deleteImage',
   'delete old versions of $': 'deleteOldImages',
   'change the replicas of $': 'putImagePlacement deleteImagePlacement',
+  'publish the configuration $': 'publishConfiguration',
+  'roll back the configuration $': 'rollBackConfiguration',
+  'delete the configuration $': 'deleteConfiguration',
+  'report the state of a follower of $': 'reportFollower',
+  'forget a follower of $': 'forgetFollower',
+  'register the service $': 'putService',
+  'unregister the service $': 'deleteService',
+  'call the service $': 'getFromService postToService putToService patchAtService deleteFromService',
   'create a document': 'createDoc',
   'join a document': 'joinDoc',
   'delete the document $': 'deleteDoc',
@@ -97,6 +105,7 @@ function phraseOf({ action, method, target = '', change = '' }) {
 const irregular = {
   set: 'set', read: 'read', put: 'put', send: 'sent', leave: 'left', log: 'logged', stop: 'stopped',
   ban: 'banned', unban: 'unbanned', cancel: 'cancelled', verify: 'verified', lose: 'lost',
+  forget: 'forgot',
 };
 
 /** @type {(phrase: string) => string} */

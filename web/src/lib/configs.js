@@ -7,7 +7,7 @@ export const followerTones = /** @type {const} */ ({ failed: 'bad', pending: 'bu
 
 const states = /** @type {(keyof Counts)[]} */ (Object.keys(followerTones));
 
-/** @type {(followers: Rest.ConfigFollower[]) => Counts} */
+/** @type {(followers: Rest.Follower[]) => Counts} */
 export function countsOf(followers) {
   const counts = { applied: 0, failed: 0, pending: 0, offline: 0 };
   for (const { state } of followers) counts[state]++;
@@ -25,6 +25,6 @@ export function progressOf(counts) {
   };
 }
 
-/** @type {(a: Rest.ConfigFollower, b: Rest.ConfigFollower) => number} */
+/** @type {(a: Rest.Follower, b: Rest.Follower) => number} */
 export const byUrgency = (a, b) => states.indexOf(a.state) - states.indexOf(b.state) ||
   `${a.node_name} ${a.path}`.localeCompare(`${b.node_name} ${b.path}`, 'en', { numeric: true });

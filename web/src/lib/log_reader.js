@@ -17,7 +17,7 @@
  * @property {number} dueMs the earliest time of the next request; 0 before the first one
  * @property {boolean} [isBusy]
  * @property {boolean} [canSearch] older nodes do not accept the parameter `text`
- * @property {Rest.LogLines['shipped']} [shipped]
+ * @property {Rest.Shipped} [shipped]
  * @property {unknown} [error] of the latest request
  */
 

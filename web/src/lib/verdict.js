@@ -22,7 +22,7 @@ import { titleOf } from './names.js';
  * @property {Rest.Storage | null} storage
  * @property {Member[] | null} machines
  * @property {Rest.Image[] | null} [images]
- * @property {Rest.ListedConfig[] | null} [configs]
+ * @property {Rest.Configuration[] | null} [configs]
  * @property {Rest.Transfer[] | null} transfers
  * @property {(Rest.File | Rest.Blob)[] | null} [files] at least those of the failed transfers
  * @property {string[]} [dismissed] the ids of failed transfers
@@ -171,14 +171,14 @@ function ofImages({ parts, images }) {
 
 /** @type {(known: Known) => Issue[]} */
 function ofConfigs({ configs }) {
-  const failed = (configs ?? []).filter((it) => it.followers.failed > 0);
+  const failed = (configs ?? []).filter((it) => it.followers?.failed);
   if (!failed.length) return [];
   const [{ name, revision, followers }] = failed;
   return [{
     tone: 'warn', action: 'View configurations',
     remedy: 'Read the reason, and then publish a corrected revision or roll back.',
     ...failed.length === 1
-      ? { text: `${count(followers.failed, 'follower')} could not apply revision ${revision} of ${name}.`,
+      ? { text: `${count(followers?.failed ?? 0, 'follower')} could not apply revision ${revision} of ${name}.`,
         href: `#/configurations/${name}` }
       : { text: `Some followers could not apply ${listed(failed.map((it) => it.name))}.`, href: '#/configurations' },
   }];

@@ -12,12 +12,12 @@ import { When } from '../components/lists.js';
 import { Card, Empty, Page, Pending, Table, useFocusAfterLink } from '../components/page.js';
 /** @import { Columns } from '../components/lists.js' */
 
-/** @type {Columns<Rest.ListedConfig>} */
+/** @type {Columns<Rest.Configuration>} */
 const columns = [
   { title: 'Configuration', cell: (it) => html`<a href=${hrefOf('configurations', it.name)}>${it.name}</a>
     <span class="sub muted">${visible(it.message)}</span>` },
   { title: 'Revision', cell: (it) => it.revision },
-  { title: 'Followers', cell: (it) => progressBadge(it.followers) },
+  { title: 'Followers', cell: (it) => it.followers && progressBadge(it.followers) },
   { title: 'Content', cell: contentText },
   { title: 'Replicas', cell: ({ replicas, replicas_wanted: wanted }) => html`
     <${Badge} tone=${replicas >= wanted ? 'good' : replicas ? 'warn' : 'bad'}>${
@@ -37,7 +37,7 @@ function ConfigList() {
         <input type="search" aria-label="Filter by name" placeholder="Filter by name" value=${text} onInput=${withText(setText)} />`}>
         ${(!loaded.data || loaded.problem) && html`<${Pending} of=${loaded} what="the configurations" />`}
         ${rows.length ? html`<${Table} label="Configurations" columns=${columns} rows=${rows}
-          keyOf=${(/** @type {Rest.ListedConfig} */ it) => it.name} />`
+          keyOf=${(/** @type {Rest.Configuration} */ it) => it.name} />`
           : loaded.data && (low ? html`<${Empty} title="No configurations match." />` : html`
             <${Empty} icon="configurations" title="No configurations yet."
               actions=${html`<${Command} text="firn publish nginx ./conf.d/" />`}>

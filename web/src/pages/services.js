@@ -49,6 +49,14 @@ const unregister = ({ name, ttl_s: ttl }) => confirmLoss({
   run: () => edit(call('DELETE', routes.service(name))),
 });
 
+/** @param {Rest.Registration} service */
+async function probe({ name }) {
+  const { problem } = await call('GET', routes.service(name, { probe: 'true' }));
+  if (problem) throw Object.assign(new Error(`The node cannot connect to it: ${problem}.`),
+    { hint: 'Check that the program is running, and that firnd may use its socket.' });
+  say(`${name} accepts connections`);
+}
+
 /** @param {Row} row */
 function State({ offers }) {
   const online = offers.filter((it) => it.online).length;
@@ -78,8 +86,9 @@ const ownColumns = [
   { title: 'Service', cell: (it) => it.name },
   { title: 'Address', cell: (it) => html`<code class="wrap">${visible(it.address)}</code>` },
   { title: 'Lease ends', cell: (it) => html`<${When} time=${it.expires} />` },
-  { cell: (it) => html`<${Button} kind="small" aria-label=${`Unregister ${it.name}`}
-    onClick=${() => unregister(it)}>Unregister<//>` },
+  { cell: (it) => html`
+    <${Button} kind="small" aria-label=${`Test ${it.name}`} doing=${`The test of ${it.name}`} onClick=${() => probe(it)}>Test<//>
+    <${Button} kind="small" aria-label=${`Unregister ${it.name}`} onClick=${() => unregister(it)}>Unregister<//>` },
 ];
 
 /** @param {{ name: string }} it */
@@ -107,7 +116,7 @@ export function Services() {
           <p class="hint">The state is that of the nodes. Only a call shows whether a program responds.</p>`
           : loaded.data && (low ? html`<${Empty} title="No services match." />` : html`
             <${Empty} icon="services" title="No services yet."
-              actions=${html`<${Command} text="firn services add web http://127.0.0.1:9000" />`}>
+              actions=${html`<${Command} text="sudo firn services register web http://127.0.0.1:9000" />`}>
               Register a local HTTP server under a name. Programs on other nodes can then call it, also through NAT.<//>`)}
       <//>
       ${own.length > 0 && html`<${Card} title="Registered on this node">
