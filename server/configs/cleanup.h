@@ -1,0 +1,23 @@
+/* On the Raft leader, deletes the holdings and reports of former members, and the reports about
+ * deleted configurations. Their owners cannot do that.
+ *
+ * Thread: the loop. */
+#pragma once
+
+#include "base/err.h"
+
+struct config_cleanup;
+struct configs;
+struct consensus;
+struct node;
+
+/* The arguments are borrowed. ERR_NOMEM */
+ERR_RESULT enum err config_cleanup_new(struct node *n,
+                                       struct consensus *consensus,
+                                       const struct configs *configs,
+                                       struct config_cleanup **out);
+/* Call this after node_kv_free(). `c` may be NULL. */
+void config_cleanup_free(struct config_cleanup *c);
+
+/* Call this once a second. It reads keys only after a relevant change. */
+void config_cleanup_tick(struct config_cleanup *c);
