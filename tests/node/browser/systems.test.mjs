@@ -19,7 +19,7 @@ const released = releasedPrograms('6f22737');
 
 test('configurations, services, shipped logs and the DHT', { skip: missing }, async (t) => {
   const [atlas] = await startCluster(t, 1, { options: { args: ['--node.name=atlas'] } });
-  const birch = await joinCluster(t, atlas, { args: ['--node.name=birch'] });
+  const birch = await joinCluster(t, atlas, { args: ['--node.name=birch', '--log.ship_level=info'] });
   const browser = await openBrowser(t);
   const context = await browser.newContext();
   const logIn = async (name) => {
@@ -48,7 +48,7 @@ test('configurations, services, shipped logs and the DHT', { skip: missing }, as
     return cli(atlas, 'publish', 'nginx', dir, '--message', text);
   };
   const report = (node, json) => until('the node knows the configuration', async () =>
-    (await node.call('POST', '/configs/nginx/followers', { json: { path: '/etc/nginx', ...json } })).status === 204);
+    (await node.call('POST', '/api/v1/configs/nginx/followers', { json: { path: '/etc/nginx', ...json } })).status === 204);
 
   await t.test('a failed follower appears in the list, on the overview, and with its reason', async () => {
     await page.getByText('No configurations yet').waitFor();
@@ -147,9 +147,9 @@ test('configurations, services, shipped logs and the DHT', { skip: missing }, as
     await context.setExtraHTTPHeaders(headers);
   });
 
-  await t.test('the warnings and audit lines of a dead node stay readable, also after its removal', async () => {
+  await t.test('the log and audit lines of a dead node stay readable, also after its removal', async () => {
     await birch.api('POST', '/tokens', { json: { name: 'last-token', scopes: ['viewer'] } });
-    await birch.call('GET', '/blobs/last-words');
+    await birch.call('GET', '/api/v1/blobs/last-words');
     const held = async (path) => JSON.stringify((await atlas.api('GET', `${path}?node=birch`, { headers })).items);
     await until('atlas holds the lines', async () =>
       (await held('/logs')).includes('last-words') && (await held('/audit')).includes('last-token'));
@@ -198,7 +198,7 @@ test('configurations, services, shipped logs and the DHT', { skip: missing }, as
     const old = await Firnd.start(t, { cluster: '', program: released.firnd, args: ['--node.name=old'] });
     await old.api('POST', '/cluster/join', { json: { code: await cli(atlas, 'cluster', 'invite') } });
     await until('the node accepts forwarded requests', async () =>
-      (await atlas.call('GET', '/nodes/old/api/v1/node', { headers })).status === 200);
+      (await atlas.call('GET', '/api/v1/nodes/old/api/v1/node', { headers })).status === 200);
     await page.goto(atlas.url('/?node=old#/configurations'));
     await page.getByText('older version, which cannot show the configurations').waitFor();
     await goTo(page, 'Services');

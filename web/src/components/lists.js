@@ -60,7 +60,7 @@ export function ShippedText({ of }) {
   const named = (it) => visible(it.name) || shortHash(it.id);
   return of.last_line ? html`The last line that <strong>${named(of)}</strong> shipped is from${' '}
     ${timeText(of.last_line)} (${ago(of.last_line, now.value)}). Log holders: ${of.holders.map(named).join(', ')}.`
-    : html`No online node holds lines of <strong>${named(of)}</strong>.`;
+    : html`No online node holds lines of <strong>${named(of)}</strong>. It may not have shipped any.`;
 }
 
 /**
