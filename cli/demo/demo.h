@@ -25,7 +25,7 @@ struct demo {
     struct demo_node nodes[DEMO_NODES];
     pid_t children[DEMO_CHILDREN_MAX]; /* those that run beside the nodes */
     size_t children_len;
-    unsigned release;  /* the minor number of the latest rolled-out version */
+    unsigned release; /* the minor number of the latest rolled-out version */
 };
 
 /* ---- nodes.c ---- */

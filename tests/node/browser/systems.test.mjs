@@ -12,7 +12,7 @@ import { assertAccessible, assertCalm, goTo, missing, openBrowser, openPage, ove
 import { firn } from '../lib/cli.mjs';
 import { Firnd } from '../lib/firnd.mjs';
 import { joinCluster, startCluster } from '../lib/kv.mjs';
-import { setPassword } from '../lib/login.mjs';
+import { PAGE, PASSWORD, setPassword } from '../lib/login.mjs';
 import { releasedPrograms } from '../lib/released.mjs';
 import { tempDir } from '../lib/scope.mjs';
 import { until } from '../lib/wait.mjs';
@@ -29,7 +29,7 @@ test('configurations, services, shipped logs and the DHT', { skip: missing }, as
     (await atlas.api('POST', '/tokens', { json: { name, scopes: [name] } })).token));
   await setPassword(atlas); // without it, every local caller has full access
   const headers = { authorization: `Bearer ${admin}` };
-  await context.setExtraHTTPHeaders(headers);
+  await context.request.post(atlas.url('/api/v1/session'), { headers: PAGE, data: { password: PASSWORD } });
   const page = await openPage(context, atlas.url('/#/configurations'));
   const dialog = page.locator('dialog');
   const button = (name, at = page) => at.getByRole('button', { name, exact: true });
@@ -124,8 +124,8 @@ test('configurations, services, shipped logs and the DHT', { skip: missing }, as
     await confirm('Close');
     await row('Tokens', 'web configs:follow').waitFor();
     await page.goto(atlas.url('/#/access/audit'));
-    await row('Audit log', 'Token admin rolled back the configuration nginx').waitFor();
-    await row('Audit log', 'Token admin registered the service vm').waitFor();
+    await row('Audit log', 'admin rolled back the configuration nginx').waitFor();
+    await row('Audit log', 'admin registered the service vm').waitFor();
   });
 
   await t.test('the DHT is listed as a discovery source', async () => {
@@ -149,7 +149,7 @@ test('configurations, services, shipped logs and the DHT', { skip: missing }, as
     await readsOnly('?node=birch', /own dashboard/);
     await context.setExtraHTTPHeaders({ authorization: `Bearer ${operator}` });
     await readsOnly('', /admin role/);
-    await context.setExtraHTTPHeaders(headers);
+    await context.setExtraHTTPHeaders({});
   });
 
   await t.test('the log and audit lines of a dead node stay readable, also after its removal', async () => {
@@ -207,7 +207,6 @@ test('configurations, services, shipped logs and the DHT', { skip: missing }, as
     await current.connect(old.peer);
     await until('the node accepts forwarded requests', async () =>
       (await current.call('GET', '/api/v1/nodes/old/api/v1/node')).status === 200);
-    await context.setExtraHTTPHeaders({});
     await page.goto(current.url('/?node=old#/configurations'));
     await page.getByText('older version, which cannot show the configurations').waitFor();
     await goTo(page, 'Services');

@@ -128,6 +128,8 @@ const ofComponent = {
     remedy: 'Free the port, or change the setting p2p.listen.', ...viewSettings },
   http: { text: 'This node cannot use an HTTP address.',
     remedy: 'Free the port, or change the setting http.listen.', ...viewSettings },
+  dht: { text: 'Discovery through the DHT has failed.', ...viewSettings,
+    remedy: 'Check that this node can send UDP to the hosts in the setting discovery.dht.bootstrap.' },
   identity: { text: 'Another node has the same identity.', command: 'firnd --new-identity',
     remedy: 'Stop the copy, and give it its own identity:' },
 };
