@@ -66,6 +66,7 @@ static const struct {
     {documents_commands, "Keys and settings"},
     {kv_commands, NULL},
     {publish_commands, NULL},
+    {follow_commands, NULL},
     {settings_commands, NULL},
     {cluster_commands, "Cluster and access"},
     {owner_commands, NULL},
