@@ -41,6 +41,8 @@ static enum err print_start(struct demo *d, const struct cli *c,
                  "  export FIRN_URL=%s FIRN_DATA_DIR=%s\n"
                  "  firn nodes\n"
                  "  firn images show webserver\n"
+                 "  firn publish --status nginx\n"
+                 "  firn services call hello /\n"
                  "  firn --node birch ls\n\n"
                  "Ctrl-C stops the nodes and deletes their data.",
                  url, d->nodes[ATLAS].data_dir);
@@ -79,10 +81,12 @@ const struct cmd demo_commands[] = {
      .summary = "try Firn with a temporary cluster",
      .help =
          "Start a cluster of five nodes at two sites on this machine, with\n"
-         "images, files, keys and a running rollout, and print the URL of its\n"
-         "dashboard. Users of this machine need no login. Ctrl-C stops the\n"
-         "nodes and deletes their data (about 600 MB in $TMPDIR or /tmp). A\n"
-         "node that is already running on this machine is not affected.",
+         "images, files, keys, a configuration with followers, a service and\n"
+         "a running rollout, and print the URL of its dashboard.\n"
+         "\n"
+         "Users of this machine need no login. Ctrl-C stops the nodes and\n"
+         "deletes their data (about 600 MB in $TMPDIR or /tmp). A node that\n"
+         "is already running on this machine is not affected.",
      .is_local = true,
      .exec = cmd_demo},
     {0},
