@@ -22,6 +22,7 @@ import { titleOf } from './names.js';
  * @property {Rest.Storage | null} storage
  * @property {Member[] | null} machines
  * @property {Rest.Image[] | null} [images]
+ * @property {Rest.Configuration[] | null} [configs]
  * @property {Rest.Transfer[] | null} transfers
  * @property {(Rest.File | Rest.Blob)[] | null} [files] at least those of the failed transfers
  * @property {string[]} [dismissed] the ids of failed transfers
@@ -127,6 +128,8 @@ const ofComponent = {
     remedy: 'Free the port, or change the setting p2p.listen.', ...viewSettings },
   http: { text: 'This node cannot use an HTTP address.',
     remedy: 'Free the port, or change the setting http.listen.', ...viewSettings },
+  dht: { text: 'Discovery through the DHT has failed.', ...viewSettings,
+    remedy: 'Check that this node can send UDP to the hosts in the setting discovery.dht.bootstrap.' },
   identity: { text: 'Another node has the same identity.', command: 'firnd --new-identity',
     remedy: 'Stop the copy, and give it its own identity:' },
 };
@@ -165,6 +168,21 @@ function ofImages({ parts, images }) {
         href: `#/images/${name}/${version}` }
       : { text: `${listed(short.map((it) => `${it.name}:${it.version}`))} have too few replicas.`,
         href: '#/images' },
+  }];
+}
+
+/** @type {(known: Known) => Issue[]} */
+function ofConfigs({ configs }) {
+  const failed = (configs ?? []).filter((it) => it.followers?.failed);
+  if (!failed.length) return [];
+  const [{ name, revision, followers }] = failed;
+  return [{
+    tone: 'warn', action: 'View configurations',
+    remedy: 'Read the reason, and then publish a corrected revision or roll back.',
+    ...failed.length === 1
+      ? { text: `${count(followers?.failed ?? 0, 'follower')} could not apply revision ${revision} of ${name}.`,
+        href: `#/configurations/${name}` }
+      : { text: `Some followers could not apply ${listed(failed.map((it) => it.name))}.`, href: '#/configurations' },
   }];
 }
 
@@ -231,7 +249,7 @@ function ofTransfers(known) {
 
 /** The most severe first. @type {(known: Known) => Issue[]} */
 export const issuesOf = (known) => [
-  ofP2p, ofAccess, ofCluster, ofParts, ofStorage, ofOffline, ofFullNodes, ofImages, ofTransfers,
+  ofP2p, ofAccess, ofCluster, ofParts, ofStorage, ofOffline, ofFullNodes, ofImages, ofConfigs, ofTransfers,
 ].flatMap((find) => find(known)).sort((a, b) => Number(b.tone === 'bad') - Number(a.tone === 'bad'));
 
 /**
