@@ -50,7 +50,6 @@
 #define TICKS_PER_SAMPLE 4 /* of the history */
 #define TICKS_PER_TRIM (HEAP_TRIM_MS / TICK_MS)
 
-/* A node that accepts no forwarded request does not show its log to other members either. */
 static void tick_logs(struct daemon *d)
 {
     const struct config *now =
@@ -58,10 +57,7 @@ static void tick_logs(struct daemon *d)
 
     own_log_set_limit(d->log, now->log_max_bytes);
     log_exchanges_tick(d->log_exchanges, now->log_held_max_bytes);
-    shipper_tick(d->shipper,
-                 d->node->config->access_calls == CALLS_NONE
-                     ? LOG_OFF
-                     : (enum log_level)(LOG_INFO + now->log_ship_level));
+    shipper_tick(d->shipper, (enum log_level)(LOG_INFO + now->log_ship_level));
 }
 
 static void on_tick(struct timer *t, void *arg)
@@ -382,21 +378,31 @@ static void on_configs_changed(void *arg)
     long_polls_notify(d, LONG_POLL_CONFIGS);
 }
 
-static void on_config_news(enum config_news news, const char *name, uint64_t revision, const struct node_id *node, void *arg)
+static void on_config_news(enum config_news news, const char *name,
+                           uint64_t revision, const struct node_id *node,
+                           void *arg)
 {
-    fleet_events_note_config(((struct daemon *)arg)->fleet_events, news, name, revision, node);
+    fleet_events_note_config(((struct daemon *)arg)->fleet_events, news, name,
+                             revision, node);
 }
 
 static enum err open_configs(struct daemon *d)
 {
     struct consensus *consensus = node_kv_consensus(d->kv);
-    enum err e = configs_new(&(struct configs_config){d->kv, on_configs_changed, on_config_news, d}, &d->configs);
+    enum err e = configs_new(
+        &(struct configs_config){d->kv, on_configs_changed, on_config_news, d},
+        &d->configs);
 
     if (e == ERR_OK)
-        e = config_cleanup_new(d->node, consensus, d->configs, &d->config_cleanup);
+        e = config_cleanup_new(d->node, consensus, d->configs,
+                               &d->config_cleanup);
     if (e != ERR_OK)
         return e;
-    return config_replicas_new(&(struct config_replicas_config){d->node, consensus, d->configs, copies_survey(d->copies), &d->config_fetches}, &d->config_replicas);
+    return config_replicas_new(
+        &(struct config_replicas_config){d->node, consensus, d->configs,
+                                         copies_survey(d->copies),
+                                         &d->config_fetches},
+        &d->config_replicas);
 }
 
 enum err daemon_open_services(struct daemon *d, struct errmsg *em)

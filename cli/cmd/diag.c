@@ -15,7 +15,12 @@
 #include "cli/util/table.h"
 #include "cli/util/when.h"
 
-enum { LINES = 100, LINES_MAX = 1000, GIVE_UP_MS = 30000 };
+enum {
+    LINES = 100,
+    LINES_MAX = 1000,
+    GIVE_UP_MS = 30000,
+    CLOCK_SKEW_MS = 5000
+};
 #define WAIT_S "30"
 
 /* ---- firn logs ----------------------------------------------------------*/
@@ -57,6 +62,14 @@ void logs_note_shipped(const struct cli *c, const json_t *response,
     if (!when_parse(api_str(about, "last_line"), &last_ms)) {
         cli_note(c, "%s: %sno online member holds lines of this node", name,
                  state);
+        return;
+    }
+    if (last_ms > now_ms + CLOCK_SKEW_MS) {
+        human_age((last_ms - now_ms) / 1000, age);
+        cli_note(c,
+                 "%s: %sits last shipped line is dated %s in the future, so a "
+                 "clock is wrong (held by %s)",
+                 name, state, age, holders);
         return;
     }
     human_age(now_ms > last_ms ? (now_ms - last_ms) / 1000 : 0, age);

@@ -247,6 +247,8 @@ static void log_text_make(struct log_text *line, enum log_format format,
  * that tells their number stands where they are missing. */
 #define BATCH_BYTES (256u << 10)
 #define POLL_MS 2
+#define STALL_MS                                                               \
+    500 /* between calls of the hook while standard error is full */
 
 struct log_batch {
     size_t len;
@@ -271,15 +273,52 @@ static atomic_ullong dropped;
 static unsigned long long missing;
 static bool is_cut;
 
+/* ---- the hook -----------------------------------------------------------*/
+
+static pthread_mutex_t hook_lock = PTHREAD_MUTEX_INITIALIZER; /* the next two */
+static void (*hook)(void *arg);
+static void *hook_arg;
+
+void log_after_write(void (*fn)(void *arg), void *arg)
+{
+    pthread_mutex_lock(&hook_lock);
+    hook = fn;
+    hook_arg = arg;
+    pthread_mutex_unlock(&hook_lock);
+}
+
+static void call_hook(void)
+{
+    pthread_mutex_lock(&hook_lock);
+    if (hook != NULL)
+        hook(hook_arg);
+    pthread_mutex_unlock(&hook_lock);
+}
+
 /* ---- standard error -----------------------------------------------------*/
 
-/* Only here the thread can be cancelled, so it never leaves a lock behind. */
+static _Thread_local bool is_writer;
+
+/* The thread can be cancelled only here and in write_some(), so it never leaves a lock behind. */
+static bool is_stalled(void)
+{
+    struct pollfd fd = {.fd = STDERR_FILENO, .events = POLLOUT};
+    int state, ready;
+
+    pthread_setcancelstate(PTHREAD_CANCEL_ENABLE, &state);
+    ready = poll(&fd, 1, STALL_MS);
+    pthread_setcancelstate(state, NULL);
+    return ready == 0;
+}
+
 static ssize_t write_some(const char *bytes, size_t len)
 {
     struct pollfd fd = {.fd = STDERR_FILENO, .events = POLLOUT};
     int state;
     ssize_t n;
 
+    while (is_writer && is_stalled())
+        call_hook();
     pthread_setcancelstate(PTHREAD_CANCEL_ENABLE, &state);
     n = write(STDERR_FILENO, bytes, len);
     /* Somebody who shares the file made it non-blocking. */
@@ -333,18 +372,6 @@ static void write_line(const char *bytes, size_t len)
 
 /* ---- the thread ---------------------------------------------------------*/
 
-static pthread_mutex_t hook_lock = PTHREAD_MUTEX_INITIALIZER; /* the next two */
-static void (*hook)(void *arg);
-static void *hook_arg;
-
-void log_after_write(void (*fn)(void *arg), void *arg)
-{
-    pthread_mutex_lock(&hook_lock);
-    hook = fn;
-    hook_arg = arg;
-    pthread_mutex_unlock(&hook_lock);
-}
-
 static void write_batch(struct log_batch *b)
 {
     for (size_t at = 0; at < b->len;) {
@@ -357,10 +384,7 @@ static void write_batch(struct log_batch *b)
     }
     missing += b->gap;
     write_notice();
-    pthread_mutex_lock(&hook_lock);
-    if (hook != NULL)
-        hook(hook_arg);
-    pthread_mutex_unlock(&hook_lock);
+    call_hook();
     atomic_fetch_sub(&unwritten, b->len);
     b->len = 0;
     b->gap = 0;
@@ -386,6 +410,7 @@ static void *write_batches(void *arg)
 {
     struct log_batch *b;
 
+    is_writer = true;
     pthread_setcancelstate(PTHREAD_CANCEL_DISABLE, NULL);
     while ((b = take_batch()) != NULL)
         write_batch(b);

@@ -64,8 +64,8 @@ typedef void log_sink_fn(enum log_level level, const char *subject,
 void log_divert(log_sink_fn *fn, void *arg);
 
 /* The thread of log_start() calls `fn` after it has written lines to standard error, and
- * log_drain() waits for that call. `fn` may block and may log. NULL removes the function, and
- * waits for a call that is running. */
+ * log_drain() waits for that call. While standard error is full, the thread calls `fn` twice a
+ * second. `fn` may block and may log. NULL removes the function, and waits for a running call. */
 void log_after_write(void (*fn)(void *arg), void *arg);
 
 /* [main] Let a thread write the lines. Without it, each is written by the

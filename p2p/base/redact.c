@@ -11,7 +11,10 @@
 #define LETTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ"
 #define BASE32 LETTERS "234567"
 #define BASE64 LETTERS "0123456789-_"
-#define END_OF_URL " \t\r\n\"<>"
+#define SPACES " \t\r\n"
+#define END_OF_URL SPACES "\"<>"
+#define SERVICES "/api/v1/services/"
+#define CALL "/call"
 
 /* A credential inside a string: `len` bytes after `skip`. `len` 0: there is none. */
 struct credential {
@@ -57,6 +60,22 @@ static struct credential match_parameter(const char *p)
         if (ends_with(p + 1, name_len, names[i]))
             return (struct credential){name_len + 2, len};
     return (struct credential){0};
+}
+
+/* Only a service knows which of its parameters are credentials. */
+static struct credential match_service_query(const char *text, const char *p)
+{
+    const char *path = p, *service;
+
+    if (*p != '?')
+        return (struct credential){0};
+    while (path > text && strchr("?" SPACES, path[-1]) == NULL)
+        path--;
+    service = memmem(path, (size_t)(p - path), SERVICES, strlen(SERVICES));
+    if (service == NULL ||
+        memmem(service, (size_t)(p - service), CALL, strlen(CALL)) == NULL)
+        return (struct credential){0};
+    return (struct credential){1, strcspn(p + 1, SPACES)};
 }
 
 static bool begins_word(const char *text, const char *p)
@@ -111,6 +130,8 @@ void redact(char *text, size_t size)
     while (*p != '\0') {
         struct credential c = match_userinfo(p);
 
+        if (c.len == 0)
+            c = match_service_query(text, p);
         if (c.len == 0)
             c = match_parameter(p);
         if (c.len == 0 && begins_word(text, p))

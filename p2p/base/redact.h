@@ -4,6 +4,7 @@
  *
  *     https://USER:PASSWORD@host    the user information of a URL
  *     ?access_token=VALUE           a query parameter that is named like a credential
+ *     /api/v1/services/S/call?QUERY the whole query of a service call
  *     firn_VALUE                    a token
  *     joinVALUE, docVALUE           the code of an invitation, the ticket of a document
  *

@@ -9,8 +9,6 @@
 #include "server/logs/shipper.h"
 #include "server/node/node.h"
 
-/* A node may never have shipped a line. A search for its id then ends after so many members. */
-#define RANKS_MAX 32
 #define SEARCH_MS 8000 /* no member is asked later */
 
 struct log_search {
@@ -109,8 +107,8 @@ enum err collect_start(struct node *n, struct log_exchanges *xs,
         free(s->ranks);
         goto fail;
     }
-    if (id != NULL && s->ranks_len > RANKS_MAX)
-        s->ranks_len = RANKS_MAX;
+    if (id != NULL && s->ranks_len > LOG_RANKS_MAX)
+        s->ranks_len = LOG_RANKS_MAX;
     ask_members(s);
     return ERR_OK;
 

@@ -41,6 +41,9 @@ ERR_RESULT enum err log_exchange_start(struct log_exchanges *xs,
 /* Is `id` another member that is online, and not known to lack the protocol? */
 bool log_holder_is_available(struct node *n, const struct node_id *id);
 
+/* Only so many of the highest members hold a sender's lines, and a search for its id asks no more. */
+#define LOG_RANKS_MAX 32
+
 /* List the available members other than `sender`, in the order in which they hold its lines. Every
  * member computes the same order (rendezvous hashing). The caller frees `*out`. ERR_NOMEM */
 struct log_rank {

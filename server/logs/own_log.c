@@ -171,12 +171,6 @@ void own_log_walk(const struct own_log *o, struct line_range range,
         report_entry(&w);
 }
 
-static bool store_id(uint64_t id, struct slice line, void *arg)
-{
-    *(uint64_t *)arg = id;
-    return false;
-}
-
 bool own_log_has_gap(const struct own_log *o, uint64_t number)
 {
     uint64_t oldest = UINT64_MAX;
@@ -184,6 +178,6 @@ bool own_log_has_gap(const struct own_log *o, uint64_t number)
     if (number >= log_ring_lost())
         return false;
     (void)!line_file_walk(o->file.path, (struct line_range){.is_forward = true},
-                          store_id, &oldest);
+                          line_store_id, &oldest);
     return number < o->gap_number || number < oldest;
 }

@@ -10,13 +10,13 @@
 #include "base/workers.h"
 #include "server/logs/exchange.h"
 #include "server/logs/own_log.h"
+#include "server/node/acl.h"
 #include "server/node/audit.h"
 #include "server/node/node.h"
 
 #define PAUSE_MS 900 /* from one batch to the next: two ticks */
 #define RETRY_FIRST_MS 1000
 #define RETRY_MAX_MS 600000
-#define FAILURES 16 /* members that can be passed over at once */
 
 /* The lines of one kind in a batch. The walk goes backwards, so `bytes` fills from its end. */
 struct log_part {
@@ -58,7 +58,8 @@ struct shipper {
     uint64_t newest[LOG_KINDS], counted[LOG_KINDS];
     struct log_holder holders[SHIPPER_HOLDERS];
     size_t members; /* at the last choice of holders */
-    struct holder_failure failures[FAILURES];
+    /* Each candidate needs an entry, or its backoff would begin again for ever. */
+    struct holder_failure failures[LOG_RANKS_MAX];
     uint64_t shipped, dropped;
     struct errmsg error; /* the latest failure since the last success */
 };
@@ -123,7 +124,7 @@ static void read_batch(struct work *w)
 static struct holder_failure *find_failure(struct shipper *s,
                                            const struct node_id *id)
 {
-    for (size_t i = 0; i < FAILURES; i++)
+    for (size_t i = 0; i < LOG_RANKS_MAX; i++)
         if (node_id_equal(&s->failures[i].id, id))
             return &s->failures[i];
     return NULL;
@@ -136,7 +137,7 @@ static void pass_over(struct shipper *s, struct log_holder *h, const char *why)
 
     if (f == NULL) {
         f = s->failures;
-        for (size_t i = 1; i < FAILURES; i++)
+        for (size_t i = 1; i < LOG_RANKS_MAX; i++)
             if (s->failures[i].until_ms < f->until_ms)
                 f = &s->failures[i];
         f->id = h->id;
@@ -262,7 +263,7 @@ static bool is_current(const struct shipper *s, const struct log_holder *h)
            h->acked[LOG_KIND_AUDIT] >= s->newest[LOG_KIND_AUDIT];
 }
 
-/* Give `id` a slot, unless it has one. A slot with a running batch is not free. */
+/* Give `id` a slot, unless it has one. A holder with a running batch is always chosen. */
 static void add_holder(struct shipper *s, const struct node_id *id)
 {
     struct log_holder *slot = NULL;
@@ -287,7 +288,8 @@ static void choose_holders(struct shipper *s)
 
     if (log_holders_rank(s->node, &s->node->key.id, &ranks, &len) != ERR_OK)
         return;
-    for (size_t i = 0; i < len && best < SHIPPER_HOLDERS; i++) {
+    for (size_t i = 0; i < len && i < LOG_RANKS_MAX && best < SHIPPER_HOLDERS;
+         i++) {
         const struct holder_failure *f = find_failure(s, &ranks[i].id);
 
         if (f == NULL || now >= f->until_ms)
@@ -328,14 +330,41 @@ static void read_newest(const struct shipper *s, uint64_t out[static LOG_KINDS])
     /* The last lines of the previous process may not have been shipped. */
     out[LOG_KIND_LOG] =
         number > 0 ? number : own_log_get_status(s->log).start_number;
-    out[LOG_KIND_AUDIT] = audit_last_id(s->node->audit);
+    /* The role viewer would never be shown the audit log. */
+    out[LOG_KIND_AUDIT] = s->node->config->access_calls == CALLS_OPERATOR
+                              ? audit_last_id(s->node->audit)
+                              : 0;
+}
+
+/* A holder shows the lines to every member, and they name blobs and documents. Shipping must not
+ * give a member what this node would refuse it. */
+static bool may_every_member_read(const struct node *n)
+{
+    const struct acl_peer member = {.cluster = ACL_CLUSTER_LIST,
+                                    .rule = node_access_rule(n),
+                                    .standing = ACL_MEMBER};
+
+    return n->config->access_calls != CALLS_NONE &&
+           acl_check(&(struct acl_who){.peer = &member}, ACL_READ,
+                     &(struct acl_object){.kind = ACL_BLOB}) == ACL_ALLOWED;
+}
+
+/* The cursors mean nothing in another cluster, even to the same holder. */
+static void forget_holders(struct shipper *s)
+{
+    for (size_t i = 0; i < SHIPPER_HOLDERS; i++)
+        if (s->holders[i].batch == NULL)
+            s->holders[i].is_chosen = false;
+    s->error.text[0] = '\0';
 }
 
 void shipper_tick(struct shipper *s, enum log_level level)
 {
-    s->level = level;
-    if (level == LOG_OFF || !node_has_cluster(s->node))
+    s->level = may_every_member_read(s->node) ? level : LOG_OFF;
+    if (s->level == LOG_OFF || !node_has_cluster(s->node)) {
+        forget_holders(s);
         return;
+    }
     read_newest(s, s->newest);
     if (needs_choice(s))
         choose_holders(s);

@@ -194,7 +194,7 @@ static enum err open_file(struct line_file *f, int flags)
     return e;
 }
 
-static bool store_id(uint64_t id, struct slice line, void *arg)
+bool line_store_id(uint64_t id, struct slice line, void *arg)
 {
     *(uint64_t *)arg = id;
     return false;
@@ -213,7 +213,8 @@ enum err line_file_open(struct line_file *f, const char *dir, const char *name)
     e = open_file(f, 0);
     if (e != ERR_OK && e != ERR_NOT_FOUND)
         return e;
-    return line_file_walk(f->path, LINES_NEWEST_FIRST, store_id, &f->last_id);
+    return line_file_walk(f->path, LINES_NEWEST_FIRST, line_store_id,
+                          &f->last_id);
 }
 
 void line_file_close(struct line_file *f)

@@ -49,8 +49,8 @@ bool line_next(struct slice *in, struct slice *out);
 
 /* The lines that a walk visits, and their order. */
 struct line_range {
-    bool
-        is_forward; /* oldest first, above `id`; otherwise newest first, below `id` */
+    /* True: oldest first, above `id`. False: newest first, below `id`. */
+    bool is_forward;
     uint64_t id;
 };
 #define LINES_NEWEST_FIRST ((struct line_range){.id = UINT64_MAX})
@@ -65,3 +65,6 @@ static inline bool line_is_in(struct line_range r, uint64_t id)
 typedef bool line_fn(uint64_t id, struct slice line, void *arg);
 ERR_RESULT enum err line_file_walk(const char *path, struct line_range range,
                                    line_fn *fn, void *arg);
+
+/* A line_fn that stores the id of the first line in the uint64_t at `arg`, and ends the walk. */
+line_fn line_store_id;

@@ -40,16 +40,21 @@ static void client_user(const struct call *c, char out[static ACCESS_NAME_SIZE])
 }
 
 /* Decode the request target, so that names appear as users wrote them. If the call was
- * refused, its query parameters are omitted, because they may contain a secret. */
+ * refused, its query parameters are omitted, because they may contain a secret. Credentials are
+ * also masked before decoding, because a decoded space or ampersand would seem to end one. */
 static void decode_target(const struct call *c, bool has_params,
                           char out[static TARGET_SIZE])
 {
-    const char *p = c->target;
+    const char *path = c->uri.authority != NULL
+                           ? strchr(strstr(c->target, "://") + 3, '/')
+                           : c->target;
+    char encoded[3 * TARGET_SIZE];
+    const char *p = encoded;
     size_t len = 0;
 
-    if (c->uri.authority != NULL)
-        p = strchr(strstr(p, "://") + 3, '/');
-    for (; p != NULL && *p != '\0' && len + 1 < TARGET_SIZE; p++) {
+    snprintf(encoded, sizeof encoded, "%s", path != NULL ? path : "");
+    redact(encoded, sizeof encoded);
+    for (; *p != '\0' && len + 1 < TARGET_SIZE; p++) {
         bool is_escape = *p == '%' && isxdigit((unsigned char)p[1]) &&
                          isxdigit((unsigned char)p[2]) &&
                          strncmp(p, "%00", 3) != 0;

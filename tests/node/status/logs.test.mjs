@@ -12,10 +12,12 @@ import { Iroh1 } from '../lib/iroh.mjs';
 import { cli } from '../lib/kv.mjs';
 import { releasedPrograms } from '../lib/released.mjs';
 import { tempDir } from '../lib/scope.mjs';
+import { SmallDisk } from '../lib/small_disk.mjs';
 import { record } from '../lib/speed.mjs';
 import { until } from '../lib/wait.mjs';
 
 const WARNING = /transfer \d+ of \w+: failed/;
+const FAST_DETECTION = ['--peers.ping_interval=500ms', '--peers.dead_after=4s'];
 const released = releasedPrograms('6f22737');
 
 const run = (node, ...args) => firn(args, { url: node.url(''), env: { FIRN_DATA_DIR: node.dir } });
@@ -40,6 +42,12 @@ function stored(node, part = '') {
   const folder = join(node.dir, 'logs');
   return readdirSync(folder).filter((name) => name.includes(part) && /own|\.log|\.audit/.test(name))
     .map((name) => readFileSync(join(folder, name), 'utf8')).join('');
+}
+
+/** The path of the file with the log lines of `sender`, or undefined. */
+function heldFile(holder, sender) {
+  const folder = join(holder.dir, 'logs');
+  return readdirSync(folder).filter((name) => name.endsWith(`${sender.id}.log`)).map((name) => join(folder, name))[0];
 }
 
 /** Waits until `count` holders that pass `accept` have every line, and returns their ids. */
@@ -82,8 +90,82 @@ test('a node that cannot write its log says so, and continues later', async (t) 
   await node.stop();
 });
 
+test('lines reach the disk while nobody reads standard error', async (t) => {
+  const node = await Firnd.start(t, { args: ['--log.level=debug'] });
+  node.holdLog(true);
+  await until('lines are dropped', async () => {
+    await Promise.all(Array.from({ length: 50 }, () => node.call('GET', `/livez?${'x'.repeat(7000)}`)));
+    return await node.metric('firn_log_lines_dropped_total') > 0;
+  });
+  await node.call('GET', '/livez?during-the-stall');
+  await until('the line is on disk', () => stored(node).includes('during-the-stall'));
+  node.holdLog(false);
+});
+
+test('no stored line has a credential from a query', async (t) => {
+  const node = await Firnd.start(t, { args: ['--log.level=debug'] });
+  for (const target of ['/services/vm/call/start?key=a%20hidden', '/nodes/atlas/api/v1/tags/t?password=a%20hidden%26hidden'])
+    await node.call('DELETE', `/api/v1${target}`, owner(node));
+  const all = () => stored(node) + readFileSync(join(node.dir, 'audit'), 'utf8');
+  await until('both logs have both requests', () => all().match(/call\/start\?|tags\/t\?/g)?.length >= 4);
+  assert.doesNotMatch(all(), /hidden/);
+});
+
+test('a node does not ship what it would refuse to a member', async (t) => {
+  const start = (name, ...args) => startNamed(t, name, { cluster: 'logs.access.secret', args });
+  const holder = await start('holder');
+  const [viewed, closed, listing] = await Promise.all([start('viewed', '--access.calls=viewer'),
+    start('closed', '--access.calls=none'), start('listing', `--access.peers=${holder.id}`)]);
+  for (const node of [closed, listing, viewed]) {
+    await node.connect(holder.peer);
+    await failTransfer(node, holder);
+  }
+  await until('the warning is held', async () => (await shipping(viewed)).holders.some(({ id, current }) =>
+    current && WARNING.test(stored([holder, closed, listing].find((node) => node.id === id), viewed.id))));
+  for (const node of [holder, closed, listing]) assert.doesNotMatch(stored(node, viewed.id), /"action"/);
+  for (const node of [closed, listing]) {
+    const { ship_level: level, shipped_lines: shipped } = await shipping(node);
+    assert.deepEqual([level, shipped], ['off', 0]);
+  }
+
+  await listing.api('PUT', '/access', { json: { peers: 'members' }, ...owner(listing) });
+  await until('the node ships', async () => (await shipping(listing)).shipped_lines > 0);
+});
+
+test('a sender with a full disk ships, and a holder with a full disk catches up', async (t) => {
+  const cleanups = [];
+  const disks = [0, 1].map(() => SmallDisk.create({ after: (fn) => cleanups.push(fn) }, 32 << 20));
+  const nodes = [];
+  t.after(async () => {
+    for (const node of nodes) await node.kill9();
+    for (const fn of cleanups.reverse()) fn();
+  });
+  if (disks.includes(undefined)) return t.skip('no file system can be mounted here; root may');
+  for (const [i, name] of ['sender', 'holder'].entries())
+    nodes.push(await startNamed(t, name, { cluster: 'logs.disk.secret', dir: disks[i].dir, args: ['--log.ship_level=info'] }));
+  const [sender, holder] = nodes;
+  for (const disk of disks) disk.fill();
+  await until('the sender cannot write its log', async () => {
+    await sender.call('GET', `/api/v1/blobs/${'x'.repeat(3000)}`);
+    return (await shipping(sender)).disk_error !== null;
+  });
+  await sender.connect(holder.peer);
+  // The holder may free its reserve, and accept a batch in that space.
+  await until('the refusal is reported', async () => {
+    disks[1].fill();
+    await sender.call('GET', `/api/v1/blobs/${'x'.repeat(3000)}`);
+    return /holder: .*space/.test((await shipping(sender)).error);
+  });
+
+  disks[1].clear();
+  await until('the holder has the warning', () => stored(holder, sender.id).includes('cannot write the log file'));
+  const ids = lines(readFileSync(heldFile(holder, sender), 'utf8').replace(/[^\n]*$/, '')).map(({ id }) => id);
+  assert.equal(new Set(ids).size, ids.length);
+});
+
 test('lines outlive their node', async (t) => {
-  const nodes = await Promise.all(['atlas', 'birch', 'cedar', 'delta', 'grove'].map((name) => startNamed(t, name)));
+  const nodes = await Promise.all(['atlas', 'birch', 'cedar', 'delta', 'grove'].map((name) =>
+    startNamed(t, name, { args: FAST_DETECTION })));
   const [atlas, grove] = [nodes[0], nodes[4]];
   const invitation = await cli(atlas, 'cluster', 'new', 'logs', '--reusable');
   for (const node of nodes.slice(1)) await cli(node, 'cluster', 'join', invitation);
@@ -113,7 +195,7 @@ test('lines outlive their node', async (t) => {
   });
 
   await t.test('every member shows the lines of a node whose disk is gone, each once', async () => {
-    await grove.stop();
+    await grove.kill9();
     rmSync(grove.dir, { recursive: true });
     for (const node of members()) {
       await until('grove is offline', async () =>
@@ -170,18 +252,27 @@ test('lines outlive their node', async (t) => {
     }
     assert.equal((await run(node, '--node', 'nobody', 'logs')).code, code.notFound);
   });
+
+  await t.test('a line from the future with control characters is shown as such', async () => {
+    const holder = members().find((node) => heldFile(node, grove));
+    const id = Date.now() + 86_400_000;
+    appendFileSync(heldFile(holder, grove), `${JSON.stringify(
+      { id, time: new Date(id).toISOString(), level: 'warn', subject: 'node', text: 'late\x1b[2J\x07' })}\n`);
+    const { out, err } = await run(holder, '--node', 'grove', 'logs');
+    assert.match(err, /its last shipped line is dated .* in the future, so a clock is wrong/);
+    assert.match(out, /warn +node: late/);
+    assert.ok(!out.includes('\x1b') && !out.includes('\x07'));
+  });
 });
 
 test('shipping passes over released and refusing members, and drops a flood', { skip: released.skip }, async (t) => {
   const cluster = 'logs.test.secret';
-  const [sender, old, full, holder, closed, outsider] = await Promise.all([
+  const [sender, old, full, holder, outsider] = await Promise.all([
     startNamed(t, 'sender', { cluster }),
     startNamed(t, 'old', { cluster, program: released.firnd }),
     startNamed(t, 'full', { cluster, args: ['--log.held_max_bytes=0'] }),
     startNamed(t, 'holder', { cluster }),
-    startNamed(t, 'closed', { cluster, args: ['--access.calls=none'] }),
     Iroh1.start(t)]);
-  assert.equal((await shipping(closed)).ship_level, 'off');
 
   // The lines accumulate while the sender has no holder.
   const FLOOD = 400;

@@ -22,6 +22,8 @@ TEST(redact, credentials_are_masked)
                    "https://***@hub/a@b,http://***@[::1]:1");
     check_redacted("/x?limit=1&access_token=a&Password=b%20c done",
                    "/x?limit=1&access_token=***&Password=*** done");
+    check_redacted("/api/v1/services/vm/call/firn_" KEY64 "?a=\"1\"&b done",
+                   "/api/v1/services/vm/call/firn_***?*** done");
     check_redacted("/x?secret=trueblue", "/x?secret=***");
     check_redacted("/tokens/firn_" KEY64 ".pin", "/tokens/firn_***.pin");
     check_redacted("join" KEY32 " a%2Fdoc" KEY32, "join*** a%2Fdoc***");
@@ -34,6 +36,7 @@ TEST(redact, other_strings_are_unchanged)
         "https://hub.example/anna@laptop",
         "https://hub.example refuses anna@laptop",
         "/authors/1?secret=true",
+        "/api/v1/services/vm?probe=true /call?a=1",
         "/x?token=&name=code",
         "firn_transfers_total joined documents",
         ("node" KEY32 "doc" KEY32),
