@@ -41,6 +41,11 @@ enum err revision_read(struct cli *c, struct revision *r, json_int_t after,
     }
     e = api_call(c, "GET", path_text(&p), NULL, &v, em);
     path_clear(&p);
+    if (e != ERR_OK && strcmp(c->problem, "route_not_found") == 0) {
+        err_set(em, "The node runs an older release, which has no "
+                    "configurations. Upgrade that node.");
+        return ERR_REFUSED;
+    }
     if (e != ERR_OK)
         return translate(e);
     r->number = (json_int_t)api_u64(v, "revision", 0);

@@ -344,3 +344,12 @@ test('an earlier revision is applied only if the leader confirms it', async (t) 
     assert.deepEqual([got.code, got.out], [exit, out], got.err);
   }
 });
+
+test('a node without configurations ends the follower', async (t) => {
+  const fake = await fakeNode();
+  t.after(() => fake.close());
+  const got = await within(STEP_MS, 'firn follow ends',
+    firn(['follow', 'x', 'conf.d'], { url: fake.url, cwd: tempDir(t) }));
+  assert.match(got.err, /older release.*Upgrade/);
+  assert.equal(got.code, code.failed);
+});
