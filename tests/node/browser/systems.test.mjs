@@ -63,6 +63,8 @@ test('configurations, services, shipped logs and the DHT', { skip: missing }, as
     await report(atlas, { revision: 2 });
     await report(birch, { revision: 1, failed_revision: 2, error: `check failed\n${evil} ${'x'.repeat(300)}` });
     await row('Configurations', '1 of 2 applied, 1 failed').waitFor();
+    await goTo(page, 'Files');
+    await page.getByText('configuration nginx').first().waitFor();
     await goTo(page, 'Overview');
     await page.locator('.issue', { hasText: '1 follower could not apply revision 2 of nginx.' }).getByRole('link').click();
     await row('Followers', 'birch').getByText(`Revision 2: check failed ${evil}`).waitFor();
@@ -85,7 +87,8 @@ test('configurations, services, shipped logs and the DHT', { skip: missing }, as
   });
 
   await t.test('a rollback does not overwrite a revision that was published meanwhile', async () => {
-    await button('Roll back to revision 2').click();
+    await button('Roll back').click();
+    await dialog.getByText('Roll back nginx to revision 2?').waitFor();
     await publish('fourth');
     await confirm('Roll back');
     await page.getByText('Someone else changed it first').waitFor();

@@ -26,7 +26,8 @@ function multiplied(value, copies) {
   if (Array.isArray(value))
     return [...value.map((it) => multiplied(it, copies)), ...copies.flatMap(({ of, id, name, site }) =>
       value.filter((it) => [it?.id, it?.node, it?.to].includes(of)).slice(0, 3).map((it) => ({
-        ...JSON.parse(JSON.stringify(it).replaceAll(of, id)), ...('name' in it && { name }),
+        ...JSON.parse(JSON.stringify(it).replaceAll(of, id)),
+        ...('node_name' in it ? { node_name: name } : 'name' in it && { name }),
         ...(it.site && { site }), ...(it.labels && { labels: { ...it.labels, site } }),
       })))];
   if (value === null || typeof value !== 'object') return value;

@@ -100,8 +100,8 @@ async function addActivity(nodes) {
   const debian = await atlas.api('GET', paths[0]);
   await atlas.api('PUT', `${paths[0]}/open?client=web-1&hash=${debian.hash}`);
   await grove.startTransfer({ hash: '00'.repeat(32), peers: [atlas.peer], tag: 'backup.iso' });
-  await until('grove has shipped a warning', async () => (await grove.api('GET', '/log-shipping')).shipped_lines > 0 &&
-    (await grove.api('GET', '/logs?level=warn')).items.length > 0);
+  await until('grove has shipped a warning', async () => (await grove.api('GET', '/logs?level=warn')).items.length > 0 &&
+    (await grove.api('GET', '/log-shipping')).holders.some((it) => it.current));
   await grove.stop();
   for (const [i, node] of nodes.slice(1, -1).entries())
     await limit(node, { download_bytes_per_s: 60_000 * (i + 1) });

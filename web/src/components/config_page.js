@@ -135,10 +135,13 @@ export function ConfigPage({ name }) {
   const isAbsent = loaded.problem?.code === 'config_not_found';
   const [revisions = [], followers = []] = (!isAbsent && loaded.data) || [];
   const [current] = revisions;
+  const previous = revisions.find((it) => it.hash !== current.hash);
   return html`
     <${Page} title=${visible(name)} back=${{ href: hrefOf('configurations'), title: 'Configurations' }}
       about=${current && `Revision ${current.revision} is current: ${contentText(current)}.`}
-      actions=${current && html`<${Button} icon="trash" scope=${scope} onClick=${() => deleteConfig(name, current)}>Delete<//>`}>
+      actions=${current && html`
+        <${Button} icon="trash" scope=${scope} onClick=${() => deleteConfig(name, current)}>Delete<//>
+        ${previous && html`<${Button} scope=${scope} onClick=${() => rollBack(name, previous, current)}>Roll back<//>`}`}>
       ${isAbsent ? html`<${Card}><${Empty} icon="configurations" title="No configuration has this name.">
           It may have been deleted.<//><//>`
         : (!loaded.data || loaded.problem) && html`<${Pending} of=${loaded} what="the configuration" />`}

@@ -1,7 +1,7 @@
 // Actions on one file or on all selected files.
 import { html } from 'htm/preact';
 import { count, size, visible } from '../lib/format.js';
-import { titleOf } from '../lib/names.js';
+import { configOf, titleOf } from '../lib/names.js';
 import { call } from '../api/client.js';
 import { routes } from '../api/routes.js';
 import { chooseFiles } from '../state/blobs.js';
@@ -81,6 +81,7 @@ async function deleteFiles(chosen) {
     lost: html`
       <ul class="chosen-list">${files.slice(0, 8).map((file) => html`
         <li key=${file.hash}>${titleOf(file)} <span class="muted">${amountOf(file)}</span>
+          ${configOf(file) && ` (a revision of the configuration ${visible(configOf(file))})`}
           ${file.image && ` (a replica of the image ${visible(file.image)})`}
           ${file.holders?.length === 1 && html` <strong>No other online node has a copy.</strong>`}</li>`)}
         ${files.length > 8 && html`<li class="muted">and ${files.length - 8} more</li>`}</ul>

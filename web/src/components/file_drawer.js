@@ -1,7 +1,7 @@
 // The details of one file or folder.
 import { html } from 'htm/preact';
 import { exact, onDisk, size, visible } from '../lib/format.js';
-import { titleOf } from '../lib/names.js';
+import { configOf, titleOf } from '../lib/names.js';
 import { call } from '../api/client.js';
 import { curl, routes } from '../api/routes.js';
 import { fileEvents } from '../state/blobs.js';
@@ -76,6 +76,8 @@ function FileDetails({ file, share }) {
       <${Fact} name="Size"><span title=${exact(file.size)}>${amountOf(file)}${onDisk(file.held_bytes, file.allocated_bytes)}</span>
         ${file.state !== 'complete' && html` <span class="muted">${size(file.held_bytes)} on this node</span>`}<//>
       <${Fact} name="Added"><${When} time=${file.added} /><//>
+      ${configOf(file) && html`<${Fact} name="Configuration">
+        <a href=${hrefOf('configurations', configOf(file))}>${visible(configOf(file))}</a><//>`}
       ${file.image && html`<${Fact} name="Image">
         <a href=${hrefOf('images', ...file.image.split(':'))}>${visible(file.image)}</a><//>`}
       ${file.part_of && html`<${Fact} name="Part of">

@@ -7,9 +7,14 @@ import { shortHash, visible } from './format.js';
  *   part_of?: { name?: string | null } | null }} Named
  */
 
+/** The configuration of which the file is a revision, by its reserved tag; else ''.
+ * @type {(it: Pick<Named, 'tag' | 'tags'>) => string} */
+export const configOf = ({ tag, tags }) =>
+  [tag, ...tags ?? []].map((it) => /^config:([^:]+):[0-9a-f]{64}$/.exec(it ?? '')?.[1]).find(Boolean) ?? '';
+
 /** @type {(it: Named) => string} */
 export const ownName = ({ name, names, tag, tags }) =>
-  name || names?.[0] || tag || tags?.[0] || '';
+  name || names?.[0] || configOf({ tag, tags }) || tag || tags?.[0] || '';
 
 /** @type {(it: Named) => string} */
 export const titleOf = (it) => visible(it.import?.image || it.tag?.match(/^image:(.+)/)?.[1] ||

@@ -3,7 +3,7 @@ import { useEffect } from 'preact/hooks';
 import { html } from 'htm/preact';
 import { count, exact, percent, size, visible } from '../lib/format.js';
 import { machine } from '../lib/machine.js';
-import { titleOf } from '../lib/names.js';
+import { configOf, titleOf } from '../lib/names.js';
 import { call } from '../api/client.js';
 import { curl, routes } from '../api/routes.js';
 import {
@@ -64,9 +64,10 @@ function FileRow({ file, hasHolders }) {
     <tr class=${`blob ${route.value.id === hash ? 'selected' : ''}`} data-hash=${hash}>
       <td class="cell-tick"><input type="checkbox" aria-label=${`Select ${name}`}
         checked=${isChosen} onChange=${() => chooseFiles([file], !isChosen)} /></td>
-      <th scope="row"><span class="named"><${Icon} name=${file.image ? 'images' : kind} />
+      <th scope="row"><span class="named"><${Icon} name=${file.image ? 'images' : config ? 'configurations' : kind} />
         <a class="file-link" href=${hrefOf('files', hash, kind === 'folder' ? 'browse' : '')} title=${name}>${name}</a>
         ${kind === 'folder' && html`<span class="muted extra">${file.files == null ? 'folder' : count(file.files, 'file')}</span>`}
+        ${config && html`<span class="muted extra">configuration ${visible(config)}</span>`}
         ${file.image && html`<span class="muted extra">${name === visible(file.image) ? 'image' : visible(file.image)}</span>`}
         ${file.shared_until && html`<span class="state busy extra">shared</span>`}
         ${file.cached && html`<span class="state extra">cached</span>`}</span></th>
