@@ -86,8 +86,8 @@ function Followers({ name, followers }) {
   const { few, toggle } = useFew(followers.toSorted(byUrgency), mostFollowers);
   /** @type {Columns<Rest.Follower>} */
   const columns = [
-    { title: 'Node', cell: (it) => html`<${NodeLink} ...${it} />` },
-    { title: 'Path', cell: (it) => html`<code class="wrap">${visible(it.path)}</code>` },
+    { title: 'Node', className: 'cell-roomy', cell: (it) => html`<${NodeLink} ...${it} />` },
+    { title: 'Path', className: 'cell-roomy', cell: (it) => html`<code class="wrap">${visible(it.path)}</code>` },
     { title: 'Revision', cell: (it) => it.revision ?? 'none' },
     { title: 'State', cell: stateOf },
     { title: 'Reported', className: 'extra', cell: (it) => html`<${When} time=${it.reported} />` },

@@ -58,6 +58,7 @@ function FileRow({ file, hasHolders }) {
   const { hash, kind } = file;
   const isChosen = chosenFiles.value.has(hash);
   const name = titleOf({ ...file, name: nameOnItsWay(file) ?? file.name });
+  const config = configOf(file);
   const { share, send, download, tag, verify, remove } = actionsOf([file]);
   const details = { label: 'Details', run: () => go('files', hash) };
   return html`

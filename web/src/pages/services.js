@@ -74,7 +74,7 @@ function Offers({ offers }) {
 
 /** @type {Columns<Row>} */
 const columns = [
-  { title: 'Service', cell: (row) => visible(row.name) },
+  { title: 'Service', className: 'cell-roomy', cell: (row) => visible(row.name) },
   { title: 'State', cell: State },
   { title: 'Offered by', cell: (row) => html`<${Offers} ...${row} />` },
   { cell: ({ name }) => html`<${CopyButton} text=${`firn services call ${name} /`}
