@@ -8,7 +8,7 @@ import { test } from 'node:test';
 
 import { firn } from '../lib/cli.mjs';
 import { Firnd } from '../lib/firnd.mjs';
-import { HOST, LISTEN, PAGE, PASSWORD, call, logIn, noHost as skip, openNode, setPassword }
+import { impliedBy, HOST, LISTEN, PAGE, PASSWORD, call, logIn, noHost as skip, openNode, setPassword }
   from '../lib/login.mjs';
 import { operations, ownerOnly } from '../lib/operations.mjs';
 import { tempDir } from '../lib/scope.mjs';
@@ -169,7 +169,7 @@ test('each route checks each kind of login', { skip }, async (t) => {
     const token = async (name, scope, more) => (await node.api('POST', '/tokens',
       { json: { name, scopes: [scope], ...more } })).token;
     for (const scope of scopes) {
-      kinds.push({ name: scope, may: scope === 'admin' ? scopes : [scope], token: await token(scope, scope) });
+      kinds.push({ name: scope, may: scope === 'admin' ? scopes : impliedBy(scope), token: await token(scope, scope) });
     }
     for (const [role, may] of Object.entries(roles)) {
       kinds.push({ name: `token of ${role}`, may, token: await token(`a ${role}`, role) });

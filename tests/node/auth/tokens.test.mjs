@@ -8,7 +8,7 @@ import { test } from 'node:test';
 
 import { firn } from '../lib/cli.mjs';
 import { Firnd } from '../lib/firnd.mjs';
-import { HOST, LISTEN, noHost as skip } from '../lib/login.mjs';
+import { impliedBy, HOST, LISTEN, noHost as skip } from '../lib/login.mjs';
 import { operations, ownerOnly } from '../lib/operations.mjs';
 import { tempDir } from '../lib/scope.mjs';
 import { until } from '../lib/wait.mjs';
@@ -98,7 +98,7 @@ test('each route requires the scope that openapi.yaml specifies', { skip }, asyn
     await expect('no token', undefined, scope === undefined);
     for (const [name, token] of Object.entries(tokens)) {
       await expect(name, token,
-        scope === undefined || (!ownerOnly.has(id) && (name === scope || name === 'admin')));
+        scope === undefined || (!ownerOnly.has(id) && (impliedBy(name).includes(scope) || name === 'admin')));
     }
   }
   assert.deepEqual(wrong, []);

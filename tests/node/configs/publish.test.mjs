@@ -29,7 +29,7 @@ let nodes;
 let node;
 
 const { expect, refused } = contract.calls(() => node);
-const publish = (at, args, env) => firn(['publish', ...args], { url: at.url(''), env });
+const run = (at, args, env) => firn(args, { url: at.url(''), env });
 const running = () => nodes.filter((it) => it.isRunning);
 
 function folderOf(files) {
@@ -170,7 +170,7 @@ test('firn publish keeps modes, links, empty folders and long names', async () =
   chmodSync(join(dir, 'sub/run'), 0o750);
   mkdirSync(join(dir, 'empty'));
   symlinkSync(long, join(dir, 'link'));
-  const done = await publish(node, ['tree', `${dir}/`, '--exclude', '*.swp', '-m', 'a tree']);
+  const done = await run(node, ['publish', 'tree', `${dir}/`, '--exclude', '*.swp', '--message', 'a tree']);
   assert.match(done.out, /^Published revision 1 of tree \(3 files, /, done.err);
 
   const copy = await download(nodes[1], 'tree');
@@ -178,26 +178,26 @@ test('firn publish keeps modes, links, empty folders and long names', async () =
   assert.equal(statSync(join(copy, 'sub/run')).mode & 0o777, 0o750);
   assert.equal(readlinkSync(join(copy, 'link')), long);
   assert.deepEqual(readFileSync(join(copy, long)), large);
-  assert.match((await publish(node, ['tree', copy])).out, /^Revision 1 of tree already has/);
+  assert.match((await run(node, ['publish', 'tree', copy])).out, /^Revision 1 of tree already has/);
   assert.equal((await node.api('PUT', '/configs/tree', { body: tarOfFolder(copy) })).changed, false);
 
-  const stale = await publish(node, ['tree', dir, '--if-revision', '0']);
+  const stale = await run(node, ['publish', 'tree', dir, '--if-revision', '0']);
   assert.equal(stale.code, code.failed);
   assert.match(stale.err, /current revision of tree is 1/);
-  const [file] = lines((await publish(node, ['tree', join(dir, 'sub/run'), '--if-revision', '1', '--json'])).out);
+  const [file] = lines((await run(node, ['publish', 'tree', join(dir, 'sub/run'), '--if-revision', '1', '--json'])).out);
   assert.deepEqual([file.revision, file.kind], [2, 'file']);
-  assert.equal((await publish(node, ['--rollback', 'tree', '1', '-q'])).out, '3\n');
-  assert.match((await publish(node, ['--history', 'tree'])).out, /^3\t.*\trollback to 1\n2\t.*\n1\t.*\ta tree\n$/);
-  assert.match((await publish(node, ['--list'])).out, /^tree\t3\t/m);
+  assert.equal((await run(node, ['publish', '--rollback', 'tree', '1', '-q'])).out, '3\n');
+  assert.match((await run(node, ['publish', '--history', 'tree'])).out, /^3\t.*\trollback to 1\n2\t.*\n1\t.*\ta tree\n$/);
+  assert.match((await run(node, ['publish', '--list'])).out, /^tree\t3\t/m);
 
-  assert.match((await publish(node, ['tree', join(dir, 'empty')])).err, /is empty/);
+  assert.match((await run(node, ['publish', 'tree', join(dir, 'empty')])).err, /is empty/);
   symlinkSync('../outside', join(dir, 'up'));
-  assert.match((await publish(node, ['tree', dir])).err, /up cannot be published: the link points outside/);
+  assert.match((await run(node, ['publish', 'tree', dir])).err, /up cannot be published: the link points outside/);
   for (const args of [['tree'], ['--status'], ['--list', '--wait'], ['--rollback', 'tree', 'x']]) {
-    assert.equal((await publish(node, args)).code, code.usage, args.join(' '));
+    assert.equal((await run(node, ['publish', ...args])).code, code.usage, args.join(' '));
   }
-  assert.equal((await publish(node, ['--delete', 'tree'])).code, code.ok);
-  assert.equal((await publish(node, ['--status', 'tree'])).code, code.notFound);
+  assert.equal((await run(node, ['publish', '--delete', 'tree'])).code, code.ok);
+  assert.equal((await run(node, ['publish', '--status', 'tree'])).code, code.notFound);
 });
 
 test('the scopes of configurations give access to nothing else', async (t) => {
@@ -208,7 +208,7 @@ test('the scopes of configurations give access to nothing else', async (t) => {
     { json: { name, scopes: [`configs:${name}`] } })).token;
   const [publisher, follower] = [await token('publish'), await token('follow')];
   await setPassword(guarded);
-  const done = await publish(guarded, ['scoped', folderOf({ a: 'text' }), '--wait'], { FIRN_TOKEN: publisher });
+  const done = await run(guarded, ['publish', 'scoped', folderOf({ a: 'text' }), '--wait'], { FIRN_TOKEN: publisher });
   assert.equal(done.code, code.ok, done.err);
 
   const path = `${CONFIGS}/scoped`;
@@ -261,12 +261,12 @@ test('--status and --wait show what the followers report', async () => {
   const states = (await expect(200, 'listFollowers', `${CONFIGS}/app/followers`)).body.items;
   assert.deepEqual(states.map((it) => it.state), ['pending', 'pending']);
   await report(b, 'app', { path: '/etc/app', revision: 3 });
-  assert.equal((await publish(node, ['--status', 'app', '--wait', '--timeout', '1'])).code, code.timeout);
-  assert.equal((await publish(node, ['--forget', 'app', c.id, '/other'])).code, code.notFound);
+  assert.equal((await run(node, ['publish', '--status', 'app', '--wait', '--timeout', '1'])).code, code.timeout);
+  assert.equal((await run(node, ['publish', '--forget', 'app', c.id, '/other'])).code, code.notFound);
   await expect(204, 'forgetFollower', `${CONFIGS}/app/followers?node=${c.id}`);
-  assert.equal((await publish(node, ['--status', 'app', '--wait'])).code, code.ok);
-  assert.equal((await publish(node, ['--forget', 'app', b.id])).code, code.ok);
-  assert.equal((await publish(node, ['--status', 'app'])).out, '');
+  assert.equal((await run(node, ['publish', '--status', 'app', '--wait'])).code, code.ok);
+  assert.equal((await run(node, ['publish', '--forget', 'app', b.id])).code, code.ok);
+  assert.equal((await run(node, ['publish', '--status', 'app'])).out, '');
 });
 
 test('a replica survives pruning, and is restored after a forced deletion', async () => {
@@ -296,13 +296,13 @@ test('a node without a cluster cannot publish; a released member holds no replic
     const [own, old] = await Promise.all(
       [Firnd.start(t, options), Firnd.start(t, { ...options, program: released.firnd })]);
     const dir = folderOf({ a: 'mixed' });
-    assert.match((await publish(own, ['mixed', dir])).err, /firn cluster new/);
+    assert.match((await run(own, ['publish', 'mixed', dir])).err, /firn cluster new/);
     assert.deepEqual((await own.api('GET', '/configs')).items, []);
-    assert.match((await publish(old, ['mixed', dir])).err, /older or newer version/);
+    assert.match((await run(old, ['publish', 'mixed', dir])).err, /older or newer version/);
 
     await cli(own, 'cluster', 'join', await cli(old, 'cluster', 'new'));
     await until('the node has the keys', async () => (await keysOf(own)).state === 'ready');
-    const [result] = lines((await publish(own, ['mixed', dir, '--json'])).out);
+    const [result] = lines((await run(own, ['publish', 'mixed', dir, '--json'])).out);
     assert.equal(result.revision, 1);
     await until('the node is the only holder', async () => {
       const { replicas, replicas_wanted: wanted } = await own.api('GET', '/configs/mixed');
@@ -321,7 +321,7 @@ test('content outlives its publisher, and stays readable without a majority', as
   assert.ok((await holdersOf('last', 2)).includes(spare));
   await until('the follower is offline', async () =>
     (await reader.api('GET', '/configs/last/followers')).items[0].state === 'offline');
-  assert.equal((await publish(reader, ['--status', 'last', '--wait'])).code, code.ok);
+  assert.equal((await run(reader, ['publish', '--status', 'last', '--wait'])).code, code.ok);
 
   await Promise.all([spare.kill9(), third.kill9()]);
   // Without a leader, a node starts with the keys that it has saved, which it does every five seconds.

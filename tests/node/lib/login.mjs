@@ -68,3 +68,7 @@ export async function openNode(t, { args = [], before = setPassword } = {}) {
   await first.stop();
   return Firnd.start(t, { dir, cluster: '', args: [LISTEN, ...args] });
 }
+
+/** The scopes that a token with one scope has. For `admin`, the result is incomplete. */
+export const impliedBy = (scope) =>
+  (['blobs:read', 'configs:publish', 'configs:follow'].includes(scope) ? [scope, 'configs:read'] : [scope]);
