@@ -3,7 +3,7 @@ import { useEffect } from 'preact/hooks';
 import { html } from 'htm/preact';
 import { count, exact, percent, size, visible } from '../lib/format.js';
 import { machine } from '../lib/machine.js';
-import { titleOf } from '../lib/names.js';
+import { configOf, titleOf } from '../lib/names.js';
 import { call } from '../api/client.js';
 import { curl, routes } from '../api/routes.js';
 import {
@@ -58,15 +58,17 @@ function FileRow({ file, hasHolders }) {
   const { hash, kind } = file;
   const isChosen = chosenFiles.value.has(hash);
   const name = titleOf({ ...file, name: nameOnItsWay(file) ?? file.name });
+  const config = configOf(file);
   const { share, send, download, tag, verify, remove } = actionsOf([file]);
   const details = { label: 'Details', run: () => go('files', hash) };
   return html`
     <tr class=${`blob ${route.value.id === hash ? 'selected' : ''}`} data-hash=${hash}>
       <td class="cell-tick"><input type="checkbox" aria-label=${`Select ${name}`}
         checked=${isChosen} onChange=${() => chooseFiles([file], !isChosen)} /></td>
-      <th scope="row"><span class="named"><${Icon} name=${file.image ? 'images' : kind} />
+      <th scope="row"><span class="named"><${Icon} name=${file.image ? 'images' : config ? 'configurations' : kind} />
         <a class="file-link" href=${hrefOf('files', hash, kind === 'folder' ? 'browse' : '')} title=${name}>${name}</a>
         ${kind === 'folder' && html`<span class="muted extra">${file.files == null ? 'folder' : count(file.files, 'file')}</span>`}
+        ${config && html`<span class="muted extra">configuration ${visible(config)}</span>`}
         ${file.image && html`<span class="muted extra">${name === visible(file.image) ? 'image' : visible(file.image)}</span>`}
         ${file.shared_until && html`<span class="state busy extra">shared</span>`}
         ${file.cached && html`<span class="state extra">cached</span>`}</span></th>
