@@ -86,8 +86,8 @@ function Followers({ name, followers }) {
   const { few, toggle } = useFew(followers.toSorted(byUrgency), mostFollowers);
   /** @type {Columns<Rest.Follower>} */
   const columns = [
-    { title: 'Node', cell: (it) => html`<${NodeLink} ...${it} />` },
-    { title: 'Path', cell: (it) => html`<code class="wrap">${visible(it.path)}</code>` },
+    { title: 'Node', className: 'cell-roomy', cell: (it) => html`<${NodeLink} ...${it} />` },
+    { title: 'Path', className: 'cell-roomy', cell: (it) => html`<code class="wrap">${visible(it.path)}</code>` },
     { title: 'Revision', cell: (it) => it.revision ?? 'none' },
     { title: 'State', cell: stateOf },
     { title: 'Reported', className: 'extra', cell: (it) => html`<${When} time=${it.reported} />` },
@@ -135,10 +135,13 @@ export function ConfigPage({ name }) {
   const isAbsent = loaded.problem?.code === 'config_not_found';
   const [revisions = [], followers = []] = (!isAbsent && loaded.data) || [];
   const [current] = revisions;
+  const previous = revisions.find((it) => it.hash !== current.hash);
   return html`
     <${Page} title=${visible(name)} back=${{ href: hrefOf('configurations'), title: 'Configurations' }}
       about=${current && `Revision ${current.revision} is current: ${contentText(current)}.`}
-      actions=${current && html`<${Button} icon="trash" scope=${scope} onClick=${() => deleteConfig(name, current)}>Delete<//>`}>
+      actions=${current && html`
+        <${Button} icon="trash" scope=${scope} onClick=${() => deleteConfig(name, current)}>Delete<//>
+        ${previous && html`<${Button} scope=${scope} onClick=${() => rollBack(name, previous, current)}>Roll back<//>`}`}>
       ${isAbsent ? html`<${Card}><${Empty} icon="configurations" title="No configuration has this name.">
           It may have been deleted.<//><//>`
         : (!loaded.data || loaded.problem) && html`<${Pending} of=${loaded} what="the configuration" />`}
