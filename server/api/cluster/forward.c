@@ -96,6 +96,7 @@ struct forward {
     uint64_t
         proof_end_ms; /* waits for proofs of membership until then; 0: does not wait */
     struct dial *dial;
+    uint64_t dial_start_ms;
     struct conn *link;
     struct stream *stream;
     struct conn_wait stream_wait;
@@ -555,6 +556,7 @@ static void dial(struct forward *f)
 
     node_addr_init(&at, &f->peer);
     (void)peers_find(n->peers, &f->peer, &at);
+    f->dial_start_ms = loop_now_ms(n->loop);
     e = quic_dial(n->quic, &f->peer, at.addrs, at.len,
                   f->kind == KIND_SERVICE ? FORWARD_SERVICE_ALPN : FORWARD_ALPN,
                   node_is_online(n, &f->peer) ? DIAL_MS : OFFLINE_DIAL_MS,
@@ -889,6 +891,14 @@ static bool is_late(const struct forward *f, uint64_t now)
     return is_due && f->progress_ms + f->timeout_ms < now;
 }
 
+/* A member that crashed shortly before the call is noticed as offline only during the dial. */
+static bool dials_offline_member(const struct forward *f, uint64_t now)
+{
+    return f->kind != KIND_SERVICE && f->dial != NULL &&
+           f->dial_start_ms + OFFLINE_DIAL_MS + SWEEP_MS < now &&
+           !node_is_online(f->home->node, &f->peer);
+}
+
 static void on_sweep(struct timer *t, void *arg)
 {
     struct forwards *fs = arg;
@@ -903,6 +913,9 @@ static void on_sweep(struct timer *t, void *arg)
             end_call(f, FORWARD_CLOSED, "the client disconnected");
         else if (f->link != NULL && conn_heard_ms(f->link) + SILENT_MS < now)
             end_call(f, FORWARD_UNREACHABLE, "contact with the node was lost");
+        else if (dials_offline_member(f, now))
+            end_call(f, FORWARD_UNREACHABLE,
+                     "the node is offline, so the request was not sent");
         else if (is_late(f, now))
             end_call(
                 f, FORWARD_LATE,
