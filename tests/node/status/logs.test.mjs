@@ -140,7 +140,10 @@ test('a sender with a full disk ships, and a holder with a full disk catches up'
     for (const node of nodes) await node.kill9();
     for (const fn of cleanups.reverse()) fn();
   });
-  if (disks.includes(undefined)) return t.skip('no file system can be mounted here; root may');
+  if (disks.includes(undefined)) {
+    t.skip('no file system can be mounted here; root may');
+    return;
+  }
   for (const [i, name] of ['sender', 'holder'].entries())
     nodes.push(await startNamed(t, name, { cluster: 'logs.disk.secret', dir: disks[i].dir, args: ['--log.ship_level=info'] }));
   const [sender, holder] = nodes;
@@ -262,6 +265,17 @@ test('lines outlive their node', async (t) => {
     assert.match(err, /its last shipped line is dated .* in the future, so a clock is wrong/);
     assert.match(out, /warn +node: late/);
     assert.ok(!out.includes('\x1b') && !out.includes('\x07'));
+  });
+
+  await t.test('a removed member gets no lines from other holders', async () => {
+    const [node, removed] = members();
+    const otherHolders = async () => {
+      const { body } = await removed.call('GET', `/api/v1/audit?node=${grove.id}`, owner(removed));
+      return (body.shipped?.holders ?? []).filter(({ id }) => id !== removed.id).length;
+    };
+    await until('another holder responds', async () => await otherHolders() > 0);
+    await cli(node, 'cluster', 'remove', removed.id);
+    await until('no other holder responds', async () => await otherHolders() === 0);
   });
 });
 
