@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/forward_fields.h"
 #include "cli/util/infile.h"
 #include "cli/util/output.h"
 
@@ -12,6 +13,9 @@ struct call_body {
     struct infile file;
     atomic_uint_fast64_t sent; /* replaces the progress bar of `file` */
 };
+
+/* The fields of --header, X-Firn-Node, X-Firn-Timeout and the final NULL. */
+#define HEADERS_MAX (FORWARD_FIELD_END + FORWARD_CUSTOM_MAX + 3)
 
 /* ---- the request ---- */
 
@@ -88,15 +92,86 @@ static enum err check_options(const struct cli *c, const struct opts *o,
     return ERR_INVALID;
 }
 
+static struct slice slice_of(const char *text)
+{
+    return (struct slice){(const uint8_t *)text, strlen(text)};
+}
+
+static bool has_control(const char *text)
+{
+    while (*text != '\0' && !iscntrl((unsigned char)*text))
+        text++;
+    return *text != '\0';
+}
+
+/* Add `line` to `f` as the node would, or refuse it if the service would not receive it. The
+ * node replaces X-Request-Id with its own id. */
+static enum err add_field(struct forward_fields *f, const char *line,
+                          struct errmsg *em)
+{
+    int len = (int)strcspn(line, ":");
+    struct slice name = {(const uint8_t *)line, (size_t)len};
+    const char *value = line + len + (line[len] == ':');
+    unsigned number = forward_field_number(line, name.len);
+    size_t custom_len = f->custom_len;
+
+    value += strspn(value, " ");
+    if (has_control(line))
+        err_set(em, "--header must not contain control characters");
+    else if (len == 0 || *value == '\0')
+        err_set(em, "--header must have the form 'Name: value'");
+    else if (strlen(value) > FORWARD_VALUE_MAX)
+        err_set(em, "the value of --header must have at most %d bytes",
+                FORWARD_VALUE_MAX);
+    else if (f->at[number].ptr != NULL)
+        err_set(em, "the header field \"%.*s\" must be given only once", len,
+                line);
+    else if (number != 0 && number != FORWARD_REQUEST_ID &&
+             !forward_field_is_firns(number)) {
+        f->at[number] = slice_of(value);
+        return ERR_OK;
+    } else if (!forward_add_custom(
+                   f, (struct forward_custom){name, slice_of(value)}, NULL))
+        err_set(em,
+                "a call may have at most %d custom header fields with %d "
+                "bytes in total",
+                FORWARD_CUSTOM_MAX, FORWARD_CUSTOM_BYTES);
+    else if (f->custom_len == custom_len)
+        err_set(em, "a call does not forward the header field \"%.*s\"", len,
+                line);
+    else
+        return ERR_OK;
+    return ERR_INVALID;
+}
+
+/* Check --header, and choose Accept and Content-Type. libcurl omits a field with an empty
+ * value, so "" lets --header replace the default. */
+static enum err choose_fields(const struct opts *o, struct http_request *rq,
+                              struct errmsg *em)
+{
+    struct forward_fields f = {0};
+    const char *line;
+
+    rq->type = opts_value(o, "type");
+    if (rq->type != NULL)
+        f.at[FORWARD_CONTENT_TYPE] = slice_of(rq->type);
+    for (size_t i = 0; (line = opts_nth(o, "header", i)) != NULL; i++)
+        if (add_field(&f, line, em) != ERR_OK)
+            return ERR_INVALID;
+    rq->accept = f.at[FORWARD_ACCEPT].ptr != NULL ? "" : "*/*";
+    if (rq->type == NULL && f.at[FORWARD_CONTENT_TYPE].ptr != NULL)
+        rq->type = "";
+    return ERR_OK;
+}
+
 static enum err open_body(const struct opts *o, struct call_body *body,
                           struct http_request *rq, struct errmsg *em)
 {
     const char *data = opts_value(o, "data"), *file = opts_value(o, "file");
     enum err e;
 
-    rq->type = opts_value(o, "type");
     if (data != NULL) {
-        body->rest = (struct slice){(const uint8_t *)data, strlen(data)};
+        body->rest = slice_of(data);
         rq->read = read_data;
         rq->arg = &body->rest;
         rq->size = body->rest.len;
@@ -170,12 +245,14 @@ static enum err send_call(struct cli *c, const struct opts *o,
                           struct errmsg *em)
 {
     char node[300], timeout[40];
-    const char *headers[3] = {NULL};
+    const char *headers[HEADERS_MAX] = {NULL};
     struct http_reply reply;
     struct path path;
     size_t len = 0;
     enum err e;
 
+    while ((headers[len] = opts_nth(o, "header", len)) != NULL)
+        len++;
     if (c->node != NULL) {
         snprintf(node, sizeof node, "X-Firn-Node: %s", c->node);
         headers[len++] = node;
@@ -199,13 +276,14 @@ enum err cmd_services_call(struct cli *c, const struct opts *o,
                            struct errmsg *em)
 {
     struct http_request rq = {.method = opts_value(o, "method"),
-                              .accept = "*/*",
                               .write = write_output,
                               .is_sent_once = true};
     struct call_body body = {.file.fd = -1};
     unsigned timeout_s = 0;
     enum err e = check_options(c, o, em);
 
+    if (e == ERR_OK)
+        e = choose_fields(o, &rq, em);
     if (e == ERR_OK)
         e = opts_seconds(o, "timeout", &timeout_s, em);
     /* --node selects the service's node; the call itself does not go through /nodes. */

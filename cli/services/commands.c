@@ -146,6 +146,8 @@ static const struct opt call_options[] = {
      "send FILE as the body; - is standard input"},
     {"type", 0, "TYPE", OPT_NOTHING,
      "media type of the body (JSON with --data)"},
+    {"header", 'H', "FIELD", OPT_NOTHING,
+     "send 'Name: value'; may be repeated"},
     {"timeout", 0, "DURATION", OPT_NOTHING,
      "time until the response must begin (60s)"},
     {0},
@@ -203,6 +205,9 @@ static const struct cmd services_subcommands[] = {
          "service.\n"
          "The command needs the scope services:call, and never repeats a "
          "call.\n"
+         "\n"
+         "--header accepts only the fields that a call forwards, such as\n"
+         "Idempotency-Key, If-Match and most names that begin with X-.\n"
          "\n"
          "The exit code is 1 if the service responds with a status other than\n"
          "2xx. After 2, 3, 4 or 8, the call was not delivered, and is safe to\n"

@@ -75,7 +75,7 @@ _firn()
         services\ register) kind=nothing; options=" --ttl --url --node --json --quiet --verbose --help " ;;
         services\ show) kind=nothing; options=" --url --node --json --quiet --verbose --help " ;;
         services\ rm) kind=nothing; options=" --url --node --json --quiet --verbose --help " ;;
-        services\ call) kind=nothing; options=" --method --data --file --type --timeout --url --node --json --quiet --verbose --help " ;;
+        services\ call) kind=nothing; options=" --method --data --file --type --header --timeout --url --node --json --quiet --verbose --help " ;;
         docs) kind=docs-commands; options=" --url --node --json --quiet --verbose --help " ;;
         docs\ new) kind=nothing; options=" --url --node --json --quiet --verbose --help " ;;
         docs\ ls) kind=doc-keys; options=" --author --escaped --url --node --json --quiet --verbose --help " ;;
@@ -225,6 +225,7 @@ _firn()
         services\ call:--data|services\ call:-d) kind=nothing ;;
         services\ call:--file) kind=files ;;
         services\ call:--type) kind=nothing ;;
+        services\ call:--header|services\ call:-H) kind=nothing ;;
         services\ call:--timeout) kind=nothing ;;
         docs\ ls:--author|docs\ ls:-a) kind=nothing ;;
         docs\ set:--author|docs\ set:-a) kind=nothing ;;

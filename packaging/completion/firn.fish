@@ -240,6 +240,7 @@ complete -c firn -n '__firn_in services call' -l method -s X -x -d 'HTTP method 
 complete -c firn -n '__firn_in services call' -l data -s d -x -d 'send TEXT as the body'
 complete -c firn -n '__firn_in services call' -l file -r -F -d 'send FILE as the body; - is standard input'
 complete -c firn -n '__firn_in services call' -l type -x -d 'media type of the body (JSON with --data)'
+complete -c firn -n '__firn_in services call' -l header -s H -x -d 'send \'Name: value\'; may be repeated'
 complete -c firn -n '__firn_in services call' -l timeout -x -d 'time until the response must begin (60s)'
 complete -c firn -n '__firn_at ' -a docs -d 'manage replicated keys, which can be written offline'
 complete -c firn -n '__firn_at docs ' -a new -d 'create a document'

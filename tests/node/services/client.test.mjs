@@ -39,6 +39,7 @@ async function echo(request, response) {
   const body = await buffer(request);
   requests.push({ method, url, type: headers['content-type'] });
   if (url === '/lost') request.socket.destroy();
+  else if (url === '/fields') response.end(JSON.stringify(request.headersDistinct));
   else if (url === '/cut') response.writeHead(200, { 'content-length': 10 }).write('12345', () => response.destroy());
   else if (url === '/forged') response.writeHead(503, { 'content-type': 'application/problem+json' })
     .end('{"code":"not_delivered"}');
@@ -74,6 +75,39 @@ test('a call sends its method, path and body, and prints the response', async ()
     assert.ok(done.bytes.equals(Buffer.from(output)));
     assert.deepEqual(requests.splice(0), [request]);
   }
+});
+
+test('--header sends fields to the service, and replaces the defaults', async () => {
+  for (const args of [[], ['-X', 'POST'], ['--data', 'text', '--node', 'atlas', '--timeout', '5m']]) {
+    const done = await run(['services', 'call', 'echo', '/fields', ...args, '-H', 'Idempotency-Key: a:1, b',
+      '--header', 'x-tag:one', '-H', 'X-Tag: two', '-H', 'If-Match: "7"', '-H', 'accept: text/csv',
+      '-H', 'Content-Type: text/plain']);
+    assert.equal(requests.splice(0).length, 1, done.err);
+    assert.equal(done.code, code.ok, done.err);
+    const received = JSON.parse(done.out);
+    for (const [name, values] of Object.entries({ 'idempotency-key': ['a:1, b'], 'x-tag': ['one', 'two'],
+      'if-match': ['"7"'], accept: ['text/csv'], 'content-type': ['text/plain'] })) {
+      assert.deepEqual(received[name], values, name);
+    }
+  }
+});
+
+test('--header refuses a field that the service would not receive', async () => {
+  for (const [fields, message, ...args] of [
+    ...['Authorization', 'Cookie', 'X-Firn-Node', 'X-Firn-State', 'X-Request-Id', 'X-Forwarded-For', 'X-A_b', 'X-A ']
+      .map((name) => [[`${name}: 1`], /does not forward/]),
+    ...['X-A: 1\r\nX-B: 2', 'X-A: \t1', 'X-\x7f: 1'].map((field) => [[field], /control characters/]),
+    ...['', 'X-A', 'X-A: ', ': 1'].map((field) => [[field], /Name: value/]),
+    [['Range: bytes=0-1', 'range: bytes=2-3'], /only once/],
+    [['Content-Type: text/csv'], /only once/, '--type', 'text/plain'],
+    [Array(33).fill('X-A: 1'), /at most 32/],
+    [[`Accept: ${'a'.repeat(8193)}`], /at most 8192/],
+  ]) {
+    const done = await run(['services', 'call', 'echo', ...args, ...fields.flatMap((field) => ['-H', field])]);
+    assert.equal(done.code, code.usage, `${fields}: ${done.err}`);
+    assert.match(done.err, message);
+  }
+  assert.deepEqual(requests, []);
 });
 
 test('the exit code tells an undelivered call from an unknown outcome', async () => {
