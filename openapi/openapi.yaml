@@ -7396,7 +7396,7 @@ components:
       type: object
       required: [ship_level, holders, shipped_lines, dropped_lines, error, disk_error]
       properties:
-        ship_level: {type: string, enum: [info, warn, error, "off"], description: "`log.ship_level`, or `off` if `access.calls` is `none`."}
+        ship_level: {type: string, enum: [info, warn, error, "off"], description: "`log.ship_level`, or `off` if `access.calls` is `none` or the access rule is a list of nodes."}
         holders:
           type: array
           description: Empty until the node has shipped a line.
