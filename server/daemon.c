@@ -586,6 +586,7 @@ void daemon_free(struct daemon *d)
     if (d == NULL)
         return;
     timer_free(d->tick);
+    shipper_flush(d->shipper);
     forward_server_free(d->forward_server);
     forwards_free(d->forwards);
     api_free(d->api);

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/clock.h"
 #include "base/loop.h"
 #include "base/rng.h"
 #include "base/workers.h"
@@ -15,6 +16,7 @@
 #include "server/node/node.h"
 
 #define PAUSE_MS 900 /* from one batch to the next: two ticks */
+#define FLUSH_MS 1000
 #define RETRY_FIRST_MS 1000
 #define RETRY_MAX_MS 600000
 
@@ -374,6 +376,25 @@ void shipper_tick(struct shipper *s, enum log_level level)
         if (h->is_chosen && h->batch == NULL && !is_current(s, h) &&
             loop_now_ms(s->node->loop) >= h->next_ms)
             start_batch(s, h);
+    }
+}
+
+void shipper_flush(struct shipper *s)
+{
+    uint64_t deadline_ms = clock_mono_ms() + FLUSH_MS;
+    bool is_sending = s != NULL;
+
+    while (is_sending && clock_mono_ms() < deadline_ms) {
+        for (size_t i = 0; i < SHIPPER_HOLDERS; i++)
+            s->holders[i].next_ms = 0;
+        shipper_tick(s, s->level);
+        /* If the whole cluster stops, the holders go offline in the meantime. */
+        is_sending = false;
+        for (size_t i = 0; i < SHIPPER_HOLDERS; i++)
+            is_sending |= s->holders[i].batch != NULL &&
+                          log_holder_is_available(s->node, &s->holders[i].id);
+        if (is_sending)
+            loop_run_once(s->node->loop, 20);
     }
 }
 

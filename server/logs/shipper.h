@@ -35,6 +35,10 @@ void shipper_free(struct shipper *s);
  * access.calls and access.peers can restrict shipping further. */
 void shipper_tick(struct shipper *s, enum log_level level);
 
+/* Ship the pending lines before the node stops; they may say why it stops. Runs the loop for at most
+ * one second. May be NULL. */
+void shipper_flush(struct shipper *s);
+
 struct shipper_status {
     enum log_level level; /* in effect */
     struct {

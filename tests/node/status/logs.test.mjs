@@ -311,4 +311,8 @@ test('shipping passes over released and refusing members, and drops a flood', { 
   const target = { id: holder.id, addresses: holder.p2p };
   assert.equal((await outsider.ask(target, [])).remote, holder.id);
   await assert.rejects(outsider.ask(target, [queryAudit], '/firn/logs/1'), 'a non-member gets no lines');
+
+  await sender.call('DELETE', '/api/v1/tags/last-request');
+  await sender.stop();
+  await until('the holder has the line from just before the stop', () => stored(holder, sender.id).includes('last-request'));
 });
