@@ -12,6 +12,7 @@
 #include <poll.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/clock.h"
@@ -37,6 +38,7 @@ struct follower {
     struct cli *c;
     const char *name;
     bool is_once, is_forced;
+    bool has_slash; /* the path was given as that of a folder */
     struct hook check, exec;
     char cwd[PATH_MAX];
     struct target target;
@@ -48,6 +50,7 @@ struct follower {
     struct errmsg reason;
     char output[HOOK_OUTPUT_SIZE];
     bool is_reported;
+    bool is_unsuitable; /* the path was refused before anything was written */
     unsigned retries; /* of that revision or of its report */
 
     bool is_admitted; /* the node has accepted a request */
@@ -70,10 +73,22 @@ static json_t *own_record(const struct follower *f)
 
 /* ---- the commands ---- */
 
+static void print_output(const struct follower *f, const char *indent)
+{
+    char output[HOOK_OUTPUT_SIZE], *rest = output, *line;
+
+    memcpy(output, f->output, sizeof output);
+    while (f->output[0] != '\0' && (line = strsep(&rest, "\n")) != NULL) {
+        fputs(indent, stderr);
+        term_line(stderr, line);
+    }
+}
+
 static enum err run_hook(struct follower *f, const struct hook *hook,
                          const json_t *record, struct errmsg *em)
 {
     char number[24];
+    enum err e;
 
     snprintf(number, sizeof number, "%" JSON_INTEGER_FORMAT,
              revision_of(record));
@@ -83,7 +98,13 @@ static enum err run_hook(struct follower *f, const struct hook *hook,
         return ERR_NOMEM;
     /* If the working directory is inside the path, it has moved with the previous content. */
     (void)!chdir(f->cwd);
-    return hook_run(hook, f->output, em);
+    e = hook_run(hook, f->output, em);
+    if (e != ERR_OK)
+        return e;
+    if (!f->c->quiet && !f->c->json)
+        print_output(f, "");
+    f->output[0] = '\0';
+    return ERR_OK;
 }
 
 static enum err check_content(struct follower *f, struct errmsg *em)
@@ -152,6 +173,23 @@ static enum err survey_path(const struct follower *f, json_t *files,
     return ERR_CONFLICT;
 }
 
+/* A file in place of a folder is a mistake of the publisher or of the command line, so not even
+ * --force allows it. */
+static enum err check_kind(const struct follower *f, const struct revision *r,
+                           struct errmsg *em)
+{
+    struct stat st;
+
+    if (!r->is_file ||
+        !(lstat(f->target.path, &st) == 0 ? S_ISDIR(st.st_mode) : f->has_slash))
+        return ERR_OK;
+    err_set(em,
+            "The revision is a single file, but %s names a folder. Follow the "
+            "path of a file, or publish a folder.",
+            f->target.path);
+    return ERR_CONFLICT;
+}
+
 static enum err swap_staged(struct follower *f, const struct revision *r,
                             struct errmsg *em)
 {
@@ -160,9 +198,9 @@ static enum err swap_staged(struct follower *f, const struct revision *r,
     enum err e = survey_path(f, r->files, &present, em);
 
     if (e == ERR_OK) {
-        record = json_pack("{s:s, s:I, s:s, s:i, s:O}", "name", f->name,
+        record = json_pack("{s:s, s:I, s:s, s:i, s:i, s:O}", "name", f->name,
                            "revision", r->number, "hash", r->hash, "mode",
-                           r->is_file ? (int)r->list.entries[0].mode : 0,
+                           (int)r->mode, "local_mode", (int)r->local_mode,
                            "files", r->files);
         deletable =
             f->is_forced ? json_true() : json_pack("[O,O]", present, r->files);
@@ -182,8 +220,12 @@ static enum err replace_path(struct follower *f, struct revision *r,
     json_t *present = NULL;
     enum err e = revision_list(f->c, r, em);
 
+    if (e != ERR_OK)
+        return e;
+    e = check_kind(f, r, em);
     if (e == ERR_OK)
         e = survey_path(f, r->files, &present, em);
+    f->is_unsuitable = e != ERR_OK;
     if (e == ERR_OK)
         e = target_begin(&f->target, em);
     if (e == ERR_OK) {
@@ -205,6 +247,8 @@ static bool has_content(const struct follower *f, const struct revision *r)
     json_t *known = json_pack("[O?]", files), *present = NULL;
     bool has =
         strcmp(api_str(own_record(f), "hash"), r->hash) == 0 &&
+        inventory_is_folder(files) != r->is_file &&
+        (r->is_file || api_u64(own_record(f), "mode", 0) == r->mode) &&
         inventory_scan(f->target.path, known, &present, NULL) == ERR_OK &&
         json_equal(present, files);
 
@@ -297,7 +341,6 @@ static bool complain_once(struct follower *f, enum err e,
 
 static void end_attempt(struct follower *f, enum err e)
 {
-    char output[HOOK_OUTPUT_SIZE], *rest = output, *line;
     struct errmsg em = {0};
 
     f->is_reported &= e == f->result;
@@ -310,13 +353,8 @@ static void end_attempt(struct follower *f, enum err e)
         err_set(&f->reason, "%s", err_text(e));
     err_set(&em, "Revision %" JSON_INTEGER_FORMAT " of %s failed: %s",
             f->revision, f->name, f->reason.text);
-    if (!complain_once(f, e, &em) || f->output[0] == '\0')
-        return;
-    memcpy(output, f->output, sizeof output);
-    while ((line = strsep(&rest, "\n")) != NULL) {
-        fputs("      ", stderr);
-        term_line(stderr, line);
-    }
+    if (complain_once(f, e, &em))
+        print_output(f, "      ");
 }
 
 /* This needs no node, so that unchecked content does not stay while the node is down. */
@@ -346,6 +384,7 @@ static void report_outcome(struct follower *f)
     const struct follow_report report = {
         .name = f->name,
         .path = f->target.path,
+        .is_once = f->is_once,
         .applied = revision_of(own_record(f)),
         .failed = f->result != ERR_OK ? f->revision : 0,
         .reason = f->reason.text,
@@ -353,6 +392,9 @@ static void report_outcome(struct follower *f)
     struct errmsg em = {0};
     enum err e;
 
+    /* A mistyped path must not stay in the status. */
+    if (f->is_once && f->is_unsuitable && own_record(f) == NULL)
+        return;
     /* Each report is a write of the cluster, and a failure ends `firn publish --wait`. */
     if (f->is_reported ||
         (needs_retry(f) && !f->is_once && f->retries < QUIET_RETRIES))
@@ -458,6 +500,9 @@ static enum err follow_until_stopped(struct follower *f, struct errmsg *em)
             f->revision = 0;
             f->is_in_step = true;
         } else {
+            /* Another cluster has neither this revision nor the report. */
+            if (strcmp(f->c->problem, "no_cluster") == 0)
+                f->revision = 0;
             complain_once(f, e, &why);
             http_choose_again(f->c->http);
         }
@@ -505,6 +550,7 @@ static enum err cmd_follow(struct cli *c, const struct opts *o,
         err_set(em, "The name and the path must not be empty.");
         return ERR_INVALID;
     }
+    f.has_slash = strchr(opts_arg(o, 1), '\0')[-1] == '/';
     f.exec.timeout_s = f.check.timeout_s;
     if (getcwd(f.cwd, sizeof f.cwd) == NULL)
         memcpy(f.cwd, "/", sizeof "/");

@@ -6,7 +6,6 @@
 #include <fcntl.h>
 #include <poll.h>
 #include <signal.h>
-#include <spawn.h>
 #include <string.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -24,39 +23,86 @@ enum {
 };
 
 struct hook_process {
-    pid_t pid;
+    pid_t pid, guard;
+    int lifeline; /* the writing end */
     int pipe; /* -1 after the end of the output */
     int status;
     size_t len;
     char tail[TAIL_SIZE + PIPE_SIZE];
 };
 
-/* Returns an error number. */
-static int spawn_shell(const char *command, int output, pid_t *pid)
+/* The guard is a process that ends the command if the follower is killed. It reads the command's
+ * process group from `lifeline`, and then waits for the end of that pipe. */
+static _Noreturn void run_guard(int lifeline)
 {
-    char shell[] = "/bin/sh", flag[] = "-c";
-    char *const argv[] = {shell, flag, (char *)(uintptr_t)command, NULL};
-    posix_spawn_file_actions_t files;
-    posix_spawnattr_t attr;
     sigset_t all;
-    int errnum;
+    pid_t group;
+
+    sigfillset(&all);
+    sigprocmask(SIG_SETMASK, &all, NULL);
+    setsid();
+    /* The guard must hold neither the lock nor the other end of the pipe. */
+    dup2(lifeline, STDIN_FILENO);
+    closefrom(STDOUT_FILENO);
+    if (read(STDIN_FILENO, &group, sizeof group) == sizeof group &&
+        read(STDIN_FILENO, &(char){0}, 1) == 0 && kill(-group, SIGTERM) == 0) {
+        for (int ms = 0; kill(-group, ms < KILL_AFTER_MS ? 0 : SIGKILL) == 0 &&
+                         ms < KILL_AFTER_MS;
+             ms += POLL_MS)
+            (void)poll(NULL, 0, POLL_MS);
+    }
+    _exit(0);
+}
+
+/* The shell announces itself, so that it never runs without the guard knowing it. */
+static _Noreturn void run_shell(const char *command, int output, int lifeline)
+{
+    int input = open("/dev/null", O_RDONLY | O_CLOEXEC);
+    pid_t group = setsid();
+
+    for (int sig = 1; sig < NSIG; sig++)
+        signal(sig, SIG_DFL);
+    if (group > 0 && write(lifeline, &group, sizeof group) == sizeof group &&
+        dup2(input, STDIN_FILENO) >= 0 && dup2(output, STDOUT_FILENO) >= 0 &&
+        dup2(output, STDERR_FILENO) >= 0)
+        execl("/bin/sh", "/bin/sh", "-c", command, (char *)NULL);
+    _exit(127);
+}
+
+/* Returns false and sets errno on failure. The caller always calls release_process(). */
+static bool start_process(struct hook_process *p, const char *command)
+{
+    int lifeline[2], output[2];
 
     /* If SIGCHLD were ignored, as a parent may arrange, the exit code would be lost. */
     signal(SIGCHLD, SIG_DFL);
-    sigfillset(&all);
-    posix_spawnattr_init(&attr);
-    posix_spawnattr_setsigdefault(&attr, &all);
-    posix_spawnattr_setflags(&attr, POSIX_SPAWN_SETSID | POSIX_SPAWN_SETSIGDEF);
-    posix_spawn_file_actions_init(&files);
-    errnum = posix_spawn_file_actions_addopen(&files, STDIN_FILENO, "/dev/null",
-                                              O_RDONLY, 0);
-    for (int fd = STDOUT_FILENO; errnum == 0 && fd <= STDERR_FILENO; fd++)
-        errnum = posix_spawn_file_actions_adddup2(&files, output, fd);
-    if (errnum == 0)
-        errnum = posix_spawn(pid, shell, &files, &attr, argv, environ);
-    posix_spawn_file_actions_destroy(&files);
-    posix_spawnattr_destroy(&attr);
-    return errnum;
+    if (pipe2(lifeline, O_CLOEXEC) != 0)
+        return false;
+    p->lifeline = lifeline[1];
+    p->guard = fork();
+    if (p->guard == 0)
+        run_guard(lifeline[0]);
+    close(lifeline[0]);
+    if (p->guard < 0 || pipe2(output, O_CLOEXEC) != 0)
+        return false;
+    p->pipe = output[0];
+    p->pid = fork();
+    if (p->pid == 0)
+        run_shell(command, output[1], p->lifeline);
+    close(output[1]);
+    return p->pid > 0;
+}
+
+/* The guard ends first, so that a daemon that --exec has started keeps running. */
+static void release_process(const struct hook_process *p)
+{
+    if (p->guard > 0 && kill(p->guard, SIGKILL) == 0)
+        while (waitpid(p->guard, NULL, 0) < 0 && errno == EINTR)
+            continue;
+    if (p->lifeline >= 0)
+        close(p->lifeline);
+    if (p->pipe >= 0)
+        close(p->pipe);
 }
 
 static void read_output(struct hook_process *p, int timeout_ms)
@@ -152,26 +198,17 @@ static enum err finish_hook(const struct hook *h, struct hook_process *p,
 enum err hook_run(const struct hook *h, char output[static HOOK_OUTPUT_SIZE],
                   struct errmsg *em)
 {
-    struct hook_process p = {.pipe = -1};
-    int ends[2], errnum;
+    struct hook_process p = {.pipe = -1, .lifeline = -1};
     enum err e = ERR_IO;
 
+    output[0] = '\0';
     if (h->command == NULL || *h->command == '\0')
         return ERR_OK;
-    if (pipe2(ends, O_CLOEXEC) != 0) {
-        errnum = errno;
-    } else {
-        p.pipe = ends[0];
-        errnum = spawn_shell(h->command, ends[1], &p.pid);
-        close(ends[1]);
-    }
-    if (errnum != 0)
-        err_set(em, "%s cannot be started: %s", h->option, strerror(errnum));
-    else
+    if (start_process(&p, h->command))
         e = finish_hook(h, &p, em);
-    if (e != ERR_OK)
-        copy_tail(&p, output);
-    if (p.pipe >= 0)
-        close(p.pipe);
+    else
+        err_set(em, "%s cannot be started: %s", h->option, strerror(errno));
+    release_process(&p);
+    copy_tail(&p, output);
     return e;
 }

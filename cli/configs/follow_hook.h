@@ -13,8 +13,9 @@ struct hook {
     unsigned timeout_s;
 };
 
-/* Run the command in a process group of its own, without standard input. After a failure, `output`
- * has the end of what the command has printed, as UTF-8 without credentials.
+/* Run the command in a process group of its own, without standard input. The group is ended if
+ * this process dies meanwhile. `output` receives the end of what the command has printed, as UTF-8
+ * without credentials.
  *   ERR_CONFLICT   the command has failed or timed out
  *   ERR_CANCELLED  interrupt_seen(); the process group has been ended
  *   ERR_IO         the shell cannot be started */

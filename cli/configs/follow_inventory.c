@@ -108,6 +108,11 @@ json_t *inventory_of_list(const struct file_list *list, bool is_file)
     return NULL;
 }
 
+bool inventory_is_folder(const json_t *inventory)
+{
+    return strcmp(api_str(inventory, ""), FOLDER) == 0;
+}
+
 bool inventory_has_entry(const json_t *inventory, const struct file_list *list,
                          bool is_file, size_t i)
 {

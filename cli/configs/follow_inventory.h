@@ -23,6 +23,8 @@ struct file_list;
  * itself. Returns NULL if out of memory. */
 json_t *inventory_of_list(const struct file_list *list, bool is_file);
 
+bool inventory_is_folder(const json_t *inventory);
+
 /* Returns whether `inventory` has entry `i` of `list`, with the same content. */
 bool inventory_has_entry(const json_t *inventory, const struct file_list *list,
                          bool is_file, size_t i);

@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 
 #include "base/file_tree.h"
 #include "base/text.h"
@@ -51,6 +52,8 @@ enum err revision_read(struct cli *c, struct revision *r, json_int_t after,
     r->number = (json_int_t)api_u64(v, "revision", 0);
     r->is_confirmed = json_is_true(json_object_get(v, "confirmed"));
     r->is_file = strcmp(api_str(v, "kind"), "file") == 0;
+    r->mode = ((unsigned)api_u64(v, "mode", MANIFEST_FOLDER_MODE) &
+               MANIFEST_FOLDER_MODE) | S_IRWXU;
     snprintf(r->hash, sizeof r->hash, "%s", api_str(v, "hash"));
     snprintf(r->origin.revision, sizeof r->origin.revision,
              "%" JSON_INTEGER_FORMAT, r->number);
@@ -133,7 +136,7 @@ enum err follow_report_send(struct cli *c, const struct follow_report *report,
     utf8_copy_text(path, sizeof path, report->path, strlen(report->path));
     utf8_copy_text(reason, sizeof reason, report->reason,
                    strlen(report->reason));
-    body = json_pack("{s:s, s:o, s:o, s:o}", "path", path, "revision",
+    body = json_pack("{s:s, s:b, s:o, s:o, s:o}", "path", path, "once", (int)report->is_once, "revision",
                      pack_revision(report->applied), "failed_revision",
                      pack_revision(report->failed), "error",
                      report->failed == 0

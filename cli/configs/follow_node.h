@@ -25,11 +25,13 @@ struct revision {
     char hash[HASH_TEXT_SIZE];
     bool is_confirmed; /* by the leader; otherwise a later revision may exist */
     bool is_file;      /* `list` has one entry, whose path is irrelevant */
+    unsigned mode;     /* of the folder; stage_revision() sets that of a file */
+    unsigned local_mode; /* from stage_revision(): the path's own mode, or 0 */
     struct file_list list;
     json_t *files; /* the inventory of `list` */
 };
 
-/* Read the number, hash and kind of the current revision. Unless `wait_s` is 0, the node first
+/* Read the number, hash, kind and mode of the current revision. Unless `wait_s` is 0, the node first
  * waits that long for a revision above `after`, and reads only its own copy of the keys. */
 ERR_RESULT enum err revision_read(struct cli *c, struct revision *r,
                                   json_int_t after, unsigned wait_s,
@@ -49,6 +51,7 @@ void revision_clear(struct revision *r);
 /* The strings may have any bytes. */
 struct follow_report {
     const char *name, *path;
+    bool is_once;
     json_int_t applied, failed;  /* revisions; 0: none */
     const char *reason, *output; /* of the failure */
 };

@@ -164,30 +164,45 @@ static void copy_attributes(const struct target *t)
     }
 }
 
-static enum err set_top(const struct stager *s, const struct stat *old,
-                        struct errmsg *em)
+/* A local mode takes precedence, but does not open to all users what the publisher has closed. */
+static unsigned combine_modes(unsigned published, unsigned local)
 {
-    const struct target *t = s->target;
-    bool is_file = s->revision->is_file;
-    mode_t mode =
-        is_file ? s->revision->list.entries[0].mode : MANIFEST_FOLDER_MODE;
+    if (local == 0)
+        return published;
+    return (published & S_IRWXO) != 0 ? local : local & ~(unsigned)S_IRWXO;
+}
+
+/* Returns the mode that the path had before the first revision, or was given later; 0: none. */
+static unsigned find_local_mode(const struct target *t, bool is_file,
+                                const struct stat *old)
+{
+    unsigned published = (unsigned)api_u64(t->record, "mode", 0);
+    unsigned local = (unsigned)api_u64(t->record, "local_mode", 0);
+    unsigned mode = old->st_mode & (is_file ? 0777 : 03777);
+
+    if (is_file ? !S_ISREG(old->st_mode) : !S_ISDIR(old->st_mode))
+        return 0;
+    return mode == combine_modes(published, local) ? local : mode;
+}
+
+static enum err set_top(const struct target *t, struct revision *r,
+                        const struct stat *old, struct errmsg *em)
+{
     enum err e = ERR_OK;
     int fd;
 
-    if (!is_file && S_ISDIR(old->st_mode))
-        mode = old->st_mode & 03777;
-    if (is_file && S_ISREG(old->st_mode)) {
+    if (r->is_file)
+        r->mode = r->list.entries[0].mode;
+    r->local_mode = find_local_mode(t, r->is_file, old);
+    if (r->is_file && S_ISREG(old->st_mode))
         copy_attributes(t);
-        if ((old->st_mode & 0777) != api_u64(t->record, "mode", 0))
-            mode = old->st_mode & 0777;
-    }
     if (old->st_mode != 0 &&
         (old->st_uid != geteuid() || old->st_gid != getegid()))
         e = inventory_chown(t->content, old->st_uid, old->st_gid, em);
     if (e != ERR_OK)
         return e;
     fd = open(t->content, O_RDONLY | O_NOFOLLOW | O_CLOEXEC);
-    if (fd < 0 || fchmod(fd, mode) != 0 || fsync(fd) != 0)
+    if (fd < 0 || fchmod(fd, combine_modes(r->mode, r->local_mode)) != 0 || fsync(fd) != 0)
         e = follow_fail_errno(t->content, em);
     if (fd >= 0)
         close(fd);
@@ -242,5 +257,5 @@ enum err stage_revision(struct cli *c, const struct target *t,
     if (e == ERR_OK)
         e = verify_content(&s, em);
     *fetched = s.fetched;
-    return e == ERR_OK ? set_top(&s, &old, em) : e;
+    return e == ERR_OK ? set_top(t, r, &old, em) : e;
 }

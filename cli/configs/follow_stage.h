@@ -16,9 +16,9 @@ struct target;
  * inventory of the path. Files that are unchanged there are copied, and the others are downloaded;
  * `*fetched` is their number.
  *
- * The content gets the owner and group of the path. Its top gets the mode and the ACLs of the path,
- * except that a single file whose mode has not been changed locally gets that of the revision. Other
- * modes are those of the revision, without write permission for the group and others.
+ * The content gets the owner and group of the path. Its top gets the ACLs of the path, and a mode
+ * that was set locally, which is stored in `r->local_mode`. Other modes are those of the revision,
+ * without write permission for the group and others.
  *
  * Errors are those of revision_download() and tree_writer_fetch(), and:
  *   ERR_CONFLICT  an entry is invalid, or the file system refuses it

@@ -8,9 +8,9 @@
  *     old.MS/         a former `next`, which readers may still have open
  *     kept.MS/        an old folder with files that the follower did not write
  *
- * A record is a JSON object with `name`, `revision`, `hash`, `mode`, `inode` and the inventory
- * `files`. All files are flushed before the swap, and each later step is one rename. Therefore, a
- * crash leaves one of these states, and a full disk does not prevent a restore:
+ * A record is a JSON object with `name`, `revision`, `hash`, `mode`, `local_mode`, `inode` and the
+ * inventory `files`. All files are flushed before the swap, and each later step is one rename. Thus,
+ * a crash leaves one of these states, and a full disk does not prevent a restore:
  *
  *     SETTLED --target_swap_in()--> UNCHECKED --target_accept()--> ACCEPTED
  *     UNCHECKED --target_restore()--> the state before the swap
