@@ -60,8 +60,10 @@ void logs_note_shipped(const struct cli *c, const json_t *response,
         snprintf(holders + strlen(holders), sizeof holders - strlen(holders),
                  "%s%s", i > 0 ? ", " : "", api_str(holder, "name"));
     if (!when_parse(api_str(about, "last_line"), &last_ms)) {
-        cli_note(c, "%s: %sno online member holds lines of this node", name,
-                 state);
+        cli_note(c, "%s: %s%s", name, state,
+                 *holders != '\0'
+                     ? "it has shipped no lines of this log"
+                     : "no online member holds lines of this node");
         return;
     }
     if (last_ms > now_ms + CLOCK_SKEW_MS) {
@@ -80,7 +82,7 @@ void logs_note_shipped(const struct cli *c, const json_t *response,
 /* Reads the lines after `*since`, or the latest `lines` lines if `*since` is
  * 0, and advances `*since`. `wait` is the long-poll time in seconds, or
  * NULL. Unless `lost_node` is NULL, the lines are those that it has shipped; ERR_NOT_FOUND if
- * there are none. */
+ * no member holds anything of that node. */
 static enum err request_log(struct cli *c, const struct opts *o, unsigned lines,
                             const char *lost_node, const char *wait,
                             uint64_t *since, json_t **items, struct errmsg *em)
@@ -101,7 +103,8 @@ static enum err request_log(struct cli *c, const struct opts *o, unsigned lines,
     e = api_call(c, "GET", path_text(&p), NULL, &doc, em);
     path_clear(&p);
     if (e == ERR_OK && lost_node != NULL &&
-        *api_str(json_object_get(doc, "shipped"), "last_line") == '\0')
+        json_array_size(
+            json_object_get(json_object_get(doc, "shipped"), "holders")) == 0)
         e = ERR_NOT_FOUND;
     if (e == ERR_OK) {
         *since = api_u64(doc, "next", *since);

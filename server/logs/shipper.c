@@ -290,6 +290,9 @@ static void choose_holders(struct shipper *s)
 
     if (log_holders_rank(s->node, &s->node->key.id, &ranks, &len) != ERR_OK)
         return;
+    /* The member that refused has since gone offline, or has turned out to be too old. */
+    if (len == 0)
+        s->error.text[0] = '\0';
     for (size_t i = 0; i < len && i < LOG_RANKS_MAX && best < SHIPPER_HOLDERS;
          i++) {
         const struct holder_failure *f = find_failure(s, &ranks[i].id);

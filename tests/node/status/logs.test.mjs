@@ -267,6 +267,13 @@ test('lines outlive their node', async (t) => {
     assert.ok(!out.includes('\x1b') && !out.includes('\x07'));
   });
 
+  await t.test('a removed node that has shipped only audit lines is still known', async () => {
+    for (const holder of members().filter((node) => heldFile(node, grove))) rmSync(heldFile(holder, grove));
+    const result = await run(members()[0], '--node', 'grove', 'logs');
+    assert.deepEqual([result.code, result.out], [0, ''], result.err);
+    assert.match(result.err, /it has shipped no lines of this log/);
+  });
+
   await t.test('a removed member gets no lines from other holders', async () => {
     const [node, removed] = members();
     const otherHolders = async () => {
