@@ -702,7 +702,8 @@ paths:
             Delete the blob even if it has tags, which are removed with it, or if a document
             entry refers to it. Deleting an image replica also requires the scope
             `images:write`, and fails with `last_replica` unless another online node has a
-            replica.
+            replica. Deleting a revision of a configuration requires `admin`, and deleting one of
+            its files fails with `config_in_use`.
           schema: {type: boolean, default: false}
       responses:
         "204": {$ref: "#/components/responses/Done"}
@@ -2566,7 +2567,8 @@ paths:
       description: |
         Without `wait`, the node asks the Raft leader, and uses its own copy of the keys if the leader
         does not respond. With `wait`, the response comes as soon as that copy has a revision greater
-        than `after`. When the time is over, the response is the unchanged revision, or `404`.
+        than `after`, or a recovery of the cluster has undone its revision. When the time is over, the
+        response is the unchanged revision, or `404`.
       parameters:
         - {name: after, in: query, description: The revision that the client already has., schema: {type: integer, minimum: 0, default: 0}, example: 6}
         - {name: wait, in: query, description: Seconds to wait for a later revision., schema: {type: number, minimum: 0, maximum: 600, default: 0}, example: 30}
@@ -2824,7 +2826,8 @@ paths:
       summary: Report the status of a follower on this node
       description: |
         The path identifies the follower, and a node can have 32 for one configuration. A report that
-        equals the previous one writes nothing. Any other report is a write of a consistent key.
+        equals the previous one writes nothing. For an hour, that also holds if `error` differs only
+        after its first line. Any other report is a write of a consistent key.
       parameters:
         - {$ref: "#/components/parameters/ContentDigest"}
       requestBody:
@@ -8165,7 +8168,7 @@ components:
     Configuration:
       type: object
       description: A name with its current revision.
-      required: [name, replicas, replicas_wanted, revision, hash, kind, files, bytes, published, by, node, node_name, message, rollback_of]
+      required: [name, replicas, replicas_wanted, holders, revision, hash, kind, files, bytes, published, by, node, node_name, message, rollback_of]
       properties:
         name: {$ref: "#/components/schemas/ImageWord"}
         revision: {type: integer, minimum: 1}
@@ -8181,6 +8184,16 @@ components:
         rollback_of: {type: [integer, "null"], description: The revision whose content was restored.}
         replicas: {type: integer, minimum: 0, description: Online members that keep this revision.}
         replicas_wanted: {type: integer, minimum: 0}
+        holders:
+          type: array
+          description: The members that keep this revision.
+          items:
+            type: object
+            required: [node, online]
+            properties:
+              node: {$ref: "#/components/schemas/NodeId"}
+              online: {type: boolean}
+        replicated: {type: boolean, description: "After a publication or rollback: another permanent member has the content."}
         confirmed: {type: boolean, description: "From `getConfiguration`: the Raft leader has confirmed that this is the current revision. Otherwise it may be older than one that the client has seen."}
         changed: {type: boolean, description: "After a publication or rollback: the request has created the revision."}
         followers:
@@ -8692,6 +8705,7 @@ components:
         - no_cluster
         - config_not_found
         - config_limit
+        - config_in_use
         - config_unavailable
         - config_unreplicated
         - kv_not_found

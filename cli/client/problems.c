@@ -95,6 +95,9 @@ static const struct advice {
     {"service_not_found", HIDE, "`firn services ls` lists the services."},
     {"config_not_found", SHOW, "`firn publish --list` lists the configurations."},
     {"config_limit", SHOW, "`firn publish --delete` deletes a configuration, and `firn publish --forget` a follower."},
+    {"config_in_use", SHOW,
+     "The file is released when its revision leaves the history, or after "
+     "`firn publish --delete NAME`."},
     {"config_unavailable", SHOW, "Start a node that has a replica, or publish the content again."},
     {"config_unreplicated", SHOW, "Keep this node running, and run the command again to continue waiting."},
     {"token_not_found", HIDE, "`firn token ls` lists the tokens."},

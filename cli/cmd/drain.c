@@ -1,4 +1,5 @@
-/* firn cluster drain, and the check for images that a leaving member would take with it. */
+/* firn cluster drain, and the check for images and configurations that a leaving member would take
+ * with it. */
 #include "cli/cmd/drain.h"
 
 #include <inttypes.h>
@@ -14,6 +15,8 @@
 /* A drain counts as blocked only after this many polls in a row, because the nodes learn of each
  * other's replicas and free space with a delay. */
 #define BLOCKED_POLLS 5
+#define CONFIG_POLLS                                                           \
+    120 /* the longest wait for the replicas of configurations */
 
 static enum err call_drain(struct cli *c, const char *method, const char *id,
                            json_t **out, struct errmsg *em)
@@ -51,6 +54,74 @@ static void print_omitted(FILE *f, uint64_t all, size_t listed)
 {
     if (all > listed)
         fprintf(f, "  and %" PRIu64 " more\n", all - listed);
+}
+
+/* ---- configurations -----------------------------------------------------*/
+
+static bool is_only_holder(const json_t *configuration, const char *id)
+{
+    const json_t *holder;
+    bool holds = false;
+    size_t i;
+
+    json_array_foreach(json_object_get(configuration, "holders"), i, holder)
+    {
+        if (strcmp(api_str(holder, "node"), id) == 0)
+            holds = true;
+        else if (json_is_true(json_object_get(holder, "online")))
+            return false;
+    }
+    return holds;
+}
+
+/* Count the configurations whose current revision no other online member has, and print their
+ * names below `heading`, unless that is NULL. An older node has none. */
+static size_t check_configs(struct cli *c, const char *id, const char *heading)
+{
+    const json_t *item;
+    json_t *list = NULL;
+    size_t i, count = 0;
+
+    if (api_call(c, "GET", "/api/v1/configs", NULL, &list, NULL) != ERR_OK)
+        return 0;
+    json_array_foreach(json_object_get(list, "items"), i, item)
+    {
+        if (!is_only_holder(item, id))
+            continue;
+        if (count++ == 0 && heading != NULL)
+            term_line(stderr, heading);
+        if (heading != NULL) {
+            fputs("  ", stderr);
+            term_line(stderr, api_str(item, "name"));
+        }
+    }
+    json_decref(list);
+    return count;
+}
+
+/* The state of a drain covers only images. */
+static enum err wait_for_configs(struct cli *c, const char *name,
+                                 const char *id, struct errmsg *em)
+{
+    for (unsigned i = 0; i < CONFIG_POLLS && !interrupt_seen(); i++) {
+        if (check_configs(c, id, NULL) == 0)
+            return ERR_OK;
+        if (i == 0)
+            cli_note(c,
+                     "Draining %s: waiting for the replicas of configurations.",
+                     name);
+        nanosleep(&(struct timespec){.tv_nsec = POLL_MS * 1000000L}, NULL);
+    }
+    if (interrupt_seen())
+        return ERR_CANCELLED;
+    if (check_configs(c, id,
+                      "No other member has copied these configurations:") == 0)
+        return ERR_OK;
+    err_set(em,
+            "The drain of %.64s has not finished.\nIt resumes by itself when "
+            "you start or add a node, or free space.",
+            name);
+    return ERR_CONFLICT;
 }
 
 /* ---- before a removal ---------------------------------------------------*/
@@ -113,7 +184,8 @@ enum err drain_confirm_loss(struct cli *c, const struct opts *o, const char *id,
 {
     json_t *cluster = NULL, *drain = NULL;
     const json_t *member = NULL;
-    char name[80];
+    char name[80], heading[160];
+    bool loses_images, loses_configs;
     enum err e = ERR_OK;
 
     if (api_call(c, "GET", CLUSTER_PATH, NULL, &cluster, NULL) == ERR_OK &&
@@ -122,15 +194,23 @@ enum err drain_confirm_loss(struct cli *c, const struct opts *o, const char *id,
     if (member != NULL &&
         call_drain(c, "GET", api_str(member, "id"), &drain, NULL) != ERR_OK)
         warn_unchecked(c);
-    if (api_u64(drain, "at_risk", 0) > 0) {
-        term_clean(api_str(member, *api_str(member, "name") ? "name" : "id"),
-                   name, sizeof name);
+    term_clean(api_str(member, *api_str(member, "name") ? "name" : "id"), name,
+               sizeof name);
+    loses_images = api_u64(drain, "at_risk", 0) > 0;
+    if (loses_images)
         print_loss(drain, name);
-        if (!opts_has(o, "yes") && term_is_tty(stdin) && term_is_tty(stderr) &&
-            !cluster_confirm("Continue without these images?")) {
-            err_set(em, "%s is still a member of the cluster.", name);
-            e = ERR_CANCELLED;
-        }
+    snprintf(heading, sizeof heading,
+             "Warning: without %s, no online member has these configurations:",
+             name);
+    loses_configs =
+        member != NULL && check_configs(c, api_str(member, "id"), heading) > 0;
+    if ((loses_images || loses_configs) && !opts_has(o, "yes") &&
+        term_is_tty(stdin) && term_is_tty(stderr) &&
+        !cluster_confirm(loses_images
+                             ? "Continue without these images?"
+                             : "Continue without these configurations?")) {
+        err_set(em, "%s is still a member of the cluster.", name);
+        e = ERR_CANCELLED;
     }
     json_decref(drain);
     json_decref(cluster);
@@ -247,6 +327,8 @@ static enum err drain_member(struct cli *c, const struct opts *o,
         e = show_status(c, name, drain);
     } else if (e == ERR_OK) {
         e = wait_for_drain(c, name, id, &drain, em);
+        if (e == ERR_OK && has_state(drain, "done"))
+            e = wait_for_configs(c, name, id, em);
         if (e == ERR_OK)
             e = report_end(c, name, drain, em);
     }

@@ -104,6 +104,10 @@ static enum err make_revision(struct cli *c, const struct opts *o,
         e = send_change(c, o, rq, &v, em);
     if (e == ERR_OK)
         e = print_revision(c, v);
+    fflush(stdout);
+    if (e == ERR_OK && json_is_false(json_object_get(v, "replicated")))
+        cli_note(c, "Warning: no other member has a replica yet. If this node "
+                    "is lost, so is the revision.");
     json_decref(v);
     return e == ERR_OK && opts_has(o, "wait") ? publish_wait(c, o, true, em)
                                               : e;

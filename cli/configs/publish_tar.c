@@ -82,7 +82,7 @@ static enum err add_entry(struct tar_source *s, const struct manifest_entry *m)
     struct slice name = m->path;
     enum err e;
 
-    /* The top folder comes first in any case, so that the node strips no parent. */
+    /* advance() has sent the top folder as "./". */
     if (!s->is_file && top == name.len)
         return ERR_OK;
     if (!s->is_file)
@@ -132,6 +132,7 @@ static enum err advance(struct tar_source *s)
         s->fd = -1;
         e = add_zeros(&s->pending, padding(m[-1].size));
     }
+    /* Without the entry "./", the node could strip the parents of the first folder. */
     if (e == ERR_OK && s->next == 0 && !s->is_file)
         e = add_header(&s->pending, '5', MANIFEST_FOLDER_MODE, 0,
                        (struct slice){(const uint8_t *)"./", 2}, no_target);

@@ -158,6 +158,11 @@ struct store;
     X(TAG_DELETE, "DELETE FROM tags WHERE name = ?1")                          \
     X(TAG_LIST, "SELECT name, hash, sequence FROM tags WHERE name > ?1 "       \
                 "ORDER BY name LIMIT ?2")                                      \
+    X(TAG_LIST_NEEDING,                                                        \
+      "SELECT name, hash, sequence FROM tags WHERE name > ?1 "                 \
+      "AND name < ?1 || char(0x10ffff) AND (hash = ?3 OR EXISTS "              \
+      "(SELECT 1 FROM children WHERE parent = hash AND child = ?3)) "          \
+      "ORDER BY name LIMIT ?2")                                                \
     X(TAG_NAMES, "SELECT name FROM tags WHERE hash = ?1 ORDER BY name")        \
     X(TAG_COUNT, "SELECT count(*) FROM tags")                                  \
     X(PEER_LIST, "SELECT id, kind, name, agent, discovered_by, pinned, "       \

@@ -490,6 +490,10 @@ void store_tag_delete(struct store *s, const char *name, store_done_fn *done,
                       void *arg);
 void store_tag_list(struct store *s, const char *after, size_t limit,
                     store_tag_fn *done, void *arg);
+/* [loop] List the tags with this prefix that name the blob, or a collection that contains it. */
+void store_tag_list_needing(struct store *s, const char *prefix,
+                            const struct hash *h, size_t limit,
+                            store_tag_fn *done, void *arg);
 
 /* ---- peers --------------------------------------------------------------*/
 

@@ -253,6 +253,7 @@ struct tag_request {
     store_tag_fn *found;
     store_tag_test_fn *test;
     bool is_delete;
+    bool is_by_blob; /* a list of the tags that need tag.hash */
     void *arg;
 };
 
@@ -429,7 +430,9 @@ static enum err list_tags(struct db *db, void *arg)
     r->page = calloc(r->limit + 1, sizeof *r->page);
     if (r->page == NULL)
         return ERR_NOMEM;
-    st = db_stmt(db, DB_TAG_LIST);
+    st = db_stmt(db, r->is_by_blob ? DB_TAG_LIST_NEEDING : DB_TAG_LIST);
+    if (r->is_by_blob)
+        db_bind_hash(st, 3, &r->tag.hash);
     db_bind_text(st, 1, r->tag.name);
     db_bind_u64(st, 2, r->limit + 1);
     while (e == ERR_OK && r->len <= r->limit && db_next(db, st, &e))
@@ -458,4 +461,18 @@ void store_tag_list(struct store *s, const char *after, size_t limit,
     if (after != NULL)
         tag_copy_name(r.tag.name, after);
     store_step_copy(s, STORE_READ, list_tags, answer_list, &r, sizeof r);
+}
+
+void store_tag_list_needing(struct store *s, const char *prefix,
+                            const struct hash *h, size_t limit,
+                            store_tag_fn *done, void *arg)
+{
+    struct tag_request r = {.store = s,
+                            .tag.hash = *h,
+                            .limit = limit,
+                            .is_by_blob = true,
+                            .found = done,
+                            .arg = arg};
+
+    start_request(&r, prefix, STORE_READ, list_tags, answer_list);
 }

@@ -4,7 +4,8 @@
  *     configs_new -> configs_close, before node_kv_free() -> configs_free, after it
  *
  * The copy follows this node's own keys, so it stays readable without a majority. A read from the
- * leader or a write can move a record ahead of those keys; it does not move back afterwards.
+ * leader or a write can move a record ahead of those keys. A record moves back only when all keys
+ * are replaced, as by a recovery.
  *
  * Thread: the loop. */
 #pragma once
@@ -18,8 +19,8 @@
 
 #define CONFIGS_MAX 500      /* that are not deleted */
 #define CONFIGS_KEY_MS 10000 /* the timeout of a read or write of a key */
-#define CONFIGS_STALE_MS                                                       \
-    2000 /* a reader accepts the local copy after this time */
+/* A reader accepts the local copy after this time. */
+#define CONFIGS_STALE_MS 2000
 
 struct configs;
 struct node_kv;
@@ -27,7 +28,7 @@ struct node_kv;
 struct config_holder {
     struct node_id node;
     struct config_holding holding;
-    uint64_t pass; /* private */
+    uint64_t pass; /* private: the latest read of all keys that found it */
 };
 
 struct configuration {

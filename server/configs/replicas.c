@@ -13,7 +13,6 @@
 #include "server/node/node.h"
 #include "store/store.h"
 
-#define TAG_PREFIX "config:"
 #define TAG_PAGE 200
 #define PIN_MS 60000
 #define FETCHES_MAX 4
@@ -35,8 +34,11 @@ struct replica {
     bool is_held;   /* it has its tag */
     bool is_wanted; /* in the current pass */
     unsigned calls; /* pending fetches and changes of the tag */
+    /* Until then it stays although no record names it, because the record may yet arrive. */
     uint64_t pinned_until_ms;
     uint64_t retry_at_ms, backoff_ms;
+    size_t
+        sources; /* online holders, in the latest pass that lacked the content */
     struct config_fetch_waiter waiter;
 };
 
@@ -87,7 +89,8 @@ static struct store_tag make_tag(const struct replica_id *id)
     char hash[HASH_TEXT_SIZE];
 
     hash_format(&id->hash, hash);
-    snprintf(tag.name, sizeof tag.name, TAG_PREFIX "%s:%s", id->name, hash);
+    snprintf(tag.name, sizeof tag.name, CONFIG_TAG_PREFIX "%s:%s", id->name,
+             hash);
     return tag;
 }
 
@@ -95,9 +98,9 @@ static bool parse_tag(const char *tag, struct replica_id *out)
 {
     const char *name = tag, *colon = strrchr(tag, ':');
 
-    if (strncmp(tag, TAG_PREFIX, strlen(TAG_PREFIX)) != 0)
+    if (strncmp(tag, CONFIG_TAG_PREFIX, strlen(CONFIG_TAG_PREFIX)) != 0)
         return false;
-    name += strlen(TAG_PREFIX);
+    name += strlen(CONFIG_TAG_PREFIX);
     if (colon < name || colon - name > IMAGE_NAME_MAX)
         return false;
     *out = (struct replica_id){0};
@@ -108,11 +111,20 @@ static bool parse_tag(const char *tag, struct replica_id *out)
            strcmp(make_tag(out).name, tag) == 0;
 }
 
-bool config_is_replica_tag(const char *tag)
+bool config_parse_replica_tag(const char *tag,
+                              char name[static IMAGE_NAME_SIZE])
 {
     struct replica_id id;
 
-    return parse_tag(tag, &id);
+    if (!parse_tag(tag, &id))
+        return false;
+    memcpy(name, id.name, sizeof id.name);
+    return true;
+}
+
+bool config_is_replica_tag(const char *tag)
+{
+    return parse_tag(tag, &(struct replica_id){0});
 }
 
 static struct replica *find_or_add(struct config_replicas *k,
@@ -143,11 +155,15 @@ static void on_tags(enum err e, const struct store_tag *tags, size_t len,
         struct replica *r =
             parse_tag(tags[i].name, &id) ? find_or_add(k, &id) : NULL;
 
-        if (r != NULL)
-            r->is_held = true;
+        if (r == NULL)
+            continue;
+        r->is_held = true;
+        /* After a crash, the local keys lack the latest records for a while. */
+        r->pinned_until_ms = now_ms(k) + PIN_MS;
     }
     if (e == ERR_OK && more &&
-        strncmp(tags[len - 1].name, TAG_PREFIX, strlen(TAG_PREFIX)) == 0) {
+        strncmp(tags[len - 1].name, CONFIG_TAG_PREFIX,
+                strlen(CONFIG_TAG_PREFIX)) == 0) {
         store_tag_list(k->cfg.node->store, tags[len - 1].name, TAG_PAGE,
                        on_tags, k);
         return;
@@ -257,7 +273,16 @@ static void fetch(struct replica *r, const struct configuration *c,
                   const struct config_revision *revision)
 {
     struct config_replicas *k = r->owner;
+    size_t sources = config_replicas_count(k, c, &revision->hash).online;
     enum err e;
+
+    /* A new holder ends the backoff, for example after lost content was published again. */
+    if (sources > r->sources)
+        r->retry_at_ms = 0;
+    r->sources = sources;
+    /* The current revision is worth a search even without a holder, because followers cache it. */
+    if (sources == 0 && revision->number != c->record.last)
+        return;
 
     if (r->retry_at_ms > now_ms(k)) {
         schedule_pass(k, r->retry_at_ms);
@@ -340,7 +365,6 @@ struct config_replica_count config_replicas_count(struct config_replicas *k,
     const struct roster *roster = &k->cfg.survey->roster;
     struct config_replica_count out = {0};
     const struct cluster_member *m;
-    bool has_candidate = false;
 
     for (size_t it = 0;
          n->cluster.now != NULL &&
@@ -357,11 +381,10 @@ struct config_replica_count config_replicas_count(struct config_replicas *k,
         out.online += holds;
         out.wanted += is_able && out.wanted < CONFIG_REPLICAS;
         if (!is_self && !m->is_ephemeral) {
-            has_candidate |= is_able && is_online;
-            out.outlives_this_node |= holds;
+            out.has_candidate |= is_able && is_online;
+            out.is_elsewhere |= holds;
         }
     }
-    out.outlives_this_node |= !has_candidate;
     return out;
 }
 
@@ -414,21 +437,15 @@ static void report(struct config_replicas *k, const struct configuration *c,
 
 /* ---- a pass ---------------------------------------------------------------*/
 
-/* The current revision is worth a search even without a holder, because followers cache it. */
-static bool is_obtainable(struct config_replicas *k,
-                          const struct configuration *c, size_t age)
-{
-    return age == 0 ||
-           config_replicas_count(k, c, &c->record.at[age].hash).online > 0;
-}
-
-/* Without a majority, this node may be the one that is cut off, and would choose itself. */
+/* A node that reaches neither a majority of the voters nor one of the members may be cut off, and
+ * would choose itself for everything. */
 static void reconcile_one(struct config_replicas *k,
                           const struct configuration *c, bool can_write)
 {
     struct chosen chosen =
         c->record.len > 0 ? choose(k->cfg.survey, c) : (struct chosen){0};
-    bool is_chosen = chosen.has_self && k->cfg.survey->roster.has_majority;
+    bool is_chosen =
+        chosen.has_self && (can_write || k->cfg.survey->roster.has_majority);
     struct config_holding held = {0};
     bool is_fetching = false;
 
@@ -437,13 +454,15 @@ static void reconcile_one(struct config_replicas *k,
         struct replica_id id = make_id(c->name, &revision->hash);
         struct replica *r = map_get(&k->by_id, &id);
         bool is_held = r != NULL && r->is_held;
-        bool is_own = i == 0 && revision->rollback_of == 0 &&
-                      node_id_equal(&revision->node, &k->cfg.node->key.id) &&
-                      config_replicas_count(k, c, &id.hash).online == 0;
+        /* After a crash, the publisher may have the only copy in its cache. */
+        bool is_publisher =
+            i == 0 && revision->rollback_of == 0 &&
+            node_id_equal(&revision->node, &k->cfg.node->key.id) &&
+            config_replicas_count(k, c, &id.hash).online == 0;
 
         if (r != NULL)
             r->pinned_until_ms = 0;
-        if (!(is_chosen || is_held || is_own) ||
+        if (!(is_chosen || is_held || is_publisher) ||
             is_surplus(&chosen, &id.hash) || (r = find_or_add(k, &id)) == NULL)
             continue;
         r->is_wanted = true;
@@ -451,7 +470,7 @@ static void reconcile_one(struct config_replicas *k,
             held.hashes[held.len++] = id.hash;
         /* Revisions share most files, so they are fetched one after the other. */
         if (!is_held && !is_fetching && r->calls == 0 &&
-            k->fetching < FETCHES_MAX && is_obtainable(k, c, i))
+            k->fetching < FETCHES_MAX)
             fetch(r, c, revision);
         is_fetching |= r->calls > 0;
     }
@@ -472,6 +491,16 @@ static void release_unwanted(struct config_replicas *k)
         map_remove(&k->by_id, &r->id);
         list_remove(&r->node);
         free(r);
+    }
+}
+
+static void extend_pins(struct config_replicas *k)
+{
+    LIST_FOREACH (it, tmp, &k->all) {
+        struct replica *r = LIST_ENTRY(it, struct replica, node);
+
+        if (r->pinned_until_ms != 0)
+            r->pinned_until_ms = now_ms(k) + PIN_MS;
     }
 }
 
@@ -503,6 +532,8 @@ static void run_pass(struct defer *d)
     /* A member without a leader may lack the latest records. */
     if (info.state == CONSENSUS_READY || info.state == CONSENSUS_NONE)
         release_unwanted(k);
+    else
+        extend_pins(k);
 }
 
 void config_replicas_reconcile(struct config_replicas *k)
@@ -541,7 +572,7 @@ enum err config_replicas_new(const struct config_replicas_config *cfg,
     list_init(&k->all);
     map_init(&k->by_id, offsetof(struct replica_id, name), SIZE_MAX);
     store_watch(cfg->node->store, &k->watcher);
-    store_tag_list(cfg->node->store, TAG_PREFIX, TAG_PAGE, on_tags, k);
+    store_tag_list(cfg->node->store, CONFIG_TAG_PREFIX, TAG_PAGE, on_tags, k);
     *out = k;
     return ERR_OK;
 }

@@ -19,6 +19,7 @@
 #include "server/configs/configs.h"
 
 #define CONFIG_REPLICAS 3
+#define CONFIG_TAG_PREFIX "config:"
 
 struct config_replicas;
 struct consensus;
@@ -53,10 +54,11 @@ void config_replicas_keep(struct config_replicas *k, const char *name,
                           void *arg);
 
 struct config_replica_count {
-    size_t online; /* members that are online and report the content */
-    size_t wanted; /* CONFIG_REPLICAS, or fewer in a small cluster */
-    /* Another permanent member has the content, or none is available that could take it. */
-    bool outlives_this_node;
+    size_t online;     /* members that are online and report the content */
+    size_t wanted;     /* CONFIG_REPLICAS, or fewer in a small cluster */
+    bool is_elsewhere; /* another permanent member is among them */
+    bool
+        has_candidate; /* another permanent member is online, and takes replicas */
 };
 
 /* Update the view of the members. Call this before config_replicas_count(), in the same event of
@@ -68,3 +70,6 @@ struct config_replica_count config_replicas_count(struct config_replicas *k,
 
 /* [any] Is this the tag of a replica? Only this module may set or delete such a tag. */
 bool config_is_replica_tag(const char *tag);
+/* [any] The same; if the result is true, `name` is that of the configuration. */
+bool config_parse_replica_tag(const char *tag,
+                              char name[static IMAGE_NAME_SIZE]);

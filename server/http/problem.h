@@ -192,6 +192,10 @@
     X(CONFIG_LIMIT, "config_limit", 409, false, \
       "There are too many configurations or followers", \
       "Delete one that is no longer needed.") \
+    X(CONFIG_IN_USE, "config_in_use", 409, false,                              \
+      "The file belongs to a configuration",                                   \
+      "The file is released when its revision leaves the history, or when "    \
+      "the configuration is deleted.")                                         \
     X(CONFIG_UNAVAILABLE, "config_unavailable", 503, true, \
       "The node cannot fetch the content of the revision", \
       "Start a node that has a replica, or publish the content again.") \

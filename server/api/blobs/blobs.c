@@ -169,7 +169,8 @@ struct blob_delete_job {
     struct hash hash;
     bool force;
     /* ---- */
-    char image[COPIES_REF_SIZE]; /* that needs it; "": none */
+    char image[COPIES_REF_SIZE];         /* that needs it; "": none */
+    char configuration[IMAGE_NAME_SIZE]; /* likewise */
     char name[STORE_NAME_MAX + 1];
 };
 
@@ -376,7 +377,9 @@ static void delete_if_allowed(enum err e, const struct store_item *items,
 
     for (size_t i = 0; e == ERR_OK && i < items->tags_len; i++)
         if ((is_image_tag(items->tags[i]) &&
-            !job_may(&del->job, ACL_WRITE, ACL_IMAGE)) || (config_is_replica_tag(items->tags[i]) && !job_may(&del->job, ACL_WRITE, ACL_CLUSTER)))
+             !job_may(&del->job, ACL_WRITE, ACL_IMAGE)) ||
+            (config_is_replica_tag(items->tags[i]) &&
+             !job_may(&del->job, ACL_WRITE, ACL_CLUSTER)))
             e = ERR_ACCESS;
     if (e == ERR_OK)
         catalogue_sync(del->job.daemon->images, delete_unless_last, del);
@@ -410,11 +413,31 @@ static void delete_row(enum err e, const struct store_item *items, size_t len,
         job_finish(&del->job, e);
 }
 
+/* Not even force deletes a single file of a revision, because the node would still report its
+ * replica. The deletion of the whole collection removes the tag, which the node notices. */
+static void delete_unless_published(enum err e, const struct store_tag *tags,
+                                    size_t len, bool more, void *arg)
+{
+    struct blob_delete_job *del = arg;
+
+    if (!job_is_open(&del->job))
+        e = ERR_CLOSED;
+    for (size_t i = 0; e == ERR_OK && i < len; i++)
+        if (!(del->force && hash_equal(&tags[i].hash, &del->hash)) &&
+            config_parse_replica_tag(tags[i].name, del->configuration))
+            e = ERR_CONFLICT;
+    if (e == ERR_OK)
+        store_stat(del->job.node->store, &del->hash, delete_row, del);
+    else
+        job_finish(&del->job, e);
+}
+
 static void delete_run(void *arg)
 {
     struct blob_delete_job *del = arg;
 
-    store_stat(del->job.node->store, &del->hash, delete_row, del);
+    store_tag_list_needing(del->job.node->store, CONFIG_TAG_PREFIX, &del->hash,
+                           CONFIG_HISTORY, delete_unless_published, del);
 }
 
 /* The row of a collection does not have the size of its files. */
@@ -710,6 +733,10 @@ static void delete_answered(struct call *c)
     call_name_object(c, del->name);
     if (del->job.err == ERR_OK)
         reply_no_content(c);
+    else if (del->configuration[0] != '\0')
+        reply_problem(c, PROBLEM_CONFIG_IN_USE,
+                      "This node keeps the file for the configuration %s.",
+                      del->configuration);
     else if (del->image[0] != '\0' && del->force)
         reply_problem(c, PROBLEM_LAST_REPLICA,
                       "This file is the image %s, and no other node has "

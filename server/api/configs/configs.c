@@ -112,6 +112,11 @@ const char *config_etag(uint64_t revision, char out[static ETAG_MAX])
     return revision != 0 ? out : NULL;
 }
 
+json_t *json_revision_number(uint64_t number)
+{
+    return number != 0 ? json_u64(number) : json_null();
+}
+
 static json_t *json_revision(const struct node *n,
                              const struct config_revision *r)
 {
@@ -123,12 +128,34 @@ static json_t *json_revision(const struct node *n,
         json_text(r->by), "node", json_node_id(&r->node), "node_name",
         json_text(config_node_name(n, &r->node)), "message",
         json_text(r->message), "rollback_of",
-        r->rollback_of != 0 ? json_u64(r->rollback_of) : json_null());
+        json_revision_number(r->rollback_of));
 }
 
 const char *config_node_name(const struct node *n, const struct node_id *id)
 {
     return node_id_equal(id, &n->key.id) ? n->name : node_name_of(n, id);
+}
+
+bool config_node_is_online(struct node *n, const struct node_id *id)
+{
+    return node_id_equal(id, &n->key.id) || node_is_online(n, id);
+}
+
+static json_t *json_holders(struct node *n, const struct configuration *c)
+{
+    json_t *list = json_array();
+
+    for (size_t i = 0; i < c->holders_len; i++) {
+        const struct config_holder *h = &c->holders[i];
+
+        if (node_is_member(n, &h->node) &&
+            config_holding_has(&h->holding, &c->record.at[0].hash))
+            list = json_push(
+                list,
+                json_pack("{s:o, s:b}", "node", json_node_id(&h->node),
+                          "online", (int)config_node_is_online(n, &h->node)));
+    }
+    return list;
 }
 
 json_t *json_configuration(struct daemon *d, const struct configuration *c)
@@ -137,9 +164,10 @@ json_t *json_configuration(struct daemon *d, const struct configuration *c)
     struct config_replica_count count =
         config_replicas_count(d->config_replicas, c, &r->hash);
 
-    return json_merge(json_pack("{s:s, s:o, s:o}", "name", c->name, "replicas",
-                                json_u64(count.online), "replicas_wanted",
-                                json_u64(count.wanted)),
+    return json_merge(json_pack("{s:s, s:o, s:o, s:o}", "name", c->name,
+                                "replicas", json_u64(count.online),
+                                "replicas_wanted", json_u64(count.wanted),
+                                "holders", json_holders(d->node, c)),
                       json_revision(d->node, r));
 }
 
@@ -149,18 +177,31 @@ struct current_job {
     struct configuration_job config;
     struct long_poll poll;
     uint64_t after;
+    /* The latest revision that the poll has seen; number 0: none. */
+    uint64_t seen_number;
+    struct hash seen_hash;
     bool is_confirmed; /* by the leader */
     /* ---- */
     uint64_t current; /* 0: there is none */
 };
 
-static bool is_newer(struct long_poll *p)
+/* A recovery of the cluster can undo revisions, whose numbers are then used again. A client that
+ * waits for a higher number would miss these revisions, so its poll ends too. */
+static bool has_news(struct long_poll *p)
 {
-    const struct current_job *get = LIST_ENTRY(p, struct current_job, poll);
+    struct current_job *get = LIST_ENTRY(p, struct current_job, poll);
     const struct config_revision *r = configs_find_revision(
         get->config.job.daemon->configs, get->config.name, 0);
 
-    return r != NULL && r->number > get->after;
+    if (r == NULL)
+        return false;
+    if (r->number > get->after || r->number < get->seen_number ||
+        (r->number == get->seen_number &&
+         !hash_equal(&r->hash, &get->seen_hash)))
+        return true;
+    get->seen_number = r->number;
+    get->seen_hash = r->hash;
+    return false;
 }
 
 static void take_current(struct long_poll *p)
@@ -185,7 +226,7 @@ static void start_poll(enum err e, void *arg)
     if ((e != ERR_OK && e != ERR_AGAIN) || !job_is_open(&get->config.job))
         job_finish(&get->config.job, e);
     else if (long_poll_start(&get->poll, &get->config.job) &&
-             is_newer(&get->poll))
+             has_news(&get->poll))
         long_poll_end(&get->poll, ERR_OK);
 }
 
@@ -221,7 +262,7 @@ void handle_config_get(struct call *c)
     if (get == NULL)
         return;
     get->poll = (struct long_poll){.source = LONG_POLL_CONFIGS,
-                                   .is_ready = is_newer,
+                                   .is_ready = has_news,
                                    .detach = take_current};
     if (read_line_number(c, "after", &get->after) &&
         long_poll_prepare(&get->poll, c))

@@ -16,6 +16,9 @@
 #include "server/kv/kv.h"
 
 #define PATHS_MAX 32 /* of one node, for one configuration */
+/* A report that differs only in the output of a command is stored at most this often. */
+#define OUTPUT_EVERY_MS 3600000
+#define SHORT_ERROR_MAX 200 /* bytes */
 #define PATH_RULE "the path must be one line of 1 to 1024 bytes"
 _Static_assert(CONFIG_PATH_MAX == 1024, "see PATH_RULE");
 
@@ -50,11 +53,6 @@ static void start_walk(struct followers_job *j, const char *name,
 
 /* ---- reading --------------------------------------------------------------*/
 
-static bool is_online(struct node *n, const struct node_id *id)
-{
-    return node_id_equal(id, &n->key.id) || node_is_online(n, id);
-}
-
 static const char *state_of(const struct config_report *r, uint64_t current,
                             bool is_online)
 {
@@ -75,11 +73,6 @@ static bool read_report(const struct followers_job *j,
            config_report_parse(value, out) == ERR_OK;
 }
 
-static json_t *json_number_or_null(uint64_t n)
-{
-    return n != 0 ? json_u64(n) : json_null();
-}
-
 static bool add_follower(struct key_walk *w, const struct config_key *key,
                          struct slice value)
 {
@@ -90,7 +83,7 @@ static bool add_follower(struct key_walk *w, const struct config_key *key,
 
     if (!read_report(j, key, value, &r))
         return true;
-    online = is_online(n, &key->node);
+    online = config_node_is_online(n, &key->node);
     j->config.result = json_push(
         j->config.result,
         json_pack("{s:o, s:o, s:b, s:s, s:s, s:o, s:o, s:o, s:o}", "node",
@@ -98,8 +91,8 @@ static bool add_follower(struct key_walk *w, const struct config_key *key,
                   json_text(config_node_name(n, &key->node)), "online",
                   (int)online, "path", r.path, "state",
                   state_of(&r, j->current, online), "revision",
-                  json_number_or_null(r.applied), "failed_revision",
-                  json_number_or_null(r.failed), "error", json_text(r.error),
+                  json_revision_number(r.applied), "failed_revision",
+                  json_revision_number(r.failed), "error", json_text(r.error),
                   "reported", json_time(r.reported_ms)));
     return true;
 }
@@ -154,10 +147,10 @@ static bool count_follower(struct key_walk *w, const struct config_key *key,
         return true;
     item = json_object_get(j->config.result, key->name);
     current = json_integer_value(json_object_get(item, "revision"));
-    count =
-        json_object_get(json_object_get(item, "followers"),
-                        state_of(&r, (uint64_t)current,
-                                 is_online(j->config.job.node, &key->node)));
+    count = json_object_get(
+        json_object_get(item, "followers"),
+        state_of(&r, (uint64_t)current,
+                 config_node_is_online(j->config.job.node, &key->node)));
     if (count != NULL)
         json_integer_set(count, json_integer_value(count) + 1);
     return true;
@@ -209,19 +202,51 @@ void handle_config_list(struct call *c)
 
 /* ---- reporting ------------------------------------------------------------*/
 
+/* The first line of an error is the reason, and the others are the output of a command. That output
+ * often contains the time, and each write reaches all members. */
+static bool repeats(const struct config_report *r,
+                    const struct config_report *old)
+{
+    size_t len = strcspn(r->error, "\n");
+
+    if (r->applied != old->applied || r->failed != old->failed)
+        return false;
+    return strcmp(r->error, old->error) == 0 ||
+           (strncmp(r->error, old->error, len + 1) == 0 &&
+            r->reported_ms - old->reported_ms < OUTPUT_EVERY_MS);
+}
+
+/* Reports must leave space for revisions, channels and settings, and not take that of user keys. */
+static bool is_short_of_space(const struct followers_job *j)
+{
+    struct consensus_info info;
+
+    consensus_get_info(node_kv_consensus(j->config.job.daemon->kv), &info);
+    return info.has_usage && (info.own.keys >= KV_RESERVE_KEYS / 4 * 3 ||
+                              info.own.bytes >= KV_RESERVE_BYTES / 4 * 3);
+}
+
+static void shorten_error(struct config_report *r)
+{
+    char reason[SHORT_ERROR_MAX + 1];
+
+    utf8_copy_text(reason, sizeof reason, r->error, strcspn(r->error, "\n"));
+    config_report_set_error(r, reason);
+}
+
 static bool compare_report(struct key_walk *w, const struct config_key *key,
                            struct slice value)
 {
     struct followers_job *j = job_of(w);
     struct config_report old;
 
+    if (!job_is_open(&j->config.job))
+        return true;
     j->count++;
     if (config_report_parse(value, &old) == ERR_OK &&
         strcmp(old.path, j->report.path) == 0) {
         j->is_known = true;
-        j->is_repeated = old.applied == j->report.applied &&
-                         old.failed == j->report.failed &&
-                         strcmp(old.error, j->report.error) == 0;
+        j->is_repeated = repeats(&j->report, &old);
     }
     return true;
 }
@@ -246,6 +271,11 @@ static void write_report(struct key_walk *w, enum err e)
         err_set(&j->config.job.em,
                 "A node can follow a configuration at up to %d paths.",
                 PATHS_MAX);
+        e = ERR_REFUSED;
+    } else if (e == ERR_OK && is_needed && !j->is_known &&
+               is_short_of_space(j)) {
+        err_set(&j->config.job.em,
+                "The cluster has no space for the status of another follower.");
         e = ERR_REFUSED;
     }
     if (e == ERR_OK && is_needed &&
@@ -279,6 +309,8 @@ static void check_report(struct configuration_job *job,
         job_finish(&job->job, ERR_NOT_FOUND);
         return;
     }
+    if (is_short_of_space(j))
+        shorten_error(&j->report);
     j->walk = (struct key_walk){.source = KEY_WALK_FRESHEST,
                                 .visit = compare_report,
                                 .done = write_report};

@@ -33,7 +33,8 @@ struct revision_job {
     /* Receives the number, and for a rollback the content. */
     struct config_revision revision;
     /* ---- */
-    bool is_changed, is_replicated;
+    bool is_changed;
+    bool is_settled; /* the wait for a replica has not timed out */
 };
 
 static struct revision_job *job_of(struct config_change *x)
@@ -117,19 +118,20 @@ static enum err clear_revisions(struct config_change *x,
 
 /* ---- waiting for a replica ------------------------------------------------*/
 
-/* Content that has left the record in the meantime needs no replica. */
-static bool is_replicated(struct long_poll *p)
+/* Is there nothing to wait for? Content that has left the record in the meantime needs no replica. */
+static bool is_settled(struct long_poll *p)
 {
     const struct revision_job *j = LIST_ENTRY(p, struct revision_job, poll);
     struct daemon *d = j->config.job.daemon;
     const struct configuration *c = configs_find(d->configs, j->config.name);
+    struct config_replica_count count;
 
     if (c == NULL ||
         config_record_find(&c->record, j->change.record.last) == NULL)
         return true;
     config_replicas_survey(d->config_replicas);
-    return config_replicas_count(d->config_replicas, c, &j->revision.hash)
-        .outlives_this_node;
+    count = config_replicas_count(d->config_replicas, c, &j->revision.hash);
+    return count.is_elsewhere || !count.has_candidate;
 }
 
 /* The response describes this request's revision, even if a later one exists by now. */
@@ -147,9 +149,13 @@ static void take_result(struct long_poll *p)
         own.holders = now->holders;
         own.holders_len = now->holders_len;
     }
-    j->is_replicated = is_replicated(p);
+    j->is_settled = is_settled(p);
     config_replicas_survey(d->config_replicas);
-    j->config.result = json_configuration(d, &own);
+    j->config.result =
+        json_put(json_configuration(d, &own), "replicated",
+                 json_boolean(config_replicas_count(d->config_replicas, &own,
+                                                    &j->revision.hash)
+                                  .is_elsewhere));
 }
 
 static void on_changed(struct config_change *x, enum err e)
@@ -162,8 +168,7 @@ static void on_changed(struct config_change *x, enum err e)
                 "A cluster can have at most %d configurations.", CONFIGS_MAX);
     if (e != ERR_OK || !is_open || x->record.len == 0)
         config_job_finish(&j->config, e);
-    else if (long_poll_start(&j->poll, &j->config.job) &&
-             is_replicated(&j->poll))
+    else if (long_poll_start(&j->poll, &j->config.job) && is_settled(&j->poll))
         long_poll_end(&j->poll, ERR_OK);
 }
 
@@ -200,7 +205,7 @@ static void put_run(void *arg)
 static void change_answered(struct call *c)
 {
     struct revision_job *j = c->job;
-    uint64_t number = j->change.record.last;
+    uint64_t number;
     char etag[ETAG_MAX];
     json_t *result;
 
@@ -210,10 +215,11 @@ static void change_answered(struct call *c)
         reply_no_content(c);
         return;
     }
+    number = j->change.record.last;
     call_name_change(c, "revision=%" PRIu64, number);
     result = json_put(config_job_take(&j->config), "changed",
                       json_boolean(j->is_changed));
-    if (j->is_replicated || j->poll.wait_ms == 0) {
+    if (j->is_settled || j->poll.wait_ms == 0) {
         reply_json(c, j->is_changed ? 201 : 200, result);
         reply_etag(c, config_etag(number, etag), ETAG_PARTIAL);
     } else {
@@ -239,7 +245,7 @@ static struct revision_job *make_job(struct call *c, job_fn *run,
     j->change.done = on_changed;
     j->poll = (struct long_poll){.wait_ms = DEFAULT_WAIT_MS,
                                  .source = LONG_POLL_CONFIGS,
-                                 .is_ready = is_replicated,
+                                 .is_ready = is_settled,
                                  .detach = take_result};
     utf8_copy_text(j->revision.by, sizeof j->revision.by, c->caller.name,
                    strlen(c->caller.name));
@@ -334,8 +340,10 @@ static void publish_collection(struct call *c, json_t *collection)
 
 void handle_config_put(struct call *c)
 {
-    static const struct tar_consumer consumer = {.accepts = is_publishable,
-                                                 .take = publish_collection};
+    /* Followers remove these bits too. Machines that differ only in their umask thus publish the
+     * same content. */
+    static const struct tar_consumer consumer = {
+        .umask = 022, .accepts = is_publishable, .take = publish_collection};
 
     if (read_put_params(c, &(struct config_revision){0}))
         tar_upload_begin(c, &consumer);

@@ -16,6 +16,7 @@
 #include "server/api/blobs/missing.h"
 #include "server/api/files/summarize.h"
 #include "server/api/routes.h"
+#include "server/configs/replicas.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
 
@@ -281,14 +282,29 @@ static json_t *json_image(const json_t *tags)
     return json_null();
 }
 
+/* "config:nginx" if one of the tags belongs to a revision, and otherwise NULL. */
+static json_t *json_configuration_name(const json_t *tags)
+{
+    char name[IMAGE_NAME_SIZE];
+
+    for (size_t i = 0; i < json_array_size(tags); i++)
+        if (config_parse_replica_tag(json_string_value(json_array_get(tags, i)),
+                                     name))
+            return json_sprintf(CONFIG_TAG_PREFIX "%s", name);
+    return NULL;
+}
+
 json_t *json_name_of_file(const struct store_file *file)
 {
     json_t *tags, *name;
 
-    if (file->summary.name[0] != '\0' || file->tags == NULL)
+    if (file->tags == NULL)
         return json_name(file->summary.name);
     tags = json_tags(file);
-    name = json_image(tags);
+    name = json_configuration_name(tags);
+    if (name == NULL)
+        name = file->summary.name[0] != '\0' ? json_name(file->summary.name)
+                                             : json_image(tags);
     for (size_t i = 0; json_is_null(name) && i < json_array_size(tags); i++)
         if (!is_image_tag(json_string_value(json_array_get(tags, i))))
             name = json_incref(json_array_get(tags, i));

@@ -105,9 +105,9 @@ static enum err read_entry(struct tar_reader *r, struct archive_entry *header,
                            struct tar_list *list)
 {
     mode_t type = archive_entry_filetype(header);
-    struct tar_member m = {.entry.path =
-                               slice_of(archive_entry_pathname(header)),
-                           .entry.mode = archive_entry_perm(header) & 0777};
+    struct tar_member m = {
+        .entry.path = slice_of(archive_entry_pathname(header)),
+        .entry.mode = archive_entry_perm(header) & 0777 & ~r->cfg->umask};
     enum err e = ERR_OK;
 
     if (r->cfg->keeps_times)

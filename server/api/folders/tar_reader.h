@@ -25,6 +25,7 @@ struct tar_config {
     void *arg;
     uint64_t max_bytes; /* of the decompressed stream */
     bool keeps_times;
+    unsigned umask;    /* these bits are removed from each mode */
     struct slice name; /* see tar_list_finish() */
 };
 

@@ -267,6 +267,7 @@ static void start_reader(struct call *c, struct tar_upload *u)
     u->config.write = write_file;
     u->config.end = end_file;
     u->config.arg = u;
+    u->config.umask = u->consumer != NULL ? u->consumer->umask : 0;
     u->config.max_bytes = max != 0 ? max : UINT64_MAX;
     u->config.name = (struct slice){u->target.name, u->target.name_len};
     u->files = tar_files_new(c->daemon);

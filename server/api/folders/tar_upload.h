@@ -10,6 +10,7 @@
 #include "server/http/call.h"
 
 struct tar_consumer {
+    unsigned umask; /* as in struct tar_config */
     /* Inspects the list, which is not empty. False: replied; the files are discarded. */
     bool (*accepts)(struct call *c, const struct tar_list *list);
     /* As collection_body.created. It may run a job instead of replying. */

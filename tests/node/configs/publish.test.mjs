@@ -6,15 +6,16 @@ import { execFileSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import {
   chmodSync, existsSync, mkdirSync, readdirSync, readFileSync, readlinkSync, statSync, symlinkSync,
-  writeFileSync,
+  utimesSync,
 } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 
 import { code, firn, lines, start } from '../lib/cli.mjs';
+import { configHelpers, readAt, report, tagsOf, tarOfFolder } from '../lib/configs.mjs';
 import { Contract } from '../lib/contract.mjs';
 import { Firnd } from '../lib/firnd.mjs';
-import { callKey, cli, keysOf, startCluster } from '../lib/kv.mjs';
+import { callKey, cli, keysOf, startCluster, transact } from '../lib/kv.mjs';
 import { setPassword } from '../lib/login.mjs';
 import { releasedPrograms } from '../lib/released.mjs';
 import { Scope, tempDir } from '../lib/scope.mjs';
@@ -32,31 +33,15 @@ const { expect, refused } = contract.calls(() => node);
 const run = (at, args, env) => firn(args, { url: at.url(''), env });
 const running = () => nodes.filter((it) => it.isRunning);
 
-function folderOf(files) {
-  const dir = tempDir(scope);
-  for (const [path, content] of Object.entries(files)) {
-    mkdirSync(dirname(join(dir, path)), { recursive: true });
-    writeFileSync(join(dir, path), content);
-  }
-  return dir;
-}
-
-const tarOfFolder = (dir) => execFileSync('tar', ['-cf', '-', '-C', dir, '.']);
-const tarOf = (files, headers) => ({ body: tarOfFolder(folderOf(files)), headers });
-const put = (at, name, files) => at.api('PUT', `/configs/${name}`, tarOf(files));
-const report = (at, name, json) => at.api('POST', `/configs/${name}/followers`, { json });
+const { folderOf, put, tarOf } = configHelpers(scope);
 
 /** Unpacks a revision into a new folder. */
-async function download(at, name, query = '') {
+async function download(at, name) {
   const dir = tempDir(scope);
   execFileSync('tar', ['-xpf', '-', '-C', dir],
-    { input: await at.api('GET', `/configs/${name}/content?format=tar${query}`) });
+    { input: await at.api('GET', `/configs/${name}/content?format=tar`) });
   return dir;
 }
-const readAt = async (at, name, query) => readFileSync(join(await download(at, name, query), 'a'), 'utf8');
-
-const tagsOf = async (at, name) => (await at.api('GET', '/tags?limit=1000')).items
-  .map((tag) => tag.name).filter((tag) => tag.startsWith(`config:${name}:`));
 
 /** The nodes with replicas, once exactly three of them keep `count` revisions. */
 const holdersOf = (name, count) => until(`three nodes keep ${count} revisions of ${name}`, async () => {
@@ -200,6 +185,35 @@ test('firn publish keeps modes, links, empty folders and long names', async () =
   assert.equal((await run(node, ['publish', '--status', 'tree'])).code, code.notFound);
 });
 
+test('times, order and the umask of a machine make no revision', async () => {
+  const files = { a: '1', 'sub/b': '2', 'sub/c': '3' };
+  await put(node, 'same', files);
+  const dir = folderOf(files);
+  for (const path of ['sub/c', 'sub/b', 'sub', 'a']) {
+    chmodSync(join(dir, path), path === 'sub' ? 0o775 : 0o664);
+    utimesSync(join(dir, path), 1, 1);
+  }
+  const body = execFileSync('tar', ['-c', '-C', dir, '--no-recursion', 'sub/c', 'a', 'sub/b', 'sub']);
+  assert.equal((await nodes[1].api('PUT', '/configs/same', { body })).changed, false);
+  assert.match((await run(nodes[2], ['publish', 'same', dir])).out, /^Revision 1 of same already has/);
+});
+
+test('the routes of keys, tags and other nodes cannot change a configuration', async () => {
+  const key = 'firn/configs/same';
+  for (const txn of [{ writes: [{ key, value: '{}' }] }, { deletes: [{ key }] }, { deletes: [{ prefix: 'firn/c' }] }]) {
+    assert.equal((await transact(node, txn)).status, 400);
+  }
+  await transact(node, { deletes: [{ prefix: 'f' }] });
+  assert.equal((await callKey(node, 'DELETE', key)).status, 400);
+  assert.equal((await node.call('DELETE', `/api/v1/nodes/${nodes[1].id}/configs/same`)).status, 403);
+  const { hash, revision } = await node.api('GET', '/configs/same');
+  assert.equal(revision, 1);
+  assert.equal((await node.call('PUT', `/api/v1/tags/config:same:${hash}`, { json: { hash } })).body.code, 'tag_reserved');
+  for (const query of ['tag=mine', 'times=true']) {
+    assert.equal((await node.call('PUT', `${CONFIGS}/same?${query}`, tarOf({ a: '2' }))).status, 400);
+  }
+});
+
 test('the scopes of configurations give access to nothing else', async (t) => {
   const [guarded] = await startCluster(t, 1);
   const calls = contract.calls(() => guarded);
@@ -276,6 +290,11 @@ test('a replica survives pruning, and is restored after a forced deletion', asyn
   assert.equal((await holder.call('DELETE', `/api/v1/tags/${tag}`)).body.code, 'tag_reserved');
   for (const at of nodes) await at.api('POST', '/storage/prune', { json: { untagged: true } });
   assert.equal(`${await holder.api('GET', `/collections/${hash}/a`)}`, 'kept');
+  assert.equal((await holder.api('GET', `/files/${hash}`)).name, 'config:kept');
+  const [file] = (await holder.api('GET', '/configs/kept/content')).items;
+  for (const args of [[hash], [file.hash], ['--force', file.hash]]) {
+    assert.match((await run(holder, ['rm', ...args])).err, /keeps the file for the configuration kept/);
+  }
   await holder.remove(hash, { force: true });
   await until('the node has its replica again', async () => (await tagsOf(holder, 'kept')).length === 1);
 });
@@ -304,6 +323,7 @@ test('a node without a cluster cannot publish; a released member holds no replic
     await until('the node has the keys', async () => (await keysOf(own)).state === 'ready');
     const [result] = lines((await run(own, ['publish', 'mixed', dir, '--json'])).out);
     assert.equal(result.revision, 1);
+    for (const method of ['PUT', 'DELETE']) assert.equal((await callKey(old, method, 'firn/configs/mixed')).status, 400);
     await until('the node is the only holder', async () => {
       const { replicas, replicas_wanted: wanted } = await own.api('GET', '/configs/mixed');
       return replicas === 1 && wanted === 1;
