@@ -2538,7 +2538,8 @@ paths:
       tags: [configs]
       summary: List the configurations
       description: |
-        The list comes from this node's copy of the keys. It is empty without a cluster.
+        The list comes from this node's copy of the keys. It is empty without a cluster. A member
+        without a Raft leader responds with `503` instead of an empty list.
       parameters:
         - {$ref: "#/components/parameters/Cursor"}
         - {$ref: "#/components/parameters/OptionalLimit"}
@@ -2568,7 +2569,8 @@ paths:
         Without `wait`, the node asks the Raft leader, and uses its own copy of the keys if the leader
         does not respond. With `wait`, the response comes as soon as that copy has a revision greater
         than `after`, or a recovery of the cluster has undone its revision. When the time is over, the
-        response is the unchanged revision, or `404`.
+        response is the unchanged revision, or `404`. If the node lacks the name, the response is
+        `no_cluster` outside a cluster, and `kv_no_majority` without a leader.
       parameters:
         - {name: after, in: query, description: The revision that the client already has., schema: {type: integer, minimum: 0, default: 0}, example: 6}
         - {name: wait, in: query, description: Seconds to wait for a later revision., schema: {type: number, minimum: 0, maximum: 600, default: 0}, example: 30}
@@ -2586,8 +2588,9 @@ paths:
       summary: Publish a file or folder as the next revision
       description: |
         The body is an archive as for `putCollection`, such as the output of `tar c -C FOLDER .`.
-        Modes, symbolic links and empty folders are kept; owners and times are not. The node refuses
-        a link that leaves the folder, and any entry that `putCollection` would skip.
+        Modes, symbolic links and empty folders are kept; owners and times are not. The entry `.` gives
+        the mode of the folder, which is otherwise `0755`. The node refuses an absolute link, a link
+        that leaves the folder, and any entry that `putCollection` would skip.
 
         The response is `201` for a new revision, and `200` if the current revision has this content.
         It is sent once another permanent member has the content, or at once if none is online.
@@ -2656,7 +2659,7 @@ paths:
               type: object
               additionalProperties: false
               properties:
-                revision: {type: [integer, "null"], minimum: 1, description: The default is the revision before the current one.}
+                revision: {type: [integer, "null"], minimum: 1, description: "The default is the latest revision with other content. If the current revision is a rollback, the default precedes the restored revision."}
                 message: {type: [string, "null"], maxLength: 200}
             example: {revision: 5}
       responses:
@@ -2840,6 +2843,7 @@ paths:
               required: [path]
               properties:
                 path: {type: string, minLength: 1, maxLength: 1024}
+                once: {type: boolean, default: false, description: The follower exits after this run.}
                 revision: {type: [integer, "null"], minimum: 1, description: The revision that is at the path.}
                 failed_revision: {type: [integer, "null"], minimum: 1}
                 error: {type: [string, "null"], description: "The reason for the failure, of which 2,000 bytes are kept."}
@@ -8152,11 +8156,12 @@ components:
           description: The state of the file on this node.
     Revision:
       type: object
-      required: [revision, hash, kind, files, bytes, published, by, node, node_name, message, rollback_of]
+      required: [revision, hash, kind, mode, files, bytes, published, by, node, node_name, message, rollback_of]
       properties:
         revision: {type: integer, minimum: 1}
         hash: {$ref: "#/components/schemas/Hash"}
         kind: {type: string, enum: [folder, file]}
+        mode: {$ref: "#/components/schemas/EntryMode", description: Of the folder or the file.}
         files: {type: integer, minimum: 0}
         bytes: {$ref: "#/components/schemas/Bytes"}
         published: {$ref: "#/components/schemas/Time"}
@@ -8168,12 +8173,13 @@ components:
     Configuration:
       type: object
       description: A name with its current revision.
-      required: [name, replicas, replicas_wanted, holders, revision, hash, kind, files, bytes, published, by, node, node_name, message, rollback_of]
+      required: [name, replicas, replicas_wanted, holders, revision, hash, kind, mode, files, bytes, published, by, node, node_name, message, rollback_of]
       properties:
         name: {$ref: "#/components/schemas/ImageWord"}
         revision: {type: integer, minimum: 1}
         hash: {$ref: "#/components/schemas/Hash"}
         kind: {type: string, enum: [folder, file]}
+        mode: {$ref: "#/components/schemas/EntryMode", description: Of the folder or the file.}
         files: {type: integer, minimum: 0}
         bytes: {$ref: "#/components/schemas/Bytes"}
         published: {$ref: "#/components/schemas/Time"}
@@ -8207,12 +8213,13 @@ components:
             offline: {type: integer, minimum: 0}
     Follower:
       type: object
-      required: [node, node_name, online, path, state, revision, failed_revision, error, reported]
+      required: [node, node_name, online, path, once, state, revision, failed_revision, error, reported]
       properties:
         node: {$ref: "#/components/schemas/NodeId"}
         node_name: {type: [string, "null"]}
         online: {type: boolean, description: The node is online. The follower itself may have stopped.}
         path: {type: string}
+        once: {type: boolean, description: "The follower exits after each run, so it stays `pending` until its next one."}
         state: {type: string, enum: [applied, failed, pending, offline], description: "With regard to the current revision. `offline` is `pending` on a node that is offline."}
         revision: {type: [integer, "null"], description: The revision that is at the path.}
         failed_revision: {type: [integer, "null"]}

@@ -99,7 +99,7 @@ static const struct advice {
      "The file is released when its revision leaves the history, or after "
      "`firn publish --delete NAME`."},
     {"config_unavailable", SHOW, "Start a node that has a replica, or publish the content again."},
-    {"config_unreplicated", SHOW, "Keep this node running, and run the command again to continue waiting."},
+    {"config_unreplicated", SHOW, "Keep this node running until `firn publish --list` shows a second replica. `firn doctor` checks the other members."},
     {"token_not_found", HIDE, "`firn token ls` lists the tokens."},
     {"token_name_taken", HIDE,
      "Choose another name, or delete the old token with `firn token rm`."},

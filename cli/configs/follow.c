@@ -51,7 +51,7 @@ struct follower {
     char output[HOOK_OUTPUT_SIZE];
     bool is_reported;
     bool is_unsuitable; /* the path was refused before anything was written */
-    unsigned retries; /* of that revision or of its report */
+    unsigned retries;   /* of that revision or of its report */
 
     bool is_admitted; /* the node has accepted a request */
     bool is_in_step;  /* the latest request has returned the current revision */

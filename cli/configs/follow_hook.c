@@ -25,7 +25,7 @@ enum {
 struct hook_process {
     pid_t pid, guard;
     int lifeline; /* the writing end */
-    int pipe; /* -1 after the end of the output */
+    int pipe;     /* -1 after the end of the output */
     int status;
     size_t len;
     char tail[TAIL_SIZE + PIPE_SIZE];

@@ -9,6 +9,7 @@
 #include "base/text.h"
 #include "cli/cmd/get_copy.h"
 #include "cli/configs/follow_inventory.h"
+#include "cli/configs/publish_status.h"
 #include "cli/util/opts.h"
 
 enum { REPORT_PATH_SIZE = 1024 + 1, NUMBER_SIZE = 24 };
@@ -28,6 +29,7 @@ enum err revision_read(struct cli *c, struct revision *r, json_int_t after,
                        unsigned wait_s, struct errmsg *em)
 {
     char number[NUMBER_SIZE];
+    const char *mode;
     json_t *v = NULL;
     struct path p;
     enum err e;
@@ -42,18 +44,15 @@ enum err revision_read(struct cli *c, struct revision *r, json_int_t after,
     }
     e = api_call(c, "GET", path_text(&p), NULL, &v, em);
     path_clear(&p);
-    if (e != ERR_OK && strcmp(c->problem, "route_not_found") == 0) {
-        err_set(em, "The node runs an older release, which has no "
-                    "configurations. Upgrade that node.");
-        return ERR_REFUSED;
-    }
     if (e != ERR_OK)
-        return translate(e);
+        return translate(explain_old_node(c, e, em));
     r->number = (json_int_t)api_u64(v, "revision", 0);
     r->is_confirmed = json_is_true(json_object_get(v, "confirmed"));
     r->is_file = strcmp(api_str(v, "kind"), "file") == 0;
-    r->mode = ((unsigned)api_u64(v, "mode", MANIFEST_FOLDER_MODE) &
-               MANIFEST_FOLDER_MODE) | S_IRWXU;
+    mode = api_str(v, "mode");
+    r->mode = ((*mode != '\0' ? (unsigned)strtoul(mode, NULL, 8) : ~0u) &
+               MANIFEST_FOLDER_MODE) |
+              S_IRWXU;
     snprintf(r->hash, sizeof r->hash, "%s", api_str(v, "hash"));
     snprintf(r->origin.revision, sizeof r->origin.revision,
              "%" JSON_INTEGER_FORMAT, r->number);
@@ -136,14 +135,14 @@ enum err follow_report_send(struct cli *c, const struct follow_report *report,
     utf8_copy_text(path, sizeof path, report->path, strlen(report->path));
     utf8_copy_text(reason, sizeof reason, report->reason,
                    strlen(report->reason));
-    body = json_pack("{s:s, s:b, s:o, s:o, s:o}", "path", path, "once", (int)report->is_once, "revision",
-                     pack_revision(report->applied), "failed_revision",
-                     pack_revision(report->failed), "error",
-                     report->failed == 0
-                         ? json_null()
-                         : json_sprintf("%s%s%s", reason,
-                                        *report->output != '\0' ? "\n" : "",
-                                        report->output));
+    body = json_pack(
+        "{s:s, s:b, s:o, s:o, s:o}", "path", path, "once", (int)report->is_once,
+        "revision", pack_revision(report->applied), "failed_revision",
+        pack_revision(report->failed), "error",
+        report->failed == 0 ? json_null()
+                            : json_sprintf("%s%s%s", reason,
+                                           *report->output != '\0' ? "\n" : "",
+                                           report->output));
     e = body != NULL ? thing_call(c, &t, body, NULL, em) : ERR_NOMEM;
     json_decref(body);
     return translate(e);

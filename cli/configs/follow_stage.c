@@ -202,7 +202,8 @@ static enum err set_top(const struct target *t, struct revision *r,
     if (e != ERR_OK)
         return e;
     fd = open(t->content, O_RDONLY | O_NOFOLLOW | O_CLOEXEC);
-    if (fd < 0 || fchmod(fd, combine_modes(r->mode, r->local_mode)) != 0 || fsync(fd) != 0)
+    if (fd < 0 || fchmod(fd, combine_modes(r->mode, r->local_mode)) != 0 ||
+        fsync(fd) != 0)
         e = follow_fail_errno(t->content, em);
     if (fd >= 0)
         close(fd);

@@ -4,6 +4,7 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <fnmatch.h>
 #include <inttypes.h>
 #include <libgen.h>
 #include <stdio.h>
@@ -98,6 +99,11 @@ static enum err load_state(struct target *t, struct errmsg *em)
 }
 
 /* ---- opening ---- */
+
+bool target_is_work_name(const char *name)
+{
+    return fnmatch(".?*.firn", name, 0) == 0;
+}
 
 static enum err resolve_path(struct target *t, const char *given,
                              struct errmsg *em)

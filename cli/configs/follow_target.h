@@ -41,6 +41,9 @@ struct target {
     bool needs_exec;   /* `record` is not settled */
 };
 
+/* Returns whether `name` is that of a private folder. */
+bool target_is_work_name(const char *name);
+
 /* Lock `path` and read its state. A symbolic link stands for its destination. The caller always
  * calls target_close().
  *   ERR_BUSY     another follower has the path

@@ -7,6 +7,7 @@
 #include "cli/commands.h"
 #include "cli/configs/publish_status.h"
 #include "cli/configs/publish_tar.h"
+#include "cli/configs/publish_tree.h"
 #include "cli/util/human.h"
 #include "cli/util/tree_read.h"
 
@@ -113,11 +114,6 @@ static enum err make_revision(struct cli *c, const struct opts *o,
                                               : e;
 }
 
-static void note_skipped(void *arg, const char *path, const char *why)
-{
-    cli_note(arg, "not published: %s: %s", path, why);
-}
-
 static enum err upload_tree(struct cli *c, const struct opts *o,
                             const struct tree_list *list, struct errmsg *em)
 {
@@ -142,44 +138,12 @@ static enum err upload_tree(struct cli *c, const struct opts *o,
     return e;
 }
 
-/* The node would refuse the same, but only after the upload. An empty folder is more often a
- * mistake than the wish to empty the folder of every follower. */
-static enum err check_tree(const char *path, const struct tree_list *list,
-                           struct errmsg *em)
-{
-    for (size_t i = 0; i < list->len; i++) {
-        struct manifest_entry e = list->entries[i];
-        size_t top = manifest_top(&e.path).len;
-
-        if (list->len == 1 && e.kind == MANIFEST_FOLDER && top == e.path.len) {
-            err_set(em, "%s is empty, and was not published.", path);
-            return ERR_CONFLICT;
-        }
-        if (e.kind != MANIFEST_LINK || top == e.path.len)
-            continue;
-        e.path = (struct slice){e.path.ptr + top + 1, e.path.len - top - 1};
-        if (manifest_link_fault(&e) != NULL) {
-            err_set(em,
-                    "%s cannot be published: %s.\nReplace the link with a "
-                    "copy, or skip it with --exclude.",
-                    list->sources[i], manifest_link_fault(&e));
-            return ERR_CONFLICT;
-        }
-    }
-    return ERR_OK;
-}
-
 static enum err publish_path(struct cli *c, const struct opts *o,
                              struct errmsg *em)
 {
-    const struct tree_read_config config = {
-        .opts = o, .note = note_skipped, .arg = c};
-    const char *path = opts_arg(o, 1);
     struct tree_list list = {0};
-    enum err e = tree_read(&path, 1, &config, &list, em);
+    enum err e = publish_tree_read(opts_arg(o, 1), o, &list, em);
 
-    if (e == ERR_OK)
-        e = check_tree(path, &list, em);
     if (e == ERR_OK)
         e = upload_tree(c, o, &list, em);
     tree_list_clear(&list);
@@ -296,7 +260,7 @@ static enum err cmd_publish(struct cli *c, const struct opts *o,
         }
     }
     if (opts_args(o) >= a->min_args && opts_args(o) <= a->max_args)
-        return a->run(c, o, em);
+        return explain_old_node(c, a->run(c, o, em), em);
     err_set(em, "usage: firn publish %s\nSee `firn help publish`.", a->usage);
     return ERR_INVALID;
 }
@@ -314,8 +278,10 @@ const struct cmd publish_commands[] = {
          "revision.\n"
          "\n"
          "With --wait, the command also waits for the followers on online "
-         "nodes. It\n"
-         "exits with 1 if one of them fails, and with 6 after --timeout.\n"
+         "nodes,\n"
+         "except those that run with --once. It exits with 1 if one of them "
+         "fails,\n"
+         "and with 6 after --timeout.\n"
          "\n"
          "Instead of PATH, --status, --history and --delete take only NAME.\n"
          "--rollback takes NAME and a revision, by default the previous one, "

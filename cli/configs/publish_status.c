@@ -14,6 +14,15 @@
 #define POLL_FIRST_MS 50
 #define POLL_MAX_MS 900
 
+enum err explain_old_node(const struct cli *c, enum err e, struct errmsg *em)
+{
+    if (e == ERR_OK || strcmp(c->problem, "route_not_found") != 0)
+        return e;
+    err_set(em, "The node runs an older release, which has no "
+                "configurations. Upgrade that node.");
+    return ERR_REFUSED;
+}
+
 /* ---- tables ---- */
 
 typedef void row_fn(struct table *t, const json_t *item);
@@ -154,6 +163,13 @@ enum err publish_history(struct cli *c, const struct opts *o, struct errmsg *em)
 
 /* ---- --status and --wait ---- */
 
+static bool runs_once(const json_t *item)
+{
+    return json_is_true(json_object_get(item, "once"));
+}
+
+/* A pending follower that runs with --once counts as "once", because it applies nothing until its
+ * next run. */
 static size_t count_state(const json_t *list, const char *state)
 {
     const json_t *item;
@@ -161,7 +177,11 @@ static size_t count_state(const json_t *list, const char *state)
 
     json_array_foreach(json_object_get(list, "items"), i, item)
     {
-        count += strcmp(api_str(item, "state"), state) == 0;
+        const char *own = api_str(item, "state");
+
+        if (runs_once(item) && strcmp(own, "pending") == 0)
+            own = "once";
+        count += strcmp(own, state) == 0;
     }
     return count;
 }
@@ -182,15 +202,17 @@ static void put_follower(struct table *t, const json_t *item)
     table_cell(t, node_label(item));
     if (t->columns_len == 1)
         return;
-    table_cellf(t, "%s%s", state,
-                t->is_tty && is_offline && strcmp(state, "offline") != 0
-                    ? " (offline)"
-                    : "");
+    table_cellf(
+        t, "%s%s%s", state, t->is_tty && runs_once(item) ? " (--once)" : "",
+        t->is_tty && is_offline && strcmp(state, "offline") != 0 ? " (offline)"
+                                                                 : "");
     put_number(t, item, "revision");
     put_time(t, api_str(item, "reported"));
     table_cell(t, api_str(item, "path"));
-    if (!t->is_tty)
-        table_cell(t, current_error(item));
+    if (t->is_tty)
+        return;
+    table_cell(t, current_error(item));
+    table_cell(t, runs_once(item) ? "once" : "continuous");
 }
 
 static void print_error(const json_t *item)
@@ -215,11 +237,15 @@ static void print_error(const json_t *item)
 
 static enum err print_followers(const struct cli *c, const json_t *list)
 {
-    static const struct table_column columns[] = {
-        {"NODE"}, {"STATE"}, {"REVISION", true}, {"REPORTED", .spare = 1},
-        {"PATH"}, {"ERROR"}};
+    static const struct table_column columns[] = {{"NODE"},
+                                                  {"STATE"},
+                                                  {"REVISION", true},
+                                                  {"REPORTED", .spare = 1},
+                                                  {"PATH"},
+                                                  {"ERROR"},
+                                                  {"RUNS"}};
     bool is_tty = term_is_tty(stdout);
-    size_t i, len = is_tty ? 5 : 6;
+    size_t i, len = is_tty ? 5 : 7;
     enum err e = print_list(c, list, columns, c->quiet ? 1 : len, put_follower);
     const json_t *item;
 
@@ -237,6 +263,7 @@ static void note_summary(const struct cli *c, const char *name,
 {
     size_t all = json_array_size(json_object_get(list, "items"));
     size_t offline = count_state(list, "offline");
+    size_t once = count_state(list, "once");
 
     fflush(stdout);
     if (all == 0)
@@ -251,6 +278,9 @@ static void note_summary(const struct cli *c, const char *name,
     if (offline > 0)
         cli_note(c, "%zu %s offline, and will catch up later.", offline,
                  offline == 1 ? "follower is" : "followers are");
+    if (once > 0)
+        cli_note(c, "%zu %s with --once, and will catch up at the next run.",
+                 once, once == 1 ? "follower runs" : "followers run");
 }
 
 enum err publish_timeout(const struct opts *o, unsigned *out_s,
@@ -280,17 +310,51 @@ static enum err poll_followers(struct cli *c, const char *name,
     }
 }
 
-static enum err judge(const char *name, const json_t *list, struct errmsg *em)
+/* The latest earlier revision that a failed follower still has, if the history has it too; else 0. */
+static uint64_t find_fallback(struct cli *c, const char *name,
+                              const json_t *list)
+{
+    uint64_t current = api_u64(list, "revision", 0), best = 0;
+    json_t *history = NULL;
+    const json_t *item;
+    size_t i, kept = 0;
+
+    json_array_foreach(json_object_get(list, "items"), i, item)
+    {
+        uint64_t has = api_u64(item, "revision", 0);
+
+        if (strcmp(api_str(item, "state"), "failed") == 0 && has < current &&
+            has > best)
+            best = has;
+    }
+    if (best == 0 || get_list(c, name, "/revisions", &history,
+                              &(struct errmsg){0}) != ERR_OK)
+        return 0;
+    json_array_foreach(json_object_get(history, "items"), i, item)
+    {
+        kept += api_u64(item, "revision", 0) == best;
+    }
+    json_decref(history);
+    return kept > 0 ? best : 0;
+}
+
+static enum err judge(struct cli *c, const char *name, const json_t *list,
+                      struct errmsg *em)
 {
     size_t failed = count_state(list, "failed");
     size_t pending = count_state(list, "pending");
 
     if (failed > 0) {
-        err_set(em,
-                "Revision %" PRIu64 " of %s failed on %zu %s.\n`firn publish "
-                "--rollback %s` returns to the previous revision.",
+        uint64_t fallback = find_fallback(c, name, list);
+
+        err_set(em, "Revision %" PRIu64 " of %s failed on %zu %s.",
                 api_u64(list, "revision", 0), name, failed,
-                failed == 1 ? "follower" : "followers", name);
+                failed == 1 ? "follower" : "followers");
+        if (fallback != 0)
+            err_set(em,
+                    "%s\n`firn publish --rollback %s %" PRIu64 "` returns to "
+                    "the revision that a failed follower still has.",
+                    em->text, name, fallback);
         return ERR_CONFLICT;
     }
     if (pending == 0)
@@ -314,11 +378,13 @@ enum err publish_wait(struct cli *c, const struct opts *o, bool is_silent,
 
     if (e == ERR_OK)
         e = poll_followers(c, name, timeout_s, &list, em);
-    if (e == ERR_OK && (!is_silent || judge(name, list, NULL) != ERR_OK))
+    if (e == ERR_OK &&
+        (!is_silent ||
+         count_state(list, "failed") + count_state(list, "pending") > 0))
         e = print_followers(c, list);
     if (e == ERR_OK) {
         note_summary(c, name, list);
-        e = judge(name, list, em);
+        e = judge(c, name, list, em);
     }
     json_decref(list);
     return e;

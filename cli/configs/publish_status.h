@@ -10,8 +10,8 @@
 /* --list, --history, --status and --forget. */
 cmd_fn publish_list, publish_history, publish_status, publish_forget;
 
-/* Wait until each follower on an online node has applied or rejected the current revision, and
- * print the followers unless `is_silent` and all is well.
+/* Wait until each running follower on an online node has applied or rejected the current revision,
+ * and print the followers unless `is_silent` and all is well.
  *   ERR_CONFLICT  a follower has failed
  *   ERR_TIMEOUT   --timeout has passed */
 ERR_RESULT enum err publish_wait(struct cli *c, const struct opts *o,
@@ -20,3 +20,8 @@ ERR_RESULT enum err publish_wait(struct cli *c, const struct opts *o,
 /* Read --timeout, or its default. ERR_INVALID */
 ERR_RESULT enum err publish_timeout(const struct opts *o, unsigned *out_s,
                                     struct errmsg *em);
+
+/* Returns `e`, the result of a request. If the node lacks the routes of configurations, the result
+ * is ERR_REFUSED instead, and `em` says so. */
+ERR_RESULT enum err explain_old_node(const struct cli *c, enum err e,
+                                     struct errmsg *em);

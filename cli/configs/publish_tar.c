@@ -120,6 +120,14 @@ static enum err open_file(struct tar_source *s, uint64_t size)
                : fail_file(s, true);
 }
 
+/* The list omits the top folder if that has the default mode. */
+static unsigned top_mode(const struct manifest_entry *first)
+{
+    return manifest_top(&first->path).len == first->path.len
+               ? first->mode
+               : MANIFEST_FOLDER_MODE;
+}
+
 /* Fill `pending` with what lies between the current file and the content of the next entry. */
 static enum err advance(struct tar_source *s)
 {
@@ -134,7 +142,7 @@ static enum err advance(struct tar_source *s)
     }
     /* Without the entry "./", the node could strip the parents of the first folder. */
     if (e == ERR_OK && s->next == 0 && !s->is_file)
-        e = add_header(&s->pending, '5', MANIFEST_FOLDER_MODE, 0,
+        e = add_header(&s->pending, '5', top_mode(m), 0,
                        (struct slice){(const uint8_t *)"./", 2}, no_target);
     if (e != ERR_OK)
         return e;

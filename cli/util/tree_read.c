@@ -173,11 +173,15 @@ static enum err read_item(struct tree_scan *w, char *source, size_t name_at,
                           const struct stat *st)
 {
     const char *reason = find_reason(source + name_at, st);
+    const char *slash = strrchr(source + name_at, '/');
     char target[MANIFEST_PATH_MAX + 1];
     char *copy = NULL;
 
     if (tree_is_excluded(w->config->opts, source, name_at,
-                         S_ISDIR(st->st_mode))) {
+                         S_ISDIR(st->st_mode)) ||
+        (S_ISDIR(st->st_mode) && slash != NULL &&
+         w->config->skips_folder != NULL &&
+         w->config->skips_folder(slash + 1))) {
         free(source);
         return ERR_OK;
     }

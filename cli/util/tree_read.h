@@ -23,6 +23,8 @@ struct tree_list {
 
 struct tree_read_config {
     const struct opts *opts; /* --exclude, --skip-unreadable and --times */
+    /* Excludes folders below `paths` by their own name. May be NULL. */
+    bool (*skips_folder)(const char *name);
     tree_note_fn *note;
     void *arg; /* passed to `note` */
 };

@@ -125,11 +125,19 @@ static void copy_line(const json_t *object, const char *name, char *out,
 
 /* ---- records --------------------------------------------------------------*/
 
+bool config_revision_same_content(const struct config_revision *a,
+                                  const struct config_revision *b)
+{
+    return a->is_file == b->is_file && a->mode == b->mode &&
+           hash_equal(&a->hash, &b->hash);
+}
+
 static bool parse_revision(const json_t *v, struct config_revision *out)
 {
     *out = (struct config_revision){
         .number = get_number(v, "revision"),
         .is_file = json_is_true(json_object_get(v, "file")),
+        .mode = (unsigned)get_number(v, "mode") & 0777,
         .files = get_number(v, "files"),
         .bytes = get_number(v, "bytes"),
         .published_ms = get_number(v, "time"),
@@ -168,12 +176,13 @@ static json_t *format_revision(const struct config_revision *r)
 
     hash_format(&r->hash, hash);
     node_id_hex(&r->node, node);
-    return json_pack("{s:I, s:s, s:b, s:I, s:I, s:I, s:s, s:I, s:s, s:s}",
+    return json_pack("{s:I, s:s, s:b, s:i, s:I, s:I, s:I, s:s, s:I, s:s, s:s}",
                      "revision", (json_int_t)r->number, "hash", hash, "file",
-                     (int)r->is_file, "files", (json_int_t)r->files, "bytes",
-                     (json_int_t)r->bytes, "time", (json_int_t)r->published_ms,
-                     "node", node, "rollback_of", (json_int_t)r->rollback_of,
-                     "by", r->by, "message", r->message);
+                     (int)r->is_file, "mode", (int)r->mode, "files",
+                     (json_int_t)r->files, "bytes", (json_int_t)r->bytes,
+                     "time", (json_int_t)r->published_ms, "node", node,
+                     "rollback_of", (json_int_t)r->rollback_of, "by", r->by,
+                     "message", r->message);
 }
 
 char *config_record_format(const struct config_record *r)
@@ -249,6 +258,7 @@ enum err config_report_parse(struct slice value, struct config_report *out)
 {
     json_t *root = load(value);
 
+    out->is_once = json_is_true(json_object_get(root, "once"));
     out->applied = get_number(root, "applied");
     out->failed = get_number(root, "failed");
     out->reported_ms = get_number(root, "time");
@@ -260,8 +270,9 @@ enum err config_report_parse(struct slice value, struct config_report *out)
 
 char *config_report_format(const struct config_report *r)
 {
-    return dump(json_pack("{s:s, s:I, s:I, s:s, s:I}", "path", r->path,
-                          "applied", (json_int_t)r->applied, "failed",
+    return dump(json_pack("{s:s, s:b, s:I, s:I, s:s, s:I}", "path", r->path,
+                          "once", (int)r->is_once, "applied",
+                          (json_int_t)r->applied, "failed",
                           (json_int_t)r->failed, "error", r->error, "time",
                           (json_int_t)r->reported_ms));
 }

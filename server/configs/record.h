@@ -60,6 +60,7 @@ struct config_revision {
     uint64_t number;
     struct hash hash; /* of the collection */
     bool is_file;
+    unsigned mode; /* of the folder, or of the single file */
     uint64_t files, bytes;
     uint64_t published_ms; /* wall clock */
     struct node_id node;   /* of the publisher */
@@ -67,6 +68,10 @@ struct config_revision {
     char by[72]; /* the publisher's user or token; "": a local caller */
     char message[CONFIG_MESSAGE_MAX + 1];
 };
+
+/* Would a follower write the same for both? */
+bool config_revision_same_content(const struct config_revision *a,
+                                  const struct config_revision *b);
 
 /* A deleted configuration keeps `last`, so that no number is used twice. */
 struct config_record {
@@ -103,6 +108,7 @@ bool config_holding_has(const struct config_holding *h,
 /* The status of one follower. */
 struct config_report {
     char path[CONFIG_PATH_MAX + 1];
+    bool is_once;             /* the follower exits after each run */
     uint64_t applied, failed; /* revisions; 0: none */
     char error[CONFIG_ERROR_MAX + 1];
     uint64_t reported_ms; /* wall clock */

@@ -4,12 +4,14 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/feature_level.h"
 #include "base/log.h"
 #include "base/loop.h"
 #include "images/survey.h"
 #include "peers/members.h"
 #include "raft/consensus.h"
 #include "server/configs/fetches.h"
+#include "server/node/level.h"
 #include "server/node/node.h"
 #include "store/store.h"
 
@@ -356,7 +358,7 @@ void config_replicas_survey(struct config_replicas *k)
     survey_nodes(k->cfg.survey);
 }
 
-/* A member that has just joined is not yet in the roster. */
+/* The roster lacks a member that has just joined, and can lack one of an older release. */
 struct config_replica_count config_replicas_count(struct config_replicas *k,
                                                   const struct configuration *c,
                                                   const struct hash *hash)
@@ -374,7 +376,10 @@ struct config_replica_count config_replicas_count(struct config_replicas *k,
         bool is_online = node != ROSTER_NONE
                              ? roster->status[node].is_online
                              : is_self || node_is_online(n, &m->id);
-        bool is_able = node == ROSTER_NONE || can_hold(roster, node);
+        bool is_able =
+            node != ROSTER_NONE
+                ? can_hold(roster, node)
+                : !node_level_is_below(n, &m->id, FEATURE_LEVEL_FLEET);
         bool holds = is_online &&
                      config_holding_has(configuration_holding(c, &m->id), hash);
 

@@ -171,12 +171,20 @@ bool is_image_tag(const char *tag)
 
 bool check_new_tag(struct call *c, const char *pointer, const char *name)
 {
+    char configuration[IMAGE_NAME_SIZE];
+
     if (!check_tag(c, pointer, name))
         return false;
-    if (!is_image_tag(name) && !config_is_replica_tag(name))
+    if (is_image_tag(name))
+        reply_problem(c, PROBLEM_TAG_RESERVED,
+                      "The tag %s is reserved for images.", name);
+    else if (config_parse_replica_tag(name, configuration))
+        reply_problem(c, PROBLEM_TAG_RESERVED,
+                      "The tag is reserved for the configuration %s, which "
+                      "`firn publish --delete` deletes.",
+                      configuration);
+    else
         return true;
-    reply_problem(c, PROBLEM_TAG_RESERVED, "The tag %s is reserved for %s.",
- name, is_image_tag(name) ? "images" : "configurations");
     return false;
 }
 

@@ -12,6 +12,7 @@
 #include "server/http/items.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
+#include "server/kv/kv.h"
 
 /* ---- jobs -----------------------------------------------------------------*/
 
@@ -43,6 +44,34 @@ void config_job_finish(struct configuration_job *j, enum err e)
     job_finish(&j->job, e);
 }
 
+enum err config_copy_fault(const struct daemon *d)
+{
+    struct consensus_info info;
+
+    consensus_get_info(node_kv_consensus(d->kv), &info);
+    return info.state == CONSENSUS_NONE ? ERR_UNSUPPORTED
+           : info.has_leader            ? ERR_OK
+                                        : ERR_UNREACHABLE;
+}
+
+/* Only the leader can say that a revision does not exist. If this node's copy lacks the revision and
+ * the leader has not confirmed that, ask again with more time, and return true. `done` then runs. */
+static bool confirm_absence(struct configuration_job *j, enum err e,
+                            configs_done_fn *done)
+{
+    struct daemon *d = j->job.daemon;
+
+    if (e != ERR_AGAIN || !job_is_open(&j->job) ||
+        configs_find_revision(d->configs, j->name, j->revision) != NULL)
+        return false;
+    e = config_copy_fault(d);
+    if (e == ERR_OK)
+        configs_refresh(d->configs, j->name, false, done, j);
+    else
+        done(e, j);
+    return true;
+}
+
 static void on_refreshed(enum err e, void *arg)
 {
     struct configuration_job *j = arg;
@@ -54,8 +83,8 @@ static void on_refreshed(enum err e, void *arg)
 
     if (r != NULL)
         j->found(j, r);
-    else
-        job_finish(&j->job, is_usable ? ERR_NOT_FOUND : e);
+    else if (!confirm_absence(j, e, on_refreshed))
+        config_job_finish(j, is_usable ? ERR_NOT_FOUND : e);
 }
 
 /* A numbered revision never changes, so the leader is needed only if this node lacks it. */
@@ -81,8 +110,9 @@ bool config_job_succeeded(struct call *c)
         reply_problem(c, PROBLEM_CONFIG_NOT_FOUND, "%s", j->job.em.text);
     else if (j->job.err == ERR_NOT_FOUND && j->revision != 0)
         reply_problem(c, PROBLEM_CONFIG_NOT_FOUND,
-                      "The configuration %s has no revision %" PRIu64 ".",
-                      j->name, j->revision);
+                      "The configuration %s has no revision %" PRIu64
+                      ". See `firn publish --history %s`.",
+                      j->name, j->revision, j->name);
     else if (j->job.err == ERR_NOT_FOUND)
         reply_problem(c, PROBLEM_CONFIG_NOT_FOUND,
                       "No configuration has the name %s.", j->name);
@@ -120,12 +150,16 @@ json_t *json_revision_number(uint64_t number)
 static json_t *json_revision(const struct node *n,
                              const struct config_revision *r)
 {
+    char mode[8];
+
+    snprintf(mode, sizeof mode, "%04o", r->mode & 0777);
     return json_pack(
-        "{s:o, s:o, s:s, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o}", "revision",
-        json_u64(r->number), "hash", json_hash(&r->hash), "kind",
-        r->is_file ? "file" : "folder", "files", json_u64(r->files), "bytes",
-        json_u64(r->bytes), "published", json_time(r->published_ms), "by",
-        json_text(r->by), "node", json_node_id(&r->node), "node_name",
+        "{s:o, s:o, s:s, s:s, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o}",
+        "revision", json_u64(r->number), "hash", json_hash(&r->hash), "kind",
+        r->is_file ? "file" : "folder", "mode", mode, "files",
+        json_u64(r->files), "bytes", json_u64(r->bytes), "published",
+        json_time(r->published_ms), "by", json_text(r->by), "node",
+        json_node_id(&r->node), "node_name",
         json_text(config_node_name(n, &r->node)), "message",
         json_text(r->message), "rollback_of",
         json_revision_number(r->rollback_of));
@@ -183,6 +217,7 @@ struct current_job {
     bool is_confirmed; /* by the leader */
     /* ---- */
     uint64_t current; /* 0: there is none */
+    enum err absence; /* config_copy_fault() in that case */
 };
 
 /* A recovery of the cluster can undo revisions, whose numbers are then used again. A client that
@@ -194,7 +229,7 @@ static bool has_news(struct long_poll *p)
         get->config.job.daemon->configs, get->config.name, 0);
 
     if (r == NULL)
-        return false;
+        return config_copy_fault(get->config.job.daemon) == ERR_UNSUPPORTED;
     if (r->number > get->after || r->number < get->seen_number ||
         (r->number == get->seen_number &&
          !hash_equal(&r->hash, &get->seen_hash)))
@@ -210,8 +245,13 @@ static void take_current(struct long_poll *p)
     struct daemon *d = get->config.job.daemon;
     const struct configuration *c = configs_find(d->configs, get->config.name);
 
-    if (c == NULL || c->record.len == 0 || !job_is_open(&get->config.job))
+    if (!job_is_open(&get->config.job))
         return;
+    if (c == NULL || c->record.len == 0) {
+        get->absence = get->is_confirmed ? ERR_OK : config_copy_fault(d);
+        kv_describe_err(&get->config.job, get->absence, true);
+        return;
+    }
     config_replicas_survey(d->config_replicas);
     get->current = c->record.last;
     get->config.result = json_put(json_configuration(d, c), "confirmed",
@@ -222,9 +262,11 @@ static void start_poll(enum err e, void *arg)
 {
     struct current_job *get = arg;
 
+    if (get->poll.wait_ms == 0 && confirm_absence(&get->config, e, start_poll))
+        return;
     get->is_confirmed = e == ERR_OK;
     if ((e != ERR_OK && e != ERR_AGAIN) || !job_is_open(&get->config.job))
-        job_finish(&get->config.job, e);
+        config_job_finish(&get->config, e);
     else if (long_poll_start(&get->poll, &get->config.job) &&
              has_news(&get->poll))
         long_poll_end(&get->poll, ERR_OK);
@@ -248,7 +290,8 @@ static void get_answered(struct call *c)
     char etag[ETAG_MAX];
 
     if (get->config.job.err == ERR_OK && get->current == 0)
-        get->config.job.err = ERR_NOT_FOUND;
+        get->config.job.err =
+            get->absence != ERR_OK ? get->absence : ERR_NOT_FOUND;
     if (!config_job_succeeded(c))
         return;
     reply_json(c, 200, config_job_take(&get->config));

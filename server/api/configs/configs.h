@@ -31,6 +31,11 @@ void *config_job_new(struct call *c, size_t size, job_fn *run);
  * The job fails with ERR_NOT_FOUND if there is no such revision. */
 void config_job_find(struct configuration_job *j, config_found_fn *then);
 
+/* [loop] Why the absence of a name from this node's copy proves nothing, or ERR_OK.
+ *   ERR_UNSUPPORTED  the node is in no cluster
+ *   ERR_UNREACHABLE  the node has no leader, and may have lost its keys */
+enum err config_copy_fault(const struct daemon *d);
+
 /* [loop] Finish the job with a result of consensus.h, and explain it. */
 void config_job_finish(struct configuration_job *j, enum err e);
 

@@ -86,10 +86,10 @@ static bool add_follower(struct key_walk *w, const struct config_key *key,
     online = config_node_is_online(n, &key->node);
     j->config.result = json_push(
         j->config.result,
-        json_pack("{s:o, s:o, s:b, s:s, s:s, s:o, s:o, s:o, s:o}", "node",
+        json_pack("{s:o, s:o, s:b, s:s, s:b, s:s, s:o, s:o, s:o, s:o}", "node",
                   json_node_id(&key->node), "node_name",
                   json_text(config_node_name(n, &key->node)), "online",
-                  (int)online, "path", r.path, "state",
+                  (int)online, "path", r.path, "once", (int)r.is_once, "state",
                   state_of(&r, j->current, online), "revision",
                   json_revision_number(r.applied), "failed_revision",
                   json_revision_number(r.failed), "error", json_text(r.error),
@@ -174,6 +174,8 @@ static void list_run(void *arg)
     j->walk = (struct key_walk){.visit = count_follower, .done = finish_walk};
     if (json_object_size(j->config.result) > 0)
         start_walk(j, NULL, NULL);
+    else if (config_copy_fault(d) == ERR_UNREACHABLE)
+        config_job_finish(&j->config, ERR_UNREACHABLE);
     else
         job_finish(&j->config.job, ERR_OK);
 }
@@ -209,7 +211,8 @@ static bool repeats(const struct config_report *r,
 {
     size_t len = strcspn(r->error, "\n");
 
-    if (r->applied != old->applied || r->failed != old->failed)
+    if (r->applied != old->applied || r->failed != old->failed ||
+        r->is_once != old->is_once)
         return false;
     return strcmp(r->error, old->error) == 0 ||
            (strncmp(r->error, old->error, len + 1) == 0 &&
@@ -343,6 +346,7 @@ void handle_config_report(struct call *c)
 {
     struct followers_job *j = config_job_new(c, sizeof *j, report_run);
     struct json_in in;
+    const json_t *once;
     const char *error;
 
     if (j == NULL || !json_in_open(&in, c))
@@ -353,6 +357,10 @@ void handle_config_report(struct call *c)
                     &j->report.applied);
     json_in_integer(&in, "failed_revision", 1, CONFIG_REVISION_MAX,
                     &j->report.failed);
+    once = json_in_any(&in, "once");
+    if (once != NULL && !json_is_boolean(once))
+        json_in_refuse(&in, "once", "the value must be true or false");
+    j->report.is_once = json_is_true(once);
     error = json_in_text(&in, "error");
     config_report_set_error(&j->report, error != NULL ? error : "");
     j->report.reported_ms = clock_wall_ms();
@@ -381,8 +389,10 @@ static void on_forgotten(struct key_walk *w, enum err e)
     struct followers_job *j = job_of(w);
 
     if (e == ERR_OK && j->count == 0 && job_is_open(&j->config.job)) {
-        err_set(&j->config.job.em, "The configuration %s has no such follower.",
-                j->config.name);
+        err_set(&j->config.job.em,
+                "The configuration %s has no such follower. See `firn publish "
+                "--status %s`.",
+                j->config.name, j->config.name);
         e = ERR_NOT_FOUND;
     }
     finish_walk(w, e);

@@ -66,13 +66,26 @@ static enum err add_revision(struct config_change *x,
     if (e != ERR_OK)
         return e;
     j->is_changed = record->len == 0 ||
-                    record->at[0].is_file != j->revision.is_file ||
-                    !hash_equal(&record->at[0].hash, &j->revision.hash);
+                    !config_revision_same_content(&record->at[0], &j->revision);
     j->revision.node = j->config.job.node->key.id;
     j->revision.published_ms = clock_wall_ms();
     if (j->is_changed)
         config_record_add(record, &j->revision);
     return ERR_OK;
+}
+
+/* The default target of a rollback, or 0. After a rollback it precedes the restored revision, so
+ * that repeated rollbacks go further back instead of alternating. */
+static uint64_t find_previous(const struct config_record *record)
+{
+    const struct config_revision *now = &record->at[0];
+
+    for (size_t i = 1; i < record->len; i++)
+        if ((now->rollback_of == 0 ||
+             record->at[i].number < now->rollback_of) &&
+            !config_revision_same_content(&record->at[i], now))
+            return record->at[i].number;
+    return 0;
 }
 
 /* A repeated attempt keeps its target, so that concurrent rollbacks do not undo each other. */
@@ -87,18 +100,21 @@ static enum err roll_back(struct config_change *x, struct config_record *record)
         j->config.revision = 0;
         return ERR_NOT_FOUND;
     }
-    if (j->config.revision == 0 && record->len == 1) {
+    if (j->config.revision == 0)
+        j->config.revision = find_previous(record);
+    if (j->config.revision == 0) {
         err_set(&j->config.job.em,
-                "The configuration %s has no earlier revision.", x->name);
+                "The configuration %s has no earlier revision. See `firn "
+                "publish --history %s`.",
+                x->name, x->name);
         return ERR_NOT_FOUND;
     }
-    if (j->config.revision == 0)
-        j->config.revision = record->at[1].number;
     old = config_record_find(record, j->config.revision);
     if (old == NULL)
         return ERR_NOT_FOUND;
     j->revision.hash = old->hash;
     j->revision.is_file = old->is_file;
+    j->revision.mode = old->mode;
     j->revision.files = old->files;
     j->revision.bytes = old->bytes;
     j->revision.rollback_of = old->number;
@@ -321,7 +337,8 @@ static uint64_t get_count(const json_t *object, const char *name)
     return (uint64_t)json_integer_value(json_object_get(object, name));
 }
 
-static void publish_collection(struct call *c, json_t *collection)
+static void publish_collection(struct call *c, const struct tar_list *l,
+                               json_t *collection)
 {
     const char *hash = json_string_value(json_object_get(collection, "hash"));
     struct revision_job *j =
@@ -331,6 +348,8 @@ static void publish_collection(struct call *c, json_t *collection)
         reply_err(c, ERR_NOMEM, SUBJECT_NODE, NULL);
     } else if (j != NULL && read_put_params(c, &j->revision) &&
                read_hash(c, hash, &j->revision.hash)) {
+        j->revision.mode =
+            j->revision.is_file ? l->entries[0].mode : l->top_mode;
         j->revision.files = get_count(collection, "files");
         j->revision.bytes = get_count(collection, "bytes");
         call_run_any(c, change_answered);

@@ -238,10 +238,13 @@ static bool is_repeated(const struct tar_member *a, const struct tar_member *b)
 static void make_entries(struct tar_list *l, struct tar_item *const *sorted)
 {
     l->children_len = 1;
+    l->top_mode = MANIFEST_FOLDER_MODE;
     for (size_t i = 0; i < l->items_len; i++) {
         const struct tar_member *m = &sorted[i]->m;
         struct manifest_entry e = m->entry;
 
+        if (e.path.len == 0)
+            l->top_mode = e.mode;
         if (e.path.len == 0 || (i > 0 && is_repeated(&sorted[i - 1]->m, m)))
             continue;
         e.fault = find_reason_to_skip(&e);

@@ -33,6 +33,7 @@ struct tar_list {
     size_t children_len;
     struct manifest_entry skipped[TAR_SKIPPED_MAX]; /* the first ones */
     size_t skipped_count;
+    unsigned top_mode; /* of the folder ".", if that has no name */
 };
 
 /* Copy a member.

@@ -193,7 +193,7 @@ static void collection_created(struct call *c, json_t *result)
     if (count == 0)
         tar_files_keep(u->files);
     if (u->consumer != NULL) {
-        u->consumer->take(c, result);
+        u->consumer->take(c, &u->list, result);
         return;
     }
     result = json_put(result, "skipped_count", json_u64(count));

@@ -14,7 +14,8 @@ struct tar_consumer {
     /* Inspects the list, which is not empty. False: replied; the files are discarded. */
     bool (*accepts)(struct call *c, const struct tar_list *list);
     /* As collection_body.created. It may run a job instead of replying. */
-    void (*take)(struct call *c, json_t *collection);
+    void (*take)(struct call *c, const struct tar_list *list,
+                 json_t *collection);
 };
 
 /* Call this from the handler of a BODY_STREAM route. The collection is a cached file without

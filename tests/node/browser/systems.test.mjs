@@ -60,7 +60,7 @@ test('configurations, services, shipped logs and the DHT', { skip: missing }, as
     await publish('first');
     await publish(evil);
     await row('Configurations', /nginx.* 2 No followers 1 file/).waitFor();
-    await report(atlas, { revision: 2 });
+    await report(atlas, { revision: 2, once: true });
     await report(birch, { revision: 1, failed_revision: 2, error: `check failed\n${evil} ${'x'.repeat(300)}` });
     await row('Configurations', '1 of 2 applied, 1 failed').waitFor();
     await goTo(page, 'Files');
@@ -82,7 +82,7 @@ test('configurations, services, shipped logs and the DHT', { skip: missing }, as
     await dialog.getByLabel('Message').fill('undo');
     await confirm('Roll back');
     await row('Revisions', /3 current Rollback to 1: undo .* admin on atlas/).waitFor();
-    await row('Followers', /atlas .* 2 pending/).waitFor();
+    await row('Followers', /atlas .* 2 pending --once/).waitFor();
     assertCalm(page);
   });
 

@@ -96,6 +96,14 @@ class Site {
 // Writes its process group to "pid", and waits to be killed.
 const HANG = 'echo $$ >pid.new; mv pid.new pid; exec sleep 600';
 
+function isRunning(pid) {
+  try {
+    return !/\) Z /.test(readFileSync(`/proc/${pid}/stat`, 'utf8'));
+  } catch {
+    return false;
+  }
+}
+
 async function untilHanging(site) {
   const pid = Number(await until('the command runs', () => site.file('pid')));
   rmSync(join(site.cwd, 'pid'));
@@ -146,12 +154,63 @@ test('a single file keeps a mode that was set locally', async (t) => {
   assert.deepEqual([read(site.path), modeOf(site.path)], ['two', '600']);
 });
 
+test('the path gets the published mode, and a local mode does not open a closed folder', async (t) => {
+  const site = new Site(t, 'secret');
+  const source = tempDir(t);
+  write(source, { key: 'secret' });
+  const modeAfter = async (mode) => {
+    chmodSync(source, mode);
+    const done = await firn(['publish', 'secret', source], { url: `unix:${socket}` });
+    assert.match(done.out, /^Published/, done.err);
+    await site.once(code.ok);
+    return modeOf(site.path);
+  };
+  assert.deepEqual([await modeAfter(0o700), await modeAfter(0o755)], ['700', '755']);
+  chmodSync(site.path, 0o775);
+  assert.deepEqual([await modeAfter(0o700), await modeAfter(0o755)], ['770', '775']);
+});
+
+test('a single file does not replace a folder, even with --force', async (t) => {
+  const site = new Site(t, 'kind');
+  await site.publish({ a: '1' });
+  await site.once(code.ok);
+  await site.publish({ a: '1' }, { query: '?kind=file' });
+  assert.match((await site.once(code.failed, '--force')).err, /single file, but .*conf\.d names a folder/);
+  assert.deepEqual(contentOf(site.path), { a: '1' });
+  const slash = await firn(['follow', 'kind', 'new/', '--once'], { url: `unix:${socket}`, cwd: site.cwd });
+  assert.deepEqual([slash.code, existsSync(join(site.cwd, 'new'))], [code.failed, false]);
+});
+
+test('--once prints the output of its commands, leaves a daemon running, and is not waited for', async (t) => {
+  const site = new Site(t, 'cron');
+  await site.publish({ a: '1' });
+  const { out, err } = await site.once(code.ok, '--check', 'echo fine >&2', '--exec',
+    'sleep 600 & echo $! >pid; echo reloaded');
+  const pid = Number(site.file('pid'));
+  t.after(() => process.kill(pid, 'SIGKILL'));
+  assert.match(err, /^fine\nreloaded\nApplied revision 1/);
+  assert.equal(out, '');
+
+  await site.publish({ a: '2' });
+  const waited = await firn(['publish', '--status', 'cron', '--wait', '--timeout', '5'], { url: publisher.url('') });
+  assert.equal(waited.code, code.ok, waited.err);
+  assert.match(waited.out, /\tpending\t1\t.*\tonce\n$/);
+  assert.match(waited.err, /1 follower runs with --once/);
+  assert.ok(isRunning(pid));
+  assert.equal((await site.once(code.ok, '-q', '--exec', 'echo reloaded')).err, '');
+});
+
 test('files that were added or edited locally are replaced only with --force', async (t) => {
   const site = new Site(t, 'foreign');
   write(site.path, { a: '1', mine: 'precious' });
   await site.publish({ a: '1' });
   assert.match((await site.once(code.failed)).err, /did not write: mine\..*--force/);
-  assert.match((await site.reported({ state: 'failed', revision: null })).error, /mine/);
+  assert.deepEqual((await host.api('GET', '/configs/foreign/followers',
+    { headers: { authorization: `Bearer ${token}` } })).items, [], 'a mistyped path is not listed');
+  const running = site.start();
+  assert.match((await site.reported({ state: 'failed', revision: null, once: false })).error, /mine/);
+  running.kill('SIGTERM');
+  await running.done;
   assert.deepEqual(contentOf(site.path), { a: '1', mine: 'precious' });
   rmSync(join(site.path, 'mine'));
   await site.once(code.ok);
@@ -159,6 +218,7 @@ test('files that were added or edited locally are replaced only with --force', a
   write(site.path, { a: 'edited' });
   await site.publish({ a: '2' });
   assert.match((await site.once(code.failed)).err, /did not write: a\./);
+  await site.reported({ state: 'failed', revision: 1, once: true });
   assert.deepEqual(contentOf(site.path), { a: 'edited' });
   const forced = await firn(['follow', 'foreign', site.path, '--once', '--force'], { url: `unix:${socket}` });
   assert.equal(forced.code, code.ok, forced.err);
@@ -216,7 +276,7 @@ test('a follower that was killed during a command finishes at its next start, ev
     const pid = await untilHanging(site);
     follower.kill('SIGKILL');
     await follower.done;
-    process.kill(pid, 'SIGKILL');
+    await until('the command has ended', () => !isRunning(pid));
   };
   const offline = (...args) => firn(['follow', 'killed', 'conf.d', '--once', ...args],
     { url: `unix:${site.cwd}/none.sock`, cwd: site.cwd });
@@ -352,4 +412,31 @@ test('a node without configurations ends the follower', async (t) => {
     firn(['follow', 'x', 'conf.d'], { url: fake.url, cwd: tempDir(t) }));
   assert.match(got.err, /older release.*Upgrade/);
   assert.equal(got.code, code.failed);
+});
+
+// This case takes the cluster apart.
+test('a node that has lost its keys or left its cluster does not deny that a name exists', async (t) => {
+  const site = new Site(t, 'left');
+  await site.publish({ a: '1' });
+  const follower = site.start();
+  let err = '';
+  follower.stderr.on('data', (text) => { err += text; });
+  await site.reported({ state: 'applied' });
+  const run = (at, ...args) => firn(args, { url: at, cwd: site.cwd });
+  assert.equal((await run(`unix:${socket}`, 'cluster', 'leave', '--yes')).code, code.ok);
+  await until('the follower complains', () => /requires a cluster/.test(err));
+  const outside = await run(`unix:${socket}`, 'follow', 'left', 'other', '--once');
+  assert.match(outside.err, /requires a cluster/);
+  assert.deepEqual([outside.code, contentOf(site.path)], [code.failed, { a: '1' }]);
+
+  // A backup lacks the Raft log too.
+  const restored = await joinCluster(t, publisher);
+  await Promise.all([publisher.stop(), restored.stop()]);
+  rmSync(join(restored.dir, 'raft'), { recursive: true });
+  await restored.restart();
+  for (const args of [['publish', '--list'], ['publish', '--status', 'left'], ['follow', 'left', 'other', '--once']]) {
+    const got = await run(restored.url(''), ...args);
+    assert.match(got.err, /majority|Raft log/);
+    assert.equal(got.code, code.failed, got.err);
+  }
 });

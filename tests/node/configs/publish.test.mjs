@@ -5,8 +5,8 @@ import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import {
-  chmodSync, existsSync, mkdirSync, readdirSync, readFileSync, readlinkSync, statSync, symlinkSync,
-  utimesSync,
+  chmodSync, existsSync, mkdirSync, readdirSync, readFileSync, readlinkSync, rmSync, statSync,
+  symlinkSync, utimesSync, writeFileSync,
 } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
@@ -18,7 +18,7 @@ import { Firnd } from '../lib/firnd.mjs';
 import { callKey, cli, keysOf, startCluster, transact } from '../lib/kv.mjs';
 import { setPassword } from '../lib/login.mjs';
 import { releasedPrograms } from '../lib/released.mjs';
-import { Scope, tempDir } from '../lib/scope.mjs';
+import { Scope } from '../lib/scope.mjs';
 import { until } from '../lib/wait.mjs';
 
 const CONFIGS = '/api/v1/configs';
@@ -37,7 +37,7 @@ const { folderOf, put, tarOf } = configHelpers(scope);
 
 /** Unpacks a revision into a new folder. */
 async function download(at, name) {
-  const dir = tempDir(scope);
+  const dir = folderOf({});
   execFileSync('tar', ['-xpf', '-', '-C', dir],
     { input: await at.api('GET', `/configs/${name}/content?format=tar`) });
   return dir;
@@ -128,6 +128,7 @@ test('invalid requests publish nothing', async () => {
   await refused(404, 'config_not_found', 'listFollowers', `${path}/followers`);
   await refused(404, 'config_not_found', 'reportFollower', `${path}/followers`, { json: { path: '/a' } });
   await refused(400, 'invalid_request', 'reportFollower', `${path}/followers`, { json: { path: 'a\n' } });
+  await refused(400, 'invalid_request', 'reportFollower', `${path}/followers`, { json: { path: '/a', once: 1 } });
   await refused(400, 'invalid_request', 'forgetFollower', `${path}/followers?node=x`);
 });
 
@@ -183,6 +184,56 @@ test('firn publish keeps modes, links, empty folders and long names', async () =
   }
   assert.equal((await run(node, ['publish', '--delete', 'tree'])).code, code.ok);
   assert.equal((await run(node, ['publish', '--status', 'tree'])).code, code.notFound);
+});
+
+test('firn publish omits only the folders of followers, and makes links relative', async () => {
+  const dir = folderOf({ 'available/default': 'site', 'enabled/keep': '', '.c.firn/current': '{}', '.file.firn': '' });
+  const alias = join(folderOf({}), 'alias');
+  symlinkSync(dir, alias);
+  symlinkSync(join(dir, 'available/default'), join(dir, 'enabled/default'));
+  symlinkSync(alias, join(dir, 'top'));
+  const done = await run(node, ['publish', 'sites', alias]);
+  assert.equal(done.code, code.ok, done.err);
+  const copy = await download(node, 'sites');
+  assert.deepEqual(readdirSync(copy).sort(), ['.file.firn', 'available', 'enabled', 'top']);
+  assert.deepEqual(['enabled/default', 'top'].map((it) => readlinkSync(join(copy, it))), ['../available/default', '.']);
+
+  for (const [name, make, message] of [
+    ['beside', (path) => symlinkSync(`${dir}2/a`, path), /beside cannot be published: the link points outside/],
+    ['up', (path) => symlinkSync(`${dir}/../a`, path), /up cannot be published: the link points outside/],
+    ['a\nb', (path) => writeFileSync(path, ''), /a.+b cannot be published/],
+    ['pipe', (path) => execFileSync('mkfifo', [path]), /pipe cannot be published \(is a pipe\)/],
+  ]) {
+    make(join(dir, name));
+    const got = await run(node, ['publish', 'sites', dir]);
+    assert.match(got.err, message);
+    assert.equal(got.code, code.failed);
+    assert.match((await run(node, ['publish', 'sites', dir, '--exclude', name])).out, /^Revision 1 of sites already/);
+    rmSync(join(dir, name));
+  }
+});
+
+test('repeated rollbacks go further back, and a failure names only a revision that can help', async () => {
+  const rollBack = (...args) => run(node, ['publish', '--rollback', 'back', ...args]);
+  const advice = async (revision, failed) => {
+    await report(node, 'back', { path: '/a', revision, failed_revision: failed });
+    const got = await run(node, ['publish', '--status', 'back', '--wait']);
+    assert.equal(got.code, code.failed);
+    return /--rollback[^`]*/.exec(got.err)?.[0];
+  };
+  await put(node, 'back', { a: '1' });
+  assert.equal(await advice(null, 1), undefined);
+  for (const a of ['2', '3']) await put(node, 'back', { a });
+  assert.equal(await advice(1, 3), '--rollback back 1');
+  assert.equal(await advice(3, 3), undefined);
+  assert.match((await rollBack()).out, /revision 4 .* revision 2\./);
+  assert.match((await rollBack()).out, /revision 5 .* revision 1\./);
+  assert.match((await rollBack()).err, /no earlier revision/);
+  assert.match((await rollBack('99')).err, /no revision 99\. See `firn publish --history back`\.\n$/);
+  await node.api('DELETE', '/configs/back');
+  await put(node, 'back', { a: '6' });
+  assert.equal(await advice(1, 6), undefined);
+  await node.api('DELETE', '/configs/back');
 });
 
 test('times, order and the umask of a machine make no revision', async () => {
@@ -266,7 +317,7 @@ test('--status and --wait show what the followers report', async () => {
   const failed = await waiting.done;
   assert.equal(failed.code, code.failed);
   assert.match(failed.out, /\tfailed\t1\t.*\t\/etc\/app\tline 3: {2}bad/);
-  assert.match(failed.err, /Revision 2 of app failed on 1 follower/);
+  assert.match(failed.err, /Revision 2 of app failed on 1 follower[^]*`firn publish --rollback app 1`/);
   assert.equal(await c.metric('firn_config_failures_total'), 1);
   await until('doctor warns', async () =>
     /revision of app failed on 1/.test((await firn(['doctor'], { url: c.url('') })).out));
@@ -288,6 +339,7 @@ test('a replica survives pruning, and is restored after a forced deletion', asyn
   const holder = (await holdersOf('kept', 1)).find((it) => it !== node);
   const [tag] = await tagsOf(holder, 'kept');
   assert.equal((await holder.call('DELETE', `/api/v1/tags/${tag}`)).body.code, 'tag_reserved');
+  assert.match((await run(holder, ['untag', tag])).err, /configuration kept, which `firn publish --delete` deletes\.\n$/);
   for (const at of nodes) await at.api('POST', '/storage/prune', { json: { untagged: true } });
   assert.equal(`${await holder.api('GET', `/collections/${hash}/a`)}`, 'kept');
   assert.equal((await holder.api('GET', `/files/${hash}`)).name, 'config:kept');
@@ -317,11 +369,13 @@ test('a node without a cluster cannot publish; a released member holds no replic
     const dir = folderOf({ a: 'mixed' });
     assert.match((await run(own, ['publish', 'mixed', dir])).err, /firn cluster new/);
     assert.deepEqual((await own.api('GET', '/configs')).items, []);
-    assert.match((await run(old, ['publish', 'mixed', dir])).err, /older or newer version/);
+    assert.match((await run(old, ['publish', 'mixed', dir])).err, /^firn: The node runs an older release/);
 
     await cli(own, 'cluster', 'join', await cli(old, 'cluster', 'new'));
     await until('the node has the keys', async () => (await keysOf(own)).state === 'ready');
-    const [result] = lines((await run(own, ['publish', 'mixed', dir, '--json'])).out);
+    await until('the released member is online', async () =>
+      (await own.api('GET', '/cluster')).members.every((it) => it.state === 'online'));
+    const [result] = lines((await run(own, ['publish', 'mixed', dir, '--json', '--timeout', '20'])).out);
     assert.equal(result.revision, 1);
     for (const method of ['PUT', 'DELETE']) assert.equal((await callKey(old, method, 'firn/configs/mixed')).status, 400);
     await until('the node is the only holder', async () => {
@@ -351,6 +405,9 @@ test('content outlives its publisher, and stays readable without a majority', as
   await reader.restart();
   const { revision, confirmed } = await reader.api('GET', '/configs/last');
   assert.deepEqual([revision, confirmed], [2, false]);
+  for (const path of ['nope', 'nope?wait=0.01', 'nope/followers', 'last/content?revision=3']) {
+    assert.equal((await reader.call('GET', `${CONFIGS}/${path}`)).body.code, 'kv_no_majority', path);
+  }
   assert.equal(await readAt(reader, 'last'), 'new');
   assert.equal(await readAt(reader, 'last', '&revision=1'), 'old');
   await until('the shortage is counted', async () => await reader.metric('firn_configs_underreplicated') > 0);

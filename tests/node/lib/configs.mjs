@@ -1,7 +1,7 @@
 // Helpers for configurations.
 
 import { execFileSync } from 'node:child_process';
-import { mkdirSync, writeFileSync } from 'node:fs';
+import { chmodSync, mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 
 import { tempDir } from './scope.mjs';
@@ -10,6 +10,7 @@ import { tempDir } from './scope.mjs';
 export function configHelpers(scope) {
   function folderOf(files) {
     const dir = tempDir(scope);
+    chmodSync(dir, 0o755);
     for (const [path, content] of Object.entries(files)) {
       mkdirSync(dirname(join(dir, path)), { recursive: true });
       writeFileSync(join(dir, path), content);

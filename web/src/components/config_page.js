@@ -29,6 +29,9 @@ export function progressBadge(counts) {
 /** @param {Rest.Revision} it */
 export const contentText = (it) => `${count(it.files, 'file')}, ${size(it.bytes)}`;
 
+/** @type {(a: Rest.Revision, b: Rest.Revision) => boolean} */
+const isSame = (a, b) => a.hash === b.hash && a.kind === b.kind && a.mode === b.mode;
+
 // ---- actions ----------------------------------------------------------------
 
 /**
@@ -78,6 +81,7 @@ const forget = (name, follower) => ask({
 /** @param {Rest.Follower} it */
 const stateOf = (it) => html`
   <${Badge} tone=${followerTones[it.state]}>${it.state}<//>
+  ${it.once && html` <span class="tag" title="This follower applies a revision only when it is run again.">--once</span>`}
   ${it.error && html`<pre class="follower-error" tabindex="0">Revision ${it.failed_revision}: ${
     it.error.trim().split('\n').map((line) => visible(line.replaceAll('\t', ' '))).join('\n')}</pre>`}`;
 
@@ -117,7 +121,7 @@ function Revisions({ name, revisions }) {
     { title: 'Publisher', cell: (it) => `${it.by ? `${visible(it.by)} on ` : ''}${nodeNameOf(it)}` },
     { title: 'Published', cell: (it) => html`<${When} time=${it.published} />` },
     { cell: (it) => it !== current && html`<${Button} kind="small" scope=${scope}
-      why=${it.hash === current.hash ? 'The current revision has the same content.' : ''}
+      why=${isSame(it, current) ? 'The current revision has the same content.' : ''}
       aria-label=${`Roll back to revision ${it.revision}`} onClick=${() => rollBack(name, it, current)}>Roll back<//>` },
   ];
   return html`
@@ -135,7 +139,7 @@ export function ConfigPage({ name }) {
   const isAbsent = loaded.problem?.code === 'config_not_found';
   const [revisions = [], followers = []] = (!isAbsent && loaded.data) || [];
   const [current] = revisions;
-  const previous = revisions.find((it) => it.hash !== current.hash);
+  const previous = revisions.find((it) => !isSame(it, current));
   return html`
     <${Page} title=${visible(name)} back=${{ href: hrefOf('configurations'), title: 'Configurations' }}
       about=${current && `Revision ${current.revision} is current: ${contentText(current)}.`}
