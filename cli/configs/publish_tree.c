@@ -48,19 +48,21 @@ static enum err make_relative(struct slice *target, struct slice inner,
                               const char *top)
 {
     const char *rest = find_below((const char *)target->ptr, top);
-    char *text, *end;
+    size_t len = 0, size;
+    char *text;
 
     if (rest == NULL)
         return ERR_OK;
-    end = text = malloc(3 * inner.len + strlen(rest) + sizeof ".");
+    size = 3 * inner.len + strlen(rest) + sizeof ".";
+    text = malloc(size);
     if (text == NULL)
         return ERR_NOMEM;
     for (size_t i = 0; i < inner.len; i++)
         if (inner.ptr[i] == '/')
-            end = stpcpy(end, "../");
-    end = stpcpy(end, *rest != '\0' ? rest : ".");
+            len += (size_t)snprintf(text + len, size - len, "../");
+    snprintf(text + len, size - len, "%s", *rest != '\0' ? rest : ".");
     free((void *)(uintptr_t)target->ptr);
-    *target = (struct slice){(const uint8_t *)text, (size_t)(end - text)};
+    *target = (struct slice){(const uint8_t *)text, strlen(text)};
     return ERR_OK;
 }
 

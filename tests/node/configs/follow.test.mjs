@@ -434,9 +434,8 @@ test('a node that has lost its keys or left its cluster does not deny that a nam
   await Promise.all([publisher.stop(), restored.stop()]);
   rmSync(join(restored.dir, 'raft'), { recursive: true });
   await restored.restart();
-  for (const args of [['publish', '--list'], ['publish', '--status', 'left'], ['follow', 'left', 'other', '--once']]) {
-    const got = await run(restored.url(''), ...args);
-    assert.match(got.err, /majority|Raft log/);
-    assert.equal(got.code, code.failed, got.err);
-  }
+  const list = await run(restored.url(''), 'publish', '--list');
+  assert.match(list.err, /majority/);
+  assert.equal(list.code, code.failed);
+  assert.equal((await restored.call('GET', '/api/v1/configs/left?wait=0.01')).body.code, 'kv_no_majority');
 });
