@@ -5,8 +5,10 @@
 #include <string.h>
 
 #include "base/forward_fields.h"
+#include "base/units.h"
 #include "cli/util/infile.h"
 #include "cli/util/output.h"
+#include "cli/util/table.h"
 
 struct call_body {
     struct slice rest; /* of --data */
@@ -17,7 +19,22 @@ struct call_body {
 /* The fields of --header, X-Firn-Node, X-Firn-Timeout and the final NULL. */
 #define HEADERS_MAX (FORWARD_FIELD_END + FORWARD_CUSTOM_MAX + 3)
 
+#define TIMEOUT_MAX_S 600
+
 /* ---- the request ---- */
+
+enum err services_read_seconds(const struct opts *o, const char *name,
+                               unsigned max_s, unsigned *out, struct errmsg *em)
+{
+    char max[UNITS_TEXT_SIZE];
+
+    if (opts_seconds(o, name, out, em) == ERR_OK && *out <= max_s)
+        return ERR_OK;
+    units_format_ms((uint64_t)max_s * 1000, max);
+    err_set(em, "--%s must be a duration from 1s to %s, in whole seconds", name,
+            max);
+    return ERR_INVALID;
+}
 
 static enum err read_data(void *arg, void *out, size_t cap, size_t *len_out)
 {
@@ -195,10 +212,22 @@ static enum err report_response(const char *name, const struct http_reply *r,
                                 struct errmsg *em)
 {
     enum err e = write_output(NULL, r->body.ptr, r->body.len);
+    char prefix[sizeof r->location], path[sizeof r->location];
+    size_t len =
+        (size_t)snprintf(prefix, sizeof prefix, SERVICES_PATH "/%s/call", name);
 
     if (e != ERR_OK || (r->status >= 200 && r->status <= 299))
         return e;
-    err_set(em, "The service %s responded with status %ld.", name, r->status);
+    if (r->status >= 300 && r->status <= 399 && len < sizeof prefix &&
+        strncmp(r->location, prefix, len) == 0) {
+        term_clean(r->location + len, path, sizeof path);
+        err_set(em,
+                "The service %s responded with status %ld, and redirects to %s",
+                name, r->status, path);
+    } else {
+        err_set(em, "The service %s responded with status %ld.", name,
+                r->status);
+    }
     return ERR_REFUSED;
 }
 
@@ -285,7 +314,7 @@ enum err cmd_services_call(struct cli *c, const struct opts *o,
     if (e == ERR_OK)
         e = choose_fields(o, &rq, em);
     if (e == ERR_OK)
-        e = opts_seconds(o, "timeout", &timeout_s, em);
+        e = services_read_seconds(o, "timeout", TIMEOUT_MAX_S, &timeout_s, em);
     /* --node selects the service's node; the call itself does not go through /nodes. */
     if (e == ERR_OK)
         e = http_choose_node(c->http, NULL);

@@ -1,8 +1,12 @@
 /* firn services: the list and the registrations. */
 #include <stdio.h>
+#include <string.h>
 
+#include "base/units.h"
 #include "cli/services/call.h"
 #include "cli/util/table.h"
+
+#define TTL_MAX_S 86400
 
 /* ---- ls ---- */
 
@@ -67,12 +71,84 @@ static enum err call_registration(struct cli *c, const char *method,
     return thing_call(c, &t, body, out, em);
 }
 
+/* Returns NULL if the request fails. */
+static json_t *get_or_null(struct cli *c, const char *path)
+{
+    json_t *v = NULL;
+
+    return api_call(c, "GET", path, NULL, &v, NULL) == ERR_OK ? v : NULL;
+}
+
+static bool refuses_calls(const json_t *settings)
+{
+    const json_t *item;
+    size_t i;
+
+    json_array_foreach(json_object_get(settings, "items"), i, item)
+    {
+        if (strcmp(api_str(item, "name"), "access.calls") == 0)
+            return strcmp(api_str(item, "text"), "none") == 0;
+    }
+    return false;
+}
+
+static const char *describe_callers(struct cli *c)
+{
+    json_t *cluster = get_or_null(c, "/api/v1/cluster");
+    json_t *settings = get_or_null(c, "/api/v1/config");
+    json_t *access = get_or_null(c, "/api/v1/access");
+    const char *state = api_str(cluster, "state"), *text;
+
+    if (strcmp(state, "member") != 0 && strcmp(state, "secret") != 0)
+        text = "Only this node can call it until the node is in a cluster.";
+    else if (refuses_calls(settings))
+        text = "Only this node can call it, because access.calls is none.";
+    else if (json_is_array(json_object_get(access, "peers")))
+        text = "The members that `firn access` lists can call it.";
+    else
+        text = "Every member can call it.";
+    json_decref(cluster);
+    json_decref(settings);
+    json_decref(access);
+    return text;
+}
+
+/* `before` is the previous registration; it may be NULL. */
+static void report_registration(struct cli *c, const json_t *before,
+                                const json_t *made)
+{
+    const char *name = api_str(made, "name"),
+               *address = api_str(made, "address");
+    uint64_t ttl_s = api_u64(made, "ttl_s", 0);
+    bool had_lease = api_u64(before, "ttl_s", 0) > 0;
+    char ttl[UNITS_TEXT_SIZE];
+    json_t *probed = NULL;
+
+    cli_note(c, "Registered %s at %s. %s", name, address, describe_callers(c));
+    if (before != NULL && (had_lease != (ttl_s > 0) ||
+                           strcmp(api_str(before, "address"), address) != 0))
+        cli_note(c, "This replaces the %s registration at %s.",
+                 had_lease ? "leased" : "permanent",
+                 api_str(before, "address"));
+    units_format_ms(ttl_s * 1000, ttl);
+    if (ttl_s > 0)
+        cli_note(c, "The registration ends in %s unless you repeat it.", ttl);
+    if (call_registration(c, "GET", name, "?probe=true", NULL, &probed, NULL) ==
+            ERR_OK &&
+        *api_str(probed, "problem") != '\0')
+        cli_note(c, "Warning: the node cannot connect to the service: %s.",
+                 api_str(probed, "problem"));
+    json_decref(probed);
+}
+
 static enum err cmd_services_register(struct cli *c, const struct opts *o,
                                       struct errmsg *em)
 {
     json_t *body = json_pack("{s:s}", "address", opts_arg(o, 1)), *made = NULL;
+    json_t *before = NULL;
+    bool reports = !c->quiet && !c->json;
     unsigned ttl_s = 0;
-    enum err e = opts_seconds(o, "ttl", &ttl_s, em);
+    enum err e = services_read_seconds(o, "ttl", TTL_MAX_S, &ttl_s, em);
 
     if (e == ERR_OK && body == NULL) {
         err_set(em, "the address must be valid UTF-8");
@@ -81,13 +157,17 @@ static enum err cmd_services_register(struct cli *c, const struct opts *o,
     if (e == ERR_OK && ttl_s > 0 &&
         json_object_set_new(body, "ttl_s", json_integer(ttl_s)) != 0)
         e = ERR_NOMEM;
+    if (e == ERR_OK && reports &&
+        call_registration(c, "GET", opts_arg(o, 0), NULL, NULL, &before,
+                          NULL) != ERR_OK)
+        before = NULL;
     if (e == ERR_OK)
         e = call_registration(c, "PUT", opts_arg(o, 0), NULL, body, &made, em);
-    if (e == ERR_OK)
-        cli_note(c, "Registered %s at %s. Every member can call it.",
-                 api_str(made, "name"), api_str(made, "address"));
+    if (e == ERR_OK && reports)
+        report_registration(c, before, made);
     if (e == ERR_OK && c->json)
         e = cli_print_json(made);
+    json_decref(before);
     json_decref(body);
     json_decref(made);
     return e;

@@ -77,6 +77,19 @@ static bool is_self(const struct directory *d, const struct node_id *id)
     return node_id_equal(id, &d->node->key.id);
 }
 
+/* Without a cluster, every nearby node would count as a member; and a removed node keeps the
+ * member list. Neither node can exchange calls with others. */
+static bool is_in_cluster(const struct node *n)
+{
+    return node_has_cluster(n) && node_is_member(n, &n->key.id);
+}
+
+static bool is_other_member(const struct directory *d, const struct node_id *id)
+{
+    return !is_self(d, id) && is_in_cluster(d->node) &&
+           node_is_member(d->node, id);
+}
+
 static void read_records(struct directory *d)
 {
     const struct records *all = core_records(peers_core(d->node->peers));
@@ -87,7 +100,7 @@ static void read_records(struct directory *d)
 
         if (r->key.kind == RECORD_LINKS &&
             (r->services.len > 0 || map_get(&d->lists, id) != NULL) &&
-            !is_self(d, id) && node_is_member(d->node, id))
+            is_other_member(d, id))
             set_list(d, id, r->services);
     }
 }
@@ -99,7 +112,7 @@ static void forget_non_members(struct directory *d)
     for (size_t it = 0; map_next(&d->lists, &it, &key) != NULL;) {
         struct node_id id = *(const struct node_id *)key;
 
-        if (!is_self(d, &id) && !node_is_member(d->node, &id))
+        if (!is_self(d, &id) && !is_other_member(d, &id))
             set_list(d, &id, (struct slice){0});
     }
 }
@@ -114,7 +127,8 @@ void directory_update(struct directory *d)
     forget_non_members(d);
     if (d->node->peers == NULL)
         return;
-    peers_set_services(d->node->peers, own);
+    peers_set_services(d->node->peers,
+                       is_in_cluster(d->node) ? own : (struct slice){0});
     read_records(d);
 }
 

@@ -46,8 +46,9 @@
  * verifying a large blob. */
 #define ANSWER_MS 630000
 #define UP_MAX (1u << 20)
-#define PREFIX_MIN 8   /* digits of an id */
-#define ATTEMPTS_MAX 3 /* nodes that a call of the nearest service tries */
+#define PREFIX_MIN 8    /* digits of an id */
+#define ATTEMPTS_MAX 3  /* nodes that a call of the nearest service tries */
+#define ATTEMPT_MS 3000 /* to reach a service, if another node offers it too */
 
 /* Each kind has limits of its own. */
 enum forward_kind { KIND_API, KIND_SCRAPE, KIND_SERVICE };
@@ -86,6 +87,7 @@ struct forward {
     char to[256];
     struct node_id tried[ATTEMPTS_MAX];
     size_t tried_len;
+    uint64_t attempt_end_ms; /* 0: no other node is left to try */
     bool has_begun;
     /* FORWARD_READY has not arrived, so nothing is delivered. */
     bool awaits_service;
@@ -198,10 +200,13 @@ static const char *callee_name(const struct forward *f)
 
 static bool try_next_node(struct forward *f);
 
-/* Only the first end of a call takes effect. */
+/* Only the first end of a call takes effect. `why` is a clause, or a complete message that ends
+ * with a full stop. */
 static void end_call(struct forward *f, enum forward_end end, const char *why)
 {
     bool is_service = f->kind == KIND_SERVICE;
+    bool has_subject =
+        is_service && (*why == '\0' || why[strlen(why) - 1] != '.');
 
     leave_member(f);
     if (f->end == FORWARD_RUNNING && f->awaits_service &&
@@ -215,9 +220,9 @@ static void end_call(struct forward *f, enum forward_end end, const char *why)
     lock(f);
     if (f->end == FORWARD_RUNNING) {
         f->end = end;
-        if (is_service && *f->to != '\0')
+        if (has_subject && *f->to != '\0')
             err_set(&f->em, "%s on %s: %s", f->service, callee_name(f), why);
-        else if (is_service)
+        else if (has_subject)
             err_set(&f->em, "%s: %s", f->service, why);
         else
             err_set(&f->em, "%s", why);
@@ -360,7 +365,8 @@ static void end_by_code(struct forward *f, uint64_t code)
     else if (f->kind != KIND_SERVICE)
         end_call(f, FORWARD_UNREACHABLE, "the node's response was interrupted");
     else if (code == FORWARD_UNKNOWN_SERVICE)
-        end_call(f, FORWARD_NOT_OFFERED, "the service is not registered");
+        end_call(f, FORWARD_NOT_OFFERED,
+                 "that node has no service of this name");
     else if (code == FORWARD_DEAD_SERVICE)
         end_call(f, FORWARD_UNREACHABLE,
                  "the service is registered, but does not accept connections");
@@ -540,7 +546,8 @@ static void on_dialled(struct conn *c, enum err e, const struct errmsg *em,
         end_call(f, FORWARD_REFUSED,
                  "the node refuses requests from this node, or runs an older "
                  "version");
-    } else if (e == ERR_TIMEOUT && f->kind == KIND_SERVICE) {
+    } else if ((e == ERR_TIMEOUT || e == ERR_CANCELLED) &&
+               f->kind == KIND_SERVICE) {
         end_call(f, FORWARD_UNREACHABLE, "the node does not respond");
     } else {
         end_call(f, FORWARD_UNREACHABLE,
@@ -791,23 +798,42 @@ static bool was_tried(const struct forward *f, const struct node_id *id)
     return false;
 }
 
+/* Divide the remaining time among the `candidates`, which include the node of this attempt, so
+ * that a crashed node cannot use all of it. */
+static void limit_attempt(struct forward *f, size_t candidates)
+{
+    uint64_t now = loop_now_ms(f->home->node->loop);
+    uint64_t end_ms = f->progress_ms + f->timeout_ms, share_ms;
+
+    if (candidates > ATTEMPTS_MAX - f->tried_len)
+        candidates = ATTEMPTS_MAX - f->tried_len;
+    share_ms = end_ms > now ? (end_ms - now) / candidates : 0;
+    f->attempt_end_ms =
+        candidates > 1 ? now + (share_ms < ATTEMPT_MS ? share_ms : ATTEMPT_MS)
+                       : 0;
+}
+
 /* Set f->to to the nearest online node that offers the service and was not tried yet.
  * ERR_NOT_FOUND (no offer), ERR_UNREACHABLE (no such node), ERR_NOMEM */
 static enum err choose_nearest(struct forward *f)
 {
     const struct node *n = f->home->node;
     struct service_offer *offers, *best = NULL;
-    size_t len;
+    size_t len, candidates = 0;
     enum err e = directory_list(api_daemon(f->home->api)->directory, f->service,
                                 &offers, &len);
 
     if (e != ERR_OK)
         return e;
-    for (size_t i = 0; i < len; i++)
-        if (offers[i].is_online && !was_tried(f, &offers[i].node) &&
-            (best == NULL || distance_to(n, &offers[i]) < distance_to(n, best)))
+    for (size_t i = 0; i < len; i++) {
+        if (!offers[i].is_online || was_tried(f, &offers[i].node))
+            continue;
+        candidates++;
+        if (best == NULL || distance_to(n, &offers[i]) < distance_to(n, best))
             best = &offers[i];
+    }
     if (best != NULL) {
+        limit_attempt(f, candidates);
         f->tried[f->tried_len++] = best->node;
         node_id_hex(&best->node, f->to);
     } else {
@@ -828,15 +854,53 @@ static bool try_next_node(struct forward *f)
     return true;
 }
 
+/* The directory may lack the services of an offline member, for example after a restart of this
+ * node. */
+static void end_without_offer(struct forward *f)
+{
+    struct node *n = f->home->node;
+    const struct cluster_member *m;
+    const char *name = "";
+    size_t offline = 0;
+    struct errmsg why;
+
+    for (size_t it = 0;
+         n->cluster.now != NULL &&
+         (m = members_next(n->cluster.now->members, &it)) != NULL;)
+        if (!node_id_equal(&m->id, &n->key.id) &&
+            forward_is_member(n, &m->id) && !node_is_online(n, &m->id) &&
+            offline++ == 0)
+            name = node_name_of(n, &m->id);
+    if (offline == 1 && *name != '\0')
+        err_set(&why,
+                "No online member offers the service \"%s\". The member %s is "
+                "offline, and may offer it.",
+                f->service, name);
+    else if (offline > 0)
+        err_set(&why,
+                "No online member offers the service \"%s\". An offline member "
+                "may offer it (%zu offline).",
+                f->service, offline);
+    else if (node_has_cluster(n) && node_is_member(n, &n->key.id))
+        err_set(&why, "no member offers this service");
+    else
+        err_set(&why,
+                "No service \"%s\" is registered on %s, which is not a member "
+                "of a cluster.",
+                f->service, n->name);
+    end_call(f, FORWARD_NOT_OFFERED, why.text);
+}
+
 static void begin(struct forward *f)
 {
-    enum err e = f->wants_nearest ? choose_nearest(f) : ERR_OK;
+    enum err e;
 
     f->progress_ms = loop_now_ms(f->home->node->loop);
+    e = f->wants_nearest ? choose_nearest(f) : ERR_OK;
     if (e == ERR_OK)
         begin_attempt(f);
     else if (e == ERR_NOT_FOUND)
-        end_call(f, FORWARD_NOT_OFFERED, "no member offers this service");
+        end_without_offer(f);
     else
         end_call(f, FORWARD_UNREACHABLE,
                  e == ERR_UNREACHABLE
@@ -899,6 +963,15 @@ static bool dials_offline_member(const struct forward *f, uint64_t now)
            !node_is_online(f->home->node, &f->peer);
 }
 
+/* A pending dial must end before the next one starts; on_dialled() then continues the call. */
+static void abandon_attempt(struct forward *f)
+{
+    if (f->dial != NULL)
+        quic_dial_cancel(f->dial);
+    else
+        end_call(f, FORWARD_UNREACHABLE, "the node does not respond");
+}
+
 static void on_sweep(struct timer *t, void *arg)
 {
     struct forwards *fs = arg;
@@ -916,6 +989,9 @@ static void on_sweep(struct timer *t, void *arg)
         else if (dials_offline_member(f, now))
             end_call(f, FORWARD_UNREACHABLE,
                      "the node is offline, so the request was not sent");
+        else if (f->awaits_service && f->attempt_end_ms != 0 &&
+                 f->attempt_end_ms <= now)
+            abandon_attempt(f);
         else if (is_late(f, now))
             end_call(
                 f, FORWARD_LATE,

@@ -115,10 +115,6 @@ void reply_forward_end(struct call *c, const char *to, enum forward_end end,
  * metrics:read. Call this from a handler each time that it runs. Defined in nodes.c. */
 void forward_scrape(struct call *c);
 
-/* [http] A generated client encodes "{+path}" as one segment. Make c->target the same as for any
- * other client. Defined in nodes.c. */
-void forward_unfold(struct call *c);
-
 /* [http] Forward the request of `c`, whose route ends with "{+path}", and reply with the
  * response. Defined in nodes.c. */
 void forward_client_request(struct call *c, const struct forward_to *to);

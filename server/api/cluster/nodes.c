@@ -165,16 +165,21 @@ static bool is_one_of(struct slice s, const char *const *words)
     return false;
 }
 
-static void add_field(struct call *c, const struct forward_reply *r,
-                      enum forward_field field, const char *prefix)
+static void add_value(struct call *c, enum forward_field field,
+                      const char *prefix, struct slice s)
 {
-    struct slice s = r->fields.at[field];
     char text[FORWARD_VALUE_MAX + URI_MAX];
 
     if (s.ptr == NULL)
         return;
     snprintf(text, sizeof text, "%s%.*s", prefix, (int)s.len, (char *)s.ptr);
     reply_header(c, forward_field_name(field), text);
+}
+
+static void add_field(struct call *c, const struct forward_reply *r,
+                      enum forward_field field, const char *prefix)
+{
+    add_value(c, field, prefix, r->fields.at[field]);
 }
 
 /* Safe data formats keep their content type; anything else is served as a download. */
@@ -294,6 +299,23 @@ static bool may_leave_prefix(struct slice s)
     return false;
 }
 
+/* A service receives "Host: localhost", and may build a URL from that name and its port. Returns
+ * the path of such a URL, and any other `url` unchanged. */
+static struct slice strip_own_origin(struct slice url)
+{
+    static const char origin[] = "http://localhost";
+    size_t len = sizeof origin - 1;
+
+    if (url.len <= len || strncasecmp((const char *)url.ptr, origin, len) != 0)
+        return url;
+    if (url.ptr[len] == ':')
+        for (len++; len < url.len && isdigit(url.ptr[len]);)
+            len++;
+    return len < url.len && url.ptr[len] == '/'
+               ? (struct slice){url.ptr + len, url.len - len}
+               : url;
+}
+
 /* Prefix an absolute path with /nodes/NODE or /services/NAME/call. */
 static void add_location(struct call *c, const struct forward_reply *r)
 {
@@ -303,10 +325,12 @@ static void add_location(struct call *c, const struct forward_reply *r)
 
     snprintf(node_prefix, sizeof node_prefix, "%.*s",
              (int)(inner_target(c) - full), full);
+    if (calls_service(c))
+        location = strip_own_origin(location);
     if (location.len > 0 && location.ptr[0] == '/' &&
         (location.len == 1 || location.ptr[1] != '/') &&
         !may_leave_prefix(location))
-        add_field(c, r, FORWARD_LOCATION, node_prefix);
+        add_value(c, FORWARD_LOCATION, node_prefix, location);
     else if (is_plain_relative(location))
         add_relative_location(c, r);
 }
@@ -735,12 +759,6 @@ static bool read_custom_fields(struct call *c, struct forward_fields *out)
     return s.fits;
 }
 
-void forward_unfold(struct call *c)
-{
-    if (is_folded(c))
-        uri_unfold(c->target + (inner_target(c) - c->target));
-}
-
 void forward_client_request(struct call *c, const struct forward_to *to)
 {
     struct forward_request r = {
@@ -783,7 +801,9 @@ static bool needs_spool(const struct call *c)
 
 void handle_node_call(struct call *c)
 {
-    forward_unfold(c);
+    /* A generated client encodes "{+path}" as one segment. */
+    if (is_folded(c))
+        uri_unfold(c->target + (inner_target(c) - c->target));
     c->decodes_sparse = true;
     if (c->is_spooled && has_login(c))
         c->is_spooled = needs_spool(c);

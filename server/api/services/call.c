@@ -53,7 +53,6 @@ void handle_service_call(struct call *c)
     if (c->response != NULL || !read_destination(c, &to))
         return;
     c->spool_max = SPOOL_MAX_BYTES;
-    forward_unfold(c);
     forward_client_request(c, &to);
     /* Only the service evaluates a condition. */
     condition_clear(&c->condition);

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/clock.h"
@@ -177,13 +178,17 @@ static const char *probe_target(const struct registry *r,
         socket(t->sa.sa_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
     int why = fd >= 0 ? connect_briefly(fd, t) : errno;
     bool is_own = why == 0 && registry_is_own_listener(r, t, fd);
+    struct stat st;
 
     if (fd >= 0)
         close(fd);
     if (why == 0)
         return is_own ? "the address belongs to the node itself" : "";
     if (why == ECONNREFUSED)
-        return "no program listens at the address";
+        return t->sa.sa_family == AF_UNIX && stat(t->un.sun_path, &st) == 0 &&
+                       !S_ISSOCK(st.st_mode)
+                   ? "the file is not a socket"
+                   : "no program listens at the address";
     if (why == ENOENT)
         return "the socket does not exist, or is hidden from the node";
     return err_text(err_from_errno(why));

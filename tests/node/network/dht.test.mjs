@@ -94,11 +94,22 @@ test('nodes find each other through the DHT', { skip: netnsMissing() }, async (t
     assert.ok((await dht.itemWith(a, hostA.address)).seq > first.seq);
   });
 
+  await t.test('the rows of the DHT have names, and no outdated address', async () => {
+    for (const [node, other, { address }] of [[a, b, hostB], [b, a, hostA]])
+      await until('the row is current or absent', async () => {
+        const { name } = await other.node();
+        return (await sourceOf(node)).sightings.every((s) =>
+          s.name === name && s.addresses.every((addr) => addr.startsWith(`${address}:`)));
+      });
+  });
+
   await t.test('they also reconnect if the addresses change while both are stopped', async () => {
     await Promise.all([a.kill9(), b.kill9()]);
     await Promise.all([move(hostA, '10.77.0.202'), move(hostB, '10.77.0.203')]);
     await Promise.all([a.restart(), b.restart()]);
     await reconnects('they are linked again');
+    await until('the node that has found the other shows its name', async () =>
+      (await Promise.all([a, b].map(sourceOf))).flatMap((s) => s.sightings).some((s) => s.name));
   });
 
   await t.test('an id in discovery.static is found without an address', async () => {

@@ -122,6 +122,18 @@ test('a service receives the request and the proven caller, but no credentials',
   }
 });
 
+test('a service receives the path byte for byte', async () => {
+  serve(describeRequest);
+  const paths = ['/100%25.txt', '/a%2Fb', '/a%2fb%252F', '/x/a%2Fb', '//a/../b/.', '/100%', '/%00%ff'];
+  for (const node of ['alder', 'birch'])
+    for (const path of paths) {
+      const [res] = await once(request(alder.url(''),
+        { path: pathTo(`app${path}`), agent: false, headers: { ...caller, 'x-firn-node': node } }).end(), 'response');
+      await res.toArray();
+    }
+  assert.deepEqual(received, [...paths, ...paths]);
+});
+
 /** Sends a request without a body, and returns the response after its end. */
 async function exchange(node, headers) {
   const [res] = await once(open(node, 'GET', 'app', headers).end(), 'response');
@@ -249,7 +261,7 @@ test('the operations follow their description', async () => {
   const { expect, refused } = contract.calls(() => alder);
   for (const id of ['getFromService', 'postToService', 'putToService', 'patchAtService', 'deleteFromService']) {
     const { body } = await expect(200, id, pathTo('app/a%2Fb'), { headers: caller });
-    assert.deepEqual([body.url, id.startsWith(body.method.toLowerCase())], ['/a/b', true]);
+    assert.deepEqual([body.url, id.startsWith(body.method.toLowerCase())], ['/a%2Fb', true]);
     await refused(400, 'invalid_request', id, pathTo('app'), { headers: { ...caller, 'x-firn-timeout': '1h' } });
   }
   // registry.test.mjs covers the other operations.
@@ -295,7 +307,11 @@ test('a browser cannot run a response, or be redirected out of the service', asy
     .map((name) => headers.get(name)),
   ['application/octet-stream', 'attachment', null, birch.id, pathTo('app/a/.b?c=/../')]);
   assert.match(headers.get('content-security-policy'), /sandbox/);
-  for (const to of ['//example.invalid/', '/../../../tokens', '/%2E./x', '/a\\..\\..', '/.\t./x', '../x'])
+  for (const origin of ['http://localhost', 'http://localhost:9000'])
+    assert.equal((await redirect(`${origin}/sub/?a`)).get('location'), pathTo('app/sub/?a'));
+  for (const to of ['//example.invalid/', '/../../../tokens', '/%2E./x', '/a\\..\\..', '/.\t./x', '../x',
+    'http://localhost/../x', 'http://localhost//example.invalid/', 'http://localhost.example.invalid/',
+    'http://localhost:1@example.invalid/'])
     assert.equal((await redirect(to)).get('location'), null, to);
 });
 
@@ -351,6 +367,24 @@ test('the nearest node that can deliver a call is the only one to receive it', a
   const bytes = pattern(3_000_000);
   const { headers, body } = await call(null, 'POST', 'near', { body: bytes });
   assert.deepEqual([headers.get('x-firn-service-node'), body.sha256, received], [birch.id, sha256(bytes), ['/']]);
+});
+
+test('a node that does not respond leaves time for the next one', async (t) => {
+  const [fir, gum] = await Promise.all(['fir', 'gum'].map((name) => addMember(t, name)));
+  for (const node of [fir, gum]) await register(node, 'twice', address);
+  await untilOffered('twice', 2);
+  serve(describeRequest);
+  // The nearest node can change, so the call is repeated until the frozen node was the nearest.
+  await until('a call has waited for the nearest node', async () => {
+    const rtts = await Promise.all([fir, gum].map(async ({ id }) => (await alder.peerNamed(id)).rtt_ms));
+    const [near, far] = rtts[0] <= rtts[1] ? [fir, gum] : [gum, fir];
+    const began = performance.now();
+    near.freeze(true);
+    const { status, headers } = await call(null, 'POST', 'twice/next', { headers: { 'x-firn-timeout': '4s' } })
+      .finally(() => near.freeze(false));
+    assert.deepEqual([status, headers.get('x-firn-service-node')], [200, far.id]);
+    return performance.now() - began > 1900;
+  });
 });
 
 test('a timeout has an unknown outcome only if the node has reached the service', async (t) => {

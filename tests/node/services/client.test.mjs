@@ -39,6 +39,7 @@ async function echo(request, response) {
   const body = await buffer(request);
   requests.push({ method, url, type: headers['content-type'] });
   if (url === '/lost') request.socket.destroy();
+  else if (url === '/sub') response.writeHead(301, { location: 'http://localhost/sub/' }).end();
   else if (url === '/fields') response.end(JSON.stringify(request.headersDistinct));
   else if (url === '/cut') response.writeHead(200, { 'content-length': 10 }).write('12345', () => response.destroy());
   else if (url === '/forged') response.writeHead(503, { 'content-type': 'application/problem+json' })
@@ -63,6 +64,8 @@ test('a call sends its method, path and body, and prints the response', async ()
   writeFileSync(join(dir, 'body'), content);
   for (const [args, input, output, request] of [
     [['services', 'call', 'echo'], undefined, '', { method: 'GET', url: '/', type: undefined }],
+    ...['/100%25.txt', '/a%2Fb%2fc', '//a/../b'].map((url) =>
+      [['services', 'call', 'echo', url], undefined, '', { method: 'GET', url, type: undefined }]),
     [['services', 'call', 'echo', 'a b/%41?x=1#', '--data', '{}'], undefined, '{}',
       { method: 'POST', url: '/a%20b/%41?x=1%23', type: 'application/json' }],
     [['services', 'call', 'echo', '/f', '--node', 'atlas', '--method', 'PUT', '--file', join(dir, 'body')],
@@ -108,6 +111,15 @@ test('--header refuses a field that the service would not receive', async () => 
     assert.match(done.err, message);
   }
   assert.deepEqual(requests, []);
+});
+
+test('an error names the node, the limit or the redirect', async () => {
+  for (const [args, message] of [
+    [['echo', '--node', 'birch'], /echo on birch: that node has no service of this name/],
+    [['echo', '--timeout', '11m'], /from 1s to 10m/],
+    [['echo', '/sub'], /status 301, and redirects to \/sub\/\n/],
+  ]) assert.match((await run(['services', 'call', ...args])).err, message);
+  assert.equal(requests.splice(0).length, 1);
 });
 
 test('the exit code tells an undelivered call from an unknown outcome', async () => {

@@ -1,7 +1,8 @@
 // Registering and listing services: the contract, leases, restarts, and the view of other members.
 
 import assert from 'node:assert/strict';
-import { appendFileSync, existsSync, linkSync, mkdirSync, rmSync, symlinkSync } from 'node:fs';
+import { randomUUID } from 'node:crypto';
+import { appendFileSync, existsSync, linkSync, mkdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
@@ -20,13 +21,17 @@ const contract = new Contract();
 const scope = new Scope();
 const dir = tempDir(scope, '/tmp');
 const ABSENT = `unix:${dir}/absent.sock`;
-let atlas, birch, hub;
+let atlas, birch, hub, invitation;
 
 const { expect, refused } = contract.calls(() => atlas);
 const run = (node, args) => firn(args, { url: node.url('') });
 const put = (status, name, json) => expect(status, 'putService', `${API}/${name}`, { json });
 const register = (node, name, json) => node.api('PUT', `/services/${name}`, { json: { address: ABSENT, ...json } });
 const offers = async (node, name) => (await node.api('GET', `/services?name=${name}`)).items;
+const callError = async (node, ...args) => {
+  const { token } = await node.api('POST', '/tokens', { json: { name: randomUUID(), scopes: ['services:call'] } });
+  return (await firn(['services', 'call', ...args], { url: node.url(''), env: { FIRN_TOKEN: token } })).err;
+};
 const findings = async (node) =>
   lines((await run(node, ['doctor', '--json'])).out).filter(({ check }) => check === 'services');
 
@@ -50,7 +55,7 @@ before(async () => {
     start('atlas', [`--http.listen=127.0.0.1:0,unix:${dir}/api.sock`, `--nbd.listen=unix:${dir}/nbd.sock`]),
     start('birch', []),
     start('hub', [], old.skip ? {} : { program: old.firnd })]);
-  const invitation = await cli(hub, 'cluster', 'new', '--reusable');
+  invitation = await cli(hub, 'cluster', 'new', '--reusable');
   for (const node of [atlas, birch]) await cli(node, 'cluster', 'join', invitation);
 });
 after(() => scope.close());
@@ -106,6 +111,22 @@ test('show and doctor report whether the node can connect', async (t) => {
   assert.equal((await run(atlas, ['services', 'rm', 'late'])).code, code.notFound);
 });
 
+test('register reports a replacement, a lease, the callers and a dead address', async () => {
+  const said = async (...args) => (await run(atlas, ['services', 'register', 'told', ...args])).err;
+  writeFileSync(join(dir, 'file'), '');
+  assert.equal(await said(`unix:${dir}/file`), `Registered told at unix:${dir}/file. Every member can call it.\n` +
+    'Warning: the node cannot connect to the service: the file is not a socket.\n');
+  assert.match(await said(ABSENT, '--ttl', '1h'), /replaces the permanent registration at unix:.*file\.\n.* ends in 1h /);
+  assert.doesNotMatch(await said(ABSENT, '--ttl', '1h'), /replaces/);
+  await atlas.api('PUT', '/access', { json: { peers: [birch.id] } });
+  assert.match(await said(ABSENT), /`firn access` lists can call it.\nThis replaces the leased /);
+  await atlas.api('PUT', '/access', { json: { peers: 'members' } });
+  for (const ttl of ['0', '2d']) assert.match(await said(ABSENT, '--ttl', ttl), /--ttl must be a duration from 1s to (1d|24h)/);
+  for (const verb of ['show', 'rm'])
+    assert.match((await run(birch, ['services', verb, 'told'])).err, /No service "told" is registered on birch/);
+  await removeAll(atlas);
+});
+
 test('a renewal extends a lease without an audit line', async () => {
   const made = await run(atlas, ['services', 'register', 'leased', ABSENT, '--ttl', '1h', '--json']);
   const [first] = lines(made.out);
@@ -156,12 +177,38 @@ test('only registrations without a lease survive kill -9, also beside a damaged 
   assert.ok(existsSync(join(backup, 'services')), done.err);
 });
 
+test('access.calls=none is named, and a removed node lists only its own services', async (t) => {
+  const cedar = await Firnd.start(t, { cluster: '', args: ['--node.name=cedar', '--access.calls=none'] });
+  const said = async () => (await run(cedar, ['services', 'register', 'closed', ABSENT])).err;
+  assert.match(await said(), /Only this node can call it until the node is in a cluster/);
+  await cli(cedar, 'cluster', 'join', invitation);
+  assert.match(await said(), /Only this node can call it, because access.calls is none/);
+  await register(atlas, 'vm');
+  await until('each node lists the service of the other', async () =>
+    (await offers(cedar, 'vm'))[0]?.online && (await offers(atlas, 'closed'))[0]?.online);
+  await until('the refusal names the setting', async () =>
+    /closed on cedar: .*access\.calls excludes/.test(await callError(atlas, 'closed', '--node', 'cedar')));
+
+  await atlas.api('DELETE', `/cluster/members/${cedar.id}`);
+  await until('cedar knows of its removal', async () => (await cedar.api('GET', '/cluster')).state === 'removed');
+  assert.deepEqual((await cedar.api('GET', '/services')).items.map(({ name }) => name), ['closed']);
+  assert.match(await callError(cedar, 'vm'), /on cedar, which is not a member of a cluster/);
+  await removeAll(atlas);
+});
+
+test('a released node is told how to reach a member without --address', { skip: old.skip }, async () => {
+  const { err } = await run(hub, ['cluster', 'join', invitation, '--address', atlas.peer.split('@')[1]]);
+  assert.match(err, /too old for --address\.\n +Run `firn connect ID@IP:PORT`/);
+});
+
 test('the services of an offline member are listed until the member is removed', async () => {
   await register(birch, 'db');
   await untilEvent(atlas, { news: 'added', name: 'db' });
   await birch.stop();
   await until('birch is offline', async () => (await offers(atlas, 'db'))[0].online === false);
   assert.match((await findings(atlas))[0].text, /only offline members offer db/);
+  await until('a call of an unknown service mentions birch', async () =>
+    /No online member offers the service "web". The member birch is offline/.test(await callError(atlas, 'web')));
   await atlas.api('DELETE', `/cluster/members/${birch.id}`);
   await untilEvent(atlas, { news: 'removed', name: 'db', node: birch.id });
   assert.deepEqual(await offers(atlas, 'db'), []);
