@@ -5521,9 +5521,10 @@ paths:
       tags: [services]
       summary: Register a service on this node, or renew its lease
       description: |
-        Every member can then call the service. A registration without `ttl_s` is stored, and lasts
-        until it is deleted. With `ttl_s`, it ends after that time unless the request is repeated,
-        and also when the node restarts. A node has at most 64 services.
+        The members can then call the service, unless the access rule or `access.calls=none` excludes
+        them. A registration without `ttl_s` is stored, and lasts until it is deleted. With `ttl_s`, it
+        ends after that time unless the request is repeated, and also when the node restarts. A node
+        has at most 64 services.
       parameters:
         - {$ref: "#/components/parameters/IfMatch"}
         - {$ref: "#/components/parameters/IfNoneMatch"}
@@ -5575,8 +5576,8 @@ paths:
         in: path
         required: true
         description: |
-          The path at the service without the leading slash; it may be empty. If it has no raw
-          slash, `%2F` and `%25` are decoded once.
+          The path at the service without the leading slash; it may be empty. The service
+          receives it byte for byte, so `%2F` does not become a slash.
         schema: {type: string}
         example: vms/web
       - name: X-Firn-Node

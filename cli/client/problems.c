@@ -17,6 +17,9 @@
 #include "cli/util/table.h"
 
 #define DETAILS "\nDetails: "
+#define TOO_OLD                                                                \
+    "The node is too old for this command or one of its options.\n"            \
+    "Upgrade the node; `firn version` shows both versions."
 
 /* HIDE: the detail repeats the title or an argument, or consists of addresses
  * and protocol names. Only --verbose shows it. */
@@ -92,7 +95,7 @@ static const struct advice {
      "with FIRN_DATA_DIR set to the node's data directory."},
     {"user_not_found", HIDE, "`firn user ls` lists the users."},
     {"scope_missing", SHOW, "`firn help token` lists the scopes."},
-    {"service_not_found", HIDE, "`firn services ls` lists the services."},
+    {"service_not_found", SHOW, "`firn services ls` lists the services."},
     {"config_not_found", SHOW, "`firn publish --list` lists the configurations."},
     {"config_limit", SHOW, "`firn publish --delete` deletes a configuration, and `firn publish --forget` a follower."},
     {"config_in_use", SHOW,
@@ -139,9 +142,9 @@ static const struct advice {
     {"node_not_found", HIDE, "`firn nodes` lists the members."},
     {"node_ambiguous", HIDE,
      "Use the node's id instead; `firn nodes` lists the ids."},
-    {"node_refused", HIDE,
-     "Both nodes must be in the same cluster and run a version that supports "
-     "--node."},
+    {"node_refused", SHOW,
+     "Both nodes must be in the same cluster. On the other node, check the "
+     "setting access.calls, `firn access` and `firn version`."},
     {"node_unreachable", HIDE,
      "Check that the node is running; `firn nodes` shows which members are "
      "online."},
@@ -281,6 +284,11 @@ void problem_reword(struct errmsg *em, const char *text)
     err_set(em, "%s%s", text, details != NULL ? details : "");
 }
 
+bool problem_is_too_old(const struct errmsg *em)
+{
+    return strncmp(em->text, TOO_OLD, strlen(TOO_OLD)) == 0;
+}
+
 static const struct advice *find_advice(const char *code)
 {
     for (size_t i = 0; i < sizeof advice_table / sizeof *advice_table; i++)
@@ -382,9 +390,7 @@ static void write_message(const struct http_reply *r, const json_t *doc,
     bool shows_detail;
 
     if (is_node_too_old(doc)) {
-        err_set(em,
-                "The node is too old for this command or one of its options.\n"
-                "Upgrade the node; `firn version` shows both versions.");
+        err_set(em, TOO_OLD);
         problem_add_details(em, api_str(doc, "detail"));
         return;
     }

@@ -321,7 +321,8 @@ static void report_join(struct cli *c, bool was_member)
     else if (connected == 0 && len > 1)
         cli_note(c,
                  "This node is already a member of %s, but no other member "
-                 "responds. Give the address of a member with --address.",
+                 "responds. Give the address of a member with --address, or "
+                 "with `firn connect ID@IP:PORT`.",
                  name);
     else
         cli_note(c,
@@ -365,16 +366,26 @@ static enum err cmd_cluster_join(struct cli *c, const struct opts *o,
     json_t *body = NULL;
     enum err e = read_code(o, &body, em);
     json_t *before = e == ERR_OK ? get_cluster(c) : NULL;
+    bool was_member = strcmp(api_str(before, "state"), "member") == 0;
 
     if (e == ERR_OK)
         e = api_call_slow(c, "POST", CLUSTER_PATH "/join", body, NULL, em);
+    if (e != ERR_OK && opts_has(o, "address") && problem_is_too_old(em))
+        problem_reword(
+            em, was_member
+                    ? "The node is too old for --address.\nRun `firn connect "
+                      "ID@IP:PORT` instead; `firn node` on another member "
+                      "shows its id and addresses."
+                    : "The node is too old for --address.\nUpgrade the node, "
+                      "or join with a new invitation from `firn cluster "
+                      "invite`.");
     if (strcmp(c->problem, "peer_unreachable") == 0 ||
         strcmp(c->problem, "peer_timeout") == 0)
         problem_reword(
             em, "No member responds at the addresses in the invitation.\nIf a "
                 "member has another address, give it with --address.");
     if (e == ERR_OK) {
-        report_join(c, strcmp(api_str(before, "state"), "member") == 0);
+        report_join(c, was_member);
         warn_if_open(c);
     }
     json_decref(before);

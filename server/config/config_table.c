@@ -330,7 +330,9 @@ const struct setting config_settings[] = {
            "highest role that this node grants to a request forwarded by "
            "another member. Members forward requests when a user manages this "
            "node from their dashboard or with `firn --node`. This node trusts "
-           "the forwarding member to report the user's role correctly"),
+           "the forwarding member to report the user's role correctly. "
+           "Calls of services have no role: none refuses them, and the other "
+           "values allow them with any method"),
     CHOICE("relay.serve", relay_serve, "members", "members|none",
            "nodes that may use this node as a relay to other members of the "
            "cluster. The relay forwards encrypted traffic and cannot read it"),

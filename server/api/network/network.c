@@ -6,6 +6,7 @@
 
 #include "base/clock.h"
 #include "base/loop.h"
+#include "base/text.h"
 #include "discovery/discovery.h"
 #include "peers/peers.h"
 #include "server/api/routes.h"
@@ -71,6 +72,7 @@ static uint64_t wall_of(const struct now *now, uint64_t loop_ms)
 }
 
 struct network_gathering {
+    const struct node *node;
     struct source_copy *source;
     struct now now;
     size_t max;
@@ -89,6 +91,46 @@ static void add_seen(const struct sighting *s, void *arg)
                            .last_wall_ms = wall_of(&g->now, s->last_ms)};
 }
 
+/* The DHT is queried only for a node that cannot be reached, so the result remains after the node
+ * has moved and reconnected. Keep only the addresses that a connected node still announces. */
+static void drop_outdated(const struct node *n, struct node_addr *seen)
+{
+    const struct record_key key = {.origin = seen->id,
+                                   .kind = RECORD_ADDRESSES};
+    const struct records_entry *e =
+        records_get(core_records(peers_core(n->peers)), &key);
+    const struct peer *p = peers_get(n->peers, &seen->id);
+    struct record_addresses *a;
+    size_t kept = 0;
+
+    if (e == NULL || p == NULL || p->state != PEER_CONNECTED)
+        return;
+    a = malloc(sizeof *a);
+    if (a != NULL && record_read_addresses(&e->record, a) == ERR_OK) {
+        for (size_t i = 0; i < seen->len; i++)
+            for (size_t k = 0; k < a->node.len; k++)
+                if (addr_equal(&seen->addrs[i], &a->node.addrs[k])) {
+                    seen->addrs[kept++] = a->node.addrs[k];
+                    break;
+                }
+        seen->len = kept;
+    }
+    free(a);
+}
+
+/* An item of the DHT contains only addresses. */
+static void add_seen_in_dht(const struct sighting *found, void *arg)
+{
+    const struct node *n = ((struct network_gathering *)arg)->node;
+    const char *name = node_name_of(n, &found->node.id);
+    struct sighting s = *found;
+
+    utf8_copy_text(s.name, sizeof s.name, name, strlen(name));
+    drop_outdated(n, &s.node);
+    if (s.node.len > 0)
+        add_seen(&s, arg);
+}
+
 static void add_fault(struct source_copy *c, const char *name, uint64_t count)
 {
     c->faults[c->faults_len].name = name;
@@ -98,7 +140,7 @@ static void add_fault(struct source_copy *c, const char *name, uint64_t count)
 static enum err copy_source(const struct node *n, enum discovery_kind k,
                             struct source_copy *c)
 {
-    struct network_gathering g = {.source = c, .now = now_of(n)};
+    struct network_gathering g = {.node = n, .source = c, .now = now_of(n)};
     struct discovery_status s;
 
     node_discovery_status(n, k, &s);
@@ -118,7 +160,8 @@ static enum err copy_source(const struct node *n, enum discovery_kind k,
     if (c->seen == NULL)
         return ERR_NOMEM;
     if (n->discovery != NULL)
-        discovery_each(n->discovery, k, add_seen, &g);
+        discovery_each(n->discovery, k,
+                       k == DISCOVERY_DHT ? add_seen_in_dht : add_seen, &g);
     return ERR_OK;
 }
 

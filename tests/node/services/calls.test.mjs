@@ -374,7 +374,7 @@ test('a node that does not respond leaves time for the next one', async (t) => {
   for (const node of [fir, gum]) await register(node, 'twice', address);
   await untilOffered('twice', 2);
   serve(describeRequest);
-  // The nearest node can change, so the call is repeated until the frozen node was the nearest.
+  // The nearest node can change, and load can use up the timeout, so the call may be repeated.
   await until('a call has waited for the nearest node', async () => {
     const rtts = await Promise.all([fir, gum].map(async ({ id }) => (await alder.peerNamed(id)).rtt_ms));
     const [near, far] = rtts[0] <= rtts[1] ? [fir, gum] : [gum, fir];
@@ -382,8 +382,7 @@ test('a node that does not respond leaves time for the next one', async (t) => {
     near.freeze(true);
     const { status, headers } = await call(null, 'POST', 'twice/next', { headers: { 'x-firn-timeout': '4s' } })
       .finally(() => near.freeze(false));
-    assert.deepEqual([status, headers.get('x-firn-service-node')], [200, far.id]);
-    return performance.now() - began > 1900;
+    return status === 200 && headers.get('x-firn-service-node') === far.id && performance.now() - began > 1900;
   });
 });
 

@@ -11,6 +11,7 @@ import { code, firn, lines } from '../lib/cli.mjs';
 import { Contract } from '../lib/contract.mjs';
 import { Firnd } from '../lib/firnd.mjs';
 import { cli } from '../lib/kv.mjs';
+import { Netns, netnsMissing } from '../lib/netns.mjs';
 import { releasedPrograms } from '../lib/released.mjs';
 import { Scope, tempDir } from '../lib/scope.mjs';
 import { until } from '../lib/wait.mjs';
@@ -219,6 +220,16 @@ test('the services of a neighbour that is not a member are not listed', async (t
   await register(other, 'foreign');
   await node.connect(other.peer);
   await until('the link record of the neighbour has arrived', async () =>
+    typeof (await node.topology()).nodes.find(({ id }) => id === other.id)?.used === 'number');
+  assert.deepEqual(await offers(node, 'foreign'), []);
+});
+
+test('nodes without a cluster do not list the services of their neighbours', { skip: netnsMissing() }, async (t) => {
+  const [node, other] = await Promise.all((await Netns.lan(t, 2)).map((ns) => Firnd.start(t, { ns, cluster: '' })));
+  await register(other, 'foreign');
+  await offers(other, 'foreign');
+  await node.connect(other.peerInNetwork);
+  await until('the neighbour is linked, and its link record has arrived', async () => await node.isLinkedTo(other.id) &&
     typeof (await node.topology()).nodes.find(({ id }) => id === other.id)?.used === 'number');
   assert.deepEqual(await offers(node, 'foreign'), []);
 });
