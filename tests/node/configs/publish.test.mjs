@@ -373,9 +373,7 @@ test('a node without a cluster cannot publish; a released member holds no replic
 
     await cli(own, 'cluster', 'join', await cli(old, 'cluster', 'new'));
     await until('the node has the keys', async () => (await keysOf(own)).state === 'ready');
-    await until('the released member is online', async () =>
-      (await own.api('GET', '/cluster')).members.every((it) => it.state === 'online'));
-    const [result] = lines((await run(own, ['publish', 'mixed', dir, '--json', '--timeout', '20'])).out);
+    const [result] = lines((await run(own, ['publish', 'mixed', dir, '--json'])).out);
     assert.equal(result.revision, 1);
     for (const method of ['PUT', 'DELETE']) assert.equal((await callKey(old, method, 'firn/configs/mixed')).status, 400);
     await until('the node is the only holder', async () => {
@@ -383,6 +381,19 @@ test('a node without a cluster cannot publish; a released member holds no replic
       return replicas === 1 && wanted === 1;
     });
   });
+
+test('firn publish does not wait for a released member that has just joined', { skip: released.skip }, async (t) => {
+  const options = { cluster: '', discovery: ['exchange'] };
+  const [own, old] = await Promise.all([Firnd.start(t, { ...options, args: ['--cluster.max_feature_level=1'] }),
+    Firnd.start(t, { ...options, program: released.firnd })]);
+  await cli(old, 'cluster', 'join', await cli(own, 'cluster', 'new'));
+  await until('both members are online', async () =>
+    (await own.api('GET', '/cluster')).members.filter((it) => it.state === 'online').length === 2);
+  await until('the node has the keys', async () => (await keysOf(own)).state === 'ready');
+  const done = await run(own, ['publish', 'mixed', folderOf({ a: 'mixed' }), '--timeout', '20']);
+  assert.equal(done.code, code.ok, done.err);
+  assert.match(done.err, /no other member has a replica/);
+});
 
 test('content outlives its publisher, and stays readable without a majority', async () => {
   await put(node, 'last', { a: 'old' });
