@@ -96,13 +96,19 @@ static const struct advice {
     {"user_not_found", HIDE, "`firn user ls` lists the users."},
     {"scope_missing", SHOW, "`firn help token` lists the scopes."},
     {"service_not_found", SHOW, "`firn services ls` lists the services."},
-    {"config_not_found", SHOW, "`firn publish --list` lists the configurations."},
-    {"config_limit", SHOW, "`firn publish --delete` deletes a configuration, and `firn publish --forget` a follower."},
+    {"config_not_found", SHOW,
+     "`firn publish --list` lists the configurations."},
+    {"config_limit", SHOW,
+     "`firn publish --delete` deletes a configuration, and `firn publish "
+     "--forget` a follower."},
     {"config_in_use", SHOW,
      "The file is released when its revision leaves the history, or after "
      "`firn publish --delete NAME`."},
-    {"config_unavailable", SHOW, "Start a node that has a replica, or publish the content again."},
-    {"config_unreplicated", SHOW, "Keep this node running until `firn publish --list` shows a second replica. `firn doctor` checks the other members."},
+    {"config_unavailable", SHOW,
+     "Start a node that has a replica, or publish the content again."},
+    {"config_unreplicated", SHOW,
+     "Keep this node running until `firn publish --list` shows a second "
+     "replica. `firn doctor` checks the other members."},
     {"token_not_found", HIDE, "`firn token ls` lists the tokens."},
     {"token_name_taken", HIDE,
      "Choose another name, or delete the old token with `firn token rm`."},

@@ -187,21 +187,22 @@
       "This operation requires a cluster with a member list",                  \
       "Run `firn cluster new`. It prints the command that adds other nodes.")  \
     X(CONFIG_NOT_FOUND, "config_not_found", 404, false,                        \
-      "The configuration, revision or follower does not exist", \
-      "GET /api/v1/configs lists all configurations.") \
-    X(CONFIG_LIMIT, "config_limit", 409, false, \
-      "There are too many configurations or followers", \
-      "Delete one that is no longer needed.") \
+      "The configuration, revision or follower does not exist",                \
+      "GET /api/v1/configs lists all configurations.")                         \
+    X(CONFIG_LIMIT, "config_limit", 409, false,                                \
+      "There are too many configurations or followers",                        \
+      "Delete one that is no longer needed.")                                  \
     X(CONFIG_IN_USE, "config_in_use", 409, false,                              \
       "The file belongs to a configuration",                                   \
       "The file is released when its revision leaves the history, or when "    \
       "the configuration is deleted.")                                         \
-    X(CONFIG_UNAVAILABLE, "config_unavailable", 503, true, \
-      "The node cannot fetch the content of the revision", \
-      "Start a node that has a replica, or publish the content again.") \
-    X(CONFIG_UNREPLICATED, "config_unreplicated", 504, true, \
-      "The revision has no replica on another node yet", \
-      "Keep this node running. To continue waiting, publish the same content again.") \
+    X(CONFIG_UNAVAILABLE, "config_unavailable", 503, true,                     \
+      "The node cannot fetch the content of the revision",                     \
+      "Start a node that has a replica, or publish the content again.")        \
+    X(CONFIG_UNREPLICATED, "config_unreplicated", 504, true,                   \
+      "The revision has no replica on another node yet",                       \
+      "Keep this node running. To continue waiting, publish the same content " \
+      "again.")                                                                \
     X(KV_NOT_FOUND, "kv_not_found", 404, false, "The key does not exist",      \
       "GET /api/v1/cluster/kv lists all keys.")                                \
     X(KV_NO_MAJORITY, "kv_no_majority", 503, true,                             \

@@ -48,12 +48,12 @@ ARROWS: dict[str, set[str]] = {
     "server/http": NODE,
     "server/daemon.h": {*NODE, "server/http"},  # the struct that handlers read
     "server/api": {*NODE, "images", "raft", "server/kv", "server/http",
-                   "server/import", "server/origin", "unpack", "server/services",
-                   "server/nbd", "server/logs", "server/daemon.h",
+                   "server/import", "server/origin", "unpack", "server/nbd",
+                   "server/services", "server/logs", "server/daemon.h",
                    "server/configs"},
     "server": {*NODE, "images", "raft", "server/kv", "server/nat", "server/nbd",
-               "server/http", "server/daemon.h", "server/api", "server/services",
-               "server/logs", "server/import", "server/configs"},
+               "server/http", "server/daemon.h", "server/api", "server/import",
+               "server/services", "server/logs", "server/configs"},
     "lib": NODE,
     "cli": {*LOW, "store", "unpack"},  # store/backup.h: a directory, not a node
 }

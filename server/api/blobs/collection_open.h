@@ -121,7 +121,8 @@ struct open_collection {
 
 /* Open the collection whose hash is the first argument of the path. */
 void collection_open(struct call *c, call_fn *opened);
-void collection_open_hash(struct call *c, const struct hash *h, call_fn *opened);
+void collection_open_hash(struct call *c, const struct hash *h,
+                          call_fn *opened);
 
 /* Respond with the open collection like GET /collections/{hash}. In collections.c. */
 void collection_reply(struct call *c);

@@ -53,7 +53,7 @@ struct transfer_info;
     X(REPLICAS, "replicas")                                                    \
     X(MEMBER, "member")                                                        \
     X(SERVICE, "service")                                                      \
-    X(CONFIG, "config") \
+    X(CONFIG, "config")                                                        \
     X(REQUEST_FAILED, "request_failed")
 
 enum event_type {

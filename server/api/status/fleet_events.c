@@ -125,16 +125,23 @@ void fleet_events_note_service(const struct node_id *node, const char *name,
 /* ---- configurations -----------------------------------------------------*/
 
 void fleet_events_note_config(struct fleet_events *f, enum config_news news,
-                              const char *name, uint64_t revision, const struct node_id *node)
+                              const char *name, uint64_t revision,
+                              const struct node_id *node)
 {
-    static const char *const words[] = {[CONFIG_PUBLISHED] = "published", [CONFIG_DELETED] = "deleted",
-        [CONFIG_APPLIED] = "applied", [CONFIG_FAILED] = "failed"};
+    static const char *const words[] = {[CONFIG_PUBLISHED] = "published",
+                                        [CONFIG_DELETED] = "deleted",
+                                        [CONFIG_APPLIED] = "applied",
+                                        [CONFIG_FAILED] = "failed"};
 
     if (admit(f, EVENT_CONFIG))
-        events_publish_json(f->daemon->events, EVENT_CONFIG,
-            json_pack("{s:s, s:s, s:o, s:o, s:o}", "news", words[news], "name", name, "revision", json_u64(revision),
-             "node", node != NULL ? json_node_id(node) : json_null(),
-             "node_name", json_text(node != NULL ? config_node_name(f->daemon->node, node) : "")));
+        events_publish_json(
+            f->daemon->events, EVENT_CONFIG,
+            json_pack(
+                "{s:s, s:s, s:o, s:o, s:o}", "news", words[news], "name", name,
+                "revision", json_u64(revision), "node",
+                node != NULL ? json_node_id(node) : json_null(), "node_name",
+                json_text(node != NULL ? config_node_name(f->daemon->node, node)
+                                       : "")));
 }
 
 /* ---- members ------------------------------------------------------------*/

@@ -33,6 +33,7 @@ void fleet_events_note_service(const struct node_id *node, const char *name,
                                bool is_offered, void *arg);
 /* As configs_config.news. */
 void fleet_events_note_config(struct fleet_events *f, enum config_news news,
-                              const char *name, uint64_t revision, const struct node_id *node);
+                              const char *name, uint64_t revision,
+                              const struct node_id *node);
 /* The member list has changed, or a member has connected or disconnected. */
 void fleet_events_note_members(struct fleet_events *f);

@@ -1151,7 +1151,8 @@ static void count_configs(struct metrics_job *job)
 
         if (c->record.len == 0)
             continue;
-        count = config_replicas_count(d->config_replicas, c, &c->record.at[0].hash);
+        count =
+            config_replicas_count(d->config_replicas, c, &c->record.at[0].hash);
         job->configs++;
         job->short_configs += count.online < count.wanted;
     }
@@ -1159,11 +1160,15 @@ static void count_configs(struct metrics_job *job)
 
 static void add_configs(struct metrics *m, const struct metrics_job *job)
 {
-    metrics_gauge(m, "firn_configs", "Configurations of the cluster.", job->configs);
-    metrics_gauge(m, "firn_configs_underreplicated",
-                  "Configurations whose current revision has too few replicas online.", job->short_configs);
+    metrics_gauge(m, "firn_configs", "Configurations of the cluster.",
+                  job->configs);
+    metrics_gauge(
+        m, "firn_configs_underreplicated",
+        "Configurations whose current revision has too few replicas online.",
+        job->short_configs);
     metrics_counter(m, "firn_config_failures_total",
-                    "Revisions that a follower on this node could not apply.", job->config_failures);
+                    "Revisions that a follower on this node could not apply.",
+                    job->config_failures);
 }
 
 static void metrics_run(void *arg)
