@@ -175,6 +175,12 @@ test('configurations, services, shipped logs and the DHT', { skip: missing }, as
     await page.getByLabel('Node', { exact: true }).selectOption('birch');
     await row('Audit log', 'created the token last-token').waitFor();
 
+    await page.goto(atlas.url('/#/nodes'));
+    await page.locator(`tr[data-id="${atlas.id}"]`).getByRole('button', { name: /^More/ }).click();
+    await page.getByRole('menuitem', { name: 'Leave cluster…' }).click();
+    await dialog.getByText('Without atlas, no online member has 1 configuration: nginx.').waitFor();
+    await confirm('Cancel');
+
     await atlas.api('DELETE', `/cluster/members/${birch.id}`, { headers });
     await goTo(page, 'Logs');
     await page.getByRole('option', { name: 'birch' }).waitFor({ state: 'detached' });

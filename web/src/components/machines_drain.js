@@ -94,6 +94,20 @@ async function lostImages({ id, name }) {
     </div>`;
 }
 
+/** The configurations that no other online member has. An older node has none. @param {NodeRow} row */
+async function lostConfigurations({ id, name }) {
+  if ((machines.value?.length ?? 0) < 2) return null;
+  const list = await call('GET', routes.configurations()).catch(() => null);
+  const lost = (list?.items ?? []).filter(({ holders }) =>
+    holders.some((it) => it.node === id) && !holders.some((it) => it.node !== id && it.online));
+  return lost.length > 0 && html`<p class="problem">Without ${name}, no online member has ${
+    count(lost.length, 'configuration')}: ${lost.slice(0, mostListed).map((it) => it.name).join(', ')}${
+    lost.length > mostListed && ' and others'}.</p>`;
+}
+
+/** @param {NodeRow} row */
+const lostContent = (row) => Promise.all([lostImages(row), lostConfigurations(row)]);
+
 /** @type {(id: string, request: () => Promise<unknown>) => Promise<void>} */
 async function depart(id, request) {
   departing.add(id);
@@ -109,12 +123,12 @@ async function depart(id, request) {
 /** @param {NodeRow} row */
 async function remove(row) {
   const { id, name } = row;
-  const [images, { items }] = await Promise.all([lostImages(row), call('GET', routes.invitations())]);
+  const [content, { items }] = await Promise.all([lostContent(row), call('GET', routes.invitations())]);
   const reusable = items.filter((it) => it.reusable).length;
   confirmLoss({
     title: `Remove ${name} from the cluster?`, confirm: 'Remove',
     lost: html`<div class="loss">
-      ${images}
+      ${content}
       <p>Files that only ${name} has will no longer be available. The members reject ${name} at once,
         and it needs a new invitation to rejoin.</p>
       <p>${name} keeps its files, the current content of its documents, and the tokens and logins
@@ -131,12 +145,12 @@ async function remove(row) {
 
 /** @param {NodeRow} row */
 export async function leave(row) {
-  const [images, access] = await Promise.all([lostImages(row), call('GET', routes.access())]);
+  const [content, access] = await Promise.all([lostContent(row), call('GET', routes.access())]);
   const opens = access.open_without_cluster && !Array.isArray(access.peers);
   confirmLoss({
     title: 'Leave the cluster?', confirm: 'Leave',
     lost: html`<div class="loss">
-      ${images}
+      ${content}
       <p>${row.name} keeps its files and documents. It loses the cluster’s consistent keys and the
         files of other members, and needs a new invitation to rejoin.</p>
       ${opens && html`<${Check} name="closed" checked>Keep the files closed. Otherwise any node on
