@@ -2541,6 +2541,10 @@ paths:
         The list comes from this node's copy of the keys. It is empty without a cluster. A member
         without a Raft leader responds with `503` instead of an empty list.
       parameters:
+        - name: allow_stale
+          in: query
+          description: Respond with an empty list even without a Raft leader.
+          schema: {type: boolean, default: false}
         - {$ref: "#/components/parameters/Cursor"}
         - {$ref: "#/components/parameters/OptionalLimit"}
       responses:

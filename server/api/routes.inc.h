@@ -254,8 +254,8 @@ ROUTE_IF("DELETE", V1 "/images/{name}/{version}/placement",
          "deleteImagePlacement", "auto", BODY_NONE, SCOPE_IMAGES_WRITE,
          handle_placement_delete)
 
-ROUTE("GET", V1 "/configs", "listConfigurations", "cursor limit", BODY_NONE,
-      SCOPE_CONFIGS_READ, handle_config_list)
+ROUTE("GET", V1 "/configs", "listConfigurations", "allow_stale cursor limit",
+      BODY_NONE, SCOPE_CONFIGS_READ, handle_config_list)
 ROUTE("GET", V1 "/configs/{name}", "getConfiguration", "after wait", BODY_NONE,
       SCOPE_CONFIGS_READ, handle_config_get)
 ROUTE_IF("PUT", V1 "/configs/{name}", "publishConfiguration",

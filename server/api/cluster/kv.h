@@ -14,7 +14,8 @@
 #define KV_WRITE_MS 10000 /* the timeout of a read or write */
 #define KV_RESERVED_MESSAGE                                                    \
     "keys that begin with " KV_OWN_PREFIX                                      \
-    " are reserved for shared settings and image channels; see `firn config`"
+    " are reserved for shared settings, image channels and configurations; "   \
+    "see `firn config`"
 
 /* {"value"}, or {"value": null, "value_b64"} if the bytes are not UTF-8. NULL: out of
  * memory. */

@@ -27,6 +27,7 @@ struct followers_job {
     struct key_walk walk;
     struct config_report report; /* of the request; DELETE: only its path */
     struct node_id node;         /* DELETE */
+    bool allows_stale;           /* the list of configurations */
     /* ---- */
     uint64_t current;
     size_t count; /* of the keys that the walk has matched */
@@ -174,7 +175,7 @@ static void list_run(void *arg)
     j->walk = (struct key_walk){.visit = count_follower, .done = finish_walk};
     if (json_object_size(j->config.result) > 0)
         start_walk(j, NULL, NULL);
-    else if (config_copy_fault(d) == ERR_UNREACHABLE)
+    else if (!j->allows_stale && config_copy_fault(d) == ERR_UNREACHABLE)
         config_job_finish(&j->config, ERR_UNREACHABLE);
     else
         job_finish(&j->config.job, ERR_OK);
@@ -198,7 +199,9 @@ static void list_answered(struct call *c)
 
 void handle_config_list(struct call *c)
 {
-    if (config_job_new(c, sizeof(struct followers_job), list_run) != NULL)
+    struct followers_job *j = config_job_new(c, sizeof *j, list_run);
+
+    if (j != NULL && read_flag(c, "allow_stale", &j->allows_stale))
         call_run_any(c, list_answered);
 }
 

@@ -436,6 +436,7 @@ test('a node that has lost its keys or left its cluster does not deny that a nam
   await restored.restart();
   const list = await run(restored.url(''), 'publish', '--list');
   assert.match(list.err, /majority/);
+  assert.deepEqual((await restored.api('GET', '/configs?allow_stale=true')).items, []);
   assert.equal(list.code, code.failed);
   assert.equal((await restored.call('GET', '/api/v1/configs/left?wait=0.01')).body.code, 'kv_no_majority');
 });

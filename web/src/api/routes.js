@@ -91,6 +91,7 @@ import { machinePath } from '../lib/machine.js';
  *   unreported: { node: string, name: string }[] }>} oldImages
  * @property {(name: string, version: string) => Path<Rest.Placement, Rest.Placement | null>} placement
  * @property {(filter?: Query) => Path<Page<Rest.Configuration>>} configurations
+ * @property {(filter?: Query) => Path<Page<Rest.Configuration>>} knownConfigurations  also without a majority
  * @property {(name: string) => string} configuration
  * @property {(name: string, filter: Query) => Path<Page<Rest.Revision>>} configRevisions
  * @property {(name: string, filter: Query) => Path<Page<Rest.Follower>, null>} configFollowers
@@ -227,6 +228,7 @@ export const routes = /** @type {Routes} */ ({
   oldImages: (name, options) => `${base}/images/${part(name)}${query(options)}`,
   placement: (name, version) => `${base}/images/${part(name)}/${part(version)}/placement`,
   configurations: (filter = {}) => `${base}/configs${query(filter)}`,
+  knownConfigurations: (filter = {}) => routes.configurations({ ...filter, allow_stale: 'true' }),
   configuration: (name) => `${base}/configs/${part(name)}`,
   configRevisions: (name, filter) => `${routes.configuration(name)}/revisions${query(filter)}`,
   configFollowers: (name, filter) => `${routes.configuration(name)}/followers${query(filter)}`,

@@ -97,7 +97,7 @@ async function lostImages({ id, name }) {
 /** The configurations that no other online member has. An older node has none. @param {NodeRow} row */
 async function lostConfigurations({ id, name }) {
   if ((machines.value?.length ?? 0) < 2) return null;
-  const list = await call('GET', routes.configurations()).catch(() => null);
+  const list = await call('GET', routes.knownConfigurations()).catch(() => null);
   const lost = (list?.items ?? []).filter(({ holders }) =>
     holders.some((it) => it.node === id) && !holders.some((it) => it.node !== id && it.online));
   return lost.length > 0 && html`<p class="problem">Without ${name}, no online member has ${

@@ -51,7 +51,7 @@ async function find(text) {
     items(call('GET', /** @type {typeof routes.files} */ (
       isOlderNode() ? routes.blobs : routes.files)(filesCalled(text)))),
     items(call('GET', routes.docs({ limit: 1000 }))),
-    namesIn(routes.configurations, low),
+    namesIn(routes.knownConfigurations, low),
     namesIn(routes.services, low),
     ...(hasKeys ? [{ prefix: text, limit: mostHits }, { limit: mostKeys }] : [])
       .map((filter) => items(call('GET', routes.kvList(filter)))),

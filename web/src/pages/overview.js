@@ -129,7 +129,7 @@ const mostHashes = 100; // in one request
 
 const readImages = async () => (whyNot('images:read') ? [] : callAll(routes.images));
 
-const readConfigs = async () => (isOlderNode() || whyNot('configs:read') ? [] : callAll(routes.configurations));
+const readConfigs = async () => (isOlderNode() || whyNot('configs:read') ? [] : callAll(routes.knownConfigurations));
 
 const mostBeside = 60; // the topology of more nodes needs the full width
 
