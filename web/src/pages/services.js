@@ -30,7 +30,7 @@ const register = () => ask({
   body: html`
     <${Field} label="Name" name="name" required pattern="[a-z0-9][a-z0-9._\\-]{0,62}"
       hint="Lower-case letters, digits, “.”, “_” and “-”. Several nodes may offer the same name." />
-    <${Field} label="Address" name="address" required placeholder="http://127.0.0.1:9000"
+    <${Field} label="Address" name="address" required placeholder="127.0.0.1:9000"
       hint="An HTTP server on this node’s machine: a loopback address, or unix:/PATH for a socket." />
     <p class="muted">Every member of the cluster can then send requests to this address.</p>`,
   async run({ name, address }) {
@@ -116,7 +116,7 @@ export function Services() {
           <p class="hint">The state is that of the nodes. Only a call shows whether a program responds.</p>`
           : loaded.data && (low ? html`<${Empty} title="No services match." />` : html`
             <${Empty} icon="services" title="No services yet."
-              actions=${html`<${Command} text="sudo firn services register web http://127.0.0.1:9000" />`}>
+              actions=${html`<${Command} text="sudo firn services register web 127.0.0.1:9000" />`}>
               Register a local HTTP server under a name. Programs on other nodes can then call it, also through NAT.<//>`)}
       <//>
       ${own.length > 0 && html`<${Card} title="Registered on this node">
