@@ -14,7 +14,7 @@
 
 struct dht_job;
 
-/* What the jobs of one source share. Zero the other fields at first. */
+/* The shared state of the jobs of one source. Zero the other fields at first. */
 struct dht_client {
     struct source_host *host;           /* counts malformed responses */
     const struct discovery_config *cfg; /* borrowed */

@@ -132,8 +132,8 @@ void discovery_announce(struct discovery *d, const struct addr *addrs,
  * query then do so more often. */
 void discovery_set_looking(struct discovery *d, bool is_looking);
 
-/* Ask the sources that can find a node by its id (dns, dht). What they find comes
- * by `seen`. Asking again soon does nothing. */
+/* Ask the sources that can find a node by its id (dns, dht). The results arrive
+ * through `seen`. A request that is repeated soon has no effect. */
 void discovery_resolve(struct discovery *d, const struct node_id *id);
 
 enum discovery_state {

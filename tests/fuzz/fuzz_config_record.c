@@ -1,6 +1,6 @@
 /* links: firn_server_configs */
-/* The keys of configurations and their values: each parser gets the complete input. What a parser
- * accepts survives being formatted and parsed again. */
+/* The keys of configurations and their values: each parser gets the complete input. An accepted
+ * value survives being formatted and parsed again. */
 #include <stdlib.h>
 #include <string.h>
 

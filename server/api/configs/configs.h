@@ -1,4 +1,4 @@
-/* What the routes below /configs share.
+/* Types and functions that the routes below /configs share.
  *
  * Thread: as each function says. */
 #pragma once

@@ -179,6 +179,9 @@ test('lines outlive their node', async (t) => {
   await t.test('two holders receive warnings and audit lines, and nothing below the level', async () => {
     await failTransfer(grove, atlas);
     const begin = performance.now();
+    // The wait reads only files, so no request can prompt the node to ship.
+    await until('two members have the warning',
+      () => members().filter((node) => WARNING.test(stored(node, grove.id))).length >= 2);
     const ids = await shippedTo(grove, 2);
     record('a warning is on the disks of two log holders, ms', performance.now() - begin);
     for (const holder of nodes.filter(({ id }) => ids.includes(id))) {

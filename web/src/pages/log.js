@@ -1,4 +1,4 @@
-// Logs: the lines of all nodes, merged by time. Those of an offline node come from its log holders.
+// Logs: the lines of all nodes, merged by time. The log holders supply the lines of an offline node.
 import { useEffect, useMemo, useState } from 'preact/hooks';
 import { html } from 'htm/preact';
 import { compare, count, visible } from '../lib/format.js';
