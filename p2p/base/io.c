@@ -64,22 +64,26 @@ static int rename_exclusive(const char *from, const char *to)
     return 0;
 }
 
-/* A new name is durable only after its directory was flushed. */
-static enum err sync_parent(const char *path)
+enum err io_sync_folder(const char *path)
 {
-    const char *slash = strrchr(path, '/');
-    char dir[PATH_MAX] = ".";
+    int fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     enum err e;
-    int fd;
 
-    if (slash != NULL)
-        snprintf(dir, sizeof dir, "%.*s", (int)(slash - path + 1), path);
-    fd = open(dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     if (fd < 0)
         return err_from_errno(errno);
     e = err_of_call(fsync(fd));
     close(fd);
     return e;
+}
+
+static enum err sync_parent(const char *path)
+{
+    const char *slash = strrchr(path, '/');
+    char dir[PATH_MAX] = ".";
+
+    if (slash != NULL)
+        snprintf(dir, sizeof dir, "%.*s", (int)(slash - path + 1), path);
+    return io_sync_folder(dir);
 }
 
 enum err io_save(const char *path, enum io_save_mode mode, io_fill_fn *fill,

@@ -23,6 +23,9 @@ ERR_RESULT enum err io_write_until(int fd, const void *bytes, size_t len,
 ERR_RESULT enum err io_write_at(int fd, const void *bytes, size_t len,
                                 uint64_t offset);
 
+/* Flush a folder. A new name in it is durable only after this call. */
+ERR_RESULT enum err io_sync_folder(const char *path);
+
 enum io_save_mode {
     /* Mode 0600, flushed to disk. The path must have only one writer, because the
      * temporary name is fixed; that way crashes do not accumulate files. */

@@ -160,16 +160,6 @@ static enum err reserve_space(struct held_logs *h, const char *folder,
     return e;
 }
 
-static enum err sync_folder(const char *path)
-{
-    int fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    enum err e = fd >= 0 && fsync(fd) == 0 ? ERR_OK : err_from_errno(errno);
-
-    if (fd >= 0)
-        close(fd);
-    return e;
-}
-
 /* The part of a batch that follows the stored line `last_id`. A batch always ends with the sender's
  * newest line. If that line is older, the sender's clock was set back, and all lines are new. */
 static struct slice skip_stored(struct slice batch, uint64_t last_id)
@@ -200,7 +190,7 @@ static enum err store_lines(const char *folder, const char *stem, size_t kind,
     if (e == ERR_OK && f.fd >= 0 && fdatasync(f.fd) != 0)
         e = err_from_errno(errno);
     if (e == ERR_OK && f.size == lines.len)
-        e = sync_folder(folder);
+        e = io_sync_folder(folder);
     line_file_close(&f);
     return e;
 }
@@ -221,7 +211,7 @@ static enum err store_batch(struct held_logs *h, const char *folder,
     if (e == ERR_OK &&
         (!read_name(folder, stem, name) || strcmp(name, m->text) != 0)) {
         if (mkdir(folder, 0700) == 0)
-            e = sync_folder(h->data_dir);
+            e = io_sync_folder(h->data_dir);
         if (e == ERR_OK)
             e = io_save_bytes(format_path(folder, stem, HELD_NAME, path),
                               IO_REPLACE, m->text, strlen(m->text));

@@ -55,18 +55,11 @@ static void read_boot_id(char out[static BOOT_ID_SIZE])
 static enum err make_dir(const char *dir)
 {
     char parent[PATH_MAX];
-    enum err e = ERR_OK;
-    int fd;
 
     if (mkdir(dir, 0700) != 0)
         return errno == EEXIST ? ERR_OK : err_from_errno(errno);
     upload_file_path(dir, "..", "", parent);
-    fd = open(parent, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    if (fd < 0 || fsync(fd) != 0)
-        e = err_from_errno(errno);
-    if (fd >= 0)
-        close(fd);
-    return e;
+    return io_sync_folder(parent);
 }
 
 enum err upload_record_write(const char *dir, const struct upload_spec *spec,
