@@ -13,6 +13,7 @@
 
 #define HEAD 5
 #define PIECE (256u << 10)
+#define SMALL 256       /* bytes */
 #define KEEP (1u << 20) /* a larger buffer is freed once it is empty */
 
 struct frames {
@@ -30,9 +31,10 @@ struct frames {
     bool *was_freed; /* set while a callback of the user runs */
 };
 
+/* A buffer that a burst has enlarged is freed after the next small batch, such as a heartbeat. */
 static void reuse(struct buf *b, size_t *used)
 {
-    if (b->cap > KEEP)
+    if (b->cap > KEEP || (b->cap > PIECE && b->len > 0 && b->len < SMALL))
         buf_clear(b);
     b->len = *used = 0;
 }

@@ -918,6 +918,9 @@ void transfers_get_stats(const struct transfers *ts, struct blobs_stats *out)
 void transfers_tick(struct transfers *ts)
 {
     traffic_tick(ts->traffic, loop_now_ms(ts->cfg.loop));
+    /* Otherwise an idle node would keep the buffers of its last download. */
+    if (ts->runs.out == 0)
+        run_pool_clear(&ts->runs);
 }
 
 void transfers_get_traffic(const struct transfers *ts, struct traffic_view *out)

@@ -171,7 +171,7 @@ void transfers_leave(struct transfers *ts);
 /* Counted since transfers_new(). */
 void transfers_get_stats(const struct transfers *ts, struct blobs_stats *out);
 
-/* Call it about once a second, for the traffic rates. */
+/* Call it about once a second, for the traffic rates and to free unused buffers. */
 void transfers_tick(struct transfers *ts);
 /* Bytes in and out since transfers_new(), on the clock of the loop. */
 void transfers_get_traffic(const struct transfers *ts,
