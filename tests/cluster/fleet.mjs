@@ -13,7 +13,8 @@ import { scoped } from '../node/lib/scope.mjs';
 
 const BATCH = 15;
 const SETTLE_MS = 90_000; // unused connections are closed after a minute
-const WATCH_MS = 60_000;
+// Each document is synced every five minutes. A shorter watch would include that traffic only by chance.
+const WATCH_MS = 300_000;
 
 const rows = [];
 
