@@ -117,6 +117,9 @@ const churn = (size = 300) => scoped(async (scope) => {
     report(`${what} after ${size} ephemeral nodes / before, most`,
       Math.max(...after[what].map((value, i) => value / before[what][i])), 1.5);
   }
+  // Resident memory includes pages of programs, which the kernel can evict at any time.
+  report('private MiB before, most', Math.max(...before.privateMemory) / MiB);
+  report('private MiB after, most', Math.max(...after.privateMemory) / MiB);
 });
 
 if (readFileSync('/proc/net/dev', 'latin1').match(/^ *\S+:/gm).length !== 1) {

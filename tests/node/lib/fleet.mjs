@@ -10,7 +10,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { firn } from './cli.mjs';
 import { Firnd } from './firnd.mjs';
 import { cli, keysOf } from './kv.mjs';
-import { children, residentBytes } from './proc.mjs';
+import { anonymousBytes, children, residentBytes } from './proc.mjs';
 import { removeDir, tempDir } from './scope.mjs';
 import { hasFile } from './stored.mjs';
 import { STEP_MS, until } from './wait.mjs';
@@ -68,7 +68,8 @@ function kernelDatagrams() {
 }
 
 /** Watches the nodes for `ms` without a request. Returns, for each node, the datagrams sent per
- * second, the share of a core and the memory; and the kernel's mean of datagrams per second. */
+ * second, the share of a core, the resident memory and its private part; and the kernel's mean of
+ * datagrams per second. */
 export async function watchIdle(nodes, ms) {
   const counters = () => mapLimited(nodes, 4,
     async (node) => ({ count: await sent(node, 'datagrams'), at: performance.now() }));
@@ -83,6 +84,7 @@ export async function watchIdle(nodes, ms) {
     datagrams: last.map(({ count, at }, i) => 1000 * (count - first[i].count) / (at - first[i].at)),
     cpu: after.cpu.map((cpu, i) => (cpu - before.cpu[i]) / seconds),
     memory: nodes.map(memoryOf),
+    privateMemory: nodes.map((node) => sum(processesOf(node).map(anonymousBytes))),
     kernelDatagrams: (after.udp - before.udp) / seconds / nodes.length,
   };
 }
