@@ -62,7 +62,8 @@ void logs_note_shipped(const struct cli *c, const json_t *response,
     if (!when_parse(api_str(about, "last_line"), &last_ms)) {
         cli_note(c, "%s: %s%s", name, state,
                  *holders != '\0'
-                     ? "it has shipped no lines of this log"
+                     ? "it has shipped no lines of this log (by default, a "
+                       "node ships only warnings, errors and audit lines)"
                      : "no online member holds lines of this node");
         return;
     }
@@ -160,6 +161,7 @@ static enum err follow_log(struct cli *c, const struct opts *o, uint64_t since,
 {
     const struct timespec pause = {.tv_sec = 1};
     uint64_t seen_ms = clock_mono_ms();
+    bool is_lost = false;
     enum err e = ERR_OK;
 
     http_serve_output(c->http, true);
@@ -167,8 +169,12 @@ static enum err follow_log(struct cli *c, const struct opts *o, uint64_t since,
         e = read_log(c, o, LINES_MAX, WAIT_S, &since, em);
         if (e == ERR_OK) {
             seen_ms = clock_mono_ms();
+            is_lost = false;
         } else if ((e == ERR_UNREACHABLE || e == ERR_RESET) &&
                    clock_mono_ms() - seen_ms < GIVE_UP_MS) {
+            if (!is_lost)
+                cli_note(c, "the node cannot be reached; retrying");
+            is_lost = true;
             nanosleep(&pause, NULL);
             e = ERR_OK;
         }
@@ -340,7 +346,7 @@ static const struct opt logs_options[] = {
     {"level", 'l', "LEVEL", OPT_NOTHING,
      "minimum level: debug, info, warn or error"},
     {"lines", 'n', "N", OPT_NOTHING,
-     "number of lines (default 100, at most 1000)"},
+     "lines of each node (default 100, at most 1000)"},
     {0},
 };
 

@@ -413,7 +413,7 @@ complete -c firn -n '__firn_at ' -a logs -d 'print the latest lines of the node\
 complete -c firn -n '__firn_in logs' -l all -s a -d 'merge the logs of all nodes'
 complete -c firn -n '__firn_in logs' -l follow -s f -d 'keep printing new lines'
 complete -c firn -n '__firn_in logs' -l level -s l -x -d 'minimum level: debug, info, warn or error'
-complete -c firn -n '__firn_in logs' -l lines -s n -x -d 'number of lines (default 100, at most 1000)'
+complete -c firn -n '__firn_in logs' -l lines -s n -x -d 'lines of each node (default 100, at most 1000)'
 complete -c firn -n '__firn_at ' -a events -d 'print events as they happen'
 complete -c firn -n '__firn_in events' -l types -x -a '(__firn_ask event-types)' -d 'comma-separated types; "reset" is always printed'
 complete -c firn -n '__firn_in events' -l since -x -d 'start after the event with this id'

@@ -882,7 +882,8 @@ static void end_without_offer(struct forward *f)
                 "may offer it (%zu offline).",
                 f->service, offline);
     else if (node_has_cluster(n) && node_is_member(n, &n->key.id))
-        err_set(&why, "no member offers this service");
+        err_set(&why, "no member offers this service; a new registration takes "
+                      "a few seconds to reach all members");
     else
         err_set(&why,
                 "No service \"%s\" is registered on %s, which is not a member "

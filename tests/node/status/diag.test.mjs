@@ -69,14 +69,18 @@ test('the client prints the log and the report', async (t) => {
   await printed('serving on http');
   await node.api('POST', '/p2p/stop');
   await printed(' info  node: p2p is off\n');
-  follower.kill('SIGINT');
-  await follower.done;
-  assert.equal(follower.text.split('p2p is off').length, 2, follower.text);
 
   assert.equal((await firn(['logs', '--level=error'], options)).out, '');
   const { out, code } = await firn(['diag'], options);
   assert.equal(code, 0);
   assert.equal(JSON.parse(out).node.id, node.id);
+
+  follower.stderr.on('data', (d) => { follower.text += d; });
+  await node.kill9();
+  await printed('the node cannot be reached; retrying');
+  follower.kill('SIGINT');
+  await follower.done;
+  assert.equal(follower.text.split('p2p is off').length, 2, follower.text);
 });
 
 test('the client prints the log of all nodes in chronological order', async (t) => {
