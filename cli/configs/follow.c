@@ -111,6 +111,7 @@ static enum err check_content(struct follower *f, struct errmsg *em)
 {
     enum err e = run_hook(f, &f->check, f->target.unchecked, em), restored;
     struct errmsg why = {0};
+    struct stat st;
 
     if (e == ERR_OK)
         return target_accept(&f->target, em);
@@ -118,6 +119,8 @@ static enum err check_content(struct follower *f, struct errmsg *em)
     if (restored != ERR_OK)
         err_set(em, "%s, and restoring the previous content failed: %s",
                 em->text, why.text);
+    else if (lstat(f->target.path, &st) != 0)
+        err_set(em, "%s; the new content was removed.", em->text);
     else
         err_set(em, "%s; the previous content was restored.", em->text);
     return e;

@@ -162,10 +162,10 @@ static enum err publish_rollback(struct cli *c, const struct opts *o,
 
     if (target != NULL &&
         (!parse_revision(target, &revision) || revision == 0)) {
-        err_set(
-            em,
-            "the revision must be a number; see `firn publish --history %s`",
-            opts_arg(o, 0));
+        err_set(em,
+                "the revision must be a positive number; see `firn publish "
+                "--history %s`",
+                opts_arg(o, 0));
         return ERR_INVALID;
     }
     body = json_pack("{s:o, s:s?}", "revision",
@@ -258,6 +258,10 @@ static enum err cmd_publish(struct cli *c, const struct opts *o,
                     a->usage);
             return ERR_INVALID;
         }
+    }
+    if (opts_args(o) > 0 && *opts_arg(o, 0) == '\0') {
+        err_set(em, "The name must not be empty.");
+        return ERR_INVALID;
     }
     if (opts_args(o) >= a->min_args && opts_args(o) <= a->max_args)
         return explain_old_node(c, a->run(c, o, em), em);

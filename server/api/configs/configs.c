@@ -64,11 +64,11 @@ static bool confirm_absence(struct configuration_job *j, enum err e,
     if (e != ERR_AGAIN || !job_is_open(&j->job) ||
         configs_find_revision(d->configs, j->name, j->revision) != NULL)
         return false;
-    e = config_copy_fault(d);
-    if (e == ERR_OK)
-        configs_refresh(d->configs, j->name, false, done, j);
+    /* A node that has just joined or started has no leader yet, so the read waits for one. */
+    if (config_copy_fault(d) == ERR_UNSUPPORTED)
+        done(ERR_UNSUPPORTED, j);
     else
-        done(e, j);
+        configs_refresh(d->configs, j->name, false, done, j);
     return true;
 }
 

@@ -11,6 +11,7 @@ import { after, before, test } from 'node:test';
 
 import { code, firn, lines, start } from '../lib/cli.mjs';
 import { fakeNode, problem } from '../lib/fake_node.mjs';
+import { Firnd } from '../lib/firnd.mjs';
 import { cli, joinCluster, startCluster } from '../lib/kv.mjs';
 import { setPassword } from '../lib/login.mjs';
 import { Scope, tempDir } from '../lib/scope.mjs';
@@ -109,6 +110,20 @@ async function untilHanging(site) {
   rmSync(join(site.cwd, 'pid'));
   return pid;
 }
+
+test('--once succeeds directly after a join', async (t) => {
+  const founder = (await startCluster(t, 1))[0];
+  const dir = tempDir(t);
+  write(dir, { 'source/a': '1' });
+  await cli(founder, 'publish', 'early', join(dir, 'source'));
+  const node = await Firnd.start(t, { cluster: '', discovery: ['exchange'] });
+  await cli(node, 'cluster', 'join', await cli(founder, 'cluster', 'invite'));
+  await cli(node, 'follow', 'early', join(dir, 'applied'), '--once');
+  assert.deepEqual(contentOf(join(dir, 'applied')), { a: '1' });
+  const refused = await firn(['follow', 'early', join(dir, 'new'), '--once', '--check', 'false'], { url: node.url('') });
+  assert.match(refused.err, /exit code 1; the new content was removed/);
+  assert.ok(!existsSync(join(dir, 'new')));
+});
 
 test('--once writes a folder, and later downloads only what has changed', async (t) => {
   const site = new Site(t, 'once');
@@ -308,7 +323,7 @@ test('SIGTERM and --timeout end a check, and a failed --exec is repeated at the 
   const late = await firn(['follow', 'commands', 'conf.d', '--once', '--check', HANG, '--timeout', '1'],
     { url: `unix:${socket}`, cwd: site.cwd });
   assert.equal(late.code, code.failed);
-  assert.match(late.err, /--check did not end within 1 s; the previous content was restored/);
+  assert.match(late.err, /--check did not end within 1 s; the new content was removed/);
   assert.ok(!existsSync(site.path));
 
   await site.once(code.failed, '--exec', 'seq 100000; printf "\\377\\033[0m no such unit"; exit 5');

@@ -177,6 +177,9 @@ test('firn publish keeps modes, links, empty folders and long names', async () =
   assert.match((await run(node, ['publish', '--list'])).out, /^tree\t3\t/m);
 
   assert.match((await run(node, ['publish', 'tree', join(dir, 'empty')])).err, /is empty/);
+  const unnamed = await run(node, ['publish', '', dir]);
+  assert.equal(unnamed.code, code.usage);
+  assert.match(unnamed.err, /name must not be empty/);
   symlinkSync('../outside', join(dir, 'up'));
   assert.match((await run(node, ['publish', 'tree', dir])).err, /up cannot be published: the link points outside/);
   for (const args of [['tree'], ['--status'], ['--list', '--wait'], ['--rollback', 'tree', 'x']]) {
@@ -416,9 +419,8 @@ test('content outlives its publisher, and stays readable without a majority', as
   await reader.restart();
   const { revision, confirmed } = await reader.api('GET', '/configs/last');
   assert.deepEqual([revision, confirmed], [2, false]);
-  for (const path of ['nope', 'nope?wait=0.01', 'nope/followers', 'last/content?revision=3']) {
-    assert.equal((await reader.call('GET', `${CONFIGS}/${path}`)).body.code, 'kv_no_majority', path);
-  }
+  await Promise.all(['nope', 'nope?wait=0.01', 'nope/followers', 'last/content?revision=3'].map(async (path) =>
+    assert.equal((await reader.call('GET', `${CONFIGS}/${path}`)).body.code, 'kv_no_majority', path)));
   assert.equal(await readAt(reader, 'last'), 'new');
   assert.equal(await readAt(reader, 'last', '&revision=1'), 'old');
   await until('the shortage is counted', async () => await reader.metric('firn_configs_underreplicated') > 0);
