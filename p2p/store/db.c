@@ -29,6 +29,8 @@
  * for DB_PATIENCE_MS; then all writes that have arrived fail. */
 #define LOCK_PAUSE_MS 10 /* between two attempts to get the lock */
 
+#define CACHE_IDLE_MS 20000 /* see job_wait() */
+
 /* A turn of writes ends after so many changes, or after TURN_MAX_MS. If a read waits it
  * ends after TURN_MS, or more where a commit is slow, so that this takes no more than a
  * fifth of the time. */
@@ -692,6 +694,16 @@ static bool sort_mail(struct store *s, struct mail *m, struct job_queue *writes)
     return go_on;
 }
 
+struct mail *job_wait(struct mailbox *box, struct db *db)
+{
+    struct mail *m = mailbox_wait(box, CACHE_IDLE_MS);
+
+    if (m != NULL)
+        return m;
+    (void)sqlite3_db_release_memory(db->sql);
+    return mailbox_wait(box, UINT64_MAX);
+}
+
 void *job_thread(void *arg)
 {
     struct store *s = arg;
@@ -700,10 +712,11 @@ void *job_thread(void *arg)
 
     while (go_on || writes.first != NULL) {
         uint64_t wait_ms = writes.locked_ms != 0 ? LOCK_PAUSE_MS : 0;
+        struct mail *m = writes.first == NULL
+                             ? job_wait(s->db_box, &s->db)
+                             : mailbox_wait(s->db_box, wait_ms);
 
-        if (writes.first == NULL)
-            wait_ms = go_on ? UINT64_MAX : 0;
-        if (!sort_mail(s, mailbox_wait(s->db_box, wait_ms), &writes))
+        if (!sort_mail(s, m, &writes))
             go_on = false;
         run_writes(s, &writes);
     }

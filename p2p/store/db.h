@@ -535,6 +535,10 @@ void job_leave(struct job *j);
 /* The store thread: runs until a job without a step comes. `arg` is the store. */
 void *job_thread(void *arg);
 
+/* Wait for jobs, on the thread that owns `db`. If none arrives for a while, free the page cache of
+ * `db`, so that an idle node does not keep it. */
+struct mail *job_wait(struct mailbox *box, struct db *db);
+
 /* ---- requests -----------------------------------------------------------------
  *
  * The struct of a request begins with its struct job. Each request must be

@@ -61,7 +61,7 @@ static void *run_reader(void *arg)
 {
     struct row_reader *r = arg;
 
-    while (run_looks(r, mailbox_wait(r->box, UINT64_MAX)))
+    while (run_looks(r, job_wait(r->box, &r->db)))
         continue;
     return NULL;
 }
