@@ -66,7 +66,7 @@ test('a node ignores forged and old items of the DHT', async (t) => {
   });
 
   await t.test('a later lookup that finds only the old item changes nothing', async () => {
-    const before = lookups();
+    const before = await until('the first lookup is logged', lookups);
     mocks[0].item = mocks[1].item;
     await until('the node has looked the id up again', () => lookups() > before, LOOKUP_MS);
     assert.deepEqual(await found(), [CURRENT]);
