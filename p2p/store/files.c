@@ -151,6 +151,22 @@ static void empty_tmp(int at)
     closedir(d);
 }
 
+/* Older versions had tmp/ beside blobs/. On a full disk, the store uses that
+ * directory until the next start. A rename would not do, because a new name in
+ * blobs/ can need a block too. */
+static enum err open_tmp(struct files *f, struct errmsg *em)
+{
+    enum err e = open_dir(f->blobs, "tmp", &f->tmp, em);
+
+    empty_tmp(f->blobs);
+    empty_tmp(f->root);
+    if (e == ERR_NO_SPACE)
+        f->tmp = openat(f->root, "tmp", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    else
+        (void)unlinkat(f->root, "tmp", AT_REMOVEDIR);
+    return f->tmp >= 0 ? ERR_OK : e;
+}
+
 enum err files_open(const char *dir, struct files *out, struct errmsg *em)
 {
     struct files f = {-1, -1, -1, -1};
@@ -162,21 +178,14 @@ enum err files_open(const char *dir, struct files *out, struct errmsg *em)
         e = lock_dir(&f, em);
     if (e == ERR_OK)
         e = open_dir(f.root, "blobs", &f.blobs, em);
-    /* Older versions had tmp/ beside blobs/. It is renamed, since a full disk has no
-     * room for a new directory. */
     if (e == ERR_OK)
-        (void)!renameat(f.root, "tmp", f.blobs, "tmp");
-    if (e == ERR_OK)
-        e = open_dir(f.blobs, "tmp", &f.tmp, em);
+        e = open_tmp(&f, em);
     if (e == ERR_OK)
         e = make_fans(&f, em);
     if (e != ERR_OK) {
         files_close(&f);
         return e;
     }
-    empty_tmp(f.blobs);
-    empty_tmp(f.root);
-    (void)unlinkat(f.root, "tmp", AT_REMOVEDIR);
     *out = f;
     return ERR_OK;
 }

@@ -3,8 +3,8 @@
 
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
-import { createHash } from 'node:crypto';
-import { lstatSync, readdirSync, readFileSync } from 'node:fs';
+import { createHash, randomBytes } from 'node:crypto';
+import { existsSync, lstatSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 
@@ -12,6 +12,7 @@ import { Firnd, startInVain } from './lib/firnd.mjs';
 import { releasedFile, releasedPrograms, versionsWith } from './lib/released.mjs';
 import { scoped, tempDir } from './lib/scope.mjs';
 import { SmallDisk } from './lib/small_disk.mjs';
+import { until } from './lib/wait.mjs';
 
 const VERSIONS = versionsWith('stopped.tar.gz');
 // The pid of the process that opened it last.
@@ -146,6 +147,7 @@ for (const version of VERSIONS) {
         }
         const dir = unpack(scope, version, end, disk.dir);
         disk.fill();
+        disk.fillDirectory(join(dir, 'blobs'));
         assert.equal(disk.free, 0);
         const was = contents(version);
         const node = await Firnd.start(scope, { dir, cluster: '' });
@@ -156,6 +158,16 @@ for (const version of VERSIONS) {
             doc.name);
         }
         await node.remove(was.blobs[0].hash, { force: true });
+
+        disk.clear();
+        await until('the store notices the free space', async () =>
+          (await node.call('GET', '/readyz')).status === 200);
+        const bytes = randomBytes(8 << 20);
+        const { hash } = await node.addBytes(bytes);
+        assert.equal(await node.stop(), 0);
+        await node.restart();
+        await blobsAreThere(node, [{ hash, sha256: sha256(bytes) }]);
+        assert.ok(!existsSync(join(dir, 'tmp')), 'the old tmp/ is removed');
         assert.equal(await node.stop(), 0);
       }));
   }

@@ -71,6 +71,18 @@ export class SmallDisk {
     }
   }
 
+  /** On a filled disk, adds empty files to a directory until no short name fits.
+   * Otherwise the random hash seed of ext4 decides whether a new name needs a block. */
+  fillDirectory(dir) {
+    for (let i = 0; i < 2000; i++) {
+      try {
+        writeFileSync(join(dir, `.${i.toString(36)}`), '');
+      } catch (error) {
+        if (error.code !== 'ENOSPC') throw error;
+      }
+    }
+  }
+
   /** Frees that space again. */
   clear() {
     rmSync(this.#ballast, { force: true });
