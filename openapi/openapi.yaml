@@ -2539,11 +2539,12 @@ paths:
       summary: List the configurations
       description: |
         The list comes from this node's copy of the keys. It is empty without a cluster. A member
-        without a Raft leader responds with `503` instead of an empty list.
+        whose copy is empty asks the Raft leader, and responds with `503` if it reaches none within
+        10 seconds.
       parameters:
         - name: allow_stale
           in: query
-          description: Respond with an empty list even without a Raft leader.
+          description: Respond with an empty list without asking the Raft leader.
           schema: {type: boolean, default: false}
         - {$ref: "#/components/parameters/Cursor"}
         - {$ref: "#/components/parameters/OptionalLimit"}

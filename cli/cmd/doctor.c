@@ -1518,7 +1518,8 @@ static void check_configs(struct doctor *d)
     const json_t *items, *item;
     json_t *v = NULL;
 
-    if (api_call(d->c, "GET", "/api/v1/configs", NULL, &v, NULL) != ERR_OK)
+    if (api_call(d->c, "GET", "/api/v1/configs?allow_stale=true", NULL, &v,
+                 NULL) != ERR_OK)
         return;
     items = json_object_get(v, "items");
     json_array_foreach(items, i, item)

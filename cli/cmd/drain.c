@@ -82,7 +82,8 @@ static size_t check_configs(struct cli *c, const char *id, const char *heading)
     json_t *list = NULL;
     size_t i, count = 0;
 
-    if (api_call(c, "GET", "/api/v1/configs", NULL, &list, NULL) != ERR_OK)
+    if (api_call(c, "GET", "/api/v1/configs?allow_stale=true", NULL, &list,
+                 NULL) != ERR_OK)
         return 0;
     json_array_foreach(json_object_get(list, "items"), i, item)
     {

@@ -44,6 +44,11 @@ enum err revision_read(struct cli *c, struct revision *r, json_int_t after,
     }
     e = api_call(c, "GET", path_text(&p), NULL, &v, em);
     path_clear(&p);
+    if (e != ERR_OK && strcmp(c->problem, "scope_missing") == 0)
+        err_set(em,
+                "%s\nTo report its status too, a follower needs the scope "
+                "configs:follow.",
+                em->text);
     if (e != ERR_OK)
         return translate(explain_old_node(c, e, em));
     r->number = (json_int_t)api_u64(v, "revision", 0);

@@ -122,7 +122,8 @@ enum err publish_list(struct cli *c, const struct opts *o, struct errmsg *em)
     if (e == ERR_OK)
         e = print_list(c, list, columns, c->quiet ? 1 : 8, put_configuration);
     if (e == ERR_OK && json_array_size(json_object_get(list, "items")) == 0)
-        cli_note(c, "No configurations. Run `firn publish NAME PATH`.");
+        cli_note(c, "No configurations. On a member of a cluster, run `firn "
+                    "publish NAME PATH`.");
     json_decref(list);
     return e;
 }

@@ -423,7 +423,11 @@ enum err tree_read(const char *const *paths, size_t len,
         !opts_has(config->opts, "skip-unreadable"))
         e = fail_unreadable(&w, em);
     if (e == ERR_OK && w.len == 0) {
-        err_set(em, "nothing is left to send");
+        err_set(
+            em, "nothing is left to send%s",
+            opts_has(config->opts, "exclude")
+                ? "; --exclude also applies to the paths on the command line"
+                : "");
         e = ERR_NOT_FOUND;
     }
     if (e == ERR_OK)

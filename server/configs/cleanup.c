@@ -20,7 +20,7 @@ struct config_cleanup {
 };
 
 static bool is_needed(struct key_walk *w, const struct config_key *key,
-                      struct slice value)
+                      const struct kv_entry *entry)
 {
     const struct config_cleanup *c = LIST_ENTRY(w, struct config_cleanup, walk);
     const struct configuration *of = configs_find(c->configs, key->name);

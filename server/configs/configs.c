@@ -105,9 +105,8 @@ static void begin_keys(void *arg)
     ((struct configs *)arg)->pass++;
 }
 
-static void take_key(const struct kv_entry *e, void *arg)
+void configs_take_key(struct configs *k, const struct kv_entry *e)
 {
-    struct configs *k = arg;
     struct config_holding holding;
     struct config_key key;
 
@@ -117,6 +116,11 @@ static void take_key(const struct kv_entry *e, void *arg)
         (void)!take_record(k, key.name, e, was_reset(k));
     else if (config_holding_parse(e->value, &holding) == ERR_OK)
         configs_note_holding(k, key.name, &key.node, &holding);
+}
+
+static void take_key(const struct kv_entry *e, void *arg)
+{
+    configs_take_key(arg, e);
 }
 
 static void drop_stale_holders(const struct configs *k, struct configuration *c)

@@ -86,6 +86,9 @@ void configs_note_holding(struct configs *k, const char *name,
                           const struct node_id *node,
                           const struct config_holding *holding);
 
+/* Enter a record or a holding that the caller has read from the leader. */
+void configs_take_key(struct configs *k, const struct kv_entry *e);
+
 typedef void configs_done_fn(enum err e, void *arg);
 
 /* Read one record from the leader into the copy. If `may_be_stale`, the result is ERR_AGAIN if the

@@ -42,7 +42,7 @@ static void on_page(enum err e, const struct consensus_result *r,
         snprintf(w->after, sizeof w->after, "%.*s", (int)entry.key.len,
                  (const char *)entry.key.ptr);
         if (config_key_parse(entry.key, &key) != ERR_OK ||
-            w->visit(w, &key, entry.value))
+            w->visit(w, &key, &entry))
             continue;
         consensus_write(w->consensus,
                         &(struct kv_command){.kind = KV_DELETE,

@@ -24,7 +24,7 @@ struct key_walk {
     /* Called for each key that config_key_parse() accepts. If the result is false, the key is
      * deleted, unless it has changed in the meantime. */
     bool (*visit)(struct key_walk *w, const struct config_key *key,
-                  struct slice value);
+                  const struct kv_entry *entry);
     /* The errors are those of consensus_read() and consensus_write(). */
     void (*done)(struct key_walk *w, enum err e);
 

@@ -75,14 +75,14 @@ static bool read_report(const struct followers_job *j,
 }
 
 static bool add_follower(struct key_walk *w, const struct config_key *key,
-                         struct slice value)
+                         const struct kv_entry *entry)
 {
     struct followers_job *j = job_of(w);
     struct node *n = j->config.job.node;
     struct config_report r;
     bool online;
 
-    if (!read_report(j, key, value, &r))
+    if (!read_report(j, key, entry->value, &r))
         return true;
     online = config_node_is_online(n, &key->node);
     j->config.result = json_push(
@@ -137,14 +137,14 @@ void handle_config_followers(struct call *c)
 /* ---- GET /configs: the result maps each name to its item --------------------*/
 
 static bool count_follower(struct key_walk *w, const struct config_key *key,
-                           struct slice value)
+                           const struct kv_entry *entry)
 {
     struct followers_job *j = job_of(w);
     struct config_report r;
     json_t *item, *count;
     json_int_t current;
 
-    if (!read_report(j, key, value, &r))
+    if (!read_report(j, key, entry->value, &r))
         return true;
     item = json_object_get(j->config.result, key->name);
     current = json_integer_value(json_object_get(item, "revision"));
@@ -157,9 +157,8 @@ static bool count_follower(struct key_walk *w, const struct config_key *key,
     return true;
 }
 
-static void list_run(void *arg)
+static void list_copy(struct followers_job *j)
 {
-    struct followers_job *j = arg;
     struct daemon *d = j->config.job.daemon;
     const struct configuration *c;
 
@@ -175,10 +174,55 @@ static void list_run(void *arg)
     j->walk = (struct key_walk){.visit = count_follower, .done = finish_walk};
     if (json_object_size(j->config.result) > 0)
         start_walk(j, NULL, NULL);
-    else if (!j->allows_stale && config_copy_fault(d) == ERR_UNREACHABLE)
-        config_job_finish(&j->config, ERR_UNREACHABLE);
     else
         job_finish(&j->config.job, ERR_OK);
+}
+
+static bool copy_key(struct key_walk *w, const struct config_key *key,
+                     const struct kv_entry *entry)
+{
+    struct http_job *job = &job_of(w)->config.job;
+
+    if (job_is_open(job))
+        configs_take_key(job->daemon->configs, entry);
+    return true;
+}
+
+static void on_keys_copied(struct key_walk *w, enum err e)
+{
+    if (e == ERR_OK && job_is_open(&job_of(w)->config.job))
+        list_copy(job_of(w));
+    else
+        finish_walk(w, e);
+}
+
+static bool has_configuration(const struct configs *k)
+{
+    const struct configuration *c;
+
+    for (size_t it = 0; (c = configs_next(k, &it)) != NULL;)
+        if (c->record.len > 0)
+            return true;
+    return false;
+}
+
+/* A node that has just joined or started lacks the keys, so only the leader can say that no
+ * configuration exists. */
+static void list_run(void *arg)
+{
+    struct followers_job *j = arg;
+    struct daemon *d = j->config.job.daemon;
+
+    if (j->allows_stale || has_configuration(d->configs) ||
+        config_copy_fault(d) == ERR_UNSUPPORTED) {
+        list_copy(j);
+        return;
+    }
+    j->walk = (struct key_walk){.prefix = CONFIG_KEY_PREFIX,
+                                .source = KEY_WALK_LEADER,
+                                .visit = copy_key,
+                                .done = on_keys_copied};
+    key_walk_start(&j->walk, node_kv_consensus(d->kv));
 }
 
 static void list_answered(struct call *c)
@@ -241,7 +285,7 @@ static void shorten_error(struct config_report *r)
 }
 
 static bool compare_report(struct key_walk *w, const struct config_key *key,
-                           struct slice value)
+                           const struct kv_entry *entry)
 {
     struct followers_job *j = job_of(w);
     struct config_report old;
@@ -249,7 +293,7 @@ static bool compare_report(struct key_walk *w, const struct config_key *key,
     if (!job_is_open(&j->config.job))
         return true;
     j->count++;
-    if (config_report_parse(value, &old) == ERR_OK &&
+    if (config_report_parse(entry->value, &old) == ERR_OK &&
         strcmp(old.path, j->report.path) == 0) {
         j->is_known = true;
         j->is_repeated = repeats(&j->report, &old);
@@ -374,13 +418,13 @@ void handle_config_report(struct call *c)
 /* ---- forgetting -----------------------------------------------------------*/
 
 static bool is_other_path(struct key_walk *w, const struct config_key *key,
-                          struct slice value)
+                          const struct kv_entry *entry)
 {
     struct followers_job *j = job_of(w);
     struct config_report r;
 
     if (j->report.path[0] != '\0' &&
-        (config_report_parse(value, &r) != ERR_OK ||
+        (config_report_parse(entry->value, &r) != ERR_OK ||
          strcmp(r.path, j->report.path) != 0))
         return true;
     j->count++;

@@ -125,6 +125,17 @@ test('--once succeeds directly after a join', async (t) => {
   assert.ok(!existsSync(join(dir, 'new')));
 });
 
+test('the list is complete directly after a join', async (t) => {
+  const founder = (await startCluster(t, 1))[0];
+  const dir = tempDir(t);
+  write(dir, { a: '1' });
+  await cli(founder, 'publish', 'early', dir);
+  const node = await Firnd.start(t, { cluster: '', discovery: ['exchange'] });
+  await cli(node, 'cluster', 'join', await cli(founder, 'cluster', 'invite'));
+  const { items } = await node.api('GET', '/configs');
+  assert.deepEqual(items.map(({ name, revision }) => [name, revision]), [['early', 1]]);
+});
+
 test('--once writes a folder, and later downloads only what has changed', async (t) => {
   const site = new Site(t, 'once');
   const files = { 'a.conf': 'a', 'sub/b.conf': 'b', 'run': '#!', 'big': randomBytes(200_000).toString('hex') };
@@ -342,7 +353,7 @@ test('a wrong name, path, option or login is reported, and leaves nothing behind
     [['nope', 'no/x'], code.failed, /Create that folder first/],
     [['nope', ''], code.usage, /must not be empty/],
     [['nope', 'x', '--node', publisher.id], code.usage, /does not accept --node/],
-    [['nope', 'x'], code.failed, /configs:/, statusToken],
+    [['nope', 'x'], code.failed, /a follower needs the scope configs:follow/, statusToken],
   ]) {
     const got = await within(STEP_MS, 'firn follow ends',
       firn(['follow', ...args], { url: host.url(''), cwd, env: { FIRN_TOKEN } }));

@@ -177,6 +177,7 @@ test('firn publish keeps modes, links, empty folders and long names', async () =
   assert.match((await run(node, ['publish', '--list'])).out, /^tree\t3\t/m);
 
   assert.match((await run(node, ['publish', 'tree', join(dir, 'empty')])).err, /is empty/);
+  assert.match((await run(node, ['publish', 'tree', dir, '--exclude', '*'])).err, /--exclude also applies/);
   const unnamed = await run(node, ['publish', '', dir]);
   assert.equal(unnamed.code, code.usage);
   assert.match(unnamed.err, /name must not be empty/);
