@@ -407,6 +407,16 @@ static bool is_node_event(const struct doc_event *e)
     }
 }
 
+/* Nodes without a cluster share their system documents with the local network. A neighbor that
+ * creates or joins a cluster withdraws from those documents, which is no fault of this node. */
+static bool is_sync_fault(const struct node *n,
+                          const struct doc_sync_peer *sync,
+                          const struct doc_info *doc)
+{
+    return sync->error[0] != '\0' &&
+           !(sync->was_denied && doc->is_shared && !node_has_cluster(n));
+}
+
 static void on_doc(const struct doc_event *e, void *arg)
 {
     struct event_feed *f = arg;
@@ -415,14 +425,15 @@ static void on_doc(const struct doc_event *e, void *arg)
     struct doc *doc;
 
     doc_events_publish(f->docs, e);
-    if (e->news == DOC_SYNC_FINISHED && e->sync->error[0] != '\0')
-        diag_told(f->daemon->diag, DIAG_DOC_SYNCS, e->sync->error);
     if (!is_node_event(e))
         return;
     node_id_hex(e->doc, id);
     doc = docs_find(f->daemon->node->docs, id);
     if (doc != NULL)
         doc_get_info(doc, &info);
+    if (e->news == DOC_SYNC_FINISHED &&
+        is_sync_fault(f->daemon->node, e->sync, &info))
+        diag_told(f->daemon->diag, DIAG_DOC_SYNCS, e->sync->error);
     events_publish(
         f->daemon->events,
         &(struct event_facts){.type = EVENT_DOC, .doc = e, .name = info.name});

@@ -7,6 +7,7 @@ import { after, before, test } from 'node:test';
 import { pattern } from '../lib/content.mjs';
 import { arrives, FirnDoc, untilSame } from '../lib/docs.mjs';
 import { Firnd } from '../lib/firnd.mjs';
+import { cli } from '../lib/kv.mjs';
 import { Netns, netnsMissing } from '../lib/netns.mjs';
 import { Scope } from '../lib/scope.mjs';
 import { isBenchmark, record } from '../lib/speed.mjs';
@@ -224,3 +225,15 @@ test('three nodes write while none reaches another, and are soon the same',
     const value = await until('there is a value', () => docs[0].get('same'));
     for (const doc of docs) await arrives(doc, 'same', value);
   });
+
+test('a neighbor that creates a cluster causes no warning of failed syncs', async (t) => {
+  const [founder, other] = await Promise.all([0, 1].map(() =>
+    Firnd.start(t, { cluster: '', discovery: ['exchange'] })));
+  const syncs = (result) => other.metric(`firn_docs_syncs_total{result="${result}"}`);
+  await other.connect(founder.peer);
+  await until('the system documents are synced', async () => await syncs('ok') > 0);
+  await cli(founder, 'cluster', 'new');
+  await until('the founder denies a sync', async () => await syncs('failed') > 0);
+  const { items } = await other.api('GET', '/diag/tasks');
+  assert.equal(items.find(({ name }) => name === 'docs.sync').last_error, null);
+});
