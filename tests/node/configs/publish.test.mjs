@@ -399,6 +399,15 @@ test('firn publish does not wait for a released member that has just joined', { 
   assert.match(done.err, /no other member has a replica/);
 });
 
+test('the list is empty on a member whose leader runs a released version', { skip: released.skip }, async (t) => {
+  const options = { cluster: '', discovery: ['exchange'] };
+  const [own, old] = await Promise.all([Firnd.start(t, options),
+    Firnd.start(t, { ...options, program: released.firnd })]);
+  await cli(own, 'cluster', 'join', await cli(old, 'cluster', 'new'));
+  assert.deepEqual((await own.api('GET', '/configs')).items, []);
+  assert.equal((await keysOf(old)).leader, old.id);
+});
+
 test('content outlives its publisher, and stays readable without a majority', async () => {
   await put(node, 'last', { a: 'old' });
   const holders = await holdersOf('last', 1);
