@@ -94,8 +94,9 @@ if(FIRN_INSTALL)
   list(TRANSFORM ipsec_mb_LIBRARIES PREPEND -l OUTPUT_VARIABLE ipsec_mb)
   configure_file(${PROJECT_SOURCE_DIR}/lib/firn.pc.in firn.pc @ONLY)
   configure_file(${PROJECT_SOURCE_DIR}/lib/firn-config.cmake firn-config.cmake COPYONLY)
+  # A release only adds to firn.h, so find_package(firn 0.1) accepts a later one.
   write_basic_package_version_file(firn-config-version.cmake
-    COMPATIBILITY SameMinorVersion)
+    COMPATIBILITY SameMajorVersion)
 
   install(TARGETS ${targets} EXPORT firn
     LIBRARY DESTINATION ${CMAKE_INSTALL_LIBDIR} COMPONENT dev

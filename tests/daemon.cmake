@@ -62,10 +62,14 @@ if(QEMU_PROGRAM AND APT_PROGRAM)
 endif()
 list(APPEND programs GUEST=${PROJECT_BINARY_DIR}/guest)
 
-add_test(NAME node/released-programs
-  COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/released/build ${PROJECT_BINARY_DIR}/released)
-set_tests_properties(node/released-programs PROPERTIES
-  FIXTURES_SETUP released LABELS daemon PROCESSORS 8 TIMEOUT 900)
+file(GLOB releases RELATIVE ${CMAKE_CURRENT_SOURCE_DIR}/released CONFIGURE_DEPENDS
+  ${CMAKE_CURRENT_SOURCE_DIR}/released/*.*.*)
+foreach(version ${releases})
+  add_test(NAME node/build-${version}
+    COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/released/build ${version} ${PROJECT_BINARY_DIR}/released)
+  set_tests_properties(node/build-${version} PROPERTIES
+    FIXTURES_SETUP released LABELS daemon PROCESSORS 8 TIMEOUT 900)
+endforeach()
 list(APPEND programs RELEASED=${PROJECT_BINARY_DIR}/released)
 
 # A test counts as two quarters of a processor (CMakeLists.txt), unless it is in one of

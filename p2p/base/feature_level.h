@@ -11,7 +11,7 @@
 #pragma once
 
 enum feature_level {
-    /* The release 6f22737, which does not report a level. */
+    /* The release 0.2.0, which does not report a level. */
     FEATURE_LEVEL_BASE = 1,
     /* Raft snapshots must have a hash; the member list has LEVEL records. */
     FEATURE_LEVEL_SNAPSHOT_HASH,

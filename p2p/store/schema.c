@@ -244,7 +244,7 @@ static const char version_7[] =
     ") WITHOUT ROWID, STRICT;"
     "CREATE TRIGGER summary_of_deleted AFTER DELETE ON blobs"
     " BEGIN DELETE FROM summaries WHERE hash = old.hash; END;"
-    /* The backup of 6f22737 ignores the layout and would omit the packs. It is the only
+    /* The backup of 0.2.0 ignores the layout and would omit the packs. It is the only
      * program that changes this row with UPDATE. */
     "CREATE TRIGGER refuse_old_backup BEFORE UPDATE ON meta"
     " WHEN new.name = 'clean' AND EXISTS (SELECT 1 FROM packs) BEGIN"

@@ -73,7 +73,7 @@ enum err shared_check(const char *name, const char *value, struct errmsg *em)
     return e == ERR_OK && strlen(value) >= SHARED_VALUE_SIZE ? ERR_INVALID : e;
 }
 
-/* Does version 6f22737 read `text` as this size or duration? `text` is valid. */
+/* Does version 0.2.0 read `text` as this size or duration? `text` is valid. */
 static bool is_released_form(const struct setting *s, const char *text)
 {
     static const char *const sizes[] = {"",    "B",   "kB",  "MB",  "GB", "TB",

@@ -1,4 +1,4 @@
-// A cluster whose key store is full before the upgrade from 6f22737: the reserve waits for the
+// A cluster whose key store is full before the upgrade from 0.2.0: the reserve waits for the
 // feature level, and all members keep the same keys through snapshots and restarts.
 //
 //     tests/cluster/run --only=upgrade
@@ -16,7 +16,7 @@ import { releasedPrograms } from '../node/lib/released.mjs';
 import { tempDir } from '../node/lib/scope.mjs';
 import { until } from '../node/lib/wait.mjs';
 
-const old = releasedPrograms('6f22737');
+const old = releasedPrograms('0.2.0');
 const LONG_MS = 120_000;
 
 async function fingerprint(node) {

@@ -216,11 +216,11 @@ for (const end of ['stopped', 'killed']) {
     });
 }
 
-const oldest = releasedPrograms('d74d092');
+const oldest = releasedPrograms('0.1.0');
 
-test('the first start converts data of d74d092, which that version then refuses',
+test('the first start converts data of 0.1.0, which that version then refuses',
   { skip: oldest.skip }, async (t) => {
-    const dir = unpack(t, 'd74d092', 'stopped');
+    const dir = unpack(t, '0.1.0', 'stopped');
     // SQLite's user_version.
     const layout = () => readFileSync(join(dir, 'firn.db')).readUInt32BE(60);
     await (await Firnd.start(t, { dir, cluster: '', program: oldest.firnd })).stop();
@@ -232,6 +232,6 @@ test('the first start converts data of d74d092, which that version then refuses'
     assert.notEqual(code, 0);
     assert.match(text, /layout 7/);
     const node = await Firnd.start(t, { dir, cluster: '' });
-    await blobsAreThere(node, contents('d74d092').blobs);
+    await blobsAreThere(node, contents('0.1.0').blobs);
     await node.stop();
   });

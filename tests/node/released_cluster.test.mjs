@@ -1,4 +1,4 @@
-// The data of a cluster of 6f22737 open completely. Members a and b were stopped, and
+// The data of a cluster of 0.2.0 open completely. Members a and b were stopped, and
 // c was killed.
 
 import assert from 'node:assert/strict';
@@ -14,7 +14,7 @@ import { releasedFile } from './lib/released.mjs';
 import { tempDir } from './lib/scope.mjs';
 import { until } from './lib/wait.mjs';
 
-const stored = JSON.parse(readFileSync(releasedFile('6f22737', 'data.json'), 'utf8'));
+const stored = JSON.parse(readFileSync(releasedFile('0.2.0', 'data.json'), 'utf8'));
 const sha256 = (path) => createHash('sha256').update(readFileSync(path)).digest('hex');
 
 /** The client, with the owner's token from the data directory: b has a password. */
@@ -69,10 +69,10 @@ async function checkLogins(node, token) {
   assert.match(await cli(node, ['audit']), /prometheus/);
 }
 
-test('a cluster of 6f22737 has all its data, before and after its level rises',
+test('a cluster of 0.2.0 has all its data, before and after its level rises',
   async (t) => {
     const top = tempDir({ after() {} });
-    execFileSync('tar', ['xzf', releasedFile('6f22737', 'cluster.tar.gz'), '-C', top]);
+    execFileSync('tar', ['xzf', releasedFile('0.2.0', 'cluster.tar.gz'), '-C', top]);
     for (const turn of ['first start', 'second start']) {
       await t.test(turn, async (scope) => {
         const nodes = await Promise.all(['a', 'b', 'c'].map((name) => Firnd.start(scope,

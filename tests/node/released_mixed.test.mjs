@@ -1,4 +1,4 @@
-// Clusters with nodes of this version and of 6f22737, and their feature level.
+// Clusters with nodes of this version and of 0.2.0, and their feature level.
 
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
@@ -15,7 +15,7 @@ import { releasedPrograms } from './lib/released.mjs';
 import { tempDir } from './lib/scope.mjs';
 import { until } from './lib/wait.mjs';
 
-const old = releasedPrograms('6f22737');
+const old = releasedPrograms('0.2.0');
 const { skip } = old;
 
 const start = (t, name, { args = [], ...options } = {}) => Firnd.start(t, {

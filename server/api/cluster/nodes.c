@@ -684,7 +684,7 @@ static const struct route *find_inner_route(const struct call *c)
     return route;
 }
 
-/* Does the release 6f22737 evaluate the condition of this write? */
+/* Does the release 0.2.0 evaluate the condition of this write? */
 static bool is_checked_by_release(const struct call *c)
 {
     static const struct {

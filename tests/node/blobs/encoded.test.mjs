@@ -68,7 +68,7 @@ for (const victim of ['sender', 'receiver']) {
   });
 }
 
-const old = releasedPrograms('6f22737');
+const old = releasedPrograms('0.2.0');
 
 test('a released node sends the plain stream, and its copy travels on encoded', { skip: old.skip },
   async (t) => {

@@ -16,7 +16,7 @@ import { until } from '../lib/wait.mjs';
 
 const BLOCK = 4096;
 const FILE = 61 * BLOCK; // no multiple of a group, so that every alignment occurs
-const released = releasedPrograms('6f22737');
+const released = releasedPrograms('0.2.0');
 
 const files = Array.from({ length: 48 }, () => randomBytes(FILE));
 const v1 = Buffer.concat(files);

@@ -18,7 +18,7 @@ import { tempDir } from '../lib/scope.mjs';
 import { fileOf, flipBit, sql } from '../lib/stored.mjs';
 import { until } from '../lib/wait.mjs';
 
-const old = releasedPrograms('6f22737');
+const old = releasedPrograms('0.2.0');
 const SIZES = [16_385, 20_000, 32_768, 40_000, 100_001, 262_144];
 
 async function cli(node, ...args) {
@@ -86,7 +86,7 @@ test('packed blobs serve peers, stock iroh, ranges, documents and as a base', as
   await assertFiles(node, [{ hash: next.hash, bytes: changed }]);
 });
 
-test('6f22737 gets and gives packed blobs, but neither opens nor backs up their directory',
+test('0.2.0 gets and gives packed blobs, but neither opens nor backs up their directory',
   { skip: old.skip }, async (t) => {
     const [sender, released, node] = await Promise.all(
       [Firnd.start(t), Firnd.start(t, { program: old.firnd }), Firnd.start(t)]);

@@ -20,7 +20,7 @@ const DATA = 4 * MIB;
 const OVERHEAD = MIB; // hashes, block lists, and requests that were repeated
 const LAST_LINE = /([\d.]+ \w+) in [\d.]+ (?:min \d+ )?s: ([\d.]+) (\w+) transferred\r\n$/;
 
-const old = releasedPrograms('6f22737');
+const old = releasedPrograms('0.2.0');
 const scope = new Scope();
 const dir = tempDir(scope);
 const [first, second] = [hexText(DATA / 2), hexText(DATA / 2)];

@@ -11,7 +11,7 @@ import { releasedPrograms } from '../lib/released.mjs';
 import { tempDir } from '../lib/scope.mjs';
 import { fileOf } from '../lib/stored.mjs';
 
-const old = releasedPrograms('6f22737');
+const old = releasedPrograms('0.2.0');
 const MIB = 2 ** 20;
 const DATA = 2 * MIB;
 
@@ -56,7 +56,7 @@ test('a disk is sparse before and after it passes through iroh 0.35', async (t) 
   assert.ok((await second.getBytes(hash)).equals(disk));
 });
 
-test('6f22737 fetches a sparse disk onto a base, and its written zeros survive an upgrade',
+test('0.2.0 fetches a sparse disk onto a base, and its written zeros survive an upgrade',
   { skip: old.skip }, async (t) => {
     const dir = tempDir(t);
     const [node, released] = await Promise.all([

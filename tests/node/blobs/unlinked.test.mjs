@@ -14,7 +14,7 @@ import { releasedPrograms } from '../lib/released.mjs';
 import { tempDir } from '../lib/scope.mjs';
 import { until } from '../lib/wait.mjs';
 
-const old = releasedPrograms('6f22737');
+const old = releasedPrograms('0.2.0');
 const SIZE = 11;
 
 test('members without a link', async (t) => {
@@ -87,7 +87,7 @@ test('members without a link', async (t) => {
     await allow('members');
   });
 
-  await t.test('a member of 6f22737 is asked directly', { skip: old.skip }, async () => {
+  await t.test('a member of 0.2.0 is asked directly', { skip: old.skip }, async () => {
     const [asker, holder] = await farPair(nodes, released);
     const { bytes, hash } = await add(holder, 'old.bin');
     assert.equal((await settled(asker, 'old.bin')).matches[0]?.hash, hash);

@@ -18,7 +18,7 @@ import { tempDir } from '../lib/scope.mjs';
 import { until } from '../lib/wait.mjs';
 
 const evil = '<img src=x onerror=alert(1)>';
-const released = releasedPrograms('6f22737');
+const released = releasedPrograms('0.2.0');
 
 test('configurations, services, shipped logs and the DHT', { skip: missing }, async (t) => {
   const [atlas] = await startCluster(t, 1, { options: { args: ['--node.name=atlas'] } });

@@ -14,7 +14,7 @@ import { guard, Scope, tempDir } from '../lib/scope.mjs';
 import { onTerminal } from '../lib/terminal.mjs';
 import { until } from '../lib/wait.mjs';
 
-const released = releasedPrograms('6f22737');
+const released = releasedPrograms('0.2.0');
 const scope = new Scope();
 const cwd = tempDir(scope);
 const tokens = new Map(); // of an operator, by node

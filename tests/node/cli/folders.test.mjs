@@ -18,7 +18,7 @@ import { scoped, tempDir } from '../lib/scope.mjs';
 import { until } from '../lib/wait.mjs';
 
 const MiB = 1 << 20;
-const released = releasedPrograms('6f22737');
+const released = releasedPrograms('0.2.0');
 
 /** `files`: { path: content }. */
 function makeFiles(dir, files) {

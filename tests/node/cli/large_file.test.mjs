@@ -25,7 +25,7 @@ import { until } from '../lib/wait.mjs';
 
 const MiB = 1 << 20;
 const TYPE = 'application/vnd.firn.sparse';
-const released = releasedPrograms('6f22737');
+const released = releasedPrograms('0.2.0');
 
 // A disk that begins and ends with a hole, and has written zeros and a single zero block.
 const DATA = 3 * MiB;

@@ -79,7 +79,7 @@ test('what makes no sense is refused, and nothing is done', async (t) => {
   assert.equal((await run('--upload', '999GB/s')).code, code.usage);
 });
 
-const released = releasedPrograms('6f22737');
+const released = releasedPrograms('0.2.0');
 
 test('a released node is reported as too old for slow mode', { skip: released.skip }, async (t) => {
   const node = await Firnd.start(t, { program: released.firnd });

@@ -15,7 +15,7 @@ import { onTerminal } from '../lib/terminal.mjs';
 import { until } from '../lib/wait.mjs';
 
 const BATCH_BLOB_MAX = 256 << 10;
-const released = releasedPrograms('6f22737');
+const released = releasedPrograms('0.2.0');
 
 /** Returns a directory with the folder "many", which has a file for each content. */
 function makeFolder(t, contents) {

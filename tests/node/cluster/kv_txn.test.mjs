@@ -14,7 +14,7 @@ import { Scope, tempDir } from '../lib/scope.mjs';
 import { sseEvents } from '../lib/sse.mjs';
 import { until } from '../lib/wait.mjs';
 
-const old = releasedPrograms('6f22737');
+const old = releasedPrograms('0.2.0');
 const scope = new Scope();
 let leader;
 let follower;

@@ -262,7 +262,7 @@ describe('provisioning', { concurrency: 3 }, () => {
     }
   });
 
-  const old = releasedPrograms('6f22737');
+  const old = releasedPrograms('0.2.0');
   test('a released member admits a node that joins from its settings', { skip: old.skip },
     async (t) => {
       const member = await startNode(t, [], { program: old.firnd });

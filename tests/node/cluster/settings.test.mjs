@@ -146,7 +146,7 @@ test('a node that loses all members after a change rolls it back until they retu
     assert.equal((await setting(a, 'peers.dead_after')).text, '40s');
   });
 
-const old = releasedPrograms('6f22737');
+const old = releasedPrograms('0.2.0');
 
 test('values as people type them reach a released member, and work through it',
   { skip: old.skip }, async (t) => {

@@ -25,7 +25,7 @@ const CONFIGS = '/api/v1/configs';
 
 const contract = new Contract();
 const scope = new Scope();
-const released = releasedPrograms('6f22737');
+const released = releasedPrograms('0.2.0');
 let nodes;
 let node;
 

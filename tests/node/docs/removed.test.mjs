@@ -11,7 +11,7 @@ import { sql, storedEntries } from '../lib/stored.mjs';
 import { until } from '../lib/wait.mjs';
 
 const DOCS = ['node-state', 'image-catalogue'];
-const old = releasedPrograms('6f22737');
+const old = releasedPrograms('0.2.0');
 
 const start = (t, options) => Firnd.start(t, { cluster: '', discovery: ['exchange'], ...options });
 

@@ -7,7 +7,7 @@ import { Contract } from '../lib/contract.mjs';
 import { Firnd } from '../lib/firnd.mjs';
 import { releasedPrograms } from '../lib/released.mjs';
 
-const released = releasedPrograms('6f22737');
+const released = releasedPrograms('0.2.0');
 
 test('documents with their values', async (t) => {
   const node = await Firnd.start(t);

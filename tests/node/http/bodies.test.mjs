@@ -18,7 +18,7 @@ import { releasedPrograms } from '../lib/released.mjs';
 import { tempDir } from '../lib/scope.mjs';
 import { until } from '../lib/wait.mjs';
 
-const old = releasedPrograms('6f22737');
+const old = releasedPrograms('0.2.0');
 const JSON_TYPE = { 'content-type': 'application/json' };
 const TUS = { 'tus-resumable': '1.0.0' };
 const digestOf = (bytes, bits = 256) =>
@@ -81,7 +81,7 @@ async function checkDigests(node, [method, path, body, headers = {}], hasEffect)
   assert.equal(await hasEffect(), true, path);
 }
 
-/** The writes that the release 6f22737 has too. `name` must be new. */
+/** The writes that the release 0.2.0 has too. `name` must be new. */
 async function checkReleasedWrites(node, prefix, name) {
   const content = noise(200_000);
   const has = (path) => () => exists(node, prefix + path);

@@ -11,7 +11,7 @@ import { startCluster } from '../lib/kv.mjs';
 import { releasedPrograms } from '../lib/released.mjs';
 import { until } from '../lib/wait.mjs';
 
-const old = releasedPrograms('6f22737');
+const old = releasedPrograms('0.2.0');
 const STALE = '"999999"';
 const hashOf = (digit) => String(digit).repeat(64);
 

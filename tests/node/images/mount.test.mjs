@@ -22,7 +22,7 @@ import { STEP_MS, until, within } from '../lib/wait.mjs';
 const FAR = 1040 * MIB;
 const SMALL = [[0, randomBytes(MIB)], [4 * MIB, randomBytes(MIB)], [8 * MIB, randomBytes(1536)]];
 const NOBODY = 65534;
-const released = releasedPrograms('6f22737');
+const released = releasedPrograms('0.2.0');
 
 const assertBytes = (got, expected) => assert.ok(got.equals(expected), 'the file has other bytes');
 const names = async (path) => (await readdir(path)).sort();

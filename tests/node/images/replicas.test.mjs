@@ -13,7 +13,7 @@ import { Firnd } from '../lib/firnd.mjs';
 import { releasedPrograms } from '../lib/released.mjs';
 import { until } from '../lib/wait.mjs';
 
-const old = releasedPrograms('6f22737');
+const old = releasedPrograms('0.2.0');
 
 const run = (node, args, options) => firn(args, { url: node.url(''), ...options });
 

@@ -15,7 +15,7 @@ import { sql } from '../lib/stored.mjs';
 import { onTerminal } from '../lib/terminal.mjs';
 import { until } from '../lib/wait.mjs';
 
-const old = releasedPrograms('6f22737');
+const old = releasedPrograms('0.2.0');
 const SIZE = 512 * MIB;
 const DATA = 2 * MIB;
 const QUOTA = '--store.quota=32MiB';

@@ -16,7 +16,7 @@ import { hasReplica, holdersOf, sql, stateOf } from '../lib/stored.mjs';
 import { onTerminal } from '../lib/terminal.mjs';
 import { until } from '../lib/wait.mjs';
 
-const old = releasedPrograms('6f22737');
+const old = releasedPrograms('0.2.0');
 
 const run = (node, args, options) => firn(args, { url: node.url(''), ...options });
 

@@ -11,7 +11,7 @@ import { callKey, joinCluster, leaderOf, startCluster } from '../lib/kv.mjs';
 import { releasedPrograms } from '../lib/released.mjs';
 import { until } from '../lib/wait.mjs';
 
-const released = releasedPrograms('6f22737');
+const released = releasedPrograms('0.2.0');
 
 /** Wait until every import has completed, and return the transfers. */
 async function completed(nodes, started) {

@@ -17,7 +17,7 @@ import { until } from '../lib/wait.mjs';
 const MB = 1e6;
 const contract = new Contract();
 const skip = netnsMissing();
-const released = releasedPrograms('6f22737');
+const released = releasedPrograms('0.2.0');
 const limit = (node, json) => node.api('PATCH', '/limits', { json });
 const allDay = (rates) => ({ json: { items: [{ from: '00:00', to: '24:00', ...rates }] } });
 

@@ -489,7 +489,7 @@ test('calls of services have limits of their own', async () => {
   for (const { status } of await Promise.all(calls)) assert.equal(status, 200);
 });
 
-const released = releasedPrograms('6f22737');
+const released = releasedPrograms('0.2.0');
 test('a released node is too old for calls', { skip: released.skip }, async (t) => {
   const old = await addMember(t, 'old', { program: released.firnd });
   assertProblem(await call('old', 'POST', 'app'), 503, 'not_delivered', /^app on old: .* older version/);

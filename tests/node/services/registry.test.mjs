@@ -17,7 +17,7 @@ import { Scope, tempDir } from '../lib/scope.mjs';
 import { until } from '../lib/wait.mjs';
 
 const API = '/api/v1/services';
-const old = releasedPrograms('6f22737');
+const old = releasedPrograms('0.2.0');
 const contract = new Contract();
 const scope = new Scope();
 const dir = tempDir(scope, '/tmp');

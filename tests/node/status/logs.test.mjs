@@ -18,7 +18,7 @@ import { until } from '../lib/wait.mjs';
 
 const WARNING = /transfer \d+ of \w+: failed/;
 const FAST_DETECTION = ['--peers.ping_interval=500ms', '--peers.dead_after=4s'];
-const released = releasedPrograms('6f22737');
+const released = releasedPrograms('0.2.0');
 
 const run = (node, ...args) => firn(args, { url: node.url(''), env: { FIRN_DATA_DIR: node.dir } });
 const bearer = (token) => ({ headers: { authorization: `Bearer ${token}` } });

@@ -21,7 +21,7 @@ import { fileOf } from '../lib/stored.mjs';
 import { BUFFERED, cuttingProxy, PROXIED, untilWritten, uploadFiles } from '../lib/uploads.mjs';
 import { until } from '../lib/wait.mjs';
 
-const released = releasedPrograms('6f22737');
+const released = releasedPrograms('0.2.0');
 const BYTES = Number(process.env.FIRN_TUS_BYTES ?? 0);
 
 /** Resolves to the URL of the finished upload. */

@@ -175,7 +175,7 @@ TEST(placement, only_nodes_with_the_labels_are_chosen)
     CHECK_EQ_U64(placement_weight((UINT64_C(1) << 41) - 1), 40);
 }
 
-/* The checksum was computed with the ranking of the release 6f22737. Nodes of both versions must
+/* The checksum was computed with the ranking of the release 0.2.0. Nodes of both versions must
  * choose the same nodes during a rolling upgrade. */
 TEST(placement, the_order_is_that_of_the_released_version)
 {
