@@ -1,4 +1,5 @@
 // The command line client, $FIRN, as a script would run it.
+import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 
 import { guard } from './scope.mjs';
@@ -40,6 +41,13 @@ export function start(args, { url, input, env = {}, cwd } = {}) {
 }
 
 export const firn = (args, options) => start(args, options).done;
+
+/** Like firn(), but the command must exit with 0. */
+export async function succeed(args, options) {
+  const done = await firn(args, options);
+  assert.equal(done.code, code.ok, `firn ${args.join(' ')}: ${done.err}`);
+  return done;
+}
 
 /** The objects of --json output. */
 export const lines = (text) =>

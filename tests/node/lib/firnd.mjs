@@ -8,6 +8,7 @@ import { request } from 'node:http';
 import { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 
+import { firn, succeed } from './cli.mjs';
 import { anonymousBytes, residentBytes } from './proc.mjs';
 import { guard, removeDir, tempDir } from './scope.mjs';
 import { sseEvents } from './sse.mjs';
@@ -57,6 +58,9 @@ export class Firnd {
   #program;
   #listen;
   #open;
+
+  /** Defaults for the options of cli(), such as `cwd` or an `env` with a token. */
+  cliOptions = {};
 
   /** Start a node and wait until it serves. When the scope ends it is stopped,
    * which must go well, and unless `dir` was given its folder is removed.
@@ -254,6 +258,27 @@ export class Firnd {
 
   url(path) {
     return `http://${this.http}${path}`;
+  }
+
+  /** Run the client against this node. Returns { code, signal, out, err, bytes }.
+   * `options`: { input, env, cwd }. */
+  cli(args, options) {
+    return firn(args, { url: this.url(''), ...this.cliOptions, ...options });
+  }
+
+  /** Like cli(), but the command must exit with 0. */
+  succeed(args, options) {
+    return succeed(args, { url: this.url(''), ...this.cliOptions, ...options });
+  }
+
+  /** The standard output of a command that must succeed, without its last newline. */
+  async output(args, options) {
+    return (await this.succeed(args, options)).out.replace(/\n$/, '');
+  }
+
+  /** The output of a command with -q, such as a hash, a ticket or an invitation. */
+  async quiet(...args) {
+    return (await this.output([...args, '-q'])).trim();
   }
 
   /** Any request. Gives { status, headers, body }; JSON bodies are parsed,
