@@ -16,6 +16,7 @@ include(cmake/folder.cmake)
 
 # Level by level, as in docs/architecture.md: an arrow goes only downward.
 firn_folder(p2p/base PkgConfig::uv Threads::Threads)
+firn_folder(p2p/formats firn_base)
 firn_folder(p2p/crypto firn_base PkgConfig::sodium Decaf::decaf PkgConfig::gnutls)
 firn_folder(p2p/limits firn_crypto)
 firn_folder(p2p/store firn_crypto PkgConfig::sqlite)
@@ -23,7 +24,8 @@ firn_folder(p2p/quic firn_crypto PkgConfig::uv PkgConfig::ngtcp2 PkgConfig::gnut
   IpsecMb::ipsec_mb)
 firn_folder(p2p/dht firn_crypto)
 firn_folder(p2p/discovery firn_dht PkgConfig::uv PkgConfig::avahi PkgConfig::cares)
-firn_folder(p2p/blobs firn_store firn_quic firn_limits PkgConfig::zstd PkgConfig::xxhash)
+firn_folder(p2p/blobs firn_formats firn_store firn_quic firn_limits PkgConfig::zstd
+  PkgConfig::xxhash)
 firn_folder(p2p/peers firn_store firn_quic firn_discovery)
 firn_folder(p2p/gossip firn_quic)
 firn_folder(p2p/transfers firn_blobs)
@@ -50,15 +52,18 @@ if(FIRN_PROGRAMS)
   firn_folder(server/logs firn_server_node)
   firn_folder(server/nbd firn_server_node firn_images)
   firn_folder(server/services firn_server_node)
-  firn_folder(server/configs firn_server_kv PkgConfig::jansson)
+  firn_folder(server/published firn_server_kv PkgConfig::jansson)
   firn_folder(server/import firn_server_kv firn_server_origin PkgConfig::jansson)
   firn_folder(server/http firn_server_node PkgConfig::microhttpd PkgConfig::jansson)
   firn_embed(firn_server_http)
-  firn_folder(server/api firn_server_http firn_server_configs firn_server_logs firn_server_services firn_server_import firn_server_nbd firn_server_kv PkgConfig::archive)
+  firn_folder(server/forward firn_server_api firn_server_http firn_server_services)
+  firn_folder(server/uploads firn_server_api)
+  firn_folder(server/api firn_server_forward firn_server_uploads firn_server_published
+    firn_server_logs firn_server_import firn_server_nbd PkgConfig::archive)
   add_library(firn_daemon STATIC server/check.c server/daemon.c server/signals.c)
   target_link_libraries(firn_daemon PUBLIC firn_server_api firn_server_nat PkgConfig::systemd)
-  firn_folder(cli firn_store firn_unpack PkgConfig::fuse PkgConfig::curl PkgConfig::jansson
-    EXCEPT main.c)
+  firn_folder(cli firn_formats firn_store firn_unpack PkgConfig::fuse PkgConfig::curl
+    PkgConfig::jansson EXCEPT main.c)
 
   firn_program(firnd server/main.c firn_daemon)
   firn_program(firn cli/main.c firn_cli)

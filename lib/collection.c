@@ -4,9 +4,9 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "base/file_tree.h"
 #include "blobs/collection.h"
 #include "crypto/tree.h"
+#include "formats/file_tree.h"
 #include "lib/firn_int.h"
 #include "store/store.h"
 

@@ -10,10 +10,10 @@
 #include <unistd.h>
 
 #include "base/clock.h"
-#include "base/file_tree.h"
 #include "base/holes.h"
 #include "base/io.h"
 #include "crypto/ticket.h"
+#include "formats/file_tree.h"
 #include "lib/firn_int.h"
 #include "store/store.h"
 #include "transfers/pull.h"

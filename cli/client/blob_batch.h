@@ -1,4 +1,4 @@
-/* Requests that carry many small blobs (base/batch.h).
+/* Requests that carry many small blobs (formats/batch.h).
  *
  * Thread: the one that owns the connection of `c`. `stop` is as in struct
  * http_request. */
@@ -8,10 +8,10 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-#include "base/batch.h"
 #include "base/err.h"
 #include "cli/util/cli.h"
 #include "crypto/hash.h"
+#include "formats/batch.h"
 
 struct blob_origin;
 

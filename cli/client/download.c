@@ -12,9 +12,9 @@
 #include "base/holes.h"
 #include "base/io.h"
 #include "base/ranges.h"
-#include "base/sparse_stream.h"
 #include "cli/client/local.h"
 #include "cli/util/bulk_write.h"
+#include "formats/sparse_stream.h"
 
 #define RANGES_MAX (1u << 20) /* bounds the memory for a malformed response */
 #define ARRIVAL_POLL_MS 10

@@ -1,6 +1,6 @@
 /* Downloads one blob from the node into a file descriptor.
  *
- * For a regular file, the request accepts the sparse encoding (base/sparse_stream.h), so zeros are neither sent
+ * For a regular file, the request accepts the sparse encoding (formats/sparse_stream.h), so zeros are neither sent
  * nor written. A new file is written in the order in which the node fetches its parts. If
  * the user may open the node's Unix socket, the kernel clones or copies the ranges that the
  * node has verified. An older node sends the plain bytes.

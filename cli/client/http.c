@@ -17,12 +17,12 @@
 #include "base/clock.h"
 #include "base/proxy_env.h"
 #include "base/redact.h"
-#include "base/sparse_stream.h"
 #include "cli/client/http.h"
 #include "cli/client/logins.h"
 #include "cli/util/cli.h"
 #include "cli/util/output.h"
 #include "cli/util/table.h"
+#include "formats/sparse_stream.h"
 
 #define REPLY_MAX (64 * 1024 * 1024)
 #define PIECE_SIZE (512 * 1024L)

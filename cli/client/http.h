@@ -63,7 +63,7 @@ struct http_reply {
     long status;
     char type[64];  /* media type without parameters, "" when not given */
     char date[40];  /* the server's clock as it was sent, "" when it was not */
-    bool is_sparse; /* see base/sparse_stream.h; set before `on_size` runs */
+    bool is_sparse; /* see formats/sparse_stream.h; set before `on_size` runs */
     char etag[HTTP_ETAG_SIZE]; /* "" when not given */
     char location[200];        /* "" when not given */
     uint64_t upload_offset;    /* of tus; HTTP_SIZE_UNKNOWN when not given */

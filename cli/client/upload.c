@@ -10,9 +10,9 @@
 
 #include "base/fd_pass.h"
 #include "base/holes.h"
-#include "base/sparse_stream.h"
 #include "cli/client/local.h"
 #include "cli/client/tus.h"
+#include "formats/sparse_stream.h"
 
 /* Below this size, the query for the node's methods costs more than it can save. */
 #define ENCODE_MIN (UINT64_C(1) << 20)

@@ -4,7 +4,7 @@
  *               system of the store, and the user must be allowed to open the Unix socket.
  *   resumable   for a large regular file: like sparse, but it continues after an
  *               interruption (tus.h).
- *   sparse      holes and blocks of zeros are not sent (base/sparse_stream.h).
+ *   sparse      holes and blocks of zeros are not sent (formats/sparse_stream.h).
  *   plain       for small files, and for older nodes.
  *
  * The upload always uses the client's ordinary connection, so it needs the same rights, and

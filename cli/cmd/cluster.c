@@ -7,10 +7,10 @@
 
 #include "base/units.h"
 #include "cli/cmd/drain.h"
+#include "cli/cmd/files/files.h"
 #include "cli/cmd/nodes.h"
 #include "cli/cmd/peers.h"
 #include "cli/commands.h"
-#include "cli/files/files.h"
 #include "cli/util/cli.h"
 #include "cli/util/opts.h"
 #include "cli/util/secret.h"

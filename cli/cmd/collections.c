@@ -11,10 +11,10 @@
 
 #include "base/base64.h"
 #include "base/text.h"
+#include "cli/client/send_files.h"
 #include "cli/cmd/collections.h"
-#include "cli/cmd/send_files.h"
+#include "cli/cmd/files/files.h"
 #include "cli/commands.h"
-#include "cli/files/files.h"
 #include "cli/util/human.h"
 #include "cli/util/opts.h"
 #include "cli/util/table.h"

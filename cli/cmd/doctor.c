@@ -22,10 +22,10 @@
 
 #include "base/addr.h"
 #include "base/clock.h"
+#include "cli/cmd/images/images.h"
 #include "cli/cmd/nodes.h"
 #include "cli/cmd/peers.h"
 #include "cli/commands.h"
-#include "cli/images/images.h"
 #include "cli/util/cli.h"
 #include "cli/util/human.h"
 #include "cli/util/metrics.h"

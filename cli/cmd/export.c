@@ -9,7 +9,6 @@
 
 #include "base/base64.h"
 #include "base/clock.h"
-#include "base/entry_fields.h"
 #include "base/text.h"
 #include "cli/cmd/documents.h"
 #include "cli/commands.h"
@@ -18,6 +17,7 @@
 #include "cli/util/outfile.h"
 #include "cli/util/table.h"
 #include "cli/util/text_in.h"
+#include "formats/entry_fields.h"
 
 /* ---- base64 in pieces ---- */
 

@@ -6,8 +6,8 @@
 
 #include "base/buf.h"
 #include "base/err.h"
-#include "base/json_text.h"
 #include "cli/client/http.h"
+#include "formats/json_text.h"
 
 /* Base64 in pieces of any size, both ways, for what is too long to be held:
  * base/base64.h does the work.

@@ -20,14 +20,13 @@
 #include <unistd.h>
 
 #include "base/clock.h"
-#include "base/file_tree.h"
 #include "base/text.h"
 #include "cli/client/download.h"
 #include "cli/client/resolve.h"
 #include "cli/cmd/get_files.h"
+#include "cli/cmd/images/images.h"
 #include "cli/cmd/transfers.h"
 #include "cli/commands.h"
-#include "cli/images/images.h"
 #include "cli/util/cli.h"
 #include "cli/util/human.h"
 #include "cli/util/opts.h"
@@ -38,6 +37,7 @@
 #include "cli/util/summary.h"
 #include "cli/util/table.h"
 #include "crypto/ticket.h"
+#include "formats/file_tree.h"
 
 /* ---- transfers to the node ---- */
 

@@ -21,17 +21,17 @@
 #include <unistd.h>
 
 #include "base/clock.h"
-#include "base/file_tree.h"
+#include "cli/client/get_copy.h"
+#include "cli/client/get_list.h"
 #include "cli/client/resolve.h"
 #include "cli/cmd/get.h"
-#include "cli/cmd/get_copy.h"
-#include "cli/cmd/get_list.h"
 #include "cli/util/human.h"
 #include "cli/util/opts.h"
 #include "cli/util/progress.h"
 #include "cli/util/space.h"
 #include "cli/util/summary.h"
 #include "cli/util/table.h"
+#include "formats/file_tree.h"
 
 /* The state of one call of get_files(). */
 struct get_job {

@@ -7,11 +7,11 @@
 
 #include "base/clock.h"
 #include "cli/cmd/documents.h"
+#include "cli/cmd/files/files.h"
+#include "cli/cmd/images/images.h"
 #include "cli/cmd/nodes.h"
 #include "cli/cmd/transfers.h"
 #include "cli/commands.h"
-#include "cli/files/files.h"
-#include "cli/images/images.h"
 #include "cli/util/cli.h"
 #include "cli/util/human.h"
 #include "cli/util/opts.h"

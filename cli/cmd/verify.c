@@ -6,8 +6,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "cli/client/get_list.h"
 #include "cli/client/resolve.h"
-#include "cli/cmd/get_list.h"
 #include "cli/util/cli.h"
 #include "cli/util/pool.h"
 #include "cli/util/progress.h"

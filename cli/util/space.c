@@ -10,9 +10,9 @@
 #include <unistd.h>
 
 #include "base/addr.h"
-#include "base/file_tree.h"
 #include "cli/cmd/transfers.h"
 #include "cli/util/human.h"
+#include "formats/file_tree.h"
 
 /* GET /storage reads every row of the store. Below this size, it is cheaper to
  * let the transfer fail. */

@@ -8,8 +8,8 @@
 #include <stdint.h>
 
 #include "base/err.h"
-#include "base/file_tree.h"
-#include "base/manifest.h"
+#include "formats/file_tree.h"
+#include "formats/manifest.h"
 
 struct opts;
 

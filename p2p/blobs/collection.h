@@ -27,7 +27,7 @@
 
 #include "base/buf.h"
 #include "base/err.h"
-#include "base/manifest.h"
+#include "formats/manifest.h"
 
 /* All bytes lie in what was parsed; the arrays are owned. */
 struct collection {

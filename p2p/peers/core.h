@@ -14,7 +14,7 @@
 
 #include "crypto/key.h"
 #include "peers/lookup.h"
-#include "peers/members.h"
+#include "peers/membership/members.h"
 #include "peers/peer.h"
 #include "peers/peer_wire.h"
 #include "peers/records.h"

@@ -16,7 +16,7 @@
 
 #include "base/log.h"
 #include "peers/core_int.h"
-#include "peers/join.h"
+#include "peers/membership/join.h"
 #include "peers/peers_int.h"
 #include "quic/conn.h"
 #include "quic/stream.h"

@@ -31,7 +31,7 @@
 #include "base/loop.h"
 #include "base/map.h"
 #include "crypto/id.h"
-#include "peers/member_sync.h"
+#include "peers/membership/member_sync.h"
 #include "peers/peers.h"
 
 struct conn;

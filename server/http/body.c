@@ -5,7 +5,7 @@
 #include <string.h>
 #include <strings.h>
 
-#include "base/sparse_stream.h"
+#include "formats/sparse_stream.h"
 #include "server/http/body_spool.h"
 #include "server/http/digest.h"
 #include "server/http/reply.h"

@@ -15,7 +15,7 @@
 #include "base/log.h"
 #include "base/statefile.h"
 #include "base/text.h"
-#include "peers/member_checkpoint.h"
+#include "peers/membership/member_checkpoint.h"
 
 #define MAGIC "firn-cluster"
 #define APPEND_FROM_BYTES (64u << 10)

@@ -18,7 +18,7 @@
 #include <stdint.h>
 
 #include "base/err.h"
-#include "peers/join.h"
+#include "peers/membership/join.h"
 
 /* The state of the file after the latest save. All fields are private. If the struct is zeroed,
  * the next save replaces the file. */

@@ -3,7 +3,7 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "base/loop.h"
-#include "peers/member_checkpoint.h"
+#include "peers/membership/member_checkpoint.h"
 #include "server/node/node.h"
 
 #define CHECK_MS 1000

@@ -1,5 +1,5 @@
 /* Compacts the member list without an operator. This module gives the Raft voters to
- * peers/member_checkpoint.h, and saves and publishes the results.
+ * peers/membership/member_checkpoint.h, and saves and publishes the results.
  *
  * Thread: the loop. */
 #pragma once

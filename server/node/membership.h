@@ -12,7 +12,7 @@
 #include "crypto/hash.h"
 #include "crypto/id.h"
 #include "peers/core.h"
-#include "peers/join.h"
+#include "peers/membership/join.h"
 #include "server/node/acl.h"
 #include "server/node/cluster_file.h"
 #include "server/node/compaction.h"

@@ -16,7 +16,7 @@
 #include "base/text.h"
 #include "base/units.h"
 #include "base/workers.h"
-#include "peers/member_record.h"
+#include "peers/membership/member_record.h"
 #include "server/config/config.h"
 #include "server/node/node.h"
 

@@ -4,8 +4,8 @@
 #include <string.h>
 
 #include "base/loop.h"
+#include "peers/paths.h"
 #include "peers/peers.h"
-#include "peers/ways.h"
 #include "quic/endpoint.h"
 #include "relay/relay.h"
 #include "server/node/node.h"

@@ -1,10 +1,10 @@
-/* links: firn_base */
+/* links: firn_formats */
 /* The input is the body of a request or response of /blob-batch. A body that is
  * accepted is within the limits, and its items encode to the same bytes. */
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/batch.h"
+#include "formats/batch.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t len);
 

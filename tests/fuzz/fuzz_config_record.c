@@ -1,11 +1,11 @@
-/* links: firn_server_configs */
+/* links: firn_server_published */
 /* The keys of configurations and their values: each parser gets the complete input. An accepted
  * value survives being formatted and parsed again. */
 #include <stdlib.h>
 #include <string.h>
 
 #include "fuzz.h"
-#include "server/configs/record.h"
+#include "server/published/record.h"
 
 static struct slice slice_of(const char *text)
 {

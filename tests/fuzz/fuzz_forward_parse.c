@@ -4,8 +4,8 @@
  *
  * Input: the size of a piece (its highest bit: the request was HEAD), then the response. */
 #include "fuzz.h"
-#include "server/api/cluster/forward_parse.h"
-#include "server/api/cluster/forward_wire.h"
+#include "server/forward/forward_parse.h"
+#include "server/forward/forward_wire.h"
 
 static enum err collect(const uint8_t *bytes, size_t len, void *arg)
 {

@@ -8,8 +8,8 @@
 
 #include "mock_quic.inc.h"
 #include "real_node.inc.h"
-#include "server/api/cluster/forward_wire.h"
 #include "server/auth/tokens.h"
+#include "server/forward/forward_wire.h"
 
 static struct peer member = {
     .name = "peer", .state = PEER_CONNECTED, .is_member = true};

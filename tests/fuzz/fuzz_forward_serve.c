@@ -7,7 +7,7 @@
  * then the HTTP response. The caller's stream is also tried as a call of a service. */
 #include "mock_quic.inc.h"
 #include "real_node.inc.h"
-#include "server/api/cluster/forward_wire.h"
+#include "server/forward/forward_wire.h"
 
 #define INPUT_MAX 4096 /* fits into the buffer of a socket */
 

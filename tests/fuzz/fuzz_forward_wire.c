@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "server/api/cluster/forward_wire.h"
+#include "server/forward/forward_wire.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len);
 

@@ -4,7 +4,7 @@
  *
  * Input: the size of a piece (0: all), then the request. */
 #include "mock_quic.inc.h"
-#include "peers/join.h"
+#include "peers/membership/join.h"
 
 #define SECRET "the secret of the cluster"
 

@@ -5,7 +5,7 @@
  * Input: the size of a piece (0: all), then the response. */
 #include "base/text.h"
 #include "mock_quic.inc.h"
-#include "peers/join.h"
+#include "peers/membership/join.h"
 
 /* A malicious member can sign any record, which a fuzzer cannot. */
 MOCK(key_verify);

@@ -1,11 +1,11 @@
-/* links: firn_images */
+/* links: firn_formats firn_images */
 /* json_scan_byte() accepts what jansson accepts, and json_lines_convert() gives the same lines
  * however its input and output are cut into pieces. */
 #include <jansson.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/json_text.h"
+#include "formats/json_text.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len);
 

@@ -8,9 +8,9 @@
  * Input: frames. Signatures are not checked. */
 #include "base/feature_level.h"
 #include "fuzz.h"
-#include "peers/member_checkpoint.h"
-#include "peers/member_record.h"
-#include "peers/member_sync.h"
+#include "peers/membership/member_checkpoint.h"
+#include "peers/membership/member_record.h"
+#include "peers/membership/member_sync.h"
 
 MOCK(key_verify);
 enum err __wrap_key_verify(const struct node_id *id, const void *bytes,

@@ -4,8 +4,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "peers/join.h"
-#include "peers/members.h"
+#include "peers/membership/join.h"
+#include "peers/membership/members.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

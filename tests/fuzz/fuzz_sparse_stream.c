@@ -1,4 +1,4 @@
-/* links: firn_base */
+/* links: firn_formats */
 /* The input is used three times:
  *   - as a sparse body, whose records must not depend on how the body is cut;
  *   - as a media type with parameters;
@@ -7,7 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/sparse_stream.h"
+#include "formats/sparse_stream.h"
 
 #define CONTENT_MAX 65536
 

@@ -1,8 +1,8 @@
 /* links: firn_server_api */
 /* Times in query parameters and in collections. An accepted time is read back unchanged from
  * each form in which the API writes times. */
-#include "base/manifest.h"
 #include "base/moment.h"
+#include "formats/manifest.h"
 #include "fuzz.h"
 #include "server/api/docs/documents.h"
 

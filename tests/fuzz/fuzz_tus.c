@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "server/api/uploads/tus_metadata.h"
-#include "server/api/uploads/upload_record.h"
+#include "server/uploads/upload_record.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len);
 

@@ -14,18 +14,19 @@ from fnmatch import fnmatch
 
 # module: our modules that it may include besides itself
 LOW = {"base", "crypto"}
-P2P = {*LOW, "limits", "store", "quic", "discovery", "blobs", "gossip",
-       "transfers", "peers", "documents", "relay"}
+P2P = {*LOW, "formats", "limits", "store", "quic", "discovery", "blobs",
+       "gossip", "transfers", "peers", "documents", "relay"}
 NODE = {*P2P, "server/config", "server/auth", "server/node"}
 ARROWS: dict[str, set[str]] = {
     "base": set(),
+    "formats": {"base"},
     "crypto": {"base"},
     "limits": LOW,
     "store": LOW,
     "quic": LOW,
     "dht": LOW,
     "discovery": {*LOW, "dht"},
-    "blobs": {*LOW, "limits", "store", "quic"},
+    "blobs": {*LOW, "formats", "limits", "store", "quic"},
     "gossip": {*LOW, "quic"},
     "transfers": {*LOW, "limits", "store", "quic", "blobs"},
     "peers": {*LOW, "store", "quic", "discovery"},
@@ -44,18 +45,22 @@ ARROWS: dict[str, set[str]] = {
     "server/nbd": {*NODE, "images"},
     "server/import": {*NODE, "images", "raft", "server/kv", "server/origin"},
     "server/services": NODE,
-    "server/configs": {*NODE, "images", "raft", "server/kv"},
+    "server/published": {*NODE, "images", "raft", "server/kv"},
     "server/http": NODE,
     "server/daemon.h": {*NODE, "server/http"},  # the struct that handlers read
+    "server/forward": {*NODE, "server/http", "server/services", "server/api",
+                       "server/daemon.h"},
+    "server/uploads": {*NODE, "server/api"},
     "server/api": {*NODE, "images", "raft", "server/kv", "server/http",
                    "server/import", "server/origin", "unpack", "server/nbd",
                    "server/services", "server/logs", "server/daemon.h",
-                   "server/configs"},
+                   "server/published", "server/forward", "server/uploads"},
     "server": {*NODE, "images", "raft", "server/kv", "server/nat", "server/nbd",
                "server/http", "server/daemon.h", "server/api", "server/import",
-               "server/services", "server/logs", "server/configs"},
+               "server/services", "server/logs", "server/published",
+               "server/forward", "server/uploads"},
     "lib": NODE,
-    "cli": {*LOW, "store", "unpack"},  # store/backup.h: a directory, not a node
+    "cli": {*LOW, "formats", "store", "unpack"},  # store/backup.h: a directory, not a node
 }
 
 FOLDER_MAX_FILES = 35  # .c files; subfolders count separately
@@ -80,10 +85,11 @@ FOREIGN = [
     ("ares", r"p2p/discovery/"),
     ("yaml.h", r"server/config"),
     ("systemd/", r"server/[^/]*$"),
-    ("microhttpd.h", r"server/(http|api)/"),
+    ("microhttpd.h", r"server/(http|forward|api)/"),
     ("archive", r"server/api/"),
-    ("jansson.h", r"server/(configs|http|import|api)/|cli/|p2p/images/"),
-    ("fuse", r"cli/mount/"),
+    ("jansson.h",
+     r"server/(published|http|import|uploads|api)/|cli/|p2p/images/"),
+    ("fuse", r"cli/cmd/mount/"),
     ("ldns/", r"server/nat/"),
     ("miniupnpc/", r"server/nat/"),
     ("curl/", r"cli/|server/(nat|origin)/"),

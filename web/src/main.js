@@ -32,7 +32,7 @@ import { Keys } from './pages/keys.js';
 import { Limits } from './pages/limits.js';
 import { Log } from './pages/log.js';
 import { Login } from './pages/login.js';
-import { Nodes } from './pages/machines.js';
+import { Nodes } from './pages/nodes.js';
 import { ThisMachine } from './pages/node.js';
 import { Overview } from './pages/overview.js';
 import { Services } from './pages/services.js';

@@ -5,11 +5,11 @@
 #include <string.h>
 
 #include "base/clock.h"
-#include "server/api/cluster/forward.h"
 #include "server/api/routes.h"
 #include "server/auth/throttle.h"
 #include "server/auth/tokens.h"
 #include "server/auth/users.h"
+#include "server/forward/forward.h"
 #include "server/http/reply.h"
 #include "server/http/server.h"
 

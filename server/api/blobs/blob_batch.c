@@ -1,4 +1,4 @@
-/* /blob-batch: many small blobs in one request, in the format of base/batch.h.
+/* /blob-batch: many small blobs in one request, in the format of formats/batch.h.
  *
  *   POST  http  buffer the body, parse it, hash the items
  *         loop  evict cached files if necessary -> store the items with one flush
@@ -8,7 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/batch.h"
+#include "formats/batch.h"
 #include "server/api/blobs/blobs.h"
 #include "server/api/routes.h"
 #include "server/http/json.h"

@@ -18,8 +18,8 @@
 
 #include "base/clock.h"
 #include "base/loop.h"
-#include "base/sparse_stream.h"
 #include "crypto/tree.h"
+#include "formats/sparse_stream.h"
 #include "server/api/blobs/blob_reader.h"
 #include "server/daemon.h"
 #include "server/http/reply.h"

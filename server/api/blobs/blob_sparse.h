@@ -1,4 +1,4 @@
-/* A blob as a response in the sparse encoding (base/sparse_stream.h).
+/* A blob as a response in the sparse encoding (formats/sparse_stream.h).
  *
  * Thread: the HTTP thread of the call. */
 #pragma once

@@ -19,10 +19,10 @@
 #include "server/api/blobs/missing.h"
 #include "server/api/routes.h"
 #include "server/api/share.h"
-#include "server/configs/replicas.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
 #include "server/http/server.h"
+#include "server/published/replicas.h"
 #include "store/store.h"
 
 /* How long the members of the cluster have to answer. */

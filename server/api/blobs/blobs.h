@@ -9,7 +9,7 @@
 
 #include "base/buf.h"
 #include "base/err.h"
-#include "base/sparse_stream.h"
+#include "formats/sparse_stream.h"
 #include "server/http/call.h"
 #include "store/blob.h"
 #include "store/store.h"

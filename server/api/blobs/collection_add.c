@@ -18,9 +18,9 @@
 #include <string.h>
 
 #include "base/base64.h"
-#include "base/manifest.h"
 #include "blobs/blobs_limits.h"
 #include "crypto/hash.h"
+#include "formats/manifest.h"
 #include "server/api/blobs/blobs.h"
 #include "server/api/blobs/collection_parts.h"
 #include "server/api/routes.h"

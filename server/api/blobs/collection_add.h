@@ -7,8 +7,8 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-#include "base/manifest.h"
 #include "crypto/hash.h"
+#include "formats/manifest.h"
 #include "server/http/call.h"
 
 struct collection_body {

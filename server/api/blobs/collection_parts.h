@@ -6,8 +6,8 @@
 #include <stddef.h>
 
 #include "base/err.h"
-#include "base/manifest.h"
 #include "crypto/hash.h"
+#include "formats/manifest.h"
 #include "store/store.h"
 
 #define COLLECTION_PARTS_MAX 64 /* further folders get no part */

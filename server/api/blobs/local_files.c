@@ -8,7 +8,7 @@
 #include <stdio.h>
 #include <sys/stat.h>
 
-#include "base/sparse_stream.h"
+#include "formats/sparse_stream.h"
 #include "server/api/blobs/blob_reader.h"
 #include "server/api/blobs/blobs.h"
 #include "server/api/routes.h"

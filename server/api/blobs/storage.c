@@ -3,9 +3,9 @@
 
 #include "server/api/blobs/blobs.h"
 #include "server/api/routes.h"
-#include "server/api/uploads/resumable.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
+#include "server/uploads/resumable.h"
 #include "store/store.h"
 
 /* In each job, the parameters are above the dashed line and the results below it. */

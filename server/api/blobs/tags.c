@@ -10,9 +10,9 @@
 #include "images/leases.h"
 #include "server/api/blobs/blobs.h"
 #include "server/api/routes.h"
-#include "server/configs/replicas.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
+#include "server/published/replicas.h"
 #include "store/store.h"
 
 /* In each job the parameters stand above the line, the results below it. */

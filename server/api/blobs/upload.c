@@ -3,7 +3,7 @@
  *
  *     handle_upload (headers) -> take ... -> end
  *
- * The body is the content itself, or its sparse encoding (base/sparse_stream.h). A client
+ * The body is the content itself, or its sparse encoding (formats/sparse_stream.h). A client
  * on the same file system may send an empty body, and pass the descriptor of its file
  * (server/http/descriptors.h). The HTTP thread then reads that file in steps, and serves
  * its other connections in between.

@@ -18,7 +18,7 @@
 
 #include "base/buf.h"
 #include "base/err.h"
-#include "base/manifest.h"
+#include "formats/manifest.h"
 
 struct zip_writer {
     struct buf *out;      /* private, like all members */

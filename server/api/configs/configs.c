@@ -7,12 +7,12 @@
 #include "server/api/cluster/kv.h"
 #include "server/api/long_poll.h"
 #include "server/api/routes.h"
-#include "server/configs/replicas.h"
 #include "server/daemon.h"
 #include "server/http/items.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
 #include "server/kv/kv.h"
+#include "server/published/replicas.h"
 
 /* ---- jobs -----------------------------------------------------------------*/
 

@@ -6,8 +6,8 @@
 #include <jansson.h>
 #include <stdbool.h>
 
-#include "server/configs/configs.h"
 #include "server/http/call.h"
+#include "server/published/configs.h"
 
 struct configuration_job;
 typedef void config_found_fn(struct configuration_job *j,

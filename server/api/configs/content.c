@@ -2,16 +2,16 @@
  * with the files of the revision, so that a follower needs no access to other blobs. */
 #include <string.h>
 
-#include "base/batch.h"
+#include "formats/batch.h"
 #include "server/api/blobs/blobs.h"
 #include "server/api/blobs/collection_open.h"
 #include "server/api/configs/configs.h"
 #include "server/api/long_poll.h"
 #include "server/api/routes.h"
-#include "server/configs/fetches.h"
 #include "server/daemon.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
+#include "server/published/fetches.h"
 
 struct content_job {
     struct configuration_job config;

@@ -7,13 +7,13 @@
 #include "base/text.h"
 #include "server/api/configs/configs.h"
 #include "server/api/routes.h"
-#include "server/configs/key_walk.h"
-#include "server/configs/replicas.h"
 #include "server/daemon.h"
 #include "server/http/items.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
 #include "server/kv/kv.h"
+#include "server/published/key_walk.h"
+#include "server/published/replicas.h"
 
 #define PATHS_MAX 32 /* of one node, for one configuration */
 /* A report that differs only in the output of a command is stored at most this often. */

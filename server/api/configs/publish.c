@@ -17,10 +17,10 @@
 #include "server/api/folders/tar_upload.h"
 #include "server/api/long_poll.h"
 #include "server/api/routes.h"
-#include "server/configs/replicas.h"
 #include "server/daemon.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
+#include "server/published/replicas.h"
 
 #define DEFAULT_WAIT_MS 30000
 #define MESSAGE_RULE "the message must be one line of at most 200 bytes"

@@ -20,9 +20,9 @@
 #include <string.h>
 
 #include "base/base64.h"
-#include "base/entry_fields.h"
-#include "base/json_text.h"
 #include "base/text.h"
+#include "formats/entry_fields.h"
+#include "formats/json_text.h"
 #include "server/api/blobs/blobs.h"
 #include "server/api/docs/documents.h"
 #include "server/api/routes.h"

@@ -16,9 +16,9 @@
 #include "server/api/blobs/missing.h"
 #include "server/api/files/summarize.h"
 #include "server/api/routes.h"
-#include "server/configs/replicas.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
+#include "server/published/replicas.h"
 
 #define HASHES_MAX 100 /* of `hashes`, and of a page with holders */
 #define HOLDERS_MS 2000

@@ -4,8 +4,8 @@
 #include <string.h>
 
 #include "base/escape.h"
-#include "base/file_tree.h"
 #include "blobs/blobs_limits.h"
+#include "formats/file_tree.h"
 
 #define ITEMS_MAX (SEQUENCE_MAX_BYTES / HASH_SIZE - 1)
 

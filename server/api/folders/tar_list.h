@@ -9,8 +9,8 @@
 
 #include "base/buf.h"
 #include "base/err.h"
-#include "base/manifest.h"
 #include "crypto/hash.h"
+#include "formats/manifest.h"
 
 struct tar_member {
     struct manifest_entry entry; /* a `fault` is the reason for skipping it */

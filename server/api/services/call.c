@@ -5,8 +5,8 @@
 #include <string.h>
 
 #include "base/units.h"
-#include "server/api/cluster/forward.h"
 #include "server/api/routes.h"
+#include "server/forward/forward.h"
 #include "server/http/body.h"
 #include "server/http/reply.h"
 #include "server/services/service.h"

@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "peers/members.h"
+#include "peers/membership/members.h"
 #include "server/api/configs/configs.h"
 #include "server/api/status/events.h"
 #include "server/http/json.h"

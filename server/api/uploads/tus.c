@@ -22,12 +22,12 @@
 #include "server/api/blobs/blobs.h"
 #include "server/api/images/images.h"
 #include "server/api/routes.h"
-#include "server/api/uploads/resumable.h"
 #include "server/api/uploads/tus_metadata.h"
 #include "server/http/body.h"
 #include "server/http/items.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
+#include "server/uploads/resumable.h"
 
 #define PATCH_TYPE "application/offset+octet-stream"
 #define CREATOR_SIZE (HASH_TEXT_SIZE + ACCESS_NAME_SIZE + 16)

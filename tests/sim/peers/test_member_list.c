@@ -8,8 +8,8 @@
 #include <string.h>
 
 #include "base/feature_level.h"
-#include "peers/member_checkpoint.h"
-#include "peers/member_sync.h"
+#include "peers/membership/member_checkpoint.h"
+#include "peers/membership/member_sync.h"
 #include "test.h"
 
 #define NODES 300

@@ -4,8 +4,8 @@
 
 #include <string.h>
 
-#include "peers/member_record.h"
-#include "peers/members.h"
+#include "peers/membership/member_record.h"
+#include "peers/membership/members.h"
 #include "test.h"
 
 static inline struct key numbered_key(uint32_t number)

@@ -1,4 +1,4 @@
-#include "peers/join.h"
+#include "peers/membership/join.h"
 
 #include <stdio.h>
 #include <string.h>

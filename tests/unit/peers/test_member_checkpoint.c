@@ -1,8 +1,8 @@
-#include "peers/member_checkpoint.h"
+#include "peers/membership/member_checkpoint.h"
 
 #include "base/feature_level.h"
 #include "member_history.inc.h"
-#include "peers/member_sync.h"
+#include "peers/membership/member_sync.h"
 
 /* Node 0 is the founder, and nodes 0 to 2 are the first voters. */
 #define NODES 10

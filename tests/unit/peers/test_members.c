@@ -1,10 +1,10 @@
-#include "peers/members.h"
+#include "peers/membership/members.h"
 
 #include <string.h>
 
 #include "base/feature_level.h"
 #include "base/rng.h"
-#include "peers/member_record.h"
+#include "peers/membership/member_record.h"
 #include "test.h"
 
 /* Node 0 is the founder. */

@@ -10,7 +10,7 @@
 #include "../peers/member_history.inc.h"
 #include "base/feature_level.h"
 #include "base/io.h"
-#include "peers/member_checkpoint.h"
+#include "peers/membership/member_checkpoint.h"
 
 #define FOUNDER UINT32_MAX /* the number of its key */
 

@@ -1,4 +1,4 @@
-#include "server/api/cluster/forward_wire.h"
+#include "server/forward/forward_wire.h"
 
 #include <string.h>
 

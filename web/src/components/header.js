@@ -11,7 +11,7 @@ import {
 } from '../state/page.js';
 import { Advice, elementsOf, Icon, Logo, Menu } from './controls.js';
 import { LoginMenu } from './login.js';
-import { MachineMark, MachineMenu } from './machines.js';
+import { MachineMark, MachineMenu } from './nodes/nodes.js';
 import { Search } from './search.js';
 /** @import { MenuItem } from './controls.js' */
 

@@ -3,7 +3,7 @@ import { useRef, useState } from 'preact/hooks';
 import { html } from 'htm/preact';
 import { ago, duration, shortHash, visible } from '../lib/format.js';
 import { timeText } from '../lib/share.js';
-import { machines } from '../state/machines.js';
+import { machines } from '../state/nodes.js';
 import { now } from '../state/node.js';
 import { hrefOf } from '../state/page.js';
 import { nameOf } from '../state/peers.js';

@@ -4,7 +4,7 @@ import { html } from 'htm/preact';
 import { visible } from '../lib/format.js';
 import { isSetAtRunTime, settingText } from '../lib/limits.js';
 import { asProblem } from '../api/client.js';
-import { machines } from '../state/machines.js';
+import { machines } from '../state/nodes.js';
 import { node } from '../state/node.js';
 import { hrefOf, route, say } from '../state/page.js';
 import { changeSetting } from '../state/settings.js';

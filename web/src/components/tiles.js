@@ -4,7 +4,7 @@ import { html } from 'htm/preact';
 import { count, exact, numberText, rate, size } from '../lib/format.js';
 import { nodeCounts, storageUsage } from '../lib/verdict.js';
 import { lostAt } from '../state/events.js';
-import { expected } from '../state/machines.js';
+import { expected } from '../state/nodes.js';
 import { isOlderNode, node } from '../state/node.js';
 import { hrefOf, units } from '../state/page.js';
 import { storage } from '../state/storage.js';

@@ -2,14 +2,14 @@
 import { useEffect } from 'preact/hooks';
 import { html } from 'htm/preact';
 import { whyNot } from '../state/login.js';
-import { watchMachines } from '../state/machines.js';
+import { watchMachines } from '../state/nodes.js';
 import { hrefOf, route } from '../state/page.js';
 import { watchPeers } from '../state/peers.js';
-import { Audit } from '../components/access_audit.js';
-import { AddNode, Invitations } from '../components/access_invitations.js';
-import { Shares } from '../components/access_shares.js';
-import { CreateToken, Tokens } from '../components/access_tokens.js';
-import { AddUser, Users } from '../components/access_users.js';
+import { Audit } from '../components/access/access_audit.js';
+import { AddNode, Invitations } from '../components/access/access_invitations.js';
+import { Shares } from '../components/access/access_shares.js';
+import { CreateToken, Tokens } from '../components/access/access_tokens.js';
+import { AddUser, Users } from '../components/access/access_users.js';
 import { Card, Empty, Page, Tabs } from '../components/page.js';
 
 const tabs = [

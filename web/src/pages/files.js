@@ -11,7 +11,7 @@ import {
 } from '../state/blobs.js';
 import { usePaged } from '../state/lists.js';
 import { onEvents, useLoad } from '../state/loading.js';
-import { machines, watchMachines } from '../state/machines.js';
+import { machines, watchMachines } from '../state/nodes.js';
 import { isOlderNode, node, nodeProblem } from '../state/node.js';
 import { go, hrefOf, route } from '../state/page.js';
 import { storage, watchStorage } from '../state/storage.js';
@@ -19,10 +19,10 @@ import { arrived, nameOnItsWay } from '../state/transfers.js';
 import {
   Bar, Button, Command, CopyButton, Icon, Menu, Pager, SortHead, withText,
 } from '../components/controls.js';
-import { ActionButton, actionsOf } from '../components/file_actions.js';
-import { FileBrowser } from '../components/file_browser.js';
-import { FileDrawer } from '../components/file_drawer.js';
-import { UnfinishedUploads } from '../components/file_unfinished.js';
+import { ActionButton, actionsOf } from '../components/files/file_actions.js';
+import { FileBrowser } from '../components/files/file_browser.js';
+import { FileDrawer } from '../components/files/file_drawer.js';
+import { UnfinishedUploads } from '../components/files/file_unfinished.js';
 import { FilterField, nodeName, OlderNode, When } from '../components/lists.js';
 import { Card, Empty, Page, Pending } from '../components/page.js';
 import { UploadButtons, UploadList } from '../components/uploads.js';

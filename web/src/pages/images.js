@@ -8,9 +8,9 @@ import { call } from '../api/client.js';
 import { curl, routes } from '../api/routes.js';
 import { hrefOf, route } from '../state/page.js';
 import { Button, Command, CopyButton, withText } from '../components/controls.js';
-import { addImage, Additions, useAdditions } from '../components/image_add.js';
-import { ImagePage, replicaBadge, useImages, usersText } from '../components/image_page.js';
-import { Rollout } from '../components/image_rollout.js';
+import { addImage, Additions, useAdditions } from '../components/images/image_add.js';
+import { ImagePage, replicaBadge, useImages, usersText } from '../components/images/image_page.js';
+import { Rollout } from '../components/images/image_rollout.js';
 import { Card, Empty, Page, Pending, Table, useFocusAfterLink } from '../components/page.js';
 
 /** @typedef {{ latest: Rest.Image, versions: Rest.Image[] }} Row */

@@ -9,7 +9,7 @@ import {
   valueOf, whyNotKey, whyNoWrite,
 } from '../state/keys.js';
 import { whyNot } from '../state/login.js';
-import { machines, watchMachines } from '../state/machines.js';
+import { machines, watchMachines } from '../state/nodes.js';
 import { go, hrefOf, route, say } from '../state/page.js';
 import { Button, Command, confirmLoss, Field, Pager, withText } from '../components/controls.js';
 import { KeyList, KeysPage } from '../components/key_list.js';

@@ -8,7 +8,7 @@ import { asProblem, call } from '../api/client.js';
 import { curl, routes } from '../api/routes.js';
 import { useLoad } from '../state/loading.js';
 import { whyNotForward } from '../state/login.js';
-import { machines, watchMachines } from '../state/machines.js';
+import { machines, watchMachines } from '../state/nodes.js';
 import { isOlderNode, node } from '../state/node.js';
 import { hrefOf, route } from '../state/page.js';
 import { watchPeers, withNames } from '../state/peers.js';

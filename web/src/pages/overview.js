@@ -9,7 +9,7 @@ import { summaryOf, issuesOf } from '../lib/verdict.js';
 import { lostAt } from '../state/events.js';
 import { useLoad } from '../state/loading.js';
 import { whyNot } from '../state/login.js';
-import { expected, machines, watchMachines } from '../state/machines.js';
+import { expected, machines, watchMachines } from '../state/nodes.js';
 import {
   healthProblem, isOlderNode, loadNode, node, nodeProblem, now, parts, switchP2p, watchHealth,
   watchNode,

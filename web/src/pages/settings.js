@@ -4,7 +4,7 @@ import { html } from 'htm/preact';
 import { visible } from '../lib/format.js';
 import { isSetAtRunTime, settingText } from '../lib/limits.js';
 import { curl, routes } from '../api/routes.js';
-import { watchMachines } from '../state/machines.js';
+import { watchMachines } from '../state/nodes.js';
 import { node } from '../state/node.js';
 import { hrefOf } from '../state/page.js';
 import { isChanged, isShareable, useSettings } from '../state/settings.js';

@@ -6,7 +6,7 @@ import { docsChanged } from './documents.js';
 import { connection, logEvent, lostAt, startEvents } from './events.js';
 import { eventListeners } from './loading.js';
 import { loadSession, wantedLogin } from './login.js';
-import { machinesChanged } from './machines.js';
+import { machinesChanged } from './nodes.js';
 import { healthChanged, loadNode, node, nodeChanged, nodeProblem } from './node.js';
 import { discoveryChanged, peersChanged } from './peers.js';
 import { storageChanged } from './storage.js';

@@ -5,7 +5,7 @@ import { routes } from '../api/routes.js';
 import { shortHash, visible } from '../lib/format.js';
 import { poll } from './loading.js';
 import { whyNot } from './login.js';
-import { machines } from './machines.js';
+import { machines } from './nodes.js';
 import { node } from './node.js';
 import { idOn } from './page.js';
 import { isMissed, peers } from './peers.js';

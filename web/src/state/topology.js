@@ -5,7 +5,7 @@ import { asProblem, call } from '../api/client.js';
 import { routes } from '../api/routes.js';
 import { expireGraph, hasGhosts, newGraph, updateGraph, withMembers } from '../lib/graph.js';
 import { poll } from './loading.js';
-import { hasMemberList, machines, readMachines } from './machines.js';
+import { hasMemberList, machines, readMachines } from './nodes.js';
 import { isMissed, peers } from './peers.js';
 /** @import { Signal } from '@preact/signals' */
 /** @import { Problem } from '../api/client.js' */

@@ -1,0 +1,145 @@
+/* The JSON items are not kept, because they take five times the memory. */
+#include "cli/client/get_list.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "base/base64.h"
+#include "base/holes.h"
+#include "cli/util/cli.h"
+#include "crypto/tree.h"
+#include "formats/file_tree.h"
+
+#define PIECE_SIZE ((size_t)256 * 1024)
+
+static void free_slice(const struct slice *s)
+{
+    if (s->len > 0)
+        free((void *)(uintptr_t)s->ptr);
+}
+
+void file_list_clear(struct file_list *l)
+{
+    for (size_t i = 0; i < l->len; i++) {
+        free_slice(&l->entries[i].path);
+        free_slice(&l->entries[i].target);
+    }
+    free(l->entries);
+    free(l->blobs);
+    *l = (struct file_list){0};
+}
+
+/* Copy the field `key` or, failing that, decode the field `key_b64`. The result is
+ * allocated unless it is empty. Returns false if out of memory. */
+static bool read_bytes(const json_t *v, const char *key, const char *key_b64,
+                       struct slice *out)
+{
+    const json_t *text = json_object_get(v, key);
+    bool is_text = json_is_string(text);
+    uint8_t *bytes;
+    size_t len;
+
+    *out = (struct slice){(const uint8_t *)"", 0};
+    if (!is_text)
+        text = json_object_get(v, key_b64);
+    len = json_string_length(text);
+    if (len == 0)
+        return true;
+    bytes = malloc(len + 3);
+    if (bytes == NULL)
+        return false;
+    if (is_text)
+        memcpy(bytes, json_string_value(text), len);
+    else if (base64_parse(json_string_value(text), len, bytes, &len) != ERR_OK)
+        len = 0;
+    if (len > 0)
+        *out = (struct slice){bytes, len};
+    else
+        free(bytes);
+    return true;
+}
+
+static bool grow_list(struct file_list *l)
+{
+    size_t cap = l->cap > 0 ? l->cap * 2 : 64;
+    void *grown = reallocarray(l->entries, cap, sizeof *l->entries);
+
+    if (grown == NULL)
+        return false;
+    l->entries = grown;
+    grown = reallocarray(l->blobs, cap, sizeof *l->blobs);
+    if (grown == NULL)
+        return false;
+    l->blobs = grown;
+    l->cap = cap;
+    return true;
+}
+
+enum err file_list_add(const json_t *item, void *arg)
+{
+    struct file_list *l = arg;
+    const char *kind = api_str(item, "kind"), *mode = api_str(item, "mode");
+    bool is_folder = strcmp(kind, "folder") == 0;
+    struct manifest_entry *entry;
+    struct listed_blob *blob;
+
+    if (l->len == l->cap && !grow_list(l))
+        return ERR_NOMEM;
+    blob = &l->blobs[l->len];
+    entry = &l->entries[l->len++];
+    *entry = (struct manifest_entry){0};
+    entry->kind = is_folder                   ? MANIFEST_FOLDER
+                  : strcmp(kind, "link") == 0 ? MANIFEST_LINK
+                                              : MANIFEST_FILE;
+    entry->mode = *mode != '\0' ? (unsigned)strtoul(mode, NULL, 8) & 0777
+                  : is_folder   ? MANIFEST_FOLDER_MODE
+                                : MANIFEST_FILE_MODE;
+    entry->size = entry->kind == MANIFEST_FILE
+                      ? api_u64(item, "size", TREE_SIZE_UNKNOWN)
+                      : 0;
+    entry->mtime = manifest_time_parse(api_str(item, "mtime"));
+    snprintf(blob->hash, sizeof blob->hash, "%s", api_str(item, "hash"));
+    blob->space = api_u64(item, "space_needed", entry->size);
+    blob->is_held = json_is_true(json_object_get(item, "held"));
+    l->files += entry->kind == MANIFEST_FILE;
+    return read_bytes(item, "path", "path_b64", &entry->path) &&
+                   read_bytes(item, "target", "target_b64", &entry->target)
+               ? ERR_OK
+               : ERR_NOMEM;
+}
+
+enum err file_hash(int fd, int copy_fd, char hash[static HASH_TEXT_SIZE],
+                   uint64_t *size)
+{
+    uint8_t *piece = malloc(PIECE_SIZE);
+    struct hasher h;
+    struct hash root;
+    uint64_t done = 0;
+    ssize_t n;
+    enum err e = piece != NULL ? ERR_OK : ERR_NOMEM;
+
+    hasher_init(&h, NULL, NULL);
+    while (e == ERR_OK && (n = read(fd, piece, PIECE_SIZE)) != 0) {
+        if (interrupt_seen() || n < 0) {
+            e = interrupt_seen() ? ERR_CANCELLED : ERR_IO;
+            break;
+        }
+        e = hasher_feed(&h, piece, (size_t)n);
+        if (e == ERR_OK && copy_fd >= 0)
+            e = holes_write_at(copy_fd, piece, (size_t)n, done);
+        done += (uint64_t)n;
+    }
+    free(piece);
+    if (e == ERR_OK && copy_fd >= 0 && ftruncate(copy_fd, (off_t)done) != 0)
+        e = err_from_errno(errno);
+    if (e == ERR_OK)
+        e = hasher_finish(&h, &root);
+    if (e == ERR_OK) {
+        hash_format(&root, hash);
+        *size = done;
+    }
+    return e;
+}

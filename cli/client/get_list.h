@@ -1,0 +1,37 @@
+/* The entries of a collection, as `firn get` reads them from the node.
+ *
+ * Thread: main; any thread may read a finished list. */
+#pragma once
+
+#include <jansson.h>
+#include <stdbool.h>
+#include <stddef.h>
+
+#include "base/err.h"
+#include "crypto/hash.h"
+#include "formats/manifest.h"
+
+struct listed_blob {
+    char hash[HASH_TEXT_SIZE]; /* "" if the entry is not a file */
+    uint64_t space; /* bytes on disk, as a lower bound; or TREE_SIZE_UNKNOWN */
+    bool is_held;   /* the node had the complete blob */
+};
+
+/* A list starts zeroed. */
+struct file_list {
+    struct manifest_entry *entries; /* the list owns their paths and targets */
+    struct listed_blob *blobs;      /* per entry */
+    size_t len, cap;
+    size_t files;
+};
+
+/* Append an item of GET /collections/{hash} to the struct file_list `arg`. This is
+ * a pages_fn. ERR_NOMEM */
+ERR_RESULT enum err file_list_add(const json_t *item, void *arg);
+void file_list_clear(struct file_list *l);
+
+/* Read `fd` to its end, for a comparison with an entry. Unless `copy_fd` is -1, the bytes are also
+ * written to that empty file, with holes. Errors: ERR_IO, ERR_NO_SPACE, ERR_NOMEM, and
+ * ERR_CANCELLED after interrupt_seen(). Thread: any. */
+ERR_RESULT enum err file_hash(int fd, int copy_fd,
+                              char hash[static HASH_TEXT_SIZE], uint64_t *size);

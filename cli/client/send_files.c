@@ -1,0 +1,352 @@
+/* Small files are uploaded in batches, which share a request and a flush. Each
+ * other file has a request of its own. So has a small file after any problem with
+ * it or its batch, so that one piece of code reports all errors.
+ *
+ * A file that the node has can be skipped, but hashing it first costs time. Files
+ * are therefore hashed first only while enough of them are found on the node, as
+ * is typical after an interruption. */
+#include "cli/client/send_files.h"
+
+#include <fcntl.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "cli/client/blob_batch.h"
+#include "cli/client/upload.h"
+#include "cli/cmd/get.h"
+#include "cli/util/infile.h"
+#include "cli/util/pool.h"
+#include "cli/util/tree_read.h"
+#include "crypto/tree.h"
+
+enum {
+    MISSES_MAX = 32, /* tolerated excess of misses over hits */
+    PIECE_SIZE = 256 * 1024,
+    BATCH_BYTES = 2 << 20,
+    BATCH_CONNECTIONS = 4, /* enough to read, hash and flush at the same time */
+};
+
+#define LARGE_FILE                                                             \
+    (UINT64_C(64) << 20) /* hashed first if the node may have it */
+
+/* The first jobs upload the large files, and the remaining jobs the batches. */
+struct file_sender {
+    const struct sent_files *sent;
+    size_t *large; /* indexes of entries, like `small` */
+    size_t large_len;
+    size_t *small;
+    size_t
+        *batches; /* batch i is small[batches[i]] up to small[batches[i + 1]] */
+    size_t batches_len;
+    atomic_size_t found;  /* hashed files that the node had */
+    atomic_size_t missed; /* hashed files that the node lacked */
+};
+
+static bool expects_hits(struct file_sender *s)
+{
+    return atomic_load(&s->missed) <= atomic_load(&s->found) + MISSES_MAX;
+}
+
+/* ---- one file ---- */
+
+struct file_reader {
+    struct infile file;
+    struct pool_worker *worker;
+};
+
+/* Hash the file, then rewind it for the upload. */
+static enum err hash_file(struct file_reader *r,
+                          char out[static HASH_TEXT_SIZE])
+{
+    uint8_t *piece = malloc(PIECE_SIZE);
+    struct hasher h;
+    struct hash root;
+    size_t len = 1;
+    enum err e = piece != NULL ? ERR_OK : ERR_NOMEM;
+
+    hasher_init(&h, NULL, NULL);
+    while (e == ERR_OK && len > 0) {
+        e = atomic_load(r->worker->stop) || interrupt_seen()
+                ? ERR_CANCELLED
+                : infile_read(&r->file, piece, PIECE_SIZE, &len);
+        if (e == ERR_OK && len > 0)
+            e = hasher_feed(&h, piece, len);
+    }
+    if (e == ERR_OK)
+        e = hasher_finish(&h, &root);
+    if (e == ERR_OK)
+        hash_format(&root, out);
+    free(piece);
+    r->file.done = 0;
+    if (e == ERR_OK && lseek(r->file.fd, 0, SEEK_SET) != 0)
+        e = ERR_IO;
+    return e;
+}
+
+static enum err find_file(struct file_sender *s, struct file_reader *r,
+                          size_t entry, bool *found, struct errmsg *em)
+{
+    enum err e;
+
+    *found = false;
+    if (r->file.size == HTTP_SIZE_UNKNOWN ||
+        (r->file.size < LARGE_FILE
+             ? !expects_hits(s)
+             : !upload_may_be_needless(&r->worker->cli, &r->file)))
+        return ERR_OK;
+    e = hash_file(r, s->sent->hashes[entry]);
+    if (e == ERR_OK)
+        e = fetch_is_held(&r->worker->cli, s->sent->hashes[entry], found, em);
+    if (e == ERR_OK)
+        atomic_fetch_add(*found ? &s->found : &s->missed, 1);
+    return e;
+}
+
+static enum err put_file(struct file_sender *s, struct file_reader *r,
+                         size_t entry, struct errmsg *em)
+{
+    struct http_reply reply;
+    json_t *v = NULL;
+    enum err e;
+
+    r->file.count = r->worker->done;
+    r->file.stop = r->worker->stop;
+    e = upload_blob(&r->worker->cli, &r->file, "/api/v1/blobs?keep=cache",
+                    &reply, em);
+    if (e == ERR_OK)
+        e = api_problem(&reply, em);
+    if (e == ERR_OK)
+        e = api_parse(&reply, &v, em);
+    if (e == ERR_OK)
+        snprintf(s->sent->hashes[entry], HASH_TEXT_SIZE, "%s",
+                 api_str(v, "hash"));
+    json_decref(v);
+    http_reply_clear(&reply);
+    return e;
+}
+
+static enum err send_file(struct pool_worker *w, struct file_sender *s,
+                          size_t entry, struct errmsg *em)
+{
+    const char *source = s->sent->list->sources[entry];
+    struct file_reader r = {.worker = w};
+    bool found = false;
+    enum err e = infile_open(&r.file, source, em);
+
+    r.file.is_unreadable = e != ERR_OK;
+    if (e == ERR_OK)
+        e = find_file(s, &r, entry, &found, em);
+    if (e == ERR_OK && found)
+        atomic_fetch_add(w->done, r.file.size);
+    else if (e == ERR_OK)
+        e = put_file(s, &r, entry, em);
+    infile_close(&r.file);
+    s->sent->failures[entry] = r.file.is_unreadable ? e : ERR_OK;
+    if (r.file.is_unreadable && s->sent->skips_unreadable) {
+        err_set(em, "%s", "");
+        return ERR_OK;
+    }
+    if (r.file.is_unreadable)
+        err_set(em,
+                "%s\nTo continue without it, add --skip-unreadable or "
+                "--exclude PATTERN.",
+                em->text);
+    return cli_result(e, em, "%s", source);
+}
+
+/* ---- a batch of small files ---- */
+
+struct send_batch {
+    struct file_sender *sender;
+    struct pool_worker *worker;
+    struct buf body;
+    size_t entries[BATCH_PUT_MAX]; /* of the items in `body` */
+    size_t len;
+};
+
+static size_t size_of(const struct file_sender *s, size_t entry)
+{
+    return (size_t)s->sent->list->entries[entry].size;
+}
+
+/* Append a file to the body. Returns false if the file cannot be read or does not
+ * have the listed size, which one spare byte reveals. */
+static bool append_file(struct send_batch *b, size_t entry)
+{
+    size_t size = size_of(b->sender, entry), before = b->body.len;
+    int fd = open(b->sender->sent->list->sources[entry], O_RDONLY | O_CLOEXEC);
+    bool ok = fd >= 0 &&
+              batch_add_head(&b->body, BATCH_CONTENT, size) == ERR_OK &&
+              buf_reserve(&b->body, size + 1) == ERR_OK &&
+              read(fd, b->body.ptr + b->body.len, size + 1) == (ssize_t)size;
+
+    if (fd >= 0)
+        close(fd);
+    b->body.len = ok ? b->body.len + size : before;
+    if (ok) {
+        b->entries[b->len++] = entry;
+        b->sender->sent->failures[entry] = ERR_OK;
+    }
+    return ok;
+}
+
+/* Hash the files, and set `is_held` for those that the node has. After an error,
+ * the remaining files are uploaded. */
+static void find_batch(struct send_batch *b, bool *is_held)
+{
+    struct file_sender *s = b->sender;
+    const uint8_t *at = b->body.ptr;
+
+    for (size_t i = 0; i < b->len && expects_hits(s);) {
+        struct blob_batch query = {.omits_content = true};
+        struct errmsg ignored = {0};
+        enum err e;
+
+        for (; query.len < BATCH_GET_MAX && i + query.len < b->len;
+             query.len++) {
+            size_t entry = b->entries[i + query.len];
+            struct hash h;
+
+            hash_bytes(at + BATCH_HEAD_SIZE, size_of(s, entry), &h);
+            hash_format(&h, s->sent->hashes[entry]);
+            query.hashes[query.len] = s->sent->hashes[entry];
+            at += BATCH_HEAD_SIZE + size_of(s, entry);
+        }
+        e = blob_batch_get(&b->worker->cli, &query, b->worker->stop, &ignored);
+        http_reply_clear(&query.reply);
+        if (e != ERR_OK)
+            return;
+        for (size_t k = 0; k < query.items_len; k++) {
+            is_held[i + k] = query.items[k].kind == BATCH_OMITTED;
+            atomic_fetch_add(is_held[i + k] ? &s->found : &s->missed, 1);
+        }
+        i += query.len;
+    }
+}
+
+/* Remove the files that the node has from the batch. */
+static void drop_held(struct send_batch *b)
+{
+    bool is_held[BATCH_PUT_MAX] = {0};
+    size_t len = 0, from = 0, to = 0;
+
+    find_batch(b, is_held);
+    for (size_t i = 0; i < b->len; i++) {
+        size_t size = size_of(b->sender, b->entries[i]);
+
+        if (is_held[i]) {
+            atomic_fetch_add(b->worker->done, size);
+        } else {
+            if (to != from)
+                memmove(b->body.ptr + to, b->body.ptr + from,
+                        BATCH_HEAD_SIZE + size);
+            to += BATCH_HEAD_SIZE + size;
+            b->entries[len++] = b->entries[i];
+        }
+        from += BATCH_HEAD_SIZE + size;
+    }
+    b->len = len;
+    b->body.len = to;
+}
+
+static enum err put_batch(struct send_batch *b, struct errmsg *em)
+{
+    struct pool_worker *w = b->worker;
+    char *hashes[BATCH_PUT_MAX];
+    enum err e;
+
+    for (size_t i = 0; i < b->len; i++)
+        hashes[i] = b->sender->sent->hashes[b->entries[i]];
+    e = blob_batch_put(&w->cli, &b->body, hashes, b->len, w->stop, em);
+    if (e == ERR_OK)
+        atomic_fetch_add(w->done, b->body.len - b->len * BATCH_HEAD_SIZE);
+    if (e == ERR_OK || e == ERR_CANCELLED || e == ERR_TIMEOUT)
+        return e;
+    err_set(em, "%s", "");
+    e = ERR_OK;
+    for (size_t i = 0; e == ERR_OK && i < b->len; i++)
+        e = send_file(w, b->sender, b->entries[i], em);
+    return e;
+}
+
+static enum err send_batch(struct pool_worker *w, struct file_sender *s,
+                           size_t i, struct errmsg *em)
+{
+    struct send_batch b = {.sender = s, .worker = w};
+    enum err e;
+
+    buf_init(&b.body, BATCH_BODY_MAX);
+    e = buf_reserve(&b.body, BATCH_BYTES + 1);
+    for (size_t k = s->batches[i]; e == ERR_OK && k < s->batches[i + 1]; k++)
+        if (!append_file(&b, s->small[k]))
+            e = send_file(w, s, s->small[k], em);
+    if (e == ERR_OK)
+        drop_held(&b);
+    if (e == ERR_OK && b.len > 0)
+        e = put_batch(&b, em);
+    buf_clear(&b.body);
+    return e;
+}
+
+/* ---- all files ---- */
+
+static void plan_jobs(struct file_sender *s, bool has_batches)
+{
+    const struct tree_list *l = s->sent->list;
+    size_t len = 0, bytes = 0;
+
+    for (size_t i = 0; i < l->len; i++) {
+        if (l->entries[i].kind != MANIFEST_FILE)
+            continue;
+        if (!has_batches || l->entries[i].size > BATCH_BLOB_MAX) {
+            s->large[s->large_len++] = i;
+            continue;
+        }
+        bytes += BATCH_HEAD_SIZE + size_of(s, i);
+        if (len == 0 || bytes > BATCH_BYTES ||
+            len - s->batches[s->batches_len - 1] == BATCH_PUT_MAX) {
+            s->batches[s->batches_len++] = len;
+            bytes = BATCH_HEAD_SIZE + size_of(s, i);
+        }
+        s->small[len++] = i;
+    }
+    s->batches[s->batches_len] = len;
+}
+
+static enum err run_send_job(struct pool_worker *w, void *arg, size_t i,
+                             struct errmsg *em)
+{
+    struct file_sender *s = arg;
+
+    return i < s->large_len ? send_file(w, s, s->large[i], em)
+                            : send_batch(w, s, i - s->large_len, em);
+}
+
+enum err send_files(struct cli *c, const struct sent_files *sent,
+                    const char *label, struct errmsg *em)
+{
+    size_t files = sent->list->files;
+    struct file_sender s = {.sent = sent,
+                            .large = calloc(files + 1, sizeof *s.large),
+                            .small = calloc(files + 1, sizeof *s.small),
+                            .batches = calloc(files + 1, sizeof *s.batches)};
+    struct pool_config config = {.fn = run_send_job,
+                                 .arg = &s,
+                                 .label = label,
+                                 .total = sent->list->bytes};
+    enum err e = ERR_NOMEM;
+
+    if (s.large != NULL && s.small != NULL && s.batches != NULL) {
+        plan_jobs(&s, files > 1 && blob_batch_is_supported(c));
+        config.len = s.large_len + s.batches_len;
+        if (s.large_len < BATCH_CONNECTIONS)
+            config.connections = BATCH_CONNECTIONS;
+        e = pool_run(c, &config, em);
+    }
+    free(s.large);
+    free(s.small);
+    free(s.batches);
+    return e;
+}

@@ -1,0 +1,495 @@
+/* firn passwd, login, logout and user. */
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <termios.h>
+#include <unistd.h>
+
+#include "base/addr.h"
+#include "cli/client/logins.h"
+#include "cli/cmd/access/login.h"
+#include "cli/commands.h"
+#include "cli/util/cli.h"
+#include "cli/util/opts.h"
+#include "cli/util/table.h"
+
+#define SESSION_PATH "/api/v1/session"
+#define USERS_PATH "/api/v1/users"
+#define TEXT_SIZE 258 /* a password of 256 bytes, its line end, the NUL */
+
+/* ---- passwords ----------------------------------------------------------*/
+
+/* Reads a line of standard input, without echo on a terminal. */
+static enum err read_secret(const char *prompt, char out[static TEXT_SIZE],
+                            struct errmsg *em)
+{
+    struct termios before, silent;
+    bool is_tty = tcgetattr(STDIN_FILENO, &before) == 0;
+    const char *got;
+
+    if (is_tty) {
+        silent = before;
+        silent.c_lflag &= ~(tcflag_t)ECHO;
+        tcsetattr(STDIN_FILENO, TCSAFLUSH, &silent);
+        fputs(prompt, stderr);
+        fflush(stderr);
+    }
+    got = fgets(out, TEXT_SIZE, stdin);
+    if (is_tty) {
+        tcsetattr(STDIN_FILENO, TCSAFLUSH, &before);
+        fputc('\n', stderr);
+    }
+    if (interrupt_seen())
+        return ERR_CANCELLED;
+    if (got == NULL || *out == '\n' || strchr(out, '\n') == NULL) {
+        err_set(
+            em,
+            got == NULL || *out == '\n'
+                ? "no password was given"
+                : "the password is too long, or does not end with a newline");
+        return ERR_INVALID;
+    }
+    out[strcspn(out, "\r\n")] = '\0';
+    return ERR_OK;
+}
+
+static enum err read_new_password(const char *user, char out[static TEXT_SIZE],
+                                  struct errmsg *em)
+{
+    char again[TEXT_SIZE], prompt[80];
+    enum err e;
+
+    snprintf(prompt, sizeof prompt, "New password for %.40s: ", user);
+    e = read_secret(prompt, out, em);
+    if (e != ERR_OK || !isatty(STDIN_FILENO))
+        return e;
+    e = read_secret("Repeat the password: ", again, em);
+    if (e == ERR_OK && strcmp(out, again) != 0) {
+        err_set(em, "the passwords differ; nothing was changed");
+        e = ERR_INVALID;
+    }
+    explicit_bzero(again, sizeof again);
+    return e;
+}
+
+/* Applies the node's rule before the user types a password twice. If the
+ * node refuses this request, the request that sets the password reports the reason. */
+static enum err check_may_set_password(struct cli *c, struct errmsg *em)
+{
+    json_t *session = NULL;
+    bool is_first, is_refused;
+    const char *kind;
+    enum err e = api_call(c, "GET", SESSION_PATH, NULL, &session, em);
+
+    if (e != ERR_OK)
+        return e == ERR_UNREACHABLE || e == ERR_CANCELLED ? e : ERR_OK;
+    kind = api_str(session, "kind");
+    is_first = strcmp(api_str(session, "login"), "password") != 0;
+    is_refused = strcmp(kind, "local") == 0 || strcmp(kind, "nobody") == 0 ||
+                 (is_first && strcmp(kind, "token") == 0);
+    json_decref(session);
+    if (!is_refused)
+        return ERR_OK;
+    if (is_first)
+        err_set(em, "Setting the first password needs root or the account that "
+                    "runs the node.\n"
+                    "Run `sudo firn passwd` on the node's machine.\n"
+                    "If the node has its own data_dir, set FIRN_DATA_DIR to "
+                    "that directory.");
+    else
+        err_set(em,
+                "Changing a password needs root or a login.\nRun `sudo firn "
+                "passwd` on the node's machine, or `firn login` first.\n"
+                "If the node has its own data_dir, set FIRN_DATA_DIR to that "
+                "directory.");
+    return ERR_REFUSED;
+}
+
+enum err password_set(struct cli *c, const char *user, const char *role,
+                      struct errmsg *em)
+{
+    struct thing t = {.method = "PUT", .prefix = USERS_PATH "/", .name = user};
+    char password[TEXT_SIZE];
+    json_t *body;
+    enum err e = read_new_password(user, password, em);
+
+    if (e != ERR_OK)
+        return e;
+    body = json_pack("{s:s}", "password", password);
+    explicit_bzero(password, sizeof password);
+    if (body == NULL) {
+        err_set(em, "the password is not UTF-8");
+        return ERR_INVALID;
+    }
+    if (role != NULL)
+        json_object_set_new(body, "role", json_string(role));
+    e = thing_call(c, &t, body, NULL, em);
+    json_decref(body);
+    return e;
+}
+
+static enum err cmd_passwd(struct cli *c, const struct opts *o,
+                           struct errmsg *em)
+{
+    const char *user = opts_args(o) > 0 ? opts_arg(o, 0) : "admin";
+    enum err e;
+
+    http_prefer_socket(c->http);
+    e = check_may_set_password(c, em);
+    if (e == ERR_OK)
+        e = password_set(c, user, opts_value(o, "role"), em);
+    if (e == ERR_OK)
+        cli_note(c, "This node now requires a login. Log in with a browser or "
+                    "with\n`firn login URL`. Tokens stay valid; "
+                    "`firn token ls` lists them.");
+    return e;
+}
+
+/* ---- login --------------------------------------------------------------*/
+
+/* Compares the node's fingerprint with --fingerprint, or asks the user to
+ * confirm it. */
+static enum err confirm_pin(struct cli *c, const struct opts *o,
+                            const char *pin, struct errmsg *em)
+{
+    const char *expected = opts_value(o, "fingerprint");
+    char answer[16] = "";
+
+    if (expected != NULL && strcmp(expected, pin) == 0)
+        return ERR_OK;
+    if (expected != NULL) {
+        err_set(em, "another node is at %s; its fingerprint is %s",
+                http_base(c->http), pin);
+        return ERR_AUTH;
+    }
+    fprintf(
+        stderr,
+        "No trusted authority signed the certificate of %s. Its fingerprint is:"
+        "\n\n  %s\n\n",
+        http_base(c->http), pin);
+    if (isatty(STDIN_FILENO)) {
+        fputs("Does `sudo firn remote status` on the node print the same "
+              "fingerprint? [y/N] ",
+              stderr);
+        if (fgets(answer, sizeof answer, stdin) != NULL &&
+            (*answer == 'y' || *answer == 'Y'))
+            return ERR_OK;
+        err_set(em, "The login was cancelled, and no password was sent.");
+        return ERR_CANCELLED;
+    }
+    err_set(
+        em,
+        "Compare the fingerprint with `sudo firn remote status` on the node, "
+        "then pass it with --fingerprint.");
+    return ERR_AUTH;
+}
+
+/* Only the request for the fingerprint accepts any certificate. For all
+ * later requests, libcurl checks the certificate against that fingerprint. */
+static enum err pin_node(struct cli *c, const struct opts *o,
+                         char pin[static 64], struct errmsg *em)
+{
+    struct http_login *login = http_login(c->http);
+    json_t *session = NULL;
+    enum err e;
+
+    snprintf(login->pin, sizeof login->pin, LOGIN_ANY_PIN);
+    e = api_call(c, "GET", SESSION_PATH, NULL, &session, em);
+    if (e != ERR_OK)
+        return e;
+    snprintf(pin, 64, "%s", api_str(session, "fingerprint"));
+    json_decref(session);
+    if (*pin == '\0' || login_pin(pin, login->pin) != ERR_OK) {
+        err_set(em,
+                "the certificate of %s is neither signed by a trusted "
+                "authority nor the node's own; set SSL_CERT_FILE to the "
+                "certificate of the authority",
+                http_base(c->http));
+        return ERR_AUTH;
+    }
+    return confirm_pin(c, o, pin, em);
+}
+
+static enum err send_password(struct cli *c, const struct opts *o, json_t **out,
+                              struct errmsg *em)
+{
+    const char *user = opts_value(o, "user");
+    char password[TEXT_SIZE], machine[LOGIN_MACHINE_SIZE], prompt[80];
+    json_t *body;
+    enum err e;
+
+    if (user == NULL)
+        user = "admin";
+    snprintf(prompt, sizeof prompt, "Password for %.40s: ", user);
+    e = read_secret(prompt, password, em);
+    if (e != ERR_OK)
+        return e;
+    logins_name_machine(http_base(c->http), machine);
+    body = json_pack("{s:s, s:s, s:s}", "user", user, "password", password,
+                     "machine", machine);
+    explicit_bzero(password, sizeof password);
+    e = api_call(c, "POST", SESSION_PATH, body, out, em);
+    if (strcmp(c->problem, "login_failed") == 0)
+        err_set(em, "Wrong password for %.64s.", user);
+    json_decref(body);
+    return e;
+}
+
+/* The user should not type a password for a node that has none. */
+static enum err check_has_password(struct cli *c, struct errmsg *em)
+{
+    json_t *session = NULL;
+    enum err e = api_call(c, "GET", SESSION_PATH, NULL, &session, em);
+
+    if (e == ERR_OK && strcmp(api_str(session, "login"), "password") != 0) {
+        err_set(em, "No password is set on this node.\nRun `sudo firn passwd` "
+                    "on the node's machine.");
+        e = ERR_CONFLICT;
+    }
+    json_decref(session);
+    return e;
+}
+
+static enum err log_in(struct cli *c, const struct opts *o, struct errmsg *em)
+{
+    const char *base = http_base(c->http);
+    char pin[64] = "", token[LOGIN_LINE_SIZE];
+    struct addr here;
+    json_t *made = NULL;
+    enum err e;
+
+    *http_login(c->http) = (struct http_login){0};
+    if (strncmp(base, "https:", 6) != 0 && !http_is_here(c->http, &here)) {
+        err_set(
+            em,
+            "the password would be sent unencrypted; use https:// in the URL");
+        return ERR_INVALID;
+    }
+    e = api_call(c, "GET", SESSION_PATH, NULL, NULL, em);
+    if (e == ERR_AUTH)
+        e = pin_node(c, o, pin, em);
+    if (e == ERR_OK)
+        e = check_has_password(c, em);
+    if (e == ERR_OK)
+        e = send_password(c, o, &made, em);
+    if (e != ERR_OK)
+        return e;
+    snprintf(token, sizeof token, "%s%s%s", api_str(made, "token"),
+             *pin != '\0' ? "." : "", pin);
+    e = logins_store(base, token, em);
+    explicit_bzero(token, sizeof token);
+    if (e == ERR_OK && opts_has(o, "default"))
+        e = default_node_store(base, em);
+    if (e == ERR_OK && opts_has(o, "default"))
+        cli_note(c,
+                 "Logged in as %s. Commands now go to %s; `firn use local` "
+                 "undoes that.",
+                 api_str(made, "name"), base);
+    else if (e == ERR_OK)
+        cli_note(c, "Logged in as %s. `firn --url %s` works from now on.",
+                 api_str(made, "name"), base);
+    json_decref(made);
+    return e;
+}
+
+static enum err log_out(struct cli *c, const struct opts *o, struct errmsg *em)
+{
+    const char *base = http_base(c->http);
+    char token[LOGIN_LINE_SIZE], chosen[LOGIN_LINE_SIZE];
+    enum err e, sent = ERR_OK;
+
+    if (!logins_find(base, token)) {
+        err_set(em, "no login is stored for %s", base);
+        return ERR_NOT_FOUND;
+    }
+    e = login_read(token, true, http_login(c->http), em);
+    explicit_bzero(token, sizeof token);
+    if (e == ERR_OK)
+        sent = api_call(c, "DELETE", SESSION_PATH, NULL, NULL, em);
+    e = logins_store(base, NULL, em);
+    if (e == ERR_OK && default_node_find(chosen) && strcmp(chosen, base) == 0) {
+        e = default_node_store(NULL, em);
+        if (e == ERR_OK)
+            cli_note(c, "Commands now go to the node on this machine.");
+    }
+    if (e == ERR_OK && sent != ERR_OK)
+        return cli_result(
+            sent, em,
+            "the stored login was removed, but it is still valid on the node");
+    return e;
+}
+
+/* Calls `run` for the URL in the first argument, if there is one. */
+static enum err with_url(struct cli *c, const struct opts *o,
+                         enum err (*run)(struct cli *c, const struct opts *o,
+                                         struct errmsg *em),
+                         struct errmsg *em)
+{
+    struct cli other = *c;
+    enum err e;
+
+    if (opts_args(o) == 0)
+        return run(c, o, em);
+    e = http_new(opts_arg(o, 0), &other.http, em);
+    if (e != ERR_OK)
+        return e;
+    e = run(&other, o, em);
+    http_free(other.http);
+    return e;
+}
+
+static enum err cmd_login(struct cli *c, const struct opts *o,
+                          struct errmsg *em)
+{
+    return with_url(c, o, log_in, em);
+}
+
+static enum err cmd_logout(struct cli *c, const struct opts *o,
+                           struct errmsg *em)
+{
+    return with_url(c, o, log_out, em);
+}
+
+/* ---- users --------------------------------------------------------------*/
+
+static enum err cmd_user_ls(struct cli *c, const struct opts *o,
+                            struct errmsg *em)
+{
+    static const struct table_column columns[] = {
+        {"NAME"}, {"ROLE"}, {"CHANGED", .spare = 1}};
+    json_t *list = NULL, *items, *user;
+    enum err e = api_call(c, "GET", USERS_PATH, NULL, &list, em);
+    struct table t;
+    size_t i;
+
+    items = json_object_get(list, "items");
+    if (e == ERR_OK && c->json) {
+        e = cli_print_items(items);
+    } else if (e == ERR_OK) {
+        table_init(&t, columns, 3, term_is_tty(stdout), stdout);
+        json_array_foreach(items, i, user)
+        {
+            table_cell(&t, api_str(user, "name"));
+            table_cell(&t, api_str(user, "role"));
+            table_cell(&t, api_str(user, "changed"));
+        }
+        e = table_print(&t);
+        table_clear(&t);
+    }
+    json_decref(list);
+    return e;
+}
+
+static enum err remove_user(struct cli *c, const struct opts *o,
+                            const char *name, struct errmsg *em)
+{
+    struct thing t = {
+        .method = "DELETE", .prefix = USERS_PATH "/", .name = name};
+
+    return thing_call(c, &t, NULL, NULL, em);
+}
+
+static enum err cmd_user_rm(struct cli *c, const struct opts *o,
+                            struct errmsg *em)
+{
+    return cli_each(c, o, 0, "user rm", remove_user);
+}
+
+/* ---- options and help ---- */
+
+static const struct opt login_options[] = {
+    {"user", 'u', "NAME", OPT_NOTHING, "user name (default admin)"},
+    {"fingerprint", 0, "TEXT", OPT_NOTHING,
+     "accept only this certificate, without a prompt"},
+    {"default", 0, NULL, OPT_NOTHING, "send later commands to this node"},
+    {0},
+};
+
+static const struct opt passwd_options[] = {
+    {"role", 0, "ROLE", OPT_NOTHING, "viewer, operator or admin"},
+    {0},
+};
+
+static const struct cmd user_subcommands[] = {
+    {.name = "user ls",
+     .synopsis = "",
+     .summary = "list users",
+     .help = "List the users who have a password, and their roles.",
+     .exec = cmd_user_ls},
+    {.name = "user rm",
+     .synopsis = "NAME...",
+     .summary = "remove users",
+     .help = "Remove users and end their logins immediately. When no user is\n"
+             "left, local access no longer requires a login.",
+     .min_args = 1,
+     .max_args = CMD_MANY,
+     .exec = cmd_user_rm},
+    {0},
+};
+
+const struct cmd login_commands[] = {
+    {.name = "login",
+     .synopsis = "[URL]",
+     .summary = "log in to a node with a password",
+     .help =
+         "Log in to the node at URL and store a token, so that later commands\n"
+         "with --url URL or FIRN_URL need no password. With --default, they\n"
+         "need no URL either; see `firn use`. A self-signed certificate is\n"
+         "identified by its fingerprint, which `sudo firn remote status`\n"
+         "prints on the node.\n"
+         "\n"
+         "  firn login --default https://192.0.2.7:8420\n"
+         "\n"
+         "The command prompts for the password or reads it from standard\n"
+         "input. Tokens are stored in ~/.config/firn/logins.",
+     .options = login_options,
+     .max_args = 1,
+     .exec = cmd_login},
+    {.name = "logout",
+     .synopsis = "[URL]",
+     .summary = "log out of a node",
+     .help =
+         "Revoke the login on the node at URL and delete the stored token.\n"
+         "If that node was the default, commands go to the local node again.",
+     .max_args = 1,
+     .exec = cmd_logout},
+    {.name = "use",
+     .synopsis = "[URL]",
+     .summary = "show or choose the default node",
+     .help =
+         "Send later commands to the node at URL, to which you have logged "
+         "in.\n"
+         "`firn use local` returns to the node on this machine. Without an\n"
+         "argument, list the nodes and mark the default. --url and FIRN_URL\n"
+         "take precedence over the default.",
+     .max_args = 1,
+     .is_local = true,
+     .exec = cmd_use},
+    {.name = "passwd",
+     .synopsis = "[USER]",
+     .summary = "set the password of a user",
+     .help =
+         "Set the password of USER (default admin) for the dashboard and\n"
+         "`firn login`. The command prompts for the password or reads it from\n"
+         "standard input. Logins that used the old password are revoked.\n"
+         "Users other than admin are viewers unless --role is given.\n"
+         "\n"
+         "Until the first password is set, every user of this machine has\n"
+         "full access without a login. Setting the first password requires\n"
+         "root or the account that runs the node:\n"
+         "\n"
+         "  sudo firn passwd",
+     .options = passwd_options,
+     .max_args = 1,
+     .exec = cmd_passwd},
+    {.name = "user",
+     .synopsis = "COMMAND",
+     .summary = "list or remove users",
+     .help =
+         "A user logs in to the dashboard, or with `firn login`, using the\n"
+         "password that `firn passwd USER` sets.",
+     .min_args = 1,
+     .max_args = CMD_MANY,
+     .group = user_subcommands},
+    {0},
+};

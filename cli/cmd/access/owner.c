@@ -1,0 +1,306 @@
+/* firn dashboard and firn remote. */
+#include "cli/cmd/access/owner.h"
+
+#include <string.h>
+
+#include "cli/cmd/access/login.h"
+#include "cli/util/table.h"
+
+#define REMOTE_PATH "/api/v1/remote"
+
+/* Names the reason why the node did not recognize its owner. */
+static enum err refuse_non_owner(struct http *h, const char *command,
+                                 struct errmsg *em)
+{
+    const struct http_login *login = http_login(h);
+    struct addr here;
+
+    if (http_is_forwarded(h))
+        err_set(em,
+                "This command does not work with --node.\n"
+                "Run `sudo firn %s` on that node's machine.",
+                command);
+    else if (!http_is_here(h, &here))
+        err_set(em,
+                "This command works only on the node's machine, but it was "
+                "sent to %s.\n"
+                "For the node on this machine, %s. For the other node, run "
+                "`sudo firn %s` there.",
+                http_base(h),
+                http_is_remembered(h) ? "run `firn use local` first"
+                                      : "omit --url and FIRN_URL",
+                command);
+    else if (login->token[0] != '\0' && !login->is_owner)
+        err_set(em,
+                "This command does not accept a token.\n"
+                "Unset FIRN_TOKEN and FIRN_TOKEN_FILE, and run `sudo firn %s`.",
+                command);
+    else
+        err_set(em,
+                "This command needs the owner token from the node's data "
+                "directory.\n"
+                "Run `sudo firn %s`. As root or the node's account, set "
+                "FIRN_DATA_DIR to that directory instead.",
+                command);
+    return ERR_REFUSED;
+}
+
+/* Fails before the user types anything. `has_password` may be NULL. */
+static enum err require_owner(struct cli *c, const char *command,
+                              bool *has_password, struct errmsg *em)
+{
+    struct http_login *login = http_login(c->http);
+    json_t *session = NULL;
+    struct addr here;
+    enum err e = ERR_OK;
+
+    if (http_is_forwarded(c->http))
+        return refuse_non_owner(c->http, command, em);
+    /* A stored login normally takes precedence, but it is never the owner's. */
+    if (login->is_stored && http_is_here(c->http, &here))
+        e = login_find_owner(&here, login, em);
+    http_prefer_socket(c->http);
+    if (e == ERR_OK)
+        e = api_call(c, "GET", "/api/v1/session", NULL, &session, em);
+    if (e == ERR_OK && strcmp(api_str(session, "kind"), "owner") != 0)
+        e = refuse_non_owner(c->http, command, em);
+    if (has_password != NULL)
+        *has_password = strcmp(api_str(session, "login"), "password") == 0;
+    json_decref(session);
+    return e;
+}
+
+/* ---- dashboard ---- */
+
+enum err owner_print_link(struct cli *c, struct errmsg *em)
+{
+    json_t *made = NULL, *link;
+    enum err e = api_call(c, "POST", "/api/v1/session/links", NULL, &made, em);
+    const char *base = http_base(c->http);
+
+    if (strncmp(base, "http", 4) != 0)
+        base = api_str(made, "url");
+    if (e == ERR_OK && *base == '\0') {
+        err_set(em, "The node has no address that a browser can open.\nAdd "
+                    "127.0.0.1:8420 to http.listen, and restart the node.");
+        e = ERR_REFUSED;
+    }
+    if (e != ERR_OK) {
+        json_decref(made);
+        return e;
+    }
+    link = json_pack("{s:o, s:s}", "url",
+                     json_sprintf("%s/#login=%s", base, api_str(made, "code")),
+                     "expires", api_str(made, "expires"));
+    if (link == NULL)
+        e = ERR_NOMEM;
+    else if (c->json)
+        e = cli_print_json(link);
+    else
+        term_line(stdout, api_str(link, "url"));
+    fflush(stdout);
+    json_decref(link);
+    json_decref(made);
+    return e;
+}
+
+static enum err cmd_dashboard(struct cli *c, const struct opts *o,
+                              struct errmsg *em)
+{
+    enum err e = require_owner(c, "dashboard", NULL, em);
+
+    if (e == ERR_OK)
+        e = owner_print_link(c, em);
+    if (e == ERR_OK)
+        cli_note(c, "Open this link within 10 minutes. It logs one browser in "
+                    "as the node's owner.");
+    return e;
+}
+
+/* ---- remote ---- */
+
+static void print_field(const char *name, const char *value)
+{
+    if (value == NULL || *value == '\0')
+        return;
+    printf("%-15s", name);
+    term_line(stdout, value);
+}
+
+static void note_next_step(const struct cli *c, const json_t *remote)
+{
+    const char *url =
+        json_string_value(json_array_get(json_object_get(remote, "urls"), 0));
+    const char *pin = api_str(remote, "fingerprint");
+
+    if (url == NULL)
+        cli_note(c, "\nThis machine has no network address yet.");
+    else
+        cli_note(c,
+                 "\nOpen the address in a browser, or run on another "
+                 "machine:\n  firn login --default %s%s%s",
+                 url, *pin != '\0' ? " --fingerprint=" : "", pin);
+}
+
+static enum err print_remote(const struct cli *c, const json_t *remote)
+{
+    bool is_enabled = json_is_true(json_object_get(remote, "enabled"));
+    const json_t *url;
+    size_t i;
+
+    if (c->json)
+        return cli_print_json(remote);
+    print_field("Remote access", is_enabled ? "enabled" : "disabled");
+    json_array_foreach(json_object_get(remote, "urls"), i, url)
+    {
+        print_field("Address", json_string_value(url));
+    }
+    if (is_enabled)
+        print_field("Fingerprint", api_str(remote, "fingerprint"));
+    print_field("Problem", api_str(remote, "problem"));
+    fflush(stdout);
+    if (is_enabled)
+        note_next_step(c, remote);
+    else
+        cli_note(c, "`sudo firn remote enable` enables it.");
+    return ERR_OK;
+}
+
+static enum err cmd_remote_status(struct cli *c, const struct opts *o,
+                                  struct errmsg *em)
+{
+    json_t *remote = NULL;
+    enum err e = api_call(c, "GET", REMOTE_PATH, NULL, &remote, em);
+
+    if (e == ERR_OK)
+        e = print_remote(c, remote);
+    json_decref(remote);
+    return e;
+}
+
+static enum err check_listen(const char *text, struct errmsg *em)
+{
+    struct addr a;
+
+    if (text == NULL ||
+        (addr_parse(text, &a, NULL) == ERR_OK && !addr_is_loopback(&a)))
+        return ERR_OK;
+    err_set(em, "--listen must be IP:PORT, such as 0.0.0.0:8420, and not a "
+                "loopback address.");
+    return ERR_INVALID;
+}
+
+static enum err cmd_remote_enable(struct cli *c, const struct opts *o,
+                                  struct errmsg *em)
+{
+    const char *listen = opts_value(o, "listen");
+    json_t *body = json_pack("{s:s*}", "listen", listen), *remote = NULL;
+    bool has_password = false;
+    enum err e = check_listen(listen, em);
+
+    if (e == ERR_OK)
+        e = require_owner(c, "remote enable", &has_password, em);
+    /* An older node lacks the route, and must not be left with only a new password. */
+    if (e == ERR_OK)
+        e = api_call(c, "GET", REMOTE_PATH, NULL, NULL, em);
+    if (e == ERR_OK && !has_password)
+        e = password_set(c, "admin", NULL, em);
+    if (e == ERR_OK) {
+        cli_note(c, has_password ? "The existing passwords stay valid."
+                                 : "The password of admin is set. Local users "
+                                   "now also need a login, or sudo.");
+        e = api_call(c, "PUT", REMOTE_PATH, body, &remote, em);
+    }
+    if (e == ERR_OK)
+        e = print_remote(c, remote);
+    json_decref(remote);
+    json_decref(body);
+    return e;
+}
+
+static enum err cmd_remote_disable(struct cli *c, const struct opts *o,
+                                   struct errmsg *em)
+{
+    json_t *remote = NULL;
+    const char *open;
+    enum err e = require_owner(c, "remote disable", NULL, em);
+
+    if (e == ERR_OK)
+        e = api_call(c, "DELETE", REMOTE_PATH, NULL, &remote, em);
+    open = json_string_value(
+        json_array_get(json_object_get(remote, "configured"), 0));
+    if (e == ERR_OK && open != NULL) {
+        err_set(em,
+                "Remote access stays enabled, because http.listen contains "
+                "%s.\nRemove that address from the node's settings, and "
+                "restart the node.",
+                open);
+        e = ERR_CONFLICT;
+    } else if (e == ERR_OK && c->json) {
+        e = cli_print_json(remote);
+    } else if (e == ERR_OK) {
+        cli_note(c, "Remote access is disabled. Users and tokens are kept.");
+    }
+    json_decref(remote);
+    return e;
+}
+
+/* ---- options and help ---- */
+
+static const struct opt enable_options[] = {
+    {"listen", 0, "IP:PORT", OPT_NOTHING,
+     "address to open (default 0.0.0.0:8420)"},
+    {0},
+};
+
+static const struct cmd remote_subcommands[] = {
+    {.name = "remote enable",
+     .synopsis = "",
+     .summary = "let other machines log in",
+     .help =
+         "Open the dashboard and the API to other machines, with TLS and a\n"
+         "login, and print the address and the certificate's fingerprint. If\n"
+         "no password exists, the command prompts for that of admin, or reads\n"
+         "it from standard input. The change takes effect immediately, and\n"
+         "persists across restarts. It requires root or the account that runs\n"
+         "the node:\n"
+         "\n"
+         "  sudo firn remote enable",
+     .options = enable_options,
+     .exec = cmd_remote_enable},
+    {.name = "remote status",
+     .synopsis = "",
+     .summary = "show the address and the fingerprint",
+     .help = "Show whether other machines can log in, at which addresses, and\n"
+             "the fingerprint of the node's self-signed certificate.",
+     .exec = cmd_remote_status},
+    {.name = "remote disable",
+     .synopsis = "",
+     .summary = "close the port again",
+     .help = "Close the address that `firn remote enable` opened, and end its\n"
+             "connections. Users and tokens are kept.",
+     .exec = cmd_remote_disable},
+    {0},
+};
+
+const struct cmd owner_commands[] = {
+    {.name = "dashboard",
+     .synopsis = "",
+     .summary = "print a login link for the dashboard",
+     .help =
+         "Print a link that logs one browser in as the node's owner, without\n"
+         "a password. The link works once, within 10 minutes. The command\n"
+         "requires root or the account that runs the node:\n"
+         "\n"
+         "  sudo firn dashboard",
+     .exec = cmd_dashboard},
+    {.name = "remote",
+     .synopsis = "COMMAND",
+     .summary = "enable or disable access from other machines",
+     .help = "By default, only programs on the node's machine can use the\n"
+             "dashboard and the API. Traffic between nodes is not affected.",
+     .min_args = 1,
+     .max_args = CMD_MANY,
+     .group = remote_subcommands},
+    {0},
+};

@@ -1,0 +1,611 @@
+/* firn follow: keeps a path equal to the current revision of a configuration.
+ *
+ *   1. finish what an earlier process has left: an unchecked revision, a pending --exec
+ *   2. wait for a revision
+ *   3. refuse it if the path has files that the follower did not write
+ *   4. stage it, and swap it in
+ *   5. run --check, then --exec; or restore the previous content
+ *   6. report the outcome to the node, and continue with 2
+ *
+ * Errors of the node and of the disk are retried with backoff. Any other failure stands until the
+ * next revision or the next start. */
+#include <poll.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/clock.h"
+#include "cli/cmd/configs/follow_hook.h"
+#include "cli/cmd/configs/follow_inventory.h"
+#include "cli/cmd/configs/follow_node.h"
+#include "cli/cmd/configs/follow_stage.h"
+#include "cli/cmd/configs/follow_target.h"
+#include "cli/commands.h"
+#include "cli/util/output.h"
+#include "cli/util/table.h"
+
+enum {
+    HOOK_TIMEOUT_S = 60,
+    RETRY_FIRST_MS = 200,
+    RETRY_NODE_MS = 5000, /* the longest wait for a node that is down */
+    QUIET_RETRIES =
+        2, /* a failure that may be temporary is reported only after these */
+    NAMED_MAX = 5, /* files that a refusal names */
+};
+
+struct follower {
+    struct cli *c;
+    const char *name;
+    bool is_once, is_forced;
+    bool has_slash; /* the path was given as that of a folder */
+    struct hook check, exec;
+    char cwd[PATH_MAX];
+    struct target target;
+
+    /* The latest attempt. */
+    json_int_t revision;       /* 0: none */
+    char hash[HASH_TEXT_SIZE]; /* of that revision */
+    enum err result;
+    struct errmsg reason;
+    char output[HOOK_OUTPUT_SIZE];
+    bool is_reported;
+    bool is_unsuitable; /* the path was refused before anything was written */
+    unsigned retries;   /* of that revision or of its report */
+
+    bool is_admitted; /* the node has accepted a request */
+    bool is_in_step;  /* the latest request has returned the current revision */
+    struct errmsg printed; /* the latest error, which is not printed again */
+};
+
+static json_int_t revision_of(const json_t *record)
+{
+    return json_integer_value(json_object_get(record, "revision"));
+}
+
+/* The record of the path, unless it is that of another configuration. */
+static json_t *own_record(const struct follower *f)
+{
+    json_t *record = f->target.record;
+
+    return strcmp(api_str(record, "name"), f->name) == 0 ? record : NULL;
+}
+
+/* ---- the commands ---- */
+
+static void print_output(const struct follower *f, const char *indent)
+{
+    char output[HOOK_OUTPUT_SIZE], *rest = output, *line;
+
+    memcpy(output, f->output, sizeof output);
+    while (f->output[0] != '\0' && (line = strsep(&rest, "\n")) != NULL) {
+        fputs(indent, stderr);
+        term_line(stderr, line);
+    }
+}
+
+static enum err run_hook(struct follower *f, const struct hook *hook,
+                         const json_t *record, struct errmsg *em)
+{
+    char number[24];
+    enum err e;
+
+    snprintf(number, sizeof number, "%" JSON_INTEGER_FORMAT,
+             revision_of(record));
+    if (setenv("FIRN_FOLLOW_NAME", api_str(record, "name"), 1) != 0 ||
+        setenv("FIRN_FOLLOW_REVISION", number, 1) != 0 ||
+        setenv("FIRN_FOLLOW_PATH", f->target.path, 1) != 0)
+        return ERR_NOMEM;
+    /* If the working directory is inside the path, it has moved with the previous content. */
+    (void)!chdir(f->cwd);
+    e = hook_run(hook, f->output, em);
+    if (e != ERR_OK)
+        return e;
+    if (!f->c->quiet && !f->c->json)
+        print_output(f, "");
+    f->output[0] = '\0';
+    return ERR_OK;
+}
+
+static enum err check_content(struct follower *f, struct errmsg *em)
+{
+    enum err e = run_hook(f, &f->check, f->target.unchecked, em), restored;
+    struct errmsg why = {0};
+    struct stat st;
+
+    if (e == ERR_OK)
+        return target_accept(&f->target, em);
+    restored = target_restore(&f->target, &why);
+    if (restored != ERR_OK)
+        err_set(em, "%s, and restoring the previous content failed: %s",
+                em->text, why.text);
+    else if (lstat(f->target.path, &st) != 0)
+        err_set(em, "%s; the new content was removed.", em->text);
+    else
+        err_set(em, "%s; the previous content was restored.", em->text);
+    return e;
+}
+
+/* Run the commands that the state of the path requires. */
+static enum err finish_swap(struct follower *f, struct errmsg *em)
+{
+    enum err e = f->target.unchecked != NULL ? check_content(f, em) : ERR_OK;
+
+    if (e != ERR_OK || !f->target.needs_exec)
+        return e;
+    e = run_hook(f, &f->exec, f->target.record, em);
+    if (e == ERR_OK)
+        return target_settle(&f->target, em);
+    err_set(em, "%s; the new content remains.", em->text);
+    return e;
+}
+
+/* ---- applying a revision ---- */
+
+/* Read the inventory of the path. ERR_CONFLICT if replacing the path would lose a file that is
+ * neither the follower's nor part of the revision. */
+static enum err survey_path(const struct follower *f, json_t *files,
+                            json_t **present, struct errmsg *em)
+{
+    json_t *known =
+        json_pack("[O,O?]", files, json_object_get(own_record(f), "files"));
+    enum err e = known != NULL
+                     ? inventory_scan(f->target.path, known, present, em)
+                     : ERR_NOMEM;
+    struct errmsg names = {0};
+    size_t count = 0;
+    const char *key;
+    json_t *value;
+
+    json_object_foreach(e == ERR_OK && !f->is_forced ? *present : NULL, key,
+                        value)
+    {
+        if (!inventory_is_known(known, key, value) && ++count <= NAMED_MAX)
+            err_set(&names, "%s%s%.60s", names.text, count > 1 ? ", " : "",
+                    *key != '\0' ? key + 1 : strrchr(f->target.path, '/') + 1);
+    }
+    json_decref(known);
+    if (count == 0)
+        return e;
+    if (count > NAMED_MAX)
+        err_set(&names, "%s and %zu more", names.text, count - NAMED_MAX);
+    err_set(em,
+            "The follower would delete content that it did not write: %s. Move "
+            "that content away and start the follower again, or use --force.",
+            names.text);
+    return ERR_CONFLICT;
+}
+
+/* A file in place of a folder is a mistake of the publisher or of the command line, so not even
+ * --force allows it. */
+static enum err check_kind(const struct follower *f, const struct revision *r,
+                           struct errmsg *em)
+{
+    struct stat st;
+
+    if (!r->is_file ||
+        !(lstat(f->target.path, &st) == 0 ? S_ISDIR(st.st_mode) : f->has_slash))
+        return ERR_OK;
+    err_set(em,
+            "The revision is a single file, but %s names a folder. Follow the "
+            "path of a file, or publish a folder.",
+            f->target.path);
+    return ERR_CONFLICT;
+}
+
+static enum err swap_staged(struct follower *f, const struct revision *r,
+                            struct errmsg *em)
+{
+    json_t *present = NULL, *record = NULL, *deletable = NULL;
+    /* The path may have been edited during the download. */
+    enum err e = survey_path(f, r->files, &present, em);
+
+    if (e == ERR_OK) {
+        record = json_pack("{s:s, s:I, s:s, s:i, s:i, s:O}", "name", f->name,
+                           "revision", r->number, "hash", r->hash, "mode",
+                           (int)r->mode, "local_mode", (int)r->local_mode,
+                           "files", r->files);
+        deletable =
+            f->is_forced ? json_true() : json_pack("[O,O]", present, r->files);
+        e = record != NULL && deletable != NULL
+                ? target_swap_in(&f->target, record, deletable, em)
+                : ERR_NOMEM;
+    }
+    json_decref(present);
+    json_decref(record);
+    json_decref(deletable);
+    return e;
+}
+
+static enum err replace_path(struct follower *f, struct revision *r,
+                             size_t *fetched, struct errmsg *em)
+{
+    json_t *present = NULL;
+    enum err e = revision_list(f->c, r, em);
+
+    if (e != ERR_OK)
+        return e;
+    e = check_kind(f, r, em);
+    if (e == ERR_OK)
+        e = survey_path(f, r->files, &present, em);
+    f->is_unsuitable = e != ERR_OK;
+    if (e == ERR_OK)
+        e = target_begin(&f->target, em);
+    if (e == ERR_OK) {
+        e = stage_revision(f->c, &f->target, r, present, fetched, em);
+        if (e == ERR_OK)
+            e = swap_staged(f, r, em);
+        if (f->target.unchecked == NULL)
+            target_discard(&f->target);
+    }
+    json_decref(present);
+    /* Content that is in place must be checked, even if flushing it has failed. */
+    return f->target.unchecked != NULL ? finish_swap(f, em) : e;
+}
+
+/* Returns whether the follower has written the content of `r`, and the path still has it. */
+static bool has_content(const struct follower *f, const struct revision *r)
+{
+    json_t *files = json_object_get(own_record(f), "files");
+    json_t *known = json_pack("[O?]", files), *present = NULL;
+    bool has =
+        strcmp(api_str(own_record(f), "hash"), r->hash) == 0 &&
+        inventory_is_folder(files) != r->is_file &&
+        (r->is_file || api_u64(own_record(f), "mode", 0) == r->mode) &&
+        inventory_scan(f->target.path, known, &present, NULL) == ERR_OK &&
+        json_equal(present, files);
+
+    json_decref(known);
+    json_decref(present);
+    return has;
+}
+
+static void print_applied(const struct follower *f, size_t fetched)
+{
+    json_t *v;
+
+    cli_note(f->c,
+             "Applied revision %" JSON_INTEGER_FORMAT
+             " of %s to %s (%zu file%s downloaded).",
+             f->revision, f->name, f->target.path, fetched,
+             fetched == 1 ? "" : "s");
+    if (f->c->quiet && !f->c->json) {
+        printf("%" JSON_INTEGER_FORMAT "\n", f->revision);
+        (void)!output_flush();
+    }
+    if (!f->c->json)
+        return;
+    v = json_pack("{s:s, s:I, s:s, s:I}", "name", f->name, "revision",
+                  f->revision, "hash", f->hash, "downloaded",
+                  (json_int_t)fetched);
+    if (v != NULL && cli_print_json(v) == ERR_OK)
+        (void)!output_flush();
+    json_decref(v);
+}
+
+static enum err apply_revision(struct follower *f, struct revision *r,
+                               struct errmsg *em)
+{
+    size_t fetched = 0;
+    enum err e = f->target.unchecked != NULL ? finish_swap(f, em) : ERR_OK;
+
+    if (e != ERR_OK)
+        return e;
+    if (!has_content(f, r)) {
+        e = replace_path(f, r, &fetched, em);
+    } else if (revision_of(f->target.record) != r->number ||
+               f->target.needs_exec) {
+        e = target_renumber(&f->target, r->number, em);
+        if (e == ERR_OK)
+            e = finish_swap(f, em);
+    } else {
+        /* cron mails all output. */
+        if (!f->is_once || term_is_tty(stderr))
+            cli_note(f->c,
+                     "%s already has revision %" JSON_INTEGER_FORMAT " of %s.",
+                     f->target.path, r->number, f->name);
+        return ERR_OK;
+    }
+    if (e == ERR_OK)
+        print_applied(f, fetched);
+    return e;
+}
+
+/* ---- attempts and their outcome ---- */
+
+static bool is_attempted(const struct follower *f, json_int_t revision,
+                         const char *hash)
+{
+    return revision == f->revision && strcmp(hash, f->hash) == 0;
+}
+
+static void begin_attempt(struct follower *f, json_int_t revision,
+                          const char *hash)
+{
+    if (!is_attempted(f, revision, hash)) {
+        f->retries = 0;
+        f->is_reported = false;
+    }
+    f->revision = revision;
+    snprintf(f->hash, sizeof f->hash, "%s", hash);
+    f->reason.text[0] = f->output[0] = '\0';
+}
+
+/* Returns whether the message was printed. */
+static bool complain_once(struct follower *f, enum err e,
+                          const struct errmsg *em)
+{
+    if (interrupt_seen() || strcmp(f->printed.text, em->text) == 0)
+        return false;
+    f->printed = *em;
+    cli_complain(e, em);
+    return true;
+}
+
+static void end_attempt(struct follower *f, enum err e)
+{
+    struct errmsg em = {0};
+
+    f->is_reported &= e == f->result;
+    f->result = e;
+    if (e == ERR_OK) {
+        f->printed = em;
+        return;
+    }
+    if (f->reason.text[0] == '\0')
+        err_set(&f->reason, "%s", err_text(e));
+    err_set(&em, "Revision %" JSON_INTEGER_FORMAT " of %s failed: %s",
+            f->revision, f->name, f->reason.text);
+    if (complain_once(f, e, &em))
+        print_output(f, "      ");
+}
+
+/* This needs no node, so that unchecked content does not stay while the node is down. */
+static void resume_swap(struct follower *f)
+{
+    const struct target *t = &f->target;
+    const json_t *record = t->unchecked != NULL ? t->unchecked : t->record;
+
+    if ((t->unchecked == NULL && !t->needs_exec) ||
+        strcmp(api_str(record, "name"), f->name) != 0)
+        return;
+    begin_attempt(f, revision_of(record), api_str(record, "hash"));
+    end_attempt(f, finish_swap(f, &f->reason));
+    if (f->result == ERR_OK)
+        print_applied(f, 0);
+}
+
+static bool needs_retry(const struct follower *f)
+{
+    /* Waiting does not help with a failed command, a refusal or an unsuitable path. */
+    return f->result != ERR_OK && f->result != ERR_CONFLICT &&
+           f->result != ERR_UNSUPPORTED;
+}
+
+static void report_outcome(struct follower *f)
+{
+    const struct follow_report report = {
+        .name = f->name,
+        .path = f->target.path,
+        .is_once = f->is_once,
+        .applied = revision_of(own_record(f)),
+        .failed = f->result != ERR_OK ? f->revision : 0,
+        .reason = f->reason.text,
+        .output = f->output};
+    struct errmsg em = {0};
+    enum err e;
+
+    /* A mistyped path must not stay in the status. */
+    if (f->is_once && f->is_unsuitable && own_record(f) == NULL)
+        return;
+    /* Each report is a write of the cluster, and a failure ends `firn publish --wait`. */
+    if (f->is_reported ||
+        (needs_retry(f) && !f->is_once && f->retries < QUIET_RETRIES))
+        return;
+    e = follow_report_send(f->c, &report, &em);
+    f->is_reported = e == ERR_OK;
+    if (e == ERR_OK)
+        return;
+    err_wrap(&em, "The status of %s was not reported", f->name);
+    complain_once(f, e, &em);
+}
+
+/* ---- the loop ---- */
+
+/* The wait for a new revision is also the backoff, so that a retry does not delay that revision. */
+static unsigned choose_wait(const struct follower *f)
+{
+    if (!f->is_in_step)
+        return 0;
+    if (f->revision > 0 && (needs_retry(f) || !f->is_reported) &&
+        f->retries < 6)
+        return 1u << f->retries;
+    return REVISION_WAIT_MAX_S;
+}
+
+/* A lower number is valid after a recovery or in another cluster, but only the leader knows that. */
+static bool is_stale(const struct follower *f, const struct revision *r)
+{
+    return !r->is_confirmed &&
+           (r->number < f->revision || r->number < revision_of(own_record(f)));
+}
+
+/* Wait for a revision, apply it, and report the outcome. Returns the error of the first step. */
+static enum err follow_step(struct follower *f, struct errmsg *em)
+{
+    struct revision r = {.origin.config = f->name};
+    unsigned wait_s = choose_wait(f);
+    enum err e = revision_read(f->c, &r, f->revision, wait_s, em);
+
+    f->is_in_step = e == ERR_OK && !is_stale(f, &r);
+    /* After a long poll, the next request asks the leader. */
+    if (e != ERR_OK || (!f->is_in_step && wait_s > 0))
+        return e;
+    if (!f->is_in_step) {
+        err_set(em,
+                "The node knows only an earlier revision of %s, and cannot "
+                "reach the majority of its cluster. %s keeps its content.",
+                f->name, f->target.path);
+        return ERR_AGAIN;
+    }
+    f->retries += wait_s > 0;
+    if (!is_attempted(f, r.number, r.hash) || needs_retry(f)) {
+        begin_attempt(f, r.number, r.hash);
+        end_attempt(f, apply_revision(f, &r, &f->reason));
+    }
+    revision_clear(&r);
+    if (!interrupt_seen())
+        report_outcome(f);
+    return ERR_OK;
+}
+
+/* Returns whether the error is that of a wrong command line, login or version. */
+static bool is_refusal(const struct cli *c, enum err e)
+{
+    static const char *const codes[] = {"invalid_request", "route_not_found",
+                                        "scope_missing", "token_required"};
+
+    for (size_t i = 0; i < sizeof codes / sizeof *codes; i++)
+        if (strcmp(c->problem, codes[i]) == 0)
+            return true;
+    return e == ERR_INVALID;
+}
+
+static enum err follow_until_stopped(struct follower *f, struct errmsg *em)
+{
+    uint64_t backoff_ms = RETRY_FIRST_MS;
+    bool was_missing = false;
+
+    while (!interrupt_seen()) {
+        uint64_t began_ms = clock_mono_ms(), took_ms;
+        struct errmsg why = {0};
+        enum err e = follow_step(f, &why);
+        bool is_missing =
+            e != ERR_OK && strcmp(f->c->problem, "config_not_found") == 0;
+
+        /* Later, a refusal can come from a node that is starting. */
+        if (e != ERR_OK && !f->is_admitted && is_refusal(f->c, e)) {
+            *em = why;
+            return e;
+        }
+        f->is_admitted |= e == ERR_OK || is_missing;
+        target_prune(&f->target, f->c);
+        if (is_missing && !was_missing)
+            cli_note(f->c,
+                     "No configuration is named \"%s\". Waiting until one is "
+                     "published.",
+                     f->name);
+        was_missing = is_missing;
+        if (e == ERR_OK) {
+            backoff_ms = RETRY_FIRST_MS;
+        } else if (is_missing) {
+            /* The next request waits for any revision. */
+            f->revision = 0;
+            f->is_in_step = true;
+        } else {
+            /* Another cluster has neither this revision nor the report. */
+            if (strcmp(f->c->problem, "no_cluster") == 0)
+                f->revision = 0;
+            complain_once(f, e, &why);
+            http_choose_again(f->c->http);
+        }
+        /* The duration of the request counts, so a long poll is repeated at once. */
+        took_ms = clock_mono_ms() - began_ms;
+        if (took_ms < backoff_ms && !interrupt_seen())
+            (void)poll(NULL, 0, (int)(backoff_ms - took_ms));
+        backoff_ms =
+            backoff_ms < RETRY_NODE_MS / 2 ? 2 * backoff_ms : RETRY_NODE_MS;
+    }
+    return ERR_OK;
+}
+
+static enum err follow_once(struct follower *f, struct errmsg *em)
+{
+    enum err e = follow_step(f, em);
+
+    target_prune(&f->target, f->c);
+    if (e != ERR_OK)
+        return e;
+    /* end_attempt() has printed the reason. ERR_INVALID would blame the command line. */
+    return f->result == ERR_INVALID ? ERR_REFUSED : f->result;
+}
+
+static enum err cmd_follow(struct cli *c, const struct opts *o,
+                           struct errmsg *em)
+{
+    struct follower f = {
+        .c = c,
+        .name = opts_arg(o, 0),
+        .is_once = opts_has(o, "once"),
+        .is_forced = opts_has(o, "force"),
+        .check = {"--check", opts_value(o, "check"), HOOK_TIMEOUT_S},
+        .exec = {"--exec", opts_value(o, "exec"), 0}};
+    enum err e = opts_seconds(o, "timeout", &f.check.timeout_s, em);
+
+    if (e != ERR_OK)
+        return e;
+    if (http_is_forwarded(c->http)) {
+        err_set(em, "`firn follow` writes files on this machine, so it does "
+                    "not accept --node.");
+        return ERR_INVALID;
+    }
+    if (*f.name == '\0' || *opts_arg(o, 1) == '\0') {
+        err_set(em, "The name and the path must not be empty.");
+        return ERR_INVALID;
+    }
+    f.has_slash = strchr(opts_arg(o, 1), '\0')[-1] == '/';
+    f.exec.timeout_s = f.check.timeout_s;
+    if (getcwd(f.cwd, sizeof f.cwd) == NULL)
+        memcpy(f.cwd, "/", sizeof "/");
+    e = target_open(&f.target, opts_arg(o, 1), em);
+    if (e == ERR_OK) {
+        resume_swap(&f);
+        e = f.is_once ? follow_once(&f, em) : follow_until_stopped(&f, em);
+    }
+    target_close(&f.target);
+    return e;
+}
+
+static const struct opt follow_options[] = {
+    {"check", 0, "COMMAND", OPT_NOTHING,
+     "test the new content; a failure restores the old"},
+    {"exec", 0, "COMMAND", OPT_NOTHING, "run this after the check has passed"},
+    {"timeout", 0, "SECONDS", OPT_NOTHING,
+     "end a command that has run this long (60)"},
+    {"once", 0, NULL, OPT_NOTHING, "apply the current revision and exit"},
+    {"force", 'f', NULL, OPT_NOTHING,
+     "also replace files that the follower did not write"},
+    {0},
+};
+
+const struct cmd follow_commands[] = {
+    {.name = "follow",
+     .synopsis = "NAME PATH",
+     .summary = "keep a file or folder equal to a configuration",
+     .help =
+         "Apply each revision of the configuration NAME to PATH, until Ctrl-C "
+         "or\n"
+         "SIGTERM. The follower downloads the changed files, replaces PATH\n"
+         "atomically, and runs --check. If the check fails, the follower "
+         "restores\n"
+         "the previous content; otherwise it runs --exec. `firn publish "
+         "--status`\n"
+         "shows the outcome. A token needs only the scope configs:follow.\n"
+         "\n"
+         "The commands run in /bin/sh, with the variables FIRN_FOLLOW_NAME,\n"
+         "FIRN_FOLLOW_REVISION and FIRN_FOLLOW_PATH. Without --force, a "
+         "revision\n"
+         "fails if PATH has a file that was added or edited locally.\n"
+         "\n"
+         "With --once, the exit code is 0 if PATH has the current revision and "
+         "the\n"
+         "commands have succeeded. With --json or --quiet, the follower prints "
+         "a\n"
+         "line for each revision that it applies.",
+     .options = follow_options,
+     .min_args = 2,
+     .max_args = 2,
+     .complete = OPT_FILES,
+     .exec = cmd_follow},
+    {0},
+};

@@ -1,0 +1,336 @@
+#include "cli/cmd/configs/follow_inventory.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/text.h"
+#include "cli/client/get_list.h"
+#include "cli/util/cli.h"
+
+#define FOLDER "folder"
+#define LINK "link "
+#define OTHER "other" /* matches no entry of a revision */
+
+enum {
+    KEY_SIZE = 4 * (MANIFEST_PATH_MAX + 1) + 1,
+    VALUE_SIZE = sizeof LINK + HASH_TEXT_SIZE,
+};
+
+enum err follow_fail_errno(const char *path, struct errmsg *em)
+{
+    int errnum = errno;
+
+    err_set(em, "%s: %s", path, strerror(errnum));
+    return errnum == ENOSPC || errnum == EDQUOT ? ERR_NO_SPACE : ERR_IO;
+}
+
+/* ---- keys and values ---- */
+
+/* Append "/" and `name` to the key that ends at `at`. JSON needs UTF-8, so other bytes are escaped.
+ * Returns the new length, or 0 if the key is too long. */
+static size_t extend_key(char key[static KEY_SIZE], size_t at, const void *name,
+                         size_t len)
+{
+    const uint8_t *bytes = name;
+
+    key[at++] = '/';
+    for (size_t i = 0, n; i < len; i += n) {
+        if (at + sizeof "\\xff" > KEY_SIZE)
+            return 0;
+        n = bytes[i] == '\\' ? 0 : utf8_len(bytes + i, len - i);
+        memcpy(key + at, bytes + i, n);
+        at += n;
+        if (n == 0) {
+            at +=
+                (size_t)snprintf(key + at, sizeof "\\xff", "\\x%02x", bytes[i]);
+            n = 1;
+        }
+    }
+    key[at] = '\0';
+    return at;
+}
+
+static void describe_link(const void *target, size_t len,
+                          char value[static VALUE_SIZE])
+{
+    struct hash h;
+
+    hash_bytes(target, len, &h);
+    memcpy(value, LINK, sizeof LINK);
+    hash_format(&h, value + strlen(LINK));
+}
+
+static void describe_entry(const struct file_list *list, bool is_file, size_t i,
+                           char key[static KEY_SIZE],
+                           char value[static VALUE_SIZE])
+{
+    const struct manifest_entry *entry = &list->entries[i];
+
+    if (is_file || extend_key(key, 0, entry->path.ptr, entry->path.len) == 0)
+        key[0] = '\0';
+    if (entry->kind == MANIFEST_LINK)
+        describe_link(entry->target.ptr, entry->target.len, value);
+    else
+        snprintf(value, VALUE_SIZE, "%s",
+                 entry->kind == MANIFEST_FILE ? list->blobs[i].hash : FOLDER);
+}
+
+static bool put_value(json_t *inventory, const char *key, const char *value)
+{
+    return json_object_set_new(inventory, key, json_string(value)) == 0;
+}
+
+json_t *inventory_of_list(const struct file_list *list, bool is_file)
+{
+    json_t *inventory = json_object();
+    char key[KEY_SIZE], value[VALUE_SIZE], *slash;
+    bool ok = put_value(inventory, "", FOLDER);
+
+    for (size_t i = 0; ok && i < list->len; i++) {
+        describe_entry(list, is_file, i, key, value);
+        ok = put_value(inventory, key, value);
+        /* A list omits the folders that its entries imply. */
+        while (ok && (slash = strrchr(key, '/')) != NULL) {
+            *slash = '\0';
+            if (json_object_get(inventory, key) != NULL)
+                break;
+            ok = put_value(inventory, key, FOLDER);
+        }
+    }
+    if (ok)
+        return inventory;
+    json_decref(inventory);
+    return NULL;
+}
+
+bool inventory_is_folder(const json_t *inventory)
+{
+    return strcmp(api_str(inventory, ""), FOLDER) == 0;
+}
+
+bool inventory_has_entry(const json_t *inventory, const struct file_list *list,
+                         bool is_file, size_t i)
+{
+    char key[KEY_SIZE], value[VALUE_SIZE];
+
+    describe_entry(list, is_file, i, key, value);
+    return strcmp(api_str(inventory, key), value) == 0;
+}
+
+bool inventory_is_known(const json_t *known, const char *key,
+                        const json_t *value)
+{
+    for (size_t i = 0; i < json_array_size(known); i++)
+        if (json_equal(json_object_get(json_array_get(known, i), key), value))
+            return true;
+    return false;
+}
+
+/* ---- walking a folder ---- */
+
+struct inventory_walk;
+
+/* Called for each entry, and for a folder after its content. Returns false and sets errno on
+ * failure. */
+typedef bool visit_fn(struct inventory_walk *w, int folder, const char *name,
+                      mode_t mode);
+
+struct inventory_walk {
+    visit_fn *visit;
+    const char *path;
+    char key[KEY_SIZE]; /* of the current entry, also after a failure */
+    const json_t *known;
+    json_t *found;
+    bool has_kept;
+    uid_t owner;
+    gid_t group;
+};
+
+static bool walk_entry(struct inventory_walk *w, int folder, const char *name);
+
+static bool walk_folder(struct inventory_walk *w, int parent, const char *name)
+{
+    int fd =
+        openat(parent, name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+    DIR *dir = fd >= 0 ? fdopendir(fd) : NULL;
+    size_t len = strlen(w->key);
+    const struct dirent *d;
+    int errnum = dir != NULL ? 0 : errno;
+
+    while (dir != NULL && errnum == 0) {
+        errno = 0;
+        d = readdir(dir);
+        if (d == NULL) {
+            errnum = errno;
+            break;
+        }
+        if (strcmp(d->d_name, ".") == 0 || strcmp(d->d_name, "..") == 0)
+            continue;
+        if (len >= KEY_SIZE - 2 ||
+            extend_key(w->key, len, d->d_name, strlen(d->d_name)) == 0)
+            errnum = ENAMETOOLONG;
+        else if (!walk_entry(w, fd, d->d_name))
+            errnum = errno;
+        if (errnum == 0 || errnum == ENAMETOOLONG)
+            w->key[len] = '\0';
+    }
+    if (dir != NULL)
+        closedir(dir);
+    else if (fd >= 0)
+        close(fd);
+    errno = errnum;
+    return errnum == 0;
+}
+
+static bool walk_entry(struct inventory_walk *w, int folder, const char *name)
+{
+    struct statx st;
+
+    if (statx(folder, name, AT_SYMLINK_NOFOLLOW, STATX_TYPE, &st) != 0)
+        return errno == ENOENT;
+    if ((st.stx_attributes & STATX_ATTR_MOUNT_ROOT) != 0) {
+        errno = EXDEV;
+        return false;
+    }
+    return (!S_ISDIR(st.stx_mode) || walk_folder(w, folder, name)) &&
+           w->visit(w, folder, name, st.stx_mode);
+}
+
+static enum err walk_path(struct inventory_walk *w, struct errmsg *em)
+{
+    char path[ERRMSG_MAX];
+
+    if (walk_entry(w, AT_FDCWD, w->path))
+        return ERR_OK;
+    if (errno == ECANCELED)
+        return ERR_CANCELLED;
+    snprintf(path, sizeof path, "%.200s%.200s", w->path, w->key);
+    if (errno != EXDEV)
+        return follow_fail_errno(path, em);
+    err_set(em,
+            "%s is a mount point, which cannot be replaced atomically. Follow "
+            "a path inside it.",
+            path);
+    return ERR_UNSUPPORTED;
+}
+
+/* ---- what the walks do ---- */
+
+static bool is_listed(const struct inventory_walk *w)
+{
+    for (size_t i = 0; i < json_array_size(w->known); i++)
+        if (json_object_get(json_array_get(w->known, i), w->key) != NULL)
+            return true;
+    return false;
+}
+
+/* Returns the value of the entry, or NULL with errno. An unreadable file counts as different. */
+static json_t *read_value(const struct inventory_walk *w, int folder,
+                          const char *name, mode_t mode)
+{
+    char value[VALUE_SIZE] = OTHER, target[MANIFEST_PATH_MAX + 1];
+
+    if (S_ISDIR(mode)) {
+        memcpy(value, FOLDER, sizeof FOLDER);
+    } else if (S_ISLNK(mode)) {
+        ssize_t len = readlinkat(folder, name, target, sizeof target);
+
+        if (len >= 0)
+            describe_link(target, (size_t)len, value);
+    } else if (S_ISREG(mode) && is_listed(w)) {
+        int fd = openat(folder, name,
+                        O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
+        uint64_t size;
+        enum err e = fd >= 0 ? file_hash(fd, -1, value, &size) : ERR_IO;
+
+        if (fd >= 0)
+            close(fd);
+        if (e == ERR_CANCELLED) {
+            errno = ECANCELED;
+            return NULL;
+        }
+    }
+    return json_string(value);
+}
+
+static bool scan_entry(struct inventory_walk *w, int folder, const char *name,
+                       mode_t mode)
+{
+    json_t *value = read_value(w, folder, name, mode);
+
+    return value != NULL && json_object_set_new(w->found, w->key, value) == 0;
+}
+
+enum err inventory_scan(const char *path, const json_t *known, json_t **out,
+                        struct errmsg *em)
+{
+    struct inventory_walk w = {.visit = scan_entry,
+                               .path = path,
+                               .known = known,
+                               .found = json_object()};
+    enum err e = w.found != NULL ? walk_path(&w, em) : ERR_NOMEM;
+
+    if (e == ERR_OK)
+        *out = w.found;
+    else
+        json_decref(w.found);
+    return e;
+}
+
+static bool remove_entry(struct inventory_walk *w, int folder, const char *name,
+                         mode_t mode)
+{
+    bool may_delete = !json_is_array(w->known);
+
+    if (!may_delete) {
+        json_t *value = read_value(w, folder, name, mode);
+
+        if (value == NULL)
+            return false;
+        may_delete = inventory_is_known(w->known, w->key, value);
+        json_decref(value);
+    }
+    if (may_delete &&
+        unlinkat(folder, name, S_ISDIR(mode) ? AT_REMOVEDIR : 0) == 0)
+        return true;
+    w->has_kept = true;
+    return !may_delete || errno == ENOTEMPTY;
+}
+
+enum err inventory_remove(const char *path, const json_t *known,
+                          struct errmsg *em)
+{
+    struct inventory_walk w = {
+        .visit = remove_entry, .path = path, .known = known};
+    enum err e = walk_path(&w, em);
+
+    if (e != ERR_OK || !w.has_kept)
+        return e;
+    err_set(em, "it has files that this follower did not write");
+    return ERR_CONFLICT;
+}
+
+static bool chown_entry(struct inventory_walk *w, int folder, const char *name,
+                        mode_t mode)
+{
+    (void)mode;
+    if (fchownat(folder, name, w->owner, w->group, AT_SYMLINK_NOFOLLOW) == 0 ||
+        fchownat(folder, name, (uid_t)-1, w->group, AT_SYMLINK_NOFOLLOW) == 0)
+        return true;
+    /* EINVAL: the id has no mapping in this user namespace. */
+    return errno == EPERM || errno == EINVAL;
+}
+
+enum err inventory_chown(const char *path, uid_t owner, gid_t group,
+                         struct errmsg *em)
+{
+    struct inventory_walk w = {
+        .visit = chown_entry, .path = path, .owner = owner, .group = group};
+
+    return walk_path(&w, em);
+}

@@ -1,0 +1,154 @@
+#include "cli/cmd/configs/follow_node.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+
+#include "base/text.h"
+#include "cli/client/get_copy.h"
+#include "cli/cmd/configs/follow_inventory.h"
+#include "cli/cmd/configs/publish_status.h"
+#include "cli/util/opts.h"
+#include "formats/file_tree.h"
+
+enum { REPORT_PATH_SIZE = 1024 + 1, NUMBER_SIZE = 24 };
+
+static enum err translate(enum err e)
+{
+    return e == ERR_CONFLICT ? ERR_AGAIN : e;
+}
+
+static enum err fail_response(struct errmsg *em)
+{
+    err_set(em, "The node sent an invalid description of the revision.");
+    return ERR_PROTO;
+}
+
+enum err revision_read(struct cli *c, struct revision *r, json_int_t after,
+                       unsigned wait_s, struct errmsg *em)
+{
+    char number[NUMBER_SIZE];
+    const char *mode;
+    json_t *v = NULL;
+    struct path p;
+    enum err e;
+
+    path_start(&p, "/api/v1/configs/");
+    path_segment(&p, r->origin.config);
+    if (wait_s > 0) {
+        snprintf(number, sizeof number, "%" JSON_INTEGER_FORMAT, after);
+        path_query(&p, "after", number);
+        snprintf(number, sizeof number, "%u", wait_s);
+        path_query(&p, "wait", number);
+    }
+    e = api_call(c, "GET", path_text(&p), NULL, &v, em);
+    path_clear(&p);
+    if (e != ERR_OK && strcmp(c->problem, "scope_missing") == 0)
+        err_set(em,
+                "%s\nTo report its status too, a follower needs the scope "
+                "configs:follow.",
+                em->text);
+    if (e != ERR_OK)
+        return translate(explain_old_node(c, e, em));
+    r->number = (json_int_t)api_u64(v, "revision", 0);
+    r->is_confirmed = json_is_true(json_object_get(v, "confirmed"));
+    r->is_file = strcmp(api_str(v, "kind"), "file") == 0;
+    mode = api_str(v, "mode");
+    r->mode = ((*mode != '\0' ? (unsigned)strtoul(mode, NULL, 8) : ~0u) &
+               MANIFEST_FOLDER_MODE) |
+              S_IRWXU;
+    snprintf(r->hash, sizeof r->hash, "%s", api_str(v, "hash"));
+    snprintf(r->origin.revision, sizeof r->origin.revision,
+             "%" JSON_INTEGER_FORMAT, r->number);
+    json_decref(v);
+    return r->number > 0 && text_is_hash(r->hash) ? ERR_OK : fail_response(em);
+}
+
+enum err revision_list(struct cli *c, struct revision *r, struct errmsg *em)
+{
+    struct path p;
+    enum err e;
+
+    blob_origin_path(&p, &r->origin, "/content", NULL);
+    e = pages_walk(c, &p, file_list_add, &r->list, em);
+    path_clear(&p);
+    /* pages_walk() also succeeds if a signal has ended it early. */
+    if (e != ERR_OK || interrupt_seen())
+        return e != ERR_OK ? translate(e) : ERR_CANCELLED;
+    if (r->is_file && (r->list.len != 1 || r->list.files != 1))
+        return fail_response(em);
+    /* The node has fetched all files before it listed them. */
+    for (size_t i = 0; i < r->list.len; i++)
+        r->list.blobs[i].is_held = true;
+    r->files = inventory_of_list(&r->list, r->is_file);
+    return r->files != NULL ? ERR_OK : ERR_NOMEM;
+}
+
+enum err revision_download(struct cli *c, const struct revision *r,
+                           struct tree_writer *writer, size_t *count,
+                           struct errmsg *em)
+{
+    const atomic_bool may_write = true;
+    const uint64_t total = PROGRESS_UNKNOWN;
+    size_t *wanted = calloc(r->list.len + 1, sizeof *wanted);
+    struct copy_config config = {.list = &r->list,
+                                 .origin = &r->origin,
+                                 .writer = writer,
+                                 .wanted = wanted,
+                                 .label = "",
+                                 .total = &total,
+                                 .may_write = &may_write};
+    struct cli quiet = *c;
+    enum err e;
+
+    if (wanted == NULL)
+        return ERR_NOMEM;
+    for (size_t i = 0; i < r->list.len; i++)
+        if (tree_writer_wants(writer, i))
+            wanted[config.len++] = i;
+    quiet.quiet = true;
+    writer->config.fetch = copy_fill;
+    e = config.len > 0 ? copy_files(&quiet, &config, em) : ERR_OK;
+    free(wanted);
+    *count = config.len;
+    return translate(e);
+}
+
+void revision_clear(struct revision *r)
+{
+    file_list_clear(&r->list);
+    json_decref(r->files);
+}
+
+static json_t *pack_revision(json_int_t number)
+{
+    return number > 0 ? json_integer(number) : json_null();
+}
+
+enum err follow_report_send(struct cli *c, const struct follow_report *report,
+                            struct errmsg *em)
+{
+    const struct thing t = {.method = "POST",
+                            .prefix = "/api/v1/configs/",
+                            .name = report->name,
+                            .suffix = "/followers"};
+    char path[REPORT_PATH_SIZE], reason[ERRMSG_MAX];
+    json_t *body;
+    enum err e;
+
+    utf8_copy_text(path, sizeof path, report->path, strlen(report->path));
+    utf8_copy_text(reason, sizeof reason, report->reason,
+                   strlen(report->reason));
+    body = json_pack(
+        "{s:s, s:b, s:o, s:o, s:o}", "path", path, "once", (int)report->is_once,
+        "revision", pack_revision(report->applied), "failed_revision",
+        pack_revision(report->failed), "error",
+        report->failed == 0 ? json_null()
+                            : json_sprintf("%s%s%s", reason,
+                                           *report->output != '\0' ? "\n" : "",
+                                           report->output));
+    e = body != NULL ? thing_call(c, &t, body, NULL, em) : ERR_NOMEM;
+    json_decref(body);
+    return translate(e);
+}

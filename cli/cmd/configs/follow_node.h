@@ -1,0 +1,62 @@
+/* The requests of a follower to its node. The scope configs:follow suffices for all of them.
+ *
+ * Errors are those of api_call(), except that ERR_CONFLICT becomes ERR_AGAIN: for a follower,
+ * ERR_CONFLICT means that another attempt would fail too.
+ *
+ * Thread: main. */
+#pragma once
+
+#include <jansson.h>
+#include <stdbool.h>
+
+#include "base/err.h"
+#include "cli/client/download.h"
+#include "cli/client/get_list.h"
+
+struct tree_writer;
+
+/* The longest wait of a request, which must end before API_STALL_S. */
+#define REVISION_WAIT_MAX_S 50
+
+struct revision {
+    struct blob_origin
+        origin; /* the caller sets `config` and zeroes all else */
+    json_int_t number;
+    char hash[HASH_TEXT_SIZE];
+    bool is_confirmed; /* by the leader; otherwise a later revision may exist */
+    bool is_file;      /* `list` has one entry, whose path is irrelevant */
+    unsigned mode;     /* of the folder; stage_revision() sets that of a file */
+    unsigned local_mode; /* from stage_revision(): the path's own mode, or 0 */
+    struct file_list list;
+    json_t *files; /* the inventory of `list` */
+};
+
+/* Read the number, hash, kind and mode of the current revision. Unless `wait_s` is 0, the node first
+ * waits that long for a revision above `after`, and reads only its own copy of the keys. */
+ERR_RESULT enum err revision_read(struct cli *c, struct revision *r,
+                                  json_int_t after, unsigned wait_s,
+                                  struct errmsg *em);
+
+/* Make the node fetch the revision, and fill `list` and `files`. */
+ERR_RESULT enum err revision_list(struct cli *c, struct revision *r,
+                                  struct errmsg *em);
+
+/* Write the files that `writer` still wants, and count them in `*count`. */
+ERR_RESULT enum err revision_download(struct cli *c, const struct revision *r,
+                                      struct tree_writer *writer, size_t *count,
+                                      struct errmsg *em);
+
+void revision_clear(struct revision *r);
+
+/* The strings may have any bytes. */
+struct follow_report {
+    const char *name, *path;
+    bool is_once;
+    json_int_t applied, failed;  /* revisions; 0: none */
+    const char *reason, *output; /* of the failure */
+};
+
+/* Send the status that `firn publish --status` shows. */
+ERR_RESULT enum err follow_report_send(struct cli *c,
+                                       const struct follow_report *report,
+                                       struct errmsg *em);

@@ -1,0 +1,416 @@
+#include "cli/cmd/configs/follow_target.h"
+
+#include <assert.h>
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <fnmatch.h>
+#include <inttypes.h>
+#include <libgen.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/file.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/clock.h"
+#include "base/io.h"
+#include "cli/cmd/configs/follow_inventory.h"
+#include "cli/util/cli.h"
+
+#define OLD "old."
+
+enum {
+    INNER_MAX = 64,  /* the longest path below the private folder */
+    KEEP_MS = 60000, /* the least time that a reader has to finish */
+};
+
+/* Returns `out`, which is the path of `name` in the private folder. */
+static const char *locate(const struct target *t, const char *name,
+                          char out[static PATH_MAX])
+{
+    snprintf(out, PATH_MAX, "%.*s/%.*s", PATH_MAX - INNER_MAX - 2, t->work,
+             INNER_MAX, name);
+    return out;
+}
+
+/* ---- records ---- */
+
+/* A missing file gives NULL. */
+static enum err load_json(const struct target *t, const char *name,
+                          json_t **out, struct errmsg *em)
+{
+    char path[PATH_MAX];
+    FILE *f = fopen(locate(t, name, path), "re");
+
+    *out = NULL;
+    if (f == NULL)
+        return errno == ENOENT ? ERR_OK : follow_fail_errno(path, em);
+    *out = json_loadf(f, JSON_DECODE_ANY, NULL);
+    fclose(f);
+    if (*out != NULL)
+        return ERR_OK;
+    err_set(em,
+            "%s is damaged. Delete that file, and start the follower again.",
+            path);
+    return ERR_CORRUPT;
+}
+
+static enum err save_json(const struct target *t, const char *name,
+                          const json_t *v, struct errmsg *em)
+{
+    char path[PATH_MAX];
+    char *text = json_dumps(v, JSON_COMPACT | JSON_ENCODE_ANY);
+    enum err e;
+
+    if (text == NULL)
+        return ERR_NOMEM;
+    e = io_save_bytes(locate(t, name, path), IO_REPLACE, text, strlen(text));
+    if (e != ERR_OK)
+        e = follow_fail_errno(path, em);
+    free(text);
+    return e;
+}
+
+static bool has_inode(const struct target *t, const json_t *record)
+{
+    struct stat st;
+
+    return record != NULL && lstat(t->path, &st) == 0 &&
+           (json_int_t)st.st_ino ==
+               json_integer_value(json_object_get(record, "inode"));
+}
+
+static enum err load_state(struct target *t, struct errmsg *em)
+{
+    enum err e = load_json(t, "accepted", &t->record, em);
+
+    t->needs_exec = t->record != NULL;
+    if (e == ERR_OK && t->record == NULL)
+        e = load_json(t, "current", &t->record, em);
+    if (e == ERR_OK)
+        e = load_json(t, "next/record", &t->unchecked, em);
+    if (!has_inode(t, t->unchecked)) {
+        json_decref(t->unchecked);
+        t->unchecked = NULL;
+    }
+    return e;
+}
+
+/* ---- opening ---- */
+
+bool target_is_work_name(const char *name)
+{
+    return fnmatch(".?*.firn", name, 0) == 0;
+}
+
+static enum err resolve_path(struct target *t, const char *given,
+                             struct errmsg *em)
+{
+    char copy[PATH_MAX], parent[PATH_MAX];
+    const char *name;
+    struct stat st;
+    int len;
+
+    if (realpath(given, t->path) == NULL) {
+        if (errno != ENOENT || *given == '\0')
+            return follow_fail_errno(given, em);
+        snprintf(copy, sizeof copy, "%s", given);
+        if (realpath(dirname(copy), parent) == NULL) {
+            err_set(em,
+                    "The folder that is to contain %s does not exist. Create "
+                    "that folder first.",
+                    given);
+            return ERR_IO;
+        }
+        snprintf(copy, sizeof copy, "%s", given);
+        len = snprintf(t->path, PATH_MAX, "%s/%s",
+                       parent[1] != '\0' ? parent : "", basename(copy));
+        if (len < PATH_MAX && lstat(t->path, &st) == 0) {
+            err_set(em, "%s is a symbolic link to a path that does not exist.",
+                    given);
+            return ERR_IO;
+        }
+    }
+    name = strrchr(t->path, '/') + 1;
+    if (*name == '\0') {
+        err_set(em, "The root folder cannot be replaced.");
+        return ERR_INVALID;
+    }
+    len = snprintf(t->work, PATH_MAX, "%.*s.%s.firn", (int)(name - t->path),
+                   t->path, name);
+    if (len > PATH_MAX - INNER_MAX - 2) {
+        errno = ENAMETOOLONG;
+        return follow_fail_errno(given, em);
+    }
+    locate(t, "next/content", t->content);
+    return ERR_OK;
+}
+
+static enum err lock_work(struct target *t, struct errmsg *em)
+{
+    struct stat st;
+    enum err e = ERR_OK;
+    int fd = -1;
+
+    if ((mkdir(t->work, 0700) != 0 && errno != EEXIST) ||
+        (fd = open(t->work, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC)) <
+            0 ||
+        fstat(fd, &st) != 0) {
+        e = follow_fail_errno(t->work, em);
+        err_wrap(em, "The follower needs a folder of its own beside %s",
+                 t->path);
+    } else if (st.st_uid != geteuid()) {
+        /* The records decide which files may be deleted. */
+        err_set(em,
+                "%s belongs to another user. Run the follower as that user, or "
+                "delete that folder.",
+                t->work);
+        e = ERR_ACCESS;
+    } else if (flock(fd, LOCK_EX | LOCK_NB) != 0 || fstat(fd, &st) != 0 ||
+               st.st_nlink == 0) {
+        err_set(em, "Another `firn follow` is running for %s.", t->path);
+        e = ERR_BUSY;
+    }
+    if (e == ERR_OK)
+        t->work_fd = fd;
+    else if (fd >= 0)
+        close(fd);
+    return e;
+}
+
+enum err target_open(struct target *t, const char *path, struct errmsg *em)
+{
+    enum err e;
+
+    *t = (struct target){.work_fd = -1};
+    e = resolve_path(t, path, em);
+    if (e == ERR_OK)
+        e = lock_work(t, em);
+    return e == ERR_OK ? load_state(t, em) : e;
+}
+
+void target_close(struct target *t)
+{
+    if (t->work_fd >= 0) {
+        /* This succeeds only if the follower has never written anything. */
+        (void)rmdir(t->work);
+        close(t->work_fd);
+    }
+    json_decref(t->record);
+    json_decref(t->unchecked);
+}
+
+/* ---- old folders ---- */
+
+/* `deletable` is deleted after the content, so that an interrupted deletion resumes with it. */
+static enum err delete_old(const struct target *t, const char *old,
+                           struct errmsg *em)
+{
+    char name[INNER_MAX], path[PATH_MAX];
+    json_t *deletable;
+    enum err e;
+
+    snprintf(name, sizeof name, "%.32s/deletable", old);
+    e = load_json(t, name, &deletable, em);
+    snprintf(name, sizeof name, "%.32s/content", old);
+    if (e == ERR_OK)
+        e = inventory_remove(locate(t, name, path), deletable, em);
+    json_decref(deletable);
+    return e == ERR_OK ? inventory_remove(locate(t, old, path), NULL, em) : e;
+}
+
+/* Returns the time in the name of an old folder, or 0 for any other name. */
+static uint64_t parse_old(const char *name)
+{
+    return strncmp(name, OLD, strlen(OLD)) == 0
+               ? strtoull(name + strlen(OLD), NULL, 10)
+               : 0;
+}
+
+void target_prune(const struct target *t, const struct cli *c)
+{
+    DIR *dir = opendir(t->work);
+    uint64_t now = clock_wall_ms(), newest = 0;
+    const struct dirent *d;
+
+    if (dir == NULL)
+        return;
+    while ((d = readdir(dir)) != NULL)
+        if (parse_old(d->d_name) > newest)
+            newest = parse_old(d->d_name);
+    rewinddir(dir);
+    while ((d = readdir(dir)) != NULL && !interrupt_seen()) {
+        uint64_t ms = parse_old(d->d_name);
+        struct errmsg em = {0};
+        char kept[INNER_MAX];
+
+        if (ms == 0 || ms == newest ||
+            (now > ms ? now - ms : ms - now) < KEEP_MS ||
+            delete_old(t, d->d_name, &em) == ERR_OK || interrupt_seen())
+            continue;
+        snprintf(kept, sizeof kept, "kept.%" PRIu64, ms);
+        if (renameat(t->work_fd, d->d_name, t->work_fd, kept) == 0)
+            cli_note(c, "Earlier content remains in %s/%s: %s", t->work, kept,
+                     em.text);
+    }
+    closedir(dir);
+}
+
+static enum err retire_next(const struct target *t, struct errmsg *em)
+{
+    char name[INNER_MAX];
+    uint64_t ms = clock_wall_ms();
+
+    do {
+        snprintf(name, sizeof name, OLD "%" PRIu64, ms++);
+        if (renameat(t->work_fd, "next", t->work_fd, name) == 0)
+            return ERR_OK;
+    } while (errno == EEXIST || errno == ENOTEMPTY);
+    return follow_fail_errno(t->work, em);
+}
+
+/* ---- staging and swapping ---- */
+
+enum err target_begin(struct target *t, struct errmsg *em)
+{
+    char next[PATH_MAX];
+    enum err e;
+
+    assert(t->unchecked == NULL);
+    /* Without `deletable`, an interrupted run did not reach the swap. */
+    if (faccessat(t->work_fd, "next/deletable", F_OK, 0) == 0 ||
+        errno != ENOENT)
+        e = retire_next(t, em);
+    else
+        e = inventory_remove(locate(t, "next", next), NULL, em);
+    if (e == ERR_OK && mkdirat(t->work_fd, "next", 0700) != 0)
+        e = follow_fail_errno(t->work, em);
+    return e;
+}
+
+void target_discard(struct target *t)
+{
+    char next[PATH_MAX];
+
+    assert(t->unchecked == NULL);
+    /* The record goes first, because the inode in it is about to be reused. */
+    (void)unlinkat(t->work_fd, "next/record", 0);
+    (void)!inventory_remove(locate(t, "next", next), NULL, NULL);
+}
+
+/* Exchange two paths. If `to` does not exist, `from` is moved there. */
+static enum err exchange(const struct target *t, const char *from,
+                         const char *to, struct errmsg *em)
+{
+    if (renameat2(AT_FDCWD, from, AT_FDCWD, to, RENAME_EXCHANGE) == 0 ||
+        (errno == ENOENT &&
+         renameat2(AT_FDCWD, from, AT_FDCWD, to, RENAME_NOREPLACE) == 0))
+        return ERR_OK;
+    if (errno == EINVAL || errno == ENOSYS)
+        err_set(
+            em,
+            "The file system of %s cannot exchange two paths atomically. Use a "
+            "path on a local file system, such as ext4, XFS or Btrfs.",
+            t->path);
+    else if (errno == EXDEV || errno == EBUSY)
+        err_set(
+            em,
+            "%s cannot be replaced atomically, because it is a mount point or "
+            "part of a container's image. Use a path that does not exist yet.",
+            t->path);
+    else
+        return follow_fail_errno(t->path, em);
+    return ERR_UNSUPPORTED;
+}
+
+/* Flush the two folders that an exchange has changed. */
+static enum err flush_exchange(const struct target *t, struct errmsg *em)
+{
+    static const char *const folders[] = {"..", "next"};
+    enum err e = ERR_OK;
+
+    for (size_t i = 0; i < 2 && e == ERR_OK; i++) {
+        int fd =
+            openat(t->work_fd, folders[i], O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+
+        if (fd < 0 || fsync(fd) != 0)
+            e = follow_fail_errno(t->path, em);
+        if (fd >= 0)
+            close(fd);
+    }
+    return e;
+}
+
+enum err target_swap_in(struct target *t, json_t *record,
+                        const json_t *deletable, struct errmsg *em)
+{
+    struct stat st;
+    enum err e;
+
+    assert(t->unchecked == NULL);
+    if (lstat(t->content, &st) != 0)
+        return follow_fail_errno(t->content, em);
+    if (json_object_set_new(record, "inode",
+                            json_integer((json_int_t)st.st_ino)) != 0)
+        return ERR_NOMEM;
+    e = save_json(t, "next/deletable", deletable, em);
+    if (e == ERR_OK)
+        e = save_json(t, "next/record", record, em);
+    if (e == ERR_OK)
+        e = exchange(t, t->content, t->path, em);
+    if (e != ERR_OK)
+        return e;
+    t->unchecked = json_incref(record);
+    return flush_exchange(t, em);
+}
+
+enum err target_accept(struct target *t, struct errmsg *em)
+{
+    assert(t->unchecked != NULL);
+    if (renameat(t->work_fd, "next/record", t->work_fd, "accepted") != 0)
+        return follow_fail_errno(t->work, em);
+    json_decref(t->record);
+    t->record = t->unchecked;
+    t->unchecked = NULL;
+    t->needs_exec = true;
+    return fsync(t->work_fd) == 0 ? retire_next(t, em)
+                                  : follow_fail_errno(t->work, em);
+}
+
+enum err target_restore(struct target *t, struct errmsg *em)
+{
+    enum err e = ERR_OK;
+
+    assert(t->unchecked != NULL);
+    /* Either of the two can be missing: the path if --check has deleted it, and the previous
+     * content before the first revision. */
+    if (access(t->path, F_OK) == 0)
+        e = exchange(t, t->path, t->content, em);
+    else if (access(t->content, F_OK) == 0)
+        e = exchange(t, t->content, t->path, em);
+    if (e != ERR_OK)
+        return e;
+    json_decref(t->unchecked);
+    t->unchecked = NULL;
+    e = flush_exchange(t, em);
+    return e == ERR_OK ? retire_next(t, em) : e;
+}
+
+enum err target_settle(struct target *t, struct errmsg *em)
+{
+    assert(t->needs_exec);
+    if (renameat(t->work_fd, "accepted", t->work_fd, "current") != 0)
+        return follow_fail_errno(t->work, em);
+    t->needs_exec = false;
+    return fsync(t->work_fd) == 0 ? ERR_OK : follow_fail_errno(t->work, em);
+}
+
+enum err target_renumber(struct target *t, json_int_t revision,
+                         struct errmsg *em)
+{
+    if (json_object_set_new(t->record, "revision", json_integer(revision)) != 0)
+        return ERR_NOMEM;
+    return save_json(t, t->needs_exec ? "accepted" : "current", t->record, em);
+}

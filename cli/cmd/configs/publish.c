@@ -1,0 +1,303 @@
+/* firn publish: the options and help of all its actions, and the actions that change a
+ * configuration. */
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "cli/cmd/configs/publish_status.h"
+#include "cli/cmd/configs/publish_tar.h"
+#include "cli/cmd/configs/publish_tree.h"
+#include "cli/commands.h"
+#include "cli/util/human.h"
+#include "cli/util/tree_read.h"
+
+#define NODE_WAIT_MAX_S 600
+
+static bool parse_revision(const char *text, uint64_t *out)
+{
+    size_t len = strlen(text);
+
+    *out = strtoull(text, NULL, 10);
+    return len > 0 && len < 16 && strspn(text, "0123456789") == len;
+}
+
+/* Send `rq` to the configuration, with the condition of --if-revision. `out` may be NULL. */
+static enum err send_change(struct cli *c, const struct opts *o,
+                            struct http_request rq, json_t **out,
+                            struct errmsg *em)
+{
+    const char *expected = opts_value(o, "if-revision");
+    struct http_reply reply = {0};
+    char etag[HTTP_ETAG_SIZE];
+    uint64_t revision = 0;
+    enum err e;
+
+    if (expected != NULL && !parse_revision(expected, &revision)) {
+        err_set(em, "--if-revision must be a revision, or 0 for a new name");
+        return ERR_INVALID;
+    }
+    snprintf(etag, sizeof etag, "\"%" PRIu64 "\"", revision);
+    rq.if_match = revision != 0 ? etag : NULL;
+    rq.if_none_match = expected != NULL && revision == 0 ? "*" : NULL;
+    rq.stall_s = NODE_WAIT_MAX_S + API_STALL_S;
+    e = http_send(c->http, &rq, &reply, em);
+    if (e == ERR_OK)
+        e = api_check_reply(c, &reply, em);
+    if (reply.status == 412)
+        err_set(em,
+                "The current revision of %s is %.*s, so nothing was changed.",
+                opts_arg(o, 0),
+                reply.etag[0] == '"' ? (int)strcspn(reply.etag + 1, "\"") : 4,
+                reply.etag[0] == '"' ? reply.etag + 1 : "none");
+    if (e == ERR_OK && out != NULL)
+        e = api_parse(&reply, out, em);
+    http_reply_clear(&reply);
+    return e;
+}
+
+static void start_path(struct path *p, const struct opts *o, const char *suffix)
+{
+    path_start(p, CONFIGS_PATH "/");
+    path_segment(p, opts_arg(o, 0));
+    path_fixed(p, suffix);
+}
+
+static enum err print_revision(const struct cli *c, const json_t *v)
+{
+    uint64_t revision = api_u64(v, "revision", 0),
+             files = api_u64(v, "files", 0);
+    const char *name = api_str(v, "name");
+    char size[HUMAN_SIZE];
+
+    if (c->json)
+        return cli_print_json(v);
+    human_size(api_u64(v, "bytes", 0), size);
+    if (c->quiet)
+        printf("%" PRIu64 "\n", revision);
+    else if (!json_is_true(json_object_get(v, "changed")))
+        printf("Revision %" PRIu64 " of %s already has this content.\n",
+               revision, name);
+    else if (api_u64(v, "rollback_of", 0) != 0)
+        printf("Published revision %" PRIu64 " of %s with the content of "
+               "revision %" PRIu64 ".\n",
+               revision, name, api_u64(v, "rollback_of", 0));
+    else
+        printf("Published revision %" PRIu64 " of %s (%" PRIu64 " %s, %s).\n",
+               revision, name, files, files == 1 ? "file" : "files", size);
+    return ERR_OK;
+}
+
+/* Send a request that makes a revision, and print the result. */
+static enum err make_revision(struct cli *c, const struct opts *o,
+                              struct path *p, struct http_request rq,
+                              struct errmsg *em)
+{
+    json_t *v = NULL;
+    unsigned timeout_s;
+    char wait[16];
+    enum err e = publish_timeout(o, &timeout_s, em);
+
+    snprintf(wait, sizeof wait, "%u",
+             timeout_s < NODE_WAIT_MAX_S ? timeout_s : NODE_WAIT_MAX_S);
+    path_query(p, "wait", wait);
+    rq.path = path_text(p);
+    if (e == ERR_OK)
+        e = send_change(c, o, rq, &v, em);
+    if (e == ERR_OK)
+        e = print_revision(c, v);
+    fflush(stdout);
+    if (e == ERR_OK && json_is_false(json_object_get(v, "replicated")))
+        cli_note(c, "Warning: no other member has a replica yet. If this node "
+                    "is lost, so is the revision.");
+    json_decref(v);
+    return e == ERR_OK && opts_has(o, "wait") ? publish_wait(c, o, true, em)
+                                              : e;
+}
+
+static enum err upload_tree(struct cli *c, const struct opts *o,
+                            const struct tree_list *list, struct errmsg *em)
+{
+    struct tar_source tar;
+    struct path p;
+    enum err e;
+
+    tar_source_init(&tar, list, em);
+    start_path(&p, o, "");
+    path_query(&p, "kind", tar.is_file ? "file" : NULL);
+    path_query(&p, "message", opts_value(o, "message"));
+    e = make_revision(c, o, &p,
+                      (struct http_request){.method = "PUT",
+                                            .read = tar_source_read,
+                                            .arg = &tar,
+                                            .size = HTTP_SIZE_UNKNOWN,
+                                            .type = "application/x-tar",
+                                            .awaits_consent = true},
+                      em);
+    path_clear(&p);
+    tar_source_clear(&tar);
+    return e;
+}
+
+static enum err publish_path(struct cli *c, const struct opts *o,
+                             struct errmsg *em)
+{
+    struct tree_list list = {0};
+    enum err e = publish_tree_read(opts_arg(o, 1), o, &list, em);
+
+    if (e == ERR_OK)
+        e = upload_tree(c, o, &list, em);
+    tree_list_clear(&list);
+    return e;
+}
+
+static enum err publish_rollback(struct cli *c, const struct opts *o,
+                                 struct errmsg *em)
+{
+    const char *target = opts_arg(o, 1);
+    uint64_t revision = 0;
+    json_t *body;
+    struct path p;
+    char *text;
+    enum err e;
+
+    if (target != NULL &&
+        (!parse_revision(target, &revision) || revision == 0)) {
+        err_set(em,
+                "the revision must be a positive number; see `firn publish "
+                "--history %s`",
+                opts_arg(o, 0));
+        return ERR_INVALID;
+    }
+    body = json_pack("{s:o, s:s?}", "revision",
+                     revision != 0 ? json_integer((json_int_t)revision)
+                                   : json_null(),
+                     "message", opts_value(o, "message"));
+    text = body != NULL ? json_dumps(body, JSON_COMPACT) : NULL;
+    json_decref(body);
+    if (text == NULL) {
+        err_set(em, "the message must be UTF-8");
+        return ERR_INVALID;
+    }
+    start_path(&p, o, "/rollback");
+    e = make_revision(
+        c, o, &p, (struct http_request){.method = "POST", .json = text}, em);
+    path_clear(&p);
+    free(text);
+    return e;
+}
+
+static enum err publish_delete(struct cli *c, const struct opts *o,
+                               struct errmsg *em)
+{
+    struct path p;
+    enum err e;
+
+    start_path(&p, o, "");
+    e = send_change(
+        c, o, (struct http_request){.method = "DELETE", .path = path_text(&p)},
+        NULL, em);
+    path_clear(&p);
+    if (e == ERR_OK)
+        cli_note(c, "Deleted %s. Its followers keep their files.",
+                 opts_arg(o, 0));
+    return e;
+}
+
+/* ---- choosing the action ---- */
+
+static const struct opt publish_options[] = {
+    {"message", 'm', "TEXT", OPT_NOTHING,
+     "describe the revision in the history"},
+    {"exclude", 0, "PATTERN", OPT_FILES,
+     "skip matching paths; can be repeated"},
+    {"if-revision", 0, "N", OPT_NOTHING,
+     "fail unless N is the current revision; 0: a new name"},
+    {"wait", 0, NULL, OPT_NOTHING, "wait until the followers have applied it"},
+    {"timeout", 0, "TIME", OPT_NOTHING,
+     "wait so long for a replica and for followers (60s)"},
+    {"status", 0, NULL, OPT_NOTHING, "show which follower has which revision"},
+    {"history", 0, NULL, OPT_NOTHING, "list the latest ten revisions"},
+    {"rollback", 0, NULL, OPT_NOTHING, "publish an earlier revision again"},
+    {"list", 0, NULL, OPT_NOTHING, "list all configurations"},
+    {"delete", 0, NULL, OPT_NOTHING, "delete the configuration"},
+    {"forget", 0, NULL, OPT_NOTHING, "remove a follower from the status"},
+    {0},
+};
+
+static const struct publish_action {
+    const char *option; /* NULL: the default */
+    const char *usage;
+    size_t min_args, max_args;
+    const char *allows; /* other options */
+    cmd_fn *run;
+} actions[] = {
+    {"status", "--status NAME", 1, 1, "wait timeout", publish_status},
+    {"history", "--history NAME", 1, 1, "", publish_history},
+    {"rollback", "--rollback NAME [REVISION]", 1, 2,
+     "message if-revision wait timeout", publish_rollback},
+    {"list", "--list", 0, 0, "", publish_list},
+    {"delete", "--delete NAME", 1, 1, "if-revision", publish_delete},
+    {"forget", "--forget NAME NODE [PATH]", 2, 3, "", publish_forget},
+    {NULL, "NAME PATH", 2, 2, "message exclude if-revision wait timeout",
+     publish_path},
+};
+
+static enum err cmd_publish(struct cli *c, const struct opts *o,
+                            struct errmsg *em)
+{
+    const struct publish_action *a = actions;
+
+    while (a->option != NULL && !opts_has(o, a->option))
+        a++;
+    for (const struct opt *other = publish_options; other->name != NULL;
+         other++) {
+        if (opts_has(o, other->name) &&
+            strstr(a->allows, other->name) == NULL &&
+            (a->option == NULL || strcmp(a->option, other->name) != 0)) {
+            err_set(em, "--%s does not apply to `firn publish %s`", other->name,
+                    a->usage);
+            return ERR_INVALID;
+        }
+    }
+    if (opts_args(o) > 0 && *opts_arg(o, 0) == '\0') {
+        err_set(em, "The name must not be empty.");
+        return ERR_INVALID;
+    }
+    if (opts_args(o) >= a->min_args && opts_args(o) <= a->max_args)
+        return explain_old_node(c, a->run(c, o, em), em);
+    err_set(em, "usage: firn publish %s\nSee `firn help publish`.", a->usage);
+    return ERR_INVALID;
+}
+
+const struct cmd publish_commands[] = {
+    {.name = "publish",
+     .synopsis = "[NAME [PATH]]",
+     .summary = "publish configuration files for followers",
+     .help =
+         "Store the file or folder PATH as the next revision of the "
+         "configuration\n"
+         "NAME. `firn follow` applies it on other members. The command returns "
+         "once\n"
+         "another member has the content. Unchanged content makes no "
+         "revision.\n"
+         "\n"
+         "With --wait, the command also waits for the followers on online "
+         "nodes,\n"
+         "except those that run with --once. It exits with 1 if one of them "
+         "fails,\n"
+         "and with 6 after --timeout.\n"
+         "\n"
+         "Instead of PATH, --status, --history and --delete take only NAME.\n"
+         "--rollback takes NAME and a revision, by default the previous one, "
+         "and\n"
+         "publishes that content under a new number. --forget takes NAME, a "
+         "node and\n"
+         "optionally the path of a follower that no longer runs.\n"
+         "\n"
+         "Publishing needs a cluster, and the scope configs:publish.",
+     .options = publish_options,
+     .max_args = 3,
+     .complete = OPT_FILES,
+     .exec = cmd_publish},
+    {0},
+};

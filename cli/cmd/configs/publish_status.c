@@ -1,0 +1,460 @@
+#include "cli/cmd/configs/publish_status.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+#include <time.h>
+
+#include "base/clock.h"
+#include "cli/util/human.h"
+#include "cli/util/table.h"
+#include "cli/util/when.h"
+
+#define DEFAULT_TIMEOUT_S 60
+#define POLL_FIRST_MS 50
+#define POLL_MAX_MS 900
+
+enum err explain_old_node(const struct cli *c, enum err e, struct errmsg *em)
+{
+    if (e == ERR_OK || strcmp(c->problem, "route_not_found") != 0)
+        return e;
+    err_set(em, "The node runs an older release, which has no "
+                "configurations. Upgrade that node.");
+    return ERR_REFUSED;
+}
+
+/* ---- tables ---- */
+
+typedef void row_fn(struct table *t, const json_t *item);
+
+/* For a table of one column, `put_row` must add only the first cell. */
+static enum err print_list(const struct cli *c, const json_t *list,
+                           const struct table_column *columns, size_t len,
+                           row_fn *put_row)
+{
+    const json_t *items = json_object_get(list, "items"), *item;
+    struct table t;
+    enum err e;
+    size_t i;
+
+    if (c->json)
+        return cli_print_items(items);
+    table_init(&t, columns, len, term_is_tty(stdout), stdout);
+    json_array_foreach(items, i, item)
+    {
+        put_row(&t, item);
+    }
+    e = table_print(&t);
+    table_clear(&t);
+    return e;
+}
+
+static void put_number(struct table *t, const json_t *item, const char *key)
+{
+    if (json_is_integer(json_object_get(item, key)))
+        table_cellf(t, "%" PRIu64, api_u64(item, key, 0));
+    else
+        table_cell(t, "-");
+}
+
+static void put_time(struct table *t, const char *time)
+{
+    char text[HUMAN_SIZE];
+    uint64_t ms, now_ms = clock_wall_ms();
+
+    if (!t->is_tty || !when_parse(time, &ms)) {
+        table_cell(t, time);
+        return;
+    }
+    human_age(now_ms > ms ? (now_ms - ms) / 1000 : 0, text);
+    table_cellf(t, "%s ago", text);
+}
+
+static const char *node_label(const json_t *item)
+{
+    return api_str(item,
+                   *api_str(item, "node_name") != '\0' ? "node_name" : "node");
+}
+
+static enum err get_list(struct cli *c, const char *name, const char *suffix,
+                         json_t **out, struct errmsg *em)
+{
+    const struct thing list = {.method = "GET",
+                               .prefix = CONFIGS_PATH "/",
+                               .name = name,
+                               .suffix = suffix};
+
+    return thing_call(c, &list, NULL, out, em);
+}
+
+/* ---- --list and --history ---- */
+
+static void put_configuration(struct table *t, const json_t *item)
+{
+    static const char *const states[] = {"applied", "failed", "pending",
+                                         "offline"};
+
+    table_cell(t, api_str(item, "name"));
+    if (t->columns_len == 1)
+        return;
+    put_number(t, item, "revision");
+    put_time(t, api_str(item, "published"));
+    table_cellf(t, "%" PRIu64 "/%" PRIu64, api_u64(item, "replicas", 0),
+                api_u64(item, "replicas_wanted", 0));
+    for (size_t i = 0; i < sizeof states / sizeof *states; i++)
+        put_number(t, json_object_get(item, "followers"), states[i]);
+}
+
+enum err publish_list(struct cli *c, const struct opts *o, struct errmsg *em)
+{
+    static const struct table_column columns[] = {
+        {"NAME"},
+        {"REVISION", true},
+        {"PUBLISHED", .spare = 2},
+        {"REPLICAS", true, .spare = 1},
+        {"APPLIED", true},
+        {"FAILED", true},
+        {"PENDING", true},
+        {"OFFLINE", true}};
+    json_t *list = NULL;
+    enum err e = api_call(c, "GET", CONFIGS_PATH, NULL, &list, em);
+
+    if (e == ERR_OK)
+        e = print_list(c, list, columns, c->quiet ? 1 : 8, put_configuration);
+    if (e == ERR_OK && json_array_size(json_object_get(list, "items")) == 0)
+        cli_note(c, "No configurations. On a member of a cluster, run `firn "
+                    "publish NAME PATH`.");
+    json_decref(list);
+    return e;
+}
+
+static void put_revision(struct table *t, const json_t *item)
+{
+    const char *by = api_str(item, "by"), *message = api_str(item, "message");
+    uint64_t restored = api_u64(item, "rollback_of", 0);
+
+    put_number(t, item, "revision");
+    if (t->columns_len == 1)
+        return;
+    put_time(t, api_str(item, "published"));
+    table_cellf(t, "%s%s%s", by, *by != '\0' ? "@" : "", node_label(item));
+    put_number(t, item, "files");
+    if (restored != 0)
+        table_cellf(t, "rollback to %" PRIu64 "%s%s", restored,
+                    *message != '\0' ? ": " : "", message);
+    else
+        table_cell(t, message);
+}
+
+enum err publish_history(struct cli *c, const struct opts *o, struct errmsg *em)
+{
+    static const struct table_column columns[] = {{"REVISION", true},
+                                                  {"PUBLISHED"},
+                                                  {"BY"},
+                                                  {"FILES", true},
+                                                  {"MESSAGE"}};
+    json_t *list = NULL;
+    enum err e = get_list(c, opts_arg(o, 0), "/revisions", &list, em);
+
+    if (e == ERR_OK)
+        e = print_list(c, list, columns, c->quiet ? 1 : 5, put_revision);
+    json_decref(list);
+    return e;
+}
+
+/* ---- --status and --wait ---- */
+
+static bool runs_once(const json_t *item)
+{
+    return json_is_true(json_object_get(item, "once"));
+}
+
+/* A pending follower that runs with --once counts as "once", because it applies nothing until its
+ * next run. */
+static size_t count_state(const json_t *list, const char *state)
+{
+    const json_t *item;
+    size_t i, count = 0;
+
+    json_array_foreach(json_object_get(list, "items"), i, item)
+    {
+        const char *own = api_str(item, "state");
+
+        if (runs_once(item) && strcmp(own, "pending") == 0)
+            own = "once";
+        count += strcmp(own, state) == 0;
+    }
+    return count;
+}
+
+static const char *current_error(const json_t *item)
+{
+    return strcmp(api_str(item, "state"), "failed") == 0
+               ? api_str(item, "error")
+               : "";
+}
+
+/* A terminal gets the errors below the table, where they are not cut. */
+static void put_follower(struct table *t, const json_t *item)
+{
+    const char *state = api_str(item, "state");
+    bool is_offline = json_is_false(json_object_get(item, "online"));
+
+    table_cell(t, node_label(item));
+    if (t->columns_len == 1)
+        return;
+    table_cellf(
+        t, "%s%s%s", state, t->is_tty && runs_once(item) ? " (--once)" : "",
+        t->is_tty && is_offline && strcmp(state, "offline") != 0 ? " (offline)"
+                                                                 : "");
+    put_number(t, item, "revision");
+    put_time(t, api_str(item, "reported"));
+    table_cell(t, api_str(item, "path"));
+    if (t->is_tty)
+        return;
+    table_cell(t, current_error(item));
+    table_cell(t, runs_once(item) ? "once" : "continuous");
+}
+
+static void print_error(const json_t *item)
+{
+    char *copy = strdup(current_error(item)), *rest = copy;
+    const char *line;
+
+    if (copy != NULL && *copy != '\0') {
+        putchar('\n');
+        term_put(stdout, node_label(item));
+        putchar(':');
+        term_line(stdout, api_str(item, "path"));
+    }
+    while ((line = strsep(&rest, "\n")) != NULL) {
+        if (*line != '\0') {
+            fputs("  ", stdout);
+            term_line(stdout, line);
+        }
+    }
+    free(copy);
+}
+
+static enum err print_followers(const struct cli *c, const json_t *list)
+{
+    static const struct table_column columns[] = {{"NODE"},
+                                                  {"STATE"},
+                                                  {"REVISION", true},
+                                                  {"REPORTED", .spare = 1},
+                                                  {"PATH"},
+                                                  {"ERROR"},
+                                                  {"RUNS"}};
+    bool is_tty = term_is_tty(stdout);
+    size_t i, len = is_tty ? 5 : 7;
+    enum err e = print_list(c, list, columns, c->quiet ? 1 : len, put_follower);
+    const json_t *item;
+
+    if (e != ERR_OK || !is_tty || c->json || c->quiet)
+        return e;
+    json_array_foreach(json_object_get(list, "items"), i, item)
+    {
+        print_error(item);
+    }
+    return ERR_OK;
+}
+
+static void note_summary(const struct cli *c, const char *name,
+                         const json_t *list)
+{
+    size_t all = json_array_size(json_object_get(list, "items"));
+    size_t offline = count_state(list, "offline");
+    size_t once = count_state(list, "once");
+
+    fflush(stdout);
+    if (all == 0)
+        cli_note(
+            c, "No follower has reported on %s yet. `firn follow` starts one.",
+            name);
+    else
+        cli_note(c, "Revision %" PRIu64 " of %s is applied by %zu of %zu %s.",
+                 api_u64(list, "revision", 0), name,
+                 count_state(list, "applied"), all,
+                 all == 1 ? "follower" : "followers");
+    if (offline > 0)
+        cli_note(c, "%zu %s offline, and will catch up later.", offline,
+                 offline == 1 ? "follower is" : "followers are");
+    if (once > 0)
+        cli_note(c, "%zu %s with --once, and will catch up at the next run.",
+                 once, once == 1 ? "follower runs" : "followers run");
+}
+
+enum err publish_timeout(const struct opts *o, unsigned *out_s,
+                         struct errmsg *em)
+{
+    *out_s = DEFAULT_TIMEOUT_S;
+    return opts_seconds(o, "timeout", out_s, em);
+}
+
+static enum err poll_followers(struct cli *c, const char *name,
+                               unsigned timeout_s, json_t **list,
+                               struct errmsg *em)
+{
+    uint64_t end_ms = clock_mono_ms() + (uint64_t)timeout_s * 1000;
+
+    for (long ms = POLL_FIRST_MS;; ms += ms < POLL_MAX_MS ? POLL_FIRST_MS : 0) {
+        enum err e = get_list(c, name, "/followers", list, em);
+
+        if (e != ERR_OK || count_state(*list, "pending") == 0 ||
+            clock_mono_ms() >= end_ms)
+            return e;
+        json_decref(*list);
+        *list = NULL;
+        nanosleep(&(struct timespec){.tv_nsec = ms * 1000000}, NULL);
+        if (interrupt_seen())
+            return ERR_CANCELLED;
+    }
+}
+
+/* The latest earlier revision that a failed follower still has, if the history has it too; else 0. */
+static uint64_t find_fallback(struct cli *c, const char *name,
+                              const json_t *list)
+{
+    uint64_t current = api_u64(list, "revision", 0), best = 0;
+    json_t *history = NULL;
+    const json_t *item;
+    size_t i, kept = 0;
+
+    json_array_foreach(json_object_get(list, "items"), i, item)
+    {
+        uint64_t has = api_u64(item, "revision", 0);
+
+        if (strcmp(api_str(item, "state"), "failed") == 0 && has < current &&
+            has > best)
+            best = has;
+    }
+    if (best == 0 || get_list(c, name, "/revisions", &history,
+                              &(struct errmsg){0}) != ERR_OK)
+        return 0;
+    json_array_foreach(json_object_get(history, "items"), i, item)
+    {
+        kept += api_u64(item, "revision", 0) == best;
+    }
+    json_decref(history);
+    return kept > 0 ? best : 0;
+}
+
+static enum err judge(struct cli *c, const char *name, const json_t *list,
+                      struct errmsg *em)
+{
+    size_t failed = count_state(list, "failed");
+    size_t pending = count_state(list, "pending");
+
+    if (failed > 0) {
+        uint64_t fallback = find_fallback(c, name, list);
+
+        err_set(em, "Revision %" PRIu64 " of %s failed on %zu %s.",
+                api_u64(list, "revision", 0), name, failed,
+                failed == 1 ? "follower" : "followers");
+        if (fallback != 0)
+            err_set(em,
+                    "%s\n`firn publish --rollback %s %" PRIu64 "` returns to "
+                    "the revision that a failed follower still has.",
+                    em->text, name, fallback);
+        return ERR_CONFLICT;
+    }
+    if (pending == 0)
+        return ERR_OK;
+    err_set(em,
+            "%zu %s not applied revision %" PRIu64 " of %s in time.\nIf a "
+            "follower no longer runs, remove it with `firn publish --forget %s "
+            "NODE`.",
+            pending, pending == 1 ? "follower has" : "followers have",
+            api_u64(list, "revision", 0), name, name);
+    return ERR_TIMEOUT;
+}
+
+enum err publish_wait(struct cli *c, const struct opts *o, bool is_silent,
+                      struct errmsg *em)
+{
+    const char *name = opts_arg(o, 0);
+    json_t *list = NULL;
+    unsigned timeout_s;
+    enum err e = publish_timeout(o, &timeout_s, em);
+
+    if (e == ERR_OK)
+        e = poll_followers(c, name, timeout_s, &list, em);
+    if (e == ERR_OK &&
+        (!is_silent ||
+         count_state(list, "failed") + count_state(list, "pending") > 0))
+        e = print_followers(c, list);
+    if (e == ERR_OK) {
+        note_summary(c, name, list);
+        e = judge(c, name, list, em);
+    }
+    json_decref(list);
+    return e;
+}
+
+enum err publish_status(struct cli *c, const struct opts *o, struct errmsg *em)
+{
+    json_t *list = NULL;
+    enum err e;
+
+    if (opts_has(o, "wait"))
+        return publish_wait(c, o, false, em);
+    e = get_list(c, opts_arg(o, 0), "/followers", &list, em);
+    if (e == ERR_OK)
+        e = print_followers(c, list);
+    if (e == ERR_OK)
+        note_summary(c, opts_arg(o, 0), list);
+    json_decref(list);
+    return e;
+}
+
+/* ---- --forget ---- */
+
+/* The list of followers names the nodes, so a publisher needs no scope for the members. */
+static enum err find_node(const json_t *list, const struct opts *o,
+                          const char **id, struct errmsg *em)
+{
+    const char *word = opts_arg(o, 1);
+    const json_t *item;
+    size_t i;
+
+    *id = NULL;
+    json_array_foreach(json_object_get(list, "items"), i, item)
+    {
+        const char *node = api_str(item, "node");
+
+        if (strcmp(api_str(item, "node_name"), word) != 0 &&
+            (strlen(word) < 8 || strncmp(node, word, strlen(word)) != 0))
+            continue;
+        if (*id != NULL && strcmp(*id, node) != 0) {
+            err_set(em, "Several nodes match \"%s\". Specify the id.", word);
+            return ERR_CONFLICT;
+        }
+        *id = node;
+    }
+    if (*id != NULL)
+        return ERR_OK;
+    err_set(em, "No node \"%s\" follows %s. See `firn publish --status %s`.",
+            word, opts_arg(o, 0), opts_arg(o, 0));
+    return ERR_NOT_FOUND;
+}
+
+enum err publish_forget(struct cli *c, const struct opts *o, struct errmsg *em)
+{
+    json_t *list = NULL;
+    const char *id = NULL;
+    struct path p;
+    enum err e = get_list(c, opts_arg(o, 0), "/followers", &list, em);
+
+    if (e == ERR_OK)
+        e = find_node(list, o, &id, em);
+    path_start(&p, CONFIGS_PATH "/");
+    path_segment(&p, opts_arg(o, 0));
+    path_fixed(&p, "/followers");
+    path_query(&p, "node", id);
+    path_query(&p, "path", opts_arg(o, 2));
+    if (e == ERR_OK)
+        e = api_call(c, "DELETE", path_text(&p), NULL, NULL, em);
+    path_clear(&p);
+    json_decref(list);
+    return e;
+}

@@ -1,0 +1,298 @@
+/* The content of the demo: ordinary commands add it, from files of random bytes. */
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/clock.h"
+#include "base/rng.h"
+#include "cli/cmd/demo/demo.h"
+
+#define KIB UINT64_C(1024)
+#define MIB (1024 * KIB)
+#define PIECE_BYTES (64 * KIB)
+
+#define PHOTOS 12
+#define WEB_FILE "webserver.img"
+#define WEB_BYTES (16 * MIB)
+#define WEB_DATA_BYTES (14 * MIB)  /* the rest of the disk is a hole */
+#define WEB_CHANGE_BYTES (9 * MIB) /* between two versions */
+
+#define RETRY_MS 200
+#define SETUP_TIMEOUT_MS 120000
+#define STEP_TIMEOUT_MS 30000
+#define POLL_MS 5000
+#define REST_POLLS 3 /* a complete rollout stays visible this long */
+
+#define RUN(node, ...)                                                         \
+    run_step(d, node, (const char *const[]){__VA_ARGS__, NULL}, em)
+
+struct demo_step {
+    enum demo_name node;
+    const char *args[8];
+};
+
+/* ---- local files ---- */
+
+/* Give the file `size` bytes, and overwrite the range [begin, end) with random bytes. */
+static enum err write_sample(const char *path, uint64_t size, uint64_t begin,
+                             uint64_t end, struct errmsg *em)
+{
+    static uint8_t piece[PIECE_BYTES];
+    int fd = open(path, O_WRONLY | O_CREAT | O_CLOEXEC, 0644);
+    enum err e = fd >= 0 && ftruncate(fd, (off_t)size) == 0
+                     ? ERR_OK
+                     : err_from_errno(errno);
+
+    while (e == ERR_OK && begin < end) {
+        size_t len = end - begin < sizeof piece ? end - begin : sizeof piece;
+        ssize_t written;
+
+        rng_bytes(piece, len);
+        written = pwrite(fd, piece, len, (off_t)begin);
+        if (written < 0)
+            e = err_from_errno(errno);
+        else
+            begin += (uint64_t)written;
+    }
+    if (fd >= 0)
+        close(fd);
+    return e == ERR_OK ? e : cli_result(e, em, "write the sample %s", path);
+}
+
+static enum err write_samples(struct errmsg *em)
+{
+    static const char *const folders[] = {"photos", "photos/berlin",
+                                          "photos/lisbon"};
+    static const struct {
+        const char *path;
+        uint64_t size, data;
+    } files[] = {{WEB_FILE, WEB_BYTES, WEB_DATA_BYTES},
+                 {"database.img", 8 * MIB, 3 * MIB},
+                 {"disk.img", 4 * MIB, 2 * MIB},
+                 {"backup.bin", 3 * MIB, 3 * MIB}};
+    enum err e = ERR_OK;
+
+    for (size_t i = 0; i < sizeof folders / sizeof *folders; i++)
+        (void)mkdir(folders[i],
+                    0755); /* a failure shows when a file is written */
+    for (unsigned i = 0; i < PHOTOS && e == ERR_OK; i++) {
+        uint64_t size = 100 * KIB + rng_below(300 * KIB);
+        char path[64];
+
+        snprintf(path, sizeof path, "%s/photo-%02u.raw", folders[1 + i % 2],
+                 i + 1);
+        e = write_sample(path, size, 0, size, em);
+    }
+    for (size_t i = 0; i < sizeof files / sizeof *files && e == ERR_OK; i++)
+        e = write_sample(files[i].path, files[i].size, 0, files[i].data, em);
+    return e;
+}
+
+/* ---- commands ---- */
+
+/* A command can fail while the new cluster elects its leader and promotes its voters. */
+static enum err run_step(struct demo *d, enum demo_name node,
+                         const char *const *args, struct errmsg *em)
+{
+    uint64_t deadline_ms = clock_mono_ms() + STEP_TIMEOUT_MS;
+    enum err e;
+
+    do
+        e = demo_run(&d->nodes[node], args, em);
+    while (e == ERR_REFUSED && clock_mono_ms() < deadline_ms &&
+           demo_sleep(RETRY_MS));
+    return e;
+}
+
+static enum err run_steps(struct demo *d, const struct demo_step *step,
+                          struct errmsg *em)
+{
+    enum err e = ERR_OK;
+
+    for (; step->args[0] != NULL && e == ERR_OK; step++)
+        e = run_step(d, step->node, step->args, em);
+    return e;
+}
+
+/* ---- rollouts ---- */
+
+/* True if each version has that many replicas, and no node is still fetching one. */
+static bool is_rolled_out(struct demo *d, uint64_t least_replicas)
+{
+    json_t *list = NULL, *item;
+    bool is_done =
+        api_call(&d->nodes[ATLAS].cli, "GET", "/api/v1/images?name=webserver",
+                 NULL, &list, NULL) == ERR_OK;
+    size_t i;
+
+    json_array_foreach(json_object_get(list, "items"), i, item)
+    {
+        const json_t *replicas = json_object_get(item, "replicas");
+
+        is_done &= api_u64(replicas, "fetching", 0) == 0 &&
+                   api_u64(replicas, "online", 0) >= least_replicas;
+    }
+    json_decref(list);
+    return is_done;
+}
+
+/* Add the next version, of which the nodes need only the changed part. Birch adds it, so that the
+ * dashboard of atlas shows a download. */
+static enum err add_release(struct demo *d, struct errmsg *em)
+{
+    enum err e = write_sample(WEB_FILE, WEB_BYTES, 0, WEB_CHANGE_BYTES, em);
+    char name[32];
+
+    snprintf(name, sizeof name, "webserver:1.%u", ++d->release);
+    if (e == ERR_OK)
+        e = RUN(BIRCH, "images", "add", name, WEB_FILE, "--os=linux",
+                "--arch=amd64", "--copies=all",
+                "--description=Sample data; it does not boot");
+    return e == ERR_OK ? RUN(BIRCH, "images", "promote", name, "testing") : e;
+}
+
+/* Keep the disk usage bounded. Versions that have a channel stay. */
+static void delete_old_releases(struct demo *d)
+{
+    struct errmsg ignored;
+
+    for (int i = 0; i < DEMO_NODES; i++)
+        (void)!demo_run(&d->nodes[i], (const char *const[]){"prune", NULL},
+                        &ignored);
+    (void)!api_call(&d->nodes[ATLAS].cli, "DELETE",
+                    "/api/v1/images/webserver?keep_last=2", NULL, NULL,
+                    &ignored);
+}
+
+/* Failures are ignored, because the user is free to remove a node or delete the image. */
+void demo_roll_out(struct demo *d)
+{
+    unsigned rested = 0;
+
+    while (demo_sleep(POLL_MS)) {
+        struct errmsg ignored;
+
+        rested = is_rolled_out(d, 0) ? rested + 1 : 0;
+        if (rested <= REST_POLLS)
+            continue;
+        rested = 0;
+        delete_old_releases(d);
+        (void)!add_release(d, &ignored);
+    }
+}
+
+/* The first version is the base from which the nodes copy the unchanged blocks of the next. */
+static enum err wait_for_base(struct demo *d, struct errmsg *em)
+{
+    uint64_t deadline_ms = clock_mono_ms() + SETUP_TIMEOUT_MS;
+
+    while (!is_rolled_out(d, DEMO_NODES)) {
+        if (!demo_sleep(RETRY_MS))
+            return ERR_CANCELLED;
+        if (clock_mono_ms() > deadline_ms) {
+            err_set(em, "The nodes of the demo did not replicate their image. "
+                        "Is the disk full?");
+            return ERR_TIMEOUT;
+        }
+    }
+    return ERR_OK;
+}
+
+/* ---- the content ---- */
+
+static const struct demo_step content[] = {
+    {ATLAS,
+     {"images", "add", "database:16.2", "database.img", "--os=linux",
+      "--arch=amd64", "--description=Sample data; it does not boot"}},
+    {ATLAS, {"images", "copies", "database:16.2", "2", "--spread=site"}},
+    {ATLAS, {"images", "promote", "database:16.2", "stable"}},
+    {ATLAS, {"images", "promote", "webserver:1.1", "stable"}},
+    {ATLAS, {"send", "photos"}},
+    {ATLAS, {"add", "disk.img"}},
+    {BIRCH, {"add", "backup.bin"}},
+    {BIRCH, {"add", "disk.img"}},
+    {ELM, {"add", "photos"}},
+    {ATLAS, {"kv", "set", "app/maintenance", "off"}},
+    {ATLAS, {"kv", "set", "app/workers", "8"}},
+    {ATLAS, {"kv", "set", "db/primary", "cedar"}},
+    {ATLAS,
+     {"docs", "set", "cluster-config", "dns/servers",
+      "[\"192.0.2.1\", \"192.0.2.2\"]"}},
+    {ATLAS,
+     {"docs", "set", "cluster-config", "backup",
+      "{\"at\": \"03:00\", \"keep_days\": 14}"}},
+    {ATLAS, {"token", "new", "prometheus", "--scope=metrics:read"}},
+    {0},
+};
+
+/* A rollout takes between one and two minutes. Replicas have the priority low, so the user's own
+ * downloads are not limited. */
+static const struct demo_step limits[] = {
+    {ATLAS, {"limits", "--priority=low", "--download=100kB/s"}},
+    {CEDAR, {"limits", "--priority=low", "--download=150kB/s"}},
+    {ELM, {"limits", "--priority=low", "--download=120kB/s"}},
+    {GROVE, {"limits", "--priority=low", "--download=80kB/s"}},
+    {0},
+};
+
+/* These commands run until the demo ends. */
+static const struct demo_step background[] = {
+    {CEDAR, {"kv", "lock", "nightly-backup", "--", "sleep", "1000000"}},
+    {BIRCH, {"follow", "nginx", "birch-conf.d"}},
+    {CEDAR, {"follow", "nginx", "cedar-conf.d"}},
+    {ELM, {"follow", "nginx", "elm-conf.d"}},
+    {0},
+};
+
+static enum err publish_site(struct demo *d, unsigned port, const char *message,
+                             struct errmsg *em)
+{
+    FILE *file;
+
+    (void)mkdir("conf.d", 0755); /* a failure shows when the file is written */
+    file = fopen("conf.d/site.conf", "we");
+    if (file != NULL)
+        fprintf(file, "server {\n    listen %u;\n}\n", port);
+    if (file == NULL || fclose(file) != 0)
+        return cli_result(err_from_errno(errno), em, "write a sample");
+    return RUN(ATLAS, "publish", "nginx", "conf.d", "--message", message);
+}
+
+static enum err add_service(struct demo *d, struct errmsg *em)
+{
+    unsigned port = 0;
+    enum err e = demo_start_service(d, &port, em);
+    char address[32];
+
+    snprintf(address, sizeof address, "http://127.0.0.1:%u", port);
+    if (e == ERR_OK)
+        e = RUN(ATLAS, "services", "register", "hello", address);
+    return e == ERR_OK ? RUN(ELM, "services", "register", "hello", address) : e;
+}
+
+enum err demo_add_samples(struct demo *d, struct errmsg *em)
+{
+    enum err e = write_samples(em);
+
+    if (e == ERR_OK)
+        e = add_release(d, em);
+    if (e == ERR_OK)
+        e = run_steps(d, content, em);
+    if (e == ERR_OK)
+        e = publish_site(d, 8080, "Add the site", em);
+    if (e == ERR_OK)
+        e = publish_site(d, 80, "Use the standard port", em);
+    if (e == ERR_OK)
+        e = add_service(d, em);
+    if (e == ERR_OK)
+        e = wait_for_base(d, em);
+    if (e == ERR_OK)
+        e = run_steps(d, limits, em);
+    if (e != ERR_OK)
+        return e;
+    for (const struct demo_step *s = background; s->args[0] != NULL; s++)
+        demo_add_child(d, demo_spawn(&d->nodes[s->node], s->args, -1));
+    return add_release(d, em);
+}

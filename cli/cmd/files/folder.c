@@ -1,0 +1,348 @@
+/* firn ls FOLDER: one level of a stored folder. */
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "cli/client/resolve.h"
+#include "cli/cmd/files/files.h"
+#include "cli/util/table.h"
+#include "formats/manifest.h"
+
+struct level {
+    struct cli *c;
+    const char *hash;
+    bool is_table;
+    uint64_t items, files, bytes;
+    bool is_sized;
+};
+
+/* ---- output ---- */
+
+static void print_row(const json_t *entry)
+{
+    const char *kind = api_str(entry, "kind");
+    uint64_t files = api_u64(entry, "files", 0);
+    char size[HUMAN_SIZE] = "";
+
+    if (strcmp(kind, "link") != 0)
+        file_format_size(entry, size);
+    printf("%8s  ", size);
+    term_put(stdout, api_str(entry, "name"));
+    if (strcmp(kind, "folder") == 0)
+        printf("/ (%" PRIu64 " file%s)", files, files == 1 ? "" : "s");
+    if (strcmp(kind, "link") == 0) {
+        fputs(" -> ", stdout);
+        term_put(stdout, api_str(entry, "target"));
+    }
+    puts(json_is_false(json_object_get(entry, "held")) ? "  (incomplete)" : "");
+}
+
+static void print_fields(const json_t *entry)
+{
+    uint64_t size = api_u64(entry, "size", FILE_SIZE_UNKNOWN);
+
+    term_put(stdout, api_str(entry, "kind"));
+    putchar('\t');
+    if (size != FILE_SIZE_UNKNOWN)
+        printf("%" PRIu64, size);
+    printf("\t%" PRIu64 "\t", api_u64(entry, "files", 0));
+    term_put(stdout, api_str(entry, "hash"));
+    putchar('\t');
+    term_line(stdout, api_str(entry, "name"));
+}
+
+static enum err print_entry(const json_t *entry, void *arg)
+{
+    struct level *l = arg;
+
+    if (l->items++ == 0 && l->is_table)
+        puts("    SIZE  NAME");
+    l->files += api_u64(entry, "files", 0);
+    l->bytes += api_u64(entry, "size", 0);
+    l->is_sized &= json_is_integer(json_object_get(entry, "size"));
+    if (l->c->json)
+        return cli_print_json(entry);
+    if (l->c->quiet)
+        term_line(stdout, api_str(entry, "name"));
+    else if (l->is_table)
+        print_row(entry);
+    else
+        print_fields(entry);
+    return ferror(stdout) ? ERR_IO : ERR_OK;
+}
+
+static void print_sum(const struct level *l)
+{
+    char size[HUMAN_SIZE];
+
+    fflush(stdout);
+    human_size(l->bytes, size);
+    if (l->items == 0)
+        cli_note(l->c, "The folder is empty.");
+    else
+        cli_note(l->c, "%" PRIu64 " file%s, %s%s", l->files,
+                 l->files == 1 ? "" : "s", l->is_sized ? "" : "at least ",
+                 size);
+}
+
+/* ---- an older node ----
+ *
+ * An older node lists all paths of a collection, so the client adds up the levels. */
+
+struct older_level {
+    const char *path; /* without a trailing slash; "": the top */
+    json_t *rows;     /* by name */
+    bool exists;
+};
+
+static enum err add_older_entry(const json_t *entry, void *arg)
+{
+    struct older_level *l = arg;
+    const char *name = api_str(entry, "path"), *kind = api_str(entry, "kind");
+    size_t len = strlen(l->path);
+    uint64_t bytes;
+    json_t *row;
+
+    if (*name == '\0' || json_object_get(entry, "fault") != NULL ||
+        strncmp(name, l->path, len) != 0)
+        return ERR_OK;
+    l->exists |= name[len] == '\0' && strcmp(kind, "folder") == 0;
+    if (len > 0 && name[len] != '/')
+        return ERR_OK;
+    l->exists = true;
+    name += len + (len > 0);
+    len = strcspn(name, "/");
+    row = json_object_getn(l->rows, name, len);
+    if (row == NULL) {
+        row = json_pack(
+            "{s:s%, s:s, s:i, s:i, s:b, s:O*, s:O*}", "name", name, len, "kind",
+            name[len] == '/' ? "folder" : kind, "size", 0, "files", 0, "held",
+            1, "hash", name[len] == '/' ? NULL : json_object_get(entry, "hash"),
+            "target",
+            name[len] == '/' ? NULL : json_object_get(entry, "target"));
+        if (json_object_setn_new(l->rows, name, len, row) != 0)
+            return ERR_NOMEM;
+    }
+    if (strcmp(kind, "file") != 0)
+        return ERR_OK;
+    json_integer_set(json_object_get(row, "files"),
+                     (json_int_t)api_u64(row, "files", 0) + 1);
+    bytes = api_u64(row, "size", 0) + api_u64(entry, "size", 0);
+    json_integer_set(json_object_get(row, "size"), (json_int_t)bytes);
+    if (!json_is_integer(json_object_get(entry, "size")))
+        json_object_set_new(row, "size", json_null());
+    if (!json_is_true(json_object_get(entry, "held")))
+        json_object_set_new(row, "held", json_false());
+    return ERR_OK;
+}
+
+/* The caller releases `level->rows`. ERR_NOT_FOUND: the path is not a folder. */
+static enum err read_older_level(const struct level *l,
+                                 struct older_level *level, struct errmsg *em)
+{
+    struct path p;
+    enum err e;
+
+    level->rows = json_object();
+    path_start(&p, "/api/v1/collections/");
+    path_segment(&p, l->hash);
+    e = pages_walk(l->c, &p, add_older_entry, level, em);
+    path_clear(&p);
+    return e == ERR_OK && !level->exists && *level->path != '\0' ? ERR_NOT_FOUND
+                                                                 : e;
+}
+
+static enum err list_older(struct level *l, const char *below,
+                           struct errmsg *em)
+{
+    struct older_level top = {.path = ""}, level = {.path = below};
+    enum err e = read_older_level(l, &top, em);
+    json_t *row = json_object_iter_value(json_object_iter(top.rows));
+    const char *name;
+    char *path = NULL;
+
+    if (e == ERR_OK && json_object_size(top.rows) == 1 &&
+        strcmp(api_str(row, "kind"), "folder") == 0) {
+        if (asprintf(&path, "%s%s%s", api_str(row, "name"),
+                     *below != '\0' ? "/" : "", below) < 0)
+            path = NULL;
+        level.path = path;
+    }
+    if (e == ERR_OK)
+        e = level.path != NULL ? read_older_level(l, &level, em) : ERR_NOMEM;
+    json_object_foreach(level.rows, name, row)
+    {
+        if (e == ERR_OK)
+            e = print_entry(row, l);
+    }
+    json_decref(top.rows);
+    json_decref(level.rows);
+    free(path);
+    return e;
+}
+
+/* ---- requests ---- */
+
+/* `below` is relative to the top-level folder `root`. If that is NULL, it is relative to the folder
+ * that contains all entries, if there is one. */
+static enum err list_level(struct level *l, const char *root, const char *below,
+                           struct errmsg *em)
+{
+    struct thing t = {.method = "GET",
+                      .prefix = "/api/v1/files/",
+                      .name = l->hash,
+                      .suffix = "/entries?limit=1"};
+    json_t *top = NULL;
+    struct path p;
+    enum err e = ERR_OK;
+
+    if (root == NULL && *below != '\0') {
+        e = thing_call(l->c, &t, NULL, &top, em);
+        root = api_str(top, "root");
+    }
+    path_start(&p, t.prefix);
+    path_segment(&p, l->hash);
+    path_fixed(&p, "/entries");
+    if (root != NULL) {
+        path_query(&p, "path", root);
+        path_fixed(&p, *root != '\0' && *below != '\0' ? "%2F" : "");
+        path_segment(&p, below);
+    }
+    if (e == ERR_OK)
+        e = pages_walk(l->c, &p, print_entry, l, em);
+    if (e != ERR_OK && files_node_is_older(l->c, em))
+        e = list_older(l, below, em);
+    path_clear(&p);
+    json_decref(top);
+    return e;
+}
+
+/* A file that was added alone is its own listing, as with ls(1). */
+static enum err list_file(struct level *l, const char *name, struct errmsg *em)
+{
+    struct thing t = {.method = "GET",
+                      .prefix = "/api/v1/blobs/",
+                      .name = l->hash,
+                      .suffix = "/status"};
+    json_t *blob = NULL, *entry;
+    enum err e = thing_call(l->c, &t, NULL, &blob, em);
+
+    if (e != ERR_OK)
+        return e;
+    entry = json_pack("{s:s, s:s, s:O?, s:i, s:b, s:s}", "name", name, "kind",
+                      "file", "size", json_object_get(blob, "size"), "files", 1,
+                      "held", strcmp(api_str(blob, "state"), "complete") == 0,
+                      "hash", l->hash);
+    e = entry != NULL ? print_entry(entry, l) : ERR_NOMEM;
+    json_decref(entry);
+    json_decref(blob);
+    return e;
+}
+
+/* A tag may contain slashes, so the longest beginning of `word` that names something is used.
+ * `word` is cut there, and `*below` is the rest. */
+static enum err find_folder(struct cli *c, char *word, struct resolved *out,
+                            const char **below, struct errmsg *em)
+{
+    char *cut = NULL;
+
+    for (;;) {
+        enum err e = strlen(word) > MANIFEST_PART_MAX || *word == '\0'
+                         ? ERR_NOT_FOUND
+                         : resolve_source(c, word, false, out, em);
+        char *slash = strrchr(word, '/');
+
+        *below = cut != NULL ? cut + 1 : "";
+        if (e != ERR_NOT_FOUND || slash == NULL)
+            return e;
+        if (cut != NULL)
+            *cut = '/';
+        cut = slash;
+        *cut = '\0';
+        err_set(em, "%s", "");
+    }
+}
+
+/* Does the folder `hash` have the top-level folder `name`? */
+static bool has_folder(struct cli *c, const char *hash, const char *name)
+{
+    struct path p;
+    enum err e;
+
+    path_start(&p, "/api/v1/files/");
+    path_segment(&p, hash);
+    path_fixed(&p, "/entries");
+    path_query(&p, "path", name);
+    e = api_call(c, "GET", path_text(&p), NULL, NULL, NULL);
+    path_clear(&p);
+    return e == ERR_OK;
+}
+
+/* `firn ls` also shows names that do not resolve: those that the node derives from the entries, and
+ * the folders in "disk.qcow2, photos" if that was downloaded, or stored by an older version. The
+ * newest match is used. `*is_inside` is set if `name` is a folder inside the match. */
+static bool search_folder(struct cli *c, const char *name, struct resolved *out,
+                          bool *is_inside)
+{
+    const json_t *file;
+    json_t *page = NULL;
+    bool is_found = false;
+    struct path p;
+    size_t i;
+
+    path_start(&p, "/api/v1/files");
+    path_query(&p, "q", name);
+    path_fixed(&p, "&sort=added&order=desc&limit=20");
+    if (*name != '\0')
+        (void)!api_call(c, "GET", path_text(&p), NULL, &page, NULL);
+    json_array_foreach(json_object_get(page, "items"), i, file)
+    {
+        if (is_found || strcmp(api_str(file, "format"), "hash_seq") != 0)
+            continue;
+        *out = (struct resolved){.is_collection = true};
+        snprintf(out->hash, sizeof out->hash, "%s", api_str(file, "hash"));
+        *is_inside = strcmp(api_str(file, "name"), name) != 0;
+        is_found = !*is_inside || has_folder(c, out->hash, name);
+    }
+    json_decref(page);
+    path_clear(&p);
+    return is_found;
+}
+
+enum err folder_list(struct cli *c, const char *word, struct errmsg *em)
+{
+    char *name = strndup(word, resolve_name_len(word));
+    struct resolved found;
+    struct level l = {.c = c,
+                      .hash = found.hash,
+                      .is_table = term_is_tty(stdout) && !c->json && !c->quiet,
+                      .is_sized = true};
+    const char *below = "";
+    bool is_inside = false;
+    enum err e =
+        name != NULL ? find_folder(c, name, &found, &below, em) : ERR_NOMEM;
+
+    if (e == ERR_NOT_FOUND && search_folder(c, name, &found, &is_inside)) {
+        err_set(em, "%s", "");
+        e = ERR_OK;
+    }
+    if (e == ERR_NOT_FOUND) {
+        err_set(em, "No file or folder \"%s\" on this node. See `firn ls`.",
+                *name != '\0' ? name : word);
+    } else if (e == ERR_OK && !found.is_collection && *below != '\0') {
+        err_set(em, "\"%s\" is a file, not a folder.", name);
+        e = ERR_NOT_FOUND;
+    } else if (e == ERR_OK) {
+        e = found.is_collection
+                ? list_level(&l, is_inside ? name : NULL, below, em)
+                : list_file(&l, found.name, em);
+        if (e == ERR_NOT_FOUND && *below != '\0')
+            err_set(em, "No folder \"%s\" in \"%s\". See `firn ls %s`.", below,
+                    name, name);
+    }
+    if (e == ERR_OK && l.is_table)
+        print_sum(&l);
+    free(name);
+    return e;
+}

@@ -1,0 +1,255 @@
+/* firn shares. An older node has only the routes below /access, which need an admin and report no
+ * names. */
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "base/clock.h"
+#include "cli/client/resolve.h"
+#include "cli/cmd/files/files.h"
+#include "cli/util/opts.h"
+#include "cli/util/table.h"
+#include "cli/util/when.h"
+
+#define ID_DIGITS_MIN 8
+
+/* ---- listing ---- */
+
+static void name_older_share(struct cli *c, json_t *share)
+{
+    const char *kind = api_str(share, "kind");
+    bool is_doc = strcmp(kind, "document") == 0;
+    struct thing t = {.method = "GET",
+                      .prefix = is_doc ? "/api/v1/docs/" : "/api/v1/blobs/",
+                      .name = api_str(share, "id"),
+                      .suffix = is_doc ? NULL : "/status"};
+    json_t *v = NULL;
+
+    (void)!thing_call(c, &t, NULL, &v, NULL);
+    json_object_update_new(
+        share,
+        json_pack("{s:s, s:O?, s:O?, s:n}", "kind",
+                  is_doc                      ? "document"
+                  : strcmp(kind, "blob") == 0 ? "file"
+                                              : "folder",
+                  "name",
+                  is_doc ? json_object_get(v, "name")
+                         : json_array_get(json_object_get(v, "names"), 0),
+                  "size",
+                  strcmp(kind, "blob") == 0 ? json_object_get(v, "size") : NULL,
+                  "downloads"));
+    json_decref(v);
+}
+
+enum err shares_load(struct cli *c, json_t **out, struct errmsg *em)
+{
+    json_t *v = NULL;
+    enum err e = api_call(c, "GET", "/api/v1/shares", NULL, &v, em);
+    bool is_older = e != ERR_OK && files_node_is_older(c, em);
+
+    if (is_older)
+        e = api_call(c, "GET", "/api/v1/access", NULL, &v, em);
+    *out = json_incref(json_object_get(v, is_older ? "tickets" : "items"));
+    for (size_t i = 0; is_older && i < json_array_size(*out); i++)
+        name_older_share(c, json_array_get(*out, i));
+    json_decref(v);
+    return e;
+}
+
+static void put_number(struct table *t, const json_t *share, const char *key,
+                       const char *unknown)
+{
+    if (json_is_integer(json_object_get(share, key)))
+        table_cellf(t, "%" PRIu64, api_u64(share, key, 0));
+    else
+        table_cell(t, unknown);
+}
+
+/* "in 6 d 23 h", "in 3 h 5 min" or "in 12 min" */
+static void put_expiry(struct table *t, const json_t *share)
+{
+    uint64_t at_ms = 0, now_ms = clock_wall_ms(), min;
+
+    (void)when_parse(api_str(share, "expires"), &at_ms);
+    min = at_ms > now_ms ? (at_ms - now_ms + 59999) / 60000 : 0;
+    if (min >= 1440)
+        table_cellf(t, "in %" PRIu64 " d %" PRIu64 " h", min / 1440,
+                    min % 1440 / 60);
+    else if (min >= 60)
+        table_cellf(t, "in %" PRIu64 " h %" PRIu64 " min", min / 60, min % 60);
+    else
+        table_cellf(t, "in %" PRIu64 " min", min);
+}
+
+static void put_row(struct table *t, const json_t *share)
+{
+    char size[HUMAN_SIZE] = "";
+
+    if (json_is_integer(json_object_get(share, "size")))
+        file_format_size(share, size);
+    table_cellf(t, "%.*s", FILE_HASH_DIGITS, api_str(share, "id"));
+    table_cell(t, api_str(share, "kind"));
+    table_cell(t, size);
+    put_expiry(t, share);
+    put_number(t, share, "downloads", "");
+    table_cell(t, api_str(share, "name"));
+}
+
+static void put_fields(struct table *t, const json_t *share)
+{
+    table_cell(t, api_str(share, "id"));
+    table_cell(t, api_str(share, "kind"));
+    put_number(t, share, "size", "");
+    table_cell(t, api_str(share, "expires"));
+    put_number(t, share, "downloads", "");
+    table_cell(t, api_str(share, "name"));
+}
+
+static enum err print_shares(const json_t *shares, bool is_tty)
+{
+    static const struct table_column columns[] = {
+        {"ID", false, 0},      {"KIND", false, 3},     {"SIZE", true, 2},
+        {"EXPIRES", false, 0}, {"DOWNLOADS", true, 1}, {"NAME", false, 0}};
+    struct table t;
+    enum err e;
+
+    table_init(&t, columns, sizeof columns / sizeof *columns, is_tty, stdout);
+    for (size_t i = 0; i < json_array_size(shares); i++)
+        (is_tty ? put_row : put_fields)(&t, json_array_get(shares, i));
+    e = table_print(&t);
+    table_clear(&t);
+    return e;
+}
+
+enum err shares_print_table(const json_t *shares)
+{
+    return print_shares(shares, true);
+}
+
+static enum err cmd_shares_ls(struct cli *c, const struct opts *o,
+                              struct errmsg *em)
+{
+    json_t *shares = NULL;
+    enum err e = shares_load(c, &shares, em);
+
+    if (e == ERR_OK && c->json)
+        e = cli_print_items(shares);
+    else if (e == ERR_OK && !c->quiet)
+        e = print_shares(shares, term_is_tty(stdout));
+    for (size_t i = 0; c->quiet && !c->json && i < json_array_size(shares); i++)
+        term_line(stdout, api_str(json_array_get(shares, i), "id"));
+    if (e == ERR_OK && json_array_size(shares) == 0 && term_is_tty(stdout))
+        cli_note(c, "This node has no shares. In a cluster, `firn send` and "
+                    "`firn ticket` create one.");
+    json_decref(shares);
+    return e;
+}
+
+/* ---- revoking ---- */
+
+/* Names take precedence over id prefixes. */
+static json_t *match_shares(const json_t *shares, const char *word)
+{
+    size_t len = resolve_name_len(word), i;
+    json_t *by_name = json_array(), *by_id = json_array(), *share;
+
+    json_array_foreach(shares, i, share)
+    {
+        const char *name = api_str(share, "name");
+
+        if (len > 0 && strlen(name) == len && memcmp(name, word, len) == 0)
+            json_array_append(by_name, share);
+        if (len >= ID_DIGITS_MIN &&
+            strncmp(api_str(share, "id"), word, len) == 0)
+            json_array_append(by_id, share);
+    }
+    if (json_array_size(by_name) > 0) {
+        json_decref(by_id);
+        return by_name;
+    }
+    json_decref(by_name);
+    return by_id;
+}
+
+static enum err find_share(struct cli *c, const char *word,
+                           char out[static HASH_TEXT_SIZE], struct errmsg *em)
+{
+    json_t *shares = NULL, *matches;
+    enum err e = shares_load(c, &shares, em);
+
+    matches = match_shares(shares, word);
+    snprintf(out, HASH_TEXT_SIZE, "%s",
+             api_str(json_array_get(matches, 0), "id"));
+    if (e == ERR_OK && json_array_size(matches) == 0) {
+        err_set(em, "No share \"%s\". See `firn shares`.", word);
+        e = ERR_NOT_FOUND;
+    } else if (e == ERR_OK && json_array_size(matches) > 1) {
+        err_set(em,
+                "%zu shares match \"%s\". Choose one by its id; see `firn "
+                "shares`.",
+                json_array_size(matches), word);
+        e = ERR_INVALID;
+    }
+    json_decref(matches);
+    json_decref(shares);
+    return e;
+}
+
+enum err shares_revoke(struct cli *c, const char *word, struct errmsg *em)
+{
+    char id[HASH_TEXT_SIZE];
+    struct thing t = {
+        .method = "DELETE", .prefix = "/api/v1/shares/", .name = word};
+    enum err e = ERR_OK;
+
+    if (!text_is_hash(word)) {
+        e = find_share(c, word, id, em);
+        t.name = id;
+    }
+    if (e != ERR_OK)
+        return e;
+    e = thing_call(c, &t, NULL, NULL, em);
+    t.prefix = "/api/v1/access/tickets/";
+    if (e != ERR_OK && files_node_is_older(c, em))
+        e = thing_call(c, &t, NULL, NULL, em);
+    if (e == ERR_OK && term_is_tty(stderr))
+        cli_note(c, "The share is revoked on this node. Other nodes that "
+                    "have a copy apply their own access rules.");
+    return e;
+}
+
+static enum err cmd_shares(struct cli *c, const struct opts *o,
+                           struct errmsg *em)
+{
+    return opts_has(o, "revoke") ? shares_revoke(c, opts_value(o, "revoke"), em)
+                                 : cmd_shares_ls(c, o, em);
+}
+
+/* ---- options and help ---- */
+
+static const struct opt shares_options[] = {
+    {"revoke", 0, "SHARE", OPT_THINGS, "revoke the share with this name or id"},
+    {0},
+};
+
+const struct cmd shares_commands[] = {
+    {.name = "shares",
+     .synopsis = "",
+     .summary = "list or revoke the shares of this node",
+     .help =
+         "List what anyone with a ticket can download from this node. A share\n"
+         "is created by `firn send`, `firn ticket` or `firn docs share`, "
+         "unless\n"
+         "the node is open to all nodes. DOWNLOADS counts the nodes that have\n"
+         "recently begun to download the share as a whole from this node. A\n"
+         "member that gets one of its files or folders by name is not "
+         "counted.\n"
+         "The node forgets the count at a restart.\n"
+         "\n"
+         "In a pipe, the tab-separated fields are id, kind, size in bytes, "
+         "time\n"
+         "of expiry, downloads and name. Unknown values are empty.",
+     .options = shares_options,
+     .exec = cmd_shares},
+    {0},
+};

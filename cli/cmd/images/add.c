@@ -1,0 +1,537 @@
+/* firn images add.
+ *
+ * check_version() first ensures that the version is new or has the same
+ * content. A local file is then uploaded. Any other argument is resolved as in
+ * `firn get`, fetched to the node if necessary, and added by its hash. A URL is
+ * imported by the node. */
+#include <errno.h>
+#include <stdio.h>
+#include <string.h>
+#include <strings.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/text.h"
+#include "cli/client/resolve.h"
+#include "cli/client/upload.h"
+#include "cli/cmd/get.h"
+#include "cli/cmd/images/images.h"
+#include "cli/cmd/import.h"
+#include "cli/commands.h"
+#include "cli/util/human.h"
+#include "cli/util/infile.h"
+#include "cli/util/infile_unpack.h"
+#include "cli/util/opts.h"
+#include "cli/util/table.h"
+
+#define SIZE_UNKNOWN UINT64_MAX
+
+/* ---- the arguments of add ---- */
+
+struct add_request {
+    struct image_ref ref;
+    const char *file;         /* as typed */
+    bool is_file;             /* `file` is a local file or standard input */
+    bool is_unpacked;         /* --unpack or --convert */
+    uint64_t size;            /* or SIZE_UNKNOWN */
+    struct resolved resolved; /* valid unless `is_file` */
+    char labels[4096];        /* "KEY=VALUE,KEY=VALUE" */
+    const char *url;          /* or NULL; `file` is then `public_url` */
+    char public_url[IMPORT_URL_SIZE];
+    json_t *replicas; /* of --copies, or NULL */
+};
+
+/* Accepts "KEY=VALUE", or several such pairs separated by commas. */
+static bool is_label(const char *text)
+{
+    for (;; text++) {
+        size_t key = strcspn(text, "=,");
+
+        if (key == strspn(text, " ") || text[key] != '=')
+            return false;
+        text += strcspn(text, ",");
+        if (*text == '\0')
+            return true;
+    }
+}
+
+static enum err read_labels(const struct opts *o, struct add_request *w,
+                            struct errmsg *em)
+{
+    const char *label;
+    size_t len = 0;
+
+    for (size_t i = 0; (label = opts_nth(o, "label", i)) != NULL; i++) {
+        int n = snprintf(w->labels + len, sizeof w->labels - len, "%s%s",
+                         i > 0 ? "," : "", label);
+
+        if (!is_label(label)) {
+            err_set(em, "--label %s: a label must be KEY=VALUE, without commas",
+                    label);
+            return ERR_INVALID;
+        }
+        if (n < 0 || (size_t)n >= sizeof w->labels - len) {
+            err_set(em, "the labels are too long");
+            return ERR_INVALID;
+        }
+        label_trim(w->labels + len + (i > 0));
+        len += strlen(w->labels + len);
+    }
+    return ERR_OK;
+}
+
+static enum err read_copies(const struct opts *o, struct add_request *w,
+                            struct errmsg *em)
+{
+    const char *text = opts_value(o, "copies");
+    unsigned n = 0;
+
+    if (text == NULL)
+        return ERR_OK;
+    if (strcmp(text, "all") == 0 || strcmp(text, "auto") == 0)
+        w->replicas = json_string(text);
+    else if (opts_number(o, "copies", &n, em) == ERR_OK && n <= 1000)
+        w->replicas = json_integer(n);
+    else
+        err_set(em, "--copies %s: the value must be 1 to 1000, all or auto",
+                text);
+    return w->replicas != NULL ? ERR_OK : ERR_INVALID;
+}
+
+/* Read the file's size, so that a conflict is detected before the upload. */
+static enum err read_file(struct add_request *w, struct errmsg *em)
+{
+    struct stat st;
+
+    w->size = SIZE_UNKNOWN;
+    w->is_file = strcmp(w->file, "-") == 0;
+    if (w->is_file)
+        return ERR_OK;
+    if (stat(w->file, &st) != 0) {
+        if (errno == ENOENT || errno == ENAMETOOLONG || errno == ENOTDIR)
+            return ERR_OK;
+        err_set(em, "%s: %s", w->file, strerror(errno));
+        return err_from_errno(errno);
+    }
+    if (S_ISDIR(st.st_mode)) {
+        err_set(em, "%s is a folder; an image is one file", w->file);
+        return ERR_INVALID;
+    }
+    w->is_file = true;
+    if (S_ISREG(st.st_mode) && !w->is_unpacked)
+        w->size = (uint64_t)st.st_size;
+    return ERR_OK;
+}
+
+/* NAME:VERSION FILE, or NAME VERSION FILE. */
+static enum err read_args(struct cli *c, const struct opts *o,
+                          struct add_request *w, struct errmsg *em)
+{
+    size_t last = opts_args(o) - 1;
+    const char *name = opts_arg(o, 0), *end = opts_arg(o, last);
+    char version[IMAGE_REF_SIZE];
+    enum err e;
+
+    if (import_is_url(end)) {
+        w->url = end;
+        cli_redact_url(end, w->public_url, sizeof w->public_url);
+        end = w->public_url;
+    }
+    if (last == 0 && w->url != NULL) {
+        err_set(em, "the name is missing: firn images add NAME:VERSION URL");
+        return ERR_INVALID;
+    }
+    if (last == 1 && strchr(name, ':') == NULL && strchr(end, ':') != NULL &&
+        access(name, F_OK) == 0) {
+        err_set(em, "the name comes first: firn images add %s %s", end, name);
+        return ERR_INVALID;
+    }
+    e = image_ref_read(name, last == 2 ? opts_arg(o, 1) : NULL, &w->ref, em);
+    if (e != ERR_OK)
+        return e;
+    if (w->ref.version[0] == '\0') {
+        image_suggest_version(c, &w->ref, version);
+        err_set(em,
+                "the version is missing; for example: firn images add %s:%s %s",
+                w->ref.name, version, last > 0 ? end : "FILE");
+        return ERR_INVALID;
+    }
+    if (last == 0) {
+        err_set(em, "the file is missing: firn images add %s FILE", name);
+        return ERR_INVALID;
+    }
+    w->file = end;
+    return image_ref_check(w->ref.version, em);
+}
+
+/* ---- checking the version ---- */
+
+static enum err compare_version(struct cli *c, const struct add_request *w,
+                                const json_t *existing, struct errmsg *em)
+{
+    const char *version = api_str(existing, "version");
+    uint64_t size = api_u64(existing, "size", SIZE_UNKNOWN);
+    char next[IMAGE_REF_SIZE];
+    bool is_same =
+        w->resolved.hash[0] != '\0'
+            ? strcmp(w->resolved.hash, api_str(existing, "hash")) == 0
+            : w->size == size || w->size == SIZE_UNKNOWN;
+
+    if (strcmp(version, w->ref.version) != 0) {
+        err_set(em,
+                "\"%s\" is a channel that points at version %s; choose another "
+                "name",
+                w->ref.version, version);
+        return ERR_EXISTS;
+    }
+    if (is_same)
+        return ERR_OK;
+    image_suggest_version(c, &w->ref, next);
+    err_set(em,
+            "this version already exists with different content, and a version "
+            "cannot be changed\n"
+            "Add a new version: firn images add %s:%s %s",
+            w->ref.name, next, w->file);
+    return ERR_EXISTS;
+}
+
+/* Also rejects a new name that differs from an existing one only in case. */
+static enum err check_version(struct cli *c, const struct add_request *w,
+                              struct errmsg *em)
+{
+    struct image_ref newest = w->ref;
+    char nearest[IMAGE_REF_SIZE];
+    json_t *existing = NULL;
+    enum err e = image_query(c, &w->ref, &existing, em);
+
+    if (e == ERR_OK)
+        e = compare_version(c, w, existing, em);
+    json_decref(existing);
+    if (e != ERR_NOT_FOUND)
+        return e;
+    newest.version[0] = '\0';
+    existing = NULL;
+    e = image_query(c, &newest, &existing, em);
+    json_decref(existing);
+    if (e != ERR_NOT_FOUND)
+        return e;
+    err_set(em, "%s", "");
+    image_nearest(c, w->ref.name, nearest);
+    /* The names are equal if another client has added the image in the meantime. */
+    if (strcasecmp(nearest, w->ref.name) != 0 ||
+        strcmp(nearest, w->ref.name) == 0)
+        return ERR_OK;
+    err_set(em, "the existing image is spelled %s: firn images add %s:%s %s",
+            nearest, nearest, w->ref.version, w->file);
+    return ERR_INVALID;
+}
+
+/* ---- adding a local file ---- */
+
+static bool ends_with(const char *text, const char *end)
+{
+    size_t len = strlen(text), tail = strlen(end);
+
+    return len > tail && strcasecmp(text + len - tail, end) == 0;
+}
+
+/* The format that the file's extension indicates, or NULL. */
+static const char *format_from_name(const char *file)
+{
+    static const char *const formats[] = {".qcow2", ".vmdk", ".vhdx", ".iso"};
+
+    for (size_t i = 0; i < sizeof formats / sizeof *formats; i++)
+        if (ends_with(file, formats[i]))
+            return formats[i] + 1;
+    return NULL;
+}
+
+static enum err send_file(struct cli *c, const struct opts *o,
+                          const struct add_request *w, json_t **out,
+                          struct errmsg *em)
+{
+    static const char *const metadata[] = {"os", "arch", "description"};
+    char new_name[PATH_MAX];
+    struct http_reply reply;
+    struct infile f;
+    struct path p;
+    enum err e = infile_open(&f, w->file, em);
+
+    if (e == ERR_OK)
+        e = infile_unpack(c, o, &f, new_name, em);
+    if (e != ERR_OK) {
+        infile_close(&f);
+        return e;
+    }
+    image_path(&p, w->ref.name, w->ref.version, "");
+    path_query(&p, "format",
+               opts_has(o, "convert") ? NULL : format_from_name(f.name));
+    for (size_t i = 0; i < sizeof metadata / sizeof *metadata; i++)
+        path_query(&p, metadata[i], opts_value(o, metadata[i]));
+    path_query(&p, "labels", w->labels[0] != '\0' ? w->labels : NULL);
+    e = upload_blob(c, &f, path_text(&p), &reply, em);
+    if (e == ERR_OK)
+        e = api_problem(&reply, em);
+    if (e == ERR_OK)
+        e = api_parse(&reply, out, em);
+    http_reply_clear(&reply);
+    path_clear(&p);
+    infile_close(&f);
+    return e;
+}
+
+/* ---- adding a file from the cluster ---- */
+
+static enum err find_blob(struct cli *c, struct add_request *w,
+                          struct errmsg *em)
+{
+    enum err e = ERR_NOT_FOUND;
+
+    if (!text_is_hash(w->file))
+        e = resolve_source(c, w->file, true, &w->resolved, em);
+    else
+        e = resolve_local(c, w->file, &w->resolved, em);
+    if (e == ERR_NOT_FOUND)
+        err_set(em, "there is no file %s, either locally or on the node",
+                w->file);
+    if (e == ERR_OK && w->resolved.is_collection) {
+        err_set(em, "%s is a folder; an image is one file", w->file);
+        e = ERR_INVALID;
+    }
+    if (e == ERR_OK)
+        resolve_note_senders(c, w->file, &w->resolved);
+    return e;
+}
+
+/* The blob is fetched as a cached file, so the node can evict it if the image
+ * is refused. */
+static enum err fetch_blob(struct cli *c, const struct opts *o,
+                           const struct add_request *w, struct errmsg *em)
+{
+    struct fetch_params f = {.hash = w->resolved.hash,
+                             .peers = w->resolved.peers,
+                             .keep = "cache",
+                             .label = w->file};
+    json_t *transfer = NULL;
+    bool is_held = false;
+    enum err e = fetch_is_held(c, w->resolved.hash, &is_held, em);
+
+    if (e == ERR_OK && !is_held)
+        e = fetch_run(c, o, &f, &transfer, em);
+    json_decref(transfer);
+    return e;
+}
+
+static json_t *labels_json(const char *text)
+{
+    json_t *labels = json_object();
+
+    while (*text != '\0') {
+        size_t key = strcspn(text, "="), len = strcspn(text, ",");
+        char name[IMAGE_REF_SIZE];
+
+        if (key < len) {
+            size_t value_len = len - key - 1;
+            const char *value = text_trim(text + key + 1, &value_len);
+
+            snprintf(name, sizeof name, "%.*s", (int)key, text);
+            label_trim(name);
+            json_object_set_new(labels, name, json_stringn(value, value_len));
+        }
+        text += len;
+        text += *text == ',';
+    }
+    return labels;
+}
+
+static enum err put_hash(struct cli *c, const struct opts *o,
+                         const struct add_request *w, json_t **out,
+                         struct errmsg *em)
+{
+    const char *format = format_from_name(w->file);
+    json_t *body = json_pack(
+        "{s:s, s:s*, s:s*, s:s*, s:o}", "hash", w->resolved.hash, "os",
+        opts_value(o, "os"), "arch", opts_value(o, "arch"), "description",
+        opts_value(o, "description"), "labels", labels_json(w->labels));
+    struct path p;
+    enum err e = ERR_INVALID;
+
+    image_path(&p, w->ref.name, w->ref.version, "");
+    path_query(&p, "format", format);
+    if (body == NULL)
+        err_set(em, "an argument is not UTF-8 text");
+    else
+        e = api_call_slow(c, "PUT", path_text(&p), body, out, em);
+    path_clear(&p);
+    json_decref(body);
+    return e;
+}
+
+/* ---- importing a URL ---- */
+
+/* With --detach, `*out` is the transfer instead of the image. */
+static enum err import_url(struct cli *c, const struct opts *o,
+                           const struct add_request *w, json_t **out,
+                           struct errmsg *em)
+{
+    bool keeps = opts_has(o, "no-unpack");
+    struct path p;
+    enum err e;
+
+    if (keeps && (opts_has(o, "unpack") || opts_has(o, "convert"))) {
+        err_set(em,
+                "--no-unpack cannot be combined with --unpack or --convert");
+        return ERR_INVALID;
+    }
+    image_path(&p, w->ref.name, w->ref.version, "/import");
+    e = import_run(
+        c, o, path_text(&p), w->url,
+        json_pack("{s:b, s:s*, s:s*, s:s*, s:s*, s:o, s:O*}", "unpack", !keeps,
+                  "format",
+                  opts_has(o, "convert") ? NULL : format_from_name(w->file),
+                  "os", opts_value(o, "os"), "arch", opts_value(o, "arch"),
+                  "description", opts_value(o, "description"), "labels",
+                  labels_json(w->labels), "replicas", w->replicas),
+        out, em);
+    path_clear(&p);
+    if (e != ERR_OK || opts_has(o, "detach"))
+        return e;
+    json_decref(*out);
+    *out = NULL;
+    return image_query(c, &w->ref, out, em);
+}
+
+/* ---- the result of add ---- */
+
+static enum err set_copies(struct cli *c, const struct add_request *w,
+                           struct errmsg *em)
+{
+    json_t *body = json_pack("{s:O}", "replicas", w->replicas);
+    struct path p;
+    enum err e;
+
+    image_path(&p, w->ref.name, w->ref.version, "/placement");
+    e = api_call(c, "PUT", path_text(&p), body, NULL, em);
+    path_clear(&p);
+    json_decref(body);
+    return e;
+}
+
+/* A VM cannot boot from a compressed file. */
+static bool is_compressed(const char *file)
+{
+    static const char *const ends[] = {".xz",  ".gz",  ".zst", ".bz2",
+                                       ".zip", ".tar", ".7z",  ".tgz"};
+
+    for (size_t i = 0; i < sizeof ends / sizeof *ends; i++)
+        if (ends_with(file, ends[i]))
+            return true;
+    return false;
+}
+
+void image_warn_if_archive(const struct cli *c, const json_t *image,
+                           const char *file)
+{
+    const char *archive = api_str(image, "archive");
+    const char *what =
+        *file != '\0' && strcmp(file, "-") != 0 ? file : "the image";
+
+    if (strcmp(archive, "ova") == 0 || ends_with(file, ".ova"))
+        cli_note(c,
+                 "Warning: %s is an OVA archive, from which no VM can start. "
+                 "Extract it with `tar xf`, and add the VMDK file.",
+                 what);
+    else if (*archive != '\0' || is_compressed(file))
+        cli_note(
+            c,
+            "Warning: %s is compressed or an archive, from which no VM can "
+            "start. To use it as a disk, unpack it first.",
+            what);
+}
+
+static enum err print_added(const struct cli *c, const struct add_request *w,
+                            const json_t *image)
+{
+    uint64_t size = api_u64(image, "size", 0);
+    uint64_t disk = api_u64(image, "virtual_size", size);
+    char text[HUMAN_SIZE_ON_DISK], disk_text[HUMAN_SIZE], readers[200];
+
+    if (c->json)
+        return cli_print_json(image);
+    printf("%s:%s\n", api_str(image, "name"), api_str(image, "version"));
+    human_size_on_disk(
+        size,
+        term_is_tty(stderr) ? api_u64(image, "allocated_size", size) : size,
+        text);
+    human_size(disk, disk_text);
+    cli_note(c, "%s, %s%s%s", api_str(image, "format"), text,
+             disk != size ? ", virtual size " : "",
+             disk != size ? disk_text : "");
+    /* The name may be that of a file that has been unpacked. */
+    image_warn_if_archive(c, image,
+                          w->url != NULL || w->is_unpacked ? "" : w->file);
+    if (image_readers(image, api_str(image, "hash"), true, readers,
+                      sizeof readers))
+        cli_note(c,
+                 "Warning: this version previously had different content, "
+                 "which was read in the last day on %s. Existing overlays and "
+                 "URLs keep using that content.",
+                 readers);
+    return ERR_OK;
+}
+
+static enum err add_image(struct cli *c, const struct opts *o,
+                          struct add_request *w, json_t **out,
+                          struct errmsg *em)
+{
+    enum err e;
+
+    if (w->url != NULL) {
+        w->size = SIZE_UNKNOWN;
+        e = check_version(c, w, em);
+        return e == ERR_OK ? import_url(c, o, w, out, em) : e;
+    }
+    e = import_refuse_options(o, em);
+    if (e == ERR_OK)
+        e = read_file(w, em);
+    if (e == ERR_OK && w->is_unpacked && !w->is_file) {
+        err_set(em,
+                "there is no file %s; --unpack and --convert need a local file "
+                "or a URL",
+                w->file);
+        return ERR_INVALID;
+    }
+    if (e == ERR_OK && !w->is_file)
+        e = find_blob(c, w, em);
+    if (e == ERR_OK)
+        e = check_version(c, w, em);
+    if (e != ERR_OK)
+        return e;
+    if (w->is_file)
+        return send_file(c, o, w, out, em);
+    e = fetch_blob(c, o, w, em);
+    return e == ERR_OK ? put_hash(c, o, w, out, em) : e;
+}
+
+enum err cmd_images_add(struct cli *c, const struct opts *o, struct errmsg *em)
+{
+    struct add_request w = {.is_unpacked = infile_unpack_is_wanted(o)};
+    json_t *image = NULL;
+    enum err e = read_labels(o, &w, em);
+
+    if (e == ERR_OK)
+        e = read_args(c, o, &w, em);
+    if (e == ERR_OK)
+        e = read_copies(o, &w, em);
+    if (e == ERR_OK)
+        e = add_image(c, o, &w, &image, em);
+    if (e == ERR_OK && w.replicas != NULL && w.url == NULL)
+        e = set_copies(c, &w, em);
+    if (e == ERR_OK)
+        e = opts_has(o, "detach") ? import_print_started(c, image)
+                                  : print_added(c, &w, image);
+    json_decref(w.replicas);
+    json_decref(w.resolved.peers);
+    json_decref(image);
+    return cli_result(e, em, "images add %s", opts_arg(o, 0));
+}

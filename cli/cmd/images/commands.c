@@ -1,0 +1,345 @@
+/* The options and help of `firn images`. */
+
+#include "cli/commands.h"
+#include "cli/cmd/images/images.h"
+#include "cli/cmd/import.h"
+#include "cli/util/opts.h"
+
+static const struct opt add_options[] = {
+    {"os", 0, "NAME", OPT_NOTHING, "operating system, such as linux"},
+    {"arch", 0, "NAME", OPT_NOTHING, "processor architecture, such as amd64"},
+    {"description", 0, "TEXT", OPT_NOTHING, "description of the version"},
+    {"label", 'l', "KEY=VALUE", OPT_NOTHING,
+     "additional metadata; can be repeated"},
+    {"copies", 0, "N", OPT_NOTHING, "number of replicas, all or auto"},
+    IMPORT_OPTIONS,
+    {"no-unpack", 0, NULL, OPT_NOTHING, "keep a compressed URL as it is"},
+    {0},
+};
+
+static const struct opt ls_options[] = {
+    {"os", 0, "NAME", OPT_NOTHING,
+     "list only images for this operating system"},
+    {"arch", 0, "NAME", OPT_NOTHING, "list only images for this architecture"},
+    {"label", 'l', "KEY[=VALUE]", OPT_NOTHING,
+     "list only images with this label"},
+    {"format", 0, "FORMAT", OPT_NOTHING,
+     "list only raw, qcow2, vmdk, vhdx or iso"},
+    {"in-use", 0, NULL, OPT_NOTHING, "list only images that VMs use"},
+    {0},
+};
+
+static const struct opt get_options[] = {
+    {"output", 'o', "FILE", OPT_FILES,
+     "write to FILE; \"-\" is standard output"},
+    {"force", 'f', NULL, OPT_NOTHING, "replace a file that differs"},
+    {"keep", 'k', NULL, OPT_NOTHING,
+     "download to the node without writing a file"},
+    {"detach", 'd', NULL, OPT_NOTHING,
+     "start the transfer, print its id and exit"},
+    {"peer", 'p', "ID@IP:PORT", OPT_NOTHING,
+     "also try this node; can be repeated"},
+    {"priority", 0, "LEVEL", OPT_NOTHING, "low, normal, high or critical"},
+    {"max-rate", 0, "RATE", OPT_NOTHING,
+     "speed limit, such as 10MB/s or 500KiB/s"},
+    {"timeout", 0, "SECONDS", OPT_NOTHING,
+     "cancel the transfer after this time"},
+    {0},
+};
+
+static const struct opt promote_options[] = {
+    {"from", 0, "VERSION", OPT_NOTHING,
+     "fail unless the channel now points at VERSION"},
+    {0},
+};
+
+static const struct opt url_options[] = {
+    {"nbd", 0, NULL, OPT_NOTHING,
+     "print the address on the NBD server of the node"},
+    {0},
+};
+
+static const struct opt overlay_options[] = {
+    {"nbd", 0, NULL, OPT_NOTHING, "fail if the VM cannot read through NBD"},
+    {"http", 0, NULL, OPT_NOTHING,
+     "read through HTTP even if NBD is available"},
+    {"token", 0, "TOKEN", OPT_NOTHING,
+     "token for the VM, if HTTP requires a login"},
+    {"token-file", 0, "FILE", OPT_FILES,
+     "read the token from FILE; \"-\" is standard input"},
+    {0},
+};
+
+static const struct opt copies_options[] = {
+    {"where", 0, "KEY=VALUE", OPT_NOTHING,
+     "use only nodes with this label; can be repeated"},
+    {"spread", 0, "KEY", OPT_NOTHING,
+     "spread replicas by this label, such as rack"},
+    {"min", 0, "N", OPT_NOTHING,
+     "auto: replicas of an unused version; default 2"},
+    {"unused-after", 0, "TIME", OPT_NOTHING,
+     "auto: how long a use counts; default 7d"},
+    {0},
+};
+
+static const struct opt keep_options[] = {
+    {"last", 0, "N", OPT_NOTHING, "keep the N highest versions"},
+    {"dry-run", 'n', NULL, OPT_NOTHING, "show the result, and delete nothing"},
+    {0},
+};
+
+static const struct opt prefetch_options[] = {
+    {"on", 0, "NODE", OPT_NODES, "fetch to this node; can be repeated"},
+    {"all", 'a', NULL, OPT_NOTHING, "fetch to all nodes"},
+    {"priority", 0, "LEVEL", OPT_NOTHING,
+     "low (default), normal, high or critical"},
+    {"deadline", 0, "SECONDS", OPT_NOTHING,
+     "stop unfinished transfers after this time"},
+    {0},
+};
+
+static const struct opt rm_options[] = {
+    {"hash", 0, "HASH", OPT_NOTHING,
+     "if a version has a conflict, delete only this hash"},
+    {0},
+};
+
+static const struct cmd images_subcommands[] = {
+    {.name = "images add",
+     .synopsis = "NAME:VERSION FILE",
+     .summary = "add a version of an image",
+     .help =
+         "Add FILE as a version of an image. FILE is a local file, \"-\" for\n"
+         "standard input, or a tag, file name or hash that the node knows. A\n"
+         "file that is on another node is fetched first.\n"
+         "\n"
+         "If FILE is an http or https URL, the node downloads and unpacks it,\n"
+         "once for the cluster, and continues if firn is interrupted. SUM is\n"
+         "sha256:HEX, sha512:HEX, or the URL of a file such as SHA512SUMS.\n"
+         "\n"
+         "The content of a version never changes. A file whose name ends in\n"
+         ".qcow2, .vmdk, .vhdx or .iso must have that format and must not\n"
+         "depend on other files.\n"
+         "\n"
+         "  firn images add debian:12.4 debian.qcow2 --os linux --arch amd64",
+     .options = add_options,
+     .min_args = 1,
+     .max_args = 3,
+     .complete = OPT_FILES,
+     .exec = cmd_images_add},
+    {.name = "images ls",
+     .synopsis = "[NAME]",
+     .summary = "list images",
+     .help =
+         "List the images. The latest version of each image is listed last. A\n"
+         "terminal shows the file size, the virtual disk size if it differs\n"
+         "from the file size, the channels, and whether this node has the\n"
+         "file. For a sparse file, ALLOCATED is the space that a copy takes.\n"
+         "IN USE names the nodes on which VMs use the version.\n"
+         "\n"
+         "In a pipe, the tab-separated fields are NAME:VERSION, format, file\n"
+         "size and disk size in bytes, os, arch, channels (joined by commas),\n"
+         "state, time, hash, and \"conflict\" or nothing. --in-use adds the\n"
+         "nodes that use the version, joined by commas.",
+     .options = ls_options,
+     .max_args = 2,
+     .complete = OPT_IMAGES,
+     .exec = cmd_images_ls},
+    {.name = "images show",
+     .synopsis = "NAME[:VERSION]",
+     .summary = "show one version and where it is in use",
+     .help =
+         "Show the metadata of a version, and the nodes on which VMs use\n"
+         "it. A disk is \"open\" while it has an NBD connection or an open\n"
+         "file of `firn mount`. A read over HTTP counts for a day.\n"
+         "\n"
+         "The command also shows the number of replicas, the progress of each\n"
+         "node that is fetching one, and the bytes that the nodes have saved.",
+     .min_args = 1,
+     .max_args = 1,
+     .complete = OPT_IMAGES,
+     .exec = cmd_images_show},
+    {.name = "images get",
+     .synopsis = "NAME[:VERSION]",
+     .summary = "write an image to a file",
+     .help =
+         "Write the image to a file such as debian-12.4.qcow2. The default\n"
+         "VERSION is the latest. Missing parts are fetched from other nodes;\n"
+         "if the node has another version, it fetches only the changes.\n"
+         "`firn get NAME:VERSION` is equivalent to this command.",
+     .options = get_options,
+     .min_args = 1,
+     .max_args = 2,
+     .complete = OPT_IMAGES,
+     .exec = cmd_images_get},
+    {.name = "images url",
+     .synopsis = "NAME[:VERSION]",
+     .summary = "print the URL of an image",
+     .help = "Print the URL from which qemu and other programs can read the\n"
+             "image. The node fetches missing parts as they are read. The URL\n"
+             "contains the hash of the content, so it always serves the same\n"
+             "bytes. To create the disk of a VM, use `firn images overlay`.\n"
+             "\n"
+             "  qemu-img info \"$(firn images url debian:stable)\"",
+     .options = url_options,
+     .min_args = 1,
+     .max_args = 2,
+     .complete = OPT_IMAGES,
+     .exec = cmd_images_url},
+    {.name = "images overlay",
+     .synopsis = "NAME[:VERSION] FILE",
+     .summary = "create the disk of a VM",
+     .help =
+         "Create FILE, a qcow2 disk that stores the writes of a VM and reads\n"
+         "everything else from the image. The node fetches missing parts as\n"
+         "the VM reads them; a read waits up to 10 minutes for other nodes.\n"
+         "FILE refers to the image by its hash. An existing file is not\n"
+         "replaced.\n"
+         "\n"
+         "The VM reads through NBD if the node is on this host and you can "
+         "open\n"
+         "its NBD socket; the VM then also survives a restart of the node.\n"
+         "Otherwise, or if you give a token, the VM reads through HTTP.\n"
+         "\n"
+         "  firn images overlay debian:12.4 vm.qcow2",
+     .options = overlay_options,
+     .min_args = 2,
+     .max_args = 3,
+     .complete = OPT_IMAGES,
+     .exec = cmd_images_overlay},
+    {.name = "images promote",
+     .synopsis = "NAME:VERSION CHANNEL",
+     .summary = "point a channel at a version",
+     .help = "Point CHANNEL, a name such as stable, at this version. Commands\n"
+             "that accept a version also accept a channel.\n"
+             "\n"
+             "  firn images promote debian:12.4 stable\n"
+             "  firn images add debian:12.5 disk.qcow2\n"
+             "  firn images promote debian:12.5 stable --from 12.4\n"
+             "  firn images get debian:stable",
+     .options = promote_options,
+     .min_args = 2,
+     .max_args = 3,
+     .complete = OPT_IMAGES,
+     .exec = cmd_images_promote},
+    {.name = "images copies",
+     .synopsis = "NAME:VERSION [N|all|auto|none]",
+     .summary = "show or set the replicas of an image",
+     .help =
+         "Show which nodes have a replica and which are due to get one. If N\n"
+         "is given, set the number of replicas: the cluster chooses N nodes,\n"
+         "which fetch the image and keep it. A node that is offline for\n"
+         "longer than images.grace (default 10 minutes) is replaced by\n"
+         "another node. With \"none\", the cluster no longer enforces a "
+         "replica\n"
+         "count; existing replicas are kept.\n"
+         "\n"
+         "  firn images copies debian:12.4 3 --where site=berlin --spread "
+         "rack\n"
+         "\n"
+         "The labels of a node are in its setting node.labels.\n"
+         "\n"
+         "\"auto\" places all versions of NAME by usage. A node whose VMs use\n"
+         "a version keeps a replica, and fetches the next version in advance.\n"
+         "`firn images copies NAME none` ends this. Each command replaces\n"
+         "the whole policy: options that you omit take their defaults.\n"
+         "\n"
+         "  firn images copies debian auto --min 2",
+     .options = copies_options,
+     .min_args = 1,
+     .max_args = 2,
+     .complete = OPT_IMAGES,
+     .exec = cmd_images_copies},
+    {.name = "images prefetch",
+     .synopsis = "NAME[:VERSION]",
+     .summary = "fetch an image before it is needed",
+     .help =
+         "Fetch the image to this node or to other nodes. The image is stored\n"
+         "as a cached file, which a node evicts when it needs space. --all\n"
+         "and --on require root, the account that runs the node, or a login.\n"
+         "\n"
+         "  sudo firn images prefetch debian:12.4 --all",
+     .options = prefetch_options,
+     .min_args = 1,
+     .max_args = 1,
+     .complete = OPT_IMAGES,
+     .exec = cmd_images_prefetch},
+    {.name = "images pin",
+     .synopsis = "NAME:VERSION",
+     .summary = "keep a replica on this node",
+     .help =
+         "Fetch the image to this node and keep it until you run\n"
+         "`firn images unpin`, regardless of the replica count. To pin the\n"
+         "image on another node, use --node.",
+     .min_args = 1,
+     .max_args = 1,
+     .complete = OPT_IMAGES,
+     .exec = cmd_images_pin},
+    {.name = "images unpin",
+     .synopsis = "NAME:VERSION",
+     .summary = "undo `firn images pin`",
+     .help =
+         "Turn the pinned replica on this node into a cached file. The node\n"
+         "still keeps the file if `firn images copies` placed a replica here.",
+     .min_args = 1,
+     .max_args = 1,
+     .complete = OPT_IMAGES,
+     .exec = cmd_images_unpin},
+    {.name = "images rm",
+     .synopsis = "NAME:VERSION...",
+     .summary = "delete versions or channels",
+     .help =
+         "Delete each version, and the channels that point at it, on all\n"
+         "nodes of the cluster. If the argument names a channel, only the\n"
+         "channel is deleted. Nodes evict the files when they need space. If\n"
+         "a VM has the version open or has read it in the past day, the\n"
+         "command names the nodes, and the file is kept until one day after\n"
+         "its latest use.",
+     .options = rm_options,
+     .min_args = 1,
+     .max_args = CMD_MANY,
+     .complete = OPT_IMAGES,
+     .exec = cmd_images_rm},
+    {.name = "images keep",
+     .synopsis = "NAME --last N",
+     .summary = "delete old versions that are not in use",
+     .help =
+         "Delete the versions of NAME on all nodes, except for the N highest,\n"
+         "the latest, those that a channel points at, and those that VMs use.\n"
+         "If the channels cannot be read, the command deletes nothing and\n"
+         "fails. Each version is listed with the action and its reason; -q\n"
+         "lists only the deleted versions.\n"
+         "\n"
+         "  firn images keep debian --last 3 --dry-run",
+     .options = keep_options,
+     .min_args = 1,
+     .max_args = 1,
+     .complete = OPT_IMAGES,
+     .exec = cmd_images_keep},
+    {0},
+};
+
+const struct cmd images_commands[] = {
+    {.name = "images",
+     .synopsis = "COMMAND",
+     .summary = "manage images: VM disks and other versioned files",
+     .help =
+         "An image is a file with a name and a version, usually the disk of a\n"
+         "VM. All nodes of the cluster list the same images, and fetch the\n"
+         "files from each other on demand.\n"
+         "\n"
+         "  firn images add debian:12.4 debian.qcow2\n"
+         "  firn images promote debian:12.4 stable\n"
+         "  firn images get debian:stable                # on any node\n"
+         "  firn images overlay debian:stable web.qcow2  # a disk for a VM\n"
+         "\n"
+         "NAME without a version means the latest version, as does\n"
+         "NAME:latest. A pre-release such as 2.0-rc1 is the latest version\n"
+         "only if the image has only pre-releases.\n"
+         "\n"
+         "See also docs/images.md.",
+     .min_args = 1,
+     .max_args = CMD_MANY,
+     .group = images_subcommands},
+    {0},
+};

@@ -1,0 +1,306 @@
+/* firn images copies. */
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/text.h"
+#include "base/units.h"
+#include "cli/cmd/images/images.h"
+#include "cli/commands.h"
+#include "cli/util/opts.h"
+#include "cli/util/table.h"
+
+#define DAY_S UINT64_C(86400)
+
+static bool is_online(const json_t *place)
+{
+    return json_is_true(json_object_get(place, "connected"));
+}
+
+bool image_has_source(const json_t *placement)
+{
+    const json_t *place;
+    size_t i;
+
+    json_array_foreach(json_object_get(placement, "items"), i, place)
+    {
+        const char *state = api_str(place, "state");
+
+        if (is_online(place) &&
+            (strcmp(state, "kept") == 0 || strcmp(state, "surplus") == 0))
+            return true;
+    }
+    return false;
+}
+
+static const char *replica_text(const json_t *place, const json_t *placement)
+{
+    const char *state = api_str(place, "state");
+
+    if (strcmp(state, "none") == 0)
+        return "no";
+    if (!is_online(place))
+        return "offline";
+    if (strcmp(state, "wanted") == 0)
+        return image_has_source(placement) ? "coming" : "missing";
+    /* A replica is not shown as surplus while the policy is unmet. */
+    return strcmp(state, "kept") == 0 || *api_str(placement, "warning") != '\0'
+               ? "yes"
+               : "too many";
+}
+
+static enum err print_places(struct cli *c, const json_t *placement)
+{
+    static const struct table_column columns[] = {
+        {"NODE", false, 0}, {"COPY", false, 0}, {"WHY", false, 0}};
+    const json_t *place;
+    struct table t;
+    enum err e;
+    size_t i;
+
+    if (c->json)
+        return cli_print_json(placement);
+    table_init(&t, columns, 3, term_is_tty(stdout), stdout);
+    json_array_foreach(json_object_get(placement, "items"), i, place)
+    {
+        const char *name = api_str(place, "name");
+
+        if (c->quiet && strcmp(api_str(place, "state"), "kept") != 0)
+            continue;
+        if (c->quiet) {
+            term_line(stdout, *name != '\0' ? name : api_str(place, "node"));
+            continue;
+        }
+        table_cell(&t, *name != '\0' ? name : api_str(place, "node"));
+        table_cell(&t, replica_text(place, placement));
+        table_cell(&t, api_str(place, "reason"));
+    }
+    e = table_print(&t);
+    table_clear(&t);
+    return e;
+}
+
+/* Returns whether the missing replicas will arrive without intervention. */
+static bool are_replicas_coming(const json_t *placement)
+{
+    const json_t *place;
+    size_t i;
+
+    json_array_foreach(json_object_get(placement, "items"), i, place)
+    {
+        if (strcmp(api_str(place, "state"), "none") != 0 && !is_online(place))
+            return false;
+    }
+    return json_is_true(json_object_get(placement, "satisfiable"));
+}
+
+static bool has_any_label(const json_t *placement, const char *key)
+{
+    const json_t *place;
+    size_t i;
+
+    json_array_foreach(json_object_get(placement, "items"), i, place)
+    {
+        if (json_object_get(json_object_get(place, "labels"), key) != NULL)
+            return true;
+    }
+    return false;
+}
+
+/* A new policy always starts with too few replicas, so that alone causes no
+ * warning. Warnings go to standard error even with --quiet and --json. */
+static void warn_about_policy(const json_t *placement, bool is_new)
+{
+    const char *warning = api_str(placement, "warning");
+    const char *spread = api_str(placement, "spread");
+    struct errmsg em = {0};
+
+    fflush(stdout);
+    if (*warning != '\0' && !(is_new && are_replicas_coming(placement))) {
+        err_set(&em, "warning: %s.", warning);
+        cli_complain(ERR_OK, &em);
+    }
+    if (*spread != '\0' && !has_any_label(placement, spread)) {
+        err_set(&em,
+                "warning: --spread has no effect, because none of these nodes "
+                "has the label \"%s\". Set the label in node.labels.",
+                spread);
+        cli_complain(ERR_OK, &em);
+    }
+}
+
+/* Add the KEY=VALUE of each --where to `where`. */
+static enum err read_where(const struct opts *o, json_t *where,
+                           struct errmsg *em)
+{
+    const char *text;
+
+    for (size_t i = 0; (text = opts_nth(o, "where", i)) != NULL; i++) {
+        const char *equals = strchr(text, '=');
+        char key[IMAGE_REF_SIZE];
+        const char *value;
+        size_t len;
+
+        if (equals == NULL || equals == text + strspn(text, " ") ||
+            (size_t)(equals - text) >= sizeof key) {
+            err_set(
+                em,
+                "--where %s: the value must be KEY=VALUE, such as site=berlin",
+                text);
+            return ERR_INVALID;
+        }
+        snprintf(key, sizeof key, "%.*s", (int)(equals - text), text);
+        label_trim(key);
+        len = strlen(equals + 1);
+        value = text_trim(equals + 1, &len);
+        if (json_object_set_new(where, key, json_stringn(value, len)) != 0) {
+            err_set(em, "--where %s: the value is not UTF-8 text", text);
+            return ERR_INVALID;
+        }
+    }
+    return ERR_OK;
+}
+
+static enum err read_number(const char *text, json_t **out, struct errmsg *em)
+{
+    char *end;
+    long n = strtol(text, &end, 10);
+
+    if (strcmp(text, "all") == 0 || strcmp(text, "auto") == 0)
+        *out = json_string(text);
+    else if (*text != '\0' && *end == '\0' && n >= 1 && n <= 1000)
+        *out = json_integer(n);
+    else
+        err_set(em,
+                "%s: the number of replicas must be 1 to 1000, all or none, or "
+                "auto",
+                text);
+    return *out != NULL ? ERR_OK : ERR_INVALID;
+}
+
+static enum err read_automatic(const struct opts *o, json_t *body,
+                               struct errmsg *em)
+{
+    const char *time = opts_value(o, "unused-after");
+    uint64_t seconds = 0;
+    unsigned minimum = 0;
+    enum err e = opts_number(o, "min", &minimum, em);
+
+    if (e != ERR_OK)
+        return e;
+    if (minimum > 1000) {
+        err_set(em, "--min takes a number from 1 to 1000");
+        return ERR_INVALID;
+    }
+    if (time != NULL && strcmp(time, "0") != 0 &&
+        (units_is_bare(time + strspn(time, " +")) ||
+         !units_parse_seconds(time, &seconds) || seconds > 365 * DAY_S)) {
+        err_set(em, "--unused-after takes a time with a unit, like 30m, 12h or "
+                    "7d, at most 365d");
+        return ERR_INVALID;
+    }
+    if (minimum > 0)
+        json_object_set_new(body, "minimum", json_integer(minimum));
+    if (time != NULL)
+        json_object_set_new(body, "unused_after_s",
+                            json_integer((json_int_t)seconds));
+    return ERR_OK;
+}
+
+static enum err set_copies(struct cli *c, const struct opts *o, struct path *p,
+                           const char *number, json_t **out, struct errmsg *em)
+{
+    json_t *replicas = NULL, *where = json_object(), *body;
+    const char *spread = opts_value(o, "spread");
+    enum err e = read_number(number, &replicas, em);
+
+    if (e == ERR_OK)
+        e = read_where(o, where, em);
+    body = json_pack("{s:o*, s:o, s:s*}", "replicas", replicas, "where", where,
+                     "spread", spread);
+    if (e == ERR_OK)
+        e = read_automatic(o, body, em);
+    if (e == ERR_OK)
+        e = api_call(c, "PUT", path_text(p), body, out, em);
+    json_decref(body);
+    return e;
+}
+
+/* Without a version, "none" also ends placement by usage. An older node has no such policy, and
+ * refuses the parameter. */
+static enum err remove_policy(struct cli *c, const struct opts *o,
+                              const struct path *p, const json_t *image,
+                              struct errmsg *em)
+{
+    bool is_name = strchr(opts_arg(o, 0), ':') == NULL &&
+                   image_check_usage(image, NULL) == ERR_OK;
+    struct path with_query;
+    enum err e;
+
+    path_copy(&with_query, p);
+    path_query(&with_query, "auto", is_name ? "true" : NULL);
+    e = api_call(c, "DELETE", path_text(&with_query), NULL, NULL, em);
+    path_clear(&with_query);
+    return e;
+}
+
+static void note_automatic(const struct cli *c, const struct image_ref *ref,
+                           const json_t *placement)
+{
+    const json_t *policy = json_object_get(placement, "auto");
+    uint64_t seconds = api_u64(policy, "unused_after_s", 0);
+    uint64_t unit = seconds % DAY_S == 0  ? DAY_S
+                    : seconds % 3600 == 0 ? 3600
+                    : seconds % 60 == 0   ? 60
+                                          : 1;
+
+    if (!json_is_object(policy))
+        return;
+    cli_note(c,
+             "All versions of %s are placed by usage (--min %" PRIu64
+             " --unused-after %" PRIu64 "%s).%s",
+             ref->name, api_u64(policy, "minimum", 0), seconds / unit,
+             unit == DAY_S  ? "d"
+             : unit == 3600 ? "h"
+             : unit == 60   ? "m"
+                            : "s",
+             strcmp(api_str(placement, "replicas"), "auto") == 0
+                 ? ""
+                 : "\nThe policy of this version replaces the minimum.");
+}
+
+enum err cmd_images_copies(struct cli *c, const struct opts *o,
+                           struct errmsg *em)
+{
+    const char *number = opts_arg(o, 1);
+    bool is_auto = number != NULL && strcmp(number, "auto") == 0;
+    json_t *image = NULL, *placement = NULL;
+    struct image_ref ref = {0};
+    struct path p;
+    enum err e = ERR_INVALID;
+
+    if (!is_auto && (opts_has(o, "min") || opts_has(o, "unused-after")))
+        err_set(em, "--min and --unused-after apply only to \"auto\"");
+    else
+        e = image_from_arg(c, o, &ref, &image, em);
+    if (e == ERR_OK && is_auto)
+        e = image_check_usage(image, em);
+    image_path(&p, ref.name, ref.version, "/placement");
+    if (e == ERR_OK && number != NULL && strcmp(number, "none") == 0)
+        e = remove_policy(c, o, &p, image, em);
+    else if (e == ERR_OK && number != NULL)
+        e = set_copies(c, o, &p, number, &placement, em);
+    if (e == ERR_OK && placement == NULL)
+        e = api_call(c, "GET", path_text(&p), NULL, &placement, em);
+    if (e == ERR_OK)
+        e = print_places(c, placement);
+    if (e == ERR_OK) {
+        warn_about_policy(placement, number != NULL);
+        note_automatic(c, &ref, placement);
+    }
+    path_clear(&p);
+    json_decref(image);
+    json_decref(placement);
+    return cli_result(e, em, "images copies %s", opts_arg(o, 0));
+}

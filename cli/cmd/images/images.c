@@ -1,0 +1,273 @@
+/* The image commands share these functions, which parse references and query the catalogue. */
+#include "cli/cmd/images/images.h"
+
+#include <ctype.h>
+#include <stdio.h>
+#include <string.h>
+#include <strings.h>
+
+#include "base/text.h"
+#include "cli/client/resolve.h"
+#include "cli/commands.h"
+#include "cli/util/opts.h"
+
+#define MORE_SIZE 8 /* " +299" */
+
+/* ---- names ---- */
+
+static bool has_control(const char *text, size_t len)
+{
+    for (size_t i = 0; i < len; i++)
+        if (iscntrl((unsigned char)text[i]))
+            return true;
+    return false;
+}
+
+/* Copy a word without its surrounding white space and trailing slashes. */
+static bool copy_word(const char *text, size_t len,
+                      char out[static IMAGE_REF_SIZE])
+{
+    while (len > 0 && isspace((unsigned char)*text)) {
+        text++;
+        len--;
+    }
+    while (len > 0 &&
+           (isspace((unsigned char)text[len - 1]) || text[len - 1] == '/'))
+        len--;
+    if (len == 0 || len >= IMAGE_REF_SIZE || has_control(text, len))
+        return false;
+    snprintf(out, IMAGE_REF_SIZE, "%.*s", (int)len, text);
+    return true;
+}
+
+enum err image_ref_read(const char *text, const char *version,
+                        struct image_ref *out, struct errmsg *em)
+{
+    const char *colon = strchr(text, ':');
+    size_t len = colon != NULL ? (size_t)(colon - text) : strlen(text);
+
+    *out = (struct image_ref){0};
+    if (colon != NULL && version != NULL) {
+        err_set(em, "unexpected \"%s\": \"%s\" already includes a version",
+                version, text);
+        return ERR_INVALID;
+    }
+    if (colon != NULL)
+        version = colon + 1;
+    if (copy_word(text, len, out->name) &&
+        (version == NULL || copy_word(version, strlen(version), out->version)))
+        return ERR_OK;
+    err_set(
+        em,
+        "an image must be given as NAME or NAME:VERSION, such as debian:12.4");
+    return ERR_INVALID;
+}
+
+enum err image_ref_check(const char *version, struct errmsg *em)
+{
+    if (strcasecmp(version, IMAGE_LATEST) != 0)
+        return ERR_OK;
+    err_set(em, "\"" IMAGE_LATEST "\" always means the latest version; choose "
+                "another name, or give the exact version");
+    return ERR_INVALID;
+}
+
+void image_path(struct path *p, const char *name, const char *version,
+                const char *suffix)
+{
+    path_start(p, IMAGES_PATH);
+    path_segment(p, name);
+    path_fixed(p, "/");
+    path_segment(p, version);
+    path_fixed(p, suffix);
+}
+
+/* ---- finding an image ---- */
+
+enum err image_query(struct cli *c, const struct image_ref *ref, json_t **out,
+                     struct errmsg *em)
+{
+    struct path p;
+    enum err e;
+
+    image_path(&p, ref->name,
+               *ref->version != '\0' ? ref->version : IMAGE_LATEST, "");
+    e = api_call(c, "GET", path_text(&p), NULL, out, em);
+    path_clear(&p);
+    return e;
+}
+
+struct image_search {
+    char wanted[IMAGE_REF_SIZE]; /* in lower case */
+    char *best;                  /* IMAGE_REF_SIZE bytes */
+    unsigned distance;           /* edit distance of `best` */
+};
+
+static void copy_lower(const char *text, char out[static IMAGE_REF_SIZE])
+{
+    size_t i = 0;
+
+    for (; text[i] != '\0' && i + 1 < IMAGE_REF_SIZE; i++)
+        out[i] = (char)tolower((unsigned char)text[i]);
+    out[i] = '\0';
+}
+
+static enum err compare_name(const json_t *image, void *arg)
+{
+    struct image_search *s = arg;
+    const char *name = api_str(image, "name");
+    char lower[IMAGE_REF_SIZE];
+    unsigned distance;
+
+    copy_lower(name, lower);
+    distance = word_distance(s->wanted, lower);
+    /* Two wrong letters in a short word are not a typing error. */
+    if (distance >= s->distance || distance * 2 >= strlen(s->wanted))
+        return ERR_OK;
+    s->distance = distance;
+    snprintf(s->best, IMAGE_REF_SIZE, "%s", name);
+    return distance > 0 ? ERR_OK : ERR_EXISTS;
+}
+
+void image_nearest(struct cli *c, const char *name,
+                   char out[static IMAGE_REF_SIZE])
+{
+    struct image_search s = {.best = out, .distance = 3};
+
+    *out = '\0';
+    copy_lower(name, s.wanted);
+    (void)!pages_walk_all(c, "/api/v1/images", compare_name, &s, NULL);
+}
+
+/* The message names the most similar image that exists. */
+static void explain_missing(struct cli *c, const struct image_ref *ref,
+                            const char *nearest, struct errmsg *em)
+{
+    struct image_ref newest = {0};
+    json_t *image = NULL;
+
+    snprintf(newest.name, sizeof newest.name, "%s", ref->name);
+    if (*nearest != '\0' && strcmp(nearest, ref->name) != 0)
+        err_set(em, "there is no image \"%s\"; did you mean \"%s\"?", ref->name,
+                nearest);
+    else if (image_query(c, &newest, &image, NULL) == ERR_OK)
+        err_set(em,
+                "%s has no version or channel \"%s\"; the latest is %s\n"
+                "`firn images ls %s` lists them.",
+                ref->name, ref->version, api_str(image, "version"), ref->name);
+    else
+        err_set(em,
+                "there is no image \"%s\"\n"
+                "`firn images ls` lists all images.",
+                ref->name);
+    json_decref(image);
+}
+
+enum err image_find(struct cli *c, struct image_ref *ref, json_t **out,
+                    struct errmsg *em)
+{
+    char nearest[IMAGE_REF_SIZE];
+    enum err e = image_query(c, ref, out, em);
+
+    if (e != ERR_NOT_FOUND)
+        return e;
+    image_nearest(c, ref->name, nearest);
+    if (strcmp(nearest, ref->name) != 0 &&
+        strcasecmp(nearest, ref->name) == 0) {
+        memcpy(ref->name, nearest, sizeof ref->name);
+        e = image_query(c, ref, out, em);
+    }
+    if (e == ERR_NOT_FOUND)
+        explain_missing(c, ref, nearest, em);
+    return e;
+}
+
+enum err image_from_arg(struct cli *c, const struct opts *o,
+                        struct image_ref *ref, json_t **out, struct errmsg *em)
+{
+    enum err e = image_ref_read(opts_arg(o, 0), NULL, ref, em);
+
+    if (e == ERR_OK)
+        e = image_find(c, ref, out, em);
+    if (e == ERR_OK)
+        snprintf(ref->version, sizeof ref->version, "%s",
+                 api_str(*out, "version"));
+    return e;
+}
+
+/* ---- fields of an image ---- */
+
+void image_channels(const json_t *image, char *out, size_t size)
+{
+    const json_t *channels = json_object_get(image, "channels"), *v;
+    size_t i, len = 0;
+
+    *out = '\0';
+    json_array_foreach(channels, i, v)
+    {
+        int n = snprintf(out + len, size - len, "%s%s", i > 0 ? "," : "",
+                         json_string_value(v));
+
+        if (n < 0 || (size_t)n >= size - len)
+            break;
+        len += (size_t)n;
+    }
+}
+
+enum err image_check_usage(const json_t *image, struct errmsg *em)
+{
+    if (json_object_get(image, "in_use") != NULL)
+        return ERR_OK;
+    err_set(em, "the node runs an older version of Firn, which does not know "
+                "which images are in use; upgrade the node");
+    return ERR_REFUSED;
+}
+
+bool image_users(const json_t *image, bool is_open_only, char *out, size_t size)
+{
+    const json_t *user;
+    size_t i, more = 0;
+
+    *out = '\0';
+    json_array_foreach(json_object_get(image, "in_use"), i, user)
+    {
+        const char *name = api_str(user, "name");
+        size_t len = strlen(out), room = size - len - MORE_SIZE;
+        int n;
+
+        if (is_open_only && !json_is_true(json_object_get(user, "open")))
+            continue;
+        n = snprintf(out + len, room, "%s%.*s", len > 0 ? ", " : "",
+                     *name != '\0' ? 64 : 10,
+                     *name != '\0' ? name : api_str(user, "node"));
+        if (len > 0 && (size_t)n >= room) {
+            out[len] = '\0';
+            more++;
+        }
+    }
+    if (more > 0)
+        snprintf(out + strlen(out), MORE_SIZE, " +%hu", (unsigned short)more);
+    return *out != '\0';
+}
+
+bool image_readers(const json_t *image, const char *hash, bool is_other,
+                   char *out, size_t size)
+{
+    const json_t *readers = json_object_get(image, "readers"), *reader;
+    size_t i;
+
+    *out = '\0';
+    json_array_foreach(readers, i, reader)
+    {
+        const char *name = api_str(reader, "name");
+        size_t len = strlen(out);
+
+        if (hash != NULL &&
+            (strcmp(api_str(reader, "hash"), hash) == 0) == is_other)
+            continue;
+        snprintf(out + len, size - len, "%s%.*s", len > 0 ? ", " : "",
+                 *name != '\0' ? 64 : 10,
+                 *name != '\0' ? name : api_str(reader, "node"));
+    }
+    return *out != '\0';
+}

@@ -1,0 +1,168 @@
+/* firn images keep. */
+#include <stdio.h>
+#include <string.h>
+
+#include "cli/cmd/images/images.h"
+#include "cli/commands.h"
+#include "cli/util/opts.h"
+#include "cli/util/table.h"
+
+#define WHY_SIZE 1024
+
+/* Append one reason, such as "channel", in words. */
+static void add_reason(const json_t *item, const char *reason, unsigned last,
+                       char out[static WHY_SIZE])
+{
+    size_t len = strlen(out), left = WHY_SIZE - len;
+    const char *gap = len > 0 ? "; " : "";
+    char names[400];
+
+    if (strcmp(reason, "last") == 0 && last > 1) {
+        snprintf(out + len, left, "%sone of the last %u versions", gap, last);
+    } else if (strcmp(reason, "last") == 0) {
+        snprintf(out + len, left, "%sthe last version", gap);
+    } else if (strcmp(reason, "latest") == 0) {
+        snprintf(out + len, left, "%sthe latest release", gap);
+    } else if (strcmp(reason, "channel") == 0) {
+        image_channels(item, names, sizeof names);
+        snprintf(out + len, left, "%schannel %s", gap, names);
+    } else if (strcmp(reason, "in_use") == 0) {
+        (void)image_users(item, false, names, sizeof names);
+        snprintf(out + len, left, "%sin use on %s", gap, names);
+    } else {
+        snprintf(out + len, left, "%s%s", gap, reason);
+    }
+}
+
+static void put_row(struct table *t, const json_t *item, const char *ref,
+                    unsigned last, bool is_dry_run)
+{
+    static const char *const actions[2][2] = {{"kept", "deleted"},
+                                              {"keep", "delete"}};
+    bool is_deleted = json_is_true(json_object_get(item, "deleted"));
+    char why[WHY_SIZE] = "";
+    const json_t *reason;
+    size_t i;
+
+    json_array_foreach(json_object_get(item, "reasons"), i, reason)
+    {
+        if (json_is_string(reason))
+            add_reason(item, json_string_value(reason), last, why);
+    }
+    table_cell(t, ref);
+    table_cell(t, actions[is_dry_run][is_deleted]);
+    table_cell(t,
+               is_deleted ? "older, without a channel, and not in use" : why);
+}
+
+static enum err print_versions(const struct cli *c, const json_t *response,
+                               unsigned last, bool is_dry_run)
+{
+    static const struct table_column columns[] = {
+        {"IMAGE"}, {"ACTION"}, {"WHY"}};
+    const json_t *item;
+    struct table t;
+    enum err e;
+    size_t i;
+
+    table_init(&t, columns, 3, term_is_tty(stdout), stdout);
+    json_array_foreach(json_object_get(response, "items"), i, item)
+    {
+        char ref[2 * IMAGE_REF_SIZE];
+
+        snprintf(ref, sizeof ref, "%s:%s", api_str(item, "name"),
+                 api_str(item, "version"));
+        if (!c->quiet)
+            put_row(&t, item, ref, last, is_dry_run);
+        else if (json_is_true(json_object_get(item, "deleted")))
+            term_line(stdout, ref);
+    }
+    e = table_print(&t);
+    table_clear(&t);
+    fflush(stdout);
+    if (is_dry_run)
+        cli_note(c, "This was a dry run: nothing was deleted.");
+    return e;
+}
+
+/* Warnings go to standard error even with --quiet and --json. */
+static void warn_about_unreported(const json_t *response)
+{
+    const json_t *node;
+    size_t i;
+
+    fflush(stdout);
+    json_array_foreach(json_object_get(response, "unreported"), i, node)
+    {
+        const char *name = api_str(node, "name");
+        const char *reason = api_str(node, "reason");
+        struct errmsg em = {0};
+
+        err_set(&em,
+                "warning: %s %s, so its VMs may use versions that are not "
+                "listed as in use.",
+                *name != '\0' ? name : api_str(node, "node"),
+                strcmp(reason, "offline") == 0 ? "is offline"
+                : strcmp(reason, "old_version") == 0
+                    ? "runs an older version of Firn"
+                    : "has not reported yet");
+        cli_complain(ERR_OK, &em);
+    }
+}
+
+static enum err read_args(const struct opts *o, struct image_ref *ref,
+                          unsigned *last, struct errmsg *em)
+{
+    enum err e = image_ref_read(opts_arg(o, 0), NULL, ref, em);
+
+    if (e == ERR_OK)
+        e = opts_number(o, "last", last, em);
+    if (e != ERR_OK || (*ref->version == '\0' && *last > 0))
+        return e;
+    err_set(em,
+            "give the name without a version, and the number of versions to "
+            "keep: firn images keep %s --last 3",
+            ref->name);
+    return ERR_INVALID;
+}
+
+static enum err delete_old(struct cli *c, const char *name, unsigned last,
+                           bool is_dry_run, struct errmsg *em)
+{
+    json_t *response = NULL;
+    char number[16];
+    struct path p;
+    enum err e;
+
+    snprintf(number, sizeof number, "%u", last);
+    path_start(&p, IMAGES_PATH);
+    path_segment(&p, name);
+    path_query(&p, "keep_last", number);
+    path_query(&p, "dry_run", is_dry_run ? "true" : NULL);
+    e = api_call_slow(c, "DELETE", path_text(&p), NULL, &response, em);
+    if (e == ERR_OK)
+        e = c->json ? cli_print_json(response)
+                    : print_versions(c, response, last, is_dry_run);
+    if (e == ERR_OK)
+        warn_about_unreported(response);
+    path_clear(&p);
+    json_decref(response);
+    return e;
+}
+
+enum err cmd_images_keep(struct cli *c, const struct opts *o, struct errmsg *em)
+{
+    json_t *image = NULL;
+    struct image_ref ref;
+    unsigned last = 0;
+    enum err e = read_args(o, &ref, &last, em);
+
+    if (e == ERR_OK)
+        e = image_find(c, &ref, &image, em);
+    if (e == ERR_OK)
+        e = image_check_usage(image, em);
+    if (e == ERR_OK)
+        e = delete_old(c, ref.name, last, opts_has(o, "dry-run"), em);
+    json_decref(image);
+    return cli_result(e, em, "images keep %s", opts_arg(o, 0));
+}

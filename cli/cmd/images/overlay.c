@@ -1,0 +1,408 @@
+/* firn images overlay: create an empty qcow2 file whose backing file is the NBD or
+ * HTTP address of an image. The file has four parts, each aligned to a qcow2 cluster:
+ *
+ *     header, with the backing format and the backing file name
+ *     refcount table, with one entry
+ *     refcount block, which counts the clusters of these four parts
+ *     L1 table, all zeros: every read goes to the backing file */
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "cli/cmd/images/images.h"
+#include "cli/commands.h"
+#include "cli/util/opts.h"
+#include "cli/util/secret.h"
+
+#define CLUSTER_BITS 16
+#define CLUSTER ((size_t)1 << CLUSTER_BITS)
+#define L1_AT (3 * CLUSTER)
+#define L1_ENTRY_SPAN ((uint64_t)CLUSTER / 8 * CLUSTER) /* bytes of the disk */
+#define HEADER_BYTES 104
+#define BACKING_FORMAT_EXTENSION 0xe2792aca
+#define BACKING_AT 512
+
+/* The limits of qemu. */
+#define BACKING_MAX 1023
+#define DISK_MAX ((UINT64_C(32) << 20) / 8 * L1_ENTRY_SPAN)
+
+/* Seconds for which qemu waits for an HTTP read, or for the NBD server to return; the node
+ * waits as long for its peers. With qemu's defaults, a restart causes disk errors. */
+#define READ_TIMEOUT_S 600
+
+struct overlay {
+    const char *file;
+    const char *token;  /* NULL: none */
+    const char *driver; /* qemu's name for the format of the image */
+    uint64_t disk_bytes;
+    char base[IMAGE_BASE_SIZE];
+    struct path url;  /* without the token */
+    bool is_loopback; /* the address is on this host */
+    struct addr here; /* that address, if `is_loopback` */
+    bool has_nbd;
+    struct path nbd_url; /* if `has_nbd` */
+    char *backing;
+};
+
+/* ---- the backing file ---- */
+
+/* Open the disk with the credentials that qemu will use; this client's own may
+ * allow much more. The request counts as a read, so the node keeps the disk for
+ * a day even if the VM has not started. Only an authorisation error fails the
+ * check, because the image's source may be offline. */
+static enum err check_access(struct cli *c, struct overlay *v,
+                             const json_t *image, struct errmsg *em)
+{
+    struct http_reply reply = {0};
+    struct http_login *login;
+    struct http *h;
+    struct path p;
+    enum err e = http_new(v->base, &h, em);
+
+    if (e != ERR_OK)
+        return e;
+    v->is_loopback = http_is_here(h, &v->here);
+    login = http_login(h);
+    snprintf(login->token, sizeof login->token, "%s",
+             v->token != NULL ? v->token : "");
+    snprintf(login->pin, sizeof login->pin, "%s",
+             v->is_loopback ? LOGIN_ANY_PIN : http_login(c->http)->pin);
+    image_disk_url(&p, "", image, "0.1");
+    e = http_send(h,
+                  &(struct http_request){.method = "HEAD",
+                                         .path = path_text(&p),
+                                         .stall_s = API_STALL_S},
+                  &reply, em);
+    if (e == ERR_OK && (reply.status == 401 || reply.status == 403)) {
+        err_set(em,
+                "%s\nCreate one with `firn token new vm --scope images:read`, "
+                "and pass it with --token-file.",
+                v->token == NULL
+                    ? "The VM needs a token to read from this node."
+                    : "This token may not read images.");
+        e = ERR_REFUSED;
+    }
+    http_reply_clear(&reply);
+    path_clear(&p);
+    http_free(h);
+    return e;
+}
+
+/* Driver options can be part of a backing file name only in the JSON form. Releases `options`. */
+static enum err set_backing(struct overlay *v, json_t *options,
+                            struct errmsg *em)
+{
+    v->backing = json_dumps(options, JSON_COMPACT);
+    json_decref(options);
+    if (v->backing == NULL)
+        return ERR_NOMEM;
+    if (strlen("json:") + strlen(v->backing) <= BACKING_MAX)
+        return ERR_OK;
+    err_set(em, "The URL of the image is too long for a qcow2 file.");
+    return ERR_TOO_LARGE;
+}
+
+/* qemu completes a read only after its read-ahead has arrived, so read-ahead is
+ * disabled; the node reads ahead itself. */
+static enum err make_backing(struct overlay *v, struct errmsg *em)
+{
+    const char *url = path_text(&v->url), *host;
+    bool has_tls = strncmp(v->base, "https:", 6) == 0;
+    char address[ADDR_TEXT_SIZE];
+    json_t *options;
+    struct path p;
+
+    if (url == NULL)
+        return ERR_NOMEM;
+    host = strstr(url, "://");
+    host = host != NULL ? host + 3 : url;
+    path_start(&p, has_tls ? "https://" : "http://");
+    if (v->token != NULL) {
+        path_fixed(&p, "vm:");
+        path_segment(&p, v->token);
+        path_fixed(&p, "@");
+    }
+    /* Use the numeric address: "localhost" has two, and qemu might send the
+     * token to the wrong one. */
+    if (v->token != NULL && v->is_loopback) {
+        addr_format(&v->here, address);
+        path_fixed(&p, address);
+        host += strcspn(host, "/");
+    }
+    path_fixed(&p, host);
+    /* No certificate authority signs a certificate for the loopback address. */
+    options = json_pack("{s:{s:s, s:s, s:i, s:i, s:o*}}", "file", "driver",
+                        has_tls ? "https" : "http", "url", path_text(&p),
+                        "timeout", READ_TIMEOUT_S, "readahead", 0, "sslverify",
+                        has_tls && v->is_loopback ? json_false() : NULL);
+    path_clear(&p);
+    return set_backing(v, options, em);
+}
+
+static enum err use_http(struct cli *c, struct overlay *v, const json_t *image,
+                         struct errmsg *em)
+{
+    enum err e = image_base_url(c, v->base, em);
+
+    if (e == ERR_OK)
+        e = check_access(c, v, image, em);
+    if (e != ERR_OK)
+        return e;
+    image_disk_url(&v->url, v->base, image, NULL);
+    return make_backing(v, em);
+}
+
+/* As in check_access(), the request makes the node keep the disk until the VM starts. */
+static void start_lease(struct cli *c, const json_t *image)
+{
+    struct http_reply reply = {0};
+    struct path p;
+
+    image_disk_url(&p, "", image, "0.1");
+    (void)!http_send(c->http,
+                     &(struct http_request){.method = "HEAD",
+                                            .path = path_text(&p),
+                                            .stall_s = API_STALL_S},
+                     &reply, NULL);
+    http_reply_clear(&reply);
+    path_clear(&p);
+}
+
+static enum err use_nbd(struct cli *c, struct overlay *v, const json_t *image,
+                        struct errmsg *em)
+{
+    struct image_nbd nbd;
+    enum err e = image_nbd_find(image, &nbd, em);
+
+    if (e == ERR_OK && !http_is_here(c->http, &(struct addr){0})) {
+        err_set(em, "NBD works only on the host of the node.");
+        e = ERR_UNSUPPORTED;
+    }
+    if (e == ERR_OK)
+        e = image_nbd_check(&nbd, em);
+    if (e != ERR_OK)
+        return e;
+    start_lease(c, image);
+    v->has_nbd = true;
+    image_nbd_url(&v->nbd_url, &nbd);
+    /* The JSON output also has the HTTP address, unless the node has none. */
+    if (c->json && image_base_url(c, v->base, NULL) == ERR_OK)
+        image_disk_url(&v->url, v->base, image, NULL);
+    else
+        image_nbd_url(&v->url, &nbd);
+    return set_backing(v,
+                       json_pack("{s:{s:s, s:{s:s, s:s}, s:s, s:i}}", "file",
+                                 "driver", "nbd", "server", "type", "unix",
+                                 "path", nbd.socket, "export", nbd.export,
+                                 "reconnect-delay", READ_TIMEOUT_S),
+                       em);
+}
+
+static enum err choose_backing(struct cli *c, const struct opts *o,
+                               struct overlay *v, const json_t *image,
+                               struct errmsg *em)
+{
+    struct errmsg why = {0};
+    enum err e;
+
+    if (opts_has(o, "nbd"))
+        return use_nbd(c, v, image, em);
+    if (opts_has(o, "http") || v->token != NULL)
+        return use_http(c, v, image, em);
+    e = use_nbd(c, v, image, &why);
+    if (v->has_nbd) {
+        err_set(em, "%s", why.text);
+        return e;
+    }
+    if (e != ERR_UNSUPPORTED)
+        cli_note(c, "%s\nThe overlay uses HTTP instead.", why.text);
+    return use_http(c, v, image, em);
+}
+
+/* ---- the file ---- */
+
+static void put_be(uint8_t *at, size_t len, uint64_t value)
+{
+    for (; len-- > 0; value >>= 8)
+        at[len] = (uint8_t)value;
+}
+
+/* Fills the zeroed first L1_AT bytes of the file, and returns its size. */
+static uint64_t format_qcow2(const struct overlay *v, uint8_t *out)
+{
+    uint64_t entries = (v->disk_bytes + L1_ENTRY_SPAN - 1) / L1_ENTRY_SPAN;
+    uint64_t clusters = (L1_AT + entries * 8 + CLUSTER - 1) / CLUSTER;
+    int len = snprintf((char *)out + BACKING_AT, BACKING_MAX + 1, "json:%s",
+                       v->backing);
+
+    put_be(out, 4, 0x514649fb); /* "QFI\xfb" */
+    put_be(out + 4, 4, 3);      /* version */
+    put_be(out + 8, 8, BACKING_AT);
+    put_be(out + 16, 4, (uint64_t)len);
+    put_be(out + 20, 4, CLUSTER_BITS);
+    put_be(out + 24, 8, v->disk_bytes);
+    put_be(out + 36, 4, entries);
+    put_be(out + 40, 8, L1_AT);
+    put_be(out + 48, 8, CLUSTER); /* the refcount table */
+    put_be(out + 56, 4, 1);       /* its length in clusters */
+    put_be(out + 96, 4, 4);       /* a refcount has 2^4 bits */
+    put_be(out + 100, 4, HEADER_BYTES);
+    put_be(out + HEADER_BYTES, 4, BACKING_FORMAT_EXTENSION);
+    put_be(out + HEADER_BYTES + 4, 4, strlen(v->driver));
+    memcpy(out + HEADER_BYTES + 8, v->driver, strlen(v->driver) + 1);
+
+    put_be(out + CLUSTER, 8, 2 * CLUSTER);
+    for (uint64_t i = 0; i < clusters; i++)
+        put_be(out + 2 * CLUSTER + 2 * i, 2, 1);
+    return clusters * CLUSTER;
+}
+
+/* An existing file is never replaced, because it may hold a VM's data. */
+static enum err write_overlay(const struct overlay *v, struct errmsg *em)
+{
+    static uint8_t head[L1_AT];
+    uint64_t size = format_qcow2(v, head);
+    int fd = open(v->file, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC,
+                  v->token != NULL ? 0600 : 0666);
+    int failure = 0;
+
+    if (fd < 0 && errno == EEXIST) {
+        err_set(em, "%s already exists. Remove it, or choose another name.",
+                v->file);
+        return ERR_EXISTS;
+    }
+    if (fd >= 0)
+        errno = ENOSPC; /* the cause of a short write */
+    if (fd < 0 || write(fd, head, sizeof head) != (ssize_t)sizeof head ||
+        ftruncate(fd, (off_t)size) != 0 || fsync(fd) != 0)
+        failure = errno;
+    if (fd >= 0)
+        close(fd);
+    if (failure == 0)
+        return ERR_OK;
+    if (fd >= 0)
+        unlink(v->file);
+    err_set(em, "Cannot create %s: %s.", v->file, strerror(failure));
+    return err_from_errno(failure);
+}
+
+/* ---- the command ---- */
+
+static enum err read_disk(struct overlay *v, const json_t *image,
+                          struct errmsg *em)
+{
+    /* qemu has no driver "iso": such an image is a raw disk. */
+    static const char *const drivers[][2] = {{"raw", "raw"},
+                                             {"iso", "raw"},
+                                             {"qcow2", "qcow2"},
+                                             {"vmdk", "vmdk"},
+                                             {"vhdx", "vhdx"}};
+    uint64_t size = api_u64(image, "virtual_size", api_u64(image, "size", 0));
+
+    for (size_t i = 0; i < sizeof drivers / sizeof *drivers; i++)
+        if (strcmp(api_str(image, "format"), drivers[i][0]) == 0)
+            v->driver = drivers[i][1];
+    if (v->driver == NULL || size > DISK_MAX) {
+        err_set(em, "The %s of this image is not supported for an overlay.",
+                v->driver == NULL ? "format" : "size");
+        return ERR_UNSUPPORTED;
+    }
+    v->disk_bytes = (size + 511) / 512 * 512;
+    return ERR_OK;
+}
+
+static enum err print_overlay(struct cli *c, struct overlay *v,
+                              const json_t *image)
+{
+    const char *name = api_str(image, "name");
+    const char *version = api_str(image, "version");
+    json_t *result;
+    enum err e;
+
+    cli_note(c, "Created %s, an overlay of %s:%s.", v->file, name, version);
+    image_warn_if_archive(c, image, "");
+    if (v->has_nbd)
+        cli_note(
+            c, "It reads through NBD, so the user of qemu needs access to %s.",
+            api_str(image, "nbd_socket"));
+    else if (!v->is_loopback && http_login(c->http)->pin[0] != '\0')
+        cli_note(
+            c,
+            "Warning: qemu accepts only a certificate that this host trusts. "
+            "Set http.tls_cert on the node, or run a node on this host.");
+    if (!c->json)
+        return ERR_OK;
+    result = json_pack("{s:s, s:s, s:s, s:s, s:s, s:s*}", "name", name,
+                       "version", version, "hash", api_str(image, "hash"),
+                       "url", path_text(&v->url), "backing_format", v->driver,
+                       "nbd_url", v->has_nbd ? path_text(&v->nbd_url) : NULL);
+    e = result != NULL ? cli_print_json(result) : ERR_NOMEM;
+    json_decref(result);
+    return e;
+}
+
+/* `out` stays empty if no option gives a token. */
+static enum err read_token(const struct opts *o, char out[static SECRET_SIZE],
+                           struct errmsg *em)
+{
+    const char *arg = opts_value(o, "token");
+    const char *file = opts_value(o, "token-file");
+    enum err e = ERR_OK;
+
+    if (arg != NULL && file != NULL) {
+        err_set(em, "Use either --token or --token-file.");
+        return ERR_INVALID;
+    }
+    if (arg != NULL)
+        e = secret_from_arg(arg, "token", out, em);
+    else if (file != NULL)
+        e = secret_from_file(file, "token", out, em);
+    /* `firn token new` may append the pin of the certificate. */
+    if (e == ERR_OK)
+        out[strcspn(out, ". \r\n")] = '\0';
+    return e;
+}
+
+enum err cmd_images_overlay(struct cli *c, const struct opts *o,
+                            struct errmsg *em)
+{
+    size_t last = opts_args(o) - 1;
+    struct overlay v = {.file = opts_arg(o, last)};
+    char token[SECRET_SIZE] = "";
+    struct image_ref ref;
+    json_t *image = NULL;
+    enum err e = image_ref_read(opts_arg(o, 0),
+                                last > 1 ? opts_arg(o, 1) : NULL, &ref, em);
+
+    if (e == ERR_OK && strcmp(v.file, "-") == 0) {
+        err_set(em, "An overlay must be a file; it cannot be written to "
+                    "standard output.");
+        e = ERR_INVALID;
+    }
+    if (e == ERR_OK)
+        e = read_token(o, token, em);
+    v.token = *token != '\0' ? token : NULL;
+    if (e == ERR_OK && opts_has(o, "nbd") &&
+        (opts_has(o, "http") || v.token != NULL)) {
+        err_set(em, "--nbd cannot be combined with --http or a token.");
+        e = ERR_INVALID;
+    }
+    if (e == ERR_OK)
+        e = image_find(c, &ref, &image, em);
+    if (e == ERR_OK)
+        e = read_disk(&v, image, em);
+    if (e == ERR_OK)
+        e = choose_backing(c, o, &v, image, em);
+    if (e == ERR_OK)
+        e = write_overlay(&v, em);
+    if (e == ERR_OK)
+        e = print_overlay(c, &v, image);
+    path_clear(&v.url);
+    path_clear(&v.nbd_url);
+    free(v.backing);
+    json_decref(image);
+    return cli_result(e, em, "images overlay %s", opts_arg(o, 0));
+}

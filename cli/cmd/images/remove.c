@@ -1,0 +1,142 @@
+/* firn images rm. */
+#include <stdio.h>
+#include <string.h>
+#include <strings.h>
+
+#include "cli/client/resolve.h"
+#include "cli/cmd/images/images.h"
+#include "cli/commands.h"
+#include "cli/util/opts.h"
+
+struct image_side {
+    const char *version, *digits; /* the search criteria */
+    char hash[HASH_TEXT_SIZE];    /* the result, or "" */
+};
+
+static enum err compare_side(const json_t *image, void *arg)
+{
+    struct image_side *side = arg;
+    const char *hash = api_str(image, "hash");
+
+    if (strcmp(api_str(image, "version"), side->version) != 0 ||
+        strncasecmp(hash, side->digits, strlen(side->digits)) != 0)
+        return ERR_OK;
+    if (side->hash[0] != '\0')
+        return ERR_CONFLICT;
+    snprintf(side->hash, sizeof side->hash, "%s", hash);
+    return ERR_OK;
+}
+
+/* Expand a hash prefix to the complete hash of one side of a conflict. */
+static enum err find_side(struct cli *c, const struct image_ref *ref,
+                          struct image_side *side, struct errmsg *em)
+{
+    struct path p;
+    enum err e;
+
+    path_start(&p, "/api/v1/images");
+    path_query(&p, "name", ref->name);
+    side->version = ref->version;
+    e = pages_walk(c, &p, compare_side, side, em);
+    path_clear(&p);
+    if (e == ERR_CONFLICT)
+        err_set(em, "more than one hash begins with %s; give more digits",
+                side->digits);
+    if (e != ERR_OK || side->hash[0] != '\0')
+        return e;
+    err_set(em,
+            "this version has no content with the hash %s; `firn images ls %s` "
+            "shows the hashes",
+            side->digits, ref->name);
+    return ERR_NOT_FOUND;
+}
+
+/* The names of the nodes that use a version. */
+struct version_use {
+    char open[200], readers[200];
+};
+
+/* `hash` is the side of a conflict, or NULL. `image` lists the open disks of its own side only. */
+static void find_use(const json_t *image, const char *hash,
+                     struct version_use *out)
+{
+    if (hash == NULL || strcmp(hash, api_str(image, "hash")) == 0)
+        (void)image_users(image, true, out->open, sizeof out->open);
+    (void)image_readers(image, hash, false, out->readers, sizeof out->readers);
+}
+
+static void warn_about_use(const struct cli *c, const struct image_ref *ref,
+                           const struct version_use *use)
+{
+    if (*use->open != '\0')
+        cli_note(c, "Warning: %s:%s is in use: VMs have it open on %s.",
+                 ref->name, ref->version, use->open);
+    /* The nodes that have a disk open are among its readers, in another order. */
+    if (strlen(use->readers) > strlen(use->open))
+        cli_note(c,
+                 "Warning: %s:%s may be in use: a VM or another program read "
+                 "it in the last day on %s.",
+                 ref->name, ref->version, use->readers);
+    if (*use->open != '\0' || *use->readers != '\0')
+        cli_note(c, "The version is removed. Its disk stays readable while it "
+                    "is open, and until a day after the latest read.");
+}
+
+static enum err remove_ref(struct cli *c, const struct opts *o,
+                           struct image_ref *ref, struct errmsg *em)
+{
+    struct image_side side = {.digits = opts_value(o, "hash")};
+    json_t *image = NULL;
+    struct version_use use = {0};
+    struct path p;
+    enum err e = image_ref_check(ref->version, em);
+
+    if (e == ERR_OK)
+        e = image_find(c, ref, &image, em);
+    if (e == ERR_OK && *ref->version == '\0') {
+        err_set(
+            em,
+            "the version is missing; `firn images ls %s` lists the versions",
+            ref->name);
+        e = ERR_INVALID;
+    }
+    if (e == ERR_OK && side.digits != NULL)
+        e = find_side(c, ref, &side, em);
+    /* Removing only a channel does not affect a VM. */
+    if (e == ERR_OK && strcmp(api_str(image, "version"), ref->version) == 0)
+        find_use(image, side.digits != NULL ? side.hash : NULL, &use);
+    json_decref(image);
+    if (e != ERR_OK)
+        return e;
+    image_path(&p, ref->name, ref->version, "");
+    path_query(&p, "hash", side.digits != NULL ? side.hash : NULL);
+    e = api_call(c, "DELETE", path_text(&p), NULL, NULL, em);
+    path_clear(&p);
+    if (e == ERR_OK)
+        warn_about_use(c, ref, &use);
+    return e;
+}
+
+static enum err remove_one(struct cli *c, const struct opts *o,
+                           const char *word, struct errmsg *em)
+{
+    struct image_ref ref;
+    enum err e = image_ref_read(word, NULL, &ref, em);
+
+    return e == ERR_OK ? remove_ref(c, o, &ref, em) : e;
+}
+
+enum err cmd_images_rm(struct cli *c, const struct opts *o, struct errmsg *em)
+{
+    const char *name = opts_arg(o, 0), *version = opts_arg(o, 1);
+    struct image_ref ref;
+    enum err e;
+
+    if (opts_args(o) != 2 || strchr(name, ':') != NULL ||
+        strchr(version, ':') != NULL)
+        return cli_each(c, o, 0, "images rm", remove_one);
+    e = image_ref_read(name, version, &ref, em);
+    if (e == ERR_OK)
+        e = remove_ref(c, o, &ref, em);
+    return cli_result(e, em, "images rm %s %s", name, version);
+}

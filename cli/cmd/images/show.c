@@ -1,0 +1,103 @@
+/* firn images show. */
+#include <stdio.h>
+
+#include "cli/cmd/images/images.h"
+#include "cli/commands.h"
+#include "cli/util/human.h"
+#include "cli/util/opts.h"
+#include "cli/util/table.h"
+
+void image_print_field(const char *title, const char *text)
+{
+    if (*text == '\0')
+        return;
+    printf(term_is_tty(stdout) ? "%-12s " : "%s\t", title);
+    term_line(stdout, text);
+}
+
+static void print_users(const json_t *image)
+{
+    const json_t *users = json_object_get(image, "in_use"), *user;
+    char text[200];
+    size_t i;
+
+    if (users != NULL && json_array_size(users) == 0)
+        image_print_field("in use", "no");
+    json_array_foreach(users, i, user)
+    {
+        const char *name = api_str(user, "name");
+
+        snprintf(text, sizeof text, "%.64s: %s",
+                 *name != '\0' ? name : api_str(user, "node"),
+                 json_is_true(json_object_get(user, "open"))
+                     ? "open"
+                     : "used in the last day");
+        image_print_field("in use", text);
+    }
+}
+
+static void print_image(const json_t *image, const char *ref)
+{
+    static const char *const fields[] = {"hash", "format",      "os",
+                                         "arch", "description", "added"};
+    uint64_t size = api_u64(image, "size", 0);
+    const json_t *origin = json_object_get(image, "origin"), *value;
+    const char *key;
+    char text[1024];
+
+    image_print_field("image", ref);
+    for (size_t i = 0; i < sizeof fields / sizeof *fields; i++)
+        image_print_field(fields[i], api_str(image, fields[i]));
+    human_size_on_disk(size, api_u64(image, "allocated_size", size), text);
+    image_print_field("size", text);
+    json_object_foreach(json_object_get(image, "labels"), key, value)
+    {
+        snprintf(text, sizeof text, "%s=%s", key,
+                 json_is_string(value) ? json_string_value(value) : "");
+        image_print_field("label", text);
+    }
+    image_print_field("origin", api_str(origin, "url"));
+    image_print_field("etag", api_str(origin, "etag"));
+    image_print_field("checksum", api_str(origin, "checksum"));
+    image_channels(image, text, sizeof text);
+    image_print_field("channels", text);
+    image_print_field("here", api_str(image, "state"));
+    print_users(image);
+}
+
+static enum err show_image(struct cli *c, const json_t *image,
+                           const struct image_ref *ref, const char *name,
+                           struct errmsg *em)
+{
+    json_t *placement = NULL;
+    struct path p;
+    enum err e;
+
+    image_path(&p, ref->name, ref->version, "/placement");
+    e = api_call(c, "GET", path_text(&p), NULL, &placement, em);
+    path_clear(&p);
+    if (e == ERR_OK) {
+        print_image(image, name);
+        image_print_rollout(image, placement);
+    }
+    json_decref(placement);
+    return e;
+}
+
+enum err cmd_images_show(struct cli *c, const struct opts *o, struct errmsg *em)
+{
+    char name[2 * IMAGE_REF_SIZE];
+    json_t *image = NULL;
+    struct image_ref ref;
+    enum err e = image_from_arg(c, o, &ref, &image, em);
+
+    snprintf(name, sizeof name, "%s:%s", ref.name, ref.version);
+    if (e == ERR_OK && c->json)
+        e = cli_print_json(image);
+    else if (e == ERR_OK && c->quiet)
+        term_line(stdout, name);
+    else if (e == ERR_OK)
+        e = show_image(c, image, &ref, name, em);
+    json_decref(image);
+    return cli_result(e, em, "images show %s", opts_arg(o, 0));
+}

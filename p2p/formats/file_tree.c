@@ -1,0 +1,904 @@
+/* Each path is opened one folder at a time without following links
+ * (open_folder), so no name or link can lead outside the target. A file is
+ * written under a temporary name, its "part" (open_part). A lock protects the
+ * part from other processes, and the part is renamed when it is complete. A new
+ * top-level folder also has a temporary name (next_top) until all its content
+ * is written.
+ *
+ * A part that an interrupted process left behind is unlocked and is removed. A
+ * temporary folder is kept and completed. */
+#include <errno.h>
+#include <fcntl.h>
+#include <linux/openat2.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/file.h>
+#include <sys/stat.h>
+#include <sys/statvfs.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+
+#include "formats/file_tree.h"
+
+#define PART_END ".firn-part"
+#define PART_END_LEN 10
+
+enum { TRIES = 100 }; /* retries when processes race for one file */
+
+/* Reasons for skipping an entry that come from the target, not from the
+ * manifest. */
+static const char IN_THE_WAY[] =
+    "a parent folder in the path is a file or a link";
+static const char DIFFERENT[] = "it already exists with different content";
+static const char IS_FOLDER[] = "a folder already has that name";
+static const char BAD_NAME[] = "the file system does not allow the name";
+static const char SAME_NAME[] = "another file already has that name; the file "
+                                "system may be case-insensitive";
+
+static enum err fail_errno(struct errmsg *em, const struct slice *path)
+{
+    int errnum = errno;
+
+    err_set(em, "%.*s: %s", (int)path->len, (const char *)path->ptr,
+            strerror(errnum));
+    return err_from_errno(errnum);
+}
+
+static enum err fail_target(const struct tree_writer *w, struct errmsg *em)
+{
+    const char *target = w->config.target;
+    struct slice path = {(const uint8_t *)target, strlen(target)};
+
+    return fail_errno(em, &path);
+}
+
+/* Set only the read, write and execute bits; a folder keeps its other bits. A
+ * failure is ignored, because some file systems do not support modes. */
+static void change_mode(int fd, const struct stat *st, unsigned mode)
+{
+    mode = (mode & 0777) | (S_ISDIR(st->st_mode) ? st->st_mode & 07000 : 0);
+    if ((st->st_mode & 07777) != mode)
+        (void)!fchmod(fd, mode);
+}
+
+static void set_mode(int fd, unsigned mode)
+{
+    struct stat st;
+
+    if (fstat(fd, &st) == 0)
+        change_mode(fd, &st, mode);
+}
+
+/* Set the time of `name` in the folder `fd`, or of `fd` itself if `name` is NULL. A
+ * refusal is ignored, as with modes. */
+static void set_time(int fd, const char *name, int flags,
+                     const struct manifest_time *mtime)
+{
+    const struct timespec times[] = {{.tv_nsec = UTIME_OMIT},
+                                     {(time_t)mtime->s, (long)mtime->ns}};
+
+    if (!mtime->is_known)
+        return;
+    if (name == NULL)
+        (void)!futimens(fd, times);
+    else
+        (void)!utimensat(fd, name, times, flags);
+}
+
+void tree_set_time(const char *path, const struct manifest_time *mtime)
+{
+    struct stat st;
+
+    if (stat(path, &st) == 0 && S_ISREG(st.st_mode))
+        set_time(AT_FDCWD, path, 0, mtime);
+}
+
+uint64_t tree_free_bytes(int fd)
+{
+    struct statvfs fs;
+
+    if (fstatvfs(fd, &fs) != 0 || fs.f_blocks == 0)
+        return UINT64_MAX;
+    return (uint64_t)(geteuid() == 0 ? fs.f_bfree : fs.f_bavail) * fs.f_frsize;
+}
+
+/* ---- entries --------------------------------------------------------------*/
+
+static bool has_size(const struct manifest_entry *entry)
+{
+    return entry->kind == MANIFEST_FILE && entry->size != TREE_SIZE_UNKNOWN;
+}
+
+static void set_state(struct tree_writer *w, size_t i, enum tree_state state)
+{
+    const struct manifest_entry *entry = &w->config.entries[i];
+
+    pthread_mutex_lock(&w->lock);
+    if (w->states[i] == TREE_WANTED && has_size(entry))
+        w->wanted -= entry->size;
+    if (entry->kind != MANIFEST_FOLDER)
+        w->count[w->states[i]]--;
+    if (entry->kind != MANIFEST_FOLDER || state == TREE_LEFT_OUT)
+        w->count[state]++;
+    w->states[i] = state;
+    pthread_mutex_unlock(&w->lock);
+}
+
+static void leave_out(struct tree_writer *w, size_t i, const char *why)
+{
+    const struct slice *path = &w->config.entries[i].path;
+    char *text = strndup((const char *)path->ptr, path->len);
+
+    set_state(w, i, TREE_LEFT_OUT);
+    pthread_mutex_lock(&w->lock);
+    w->different += why == DIFFERENT && !w->config.force;
+    pthread_mutex_unlock(&w->lock);
+    w->config.note(w->config.arg, text != NULL ? text : "", why);
+    free(text);
+}
+
+/* Does the target still exist, and may this process write to it? */
+static bool is_root_usable(const struct tree_writer *w)
+{
+    struct stat st;
+
+    return fstat(w->root, &st) == 0 && st.st_nlink > 0 &&
+           faccessat(w->root, ".", W_OK, AT_EACCESS) == 0;
+}
+
+/* Handle errno after a failed call: skip the entry if the error concerns only
+ * that entry, otherwise fail. */
+static enum err judge_errno(struct tree_writer *w, size_t i, struct errmsg *em)
+{
+    int errnum = errno;
+
+    switch (errnum) {
+    case ENOTDIR:
+    case ELOOP:
+        leave_out(w, i, IN_THE_WAY);
+        return ERR_OK;
+    case EISDIR:
+        leave_out(w, i, IS_FOLDER);
+        return ERR_OK;
+    case EEXIST: /* the name was free at the start: "a" beside "A" on exFAT */
+        leave_out(w, i, SAME_NAME);
+        return ERR_OK;
+    case ENAMETOOLONG:
+    case EILSEQ:
+    case EINVAL:
+        leave_out(w, i, BAD_NAME);
+        return ERR_OK;
+    case ENOENT: /* how FUSE and SMB drivers report a forbidden character */
+    case EACCES:
+    case EPERM:
+        if (!is_root_usable(w))
+            break;
+        leave_out(w, i, errnum == ENOENT ? BAD_NAME : "permission denied");
+        return ERR_OK;
+    default:
+        break;
+    }
+    errno = errnum;
+    return fail_errno(em, &w->config.entries[i].path);
+}
+
+/* ---- folders --------------------------------------------------------------*/
+
+/* ".NAME.firn-part". A long name is truncated at a character boundary. */
+static void name_part(const char *name, char out[static MANIFEST_PART_MAX + 1])
+{
+    size_t max = MANIFEST_PART_MAX - PART_END_LEN - 1, len = strlen(name);
+
+    if (len > max)
+        for (len = max; len > 1 && (name[len] & 0xc0) == 0x80;)
+            len--;
+    snprintf(out, MANIFEST_PART_MAX + 1, ".%.*s%s", (int)len, name, PART_END);
+}
+
+/* Copy the path component that begins at `*at`, and advance `*at` past it. */
+static void next_part(const struct slice *path, size_t *at,
+                      char out[static MANIFEST_PART_MAX + 1])
+{
+    size_t len = 0;
+
+    for (; *at < path->len && path->ptr[*at] != '/'; ++*at)
+        out[len++] = (char)path->ptr[*at];
+    out[len] = '\0';
+    ++*at;
+}
+
+/* True if the name exists, even as a dangling link. */
+static bool name_exists(int folder, const char *name)
+{
+    return faccessat(folder, name, F_OK, AT_SYMLINK_NOFOLLOW) == 0;
+}
+
+/* Get the current name of the first folder of a path, which is its temporary
+ * name while the folder is incomplete. A folder with a long name gets no
+ * temporary name, because truncated names could collide. */
+static void next_top(const struct tree_writer *w, const struct slice *path,
+                     size_t *at, char out[static MANIFEST_PART_MAX + 1])
+{
+    char name[MANIFEST_PART_MAX + 1];
+
+    next_part(path, at, name);
+    if (strlen(name) + PART_END_LEN + 1 > MANIFEST_PART_MAX ||
+        name_exists(w->root, name))
+        memcpy(out, name, sizeof name);
+    else
+        name_part(name, out);
+}
+
+static int open_below(int folder, const char *name)
+{
+    return openat(folder, name,
+                  O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+}
+
+/* Create the folder with the default mode regardless of the umask; the manifest
+ * lists any other mode. */
+static int make_below(const struct tree_writer *w, int folder, const char *name)
+{
+    bool is_new = mkdirat(folder, name, 0700) == 0;
+    int fd = is_new || errno == EEXIST ? open_below(folder, name) : -1;
+
+    if (fd >= 0 && is_new)
+        set_mode(fd, MANIFEST_FOLDER_MODE & ~w->config.mode_mask);
+    return fd;
+}
+
+/* Open the folder `path` below the target; an empty path is the target. -1 and
+ * errno on failure. */
+static int open_folder(const struct tree_writer *w, const struct slice *path,
+                       bool make)
+{
+    int fd = openat(w->root, ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+
+    for (size_t at = 0; fd >= 0 && at < path->len;) {
+        char name[MANIFEST_PART_MAX + 1];
+        int next, errnum;
+
+        if (at == 0)
+            next_top(w, path, &at, name);
+        else
+            next_part(path, &at, name);
+        next = open_below(fd, name);
+        if (next < 0 && errno == ENOENT && make)
+            next = make_below(w, fd, name);
+        errnum = errno;
+        close(fd);
+        errno = errnum;
+        fd = next;
+    }
+    return fd;
+}
+
+void tree_cursor_clear(struct tree_cursor *cursor)
+{
+    if (cursor->is_set && cursor->fd >= 0)
+        close(cursor->fd);
+    cursor->is_set = false;
+}
+
+/* Open the folder that holds the entry; `name` becomes the entry's last part. The
+ * cursor owns the descriptor. -1 and errno on failure. */
+static int open_parent(const struct tree_writer *w, struct tree_cursor *cursor,
+                       const struct slice *path, bool make,
+                       char name[static MANIFEST_PART_MAX + 1])
+{
+    const uint8_t *slash = memrchr(path->ptr, '/', path->len);
+    size_t at = slash != NULL ? (size_t)(slash - path->ptr) + 1 : 0;
+    struct slice parent = {path->ptr, at > 0 ? at - 1 : 0};
+
+    next_part(path, &at, name);
+    if (!cursor->is_set || cursor->path.len != parent.len ||
+        memcmp(cursor->path.ptr, parent.ptr, parent.len) != 0) {
+        tree_cursor_clear(cursor);
+        cursor->fd = open_folder(w, &parent, make);
+        cursor->errnum = errno;
+        cursor->path = parent;
+        cursor->is_set = true;
+    }
+    errno = cursor->errnum;
+    return cursor->fd;
+}
+
+/* Must run before any folder is created, because creating an entry also creates
+ * its parents. A folder below a temporary folder counts as new, since an
+ * interrupted run left it behind. */
+static enum err find_folder(struct tree_writer *w, size_t i, struct errmsg *em)
+{
+    const struct slice *path = &w->config.entries[i].path;
+    char top[MANIFEST_PART_MAX + 1];
+    int fd = -1;
+
+    next_part(path, &(size_t){0}, top);
+    if (!w->config.force && name_exists(w->root, top))
+        fd = open_folder(w, path, false);
+    w->replaces[i] = fd < 0;
+    if (fd >= 0)
+        close(fd);
+    return ERR_OK;
+}
+
+/* Create the folder unless it exists. */
+static enum err put_folder(struct tree_writer *w, size_t i, unsigned mode,
+                           struct errmsg *em)
+{
+    int fd = open_folder(w, &w->config.entries[i].path, true);
+
+    if (fd < 0)
+        return judge_errno(w, i, em);
+    if (w->replaces[i])
+        set_mode(fd, mode & ~w->config.mode_mask);
+    if (w->replaces[i] || !w->config.keeps_times)
+        set_time(fd, NULL, 0, &w->config.entries[i].mtime);
+    close(fd);
+    return ERR_OK;
+}
+
+/* The owner may write into it until tree_writer_finish(). */
+static enum err make_folder(struct tree_writer *w, size_t i, struct errmsg *em)
+{
+    if (!w->has_new_folder) {
+        int fd = open_folder(w, &w->config.entries[i].path, false);
+
+        w->has_new_folder = fd < 0 && errno == ENOENT;
+        if (fd >= 0)
+            close(fd);
+    }
+    return put_folder(w, i, w->config.entries[i].mode | 0700, em);
+}
+
+/* ---- existing files -----------------------------------------------------*/
+
+/* `fd` is the existing file at the entry's path. */
+static enum err compare_file(struct tree_writer *w, size_t i, int fd,
+                             struct errmsg *em)
+{
+    const struct manifest_entry *entry = &w->config.entries[i];
+    bool is_same = false;
+    struct stat st;
+    enum err e = ERR_OK;
+
+    if (fstat(fd, &st) != 0)
+        return fail_errno(em, &entry->path);
+    if (S_ISREG(st.st_mode) &&
+        (!has_size(entry) || (uint64_t)st.st_size == entry->size))
+        e = w->config.compare(w->config.arg, i, fd, &is_same, em);
+    if (e != ERR_OK)
+        return e;
+    if (!is_same) {
+        w->replaces[i] = w->config.force && S_ISREG(st.st_mode);
+        if (w->replaces[i])
+            w->replaced += (uint64_t)st.st_size;
+        else
+            leave_out(w, i, S_ISDIR(st.st_mode) ? IS_FOLDER : DIFFERENT);
+        return ERR_OK;
+    }
+    set_state(w, i, TREE_SAME);
+    if (w->config.force)
+        set_mode(fd, entry->mode & ~w->config.mode_mask);
+    if (w->config.force || !w->config.keeps_times)
+        set_time(fd, NULL, 0, &entry->mtime);
+    return ERR_OK;
+}
+
+static enum err find_file(struct tree_writer *w, struct tree_cursor *cursor,
+                          size_t i, struct errmsg *em)
+{
+    const struct manifest_entry *entry = &w->config.entries[i];
+    char name[MANIFEST_PART_MAX + 1];
+    int parent = open_parent(w, cursor, &entry->path, false, name), fd;
+    enum err e = ERR_OK;
+
+    if (parent < 0)
+        return errno == ENOENT ? ERR_OK : judge_errno(w, i, em);
+    /* Without O_NONBLOCK a pipe in this place would wait for a writer. */
+    fd = openat(parent, name, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
+    if (fd >= 0) {
+        e = compare_file(w, i, fd, em);
+        close(fd);
+    } else if (errno == ELOOP || errno == EACCES || errno == ENXIO) {
+        /* The path is a link, an unreadable file or a socket. */
+        w->replaces[i] = w->config.force;
+        if (!w->config.force)
+            leave_out(w, i, DIFFERENT);
+    } else if (errno != ENOENT) {
+        e = judge_errno(w, i, em);
+    }
+    return e;
+}
+
+static enum err find_files(struct tree_writer *w, struct errmsg *em)
+{
+    struct tree_cursor cursor = {0};
+    enum err e = ERR_OK;
+
+    for (size_t i = 0; e == ERR_OK && i < w->config.len; i++)
+        if (tree_writer_wants(w, i))
+            e = find_file(w, &cursor, i, em);
+    tree_cursor_clear(&cursor);
+    return e;
+}
+
+/* ---- parts ----------------------------------------------------------------*/
+
+bool tree_is_part(const char *name, size_t len)
+{
+    return len > PART_END_LEN && name[0] == '.' &&
+           memcmp(name + len - PART_END_LEN, PART_END, PART_END_LEN) == 0;
+}
+
+/* An entry must not have the temporary name of another entry. */
+static bool has_part_name(const struct slice *path)
+{
+    for (size_t at = 0; at < path->len;) {
+        char name[MANIFEST_PART_MAX + 1];
+
+        next_part(path, &at, name);
+        if (tree_is_part(name, strlen(name)))
+            return true;
+    }
+    return false;
+}
+
+/* Does `part` still name the file with the status `st`? */
+static bool is_named(int folder, const char *part, const struct stat *st)
+{
+    struct stat named;
+
+    return fstatat(folder, part, &named, AT_SYMLINK_NOFOLLOW) == 0 &&
+           named.st_dev == st->st_dev && named.st_ino == st->st_ino;
+}
+
+/* False only when another process has the lock: some file systems have none. */
+static bool lock_file(int fd)
+{
+    return flock(fd, LOCK_EX | LOCK_NB) == 0 || errno != EWOULDBLOCK;
+}
+
+/* Remove a leftover part, unless another process is writing it. */
+static bool remove_part(int folder, const char *part)
+{
+    int fd =
+        openat(folder, part, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
+    bool ok = fd < 0 || lock_file(fd);
+    struct stat st;
+
+    /* A part that was locked until now may have been renamed in the meantime. */
+    if (ok && (fd < 0 || (fstat(fd, &st) == 0 && is_named(folder, part, &st))))
+        ok = unlinkat(folder, part, 0) == 0 || errno == ENOENT;
+    if (fd >= 0) {
+        int errnum = errno;
+
+        close(fd);
+        errno = errnum;
+    }
+    return ok;
+}
+
+/* Create and lock a part, and store its status in `st`. Returns -1 and sets errno on failure. EWOULDBLOCK
+ * means that another process has the part, or that it exists while other
+ * threads are writing (`is_alone` is false). */
+static int open_part(int folder, const char *part, bool is_alone,
+                     struct stat *st)
+{
+    for (int i = 0; i < TRIES; i++) {
+        int fd =
+            openat(folder, part, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+
+        if (fd < 0 && errno == EEXIST && !is_alone)
+            break;
+        if (fd < 0 && (errno != EEXIST || !remove_part(folder, part)))
+            return -1;
+        /* Between the two calls another process may have removed it. */
+        if (fd >= 0 && lock_file(fd) && fstat(fd, st) == 0 &&
+            is_named(folder, part, st))
+            return fd;
+        if (fd >= 0)
+            close(fd);
+    }
+    errno = EWOULDBLOCK;
+    return -1;
+}
+
+/* Give a part its final name. Without `force`, fail with EEXIST if that name
+ * has appeared in the meantime. If the file system cannot do this atomically,
+ * check first. */
+static int rename_part(int folder, const char *part, const char *name,
+                       bool force)
+{
+    if (force)
+        return renameat(folder, part, folder, name);
+    if (renameat2(folder, part, folder, name, RENAME_NOREPLACE) == 0)
+        return 0;
+    if (errno != EINVAL && errno != ENOSYS)
+        return -1;
+    if (name_exists(folder, name)) {
+        errno = EEXIST;
+        return -1;
+    }
+    return renameat(folder, part, folder, name);
+}
+
+/* ---- files ----------------------------------------------------------------*/
+
+static enum err fill_part(struct tree_writer *w, size_t i, int fd, void *arg,
+                          struct errmsg *em)
+{
+    const struct manifest_entry *entry = &w->config.entries[i];
+    enum err e = w->config.fetch(arg, i, fd, em);
+    struct stat st;
+
+    if (e != ERR_OK)
+        return e;
+    if (fstat(fd, &st) != 0)
+        return fail_errno(em, &entry->path);
+    change_mode(fd, &st, entry->mode & ~w->config.mode_mask);
+    set_time(fd, NULL, 0, &entry->mtime);
+    if (!has_size(entry) || (uint64_t)st.st_size == entry->size)
+        return ERR_OK;
+    err_set(em, "%.*s: received %llu bytes instead of %llu",
+            (int)entry->path.len, (const char *)entry->path.ptr,
+            (unsigned long long)st.st_size, (unsigned long long)entry->size);
+    return ERR_TRUNCATED;
+}
+
+static enum err fail_busy(const char *name, struct errmsg *em)
+{
+    err_set(em, "%s: another process is writing this file", name);
+    return ERR_BUSY;
+}
+
+static enum err write_file(struct tree_writer *w, size_t i, int folder,
+                           const char *name, bool is_alone, void *arg,
+                           struct errmsg *em)
+{
+    char part[MANIFEST_PART_MAX + 1];
+    struct stat st;
+    int fd;
+    enum err e;
+
+    name_part(name, part);
+    fd = open_part(folder, part, is_alone, &st);
+    if (fd < 0)
+        return errno == EWOULDBLOCK ? fail_busy(name, em)
+                                    : judge_errno(w, i, em);
+    e = fill_part(w, i, fd, arg, em);
+    if (!is_named(folder, part, &st)) {
+        /* On a file system without locks, only this check detects a second
+         * writer. */
+        e = e == ERR_OK ? fail_busy(name, em) : e;
+    } else if (e == ERR_TOO_LARGE) {
+        unlinkat(folder, part, 0);
+        leave_out(w, i, "the file is too large for the file system");
+        err_set(em, "%s", "");
+        e = ERR_OK;
+    } else if (e != ERR_OK) {
+        unlinkat(folder, part, 0);
+    } else if (rename_part(folder, part, name, w->replaces[i]) == 0) {
+        set_state(w, i, TREE_WRITTEN);
+    } else {
+        e = judge_errno(w, i, em);
+        unlinkat(folder, part, 0);
+    }
+    close(fd);
+    return e;
+}
+
+bool tree_writer_wants(const struct tree_writer *w, size_t i)
+{
+    return w->config.entries[i].kind == MANIFEST_FILE &&
+           w->states[i] == TREE_WANTED;
+}
+
+enum err tree_writer_fetch_at(struct tree_writer *w, struct tree_cursor *cursor,
+                              size_t i, void *arg, struct errmsg *em)
+{
+    char name[MANIFEST_PART_MAX + 1] = "";
+    int folder = open_parent(w, cursor, &w->config.entries[i].path, true, name);
+    enum err e;
+
+    if (folder < 0)
+        return judge_errno(w, i, em);
+    pthread_rwlock_rdlock(&w->turn);
+    e = write_file(w, i, folder, name, false, arg, em);
+    pthread_rwlock_unlock(&w->turn);
+    /* Two entries have the same part if their long names begin alike, or differ only
+     * in case on exFAT. So an existing part may belong to another thread, and with FUSE
+     * its lock does not show that. */
+    if (e == ERR_BUSY) {
+        err_set(em, "%s", "");
+        pthread_rwlock_wrlock(&w->turn);
+        e = write_file(w, i, folder, name, true, arg, em);
+        pthread_rwlock_unlock(&w->turn);
+    }
+    return e;
+}
+
+enum err tree_writer_fetch(struct tree_writer *w, size_t i, void *arg,
+                           struct errmsg *em)
+{
+    struct tree_cursor cursor = {0};
+    enum err e = tree_writer_fetch_at(w, &cursor, i, arg, em);
+
+    tree_cursor_clear(&cursor);
+    return e;
+}
+
+/* ---- links ----------------------------------------------------------------*/
+
+/* True if the new link `part`, next to `path`, leaves the folder through
+ * existing links. Kernels before 5.6 cannot check this, so only the target
+ * string is checked there. */
+static bool leads_out(const struct tree_writer *w, const struct slice *path,
+                      const char *part)
+{
+    const uint8_t *slash = memrchr(path->ptr, '/', path->len);
+    size_t at = 0;
+    struct open_how how = {.flags = O_PATH | O_CLOEXEC,
+                           .resolve = RESOLVE_BENEATH | RESOLVE_NO_MAGICLINKS};
+    char top[MANIFEST_PART_MAX + 1];
+    char full[MANIFEST_PATH_MAX + sizeof top + MANIFEST_PART_MAX + 1];
+    long fd;
+
+    if (slash == NULL) {
+        snprintf(full, sizeof full, "%s", part);
+    } else {
+        next_top(w, path, &at, top);
+        snprintf(full, sizeof full, "%s/%.*s%s", top,
+                 (int)(slash + 1 - (path->ptr + at)),
+                 (const char *)path->ptr + at, part);
+    }
+    fd = syscall(SYS_openat2, w->root, full, &how, sizeof how);
+    if (fd >= 0)
+        close((int)fd);
+    return fd < 0 && errno == EXDEV;
+}
+
+/* True if a link with this target exists. Sets `*exists` if the name exists at
+ * all. */
+static bool is_same_link(int folder, const char *name, const char *target,
+                         bool *exists)
+{
+    char there[MANIFEST_PATH_MAX + 1];
+    ssize_t len = readlinkat(folder, name, there, sizeof there);
+
+    *exists = len >= 0 || errno != ENOENT;
+    return len >= 0 && (size_t)len == strlen(target) &&
+           memcmp(there, target, (size_t)len) == 0;
+}
+
+static enum err write_link(struct tree_writer *w, size_t i, int folder,
+                           const char *name, struct errmsg *em)
+{
+    const struct manifest_entry *entry = &w->config.entries[i];
+    char part[MANIFEST_PART_MAX + 1], target[MANIFEST_PATH_MAX + 1];
+    bool exists;
+
+    snprintf(target, sizeof target, "%.*s", (int)entry->target.len,
+             (const char *)entry->target.ptr);
+    if (is_same_link(folder, name, target, &exists)) {
+        set_state(w, i, TREE_SAME);
+        if (w->config.force || !w->config.keeps_times)
+            set_time(folder, name, AT_SYMLINK_NOFOLLOW, &entry->mtime);
+        return ERR_OK;
+    }
+    if (exists && !w->config.force) {
+        leave_out(w, i, DIFFERENT);
+        return ERR_OK;
+    }
+    name_part(name, part);
+    unlinkat(folder, part, 0);
+    if (symlinkat(target, folder, part) != 0) {
+        if (errno != EPERM && errno != EOPNOTSUPP && errno != ENOSYS)
+            return judge_errno(w, i, em);
+        leave_out(w, i, "the file system does not support links");
+        return ERR_OK;
+    }
+    set_time(folder, part, AT_SYMLINK_NOFOLLOW, &entry->mtime);
+    if (leads_out(w, &entry->path, part)) {
+        leave_out(w, i, "the link points outside the folder");
+    } else if (rename_part(folder, part, name, w->config.force) == 0) {
+        set_state(w, i, TREE_WRITTEN);
+        return ERR_OK;
+    } else {
+        enum err e = judge_errno(w, i, em);
+
+        unlinkat(folder, part, 0);
+        return e;
+    }
+    unlinkat(folder, part, 0);
+    return ERR_OK;
+}
+
+static const char *find_link_fault(const struct tree_writer *w,
+                                   const struct manifest_entry *entry)
+{
+    const uint8_t *slash = memchr(entry->path.ptr, '/', entry->path.len);
+    struct manifest_entry link = *entry;
+
+    if (w->config.confines_links && slash != NULL) {
+        link.path.ptr = slash + 1;
+        link.path.len -= (size_t)(link.path.ptr - entry->path.ptr);
+    }
+    return manifest_link_fault(&link);
+}
+
+static enum err make_link(struct tree_writer *w, size_t i, struct errmsg *em)
+{
+    const struct manifest_entry *entry = &w->config.entries[i];
+    const char *fault = find_link_fault(w, entry);
+    char name[MANIFEST_PART_MAX + 1] = "";
+    struct tree_cursor cursor = {0};
+    int folder;
+    enum err e;
+
+    if (fault != NULL) {
+        leave_out(w, i, fault);
+        return ERR_OK;
+    }
+    folder = open_parent(w, &cursor, &entry->path, true, name);
+    if (folder < 0)
+        return judge_errno(w, i, em);
+    e = write_link(w, i, folder, name, em);
+    tree_cursor_clear(&cursor);
+    return e;
+}
+
+/* ---- the manifest -------------------------------------------------------*/
+
+static enum err open_target(struct tree_writer *w, struct errmsg *em)
+{
+    if (mkdir(w->config.target, 0777) != 0 && errno != EEXIST)
+        return fail_target(w, em);
+    w->root = open(w->config.target, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    return w->root >= 0 ? ERR_OK : fail_target(w, em);
+}
+
+/* All entries begin as wanted; the faulty ones are left out. */
+static enum err check_entries(struct tree_writer *w)
+{
+    struct manifest_entry *entries = w->config.entries;
+    enum err e = manifest_check(entries, w->config.len);
+
+    for (size_t i = 0; e == ERR_OK && i < w->config.len; i++) {
+        w->count[TREE_WANTED] += entries[i].kind != MANIFEST_FOLDER;
+        w->wanted += has_size(&entries[i]) ? entries[i].size : 0;
+    }
+    for (size_t i = 0; e == ERR_OK && i < w->config.len; i++) {
+        if (entries[i].fault == NULL && has_part_name(&entries[i].path))
+            entries[i].fault = "the name is reserved for incomplete downloads";
+        if (entries[i].fault != NULL)
+            leave_out(w, i, entries[i].fault);
+    }
+    return e;
+}
+
+typedef enum err entry_fn(struct tree_writer *w, size_t i, struct errmsg *em);
+
+/* Call `fn` for the entries of a kind that are not left out. */
+static enum err for_each(struct tree_writer *w, enum manifest_kind kind,
+                         entry_fn *fn, struct errmsg *em)
+{
+    enum err e = ERR_OK;
+
+    for (size_t i = 0; e == ERR_OK && i < w->config.len; i++)
+        if (w->config.entries[i].kind == kind && w->states[i] == TREE_WANTED)
+            e = fn(w, i, em);
+    return e;
+}
+
+enum err tree_writer_open(struct tree_writer *w,
+                          const struct tree_config *config, struct errmsg *em)
+{
+    enum err e;
+
+    *w = (struct tree_writer){.config = *config,
+                              .root = -1,
+                              .lock = PTHREAD_MUTEX_INITIALIZER,
+                              .turn = PTHREAD_RWLOCK_INITIALIZER};
+    w->states = calloc(config->len + 1, sizeof *w->states);
+    w->replaces = calloc(config->len + 1, sizeof *w->replaces);
+    e = w->states != NULL && w->replaces != NULL ? open_target(w, em)
+                                                 : ERR_NOMEM;
+    if (e == ERR_OK)
+        e = check_entries(w);
+    if (e == ERR_OK)
+        e = for_each(w, MANIFEST_FOLDER, find_folder, em);
+    if (e == ERR_OK)
+        e = for_each(w, MANIFEST_FOLDER, make_folder, em);
+    if (e == ERR_OK)
+        e = find_files(w, em);
+    if (e != ERR_OK)
+        tree_writer_close(w);
+    return e;
+}
+
+/* Give a new top-level folder its final name. Returns ERR_OK if it already has
+ * that name. */
+static enum err show_top(const struct tree_writer *w, const struct slice *path,
+                         struct errmsg *em)
+{
+    char part[MANIFEST_PART_MAX + 1], name[MANIFEST_PART_MAX + 1];
+    size_t at = 0;
+    int fd;
+
+    next_top(w, path, &at, part);
+    at = 0;
+    next_part(path, &at, name);
+    fd = strcmp(part, name) != 0 ? open_below(w->root, part) : -1;
+    if (fd < 0)
+        return ERR_OK; /* a file of another process can have this name */
+    close(fd);
+    if (renameat(w->root, part, w->root, name) == 0)
+        return ERR_OK;
+    err_set(em, "%s: %s; the downloaded files remain in %s", name,
+            strerror(errno), part);
+    return err_from_errno(errno);
+}
+
+/* Are both paths below the same top-level folder? */
+static bool has_same_top(const struct slice *a, const struct slice *b)
+{
+    const uint8_t *slash = memchr(a->ptr, '/', a->len);
+    size_t len = slash != NULL ? (size_t)(slash - a->ptr) + 1 : 0;
+
+    return len > 0 && b->len >= len && memcmp(a->ptr, b->ptr, len) == 0;
+}
+
+static enum err show_tops(struct tree_writer *w, struct errmsg *em)
+{
+    const struct slice *last = NULL;
+    enum err e = ERR_OK;
+
+    /* A folder that cannot be renamed must not keep the others hidden. */
+    for (size_t i = 0; i < w->config.len; i++) {
+        const struct manifest_entry *entry = &w->config.entries[i];
+        enum err shown;
+
+        if (entry->fault != NULL ||
+            (last != NULL && has_same_top(last, &entry->path)))
+            continue;
+        last = &entry->path;
+        shown = show_top(w, last, em);
+        e = shown != ERR_OK ? shown : e;
+    }
+    /* EINVAL: the file system cannot flush a folder. */
+    if (e == ERR_OK && fsync(w->root) != 0 && errno != EINVAL)
+        e = fail_target(w, em);
+    return e;
+}
+
+enum err tree_writer_finish(struct tree_writer *w, struct errmsg *em)
+{
+    enum err e = for_each(w, MANIFEST_LINK, make_link, em);
+
+    /* Iterate backwards, so that a folder's mode cannot block access to its
+     * content. */
+    for (size_t i = w->config.len; e == ERR_OK && i-- > 0;) {
+        const struct manifest_entry *entry = &w->config.entries[i];
+
+        if (entry->kind == MANIFEST_FOLDER && w->states[i] == TREE_WANTED)
+            e = put_folder(w, i, entry->mode, em);
+    }
+    /* One syncfs() is much faster than flushing thousands of files separately. */
+    if (e == ERR_OK && syncfs(w->root) != 0)
+        e = fail_target(w, em);
+    if (e == ERR_OK)
+        e = show_tops(w, em);
+    return e;
+}
+
+void tree_writer_close(struct tree_writer *w)
+{
+    if (w->root >= 0)
+        close(w->root);
+    free(w->states);
+    free(w->replaces);
+    w->root = -1;
+    w->states = NULL;
+    w->replaces = NULL;
+}

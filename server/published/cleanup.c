@@ -1,0 +1,103 @@
+#include "server/published/cleanup.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "peers/membership/members.h"
+#include "raft/consensus.h"
+#include "server/node/node.h"
+#include "server/published/configs.h"
+#include "server/published/key_walk.h"
+
+struct config_cleanup {
+    struct node *node;
+    struct consensus *consensus;
+    const struct configs *configs;
+    struct key_walk walk;
+    bool is_running;
+    uint64_t fingerprint; /* of the state that the last walk has seen */
+};
+
+static bool is_needed(struct key_walk *w, const struct config_key *key,
+                      const struct kv_entry *entry)
+{
+    const struct config_cleanup *c = LIST_ENTRY(w, struct config_cleanup, walk);
+    const struct configuration *of = configs_find(c->configs, key->name);
+
+    return key->kind == CONFIG_KEY_RECORD ||
+           (node_is_member(c->node, &key->node) &&
+            (of == NULL || of->record.len > 0));
+}
+
+static void walk_prefix(struct config_cleanup *c, const char *prefix)
+{
+    snprintf(c->walk.prefix, sizeof c->walk.prefix, "%s", prefix);
+    key_walk_start(&c->walk, c->consensus);
+}
+
+static void on_walked(struct key_walk *w, enum err e)
+{
+    struct config_cleanup *c = LIST_ENTRY(w, struct config_cleanup, walk);
+
+    c->is_running = e == ERR_OK && strcmp(w->prefix, CONFIG_KEY_PREFIX) == 0;
+    if (c->is_running)
+        walk_prefix(c, CONFIG_FOLLOWER_PREFIX);
+    else if (e != ERR_OK)
+        c->fingerprint = 0;
+}
+
+/* Changes with the leader, the members and the deleted configurations. */
+static uint64_t fingerprint(const struct config_cleanup *c, uint64_t term)
+{
+    const struct cluster_member *m;
+    const struct configuration *of;
+    uint64_t sum = term, part;
+
+    for (size_t it = 0;
+         (m = members_next(c->node->cluster.now->members, &it)) != NULL;) {
+        memcpy(&part, &m->id, sizeof part);
+        sum += part;
+    }
+    for (size_t it = 0; (of = configs_next(c->configs, &it)) != NULL;)
+        sum += of->record.len == 0 ? of->key_revision : 0;
+    return sum;
+}
+
+void config_cleanup_tick(struct config_cleanup *c)
+{
+    struct consensus_info info;
+    uint64_t now;
+
+    if (c->is_running || c->node->cluster.now == NULL ||
+        configs_next(c->configs, &(size_t){0}) == NULL)
+        return;
+    consensus_get_info(c->consensus, &info);
+    if (info.state != CONSENSUS_READY ||
+        !node_id_equal(&info.leader, &c->node->key.id))
+        return;
+    now = fingerprint(c, info.term);
+    if (now == c->fingerprint)
+        return;
+    c->fingerprint = now;
+    c->is_running = true;
+    c->walk = (struct key_walk){.visit = is_needed, .done = on_walked};
+    walk_prefix(c, CONFIG_KEY_PREFIX);
+}
+
+enum err config_cleanup_new(struct node *n, struct consensus *consensus,
+                            const struct configs *configs,
+                            struct config_cleanup **out)
+{
+    *out = malloc(sizeof **out);
+    if (*out == NULL)
+        return ERR_NOMEM;
+    **out = (struct config_cleanup){
+        .node = n, .consensus = consensus, .configs = configs};
+    return ERR_OK;
+}
+
+void config_cleanup_free(struct config_cleanup *c)
+{
+    free(c);
+}

@@ -1,0 +1,396 @@
+#include "server/published/configs.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/map.h"
+#include "server/kv/follow.h"
+#include "server/kv/kv.h"
+
+/* Each round has a winner, so this many publishers can compete. */
+#define ATTEMPTS_MAX 200
+
+struct configs {
+    struct configs_config cfg;
+    struct map by_name; /* config_name_hash() -> struct configuration */
+    struct kv_follow *keys;
+    uint64_t pass;   /* counts the reads of all keys */
+    uint64_t resets; /* node_kv_resets() at the end of the last read */
+    bool is_loaded;
+    struct kv_watcher watcher;
+    uint64_t seen; /* the latest revision that was examined for news */
+};
+
+/* ---- the copy -------------------------------------------------------------*/
+
+static struct configuration *find(const struct configs *k, const char *name)
+{
+    struct hash key = config_name_hash(name);
+
+    return map_get(&k->by_name, &key);
+}
+
+static void free_configuration(struct configuration *c)
+{
+    free(c->holders);
+    free(c);
+}
+
+static struct configuration *find_or_add(struct configs *k, const char *name)
+{
+    struct hash key = config_name_hash(name);
+    struct configuration *c = map_get(&k->by_name, &key);
+
+    if (c != NULL || (c = calloc(1, sizeof *c)) == NULL)
+        return c;
+    snprintf(c->name, sizeof c->name, "%s", name);
+    if (map_set(&k->by_name, &key, c) == ERR_OK)
+        return c;
+    free(c);
+    return NULL;
+}
+
+static struct config_holder *find_holder(const struct configuration *c,
+                                         const struct node_id *node)
+{
+    for (size_t i = 0; i < c->holders_len; i++)
+        if (node_id_equal(&c->holders[i].node, node))
+            return &c->holders[i];
+    return NULL;
+}
+
+/* If memory runs out, the node does not count as a holder. */
+void configs_note_holding(struct configs *k, const char *name,
+                          const struct node_id *node,
+                          const struct config_holding *holding)
+{
+    struct configuration *c = find(k, name);
+    struct config_holder *h = c != NULL ? find_holder(c, node) : NULL;
+
+    if (c != NULL && h == NULL) {
+        h = reallocarray(c->holders, c->holders_len + 1, sizeof *h);
+        if (h == NULL)
+            return;
+        c->holders = h;
+        h += c->holders_len++;
+    }
+    if (h != NULL)
+        *h = (struct config_holder){*node, *holding, k->pass};
+}
+
+/* A record that cannot be parsed counts as deleted, so that a publisher can replace it. */
+static enum err take_record(struct configs *k, const char *name,
+                            const struct kv_entry *e, bool may_be_older)
+{
+    struct configuration *c = find_or_add(k, name);
+
+    if (c == NULL)
+        return ERR_NOMEM;
+    c->pass = k->pass;
+    if (e->revision > c->key_revision || may_be_older) {
+        c->key_revision = e->revision;
+        (void)!config_record_parse(e->value, &c->record);
+    }
+    return ERR_OK;
+}
+
+static bool was_reset(const struct configs *k)
+{
+    return k->resets != node_kv_resets(k->cfg.kv);
+}
+
+static void begin_keys(void *arg)
+{
+    ((struct configs *)arg)->pass++;
+}
+
+void configs_take_key(struct configs *k, const struct kv_entry *e)
+{
+    struct config_holding holding;
+    struct config_key key;
+
+    if (config_key_parse(e->key, &key) != ERR_OK)
+        return;
+    if (key.kind == CONFIG_KEY_RECORD)
+        (void)!take_record(k, key.name, e, was_reset(k));
+    else if (config_holding_parse(e->value, &holding) == ERR_OK)
+        configs_note_holding(k, key.name, &key.node, &holding);
+}
+
+static void take_key(const struct kv_entry *e, void *arg)
+{
+    configs_take_key(arg, e);
+}
+
+static void drop_stale_holders(const struct configs *k, struct configuration *c)
+{
+    size_t len = 0;
+
+    for (size_t i = 0; i < c->holders_len; i++)
+        if (c->holders[i].pass == k->pass)
+            c->holders[len++] = c->holders[i];
+    c->holders_len = len;
+}
+
+/* The key of a record is never deleted, so it disappears only when all keys are replaced. */
+static void end_keys(void *arg)
+{
+    struct configs *k = arg;
+    struct configuration *c;
+
+    for (size_t it = 0; (c = map_next(&k->by_name, &it, NULL)) != NULL;) {
+        drop_stale_holders(k, c);
+        if (c->pass != k->pass && was_reset(k)) {
+            c->record = (struct config_record){0};
+            c->key_revision = 0;
+        }
+    }
+    k->resets = node_kv_resets(k->cfg.kv);
+    k->is_loaded = true;
+    k->cfg.changed(k->cfg.arg);
+}
+
+bool configs_is_loaded(const struct configs *k)
+{
+    return k->is_loaded;
+}
+
+const struct configuration *configs_find(const struct configs *k,
+                                         const char *name)
+{
+    return find(k, name);
+}
+
+const struct configuration *configs_next(const struct configs *k, size_t *it)
+{
+    return map_next(&k->by_name, it, NULL);
+}
+
+const struct config_revision *configs_find_revision(const struct configs *k,
+                                                    const char *name,
+                                                    uint64_t number)
+{
+    const struct configuration *c = find(k, name);
+
+    return c != NULL ? config_record_find(&c->record, number) : NULL;
+}
+
+const struct config_holding *
+configuration_holding(const struct configuration *c, const struct node_id *node)
+{
+    static const struct config_holding none;
+    const struct config_holder *h = find_holder(c, node);
+
+    return h != NULL ? &h->holding : &none;
+}
+
+/* ---- news -----------------------------------------------------------------*/
+
+static void report_change(const struct configs *k, const struct kv_change *x)
+{
+    struct slice value = {x->bytes + x->key_len, x->value_len};
+    struct config_record record;
+    struct config_report report;
+    struct config_key key;
+
+    if (x->is_deleted ||
+        config_key_parse((struct slice){x->bytes, x->key_len}, &key) != ERR_OK)
+        return;
+    if (key.kind == CONFIG_KEY_RECORD &&
+        config_record_parse(value, &record) == ERR_OK)
+        k->cfg.news(record.len > 0 ? CONFIG_PUBLISHED : CONFIG_DELETED,
+                    key.name, record.last,
+                    record.len > 0 ? &record.at[0].node : NULL, k->cfg.arg);
+    else if (key.kind == CONFIG_KEY_REPORT &&
+             config_report_parse(value, &report) == ERR_OK &&
+             report.failed + report.applied > 0)
+        k->cfg.news(report.failed > 0 ? CONFIG_FAILED : CONFIG_APPLIED,
+                    key.name,
+                    report.failed > 0 ? report.failed : report.applied,
+                    &key.node, k->cfg.arg);
+}
+
+static void on_change(struct kv_watcher *w)
+{
+    struct configs *k = LIST_ENTRY(w, struct configs, watcher);
+    bool is_lost;
+
+    for (const struct kv_change *x =
+             node_kv_after(k->cfg.kv, k->seen, &is_lost);
+         x != NULL; x = node_kv_next(k->cfg.kv, x))
+        report_change(k, x);
+    k->seen = node_kv_revision(k->cfg.kv);
+}
+
+/* ---- reading from the leader ----------------------------------------------*/
+
+struct refresh {
+    struct configs *configs;
+    char name[IMAGE_NAME_SIZE];
+    bool may_be_stale, is_strong;
+    configs_done_fn *done;
+    void *arg;
+};
+
+static void on_refreshed(enum err e, const struct consensus_result *r,
+                         struct slice entries, void *arg)
+{
+    struct refresh *x = arg;
+    struct kv_entry entry;
+
+    if (e == ERR_OK && consensus_next_entry(&entries, &entry))
+        e = take_record(x->configs, x->name, &entry, false);
+    if (x->may_be_stale && e != ERR_CLOSED && (e != ERR_OK || !x->is_strong))
+        e = ERR_AGAIN;
+    x->done(e, x->arg);
+    free(x);
+}
+
+/* Without a leader, the local key is read, because the copy may not be loaded yet. */
+void configs_refresh(struct configs *k, const char *name, bool may_be_stale,
+                     configs_done_fn *done, void *arg)
+{
+    struct consensus *consensus = node_kv_consensus(k->cfg.kv);
+    struct consensus_info info;
+    char key[CONFIG_KEY_SIZE];
+    struct refresh *x = malloc(sizeof *x);
+
+    if (x == NULL) {
+        done(ERR_NOMEM, arg);
+        return;
+    }
+    *x = (struct refresh){
+        .configs = k, .may_be_stale = may_be_stale, .done = done, .arg = arg};
+    snprintf(x->name, sizeof x->name, "%s", name);
+    consensus_get_info(consensus, &info);
+    x->is_strong = !may_be_stale || info.has_leader;
+    consensus_read(
+        consensus, &(struct consensus_query){.is_strong = x->is_strong},
+        config_key(name, NULL, key), (struct slice){(const uint8_t *)"", 0},
+        may_be_stale && x->is_strong ? CONFIGS_STALE_MS : CONFIGS_KEY_MS,
+        on_refreshed, x);
+}
+
+/* ---- changes --------------------------------------------------------------*/
+
+static void write_record(enum err e, void *arg);
+
+static void on_written(enum err e, const struct consensus_result *r,
+                       struct slice entries, void *arg)
+{
+    struct config_change *x = arg;
+    struct configs *k = x->configs;
+    struct configuration *c = e == ERR_OK ? find_or_add(k, x->name) : NULL;
+
+    if (e == ERR_CONFLICT && ++x->attempts < ATTEMPTS_MAX) {
+        configs_refresh(k, x->name, false, write_record, x);
+        return;
+    }
+    if (c != NULL && r->key_revision > c->key_revision) {
+        c->key_revision = r->key_revision;
+        c->record = x->record;
+        k->cfg.changed(k->cfg.arg);
+    }
+    x->done(x, e == ERR_CONFLICT ? ERR_BUSY : e);
+}
+
+static size_t count_configurations(const struct configs *k)
+{
+    const struct configuration *c;
+    size_t len = 0;
+
+    for (size_t it = 0; (c = configs_next(k, &it)) != NULL;)
+        len += c->record.len > 0;
+    return len;
+}
+
+static void write_record(enum err e, void *arg)
+{
+    static const struct configuration absent;
+    struct config_change *x = arg;
+    const struct configuration *c = find(x->configs, x->name);
+    char key[CONFIG_KEY_SIZE], *value = NULL;
+
+    if (c == NULL)
+        c = &absent;
+    x->record = c->record;
+    if (e == ERR_OK)
+        e = x->edit(x, &x->record);
+    if (e == ERR_OK && c->record.len == 0 &&
+        count_configurations(x->configs) >= CONFIGS_MAX)
+        e = ERR_REFUSED;
+    if (e == ERR_OK &&
+        (x->record.last != c->record.last || x->record.len != c->record.len) &&
+        (value = config_record_format(&x->record)) == NULL)
+        e = ERR_NOMEM;
+    if (value == NULL) {
+        x->done(x, e);
+        return;
+    }
+    consensus_write(
+        node_kv_consensus(x->configs->cfg.kv),
+        &(struct kv_command){.kind = KV_PUT,
+                             .key = config_key(x->name, NULL, key),
+                             .value = {(const uint8_t *)value, strlen(value)},
+                             .condition =
+                                 c->key_revision != 0 ? KV_REVISION : KV_ABSENT,
+                             .revision = c->key_revision},
+        CONFIGS_KEY_MS, on_written, x);
+    free(value);
+}
+
+void configs_change(struct configs *k, struct config_change *x)
+{
+    x->configs = k;
+    x->attempts = 0;
+    configs_refresh(k, x->name, false, write_record, x);
+}
+
+/* ---- creation and shutdown ------------------------------------------------*/
+
+enum err configs_new(const struct configs_config *cfg, struct configs **out)
+{
+    struct configs *k = calloc(1, sizeof *k);
+    enum err e;
+
+    if (k == NULL)
+        return ERR_NOMEM;
+    k->cfg = *cfg;
+    map_init(&k->by_name, HASH_SIZE, SIZE_MAX);
+    e = kv_follow_new(&(struct kv_follow_config){.kv = cfg->kv,
+                                                 .prefix = CONFIG_KEY_PREFIX,
+                                                 .begin = begin_keys,
+                                                 .take = take_key,
+                                                 .end = end_keys,
+                                                 .arg = k},
+                      &k->keys);
+    if (e != ERR_OK) {
+        free(k);
+        return e;
+    }
+    k->watcher.fn = on_change;
+    node_kv_watch(cfg->kv, &k->watcher);
+    *out = k;
+    return ERR_OK;
+}
+
+void configs_close(struct configs *k)
+{
+    if (k == NULL)
+        return;
+    kv_follow_free(k->keys);
+    node_kv_unwatch(&k->watcher);
+}
+
+void configs_free(struct configs *k)
+{
+    struct configuration *c;
+
+    if (k == NULL)
+        return;
+    for (size_t it = 0; (c = map_next(&k->by_name, &it, NULL)) != NULL;)
+        free_configuration(c);
+    map_clear(&k->by_name);
+    free(k);
+}

@@ -1,0 +1,278 @@
+#include "server/published/record.h"
+
+#include <jansson.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "base/text.h"
+
+#define PATH_ID_DIGITS 16
+
+/* ---- keys -----------------------------------------------------------------*/
+
+static const char *skip_prefix(const char *text, const char *prefix)
+{
+    size_t len = strlen(prefix);
+
+    return strncmp(text, prefix, len) == 0 ? text + len : NULL;
+}
+
+enum err config_key_parse(struct slice key, struct config_key *out)
+{
+    char text[CONFIG_KEY_SIZE], *rest = text;
+    const char *name, *node;
+    bool is_report;
+
+    if (key.len == 0 || key.len >= sizeof text ||
+        memchr(key.ptr, '\0', key.len) != NULL)
+        return ERR_PARSE;
+    memcpy(text, key.ptr, key.len);
+    text[key.len] = '\0';
+    is_report = skip_prefix(text, CONFIG_FOLLOWER_PREFIX) != NULL;
+    if (!is_report && skip_prefix(text, CONFIG_KEY_PREFIX) == NULL)
+        return ERR_PARSE;
+    rest += strlen(is_report ? CONFIG_FOLLOWER_PREFIX : CONFIG_KEY_PREFIX);
+    name = strsep(&rest, "/");
+    node = strsep(&rest, "/");
+    *out = (struct config_key){.kind = is_report      ? CONFIG_KEY_REPORT
+                                       : node != NULL ? CONFIG_KEY_HOLDING
+                                                      : CONFIG_KEY_RECORD};
+    if (!image_name_is_valid(name) || is_report != (rest != NULL) ||
+        (node != NULL && !node_id_reread(node, &out->node)))
+        return ERR_PARSE;
+    memcpy(out->name, name, strlen(name) + 1);
+    return ERR_OK;
+}
+
+struct slice config_key(const char *name, const struct node_id *node,
+                        char out[static CONFIG_KEY_SIZE])
+{
+    char id[NODE_ID_HEX_SIZE] = "";
+
+    if (node != NULL)
+        node_id_hex(node, id);
+    snprintf(out, CONFIG_KEY_SIZE, CONFIG_KEY_PREFIX "%s%s%s", name,
+             node != NULL ? "/" : "", id);
+    return (struct slice){(const uint8_t *)out, strlen(out)};
+}
+
+struct slice config_report_key(const char *name, const struct node_id *node,
+                               const char *path,
+                               char out[static CONFIG_KEY_SIZE])
+{
+    char id[NODE_ID_HEX_SIZE] = "", path_id[HASH_TEXT_SIZE] = "";
+    struct hash h;
+
+    if (node != NULL)
+        node_id_hex(node, id);
+    if (path != NULL) {
+        hash_bytes(path, strlen(path), &h);
+        hash_format(&h, path_id);
+    }
+    snprintf(out, CONFIG_KEY_SIZE, CONFIG_FOLLOWER_PREFIX "%s%s%s%s%.*s",
+             name != NULL ? name : "", name != NULL ? "/" : "", id,
+             node != NULL ? "/" : "", PATH_ID_DIGITS, path_id);
+    return (struct slice){(const uint8_t *)out, strlen(out)};
+}
+
+struct hash config_name_hash(const char *name)
+{
+    struct hash h;
+
+    hash_bytes(name, strlen(name), &h);
+    return h;
+}
+
+/* ---- fields ---------------------------------------------------------------*/
+
+static json_t *load(struct slice value)
+{
+    return value.len > 0
+               ? json_loadb((const char *)value.ptr, value.len, 0, NULL)
+               : NULL;
+}
+
+static char *dump(json_t *value)
+{
+    char *text = value != NULL ? json_dumps(value, JSON_COMPACT) : NULL;
+
+    json_decref(value);
+    return text;
+}
+
+/* Returns 0 for a field that is absent or invalid. */
+static uint64_t get_number(const json_t *object, const char *name)
+{
+    uint64_t n = (uint64_t)json_integer_value(json_object_get(object, name));
+
+    return n <= CONFIG_REVISION_MAX ? n : 0;
+}
+
+static const char *get_string(const json_t *object, const char *name)
+{
+    const char *text = json_string_value(json_object_get(object, name));
+
+    return text != NULL ? text : "";
+}
+
+static void copy_line(const json_t *object, const char *name, char *out,
+                      size_t size)
+{
+    const char *text = get_string(object, name);
+
+    utf8_copy_text(out, size, text, strlen(text));
+}
+
+/* ---- records --------------------------------------------------------------*/
+
+bool config_revision_same_content(const struct config_revision *a,
+                                  const struct config_revision *b)
+{
+    return a->is_file == b->is_file && a->mode == b->mode &&
+           hash_equal(&a->hash, &b->hash);
+}
+
+static bool parse_revision(const json_t *v, struct config_revision *out)
+{
+    *out = (struct config_revision){
+        .number = get_number(v, "revision"),
+        .is_file = json_is_true(json_object_get(v, "file")),
+        .mode = (unsigned)get_number(v, "mode") & 0777,
+        .files = get_number(v, "files"),
+        .bytes = get_number(v, "bytes"),
+        .published_ms = get_number(v, "time"),
+        .rollback_of = get_number(v, "rollback_of")};
+    copy_line(v, "by", out->by, sizeof out->by);
+    copy_line(v, "message", out->message, sizeof out->message);
+    return out->number > 0 &&
+           hash_parse(get_string(v, "hash"), &out->hash) == ERR_OK &&
+           node_id_reread(get_string(v, "node"), &out->node);
+}
+
+enum err config_record_parse(struct slice value, struct config_record *out)
+{
+    json_t *root = load(value), *list = json_object_get(root, "revisions");
+    uint64_t last = get_number(root, "last");
+    bool ok = last > 0 && json_is_array(list);
+    size_t len = 0;
+
+    memset(out, 0, sizeof *out);
+    for (; ok && len < json_array_size(list) && len < CONFIG_HISTORY; len++)
+        ok = parse_revision(json_array_get(list, len), &out->at[len]) &&
+             out->at[len].number == last - len;
+    json_decref(root);
+    if (!ok) {
+        memset(out, 0, sizeof *out);
+        return ERR_PARSE;
+    }
+    out->last = last;
+    out->len = len;
+    return ERR_OK;
+}
+
+static json_t *format_revision(const struct config_revision *r)
+{
+    char hash[HASH_TEXT_SIZE], node[NODE_ID_HEX_SIZE];
+
+    hash_format(&r->hash, hash);
+    node_id_hex(&r->node, node);
+    return json_pack("{s:I, s:s, s:b, s:i, s:I, s:I, s:I, s:s, s:I, s:s, s:s}",
+                     "revision", (json_int_t)r->number, "hash", hash, "file",
+                     (int)r->is_file, "mode", (int)r->mode, "files",
+                     (json_int_t)r->files, "bytes", (json_int_t)r->bytes,
+                     "time", (json_int_t)r->published_ms, "node", node,
+                     "rollback_of", (json_int_t)r->rollback_of, "by", r->by,
+                     "message", r->message);
+}
+
+char *config_record_format(const struct config_record *r)
+{
+    json_t *list = json_array();
+
+    for (size_t i = 0; i < r->len; i++) {
+        if (json_array_append_new(list, format_revision(&r->at[i])) != 0) {
+            json_decref(list);
+            return NULL;
+        }
+    }
+    return dump(json_pack("{s:I, s:o}", "last", (json_int_t)r->last,
+                          "revisions", list));
+}
+
+void config_record_add(struct config_record *r,
+                       const struct config_revision *revision)
+{
+    r->len += r->len < CONFIG_HISTORY;
+    memmove(r->at + 1, r->at, (r->len - 1) * sizeof *r->at);
+    r->at[0] = *revision;
+    r->at[0].number = ++r->last;
+}
+
+const struct config_revision *config_record_find(const struct config_record *r,
+                                                 uint64_t number)
+{
+    uint64_t age = number != 0 ? r->last - number : 0;
+
+    return age < r->len ? &r->at[age] : NULL;
+}
+
+/* ---- holdings -------------------------------------------------------------*/
+
+enum err config_holding_parse(struct slice value, struct config_holding *out)
+{
+    if (value.len == 0 || value.len % HASH_SIZE != 0 ||
+        value.len > sizeof out->hashes)
+        return ERR_PARSE;
+    memcpy(out->hashes, value.ptr, value.len);
+    out->len = value.len / HASH_SIZE;
+    return ERR_OK;
+}
+
+bool config_holding_has(const struct config_holding *h, const struct hash *hash)
+{
+    for (size_t i = 0; i < h->len; i++)
+        if (hash_equal(&h->hashes[i], hash))
+            return true;
+    return false;
+}
+
+/* ---- reports --------------------------------------------------------------*/
+
+void config_report_set_error(struct config_report *r, const char *text)
+{
+    size_t len = 0;
+
+    for (;; text++) {
+        size_t line = strcspn(text, "\n");
+
+        utf8_copy_text(r->error + len, sizeof r->error - len, text, line);
+        len += strlen(r->error + len);
+        text += line;
+        if (*text == '\0' || len == CONFIG_ERROR_MAX)
+            return;
+        r->error[len++] = '\n';
+    }
+}
+
+enum err config_report_parse(struct slice value, struct config_report *out)
+{
+    json_t *root = load(value);
+
+    out->is_once = json_is_true(json_object_get(root, "once"));
+    out->applied = get_number(root, "applied");
+    out->failed = get_number(root, "failed");
+    out->reported_ms = get_number(root, "time");
+    copy_line(root, "path", out->path, sizeof out->path);
+    config_report_set_error(out, get_string(root, "error"));
+    json_decref(root);
+    return out->path[0] != '\0' ? ERR_OK : ERR_PARSE;
+}
+
+char *config_report_format(const struct config_report *r)
+{
+    return dump(json_pack("{s:s, s:b, s:I, s:I, s:s, s:I}", "path", r->path,
+                          "once", (int)r->is_once, "applied",
+                          (json_int_t)r->applied, "failed",
+                          (json_int_t)r->failed, "error", r->error, "time",
+                          (json_int_t)r->reported_ms));
+}

@@ -1,0 +1,602 @@
+#include "server/published/replicas.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/feature_level.h"
+#include "base/log.h"
+#include "base/loop.h"
+#include "images/survey.h"
+#include "peers/membership/members.h"
+#include "raft/consensus.h"
+#include "server/node/level.h"
+#include "server/node/node.h"
+#include "server/published/fetches.h"
+#include "store/store.h"
+
+#define TAG_PAGE 200
+#define PIN_MS 60000
+#define FETCHES_MAX 4
+#define RETRY_FIRST_MS 1000
+#define RETRY_MAX_MS 600000
+/* A drain or a full disk does not change the fingerprint of the roster. */
+#define PASS_EVERY_MS 10000
+
+struct replica_id {
+    struct hash of_name, hash; /* together the key of `by_id` */
+    char name[IMAGE_NAME_SIZE];
+};
+
+/* Content that this node keeps, or tries to get. */
+struct replica {
+    struct list node;
+    struct replica_id id;
+    struct config_replicas *owner;
+    bool is_held;   /* it has its tag */
+    bool is_wanted; /* in the current pass */
+    unsigned calls; /* pending fetches and changes of the tag */
+    /* Until then it stays although no record names it, because the record may yet arrive. */
+    uint64_t pinned_until_ms;
+    uint64_t retry_at_ms, backoff_ms;
+    size_t
+        sources; /* online holders, in the latest pass that lacked the content */
+    struct config_fetch_waiter waiter;
+};
+
+struct config_replicas {
+    struct config_replicas_config cfg;
+    struct list all;  /* struct replica */
+    struct map by_id; /* the same */
+    struct store_watcher watcher;
+    struct defer pass;
+    bool has_tags; /* the tags have been loaded */
+    bool is_closed;
+    size_t fetching;
+    uint64_t next_pass_ms, fingerprint;
+
+    /* One holding is written at a time. */
+    bool is_reporting;
+    char report_name[IMAGE_NAME_SIZE];
+    struct config_holding report;
+};
+
+static const struct placement_policy policy = {
+    .replicas = CONFIG_REPLICAS, .where = "", .spread = ""};
+
+static uint64_t now_ms(const struct config_replicas *k)
+{
+    return loop_now_ms(k->cfg.node->loop);
+}
+
+static void schedule_pass(struct config_replicas *k, uint64_t at_ms)
+{
+    if (at_ms < k->next_pass_ms)
+        k->next_pass_ms = at_ms;
+}
+
+/* ---- tags -----------------------------------------------------------------*/
+
+static struct replica_id make_id(const char *name, const struct hash *hash)
+{
+    struct replica_id id = {.of_name = config_name_hash(name), .hash = *hash};
+
+    snprintf(id.name, sizeof id.name, "%s", name);
+    return id;
+}
+
+static struct store_tag make_tag(const struct replica_id *id)
+{
+    struct store_tag tag = {.hash = id->hash, .is_sequence = true};
+    char hash[HASH_TEXT_SIZE];
+
+    hash_format(&id->hash, hash);
+    snprintf(tag.name, sizeof tag.name, CONFIG_TAG_PREFIX "%s:%s", id->name,
+             hash);
+    return tag;
+}
+
+static bool parse_tag(const char *tag, struct replica_id *out)
+{
+    const char *name = tag, *colon = strrchr(tag, ':');
+
+    if (strncmp(tag, CONFIG_TAG_PREFIX, strlen(CONFIG_TAG_PREFIX)) != 0)
+        return false;
+    name += strlen(CONFIG_TAG_PREFIX);
+    if (colon < name || colon - name > IMAGE_NAME_MAX)
+        return false;
+    *out = (struct replica_id){0};
+    memcpy(out->name, name, (size_t)(colon - name));
+    out->of_name = config_name_hash(out->name);
+    return image_name_is_valid(out->name) &&
+           hash_parse(colon + 1, &out->hash) == ERR_OK &&
+           strcmp(make_tag(out).name, tag) == 0;
+}
+
+bool config_parse_replica_tag(const char *tag,
+                              char name[static IMAGE_NAME_SIZE])
+{
+    struct replica_id id;
+
+    if (!parse_tag(tag, &id))
+        return false;
+    memcpy(name, id.name, sizeof id.name);
+    return true;
+}
+
+bool config_is_replica_tag(const char *tag)
+{
+    return parse_tag(tag, &(struct replica_id){0});
+}
+
+static struct replica *find_or_add(struct config_replicas *k,
+                                   const struct replica_id *id)
+{
+    struct replica *r = map_get(&k->by_id, id);
+
+    if (r != NULL || (r = malloc(sizeof *r)) == NULL)
+        return r;
+    *r = (struct replica){.id = *id, .owner = k};
+    if (map_set(&k->by_id, id, r) != ERR_OK) {
+        free(r);
+        return NULL;
+    }
+    list_push_back(&k->all, &r->node);
+    return r;
+}
+
+static void on_tags(enum err e, const struct store_tag *tags, size_t len,
+                    bool more, void *arg)
+{
+    struct config_replicas *k = arg;
+    struct replica_id id;
+
+    if (k->is_closed)
+        return;
+    for (size_t i = 0; e == ERR_OK && i < len; i++) {
+        struct replica *r =
+            parse_tag(tags[i].name, &id) ? find_or_add(k, &id) : NULL;
+
+        if (r == NULL)
+            continue;
+        r->is_held = true;
+        /* After a crash, the local keys lack the latest records for a while. */
+        r->pinned_until_ms = now_ms(k) + PIN_MS;
+    }
+    if (e == ERR_OK && more &&
+        strncmp(tags[len - 1].name, CONFIG_TAG_PREFIX,
+                strlen(CONFIG_TAG_PREFIX)) == 0) {
+        store_tag_list(k->cfg.node->store, tags[len - 1].name, TAG_PAGE,
+                       on_tags, k);
+        return;
+    }
+    k->has_tags = true;
+    config_replicas_reconcile(k);
+}
+
+/* The forced deletion of a blob removes its tags. */
+static void on_store_change(enum store_change change, const struct hash *h,
+                            uint64_t size, const char *tag, void *arg)
+{
+    struct config_replicas *k = arg;
+    struct replica_id id;
+    struct replica *r = change == STORE_UNTAGGED && parse_tag(tag, &id)
+                            ? map_get(&k->by_id, &id)
+                            : NULL;
+
+    if (r != NULL) {
+        r->is_held = false;
+        config_replicas_reconcile(k);
+    }
+}
+
+/* ---- getting a replica ----------------------------------------------------*/
+
+struct hold {
+    struct replica *replica;
+    configs_done_fn *done;
+    void *arg;
+};
+
+static void on_held(enum err e, void *arg)
+{
+    struct hold *h = arg;
+
+    h->replica->calls--;
+    h->replica->is_held |= e == ERR_OK;
+    config_replicas_reconcile(h->replica->owner);
+    h->done(e, h->arg);
+    free(h);
+}
+
+/* `r` is NULL if memory has run out. */
+static void hold(struct replica *r, configs_done_fn *done, void *arg)
+{
+    struct hold *h = r != NULL ? malloc(sizeof *h) : NULL;
+    struct store_tag tag;
+
+    if (h == NULL) {
+        done(ERR_NOMEM, arg);
+        return;
+    }
+    *h = (struct hold){r, done, arg};
+    tag = make_tag(&r->id);
+    r->calls++;
+    store_tag_hold(r->owner->cfg.node->store, &tag, on_held, h);
+}
+
+void config_replicas_keep(struct config_replicas *k, const char *name,
+                          const struct hash *hash, configs_done_fn *done,
+                          void *arg)
+{
+    struct replica_id id = make_id(name, hash);
+    struct replica *r = find_or_add(k, &id);
+
+    if (r != NULL)
+        r->pinned_until_ms = now_ms(k) + PIN_MS;
+    hold(r, done, arg);
+}
+
+static void end_attempt(struct replica *r, enum err e, const char *why)
+{
+    struct config_replicas *k = r->owner;
+
+    r->calls--;
+    k->fetching--;
+    if (k->is_closed)
+        return;
+    if (e != ERR_OK && r->backoff_ms == 0)
+        log_warn(LOG_NODE, "cannot keep a replica of the configuration %s: %s",
+                 r->id.name, *why != '\0' ? why : err_text(e));
+    r->backoff_ms = e == ERR_OK ? 0 : 2 * r->backoff_ms + RETRY_FIRST_MS;
+    if (r->backoff_ms > RETRY_MAX_MS)
+        r->backoff_ms = RETRY_MAX_MS;
+    r->retry_at_ms = now_ms(k) + r->backoff_ms;
+    config_replicas_reconcile(k);
+}
+
+static void on_kept(enum err e, void *arg)
+{
+    end_attempt(arg, e, "");
+}
+
+static void on_fetched(struct config_fetch_waiter *w, enum err e,
+                       const char *why)
+{
+    struct replica *r = LIST_ENTRY(w, struct replica, waiter);
+
+    if (e == ERR_OK)
+        hold(r, on_kept, r);
+    else
+        end_attempt(r, e, why);
+}
+
+static void fetch(struct replica *r, const struct configuration *c,
+                  const struct config_revision *revision)
+{
+    struct config_replicas *k = r->owner;
+    size_t sources = config_replicas_count(k, c, &revision->hash).online;
+    enum err e;
+
+    /* A new holder ends the backoff, for example after lost content was published again. */
+    if (sources > r->sources)
+        r->retry_at_ms = 0;
+    r->sources = sources;
+    /* The current revision is worth a search even without a holder, because followers cache it. */
+    if (sources == 0 && revision->number != c->record.last)
+        return;
+
+    if (r->retry_at_ms > now_ms(k)) {
+        schedule_pass(k, r->retry_at_ms);
+        return;
+    }
+    r->calls++;
+    k->fetching++;
+    r->waiter.done = on_fetched;
+    e = config_fetch(k->cfg.fetches, k->cfg.node, c, revision, &r->waiter);
+    if (e != ERR_OK)
+        end_attempt(r, e, "");
+}
+
+/* ---- placement ------------------------------------------------------------*/
+
+/* The releases that lack placement by usage also lack configurations. */
+static bool can_hold(const struct roster *r, size_t node)
+{
+    return !r->nodes[node].ignores_auto && !r->nodes[node].is_draining;
+}
+
+static bool has_space(const struct roster *r, size_t node, uint64_t bytes)
+{
+    return !r->status[node].is_full || bytes < r->status[node].full_from;
+}
+
+struct chosen {
+    bool has_self;
+    const struct config_holding *others[CONFIG_REPLICAS];
+    size_t others_len;
+};
+
+static struct chosen choose(struct survey *s, const struct configuration *c)
+{
+    struct placement_pool *pool = roster_pool(&s->roster, &policy);
+    struct chosen out = {0};
+    struct hash of_name = config_name_hash(c->name);
+
+    placement_start(pool, &of_name);
+    for (size_t i = 0;
+         i < pool->len && out.others_len + out.has_self < CONFIG_REPLICAS;
+         i++) {
+        size_t node = placement_next(pool);
+        const struct config_holding *holding =
+            configuration_holding(c, &s->roster.nodes[node].id);
+
+        if (!s->roster.status[node].is_online || !can_hold(&s->roster, node) ||
+            !(has_space(&s->roster, node, c->record.at[0].bytes) ||
+              config_holding_has(holding, &c->record.at[0].hash)))
+            continue;
+        if (node == s->self)
+            out.has_self = true;
+        else
+            out.others[out.others_len++] = holding;
+    }
+    return out;
+}
+
+/* A node relies only on nodes that rank before it, so two nodes never rely on each other. */
+static bool is_surplus(const struct chosen *chosen, const struct hash *hash)
+{
+    size_t len = 0;
+
+    for (size_t i = 0; i < chosen->others_len; i++)
+        len += config_holding_has(chosen->others[i], hash);
+    return len == CONFIG_REPLICAS;
+}
+
+void config_replicas_survey(struct config_replicas *k)
+{
+    survey_nodes(k->cfg.survey);
+}
+
+/* The roster lacks a member that has just joined, and can lack one of an older release. */
+struct config_replica_count config_replicas_count(struct config_replicas *k,
+                                                  const struct configuration *c,
+                                                  const struct hash *hash)
+{
+    struct node *n = k->cfg.node;
+    const struct roster *roster = &k->cfg.survey->roster;
+    struct config_replica_count out = {0};
+    const struct cluster_member *m;
+
+    for (size_t it = 0;
+         n->cluster.now != NULL &&
+         (m = members_next(n->cluster.now->members, &it)) != NULL;) {
+        size_t node = roster_find(roster, &m->id);
+        bool is_self = node_id_equal(&m->id, &n->key.id);
+        bool is_online = node != ROSTER_NONE
+                             ? roster->status[node].is_online
+                             : is_self || node_is_online(n, &m->id);
+        bool is_able =
+            node != ROSTER_NONE
+                ? can_hold(roster, node)
+                : !node_level_is_below(n, &m->id, FEATURE_LEVEL_FLEET);
+        bool holds = is_online &&
+                     config_holding_has(configuration_holding(c, &m->id), hash);
+
+        out.online += holds;
+        out.wanted += is_able && out.wanted < CONFIG_REPLICAS;
+        if (!is_self && !m->is_ephemeral) {
+            out.has_candidate |= is_able && is_online;
+            out.is_elsewhere |= holds;
+        }
+    }
+    return out;
+}
+
+/* ---- the holding ----------------------------------------------------------*/
+
+static void on_reported(enum err e, const struct consensus_result *r,
+                        struct slice entries, void *arg)
+{
+    struct config_replicas *k = arg;
+
+    k->is_reporting = false;
+    if (k->is_closed)
+        return;
+    if (e != ERR_OK && e != ERR_NOT_FOUND) {
+        schedule_pass(k, now_ms(k) + RETRY_FIRST_MS);
+        return;
+    }
+    configs_note_holding(k->cfg.configs, k->report_name, &k->cfg.node->key.id,
+                         &k->report);
+    config_replicas_reconcile(k);
+}
+
+static bool covers(const struct config_holding *a,
+                   const struct config_holding *b)
+{
+    for (size_t i = 0; i < b->len; i++)
+        if (!config_holding_has(a, &b->hashes[i]))
+            return false;
+    return true;
+}
+
+static void report(struct config_replicas *k, const struct configuration *c,
+                   const struct config_holding *held)
+{
+    const struct node_id *self = &k->cfg.node->key.id;
+    const struct config_holding *known = configuration_holding(c, self);
+    struct kv_command command = {.kind = held->len > 0 ? KV_PUT : KV_DELETE};
+    char key[CONFIG_KEY_SIZE];
+
+    if (k->is_reporting || (covers(known, held) && covers(held, known)))
+        return;
+    k->is_reporting = true;
+    k->report = *held;
+    memcpy(k->report_name, c->name, sizeof c->name);
+    command.key = config_key(c->name, self, key);
+    command.value =
+        (struct slice){(const uint8_t *)held->hashes, held->len * HASH_SIZE};
+    consensus_write(k->cfg.consensus, &command, CONFIGS_KEY_MS, on_reported, k);
+}
+
+/* ---- a pass ---------------------------------------------------------------*/
+
+/* A node that reaches neither a majority of the voters nor one of the members may be cut off, and
+ * would choose itself for everything. */
+static void reconcile_one(struct config_replicas *k,
+                          const struct configuration *c, bool can_write)
+{
+    struct chosen chosen =
+        c->record.len > 0 ? choose(k->cfg.survey, c) : (struct chosen){0};
+    bool is_chosen =
+        chosen.has_self && (can_write || k->cfg.survey->roster.has_majority);
+    struct config_holding held = {0};
+    bool is_fetching = false;
+
+    for (size_t i = 0; i < c->record.len; i++) {
+        const struct config_revision *revision = &c->record.at[i];
+        struct replica_id id = make_id(c->name, &revision->hash);
+        struct replica *r = map_get(&k->by_id, &id);
+        bool is_held = r != NULL && r->is_held;
+        /* After a crash, the publisher may have the only copy in its cache. */
+        bool is_publisher =
+            i == 0 && revision->rollback_of == 0 &&
+            node_id_equal(&revision->node, &k->cfg.node->key.id) &&
+            config_replicas_count(k, c, &id.hash).online == 0;
+
+        if (r != NULL)
+            r->pinned_until_ms = 0;
+        if (!(is_chosen || is_held || is_publisher) ||
+            is_surplus(&chosen, &id.hash) || (r = find_or_add(k, &id)) == NULL)
+            continue;
+        r->is_wanted = true;
+        if (is_held && !config_holding_has(&held, &id.hash))
+            held.hashes[held.len++] = id.hash;
+        /* Revisions share most files, so they are fetched one after the other. */
+        if (!is_held && !is_fetching && r->calls == 0 &&
+            k->fetching < FETCHES_MAX)
+            fetch(r, c, revision);
+        is_fetching |= r->calls > 0;
+    }
+    if (can_write)
+        report(k, c, &held);
+}
+
+static void release_unwanted(struct config_replicas *k)
+{
+    LIST_FOREACH (it, tmp, &k->all) {
+        struct replica *r = LIST_ENTRY(it, struct replica, node);
+
+        if (r->is_wanted || r->calls > 0 || r->pinned_until_ms > now_ms(k))
+            continue;
+        if (r->is_held)
+            store_tag_delete(k->cfg.node->store, make_tag(&r->id).name, NULL,
+                             NULL);
+        map_remove(&k->by_id, &r->id);
+        list_remove(&r->node);
+        free(r);
+    }
+}
+
+static void extend_pins(struct config_replicas *k)
+{
+    LIST_FOREACH (it, tmp, &k->all) {
+        struct replica *r = LIST_ENTRY(it, struct replica, node);
+
+        if (r->pinned_until_ms != 0)
+            r->pinned_until_ms = now_ms(k) + PIN_MS;
+    }
+}
+
+static bool has_work(const struct config_replicas *k)
+{
+    return k->has_tags && configs_is_loaded(k->cfg.configs) &&
+           (!list_is_empty(&k->all) ||
+            configs_next(k->cfg.configs, &(size_t){0}) != NULL);
+}
+
+static void run_pass(struct defer *d)
+{
+    struct config_replicas *k = LIST_ENTRY(d, struct config_replicas, pass);
+    const struct configuration *c;
+    struct consensus_info info;
+
+    if (!has_work(k))
+        return;
+    consensus_get_info(k->cfg.consensus, &info);
+    survey_nodes(k->cfg.survey);
+    k->fingerprint = k->cfg.survey->roster.fingerprint;
+    k->next_pass_ms =
+        now_ms(k) +
+        (info.write == ERR_UNREACHABLE ? RETRY_FIRST_MS : PASS_EVERY_MS);
+    LIST_FOREACH (it, tmp, &k->all)
+        LIST_ENTRY(it, struct replica, node)->is_wanted = false;
+    for (size_t it = 0; (c = configs_next(k->cfg.configs, &it)) != NULL;)
+        reconcile_one(k, c, info.write == ERR_OK);
+    /* A member without a leader may lack the latest records. */
+    if (info.state == CONSENSUS_READY || info.state == CONSENSUS_NONE)
+        release_unwanted(k);
+    else
+        extend_pins(k);
+}
+
+void config_replicas_reconcile(struct config_replicas *k)
+{
+    if (!k->is_closed)
+        loop_defer(k->cfg.node->loop, &k->pass);
+}
+
+void config_replicas_tick(struct config_replicas *k)
+{
+    if (!has_work(k))
+        return;
+    survey_nodes(k->cfg.survey);
+    if (k->cfg.survey->roster.fingerprint != k->fingerprint) {
+        /* A member that has returned may have what was unobtainable. */
+        LIST_FOREACH (it, tmp, &k->all)
+            LIST_ENTRY(it, struct replica, node)->retry_at_ms = 0;
+        k->next_pass_ms = 0;
+    }
+    if (now_ms(k) >= k->next_pass_ms)
+        config_replicas_reconcile(k);
+}
+
+/* ---- creation and shutdown ------------------------------------------------*/
+
+enum err config_replicas_new(const struct config_replicas_config *cfg,
+                             struct config_replicas **out)
+{
+    struct config_replicas *k = calloc(1, sizeof *k);
+
+    if (k == NULL)
+        return ERR_NOMEM;
+    k->cfg = *cfg;
+    k->pass.fn = run_pass;
+    k->watcher = (struct store_watcher){.fn = on_store_change, .arg = k};
+    list_init(&k->all);
+    map_init(&k->by_id, offsetof(struct replica_id, name), SIZE_MAX);
+    store_watch(cfg->node->store, &k->watcher);
+    store_tag_list(cfg->node->store, CONFIG_TAG_PREFIX, TAG_PAGE, on_tags, k);
+    *out = k;
+    return ERR_OK;
+}
+
+void config_replicas_close(struct config_replicas *k)
+{
+    if (k == NULL)
+        return;
+    k->is_closed = true;
+    loop_defer_cancel(&k->pass);
+    store_unwatch(&k->watcher);
+}
+
+void config_replicas_free(struct config_replicas *k)
+{
+    if (k == NULL)
+        return;
+    LIST_FOREACH (it, tmp, &k->all)
+        free(LIST_ENTRY(it, struct replica, node));
+    map_clear(&k->by_id);
+    free(k);
+}

@@ -1,0 +1,75 @@
+/* This node's replicas of configurations.
+ *
+ * Each node ranks the members for the name of a configuration (images/placement.h). The first
+ * CONFIG_REPLICAS members that are online keep all its revisions, each under the tag
+ * "config:NAME:HASH", and report them as their holding. Any other node, such as the publisher,
+ * keeps a revision until those members have reported it. The revision then becomes a cached file.
+ *
+ *     config_replicas_new -> config_replicas_close, before copies_free() and node_kv_free()
+ *                         -> config_replicas_free, after node_close()
+ *
+ * Thread: the loop, unless a function is marked [any]. */
+#pragma once
+
+#include <stdbool.h>
+#include <stddef.h>
+
+#include "base/err.h"
+#include "base/list.h"
+#include "server/published/configs.h"
+
+#define CONFIG_REPLICAS 3
+#define CONFIG_TAG_PREFIX "config:"
+
+struct config_replicas;
+struct consensus;
+struct node;
+struct survey;
+
+struct config_replicas_config {
+    struct node *node; /* borrowed, like every pointer here */
+    struct consensus *consensus;
+    struct configs *configs;
+    struct survey *survey;
+    struct list *fetches; /* see fetches.h */
+};
+
+/* ERR_NOMEM */
+ERR_RESULT enum err
+config_replicas_new(const struct config_replicas_config *cfg,
+                    struct config_replicas **out);
+/* Both functions accept NULL. */
+void config_replicas_close(struct config_replicas *k);
+void config_replicas_free(struct config_replicas *k);
+
+/* Schedule a pass over all configurations. Call this when one has changed. */
+void config_replicas_reconcile(struct config_replicas *k);
+/* Call this once a second. It notices changes of the members, and repeats what has failed. */
+void config_replicas_tick(struct config_replicas *k);
+
+/* Keep a local collection that is about to be published. If no revision names it within a minute,
+ * it is released. The errors are those of store_tag_hold(). `done` may run inside the call. */
+void config_replicas_keep(struct config_replicas *k, const char *name,
+                          const struct hash *hash, configs_done_fn *done,
+                          void *arg);
+
+struct config_replica_count {
+    size_t online;     /* members that are online and report the content */
+    size_t wanted;     /* CONFIG_REPLICAS, or fewer in a small cluster */
+    bool is_elsewhere; /* another permanent member is among them */
+    bool
+        has_candidate; /* another permanent member is online, and takes replicas */
+};
+
+/* Update the view of the members. Call this before config_replicas_count(), in the same event of
+ * the loop. */
+void config_replicas_survey(struct config_replicas *k);
+struct config_replica_count config_replicas_count(struct config_replicas *k,
+                                                  const struct configuration *c,
+                                                  const struct hash *hash);
+
+/* [any] Is this the tag of a replica? Only this module may set or delete such a tag. */
+bool config_is_replica_tag(const char *tag);
+/* [any] The same; if the result is true, `name` is that of the configuration. */
+bool config_parse_replica_tag(const char *tag,
+                              char name[static IMAGE_NAME_SIZE]);

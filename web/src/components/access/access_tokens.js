@@ -1,0 +1,117 @@
+// The tokens of this node.
+import { useState } from 'preact/hooks';
+import { html } from 'htm/preact';
+import { visible } from '../../lib/format.js';
+import { call } from '../../api/client.js';
+import { routes } from '../../api/routes.js';
+import { edit } from '../../state/lists.js';
+import { useLoad } from '../../state/loading.js';
+import { session } from '../../state/login.js';
+import { now } from '../../state/node.js';
+import { say } from '../../state/page.js';
+import { roles } from './access_users.js';
+import { ask, Badge, Button, Command, confirmLoss, Field, withText } from '../controls.js';
+import { Choices, lifetimes, When } from '../lists.js';
+import { Card, Empty, Pending, Table } from '../page.js';
+/** @import { Columns } from '../lists.js' */
+
+const reading = ['metrics', 'node', 'blobs', 'docs', 'images'].map((it) => `${it}:read`);
+const writing = ['node', 'blobs', 'docs', 'images'].map((it) => `${it}:write`);
+const special = ['import', 'configs:read', 'configs:follow', 'configs:publish', 'services:call'];
+
+/** The role that has exactly these scopes, otherwise the scopes. @param {string[]} scopes */
+function accessOf(scopes) {
+  /** @param {string[]} all */
+  const are = (all) => all.length === scopes.length && all.every((it) => scopes.includes(it));
+  return scopes.includes('admin') ? 'admin' : are(reading) ? 'viewer'
+    : are([...reading, ...writing]) ? 'operator' : scopes.join(', ');
+}
+
+function TokenFields() {
+  const [role, setRole] = useState('viewer');
+  return html`
+    <${Field} label="Name" name="name" required maxlength="64" hint="Who or what will use the token." />
+    <${Field} label="Role" name="role" options=${[...roles, ['', 'Selected scopes…']]}
+      onChange=${withText(setRole)} />
+    ${!role && html`<${Choices} legend="Scopes (blobs are files; docs are keys)" name="scope"
+      choices=${[...reading, ...writing, ...special].sort().map((value) => ({ value, text: value }))} />
+      <p class="hint">The holder of configs:publish writes files on every follower, and the holder of
+        services:call uses the services of all nodes. Of the roles, only admin includes these two and configs:follow.</p>`}
+    <${Field} label="Expires after" name="expires" options=${[...lifetimes, ['', 'Never']]}
+      defaultValue="2592000" />`;
+}
+
+/** A command that works with the token. @type {(token: string, scopes: string[]) => string} */
+function exampleOf(token, scopes) {
+  const url = new URL('.', location.href).href;
+  if (scopes.includes('node:read') && scopes.includes('blobs:read'))
+    return `FIRN_URL=${url.slice(0, -1)} FIRN_TOKEN=${token} firn status`;
+  // curl verifies a self-signed certificate by its key.
+  const pin = session.value?.fingerprint;
+  return `curl ${pin ? `-k --pinnedpubkey sha256//${pin} ` : ''}--oauth2-bearer ${token} ${url}${
+    scopes.includes('metrics:read') ? 'metrics' : 'api/v1/session'}`;
+}
+
+/** @param {Rest.Token[]} tokens */
+const createToken = (tokens) => ask({
+  title: 'Create a token', confirm: 'Create token', body: html`<${TokenFields} />`,
+  async run({ name, role, expires }, form) {
+    const wanted = role ? [role] : form.getAll('scope');
+    if (!wanted.length) throw new Error('Select at least one scope.');
+    // Browsers resolve these names in a path, so the page could not revoke such a token.
+    if (/^\.\.?$/.test(name)) throw new Error('Choose a name that is not only dots.');
+    if (tokens.some((it) => it.name === name)) throw new Error(`A token named ${name} already exists.`);
+    const { token, scopes } = await edit(call('POST', routes.tokens(),
+      { name, scopes: wanted, expires_s: Number(expires) || undefined }));
+    ask({
+      title: `The token ${visible(name)} was created`, isWide: true,
+      body: html`
+        <p>Copy the token now. The node stores only its hash, and cannot show it again.</p>
+        <${Command} text=${token} what="Token" />
+        <p>For example:</p>
+        <${Command} text=${exampleOf(token, scopes)} />`,
+    });
+  },
+});
+
+/** @param {Rest.Token} token */
+const revokeToken = ({ name }) => confirmLoss({
+  title: `Revoke the token ${visible(name)}?`, confirm: 'Revoke token',
+  lost: 'Every client that uses this token loses access immediately, and its running downloads and ' +
+    'uploads end. The token cannot be restored.',
+  async run() {
+    await edit(call('DELETE', routes.token(name)));
+    say(`The token ${visible(name)} was revoked`);
+  },
+});
+
+/** @type {Columns<Rest.Token>} */
+const columns = [
+  { title: 'Name', cell: (t) => visible(t.name) },
+  { title: 'Access', cell: (t) => accessOf(t.scopes) },
+  { title: 'Created', className: 'extra', cell: (t) => html`<${When} time=${t.created} />` },
+  { title: 'Last used', cell: (t) => html`<${When} time=${t.used} />` },
+  { title: 'Expires', cell: (t) => (Date.parse(t.expires ?? '') < now.value
+    ? html`<${Badge} tone="warn">Expired<//>` : html`<${When} time=${t.expires} />`) },
+  { cell: (t) => html`<${Button} kind="small" aria-label=${`Revoke ${visible(t.name)}`}
+    onClick=${() => revokeToken(t)}>Revoke<//>` },
+];
+
+/** @param {{ why: string }} props */
+export const CreateToken = ({ why }) => html`
+  <${Button} kind="primary" icon="plus" why=${why} doing="Loading the tokens"
+    onClick=${async () => { createToken((await call('GET', routes.tokens())).items); }}>Create token<//>`;
+
+export function Tokens() {
+  const loaded = useLoad(() => call('GET', routes.tokens()), { on: ['edited'] });
+  const tokens = loaded.data?.items;
+  if (!tokens) return html`<${Pending} of=${loaded} what="the tokens" />`;
+  return html`
+    <${Card}>
+      ${tokens.length ? html`
+        <${Table} label="Tokens" rows=${tokens} columns=${columns}
+        keyOf=${(/** @type {Rest.Token} */ t) => t.name} />` : html`
+        <${Empty} icon="keys" title="No tokens yet.">
+          A token lets a script or a service such as Prometheus use this node without a password.<//>`}
+    <//>`;
+}

@@ -1,0 +1,103 @@
+// The users of this node.
+import { html } from 'htm/preact';
+import { call } from '../../api/client.js';
+import { routes } from '../../api/routes.js';
+import { edit } from '../../state/lists.js';
+import { useLoad } from '../../state/loading.js';
+import { session } from '../../state/login.js';
+import { say } from '../../state/page.js';
+import { ask, Badge, Button, Command, confirmLoss, Field, Menu } from '../controls.js';
+import { When } from '../lists.js';
+import { Card, Empty, Pending, Table } from '../page.js';
+/** @import { Columns } from '../lists.js' */
+
+export const roles = [['viewer', 'Viewer: can read'], ['operator', 'Operator: can read and write'],
+  ['admin', 'Admin: can also manage access and the cluster']];
+
+/** @type {(name: string) => boolean} */
+const isMe = (name) => session.value?.kind === 'session' && session.value.name === name;
+
+/** @type {(method: string, name: string, done: string, fields?: Rest.UserPut) => Promise<void>} */
+async function change(method, name, done, fields) {
+  await edit(call(method, routes.user(name), fields));
+  if (isMe(name)) location.reload(); // the change has ended this login
+  else say(done);
+}
+
+/** @type {(name: string) => string} */
+const loginsEnd = (name) => (isMe(name) ? 'You will be logged out.' : `All logins of ${name} will end.`);
+
+/** @param {{ role: string }} props */
+const RoleField = ({ role }) => html`
+  <${Field} label="Role" name="role" options=${roles} defaultValue=${role} />`;
+
+const PasswordField = () => html`
+  <${Field} label="New password" name="password" type="password" autocomplete="new-password" required
+    minlength="8" maxlength="256" hint="At least 8 characters." />`;
+
+/** @param {Rest.User[]} users */
+const addUser = (users) => ask({
+  title: 'Add a user', confirm: 'Add user',
+  body: html`
+    <${Field} label="User name" name="name" required maxlength="32" autocapitalize="none"
+      hint="Lowercase letters, digits, dots, hyphens and underscores." />
+    <${RoleField} role=${users.length ? 'viewer' : 'admin'} /><${PasswordField} />`,
+  run({ name, ...fields }) {
+    if (!/^(?!\.+$)[a-z0-9._-]+$/.test(name))
+      throw new Error('The name may contain only lowercase letters, digits, dots, hyphens and underscores.');
+    // The same request would replace the password of an existing user.
+    if (users.some((user) => user.name === name)) throw new Error(`The user ${name} already exists.`);
+    return change('PUT', name, `${name} was added`, fields);
+  },
+});
+
+/** @type {(user: Rest.User, users: Rest.User[], why: string) => unknown} */
+function menuOf({ name, role }, users, why) {
+  const whyLast = why || (role === 'admin' && users.filter((it) => it.role === role).length === 1
+    ? 'This is the only admin. Add another admin first.' : '');
+  return html`<${Menu} label=${`More for ${name}`} items=${[
+    { label: 'Change role…', why: whyLast, run: () => ask({
+      title: `Change the role of ${name}`, confirm: 'Change role',
+      body: html`<${RoleField} role=${role} /><p>${loginsEnd(name)}</p>`,
+      run: (fields) => change('PUT', name, `${name} now has the role ${fields.role}`, fields),
+    }) },
+    { label: 'Set password…', why, run: () => ask({
+      title: `Set the password of ${name}`, confirm: 'Set password',
+      body: html`<${PasswordField} /><p>${loginsEnd(name)}</p>`,
+      run: (fields) => change('PUT', name, `${name} has a new password`, fields),
+    }) },
+    { label: 'Remove…', danger: true, why: whyLast, run: () => confirmLoss({
+      title: `Remove ${name}?`, confirm: 'Remove user',
+      lost: `${name} can no longer log in. ${loginsEnd(name)} Tokens that ${name} created stay valid.`,
+      run: () => change('DELETE', name, `${name} was removed`),
+    }) },
+  ]} />`;
+}
+
+const whyNoPasswords = () => (session.value?.may_set_passwords === false
+  ? 'To manage users, run “sudo firn dashboard” on this node and open the link.' : '');
+
+/** @param {{ why: string }} props */
+export const AddUser = ({ why }) => html`
+  <${Button} kind="primary" icon="plus" why=${why || whyNoPasswords()} doing="Loading the users"
+    onClick=${async () => { addUser((await call('GET', routes.users())).items); }}>Add user<//>`;
+
+export function Users() {
+  const loaded = useLoad(() => call('GET', routes.users()), { on: ['edited'] });
+  const users = loaded.data?.items;
+  if (!users) return html`<${Pending} of=${loaded} what="the users" />`;
+  return html`
+    <${Card}>
+      ${users.length ? html`
+        <${Table} label="Users" rows=${users} keyOf=${(/** @type {Rest.User} */ u) => u.name}
+        columns=${/** @type {Columns<Rest.User>} */ ([
+          { title: 'Name', cell: (u) => html`${u.name} ${isMe(u.name) && html`<${Badge}>you<//>`}` },
+          { title: 'Role', cell: (u) => roles.find(([role]) => role === u.role)?.[1] },
+          { title: 'Changed', cell: (u) => html`<${When} time=${u.changed} />` },
+          { cell: (u) => menuOf(u, users, whyNoPasswords()) },
+        ])} />` : html`
+        <${Empty} icon="access" title="No users yet." actions=${html`<${Command} text="sudo firn passwd" />`}>
+          Until a password is set, everyone on this node’s machine has full access. This command
+          creates the user admin.<//>`}
+    <//>`;
+}

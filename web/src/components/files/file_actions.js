@@ -1,0 +1,132 @@
+// Actions on one file or on all selected files.
+import { html } from 'htm/preact';
+import { count, size, visible } from '../../lib/format.js';
+import { configOf, titleOf } from '../../lib/names.js';
+import { call } from '../../api/client.js';
+import { routes } from '../../api/routes.js';
+import { chooseFiles } from '../../state/blobs.js';
+import { edit } from '../../state/lists.js';
+import { whyNot, whyNotForward } from '../../state/login.js';
+import { complain, go, idOn, say } from '../../state/page.js';
+import { ask, Button, confirmLoss, Field } from '../controls.js';
+import { downloadFile, downloadFiles, plainName, whyIncomplete } from './file_download.js';
+import { sendFiles } from './file_send.js';
+import { shareFile } from './file_share.js';
+
+/** "12 files, 3.40 MiB" @type {(file: Rest.File) => string} */
+export const amountOf = (file) =>
+  `${file.kind === 'folder' && file.files != null ? `${count(file.files, 'file')}, ` : ''}${size(file.size)}`;
+
+/** @param {Rest.File} file */
+async function verifyFile(file) {
+  say(`Reading ${size(file.held_bytes)} from disk…`);
+  const found = await edit(call('POST', routes.blobVerify(file.content ?? file.hash)));
+  if (found.ok) say(`${titleOf(file)} is intact`);
+  else if (found.bad_bytes === 0)
+    say(`${size(found.missing_bytes)} of ${titleOf(file)} are missing; the rest is intact`);
+  else
+    throw Object.assign(new Error(`${size(found.bad_bytes)} of ${titleOf(file)} are damaged on disk.`), {
+      hint: 'The damaged parts are no longer served. They are fetched again from any node that has them.',
+    });
+}
+
+/**
+ * With several files, each tag is the entered name followed by the file name.
+ * @param {Rest.File[]} files
+ */
+export function tagFiles(files) {
+  const isOne = files.length === 1;
+  return ask({
+    title: `Tag ${isOne ? titleOf(files[0]) : count(files.length, 'file')}`, confirm: 'Set tag',
+    body: html`
+      <p>A tag is a name that protects the file from deletion. ${isOne
+        ? 'An existing tag is moved to this file.' : 'Each file is tagged as NAME/FILENAME.'}</p>
+      <${Field} label="Name" name="name" required maxlength="200" />`,
+    async run({ name }) {
+      for (const file of files)
+        await edit(call('PUT', routes.tag(isOne ? name : `${name}/${plainName(file)}`),
+          { hash: file.hash, format: file.format }));
+    },
+  });
+}
+
+/** @param {string} name */
+export const removeTag = (name) => ask({
+  title: 'Remove this tag?', confirm: 'Remove tag',
+  body: html`<p><span class="tag">${visible(name)}</span> is removed; the file stays.</p>`,
+  run: () => edit(call('DELETE', routes.tag(name))),
+});
+
+/** Reloads the files, because a selection may be stale, and drops deleted ones. @param {Rest.File[]} chosen */
+async function readAgain(chosen) {
+  /** @type {Rest.File[]} */
+  const files = [];
+  for (let at = 0; at < chosen.length; at += 100) {
+    const some = chosen.slice(at, at + 100);
+    const { items } = await call('GET', routes.files({ hashes: some.map((it) => it.hash).join() }));
+    files.push(...items.map((now) => ({ ...some.find((it) => it.hash === now.hash), ...now })));
+  }
+  chooseFiles(chosen.filter(({ hash }) => !files.some((it) => it.hash === hash)), false);
+  return files;
+}
+
+/** @param {Rest.File[]} chosen */
+async function deleteFiles(chosen) {
+  const files = await readAgain(chosen);
+  if (!files.length) return;
+  const what = files.length === 1 ? titleOf(files[0]) : count(files.length, 'file');
+  const tags = files.flatMap((file) => file.tags);
+  const answer = await confirmLoss({
+    title: `Delete ${what}?`, confirm: 'Delete',
+    lost: html`
+      <ul class="chosen-list">${files.slice(0, 8).map((file) => html`
+        <li key=${file.hash}>${titleOf(file)} <span class="muted">${amountOf(file)}</span>
+          ${configOf(file) && ` (a revision of the configuration ${visible(configOf(file))})`}
+          ${file.image && ` (a replica of the image ${visible(file.image)})`}
+          ${file.holders?.length === 1 && html` <strong>No other online node has a copy.</strong>`}</li>`)}
+        ${files.length > 8 && html`<li class="muted">and ${files.length - 8} more</li>`}</ul>
+      <p>${size(files.reduce((sum, file) => sum + file.held_bytes, 0))} will be deleted on this node.
+        ${' '}Other nodes keep their copies.
+        ${files.some((file) => file.shared_until) && ' Shared tickets stop working.'}</p>
+      ${tags.length > 0 && html`<p>These tags are also removed:
+        ${tags.slice(0, 8).map((t) => html` <span class="tag">${visible(t)}</span>`)}</p>`}`,
+  });
+  if (!answer) return;
+  // Leave the file's address first, so that the page does not request the deleted file.
+  if (files.some((file) => file.hash === idOn('files'))) go('files');
+  for (const file of files) {
+    await edit(call('DELETE', routes.blob(file.hash, file.tags.length ? { force: 'true' } : {})));
+    chooseFiles([file], false);
+  }
+  say(`${what} ${files.length === 1 ? 'was' : 'were'} deleted`);
+}
+
+/** @typedef {{ label: string, why: string, run: () => void, danger?: boolean }} Action */
+
+/**
+ * The actions on these files, as items of a Menu. Share and Verify apply to the first file.
+ * @param {Rest.File[]} files
+ */
+export function actionsOf(files) {
+  const [first] = files;
+  const incomplete = files.map(whyIncomplete).find(Boolean) ?? '';
+  const cannotWrite = whyNot('blobs:write');
+  /** @type {(label: string, doing: string, why: string, run: () => unknown) => Action} */
+  const action = (label, doing, why, run) => ({
+    label, why, run: () => Promise.resolve().then(run).catch((error) => complain(error, doing)),
+  });
+  return {
+    share: action('Share…', 'Sharing', cannotWrite || incomplete, () => shareFile(first)),
+    send: action('Send to…', 'Sending', cannotWrite || whyNotForward() || incomplete, () => sendFiles(files)),
+    download: action('Download', 'Downloading', incomplete, () => downloadFile(first)),
+    archive: action('Download as an archive', 'Creating the archive', cannotWrite || incomplete,
+      () => downloadFiles(files)),
+    tag: action('Tag…', 'Setting the tag', cannotWrite, () => tagFiles(files)),
+    verify: action('Verify', 'Verifying', cannotWrite, () => verifyFile(first)),
+    remove: { ...action('Delete…', 'Deleting', cannotWrite, () => deleteFiles(files)), danger: true },
+  };
+}
+
+/** @param {{ of: Action, kind?: string, label?: string }} props */
+export const ActionButton = ({ of, kind = 'small', label = of.label }) => html`
+  <${Button} kind=${kind} why=${of.why} onClick=${of.run}>${label}<//>`;

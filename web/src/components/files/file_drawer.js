@@ -1,0 +1,109 @@
+// The details of one file or folder.
+import { html } from 'htm/preact';
+import { exact, onDisk, size, visible } from '../../lib/format.js';
+import { configOf, titleOf } from '../../lib/names.js';
+import { call } from '../../api/client.js';
+import { curl, routes } from '../../api/routes.js';
+import { fileEvents } from '../../state/blobs.js';
+import { useLoad } from '../../state/loading.js';
+import { whyNot } from '../../state/login.js';
+import { node } from '../../state/node.js';
+import { hrefOf, idOn } from '../../state/page.js';
+import { Button, Copied, CopyButton, Fact, Icon } from '../controls.js';
+import { Drawer } from '../drawer.js';
+import { ActionButton, actionsOf, amountOf, removeTag } from './file_actions.js';
+import { downloadName, downloadPath, whyIncomplete } from './file_download.js';
+import { revokeShare, Ticket, ticketFor } from './file_share.js';
+import { nodeName, When } from '../lists.js';
+import { Pending } from '../page.js';
+/** @import { Share } from '../../lib/share.js' */
+
+/** @param {{ file: Rest.File, share: Share }} props */
+const Sharing = ({ file, share }) => html`
+  <section aria-labelledby="share-title">
+    <h3 id="share-title">Share</h3>
+    ${share.expires || share.readers === 'anyone' ? html`<${Ticket} share=${share} />`
+      : html`<p class="muted">A share lets anyone with its ticket download this ${file.kind}.</p>`}
+    ${share.readers !== 'anyone' && html`<div class="action-row">
+      <${ActionButton} of=${actionsOf([file]).share} label=${share.expires ? 'Extend…' : 'Share…'} />
+      ${share.expires && html`<${Button} kind="small" scope="blobs:write"
+        onClick=${() => revokeShare(file.hash, titleOf(file))}>Revoke<//>`}</div>`}
+  </section>`;
+
+/** @param {{ file: Rest.File }} props */
+function Holders({ file }) {
+  const others = file.holders?.filter(({ id }) => id !== node.value?.id);
+  return html`
+    <section aria-labelledby="holders-title">
+      <h3 id="holders-title">Also on</h3>
+      ${others?.length ? html`<ul class="holder-list">${others.map(({ id, name }) => html`
+          <li key=${id}><a href=${hrefOf('nodes', id)}>${visible(name) || nodeName(id)}</a></li>`)}</ul>`
+        : html`<p class="muted">${others ? `No other online node has this ${file.kind}.` : 'Loading…'}</p>`}
+    </section>`;
+}
+
+/** @param {{ file: Rest.File }} props */
+const Tags = ({ file }) => html`
+  <section aria-labelledby="tags-title">
+    <h3 id="tags-title">Tags</h3>
+    <span class="tags">
+      ${file.tags.map((name) => html`
+        <span class="tag" key=${name}><span class="tag-text" title=${visible(name)}>${visible(name)}</span>
+          ${!whyNot('blobs:write') && html`
+            <button type="button" class="tag-remove" aria-label=${`Remove tag ${visible(name)}`}
+              title="Remove this tag" onClick=${() => removeTag(name)}><${Icon} name="close" /></button>`}
+        </span>`)}
+      <${ActionButton} of=${actionsOf([file]).tag} label="Add a tag…" />
+    </span>
+  </section>`;
+
+/** @param {{ file: Rest.File, share: Share | null }} props */
+function FileDetails({ file, share }) {
+  const { send, verify, remove } = actionsOf([file]);
+  return html`
+    <h2 class="named file-name"><${Icon} name=${file.kind} />${titleOf(file)}</h2>
+    <div class="action-row">
+      ${file.kind === 'folder' && html`
+        <${Button} kind="small primary" href=${hrefOf('files', file.hash, 'browse')}>Open<//>`}
+      <${Button} kind="small" why=${whyIncomplete(file)} download=${downloadName(file)}
+        href=${downloadPath(file)}>Download<//>
+      ${[send, ...(file.kind === 'file' ? [verify] : []), remove].map((it) => html`<${ActionButton} of=${it} />`)}
+      <${CopyButton} text=${curl('GET', downloadPath(file), { output: downloadName(file) })}
+        what="Curl command" label="curl" />
+    </div>
+    <dl class="facts tight">
+      <${Fact} name="Hash"><${Copied} text=${file.hash} what="Hash" /><//>
+      <${Fact} name="Size"><span title=${exact(file.size)}>${amountOf(file)}${onDisk(file.held_bytes, file.allocated_bytes)}</span>
+        ${file.state !== 'complete' && html` <span class="muted">${size(file.held_bytes)} on this node</span>`}<//>
+      <${Fact} name="Added"><${When} time=${file.added} /><//>
+      ${configOf(file) && html`<${Fact} name="Configuration">
+        <a href=${hrefOf('configurations', configOf(file))}>${visible(configOf(file))}</a><//>`}
+      ${file.image && html`<${Fact} name="Image">
+        <a href=${hrefOf('images', ...file.image.split(':'))}>${visible(file.image)}</a><//>`}
+      ${file.part_of && html`<${Fact} name="Part of">
+        <a href=${hrefOf('files', file.part_of.hash)}>${titleOf(file.part_of)}</a><//>`}
+      ${file.cached && html`<${Fact} name="Cached">Evicted when space is needed<//>`}
+    </dl>
+    <${Tags} file=${file} />
+    <${Holders} file=${file} />
+    ${share && html`<${Sharing} file=${file} share=${share} />`}`;
+}
+
+/** @param {{ hash: string }} props */
+export function FileDrawer({ hash }) {
+  const loaded = useLoad(async () => {
+    const file = await call('GET', routes.file(hash));
+    const hasTicket = file.state === 'complete' && hash === idOn('files'); // or it is being deleted
+    return { file, share: hasTicket ? await ticketFor(file).catch(() => null) : null };
+  }, { on: fileEvents });
+  // The members may take seconds to respond, so the holders are loaded separately.
+  const isFound = Boolean(loaded.data);
+  const holders = useLoad(async () => (isFound ? call('GET', routes.file(hash, { holders: 'true' })) : null),
+    { on: ['edited'], everyMs: 15_000, keys: [isFound] }).data?.holders;
+  return html`
+    <${Drawer} label="Selected file" closeHref=${hrefOf('files')}>
+      ${loaded.data && !loaded.problem
+        ? html`<${FileDetails} file=${{ ...loaded.data.file, holders }} share=${loaded.data.share} />`
+        : html`<${Pending} of=${loaded} what="the file" />`}
+    <//>`;
+}

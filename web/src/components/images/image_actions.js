@@ -1,0 +1,206 @@
+// The dialogs that change an image: placement, channels, prefetching and deletion.
+import { useState } from 'preact/hooks';
+import { html } from 'htm/preact';
+import { count, visible } from '../../lib/format.js';
+import { fewerReplicas, nodeName, refOf, someOf } from '../../lib/images.js';
+import { call } from '../../api/client.js';
+import { routes } from '../../api/routes.js';
+import { changeImages, inTurn } from '../../state/images.js';
+import { useLoad } from '../../state/loading.js';
+import { go, say } from '../../state/page.js';
+import { ask, confirmLoss, Field, withText } from '../controls.js';
+import { word } from './image_add.js';
+import { Pending } from '../page.js';
+
+// ---- placement --------------------------------------------------------------
+
+const day = 86_400; // seconds
+
+/** @type {(labels: Record<string, string> | null) => string[]} */
+export const pairsOf = (labels) => Object.entries(labels ?? {}).map((pair) => visible(pair.join('=')));
+
+/** @type {Record<string, [string, string]>} the title and the effect of each kind of policy */
+const policies = {
+  count: ['A number of replicas', 'The cluster chooses the nodes, and replaces a replica whose node stays offline. Surplus replicas become cached files.'],
+  all: ['All nodes', 'Every node keeps a replica, including nodes that join later.'],
+  auto: ['By usage (auto)', 'Each node keeps the versions that its VMs use, and fetches newer ones in advance. This applies to all versions.'],
+  none: ['No policy', 'Existing replicas stay, but lost ones are not replaced. Placement by usage ends for all versions.'],
+};
+
+/** @param {{ of: Rest.Placement }} props */
+function PlacementForm({ of }) {
+  const first = typeof of.replicas === 'string' ? of.replicas : 'count';
+  const [kind, setKind] = useState(first);
+  const labels = [...new Set(of.items.flatMap((it) => pairsOf(it.labels)))].sort();
+  const number = { type: 'number', required: true, min: 1, max: 1000 };
+  const options = Object.entries(policies).map(([value, [title]]) => [value, title])
+    .filter(([value]) => value !== 'auto' || of.auto !== undefined); // released nodes lack it
+  return html`
+    <${Field} label="Placement" name="kind" options=${options} defaultValue=${first}
+      onChange=${withText(setKind)} hint=${policies[kind][1]} />
+    ${kind === 'count' && html`<${Field} label="Number of replicas" name="count" ...${number}
+      defaultValue=${Number(of.replicas) || Math.min(3, of.items.length || 1)} />`}
+    ${kind === 'auto' && html`<div class="image-fields">
+      <${Field} label="Minimum replicas" name="count" ...${number} defaultValue=${of.auto?.minimum ?? 2} />
+      <${Field} label="Days to keep after use" name="days" ...${number} min="0" max="366" step="any"
+        defaultValue=${`${(of.auto?.unused_after_s ?? 7 * day) / day}`} /></div>`}
+    ${kind !== 'none' && html`
+      <${Field} label="Only on nodes with these labels (optional)" name="where" placeholder="site=berlin, disk=ssd"
+        defaultValue=${pairsOf(of.where).join(', ')} hint=${labels.length > 0 && `The nodes have ${someOf(labels, 6)}.`} />`}
+    ${(kind === 'count' || kind === 'auto') && html`
+      <${Field} label="Spread across the values of a label (optional)" name="spread" placeholder="rack"
+        defaultValue=${of.spread ?? ''} />`}`;
+}
+
+/** @type {(im: Rest.Image, of: Rest.Placement) => Promise<unknown>} */
+export const changePlacement = (im, of) => ask({
+  title: `Placement of ${refOf(im)}`, confirm: 'Save', body: html`<${PlacementForm} of=${of} />`,
+  run({ kind, count: number, days, where, spread }) {
+    const path = routes.placement(im.name, im.version);
+    if (kind === 'none') return changeImages(call('DELETE', of.auto ? `${path}?auto=true` : path));
+    const pairs = where.split(',').filter((it) => it.trim()).map((it) => {
+      const pair = /^\s*([^=]*[^=\s])\s*=\s*(.*?)\s*$/.exec(it);
+      if (!pair) throw new Error('A label must have the form KEY=VALUE, such as site=berlin.');
+      return pair.slice(1);
+    });
+    return changeImages(call('PUT', path, {
+      replicas: kind === 'count' ? Number(number) : kind,
+      where: Object.fromEntries(pairs), spread: spread?.trim() || null,
+      ...kind === 'auto' && { minimum: Number(number), unused_after_s: Math.round(Number(days) * day) },
+    }));
+  },
+});
+
+/** @param {Rest.Image} im */
+export async function prefetch(im) {
+  const others = (await call('GET', routes.nodes())).items.filter((it) => !it.self && it.connected);
+  await ask({
+    title: `Prefetch ${refOf(im)}`, confirm: others.length ? 'Prefetch' : undefined,
+    body: others.length ? html`<${Field} label="Node" name="node"
+      options=${[['', 'All other online nodes'], ...others.map(({ id, name }) => [id, nodeName({ node: id, name })])]}
+      hint="A node caches the image, and evicts it when it needs the space." />` : html`<p>No other node is online.</p>`,
+    async run({ node }) {
+      const ids = node ? [node] : others.map(({ id }) => id);
+      for (const id of ids) await call('POST', routes.transfersOf(id), { hash: im.hash, keep: 'cache', priority: 'low' });
+      say(`Prefetching ${refOf(im)} on ${count(ids.length, 'node')}`);
+    },
+  });
+}
+
+// ---- channels ---------------------------------------------------------------
+
+const vmsStay = 'Running VMs keep their disks.';
+
+/** @type {(name: string, channel: string, version: string) => Promise<void>} */
+async function setChannel(name, channel, version) {
+  await changeImages(call('PUT', routes.image(name, channel), { version }));
+  say(`${name}:${channel} now points to ${version}`);
+}
+
+/** @type {(im: Rest.Image, current?: Rest.Image) => unknown} */
+const replicaWarning = (im, current) => fewerReplicas(im, current) &&
+  html`<p class="note warn" role="status">${fewerReplicas(im, current)}</p>`;
+
+/** @param {{ im: Rest.Image, versions: Rest.Image[] }} props */
+function PromoteForm({ im, versions }) {
+  const [channel, setName] = useState('stable');
+  const others = versions.filter((it) => it !== im).flatMap((it) => it.channels.map((name) => [name, it.version]));
+  return html`<p>A channel is a name for one version. Promoting creates the channel, or moves it to ${im.version}. ${vmsStay}</p>
+    <${Field} label="Channel" name="channel" ...${word} list="channels" value=${channel} onInput=${withText(setName)}
+      hint=${others.map((it) => `${it.join(' points to ')}.`).join(' ')} />
+    <datalist id="channels">${others.map(([name]) => html`<option value=${name} />`)}</datalist>
+    ${replicaWarning(im, versions.find((it) => it.channels.includes(channel)))}`;
+}
+
+/** @type {(im: Rest.Image, versions: Rest.Image[]) => Promise<unknown>} */
+export function promote(im, versions) {
+  return ask({
+    title: `Promote ${refOf(im)}`, confirm: 'Promote',
+    body: html`<${PromoteForm} im=${im} versions=${versions} />`,
+    run({ channel }) {
+      if (channel === 'latest' || versions.some((it) => it.version === channel))
+        throw new Error(`“${channel}” names a version. Choose another name for the channel.`);
+      return setChannel(im.name, channel, im.version);
+    },
+  });
+}
+
+/** @param {{ im: Rest.Image, lower: Rest.Image[] }} props */
+function RollBackForm({ im, lower }) {
+  const names = [...new Set(lower.map((it) => it.version))].reverse();
+  const [version, setVersion] = useState(names[0]);
+  return html`<p>The channel points to ${im.version}. ${vmsStay}</p>
+    <${Field} label="Earlier version" name="version" options=${names.map((it) => [it])}
+      value=${version} onChange=${withText(setVersion)} />
+    ${replicaWarning(lower.find((it) => it.version === version) ?? im, im)}`;
+}
+
+/** `lower` are the versions below the channel's. @type {(im: Rest.Image, channel: string, lower: Rest.Image[]) => Promise<unknown>} */
+export const rollBack = (im, channel, lower) => ask({
+  title: `Roll back ${im.name}:${channel}`, confirm: 'Roll back',
+  body: html`<${RollBackForm} im=${im} lower=${lower} />`,
+  run: ({ version }) => setChannel(im.name, channel, version),
+});
+
+/** @type {(im: Rest.Image, channel: string) => Promise<unknown>} */
+export const deleteChannel = (im, channel) => confirmLoss({
+  title: `Delete the channel ${channel}?`, confirm: 'Delete',
+  lost: `Commands that name ${im.name}:${channel} will fail on all nodes. Version ${im.version} stays.`,
+  run: () => changeImages(call('DELETE', routes.image(im.name, channel))),
+});
+
+// ---- deleting ---------------------------------------------------------------
+
+/** Deletes one version, or all `versions` of an image. @type {(doomed: Rest.Image[], versions: Rest.Image[]) => Promise<void>} */
+export async function deleteVersions(doomed, versions) {
+  const [first] = doomed;
+  const isOne = doomed.length === 1;
+  const title = isOne ? refOf(first) : first.name;
+  const hash = isOne && first.conflict ? first.hash : null;
+  // Only a single version has `readers`, which released nodes report too.
+  const { readers = [] } = isOne ? await call('GET', routes.image(first.name, first.version)) : {};
+  const users = new Set([...readers.filter((it) => it.hash === first.hash),
+    ...doomed.flatMap((im) => im.in_use ?? [])].map(nodeName));
+  const channels = hash ? [] : doomed.flatMap((im) => im.channels);
+  await confirmLoss({
+    title: `Delete ${title}?`, confirm: 'Delete',
+    lost: html`<p>${hash ? 'This content of the version is' : isOne ? 'The version is' : `All ${doomed.length} versions are`} deleted
+        on all nodes${channels.length > 0 && `, together with the channel${channels.length > 1 ? 's' : ''} ${channels.join(', ')}`}.
+        ${' '}The replicas become cached files, which the nodes evict when they need the space.</p>
+      ${users.size > 0 && html`<p><strong>${title} may be in use.</strong> A VM or another program read it in
+        the last day on ${someOf([...users], 8)}. The disk stays readable until a day after the latest read.</p>`}`,
+    async run() {
+      await changeImages(inTurn(async () => {
+        for (const version of new Set(doomed.map((im) => im.version)))
+          await call('DELETE', routes.image(first.name, version, { hash }));
+      }));
+      go('images', doomed.length < versions.length ? first.name : '');
+      say(`${title} was deleted`);
+    },
+  });
+}
+
+/** @param {{ name: string }} props */
+function KeepForm({ name }) {
+  const [last, setLast] = useState('3');
+  const plan = useLoad(() => call('DELETE', routes.oldImages(name,
+    { keep_last: Math.max(1, Math.min(1000, parseInt(last, 10) || 1)), dry_run: 'true' })), { keys: [last] });
+  const doomed = plan.data?.items.filter((it) => it.deleted).map((it) => it.version);
+  const silent = plan.data?.unreported.map(nodeName) ?? [];
+  return html`
+    <${Field} label="Highest versions to keep" name="last" type="number" min="1" max="1000" required value=${last}
+      onInput=${withText(setLast)} hint="Versions that have a channel or are in use are also kept. The rule is applied once." />
+    <div role="status">${!doomed ? html`<${Pending} of=${plan} what="the old versions" />`
+      : doomed.length ? html`<strong>Deleted on all nodes:</strong> ${someOf(doomed, 20)}` : 'No version would be deleted.'}</div>
+    ${silent.length > 0 && html`<p>The use of images on ${someOf(silent)} is unknown, so a VM there may need a deleted version.</p>`}`;
+}
+
+/** @param {string} name */
+export const keepVersions = (name) => ask({
+  title: `Delete old versions of ${name}`, confirm: 'Delete', danger: true, body: html`<${KeepForm} name=${name} />`,
+  async run({ last }) {
+    const { items } = await changeImages(inTurn(() => call('DELETE', routes.oldImages(name, { keep_last: last }))));
+    go('images', name);
+    say(`Deleted ${count(items.filter((it) => it.deleted).length, 'version')} of ${name}`);
+  },
+});

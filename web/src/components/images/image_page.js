@@ -1,0 +1,167 @@
+// The page of one image: its versions and channels, and the replicas and use of the chosen version.
+import { useEffect, useState } from 'preact/hooks';
+import { html } from 'htm/preact';
+import { ago, onDisk, size, visible } from '../../lib/format.js';
+import { descriptionOf, latestOf, missingOf, nodeName, refOf, someOf } from '../../lib/images.js';
+import { call } from '../../api/client.js';
+import { routes } from '../../api/routes.js';
+import { imageChanges, inTurn } from '../../state/images.js';
+import { useLoad } from '../../state/loading.js';
+import { whyNotForward } from '../../state/login.js';
+import { now } from '../../state/node.js';
+import { complain, hrefOf, route } from '../../state/page.js';
+import { Badge, Button, Command, Copied, copy, Fact, Menu } from '../controls.js';
+import { addImage, Additions, readVersions, useAdditions } from './image_add.js';
+import { deleteChannel, deleteVersions, keepVersions, pairsOf, prefetch, promote, rollBack } from './image_actions.js';
+import { Rollout } from './image_rollout.js';
+import { Card, Empty, Page, Pending, Table } from '../page.js';
+
+/** @typedef {{ title?: string, className?: string, cell: (im: Rest.Image) => unknown }} Column */
+
+const scope = 'images:write';
+
+/** The replicas that are present and wanted. A released node does not list them. @param {Rest.Image} im */
+export function replicaBadge(im) {
+  if (!im.replicas) return 'unknown';
+  const { wanted, online, fetching } = im.replicas;
+  const missing = missingOf(im);
+  return html`<${Badge} tone=${missing ? 'bad' : fetching ? 'busy' : wanted ? 'good' : ''}>${[
+    wanted == null ? `${online}` : online > wanted ? `${online} (${wanted} wanted)` : `${online} of ${wanted}`,
+    fetching && `${fetching} fetching`, missing && `${missing} missing`].filter(Boolean).join(', ')}<//>`;
+}
+
+/** @param {Rest.Image[]} versions */
+export const usersText = (versions) =>
+  someOf([...new Set(versions.flatMap((im) => im.in_use ?? []).map(nodeName))], 2) ||
+  (versions[0].in_use ? '–' : 'unknown');
+
+/** useLoad() that also reloads after events and this browser's changes, and every second during a rollout.
+ * @type {<Data extends { versions: Rest.Image[] }>(read: () => Promise<Data>, key: string) => ReturnType<typeof useLoad<Data>>} */
+export function useImages(read, key) {
+  const loaded = useLoad(() => inTurn(read), { on: ['image', 'channel', 'replicas', 'member'] });
+  useEffect(() => {
+    loaded.reload();
+  }, [imageChanges.value, key]);
+  useEffect(() => {
+    const timer = loaded.data?.versions.some((im) => im.replicas?.fetching) ? setTimeout(loaded.reload, 1000) : 0;
+    return () => clearTimeout(timer);
+  }, [loaded.data]);
+  return loaded;
+}
+
+/** @param {{ versions: Rest.Image[], shown: Rest.Image }} props */
+function Versions({ versions, shown }) {
+  const [showsAll, setShowsAll] = useState(false);
+  const latest = latestOf(versions);
+  /** @type {(work: Promise<unknown>) => unknown} */
+  const attempt = (work) => work.catch((error) => complain(error, 'Loading'));
+  /** @type {Column[]} */
+  const columns = [
+    { title: 'Version', cell: (im) => html`<span class="image-tags">
+      <a href=${hrefOf('images', im.name, im.version)} aria-current=${im === shown ? 'true' : undefined}>${im.version}</a>
+      ${[...im === latest ? ['latest'] : [], ...im.channels].map((name) => html` <span class="tag">${name}</span>`)}
+      ${im.conflict && html` <${Badge} tone="bad">conflict<//>`}</span>` },
+    { title: 'Size', cell: (im) => size(im.size) },
+    { title: 'Replicas', cell: replicaBadge },
+    { title: 'In use on', cell: (im) => usersText([im]) },
+    { title: 'Added', className: 'extra', cell: (im) => ago(im.added, now.value).replace(/^(\d+ \w+) \d+ \w+/, '$1') },
+    { cell: (im) => html`
+      <${Button} kind="small" scope=${scope} aria-label=${`Promote ${im.version}`} onClick=${() => promote(im, versions)}>Promote<//>
+      <${Menu} label=${`More for ${refOf(im)}`} items=${[
+        { label: 'Prefetch…', scope: 'blobs:write', why: whyNotForward(), run: () => attempt(prefetch(im)) },
+        { label: 'Copy the address of the disk',
+          run: () => copy(new URL(routes.imageDisk(im.name, im.version, im.hash), location.href).href, 'Address') },
+        { label: 'Delete…', scope, danger: true, run: () => attempt(deleteVersions([im], versions)) },
+      ]} />` },
+  ];
+  // A long list is shortened, so that the rollout below it stays in view.
+  const all = [...versions].reverse();
+  const few = all.filter((im, i) => all.length < 7 || i < 4 || im === shown || im.channels.length || im.conflict);
+  return html`
+    <${Card} title="Versions" className="image-versions" actions=${html`
+      <${Button} kind="small" scope=${scope} why=${shown.in_use ? '' : 'This node runs an older version.'}
+        onClick=${() => keepVersions(shown.name)}>Delete old versions<//>
+      <${Menu} label=${`More for ${shown.name}`} items=${[
+        { label: 'Delete all versions…', scope, danger: true, run: () => attempt(deleteVersions(versions, versions)) }]} />`}>
+      <${Table} label="Versions" columns=${columns} rows=${showsAll ? all : few}
+        keyOf=${(/** @type {Rest.Image} */ im) => im.version + im.hash} />
+      ${few.length < all.length && html`<button type="button" class="link-button" onClick=${() => setShowsAll(!showsAll)}>
+        ${showsAll ? 'Show fewer versions' : `Show all ${all.length} versions`}</button>`}
+      ${all.some((im) => im.conflict) && html`<p class="problem">Two nodes added the same version with different
+        content. The version refers to the content that was added first. Delete one of the two.</p>`}
+    <//>`;
+}
+
+/** @param {{ versions: Rest.Image[] }} props */
+function Channels({ versions }) {
+  const channels = new Map(versions.flatMap((im) => im.channels.map((name) => [name, im])));
+  return html`
+    <${Card} title="Channels">
+      ${[...channels.keys()].sort().map((channel) => {
+        const im = /** @type {Rest.Image} */ (channels.get(channel));
+        const lower = versions.slice(0, versions.findIndex((it) => it.version === im.version));
+        return html`
+          <div class="image-channel" key=${channel}>
+            <span class="spring wrap"><strong>${channel}</strong> → ${im.version}</span>
+            <${Button} kind="small" scope=${scope} why=${lower.length ? '' : 'No earlier version exists.'}
+              aria-label=${`Roll back ${channel}`} onClick=${() => rollBack(im, channel, lower)}>Roll back<//>
+            <${Button} kind="bare" icon="trash" scope=${scope} aria-label=${`Delete the channel ${channel}`}
+              onClick=${() => deleteChannel(im, channel)} /></div>`;
+      })}
+      <p class="muted">A channel is a name for one version, such as “stable”. Promote a version to create or move one.</p>
+    <//>`;
+}
+
+/** @param {{ im: Rest.Image }} props */
+const Boot = ({ im }) => html`
+  <${Card} title=${`Boot ${refOf(im)}`}>${im.archive
+    ? html`<p class="problem">A VM cannot start from this ${visible(im.archive)} archive. Unpack the file, and add it as a new version.</p>`
+    : html`<p class="muted">Run this on any node. The VM starts before the download is complete.</p>
+      <${Command} text=${im.format === 'iso' ? `qemu-system-x86_64 -m 2G -cdrom "$(firn images url ${refOf(im)})"`
+        : `firn images overlay ${refOf(im)} vm.qcow2 &&\nqemu-system-x86_64 -m 2G -drive file=vm.qcow2,format=qcow2,if=virtio,rerror=stop,werror=stop`} />`}
+    <details class="image-details"><summary>Details of this version</summary><dl class="facts">
+      ${Object.entries({
+        Size: size(im.size) + onDisk(im.size, im.allocated_size), Format: im.format,
+        System: [im.os, im.arch].join(' ').trim(), Labels: pairsOf(im.labels ?? null).join(', '),
+        'Imported from': im.origin?.url, Checksum: im.origin?.checksum,
+      }).map(([name, text]) => text && html`<${Fact} name=${name}>${visible(text)}<//>`)}
+      <${Fact} name="Hash"><${Copied} text=${im.hash} what="Hash" /><//>
+    </dl></details>
+  <//>`;
+
+/** @param {{ im: Rest.Image }} props */
+const Users = ({ im }) => html`
+  <${Card} title="In use on">${im.in_use?.length ? html`
+    <ul class="image-users">${im.in_use.map((it) => html`<li key=${it.node}>
+      <a href=${hrefOf('nodes', it.node)}>${nodeName(it)}</a> <span class="muted">${it.open ? 'open now' : 'read in the last day'}</span></li>`)}</ul>`
+    : html`<p class="muted">${im.in_use ? `No VM has used ${refOf(im)} in the last day.`
+      : 'This node runs an older version, which does not track the use of images.'}</p>`}
+  <//>`;
+
+/** @param {{ name: string, word?: string }} props */
+export function ImagePage({ name, word = '' }) {
+  const loaded = useImages(async () => {
+    const versions = await readVersions(name);
+    const [, asked = 'latest'] = route.value.parts; // `word` is that of the first render
+    const found = versions.find((it) => it.version === asked || it.channels.includes(asked));
+    const im = found ?? latestOf(versions);
+    return { versions, im, absent: !found && asked !== 'latest' && asked,
+      placement: im && await call('GET', routes.placement(name, im.version)) };
+  }, word);
+  const { versions = [], im, absent, placement } = loaded.data ?? {};
+  const additions = useAdditions(versions, name);
+  return html`
+    <${Page} title=${visible(name)} back=${{ href: hrefOf('images'), title: 'Images' }} about=${descriptionOf(im, versions)} actions=${html`
+      <${Button} kind="primary" icon="plus" scope=${scope} onClick=${() => addImage(name)}>Add version<//>`}>
+      <${Additions} list=${additions} />
+      ${(!loaded.data || loaded.problem) && html`<${Pending} of=${loaded} what="the image" />`}
+      ${im && absent === word && !additions.length && html`<p>${name} has no version “${visible(word)}”. The latest one is shown.</p>`}
+      ${im && placement ? html`
+        <div class="image-cards">
+          <${Versions} versions=${versions} shown=${im} /><${Channels} versions=${versions} />
+          <${Rollout} im=${im} of=${placement} />
+          <${Boot} im=${im} /><${Users} im=${im} />
+        </div>` : loaded.data && !additions.length && html`
+        <${Card}><${Empty} icon="images" title="No image has this name.">It may have been deleted.<//><//>`}
+    <//>`;
+}

@@ -1,0 +1,139 @@
+// The details of one node: its metadata, its drain, the diagnostic tools, and its connection.
+import { useEffect, useState } from 'preact/hooks';
+import { html } from 'htm/preact';
+import { duration, milliseconds, rate, size } from '../../lib/format.js';
+import { advice } from '../../lib/health.js';
+import { addressOf, machine } from '../../lib/machine.js';
+import { asProblem, call } from '../../api/client.js';
+import { routes } from '../../api/routes.js';
+import { whyNotForward } from '../../state/login.js';
+import { machines } from '../../state/nodes.js';
+import { drainPoll, rowOf } from '../../state/node_rows.js';
+import { go, hrefOf, units } from '../../state/page.js';
+import { peers, shownPeer, watchPeer, withNames } from '../../state/peers.js';
+import { graph, picture } from '../../state/topology.js';
+import { Advice, Button, Copied, Fact, FormErrorText } from '../controls.js';
+import { Drawer } from '../drawer.js';
+import { NodeLinks } from '../links_table.js';
+import { DrainProgress, memberActions } from './nodes_drain.js';
+import { Disk, Labels, NodeState } from './nodes_table.js';
+import { peerActions, PeerCharts, PeerFacts } from '../peer.js';
+/** @import { FormError, MenuItem } from '../controls.js' */
+/** @import { NodeRow } from '../../state/node_rows.js' */
+
+// ---- diagnostics ------------------------------------------------------------
+
+/** @type {(row: NodeRow) => Promise<string>} */
+async function testConnection({ id, name, peer }) {
+  // Another node may run a released version, which can only ping a linked peer.
+  const r = machine && peer?.state === 'connected'
+    ? await call('POST', routes.peerPing(id), { count: 4 })
+      .then((ping) => ({ ...ping, rtt_ms: ping.rtt_ms.mean, path: peer.path }))
+    : await call('POST', routes.connectTest(), { peer: id });
+  if (r.received) return `${r.received} of ${r.sent} replies in ${milliseconds(r.rtt_ms)}, ${
+    r.path?.kind === 'relay' ? 'through a relay' : r.path?.kind === 'https' ? 'through HTTPS' : 'on a direct path'}.`;
+  throw Object.assign(asProblem(new Error(`${name} is not reachable.`)), {
+    hint: peer && advice({ ...peer, state: 'failed', last_error: r.error }), details: withNames(r.error),
+  });
+}
+
+/** @type {(row: NodeRow) => Promise<string>} */
+async function testBandwidth({ id }) {
+  const r = await call('POST', routes.bandwidth(), { peer: id });
+  const inBits = units.value === 'bits';
+  return `${rate(r.download_bytes_per_s, inBits)} download, ${rate(r.upload_bytes_per_s, inBits)} upload.`;
+}
+
+/** Why requests cannot be forwarded to a node. @type {(row: NodeRow) => string} */
+const whyNotMember = ({ name, state, isMember, peer }) => (!isMember && !peer?.member
+  ? `${name} is not a member of this cluster.` : /offline|failed|banned/.test(state) ? `${name} is offline.` : '');
+
+/** @param {{ row: NodeRow }} props */
+function Diagnostics({ row }) {
+  const [{ text, error, isBusy }, setResult] =
+    useState(/** @type {{ text?: string, error?: FormError, isBusy?: boolean }} */ ({}));
+  /** @type {(label: string, running: string, test: (row: NodeRow) => Promise<string>, why?: string) => unknown} */
+  const button = (label, running, test, why) => html`
+    <${Button} kind="small" scope="node:write" why=${why || (row.isOwn
+      ? 'Select another node to test its connection to this one.' : !row.peer && `No address of ${row.name} is known.`)}
+      onClick=${async () => {
+        if (isBusy) return;
+        setResult({ text: running, isBusy: true });
+        setResult(await test(row).then((it) => ({ text: it }), (it) => ({ error: asProblem(it) })));
+      }}>${label}</${Button}>`;
+  return html`
+    <section aria-label="Diagnostics"><h3>Diagnostics</h3>
+      <div class="action-row">
+        ${button('Test connection', 'Testing the connection…', testConnection)}
+        ${button('Test bandwidth', 'Measuring for about eight seconds…', testBandwidth, row.isOwn ? '' : whyNotMember(row))}
+        <${Button} kind="small" icon="download" scope="node:read" download=${`firn-${row.name}.json`}
+          href=${row.isOwn ? routes.diag() : routes.diagOf(row.id)}
+          why=${!row.isOwn && (whyNotMember(row) || whyNotForward())}>Diagnostic report</${Button}>
+        ${row.isMember && html`<${Button} kind="small" icon="logs" href=${hrefOf('logs', 'of', row.id)}
+          why=${!row.isOwn && whyNotForward()}>Log</${Button}>`}
+      </div>
+      <p role="status" class=${text ? 'note' : 'offscreen'}>${text}</p>
+      <${FormErrorText} error=${error} />
+    </section>`;
+}
+
+// ---- the drawer -------------------------------------------------------------
+
+/** The keys keep the focus on a button whose label changes. @param {MenuItem[]} items */
+const buttons = (items) => items.map(({ label, run, scope, why }, i) => html`
+  <${Button} key=${i} kind="small" scope=${scope} why=${why} onClick=${run}>${label}</${Button}>`);
+
+/** @param {{ row: NodeRow }} props */
+function Details({ row }) {
+  const { id, name, drawn, isOwn, isMember } = row;
+  const isPeer = Boolean(row.peer);
+  useEffect(() => (isPeer ? watchPeer() : undefined), [isPeer]);
+  useEffect(drainPoll.changed, []);
+  const p = isPeer && shownPeer.value?.id === id ? shownPeer.value : null;
+  const of = graph.nodes.get(id);
+  const remedy = row.peer && (!isMember || /offline|banned/.test(row.state)) && advice(row.peer);
+  const isServing = machines.value?.some((m) => m.self && m.id === id);
+  return html`
+    <div><h2 class="file-name">${name}</h2><${NodeState} row=${row} /></div>
+    ${remedy && html`<div class="problem"><p>${remedy.replace(/^The node/, () => name)}</p>
+      <${Advice} of=${{ details: withNames(row.peer?.last_error) }} /></div>`}
+    <${DrainProgress} row=${row} />
+    <div class="action-row">
+      ${isOwn ? html`<${Button} kind="small" href=${hrefOf('node')}>More about this node</${Button}>`
+        : isMember && html`<${Button} kind="small" href=${addressOf(isServing ? '' : id, '#/')}
+          why=${whyNotMember(row) || whyNotForward()}>Open its dashboard</${Button}>`}
+      ${buttons(isMember ? memberActions(row) : row.peer ? peerActions(row.peer) : [])}
+    </div>
+    <dl class="facts node-facts">
+      <${Fact} name="Address">${row.address || '–'}</${Fact}>
+      <${Fact} name="Version">${row.version || '–'}</${Fact}>
+      <${Fact} name="Role">${row.role || '–'}</${Fact}>
+      <${Fact} name="Labels"><${Labels} row=${row} /></${Fact}>
+      <${Fact} name="Disk"><${Disk} row=${row} /></${Fact}>
+      ${drawn?.bytes != null && html`<${Fact} name="Stored">${size(drawn.bytes)}</${Fact}>`}
+      ${drawn?.uptime_s != null && drawn.state !== 'lost' && html`
+        <${Fact} name="Uptime">${duration(drawn.uptime_s)}</${Fact}>`}
+    </dl>
+    <${Diagnostics} row=${row} />
+    ${p && html`<${PeerCharts} p=${p} />`}
+    ${of && of.links.length > 0 && html`
+      <section><h3>Links</h3><${NodeLinks} node=${of} at=${picture.value}
+        onSelect=${(/** @type {{ id: string }} */ it) => go('nodes', it.id)} /></section>`}
+    <details><summary>Technical details</summary>
+      <div class="details">
+        <${Copied} text=${id} what="Node id" />
+        ${p && html`<${PeerFacts} p=${p} />`}
+        ${isMember && row.peer && html`<div class="action-row">${buttons(peerActions(row.peer))}</div>`}
+      </div>
+    </details>`;
+}
+
+/** @param {{ id: string }} props */
+export function NodeDrawer({ id }) {
+  const row = rowOf(id);
+  return html`
+    <${Drawer} label="Selected node" closeHref=${hrefOf('nodes')}>
+      <div class="details" data-id=${id}>${row ? html`<${Details} key=${id} row=${row} />`
+        : html`<p class="muted">${peers.value && machines.value ? 'No node with this id is known.' : 'Loading…'}</p>`}</div>
+    </${Drawer}>`;
+}

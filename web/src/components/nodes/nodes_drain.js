@@ -1,0 +1,184 @@
+// Taking a node out of the cluster: drain, remove and leave.
+import { html } from 'htm/preact';
+import { count, percent, size, visible } from '../../lib/format.js';
+import { call } from '../../api/client.js';
+import { routes } from '../../api/routes.js';
+import { hasMemberList, machines } from '../../state/nodes.js';
+import { node } from '../../state/node.js';
+import { departing, drainPoll } from '../../state/node_rows.js';
+import { complain, go, idOn, say } from '../../state/page.js';
+import { ask, Bar, confirmLoss } from '../controls.js';
+import { Check, reloadCluster } from './nodes_join.js';
+/** @import { MenuItem } from '../controls.js' */
+/** @import { NodeRow } from '../../state/node_rows.js' */
+
+const mostListed = 8;
+
+/** @type {(drain: Rest.Drain) => string} */
+export const leftToCopy = (drain) => `${count(drain.remaining, 'image')} (${size(drain.remaining_bytes)})`;
+
+/**
+ * `all` is the number of images, of which the node lists at most a thousand.
+ * @param {{ items: Rest.Drain['items'], all: number, remark: (item: Rest.Drain['items'][0]) => string | false }} props
+ */
+const ImageList = ({ items, all, remark }) => html`
+  <ul class="loss-list">
+    ${items.slice(0, mostListed).map((it) => html`
+      <li><strong>${it.name}:${it.version}</strong> (${size(it.size)})${remark(it) && `: ${visible(`${remark(it)}`)}`}</li>`)}
+    ${all > mostListed && html`<li>and ${all - mostListed} more</li>`}
+  </ul>`;
+
+/** @param {{ drain: Rest.Drain }} props */
+const Remaining = ({ drain }) => html`
+  <${ImageList} items=${drain.items} all=${drain.remaining} remark=${
+    (/** @type {Rest.Drain['items'][0]} */ it) => it.state !== 'copying' && it.reason} />`;
+
+// ---- drain ------------------------------------------------------------------
+
+/** @param {{ row: NodeRow }} props */
+export function DrainProgress({ row: { name, drain } }) {
+  if (!drain || drain.state === 'none') return null;
+  const { state, images, remaining } = drain;
+  return html`
+    <section class=${`drain-progress ${state}`} aria-label="Drain">
+      <p role="status">${state === 'done' ? `${name} is drained, and can be removed without losing an image.`
+        : state === 'blocked' ? 'The drain cannot finish. It resumes when you start or add a node, free space, or lower the number of replicas.'
+          : `Draining: ${leftToCopy(drain)} left to copy.`}</p>
+      <${Bar} label="Images that other nodes have"
+        percent=${state === 'done' ? 100 : percent(Math.max(0, images - remaining), images || 1)} />
+      ${remaining > 0 && html`<${Remaining} drain=${drain} />`}
+    </section>`;
+}
+
+/** @type {(method: string, id: string) => Promise<void>} */
+async function changeDrain(method, id) {
+  await call(method, routes.memberDrain(id));
+  await reloadCluster();
+  drainPoll.changed();
+}
+
+/** @param {NodeRow} row */
+async function startDrain({ id, name }) {
+  const drain = await call('GET', routes.memberDrain(id));
+  const answer = await ask({
+    title: `Drain ${name}?`, confirm: 'Drain', run: () => changeDrain('PUT', id),
+    body: html`
+      <p>${name} takes no more replicas of images. Nothing is deleted, and you can end the drain at any time.</p>
+      ${drain.remaining ? html`<p>Other nodes will copy ${leftToCopy(drain)}:</p><${Remaining} drain=${drain} />`
+        : html`<p>No image has to be copied.</p>`}`,
+  });
+  if (answer) go('nodes', id);
+}
+
+/** @param {NodeRow} row */
+async function endDrain({ id, name }) {
+  await changeDrain('DELETE', id);
+  say(`${name} takes replicas again`);
+}
+
+// ---- remove and leave -------------------------------------------------------
+
+/** The images that the cluster loses with a member. @param {NodeRow} row */
+async function lostImages({ id, name }) {
+  if ((machines.value?.length ?? 0) < 2) return null; // no cluster remains that could lose one
+  const drain = await call('GET', routes.memberDrain(id)).catch(() => null);
+  if (!drain) return html`<p class="problem">The check whether the cluster loses images has failed.</p>`;
+  if (!drain.at_risk) return html`<p>No image is lost.${drain.remaining > 0 &&
+    ` ${count(drain.remaining, 'image')} will have too few replicas until other nodes have copied them.`}</p>`;
+  return html`
+    <div class="problem">
+      <p>Without ${name}, the cluster has no replica of these images:</p>
+      <${ImageList} items=${drain.items.filter((it) => !it.online_elsewhere)} all=${drain.at_risk} remark=${
+        (/** @type {Rest.Drain['items'][0]} */ it) => it.elsewhere > 0 && 'its other replicas are on offline nodes'} />
+      <p>To keep them, drain ${name} first, while it is online.</p>
+    </div>`;
+}
+
+/** The configurations that no other online member has. An older node has none. @param {NodeRow} row */
+async function lostConfigurations({ id, name }) {
+  if ((machines.value?.length ?? 0) < 2) return null;
+  const list = await call('GET', routes.knownConfigurations()).catch(() => null);
+  const lost = (list?.items ?? []).filter(({ holders }) =>
+    holders.some((it) => it.node === id) && !holders.some((it) => it.node !== id && it.online));
+  return lost.length > 0 && html`<p class="problem">Without ${name}, no online member has ${
+    count(lost.length, 'configuration')}: ${lost.slice(0, mostListed).map((it) => it.name).join(', ')}${
+    lost.length > mostListed && ' and others'}.</p>`;
+}
+
+/** @param {NodeRow} row */
+const lostContent = (row) => Promise.all([lostImages(row), lostConfigurations(row)]);
+
+/** @type {(id: string, request: () => Promise<unknown>) => Promise<void>} */
+async function depart(id, request) {
+  departing.add(id);
+  if (idOn('nodes')) go('nodes');
+  try {
+    await request();
+    await reloadCluster();
+  } finally {
+    departing.delete(id);
+  }
+}
+
+/** @param {NodeRow} row */
+async function remove(row) {
+  const { id, name } = row;
+  const [content, { items }] = await Promise.all([lostContent(row), call('GET', routes.invitations())]);
+  const reusable = items.filter((it) => it.reusable).length;
+  confirmLoss({
+    title: `Remove ${name} from the cluster?`, confirm: 'Remove',
+    lost: html`<div class="loss">
+      ${content}
+      <p>Files that only ${name} has will no longer be available. The members reject ${name} at once,
+        and it needs a new invitation to rejoin.</p>
+      <p>${name} keeps its files, the current content of its documents, and the tokens and logins
+        that are stored on it.</p>
+      ${reusable > 0 && html`<${Check} name="revoke" checked>Revoke ${
+        count(reusable, 'reusable invitation')}, which ${name} may know</${Check}>`}</div>`,
+    run: ({ revoke }) => depart(id, async () => {
+      const { revoked_invitations: { length } } = await call('DELETE',
+        routes.member(id, { keep_invitations: reusable && !revoke ? 'true' : '' }));
+      say(`${name} was removed`, length ? `Revoked ${count(length, 'invitation')}. Add node creates a new one.` : '');
+    }),
+  });
+}
+
+/** @param {NodeRow} row */
+export async function leave(row) {
+  const [content, access] = await Promise.all([lostContent(row), call('GET', routes.access())]);
+  const opens = access.open_without_cluster && !Array.isArray(access.peers);
+  confirmLoss({
+    title: 'Leave the cluster?', confirm: 'Leave',
+    lost: html`<div class="loss">
+      ${content}
+      <p>${row.name} keeps its files and documents. It loses the cluster’s consistent keys and the
+        files of other members, and needs a new invitation to rejoin.</p>
+      ${opens && html`<${Check} name="closed" checked>Keep the files closed. Otherwise any node on
+        the local network can find and download them.</${Check}>`}</div>`,
+    run: ({ closed }) => depart(row.id, async () => {
+      await call('DELETE', routes.ownCluster({ stay_closed: closed && 'true' }));
+      say('This node has left the cluster');
+    }),
+  });
+}
+
+/** @type {(action: string) => string} */
+export const whyNotPermanent = (action) => (machines.value?.find((m) => m.self)?.role === 'ephemeral'
+  ? `An ephemeral member cannot ${action}.` : '');
+
+/** @type {(row: NodeRow) => MenuItem[]} */
+export function memberActions(row) {
+  /** @type {(label: string, doing: string, run: (row: NodeRow) => Promise<void>, why?: string, danger?: boolean) => MenuItem} */
+  const item = (label, doing, run, why, danger) => ({
+    label, why, danger, scope: 'admin', run: () => run(row).catch((error) => complain(error, `${doing} ${row.name}`)),
+  });
+  const isDraining = row.drain ? row.drain.state !== 'none' : row.state === 'draining';
+  const noList = hasMemberList.value ? '' : 'The setting cluster.secret decides which nodes are members.';
+  return [
+    isDraining ? item('End drain', 'Ending the drain of', endDrain)
+      : item('Drain…', 'Draining', startDrain, (node.value?.cluster?.feature_level?.current ?? 3) < 3
+        ? 'Draining needs feature level 3. Upgrade all members first.' : ''),
+    row.isOwn ? item('Leave cluster…', 'Removing', leave, noList, true)
+      : item('Remove…', 'Removing', remove, noList || whyNotPermanent('remove other nodes'), true),
+  ];
+}

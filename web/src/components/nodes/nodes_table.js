@@ -1,0 +1,132 @@
+// The table of nodes.
+import { signal } from '@preact/signals';
+import { useState } from 'preact/hooks';
+import { html } from 'htm/preact';
+import { ago, compare, exact, milliseconds, numberText, size } from '../../lib/format.js';
+import { fullness } from '../../lib/graph.js';
+import { byName } from '../../lib/graph_layout.js';
+import { advice } from '../../lib/health.js';
+import { now } from '../../state/node.js';
+import { states } from '../../state/node_rows.js';
+import { go, hrefOf, route } from '../../state/page.js';
+import { isCut } from '../../state/peers.js';
+import { matches, needle, search } from '../../state/topology.js';
+import { Badge, Bar, Button, copy, Menu, SortHead, withText } from '../controls.js';
+import { leftToCopy, memberActions } from './nodes_drain.js';
+import { Empty } from '../page.js';
+import { peerActions } from '../peer.js';
+/** @import { SortValue } from '../../lib/format.js' */
+/** @import { NodeRow } from '../../state/node_rows.js' */
+
+/** @typedef {{ row: NodeRow }} RowProps */
+
+const step = 100; // rows shown initially
+const stateFilter = signal(''); // '': all states
+const sorting = signal({ key: 'State', isDown: false });
+
+/** @param {RowProps} props */
+const LastSeen = ({ row }) => html`<span class="muted" title=${row.lastSeen}>${row.lastSeen
+  ? `last seen ${ago(row.lastSeen, now.value).replace(/(min|h|d) \d+ \w+/, '$1')}` : 'never seen'}</span>`;
+
+/** @param {RowProps} props */
+export function NodeState({ row }) {
+  const [word, tone] = states[row.state] ?? [row.state, ''];
+  return html`<span class="node-state"><${Badge} tone=${tone}>${word}</${Badge}>
+    ${row.state === 'offline' && row.isMember && html`<${LastSeen} row=${row} />`}
+    ${row.state === 'draining' && row.drain && html`<span class="muted">${leftToCopy(row.drain)} left</span>`}</span>`;
+}
+
+/** @param {RowProps} props */
+export function Disk({ row: { free, drawn } }) {
+  const full = fullness(drawn);
+  return free == null ? '–' : html`
+    <span class="node-disk" title=${`${exact(free)} free`}>
+      <span class="num">${size(free)} free</span>
+      ${full != null && html`<${Bar} percent=${full} label="Disk in use" tone=${full > 95 ? 'bad' : ''} />`}</span>`;
+}
+
+/** @param {RowProps} props */
+export const Labels = ({ row }) => (row.labels.length
+  ? html`<span class="node-labels">${row.labels.map((it) => html`<span class="tag">${it}</span>`)}</span>` : '–');
+
+/** @type {(row: NodeRow) => number | null} */
+const rttOf = ({ peer }) => (peer?.state === 'connected' ? peer.rtt_ms : null);
+
+/**
+ * The title, class, sort key and content of each column after the name. The class sets the width
+ * below which the column is left to the details.
+ * @type {[string, string, (row: NodeRow) => SortValue, ((row: NodeRow) => unknown)?][]}
+ */
+const columns = [
+  ['State', '', (row) => Object.keys(states).indexOf(row.state), (row) => html`<${NodeState} row=${row} />`],
+  ['Address', 'from-m node-address', (row) => row.address || null],
+  ['Version', 'from-l', (row) => row.version || null],
+  ['Role', 'from-s', (row) => row.role || null],
+  ['Labels', 'from-l', (row) => row.labels.join() || null, (row) => html`<${Labels} row=${row} />`],
+  ['Disk', 'from-s', (row) => row.free, (row) => html`<${Disk} row=${row} />`],
+  ['RTT', 'from-xl num', rttOf, (row) => milliseconds(rttOf(row))],
+];
+
+/** @param {RowProps} props */
+function Row({ row }) {
+  const { id, name, peer, isMember } = row;
+  const isChosen = id === route.value.id;
+  const remedy = peer && !isMember && advice(peer);
+  return html`
+    <tr class=${isChosen ? 'selected' : ''} data-id=${id} data-state=${row.state}>
+      <th scope="row"><span class="node-state">
+        <a href=${hrefOf('nodes', id)} aria-current=${isChosen ? 'true' : undefined}>${name}</a>
+        ${row.isOwn && html`<span class="muted own-mark">This node</span>`}</span></th>
+      ${columns.map(([, className, value, cell]) => html`
+        <td class=${className}>${cell ? cell(row) : value(row) ?? '–'}</td>`)}
+      <td class="actions"><${Menu} label=${`More for ${name}`} items=${[
+        { label: 'Details and tests', run: () => go('nodes', id) },
+        { label: 'Copy id', run: () => copy(id, 'Node id') },
+        ...isMember ? memberActions(row) : peer ? peerActions(peer) : []]} /></td>
+    </tr>
+    ${remedy && html`<tr class="trouble"><td colspan="9" class="muted">${remedy}</td></tr>`}`;
+}
+
+/** @param {{ rows: NodeRow[] }} props */
+export const StateFilter = ({ rows }) => html`
+  <select id="peer-state" class="narrow" aria-label="State" value=${stateFilter.value}
+    onChange=${withText((text) => { stateFilter.value = text; })}>
+    <option value="">All states</option>
+    ${Object.entries(states).map(([state, [word]]) => {
+      const n = rows.filter((row) => row.state === state).length;
+      return (n > 0 || state === stateFilter.value) && html`<option key=${state} value=${state}>${word} (${n})</option>`;
+    })}
+  </select>`;
+
+/** @param {{ rows: NodeRow[] }} props */
+export function MachinesTable({ rows }) {
+  const [most, setMost] = useState(step);
+  const { key, isDown } = sorting.value;
+  const value = columns.find(([title]) => title === key)?.[2];
+  const list = rows
+    .filter((row) => (!stateFilter.value || row.state === stateFilter.value) && matches(row, needle.value))
+    .sort((a, b) => (value ? compare(value(a), value(b), isDown) || byName(a.name, b.name)
+      : byName(a.name, b.name) * (isDown ? -1 : 1)));
+  const head = {
+    sorting: sorting.value,
+    /** @param {string} name */
+    onSort(name) { sorting.value = { key: name, isDown: name === key && !isDown }; },
+  };
+  const showAll = () => { stateFilter.value = search.value = ''; };
+  if (!list.length) return html`<${Empty} title="No nodes match."
+    actions=${html`<${Button} kind="small" onClick=${showAll}>Show all</${Button}>`} />`;
+  return html`
+    <table class="table peers" aria-label="Nodes">
+      <thead><tr>
+        <${SortHead} name="Node" label="Node" ...${head} />
+        ${columns.map(([title, className]) => html`
+          <${SortHead} name=${title} label=${title} className=${className} ...${head} />`)}
+        <th scope="col"><span class="offscreen">Actions</span></th>
+      </tr></thead>
+      <tbody>${list.slice(0, most).map((row) => html`<${Row} key=${row.id} row=${row} />`)}</tbody>
+    </table>
+    ${list.length > most && html`
+      <div class="pager"><${Button} kind="small" onClick=${() => setMost(most + 4 * step)}>
+        Show more (${list.length - most} left)</${Button}></div>`}
+    ${isCut.value && html`<p class="muted">Showing the first ${numberText(list.length)} nodes by id.</p>`}`;
+}

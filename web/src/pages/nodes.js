@@ -1,0 +1,113 @@
+// The Nodes page: the topology, the tables, and the details of the selected node.
+import { useEffect, useState } from 'preact/hooks';
+import { html } from 'htm/preact';
+import { count, visible } from '../lib/format.js';
+import { curl, routes } from '../api/routes.js';
+import { whyNot } from '../state/login.js';
+import { hasMemberList, machines } from '../state/nodes.js';
+import { node, watchNode } from '../state/node.js';
+import { clusterState, drainPoll, rows } from '../state/node_rows.js';
+import { complain, go, hrefOf, route } from '../state/page.js';
+import { loadPeers, peers, peersProblem, watchDiscovery, watchPeers } from '../state/peers.js';
+import { links, needle, search, watchTopology } from '../state/topology.js';
+import { Button, CopyButton, ProblemBox, withText } from '../components/controls.js';
+import { DiscoveryList } from '../components/discovery.js';
+import { LinksTable } from '../components/links_table.js';
+import { NodeDrawer } from '../components/nodes/nodes_details.js';
+import { leave, whyNotPermanent } from '../components/nodes/nodes_drain.js';
+import { addNode, chooseInvitation, ClusterStart } from '../components/nodes/nodes_join.js';
+import { MachinesTable, StateFilter } from '../components/nodes/nodes_table.js';
+import { Page, Tabs } from '../components/page.js';
+import { PeerForm } from '../components/peer_form.js';
+import { LiveTopology } from '../components/topology_live.js';
+
+function Discovery() {
+  useEffect(watchDiscovery, []);
+  return html`<${DiscoveryList} />`;
+}
+
+/** A cluster with a member list keeps non-members in a table of their own. */
+function Tables() {
+  const { part, id } = route.value;
+  // The table stays while the details of one of its nodes are open.
+  const [last, setLast] = useState('');
+  const hasList = hasMemberList.value;
+  const tab = [id ? last : part].find((it) => ['links', 'discovery', hasList && 'peers'].includes(it)) ?? '';
+  useEffect(() => setLast(tab), [tab]);
+
+  const others = rows.value.filter((row) => hasList && machines.value && !row.isMember && !row.isOwn);
+  const main = rows.value.filter((row) => !others.includes(row));
+  const shown = tab ? others : main;
+  const isNodes = !tab || tab === 'peers';
+  return html`
+    <section class="card nodes-card" aria-label="Tables">
+      <div class="nodes-tools">
+        <${Tabs} label="Tables" current=${hrefOf('nodes', tab)} tabs=${[
+          { title: hasList ? 'Members' : 'All', href: hrefOf('nodes'), count: main.length },
+          ...hasList ? [{ title: 'Other peers', href: hrefOf('nodes', 'peers'), count: others.length }] : [],
+          { title: 'Links', href: hrefOf('nodes', 'links'), count: links.value.length },
+          { title: 'Discovery', href: hrefOf('nodes', 'discovery') }]} />
+        ${tab !== 'discovery' && html`
+          <input id="topology-search" class="search" type="search" autocomplete="off" aria-label="Search nodes"
+            placeholder="Filter nodes" title="By name, address or label" value=${search.value}
+            onInput=${withText((text) => { search.value = text; })} />`}
+        ${isNodes && html`<${StateFilter} rows=${shown} />`}
+        <${CopyButton} what="Curl command" label="curl" text=${curl('GET', tab === 'links' ? routes.topology()
+          : tab === 'discovery' ? routes.discovery() : hasList && !tab ? routes.nodes() : routes.peers())} />
+      </div>
+      ${isNodes && peersProblem.value && html`
+        <${ProblemBox} problem=${peersProblem.value} doing="Loading the nodes" onRetry=${loadPeers} />`}
+      ${isNodes && shown.length > 0 && html`<${MachinesTable} rows=${shown} />`}
+      ${isNodes && (tab || !hasList) && html`
+        ${peers.value && shown.every((row) => row.isOwn) && html`<p class="muted">${
+          tab ? 'This node knows no peers outside its cluster.' : 'No other nodes are known yet.'}</p>`}
+        <${PeerForm} />`}
+      ${tab === 'links' && html`<${LinksTable} onSelect=${(/** @type {{ id: string }} */ it) => go('nodes', it.id)} />`}
+      ${tab === 'discovery' && html`<${Discovery} />`}
+    </section>`;
+}
+
+function summary() {
+  const members = rows.value.filter((row) => row.isMember || (!hasMemberList.value && row.state === 'offline'));
+  const offline = members.filter((row) => row.state === 'offline').length;
+  if (clusterState.value === 'none') return 'This node is not in a cluster.';
+  if (clusterState.value === 'removed')
+    return `This node was removed from the cluster ${visible(node.value?.cluster?.name)}. It needs a new invitation to rejoin.`;
+  return members.length > 0 && `${`Cluster ${visible(node.value?.cluster?.name)}`.trim()}: ${
+    count(members.length, 'node')}, ${offline ? `${offline} offline` : members.length > 1 ? 'all online' : 'online'}`;
+}
+
+/** Other pages link to #/nodes/add. Only a click creates an invitation: loading an address must not. */
+function useAddLink() {
+  const isWanted = route.value.part === 'add' && clusterState.value;
+  useEffect(() => {
+    if (!isWanted) return;
+    location.replace(hrefOf('nodes'));
+    if (whyNot('admin') || whyNotPermanent('') || isWanted === 'none' || isWanted === 'removed') return;
+    if (navigator.userActivation?.isActive || isWanted === 'secret')
+      addNode().catch((error) => complain(error, 'Creating the invitation'));
+    else chooseInvitation();
+  }, [isWanted]);
+}
+
+export function Nodes() {
+  useEffect(watchTopology, []);
+  useEffect(watchPeers, []);
+  useEffect(watchNode, []);
+  useEffect(drainPoll.watch, []);
+  useAddLink();
+  const state = clusterState.value;
+  const isOutside = state === 'none' || state === 'removed';
+  const actions = state === 'removed'
+    ? html`<${Button} scope="admin" doing="Leaving the cluster" onClick=${() => leave(rows.value[0])}>Leave cluster…</${Button}>`
+    : state && !isOutside && html`<${Button} kind="primary" icon="plus" scope="admin" doing="Creating the invitation"
+      why=${whyNotPermanent('invite other nodes')} onClick=${() => addNode()}>Add node</${Button}>`;
+  return html`
+    <${Page} title="Nodes" about=${summary()} actions=${actions} className="machines-page">
+      ${isOutside && html`<${ClusterStart} />`}
+      ${state !== 'removed' && !(isOutside && rows.value.length < 2) && html`
+        <section class="card map-card" aria-label="Topology"><${LiveTopology} search=${needle.value} /></section>`}
+      <${Tables} />
+      ${route.value.id && html`<${NodeDrawer} id=${route.value.id} />`}
+    </${Page}>`;
+}
