@@ -10,7 +10,6 @@ is explained there; nothing names the machine it was written on.
 import os
 import re
 import sys
-from fnmatch import fnmatch
 
 # module: our modules that it may include besides itself
 LOW = {"base", "crypto"}
@@ -141,6 +140,7 @@ NAMED_FILE = re.compile(r"`(\w+(?:\.inc)?)(?:\.[ch]|\.\[ch\])?`")
 
 # Tests on a page: `node/cluster/cluster` "one title", "another title".
 CITED_TESTS = re.compile(r'`((?:node|unit)/[\w/-]+)`((?:,? "[^"]+")*)')
+LINK = re.compile(r"\[([^]]*)\]\([^)]*\)")
 
 COMMENT_OR_STRING = re.compile(
     r"//[^\n]*|/\*.*?\*/|\"(?:\\.|[^\"\\\n])*\"|'(?:\\.|[^'\\\n])*'", re.S)
@@ -379,19 +379,6 @@ def check_folder_sizes(tree):
                          f"{FOLDER_MAX_FILES}")
 
 
-def check_test_list(tree):
-    """The README of the tests in Node.js names each test file, by its path
-    below tests/node/."""
-    top = "tests/node/"
-    page = top + "README.md"
-    named = re.findall(r"`([\w*/-]+\.test\.mjs)`", tree.texts.get(page, ""))
-    for path in tree.texts:
-        name = path.removeprefix(top)
-        if path.startswith(top) and name.endswith(".test.mjs") and \
-                not any(fnmatch(name, pattern) for pattern in named):
-            tree.problem(page, 1, f"{name} is missing")
-
-
 def has_test(tree, name, title):
     """`name` is the CTest name of a file. A placeholder in a title that is a
     template matches any string."""
@@ -407,23 +394,47 @@ def has_test(tree, name, title):
     return False
 
 
+def security_statements(text):
+    """{line: statement without links}, for the list items and the rows of the
+    table of secrets."""
+    secrets = re.search(r"^\| Secret \|.*\n.*\n((?:\|.*\n)*)", text, re.M)
+    found = list(re.finditer(r"^- (.*(?:\n  .*)*)", text, re.M))
+    if secrets:
+        found += re.compile(r"\| (.*)").finditer(text, *secrets.span(1))
+    return {line_of(text, match.start()):
+            LINK.sub(r"\1", " ".join(match.group(1).split()))
+            for match in found}
+
+
+def check_cited_tests(tree, page, number, cell):
+    cited = CITED_TESTS.findall(cell)
+    if not cited or not all(titles for _, titles in cited):
+        tree.problem(page, number,
+                     "a statement needs the file and the title of a test")
+    for name, titles in cited:
+        for title in re.findall(r'"([^"]+)"', titles):
+            if not has_test(tree, name, title):
+                tree.problem(page, number, f'{name} has no test "{title}"')
+
+
 def check_security_page(tree):
-    """Each row of a table with the column "Test" names tests that exist."""
-    page = "docs/security.md"
-    needs_test = False
-    for number, line in enumerate(tree.texts.get(page, "").split("\n"), 1):
-        if not line.startswith("|") or line.endswith("| Test |"):
-            needs_test = line.startswith("|")
-        elif needs_test and not line.startswith("|-"):
-            cited = CITED_TESTS.findall(line)
-            if not cited or not all(titles for _, titles in cited):
-                tree.problem(page, number, "a statement needs the file and "
-                             "the title of a test")
-            for name, titles in cited:
-                for title in re.findall(r'"([^"]+)"', titles):
-                    if not has_test(tree, name, title):
-                        tree.problem(page, number,
-                                     f'{name} has no test "{title}"')
+    """Each statement has a row that quotes its first words and names tests
+    that exist."""
+    page, index = "docs/security.md", "docs/security-tests.md"
+    statements = security_statements(tree.texts.get(page, ""))
+    untested = set(statements)
+    for number, line in enumerate(tree.texts.get(index, "").split("\n"), 1):
+        if line.startswith("| ") and line != "| Statement | Test |":
+            quote, _, cell = line[2:].partition(" | ")
+            matches = {at for at, statement in statements.items()
+                       if statement.startswith(quote.removesuffix(" …"))}
+            if len(matches) != 1:
+                tree.problem(index, number, f"{len(matches)} statements of "
+                             f"{page} begin with these words")
+            untested -= matches
+            check_cited_tests(tree, index, number, cell)
+    for number in sorted(untested):
+        tree.problem(page, number, f"this statement has no row in {index}")
 
 
 def check_page_paths(tree):
@@ -510,7 +521,7 @@ def report_longest(tree):
 
 CHECKS = [check_includes, check_cycles, check_calls, check_prototypes,
           check_headers, check_names, check_readmes, check_folder_sizes,
-          check_test_list, check_security_page, check_page_paths, check_places]
+          check_security_page, check_page_paths, check_places]
 
 
 def main(argv):

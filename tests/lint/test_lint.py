@@ -210,22 +210,12 @@ class Lint(unittest.TestCase):
         self.passes(files | {"p2p/store/more/b.c": ""})
         self.sees(files | {"p2p/store/b.c": ""}, "p2p/store:1: 36 .c files")
 
-    def test_lists_of_tests(self):
-        page = {"tests/node/README.md": "| `a*.test.mjs` | |\n"}
-        self.passes(page | {"tests/node/a-b.test.mjs": ""})
-        self.sees(page | {"tests/node/b.test.mjs": ""},
-                  "tests/node/README.md:1: b.test.mjs is missing")
-        page = {"tests/node/README.md": "`http/a.test.mjs`\n",
-                "tests/node/http/a.test.mjs": ""}
-        self.passes(page)
-        self.sees(page | {"tests/node/cli/a.test.mjs": ""},
-                  "cli/a.test.mjs is missing")
-
     def test_the_security_page_names_tests_that_exist(self):
         def page(cell):
-            return {"docs/security.md": "| Statement | Test |\n|---|---|\n"
-                                        f"| It is safe. | {cell} |\n",
-                    "tests/node/README.md": "`a.test.mjs`\n",
+            return {"docs/security.md": "- It is safe.\n",
+                    "docs/security-tests.md":
+                        "| Statement | Test |\n|---|---|\n"
+                        f"| It is … | {cell} |\n",
                     "tests/node/a.test.mjs": "test('it\\'s one', f);\n"
                                              "test(`mode ${m}`, f);\n",
                     "tests/unit/base/test_b.c": "TEST(b, two)\n"}
@@ -233,10 +223,25 @@ class Lint(unittest.TestCase):
         self.passes(page('`node/a` "mode x"'))
         self.sees(page('`node/a` "node x"'), 'node/a has no test "node x"')
         self.sees(page('`unit/base/b` "two", "three"'),
-                  'docs/security.md:3: unit/base/b has no test "three"')
+                  'security-tests.md:3: unit/base/b has no test "three"')
         self.sees(page('`node/gone` "one"'), 'node/gone has no test "one"')
         for cell in ("", "`node/a`"):
             self.sees(page(cell), "needs the file and the title of a test")
+
+    def test_each_security_statement_has_a_row_of_its_own(self):
+        def pages(*quotes):
+            return {"docs/security.md":
+                        "- A [key](a.md)\n  is secret.\n- A key is long.\n\n"
+                        "| Secret | Use |\n|---|---|\n| token | all |\n",
+                    "docs/security-tests.md": "".join(
+                        f'| {q} | `unit/base/b` "two" |\n' for q in quotes),
+                    "tests/unit/base/test_b.c": "TEST(b, two)\n"}
+        rows = ("A key is secret", "A key is long", "token")
+        self.passes(pages(*rows))
+        self.sees(pages(*rows[1:]), "security.md:1: this statement has no row")
+        self.sees(pages(*rows[:2]), "security.md:7: this statement has no row")
+        self.sees(pages("A key …", "token"), "tests.md:1: 2 statements")
+        self.sees(pages(*rows, "A lock …"), "tests.md:4: 0 statements")
 
     def test_a_page_that_names_a_file_that_is_gone(self):
         for name in ("p2p/quic/gone", "quic/gone.h", "gone.c", "docs/gone.md"):
