@@ -9,10 +9,10 @@ import { join } from 'node:path';
 import { before, test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 
+import { formCluster, startNodes } from './lib/cluster.mjs';
 import { commandProblems, interfaceProblems, outputProblems, settingProblems }
   from './lib/compat.mjs';
 import { Firnd } from './lib/firnd.mjs';
-import { cli } from './lib/kv.mjs';
 import { commands, outputs, refusedSettings, settings } from './lib/offer.mjs';
 import { releasedFile, versionsWith } from './lib/released.mjs';
 import { Scope, tempDir } from './lib/scope.mjs';
@@ -63,9 +63,8 @@ for (const version of versionsWith('offer.json')) {
 
 for (const version of versionsWith('metrics.txt')) {
   test(`metrics of ${version}`, async (t) => {
-    const [node, other] = await Promise.all([1, 2].map(() =>
-      Firnd.start(t, { cluster: '', args: ['--store.quota=1GiB'] })));
-    await cli(other, 'cluster', 'join', await cli(node, 'cluster', 'new'));
+    const [node, other] = await startNodes(t, ['atlas', 'birch'], { args: ['--store.quota=1GiB'] });
+    await formCluster([node, other]);
     await until('the nodes are connected', () => node.isConnectedTo(other.id));
     const text = String((await node.call('GET', '/metrics')).body);
     none(readFileSync(releasedFile(version, 'metrics.txt'), 'utf8').trim().split('\n')

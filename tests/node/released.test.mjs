@@ -9,7 +9,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 
 import { Firnd, startInVain } from './lib/firnd.mjs';
-import { releasedFile, releasedPrograms, versionsWith } from './lib/released.mjs';
+import { releasedData, releasedPrograms, unpackReleased, versionsWith } from './lib/released.mjs';
 import { scoped, tempDir } from './lib/scope.mjs';
 import { SmallDisk } from './lib/small_disk.mjs';
 import { until } from './lib/wait.mjs';
@@ -19,14 +19,7 @@ const VERSIONS = versionsWith('stopped.tar.gz');
 const NOTES = ['lock'];
 
 const sha256 = (bytes) => createHash('sha256').update(bytes).digest('hex');
-const contents = (version) =>
-  JSON.parse(readFileSync(releasedFile(version, 'data.json'), 'utf8'));
-
-function unpack(t, version, end, dir = tempDir(t)) {
-  const archive = releasedFile(version, `${end}.tar.gz`);
-  execFileSync('tar', ['xzf', archive, '-C', dir]);
-  return join(dir, 'data');
-}
+const unpack = (t, version, end, dir = tempDir(t)) => join(unpackReleased(dir, version, end), 'data');
 
 /** All items of a list, page by page. */
 async function all(node, path) {
@@ -120,7 +113,7 @@ for (const version of VERSIONS) {
   for (const end of ['stopped', 'killed']) {
     test(`all data of ${version}, ${end}, are there, over two restarts`,
       async (t) => {
-        const was = contents(version);
+        const was = releasedData(version);
         const more = end === 'killed' ? was.killed
           : { blobs: [], tags: {}, entries: {} };
         const node = await Firnd.start(t,
@@ -149,7 +142,7 @@ for (const version of VERSIONS) {
         disk.fill();
         disk.fillDirectory(join(dir, 'blobs'));
         assert.equal(disk.free, 0);
-        const was = contents(version);
+        const was = releasedData(version);
         const node = await Firnd.start(scope, { dir, cluster: '' });
         assert.equal(node.id, was.id);
         await blobsAreThere(node, was.blobs);
@@ -232,6 +225,6 @@ test('the first start converts data of 0.1.0, which that version then refuses',
     assert.notEqual(code, 0);
     assert.match(text, /layout 7/);
     const node = await Firnd.start(t, { dir, cluster: '' });
-    await blobsAreThere(node, contents('0.1.0').blobs);
+    await blobsAreThere(node, releasedData('0.1.0').blobs);
     await node.stop();
   });

@@ -1,100 +1,241 @@
-// The data of a cluster of 0.2.0 open completely. Members a and b were stopped, and
-// c was killed.
+// The data of a released cluster open completely. Members a and b were stopped, and c was
+// killed. The ports are fixed, because members, invitations and a service have stored them.
 
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
-import { createHash } from 'node:crypto';
-import { readFileSync, readlinkSync, statSync } from 'node:fs';
+import { once } from 'node:events';
+import { readFileSync, readlinkSync, statSync, writeFileSync } from 'node:fs';
+import { createServer } from 'node:http';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { isDeepStrictEqual } from 'node:util';
 
-import { firn } from './lib/cli.mjs';
-import { Firnd } from './lib/firnd.mjs';
-import { releasedFile } from './lib/released.mjs';
-import { tempDir } from './lib/scope.mjs';
+import { code } from './lib/cli.mjs';
+import { clusterOf, startNode, untilLinked } from './lib/cluster.mjs';
+import { noise, sha256 } from './lib/content.mjs';
+import { digest } from './lib/origin.mjs';
+import { asOwner, releasedData, unpackReleased } from './lib/released.mjs';
+import { scoped, tempDir } from './lib/scope.mjs';
+import { uploadFiles } from './lib/uploads.mjs';
 import { until } from './lib/wait.mjs';
 
-const stored = JSON.parse(readFileSync(releasedFile('0.2.0', 'data.json'), 'utf8'));
-const sha256 = (path) => createHash('sha256').update(readFileSync(path)).digest('hex');
+const NAMES = ['a', 'b', 'c'];
+const WEB_PORT = 9100; // the service, and the origin of the imported image
 
-/** The client, with the owner's token from the data directory: b has a password. */
-const run = (node, args, cwd) =>
-  firn(args, { url: node.url(''), cwd, env: { FIRN_DATA_DIR: node.dir } });
+const readText = (...path) => readFileSync(join(...path), 'utf8');
+const get = (node, path) => node.api('GET', path, asOwner(node));
+const isValid = ({ expires }) => Date.parse(expires) > Date.now();
 
-async function cli(node, args, cwd) {
-  const { code, out, err } = await run(node, args, cwd);
-  assert.equal(code, 0, `firn ${args.join(' ')}: ${err}`);
-  return out.trim();
+async function startMember(scope, top, name) {
+  const node = await startNode(scope, {
+    name, dir: join(top, name), listen: `127.0.0.1:${9001 + NAMES.indexOf(name)}`,
+    discovery: ['exchange'], args: [`--import.allowed_hosts=127.0.0.1:${WEB_PORT}`],
+  });
+  node.cliOptions = { env: { FIRN_DATA_DIR: node.dir } }; // b has a password
+  return node;
 }
 
-async function checkKeys(nodes, turn) {
-  const [a, , c] = nodes;
-  for (const node of nodes) {
-    await until('a key can be written', async () =>
-      (await run(node, ['kv', 'set', 'turn', turn])).code === 0);
-    assert.equal(await cli(node, ['kv', 'get', 'app/released']), 'v42');
+/** `actual` without the fields and the objects of lists that `expected` does not have.
+ * A missing field counts as null. */
+function restrict(actual, expected) {
+  if (typeof expected?.[0] === 'object') {
+    return expected.filter((item) =>
+      actual?.some((other) => isDeepStrictEqual(restrict(other, item), item)));
   }
-  const keys = (await cli(a, ['kv', 'ls', '-q', 'many/'])).split('\n');
-  assert.deepEqual(keys, Array.from({ length: 300 }, (_, i) => `many/${i}`)
-    .filter((key) => key !== 'many/7').sort());
-  assert.equal(await cli(c, ['kv', 'get', 'many/299']), 'value 299');
-  await until('the setting of the cluster applies', async () =>
-    (await c.api('GET', '/limits')).upload_bytes_per_s === 77 << 20);
+  if (expected?.constructor !== Object || isDeepStrictEqual(expected, {})) return actual;
+  return Object.fromEntries(Object.entries(expected)
+    .map(([name, value]) => [name, restrict(actual?.[name] ?? null, value)]));
 }
 
-async function checkFiles([a, b, c], out) {
-  for (const [node, version] of [[a, '1.1'], [c, '1.1'], [b, '1.2']])
-    await cli(node, ['verify', stored.images[version]]);
-  await cli(c, ['images', 'get', 'debian:stable', '-o', 'stable'], out);
-  await cli(a, ['images', 'get', 'debian', '-o', 'latest'], out);
-  await cli(a, ['get', 'Rechnung März.pdf'], out);
-  await cli(c, ['get', 'folder'], out);
+/** `responses` maps paths to what the released version returned. Later versions may add to it. */
+async function checkResponses(node, responses = {}) {
+  for (const [path, expected] of Object.entries(responses)) {
+    const { body } = await node.call('GET', `/api/v1${path}`, asOwner(node));
+    assert.deepEqual({ [path]: restrict(body, expected) }, { [path]: expected });
+  }
+}
+
+async function checkAlone(node, name, stored) {
+  assert.equal(node.id, stored.ids[NAMES.indexOf(name)]);
+  await checkResponses(node, stored.alone?.[name]);
+  await node.succeed(['verify', ...stored.blobs[name]]);
+  for (const hash of stored.blobs[name]) {
+    // checkFiles() reads the large images.
+    if ((await get(node, `/blobs/${hash}/status`)).size > 4 << 20) continue;
+    const input = await get(node, `/blobs/${hash}`);
+    assert.equal(execFileSync('b3sum', ['--no-names'], { input, encoding: 'utf8' }).trim(), hash);
+  }
+}
+
+async function checkKeys({ a, b, c }, stored) {
+  for (const node of [a, b, c]) {
+    await until('a key can be written', async () =>
+      (await node.cli(['kv', 'set', 'written', node.id])).code === code.ok);
+    for (const [key, value] of Object.entries(stored.keys))
+      assert.equal(await node.output(['kv', 'get', key]), value);
+    assert.equal(await node.output(['docs', 'get', 'cluster-config', 'motd']), 'hello');
+    await until('the shared setting applies', async () =>
+      (await get(node, '/limits')).upload_bytes_per_s === 77 << 20);
+  }
+  assert.deepEqual((await a.quiet('kv', 'ls', 'many/')).split('\n'),
+    Array.from({ length: 300 }, (_, i) => `many/${i}`)
+      .filter((key) => !key.match(stored.deleted_keys)).sort());
+}
+
+async function checkFiles(members, stored, out) {
+  for (const [name, commands] of Object.entries(stored.downloads))
+    for (const args of commands) await members[name].succeed(args, { cwd: out });
   for (const [path, sum] of Object.entries(stored.files))
-    assert.equal(sha256(join(out, path)), sum, path);
+    assert.equal(await sha256(join(out, path)), sum, path);
+  for (const [path, attributes] of Object.entries(stored.attributes ?? {}))
+    assert.deepEqual(restrict(statSync(join(out, path)), attributes), attributes, path);
   assert.ok(statSync(join(out, 'folder/bin/run')).mode & 0o100);
   assert.equal(readlinkSync(join(out, 'folder/link')), 'readme.txt');
   assert.ok(statSync(join(out, 'folder/nothing')).isDirectory());
-  assert.match(await cli(c, ['images', 'ls', '--os', 'linux', '--label', 'team=web']),
+  assert.match(await members.c.output(['images', 'ls', '--os', 'linux', '--label', 'team=web']),
     /debian/);
 }
 
-async function checkLogins(node, token) {
+/** The token may read `path`, and no files. */
+async function checkLogins(node, { token, path, users, password }) {
   const status = async (...call) => (await node.call(...call)).status;
   const headers = { authorization: `Bearer ${token}` };
-  assert.equal(await status('GET', '/metrics', { headers }), 200);
+  assert.equal(await status('GET', path, { headers }), 200);
   assert.equal(await status('GET', '/api/v1/blobs', { headers }), 403);
   assert.equal(await status('GET', '/api/v1/blobs'), 401);
-  assert.ok(await status('POST', '/api/v1/session',
-    { json: { user: 'admin', password: stored.password } }) < 300);
-  assert.match(await cli(node, ['audit']), /prometheus/);
+  for (const user of users) await node.api('POST', '/session', { json: { user, password } });
 }
 
-test('a cluster of 0.2.0 has all its data, before and after its level rises',
-  async (t) => {
-    const top = tempDir({ after() {} });
-    execFileSync('tar', ['xzf', releasedFile('0.2.0', 'cluster.tar.gz'), '-C', top]);
-    for (const turn of ['first start', 'second start']) {
-      await t.test(turn, async (scope) => {
-        const nodes = await Promise.all(['a', 'b', 'c'].map((name) => Firnd.start(scope,
-          { dir: join(top, name), cluster: '', discovery: ['exchange'] })));
-        const [a, b, c] = nodes;
-        assert.deepEqual(nodes.map((node) => node.id), stored.ids);
-        // The system has chosen other ports than those in the data.
-        for (const [from, to] of [[a, b], [a, c], [c, b]]) await from.connect(to.peer);
-        for (const [from, to] of [[a, b], [a, c], [c, a], [c, b]])
-          await until('the members are linked', () => from.isLinkedTo(to.id));
+/** Starts the cluster twice. Before each start, every member runs alone, so that no peer can
+ * repair its data. `checkMore` receives { t, a, b, c, out, isRestart }. */
+async function checkCluster(parent, top, stored, checkMore) {
+  for (const isRestart of [false, true]) {
+    await parent.test(isRestart ? 'after a restart' : 'at the first start', async (t) => {
+      for (const name of NAMES)
+        await scoped(async (scope) => checkAlone(await startMember(scope, top, name), name, stored));
 
-        const { name, members } = await a.api('GET', '/cluster');
-        assert.equal(name, 'released');
-        assert.deepEqual(members.map((m) => m.id), [...stored.ids].sort());
-        assert.equal(await cli(a, ['docs', 'get', 'cluster-config', 'motd']), 'hello');
-        await checkKeys(nodes, turn);
-        await checkFiles(nodes, tempDir(scope));
-        await checkLogins(b, readFileSync(join(top, 'scraper'), 'utf8'));
-        await until('the cluster uses the highest feature level', async () => {
-          const level = (await c.api('GET', '/cluster')).feature_level;
-          return level.current === level.supported;
-        });
+      const [a, b, c] = await Promise.all(NAMES.map((name) => startMember(t, top, name)));
+      const members = { a, b, c };
+      await untilLinked(a, c);
+      await until('b is linked', async () => await a.isLinkedTo(b.id) && c.isLinkedTo(b.id));
+      const cluster = await clusterOf(a);
+      assert.equal(cluster.name, 'released');
+      assert.deepEqual(cluster.members.map(({ id }) => id), [...stored.ids].sort());
+      await checkKeys(members, stored);
+      for (const name of NAMES) await checkResponses(members[name], stored.together?.[name]);
+      const out = tempDir(t);
+      await checkFiles(members, stored, out);
+      await until('the cluster uses the highest feature level', async () => {
+        const level = (await clusterOf(c)).feature_level;
+        return level.current === level.supported;
       });
-    }
+      await checkMore({ t, ...members, out, isRestart });
+    });
+  }
+}
+
+test('a cluster of 0.2.0 has all its data, before and after its level rises', async (t) => {
+  const top = unpackReleased(tempDir(t), '0.2.0', 'cluster');
+  const stored = releasedData('0.2.0');
+  await checkCluster(t, top, stored, async ({ b }) => {
+    await checkLogins(b,
+      { token: readText(top, 'scraper'), path: '/metrics', users: ['admin'], password: stored.password });
+    assert.match(await b.output(['audit']), /prometheus/);
   });
+});
+
+async function checkImages({ a, b, c, out }, stored) {
+  const { hash } = await get(a, '/images/debian/1.1');
+  for (const node of [a, b, c])
+    assert.ok((await get(node, `/blobs/${hash}/status`)).allocated_bytes < 3 << 20, 'it is sparse');
+  assert.ok(statSync(join(out, 'latest')).blocks * 512 < 4 << 20, 'the download is sparse');
+  assert.notEqual((await get(c, `/cluster/members/${b.id}/drain`)).state, 'none');
+  // The origin no longer has the image. A node ignores the record of an import from the future.
+  const { url, checksum } = stored.together.c['/images/imported/1'].origin;
+  if (Date.now() / 1000 > stored.made + 600)
+    await c.succeed(['images', 'add', 'imported:1', url, '--checksum', checksum]);
+}
+
+async function checkConfigurations({ a, b, c, isRestart }, stored, cwd) {
+  for (const [i, text] of stored.revisions.entries()) {
+    const input = await get(b, `/configs/nginx/content?format=tar&revision=${i + 1}`);
+    const extract = (path) => execFileSync('tar', ['-xOf', '-', path], { input });
+    assert.equal(String(extract('gzip.conf')), text);
+    assert.equal(digest(extract('sites/default')), stored.site);
+  }
+  const follow = () => c.succeed(
+    ['follow', 'nginx', 'applied', '--once', '--exec', 'echo $FIRN_FOLLOW_REVISION >>reloads'], { cwd });
+  await follow();
+  assert.equal(readText(cwd, 'reloads'), stored.reloads, 'the follower knows its revision');
+  if (!isRestart) return;
+  // Without its state, the follower would take its own files for local edits.
+  await a.succeed(['publish', '--rollback', 'nginx', '1']);
+  await until('c has the rollback', async () => (await get(c, '/configs/nginx')).revision === 5);
+  await follow();
+  assert.equal(readText(cwd, 'applied/gzip.conf'), stored.revisions[0]);
+}
+
+/** The first start sends another part, and the second the rest. */
+async function checkUpload(node, { path, length, offset, sha256: sum, result }, isRestart) {
+  const rest = noise(length - offset);
+  const [begin, end] = isRestart ? [100_000, rest.length] : [0, 100_000];
+  assert.equal((await get(node, path)).offset, offset + begin);
+  await node.api('PATCH', path, { body: rest.subarray(begin, end), headers: {
+    'tus-resumable': '1.0.0', 'content-type': 'application/offset+octet-stream',
+    'upload-offset': offset + begin,
+  } });
+  if (!isRestart) return;
+  const content = await node.getBytes((await get(node, result)).hash);
+  assert.equal(digest(content.subarray(0, offset)), sum);
+  assert.ok(content.subarray(offset).equals(rest));
+}
+
+/** The share and the invitations must work until they expire, and be refused afterwards. */
+async function checkAdmission({ t, a, b, c, out, isRestart }, stored, secrets) {
+  const { share, unshared, invitations } = stored;
+  const admits = (name) => name !== 'revoked' && isValid(invitations[name]);
+  const lists = async (node, path, item) => restrict((await get(node, path)).items, [item]).length > 0;
+  assert.equal(await lists(c, '/shares', share), isValid(share));
+  for (const [name, invitation] of Object.entries(invitations))
+    assert.equal(await lists(b, '/cluster/invitations', invitation), admits(name), name);
+  const outsider = await startNode(t);
+  const downloads = async (hash) =>
+    (await outsider.cli(['get', hash, '--peer', c.peer, '-o', join(out, hash)])).code === code.ok;
+  assert.deepEqual([await downloads(share.id), await downloads(unshared)], [isValid(share), false]);
+  if (!isRestart) return;
+
+  for (const [name, { ephemeral }] of Object.entries(invitations)) {
+    const node = await startNode(t, { name });
+    const joined = await node.cli(['cluster', 'join', secrets[name]]);
+    assert.equal(joined.code === code.ok, admits(name), `${name}: ${joined.err}`);
+    if (!admits(name)) continue;
+    const { role } = await until('a lists the new member', async () =>
+      (await clusterOf(a)).members.find(({ id }) => id === node.id));
+    assert.equal(role === 'ephemeral', ephemeral);
+  }
+}
+
+test('a cluster of 0.3.0 has all its data', async (t) => {
+  const top = unpackReleased(tempDir(t), '0.3.0', 'cluster');
+  const stored = releasedData('0.3.0');
+  const secrets = JSON.parse(readText(top, 'secrets.json'));
+  // On any date and machine, the uploads expire tomorrow and were written before a reboot.
+  for (const path of NAMES.flatMap((name) => uploadFiles({ dir: join(top, name) }, '.json'))) {
+    writeFileSync(path,
+      JSON.stringify({ ...JSON.parse(readText(path)), expires_ms: Date.now() + 86_400_000, boot: '' }));
+  }
+  const web = createServer((req, res) => res.end(`service ${req.url}`)).unref();
+  await once(web.listen(WEB_PORT, '127.0.0.1'), 'listening');
+
+  await checkCluster(t, top, stored, async (start) => {
+    const { b, isRestart } = start;
+    await checkLogins(b,
+      { token: secrets.token, path: '/api/v1/configs', users: ['admin', 'anna'], password: stored.password });
+    await until('b can call the service of c', async () => String(
+      (await b.call('GET', '/api/v1/services/inventory/call/hosts', asOwner(b))).body) === 'service /hosts');
+    await checkImages(start, stored);
+    await checkConfigurations(start, stored, join(top, 'follower'));
+    for (const upload of stored.uploads) await checkUpload(start[upload.member], upload, isRestart);
+    await checkAdmission(start, stored, secrets);
+  });
+});

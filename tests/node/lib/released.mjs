@@ -1,13 +1,29 @@
 // The released versions: their files in tests/released, and their programs, which
 // tests/released/build has put into $RELEASED.
 
-import { existsSync, readdirSync } from 'node:fs';
+import { execFileSync } from 'node:child_process';
+import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
 const FOLDER = fileURLToPath(new URL('../../released/', import.meta.url));
 
 export const releasedFile = (version, name) => join(FOLDER, version, name);
+
+export const releasedData = (version) =>
+  JSON.parse(readFileSync(releasedFile(version, 'data.json'), 'utf8'));
+
+/** Unpack the archive `name` of a version into `dir`, and return `dir`. */
+export function unpackReleased(dir, version, name) {
+  execFileSync('tar', ['xzpf', releasedFile(version, `${name}.tar.gz`), '--no-same-owner',
+    '--warning=no-timestamp', '-C', dir]);
+  return dir;
+}
+
+/** Options of a request with the owner's token from the node's data directory. */
+export const asOwner = (node) => ({
+  headers: { authorization: `Bearer ${readFileSync(join(node.dir, 'owner'), 'utf8').split('\n')[1]}` },
+});
 
 /** The versions whose folder has a file of this name. */
 export const versionsWith = (name) =>
