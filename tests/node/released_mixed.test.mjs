@@ -1,61 +1,46 @@
 // Clusters with nodes of this version and of 0.2.0, and their feature level.
 
 import assert from 'node:assert/strict';
-import { execFile } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
-import { cpSync, existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { cpSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, test } from 'node:test';
-import { promisify } from 'node:util';
 
-import { firn } from './lib/cli.mjs';
-import { Firnd, startInVain } from './lib/firnd.mjs';
-import { cli, keysOf } from './lib/kv.mjs';
+import { admit, clusterOf, formCluster, joinAll, keysOf, startNode, untilVoters } from './lib/cluster.mjs';
+import { startInVain } from './lib/firnd.mjs';
 import { releasedPrograms } from './lib/released.mjs';
 import { tempDir } from './lib/scope.mjs';
+import { hasFile } from './lib/stored.mjs';
 import { until } from './lib/wait.mjs';
 
 const old = releasedPrograms('0.2.0');
 const { skip } = old;
 
-const start = (t, name, { args = [], ...options } = {}) => Firnd.start(t, {
-  cluster: '', discovery: ['exchange'], args: [`--node.name=${name}`, ...args], ...options,
-});
+const start = (t, name, options) => startNode(t, { name, discovery: ['exchange'], ...options });
 const startOld = (t, name, options) => start(t, name, { program: old.firnd, ...options });
 
-/** Stop a node and start it on the same data and port, with another program or flags. */
-async function replace(t, node, name, { args = [], ...options } = {}) {
+/** Stop a node and start it on the same data and port, with other options. */
+async function replace(t, node, name, options) {
   await node.stop();
-  return start(t, name,
-    { dir: node.dir, args: [`--p2p.listen=${node.p2p[0]}`, ...args], ...options });
+  return start(t, name, { dir: node.dir, listen: node.p2p[0], ...options });
 }
 
-const status = async (node) => (await firn(['status'], { url: node.url('') })).out;
-const levelOf = async (node) => (await node.api('GET', '/cluster')).feature_level;
+const status = async (node) => (await node.cli(['status'])).out;
+const levelOf = async (node) => (await clusterOf(node)).feature_level;
 /** From the disk, so that the node is not called. */
 const storedLevel = (node) =>
   Number(readFileSync(join(node.dir, 'cluster'), 'utf8').match(/^firn-cluster (\d+)/)[1]);
-
-async function formCluster([founder, ...others]) {
-  const code = await cli(founder, 'cluster', 'new', '--reusable');
-  for (const node of others) await cli(node, 'cluster', 'join', code);
-  return code;
-}
-
-const allVote = (nodes) => until('all three members vote', async () =>
-  (await Promise.all(nodes.map(keysOf)))
-    .every((keys) => keys.state === 'ready' && keys.voters.length === 3));
 
 /** Each node writes a key and a document entry, and each node reads all of them. */
 async function checkAgreement(nodes, value) {
   for (const node of nodes) {
     await until('a key can be written', async () =>
-      (await firn(['kv', 'set', node.id, value], { url: node.url('') })).code === 0);
-    await cli(node, 'docs', 'set', 'cluster-config', node.id, value);
+      (await node.cli(['kv', 'set', node.id, value])).code === 0);
+    await node.quiet('docs', 'set', 'cluster-config', node.id, value);
   }
   for (const reader of nodes) {
     for (const { id } of nodes) {
-      assert.equal(await cli(reader, 'kv', 'get', id), value);
+      assert.equal(await reader.quiet('kv', 'get', id), value);
       await until('the document is in sync', async () => value === String(
         (await reader.call('GET', `/api/v1/docs/cluster-config/entries/${id}`)).body));
     }
@@ -70,8 +55,8 @@ describe('feature level', { concurrency: true }, () => {
       const birch = await start(t, 'birch', { dir: dirs[1] });
       let cedar = await startOld(t, 'cedar', { dir: dirs[2] });
       await formCluster([atlas, birch]);
-      await cli(cedar, 'cluster', 'join', await cli(birch, 'cluster', 'invite'));
-      await allVote([atlas, birch, cedar]);
+      await admit(birch, cedar);
+      await untilVoters([atlas, birch, cedar], 3);
       await checkAgreement([atlas, birch, cedar], 'mixed');
       await until('status names both old nodes', async () =>
         /level 3 is held back by an older version of Firn on (atlas, cedar|cedar, atlas)\n/
@@ -80,16 +65,11 @@ describe('feature level', { concurrency: true }, () => {
       // The old client uses the new node, which takes a replica for an old one.
       const file = join(tempDir(t), 'disk.raw');
       writeFileSync(file, randomBytes(300_000));
-      await cli(atlas, 'images', 'add', 'debian:12', file);
-      await cli(atlas, 'images', 'copies', 'debian:12', 'all');
+      await atlas.quiet('images', 'add', 'debian:12', file);
+      await atlas.quiet('images', 'copies', 'debian:12', 'all');
       const { hash } = await atlas.api('GET', '/images/debian/12');
-      await until('the new node has a replica', () => {
-        const path = join(birch.dir, 'blobs', hash.slice(0, 2), `${hash}.data`);
-        return existsSync(path) && readFileSync(path).equals(readFileSync(file));
-      });
-      const { stdout } = await promisify(execFile)(old.firn,
-        ['--url', birch.url(''), 'images', 'ls', '-q']);
-      assert.match(stdout, /debian/);
+      await until('the new node has a replica', () => hasFile(birch, { hash, bytes: readFileSync(file) }));
+      assert.match(await birch.output(['images', 'ls', '-q'], { client: old.firn }), /debian/);
 
       atlas = await replace(t, atlas, 'atlas');
       await until('status names the remaining old node', async () =>
@@ -107,8 +87,7 @@ describe('feature level', { concurrency: true }, () => {
       assert.doesNotMatch(await status(birch), /feature level/);
 
       const late = await startOld(t, 'late');
-      const refused = await firn(
-        ['cluster', 'join', await cli(atlas, 'cluster', 'invite')], { url: late.url('') });
+      const refused = await late.cli(['cluster', 'join', await atlas.quiet('cluster', 'invite')]);
       assert.equal(refused.code, 1);
       assert.match(refused.err, /upgrade that node/);
       assert.equal((await atlas.api('GET', '/cluster')).members.length, 3);
@@ -143,8 +122,8 @@ describe('feature level', { concurrency: true }, () => {
       await until('status names the setting', async () =>
         /held back by cluster.max_feature_level on atlas\n/.test(await status(birch)));
       const cedar = await startOld(t, 'cedar');
-      await cli(cedar, 'cluster', 'join', code);
-      await allVote([atlas, birch, cedar]);
+      await joinAll([cedar], code);
+      await untilVoters([atlas, birch, cedar], 3);
       await checkAgreement([atlas, birch, cedar], 'mixed');
     });
 
@@ -160,16 +139,15 @@ describe('feature level', { concurrency: true }, () => {
       held_back_by: [{ id: birch.id, name: 'birch', reason: 'offline' }],
     });
     assert.match(await status(atlas), /held back by offline members: birch\n/);
-    await cli(atlas, 'cluster', 'remove', 'birch');
+    await atlas.quiet('cluster', 'remove', 'birch');
     await until('the level rises', () => storedLevel(atlas) === 3);
   });
 
   test('the client says that an old node cannot drain or check for lost images', { skip }, async (t) => {
     const [atlas, birch] = await Promise.all([startOld(t, 'atlas'), startOld(t, 'birch')]);
     await formCluster([atlas, birch]);
-    const run = (verb) => firn(['cluster', verb, birch.id], { url: atlas.url('') });
-    assert.match((await run('drain')).err, /runs an older release/);
-    const removed = await run('remove');
+    assert.match((await atlas.cli(['cluster', 'drain', birch.id])).err, /runs an older release/);
+    const removed = await atlas.cli(['cluster', 'remove', birch.id]);
     assert.equal(removed.code, 0);
     assert.match(removed.err, /^Warning: could not check .* older release/);
   });
@@ -177,7 +155,7 @@ describe('feature level', { concurrency: true }, () => {
   test('a new cluster begins at the highest level', async (t) => {
     const node = await start(t, 'atlas');
     assert.equal(await levelOf(node), null);
-    await cli(node, 'cluster', 'new');
+    await node.quiet('cluster', 'new');
     assert.deepEqual(await levelOf(node), { current: 3, supported: 3, held_back_by: [] });
   });
 });

@@ -11,10 +11,10 @@ export const code = {
   cancelled: 7, notDelivered: 8, outcomeUnknown: 9,
 };
 
-/** Start `firn ARGS`; `.done` gives { code, signal, out, err }. */
-export function start(args, { url, input, env = {}, cwd } = {}) {
-  if (!process.env.FIRN) throw new Error('FIRN must name the client');
-  const child = guard(spawn(process.env.FIRN, args, {
+/** Start `firn ARGS`; `.done` gives { code, signal, out, err }. `client`: instead of $FIRN. */
+export function start(args, { url, input, env = {}, cwd, client = program } = {}) {
+  if (!client) throw new Error('FIRN must name the client');
+  const child = guard(spawn(client, args, {
     cwd,
     env: { ...process.env, FIRN_URL: url ?? '', ...env },
     stdio: [input === undefined ? 'ignore' : 'pipe', 'pipe', 'pipe'],

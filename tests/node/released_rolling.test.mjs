@@ -1,0 +1,121 @@
+// Members of this version and of 0.3.0 exchange every kind of data, and a rolling upgrade keeps
+// it. Until its upgrade, each member is operated with the client of the other version.
+
+import assert from 'node:assert/strict';
+import { randomBytes } from 'node:crypto';
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { describe, test } from 'node:test';
+
+import { formCluster, keysOf, startNode, untilLinked, untilVoters } from './lib/cluster.mjs';
+import { configHelpers } from './lib/configs.mjs';
+import { startOrigin } from './lib/origin.mjs';
+import { asOwner, releasedPrograms } from './lib/released.mjs';
+import { scoped, tempDir } from './lib/scope.mjs';
+import { hasReplica } from './lib/stored.mjs';
+import { until } from './lib/wait.mjs';
+
+const old = releasedPrograms('0.3.0');
+const current = { firnd: process.env.FIRND, firn: process.env.FIRN };
+
+async function start(scope, name, daemon, client, options) {
+  const node = await startNode(scope, { name, program: daemon.firnd, discovery: ['exchange'], ...options });
+  node.cliOptions = { client: client.firn, env: { FIRN_DATA_DIR: node.dir } };
+  return Object.assign(node, { name });
+}
+
+/** Store one of everything on `node`, under the node's name. Returns the contents. */
+async function produce(scope, node) {
+  const { name } = node;
+  const small = Buffer.from(name);
+  const large = randomBytes(100_000);
+  const disks = [Buffer.concat([large, Buffer.alloc(1 << 20)]), Buffer.concat([large, randomBytes(50_000)])];
+  const cwd = configHelpers(scope).folderOf({
+    [`${name}.bin`]: large, [`${name}/small`]: small, [`${name}/below/large`]: large,
+  });
+  for (const path of [`${name}.bin`, name]) await node.succeed(['add', path], { cwd });
+  await node.succeed(['publish', name, name], { cwd });
+  for (const [i, disk] of disks.entries()) {
+    writeFileSync(join(cwd, 'disk.raw'), disk);
+    await node.succeed(['images', 'add', `${name}:${i + 1}`, 'disk.raw'], { cwd });
+  }
+  await node.succeed(['images', 'copies', `${name}:1`, 'all']);
+  await node.succeed(['images', 'promote', `${name}:1`, 'stable']);
+  await node.succeed(['docs', 'set', 'cluster-config', name, 'entry']);
+  await node.succeed(['kv', 'set', `${name}/old`, '1']);
+  await node.succeed(['kv', 'txn'], { input: JSON.stringify({
+    conditions: [{ key: `${name}/old`, value: '1' }],
+    deletes: [{ prefix: `${name}/` }], writes: [{ key: `${name}/new`, value: '2' }],
+  }) });
+  const service = await startOrigin(scope);
+  service.serve('/name', (req, res) => res.end(name));
+  await node.succeed(['services', 'register', name, service.url]);
+  return { small, large, disks };
+}
+
+/** `node` receives all that produce() has stored on `source`. */
+async function consume(scope, node, source, { small, large, disks }) {
+  const { name } = source;
+  const cwd = tempDir(scope);
+  const untilGet = (path, holds) => until(`${node.name} has ${path}`, async () => {
+    const { status, body } = await node.call('GET', `/api/v1${path}`, asOwner(node));
+    return status === 200 && (holds?.(body) ?? true) && body;
+  });
+  assert.equal(await node.quiet('kv', 'ls', `${name}/`), `${name}/new`);
+  assert.equal(await node.output(['kv', 'get', `${name}/new`]), '2');
+  await untilGet(`/docs/cluster-config/entries/${name}`, (body) => String(body) === 'entry');
+  await untilGet(`/services/${name}/call/name`, (body) => String(body) === name);
+  await untilGet(`/audit?node=${name}`, ({ items }) => items.some(({ action }) => action === 'putService'));
+  assert.equal(JSON.parse(await node.output(['--node', name, 'node', '--json'])).id, source.id);
+
+  const { hash } = await untilGet(`/images/${name}/1`, ({ channels }) => channels.includes('stable'));
+  await until(`${node.name} has a replica`, () => hasReplica(node, { ref: `${name}:1`, hash, bytes: disks[0] }));
+  await untilGet(`/images/${name}/2`);
+  await untilGet(`/configs/${name}`);
+  for (const args of [['get', `${name}.bin`], ['get', name], ['follow', name, 'applied', '--once'],
+    ['images', 'get', `${name}:stable`, '-o', 'stable'], ['images', 'get', name, '-o', 'latest']])
+    await node.succeed(args, { cwd });
+  for (const [path, content] of Object.entries({
+    [`${name}.bin`]: large, [`${name}/small`]: small, [`${name}/below/large`]: large,
+    'applied/small': small, 'applied/below/large': large, stable: disks[0], latest: disks[1],
+  })) assert.ok(readFileSync(join(cwd, path)).equals(content), path);
+}
+
+const untilLimit = (nodes, mib) => until('the shared setting applies on all members', async () =>
+  (await Promise.all(nodes.map((node) => node.api('GET', '/limits'))))
+    .every((limits) => limits.upload_bytes_per_s === mib << 20));
+
+async function mixAndUpgrade(scope, leading, other) {
+  const nodes = await Promise.all([['atlas', leading, other], ['birch', other, leading], ['cedar', old, current]]
+    .map((member) => start(scope, ...member)));
+  await formCluster(nodes);
+  await untilVoters(nodes, 3);
+  assert.equal((await keysOf(nodes[1])).leader, nodes[0].id);
+
+  const stored = await Promise.all([0, 1].map((i) => produce(scope, nodes[i])));
+  await Promise.all([0, 1].map((i) => consume(scope, nodes[1 - i], nodes[i], stored[i])));
+  for (const i of [0, 1]) {
+    await nodes[i].succeed(['config', 'set', '--all', `limits.upload=${70 + i}MiB`]);
+    await untilLimit(nodes, 70 + i);
+  }
+
+  for (const i of [leading === old ? 0 : 1, 2]) {
+    const { name, dir, p2p: [listen] } = nodes[i];
+    assert.equal(await nodes[i].stop(), 0);
+    nodes[i] = await start(scope, name, current, current, { dir, listen });
+    await untilLinked(nodes[i], ...nodes.filter((node) => node !== nodes[i]));
+    await untilVoters(nodes, 3);
+    await until('a key can be written', async () => (await nodes[i].cli(['kv', 'set', name, 'upgraded'])).code === 0);
+  }
+  await untilLimit(nodes, 71);
+  // cedar has downloaded only its replicas, so the rest must come from the upgraded members.
+  await Promise.all([0, 1].map((i) => consume(scope, nodes[2], nodes[i], stored[i])));
+}
+
+// In scopes of their own: an upgraded node must stop before its predecessor's folder is removed.
+describe('a cluster with 0.3.0', { concurrency: true }, () => {
+  test('a leader of 0.3.0 works with current members, and through an upgrade', { skip: old.skip },
+    () => scoped((scope) => mixAndUpgrade(scope, old, current)));
+  test('a current leader works with members of 0.3.0, and through their upgrade', { skip: old.skip },
+    () => scoped((scope) => mixAndUpgrade(scope, current, old)));
+});
