@@ -4,7 +4,6 @@
 
 #include "base/text.h"
 #include "cli/commands.h"
-#include "cli/util/cli.h"
 #include "cli/util/table.h"
 
 const struct opt cmd_options[] = {

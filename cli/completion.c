@@ -9,7 +9,6 @@
 #include "cli/cmd/documents.h"
 #include "cli/cmd/transfers.h"
 #include "cli/commands.h"
-#include "cli/util/cli.h"
 
 /* ---- words of the scripts ---- */
 

@@ -10,11 +10,9 @@
 #include <unistd.h>
 
 #include "cli/client/logins.h"
+#include "cli/client/summary.h"
 #include "cli/commands.h"
-#include "cli/util/cli.h"
-#include "cli/util/opts.h"
 #include "cli/util/output.h"
-#include "cli/util/summary.h"
 #include "cli/util/table.h"
 
 /* Only before the command. */

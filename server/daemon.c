@@ -492,9 +492,11 @@ enum err daemon_serve(struct daemon *d, struct errmsg *em)
     enum err e = api_new(&context, &d->api, em);
 
     if (e == ERR_OK)
-        e = forwards_new(d->api, d->node, &d->forwards);
+        e = forward_server_new(d->api, d->node, d->registry,
+                               &d->forward_server);
     if (e == ERR_OK)
-        e = forward_server_new(d->api, d->node, &d->forward_server);
+        e = forwards_new(d->api, d->node, d->directory, d->forward_server,
+                         &d->forwards);
     return e == ERR_OK ? api_start(d->api, em) : e;
 }
 

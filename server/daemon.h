@@ -69,7 +69,7 @@ struct daemon {
     struct configs *configs;
     struct config_replicas *config_replicas;
     struct config_cleanup *config_cleanup;
-    struct list config_fetches; /* see configs/fetches.h */
+    struct list config_fetches; /* see published/fetches.h */
     uint64_t config_failures;   /* that this node's followers have reported */
 
     /* Set by daemon_serve(). */

@@ -450,3 +450,43 @@ enum err download_blob(struct cli *c, const struct download *d,
         err_set(em, "interrupted");
     return e;
 }
+
+/* ---- what the node has of a blob ---- */
+
+enum err blob_query_status(struct cli *c, const char *hash, json_t **out,
+                           struct errmsg *em)
+{
+    struct thing t = {.method = "GET",
+                      .prefix = "/api/v1/blobs/",
+                      .name = hash,
+                      .suffix = "/status"};
+
+    return thing_call(c, &t, NULL, out, em);
+}
+
+uint64_t fetch_held_bytes(struct cli *c, const char *hash)
+{
+    struct errmsg ignored = {0};
+    json_t *v = NULL;
+    uint64_t held =
+        blob_query_status(c, hash, &v, &ignored) == ERR_OK
+            ? api_u64(v, "allocated_bytes", api_u64(v, "held_bytes", 0))
+            : 0;
+
+    json_decref(v);
+    return held;
+}
+
+enum err fetch_is_held(struct cli *c, const char *hash, bool *out,
+                       struct errmsg *em)
+{
+    json_t *v = NULL;
+    enum err e = blob_query_status(c, hash, &v, em);
+
+    *out = e == ERR_OK && strcmp(api_str(v, "state"), "complete") == 0;
+    json_decref(v);
+    if (e != ERR_NOT_FOUND)
+        return e;
+    err_set(em, "%s", "");
+    return ERR_OK;
+}

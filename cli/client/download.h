@@ -13,7 +13,7 @@
 #include <stdint.h>
 
 #include "base/err.h"
-#include "cli/util/cli.h"
+#include "cli/client/api.h"
 
 /* A revision of a configuration. Its routes serve its blobs without the scope blobs:read. */
 struct blob_origin {
@@ -57,3 +57,15 @@ struct download {
  *   ERR_MISMATCH  the node's copy is damaged, and the node could not repair it */
 ERR_RESULT enum err download_blob(struct cli *c, const struct download *d,
                                   struct errmsg *em);
+
+/* GET /blobs/{hash}/status. Results as api_call(). */
+ERR_RESULT enum err blob_query_status(struct cli *c, const char *hash,
+                                      json_t **out, struct errmsg *em);
+
+/* Check whether the node has the complete blob. An unknown blob is not an
+ * error. */
+ERR_RESULT enum err fetch_is_held(struct cli *c, const char *hash, bool *out,
+                                  struct errmsg *em);
+
+/* Returns the number of bytes that the node has of a blob, or 0 on error. */
+uint64_t fetch_held_bytes(struct cli *c, const char *hash);

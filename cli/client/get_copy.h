@@ -9,7 +9,7 @@
 #include <stdint.h>
 
 #include "base/err.h"
-#include "cli/util/pool.h"
+#include "cli/client/pool.h"
 #include "formats/file_tree.h"
 
 struct blob_origin;

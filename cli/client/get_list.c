@@ -9,7 +9,7 @@
 
 #include "base/base64.h"
 #include "base/holes.h"
-#include "cli/util/cli.h"
+#include "cli/client/api.h"
 #include "crypto/tree.h"
 #include "formats/file_tree.h"
 

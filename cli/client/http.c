@@ -17,9 +17,9 @@
 #include "base/clock.h"
 #include "base/proxy_env.h"
 #include "base/redact.h"
+#include "cli/client/api.h"
 #include "cli/client/http.h"
 #include "cli/client/logins.h"
-#include "cli/util/cli.h"
 #include "cli/util/output.h"
 #include "cli/util/table.h"
 #include "formats/sparse_stream.h"
@@ -905,22 +905,6 @@ enum err http_send(struct http *h, const struct http_request *rq,
 }
 
 /* ---- calls with JSON ---- */
-
-const char *api_str(const json_t *obj, const char *key)
-{
-    const char *s = json_string_value(json_object_get(obj, key));
-
-    return s != NULL ? s : "";
-}
-
-uint64_t api_u64(const json_t *obj, const char *key, uint64_t otherwise)
-{
-    const json_t *v = json_object_get(obj, key);
-
-    if (!json_is_integer(v) || json_integer_value(v) < 0)
-        return otherwise;
-    return (uint64_t)json_integer_value(v);
-}
 
 enum err api_parse(const struct http_reply *r, json_t **out, struct errmsg *em)
 {

@@ -10,7 +10,7 @@
 #include <unistd.h>
 
 #include "base/addr.h"
-#include "cli/util/cli.h"
+#include "cli/client/api.h"
 #include "cli/util/secret.h"
 #include "crypto/hash.h"
 

@@ -5,7 +5,7 @@
 
 #include "base/base64.h"
 #include "base/text.h"
-#include "cli/util/cli.h"
+#include "cli/client/api.h"
 
 /* ---- paths ---- */
 

@@ -13,7 +13,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "cli/util/cli.h"
+#include "cli/client/api.h"
 #include "cli/util/table.h"
 
 #define DETAILS "\nDetails: "

@@ -1,4 +1,4 @@
-/* Error messages from the node's problem documents. api_problem() in cli.h
+/* Error messages from the node's problem documents. api_problem() in api.h
  * builds the message; this header has what a few commands need in addition.
  *
  * Thread: any, except where noted. */
@@ -7,10 +7,9 @@
 #include <stdbool.h>
 
 #include "base/err.h"
+#include "cli/util/cli.h"
 
 struct http_reply;
-
-#define PROBLEM_CODE_SIZE 32
 
 /* --verbose. Main calls this once, before it starts other threads. */
 void problem_set_verbose(bool is_on);

@@ -4,8 +4,8 @@
 #include <string.h>
 
 #include "base/clock.h"
+#include "cli/client/peer.h"
 #include "cli/client/resolve.h"
-#include "cli/cmd/peers.h"
 #include "cli/util/human.h"
 #include "cli/util/opts.h"
 #include "cli/util/table.h"

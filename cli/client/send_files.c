@@ -14,10 +14,10 @@
 #include <unistd.h>
 
 #include "cli/client/blob_batch.h"
+#include "cli/client/download.h"
+#include "cli/client/infile.h"
+#include "cli/client/pool.h"
 #include "cli/client/upload.h"
-#include "cli/cmd/get.h"
-#include "cli/util/infile.h"
-#include "cli/util/pool.h"
 #include "cli/util/tree_read.h"
 #include "crypto/tree.h"
 

@@ -7,7 +7,7 @@
 #pragma once
 
 #include "base/err.h"
-#include "cli/util/infile.h"
+#include "cli/client/infile.h"
 
 /* Returns the request whose body is the file from its current position. */
 typedef struct http_request tus_body_fn(void *arg);

@@ -14,7 +14,7 @@
 #pragma once
 
 #include "base/err.h"
-#include "cli/util/infile.h"
+#include "cli/client/infile.h"
 
 /* PUT the file to `path`, which is /api/v1/blobs or the path of an image, with any query. Results are those of
  * infile_put(). */

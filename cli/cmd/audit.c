@@ -5,10 +5,8 @@
 #include <time.h>
 
 #include "base/clock.h"
+#include "cli/cmd/cmd.h"
 #include "cli/cmd/diag.h"
-#include "cli/commands.h"
-#include "cli/util/cli.h"
-#include "cli/util/opts.h"
 #include "cli/util/output.h"
 #include "cli/util/table.h"
 #include "cli/util/when.h"

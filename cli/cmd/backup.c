@@ -6,10 +6,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "cli/commands.h"
-#include "cli/util/cli.h"
+#include "cli/cmd/cmd.h"
 #include "cli/util/human.h"
-#include "cli/util/opts.h"
 #include "cli/util/table.h"
 #include "store/backup.h"
 

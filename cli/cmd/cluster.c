@@ -6,13 +6,11 @@
 #include <string.h>
 
 #include "base/units.h"
+#include "cli/client/peer.h"
+#include "cli/cmd/cmd.h"
 #include "cli/cmd/drain.h"
 #include "cli/cmd/files/files.h"
 #include "cli/cmd/nodes.h"
-#include "cli/cmd/peers.h"
-#include "cli/commands.h"
-#include "cli/util/cli.h"
-#include "cli/util/opts.h"
 #include "cli/util/secret.h"
 #include "cli/util/table.h"
 

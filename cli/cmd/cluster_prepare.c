@@ -10,7 +10,7 @@
 #include "base/clock.h"
 #include "base/text.h"
 #include "base/units.h"
-#include "cli/commands.h"
+#include "cli/cmd/cmd.h"
 #include "crypto/invitation.h"
 
 #define DAY_S UINT64_C(86400)

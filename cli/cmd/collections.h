@@ -7,7 +7,7 @@
 #include <stddef.h>
 
 #include "base/err.h"
-#include "cli/util/cli.h"
+#include "cli/client/api.h"
 
 /* Upload files and folders to the node and create a collection from them. Files
  * that the node already has are skipped, so repeating the call resumes an

@@ -8,9 +8,7 @@
 #include <time.h>
 
 #include "base/clock.h"
-#include "cli/commands.h"
-#include "cli/util/cli.h"
-#include "cli/util/opts.h"
+#include "cli/cmd/cmd.h"
 #include "cli/util/output.h"
 #include "cli/util/table.h"
 #include "cli/util/when.h"

@@ -22,14 +22,12 @@
 
 #include "base/addr.h"
 #include "base/clock.h"
+#include "cli/client/peer.h"
+#include "cli/cmd/cmd.h"
 #include "cli/cmd/images/images.h"
 #include "cli/cmd/nodes.h"
-#include "cli/cmd/peers.h"
-#include "cli/commands.h"
-#include "cli/util/cli.h"
 #include "cli/util/human.h"
 #include "cli/util/metrics.h"
-#include "cli/util/opts.h"
 #include "cli/util/table.h"
 #include "cli/util/when.h"
 

@@ -12,8 +12,7 @@
 
 #include "base/buf.h"
 #include "base/err.h"
-#include "cli/client/http.h"
-#include "cli/util/cli.h"
+#include "cli/client/api.h"
 
 struct opts;
 

@@ -7,7 +7,7 @@
 #include <stdbool.h>
 
 #include "base/err.h"
-#include "cli/commands.h"
+#include "cli/cmd/cmd.h"
 
 /* ---- cluster.c ---- */
 

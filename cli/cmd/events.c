@@ -10,15 +10,13 @@
 #include <time.h>
 
 #include "base/clock.h"
+#include "cli/client/peer.h"
+#include "cli/cmd/cmd.h"
 #include "cli/cmd/documents.h"
 #include "cli/cmd/events.h"
 #include "cli/cmd/files/file_events.h"
-#include "cli/cmd/peers.h"
 #include "cli/cmd/transfers.h"
-#include "cli/commands.h"
-#include "cli/util/cli.h"
 #include "cli/util/human.h"
-#include "cli/util/opts.h"
 #include "cli/util/output.h"
 #include "cli/util/table.h"
 

@@ -6,7 +6,7 @@
 
 #include "base/buf.h"
 #include "base/err.h"
-#include "cli/util/cli.h"
+#include "cli/client/api.h"
 
 /* An incremental parser of server-sent events.
  *

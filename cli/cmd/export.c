@@ -10,13 +10,12 @@
 #include "base/base64.h"
 #include "base/clock.h"
 #include "base/text.h"
+#include "cli/client/infile.h"
+#include "cli/client/outfile.h"
+#include "cli/client/text_in.h"
+#include "cli/cmd/cmd.h"
 #include "cli/cmd/documents.h"
-#include "cli/commands.h"
-#include "cli/util/cli.h"
-#include "cli/util/infile.h"
-#include "cli/util/outfile.h"
 #include "cli/util/table.h"
-#include "cli/util/text_in.h"
 #include "formats/entry_fields.h"
 
 /* ---- base64 in pieces ---- */

@@ -22,19 +22,17 @@
 #include "base/clock.h"
 #include "base/text.h"
 #include "cli/client/download.h"
+#include "cli/client/outfile.h"
+#include "cli/client/pool.h"
 #include "cli/client/resolve.h"
+#include "cli/client/space.h"
+#include "cli/client/summary.h"
+#include "cli/cmd/cmd.h"
 #include "cli/cmd/get_files.h"
 #include "cli/cmd/images/images.h"
 #include "cli/cmd/transfers.h"
-#include "cli/commands.h"
-#include "cli/util/cli.h"
 #include "cli/util/human.h"
-#include "cli/util/opts.h"
-#include "cli/util/outfile.h"
-#include "cli/util/pool.h"
 #include "cli/util/progress.h"
-#include "cli/util/space.h"
-#include "cli/util/summary.h"
 #include "cli/util/table.h"
 #include "crypto/ticket.h"
 #include "formats/file_tree.h"
@@ -55,44 +53,6 @@ static json_t *peers_json(const struct opts *o, const json_t *more)
     if (more != NULL)
         json_array_extend(list, (json_t *)(uintptr_t)more);
     return list;
-}
-
-static enum err query_status(struct cli *c, const char *hash, json_t **out,
-                             struct errmsg *em)
-{
-    struct thing t = {.method = "GET",
-                      .prefix = "/api/v1/blobs/",
-                      .name = hash,
-                      .suffix = "/status"};
-
-    return thing_call(c, &t, NULL, out, em);
-}
-
-uint64_t fetch_held_bytes(struct cli *c, const char *hash)
-{
-    struct errmsg ignored = {0};
-    json_t *v = NULL;
-    uint64_t held =
-        query_status(c, hash, &v, &ignored) == ERR_OK
-            ? api_u64(v, "allocated_bytes", api_u64(v, "held_bytes", 0))
-            : 0;
-
-    json_decref(v);
-    return held;
-}
-
-enum err fetch_is_held(struct cli *c, const char *hash, bool *out,
-                       struct errmsg *em)
-{
-    json_t *v = NULL;
-    enum err e = query_status(c, hash, &v, em);
-
-    *out = e == ERR_OK && strcmp(api_str(v, "state"), "complete") == 0;
-    json_decref(v);
-    if (e != ERR_NOT_FOUND)
-        return e;
-    err_set(em, "%s", "");
-    return ERR_OK;
 }
 
 /* The body of POST /transfers, or NULL if an argument is not UTF-8. */
@@ -609,7 +569,7 @@ static void note_hash_list(struct cli *c, const char *hash, const char *to)
 {
     json_t *v = NULL;
 
-    if (query_status(c, hash, &v, NULL) == ERR_OK &&
+    if (blob_query_status(c, hash, &v, NULL) == ERR_OK &&
         strcmp(api_str(v, "format"), "hash_seq") == 0)
         cli_note(c,
                  "%s contains the hash list of a folder, not its files.\n"

@@ -7,8 +7,8 @@
 #include <stdbool.h>
 
 #include "base/err.h"
+#include "cli/client/api.h"
 #include "cli/cmd/transfers.h"
-#include "cli/util/cli.h"
 #include "crypto/hash.h"
 
 struct manifest_entry;
@@ -70,14 +70,6 @@ struct fetch_params {
     follow_check_fn *check; /* an error cancels the transfer; may be NULL */
     void *arg;
 };
-
-/* Check whether the node has the complete blob. An unknown blob is not an
- * error. */
-ERR_RESULT enum err fetch_is_held(struct cli *c, const char *hash, bool *out,
-                                  struct errmsg *em);
-
-/* Returns the number of bytes that the node has of a blob, or 0 on error. */
-uint64_t fetch_held_bytes(struct cli *c, const char *hash);
 
 /* Start a transfer and wait for its end. The caller releases *out, its final
  * state. */

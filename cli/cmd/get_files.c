@@ -21,15 +21,16 @@
 #include <unistd.h>
 
 #include "base/clock.h"
+#include "cli/client/download.h"
 #include "cli/client/get_copy.h"
 #include "cli/client/get_list.h"
 #include "cli/client/resolve.h"
+#include "cli/client/space.h"
+#include "cli/client/summary.h"
 #include "cli/cmd/get.h"
 #include "cli/util/human.h"
 #include "cli/util/opts.h"
 #include "cli/util/progress.h"
-#include "cli/util/space.h"
-#include "cli/util/summary.h"
 #include "cli/util/table.h"
 #include "formats/file_tree.h"
 

@@ -7,7 +7,7 @@
 #include <stdbool.h>
 
 #include "base/err.h"
-#include "cli/util/cli.h"
+#include "cli/client/api.h"
 
 /* The rows that both commands have in their tables of options. */
 /* clang-format off */

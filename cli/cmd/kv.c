@@ -7,13 +7,12 @@
 
 #include "base/clock.h"
 #include "base/units.h"
-#include "cli/commands.h"
-#include "cli/util/infile.h"
-#include "cli/util/opts.h"
+#include "cli/client/infile.h"
+#include "cli/client/text_in.h"
+#include "cli/cmd/cmd.h"
 #include "cli/util/output.h"
 #include "cli/util/supervisor.h"
 #include "cli/util/table.h"
-#include "cli/util/text_in.h"
 
 #define KV_PATH "/api/v1/cluster/kv"
 #define CHANGES_PATH "/api/v1/cluster/changes"

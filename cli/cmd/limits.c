@@ -8,10 +8,8 @@
 #include "base/err.h"
 #include "base/units.h"
 #include "base/week.h"
-#include "cli/commands.h"
-#include "cli/util/cli.h"
+#include "cli/cmd/cmd.h"
 #include "cli/util/human.h"
-#include "cli/util/opts.h"
 #include "cli/util/table.h"
 
 #define FIELD_UP "upload_bytes_per_s"

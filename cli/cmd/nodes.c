@@ -7,10 +7,8 @@
 #include <string.h>
 
 #include "base/clock.h"
-#include "cli/commands.h"
-#include "cli/util/cli.h"
+#include "cli/cmd/cmd.h"
 #include "cli/util/human.h"
-#include "cli/util/opts.h"
 #include "cli/util/table.h"
 #include "cli/util/when.h"
 

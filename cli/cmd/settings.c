@@ -7,9 +7,7 @@
 
 #include "base/text.h"
 #include "base/units.h"
-#include "cli/commands.h"
-#include "cli/util/cli.h"
-#include "cli/util/opts.h"
+#include "cli/cmd/cmd.h"
 #include "cli/util/table.h"
 
 #define SHARED_PATH "/api/v1/cluster/settings"

@@ -6,15 +6,13 @@
 #include <string.h>
 
 #include "base/clock.h"
+#include "cli/cmd/cmd.h"
 #include "cli/cmd/documents.h"
 #include "cli/cmd/files/files.h"
 #include "cli/cmd/images/images.h"
 #include "cli/cmd/nodes.h"
 #include "cli/cmd/transfers.h"
-#include "cli/commands.h"
-#include "cli/util/cli.h"
 #include "cli/util/human.h"
-#include "cli/util/opts.h"
 #include "cli/util/table.h"
 #include "cli/util/when.h"
 

@@ -3,9 +3,7 @@
 #include <string.h>
 
 #include "base/base64.h"
-#include "cli/commands.h"
-#include "cli/util/cli.h"
-#include "cli/util/opts.h"
+#include "cli/cmd/cmd.h"
 #include "cli/util/table.h"
 
 #define TOKENS_PATH "/api/v1/tokens"

@@ -6,11 +6,9 @@
 #include <string.h>
 
 #include "base/err.h"
-#include "cli/cmd/peers.h"
-#include "cli/commands.h"
-#include "cli/util/cli.h"
+#include "cli/client/peer.h"
+#include "cli/cmd/cmd.h"
 #include "cli/util/human.h"
-#include "cli/util/opts.h"
 #include "cli/util/table.h"
 #include "cli/util/when.h"
 

@@ -2,10 +2,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "cli/commands.h"
-#include "cli/util/cli.h"
+#include "cli/cmd/cmd.h"
 #include "cli/util/human.h"
-#include "cli/util/opts.h"
 #include "cli/util/table.h"
 
 #define BLOB_UPLOADS "/api/v1/uploads"

@@ -6,10 +6,10 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "cli/client/api.h"
 #include "cli/client/get_list.h"
+#include "cli/client/pool.h"
 #include "cli/client/resolve.h"
-#include "cli/util/cli.h"
-#include "cli/util/pool.h"
 #include "cli/util/progress.h"
 #include "cli/util/table.h"
 

@@ -273,3 +273,21 @@ void interrupt_clear(void)
 {
     seen = 0;
 }
+
+/* ---- JSON from the node ---- */
+
+const char *api_str(const json_t *obj, const char *key)
+{
+    const char *s = json_string_value(json_object_get(obj, key));
+
+    return s != NULL ? s : "";
+}
+
+uint64_t api_u64(const json_t *obj, const char *key, uint64_t otherwise)
+{
+    const json_t *v = json_object_get(obj, key);
+
+    if (!json_is_integer(v) || json_integer_value(v) < 0)
+        return otherwise;
+    return (uint64_t)json_integer_value(v);
+}

@@ -74,9 +74,9 @@ static bool walk(const struct topology *t, size_t from, size_t to,
     return i == from;
 }
 
-bool ways_next(const struct topology *t, const struct node_id *from,
-               const struct node_id *to, const struct node_id *avoid,
-               size_t avoid_len, bool must_detour, struct node_id *out)
+bool paths_next_hop(const struct topology *t, const struct node_id *from,
+                    const struct node_id *to, const struct node_id *avoid,
+                    size_t avoid_len, bool must_detour, struct node_id *out)
 {
     size_t a = index_of(t, from), b = index_of(t, to), next = SIZE_MAX;
     struct path_node *at;

@@ -13,6 +13,6 @@
  * of `avoid`. With `must_detour`, the direct link to `to` is not used. The best
  * path has the lowest round-trip time, counting 20 ms for each intermediate
  * node. Returns false if there is no path. */
-bool ways_next(const struct topology *t, const struct node_id *from,
-               const struct node_id *to, const struct node_id *avoid,
-               size_t avoid_len, bool must_detour, struct node_id *out);
+bool paths_next_hop(const struct topology *t, const struct node_id *from,
+                    const struct node_id *to, const struct node_id *avoid,
+                    size_t avoid_len, bool must_detour, struct node_id *out);

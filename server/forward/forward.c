@@ -1,8 +1,9 @@
 /* Forwarding requests to other members of the cluster: the entry node's side.
  *
  *   1. forward_new: the http thread writes the request head into `up` and posts it
- *   2. the loop finds the member, and dials it or reuses a connection. With cluster.secret, an
- *      unlinked node first gets a temporary link, on which both ends prove their membership
+ *   2. the loop finds the member (forward_target.h), and dials it or reuses a connection. With
+ *      cluster.secret, an unlinked node first gets a temporary link, on which both ends prove
+ *      their membership
  *   3. the request body flows through `up`, and the response through `down`
  *   4. forward_leave: the http thread releases the call, and the loop frees it
  *
@@ -30,11 +31,9 @@
 #include "quic/conn.h"
 #include "quic/endpoint.h"
 #include "quic/stream.h"
-#include "server/daemon.h"
 #include "server/http/call.h"
 #include "server/http/routes.h"
 #include "server/http/server.h"
-#include "server/services/directory.h"
 
 #define SWEEP_MS 1000
 #define DIAL_MS 10000
@@ -46,9 +45,6 @@
  * verifying a large blob. */
 #define ANSWER_MS 630000
 #define UP_MAX (1u << 20)
-#define PREFIX_MIN 8    /* digits of an id */
-#define ATTEMPTS_MAX 3  /* nodes that a call of the nearest service tries */
-#define ATTEMPT_MS 3000 /* to reach a service, if another node offers it too */
 
 /* Each kind has limits of its own. */
 enum forward_kind { KIND_API, KIND_SCRAPE, KIND_SERVICE };
@@ -85,9 +81,7 @@ struct forward {
 
     struct list node; /* loop only, as all that follow */
     char to[256];
-    struct node_id tried[ATTEMPTS_MAX];
-    size_t tried_len;
-    uint64_t attempt_end_ms; /* 0: no other node is left to try */
+    struct forward_attempts attempts;
     bool has_begun;
     /* FORWARD_READY has not arrived, so nothing is delivered. */
     bool awaits_service;
@@ -111,6 +105,8 @@ struct forward {
 struct forwards {
     struct api *api;
     struct node *node;
+    struct directory *directory;
+    struct forward_server *server;
     struct mailbox *mailbox;
     struct timer *sweep, *proof_poll;
     struct list all;
@@ -118,14 +114,6 @@ struct forwards {
     bool is_closing;
     atomic_ullong outcomes[SERVICE_OUTCOMES];
 };
-
-bool forward_is_member(const struct node *n, const struct node_id *id)
-{
-    const struct peer *p = n->peers != NULL ? peers_get(n->peers, id) : NULL;
-
-    return node_has_cluster(n) && node_may_use_cluster(n, id) &&
-           node_is_member(n, &n->key.id) && (p == NULL || !p->is_banned);
-}
 
 /* ---- between the threads ------------------------------------------------*/
 
@@ -492,8 +480,7 @@ static void call_own_service(struct forward *f)
                                                 .writable = on_local_writable,
                                                 .ended = on_local_end};
 
-    f->local =
-        served_new(api_daemon(f->home->api)->forward_server, &local_ops, f);
+    f->local = served_new(f->home->server, &local_ops, f);
     if (f->local != NULL)
         send_name(f);
     else
@@ -572,117 +559,6 @@ static void dial(struct forward *f)
         end_call(f, FORWARD_UNREACHABLE, err_text(e));
 }
 
-/* Match a node by its name, its id in any format, or a prefix of its id. */
-static bool matches_node(const char *text, const struct node_id *id,
-                         const char *name)
-{
-    char hex[NODE_ID_HEX_SIZE];
-    struct node_id whole;
-    size_t len = strlen(text);
-
-    if (strcmp(text, name) == 0)
-        return true;
-    if (node_id_parse(text, &whole, NULL) == ERR_OK)
-        return node_id_equal(&whole, id);
-    node_id_hex(id, hex);
-    return len >= PREFIX_MIN && strncmp(hex, text, len) == 0;
-}
-
-/* The members that match a name, and any matching node that is not a member. */
-struct forward_named {
-    struct node_id *at; /* has FORWARD_MATCHES_MAX elements */
-    size_t len;
-    const struct peer *known;
-};
-
-static void add_match(struct forward_named *m, const struct node_id *id)
-{
-    if (m->len < FORWARD_MATCHES_MAX)
-        m->at[m->len++] = *id;
-}
-
-static void find_matches(const struct node *n, const char *to,
-                         struct forward_named *m)
-{
-    const struct cluster_member *listed;
-    const struct peer *p;
-    size_t it = 0;
-
-    if (matches_node(to, &n->key.id, n->name))
-        add_match(m, &n->key.id);
-    while (n->peers != NULL && (p = peers_next(n->peers, &it)) != NULL) {
-        if (!matches_node(to, &p->id, p->name))
-            continue;
-        if (forward_is_member(n, &p->id))
-            add_match(m, &p->id);
-        else
-            m->known = p;
-    }
-    /* A member of the list may never have been seen by this node. */
-    for (it = 0; m->len == 0 && n->peers != NULL && n->cluster.now != NULL &&
-                 (listed = members_next(n->cluster.now->members, &it)) != NULL;)
-        if (peers_get(n->peers, &listed->id) == NULL &&
-            matches_node(to, &listed->id, listed->name) &&
-            forward_is_member(n, &listed->id))
-            add_match(m, &listed->id);
-}
-
-enum forward_end forward_find(struct node *n, const char *to,
-                              struct node_id at[static FORWARD_MATCHES_MAX],
-                              size_t *len, const char **why)
-{
-    struct forward_named m = {.at = at};
-    const struct peer *member;
-
-    find_matches(n, to, &m);
-    *len = m.len;
-    member = m.len > 0 && n->peers != NULL ? peers_get(n->peers, at) : NULL;
-    *why = "several nodes have this name";
-    if (m.len > 1)
-        return FORWARD_AMBIGUOUS;
-    *why = "the target is this node itself";
-    if (m.len == 1 && node_id_equal(at, &n->key.id))
-        return FORWARD_SELF;
-    *why = "this node is not in a cluster";
-    if (!node_has_cluster(n))
-        return FORWARD_NO_CLUSTER;
-    *why = "no member has this name or id";
-    if (m.len == 0 && m.known == NULL)
-        return FORWARD_NOT_FOUND;
-    *why = "the node is not a member of this cluster";
-    if (m.len == 0 && m.known->state == PEER_CONNECTED)
-        return FORWARD_REFUSED;
-    *why = "p2p is off on this node";
-    if (n->quic == NULL)
-        return FORWARD_UNREACHABLE;
-    *why = "the node is not connected";
-    if (m.len == 0)
-        return FORWARD_UNREACHABLE;
-    *why = "no address of the node is known, so the request was not sent";
-    if (member == NULL)
-        return FORWARD_UNREACHABLE;
-    *why = "the node is offline, so the request was not sent";
-    if (member->state != PEER_CONNECTED && member->failures > 0 &&
-        !node_is_online(n, at))
-        return FORWARD_UNREACHABLE;
-    return FORWARD_RUNNING;
-}
-
-/* List the nodes that match `to` and have yet to prove their membership. */
-static size_t find_unproven(const struct node *n, const char *to,
-                            struct node_id out[static FORWARD_MATCHES_MAX])
-{
-    const struct peer *p;
-    size_t it = 0, len = 0;
-
-    while (n->quic != NULL && len < FORWARD_MATCHES_MAX &&
-           (p = peers_next(n->peers, &it)) != NULL)
-        if (core_is_unproven(peers_core(n->peers), &p->id) &&
-            matches_node(to, &p->id, p->name))
-            out[len++] = p->id;
-    return len;
-}
-
 /* `f` is in the list, but has no peer yet. */
 static bool exceeds_limits(const struct forward *f, const struct node_id *id)
 {
@@ -750,7 +626,7 @@ static void on_proof_poll(struct timer *t, void *arg)
         if (f->proof_end_ms == 0 || f->end != FORWARD_RUNNING)
             continue;
         if (loop_now_ms(fs->node->loop) < f->proof_end_ms &&
-            find_unproven(fs->node, f->to, ids) > 0)
+            forward_find_unproven(fs->node, f->to, ids) > 0)
             timer_start(t, PROOF_POLL_MS);
         else
             call_member(f);
@@ -763,7 +639,7 @@ static void begin_attempt(struct forward *f)
     struct forwards *fs = f->home;
     struct node *n = fs->node;
     struct node_id ids[FORWARD_MATCHES_MAX];
-    size_t len = fs->is_closing ? 0 : find_unproven(n, f->to, ids);
+    size_t len = fs->is_closing ? 0 : forward_find_unproven(n, f->to, ids);
 
     if (len == 0) {
         call_member(f);
@@ -778,75 +654,23 @@ static void begin_attempt(struct forward *f)
 
 /* ---- the loop: the nearest service ------------------------------------------*/
 
-/* The round-trip time in microseconds. A member without a link is farther than all others. */
-static uint64_t distance_to(const struct node *n, const struct service_offer *o)
-{
-    const struct peer *p = o->is_self ? NULL : peers_get(n->peers, &o->node);
-
-    if (o->is_self)
-        return 0;
-    return p != NULL && p->state == PEER_CONNECTED && p->quality.rtt_us > 0
-               ? p->quality.rtt_us
-               : UINT64_MAX;
-}
-
-static bool was_tried(const struct forward *f, const struct node_id *id)
-{
-    for (size_t i = 0; i < f->tried_len; i++)
-        if (node_id_equal(&f->tried[i], id))
-            return true;
-    return false;
-}
-
-/* Divide the remaining time among the `candidates`, which include the node of this attempt, so
- * that a crashed node cannot use all of it. */
-static void limit_attempt(struct forward *f, size_t candidates)
-{
-    uint64_t now = loop_now_ms(f->home->node->loop);
-    uint64_t end_ms = f->progress_ms + f->timeout_ms, share_ms;
-
-    if (candidates > ATTEMPTS_MAX - f->tried_len)
-        candidates = ATTEMPTS_MAX - f->tried_len;
-    share_ms = end_ms > now ? (end_ms - now) / candidates : 0;
-    f->attempt_end_ms =
-        candidates > 1 ? now + (share_ms < ATTEMPT_MS ? share_ms : ATTEMPT_MS)
-                       : 0;
-}
-
-/* Set f->to to the nearest online node that offers the service and was not tried yet.
- * ERR_NOT_FOUND (no offer), ERR_UNREACHABLE (no such node), ERR_NOMEM */
+/* Set f->to to the next instance. Errors as for forward_choose_instance(). */
 static enum err choose_nearest(struct forward *f)
 {
-    const struct node *n = f->home->node;
-    struct service_offer *offers, *best = NULL;
-    size_t len, candidates = 0;
-    enum err e = directory_list(api_daemon(f->home->api)->directory, f->service,
-                                &offers, &len);
+    struct forward_attempts *a = &f->attempts;
+    enum err e =
+        forward_choose_instance(f->home->node, f->home->directory, f->service,
+                                f->progress_ms + f->timeout_ms, a);
 
-    if (e != ERR_OK)
-        return e;
-    for (size_t i = 0; i < len; i++) {
-        if (!offers[i].is_online || was_tried(f, &offers[i].node))
-            continue;
-        candidates++;
-        if (best == NULL || distance_to(n, &offers[i]) < distance_to(n, best))
-            best = &offers[i];
-    }
-    if (best != NULL) {
-        limit_attempt(f, candidates);
-        f->tried[f->tried_len++] = best->node;
-        node_id_hex(&best->node, f->to);
-    } else {
-        e = len > 0 ? ERR_UNREACHABLE : ERR_NOT_FOUND;
-    }
-    free(offers);
+    if (e == ERR_OK)
+        node_id_hex(&a->tried[a->len - 1], f->to);
     return e;
 }
 
 /* Returns false if the failure of this attempt is final. */
 static bool try_next_node(struct forward *f)
 {
-    if (f->tried_len == 0 || f->tried_len == ATTEMPTS_MAX ||
+    if (f->attempts.len == 0 || f->attempts.len == FORWARD_ATTEMPTS_MAX ||
         choose_nearest(f) != ERR_OK)
         return false;
     f->has_redialled = false;
@@ -854,59 +678,24 @@ static bool try_next_node(struct forward *f)
     return true;
 }
 
-/* The directory may lack the services of an offline member, for example after a restart of this
- * node. */
-static void end_without_offer(struct forward *f)
-{
-    struct node *n = f->home->node;
-    const struct cluster_member *m;
-    const char *name = "";
-    size_t offline = 0;
-    struct errmsg why;
-
-    for (size_t it = 0;
-         n->cluster.now != NULL &&
-         (m = members_next(n->cluster.now->members, &it)) != NULL;)
-        if (!node_id_equal(&m->id, &n->key.id) &&
-            forward_is_member(n, &m->id) && !node_is_online(n, &m->id) &&
-            offline++ == 0)
-            name = node_name_of(n, &m->id);
-    if (offline == 1 && *name != '\0')
-        err_set(&why,
-                "No online member offers the service \"%s\". The member %s is "
-                "offline, and may offer it.",
-                f->service, name);
-    else if (offline > 0)
-        err_set(&why,
-                "No online member offers the service \"%s\". An offline member "
-                "may offer it (%zu offline).",
-                f->service, offline);
-    else if (node_has_cluster(n) && node_is_member(n, &n->key.id))
-        err_set(&why, "no member offers this service; a new registration takes "
-                      "a few seconds to reach all members");
-    else
-        err_set(&why,
-                "No service \"%s\" is registered on %s, which is not a member "
-                "of a cluster.",
-                f->service, n->name);
-    end_call(f, FORWARD_NOT_OFFERED, why.text);
-}
-
 static void begin(struct forward *f)
 {
+    struct errmsg why;
     enum err e;
 
     f->progress_ms = loop_now_ms(f->home->node->loop);
     e = f->wants_nearest ? choose_nearest(f) : ERR_OK;
-    if (e == ERR_OK)
+    if (e == ERR_OK) {
         begin_attempt(f);
-    else if (e == ERR_NOT_FOUND)
-        end_without_offer(f);
-    else
+    } else if (e == ERR_NOT_FOUND) {
+        forward_explain_no_offer(f->home->node, f->service, &why);
+        end_call(f, FORWARD_NOT_OFFERED, why.text);
+    } else {
         end_call(f, FORWARD_UNREACHABLE,
                  e == ERR_UNREACHABLE
                      ? "every node that offers this service is offline"
                      : err_text(e));
+    }
 }
 
 static void on_mail(struct mail *m, void *arg)
@@ -990,8 +779,8 @@ static void on_sweep(struct timer *t, void *arg)
         else if (dials_offline_member(f, now))
             end_call(f, FORWARD_UNREACHABLE,
                      "the node is offline, so the request was not sent");
-        else if (f->awaits_service && f->attempt_end_ms != 0 &&
-                 f->attempt_end_ms <= now)
+        else if (f->awaits_service && f->attempts.end_ms != 0 &&
+                 f->attempts.end_ms <= now)
             abandon_attempt(f);
         else if (is_late(f, now))
             end_call(
@@ -1002,7 +791,9 @@ static void on_sweep(struct timer *t, void *arg)
     }
 }
 
-enum err forwards_new(struct api *api, struct node *node, struct forwards **out)
+enum err forwards_new(struct api *api, struct node *node,
+                      struct directory *directory,
+                      struct forward_server *server, struct forwards **out)
 {
     struct forwards *fs = calloc(1, sizeof *fs);
     enum err e;
@@ -1011,6 +802,8 @@ enum err forwards_new(struct api *api, struct node *node, struct forwards **out)
         return ERR_NOMEM;
     fs->api = api;
     fs->node = node;
+    fs->directory = directory;
+    fs->server = server;
     list_init(&fs->all);
     e = mailbox_new_loop(node->loop, on_mail, fs, &fs->mailbox);
     if (e == ERR_OK)

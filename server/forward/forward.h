@@ -18,16 +18,12 @@
 #include "base/buf.h"
 #include "base/err.h"
 #include "crypto/id.h"
+#include "server/forward/forward_target.h"
 #include "server/forward/forward_wire.h"
-#include "server/node/node.h"
 
 struct api;
 struct call;
-struct daemon;
-
-/* [loop] Return true if requests may be exchanged with the node. Only members of the
- * same cluster qualify: without a cluster, any nearby node would count as a member. */
-bool forward_is_member(const struct node *n, const struct node_id *id);
+struct registry;
 
 /* ---- outgoing requests (forward.c) --------------------------------------
  *
@@ -36,6 +32,7 @@ bool forward_is_member(const struct node *n, const struct node_id *id);
  * on a suspended connection, and the member waits through QUIC flow control. */
 struct forwards;
 struct forward;
+struct forward_server;
 
 /* Limits on concurrent calls: for each member, and in total. They apply separately to calls of
  * the API and to calls of services, so that a slow service cannot block the API. */
@@ -46,31 +43,16 @@ struct forward;
 #define FORWARD_MAX_SCRAPES_PER_NODE 16
 #define FORWARD_MAX_SCRAPES 1024
 
-/* [loop] ERR_NOMEM, ERR_LIMIT */
+/* [loop] The arguments are borrowed; `server` serves the calls of this node's own services.
+ * ERR_NOMEM, ERR_LIMIT */
 ERR_RESULT enum err forwards_new(struct api *api, struct node *node,
+                                 struct directory *directory,
+                                 struct forward_server *server,
                                  struct forwards **out);
 /* [loop] End all current and future calls, so that no connection stays suspended. */
 void forwards_close(struct forwards *fs);
 /* [loop] Call this after the http threads have ended. May be NULL. */
 void forwards_free(struct forwards *fs);
-
-/* The outcome of a call. */
-enum forward_end {
-    FORWARD_RUNNING,
-    FORWARD_DONE,        /* the response is complete */
-    FORWARD_NOT_FOUND,   /* no member has this name or id */
-    FORWARD_AMBIGUOUS,   /* several members match: forward_matches() */
-    FORWARD_SELF,        /* the target is this node */
-    FORWARD_NO_CLUSTER,  /* this node is not in a closed cluster */
-    FORWARD_UNREACHABLE, /* no connection, or it was lost */
-    FORWARD_REFUSED,     /* by the member */
-    FORWARD_TOO_MANY,    /* over the limits above */
-    FORWARD_LATE,        /* the response did not start in time */
-    FORWARD_CLOSED,      /* this node is stopping */
-    FORWARD_NOT_OFFERED, /* the service is not registered */
-    /* Any failure after a service may have received a part of the request. */
-    FORWARD_OUTCOME_UNKNOWN
-};
 
 /* The header field in which a client names the node of a service. */
 #define FORWARD_TO_NODE "X-Firn-Node"
@@ -97,27 +79,6 @@ enum service_outcome {
 /* [any] Count the calls of this node's clients. */
 uint64_t forwards_count(const struct forwards *fs,
                         enum service_outcome outcome);
-
-/* [loop] Find the member `to`, which is a name, an id or an id prefix. On
- * FORWARD_RUNNING the member is at[0] and can be called. Otherwise `*why` gives the
- * reason, and `at` lists all matching nodes. */
-#define FORWARD_MATCHES_MAX 16
-enum forward_end forward_find(struct node *n, const char *to,
-                              struct node_id at[static FORWARD_MATCHES_MAX],
-                              size_t *len, const char **why);
-
-/* [http] Reply with the error of a call to `to` that ended without a response; `at`
- * and `len` are as above. Defined in nodes.c. */
-void reply_forward_end(struct call *c, const char *to, enum forward_end end,
-                       const char *why, const struct node_id *at, size_t len);
-
-/* [http] Reply with the metrics of the member c->args[0]. The member receives no other scope than
- * metrics:read. Call this from a handler each time that it runs. Defined in nodes.c. */
-void forward_scrape(struct call *c);
-
-/* [http] Forward the request of `c`, whose route ends with "{+path}", and reply with the
- * response. Defined in nodes.c. */
-void forward_client_request(struct call *c, const struct forward_to *to);
 
 /* [http] Forward `r` for the client of `c`. All arguments are copied. The call starts
  * immediately, or with the body if c->is_spooled, and ends with the client's connection.
@@ -168,13 +129,13 @@ size_t forward_held(struct forward *f);
  * to libmicrohttpd, and the response is read from the same socket. Handlers therefore
  * treat it like a local request. A call of a service is written to a connection to the
  * service instead. */
-struct forward_server;
 
 /* The id of the node that a request comes from, as QUIC has proven it. */
 #define FORWARD_CALLER_NODE "X-Firn-Caller-Node"
 
-/* [loop] Start serving n->calls. ERR_NOMEM, ERR_LIMIT */
+/* [loop] Start serving node->calls. The arguments are borrowed. ERR_NOMEM, ERR_LIMIT */
 ERR_RESULT enum err forward_server_new(struct api *api, struct node *node,
+                                       struct registry *registry,
                                        struct forward_server **out);
 /* [loop] Stop accepting requests. */
 void forward_server_close(struct forward_server *s);

@@ -30,11 +30,10 @@
 #include "peers/peers.h"
 #include "quic/conn.h"
 #include "quic/stream.h"
-#include "server/api/routes.h"
-#include "server/daemon.h"
 #include "server/forward/forward.h"
 #include "server/forward/forward_parse.h"
 #include "server/http/reply.h"
+#include "server/http/routes.h"
 #include "server/http/server.h"
 #include "server/services/registry.h"
 
@@ -88,6 +87,7 @@ struct served_conn {
 struct forward_server {
     struct api *api;
     struct node *node;
+    struct registry *registry;
     struct addr here;          /* the local address that call.c sees */
     struct MHD_Daemon *daemon; /* NULL until the first request */
     struct timer *sweep;
@@ -497,11 +497,6 @@ static void gather_head(struct served *c, const uint8_t *bytes, size_t len)
 
 /* ---- connecting to a service ------------------------------------------------*/
 
-static struct registry *registry_of(const struct served *c)
-{
-    return api_daemon(c->server->api)->registry;
-}
-
 static void fail_connection(struct served *c, const char *why)
 {
     char target[SERVICE_TARGET_SIZE];
@@ -526,7 +521,8 @@ static void announce_service(struct served *c)
         fail_connection(c, strerror(error));
         return;
     }
-    if (registry_is_own_listener(registry_of(c), &c->service.target, c->fd)) {
+    if (registry_is_own_listener(c->server->registry, &c->service.target,
+                                 c->fd)) {
         fail_connection(c, "the address belongs to this node's API");
         return;
     }
@@ -540,7 +536,7 @@ static void connect_service(struct served *c, const char *name)
 {
     const struct service_target *t = &c->service.target;
 
-    if (!registry_find(registry_of(c), name, &c->service)) {
+    if (!registry_find(c->server->registry, name, &c->service)) {
         atomic_fetch_add(&c->server->outcomes[SERVICE_UNKNOWN], 1);
         refuse_call(c, FORWARD_UNKNOWN_SERVICE);
         return;
@@ -805,6 +801,7 @@ void forward_find_caller(struct call *c)
 /* ---- start and stop -----------------------------------------------------*/
 
 enum err forward_server_new(struct api *api, struct node *node,
+                            struct registry *registry,
                             struct forward_server **out)
 {
     struct forward_server *s = calloc(1, sizeof *s);
@@ -814,6 +811,7 @@ enum err forward_server_new(struct api *api, struct node *node,
         return ERR_NOMEM;
     s->api = api;
     s->node = node;
+    s->registry = registry;
     list_init(&s->conns);
     list_init(&s->calls);
     e = addr_parse("127.0.0.1:0", &s->here, NULL);

@@ -88,8 +88,8 @@ struct call {
     struct buf body;    /* JSON routes */
     call_take_fn *take; /* streamed bodies: set by the handler, as is `end` */
     call_fn *end;
-    bool is_sparse;      /* the body has the coding of formats/sparse_stream.h */
-    bool decodes_sparse; /* set by a handler that accepts this coding */
+    bool is_sparse; /* the body has the coding of formats/sparse_stream.h */
+    bool decodes_sparse;      /* set by a handler that accepts this coding */
     struct body_check *check; /* NULL: the request has no digest */
     bool ignores_digest;      /* the request has only unknown algorithms */
     /* `take` runs only after the digest is checked. A handler may clear this flag if it keeps

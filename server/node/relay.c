@@ -85,7 +85,8 @@ static bool find_next_hop(const struct node_id *target,
         return false;
     graph = graph_of(n);
     if (graph != NULL &&
-        ways_next(graph, &n->key.id, target, avoid, avoid_len, is_first, out) &&
+        paths_next_hop(graph, &n->key.id, target, avoid, avoid_len, is_first,
+                       out) &&
         is_direct(out, n))
         return true;
     return is_first && guess_next_hop(n, target, avoid, avoid_len, out);

@@ -13,8 +13,8 @@
 
 #include "base/err.h"
 #include "base/list.h"
-#include "server/api/blobs/blobs.h"
 #include "server/uploads/upload_record.h"
+#include "server/uploads/upload_target.h"
 #include "store/store.h"
 
 #define RESUMABLES_MAX 256

@@ -14,8 +14,10 @@ import sys
 # module: our modules that it may include besides itself
 LOW = {"base", "crypto"}
 P2P = {*LOW, "formats", "limits", "store", "quic", "discovery", "blobs",
-       "gossip", "transfers", "peers", "documents", "relay"}
+       "gossip", "transfers", "peers/wire", "peers/membership", "peers",
+       "documents", "relay"}
 NODE = {*P2P, "server/config", "server/auth", "server/node"}
+CLI = {*LOW, "formats", "store", "unpack"}  # store/backup.h needs no node
 ARROWS: dict[str, set[str]] = {
     "base": set(),
     "formats": {"base"},
@@ -28,7 +30,10 @@ ARROWS: dict[str, set[str]] = {
     "blobs": {*LOW, "formats", "limits", "store", "quic"},
     "gossip": {*LOW, "quic"},
     "transfers": {*LOW, "limits", "store", "quic", "blobs"},
-    "peers": {*LOW, "store", "quic", "discovery"},
+    "peers/wire": {*LOW, "store", "quic"},
+    "peers/membership": {*LOW, "quic", "peers/wire"},
+    "peers": {*LOW, "store", "quic", "discovery", "peers/wire",
+              "peers/membership"},
     "documents": {*LOW, "store", "quic", "gossip", "blobs", "transfers"},
     "images": {*LOW, "store", "blobs", "transfers", "documents"},
     "unpack": {"base", "images"},
@@ -47,9 +52,8 @@ ARROWS: dict[str, set[str]] = {
     "server/published": {*NODE, "images", "raft", "server/kv"},
     "server/http": NODE,
     "server/daemon.h": {*NODE, "server/http"},  # the struct that handlers read
-    "server/forward": {*NODE, "server/http", "server/services", "server/api",
-                       "server/daemon.h"},
-    "server/uploads": {*NODE, "server/api"},
+    "server/forward": {*NODE, "server/http", "server/services"},
+    "server/uploads": {*LOW, "store"},
     "server/api": {*NODE, "images", "raft", "server/kv", "server/http",
                    "server/import", "server/origin", "unpack", "server/nbd",
                    "server/services", "server/logs", "server/daemon.h",
@@ -59,8 +63,13 @@ ARROWS: dict[str, set[str]] = {
                "server/services", "server/logs", "server/published",
                "server/forward", "server/uploads"},
     "lib": NODE,
-    "cli": {*LOW, "formats", "store", "unpack"},  # store/backup.h: a directory, not a node
+    "cli/util": CLI,
+    "cli/client": {*CLI, "cli/util"},
+    "cli/cmd": {*CLI, "cli/util", "cli/client"},
+    "cli": {*CLI, "cli/util", "cli/client", "cli/cmd"},
 }
+# The codec of the node protocol is a module without a folder of its own.
+PEERS_WIRE = re.compile(r"p2p/peers/(peer_wire|record|peers_limits)\.[ch]$")
 
 FOLDER_MAX_FILES = 35  # .c files; subfolders count separately
 LONG_LINES = 1500  # of a .c file: a longer one may have a second subject
@@ -201,15 +210,15 @@ class Tree:
 
 
 def module_of(path):
-    """p2p/base/err.h: base. server/kv/kv.c: server/kv. tests/...: None."""
+    """p2p/base/err.h: base. server/kv/kv.c: server/kv. cli/main.c: cli."""
     if path in ARROWS:
         return path
-    parts = path.split("/")
-    if parts[0] == "p2p":
-        return parts[1]
-    if parts[0] == "server":
-        return "/".join(parts[:2]) if len(parts) > 2 else "server"
-    return parts[0] if parts[0] in ("cli", "lib") else None
+    if PEERS_WIRE.match(path):
+        return "peers/wire"
+    parts = path.removeprefix("p2p/").split("/")[:-1]
+    nested = "/".join(parts[:2])
+    return nested if nested in ARROWS or parts[0] in ("server", "cli") \
+        else parts[0]
 
 
 def resolve(tree, name):

@@ -4,6 +4,7 @@ without faults. Forbidden strings are put together from parts, because lint.py
 checks this file too."""
 import contextlib
 import io
+import itertools
 import os
 import tempfile
 import unittest
@@ -91,9 +92,22 @@ class Lint(unittest.TestCase):
                   "quic may not include server")
 
     def test_lower_folders_of_the_server_may_not_include_the_api(self):
-        for folder in ("server/node", "server/http"):
+        for folder in ("server/node", "server/http", "server/forward",
+                       "server/uploads", "server/published"):
             self.sees({f"{folder}/a.c": '#include "server/api/x.h"\n'},
                       f"{folder} may not include server/api")
+
+    def test_nested_layers_point_down(self):
+        for layers in (["cli/util/a", "cli/client/a", "cli/cmd/mount/a",
+                        "cli/a"],
+                       ["p2p/base/a", "p2p/formats/a"],
+                       ["p2p/peers/peer_wire", "p2p/peers/membership/a",
+                        "p2p/peers/a"]):
+            for low, high in itertools.combinations(layers, 2):
+                headers = {f"{x}.h": "#pragma once\n" for x in (low, high)}
+                self.passes(headers | {f"{high}.c": f'#include "{low}.h"\n'})
+                self.sees(headers | {f"{low}.c": f'#include "{high}.h"\n'},
+                          "may not include")
 
     def test_the_api_may_include_only_daemon_h_from_the_top(self):
         top = {"server/daemon.h": "#pragma once\n",

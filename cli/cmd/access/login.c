@@ -8,9 +8,7 @@
 #include "base/addr.h"
 #include "cli/client/logins.h"
 #include "cli/cmd/access/login.h"
-#include "cli/commands.h"
-#include "cli/util/cli.h"
-#include "cli/util/opts.h"
+#include "cli/cmd/cmd.h"
 #include "cli/util/table.h"
 
 #define SESSION_PATH "/api/v1/session"

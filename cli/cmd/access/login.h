@@ -3,7 +3,7 @@
  * Thread: main. */
 #pragma once
 
-#include "cli/commands.h"
+#include "cli/cmd/cmd.h"
 
 /* Read a new password from the terminal or standard input, and set it for `user`. A NULL `role`
  * keeps the role. ERR_INVALID: no valid password was given. Other errors as for api_call(). */

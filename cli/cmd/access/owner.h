@@ -3,7 +3,7 @@
  * Thread: main. */
 #pragma once
 
-#include "cli/util/cli.h"
+#include "cli/client/api.h"
 
 /* Print a single-use link that logs a browser in as the node's owner. Errors as for api_call(). */
 ERR_RESULT enum err owner_print_link(struct cli *c, struct errmsg *em);

@@ -16,12 +16,12 @@
 #include <unistd.h>
 
 #include "base/clock.h"
+#include "cli/cmd/cmd.h"
 #include "cli/cmd/configs/follow_hook.h"
 #include "cli/cmd/configs/follow_inventory.h"
 #include "cli/cmd/configs/follow_node.h"
 #include "cli/cmd/configs/follow_stage.h"
 #include "cli/cmd/configs/follow_target.h"
-#include "cli/commands.h"
 #include "cli/util/output.h"
 #include "cli/util/table.h"
 

@@ -13,7 +13,7 @@
 #include "base/clock.h"
 #include "base/redact.h"
 #include "base/text.h"
-#include "cli/util/cli.h"
+#include "cli/client/api.h"
 
 enum {
     POLL_MS = 10,

@@ -9,8 +9,8 @@
 #include <unistd.h>
 
 #include "base/text.h"
+#include "cli/client/api.h"
 #include "cli/client/get_list.h"
-#include "cli/util/cli.h"
 
 #define FOLDER "folder"
 #define LINK "link "

@@ -16,8 +16,8 @@
 
 #include "base/clock.h"
 #include "base/io.h"
+#include "cli/client/api.h"
 #include "cli/cmd/configs/follow_inventory.h"
-#include "cli/util/cli.h"
 
 #define OLD "old."
 

@@ -4,10 +4,10 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "cli/cmd/cmd.h"
 #include "cli/cmd/configs/publish_status.h"
 #include "cli/cmd/configs/publish_tar.h"
 #include "cli/cmd/configs/publish_tree.h"
-#include "cli/commands.h"
 #include "cli/util/human.h"
 #include "cli/util/tree_read.h"
 

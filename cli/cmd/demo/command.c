@@ -2,8 +2,8 @@
 #include <stdlib.h>
 
 #include "cli/cmd/access/owner.h"
+#include "cli/cmd/cmd.h"
 #include "cli/cmd/demo/demo.h"
-#include "cli/commands.h"
 #include "cli/util/table.h"
 
 static enum err print_urls(const struct demo *d)

@@ -6,7 +6,7 @@
 #include <limits.h>
 #include <sys/types.h>
 
-#include "cli/util/cli.h"
+#include "cli/client/api.h"
 
 #define DEMO_CHILDREN_MAX 8
 

@@ -6,8 +6,7 @@
 #include <jansson.h>
 #include <stdbool.h>
 
-#include "cli/commands.h"
-#include "cli/util/cli.h"
+#include "cli/cmd/cmd.h"
 #include "cli/util/human.h"
 
 #define FILE_SIZE_UNKNOWN UINT64_MAX

@@ -12,16 +12,16 @@
 #include <unistd.h>
 
 #include "base/text.h"
+#include "cli/client/download.h"
+#include "cli/client/infile.h"
+#include "cli/client/infile_unpack.h"
 #include "cli/client/resolve.h"
 #include "cli/client/upload.h"
+#include "cli/cmd/cmd.h"
 #include "cli/cmd/get.h"
 #include "cli/cmd/images/images.h"
 #include "cli/cmd/import.h"
-#include "cli/commands.h"
 #include "cli/util/human.h"
-#include "cli/util/infile.h"
-#include "cli/util/infile_unpack.h"
-#include "cli/util/opts.h"
 #include "cli/util/table.h"
 
 #define SIZE_UNKNOWN UINT64_MAX

@@ -1,9 +1,8 @@
 /* The options and help of `firn images`. */
 
-#include "cli/commands.h"
+#include "cli/cmd/cmd.h"
 #include "cli/cmd/images/images.h"
 #include "cli/cmd/import.h"
-#include "cli/util/opts.h"
 
 static const struct opt add_options[] = {
     {"os", 0, "NAME", OPT_NOTHING, "operating system, such as linux"},

@@ -6,9 +6,8 @@
 
 #include "base/text.h"
 #include "base/units.h"
+#include "cli/cmd/cmd.h"
 #include "cli/cmd/images/images.h"
-#include "cli/commands.h"
-#include "cli/util/opts.h"
 #include "cli/util/table.h"
 
 #define DAY_S UINT64_C(86400)

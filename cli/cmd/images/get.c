@@ -3,10 +3,9 @@
 #include <string.h>
 
 #include "cli/client/resolve.h"
+#include "cli/cmd/cmd.h"
 #include "cli/cmd/get.h"
 #include "cli/cmd/images/images.h"
-#include "cli/commands.h"
-#include "cli/util/opts.h"
 
 /* ---- an image as a source for `firn get` ---- */
 

@@ -8,8 +8,7 @@
 
 #include "base/text.h"
 #include "cli/client/resolve.h"
-#include "cli/commands.h"
-#include "cli/util/opts.h"
+#include "cli/cmd/cmd.h"
 
 #define MORE_SIZE 8 /* " +299" */
 

@@ -6,8 +6,7 @@
 #include <jansson.h>
 
 #include "base/err.h"
-#include "cli/commands.h"
-#include "cli/util/cli.h"
+#include "cli/cmd/cmd.h"
 
 struct get_source;
 

@@ -2,9 +2,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "cli/cmd/cmd.h"
 #include "cli/cmd/images/images.h"
-#include "cli/commands.h"
-#include "cli/util/opts.h"
 #include "cli/util/table.h"
 
 #define WHY_SIZE 1024

@@ -5,10 +5,9 @@
 #include <string.h>
 
 #include "cli/client/resolve.h"
+#include "cli/cmd/cmd.h"
 #include "cli/cmd/images/images.h"
-#include "cli/commands.h"
 #include "cli/util/human.h"
-#include "cli/util/opts.h"
 #include "cli/util/table.h"
 #include "cli/util/when.h"
 

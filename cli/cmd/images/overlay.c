@@ -12,9 +12,8 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "cli/cmd/cmd.h"
 #include "cli/cmd/images/images.h"
-#include "cli/commands.h"
-#include "cli/util/opts.h"
 #include "cli/util/secret.h"
 
 #define CLUSTER_BITS 16

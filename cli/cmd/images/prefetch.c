@@ -3,9 +3,8 @@
 #include <string.h>
 
 #include "cli/client/resolve.h"
+#include "cli/cmd/cmd.h"
 #include "cli/cmd/images/images.h"
-#include "cli/commands.h"
-#include "cli/util/opts.h"
 #include "cli/util/table.h"
 
 #define PIN_TAG "pinned:"

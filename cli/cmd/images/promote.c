@@ -2,9 +2,8 @@
 
 #include <string.h>
 
+#include "cli/cmd/cmd.h"
 #include "cli/cmd/images/images.h"
-#include "cli/commands.h"
-#include "cli/util/opts.h"
 
 /* Get the ETag of the channel at `path`, provided that it points to the version `from`. */
 static enum err check_channel(struct cli *c, const char *path,

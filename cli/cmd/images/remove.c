@@ -4,9 +4,8 @@
 #include <strings.h>
 
 #include "cli/client/resolve.h"
+#include "cli/cmd/cmd.h"
 #include "cli/cmd/images/images.h"
-#include "cli/commands.h"
-#include "cli/util/opts.h"
 
 struct image_side {
     const char *version, *digits; /* the search criteria */

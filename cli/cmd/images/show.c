@@ -1,10 +1,9 @@
 /* firn images show. */
 #include <stdio.h>
 
+#include "cli/cmd/cmd.h"
 #include "cli/cmd/images/images.h"
-#include "cli/commands.h"
 #include "cli/util/human.h"
-#include "cli/util/opts.h"
 #include "cli/util/table.h"
 
 void image_print_field(const char *title, const char *text)

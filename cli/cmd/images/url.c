@@ -3,9 +3,8 @@
 #include <string.h>
 
 #include "base/addr.h"
+#include "cli/cmd/cmd.h"
 #include "cli/cmd/images/images.h"
-#include "cli/commands.h"
-#include "cli/util/opts.h"
 #include "cli/util/table.h"
 
 /* Choose a loopback URL from the addresses on which the node listens. */

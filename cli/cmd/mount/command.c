@@ -17,9 +17,9 @@
 #include <unistd.h>
 
 #include "base/clock.h"
+#include "cli/cmd/cmd.h"
 #include "cli/cmd/mount/fs.h"
 #include "cli/cmd/mount/mount_point.h"
-#include "cli/commands.h"
 
 #define READ_TIMEOUT_S 600
 #define PROBE_MS 10000

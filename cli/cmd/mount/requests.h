@@ -12,8 +12,8 @@
 #include <stdint.h>
 
 #include "base/list.h"
+#include "cli/client/api.h"
 #include "cli/cmd/mount/libfuse.h"
-#include "cli/util/cli.h"
 
 #define REQUEST_FOREVER UINT64_MAX
 #define REQUEST_SUBJECT_SIZE 208

@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "base/units.h"
-#include "cli/util/infile.h"
+#include "cli/client/infile.h"
 #include "cli/util/output.h"
 #include "cli/util/table.h"
 #include "formats/forward_fields.h"

@@ -3,7 +3,7 @@
  * Thread: main. */
 #pragma once
 
-#include "cli/commands.h"
+#include "cli/cmd/cmd.h"
 
 #define SERVICES_PATH "/api/v1/services"
 

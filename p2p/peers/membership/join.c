@@ -12,7 +12,6 @@
 #include "base/loop.h"
 #include "base/text.h"
 #include "crypto/cluster.h"
-#include "peers/core_int.h"
 #include "peers/membership/member_checkpoint.h"
 #include "peers/peer_wire.h"
 #include "quic/conn.h"
@@ -40,7 +39,7 @@ void join_cluster_id(const char *secret, struct hash *out)
 
 void join_short_name(const char *name, char out[static NODE_NAME_MAX + 1])
 {
-    core_set_name(out, name, strlen(name));
+    utf8_copy_text(out, NODE_NAME_MAX + 1, name, strlen(name));
 }
 
 /* ---- both sides ---------------------------------------------------------*/

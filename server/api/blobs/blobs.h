@@ -11,6 +11,7 @@
 #include "base/err.h"
 #include "formats/sparse_stream.h"
 #include "server/http/call.h"
+#include "server/uploads/upload_target.h"
 #include "store/blob.h"
 #include "store/store.h"
 
@@ -93,24 +94,9 @@ void reply_byte_headers(struct call *c, const char *etag, bool is_complete);
  * False: replied. */
 bool upload_is_welcome(struct call *c);
 
-/* How the content of an upload is stored. A zeroed struct specifies nothing. */
-struct upload_target {
-    bool has_expected;
-    struct hash expected;
-    char tag[STORE_TAG_MAX + 1]; /* "": none */
-    uint8_t name[STORE_NAME_MAX];
-    size_t name_len; /* 0: none */
-    bool is_cached;
-};
-
 /* Read the target from the query. `hash` is the expected hash, or NULL. False: replied. */
 bool upload_read_target(struct call *c, const char *hash,
                         struct upload_target *out);
-
-/* [any] Like store_add_finish(). */
-void upload_target_finish(const struct upload_target *target,
-                          struct store_add *add, store_added_fn *done,
-                          void *arg);
 
 /* An upload in progress; other jobs may embed it as their first member. It has no
  * timeout, because a flush can take arbitrarily long. After ERR_MISMATCH, `added.hash`

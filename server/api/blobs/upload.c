@@ -10,7 +10,7 @@
  *
  * After any failure, also when the client goes away, the add is aborted and leaves
  * nothing on disk. The body of a resumable upload is a part, whose add belongs to
- * server/api/uploads/. */
+ * server/uploads/. */
 #include "server/api/blobs/blobs.h"
 
 #include <endian.h>
@@ -72,24 +72,6 @@ void upload_reply_mismatch(struct call *c, const struct hash *actual)
     hash_format(actual, hash);
     reply_problem(c, PROBLEM_HASH_MISMATCH, "the content has the hash %s",
                   hash);
-}
-
-static void apply_target(const struct upload_target *target,
-                         struct store_add *add)
-{
-    if (target->name_len > 0)
-        (void)!store_add_name(add, target->name, target->name_len);
-    if (target->is_cached)
-        store_add_keep(add, STORE_KEEP_CACHE);
-}
-
-void upload_target_finish(const struct upload_target *target,
-                          struct store_add *add, store_added_fn *done,
-                          void *arg)
-{
-    apply_target(target, add);
-    store_add_finish(add, target->has_expected ? &target->expected : NULL,
-                     target->tag[0] != '\0' ? target->tag : NULL, done, arg);
 }
 
 /* ---- on the loop --------------------------------------------------------*/
@@ -571,7 +553,7 @@ void upload_take_name(struct call *c, struct store_add *add)
     struct upload_target target = {0};
 
     if (read_name(c, &target))
-        apply_target(&target, add);
+        upload_target_apply(&target, add);
 }
 
 void upload_take_keep(struct call *c, struct store_add *add)
@@ -579,7 +561,7 @@ void upload_take_keep(struct call *c, struct store_add *add)
     struct upload_target target = {0};
 
     if (read_keep(c, &target))
-        apply_target(&target, add);
+        upload_target_apply(&target, add);
 }
 
 /* NULL: replied. */

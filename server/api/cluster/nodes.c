@@ -17,8 +17,8 @@
 #include <sys/socket.h>
 
 #include "server/api/auth/login.h"
+#include "server/api/cluster/nodes.h"
 #include "server/api/routes.h"
-#include "server/forward/forward.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
 #include "server/http/server.h"

@@ -1,12 +1,12 @@
 /* /services/{name}/call/…: a request for a service.
  *
  * The path and the query belong to the service, so the parameters of this route are header
- * fields. cluster/forward.h describes the path that the request takes. */
+ * fields. forward.h describes the path that the request takes. */
 #include <string.h>
 
 #include "base/units.h"
+#include "server/api/cluster/nodes.h"
 #include "server/api/routes.h"
-#include "server/forward/forward.h"
 #include "server/http/body.h"
 #include "server/http/reply.h"
 #include "server/services/service.h"

@@ -12,8 +12,8 @@
 #include <string.h>
 
 #include "images/labels.h"
+#include "server/api/cluster/nodes.h"
 #include "server/api/routes.h"
-#include "server/forward/forward.h"
 #include "server/http/caller.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"

@@ -5,8 +5,8 @@
 
 #include "base/moment.h"
 #include "server/api/auth/login.h"
+#include "server/api/cluster/nodes.h"
 #include "server/api/routes.h"
-#include "server/forward/forward.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
 #include "server/logs/own_log.h"

@@ -8,7 +8,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "cli/util/outfile.h"
+#include "cli/client/outfile.h"
 #include "test.h"
 
 static const char *in_dir(const char *name)

@@ -1,7 +1,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "cli/util/cli.h"
+#include "cli/client/api.h"
 #include "test.h"
 
 TEST(path, segments_and_queries_are_escaped)

@@ -1,6 +1,6 @@
 #include <jansson.h>
 
-#include "cli/cmd/peers.h"
+#include "cli/client/peer.h"
 #include "test.h"
 
 static void check_rtt(double ms, const char *want)

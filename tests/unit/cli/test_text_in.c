@@ -1,4 +1,4 @@
-#include "cli/util/text_in.h"
+#include "cli/client/text_in.h"
 
 #include <string.h>
 

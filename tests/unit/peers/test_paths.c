@@ -38,12 +38,12 @@ static char next(char from, char to, const char *avoid, bool must_detour)
 
     for (size_t i = 0; i < len; i++)
         avoided[i] = id_of(avoid[i]);
-    if (!ways_next(&graph, &a, &b, avoided, len, must_detour, &out))
+    if (!paths_next_hop(&graph, &a, &b, avoided, len, must_detour, &out))
         return '-';
     return (char)out.b[0];
 }
 
-TEST(ways, the_fastest_path_wins_with_a_penalty_for_each_hop)
+TEST(paths, the_fastest_path_wins_with_a_penalty_for_each_hop)
 {
     begin();
     join('a', 'b', 10, RECORD_PATH_IPV4);
@@ -61,7 +61,7 @@ TEST(ways, the_fastest_path_wins_with_a_penalty_for_each_hop)
     CHECK(next('a', 'd', "", true) == 'b');
 }
 
-TEST(ways, a_relayed_link_is_not_used_in_a_path)
+TEST(paths, a_relayed_link_is_not_used_in_a_path)
 {
     begin();
     join('a', 'b', 1, RECORD_PATH_RELAY);
@@ -72,7 +72,7 @@ TEST(ways, a_relayed_link_is_not_used_in_a_path)
     CHECK(next('a', 'd', "", false) == 'c');
 }
 
-TEST(ways, a_node_outside_the_graph_has_no_path)
+TEST(paths, a_node_outside_the_graph_has_no_path)
 {
     begin();
     join('a', 'b', 1, RECORD_PATH_IPV4);

@@ -8,8 +8,7 @@
 #include <stdint.h>
 
 #include "base/err.h"
-#include "cli/client/http.h"
-#include "cli/util/cli.h"
+#include "cli/client/api.h"
 #include "cli/util/progress.h"
 
 /* A file or standard input that is streamed to the node with a progress bar.

@@ -10,7 +10,7 @@
 #include <stdint.h>
 
 #include "base/err.h"
-#include "cli/util/cli.h"
+#include "cli/client/api.h"
 #include "cli/util/progress.h"
 
 #define POOL_CONNECTIONS_MAX 128

@@ -1,4 +1,4 @@
-#include "cli/util/infile_unpack.h"
+#include "cli/client/infile_unpack.h"
 
 #include <errno.h>
 #include <stdio.h>

@@ -1,4 +1,4 @@
-#include "cli/util/space.h"
+#include "cli/client/space.h"
 
 #include <fcntl.h>
 #include <libgen.h>
@@ -10,7 +10,6 @@
 #include <unistd.h>
 
 #include "base/addr.h"
-#include "cli/cmd/transfers.h"
 #include "cli/util/human.h"
 #include "formats/file_tree.h"
 
@@ -171,18 +170,16 @@ enum err space_check_transfer(void *arg, const json_t *transfer,
                               struct errmsg *em)
 {
     uint64_t fetched = api_u64(transfer, "bytes_fetched", 0);
-    struct space_need need;
-    struct transfer_view t;
-    uint64_t bytes;
-
-    transfer_read(transfer, &t);
+    uint64_t done = api_u64(transfer, "bytes_done", 0);
     /* An older node reports only the size, and stores all of it. */
-    bytes = json_object_get(transfer, "space_needed") != NULL
-                ? api_u64(transfer, "space_needed", TRANSFER_SIZE_UNKNOWN)
-                : t.size;
-    if (bytes == TRANSFER_SIZE_UNKNOWN)
+    bool has_need = json_object_get(transfer, "space_needed") != NULL;
+    uint64_t bytes =
+        api_u64(transfer, has_need ? "space_needed" : "size", UINT64_MAX);
+    struct space_need need;
+
+    if (bytes == UINT64_MAX)
         return ERR_OK;
-    need = space_of_blob(bytes, t.done > fetched ? t.done - fetched : 0);
+    need = space_of_blob(bytes, done > fetched ? done - fetched : 0);
     /* Data copied from an older version may share its disk blocks. */
     if (*api_str(transfer, "base") != '\0')
         need.missing = 0;

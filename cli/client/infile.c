@@ -1,4 +1,4 @@
-#include "cli/util/infile.h"
+#include "cli/client/infile.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -8,8 +8,7 @@
 #include <stdint.h>
 
 #include "base/err.h"
-#include "cli/client/http.h"
-#include "cli/util/cli.h"
+#include "cli/client/api.h"
 #include "cli/util/progress.h"
 
 /* Standard output, or a file that gets its name only when it is complete.

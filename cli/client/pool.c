@@ -7,7 +7,7 @@
 #include <time.h>
 
 #include "base/clock.h"
-#include "cli/util/pool.h"
+#include "cli/client/pool.h"
 #include "cli/util/progress.h"
 
 enum {

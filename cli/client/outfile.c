@@ -1,4 +1,4 @@
-#include "cli/util/outfile.h"
+#include "cli/client/outfile.h"
 
 #include <dirent.h>
 #include <errno.h>

@@ -8,7 +8,7 @@
 #include <stdint.h>
 
 #include "base/err.h"
-#include "cli/util/cli.h"
+#include "cli/client/api.h"
 
 #define PEER_ID_SIZE 65    /* 64 hexadecimal digits and the NUL */
 #define PEER_SHORT_SIZE 11 /* the ten that people are shown */

@@ -1,4 +1,4 @@
-#include "cli/util/summary.h"
+#include "cli/client/summary.h"
 
 #include <pthread.h>
 #include <stdio.h>
@@ -6,7 +6,7 @@
 #include <time.h>
 
 #include "base/clock.h"
-#include "cli/util/cli.h"
+#include "cli/client/api.h"
 #include "cli/util/human.h"
 #include "cli/util/when.h"
 

@@ -14,7 +14,7 @@
 #include <sys/types.h>
 
 #include "base/err.h"
-#include "cli/util/cli.h"
+#include "cli/client/api.h"
 
 /* All amounts are lower bounds, in bytes. */
 struct space_need {

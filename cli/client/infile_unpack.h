@@ -10,7 +10,7 @@
 #include <stdbool.h>
 
 #include "base/err.h"
-#include "cli/util/infile.h"
+#include "cli/client/infile.h"
 
 struct opts;
 

@@ -1,0 +1,19 @@
+/* The HTTP side of forwarded requests.
+ *
+ * Thread: the http thread of the call. */
+#pragma once
+
+#include "server/forward/forward.h"
+
+/* Reply with the error of a call to `to` that ended without a response; `at`
+ * and `len` are as above. */
+void reply_forward_end(struct call *c, const char *to, enum forward_end end,
+                       const char *why, const struct node_id *at, size_t len);
+
+/* Reply with the metrics of the member c->args[0]. The member receives no other scope than
+ * metrics:read. Call this from a handler each time that it runs. */
+void forward_scrape(struct call *c);
+
+/* Forward the request of `c`, whose route ends with "{+path}", and reply with the
+ * response. */
+void forward_client_request(struct call *c, const struct forward_to *to);

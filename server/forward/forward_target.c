@@ -1,0 +1,234 @@
+#include "server/forward/forward_target.h"
+
+#include <assert.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/loop.h"
+#include "peers/peers.h"
+
+#define PREFIX_MIN 8    /* digits of an id */
+#define ATTEMPT_MS 3000 /* to reach a service, if another node offers it too */
+
+/* ---- a member by name ---------------------------------------------------*/
+
+bool forward_is_member(const struct node *n, const struct node_id *id)
+{
+    const struct peer *p = n->peers != NULL ? peers_get(n->peers, id) : NULL;
+
+    return node_has_cluster(n) && node_may_use_cluster(n, id) &&
+           node_is_member(n, &n->key.id) && (p == NULL || !p->is_banned);
+}
+
+/* Match a node by its name, its id in any format, or a prefix of its id. */
+static bool matches_node(const char *text, const struct node_id *id,
+                         const char *name)
+{
+    char hex[NODE_ID_HEX_SIZE];
+    struct node_id whole;
+    size_t len = strlen(text);
+
+    if (strcmp(text, name) == 0)
+        return true;
+    if (node_id_parse(text, &whole, NULL) == ERR_OK)
+        return node_id_equal(&whole, id);
+    node_id_hex(id, hex);
+    return len >= PREFIX_MIN && strncmp(hex, text, len) == 0;
+}
+
+/* The members that match a name, and any matching node that is not a member. */
+struct forward_named {
+    struct node_id *at; /* has FORWARD_MATCHES_MAX elements */
+    size_t len;
+    const struct peer *known;
+};
+
+static void add_match(struct forward_named *m, const struct node_id *id)
+{
+    if (m->len < FORWARD_MATCHES_MAX)
+        m->at[m->len++] = *id;
+}
+
+static void find_matches(const struct node *n, const char *to,
+                         struct forward_named *m)
+{
+    const struct cluster_member *listed;
+    const struct peer *p;
+    size_t it = 0;
+
+    if (matches_node(to, &n->key.id, n->name))
+        add_match(m, &n->key.id);
+    while (n->peers != NULL && (p = peers_next(n->peers, &it)) != NULL) {
+        if (!matches_node(to, &p->id, p->name))
+            continue;
+        if (forward_is_member(n, &p->id))
+            add_match(m, &p->id);
+        else
+            m->known = p;
+    }
+    /* A member of the list may never have been seen by this node. */
+    for (it = 0; m->len == 0 && n->peers != NULL && n->cluster.now != NULL &&
+                 (listed = members_next(n->cluster.now->members, &it)) != NULL;)
+        if (peers_get(n->peers, &listed->id) == NULL &&
+            matches_node(to, &listed->id, listed->name) &&
+            forward_is_member(n, &listed->id))
+            add_match(m, &listed->id);
+}
+
+enum forward_end forward_find(struct node *n, const char *to,
+                              struct node_id at[static FORWARD_MATCHES_MAX],
+                              size_t *len, const char **why)
+{
+    struct forward_named m = {.at = at};
+    const struct peer *member;
+
+    find_matches(n, to, &m);
+    *len = m.len;
+    member = m.len > 0 && n->peers != NULL ? peers_get(n->peers, at) : NULL;
+    *why = "several nodes have this name";
+    if (m.len > 1)
+        return FORWARD_AMBIGUOUS;
+    *why = "the target is this node itself";
+    if (m.len == 1 && node_id_equal(at, &n->key.id))
+        return FORWARD_SELF;
+    *why = "this node is not in a cluster";
+    if (!node_has_cluster(n))
+        return FORWARD_NO_CLUSTER;
+    *why = "no member has this name or id";
+    if (m.len == 0 && m.known == NULL)
+        return FORWARD_NOT_FOUND;
+    *why = "the node is not a member of this cluster";
+    if (m.len == 0 && m.known->state == PEER_CONNECTED)
+        return FORWARD_REFUSED;
+    *why = "p2p is off on this node";
+    if (n->quic == NULL)
+        return FORWARD_UNREACHABLE;
+    *why = "the node is not connected";
+    if (m.len == 0)
+        return FORWARD_UNREACHABLE;
+    *why = "no address of the node is known, so the request was not sent";
+    if (member == NULL)
+        return FORWARD_UNREACHABLE;
+    *why = "the node is offline, so the request was not sent";
+    if (member->state != PEER_CONNECTED && member->failures > 0 &&
+        !node_is_online(n, at))
+        return FORWARD_UNREACHABLE;
+    return FORWARD_RUNNING;
+}
+
+size_t forward_find_unproven(const struct node *n, const char *to,
+                             struct node_id out[static FORWARD_MATCHES_MAX])
+{
+    const struct peer *p;
+    size_t it = 0, len = 0;
+
+    while (n->quic != NULL && len < FORWARD_MATCHES_MAX &&
+           (p = peers_next(n->peers, &it)) != NULL)
+        if (core_is_unproven(peers_core(n->peers), &p->id) &&
+            matches_node(to, &p->id, p->name))
+            out[len++] = p->id;
+    return len;
+}
+
+/* ---- the nearest instance of a service ----------------------------------*/
+
+/* The round-trip time in microseconds. A member without a link is farther than all others. */
+static uint64_t distance_to(const struct node *n, const struct service_offer *o)
+{
+    const struct peer *p = o->is_self ? NULL : peers_get(n->peers, &o->node);
+
+    if (o->is_self)
+        return 0;
+    return p != NULL && p->state == PEER_CONNECTED && p->quality.rtt_us > 0
+               ? p->quality.rtt_us
+               : UINT64_MAX;
+}
+
+static bool was_tried(const struct forward_attempts *a,
+                      const struct node_id *id)
+{
+    for (size_t i = 0; i < a->len; i++)
+        if (node_id_equal(&a->tried[i], id))
+            return true;
+    return false;
+}
+
+/* Divide the remaining time among the `candidates`, which include the node of this attempt, so
+ * that a crashed node cannot use all of it. */
+static void limit_attempt(struct forward_attempts *a, size_t candidates,
+                          uint64_t now, uint64_t deadline_ms)
+{
+    uint64_t share_ms;
+
+    if (candidates > FORWARD_ATTEMPTS_MAX - a->len)
+        candidates = FORWARD_ATTEMPTS_MAX - a->len;
+    share_ms = deadline_ms > now ? (deadline_ms - now) / candidates : 0;
+    a->end_ms = candidates > 1
+                    ? now + (share_ms < ATTEMPT_MS ? share_ms : ATTEMPT_MS)
+                    : 0;
+}
+
+enum err forward_choose_instance(const struct node *n,
+                                 struct directory *directory,
+                                 const char *service, uint64_t deadline_ms,
+                                 struct forward_attempts *a)
+{
+    struct service_offer *offers, *best = NULL;
+    size_t len, candidates = 0;
+    enum err e = directory_list(directory, service, &offers, &len);
+
+    assert(a->len < FORWARD_ATTEMPTS_MAX);
+    if (e != ERR_OK)
+        return e;
+    for (size_t i = 0; i < len; i++) {
+        if (!offers[i].is_online || was_tried(a, &offers[i].node))
+            continue;
+        candidates++;
+        if (best == NULL || distance_to(n, &offers[i]) < distance_to(n, best))
+            best = &offers[i];
+    }
+    if (best != NULL) {
+        limit_attempt(a, candidates, loop_now_ms(n->loop), deadline_ms);
+        a->tried[a->len++] = best->node;
+    } else {
+        e = len > 0 ? ERR_UNREACHABLE : ERR_NOT_FOUND;
+    }
+    free(offers);
+    return e;
+}
+
+/* The directory may lack the services of an offline member, for example after a restart of this
+ * node. */
+void forward_explain_no_offer(struct node *n, const char *service,
+                              struct errmsg *why)
+{
+    const struct cluster_member *m;
+    const char *name = "";
+    size_t offline = 0;
+
+    for (size_t it = 0;
+         n->cluster.now != NULL &&
+         (m = members_next(n->cluster.now->members, &it)) != NULL;)
+        if (!node_id_equal(&m->id, &n->key.id) &&
+            forward_is_member(n, &m->id) && !node_is_online(n, &m->id) &&
+            offline++ == 0)
+            name = node_name_of(n, &m->id);
+    if (offline == 1 && *name != '\0')
+        err_set(why,
+                "No online member offers the service \"%s\". The member %s is "
+                "offline, and may offer it.",
+                service, name);
+    else if (offline > 0)
+        err_set(why,
+                "No online member offers the service \"%s\". An offline member "
+                "may offer it (%zu offline).",
+                service, offline);
+    else if (node_has_cluster(n) && node_is_member(n, &n->key.id))
+        err_set(why, "no member offers this service; a new registration takes "
+                     "a few seconds to reach all members");
+    else
+        err_set(why,
+                "No service \"%s\" is registered on %s, which is not a member "
+                "of a cluster.",
+                service, n->name);
+}
