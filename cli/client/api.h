@@ -117,3 +117,8 @@ ERR_RESULT enum err pages_walk(struct cli *c, const struct path *path,
 /* The same for a list without filters. */
 ERR_RESULT enum err pages_walk_all(struct cli *c, const char *list,
                                    pages_fn *fn, void *arg, struct errmsg *em);
+
+/* The same for the entries of a collection. */
+ERR_RESULT enum err pages_walk_collection(struct cli *c, const char *hash,
+                                          pages_fn *fn, void *arg,
+                                          struct errmsg *em);

@@ -195,3 +195,16 @@ enum err pages_walk_all(struct cli *c, const char *list, pages_fn *fn,
     path_clear(&p);
     return e;
 }
+
+enum err pages_walk_collection(struct cli *c, const char *hash, pages_fn *fn,
+                               void *arg, struct errmsg *em)
+{
+    struct path p;
+    enum err e;
+
+    path_start(&p, "/api/v1/collections/");
+    path_segment(&p, hash);
+    e = pages_walk(c, &p, fn, arg, em);
+    path_clear(&p);
+    return e;
+}

@@ -92,12 +92,9 @@ static enum err add_name(const json_t *peer, void *arg)
 json_t *peer_names(struct cli *c)
 {
     json_t *names = json_object();
-    struct path p;
 
-    path_start(&p, "/api/v1/peers");
     if (names != NULL)
-        (void)!pages_walk(c, &p, add_name, names, NULL);
-    path_clear(&p);
+        (void)!pages_walk_all(c, "/api/v1/peers", add_name, names, NULL);
     return names;
 }
 

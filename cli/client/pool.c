@@ -8,7 +8,6 @@
 
 #include "base/clock.h"
 #include "cli/client/pool.h"
-#include "cli/util/progress.h"
 
 enum {
     CONNECTIONS = 16, /* more than the node's HTTP threads */

@@ -26,7 +26,7 @@ struct resolved {
 ERR_RESULT enum err resolve_hash(struct cli *c, const char *word,
                                  struct resolved *out, struct errmsg *em);
 
-/* As what_find(), but also looks up the metadata of a complete hash. With
+/* As resolve_hash(), but also looks up the metadata of a complete hash. With
  * `ask_peers`, other nodes are queried if nothing local matches. Only then
  * can `peers` be set, and the caller releases it. */
 ERR_RESULT enum err resolve_source(struct cli *c, const char *word,

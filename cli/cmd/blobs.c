@@ -379,15 +379,12 @@ static enum err search_folder(const json_t *folder, void *arg)
     const char *name =
         json_string_value(json_array_get(json_object_get(folder, "names"), 0));
     struct folder_search *s = arg;
-    struct path p;
     enum err e;
 
     term_clean(name != NULL ? name : api_str(folder, "hash"), s->folder,
                sizeof s->folder);
-    path_start(&p, "/api/v1/collections/");
-    path_segment(&p, api_str(folder, "hash"));
-    e = pages_walk(s->c, &p, match_entry, s, NULL);
-    path_clear(&p);
+    e = pages_walk_collection(s->c, api_str(folder, "hash"), match_entry, s,
+                              NULL);
     return e == ERR_CONFLICT ? ERR_OK : e; /* skip an incomplete folder */
 }
 

@@ -8,7 +8,6 @@
 #include <string.h>
 
 #include "base/base64.h"
-#include "base/clock.h"
 #include "cli/client/infile.h"
 #include "cli/client/outfile.h"
 #include "cli/client/peer.h"
@@ -16,7 +15,6 @@
 #include "cli/cmd/events.h"
 #include "cli/cmd/export.h"
 #include "cli/util/human.h"
-#include "cli/util/progress.h"
 #include "cli/util/secret.h"
 #include "cli/util/table.h"
 #include "cli/util/when.h"

@@ -30,7 +30,6 @@
 #include "cli/cmd/cmd.h"
 #include "cli/cmd/get_files.h"
 #include "cli/cmd/images/images.h"
-#include "cli/cmd/transfers.h"
 #include "cli/util/human.h"
 #include "cli/util/progress.h"
 #include "cli/util/table.h"
@@ -848,7 +847,6 @@ static enum err find_base(struct cli *c, const char *word,
 {
     struct only_file only = {.hash = out};
     struct resolved resolved;
-    struct path p;
     struct get_source image = {0};
     enum err e = resolve_local(c, word, &resolved, em);
 
@@ -864,10 +862,7 @@ static enum err find_base(struct cli *c, const char *word,
     memcpy(out, resolved.hash, HASH_TEXT_SIZE);
     if (!resolved.is_collection)
         return ERR_OK;
-    path_start(&p, "/api/v1/collections/");
-    path_segment(&p, resolved.hash);
-    e = pages_walk(c, &p, note_file, &only, em);
-    path_clear(&p);
+    e = pages_walk_collection(c, resolved.hash, note_file, &only, em);
     if (e == ERR_OK && only.files != 1) {
         err_set(em, "--base works with a single file, but %s has %zu files",
                 word, only.files);

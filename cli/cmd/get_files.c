@@ -65,15 +65,9 @@ struct get_job {
 
 static enum err query_list(struct get_job *g, struct errmsg *em)
 {
-    struct path p;
-    enum err e;
-
     file_list_clear(&g->list);
-    path_start(&p, "/api/v1/collections/");
-    path_segment(&p, g->src->hash);
-    e = pages_walk(g->c, &p, file_list_add, &g->list, em);
-    path_clear(&p);
-    return e;
+    return pages_walk_collection(g->c, g->src->hash, file_list_add, &g->list,
+                                 em);
 }
 
 /* Fetch one blob to the node as a cached file, without a progress bar. */
@@ -357,14 +351,11 @@ static void query_sizes(struct get_job *g)
     struct size_walk walk = {.g = g};
     struct errmsg ignored = {0};
     struct cli own = *g->c;
-    struct path p;
 
     if (http_new_worker(g->c->http, &own.http, &ignored) != ERR_OK)
         return;
-    path_start(&p, "/api/v1/collections/");
-    path_segment(&p, g->src->hash);
-    (void)!pages_walk(&own, &p, keep_size, &walk, &ignored);
-    path_clear(&p);
+    (void)!pages_walk_collection(&own, g->src->hash, keep_size, &walk,
+                                 &ignored);
     http_free(own.http);
     g->relist_ms = began_ms + RELIST_SHARE * (clock_mono_ms() - began_ms);
 }

@@ -147,7 +147,6 @@ static enum err check_folder(struct cli *c, const char *hash,
 {
     struct folder_check f = {0};
     struct resolved resolved;
-    struct path p;
     enum err e = resolve_local(c, hash, &resolved, em);
 
     /* The scope blobs:write suffices to verify a blob. */
@@ -158,10 +157,7 @@ static enum err check_folder(struct cli *c, const char *hash,
     }
     if (e != ERR_OK || !resolved.is_collection)
         return e;
-    path_start(&p, "/api/v1/collections/");
-    path_segment(&p, hash);
-    e = pages_walk(c, &p, file_list_add, &f.list, em);
-    path_clear(&p);
+    e = pages_walk_collection(c, hash, file_list_add, &f.list, em);
     if (e == ERR_NOT_FOUND) {
         cli_note(c,
                  "%.12s has no file names on this node; only its list of "

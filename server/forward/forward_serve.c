@@ -32,7 +32,6 @@
 #include "quic/stream.h"
 #include "server/forward/forward.h"
 #include "server/forward/forward_parse.h"
-#include "server/http/reply.h"
 #include "server/http/routes.h"
 #include "server/http/server.h"
 #include "server/services/registry.h"

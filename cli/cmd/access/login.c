@@ -8,7 +8,6 @@
 #include "base/addr.h"
 #include "cli/client/logins.h"
 #include "cli/cmd/access/login.h"
-#include "cli/cmd/cmd.h"
 #include "cli/util/table.h"
 
 #define SESSION_PATH "/api/v1/session"

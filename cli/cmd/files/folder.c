@@ -141,14 +141,10 @@ static enum err add_older_entry(const json_t *entry, void *arg)
 static enum err read_older_level(const struct level *l,
                                  struct older_level *level, struct errmsg *em)
 {
-    struct path p;
     enum err e;
 
     level->rows = json_object();
-    path_start(&p, "/api/v1/collections/");
-    path_segment(&p, l->hash);
-    e = pages_walk(l->c, &p, add_older_entry, level, em);
-    path_clear(&p);
+    e = pages_walk_collection(l->c, l->hash, add_older_entry, level, em);
     return e == ERR_OK && !level->exists && *level->path != '\0' ? ERR_NOT_FOUND
                                                                  : e;
 }

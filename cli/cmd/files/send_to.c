@@ -7,7 +7,6 @@
 #include "cli/cmd/files/files.h"
 #include "cli/cmd/transfers.h"
 #include "cli/util/opts.h"
-#include "cli/util/table.h"
 
 /* A client whose requests go to `node`. The caller frees out->http, also after an error. */
 static enum err connect_to(const struct cli *c, const char *node,

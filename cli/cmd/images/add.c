@@ -17,7 +17,6 @@
 #include "cli/client/infile_unpack.h"
 #include "cli/client/resolve.h"
 #include "cli/client/upload.h"
-#include "cli/cmd/cmd.h"
 #include "cli/cmd/get.h"
 #include "cli/cmd/images/images.h"
 #include "cli/cmd/import.h"

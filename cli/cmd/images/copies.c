@@ -6,7 +6,6 @@
 
 #include "base/text.h"
 #include "base/units.h"
-#include "cli/cmd/cmd.h"
 #include "cli/cmd/images/images.h"
 #include "cli/util/table.h"
 

@@ -3,7 +3,6 @@
 #include <string.h>
 
 #include "cli/client/resolve.h"
-#include "cli/cmd/cmd.h"
 #include "cli/cmd/get.h"
 #include "cli/cmd/images/images.h"
 

@@ -7,8 +7,6 @@
 #include <strings.h>
 
 #include "base/text.h"
-#include "cli/client/resolve.h"
-#include "cli/cmd/cmd.h"
 
 #define MORE_SIZE 8 /* " +299" */
 

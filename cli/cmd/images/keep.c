@@ -2,7 +2,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "cli/cmd/cmd.h"
 #include "cli/cmd/images/images.h"
 #include "cli/util/table.h"
 

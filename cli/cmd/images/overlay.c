@@ -12,7 +12,6 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "cli/cmd/cmd.h"
 #include "cli/cmd/images/images.h"
 #include "cli/util/secret.h"
 

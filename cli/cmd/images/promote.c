@@ -2,7 +2,6 @@
 
 #include <string.h>
 
-#include "cli/cmd/cmd.h"
 #include "cli/cmd/images/images.h"
 
 /* Get the ETag of the channel at `path`, provided that it points to the version `from`. */

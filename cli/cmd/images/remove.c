@@ -4,7 +4,6 @@
 #include <strings.h>
 
 #include "cli/client/resolve.h"
-#include "cli/cmd/cmd.h"
 #include "cli/cmd/images/images.h"
 
 struct image_side {

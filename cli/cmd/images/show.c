@@ -1,7 +1,6 @@
 /* firn images show. */
 #include <stdio.h>
 
-#include "cli/cmd/cmd.h"
 #include "cli/cmd/images/images.h"
 #include "cli/util/human.h"
 #include "cli/util/table.h"

@@ -3,7 +3,6 @@
 #include <string.h>
 
 #include "base/addr.h"
-#include "cli/cmd/cmd.h"
 #include "cli/cmd/images/images.h"
 #include "cli/util/table.h"
 
