@@ -360,7 +360,7 @@ static enum err write_key(struct write_call *c, const char *key)
     }
     if (e != ERR_OK)
         return e;
-    c->write.key = (struct slice){(const uint8_t *)key, strlen(key)};
+    c->write.key = slice_of_string(key);
     e = call_run(&c->call);
     explain_write(c, e);
     buf_clear(&c->write.below);
@@ -471,7 +471,7 @@ static void value_run(struct node_call *call)
 {
     struct value_call *c = (struct value_call *)call;
     struct doc *doc = find_doc(call, c->doc);
-    struct slice key = {(const uint8_t *)c->key, strlen(c->key)};
+    struct slice key = slice_of_string(c->key);
 
     if (doc != NULL)
         doc_get(doc, key, NULL, on_item, c);
@@ -576,11 +576,10 @@ static void page_run(struct node_call *call)
 {
     struct page_call *c = (struct page_call *)call;
     struct doc *doc = find_doc(call, c->doc);
-    struct doc_find find = {
-        .prefix = {(const uint8_t *)c->prefix, strlen(c->prefix)},
-        .after = {c->after.ptr, c->after.len},
-        .has_after = c->has_after,
-        .limit = PAGE};
+    struct doc_find find = {.prefix = slice_of_string(c->prefix),
+                            .after = {c->after.ptr, c->after.len},
+                            .has_after = c->has_after,
+                            .limit = PAGE};
 
     if (doc != NULL)
         doc_find(doc, &find, on_page, c);

@@ -42,7 +42,7 @@ static bool read_bytes(const json_t *v, const char *key, const char *key_b64,
     uint8_t *bytes;
     size_t len;
 
-    *out = (struct slice){(const uint8_t *)"", 0};
+    *out = slice_of_string("");
     if (!is_text)
         text = json_object_get(v, key_b64);
     len = json_string_length(text);

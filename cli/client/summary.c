@@ -6,6 +6,7 @@
 #include <time.h>
 
 #include "base/clock.h"
+#include "base/minmax.h"
 #include "cli/client/api.h"
 #include "cli/util/human.h"
 #include "cli/util/when.h"
@@ -19,11 +20,6 @@ static struct summary {
     uint64_t size, size_of_parts;
     uint64_t wire;
 } total;
-
-static uint64_t larger(uint64_t a, uint64_t b)
-{
-    return a > b ? a : b;
-}
 
 void summary_start(void)
 {
@@ -40,18 +36,18 @@ void summary_add(const json_t *transfer, bool is_part)
     pthread_mutex_lock(&lock);
     if (when_parse(api_str(transfer, "started"), &started) &&
         when_parse(api_str(transfer, "ended"), &ended) && ended > started)
-        total.longest_ms = larger(total.longest_ms, ended - started);
+        total.longest_ms = max_u64(total.longest_ms, ended - started);
     total.wire += api_u64(transfer, "bytes_wire", plain);
     if (is_part)
         total.size_of_parts += size;
     else
-        total.size = larger(total.size, size);
+        total.size = max_u64(total.size, size);
     pthread_mutex_unlock(&lock);
 }
 
 void summary_add_size(uint64_t size)
 {
-    total.size = larger(total.size, size);
+    total.size = max_u64(total.size, size);
 }
 
 /* The newest transfer of this blob, or NULL. The caller releases it. */
@@ -111,8 +107,8 @@ void summary_print(const struct cli *c)
 
     if (total.wire == 0 || !cli_shows_progress(c))
         return;
-    human_size(larger(total.size, total.size_of_parts), size);
-    format_elapsed(larger(clock_mono_ms() - total.began_ms, total.longest_ms),
+    human_size(max_u64(total.size, total.size_of_parts), size);
+    format_elapsed(max_u64(clock_mono_ms() - total.began_ms, total.longest_ms),
                    elapsed);
     human_size(total.wire, wire);
     cli_note(c, "%s in %s: %s transferred", size, elapsed, wire);

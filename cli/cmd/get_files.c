@@ -21,6 +21,7 @@
 #include <unistd.h>
 
 #include "base/clock.h"
+#include "base/minmax.h"
 #include "cli/client/download.h"
 #include "cli/client/get_copy.h"
 #include "cli/client/get_list.h"
@@ -245,11 +246,6 @@ static bool is_new_hash(json_t *seen, const char *hash)
 {
     return json_object_get(seen, hash) == NULL &&
            json_object_set_new(seen, hash, json_true()) == 0;
-}
-
-static uint64_t sub_or_zero(uint64_t a, uint64_t b)
-{
-    return a > b ? a - b : 0;
 }
 
 /* The field `unstarted` of the result is valid only before the transfer. */

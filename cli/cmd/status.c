@@ -549,7 +549,7 @@ static enum err on_entry(const json_t *entry, void *arg)
     const char *key = api_str(entry, "key"), *slash = strchr(key, '/');
     struct buf text;
     struct doc_value value = {.doc = STATE_DOC,
-                              .key = {(const uint8_t *)key, strlen(key)},
+                              .key = slice_of_string(key),
                               .write = take_state,
                               .arg = &text};
     struct errmsg unheard = {0};

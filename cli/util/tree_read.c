@@ -147,7 +147,7 @@ static enum err add_item(struct tree_scan *w, char *source, size_t name_at,
 static const char *find_reason(const char *path, const struct stat *st)
 {
     const char *name = strrchr(path, '/');
-    struct slice s = {(const uint8_t *)path, strlen(path)};
+    struct slice s = slice_of_string(path);
 
     name = name != NULL ? name + 1 : path;
     if (!S_ISREG(st->st_mode) && !S_ISDIR(st->st_mode) && !S_ISLNK(st->st_mode))

@@ -7,6 +7,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <string.h>
 
 #include "base/err.h"
 
@@ -15,6 +16,12 @@ struct slice {
     const uint8_t *ptr;
     size_t len;
 };
+
+/* The bytes of a string, without its NUL. */
+static inline struct slice slice_of_string(const char *text)
+{
+    return (struct slice){(const uint8_t *)text, strlen(text)};
+}
 
 /* A buffer that grows up to `max` bytes: len <= cap <= max. */
 struct buf {

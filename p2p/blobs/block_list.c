@@ -4,17 +4,13 @@
 #include <xxhash.h>
 
 #include "base/holes.h"
+#include "base/minmax.h"
 #include "store/blob.h"
 
 #define READ_GROUPS 16 /* read at a time; they fit into the processor's cache */
 #define MAX_BLOCKS ((uint64_t)INT64_MAX / BLOCK_BYTES) /* of any blob */
 /* Every item but the last has a hash or ends a range of groups. */
 #define MAX_ITEMS (LIST_MAX_GROUPS * (GROUP_BLOCKS + 1) + 1)
-
-static uint64_t min_u64(uint64_t a, uint64_t b)
-{
-    return a < b ? a : b;
-}
 
 /* ---- hashing ------------------------------------------------------------*/
 

@@ -7,6 +7,7 @@
 #include <stdatomic.h>
 #include <string.h>
 
+#include "base/minmax.h"
 #include "crypto/blake3_int.h"
 
 struct kernel {
@@ -213,11 +214,6 @@ static void run_some(const uint8_t *const in[], size_t n, size_t blocks,
     }
 }
 
-static size_t min_size(size_t a, size_t b)
-{
-    return a < b ? a : b;
-}
-
 void blake3_chunks(const uint8_t *const data[], const uint64_t counter[],
                    size_t n, struct hash out[])
 {
@@ -225,7 +221,7 @@ void blake3_chunks(const uint8_t *const data[], const uint64_t counter[],
                                                 .last = BLAKE3_CHUNK_END};
 
     for (size_t i = 0; i < n; i += BLAKE3_MAX_LANES) {
-        size_t some = min_size(n - i, BLAKE3_MAX_LANES);
+        size_t some = min_u64(n - i, BLAKE3_MAX_LANES);
 
         if (some == 1)
             blake3_chunk(data[i], BLAKE3_CHUNK, counter[i], false, &out[i]);
@@ -241,7 +237,7 @@ void blake3_parents_at(const uint8_t *const pair[], size_t n, struct hash out[])
     static const uint64_t zero[BLAKE3_MAX_LANES];
 
     for (size_t i = 0; i < n; i += BLAKE3_MAX_LANES) {
-        size_t some = min_size(n - i, BLAKE3_MAX_LANES);
+        size_t some = min_u64(n - i, BLAKE3_MAX_LANES);
 
         if (some == 1)
             blake3_parent(pair[i], false, &out[i]);
@@ -257,7 +253,7 @@ void blake3_parents(const uint8_t *pairs, size_t n, struct hash out[])
     const uint8_t *at[BLAKE3_MAX_LANES];
 
     for (size_t i = 0; i < n; i += BLAKE3_MAX_LANES) {
-        size_t some = min_size(n - i, BLAKE3_MAX_LANES);
+        size_t some = min_u64(n - i, BLAKE3_MAX_LANES);
 
         for (size_t j = 0; j < some; j++)
             at[j] = pairs + (i + j) * BLAKE3_BLOCK;

@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "base/clock.h"
+#include "base/minmax.h"
 #include "discovery/avahi.h"
 #include "discovery/discovery_int.h"
 
@@ -259,11 +260,6 @@ static void take_orders(struct avahi_half *h)
     }
 }
 
-static uint64_t least(uint64_t a, uint64_t b)
-{
-    return a < b ? a : b;
-}
-
 /* Act on all that was noted. Gives when to act again at the latest. */
 static uint64_t drive(struct avahi_half *h)
 {
@@ -279,8 +275,8 @@ static uint64_t drive(struct avahi_half *h)
         now = clock_mono_ms();
     }
     next = avahi_publish_drive(h, now);
-    next = least(next, avahi_browse_drive(h, now));
-    return h->is_broken ? now : least(next, h->reopen_ms);
+    next = min_u64(next, avahi_browse_drive(h, now));
+    return h->is_broken ? now : min_u64(next, h->reopen_ms);
 }
 
 static int wait_ms(uint64_t until_ms)
@@ -289,7 +285,7 @@ static int wait_ms(uint64_t until_ms)
 
     if (until_ms <= now)
         return 0;
-    return (int)least(until_ms - now, 60000);
+    return (int)min_u64(until_ms - now, 60000);
 }
 
 /* Should not happen: poll() itself fails. Without it there is still the wish

@@ -21,6 +21,7 @@
 
 #include "base/list.h"
 #include "base/map.h"
+#include "base/minmax.h"
 
 #define QUERY_LOOKING_MS 700
 #define QUERY_PER_PEER_MS 70
@@ -81,16 +82,6 @@ static uint64_t roll(struct lan_core *c, uint64_t below)
     z = (z ^ z >> 30) * UINT64_C(0xbf58476d1ce4e5b9);
     z = (z ^ z >> 27) * UINT64_C(0x94d049bb133111eb);
     return (z ^ z >> 31) % below;
-}
-
-static uint64_t min_u64(uint64_t a, uint64_t b)
-{
-    return a < b ? a : b;
-}
-
-static uint64_t max_u64(uint64_t a, uint64_t b)
-{
-    return a > b ? a : b;
 }
 
 static uint64_t per_peer(const struct lan_core *c, uint64_t each, uint64_t max)

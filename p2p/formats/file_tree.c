@@ -48,7 +48,7 @@ static enum err fail_errno(struct errmsg *em, const struct slice *path)
 static enum err fail_target(const struct tree_writer *w, struct errmsg *em)
 {
     const char *target = w->config.target;
-    struct slice path = {(const uint8_t *)target, strlen(target)};
+    struct slice path = slice_of_string(target);
 
     return fail_errno(em, &path);
 }

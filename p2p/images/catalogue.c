@@ -589,8 +589,7 @@ static void queue_missing(struct catalogue *c, const struct hash *value)
 
         if (value != NULL && !hash_equal(&r->value, value))
             break;
-        queue_changed_key(
-            c, (struct slice){(const uint8_t *)r->key, strlen(r->key)});
+        queue_changed_key(c, slice_of_string(r->key));
     }
 }
 
@@ -1136,7 +1135,7 @@ static void append_write(struct catalogue_change *x, const char *key,
     w->key = (struct slice){(const uint8_t *)x->keys[x->len], strlen(key)};
     w->content = value != NULL ? DOC_BYTES : DOC_NOTHING;
     if (value != NULL)
-        w->bytes = (struct slice){(const uint8_t *)value, strlen(value)};
+        w->bytes = slice_of_string(value);
     x->len++;
 }
 

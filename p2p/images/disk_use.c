@@ -2,6 +2,8 @@
 
 #include <assert.h>
 
+#include "base/minmax.h"
+
 /* The part of `span_ms` that remains of a period that began at `since_ms`; 0 means "never". */
 static uint64_t time_left(uint64_t since_ms, uint64_t span_ms, uint64_t now_ms)
 {
@@ -11,17 +13,12 @@ static uint64_t time_left(uint64_t since_ms, uint64_t span_ms, uint64_t now_ms)
     return since_ms + span_ms - now_ms;
 }
 
-static uint64_t later(uint64_t a, uint64_t b)
-{
-    return a > b ? a : b;
-}
-
 static uint64_t handles_left(const struct disk_use *u, uint64_t now_ms)
 {
     uint64_t left = 0;
 
     for (size_t i = 0; i < USE_HANDLES; i++)
-        left = later(
+        left = max_u64(
             left, time_left(u->handles[i].renewed_ms, USE_HANDLE_MS, now_ms));
     return left;
 }
@@ -95,7 +92,7 @@ static struct use_report make_report(const struct disk_use *u, uint64_t now_ms)
 {
     const struct use_saved *s = &u->saved;
     bool was_open = u->report.kind == USE_OPEN;
-    uint64_t recent_ms = later(s->read_ms, s->lost > 0 ? s->lost_ms : 0);
+    uint64_t recent_ms = max_u64(s->read_ms, s->lost > 0 ? s->lost_ms : 0);
 
     if (s->connections > 0 || s->has_handles)
         return was_open &&
@@ -104,7 +101,7 @@ static struct use_report make_report(const struct disk_use *u, uint64_t now_ms)
                    : (struct use_report){USE_OPEN, now_ms};
     return (struct use_report){
         time_left(recent_ms, USE_REPORT_MS, now_ms) > 0 ? USE_RECENT : USE_NONE,
-        was_open ? now_ms : later(u->report.used_ms, recent_ms)};
+        was_open ? now_ms : max_u64(u->report.used_ms, recent_ms)};
 }
 
 bool disk_use_update(struct disk_use *u, uint64_t now_ms)
@@ -148,7 +145,7 @@ uint64_t use_report_demand(const struct use_report *r, uint64_t unused_after_ms,
                            uint64_t now_ms)
 {
     uint64_t span_ms =
-        later(unused_after_ms, r->kind != USE_NONE ? USE_REPORT_MS : 0);
+        max_u64(unused_after_ms, r->kind != USE_NONE ? USE_REPORT_MS : 0);
 
     return time_left(r->used_ms, span_ms, now_ms);
 }

@@ -8,6 +8,8 @@
 #include <string.h>
 #include <strings.h>
 
+#include "base/minmax.h"
+
 #define SECTOR 512
 #define DESCRIPTOR_MAX                                                         \
     (64u << 10) /* bytes of a VMDK descriptor, which usually has about 1,500 */
@@ -58,11 +60,6 @@ static uint64_t get_le(const uint8_t *at, size_t len)
     while (len-- > 0)
         v = v << 8 | at[len];
     return v;
-}
-
-static uint64_t min_u64(uint64_t a, uint64_t b)
-{
-    return a < b ? a : b;
 }
 
 static uint64_t divide_up(uint64_t a, uint64_t b)

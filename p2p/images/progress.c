@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/minmax.h"
 #include "base/rng.h"
 #include "images/catalogue_int.h"
 #include "transfers/transfer.h"
@@ -67,11 +68,6 @@ struct progress_report progress_of_transfer(const struct transfer_info *t)
                                     .compression = t->saved_compression};
 }
 
-static uint64_t excess_over(uint64_t figure, uint64_t limit)
-{
-    return figure > limit ? figure - limit : 0;
-}
-
 struct progress_carry
 progress_carry_over(const struct progress_report *latest,
                     const struct transfer_restored *continued)
@@ -83,16 +79,16 @@ progress_carry_over(const struct progress_report *latest,
     if (latest == NULL || latest->state == PROGRESS_COMPLETED)
         return (struct progress_carry){0};
     return (struct progress_carry){
-        .wire = excess_over(latest->wire, counted->wire),
-        .copied = excess_over(latest->copied, counted->copied),
-        .zeros = excess_over(latest->zeros, counted->zeros),
-        .compression = excess_over(latest->compression, counted->compression)};
+        .wire = sub_or_zero(latest->wire, counted->wire),
+        .copied = sub_or_zero(latest->copied, counted->copied),
+        .zeros = sub_or_zero(latest->zeros, counted->zeros),
+        .compression = sub_or_zero(latest->compression, counted->compression)};
 }
 
 /* Data that a crash lost is saved a second time, but the savings must not exceed the content. */
 static uint64_t limit_saving(const struct progress_report *r, uint64_t saving)
 {
-    uint64_t most = excess_over(r->done, r->copied + r->zeros + r->compression);
+    uint64_t most = sub_or_zero(r->done, r->copied + r->zeros + r->compression);
 
     return saving < most ? saving : most;
 }

@@ -17,6 +17,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/minmax.h"
 #include "peers/core_int.h"
 
 #define TICK_MS 1000
@@ -573,27 +574,22 @@ void core_step(struct core *c, uint64_t now, uint64_t wall,
         core_check(c);
 }
 
-static uint64_t sooner(uint64_t a, uint64_t b)
-{
-    return a < b ? a : b;
-}
-
 uint64_t core_next_ms(const struct core *c)
 {
     uint64_t next = c->tick_ms;
 
     if (!c->is_online)
         return next;
-    next = sooner(next, c->dial_ms);
-    next = sooner(next, c->own[RECORD_ADDRESSES].due_ms);
-    next = sooner(next, c->own[RECORD_LINKS].due_ms);
+    next = min_u64(next, c->dial_ms);
+    next = min_u64(next, c->own[RECORD_ADDRESSES].due_ms);
+    next = min_u64(next, c->own[RECORD_LINKS].due_ms);
     if (!list_is_empty(&c->lookups) || c->forwards_len > 0)
-        next = sooner(next, c->lookups_ms);
+        next = min_u64(next, c->lookups_ms);
     if (c->has_offers)
-        next = sooner(next, c->offers_ms);
+        next = min_u64(next, c->offers_ms);
     if (c->is_reachable_stale)
-        next = sooner(next, c->reachable_ms);
+        next = min_u64(next, c->reachable_ms);
     if (c->is_mesh_stale)
-        next = sooner(next, c->mesh_ms);
+        next = min_u64(next, c->mesh_ms);
     return next;
 }

@@ -115,7 +115,7 @@ void peers_search_name(struct peers *p, const char *name,
 {
     struct name_question *q = calloc(1, sizeof *q);
     struct core_event e = {.kind = CORE_FIND,
-                           .file_name = {(const uint8_t *)name, strlen(name)}};
+                           .file_name = slice_of_string(name)};
 
     if (q != NULL) {
         q->question.type = NODE_MSG_FIND;

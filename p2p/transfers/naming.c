@@ -26,7 +26,7 @@ static void on_named(enum err e, void *arg)
 
 static void store_name(struct naming *n)
 {
-    n->blob.name = (struct slice){(const uint8_t *)n->name, strlen(n->name)};
+    n->blob.name = slice_of_string(n->name);
     store_add_names(n->store, &n->blob, 1, on_named, n);
 }
 

@@ -13,17 +13,9 @@
 #include <assert.h>
 #include <stdlib.h>
 
+#include "base/minmax.h"
+
 /* ---- sets ---------------------------------------------------------------*/
-
-static uint64_t least(uint64_t a, uint64_t b)
-{
-    return a < b ? a : b;
-}
-
-static uint64_t most(uint64_t a, uint64_t b)
-{
-    return a > b ? a : b;
-}
 
 /* Index of the first range that ends after `v`. */
 static size_t first_behind(const struct ranges *s, uint64_t v)
@@ -47,7 +39,7 @@ uint64_t plan_count_in(const struct ranges *set, uint64_t begin, uint64_t end)
 
     for (size_t i = first_behind(set, begin);
          i < set->len && set->at[i].begin < end; i++)
-        n += least(set->at[i].end, end) - most(set->at[i].begin, begin);
+        n += min_u64(set->at[i].end, end) - max_u64(set->at[i].begin, begin);
     return n;
 }
 
@@ -59,8 +51,8 @@ static enum err intersect(const struct ranges *a, const struct ranges *b,
 
     out->len = 0;
     while (e == ERR_OK && i < a->len && k < b->len) {
-        e = ranges_add(out, most(a->at[i].begin, b->at[k].begin),
-                       least(a->at[i].end, b->at[k].end));
+        e = ranges_add(out, max_u64(a->at[i].begin, b->at[k].begin),
+                       min_u64(a->at[i].end, b->at[k].end));
         if (a->at[i].end < b->at[k].end)
             i++;
         else
@@ -84,7 +76,7 @@ enum err plan_tail(const struct ranges *set, uint64_t units, struct ranges *out)
 
     out->len = 0;
     for (size_t i = set->len; e == ERR_OK && i-- > 0 && units > 0;) {
-        uint64_t n = least(units, set->at[i].end - set->at[i].begin);
+        uint64_t n = min_u64(units, set->at[i].end - set->at[i].begin);
 
         e = ranges_add(out, set->at[i].end - n, set->at[i].end);
         units -= n;
@@ -263,7 +255,7 @@ static struct plan_walk walk_from(const struct ranges *set,
     size_t i = first_behind(set, at);
 
     if (i < set->len)
-        at = most(at, set->at[i].begin);
+        at = max_u64(at, set->at[i].begin);
     return (struct plan_walk){.set = set,
                               .rarity = rarity,
                               .range = i,
@@ -283,7 +275,7 @@ static bool walk_next(struct plan_walk *w, struct segment *out)
     out->end = w->set->at[w->range].end;
     out->count = w->step > 0 ? r->at[w->step - 1].count : 0;
     if (w->step < r->len)
-        out->end = least(out->end, r->at[w->step].begin);
+        out->end = min_u64(out->end, r->at[w->step].begin);
     w->at = out->end;
     if (out->end == w->set->at[w->range].end && ++w->range < w->set->len)
         w->at = w->set->at[w->range].begin;
@@ -345,7 +337,7 @@ static enum err take_level(struct cut *c, const struct ranges *set,
 
     while (e == ERR_OK && !is_full(c) && walk_next(&w, &s) && s.begin < end)
         if (s.count == count)
-            e = take(c, s.begin, least(s.end, end));
+            e = take(c, s.begin, min_u64(s.end, end));
     return e;
 }
 
@@ -395,8 +387,8 @@ static uint64_t begin_at(const struct plan_wish *wish, const struct ranges *set,
         if (s.count != level->count)
             continue;
         if (skip < s.end - s.begin)
-            return most(s.begin,
-                        s.begin + skip - (s.begin + skip) % wish->align);
+            return max_u64(s.begin,
+                           s.begin + skip - (s.begin + skip) % wish->align);
         skip -= s.end - s.begin;
     }
     return 0;
@@ -440,7 +432,7 @@ static enum err cut_piece(struct cut *c, struct ranges *set,
         return e;
     }
     if (w->reader != UINT64_MAX) {
-        uint64_t end = w->reader + least(w->window, UINT64_MAX - w->reader);
+        uint64_t end = w->reader + min_u64(w->window, UINT64_MAX - w->reader);
 
         e = ranges_copy(first, set);
         if (e == ERR_OK)
@@ -448,7 +440,7 @@ static enum err cut_piece(struct cut *c, struct ranges *set,
         if (e != ERR_OK || !ranges_is_empty(first))
             return e == ERR_OK ? take_low(c, first) : e;
     }
-    c->max_ranges = least(c->max_ranges, PLAN_MAX_RANGES);
+    c->max_ranges = min_u64(c->max_ranges, PLAN_MAX_RANGES);
     return take_rare(c, set);
 }
 

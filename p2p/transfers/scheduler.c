@@ -14,6 +14,8 @@
 
 #include <assert.h>
 
+#include "base/minmax.h"
+
 static size_t count_sources(const struct scheduler *c,
                             enum fetch_source_state state)
 {
@@ -616,11 +618,6 @@ static void go_on(struct scheduler *c, uint64_t now, struct fetch_actions *a)
         give_up(c, now, a);
 }
 
-static uint64_t sooner(uint64_t a, uint64_t b)
-{
-    return a < b ? a : b;
-}
-
 static uint64_t dial_due_ms(const struct scheduler *c)
 {
     size_t next = next_to_dial(c, c->search_until_ms);
@@ -646,16 +643,16 @@ static uint64_t go_on_due_ms(const struct scheduler *c)
         const struct scheduler_source *s = &c->source[i];
 
         if (s->state == FETCH_WAITING)
-            due = sooner(due, s->redial_ms);
+            due = min_u64(due, s->redial_ms);
         if (s->state == FETCH_READY && !ranges_is_empty(&s->lacks))
-            due = sooner(due, s->lacks_until_ms);
+            due = min_u64(due, s->lacks_until_ms);
     }
     if (c->requests_len > 0)
-        due = sooner(due, c->tick_ms);
-    due = sooner(due, c->rest_due_ms);
+        due = min_u64(due, c->tick_ms);
+    due = min_u64(due, c->rest_due_ms);
     if (is_starving(c))
-        due = sooner(due, give_up_ms(c));
-    return sooner(due, dial_due_ms(c));
+        due = min_u64(due, give_up_ms(c));
+    return min_u64(due, dial_due_ms(c));
 }
 
 uint64_t scheduler_due_ms(const struct scheduler *c)
@@ -667,7 +664,7 @@ uint64_t scheduler_due_ms(const struct scheduler *c)
     due = go_on_due_ms(c);
     for (size_t i = 0; i < c->requests_len; i++)
         if (!c->requests[i].is_stalled)
-            due = sooner(due, c->requests[i].deadline_ms);
+            due = min_u64(due, c->requests[i].deadline_ms);
     return due;
 }
 

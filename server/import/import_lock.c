@@ -33,11 +33,6 @@ static uint64_t timeout_ms(const struct import_lock *l)
     return l->cfg.lease_ms < CALL_MS ? l->cfg.lease_ms : CALL_MS;
 }
 
-static struct slice slice_of(const char *text)
-{
-    return (struct slice){(const uint8_t *)text, strlen(text)};
-}
-
 /* ---- the value ----------------------------------------------------------*/
 
 static bool copy_text(const char *text, char *out, size_t size)
@@ -92,7 +87,7 @@ static void ignore_result(enum err e, const struct consensus_result *r,
 static void write_key(struct import_lock *l, struct kv_command command,
                       consensus_done_fn *done)
 {
-    command.key = slice_of(l->key);
+    command.key = slice_of_string(l->key);
     consensus_write(node_kv_consensus(l->cfg.kv), &command, timeout_ms(l), done,
                     l);
 }
@@ -168,7 +163,7 @@ static void take(struct import_lock *l, uint64_t revision)
     l->is_calling = true;
     write_key(l,
               (struct kv_command){.kind = KV_PUT,
-                                  .value = slice_of(value),
+                                  .value = slice_of_string(value),
                                   .condition =
                                       revision != 0 ? KV_REVISION : KV_ABSENT,
                                   .revision = revision,
@@ -227,7 +222,8 @@ static void on_timer(struct timer *t, void *arg)
     l->is_due = false;
     consensus_read(node_kv_consensus(l->cfg.kv),
                    &(struct consensus_query){.is_strong = true},
-                   slice_of(l->key), slice_of(""), timeout_ms(l), on_read, l);
+                   slice_of_string(l->key), slice_of_string(""), timeout_ms(l),
+                   on_read, l);
 }
 
 static void on_change(struct kv_watcher *w)
@@ -295,7 +291,7 @@ void import_lock_complete(struct import_lock *l, const struct hash *hash,
     if (value != NULL)
         write_key(l,
                   (struct kv_command){.kind = KV_PUT,
-                                      .value = slice_of(value),
+                                      .value = slice_of_string(value),
                                       .ttl_ms = ttl_ms},
                   ignore_result);
     free(value);

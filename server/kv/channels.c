@@ -122,10 +122,8 @@ static void read_page(struct channel_read *x, struct slice after)
     struct consensus_query q = {
         .is_strong = true, .is_list = true, .limit = READ_PAGE};
 
-    consensus_read(
-        x->consensus, &q,
-        (struct slice){(const uint8_t *)x->prefix, strlen(x->prefix)}, after,
-        READ_MS, on_page, x);
+    consensus_read(x->consensus, &q, slice_of_string(x->prefix), after, READ_MS,
+                   on_page, x);
 }
 
 void node_channels_refresh(struct node_channels *ch, const char *name,
@@ -146,7 +144,7 @@ void node_channels_refresh(struct node_channels *ch, const char *name,
                                .done = done,
                                .arg = arg};
     snprintf(x->prefix, sizeof x->prefix, PREFIX "%s/", name);
-    read_page(x, (struct slice){(const uint8_t *)"", 0});
+    read_page(x, slice_of_string(""));
 }
 
 struct channel_get {
@@ -240,8 +238,7 @@ void node_channels_get(struct node_channels *ch, const char *name,
     snprintf(x->name, sizeof x->name, "%s", name);
     snprintf(x->channel, sizeof x->channel, "%s", channel);
     consensus_read(node_kv_consensus(ch->kv), &q,
-                   channel_key(name, channel, key),
-                   (struct slice){(const uint8_t *)"", 0},
+                   channel_key(name, channel, key), slice_of_string(""),
                    may_be_stale ? STALE_AFTER_MS : READ_MS, on_channel, x);
 }
 
@@ -296,10 +293,9 @@ static void write_key(const struct node_channels *ch, const char *name,
                       void *arg)
 {
     char key[KEY_SIZE];
-    struct kv_command command = {
-        .kind = KV_PUT,
-        .key = channel_key(name, channel, key),
-        .value = {(const uint8_t *)version, strlen(version)}};
+    struct kv_command command = {.kind = KV_PUT,
+                                 .key = channel_key(name, channel, key),
+                                 .value = slice_of_string(version)};
 
     if (revision != NULL) {
         command.condition = *revision != 0 ? KV_REVISION : KV_ABSENT;

@@ -62,17 +62,13 @@ static void on_page(enum err e, const struct consensus_result *r,
     read_page(f);
 }
 
-static struct slice slice_of(const char *text)
-{
-    return (struct slice){(const uint8_t *)text, strlen(text)};
-}
-
 static void read_page(struct kv_follow *f)
 {
     struct consensus_query r = {.is_list = true, .limit = PAGE};
 
-    consensus_read(node_kv_consensus(f->cfg.kv), &r, slice_of(f->cfg.prefix),
-                   slice_of(f->after), READ_MS, on_page, f);
+    consensus_read(node_kv_consensus(f->cfg.kv), &r,
+                   slice_of_string(f->cfg.prefix), slice_of_string(f->after),
+                   READ_MS, on_page, f);
 }
 
 static void on_change(struct kv_watcher *w)

@@ -16,7 +16,7 @@ size_t log_entry_encode(const struct log_entry *e,
                         char out[static LINE_FILE_LINE_MAX])
 {
     static const char tail[3] = {'"', '}', '\n'};
-    struct slice text = {(const uint8_t *)e->text, strlen(e->text)};
+    struct slice text = slice_of_string(e->text);
     char time[CLOCK_RFC3339_SIZE];
     size_t len;
 

@@ -8,6 +8,7 @@
 #include <stdlib.h>
 
 #include "base/log.h"
+#include "base/minmax.h"
 #include "base/workers.h"
 #include "crypto/tree.h"
 #include "server/nbd/nbd_int.h"
@@ -35,11 +36,6 @@ struct nbd_task {
     uint64_t prepared_to; /* the end of the bytes given to the worker */
     enum err work_err;
 };
-
-static uint64_t lesser(uint64_t a, uint64_t b)
-{
-    return a < b ? a : b;
-}
 
 /* Returns the end, at most `end`, of the bytes from `at` on that are all verified zeros, or all
  * not known to be. */
@@ -114,7 +110,7 @@ static enum err load_pages(const struct blob *b, uint64_t at, uint64_t end)
         uint64_t to = find_run(b, at, end, &is_zero);
         ssize_t got = is_zero ? (ssize_t)(to - at)
                               : blob_copy_out(b, at, unused,
-                                              lesser(to - at, sizeof unused));
+                                              min_u64(to - at, sizeof unused));
 
         if (got < 0)
             return ERR_IO;
@@ -129,13 +125,13 @@ static void prepare_read(struct work *w)
     uint64_t size = blob_size(t->blob, NULL);
     uint64_t first = t->at / TREE_GROUP, last = tree_groups(t->prepared_to);
     uint64_t end =
-        lesser((t->prepared_to + WINDOW - 1) / WINDOW * WINDOW, size);
+        min_u64((t->prepared_to + WINDOW - 1) / WINDOW * WINDOW, size);
 
     t->work_err = blob_check_ahead(t->blob, t->at / WINDOW * WINDOW, end, end,
                                    &(uint64_t){0});
     if (t->work_err == ERR_OK && !blob_is_resident(t->blob, first, last))
         t->work_err = load_pages(t->blob, first * TREE_GROUP,
-                                 lesser(last * TREE_GROUP, size));
+                                 min_u64(last * TREE_GROUP, size));
 }
 
 static void verify_holes(struct work *w)
@@ -203,7 +199,7 @@ static enum err reply_status(struct nbd_task *t)
     size_t max = t->rq.flags & NBD_CMD_FLAG_REQ_ONE ? 1 : EXTENTS_MAX, len = 0;
     struct nbd_extent extents[EXTENTS_MAX];
 
-    t->end = lesser(t->end, t->at / TREE_GROUP * TREE_GROUP + STATUS_MAX);
+    t->end = min_u64(t->end, t->at / TREE_GROUP * TREE_GROUP + STATUS_MAX);
     if (b != NULL && t->prepared_to == 0 &&
         !blob_is_checked(b, t->at / TREE_GROUP, tree_groups(t->end)))
         return start_worker(t, b, verify_holes, t->end);
@@ -261,10 +257,10 @@ static enum err reply_piece(struct nbd_task *t, struct blob *b)
     enum err e;
 
     if (!is_hole)
-        end = lesser(end, t->at + NBD_PIECE);
+        end = min_u64(end, t->at + NBD_PIECE);
     if (!is_zero && !is_prepared(t, b, end))
         return start_worker(t, b, prepare_read,
-                            lesser(t->end, t->at + PREPARE_MAX));
+                            min_u64(t->end, t->at + PREPARE_MAX));
     e = is_hole ? nbd_put_hole(&c->out, t->rq.cookie, t->at,
                                (uint32_t)(end - t->at), end == t->end)
                 : put_piece(t, b, end);

@@ -267,7 +267,7 @@ void configs_refresh(struct configs *k, const char *name, bool may_be_stale,
     x->is_strong = !may_be_stale || info.has_leader;
     consensus_read(
         consensus, &(struct consensus_query){.is_strong = x->is_strong},
-        config_key(name, NULL, key), (struct slice){(const uint8_t *)"", 0},
+        config_key(name, NULL, key), slice_of_string(""),
         may_be_stale && x->is_strong ? CONFIGS_STALE_MS : CONFIGS_KEY_MS,
         on_refreshed, x);
 }
@@ -328,15 +328,15 @@ static void write_record(enum err e, void *arg)
         x->done(x, e);
         return;
     }
-    consensus_write(
-        node_kv_consensus(x->configs->cfg.kv),
-        &(struct kv_command){.kind = KV_PUT,
-                             .key = config_key(x->name, NULL, key),
-                             .value = {(const uint8_t *)value, strlen(value)},
-                             .condition =
-                                 c->key_revision != 0 ? KV_REVISION : KV_ABSENT,
-                             .revision = c->key_revision},
-        CONFIGS_KEY_MS, on_written, x);
+    consensus_write(node_kv_consensus(x->configs->cfg.kv),
+                    &(struct kv_command){.kind = KV_PUT,
+                                         .key = config_key(x->name, NULL, key),
+                                         .value = slice_of_string(value),
+                                         .condition = c->key_revision != 0
+                                                          ? KV_REVISION
+                                                          : KV_ABSENT,
+                                         .revision = c->key_revision},
+                    CONFIGS_KEY_MS, on_written, x);
     free(value);
 }
 

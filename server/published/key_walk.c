@@ -10,11 +10,6 @@
 
 static void read_page(struct key_walk *w);
 
-static struct slice slice_of(const char *text)
-{
-    return (struct slice){(const uint8_t *)text, strlen(text)};
-}
-
 static void on_deleted(enum err e, const struct consensus_result *r,
                        struct slice entries, void *arg)
 {
@@ -66,10 +61,10 @@ static void read_page(struct key_walk *w)
                                 .is_list = true,
                                 .limit = PAGE};
 
-    consensus_read(w->consensus, &q, slice_of(w->prefix), slice_of(w->after),
-                   w->source == KEY_WALK_FRESHEST ? CONFIGS_STALE_MS
-                                                  : CONFIGS_KEY_MS,
-                   on_page, w);
+    consensus_read(
+        w->consensus, &q, slice_of_string(w->prefix), slice_of_string(w->after),
+        w->source == KEY_WALK_FRESHEST ? CONFIGS_STALE_MS : CONFIGS_KEY_MS,
+        on_page, w);
 }
 
 void key_walk_start(struct key_walk *w, struct consensus *c)

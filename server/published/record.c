@@ -53,7 +53,7 @@ struct slice config_key(const char *name, const struct node_id *node,
         node_id_hex(node, id);
     snprintf(out, CONFIG_KEY_SIZE, CONFIG_KEY_PREFIX "%s%s%s", name,
              node != NULL ? "/" : "", id);
-    return (struct slice){(const uint8_t *)out, strlen(out)};
+    return slice_of_string(out);
 }
 
 struct slice config_report_key(const char *name, const struct node_id *node,
@@ -72,7 +72,7 @@ struct slice config_report_key(const char *name, const struct node_id *node,
     snprintf(out, CONFIG_KEY_SIZE, CONFIG_FOLLOWER_PREFIX "%s%s%s%s%.*s",
              name != NULL ? name : "", name != NULL ? "/" : "", id,
              node != NULL ? "/" : "", PATH_ID_DIGITS, path_id);
-    return (struct slice){(const uint8_t *)out, strlen(out)};
+    return slice_of_string(out);
 }
 
 struct hash config_name_hash(const char *name)

@@ -243,7 +243,7 @@ enum err stage_revision(struct cli *c, const struct target *t,
         old = (struct stat){0};
     if (r->is_file) {
         file = r->list.entries[0];
-        file.path = (struct slice){(const uint8_t *)name, strlen(name)};
+        file.path = slice_of_string(name);
         snprintf(parent, sizeof parent, "%.*s", (int)(name - t->content),
                  t->content);
         config.target = parent;

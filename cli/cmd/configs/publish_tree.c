@@ -62,7 +62,7 @@ static enum err make_relative(struct slice *target, struct slice inner,
             len += (size_t)snprintf(text + len, size - len, "../");
     snprintf(text + len, size - len, "%s", *rest != '\0' ? rest : ".");
     free((void *)(uintptr_t)target->ptr);
-    *target = (struct slice){(const uint8_t *)text, strlen(text)};
+    *target = slice_of_string(text);
     return ERR_OK;
 }
 

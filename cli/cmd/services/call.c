@@ -109,11 +109,6 @@ static enum err check_options(const struct cli *c, const struct opts *o,
     return ERR_INVALID;
 }
 
-static struct slice slice_of(const char *text)
-{
-    return (struct slice){(const uint8_t *)text, strlen(text)};
-}
-
 static bool has_control(const char *text)
 {
     while (*text != '\0' && !iscntrl((unsigned char)*text))
@@ -145,10 +140,11 @@ static enum err add_field(struct forward_fields *f, const char *line,
                 line);
     else if (number != 0 && number != FORWARD_REQUEST_ID &&
              !forward_field_is_firns(number)) {
-        f->at[number] = slice_of(value);
+        f->at[number] = slice_of_string(value);
         return ERR_OK;
     } else if (!forward_add_custom(
-                   f, (struct forward_custom){name, slice_of(value)}, NULL))
+                   f, (struct forward_custom){name, slice_of_string(value)},
+                   NULL))
         err_set(em,
                 "a call may have at most %d custom header fields with %d "
                 "bytes in total",
@@ -171,7 +167,7 @@ static enum err choose_fields(const struct opts *o, struct http_request *rq,
 
     rq->type = opts_value(o, "type");
     if (rq->type != NULL)
-        f.at[FORWARD_CONTENT_TYPE] = slice_of(rq->type);
+        f.at[FORWARD_CONTENT_TYPE] = slice_of_string(rq->type);
     for (size_t i = 0; (line = opts_nth(o, "header", i)) != NULL; i++)
         if (add_field(&f, line, em) != ERR_OK)
             return ERR_INVALID;
@@ -188,7 +184,7 @@ static enum err open_body(const struct opts *o, struct call_body *body,
     enum err e;
 
     if (data != NULL) {
-        body->rest = slice_of(data);
+        body->rest = slice_of_string(data);
         rq->read = read_data;
         rq->arg = &body->rest;
         rq->size = body->rest.len;

@@ -845,7 +845,7 @@ static json_t *json_holders(const struct peers_match *m)
 
 static json_t *json_found(const struct peers_match *m)
 {
-    struct slice name = {(const uint8_t *)m->name, strlen(m->name)};
+    struct slice name = slice_of_string(m->name);
     struct store_item item = {.hash = m->hash,
                               .size = m->size,
                               .complete = true, /* there: the size is known */

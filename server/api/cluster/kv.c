@@ -42,20 +42,15 @@ struct kv_job {
     struct buf entries;
 };
 
-static struct slice slice_of_text(const char *s)
-{
-    return (struct slice){(const uint8_t *)s, strlen(s)};
-}
-
 /* The keys of imports and configurations contain hashes, URLs and the output of commands, which
  * the scopes of this API do not cover. */
 static bool is_hidden(const uint8_t *key, size_t len)
 {
     struct slice all = {key, len};
 
-    return kv_has_prefix(all, slice_of_text(IMPORT_KEY_PREFIX)) ||
-           kv_has_prefix(all, slice_of_text(CONFIG_KEY_PREFIX)) ||
-           kv_has_prefix(all, slice_of_text(CONFIG_FOLLOWER_PREFIX));
+    return kv_has_prefix(all, slice_of_string(IMPORT_KEY_PREFIX)) ||
+           kv_has_prefix(all, slice_of_string(CONFIG_KEY_PREFIX)) ||
+           kv_has_prefix(all, slice_of_string(CONFIG_FOLLOWER_PREFIX));
 }
 
 void kv_describe_missing(const struct daemon *daemon, struct errmsg *em)
@@ -238,12 +233,13 @@ static void kv_run(void *arg)
     if (job->is_write) {
         if (job_take_condition(&job->job) != NULL)
             guess_condition(&job->job.condition, &job->command);
-        job->command.key = slice_of_text(job->key);
+        job->command.key = slice_of_string(job->key);
         job->command.value = (struct slice){job->value, job->value_len};
         consensus_write(c, &job->command, KV_WRITE_MS, on_kv_done, job);
     } else {
-        consensus_read(c, &job->read, slice_of_text(job->key),
-                       slice_of_text(job->after), KV_WRITE_MS, on_kv_done, job);
+        consensus_read(c, &job->read, slice_of_string(job->key),
+                       slice_of_string(job->after), KV_WRITE_MS, on_kv_done,
+                       job);
     }
 }
 

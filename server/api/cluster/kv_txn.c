@@ -428,7 +428,7 @@ void handle_kv_delete_prefix(struct call *c)
     if (!read_key_text(c, "?prefix", uri_param(&c->uri, "prefix"), prefix) ||
         !read_flag(c, "all", &is_confirmed))
         return;
-    op.key = (struct slice){(const uint8_t *)prefix, strlen(prefix)};
+    op.key = slice_of_string(prefix);
     if (op.key.len == 0 && !is_confirmed)
         reply_invalid(c, "?prefix",
                       "an empty prefix deletes all keys; confirm it with "

@@ -636,11 +636,6 @@ static void end(struct call *c)
     } while (c->response == NULL && !waits(c, f));
 }
 
-static struct slice slice_of(const char *text)
-{
-    return (struct slice){.ptr = (const uint8_t *)text, .len = strlen(text)};
-}
-
 /* Forward `r` with the caller's name and those of its scopes that are in `mask`. On failure, replies
  * and leaves c->state NULL. */
 static void start_forward(struct call *c, const struct forward_to *to,
@@ -653,9 +648,9 @@ static void start_forward(struct call *c, const struct forward_to *to,
     if (!has_login(c))
         return;
     write_scopes(c->caller.scopes & mask, scopes, sizeof scopes);
-    r.caller = slice_of(forwarded_name(&c->caller));
-    r.scopes = slice_of(scopes);
-    r.fields.at[FORWARD_REQUEST_ID] = slice_of(c->id);
+    r.caller = slice_of_string(forwarded_name(&c->caller));
+    r.scopes = slice_of_string(scopes);
+    r.fields.at[FORWARD_REQUEST_ID] = slice_of_string(c->id);
     e = forward_new(c->daemon->forwards, c, to, &r, &f);
     if (e == ERR_INVALID) {
         reply_problem(c, PROBLEM_BAD_REQUEST,
@@ -715,16 +710,16 @@ static void add_condition(struct call *c, struct forward_request *r,
     const char *target = (const char *)r->target.ptr;
 
     if (k->match != NULL)
-        r->fields.at[FORWARD_IF_MATCH] = slice_of(k->match);
+        r->fields.at[FORWARD_IF_MATCH] = slice_of_string(k->match);
     if (k->none_match != NULL)
-        r->fields.at[FORWARD_IF_NONE_MATCH] = slice_of(k->none_match);
+        r->fields.at[FORWARD_IF_NONE_MATCH] = slice_of_string(k->none_match);
     c->is_checked = true;
     if (calls_service(c) || !route_is_write(c->route) || !condition_is_set(k) ||
         is_checked_by_release(c))
         return;
     snprintf(marked, MARKED_SIZE, "%s%c" CONDITION_MARK "=1", target,
              strchr(target, '?') != NULL ? '&' : '?');
-    r->target = slice_of(marked);
+    r->target = slice_of_string(marked);
 }
 
 struct custom_search {
@@ -737,8 +732,8 @@ static enum MHD_Result on_header(void *cls, enum MHD_ValueKind kind,
                                  const char *name, const char *value)
 {
     struct custom_search *s = cls;
-    struct forward_custom field = {slice_of(name),
-                                   slice_of(value != NULL ? value : "")};
+    struct forward_custom field = {slice_of_string(name),
+                                   slice_of_string(value != NULL ? value : "")};
 
     s->fits = forward_add_custom(s->out, field, s->connection);
     return s->fits ? MHD_YES : MHD_NO;
@@ -762,16 +757,16 @@ static bool read_custom_fields(struct call *c, struct forward_fields *out)
 void forward_client_request(struct call *c, const struct forward_to *to)
 {
     struct forward_request r = {
-        .method = slice_of(c->is_head ? "HEAD" : c->route->method),
+        .method = slice_of_string(c->is_head ? "HEAD" : c->route->method),
         .size = c->is_chunked ? FORWARD_SIZE_UNKNOWN : c->body_len};
     char marked[MARKED_SIZE];
 
-    r.target = slice_of(inner_target(c));
+    r.target = slice_of_string(inner_target(c));
     for (unsigned i = 1; i < FORWARD_FIELD_END; i++) {
         const char *value = call_header(c, forward_field_name(i));
 
         if (value != NULL)
-            r.fields.at[i] = slice_of(value);
+            r.fields.at[i] = slice_of_string(value);
     }
     if (calls_service(c) && !read_custom_fields(c, &r.fields))
         return;
@@ -813,8 +808,9 @@ void handle_node_call(struct call *c)
 
 void forward_scrape(struct call *c)
 {
-    struct forward_request r = {.method = slice_of(c->is_head ? "HEAD" : "GET"),
-                                .target = slice_of("/metrics")};
+    struct forward_request r = {
+        .method = slice_of_string(c->is_head ? "HEAD" : "GET"),
+        .target = slice_of_string("/metrics")};
 
     if (c->state == NULL)
         start_forward(c, &(struct forward_to){.node = c->args[0]}, r,

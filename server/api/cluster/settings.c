@@ -183,11 +183,6 @@ struct shared_job {
     char etag[ETAG_MAX]; /* "" until a read has succeeded */
 };
 
-static struct slice slice_of(const char *text)
-{
-    return (struct slice){(const uint8_t *)text, strlen(text)};
-}
-
 static bool is_key(const struct kv_entry *e, const char *key)
 {
     return e->key.len == strlen(key) &&
@@ -202,7 +197,7 @@ static void read_list(struct shared_job *job, bool is_strong)
         .is_strong = is_strong, .is_list = true, .limit = LIST_MAX};
 
     consensus_read(node_kv_consensus(job->job.daemon->kv), &q,
-                   slice_of(LIST_PREFIX), (struct slice){0},
+                   slice_of_string(LIST_PREFIX), (struct slice){0},
                    job->may_be_stale ? STALE_AFTER_MS : WRITE_MS, on_list, job);
 }
 
@@ -324,8 +319,9 @@ static consensus_done_fn on_written;
 static void write_key(struct change_job *job, enum kv_kind kind,
                       const char *key, const char *value)
 {
-    struct kv_command command = {
-        .kind = kind, .key = slice_of(key), .value = slice_of(value)};
+    struct kv_command command = {.kind = kind,
+                                 .key = slice_of_string(key),
+                                 .value = slice_of_string(value)};
     struct slice entries = {job->list.entries.ptr, job->list.entries.len};
     struct kv_entry e;
 

@@ -341,7 +341,7 @@ static void write_report(struct key_walk *w, enum err e)
                         .key = config_report_key(j->config.name,
                                                  &j->config.job.node->key.id,
                                                  j->report.path, key),
-                        .value = {(const uint8_t *)value, strlen(value)}},
+                        .value = slice_of_string(value)},
                     CONFIGS_KEY_MS, on_written, j);
     free(value);
 }

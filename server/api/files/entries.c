@@ -52,7 +52,7 @@ static struct slice find_root(const struct listing *l)
     struct collection_row_range top;
 
     if (l->order->len == 0)
-        return (struct slice){(const uint8_t *)"", 0};
+        return slice_of_string("");
     top = collection_order_row(l->order, 0, 0);
     return (struct slice){
         entry_at(l, 0)->path.ptr,
@@ -228,7 +228,7 @@ static bool read_place(struct call *c, struct listing *l)
     l->text_len = name_fold(text, strlen(text), l->text);
     l->path = l->root = find_root(l);
     if (path != NULL && *path != '\0')
-        l->path = (struct slice){(const uint8_t *)path, strlen(path)};
+        l->path = slice_of_string(path);
     if (base64 != NULL) {
         l->path.ptr = l->given;
         if (base64_parse(base64, strlen(base64), l->given, &l->path.len) !=

@@ -252,7 +252,7 @@ static void files_release(void *arg)
 
 static json_t *json_name(const char *name)
 {
-    struct slice bytes = {(const uint8_t *)name, strlen(name)};
+    struct slice bytes = slice_of_string(name);
 
     return bytes.len > 0 ? json_file_name(&bytes) : json_null();
 }

@@ -242,9 +242,8 @@ static struct html_index *new_index(struct call *c, struct slice path)
         return NULL;
     hash_format_short(&open->view->hash, hash);
     if (path.len == 0)
-        title = open->item.names_len > 0
-                    ? open->item.names[0]
-                    : (struct slice){(const uint8_t *)hash, strlen(hash)};
+        title = open->item.names_len > 0 ? open->item.names[0]
+                                         : slice_of_string(hash);
     x->view = collection_view_ref(open->view);
     x->order = collection_view_order(x->view);
     x->offset = path.len > 0 ? path.len + 1 : 0;

@@ -98,7 +98,7 @@ static enum err read_content(struct tar_reader *r, int64_t size,
 static struct slice slice_of(const char *text)
 {
     text = text != NULL ? text : "";
-    return (struct slice){(const uint8_t *)text, strlen(text)};
+    return slice_of_string(text);
 }
 
 static enum err read_entry(struct tar_reader *r, struct archive_entry *header,

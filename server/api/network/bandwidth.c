@@ -180,25 +180,21 @@ static void send_zeros(struct bandwidth_job *b)
         ;
 }
 
-static struct slice slice_of(const char *text)
-{
-    return (struct slice){.ptr = (const uint8_t *)text, .len = strlen(text)};
-}
-
 static enum err send_request(struct bandwidth_job *b)
 {
     bool is_upload = b->phase == PHASE_UPLOAD;
     char target[80];
-    struct forward_request r = {.method = slice_of(is_upload ? "PUT" : "GET"),
-                                .caller = slice_of(b->caller),
-                                .scopes = slice_of(scope_text(SCOPE_NODE_READ)),
-                                .size = is_upload ? FORWARD_SIZE_UNKNOWN : 0};
+    struct forward_request r = {
+        .method = slice_of_string(is_upload ? "PUT" : "GET"),
+        .caller = slice_of_string(b->caller),
+        .scopes = slice_of_string(scope_text(SCOPE_NODE_READ)),
+        .size = is_upload ? FORWARD_SIZE_UNKNOWN : 0};
     struct buf head;
     enum err e;
 
     snprintf(target, sizeof target,
              "/api/v1/diag/bandwidth-test?seconds=%" PRIu64, b->seconds);
-    r.target = slice_of(target);
+    r.target = slice_of_string(target);
     buf_init(&head, FORWARD_HEAD_MAX + 8);
     e = forward_write_request(&head, &r);
     if (e == ERR_OK)
