@@ -6,14 +6,12 @@
 
 #include "server/kv/follow.h"
 #include "server/kv/kv.h"
+#include "server/kv/walk.h"
 
 #define PREFIX "firn/channels/"
 #define KEY_SIZE (sizeof PREFIX + 2 * IMAGE_NAME_SIZE)
 #define WRITE_MS 10000
 #define READ_MS 5000
-#define STALE_AFTER_MS                                                         \
-    2000 /* a reader accepts the local state after this time */
-#define READ_PAGE 500
 
 struct node_channels {
     struct node_kv *kv;
@@ -22,10 +20,6 @@ struct node_channels {
 };
 
 /* ---- from the keys into the catalogue -------------------------------------*/
-
-static void begin_keys(void *arg)
-{
-}
 
 static enum err agree(struct catalogue *c, const struct kv_entry *e)
 {
@@ -62,7 +56,6 @@ enum err node_channels_new(struct node_kv *kv, struct catalogue *c,
     struct node_channels *ch = calloc(1, sizeof *ch);
     struct kv_follow_config keys = {.kv = kv,
                                     .prefix = PREFIX,
-                                    .begin = begin_keys,
                                     .take = take_key,
                                     .end = end_keys,
                                     .arg = ch};
@@ -91,39 +84,28 @@ void node_channels_free(struct node_channels *ch)
 /* ---- reading from the leader ----------------------------------------------*/
 
 struct channel_read {
-    struct consensus *consensus;
+    struct kv_walk walk;
     struct catalogue *catalogue;
-    char prefix[KEY_SIZE];
+    enum err err;
     catalogue_done_fn *done;
     void *arg;
 };
 
-static void read_page(struct channel_read *x, struct slice after);
-
-static void on_page(enum err e, const struct consensus_result *r,
-                    struct slice entries, void *arg)
+static bool refresh_channel(struct kv_walk *w, const struct kv_entry *entry)
 {
-    struct channel_read *x = arg;
-    struct kv_entry entry = {0};
+    struct channel_read *x = LIST_ENTRY(w, struct channel_read, walk);
 
-    while (e == ERR_OK && consensus_next_entry(&entries, &entry))
-        if (agree(x->catalogue, &entry) == ERR_NOMEM)
-            e = ERR_NOMEM;
-    if (e == ERR_OK && r->has_more && entry.key.len > 0) {
-        read_page(x, entry.key);
-        return;
-    }
-    x->done(e, x->arg);
-    free(x);
+    if (agree(x->catalogue, entry) == ERR_NOMEM)
+        x->err = ERR_NOMEM;
+    return true;
 }
 
-static void read_page(struct channel_read *x, struct slice after)
+static void end_refresh(struct kv_walk *w, enum err e)
 {
-    struct consensus_query q = {
-        .is_strong = true, .is_list = true, .limit = READ_PAGE};
+    struct channel_read *x = LIST_ENTRY(w, struct channel_read, walk);
 
-    consensus_read(x->consensus, &q, slice_of_string(x->prefix), after, READ_MS,
-                   on_page, x);
+    x->done(e != ERR_OK ? e : x->err, x->arg);
+    free(x);
 }
 
 void node_channels_refresh(struct node_channels *ch, const char *name,
@@ -139,12 +121,15 @@ void node_channels_refresh(struct node_channels *ch, const char *name,
         done(info.state == CONSENSUS_NONE ? ERR_OK : ERR_NOMEM, arg);
         return;
     }
-    *x = (struct channel_read){.consensus = node_kv_consensus(ch->kv),
+    *x = (struct channel_read){.walk = {.source = KV_WALK_LEADER,
+                                        .timeout_ms = READ_MS,
+                                        .visit = refresh_channel,
+                                        .done = end_refresh},
                                .catalogue = ch->catalogue,
                                .done = done,
                                .arg = arg};
-    snprintf(x->prefix, sizeof x->prefix, PREFIX "%s/", name);
-    read_page(x, slice_of_string(""));
+    snprintf(x->walk.prefix, sizeof x->walk.prefix, PREFIX "%s/", name);
+    kv_walk_start(&x->walk, node_kv_consensus(ch->kv));
 }
 
 struct channel_get {
@@ -239,7 +224,7 @@ void node_channels_get(struct node_channels *ch, const char *name,
     snprintf(x->channel, sizeof x->channel, "%s", channel);
     consensus_read(node_kv_consensus(ch->kv), &q,
                    channel_key(name, channel, key), slice_of_string(""),
-                   may_be_stale ? STALE_AFTER_MS : READ_MS, on_channel, x);
+                   may_be_stale ? KV_STALE_AFTER_MS : READ_MS, on_channel, x);
 }
 
 /* ---- changes --------------------------------------------------------------*/

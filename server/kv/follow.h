@@ -4,7 +4,7 @@
  *     kv_follow_new() -> begin, take for each key, end -> a key changes -> begin, ...
  *
  * The reads use this node's own copy of the keys, so reading works even if a majority of the
- * voters is offline.
+ * voters is offline. A read that fails is repeated, and `end` runs only after a complete one.
  *
  * Thread: the loop. */
 #pragma once
@@ -18,7 +18,7 @@ struct node_kv;
 struct kv_follow_config {
     struct node_kv *kv; /* borrowed, like every pointer here */
     const char *prefix;
-    void (*begin)(void *arg);
+    void (*begin)(void *arg); /* may be NULL */
     /* Called in key order; `e` is borrowed. */
     void (*take)(const struct kv_entry *e, void *arg);
     /* Called after the last key. A node that is not in a cluster has no keys. */

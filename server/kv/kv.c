@@ -309,3 +309,8 @@ struct consensus *node_kv_consensus(struct node_kv *kv)
 {
     return kv->consensus;
 }
+
+struct loop *node_kv_loop(const struct node_kv *kv)
+{
+    return kv->node->loop;
+}

@@ -25,6 +25,7 @@ void node_kv_free(struct node_kv *kv);
 
 /* The consensus module, for reading and writing keys. The pointer is borrowed. */
 struct consensus *node_kv_consensus(struct node_kv *kv);
+struct loop *node_kv_loop(const struct node_kv *kv);
 
 /* ---- watching -------------------------------------------------------------*/
 

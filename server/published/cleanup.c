@@ -6,37 +6,40 @@
 
 #include "peers/membership/members.h"
 #include "raft/consensus.h"
+#include "server/kv/walk.h"
 #include "server/node/node.h"
 #include "server/published/configs.h"
-#include "server/published/key_walk.h"
 
 struct config_cleanup {
     struct node *node;
     struct consensus *consensus;
     const struct configs *configs;
-    struct key_walk walk;
+    struct kv_walk walk;
     bool is_running;
     uint64_t fingerprint; /* of the state that the last walk has seen */
 };
 
-static bool is_needed(struct key_walk *w, const struct config_key *key,
-                      const struct kv_entry *entry)
+static bool is_needed(struct kv_walk *w, const struct kv_entry *entry)
 {
     const struct config_cleanup *c = LIST_ENTRY(w, struct config_cleanup, walk);
-    const struct configuration *of = configs_find(c->configs, key->name);
+    const struct configuration *of;
+    struct config_key key;
 
-    return key->kind == CONFIG_KEY_RECORD ||
-           (node_is_member(c->node, &key->node) &&
-            (of == NULL || of->record.len > 0));
+    if (config_key_parse(entry->key, &key) != ERR_OK ||
+        key.kind == CONFIG_KEY_RECORD)
+        return true;
+    of = configs_find(c->configs, key.name);
+    return node_is_member(c->node, &key.node) &&
+           (of == NULL || of->record.len > 0);
 }
 
 static void walk_prefix(struct config_cleanup *c, const char *prefix)
 {
     snprintf(c->walk.prefix, sizeof c->walk.prefix, "%s", prefix);
-    key_walk_start(&c->walk, c->consensus);
+    kv_walk_start(&c->walk, c->consensus);
 }
 
-static void on_walked(struct key_walk *w, enum err e)
+static void on_walked(struct kv_walk *w, enum err e)
 {
     struct config_cleanup *c = LIST_ENTRY(w, struct config_cleanup, walk);
 
@@ -81,7 +84,7 @@ void config_cleanup_tick(struct config_cleanup *c)
         return;
     c->fingerprint = now;
     c->is_running = true;
-    c->walk = (struct key_walk){.visit = is_needed, .done = on_walked};
+    c->walk = (struct kv_walk){.visit = is_needed, .done = on_walked};
     walk_prefix(c, CONFIG_KEY_PREFIX);
 }
 

@@ -7,6 +7,7 @@
 #include "base/map.h"
 #include "server/kv/follow.h"
 #include "server/kv/kv.h"
+#include "server/kv/walk.h"
 
 /* Each round has a winner, so this many publishers can compete. */
 #define ATTEMPTS_MAX 200
@@ -268,7 +269,7 @@ void configs_refresh(struct configs *k, const char *name, bool may_be_stale,
     consensus_read(
         consensus, &(struct consensus_query){.is_strong = x->is_strong},
         config_key(name, NULL, key), slice_of_string(""),
-        may_be_stale && x->is_strong ? CONFIGS_STALE_MS : CONFIGS_KEY_MS,
+        may_be_stale && x->is_strong ? KV_STALE_AFTER_MS : CONFIGS_KEY_MS,
         on_refreshed, x);
 }
 

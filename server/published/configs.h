@@ -19,8 +19,6 @@
 
 #define CONFIGS_MAX 500      /* that are not deleted */
 #define CONFIGS_KEY_MS 10000 /* the timeout of a read or write of a key */
-/* A reader accepts the local copy after this time. */
-#define CONFIGS_STALE_MS 2000
 
 struct configs;
 struct node_kv;

@@ -12,7 +12,7 @@
 #include "server/http/json.h"
 #include "server/http/reply.h"
 #include "server/kv/kv.h"
-#include "server/published/key_walk.h"
+#include "server/kv/walk.h"
 #include "server/published/replicas.h"
 
 #define PATHS_MAX 32 /* of one node, for one configuration */
@@ -24,7 +24,7 @@ _Static_assert(CONFIG_PATH_MAX == 1024, "see PATH_RULE");
 
 struct followers_job {
     struct configuration_job config;
-    struct key_walk walk;
+    struct kv_walk walk;
     struct config_report report; /* of the request; DELETE: only its path */
     struct node_id node;         /* DELETE */
     bool allows_stale;           /* the list of configurations */
@@ -34,12 +34,12 @@ struct followers_job {
     bool is_known, is_repeated;
 };
 
-static struct followers_job *job_of(struct key_walk *w)
+static struct followers_job *job_of(struct kv_walk *w)
 {
     return LIST_ENTRY(w, struct followers_job, walk);
 }
 
-static void finish_walk(struct key_walk *w, enum err e)
+static void finish_walk(struct kv_walk *w, enum err e)
 {
     config_job_finish(&job_of(w)->config, e);
 }
@@ -49,7 +49,7 @@ static void start_walk(struct followers_job *j, const char *name,
                        const struct node_id *node)
 {
     config_report_key(name, node, NULL, j->walk.prefix);
-    key_walk_start(&j->walk, node_kv_consensus(j->config.job.daemon->kv));
+    kv_walk_start(&j->walk, node_kv_consensus(j->config.job.daemon->kv));
 }
 
 /* ---- reading --------------------------------------------------------------*/
@@ -66,30 +66,31 @@ static const char *state_of(const struct config_report *r, uint64_t current,
 
 /* The leader deletes the reports of a former member only after a while. */
 static bool read_report(const struct followers_job *j,
-                        const struct config_key *key, struct slice value,
+                        const struct kv_entry *entry, struct config_key *key,
                         struct config_report *out)
 {
     return job_is_open(&j->config.job) &&
+           config_key_parse(entry->key, key) == ERR_OK &&
            node_is_member(j->config.job.node, &key->node) &&
-           config_report_parse(value, out) == ERR_OK;
+           config_report_parse(entry->value, out) == ERR_OK;
 }
 
-static bool add_follower(struct key_walk *w, const struct config_key *key,
-                         const struct kv_entry *entry)
+static bool add_follower(struct kv_walk *w, const struct kv_entry *entry)
 {
     struct followers_job *j = job_of(w);
     struct node *n = j->config.job.node;
+    struct config_key key;
     struct config_report r;
     bool online;
 
-    if (!read_report(j, key, entry->value, &r))
+    if (!read_report(j, entry, &key, &r))
         return true;
-    online = config_node_is_online(n, &key->node);
+    online = config_node_is_online(n, &key.node);
     j->config.result = json_push(
         j->config.result,
         json_pack("{s:o, s:o, s:b, s:s, s:b, s:s, s:o, s:o, s:o, s:o}", "node",
-                  json_node_id(&key->node), "node_name",
-                  json_text(config_node_name(n, &key->node)), "online",
+                  json_node_id(&key.node), "node_name",
+                  json_text(config_node_name(n, &key.node)), "online",
                   (int)online, "path", r.path, "once", (int)r.is_once, "state",
                   state_of(&r, j->current, online), "revision",
                   json_revision_number(r.applied), "failed_revision",
@@ -105,9 +106,8 @@ static void list_followers(struct configuration_job *job,
 
     j->current = current->number;
     job->result = json_array();
-    j->walk = (struct key_walk){.source = KEY_WALK_FRESHEST,
-                                .visit = add_follower,
-                                .done = finish_walk};
+    j->walk = (struct kv_walk){
+        .source = KV_WALK_FRESHEST, .visit = add_follower, .done = finish_walk};
     start_walk(j, job->name, NULL);
 }
 
@@ -136,22 +136,22 @@ void handle_config_followers(struct call *c)
 
 /* ---- GET /configs: the result maps each name to its item --------------------*/
 
-static bool count_follower(struct key_walk *w, const struct config_key *key,
-                           const struct kv_entry *entry)
+static bool count_follower(struct kv_walk *w, const struct kv_entry *entry)
 {
     struct followers_job *j = job_of(w);
+    struct config_key key;
     struct config_report r;
     json_t *item, *count;
     json_int_t current;
 
-    if (!read_report(j, key, entry->value, &r))
+    if (!read_report(j, entry, &key, &r))
         return true;
-    item = json_object_get(j->config.result, key->name);
+    item = json_object_get(j->config.result, key.name);
     current = json_integer_value(json_object_get(item, "revision"));
     count = json_object_get(
         json_object_get(item, "followers"),
         state_of(&r, (uint64_t)current,
-                 config_node_is_online(j->config.job.node, &key->node)));
+                 config_node_is_online(j->config.job.node, &key.node)));
     if (count != NULL)
         json_integer_set(count, json_integer_value(count) + 1);
     return true;
@@ -171,15 +171,14 @@ static void list_copy(struct followers_job *j)
                 json_put(json_configuration(d, c), "followers",
                          json_pack("{s:i, s:i, s:i, s:i}", "applied", 0,
                                    "failed", 0, "pending", 0, "offline", 0)));
-    j->walk = (struct key_walk){.visit = count_follower, .done = finish_walk};
+    j->walk = (struct kv_walk){.visit = count_follower, .done = finish_walk};
     if (json_object_size(j->config.result) > 0)
         start_walk(j, NULL, NULL);
     else
         job_finish(&j->config.job, ERR_OK);
 }
 
-static bool copy_key(struct key_walk *w, const struct config_key *key,
-                     const struct kv_entry *entry)
+static bool copy_key(struct kv_walk *w, const struct kv_entry *entry)
 {
     struct http_job *job = &job_of(w)->config.job;
 
@@ -188,7 +187,7 @@ static bool copy_key(struct key_walk *w, const struct config_key *key,
     return true;
 }
 
-static void on_keys_copied(struct key_walk *w, enum err e)
+static void on_keys_copied(struct kv_walk *w, enum err e)
 {
     if (e == ERR_OK && job_is_open(&job_of(w)->config.job))
         list_copy(job_of(w));
@@ -218,11 +217,11 @@ static void list_run(void *arg)
         list_copy(j);
         return;
     }
-    j->walk = (struct key_walk){.prefix = CONFIG_KEY_PREFIX,
-                                .source = KEY_WALK_LEADER,
-                                .visit = copy_key,
-                                .done = on_keys_copied};
-    key_walk_start(&j->walk, node_kv_consensus(d->kv));
+    j->walk = (struct kv_walk){.prefix = CONFIG_KEY_PREFIX,
+                               .source = KV_WALK_LEADER,
+                               .visit = copy_key,
+                               .done = on_keys_copied};
+    kv_walk_start(&j->walk, node_kv_consensus(d->kv));
 }
 
 static void list_answered(struct call *c)
@@ -284,8 +283,7 @@ static void shorten_error(struct config_report *r)
     config_report_set_error(r, reason);
 }
 
-static bool compare_report(struct key_walk *w, const struct config_key *key,
-                           const struct kv_entry *entry)
+static bool compare_report(struct kv_walk *w, const struct kv_entry *entry)
 {
     struct followers_job *j = job_of(w);
     struct config_report old;
@@ -311,7 +309,7 @@ static void on_written(enum err e, const struct consensus_result *r,
     config_job_finish(&j->config, e);
 }
 
-static void write_report(struct key_walk *w, enum err e)
+static void write_report(struct kv_walk *w, enum err e)
 {
     struct followers_job *j = job_of(w);
     char key[CONFIG_KEY_SIZE], *value = NULL;
@@ -361,9 +359,9 @@ static void check_report(struct configuration_job *job,
     }
     if (is_short_of_space(j))
         shorten_error(&j->report);
-    j->walk = (struct key_walk){.source = KEY_WALK_FRESHEST,
-                                .visit = compare_report,
-                                .done = write_report};
+    j->walk = (struct kv_walk){.source = KV_WALK_FRESHEST,
+                               .visit = compare_report,
+                               .done = write_report};
     start_walk(j, job->name, &job->job.node->key.id);
 }
 
@@ -417,8 +415,7 @@ void handle_config_report(struct call *c)
 
 /* ---- forgetting -----------------------------------------------------------*/
 
-static bool is_other_path(struct key_walk *w, const struct config_key *key,
-                          const struct kv_entry *entry)
+static bool is_other_path(struct kv_walk *w, const struct kv_entry *entry)
 {
     struct followers_job *j = job_of(w);
     struct config_report r;
@@ -431,7 +428,7 @@ static bool is_other_path(struct key_walk *w, const struct config_key *key,
     return false;
 }
 
-static void on_forgotten(struct key_walk *w, enum err e)
+static void on_forgotten(struct kv_walk *w, enum err e)
 {
     struct followers_job *j = job_of(w);
 
@@ -449,9 +446,8 @@ static void forget_run(void *arg)
 {
     struct followers_job *j = arg;
 
-    j->walk = (struct key_walk){.source = KEY_WALK_LEADER,
-                                .visit = is_other_path,
-                                .done = on_forgotten};
+    j->walk = (struct kv_walk){
+        .source = KV_WALK_LEADER, .visit = is_other_path, .done = on_forgotten};
     start_walk(j, j->config.name, &j->node);
 }
 
