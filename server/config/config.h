@@ -178,6 +178,13 @@ enum setting_type {
 /* "bool", "int", ...: as `GET /config` and the reference page write it. */
 const char *setting_type_name(enum setting_type t);
 
+enum setting_flag {
+    /* The cluster may set it on every member. Never for a setting that differs on each node,
+     * controls access to the node, or owns memory. */
+    SETTING_SHARED = 1,
+    SETTING_LIVE = 2 /* a shared value takes effect without a restart */
+};
+
 /* One line of the table. */
 struct setting {
     const char *name;
@@ -193,6 +200,7 @@ struct setting {
     bool is_speed;       /* SIZE: bytes per second; may end in "/s" */
     bool has_labels;     /* TEXTS: each is KEY=VALUE; YAML may use a map */
     const char *help;
+    unsigned flags; /* enum setting_flag */
 };
 
 extern const struct setting config_settings[];

@@ -17,42 +17,49 @@
 #define MINUTE (60 * SECOND)
 #define HOUR (60 * MINUTE)
 
+/* A row ends with its help and, optionally, these flags; see struct setting. */
+#define SHARED SETTING_SHARED
+#define LIVE SETTING_LIVE
+#define HELP_AND_FLAGS(help_, flags_, ...) .help = help_, .flags = flags_
+
 /* The fields common to all types. */
-#define SETTING(name_, type_, field, initial_, help_)                          \
+#define SETTING(name_, type_, field, initial_, ...)                            \
     .name = name_, .type = type_, .offset = offsetof(struct config, field),    \
     .size = sizeof((struct config *)0)->field, .initial = initial_,            \
-    .help = help_
+    HELP_AND_FLAGS(__VA_ARGS__, 0, )
 
-#define TEXT(name, field, initial, help)                                       \
-    {SETTING(name, SETTING_TEXT, field, initial, help)}
-#define REQUIRED_TEXT(name, field, initial, help)                              \
-    {SETTING(name, SETTING_TEXT, field, initial, help), .min = 1}
-#define SECRET(name, field, initial, help)                                     \
-    {SETTING(name, SETTING_TEXT, field, initial, help), .is_secret = true}
-#define TEXTS(name, field, initial, help)                                      \
-    {SETTING(name, SETTING_TEXTS, field, initial, help)}
-#define ADDRS(name, field, initial, min_, help)                                \
-    {SETTING(name, SETTING_ADDRS, field, initial, help), .min = min_}
-#define LISTEN(name, field, initial, help)                                     \
-    {SETTING(name, SETTING_ADDRS, field, initial, help), .min = 1,             \
+#define TEXT(name, field, initial, ...)                                        \
+    {SETTING(name, SETTING_TEXT, field, initial, __VA_ARGS__)}
+#define REQUIRED_TEXT(name, field, initial, ...)                               \
+    {SETTING(name, SETTING_TEXT, field, initial, __VA_ARGS__), .min = 1}
+#define SECRET(name, field, initial, ...)                                      \
+    {SETTING(name, SETTING_TEXT, field, initial, __VA_ARGS__),                 \
+     .is_secret = true}
+#define TEXTS(name, field, initial, ...)                                       \
+    {SETTING(name, SETTING_TEXTS, field, initial, __VA_ARGS__)}
+#define ADDRS(name, field, initial, min_, ...)                                 \
+    {SETTING(name, SETTING_ADDRS, field, initial, __VA_ARGS__), .min = min_}
+#define LISTEN(name, field, initial, ...)                                      \
+    {SETTING(name, SETTING_ADDRS, field, initial, __VA_ARGS__), .min = 1,      \
      .takes_socket = true}
-#define BOOL(name, field, initial, help)                                       \
-    {SETTING(name, SETTING_BOOL, field, initial, help)}
-#define CHOICE(name, field, initial, choices_, help)                           \
-    {SETTING(name, SETTING_CHOICE, field, initial, help), .choices = choices_}
-#define NUMBER(name, type, field, initial, min_, max_, help)                   \
-    {SETTING(name, type, field, initial, help), .min = min_, .max = max_}
-#define INT(name, field, initial, min, max, help)                              \
-    NUMBER(name, SETTING_INT, field, initial, min, max, help)
-#define SIZE(name, field, initial, min, max, help)                             \
-    NUMBER(name, SETTING_SIZE, field, initial, min, max, help)
-#define SPEED(name, field, help)                                               \
-    {SETTING(name, SETTING_SIZE, field, "0", help), .max = 16 * GIB,           \
+#define BOOL(name, field, initial, ...)                                        \
+    {SETTING(name, SETTING_BOOL, field, initial, __VA_ARGS__)}
+#define CHOICE(name, field, initial, choices_, ...)                            \
+    {SETTING(name, SETTING_CHOICE, field, initial, __VA_ARGS__),               \
+     .choices = choices_}
+#define NUMBER(name, type, field, initial, min_, max_, ...)                    \
+    {SETTING(name, type, field, initial, __VA_ARGS__), .min = min_, .max = max_}
+#define INT(name, field, initial, min, max, ...)                               \
+    NUMBER(name, SETTING_INT, field, initial, min, max, __VA_ARGS__)
+#define SIZE(name, field, initial, min, max, ...)                              \
+    NUMBER(name, SETTING_SIZE, field, initial, min, max, __VA_ARGS__)
+#define SPEED(name, field, ...)                                                \
+    {SETTING(name, SETTING_SIZE, field, "0", __VA_ARGS__), .max = 16 * GIB,    \
      .is_speed = true}
-#define LABELS(name, field, help)                                              \
-    {SETTING(name, SETTING_TEXTS, field, "", help), .has_labels = true}
-#define DURATION(name, field, initial, min, max, help)                         \
-    NUMBER(name, SETTING_DURATION, field, initial, min, max, help)
+#define LABELS(name, field, ...)                                               \
+    {SETTING(name, SETTING_TEXTS, field, "", __VA_ARGS__), .has_labels = true}
+#define DURATION(name, field, initial, min, max, ...)                          \
+    NUMBER(name, SETTING_DURATION, field, initial, min, max, __VA_ARGS__)
 
 const struct setting config_settings[] = {
     REQUIRED_TEXT(
@@ -142,22 +149,26 @@ const struct setting config_settings[] = {
          "For the systemd service, the default is "
          "unix:/run/firn-images/nbd.sock"),
     INT("nbd.max_connections", nbd_max_connections, "1024", 1, 100000,
-        "maximum number of NBD connections; a VM needs one for each disk"),
+        "maximum number of NBD connections; a VM needs one for each disk",
+        SHARED),
 
     SIZE("audit.max_bytes", audit_max_bytes, "32MiB", 64 * KIB, 64 * GIB,
          "maximum size of the audit log (`firn audit`). When the log reaches "
-         "this size, the oldest records are deleted"),
+         "this size, the oldest records are deleted",
+         SHARED),
 
     INT("events.history", events_history, "16384", 64, 1000000,
         "number of recent events that the node keeps, so that a client that "
-        "reconnects can receive the events it missed"),
+        "reconnects can receive the events it missed",
+        SHARED),
     INT("events.max_clients", events_max_clients, "2048", 1, 100000,
-        "maximum number of open event streams"),
+        "maximum number of open event streams", SHARED),
     SIZE("events.backlog", events_backlog, "1MiB", 16 * KIB, 64 * MIB,
          "disconnect an event stream client when this many bytes are queued "
-         "for it"),
+         "for it",
+         SHARED),
     DURATION("events.heartbeat", events_heartbeat_ms, "15s", SECOND, HOUR,
-             "interval between keep-alive comments on an event stream"),
+             "interval between keep-alive comments on an event stream", SHARED),
 
     BOOL("p2p.enabled", p2p_enabled, "true",
          "connect to other nodes. If false, the node opens no UDP socket, runs "
@@ -213,27 +224,35 @@ const struct setting config_settings[] = {
 
     INT("peers.max_links", peers.max_links, "32", 4, 1000,
         "number of peers to which the node connects automatically, in addition "
-        "to the peers that an operator added"),
+        "to the peers that an operator added",
+        SHARED | LIVE),
     DURATION("peers.ping_interval", peers.ping_ms, "4s", 100, HOUR,
              "send a ping to a peer that has been idle for this long; a large "
-             "cluster uses longer intervals"),
+             "cluster uses longer intervals",
+             SHARED | LIVE),
     DURATION("peers.dead_after", peers.dead_ms, "12s", 200, HOUR,
-             "disconnect a peer that has sent nothing for this long"),
+             "disconnect a peer that has sent nothing for this long",
+             SHARED | LIVE),
     DURATION(
         "peers.retry_max", peers.retry_max_ms, "8s", 500, HOUR,
         "maximum delay between repeated attempts to connect to a peer; the "
-        "delay is longer if many peers are offline, or after many attempts"),
+        "delay is longer if many peers are offline, or after many attempts",
+        SHARED | LIVE),
     DURATION("peers.connect_timeout", peers.dial_ms, "5s", 100, 10 * MINUTE,
-             "abort an attempt to connect to a peer after this time"),
+             "abort an attempt to connect to a peer after this time",
+             SHARED | LIVE),
     DURATION("peers.forget_after", peers.forget_ms, "168h", MINUTE, 8760 * HOUR,
              "forget a peer that has been neither connected nor discovered for "
-             "this long"),
+             "this long",
+             SHARED | LIVE),
     BOOL("peers.reconnect", peers.is_reconnect_on, "true",
          "connect to known peers automatically; if false, the node connects "
-         "only on request"),
+         "only on request",
+         SHARED | LIVE),
     DURATION("topology.interval", peers.links_ms, "5s", 500, 10 * MINUTE,
              "interval at which the node tells other nodes which peers it is "
-             "connected to; a large cluster uses longer intervals"),
+             "connected to; a large cluster uses longer intervals",
+             SHARED | LIVE),
 
     TEXTS("discovery.static", discovery_static, "",
           "fixed list of peers, each written as ID@ip:port, ID@host:port, ID "
@@ -312,7 +331,8 @@ const struct setting config_settings[] = {
              8760 * HOUR,
              "remove an ephemeral member after it has been offline for this "
              "long. The value of the Raft leader applies, so set it for all "
-             "nodes with `firn config set --all`"),
+             "nodes with `firn config set --all`",
+             SHARED | LIVE),
     INT("cluster.max_feature_level", cluster_max_feature_level, "0", 0, 1000,
         "highest feature level (set of cluster features that all members must "
         "support) that the cluster may enable; 0: no limit. Set it so that "
@@ -358,16 +378,19 @@ const struct setting config_settings[] = {
         24 * HOUR,
         "interval at which the node writes its status to the document "
         "node-state. Above 15 members, the interval grows in proportion to the "
-        "cluster. The node also writes its status after the status changes"),
+        "cluster. The node also writes its status after the status changes",
+        SHARED),
 
     BOOL("images.prefetch", images_prefetch, "false",
          "when a VM boots from an image on this node, prefetch the image that "
          "is usually booted next. Prefetching starts once the same sequence of "
-         "boots has occurred three times"),
+         "boots has occurred three times",
+         SHARED | LIVE),
     DURATION(
         "images.grace", images_grace_ms, "10m", SECOND, 30 * 24 * HOUR,
         "how long a node may be offline before its replicas are re-created on "
-        "other nodes. Surplus replicas are also kept for this long"),
+        "other nodes. Surplus replicas are also kept for this long",
+        SHARED | LIVE),
 
     TEXTS("import.allowed_hosts", import_allowed_hosts, "",
           "hosts from which operators and forwarded calls may import: names, "
@@ -375,105 +398,128 @@ const struct setting config_settings[] = {
           "can import from a loopback, link-local or own address unless it "
           "is listed"),
     SIZE("import.max_size", import_max_bytes, "256GiB", 1, INT64_MAX,
-         "maximum size of an imported file, before and after unpacking"),
+         "maximum size of an imported file, before and after unpacking",
+         SHARED),
     DURATION("import.lease", import_lease_ms, "1m", 3 * SECOND, HOUR,
              "how long the other members wait for a node that stops during an "
-             "import, before one of them downloads the file"),
+             "import, before one of them downloads the file",
+             SHARED),
 
     SIZE("store.quota", store.quota, "0", 0, INT64_MAX,
          "maximum disk space of all blobs, not counting holes; 0: no limit. "
          "When the quota is reached, the node evicts cached files. If that "
-         "does not free enough space, the node rejects new blobs"),
+         "does not free enough space, the node rejects new blobs",
+         SHARED | LIVE),
     SIZE("store.min_free", store.min_free, "0", 0, INT64_MAX,
          "disk space to leave free. If less space is free, the node evicts "
          "cached files and then rejects new blobs, as for store.quota. 0 means "
-         "5 % of the disk, but at most 1 GiB"),
+         "5 % of the disk, but at most 1 GiB",
+         SHARED | LIVE),
     CHOICE("store.eviction", store.policy, "lru", "lru|lfu",
            "cached files to evict first when space is needed: the least "
-           "recently used (lru) or the least frequently used (lfu)"),
+           "recently used (lru) or the least frequently used (lfu)",
+           SHARED | LIVE),
     DURATION("store.scrub_interval", store.scrub_interval_ms, "720h", 0,
              3650 * 24 * HOUR,
              "time over which the node verifies all complete blobs in the "
              "background (720h is 30 days); 0s: never. Each blob is verified "
-             "once per period, and damaged data is fetched again from peers"),
+             "once per period, and damaged data is fetched again from peers",
+             SHARED | LIVE),
     INT("store.max_open", store.max_open, "1024", 16, 1000000,
-        "number of blob files kept open after use"),
+        "number of blob files kept open after use", SHARED),
 
     SIZE("blobs.max_size", blobs_max_size, "0", 0, UINT64_MAX,
-         "maximum size of a blob; 0: no limit"),
+         "maximum size of a blob; 0: no limit", SHARED),
 
     INT("transfers.max_concurrent", transfers.max_active, "16", 1, 1024,
-        "maximum number of running transfers; further transfers are queued"),
+        "maximum number of running transfers; further transfers are queued",
+        SHARED | LIVE),
     CHOICE(
         "transfers.compression", transfers.compression, "auto", "auto|on|off",
         "whether blob data between Firn nodes is compressed; auto compresses "
         "while the link or a speed limit is the bottleneck. If two nodes "
-        "differ, off takes precedence over on, and on over auto"),
+        "differ, off takes precedence over on, and on over auto",
+        SHARED | LIVE),
     INT("transfers.history", transfers.max_history, "1000", 1, 100000,
-        "number of finished transfers kept in the list"),
+        "number of finished transfers kept in the list", SHARED | LIVE),
     INT("transfers.max_attempts", transfers.max_attempts, "5", 1, 1000,
         "maximum number of attempts for a transfer. A transfer is retried, "
         "with increasing delays, if it cannot reach a peer or if another "
-        "program uses up the disk space that it needs"),
+        "program uses up the disk space that it needs",
+        SHARED | LIVE),
     DURATION(
         "transfers.connect_timeout", transfers.connect_timeout_ms, "4s", 100,
         10 * MINUTE,
-        "abort an attempt to connect to a peer for a transfer after this time"),
+        "abort an attempt to connect to a peer for a transfer after this time",
+        SHARED | LIVE),
     DURATION("transfers.stall_timeout", transfers.stall_timeout_ms, "10s", 100,
              HOUR,
              "stop using a peer for a transfer if the peer has sent nothing "
-             "for this long"),
+             "for this long",
+             SHARED | LIVE),
 
     SPEED(
         "limits.upload", limits.total[LIMIT_UP],
         "maximum bytes per second of blob data sent to all peers together; 0: "
         "no limit. A value set at run time with `firn limits` takes "
-        "precedence"),
+        "precedence",
+        SHARED | LIVE),
     SPEED("limits.download", limits.total[LIMIT_DOWN],
           "maximum bytes per second of blob data received from all peers "
           "together; 0: no limit. A value set at run time with `firn limits` "
-          "takes precedence"),
+          "takes precedence",
+          SHARED | LIVE),
     SPEED("limits.per_peer_upload", limits.per_peer[LIMIT_UP],
           "maximum bytes per second of blob data sent to each peer; 0: no "
-          "limit. A value set at run time with `firn limits` takes precedence"),
+          "limit. A value set at run time with `firn limits` takes precedence",
+          SHARED | LIVE),
     SPEED(
         "limits.per_peer_download", limits.per_peer[LIMIT_DOWN],
         "maximum bytes per second of blob data received from each peer; 0: no "
-        "limit. A value set at run time with `firn limits` takes precedence"),
-    BOOL(
-        "limits.exempt_local", limits.is_local_exempt, "false",
-        "do not apply speed limits to peers at private, link-local and "
-        "loopback addresses. A limit set on an individual transfer still "
-        "applies. A value set at run time with `firn limits` takes precedence"),
+        "limit. A value set at run time with `firn limits` takes precedence",
+        SHARED | LIVE),
+    BOOL("limits.exempt_local", limits.is_local_exempt, "false",
+         "do not apply speed limits to peers at private, link-local and "
+         "loopback addresses. A limit set on an individual transfer still "
+         "applies. A value set at run time with `firn limits` takes precedence",
+         SHARED | LIVE),
 
     INT("serve.max_requests", transfers.max_serving, "256", 1, 65536,
-        "maximum number of blob requests served concurrently for all peers"),
+        "maximum number of blob requests served concurrently for all peers",
+        SHARED | LIVE),
     INT("serve.max_requests_per_peer", transfers.max_serving_per_peer, "32", 1,
         65536,
-        "maximum number of blob requests served concurrently for one peer"),
+        "maximum number of blob requests served concurrently for one peer",
+        SHARED | LIVE),
 
     INT("workers.threads", workers_threads, "0", 0, 64,
         "number of threads that hash and write data; 0: one for each "
-        "processor"),
+        "processor",
+        SHARED),
 
     INT("metrics.max_peers", metrics_max_peers, "20", 0, 1000,
         "number of peers that get their own series in /metrics; the peers with "
-        "the most traffic are chosen"),
+        "the most traffic are chosen",
+        SHARED),
 
     CHOICE("log.level", log_level, "info", "debug|info|warn|error|off",
-           "lowest level of the messages that are logged"),
+           "lowest level of the messages that are logged", SHARED | LIVE),
     CHOICE("log.format", log_format, "text", "text|json",
            "format of the log: text writes a readable line for each event, and "
-           "json writes a JSON object for each event"),
+           "json writes a JSON object for each event",
+           SHARED | LIVE),
     SIZE("log.max_bytes", log_max_bytes, "16MiB", 0, 256 * MIB,
          "maximum size of this node's log on disk. When the log reaches this "
-         "size, the older half is deleted. 0 keeps the log only in memory"),
+         "size, the older half is deleted. 0 keeps the log only in memory",
+         SHARED | LIVE),
     CHOICE("log.ship_level", log_ship_level, "warn", "info|warn|error|off",
            "lowest level of the log lines that are shipped to two other "
-           "members. Audit lines are shipped too, unless the value is off"),
+           "members. Audit lines are shipped too, unless the value is off",
+           SHARED | LIVE),
     SIZE("log.held_max_bytes", log_held_max_bytes, "64MiB", 0, 64 * GIB,
          "maximum size of the lines that this node holds for other members, "
-         "each of which uses at most 2MiB. 0 refuses all lines"),
+         "each of which uses at most 2MiB. 0 refuses all lines",
+         SHARED | LIVE),
 };
 
 const size_t config_settings_len =

@@ -11,45 +11,16 @@
 
 #define FILE_MAX (64u << 10)
 
-/* ---- which settings can be shared -----------------------------------------*/
-
-static bool is_in(const char *name, const char *const *groups)
-{
-    for (; *groups != NULL; groups++)
-        if (strncmp(name, *groups, strlen(*groups)) == 0)
-            return true;
-    return false;
-}
+/* ---- checking values ------------------------------------------------------*/
 
 bool setting_is_shared(const struct setting *s)
 {
-    static const char *const own[] = {"data_dir",   "node.",
-                                      "cluster.",   "http.",
-                                      "p2p.",       "discovery.",
-                                      "access.",    "relay.",
-                                      "nbd.listen", "import.allowed_hosts",
-                                      NULL};
-
-    return !is_in(s->name, own) || strcmp(s->name, "cluster.expire_after") == 0;
+    return (s->flags & SETTING_SHARED) != 0;
 }
 
 bool setting_is_live(const struct setting *s)
 {
-    static const char *const live[] = {"peers.",
-                                       "topology.",
-                                       "images.",
-                                       "transfers.",
-                                       "serve.",
-                                       "log.",
-                                       "store.quota",
-                                       "store.min_free",
-                                       "store.eviction",
-                                       "limits.",
-                                       "store.scrub_interval",
-                                       "cluster.expire_after",
-                                       NULL};
-
-    return is_in(s->name, live);
+    return (s->flags & SETTING_LIVE) != 0;
 }
 
 enum err shared_check(const char *name, const char *value, struct errmsg *em)

@@ -1,4 +1,4 @@
-/* Shared settings: which settings can be shared, and which values apply to a given node.
+/* Shared settings: which values apply to a given node.
  *
  * A shared setting is a consistent key (raft/kv.h) whose value is the setting's text:
  *
@@ -41,9 +41,8 @@ struct shared_settings {
     } at[CONFIG_MAX_SETTINGS];
 };
 
-/* False for settings that differ on each node or that control access to the node. */
+/* The flags of the setting's row; see enum setting_flag. */
 bool setting_is_shared(const struct setting *s);
-/* True if a change takes effect immediately, and false if it needs a restart. */
 bool setting_is_live(const struct setting *s);
 
 /* Check that `value` can be shared as the setting `name`. `em` explains an error.

@@ -394,3 +394,42 @@ TEST(config, the_reference_page_is_up_to_date)
     free(text);
     free(want);
 }
+
+static void check_settings_with(unsigned flags, const char *want)
+{
+    struct buf names;
+
+    buf_init(&names, SIZE_MAX);
+    for (size_t i = 0; i < config_settings_len; i++)
+        if (config_settings[i].flags == flags)
+            CHECK_OK(buf_printf(&names, "%s ", config_settings[i].name));
+    CHECK_OK(buf_add_u8(&names, '\0'));
+    CHECK_STR((const char *)names.ptr, want);
+    buf_clear(&names);
+}
+
+/* An administrator of any member can change a shared setting on all members, so each addition to
+ * these lists needs a decision. */
+TEST(config, only_these_settings_are_shared)
+{
+    check_settings_with(SETTING_SHARED,
+                        "nbd.max_connections audit.max_bytes events.history "
+                        "events.max_clients events.backlog events.heartbeat "
+                        "docs.report_interval import.max_size import.lease "
+                        "store.max_open blobs.max_size workers.threads "
+                        "metrics.max_peers ");
+    check_settings_with(
+        SETTING_SHARED | SETTING_LIVE,
+        "peers.max_links peers.ping_interval peers.dead_after "
+        "peers.retry_max peers.connect_timeout peers.forget_after "
+        "peers.reconnect topology.interval cluster.expire_after "
+        "images.prefetch images.grace store.quota store.min_free "
+        "store.eviction store.scrub_interval transfers.max_concurrent "
+        "transfers.compression transfers.history transfers.max_attempts "
+        "transfers.connect_timeout transfers.stall_timeout "
+        "limits.upload limits.download limits.per_peer_upload "
+        "limits.per_peer_download limits.exempt_local "
+        "serve.max_requests serve.max_requests_per_peer log.level "
+        "log.format log.max_bytes log.ship_level log.held_max_bytes ");
+    check_settings_with(SETTING_LIVE, "");
+}
