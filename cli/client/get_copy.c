@@ -22,6 +22,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "base/clock.h"
 #include "base/holes.h"
 #include "cli/client/blob_batch.h"
 #include "cli/client/download.h"
@@ -64,7 +65,7 @@ struct copier {
     size_t batch_jobs_ended;
     bool is_polling; /* the polling job owns the next two fields */
     size_t polled;   /* counts the batches that polls have visited */
-    long poll_ms;
+    struct backoff poll;
 };
 
 /* ---- the transfer ---- */
@@ -278,23 +279,22 @@ static void poll_batches(struct copier *k, struct pool_worker *w)
     struct blob_batch b = {.omits_content = true};
     struct file_batch *sampled[BATCH_GET_MAX];
     struct errmsg ignored = {0};
+    long wait_ms = (long)backoff_fail(&k->poll, 0);
 
     k->is_polling = true;
     choose_samples(k, &b, sampled);
     pthread_mutex_unlock(&k->lock);
-    if (await_arrival(k, k->poll_ms) != ARRIVAL_RUNNING ||
+    if (await_arrival(k, wait_ms) != ARRIVAL_RUNNING ||
         blob_batch_get(&w->cli, &b, w->stop, &ignored) != ERR_OK)
         b.items_len = 0;
     http_reply_clear(&b.reply);
     pthread_mutex_lock(&k->lock);
-    if (k->poll_ms < POLL_MAX_MS)
-        k->poll_ms *= 2;
     for (size_t i = 0; i < b.items_len; i++) {
         if (sampled[i]->state == STATE_WAITING &&
             (b.items[i].kind == BATCH_OMITTED ||
              b.items[i].size > BATCH_BLOB_MAX)) {
             sampled[i]->state = STATE_READY;
-            k->poll_ms = POLL_MIN_MS;
+            backoff_reset(&k->poll);
         }
     }
     k->is_polling = false;
@@ -409,7 +409,7 @@ enum err copy_files(struct cli *c, const struct copy_config *config,
         .lock = PTHREAD_MUTEX_INITIALIZER,
         .arrived = PTHREAD_COND_INITIALIZER,
         .changed = PTHREAD_COND_INITIALIZER,
-        .poll_ms = POLL_MIN_MS,
+        .poll = {.first_ms = POLL_MIN_MS, .max_ms = POLL_MAX_MS},
         .arrival =
             config->transfer != NULL ? ARRIVAL_RUNNING : ARRIVAL_COMPLETE};
     enum err e;

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/clock.h"
 #include "base/feature_level.h"
 #include "base/log.h"
 #include "base/loop.h"
@@ -38,7 +39,8 @@ struct replica {
     unsigned calls; /* pending fetches and changes of the tag */
     /* Until then it stays although no record names it, because the record may yet arrive. */
     uint64_t pinned_until_ms;
-    uint64_t retry_at_ms, backoff_ms;
+    uint64_t retry_at_ms;
+    struct backoff backoff;
     size_t
         sources; /* online holders, in the latest pass that lacked the content */
     struct config_fetch_waiter waiter;
@@ -137,6 +139,7 @@ static struct replica *find_or_add(struct config_replicas *k,
     if (r != NULL || (r = malloc(sizeof *r)) == NULL)
         return r;
     *r = (struct replica){.id = *id, .owner = k};
+    backoff_init(&r->backoff, RETRY_FIRST_MS, RETRY_MAX_MS);
     if (map_set(&k->by_id, id, r) != ERR_OK) {
         free(r);
         return NULL;
@@ -245,13 +248,12 @@ static void end_attempt(struct replica *r, enum err e, const char *why)
     k->fetching--;
     if (k->is_closed)
         return;
-    if (e != ERR_OK && r->backoff_ms == 0)
+    if (e != ERR_OK && r->backoff.failures == 0)
         log_warn(LOG_NODE, "cannot keep a replica of the configuration %s: %s",
                  r->id.name, *why != '\0' ? why : err_text(e));
-    r->backoff_ms = e == ERR_OK ? 0 : 2 * r->backoff_ms + RETRY_FIRST_MS;
-    if (r->backoff_ms > RETRY_MAX_MS)
-        r->backoff_ms = RETRY_MAX_MS;
-    r->retry_at_ms = now_ms(k) + r->backoff_ms;
+    if (e == ERR_OK)
+        backoff_reset(&r->backoff);
+    r->retry_at_ms = e == ERR_OK ? 0 : now_ms(k) + backoff_fail(&r->backoff, 0);
     config_replicas_reconcile(k);
 }
 

@@ -473,11 +473,12 @@ static bool is_refusal(const struct cli *c, enum err e)
 
 static enum err follow_until_stopped(struct follower *f, struct errmsg *em)
 {
-    uint64_t backoff_ms = RETRY_FIRST_MS;
+    struct backoff backoff;
     bool was_missing = false;
 
+    backoff_init(&backoff, RETRY_FIRST_MS, RETRY_NODE_MS);
     while (!interrupt_seen()) {
-        uint64_t began_ms = clock_mono_ms(), took_ms;
+        uint64_t began_ms = clock_mono_ms(), took_ms, wait_ms;
         struct errmsg why = {0};
         enum err e = follow_step(f, &why);
         bool is_missing =
@@ -497,7 +498,7 @@ static enum err follow_until_stopped(struct follower *f, struct errmsg *em)
                      f->name);
         was_missing = is_missing;
         if (e == ERR_OK) {
-            backoff_ms = RETRY_FIRST_MS;
+            backoff_reset(&backoff);
         } else if (is_missing) {
             /* The next request waits for any revision. */
             f->revision = 0;
@@ -511,10 +512,9 @@ static enum err follow_until_stopped(struct follower *f, struct errmsg *em)
         }
         /* The duration of the request counts, so a long poll is repeated at once. */
         took_ms = clock_mono_ms() - began_ms;
-        if (took_ms < backoff_ms && !interrupt_seen())
-            (void)poll(NULL, 0, (int)(backoff_ms - took_ms));
-        backoff_ms =
-            backoff_ms < RETRY_NODE_MS / 2 ? 2 * backoff_ms : RETRY_NODE_MS;
+        wait_ms = backoff_fail(&backoff, 0);
+        if (took_ms < wait_ms && !interrupt_seen())
+            (void)poll(NULL, 0, (int)(wait_ms - took_ms));
     }
     return ERR_OK;
 }

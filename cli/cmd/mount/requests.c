@@ -201,10 +201,7 @@ static void finish_request(struct fs_request *r, int errnum)
 
 static void retry_later(struct fs_request *r)
 {
-    r->backoff_ms = r->backoff_ms == 0 ? BACKOFF_MIN_MS : 2 * r->backoff_ms;
-    if (r->backoff_ms > BACKOFF_MAX_MS)
-        r->backoff_ms = BACKOFF_MAX_MS;
-    r->due_ms = clock_mono_ms() + r->backoff_ms;
+    r->due_ms = clock_mono_ms() + backoff_fail(&r->backoff, 0);
 }
 
 static void handle_result(struct fs_request *r, enum err e, struct errmsg *em)
@@ -382,7 +379,7 @@ void request_send(struct fs_request *r, uint64_t delay_ms)
 {
     assert(!list_is_linked(&r->node));
     r->due_ms = clock_mono_ms() + delay_ms;
-    r->backoff_ms = 0;
+    backoff_init(&r->backoff, BACKOFF_MIN_MS, BACKOFF_MAX_MS);
     r->has_renewed_login = false;
     list_push_back(&r->owner->pending, &r->node);
 }

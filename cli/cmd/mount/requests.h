@@ -11,6 +11,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "base/clock.h"
 #include "base/list.h"
 #include "cli/client/api.h"
 #include "cli/cmd/mount/libfuse.h"
@@ -53,7 +54,8 @@ struct fs_request {
     void *curl;
     struct http_request rq;
     char range[48];
-    uint64_t due_ms, deadline_ms, backoff_ms;
+    uint64_t due_ms, deadline_ms;
+    struct backoff backoff;
     bool is_interrupted;
     bool has_renewed_login;
 };
