@@ -126,11 +126,6 @@ bool config_parse_replica_tag(const char *tag,
     return true;
 }
 
-bool config_is_replica_tag(const char *tag)
-{
-    return parse_tag(tag, &(struct replica_id){0});
-}
-
 static struct replica *find_or_add(struct config_replicas *k,
                                    const struct replica_id *id)
 {

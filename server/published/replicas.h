@@ -68,8 +68,7 @@ struct config_replica_count config_replicas_count(struct config_replicas *k,
                                                   const struct configuration *c,
                                                   const struct hash *hash);
 
-/* [any] Is this the tag of a replica? Only this module may set or delete such a tag. */
-bool config_is_replica_tag(const char *tag);
-/* [any] The same; if the result is true, `name` is that of the configuration. */
+/* [any] Is this the tag of a replica? Only this module may set or delete such a tag.
+ * If the result is true, `name` is that of the configuration. */
 bool config_parse_replica_tag(const char *tag,
                               char name[static IMAGE_NAME_SIZE]);

@@ -375,12 +375,13 @@ static void delete_if_allowed(enum err e, const struct store_item *items,
 {
     struct blob_delete_job *del = arg;
 
-    for (size_t i = 0; e == ERR_OK && i < items->tags_len; i++)
-        if ((is_image_tag(items->tags[i]) &&
-             !job_may(&del->job, ACL_WRITE, ACL_IMAGE)) ||
-            (config_is_replica_tag(items->tags[i]) &&
-             !job_may(&del->job, ACL_WRITE, ACL_CLUSTER)))
+    for (size_t i = 0; e == ERR_OK && i < items->tags_len; i++) {
+        const struct tag_family *family = tag_family_of(items->tags[i], NULL);
+
+        if (family != NULL &&
+            !job_may(&del->job, ACL_WRITE, family->permission))
             e = ERR_ACCESS;
+    }
     if (e == ERR_OK)
         catalogue_sync(del->job.daemon->images, delete_unless_last, del);
     else

@@ -10,6 +10,7 @@
 #include "base/buf.h"
 #include "base/err.h"
 #include "formats/sparse_stream.h"
+#include "images/image_name.h"
 #include "server/http/call.h"
 #include "server/uploads/upload_target.h"
 #include "store/blob.h"
@@ -174,10 +175,21 @@ void upload_finish_job(struct http_job *job, enum err e);
 bool read_hashes_param(struct call *c, struct hash *out, size_t cap,
                        size_t *len_out);
 
-/* [any] Is this the tag of a replica or of a lease? In tags.c. */
-bool is_image_tag(const char *tag);
+/* Tags that only their owner may set. The table is in tags.c. */
+struct tag_family {
+    bool (*parse)(const char *tag, char name[static IMAGE_NAME_SIZE]);
+    enum { TAG_OWNER_IMAGES, TAG_OWNER_CONFIGS } owner;
+    enum acl_kind
+        permission; /* the removal of a tag needs write access to it */
+    /* A client may delete the tag if its image is not in the catalogue, as after the node has
+     * left a cluster. */
+    bool may_be_orphaned;
+};
+/* [any] Returns NULL for an ordinary tag. Unless `name` is NULL, its IMAGE_NAME_SIZE bytes receive
+ * the name of the image or configuration; "" for a lease. */
+const struct tag_family *tag_family_of(const char *tag, char *name);
 
 /* [http] Like check_tag() and read_tag_param(), for a tag that the client wants to set:
- * the tags of images are refused. Defined in tags.c. */
+ * reserved tags are refused. Defined in tags.c. */
 bool check_new_tag(struct call *c, const char *pointer, const char *name);
 bool read_new_tag_param(struct call *c, char *out);

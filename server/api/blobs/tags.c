@@ -1,7 +1,5 @@
-/* Tags: names that keep blobs. Clients can read the tags of replicas (images/copies.h) and of
- * leases (images/leases.h) and of configurations (configs/replicas.h) but not change them. The
- * exception: they can delete the tag of a replica whose image is not in the catalogue, as after the
- * node has left a cluster. */
+/* Tags: names that keep blobs. Clients can read the reserved tags of `families`, but cannot set
+ * them. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -31,6 +29,38 @@ struct tag_list_job {
     size_t len;
     bool more;
 };
+
+/* ---- reserved tags ------------------------------------------------------*/
+
+static bool parse_replica_tag(const char *tag,
+                              char name[static IMAGE_NAME_SIZE])
+{
+    char version[IMAGE_NAME_SIZE];
+
+    return copies_parse_tag(tag, name, version);
+}
+
+static bool parse_lease_tag(const char *tag, char name[static IMAGE_NAME_SIZE])
+{
+    name[0] = '\0';
+    return strncmp(tag, LEASE_TAG, strlen(LEASE_TAG)) == 0;
+}
+
+static const struct tag_family families[] = {
+    {parse_replica_tag, TAG_OWNER_IMAGES, ACL_IMAGE, .may_be_orphaned = true},
+    {parse_lease_tag, TAG_OWNER_IMAGES, ACL_IMAGE},
+    {config_parse_replica_tag, TAG_OWNER_CONFIGS, ACL_CLUSTER},
+};
+
+const struct tag_family *tag_family_of(const char *tag, char *name)
+{
+    char unused[IMAGE_NAME_SIZE];
+
+    for (size_t i = 0; i < sizeof families / sizeof *families; i++)
+        if (families[i].parse(tag, name != NULL ? name : unused))
+            return &families[i];
+    return NULL;
+}
 
 /* ---- on the loop --------------------------------------------------------*/
 
@@ -116,7 +146,8 @@ static void delete_replica_run(void *arg)
 {
     struct tag_job *del = arg;
 
-    if (job_may(&del->job, ACL_WRITE, ACL_IMAGE))
+    if (job_may(&del->job, ACL_WRITE,
+                tag_family_of(del->tag.name, NULL)->permission))
         catalogue_sync(del->job.daemon->images, delete_if_unlisted, del);
     else
         job_finish(&del->job, ERR_ACCESS);
@@ -156,36 +187,22 @@ static void list_release(void *arg)
 
 /* ---- http ---------------------------------------------------------------*/
 
-static bool is_replica_tag(const char *tag)
-{
-    char name[IMAGE_NAME_SIZE], version[IMAGE_NAME_SIZE];
-
-    return copies_parse_tag(tag, name, version);
-}
-
-bool is_image_tag(const char *tag)
-{
-    return is_replica_tag(tag) ||
-           strncmp(tag, LEASE_TAG, strlen(LEASE_TAG)) == 0;
-}
-
 bool check_new_tag(struct call *c, const char *pointer, const char *name)
 {
-    char configuration[IMAGE_NAME_SIZE];
+    char owner[IMAGE_NAME_SIZE];
+    const struct tag_family *family = tag_family_of(name, owner);
 
     if (!check_tag(c, pointer, name))
         return false;
-    if (is_image_tag(name))
+    if (family != NULL && family->owner == TAG_OWNER_IMAGES)
         reply_problem(c, PROBLEM_TAG_RESERVED,
                       "The tag %s is reserved for images.", name);
-    else if (config_parse_replica_tag(name, configuration))
+    else if (family != NULL)
         reply_problem(c, PROBLEM_TAG_RESERVED,
                       "The tag is reserved for the configuration %s, which "
                       "`firn publish --delete` deletes.",
-                      configuration);
-    else
-        return true;
-    return false;
+                      owner);
+    return family == NULL;
 }
 
 bool read_new_tag_param(struct call *c, char *out)
@@ -266,7 +283,8 @@ static void delete_answered(struct call *c)
 
 void handle_tag_delete(struct call *c)
 {
-    bool is_replica = is_replica_tag(c->args[0]);
+    const struct tag_family *family = tag_family_of(c->args[0], NULL);
+    bool is_replica = family != NULL && family->may_be_orphaned;
 
     if (make_job(c, is_replica ? delete_replica_run : delete_run) != NULL &&
         (is_replica || check_new_tag(c, "?name", c->args[0])))

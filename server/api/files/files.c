@@ -306,7 +306,8 @@ json_t *json_name_of_file(const struct store_file *file)
         name = file->summary.name[0] != '\0' ? json_name(file->summary.name)
                                              : json_image(tags);
     for (size_t i = 0; json_is_null(name) && i < json_array_size(tags); i++)
-        if (!is_image_tag(json_string_value(json_array_get(tags, i))))
+        if (tag_family_of(json_string_value(json_array_get(tags, i)), NULL) ==
+            NULL)
             name = json_incref(json_array_get(tags, i));
     json_decref(tags);
     return name;
