@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/event_types.h"
 #include "cli/cmd/documents.h"
 #include "cli/cmd/transfers.h"
 #include "cli/commands.h"
@@ -440,17 +441,16 @@ static const struct cmd *find_group(const char *kind)
     return NULL;
 }
 
+#define EVENT_LINE(name, text) text "\n"
+
 /* Words that need no node. */
 static const struct {
     const char *kind, *words;
 } fixed[] = {
     {"peer-states", "connected\nconnecting\ndisconnected\ndisconnecting\n"
-                    "failed\nclosed"},
-    {"peer-orders", "id\nname\nscore\nrtt\ngoodput\nsince"},
-    {"event-types",
-     "blob_added\nblob_state\nblob_removed\ntag\ntransfer\n"
-     "peer\ndiscovery\np2p\naccess\ntask_error\ndoc\n"
-     "image\nchannel\nreplicas\nmember\nservice\nrequest_failed"},
+                    "failed\nclosed\n"},
+    {"peer-orders", "id\nname\nscore\nrtt\ngoodput\nsince\n"},
+    {"event-types", EVENT_TYPES(EVENT_LINE)},
 };
 
 static const char *fixed_words(const char *kind)
@@ -578,7 +578,7 @@ static enum err cmd_complete(struct cli *c, const struct opts *o,
     for (; group != NULL && group->name != NULL; group++)
         puts(cmd_word(group));
     if (words != NULL)
-        puts(words);
+        fputs(words, stdout);
     if (words != NULL || group != NULL)
         return ERR_OK;
     if (strcmp(w.kind, "nodes") == 0)

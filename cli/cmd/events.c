@@ -10,6 +10,7 @@
 #include <time.h>
 
 #include "base/clock.h"
+#include "base/event_types.h"
 #include "cli/client/peer.h"
 #include "cli/cmd/cmd.h"
 #include "cli/cmd/documents.h"
@@ -410,26 +411,37 @@ static void put_fields(const json_t *data)
     }
 }
 
-static const struct {
-    const char *type;
-    void (*put)(const json_t *data);
-} kinds[] = {
-    {"transfer", put_progress},
-    {"blob_added", put_names},
-    {"blob_state", put_names},
-    {"blob_removed", put_names},
-    {"tag", put_names},
-    {"peer", put_peer},
-    {"insert_local", put_entry},
-    {"insert_remote", put_entry},
-    {"doc", put_doc},
-    {"image", put_image},
-    {"channel", put_channel},
-    {"replicas", put_replicas},
-    {"member", put_member},
-    {"service", put_service},
-    {"request_failed", put_failed_request},
-};
+events_formatter_fn *events_find_formatter(const char *type)
+{
+    static events_formatter_fn *const formatters[EVENT_TYPE_COUNT] = {
+        [EVENT_BLOB_ADDED] = put_names,
+        [EVENT_BLOB_STATE] = put_names,
+        [EVENT_BLOB_REMOVED] = put_names,
+        [EVENT_TAG] = put_names,
+        [EVENT_TRANSFER] = put_progress,
+        [EVENT_PEER] = put_peer,
+        [EVENT_DISCOVERY] = put_fields,
+        [EVENT_P2P] = put_fields,
+        [EVENT_TASK_ERROR] = put_fields,
+        [EVENT_DOC] = put_doc,
+        [EVENT_ACCESS] = put_fields,
+        [EVENT_IMAGE] = put_image,
+        [EVENT_CHANNEL] = put_channel,
+        [EVENT_REPLICAS] = put_replicas,
+        [EVENT_MEMBER] = put_member,
+        [EVENT_SERVICE] = put_service,
+        [EVENT_CONFIG] = put_fields,
+        [EVENT_REQUEST_FAILED] = put_failed_request,
+    };
+
+    for (enum event_type t = 0; t < EVENT_TYPE_COUNT; t++)
+        if (strcmp(event_type_name(t), type) == 0)
+            return formatters[t];
+    /* The stream of a document has types of its own. */
+    if (strcmp(type, "insert_local") == 0 || strcmp(type, "insert_remote") == 0)
+        return put_entry;
+    return NULL;
+}
 
 void events_begin_line(const char *type)
 {
@@ -447,15 +459,11 @@ void events_begin_line(const char *type)
  * print every field. `data` may be NULL. */
 static void print_line(const char *type, const json_t *data)
 {
-    void (*put)(const json_t *) = put_fields;
+    events_formatter_fn *put = events_find_formatter(type);
 
-    for (size_t i = 0; i < sizeof kinds / sizeof *kinds; i++) {
-        if (strcmp(kinds[i].type, type) == 0)
-            put = kinds[i].put;
-    }
     events_begin_line(type);
     if (!put_many(data))
-        put(data);
+        (put != NULL ? put : put_fields)(data);
     putchar('\n');
 }
 

@@ -88,3 +88,7 @@ ERR_RESULT enum err events_follow(struct cli *c, const struct events_filter *f,
 
 /* Print the time and the type, with which the line of an event begins. */
 void events_begin_line(const char *type);
+
+/* Prints the summary of an event. The result is NULL for an unknown type. */
+typedef void events_formatter_fn(const json_t *data);
+events_formatter_fn *events_find_formatter(const char *type);

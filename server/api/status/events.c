@@ -36,17 +36,6 @@ struct events {
     bool closing;
 };
 
-const char *event_type_name(enum event_type t)
-{
-    static const char *const names[] = {
-#define EVENT_NAME(name, text) [EVENT_##name] = text,
-        EVENT_TYPES(EVENT_NAME)
-#undef EVENT_NAME
-    };
-
-    return names[t];
-}
-
 static bool number_parse(const char *text, uint64_t *out)
 {
     uint64_t number = 0;

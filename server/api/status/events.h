@@ -22,6 +22,7 @@
 
 #include "base/buf.h"
 #include "base/err.h"
+#include "base/event_types.h"
 #include "base/list.h"
 #include "base/loop.h"
 #include "base/mailbox.h"
@@ -34,37 +35,6 @@
 
 struct events;
 struct transfer_info;
-
-/* X(NAME, text) */
-#define EVENT_TYPES(X)                                                         \
-    X(BLOB_ADDED, "blob_added")                                                \
-    X(BLOB_STATE, "blob_state")                                                \
-    X(BLOB_REMOVED, "blob_removed")                                            \
-    X(TAG, "tag")                                                              \
-    X(TRANSFER, "transfer")                                                    \
-    X(PEER, "peer")                                                            \
-    X(DISCOVERY, "discovery")                                                  \
-    X(P2P, "p2p")                                                              \
-    X(TASK_ERROR, "task_error")                                                \
-    X(DOC, "doc")                                                              \
-    X(ACCESS, "access")                                                        \
-    X(IMAGE, "image")                                                          \
-    X(CHANNEL, "channel")                                                      \
-    X(REPLICAS, "replicas")                                                    \
-    X(MEMBER, "member")                                                        \
-    X(SERVICE, "service")                                                      \
-    X(CONFIG, "config")                                                        \
-    X(REQUEST_FAILED, "request_failed")
-
-enum event_type {
-#define EVENT_ENUM(name, text) EVENT_##name,
-    EVENT_TYPES(EVENT_ENUM)
-#undef EVENT_ENUM
-        EVENT_TYPE_COUNT
-};
-
-/* "blob_added", ... */
-const char *event_type_name(enum event_type t);
 
 /* The facts of an event; borrowed. */
 struct event_facts {

@@ -10,6 +10,7 @@ import { routes } from '../../../web/src/api/routes.js';
 import { memberNames } from '../../../web/src/lib/audit.js';
 import { foldersAbove, foldersOf, fromBase64, hexLines, indented, isSameKey, keyText,
   readable, textOf, toBase64 } from '../../../web/src/lib/documents.js';
+import { eventTexts } from '../../../web/src/lib/event_texts.js';
 import { ago, clock, duration, milliseconds, percent, rate, roundRateUp, share, size, visible }
   from '../../../web/src/lib/format.js';
 import { expireGraph, fullness, ghostMs, isLost, newGraph, updateGraph, withMembers }
@@ -519,4 +520,12 @@ test('requests of the API as code', () => {
   assert.equal(languages.curl(request), `curl -X PUT --json '{\n  "a": "it'\\''s"\n}' 'http://x/'`);
   for (const language of ['Python', 'JavaScript'])
     assert.ok(languages[language](request).includes(JSON.stringify(request.body)));
+});
+
+test('every event type of the daemon has a formatter', () => {
+  const header = readFileSync(new URL('../../../p2p/base/event_types.h', import.meta.url), 'utf8');
+  const types = [...header.matchAll(/X\(\w+, "(\w+)"\)/g)].map((match) => match[1]);
+  assert.deepEqual(Object.keys(eventTexts).sort(), [...types, 'reset'].sort());
+  const applied = { news: 'applied', name: 'site', revision: 2, node: nodeId(1) };
+  assert.equal(eventTexts.config(applied, () => 'atlas'), 'site: revision 2 applied on atlas');
 });

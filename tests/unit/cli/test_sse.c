@@ -1,6 +1,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/event_types.h"
 #include "cli/cmd/events.h"
 #include "test.h"
 
@@ -150,4 +151,10 @@ TEST(sse, refusal_of_the_reader_ends_the_feeding)
     CHECK_ERR(sse_feed(&s, "data: a\n\ndata: b\n\n", 18, refuse, NULL),
               ERR_CLOSED);
     sse_clear(&s);
+}
+
+TEST(sse, every_event_type_has_a_formatter)
+{
+    for (enum event_type t = 0; t < EVENT_TYPE_COUNT; t++)
+        CHECK(events_find_formatter(event_type_name(t)) != NULL);
 }

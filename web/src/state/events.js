@@ -7,16 +7,11 @@
 import { computed, signal } from '@preact/signals';
 import { answers, call } from '../api/client.js';
 import { routes } from '../api/routes.js';
+import { eventTypes } from '../lib/event_texts.js';
 import { machine } from '../lib/machine.js';
 import { isSystemEvent } from '../lib/names.js';
 import { wantedLogin } from './login.js';
 /** @import { Signal } from '@preact/signals' */
-
-export const eventTypes = [
-  'blob_added', 'blob_removed', 'blob_state', 'transfer', 'tag', 'peer',
-  'discovery', 'p2p', 'doc', 'access', 'task_error', 'image', 'channel', 'replicas', 'member',
-  'config', 'service', 'request_failed', 'reset',
-];
 
 /** @typedef {'waiting' | 'live' | 'lost'} Connection */
 /** @typedef {(type: string, data: any, id?: string) => void} OnEvent the data is JSON */

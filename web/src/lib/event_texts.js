@@ -1,0 +1,48 @@
+// The formatters for EVENT_TYPES of p2p/base/event_types.h, and for `reset`.
+import { percent, shortHash, size, visible } from './format.js';
+import { titleOf } from './names.js';
+import { reasonOf } from './verdict.js';
+
+/** @typedef {(d: any, peerName: (id: string) => string) => string} Formatter */
+
+/** @type {(d: any) => string} `d` is the data of an event, which is any JSON */
+const hashOf = (d) => (d.hash ? titleOf(d) : '');
+/** @type {Formatter} */
+const peerOf = (d, peerName) => visible(d.name) || (d.id ? peerName(d.id) : '');
+
+/** @type {Record<string, string>} */
+const docNews = { neighbor_up: 'node connected', neighbor_down: 'node disconnected' };
+
+/**
+ * One line for each type of event. The technical cause is in the JSON behind the line.
+ * @type {Record<string, Formatter>}
+ */
+export const eventTexts = {
+  blob_added: (d) => `${hashOf(d)} added, ${size(d.file?.size ?? d.size)}`,
+  blob_removed: (d) => `${hashOf(d)} removed`,
+  blob_state: (d) => `${hashOf(d)} is ${d.state}`,
+  transfer: (d) => `${hashOf(d)} ${d.state}` +
+    (d.size ? `, ${percent(d.bytes_done, d.size)} %` : '') +
+    (d.error ? `: ${reasonOf(d)}` : ''),
+  tag: (d) => `${d.name} ${d.hash ? `points to ${hashOf(d)}` : 'removed'}`,
+  peer: (d, peerName) => `${peerOf(d, peerName)}: ${d.news === 'state' ? d.state : d.news}`,
+  discovery: (d) => `${d.source}: ${d.state}` + (d.error ? `, ${d.error}` : ''),
+  p2p: (d) => `p2p: ${d.state}` + (d.error ? `, ${d.error}` : ''),
+  doc: (d, peerName) => `${peerOf(d, peerName)}: ${docNews[d.news] ?? d.news.replace('_', ' ')}` +
+    (d.peer ? `, ${peerName(d.peer)}` : '') +
+    (d.error ? `: ${d.error}` : ''),
+  access: (d, peerName) => `${peerName(d.peer)} may not read ` +
+    `the ${d.kind} ${shortHash(d.id)}`,
+  task_error: (d) => `The task ${d.task} failed`,
+  image: (d) => `${d.name}:${d.version} ${d.news}`,
+  channel: (d) => `${d.name}:${d.channel} ${d.version ? `points to ${d.version}` : 'deleted'}`,
+  replicas: (d) => `${d.name}:${d.version} has ${d.online} of ${d.wanted} replicas`,
+  member: (d, peerName) => `${peerOf(d, peerName)}: ${d.news}`,
+  config: (d, peerName) => (d.news === 'deleted' ? `${d.name} deleted`
+    : `${d.name}: revision ${d.revision} ${d.news}${d.node ? ` on ${d.node_name || peerName(d.node)}` : ''}`),
+  service: (d, peerName) => `${d.name} ${d.news} on ${d.node_name || peerName(d.node)}`,
+  request_failed: (d) => `The request ${d.request_id} failed with status ${d.status}`,
+  reset: (d) => `events were lost${d.reason ? `: ${d.reason}` : ''}`,
+};
+
+export const eventTypes = Object.keys(eventTexts);
