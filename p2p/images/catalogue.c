@@ -776,38 +776,68 @@ const struct image *catalogue_find(struct catalogue *c, const char *name,
                            : NULL;
 }
 
-size_t catalogue_choose_base(const struct store_presence *others, size_t len)
-{
-    size_t partial = len;
+#define BASE_CANDIDATES 8
 
-    for (size_t i = 0; i < len; i++) {
-        if (others[i].is_complete)
-            return i;
-        if (others[i].size > 0 && partial == len)
-            partial = i;
-    }
-    return partial;
+struct base_search {
+    /* The content, followed by the candidates. */
+    struct hash hashes[1 + BASE_CANDIDATES];
+    struct store_presence presence[1 + BASE_CANDIDATES];
+    size_t len;
+    catalogue_base_fn *done;
+    void *arg;
+};
+
+/* Returns false if `other` is not a version of `near`. */
+static bool add_candidate(struct base_search *s, const struct image *near,
+                          const struct image *other)
+{
+    if (strcmp(other->name, near->name) != 0)
+        return false;
+    if (s->len <= BASE_CANDIDATES && !hash_equal(&other->hash, &s->hashes[0]))
+        s->hashes[s->len++] = other->hash;
+    return true;
 }
 
-size_t catalogue_others(struct catalogue *c, const struct image *im,
-                        struct hash *out, size_t max)
+static void choose_base(enum err e, void *arg)
 {
-    size_t after = catalogue_after(c, im->name, im->version), len = 0;
+    struct base_search *s = arg;
+    const struct hash *base = NULL;
 
-    for (size_t i = after; i-- > 0 && len < max;) {
-        const struct image *other = &c->images.at[i]->image;
+    for (size_t i = 1; e == ERR_OK && i < s->len; i++) {
+        if (s->presence[i].is_complete) {
+            base = &s->hashes[i];
+            break;
+        }
+        if (s->presence[i].size > 0 && base == NULL)
+            base = &s->hashes[i];
+    }
+    s->done(e, base, s->presence[0].size > 0, s->arg);
+    free(s);
+}
 
-        if (strcmp(other->name, im->name) != 0)
-            break;
-        if (!hash_equal(&other->hash, &im->hash))
-            out[len++] = other->hash;
+void catalogue_find_base(struct catalogue *c, struct store *store,
+                         const struct hash *content, const struct image *near,
+                         catalogue_base_fn *done, void *arg)
+{
+    struct base_search *s = malloc(sizeof *s);
+
+    if (s == NULL) {
+        done(ERR_NOMEM, NULL, false, arg);
+        return;
     }
-    for (size_t i = after; i < c->images.len && len < max; i++) {
-        if (strcmp(c->images.at[i]->image.name, im->name) != 0)
-            break;
-        out[len++] = c->images.at[i]->image.hash;
+    *s = (struct base_search){
+        .hashes = {*content}, .len = 1, .done = done, .arg = arg};
+    if (near != NULL) {
+        size_t after = catalogue_after(c, near->name, near->version), i = after;
+
+        while (i > 0 && add_candidate(s, near, &c->images.at[i - 1]->image))
+            i--;
+        i = after;
+        while (i < c->images.len &&
+               add_candidate(s, near, &c->images.at[i]->image))
+            i++;
     }
-    return len;
+    store_look_up(store, s->hashes, s->len, s->presence, choose_base, s);
 }
 
 const char *catalogue_next_channel(struct catalogue *c, size_t *it,

@@ -39,6 +39,7 @@
 struct catalogue;
 struct docs;
 struct loop;
+struct store;
 
 #define IMAGE_JSON_MAX 8192 /* bytes of an image's metadata */
 #define IMAGE_WORD_SIZE 65
@@ -127,17 +128,19 @@ const struct image *catalogue_find_hash(struct catalogue *c,
 const char *catalogue_node_labels(const struct catalogue *c,
                                   const struct node_id *node);
 
-/* Copy the hashes of up to `max` other versions of this image to `out`, and return the number of
- * hashes. Older versions come first, nearest first, because a new version often shares most of its
- * bytes with its predecessors. */
-#define IMAGE_OTHERS 8
-size_t catalogue_others(struct catalogue *c, const struct image *im,
-                        struct hash *out, size_t max);
+/* `base` is borrowed, and NULL if there is none or after an error. `is_local`: the store has at
+ * least a part of the content itself. */
+typedef void catalogue_base_fn(enum err e, const struct hash *base,
+                               bool is_local, void *arg);
 
-/* Choose the base of a transfer among those versions: the first complete one, or else the first
- * that is partly local, as after the reads of a VM. Returns its index, or `len` if there is none. */
-struct store_presence;
-size_t catalogue_choose_base(const struct store_presence *others, size_t len);
+/* Choose the base for a transfer of `content` among the versions around `near`, which may be NULL:
+ * the first complete one, or else the first that is partly local, as after the reads of a VM. The
+ * search goes from `near` to older versions and then to newer ones, because a version often shares
+ * most of its bytes with its predecessors. `done` may run inside the call. The errors are ERR_NOMEM
+ * and those of store_look_up(). */
+void catalogue_find_base(struct catalogue *c, struct store *store,
+                         const struct hash *content, const struct image *near,
+                         catalogue_base_fn *done, void *arg);
 
 /* Iterate, in order of name, over the channels that point to this version. Start with
  * *it = 0. */

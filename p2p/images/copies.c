@@ -764,14 +764,6 @@ static void on_fetch_done(struct transfer_watcher *w, enum err e)
     }
 }
 
-/* A search for a local version that the transfer can use as its base. */
-struct base_search {
-    struct own_copy *own;
-    struct hash hashes[IMAGE_OTHERS];
-    struct store_presence presence[IMAGE_OTHERS];
-    size_t len;
-};
-
 /* If many nodes fetch the image at once, name this node's parent as the source (rollout.h). A holder
  * is named too, because only a holder can send the hash tree for the comparison with a base. */
 static enum err start_transfer(struct own_copy *o, struct transfer_request rq)
@@ -820,21 +812,18 @@ static enum err resume_or_start(struct own_copy *o, struct transfer_request rq)
     return ERR_OK;
 }
 
-static void on_bases(enum err e, void *arg)
+static void on_base(enum err e, const struct hash *base, bool is_local,
+                    void *arg)
 {
-    struct base_search *b = arg;
-    struct own_copy *o = b->own;
+    struct own_copy *o = arg;
     struct copies *k = o->copies;
     struct transfer_request rq = {.hash = o->hash,
+                                  .base = base,
                                   .keep = TRANSFER_KEEP_CACHE,
                                   .has_priority = true,
                                   .priority = PRIORITY_LOW,
                                   .watch = &o->watch};
-    size_t base =
-        e == ERR_OK ? catalogue_choose_base(b->presence, b->len) : b->len;
 
-    if (base < b->len)
-        rq.base = &b->hashes[base];
     boot_profiles_prioritize(k->cfg.catalogue, &o->hash, &rq);
     if (end_call(k)) {
         k->fetching--;
@@ -849,7 +838,6 @@ static void on_bases(enum err e, void *arg)
             try_later(o);
         }
     }
-    free(b);
     run_queued_keep(o);
 }
 
@@ -858,20 +846,17 @@ static void start_fetch(struct own_copy *o)
     struct copies *k = o->copies;
     const struct image *im =
         catalogue_version(k->cfg.catalogue, o->name, o->version);
-    struct base_search *b = calloc(1, sizeof *b);
 
-    if (im == NULL || b == NULL) {
-        free(b);
+    if (im == NULL) {
         try_later(o);
         return;
     }
-    b->own = o;
-    b->len = catalogue_others(k->cfg.catalogue, im, b->hashes, IMAGE_OTHERS);
     o->state = OWN_BUSY;
     o->is_admitted = true;
     k->fetching++;
     k->alive++;
-    store_look_up(k->cfg.store, b->hashes, b->len, b->presence, on_bases, b);
+    catalogue_find_base(k->cfg.catalogue, k->cfg.store, &o->hash, im, on_base,
+                        o);
 }
 
 /* Retry the refused guest replicas, because more space may be available now. */

@@ -13,35 +13,18 @@ static bool may_continue(struct disk *d, enum err e)
     return e == ERR_OK;
 }
 
-static void on_looked_up(enum err e, void *arg)
+static void on_base(enum err e, const struct hash *base, bool is_local,
+                    void *arg)
 {
     struct disk *d = arg;
-    size_t base;
 
     if (!may_continue(d, e))
         return;
-    base = catalogue_choose_base(d->presence + 1, IMAGE_OTHERS);
-    d->has_base = base < IMAGE_OTHERS;
+    d->has_base = base != NULL;
     if (d->has_base)
-        d->base = d->hashes[1 + base];
-    d->is_local = d->presence[0].size > 0;
+        d->base = *base;
+    d->is_local = is_local;
     d->done(ERR_OK, d->arg);
-}
-
-/* If the disk's blob is complete and already open, no base version is needed, so skip the
- * look-up on the store thread. */
-static void look_up_versions(struct disk *d, size_t len)
-{
-    struct blob *b = store_peek(d->modules.store, &d->address.hash);
-
-    if (b != NULL && blob_is_complete(b)) {
-        d->presence[0].size = blob_size(b, NULL);
-        on_looked_up(ERR_OK, d);
-    } else {
-        store_look_up(d->modules.store, d->hashes, len, d->presence,
-                      on_looked_up, d);
-    }
-    blob_unref(b);
 }
 
 static void on_leased(enum err e, void *arg)
@@ -49,19 +32,22 @@ static void on_leased(enum err e, void *arg)
     struct disk *d = arg;
     const struct disk_address *a = &d->address;
     const struct image *im;
-    size_t others = 0;
+    struct blob *b;
 
     if (!may_continue(d, e))
         return;
     im = catalogue_content(d->modules.catalogue, a->name, a->version, &a->hash);
     d->is_listed = im != NULL;
-    if (im != NULL) {
+    if (im != NULL)
         d->image = *im;
-        others = catalogue_others(d->modules.catalogue, im, d->hashes + 1,
-                                  IMAGE_OTHERS);
-    }
-    d->hashes[0] = a->hash;
-    look_up_versions(d, 1 + others);
+    /* A blob that is complete and already open needs no look-up on the store thread. */
+    b = store_peek(d->modules.store, &a->hash);
+    if (b != NULL && blob_is_complete(b))
+        on_base(ERR_OK, NULL, blob_size(b, NULL) > 0, d);
+    else
+        catalogue_find_base(d->modules.catalogue, d->modules.store, &a->hash,
+                            im, on_base, d);
+    blob_unref(b);
 }
 
 static void on_synced(enum err e, void *arg)

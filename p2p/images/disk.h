@@ -42,10 +42,6 @@ struct disk {
     bool is_local; /* the store has at least a part of the content */
     bool has_base;
     struct hash base; /* as transfer_request.base */
-
-    /* Private: the content, followed by other versions of the image. */
-    struct hash hashes[1 + IMAGE_OTHERS];
-    struct store_presence presence[1 + IMAGE_OTHERS];
 };
 
 /* `d` must stay in place until `done` has run, which may happen inside this call. The errors are

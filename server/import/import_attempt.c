@@ -65,15 +65,14 @@ static void use_earlier(struct import *im, enum import_source found)
 
 /* ---- fetching from peers --------------------------------------------------*/
 
-static void on_bases(enum err e, void *arg)
+static void on_base(enum err e, const struct hash *base, bool is_local,
+                    void *arg)
 {
     struct import *im = arg;
-    size_t base = catalogue_choose_base(im->presence, IMAGE_OTHERS);
 
     if (import_end_step(im))
-        transfer_import_found(
-            &im->importer, &im->hash, im->has_source ? &im->source : NULL,
-            e == ERR_OK && base < IMAGE_OTHERS ? &im->bases[base] : NULL);
+        transfer_import_found(&im->importer, &im->hash,
+                              im->has_source ? &im->source : NULL, base);
 }
 
 /* The new version may not be in this node's catalogue yet, so the latest one is a base too. */
@@ -81,23 +80,15 @@ static void fetch(struct import *im)
 {
     bool is_version;
     const struct image *near = find_image(im, im->request.version, &is_version);
-    size_t len = 0;
 
-    if (near == NULL) {
+    if (near == NULL)
         near = find_image(im, IMAGE_LATEST, &is_version);
-        if (near != NULL)
-            im->bases[len++] = near->hash;
-    }
-    if (near != NULL)
-        len += catalogue_others(im->all->cfg.catalogue, near, im->bases + len,
-                                IMAGE_OTHERS - len);
-    memset(im->presence, 0, sizeof im->presence);
     im->is_busy = true;
-    if (len == 0)
-        on_bases(ERR_OK, im);
+    if (near == NULL)
+        on_base(ERR_OK, NULL, false, im);
     else
-        store_look_up(im->all->cfg.node->store, im->bases, len, im->presence,
-                      on_bases, im);
+        catalogue_find_base(im->all->cfg.catalogue, im->all->cfg.node->store,
+                            &im->hash, near, on_base, im);
 }
 
 /* A member that this import has waited for gets one lease to come back. */

@@ -58,8 +58,6 @@ struct import {
     bool has_source;
     struct node_id source;
     uint64_t revision; /* FROM_MEMBER: of the result */
-    struct hash bases[IMAGE_OTHERS];
-    struct store_presence presence[IMAGE_OTHERS];
     struct image_publish publish;
 
     /* Of all attempts: */

@@ -47,9 +47,7 @@ struct transfer_start_job {
     struct hash base;
     char tag[STORE_TAG_MAX + 1];
     char name[TICKET_NAME_MAX + 1];
-    uint64_t deadline_ms;               /* from now; 0: none */
-    struct hash versions[IMAGE_OTHERS]; /* candidates for the base */
-    struct store_presence presence[IMAGE_OTHERS];
+    uint64_t deadline_ms; /* from now; 0: none */
     /* ---- */
     struct transfer_copy *transfer;
 };
@@ -186,17 +184,19 @@ static void start_local(enum err e, const struct store_item *items, size_t len,
     job_finish(&start->job, e);
 }
 
-static void on_versions(enum err e, void *arg)
+static void on_base(enum err e, const struct hash *base, bool is_local,
+                    void *arg)
 {
     struct transfer_start_job *start = arg;
-    size_t base = catalogue_choose_base(start->presence, IMAGE_OTHERS);
 
     if (!job_is_open(&start->job)) {
         job_finish(&start->job, ERR_CLOSED);
         return;
     }
-    if (e == ERR_OK && base < IMAGE_OTHERS)
-        start->request.base = &start->versions[base];
+    if (base != NULL) {
+        start->base = *base;
+        start->request.base = &start->base;
+    }
     start_now(start);
 }
 
@@ -206,17 +206,14 @@ static void choose_base(struct transfer_start_job *start)
 {
     struct catalogue *images = start->job.daemon->images;
     const struct image *im = NULL;
-    size_t len = 0;
 
     if (start->request.base == NULL && !start->request.is_sequence)
         im = catalogue_find_hash(images, &start->request.hash);
-    if (im != NULL)
-        len = catalogue_others(images, im, start->versions, IMAGE_OTHERS);
-    if (len == 0)
+    if (im == NULL)
         start_now(start);
     else
-        store_look_up(start->job.node->store, start->versions, len,
-                      start->presence, on_versions, start);
+        catalogue_find_base(images, start->job.node->store, &im->hash, im,
+                            on_base, start);
 }
 
 /* Without p2p only blobs that are here can be had: a refusal is better than a
