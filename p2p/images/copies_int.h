@@ -1,0 +1,179 @@
+/* Shared by the files that implement copies.h. Calls point only to the right:
+ *
+ *     copies.c -> copies_release.c -> copies_fetch.c -> copies_own.c
+ *
+ * Thread: the loop. */
+#pragma once
+
+#include <jansson.h>
+
+#include "base/clock.h"
+#include "images/catalogue_int.h"
+#include "images/copies.h"
+#include "store/store.h"
+#include "transfers/transfer.h"
+
+/* The delay of a pass that follows up on unfinished work. */
+#define TICK_MS 1000
+#define TAG "image:"
+
+enum own_state {
+    OWN_NONE,
+    OWN_BUSY, /* a call to the store is running */
+    OWN_FETCHING,
+    OWN_KEPT
+};
+
+/* This node's state for one version. */
+struct own_copy {
+    struct copies *copies;
+    char name[IMAGE_NAME_SIZE], version[IMAGE_NAME_SIZE];
+    struct hash hash;
+    enum own_state state;
+    bool was_listed; /* the image was in the catalogue of this cluster */
+    /* The tag is set. If the state is NONE, a tagged replica is damaged. */
+    bool has_tag;
+    bool is_wanted;  /* the node must fetch the replica if it is missing */
+    bool is_probing; /* KEPT: the store is checking the blob's files */
+    bool is_leaving; /* a query is checking that another node has a replica */
+    /* The replica is older than its entry in a guarded catalogue; see own_note_listed(). */
+    bool is_inherited;
+    bool is_admitted; /* the replica is being fetched or tagged */
+    /* There was no space for this guest replica (see copies.h). */
+    bool is_refused;
+    bool is_measured; /* `size` comes from the store, not the catalogue */
+    uint64_t size;    /* allocated bytes of the complete replica */
+    struct store_presence presence; /* result of a running look-up */
+    uint64_t transfer;              /* FETCHING: the transfer's id */
+    struct progress_carry carry;    /* added to that transfer's figures */
+    struct transfer_watcher watch;
+    struct backoff backoff;
+    size_t sources;    /* online holders at the last pass */
+    size_t fetchers;   /* nodes that were fetching at the last pass */
+    uint64_t retry_ms; /* NONE: time of the next attempt */
+    /* KEPT: when the replica became surplus; 0 if it is not surplus. */
+    uint64_t surplus_ms;
+    bool is_publishing;      /* its entry is being written */
+    catalogue_done_fn *done; /* callback of the running copies_keep() */
+    void *arg;
+    struct {
+        catalogue_done_fn *done; /* NULL if no call is queued */
+        void *arg;
+        struct hash hash;
+    } queued; /* a copies_keep() call that waits until OWN_BUSY ends */
+};
+
+struct copies {
+    struct copies_config cfg;
+    struct survey survey;
+    struct timer *timer;
+    uint64_t tick_ms; /* when the timer fires */
+    struct defer defer;
+    struct store_watcher watcher;
+    /* The catalogue's document at the last pass; zero before the first pass. */
+    struct node_id doc;
+    struct map own;       /* the hash of "NAME/VERSION" -> struct own_copy */
+    struct list removals; /* struct removal */
+    size_t position;      /* the next image of the running pass */
+    bool is_due;          /* a pass is scheduled or running */
+    bool has_tags;        /* the tags of earlier runs have been read */
+    bool has_changed_cluster; /* since startup */
+    bool is_waiting;          /* see is_newcomer() */
+    uint64_t joined_ms;       /* the first pass in this cluster */
+    uint64_t pass_ms;         /* the start of the last pass */
+    uint64_t
+        next_pass_ms; /* when another pass must start; 0 if none is needed */
+    uint64_t fingerprint; /* membership_fingerprint() at the last pass */
+    uint64_t quiet_ms;    /* no entry is written before this time */
+    struct backoff quiet;
+    uint64_t probe_ms;               /* when the next replicas are probed */
+    size_t probe_it;                 /* iterator of `own` for the next probe */
+    struct copies_shortage shortage; /* result of the last complete pass */
+    struct copies_shortage counted;  /* accumulated by the running pass */
+    struct progress_reporter progress;
+    bool is_full, is_publishing, is_reporting;
+    /* In allocated bytes: the smallest image that did not fit, and the smallest that the node
+     * refuses. */
+    uint64_t unfit, full_from;
+    bool is_closing;
+    size_t fetching;
+    size_t alive; /* running calls to the store and catalogue */
+};
+
+/* ---- copies_own.c ---------------------------------------------------------*/
+
+/* Make the timer fire at `at_ms` or earlier. */
+void copies_schedule_tick(struct copies *k, uint64_t at_ms);
+/* Start a pass at `at_ms` or earlier. */
+void copies_schedule_pass(struct copies *k, uint64_t at_ms);
+void copies_schedule_soon(struct copies *k);
+/* A running pass is not restarted, because frequent changes would then keep it from reaching the
+ * last image. Another pass follows instead. */
+void copies_start_pass(struct copies *k);
+/* Write an entry. Takes over the caller's reference to `metadata`. */
+void copies_write_entry(struct copies *k, const char *key, json_t *metadata,
+                        catalogue_done_fn *done, void *arg);
+/* Record that an image of `size` bytes did not fit. The node still accepts smaller images, unless
+ * it is nearly full. */
+void copies_note_full(struct copies *k, uint64_t size);
+/* Clear the full flag only when more than 5 % is free and the image would fit with its hash tree,
+ * so that placement does not flap. */
+void copies_check_full(struct copies *k);
+void copies_publish_node(struct copies *k);
+struct own_copy *own_find(const struct copies *k, const char *name,
+                          const char *version);
+struct own_copy *own_make(struct copies *k, const char *name,
+                          const char *version, const struct hash *hash);
+void own_drop(struct copies *k, struct own_copy *o);
+void own_retry_later(struct own_copy *o);
+/* Build a key for look-ups in the catalogue. */
+struct image own_image(const struct own_copy *o);
+/* Is the version in the catalogue, with the content that this node has? */
+bool own_is_listed(const struct own_copy *o);
+/* The entry that reports this node's replica. Returns NULL if there is no such entry, or if a
+ * non-member wrote it. */
+const struct catalogue_record *own_find_report(const struct copies *k,
+                                               const struct image *im);
+bool own_is_published(const struct own_copy *o);
+/* Must the node keep this replica regardless of what non-members write to the catalogue? */
+bool own_is_guarded(const struct own_copy *o);
+/* Record that the image is in the catalogue. If this node has a replica from a former cluster,
+ * a non-member could add and then delete an entry for that image. The deletion would make the node
+ * release the replica. To prevent that, the replica is marked as inherited. The mark is stored in
+ * the replica's entry, so it survives restarts. */
+void own_note_listed(struct own_copy *o);
+/* Was the image deleted? Images of a former cluster are also missing from the catalogue, but
+ * their replicas must be kept. An entry for this node's replica shows that the image was in the
+ * catalogue before the node started. In that case, the missing image has been deleted. That
+ * inference does not hold after the node joins a cluster, because the replica's entry may arrive
+ * before the image's entry. */
+bool own_is_deleted(const struct own_copy *o);
+/* Switch the version to different content. The version's tag will move to the new content. If
+ * the old content is from a former cluster, it is kept as an ordinary file, because this node
+ * may have its only copy. */
+void own_change_content(struct own_copy *o, const struct hash *hash);
+void own_make_tag(const struct own_copy *o, struct store_tag *out);
+/* Account for a finished call. Returns false if the module is closing. */
+bool copies_end_call(struct copies *k);
+/* Publish or delete the entry that reports this node's replica. */
+void own_publish(struct own_copy *o, bool is_kept);
+
+/* ---- copies_fetch.c -------------------------------------------------------*/
+
+/* Does the node have or want this replica only at the request of a non-member? */
+bool own_is_guest(const struct own_copy *o);
+/* Describe the replica's latest transfer. Returns false if the transfer is no longer known. */
+bool own_get_progress(const struct own_copy *o, struct progress_report *out);
+void own_run_queued_keep(struct own_copy *o);
+/* If the blob is complete, tag it as the replica. Otherwise, fetch it if the node should have a
+ * replica. */
+void own_hold(struct own_copy *o);
+void copies_publish_progress(struct copies *k);
+
+/* ---- copies_release.c -----------------------------------------------------*/
+
+void own_release(struct own_copy *o);
+/* Start to release a surplus replica once the chosen nodes have held their replicas for the
+ * grace period. */
+void copies_check_surplus(struct copies *k, struct own_copy *o,
+                          const struct assignment *a);

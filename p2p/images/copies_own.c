@@ -1,0 +1,325 @@
+/* The state of this node's replicas, and the entries that report them. */
+#include <assert.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/rng.h"
+#include "images/copies_int.h"
+#include "images/labels.h"
+
+#define RETRY_FIRST_MS 2000
+#define RETRY_MAX_MS 600000
+
+/* ---- the timer ------------------------------------------------------------*/
+
+void copies_schedule_tick(struct copies *k, uint64_t at_ms)
+{
+    uint64_t now = loop_now_ms(k->cfg.loop);
+
+    if (k->is_closing || (timer_is_active(k->timer) && k->tick_ms <= at_ms))
+        return;
+    k->tick_ms = at_ms;
+    timer_start(k->timer, at_ms > now ? at_ms - now : 0);
+}
+
+void copies_schedule_pass(struct copies *k, uint64_t at_ms)
+{
+    if (k->next_pass_ms == 0 || at_ms < k->next_pass_ms)
+        k->next_pass_ms = at_ms;
+    copies_schedule_tick(k, at_ms);
+}
+
+void copies_schedule_soon(struct copies *k)
+{
+    copies_schedule_pass(k, loop_now_ms(k->cfg.loop) + TICK_MS);
+}
+
+void copies_start_pass(struct copies *k)
+{
+    if (k->position > 0)
+        copies_schedule_pass(k, loop_now_ms(k->cfg.loop));
+    k->is_due = true;
+    loop_defer(k->cfg.loop, &k->defer);
+    copies_schedule_tick(k, loop_now_ms(k->cfg.loop) + TICK_MS);
+}
+
+/* ---- the entry of this node -----------------------------------------------------*/
+
+static bool may_publish(const struct copies *k)
+{
+    return loop_now_ms(k->cfg.loop) >= k->quiet_ms;
+}
+
+/* Account for a finished write. After a failure, writing pauses. */
+static void end_publish(struct copies *k, enum err e)
+{
+    k->alive--;
+    if (e == ERR_OK) {
+        backoff_reset(&k->quiet);
+    } else if (e != ERR_CANCELLED && may_publish(k)) {
+        k->quiet_ms =
+            loop_now_ms(k->cfg.loop) + backoff_fail(&k->quiet, rng_u64());
+        copies_schedule_tick(k, k->quiet_ms);
+    }
+}
+
+static void on_node_published(enum err e, void *arg)
+{
+    struct copies *k = arg;
+
+    end_publish(k, e);
+    k->is_publishing = false;
+    /* The entry may have become outdated while it was being written. */
+    copies_schedule_tick(k, loop_now_ms(k->cfg.loop) + TICK_MS);
+}
+
+void copies_write_entry(struct copies *k, const char *key, json_t *metadata,
+                        catalogue_done_fn *done, void *arg)
+{
+    char *json = metadata != NULL ? json_dumps(metadata, JSON_COMPACT) : NULL;
+
+    json_decref(metadata);
+    if (json != NULL)
+        catalogue_write(k->cfg.catalogue, key, json, done, arg);
+    else
+        done(ERR_NOMEM, arg);
+    free(json);
+}
+
+static uint64_t get_capacity(const struct copies *k)
+{
+    struct store_stats st;
+
+    store_get_stats(k->cfg.store, &st);
+    return st.quota != 0 ? st.quota : st.disk_total;
+}
+
+static bool is_nearly_full(const struct copies *k)
+{
+    return store_room(k->cfg.store) <= get_capacity(k) / 20;
+}
+
+void copies_note_full(struct copies *k, uint64_t size)
+{
+    if (!k->is_full || size < k->unfit)
+        k->unfit = size;
+    k->full_from = is_nearly_full(k) ? 0 : k->unfit;
+    k->is_full = true;
+}
+
+void copies_check_full(struct copies *k)
+{
+    if (!k->is_full || is_nearly_full(k))
+        return;
+    k->is_full = store_room(k->cfg.store) / 21 * 20 <= k->unfit;
+    k->full_from = k->is_full ? k->unfit : 0;
+}
+
+void copies_publish_node(struct copies *k)
+{
+    const struct catalogue_record *r =
+        catalogue_node_entry(k->cfg.catalogue, NODE_KEY, &k->cfg.self);
+    uint8_t weight = placement_weight(get_capacity(k));
+    char key[CATALOGUE_NODE_KEY_SIZE], day[11];
+
+    survey_format_day(day, 0);
+    if (k->is_publishing || !may_publish(k) ||
+        (r != NULL && r->weight == weight && r->follows_auto &&
+         r->is_full == k->is_full && r->full_from == k->full_from &&
+         strcmp(r->day, day) == 0 && strcmp(r->labels, k->cfg.labels) == 0))
+        return;
+    catalogue_node_key(NODE_KEY, &k->cfg.self, key);
+    k->is_publishing = true;
+    k->alive++;
+    copies_write_entry(
+        k, key,
+        json_pack("{s:s, s:b, s:i, s:b, s:o*, s:o}", "day", day, "auto", true,
+                  "weight", weight, "full", k->is_full, "full_from",
+                  k->full_from > 0 ? json_integer((json_int_t)k->full_from)
+                                   : NULL,
+                  "labels", labels_to_json(k->cfg.labels)),
+        on_node_published, k);
+}
+
+/* ---- this node's replicas -------------------------------------------------*/
+
+struct own_copy *own_find(const struct copies *k, const char *name,
+                          const char *version)
+{
+    struct hash id;
+
+    catalogue_version_id(name, version, &id);
+    return map_get(&k->own, &id);
+}
+
+struct own_copy *own_make(struct copies *k, const char *name,
+                          const char *version, const struct hash *hash)
+{
+    struct own_copy *o = own_find(k, name, version);
+    struct hash id;
+
+    if (o != NULL)
+        return o;
+    o = calloc(1, sizeof *o);
+    catalogue_version_id(name, version, &id);
+    if (o == NULL || map_set(&k->own, &id, o) != ERR_OK) {
+        free(o);
+        return NULL;
+    }
+    o->copies = k;
+    backoff_init(&o->backoff, RETRY_FIRST_MS, RETRY_MAX_MS);
+    snprintf(o->name, sizeof o->name, "%s", name);
+    snprintf(o->version, sizeof o->version, "%s", version);
+    o->hash = *hash;
+    return o;
+}
+
+void own_drop(struct copies *k, struct own_copy *o)
+{
+    struct hash id;
+
+    catalogue_version_id(o->name, o->version, &id);
+    map_remove(&k->own, &id);
+    free(o);
+}
+
+void own_retry_later(struct own_copy *o)
+{
+    o->retry_ms =
+        loop_now_ms(o->copies->cfg.loop) + backoff_fail(&o->backoff, rng_u64());
+}
+
+struct image own_image(const struct own_copy *o)
+{
+    struct image im = {.hash = o->hash};
+
+    memcpy(im.name, o->name, sizeof im.name);
+    memcpy(im.version, o->version, sizeof im.version);
+    return im;
+}
+
+bool own_is_listed(const struct own_copy *o)
+{
+    struct image im = own_image(o);
+
+    return catalogue_has_entry(o->copies->cfg.catalogue, &im);
+}
+
+const struct catalogue_record *own_find_report(const struct copies *k,
+                                               const struct image *im)
+{
+    const struct catalogue *c = k->cfg.catalogue;
+    const struct catalogue_record *r = catalogue_copy(c, im, &k->cfg.self);
+
+    return r != NULL && (r->is_own || !c->is_guarded) ? r : NULL;
+}
+
+static const struct catalogue_record *find_entry(const struct own_copy *o)
+{
+    struct image im = own_image(o);
+
+    return own_find_report(o->copies, &im);
+}
+
+bool own_is_published(const struct own_copy *o)
+{
+    return find_entry(o) != NULL;
+}
+
+static bool is_added_here(const struct own_copy *o)
+{
+    struct image im = own_image(o);
+
+    return catalogue_guards(o->copies->cfg.catalogue, &im);
+}
+
+bool own_is_guarded(const struct own_copy *o)
+{
+    return o->is_inherited || is_added_here(o);
+}
+
+void own_note_listed(struct own_copy *o)
+{
+    if (!o->was_listed && o->copies->cfg.catalogue->is_guarded) {
+        const struct catalogue_record *r = find_entry(o);
+
+        o->is_inherited = o->has_tag && (r == NULL || r->is_inherited);
+    }
+    o->is_inherited = o->is_inherited && !is_added_here(o);
+    o->was_listed = true;
+}
+
+bool own_is_deleted(const struct own_copy *o)
+{
+    const struct catalogue_record *r;
+
+    if (own_is_listed(o))
+        return false;
+    if (o->was_listed)
+        return !o->is_inherited;
+    r = find_entry(o);
+    return r != NULL && !r->is_inherited && !o->copies->has_changed_cluster;
+}
+
+void own_change_content(struct own_copy *o, const struct hash *hash)
+{
+    if (hash_equal(&o->hash, hash))
+        return;
+    if (o->has_tag && !own_is_listed(o) && !own_is_deleted(o))
+        store_keep(o->copies->cfg.store, &o->hash);
+    o->hash = *hash;
+    o->state = OWN_NONE;
+    o->has_tag = o->was_listed = o->is_inherited = false;
+    o->is_admitted = o->is_refused = o->is_measured = false;
+    o->retry_ms = o->surplus_ms = o->size = 0;
+}
+
+bool copies_parse_tag(const char *tag, char name[static IMAGE_NAME_SIZE],
+                      char version[static IMAGE_NAME_SIZE])
+{
+    return strncmp(tag, TAG, strlen(TAG)) == 0 &&
+           strchr(tag + strlen(TAG), ':') != NULL &&
+           image_name_split(tag + strlen(TAG), name, version) &&
+           image_name_is_valid(name) && image_name_is_valid(version);
+}
+
+void own_make_tag(const struct own_copy *o, struct store_tag *out)
+{
+    *out = (struct store_tag){.hash = o->hash};
+    snprintf(out->name, sizeof out->name, TAG "%s:%s", o->name, o->version);
+}
+
+bool copies_end_call(struct copies *k)
+{
+    k->alive--;
+    return !k->is_closing;
+}
+
+static void on_replica_published(enum err e, void *arg)
+{
+    struct own_copy *o = arg;
+
+    end_publish(o->copies, e);
+    o->is_publishing = false;
+}
+
+void own_publish(struct own_copy *o, bool is_kept)
+{
+    struct copies *k = o->copies;
+    char key[CATALOGUE_KEY_MAX + 1], id[NODE_ID_HEX_SIZE];
+    char hash[HASH_TEXT_SIZE], json[HASH_TEXT_SIZE + 40];
+
+    assert(!is_kept || (o->state == OWN_KEPT && o->has_tag)); /* invariant 5 */
+    if (o->is_publishing || !may_publish(k))
+        return;
+    node_id_hex(&k->cfg.self, id);
+    hash_format(&o->hash, hash);
+    snprintf(key, sizeof key, COPY_KEY "%s/%s/%s/", o->name, o->version, id);
+    snprintf(json, sizeof json, "{\"hash\":\"%s\"%s}", hash,
+             o->is_inherited ? ",\"inherited\":true" : "");
+    o->is_publishing = true;
+    k->alive++;
+    catalogue_write(k->cfg.catalogue, key, is_kept ? json : NULL,
+                    on_replica_published, o);
+}

@@ -1,0 +1,222 @@
+/* Releasing and deleting replicas, but never the last one. */
+#include <assert.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "images/copies_int.h"
+
+/* Retry the refused guest replicas, because more space may be available now. */
+static void retry_refused(struct copies *k)
+{
+    struct own_copy *o;
+
+    for (size_t it = 0; (o = map_next(&k->own, &it, NULL)) != NULL;)
+        if (o->is_refused)
+            o->retry_ms = 0;
+}
+
+static void on_released(enum err e, void *arg)
+{
+    struct own_copy *o = arg;
+
+    if (!copies_end_call(o->copies)) {
+        own_run_queued_keep(o);
+        return;
+    }
+    o->state = e == ERR_OK || e == ERR_NOT_FOUND ? OWN_NONE : OWN_KEPT;
+    o->has_tag = o->state == OWN_KEPT;
+    if (o->state == OWN_NONE) {
+        own_publish(o, false);
+        retry_refused(o->copies);
+    }
+    own_run_queued_keep(o);
+}
+
+void own_release(struct own_copy *o)
+{
+    struct copies *k = o->copies;
+    struct store_tag tag;
+
+    /* Invariants 4, 6 and 7. */
+    assert(o->has_tag && (own_is_deleted(o) || o->surplus_ms != 0));
+    assert(o->was_listed || !k->has_changed_cluster);
+    assert(!o->is_inherited);
+    own_make_tag(o, &tag);
+    o->state = OWN_BUSY;
+    o->is_wanted = false;
+    k->alive++;
+    store_tag_delete(k->cfg.store, tag.name, on_released, o);
+}
+
+/* ---- the last replica is never released -----------------------------------*/
+
+/* The catalogue may be out of date. A node that wants to release a replica therefore stops offering
+ * it first. Next, the node asks the other members whether they have a replica under that replica's
+ * tag. If all holders do this concurrently, the last holder to stop offering its replica gets no
+ * confirmation and keeps its replica. */
+
+/* A forced deletion of a blob, which may be the replica of several versions. */
+struct removal {
+    struct list node;
+    struct copies *copies;
+    struct hash hash;
+    size_t pending; /* versions whose query has not finished yet */
+    enum err err;
+    char last_of[COPIES_REF_SIZE];
+    copies_deleted_fn *done;
+    void *arg;
+};
+
+typedef void confirmed_fn(bool is_confirmed, const char *ref, void *arg);
+
+/* A query that checks whether another node has a replica of one version. */
+struct copies_query {
+    struct copies *copies;
+    struct store_tag tag;
+    confirmed_fn *done;
+    void *arg;
+};
+
+bool copies_offers_tag(const struct copies *k, const char *tag)
+{
+    char name[IMAGE_NAME_SIZE], version[IMAGE_NAME_SIZE];
+    const struct own_copy *o;
+
+    if (!copies_parse_tag(tag, name, version))
+        return true;
+    o = own_find(k, name, version);
+    if (o == NULL || o->state != OWN_KEPT || o->is_leaving)
+        return false;
+    LIST_FOREACH (it, tmp, &k->removals) {
+        if (hash_equal(&LIST_ENTRY(it, struct removal, node)->hash, &o->hash))
+            return false;
+    }
+    return true;
+}
+
+void copies_end_query(struct copies_query *q, const struct hash *found,
+                      size_t len)
+{
+    bool is_confirmed = false;
+
+    for (size_t i = 0; i < len; i++)
+        is_confirmed |= hash_equal(&found[i], &q->tag.hash);
+    q->done(copies_end_call(q->copies) && is_confirmed,
+            q->tag.name + strlen(TAG), q->arg);
+    free(q);
+}
+
+/* `done` may run inside the call. */
+static void confirm_other_replica(const struct own_copy *o, confirmed_fn *done,
+                                  void *arg)
+{
+    struct copies *k = o->copies;
+    struct copies_query *q = malloc(sizeof *q);
+
+    if (q == NULL) {
+        done(false, "", arg);
+        return;
+    }
+    *q = (struct copies_query){.copies = k, .done = done, .arg = arg};
+    own_make_tag(o, &q->tag);
+    assert(!copies_offers_tag(k, q->tag.name)); /* invariant 4 */
+    k->alive++;
+    k->cfg.find_tag(q->tag.name, q, k->cfg.arg);
+}
+
+/* `surplus_ms` is 0 if the replica has become wanted meanwhile. */
+static void on_surplus_confirmed(bool is_confirmed, const char *ref, void *arg)
+{
+    struct own_copy *o = arg;
+
+    o->is_leaving = false;
+    if (is_confirmed && o->state == OWN_KEPT && o->surplus_ms != 0)
+        own_release(o);
+    else
+        o->surplus_ms = 0; /* retry after another grace period */
+    copies_schedule_soon(o->copies);
+}
+
+void copies_check_surplus(struct copies *k, struct own_copy *o,
+                          const struct assignment *a)
+{
+    const struct survey *s = &k->survey;
+
+    if (assignment_releases(a, &s->roster, s->self, loop_now_ms(k->cfg.loop),
+                            s->grace_ms, &o->surplus_ms) &&
+        !o->is_leaving) {
+        o->is_leaving = true;
+        confirm_other_replica(o, on_surplus_confirmed, o);
+    }
+}
+
+static void end_removal(enum err e, void *arg)
+{
+    struct removal *r = arg;
+
+    r->copies->alive--;
+    list_remove(&r->node);
+    r->done(e, r->last_of, r->arg);
+    free(r);
+}
+
+static void on_removal_confirmed(bool is_confirmed, const char *ref, void *arg)
+{
+    struct removal *r = arg;
+
+    if (!is_confirmed) {
+        r->err = ERR_CONFLICT;
+        snprintf(r->last_of, sizeof r->last_of, "%s", ref);
+    }
+    if (--r->pending > 0)
+        return;
+    if (r->err == ERR_OK)
+        store_delete(r->copies->cfg.store, &r->hash, true, end_removal, r);
+    else
+        end_removal(r->err, r);
+}
+
+static const struct own_copy *next_replica(const struct copies *k,
+                                           const struct hash *hash, size_t *it)
+{
+    const struct own_copy *o;
+
+    while ((o = map_next(&k->own, it, NULL)) != NULL)
+        if (o->has_tag && hash_equal(&o->hash, hash) && own_is_listed(o))
+            break;
+    return o;
+}
+
+bool copies_find_replica(const struct copies *k, const struct hash *hash,
+                         char ref[static COPIES_REF_SIZE])
+{
+    const struct own_copy *o = next_replica(k, hash, &(size_t){0});
+
+    if (o != NULL)
+        snprintf(ref, COPIES_REF_SIZE, "%s:%s", o->name, o->version);
+    return o != NULL;
+}
+
+void copies_delete_blob(struct copies *k, const struct hash *hash,
+                        copies_deleted_fn *done, void *arg)
+{
+    struct removal *r = k->has_tags ? malloc(sizeof *r) : NULL;
+    const struct own_copy *o;
+
+    if (r == NULL) {
+        done(k->has_tags ? ERR_NOMEM : ERR_BUSY, "", arg);
+        return;
+    }
+    /* `pending` starts at 1 on behalf of this function, so that a callback cannot free the
+     * removal during the `for` loop below. */
+    *r = (struct removal){
+        .copies = k, .hash = *hash, .pending = 1, .done = done, .arg = arg};
+    list_push_back(&k->removals, &r->node);
+    k->alive++;
+    for (size_t it = 0; (o = next_replica(k, hash, &it)) != NULL;) {
+        r->pending++;
+        confirm_other_replica(o, on_removal_confirmed, r);
+    }
+    on_removal_confirmed(true, "", r);
+}
