@@ -253,3 +253,59 @@ enum err buf_save(const struct buf *b, const char *path)
 {
     return io_save_bytes(path, IO_REPLACE, b->ptr, b->len);
 }
+
+bool cursor_bool(struct cursor *c, bool *out)
+{
+    uint8_t v;
+
+    if (!cursor_u8(c, &v) || v > 1)
+        return false;
+    *out = v == 1;
+    return true;
+}
+
+bool cursor_varint_u16(struct cursor *c, uint16_t *out)
+{
+    uint64_t v;
+
+    if (!cursor_varint(c, &v) || v > UINT16_MAX)
+        return false;
+    *out = (uint16_t)v;
+    return true;
+}
+
+bool cursor_sized(struct cursor *c, size_t max, struct slice *out)
+{
+    uint64_t len;
+
+    if (cursor_varint(c, &len) && len <= max)
+        return cursor_slice(c, (size_t)len, out);
+    c->failed = true;
+    return false;
+}
+
+enum err buf_add_sized(struct buf *b, const void *bytes, size_t len)
+{
+    enum err e = buf_add_varint(b, len);
+
+    return e == ERR_OK ? buf_add(b, bytes, len) : e;
+}
+
+int slice_compare(struct slice a, struct slice b)
+{
+    size_t len = a.len < b.len ? a.len : b.len;
+    int d = len > 0 ? memcmp(a.ptr, b.ptr, len) : 0;
+
+    return d != 0 ? d : (a.len > b.len) - (a.len < b.len);
+}
+
+bool slice_has_prefix(struct slice s, struct slice prefix)
+{
+    return s.len >= prefix.len &&
+           (prefix.len == 0 || memcmp(s.ptr, prefix.ptr, prefix.len) == 0);
+}
+
+bool slice_equal(struct slice a, struct slice b)
+{
+    return a.len == b.len && slice_has_prefix(a, b);
+}

@@ -23,6 +23,11 @@ static inline struct slice slice_of_string(const char *text)
     return (struct slice){(const uint8_t *)text, strlen(text)};
 }
 
+/* In byte order, with the result of memcmp(); a prefix sorts first. */
+int slice_compare(struct slice a, struct slice b);
+bool slice_has_prefix(struct slice s, struct slice prefix);
+bool slice_equal(struct slice a, struct slice b);
+
 /* A buffer that grows up to `max` bytes: len <= cap <= max. */
 struct buf {
     uint8_t *ptr;
@@ -74,7 +79,15 @@ bool cursor_slice(struct cursor *c, size_t len, struct slice *out);
  * refused when it overflows 64 bits. */
 bool cursor_varint(struct cursor *c, uint64_t *out);
 ERR_RESULT enum err buf_add_varint(struct buf *b, uint64_t v);
+/* A postcard boolean or option, and a postcard u16. A value out of range does not set `failed`. */
+bool cursor_bool(struct cursor *c, bool *out);
+bool cursor_varint_u16(struct cursor *c, uint16_t *out);
 /* So many in a row. */
 bool cursor_varints(struct cursor *c, uint64_t *out, size_t len);
 ERR_RESULT enum err buf_add_varints(struct buf *b, const uint64_t *v,
                                     size_t len);
+
+/* A varint length, followed by that many bytes; at most `max` when reading. A failed append may
+ * leave the length in the buffer. */
+bool cursor_sized(struct cursor *c, size_t max, struct slice *out);
+ERR_RESULT enum err buf_add_sized(struct buf *b, const void *bytes, size_t len);

@@ -39,14 +39,6 @@ static bool read_head(struct cursor *c, const char *head, size_t len)
     return cursor_slice(c, len, &got) && memcmp(got.ptr, head, len) == 0;
 }
 
-static bool read_slice(struct cursor *c, struct slice *out)
-{
-    uint64_t len;
-
-    return cursor_varint(c, &len) && len <= cursor_left(c) &&
-           cursor_slice(c, len, out);
-}
-
 static void take_rest(struct cursor *c, struct slice *out)
 {
     (void)cursor_slice(c, cursor_left(c), out);
@@ -67,7 +59,7 @@ static bool read_names(struct cursor *c, struct collection *out)
     for (size_t i = 0; i < out->files; i++) {
         struct slice *name = &out->names[i];
 
-        if (!read_slice(c, name) || !is_utf8(name))
+        if (!cursor_sized(c, SIZE_MAX, name) || !is_utf8(name))
             return false;
         out->entries[i] = (struct manifest_entry){
             .kind = MANIFEST_FILE, .mode = MANIFEST_FILE_MODE, .path = *name};
@@ -80,7 +72,7 @@ static bool read_record(struct cursor *c, uint64_t *kind, struct cursor *rest)
 {
     struct slice bytes;
 
-    if (!cursor_varint(c, kind) || !read_slice(c, &bytes))
+    if (!cursor_varint(c, kind) || !cursor_sized(c, SIZE_MAX, &bytes))
         return false;
     cursor_init(rest, bytes.ptr, bytes.len);
     return true;
@@ -152,7 +144,7 @@ static bool read_records(struct cursor *c, struct collection *out)
             out->entries[out->len++] = entry;
         } else if (ok && kind == RECORD_LINK) {
             entry.kind = MANIFEST_LINK;
-            ok = read_slice(&rest, &entry.path);
+            ok = cursor_sized(&rest, SIZE_MAX, &entry.path);
             take_rest(&rest, &entry.target);
             assert(out->entries != NULL);
             out->entries[out->len++] = entry;
@@ -284,13 +276,6 @@ static enum err make_name(const struct slice *path, const struct taken *taken,
 
 /* ---- writing --------------------------------------------------------------*/
 
-static enum err write_slice(struct buf *b, const void *bytes, size_t len)
-{
-    enum err e = buf_add_varint(b, len);
-
-    return e == ERR_OK ? buf_add(b, bytes, len) : e;
-}
-
 static enum err write_names(struct buf *b, const struct manifest_entry *entries,
                             size_t len)
 {
@@ -305,7 +290,7 @@ static enum err write_names(struct buf *b, const struct manifest_entry *entries,
         if (entries[i].kind != MANIFEST_FILE)
             continue;
         if (is_utf8(path)) {
-            e = write_slice(b, path->ptr, path->len);
+            e = buf_add_sized(b, path->ptr, path->len);
             continue;
         }
         if (taken.paths == NULL)
@@ -313,7 +298,7 @@ static enum err write_names(struct buf *b, const struct manifest_entry *entries,
         if (e == ERR_OK)
             e = make_name(path, &taken, &name);
         if (e == ERR_OK)
-            e = write_slice(b, name.ptr, name.len);
+            e = buf_add_sized(b, name.ptr, name.len);
     }
     buf_clear(&name);
     free(taken.paths);
@@ -326,7 +311,7 @@ static enum err write_record(struct buf *b, enum record kind, struct buf *rest)
     enum err e = buf_add_varint(b, kind);
 
     if (e == ERR_OK)
-        e = write_slice(b, rest->ptr, rest->len);
+        e = buf_add_sized(b, rest->ptr, rest->len);
     rest->len = 0;
     return e;
 }
@@ -364,7 +349,7 @@ static enum err write_folder(struct buf *b, const struct manifest_entry *folder,
 static enum err write_link(struct buf *b, const struct manifest_entry *link,
                            struct buf *rest)
 {
-    enum err e = write_slice(rest, link->path.ptr, link->path.len);
+    enum err e = buf_add_sized(rest, link->path.ptr, link->path.len);
 
     if (e == ERR_OK)
         e = buf_add(rest, link->target.ptr, link->target.len);

@@ -89,16 +89,6 @@ bool join_host_is_valid(const char *name, size_t len)
     return len > 0 && len < JOIN_HOST_SIZE;
 }
 
-static bool read_port(struct cursor *c, uint16_t *out)
-{
-    uint64_t port;
-
-    if (!cursor_varint(c, &port) || port > UINT16_MAX)
-        return false;
-    *out = (uint16_t)port;
-    return true;
-}
-
 static bool read_addr(struct cursor *c, struct addr *out)
 {
     struct addr a = {0};
@@ -108,7 +98,7 @@ static bool read_addr(struct cursor *c, struct addr *out)
     if (!cursor_u8(c, &is_v6) || is_v6 > 1 ||
         !(is_v6 ? cursor_bytes(c, &a.in6.sin6_addr, 16)
                 : cursor_bytes(c, &a.in.sin_addr, 4)) ||
-        !read_port(c, &port))
+        !cursor_varint_u16(c, &port))
         return false;
     a.sa.sa_family = is_v6 ? AF_INET6 : AF_INET;
     addr_set_port(&a, port);
@@ -121,7 +111,8 @@ static bool read_host(struct cursor *c, struct join_host *out)
 
     return cursor_u8(c, &len) && len < JOIN_HOST_SIZE &&
            cursor_bytes(c, out->name, len) &&
-           join_host_is_valid(out->name, len) && read_port(c, &out->port);
+           join_host_is_valid(out->name, len) &&
+           cursor_varint_u16(c, &out->port);
 }
 
 static bool read_code(struct cursor *c, struct join_code *out)

@@ -198,17 +198,6 @@ enum err node_addr_put_hints(struct buf *b, enum node_addr_layout layout,
 
 /* ---- reading ---- */
 
-/* A postcard option or boolean. */
-static bool take_bool(struct cursor *c, bool *out)
-{
-    uint8_t v;
-
-    if (!cursor_u8(c, &v) || v > 1)
-        return false;
-    *out = v == 1;
-    return true;
-}
-
 static bool take_count(struct cursor *c, uint64_t *out)
 {
     return cursor_varint(c, out) && *out <= cursor_left(c);
@@ -296,7 +285,7 @@ static enum err read_0_35(struct cursor *c, struct node_addr *na)
     uint64_t count;
     enum err e = ERR_OK;
 
-    if (!take_bool(c, &has_relay))
+    if (!cursor_bool(c, &has_relay))
         return ERR_PARSE;
     if (has_relay)
         e = read_relay(c, na);

@@ -92,7 +92,7 @@ struct slice bencode_get(struct slice dict, const char *key)
 
         if (!skip_value(&c))
             break;
-        if (name.len == strlen(key) && memcmp(name.ptr, key, name.len) == 0)
+        if (slice_equal(name, slice_of_string(key)))
             return (struct slice){begin, (size_t)(c.ptr - begin)};
     }
     return (struct slice){0};

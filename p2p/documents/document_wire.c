@@ -9,10 +9,7 @@
 
 int id_compare(const struct slice *a, const struct slice *b)
 {
-    size_t len = a->len < b->len ? a->len : b->len;
-    int order = len > 0 ? memcmp(a->ptr, b->ptr, len) : 0;
-
-    return order != 0 ? order : (a->len > b->len) - (a->len < b->len);
+    return slice_compare(*a, *b);
 }
 
 bool id_range_is_plain(const struct id_range *r)
@@ -133,22 +130,15 @@ void frame_clear(struct frame *f)
     f->parts = 0;
 }
 
-static enum err add_bytes(struct buf *b, const struct slice *s)
-{
-    enum err e = buf_add_varint(b, s->len);
-
-    return e == ERR_OK ? buf_add(b, s->ptr, s->len) : e;
-}
-
 static enum err add_part(struct frame *f, uint8_t kind,
                          const struct id_range *range)
 {
     enum err e = buf_add_u8(&f->body, kind);
 
     if (e == ERR_OK)
-        e = add_bytes(&f->body, &range->x);
+        e = buf_add_sized(&f->body, range->x.ptr, range->x.len);
     if (e == ERR_OK)
-        e = add_bytes(&f->body, &range->y);
+        e = buf_add_sized(&f->body, range->y.ptr, range->y.len);
     f->parts++;
     return e;
 }

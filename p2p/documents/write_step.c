@@ -578,10 +578,8 @@ static int compare_keys(const void *a, const void *b)
 {
     const struct slice *x = &(*(struct doc_write *const *)a)->key;
     const struct slice *y = &(*(struct doc_write *const *)b)->key;
-    size_t len = x->len < y->len ? x->len : y->len;
-    int diff = len > 0 ? memcmp(x->ptr, y->ptr, len) : 0;
 
-    return diff != 0 ? diff : (x->len > y->len) - (x->len < y->len);
+    return slice_compare(*x, *y);
 }
 
 /* A write has an effect on another one only if one of the keys begins with the

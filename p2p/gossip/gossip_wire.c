@@ -10,34 +10,6 @@
 
 /* ---- reading ------------------------------------------------------------*/
 
-static bool take_u16(struct cursor *c, uint16_t *out)
-{
-    uint64_t v;
-
-    if (!cursor_varint(c, &v) || v > UINT16_MAX)
-        return false;
-    *out = (uint16_t)v;
-    return true;
-}
-
-static bool take_bool(struct cursor *c, bool *out)
-{
-    uint8_t v;
-
-    if (!cursor_u8(c, &v) || v > 1)
-        return false;
-    *out = v == 1;
-    return true;
-}
-
-static bool take_bytes(struct cursor *c, struct slice *out)
-{
-    uint64_t len;
-
-    return cursor_varint(c, &len) && len <= cursor_left(c) &&
-           cursor_slice(c, (size_t)len, out);
-}
-
 static bool take_id(struct cursor *c, struct node_id *out)
 {
     struct slice b;
@@ -48,8 +20,8 @@ static bool take_id(struct cursor *c, struct node_id *out)
 
 static bool take_data(struct cursor *c, struct topic_data *out)
 {
-    return take_bool(c, &out->is_there) &&
-           (!out->is_there || take_bytes(c, &out->bytes));
+    return cursor_bool(c, &out->is_there) &&
+           (!out->is_there || cursor_sized(c, SIZE_MAX, &out->bytes));
 }
 
 static bool take_peer(struct cursor *c, struct topic_peer *out)
@@ -85,7 +57,8 @@ static bool take_peers(struct cursor *c, struct topic_msg *m)
 
 bool topic_have_read(struct cursor *c, struct topic_have *out)
 {
-    return cursor_bytes(c, &out->id, HASH_SIZE) && take_u16(c, &out->round);
+    return cursor_bytes(c, &out->id, HASH_SIZE) &&
+           cursor_varint_u16(c, &out->round);
 }
 
 static bool take_haves(struct cursor *c, struct topic_msg *m)
@@ -109,18 +82,18 @@ static bool take_gossip(struct cursor *c, struct topic_msg *m)
     bool is_narrow;
 
     m->has_id = true;
-    if (!cursor_bytes(c, &m->id, HASH_SIZE) || !take_bytes(c, &m->content) ||
-        !take_bool(c, &is_narrow))
+    if (!cursor_bytes(c, &m->id, HASH_SIZE) ||
+        !cursor_sized(c, SIZE_MAX, &m->content) || !cursor_bool(c, &is_narrow))
         return false;
     m->is_swarm = !is_narrow;
-    return is_narrow || take_u16(c, &m->round);
+    return is_narrow || cursor_varint_u16(c, &m->round);
 }
 
 static bool take_graft(struct cursor *c, struct topic_msg *m)
 {
-    return take_bool(c, &m->has_id) &&
+    return cursor_bool(c, &m->has_id) &&
            (!m->has_id || cursor_bytes(c, &m->id, HASH_SIZE)) &&
-           take_u16(c, &m->round);
+           cursor_varint_u16(c, &m->round);
 }
 
 static bool take_kind(struct cursor *c, enum topic_msg_kind *out)
@@ -144,16 +117,16 @@ static bool take_fields(struct cursor *c, struct topic_msg *m)
         return take_data(c, &m->data);
     case MSG_FORWARD_JOIN:
         m->peers_len = 1;
-        return take_peer(c, &m->peers[0]) && take_u16(c, &m->ttl);
+        return take_peer(c, &m->peers[0]) && cursor_varint_u16(c, &m->ttl);
     case MSG_SHUFFLE:
         return take_id(c, &m->origin) && take_peers(c, m) &&
-               take_u16(c, &m->ttl);
+               cursor_varint_u16(c, &m->ttl);
     case MSG_SHUFFLE_REPLY:
         return take_peers(c, m);
     case MSG_NEIGHBOR:
-        return take_bool(c, &m->is_low) && take_data(c, &m->data);
+        return cursor_bool(c, &m->is_low) && take_data(c, &m->data);
     case MSG_DISCONNECT:
-        return take_bool(c, &m->is_alive) && take_bool(c, &m->wants_answer);
+        return cursor_bool(c, &m->is_alive) && cursor_bool(c, &m->wants_answer);
     case MSG_GOSSIP:
         return take_gossip(c, m);
     case MSG_GRAFT:
@@ -179,20 +152,13 @@ enum err topic_msg_read(const uint8_t *bytes, size_t len, struct topic_msg *out)
 
 /* ---- writing ------------------------------------------------------------*/
 
-static enum err add_bytes(struct buf *b, const struct slice *s)
-{
-    enum err e = buf_add_varint(b, s->len);
-
-    if (e == ERR_OK && s->len > 0)
-        e = buf_add(b, s->ptr, s->len);
-    return e;
-}
-
 static enum err add_data(struct buf *b, const struct topic_data *d)
 {
     enum err e = buf_add_u8(b, d->is_there);
 
-    return e == ERR_OK && d->is_there ? add_bytes(b, &d->bytes) : e;
+    return e == ERR_OK && d->is_there
+               ? buf_add_sized(b, d->bytes.ptr, d->bytes.len)
+               : e;
 }
 
 static enum err add_peer(struct buf *b, const struct topic_peer *p)
@@ -223,7 +189,7 @@ static enum err add_gossip(struct buf *b, const struct topic_msg *m)
     enum err e = buf_add(b, &m->id, HASH_SIZE);
 
     if (e == ERR_OK)
-        e = add_bytes(b, &m->content);
+        e = buf_add_sized(b, m->content.ptr, m->content.len);
     if (e == ERR_OK)
         e = buf_add_u8(b, !m->is_swarm);
     return e == ERR_OK && m->is_swarm ? buf_add_varint(b, m->round) : e;

@@ -68,13 +68,6 @@ bool kv_decode_status(uint64_t number, enum err *out)
     return true;
 }
 
-static enum err put_slice(struct buf *out, struct slice s)
-{
-    enum err e = buf_add_varint(out, s.len);
-
-    return e == ERR_OK ? buf_add(out, s.ptr, s.len) : e;
-}
-
 static bool has_key(enum kv_kind kind)
 {
     return kind != KV_BEGIN && kind != KV_TXN;
@@ -101,22 +94,14 @@ enum err kv_put_command(struct buf *out, const struct kv_command *c)
     for (size_t i = 0; i < sizeof numbers / sizeof *numbers && e == ERR_OK; i++)
         e = buf_add_varint(out, numbers[i]);
     if (e == ERR_OK)
-        e = put_slice(out, c->key);
+        e = buf_add_sized(out, c->key.ptr, c->key.len);
     if (e == ERR_OK)
-        e = put_slice(out, c->value);
+        e = buf_add_sized(out, c->value.ptr, c->value.len);
     while (e == ERR_OK && (out->len - begin) % 8 != 0)
         e = buf_add_u8(out, 0);
     if (e != ERR_OK)
         out->len = begin;
     return e;
-}
-
-static bool read_slice(struct cursor *c, size_t max, struct slice *out)
-{
-    uint64_t len;
-
-    return cursor_varint(c, &len) && len <= max &&
-           cursor_slice(c, (size_t)len, out);
 }
 
 /* `txn` receives the operations of KV_TXN. */
@@ -139,9 +124,9 @@ static enum err read_command(const uint8_t *bytes, size_t len,
     for (size_t i = 0; i < sizeof numbers / sizeof *numbers; i++)
         if (!cursor_varint(&in, &numbers[i]))
             return ERR_PROTO;
-    if (!read_slice(&in, KV_KEY_MAX, &c.key) ||
+    if (!cursor_sized(&in, KV_KEY_MAX, &c.key) ||
         (c.key.len > 0) != has_key(c.kind) ||
-        !read_slice(&in, value_max(c.kind), &c.value) ||
+        !cursor_sized(&in, value_max(c.kind), &c.value) ||
         cursor_left(&in) >= 8 || numbers[2] > KV_REVISION ||
         numbers[4] > KV_TTL_MAX_MS ||
         (c.session != 0 && (numbers[0] == 0 || numbers[1] > numbers[0] ||
@@ -172,23 +157,9 @@ enum err kv_read_command(const uint8_t *bytes, size_t len,
 static const struct slice own_prefix = {(const uint8_t *)KV_OWN_PREFIX,
                                         sizeof KV_OWN_PREFIX - 1};
 
-bool kv_has_prefix(struct slice key, struct slice prefix)
-{
-    return key.len >= prefix.len &&
-           (prefix.len == 0 || memcmp(key.ptr, prefix.ptr, prefix.len) == 0);
-}
-
 bool kv_is_own(struct slice key)
 {
-    return kv_has_prefix(key, own_prefix);
-}
-
-int kv_compare(struct slice a, struct slice b)
-{
-    size_t len = a.len < b.len ? a.len : b.len;
-    int d = len > 0 ? memcmp(a.ptr, b.ptr, len) : 0;
-
-    return d != 0 ? d : (a.len > b.len) - (a.len < b.len);
+    return slice_has_prefix(key, own_prefix);
 }
 
 /* The index at which `key` is stored or would be inserted. */
@@ -199,7 +170,7 @@ static size_t find(const struct kv *kv, struct slice key, bool *is_found)
     *is_found = false;
     while (begin < end) {
         size_t middle = begin + (end - begin) / 2;
-        int d = kv_compare(kv->items[middle]->e.key, key);
+        int d = slice_compare(kv->items[middle]->e.key, key);
 
         if (d == 0) {
             *is_found = true;
@@ -533,7 +504,7 @@ static struct kv_range find_prefix(const struct kv *kv, struct slice prefix)
     while (low < high) {
         size_t middle = low + (high - low) / 2;
 
-        if (kv_has_prefix(kv->items[middle]->e.key, prefix))
+        if (slice_has_prefix(kv->items[middle]->e.key, prefix))
             low = middle + 1;
         else
             high = middle;
@@ -646,7 +617,8 @@ static bool is_op_met(const struct kv_op *op, const struct kv_entry *e)
         return e == NULL && op->kind == KV_OP_IF_ABSENT;
     if (op->kind == KV_OP_IF_REVISION)
         return e->revision == op->number;
-    return op->kind == KV_OP_IF_PRESENT || kv_compare(e->value, op->value) == 0;
+    return op->kind == KV_OP_IF_PRESENT ||
+           slice_compare(e->value, op->value) == 0;
 }
 
 /* Every check precedes the first change, so the transaction is atomic. */
@@ -770,9 +742,9 @@ enum err kv_save(const struct kv *kv, struct buf *out)
     for (size_t i = 0; i < kv->len && e == ERR_OK; i++) {
         const struct kv_entry *x = &kv->items[i]->e;
 
-        e = put_slice(out, x->key);
+        e = buf_add_sized(out, x->key.ptr, x->key.len);
         if (e == ERR_OK)
-            e = put_slice(out, x->value);
+            e = buf_add_sized(out, x->value.ptr, x->value.len);
         if (e == ERR_OK)
             e = buf_add_varints(
                 out,
@@ -791,9 +763,9 @@ static enum err restore_item(struct kv *kv, struct cursor *in)
     struct kv_item *it;
     uint64_t v[4];
 
-    if (!read_slice(in, KV_KEY_MAX, &key) || key.len == 0 ||
-        !read_slice(in, KV_VALUE_MAX, &value) || !cursor_varints(in, v, 4) ||
-        (kv->len > 0 && kv_compare(kv->items[kv->len - 1]->e.key, key) >= 0))
+    if (!cursor_sized(in, KV_KEY_MAX, &key) || key.len == 0 ||
+        !cursor_sized(in, KV_VALUE_MAX, &value) || !cursor_varints(in, v, 4) ||
+        (kv->len > 0 && slice_compare(kv->items[kv->len - 1]->e.key, key) >= 0))
         return ERR_CORRUPT;
     it = make_item(key, value);
     if (it == NULL || insert(kv, kv->len, it) != ERR_OK) {

@@ -130,8 +130,6 @@ struct kv_quota kv_quota_of(const struct kv_usage *usage, bool is_own,
                             bool has_reserve);
 
 bool kv_is_own(struct slice key);
-bool kv_has_prefix(struct slice key, struct slice prefix);
-int kv_compare(struct slice a, struct slice b); /* in byte order */
 
 /* Return the code that represents `status` in snapshots and on the wire, or -1 if no command can
  * have that status. */

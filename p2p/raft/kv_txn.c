@@ -31,7 +31,7 @@ enum err kv_txn_add(struct kv_txn *txn, const struct kv_op *op)
         return ERR_ACCESS;
     for (size_t i = 0; i < txn->len; i++)
         if (txn->ops[i].kind == KV_OP_PUT &&
-            kv_compare(txn->ops[i].key, op->key) == 0)
+            slice_compare(txn->ops[i].key, op->key) == 0)
             return ERR_EXISTS;
     if (txn->len == KV_TXN_OPS_MAX)
         return ERR_LIMIT;

@@ -759,7 +759,7 @@ static void put_list(const struct raft_process *proc,
         e = kv_get(proc->kv, prefix);
     if (e == NULL)
         e = kv_next(proc->kv, after.len > 0 ? after : prefix);
-    for (; e != NULL && kv_has_prefix(e->key, prefix);
+    for (; e != NULL && slice_has_prefix(e->key, prefix);
          e = kv_next(proc->kv, e->key))
         if (result->entries >= r->limit || put_entry(out, e) != ERR_OK) {
             result->has_more = true;

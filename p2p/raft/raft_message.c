@@ -13,13 +13,6 @@
                     sizeof((const uint64_t[]){__VA_ARGS__}) /                  \
                         sizeof(uint64_t))
 
-static enum err put_bytes(struct buf *out, const void *bytes, size_t len)
-{
-    enum err e = buf_add_varint(out, len);
-
-    return e == ERR_OK && len > 0 ? buf_add(out, bytes, len) : e;
-}
-
 static enum err put_append(struct buf *out, const struct raft_append_entries *a)
 {
     enum err e = PUT_NUMBERS(out, a->term, a->prev_log_index, a->prev_log_term,
@@ -30,7 +23,7 @@ static enum err put_append(struct buf *out, const struct raft_append_entries *a)
 
         e = PUT_NUMBERS(out, x->term, x->type);
         if (e == ERR_OK)
-            e = put_bytes(out, x->buf.base, x->buf.len);
+            e = buf_add_sized(out, x->buf.base, x->buf.len);
     }
     return e;
 }
@@ -46,9 +39,9 @@ static enum err put_snapshot(struct buf *out,
 
         e = PUT_NUMBERS(out, x->id, (uint64_t)x->role);
         if (e == ERR_OK)
-            e = put_bytes(out, x->address, strlen(x->address));
+            e = buf_add_sized(out, x->address, strlen(x->address));
     }
-    return e == ERR_OK ? put_bytes(out, s->data.base, s->data.len) : e;
+    return e == ERR_OK ? buf_add_sized(out, s->data.base, s->data.len) : e;
 }
 
 enum err raft_put_message(struct buf *out, const struct raft_message *m)

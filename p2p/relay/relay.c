@@ -174,13 +174,6 @@ static void end_circuit(struct circuit *ci)
 
 /* ---- datagrams ------------------------------------------------------------*/
 
-static enum err put_frame(struct buf *out, const uint8_t *datagram, size_t len)
-{
-    enum err e = buf_add_varint(out, len);
-
-    return e == ERR_OK ? buf_add(out, datagram, len) : e;
-}
-
 static void send_frame(struct circuit *ci, const uint8_t *datagram, size_t len)
 {
     if (frames_unsent(ci->tunnel) < UNSENT_MAX)
@@ -222,7 +215,7 @@ static void on_send(const struct addr *to, const uint8_t *datagram, size_t len,
         return;
     if (ci->state == CIRCUIT_OPEN && ci->unanswered_ms == 0)
         ci->unanswered_ms = ci->used_ms;
-    if (put_frame(&ci->waiting, datagram, len) != ERR_OK)
+    if (buf_add_sized(&ci->waiting, datagram, len) != ERR_OK)
         return;
     if (ci->state == CIRCUIT_OPEN)
         send_waiting(ci);

@@ -45,10 +45,7 @@ static struct slice place_key(struct slice place)
 
 int place_compare(struct slice a, struct slice b)
 {
-    size_t len = a.len < b.len ? a.len : b.len;
-    int diff = len > 0 ? memcmp(a.ptr, b.ptr, len) : 0;
-
-    return diff != 0 ? diff : (a.len > b.len) - (a.len < b.len);
+    return slice_compare(a, b);
 }
 
 int place_compare_entry(const struct node_id *author, struct slice key,

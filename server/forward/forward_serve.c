@@ -420,8 +420,7 @@ static void open_call(struct served *c, const struct forward_request *r,
     enum err e;
 
     c->state = SERVED_BODY;
-    c->response.is_head =
-        r->method.len == 4 && memcmp(r->method.ptr, "HEAD", 4) == 0;
+    c->response.is_head = slice_equal(r->method, slice_of_string("HEAD"));
     c->is_chunked = r->size == FORWARD_SIZE_UNKNOWN;
     c->left = c->is_chunked ? 0 : r->size;
     /* Flow control limits how much a caller can send ahead of the socket. */

@@ -55,13 +55,6 @@ static bool is_reply(const struct forward_reply *r)
 
 /* ---- writing --------------------------------------------------------------*/
 
-static enum err put_text(struct buf *out, struct slice s)
-{
-    enum err e = buf_add_varint(out, s.len);
-
-    return e == ERR_OK ? buf_add(out, s.ptr, s.len) : e;
-}
-
 /* A size is encoded plus one, so that 0 can mean unknown. */
 static enum err put_size(struct buf *out, uint64_t size)
 {
@@ -93,7 +86,7 @@ static enum err put_fields(struct buf *out, const struct forward_fields *f)
             return ERR_INVALID;
         e = buf_add_varint(out, i);
         if (e == ERR_OK)
-            e = put_text(out, f->at[i]);
+            e = buf_add_sized(out, f->at[i].ptr, f->at[i].len);
     }
     for (size_t i = 0; i < f->custom_len && e == ERR_OK; i++)
         e = put_custom(out, &f->custom[i]);
@@ -123,13 +116,13 @@ enum err forward_write_request(struct buf *out, const struct forward_request *r)
     if (!is_request(r))
         return ERR_INVALID;
     buf_init(&head, FORWARD_HEAD_MAX);
-    e = put_text(&head, r->method);
+    e = buf_add_sized(&head, r->method.ptr, r->method.len);
     if (e == ERR_OK)
-        e = put_text(&head, r->target);
+        e = buf_add_sized(&head, r->target.ptr, r->target.len);
     if (e == ERR_OK)
-        e = put_text(&head, r->caller);
+        e = buf_add_sized(&head, r->caller.ptr, r->caller.len);
     if (e == ERR_OK)
-        e = put_text(&head, r->scopes);
+        e = buf_add_sized(&head, r->scopes.ptr, r->scopes.len);
     if (e == ERR_OK)
         e = put_size(&head, r->size);
     if (e == ERR_OK)
@@ -172,15 +165,6 @@ static enum err read_head(const uint8_t *bytes, size_t len, struct cursor *out,
     return ERR_OK;
 }
 
-static void read_text(struct cursor *c, struct slice *out)
-{
-    uint64_t len;
-
-    if (!cursor_varint(c, &len) || len > cursor_left(c) ||
-        !cursor_slice(c, (size_t)len, out))
-        c->failed = true;
-}
-
 /* The receiver filters the names again, because it does not trust the sender. */
 static void read_custom(struct slice text, struct forward_fields *out)
 {
@@ -203,7 +187,7 @@ static void read_fields(struct cursor *c, struct forward_fields *out)
         uint64_t number = 0;
 
         (void)cursor_varint(c, &number);
-        read_text(c, &value);
+        cursor_sized(c, SIZE_MAX, &value);
         if (!is_value(value))
             c->failed = true;
         else if (!c->failed && number == CUSTOM_NUMBER)
@@ -230,10 +214,10 @@ enum err forward_read_request(const uint8_t *bytes, size_t len,
 
     if (e != ERR_OK)
         return e;
-    read_text(&c, &r.method);
-    read_text(&c, &r.target);
-    read_text(&c, &r.caller);
-    read_text(&c, &r.scopes);
+    cursor_sized(&c, SIZE_MAX, &r.method);
+    cursor_sized(&c, SIZE_MAX, &r.target);
+    cursor_sized(&c, SIZE_MAX, &r.caller);
+    cursor_sized(&c, SIZE_MAX, &r.scopes);
     read_size(&c, &r.size);
     read_fields(&c, &r.fields);
     if (c.failed || !is_request(&r))

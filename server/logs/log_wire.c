@@ -107,13 +107,6 @@ bool log_entry_decode(struct slice line, enum log_level min_level,
 
 /* ---- a message ----------------------------------------------------------*/
 
-static enum err add_field(struct buf *out, const void *bytes, size_t len)
-{
-    enum err e = buf_add_varint(out, len);
-
-    return e == ERR_OK && len > 0 ? buf_add(out, bytes, len) : e;
-}
-
 enum err log_message_write(struct buf *out, const struct log_message *m)
 {
     enum err e = buf_add_u8(out, (uint8_t)m->type);
@@ -121,18 +114,10 @@ enum err log_message_write(struct buf *out, const struct log_message *m)
     if (e == ERR_OK)
         e = buf_add(out, m->id.b, sizeof m->id.b);
     if (e == ERR_OK)
-        e = add_field(out, m->text, strlen(m->text));
+        e = buf_add_sized(out, m->text, strlen(m->text));
     for (size_t i = 0; i < LOG_KINDS && e == ERR_OK; i++)
-        e = add_field(out, m->lines[i].ptr, m->lines[i].len);
+        e = buf_add_sized(out, m->lines[i].ptr, m->lines[i].len);
     return e;
-}
-
-static bool read_field(struct cursor *c, size_t max, struct slice *out)
-{
-    uint64_t len;
-
-    return cursor_varint(c, &len) && len <= max &&
-           cursor_slice(c, (size_t)len, out);
 }
 
 static bool are_lines(struct slice in)
@@ -154,14 +139,14 @@ bool log_message_read(struct slice in, struct log_message *out)
     cursor_init(&c, in.ptr, in.len);
     if (!cursor_u8(&c, &type) || type < LOG_MSG_SHIP || type > LOG_MSG_FAILED ||
         !cursor_bytes(&c, out->id.b, sizeof out->id.b) ||
-        !read_field(&c, sizeof out->text - 1, &text))
+        !cursor_sized(&c, sizeof out->text - 1, &text))
         return false;
     out->type = (enum log_message_type)type;
     utf8_copy_text(out->text, sizeof out->text, text.ptr, text.len);
     for (size_t i = 0; i < LOG_KINDS; i++)
-        if (!read_field(&c,
-                        type == LOG_MSG_SHIP ? LOG_BATCH_BYTES : LOG_HELD_BYTES,
-                        &out->lines[i]) ||
+        if (!cursor_sized(
+                &c, type == LOG_MSG_SHIP ? LOG_BATCH_BYTES : LOG_HELD_BYTES,
+                &out->lines[i]) ||
             !are_lines(out->lines[i]))
             return false;
     return true;

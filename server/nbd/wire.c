@@ -50,11 +50,6 @@ static struct slice get_string(struct cursor *c)
     return s;
 }
 
-static bool is_text(struct slice s, const char *text)
-{
-    return s.len == strlen(text) && memcmp(s.ptr, text, s.len) == 0;
-}
-
 /* Only a listing may name a whole namespace, or ask for everything with no query. */
 static void parse_queries(struct cursor *c, struct nbd_option *o)
 {
@@ -65,7 +60,8 @@ static void parse_queries(struct cursor *c, struct nbd_option *o)
     for (; count > 0 && !c->failed; count--) {
         struct slice query = get_string(c);
 
-        if (is_text(query, ALLOCATION) || (is_list && is_text(query, "base:")))
+        if (slice_equal(query, slice_of_string(ALLOCATION)) ||
+            (is_list && slice_equal(query, slice_of_string("base:"))))
             o->wants_allocation = true;
     }
 }

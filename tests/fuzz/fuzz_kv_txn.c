@@ -36,11 +36,11 @@ static void check_applied(const struct kv *kv, const struct kv_txn *txn,
     for (const struct kv_op *op = txn->ops; op < txn->ops + txn->len; op++) {
         e = kv_get(kv, op->key);
         assert(op->kind != KV_OP_PUT ||
-               (e != NULL && kv_compare(e->value, op->value) == 0));
+               (e != NULL && slice_compare(e->value, op->value) == 0));
         assert(op->kind != KV_OP_DELETE || e == NULL || e->created > before);
         for (size_t i = 0; (e = kv_at(kv, i)) != NULL; i++)
             assert(op->kind != KV_OP_DELETE_PREFIX || kv_is_own(e->key) ||
-                   !kv_has_prefix(e->key, op->key) || e->created > before);
+                   !slice_has_prefix(e->key, op->key) || e->created > before);
     }
 }
 

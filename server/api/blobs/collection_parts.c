@@ -59,7 +59,7 @@ static bool has_top(const struct manifest_entry *e, const struct slice *name)
 {
     struct slice top = manifest_top(&e->path);
 
-    return top.len == name->len && memcmp(top.ptr, name->ptr, top.len) == 0;
+    return slice_equal(top, *name);
 }
 
 static void find_folders(struct collection_parts *parts,

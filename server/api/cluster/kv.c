@@ -48,9 +48,9 @@ static bool is_hidden(const uint8_t *key, size_t len)
 {
     struct slice all = {key, len};
 
-    return kv_has_prefix(all, slice_of_string(IMPORT_KEY_PREFIX)) ||
-           kv_has_prefix(all, slice_of_string(CONFIG_KEY_PREFIX)) ||
-           kv_has_prefix(all, slice_of_string(CONFIG_FOLLOWER_PREFIX));
+    return slice_has_prefix(all, slice_of_string(IMPORT_KEY_PREFIX)) ||
+           slice_has_prefix(all, slice_of_string(CONFIG_KEY_PREFIX)) ||
+           slice_has_prefix(all, slice_of_string(CONFIG_FOLLOWER_PREFIX));
 }
 
 void kv_describe_missing(const struct daemon *daemon, struct errmsg *em)

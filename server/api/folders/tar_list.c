@@ -47,7 +47,7 @@ static bool copy_path(struct slice path, uint8_t *to, struct slice *out)
     while (path.len > 0) {
         struct slice part = take_part(&path);
 
-        if (part.len == 2 && memcmp(part.ptr, "..", 2) == 0)
+        if (slice_equal(part, slice_of_string("..")))
             return false;
         if (part.len == 0 || (part.len == 1 && part.ptr[0] == '.'))
             continue;
