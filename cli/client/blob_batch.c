@@ -56,15 +56,6 @@ bool blob_batch_is_supported(struct cli *c)
     return e == ERR_OK;
 }
 
-static enum err read_batch_body(void *arg, void *out, size_t cap,
-                                size_t *len_out)
-{
-    struct cursor *rest = arg;
-
-    *len_out = cursor_left(rest) < cap ? cursor_left(rest) : cap;
-    return cursor_bytes(rest, out, *len_out) ? ERR_OK : ERR_IO;
-}
-
 static enum err copy_hashes(const json_t *list, char *const *hashes, size_t len,
                             struct errmsg *em)
 {
@@ -84,10 +75,10 @@ enum err blob_batch_put(struct cli *c, const struct buf *body,
                         char *const *hashes, size_t len,
                         const atomic_bool *stop, struct errmsg *em)
 {
-    struct cursor rest;
+    struct slice rest = {body->ptr, body->len};
     struct http_request rq = {.method = "POST",
                               .path = "/api/v1/blob-batch?keep=cache",
-                              .read = read_batch_body,
+                              .read = http_read_slice,
                               .size = body->len,
                               .arg = &rest,
                               .stall_s = STALL_S,
@@ -96,7 +87,6 @@ enum err blob_batch_put(struct cli *c, const struct buf *body,
     json_t *v = NULL;
     enum err e;
 
-    cursor_init(&rest, body->ptr, body->len);
     e = http_send(c->http, &rq, &reply, em);
     if (e == ERR_OK)
         e = api_problem(&reply, em);

@@ -1051,3 +1051,16 @@ enum err thing_call(struct cli *c, const struct thing *t, const json_t *body,
     path_clear(&p);
     return e;
 }
+
+enum err http_read_slice(void *arg, void *out, size_t cap, size_t *len_out)
+{
+    struct slice *rest = arg;
+    size_t len = rest->len < cap ? rest->len : cap;
+
+    if (len > 0)
+        memcpy(out, rest->ptr, len);
+    rest->ptr += len;
+    rest->len -= len;
+    *len_out = len;
+    return ERR_OK;
+}

@@ -19,6 +19,8 @@ struct http;
 /* Up to `cap` bytes of the body to send; *len_out = 0 at its end. */
 typedef enum err http_read_fn(void *arg, void *out, size_t cap,
                               size_t *len_out);
+/* For a body in memory. `arg` is a struct slice, which the function advances. */
+http_read_fn http_read_slice;
 
 /* A piece of a received body. */
 typedef enum err http_write_fn(void *arg, const void *bytes, size_t len);

@@ -9,7 +9,6 @@
 #include "cli/client/problems.h"
 
 #include <ctype.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -261,17 +260,6 @@ void problem_set_verbose(bool is_on)
     is_verbose = is_on;
 }
 
-__attribute__((format(printf, 2, 3))) static void
-append_text(struct errmsg *em, const char *fmt, ...)
-{
-    size_t len = strlen(em->text);
-    va_list ap;
-
-    va_start(ap, fmt);
-    vsnprintf(em->text + len, sizeof em->text - len, fmt, ap);
-    va_end(ap);
-}
-
 void problem_add_details(struct errmsg *em, const char *details)
 {
     char clean[ERRMSG_MAX];
@@ -279,7 +267,7 @@ void problem_add_details(struct errmsg *em, const char *details)
     if (!is_verbose || em == NULL || *details == '\0')
         return;
     term_clean(details, clean, sizeof clean);
-    append_text(em, DETAILS "%s", clean);
+    err_append(em, DETAILS "%s", clean);
 }
 
 void problem_reword(struct errmsg *em, const char *text)
@@ -347,17 +335,17 @@ static void write_advice(const struct http_reply *r, const struct advice *a,
     bool lacks_scope = strcmp(a->code, "scope_missing") == 0;
 
     if (r->status == 429 && r->retry_after_s > 0)
-        append_text(em, "\nTry again in %u s.", r->retry_after_s);
+        err_append(em, "\nTry again in %u s.", r->retry_after_s);
     else if (lacks_scope)
-        append_text(em, "\nThe role %s has this scope. %s",
-                    role_with_scope(detail), a->text);
+        err_append(em, "\nThe role %s has this scope. %s",
+                   role_with_scope(detail), a->text);
     else if (strstr(em->text, "`firn ") == NULL) /* else the node has advised */
-        append_text(em, "\n%s", a->text);
+        err_append(em, "\n%s", a->text);
     if (r->used_stored_login &&
         (lacks_scope || strcmp(a->code, "token_required") == 0 ||
          strcmp(a->code, "login_ends_here") == 0))
-        append_text(em, "\nThe command used a stored login; `firn logout` "
-                        "removes it.");
+        err_append(em, "\nThe command used a stored login; `firn logout` "
+                       "removes it.");
 }
 
 /* This program, not the user, chooses the names of fields and parameters. The texts are those of
@@ -377,8 +365,7 @@ static void write_request(const char *id, struct errmsg *em)
 
     term_clean(id, clean, sizeof clean);
     if (*clean != '\0')
-        append_text(em, "\nThe node's log has details under request %s.",
-                    clean);
+        err_append(em, "\nThe node's log has details under request %s.", clean);
 }
 
 void problem_add_request(struct errmsg *em, const char *id)
@@ -412,7 +399,7 @@ static void write_message(const struct http_reply *r, const json_t *doc,
     if (a != NULL)
         write_advice(r, a, detail, em);
     else if (*hint != '\0' && strstr(hint, "/api/v1") == NULL)
-        append_text(em, "\n%s", hint);
+        err_append(em, "\n%s", hint);
     /* The node does not log a missing item or a missing login. */
     if (r->status == 500)
         write_request(api_str(doc, "request_id"), em);

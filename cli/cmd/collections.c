@@ -126,14 +126,6 @@ static enum err make_collection(struct cli *c, const struct sent_files *s,
     return e;
 }
 
-/* The length of the first component of a path. */
-static int first_part(const struct slice *path)
-{
-    const uint8_t *slash = memchr(path->ptr, '/', path->len);
-
-    return (int)(slash != NULL ? (size_t)(slash - path->ptr) : path->len);
-}
-
 /* "photos", "disk.qcow2, photos", "a, b and 3 more" */
 static void choose_name(const struct tree_list *l, char *out, size_t cap)
 {
@@ -142,10 +134,9 @@ static void choose_name(const struct tree_list *l, char *out, size_t cap)
 
     for (size_t i = 0; i < l->len; i++) {
         const struct slice *path = &l->entries[i].path;
-        int part = first_part(path);
+        int part = (int)manifest_top(path).len;
 
-        if (last != NULL && first_part(last) == part &&
-            memcmp(last->ptr, path->ptr, (size_t)part) == 0)
+        if (last != NULL && slice_equal(manifest_top(last), manifest_top(path)))
             continue;
         last = path;
         if (count++ < 2 && len < cap)

@@ -1117,26 +1117,13 @@ static enum err cmd_docs_get(struct cli *c, const struct opts *o,
 
 /* ---- firn docs set ---- */
 
-/* An http_read_fn for a value from the command line. */
-static enum err read_typed(void *arg, void *out, size_t cap, size_t *len_out)
-{
-    struct slice *rest = arg;
-    size_t len = rest->len < cap ? rest->len : cap;
-
-    memcpy(out, rest->ptr, len);
-    rest->ptr += len;
-    rest->len -= len;
-    *len_out = len;
-    return ERR_OK;
-}
-
 static enum err put_typed(struct cli *c, const char *value, const char *path,
                           struct http_reply *out, struct errmsg *em)
 {
     struct slice rest = {(const uint8_t *)value, strlen(value)};
     struct http_request rq = {.method = "PUT",
                               .path = path,
-                              .read = read_typed,
+                              .read = http_read_slice,
                               .size = rest.len,
                               .arg = &rest,
                               .stall_s = API_STALL_S};

@@ -547,13 +547,6 @@ static enum err write_files(struct get_job *g, const char *label,
 
 /* ---- the result ---- */
 
-static int first_part(const struct slice *path)
-{
-    const uint8_t *slash = memchr(path->ptr, '/', path->len);
-
-    return (int)(slash != NULL ? (size_t)(slash - path->ptr) : path->len);
-}
-
 #define TOPS 3
 #define DESCRIPTION_SIZE (TOPS * (MANIFEST_PART_MAX + 72))
 
@@ -574,7 +567,7 @@ static size_t find_tops(const struct file_list *l, struct top_entry *tops,
     *has_more = false;
     for (size_t i = 0; i < l->len; i++) {
         const struct manifest_entry *entry = &l->entries[i];
-        struct slice name = {entry->path.ptr, (size_t)first_part(&entry->path)};
+        struct slice name = manifest_top(&entry->path);
 
         if (entry->fault != NULL)
             continue;
@@ -732,7 +725,7 @@ static bool is_only_top(const struct file_list *l, const char *name)
     for (size_t i = 0; i < l->len; i++) {
         const struct manifest_entry *entry = &l->entries[i];
 
-        if ((size_t)first_part(&entry->path) != len ||
+        if (manifest_top(&entry->path).len != len ||
             memcmp(entry->path.ptr, name, len) != 0 ||
             (entry->kind == MANIFEST_LINK && entry->path.len == len))
             return false;

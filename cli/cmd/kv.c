@@ -33,19 +33,6 @@ struct kv_call {
 
 /* ---- calls --------------------------------------------------------------*/
 
-static enum err read_bytes(void *arg, void *out, size_t cap, size_t *len_out)
-{
-    struct slice *rest = arg;
-    size_t len = rest->len < cap ? rest->len : cap;
-
-    if (len > 0)
-        memcpy(out, rest->ptr, len);
-    rest->ptr += len;
-    rest->len -= len;
-    *len_out = len;
-    return ERR_OK;
-}
-
 static enum err take_revision(const struct http_reply *r, uint64_t *revision,
                               struct errmsg *em)
 {
@@ -84,7 +71,7 @@ static enum err kv_change(struct cli *c, const struct kv_call *call,
     if (call->revision != 0)
         rq.if_match = match;
     if (strcmp(call->method, "PUT") == 0) {
-        rq.read = read_bytes;
+        rq.read = http_read_slice;
         rq.size = rest.len;
         rq.arg = &rest;
     }

@@ -14,6 +14,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/text.h"
 #include "cli/util/cli.h"
 #include "cli/util/opts.h"
 #include "cli/util/tree_read.h"
@@ -260,13 +261,6 @@ struct scan_root {
     const char *arg; /* as the user wrote it */
 };
 
-static const char *last_part(const char *path)
-{
-    const char *slash = strrchr(path, '/');
-
-    return slash != NULL ? slash + 1 : path;
-}
-
 /* "." and ".." are replaced by the real names of those folders. */
 static enum err find_root(const char *arg, struct scan_root *out,
                           struct errmsg *em)
@@ -280,13 +274,13 @@ static enum err find_root(const char *arg, struct scan_root *out,
     out->source = strndup(arg, len);
     if (out->source == NULL)
         return ERR_NOMEM;
-    name = last_part(out->source);
+    name = path_last_part(out->source);
     if (strcmp(name, ".") == 0 || strcmp(name, "..") == 0) {
         free(out->source);
         out->source = realpath(arg, NULL);
         if (out->source == NULL)
             return fail_errno(em, arg);
-        name = last_part(out->source);
+        name = path_last_part(out->source);
     }
     out->name_at = (size_t)(name - out->source);
     if (*name != '\0')

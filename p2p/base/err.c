@@ -123,6 +123,16 @@ void err_set(struct errmsg *em, const char *fmt, ...)
     memcpy(em->text, text, sizeof text);
 }
 
+void err_append(struct errmsg *em, const char *fmt, ...)
+{
+    size_t len = strlen(em->text);
+    va_list ap;
+
+    va_start(ap, fmt);
+    vsnprintf(em->text + len, sizeof em->text - len, fmt, ap);
+    va_end(ap);
+}
+
 void err_wrap(struct errmsg *em, const char *fmt, ...)
 {
     char text[ERRMSG_MAX];

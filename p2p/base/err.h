@@ -76,6 +76,10 @@ enum err err_from_errno(int errnum);
 void err_set(struct errmsg *em, const char *fmt, ...)
     __attribute__((format(printf, 2, 3)));
 
+/* Add to the end of the message. `em` must not be NULL. */
+void err_append(struct errmsg *em, const char *fmt, ...)
+    __attribute__((format(printf, 2, 3)));
+
 /* Put "what was being done: " before the message; when it is still empty,
  * becomes just "what was being done". `em` may be NULL. */
 void err_wrap(struct errmsg *em, const char *fmt, ...)

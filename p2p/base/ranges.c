@@ -248,3 +248,12 @@ uint64_t ranges_count(const struct ranges *s)
         count += s->at[i].end - s->at[i].begin;
     return count;
 }
+
+enum err ranges_add_all(struct ranges *to, const struct ranges *from)
+{
+    enum err e = ERR_OK;
+
+    for (size_t i = 0; e == ERR_OK && i < from->len; i++)
+        e = ranges_add(to, from->at[i].begin, from->at[i].end);
+    return e;
+}

@@ -50,3 +50,7 @@ bool ranges_equal(const struct ranges *a, const struct ranges *b);
 
 /* How many numbers are in the set; UINT64_MAX when without end. */
 uint64_t ranges_count(const struct ranges *s);
+
+/* Add every range of `from`. After ERR_NOMEM, `to` may have some of them. */
+ERR_RESULT enum err ranges_add_all(struct ranges *to,
+                                   const struct ranges *from);

@@ -201,3 +201,10 @@ void label_trim(char *label)
     }
     *label = '\0';
 }
+
+const char *path_last_part(const char *path)
+{
+    const char *slash = strrchr(path, '/');
+
+    return slash != NULL ? slash + 1 : path;
+}

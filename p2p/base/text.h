@@ -52,3 +52,6 @@ void label_trim(char *label);
 /* Returns the first of `*len` bytes that is not a space, and reduces `*len` so that it
  * excludes the spaces at both ends. */
 const char *text_trim(const char *text, size_t *len);
+
+/* What follows the last "/", or all of `path`. */
+const char *path_last_part(const char *path);

@@ -228,18 +228,6 @@ static void put_runs(struct getter *g)
     g->busy_len = 0;
 }
 
-static void let_stream_go(struct getter *g)
-{
-    struct stream *s = g->stream;
-
-    if (s == NULL)
-        return;
-    g->stream = NULL;
-    stream_set_ops(s, NULL, NULL);
-    stream_reset(s, 0);
-    stream_stop(s, 0);
-}
-
 static void free_getter(struct getter *g)
 {
     getter_freed_fn *freed = g->freed;
@@ -262,7 +250,7 @@ void getter_free(struct getter *g, getter_freed_fn *done, void *arg)
             done(arg);
         return;
     }
-    let_stream_go(g);
+    stream_abandon(&g->stream);
     limit_flow_close(&g->flow);
     if (g->timer != NULL)
         timer_stop(g->timer);
@@ -281,7 +269,7 @@ static void report_end(struct getter *g, enum err e)
     g->end.err = e;
     g->end.unmatched = &g->receiver.unmatched;
     timer_stop(g->timer);
-    let_stream_go(g);
+    stream_abandon(&g->stream);
     limit_flow_close(&g->flow);
     g->cfg.ops->ended(g, &g->end, g->cfg.arg);
 }
@@ -391,7 +379,7 @@ static uint64_t rest_after_lie(const struct getter *g)
 /* Read no more. What has come is still verified. */
 static void stop_stream(struct getter *g, enum err why)
 {
-    let_stream_go(g);
+    stream_abandon(&g->stream);
     end_input(g, why);
 }
 

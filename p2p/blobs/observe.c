@@ -215,18 +215,6 @@ static enum err find_groups(struct holds_watch *w)
     return e;
 }
 
-static void close_stream(struct holds_watch *w)
-{
-    struct stream *s = w->stream;
-
-    w->stream = NULL;
-    if (s == NULL)
-        return;
-    stream_set_ops(s, NULL, NULL);
-    stream_reset(s, 0);
-    stream_stop(s, 0);
-}
-
 static void on_timer(struct timer *t, void *arg)
 {
     struct holds_watch *w = arg;
@@ -236,7 +224,7 @@ static void on_timer(struct timer *t, void *arg)
     if (!w->is_everything && find_groups(w) != ERR_OK)
         w->is_everything = true;
     if (w->is_everything)
-        close_stream(w);
+        stream_abandon(&w->stream);
     w->is_told = true;
     w->cfg.fn(w->is_everything ? NULL : &w->groups, w->cfg.arg);
 }
@@ -251,7 +239,7 @@ static void report_soon(struct holds_watch *w)
 static void assume_all(struct holds_watch *w)
 {
     w->is_everything = true;
-    close_stream(w);
+    stream_abandon(&w->stream);
     report_soon(w);
 }
 
@@ -259,10 +247,8 @@ static void assume_all(struct holds_watch *w)
 
 static enum err add_item(struct holds_watch *w, const struct ranges *more)
 {
-    enum err e = ERR_OK;
+    enum err e = ranges_add_all(&w->chunks, more);
 
-    for (size_t i = 0; e == ERR_OK && i < more->len; i++)
-        e = ranges_add(&w->chunks, more->at[i].begin, more->at[i].end);
     return w->chunks.len > HOLDS_MAX_RANGES ? ERR_TOO_LARGE : e;
 }
 
@@ -379,7 +365,7 @@ void holds_watch_free(struct holds_watch *w)
 {
     if (w == NULL)
         return;
-    close_stream(w);
+    stream_abandon(&w->stream);
     timer_free(w->timer);
     buf_clear(&w->bytes);
     ranges_clear(&w->chunks);

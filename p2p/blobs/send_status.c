@@ -39,18 +39,6 @@ enum err send_status_read(const uint8_t *bytes, size_t len,
 
 /* ---- the request --------------------------------------------------------*/
 
-static void close_stream(struct status_query *q)
-{
-    struct stream *s = q->stream;
-
-    q->stream = NULL;
-    if (s == NULL)
-        return;
-    stream_set_ops(s, NULL, NULL);
-    stream_reset(s, 0);
-    stream_stop(s, 0);
-}
-
 static void on_data(struct stream *s, const uint8_t *bytes, size_t len,
                     bool fin, void *arg)
 {
@@ -58,7 +46,7 @@ static void on_data(struct stream *s, const uint8_t *bytes, size_t len,
 
     stream_consume(s, len);
     if (len > sizeof q->bytes - q->len) {
-        close_stream(q);
+        stream_abandon(&q->stream);
         return;
     }
     if (len > 0)
@@ -68,12 +56,12 @@ static void on_data(struct stream *s, const uint8_t *bytes, size_t len,
         return;
     if (send_status_read(q->bytes, q->len, &q->latest) == ERR_OK)
         q->latest_ms = clock_mono_ms();
-    close_stream(q);
+    stream_abandon(&q->stream);
 }
 
 static void on_reset(struct stream *s, uint64_t code, void *arg)
 {
-    close_stream(arg);
+    stream_abandon(&((struct status_query *)arg)->stream);
 }
 
 static void on_closed(struct stream *s, enum err err, void *arg)
@@ -100,11 +88,11 @@ void status_query_send(struct status_query *q, struct conn *c)
     if (stream_send_copy(q->stream, &request, 1) == ERR_OK)
         stream_finish(q->stream);
     else
-        close_stream(q);
+        stream_abandon(&q->stream);
 }
 
 void status_query_clear(struct status_query *q)
 {
-    close_stream(q);
+    stream_abandon(&q->stream);
     q->latest_ms = 0;
 }

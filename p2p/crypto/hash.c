@@ -27,6 +27,11 @@ int hash_compare(const struct hash *a, const struct hash *b)
     return memcmp(a->b, b->b, HASH_SIZE);
 }
 
+int hash_order(const void *a, const void *b)
+{
+    return hash_compare(a, b);
+}
+
 void hash_bytes(const void *bytes, size_t len, struct hash *out)
 {
     tree_subtree(bytes, len, 0, true, out);

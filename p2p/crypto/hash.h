@@ -23,6 +23,7 @@ extern const struct hash HASH_EMPTY;
 
 bool hash_equal(const struct hash *a, const struct hash *b);
 int hash_compare(const struct hash *a, const struct hash *b); /* as memcmp */
+int hash_order(const void *a, const void *b); /* for qsort() and bsearch() */
 /* For secrets: the time it takes does not depend on what is in them. */
 bool hash_equal_secret(const struct hash *a, const struct hash *b);
 

@@ -89,3 +89,5 @@ size_t stream_unsent(const struct stream *s);
  * (STOP_SENDING). Queued bytes are released. */
 void stream_reset(struct stream *s, uint64_t code);
 void stream_stop(struct stream *s, uint64_t code);
+/* Clear `*s`, remove its callbacks, and reset and stop it with code 0. `*s` may be NULL. */
+void stream_abandon(struct stream **s);

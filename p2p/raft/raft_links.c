@@ -157,11 +157,7 @@ void links_request_cancel(struct raft_request *a)
 {
     if (a == NULL)
         return;
-    if (a->stream != NULL) {
-        stream_set_ops(a->stream, NULL, NULL);
-        stream_reset(a->stream, 0);
-        stream_stop(a->stream, 0);
-    }
+    stream_abandon(&a->stream);
     list_remove(&a->node);
     buf_clear(&a->request);
     buf_clear(&a->response);

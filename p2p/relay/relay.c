@@ -135,16 +135,11 @@ static void free_circuit(struct circuit *ci)
 static void close_circuit(struct circuit *ci)
 {
     hop_cancel(ci->dial);
-    if (ci->s != NULL) {
-        stream_set_ops(ci->s, NULL, NULL);
-        stream_reset(ci->s, 0);
-        stream_stop(ci->s, 0);
-    }
+    stream_abandon(&ci->s);
     conn_unref(ci->conn);
     frames_free(ci->tunnel);
     ci->tunnel = NULL;
     ci->dial = NULL;
-    ci->s = NULL;
     ci->conn = NULL;
     ci->state = CIRCUIT_IDLE;
     ci->has_ended = false;

@@ -138,16 +138,11 @@ static void add_next_children(struct job *j)
     store_step(j->store, STORE_WRITE, add_children, children_added, op);
 }
 
-static int compare_refs(const void *a, const void *b)
-{
-    return hash_compare(a, b);
-}
-
 static enum err sort_children(struct job *j)
 {
     struct children_op *op = to_children(j);
 
-    qsort(op->refs, op->len, sizeof *op->refs, compare_refs);
+    qsort(op->refs, op->len, sizeof *op->refs, hash_order);
     return ERR_OK;
 }
 

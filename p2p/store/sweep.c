@@ -84,21 +84,16 @@ static enum err hashes_add(struct hashes *hs, const struct hash *h)
     return e;
 }
 
-static int compare(const void *a, const void *b)
-{
-    return hash_compare(a, b);
-}
-
 static void hashes_sort(struct hashes *hs)
 {
     if (hs->len > 0)
-        qsort(hs->at, hs->len, sizeof *hs->at, compare);
+        qsort(hs->at, hs->len, sizeof *hs->at, hash_order);
 }
 
 static bool hashes_has(const struct hashes *hs, const struct hash *h)
 {
     return hs->len > 0 &&
-           bsearch(h, hs->at, hs->len, sizeof *hs->at, compare) != NULL;
+           bsearch(h, hs->at, hs->len, sizeof *hs->at, hash_order) != NULL;
 }
 
 static struct hashes *hashes_of(struct sweep *sw, enum file_kind kind)

@@ -72,9 +72,5 @@ void fetch_choose_encoding(struct fetch *f, struct fetch_request *rq,
 
 enum err fetch_note_unmatched(struct fetch *f, const struct ranges *groups)
 {
-    enum err e = ERR_OK;
-
-    for (size_t i = 0; e == ERR_OK && i < groups->len; i++)
-        e = ranges_add(&f->unmatched, groups->at[i].begin, groups->at[i].end);
-    return e;
+    return ranges_add_all(&f->unmatched, groups);
 }

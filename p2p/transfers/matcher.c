@@ -135,15 +135,6 @@ static uint64_t timeout_ms(const struct matcher *m)
     return stall_ms < FIRST_BYTE_TIMEOUT_MS ? stall_ms : FIRST_BYTE_TIMEOUT_MS;
 }
 
-static enum err add_ranges(struct ranges *to, const struct ranges *from)
-{
-    enum err e = ERR_OK;
-
-    for (size_t i = 0; e == ERR_OK && i < from->len; i++)
-        e = ranges_add(to, from->at[i].begin, from->at[i].end);
-    return e;
-}
-
 /* ---- on a worker --------------------------------------------------------*/
 
 static enum err remove_holes(const struct blob *b, struct ranges *groups)
@@ -519,7 +510,7 @@ static enum err take_list(struct matcher *m, struct list_job *j)
     if (e == ERR_OK)
         e = add_runs(m, j, &fresh);
     if (e == ERR_OK)
-        e = add_ranges(&m->listed, &fresh);
+        e = ranges_add_all(&m->listed, &fresh);
     ranges_clear(&fresh);
     /* The last range includes the zeros after the requested groups. */
     if (e == ERR_OK && got->len > 0)
@@ -528,13 +519,13 @@ static enum err take_list(struct matcher *m, struct list_job *j)
     if (e == ERR_OK)
         e = ranges_subtract(&j->asked, got);
     if (e == ERR_OK && ranges_is_empty(&j->asked) && is_barren(m))
-        e = add_ranges(&m->listed, &j->sampled);
+        e = ranges_add_all(&m->listed, &j->sampled);
     if (e == ERR_OK)
         e = ranges_subtract(&j->needed, got);
     s->is_partial |= !ranges_is_empty(&j->asked);
     s->retries = 0;
     backoff_reset(&s->backoff);
-    return e == ERR_OK ? add_ranges(&s->lacks, &j->needed) : e;
+    return e == ERR_OK ? ranges_add_all(&s->lacks, &j->needed) : e;
 }
 
 static void free_memory(struct matcher *m)

@@ -163,16 +163,9 @@ enum err tree_query_start(struct tree_query *q, struct conn *c,
 
 void tree_query_stop(struct tree_query *q)
 {
-    struct stream *s = q->stream;
-
-    q->stream = NULL;
     timer_free(q->timer);
     q->timer = NULL;
-    if (s == NULL)
-        return;
-    stream_set_ops(s, NULL, NULL);
-    stream_reset(s, 0);
-    stream_stop(s, 0);
+    stream_abandon(&q->stream);
 }
 
 void tree_query_clear(struct tree_query *q)

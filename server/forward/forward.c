@@ -152,12 +152,7 @@ static void leave_member(struct forward *f)
 {
     if (f->dial != NULL)
         quic_dial_cancel(f->dial);
-    if (f->stream != NULL) {
-        stream_set_ops(f->stream, NULL, NULL);
-        stream_reset(f->stream, FORWARD_OK);
-        stream_stop(f->stream, FORWARD_OK);
-    }
-    f->stream = NULL;
+    stream_abandon(&f->stream);
     served_free(f->local);
     f->local = NULL;
     conn_await_cancel(&f->stream_wait);

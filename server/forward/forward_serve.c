@@ -452,7 +452,7 @@ static enum forward_code check_caller(const struct served *c)
 
     if (c->local != NULL)
         return FORWARD_OK;
-    if (!forward_is_member(n, &c->from))
+    if (!node_is_fellow_member(n, &c->from))
         return FORWARD_NO_MEMBER;
     if (!c->is_service)
         return FORWARD_OK;
@@ -713,7 +713,7 @@ static void on_accept(struct conn *c, void *arg)
         conn_close(c, FORWARD_NO_SERVICE, "no calls are taken");
         return;
     }
-    if (!forward_is_member(s->node, conn_peer(c))) {
+    if (!node_is_fellow_member(s->node, conn_peer(c))) {
         conn_close(c, FORWARD_NO_MEMBER, "not a member");
         return;
     }

@@ -12,14 +12,6 @@
 
 /* ---- a member by name ---------------------------------------------------*/
 
-bool forward_is_member(const struct node *n, const struct node_id *id)
-{
-    const struct peer *p = n->peers != NULL ? peers_get(n->peers, id) : NULL;
-
-    return node_has_cluster(n) && node_may_use_cluster(n, id) &&
-           node_is_member(n, &n->key.id) && (p == NULL || !p->is_banned);
-}
-
 /* Match a node by its name, its id in any format, or a prefix of its id. */
 static bool matches_node(const char *text, const struct node_id *id,
                          const char *name)
@@ -61,7 +53,7 @@ static void find_matches(const struct node *n, const char *to,
     while (n->peers != NULL && (p = peers_next(n->peers, &it)) != NULL) {
         if (!matches_node(to, &p->id, p->name))
             continue;
-        if (forward_is_member(n, &p->id))
+        if (node_is_fellow_member(n, &p->id))
             add_match(m, &p->id);
         else
             m->known = p;
@@ -71,7 +63,7 @@ static void find_matches(const struct node *n, const char *to,
                  (listed = members_next(n->cluster.now->members, &it)) != NULL;)
         if (peers_get(n->peers, &listed->id) == NULL &&
             matches_node(to, &listed->id, listed->name) &&
-            forward_is_member(n, &listed->id))
+            node_is_fellow_member(n, &listed->id))
             add_match(m, &listed->id);
 }
 
@@ -210,7 +202,7 @@ void forward_explain_no_offer(struct node *n, const char *service,
          n->cluster.now != NULL &&
          (m = members_next(n->cluster.now->members, &it)) != NULL;)
         if (!node_id_equal(&m->id, &n->key.id) &&
-            forward_is_member(n, &m->id) && !node_is_online(n, &m->id) &&
+            node_is_fellow_member(n, &m->id) && !node_is_online(n, &m->id) &&
             offline++ == 0)
             name = node_name_of(n, &m->id);
     if (offline == 1 && *name != '\0')

@@ -7,10 +7,6 @@
 #include "server/node/node.h"
 #include "server/services/directory.h"
 
-/* Return true if requests may be exchanged with the node. Only members of the
- * same cluster qualify: without a cluster, any nearby node would count as a member. */
-bool forward_is_member(const struct node *n, const struct node_id *id);
-
 /* The outcome of a call. */
 enum forward_end {
     FORWARD_RUNNING,

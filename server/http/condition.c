@@ -1,6 +1,7 @@
 #include "server/http/condition.h"
 
 #include <assert.h>
+#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -129,6 +130,12 @@ void condition_clear(struct condition *k)
 }
 
 /* ---- replies --------------------------------------------------------------*/
+
+const char *revision_etag(uint64_t revision, char out[static ETAG_MAX])
+{
+    snprintf(out, ETAG_MAX, "\"%" PRIu64 "\"", revision);
+    return revision != 0 ? out : NULL;
+}
 
 void reply_etag(struct call *c, const char *etag, enum etag_cover cover)
 {

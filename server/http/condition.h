@@ -11,6 +11,7 @@
 #include <jansson.h>
 #include <stdbool.h>
 #include <stddef.h>
+#include <stdint.h>
 
 #include "base/err.h"
 
@@ -53,6 +54,10 @@ enum etag_cover {
     ETAG_COMPLETE, /* the ETag changes whenever the body does, which permits 304 */
     ETAG_PARTIAL /* the body also has fields, such as progress, that the ETag omits */
 };
+
+/* [any] The ETag of a revision number. Returns `out`, or NULL for revision 0, which means that the
+ * resource does not exist. */
+const char *revision_etag(uint64_t revision, char out[static ETAG_MAX]);
 
 /* Add the ETag to the reply, unless the reply is an error. */
 void reply_etag(struct call *c, const char *etag, enum etag_cover cover);

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/text.h"
 #include "crypto/cluster.h"
 
 enum err import_request_parse(const char *text, struct import_request *out)
@@ -40,14 +41,6 @@ bool import_is_sums_url(const char *checksum)
     return strstr(checksum, "://") != NULL;
 }
 
-/* `url` has no query. */
-static const char *file_name(const char *url)
-{
-    const char *slash = strrchr(url, '/');
-
-    return slash != NULL ? slash + 1 : url;
-}
-
 /* Mirrors keep the name of a file. Another name with the same checksum is probably a
  * mistake, which only a download reveals.
  *
@@ -60,11 +53,11 @@ enum err import_key(const struct import_request *rq,
 {
     const char *checksum = known->checksum;
     bool by_checksum = rq->may_read_blobs && *checksum != '\0';
-    json_t *parts = json_pack("[s, s, b, b, s?, b]", checksum,
-                              by_checksum ? file_name(known->url) : rq->url,
-                              (int)rq->unpacks, (int)rq->converts,
-                              rq->may_read_blobs ? NULL : allowed_hosts,
-                              (int)(!rq->may_read_blobs && rq->is_listed_only));
+    json_t *parts = json_pack(
+        "[s, s, b, b, s?, b]", checksum,
+        by_checksum ? path_last_part(known->url) : rq->url, (int)rq->unpacks,
+        (int)rq->converts, rq->may_read_blobs ? NULL : allowed_hosts,
+        (int)(!rq->may_read_blobs && rq->is_listed_only));
     char *text = json_dumps(parts, JSON_COMPACT);
     struct hash key;
 
@@ -142,8 +135,8 @@ static enum import_match compare_origin(const struct import_request *rq,
         return IMPORT_UNKNOWN;
     if (known->checksum[0] != '\0') {
         if (strcmp(checksum, known->checksum) == 0)
-            return strcmp(file_name(text_of(origin, "url")),
-                          file_name(known->url)) == 0
+            return strcmp(path_last_part(text_of(origin, "url")),
+                          path_last_part(known->url)) == 0
                        ? IMPORT_SAME
                        : IMPORT_UNKNOWN;
         return strncmp(checksum, known->checksum, strlen("sha256:")) == 0

@@ -53,14 +53,6 @@ struct log_exchanges {
 
 /* ---- members ------------------------------------------------------------*/
 
-static bool is_fellow_member(const struct node *n, const struct node_id *id)
-{
-    const struct peer *p = peers_get(n->peers, id);
-
-    return node_has_cluster(n) && node_is_member(n, &n->key.id) &&
-           node_may_use_cluster(n, id) && (p == NULL || !p->is_banned);
-}
-
 static bool is_unproven(const struct node *n, const struct node_id *id)
 {
     return node_has_cluster(n) && core_is_unproven(peers_core(n->peers), id);
@@ -70,7 +62,7 @@ bool log_holder_is_available(struct node *n, const struct node_id *id)
 {
     return n->quic != NULL && !node_id_equal(id, &n->key.id) &&
            node_is_online(n, id) &&
-           (is_fellow_member(n, id) || is_unproven(n, id)) &&
+           (node_is_fellow_member(n, id) || is_unproven(n, id)) &&
            !node_level_is_below(n, id, FEATURE_LEVEL_FLEET);
 }
 
@@ -300,7 +292,7 @@ static void on_stream(struct conn *c, struct stream *s, void *arg)
     struct log_exchanges *xs = n->logs.arg;
     struct log_exchange *x = NULL;
 
-    if (xs != NULL && is_fellow_member(n, conn_peer(c)) &&
+    if (xs != NULL && node_is_fellow_member(n, conn_peer(c)) &&
         !exceeds_limits(xs, conn_peer(c)))
         x = new_exchange(xs, conn_peer(c));
     if (x == NULL)
@@ -314,7 +306,7 @@ static void on_accepted(struct conn *c, void *arg)
     static const struct conn_ops ops = {.stream = on_stream};
     struct node *n = ((struct log_exchanges *)arg)->node;
 
-    if (!is_fellow_member(n, conn_peer(c))) {
+    if (!node_is_fellow_member(n, conn_peer(c))) {
         conn_close(c, CODE_REFUSED, "not a member");
         return;
     }
@@ -354,7 +346,7 @@ static enum err dial_peer(struct log_exchange *x)
         peers_reach(n->peers, &x->peer);
         return ERR_OK;
     }
-    if (!is_fellow_member(n, &x->peer))
+    if (!node_is_fellow_member(n, &x->peer))
         return ERR_ACCESS;
     node_addr_init(&at, &x->peer);
     (void)peers_find(n->peers, &x->peer, &at);

@@ -190,16 +190,11 @@ struct ticket_reading {
     size_t len;
 };
 
-static int by_hash(const void *a, const void *b)
-{
-    return hash_compare(a, b);
-}
-
 static void sort_children(struct work *w)
 {
     struct ticket_reading *r = LIST_ENTRY(w, struct ticket_reading, work);
 
-    qsort(r->children, r->len, sizeof *r->children, by_hash);
+    qsort(r->children, r->len, sizeof *r->children, hash_order);
 }
 
 static void end_reading(struct ticket_reading *r)
@@ -343,7 +338,7 @@ void node_access_follow_store(struct node *n, bool follows)
 static bool is_child(const struct access_ticket *t, const struct hash *id)
 {
     return t->children_len > 0 && bsearch(id, t->children, t->children_len,
-                                          sizeof *id, by_hash) != NULL;
+                                          sizeof *id, hash_order) != NULL;
 }
 
 /* A ticket for a plain blob does not grant access to any hashes that the blob's content may
@@ -608,6 +603,14 @@ static bool may_in_cluster(const struct node *n, const struct node_id *id,
 bool node_may_use_cluster(const struct node *n, const struct node_id *peer)
 {
     return may_in_cluster(n, peer, ACL_READ);
+}
+
+bool node_is_fellow_member(const struct node *n, const struct node_id *id)
+{
+    const struct peer *p = n->peers != NULL ? peers_get(n->peers, id) : NULL;
+
+    return node_has_cluster(n) && node_may_use_cluster(n, id) &&
+           node_is_member(n, &n->key.id) && (p == NULL || !p->is_banned);
 }
 
 /* Without a member list, the word of the member that forwarded a query replaces the proof. */

@@ -223,6 +223,9 @@ bool node_may_access_doc(const struct doc_access *a, void *arg);
 bool node_may_join(const struct node_id *peer, uint64_t made_ms, void *arg);
 /* True if the peer may use relays, Raft and forwarded calls. */
 bool node_may_use_cluster(const struct node *n, const struct node_id *peer);
+/* [loop] Return true if requests may be exchanged with the node. Only members of the
+ * same cluster qualify: without a cluster, any nearby node would count as a member. */
+bool node_is_fellow_member(const struct node *n, const struct node_id *id);
 
 /* Implements docs_config.values_indexed. Resumes the requests that were waiting for document
  * values to be indexed. */

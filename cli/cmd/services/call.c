@@ -36,17 +36,6 @@ enum err services_read_seconds(const struct opts *o, const char *name,
     return ERR_INVALID;
 }
 
-static enum err read_data(void *arg, void *out, size_t cap, size_t *len_out)
-{
-    struct slice *rest = arg;
-    size_t len = rest->len < cap ? rest->len : cap;
-
-    memcpy(out, rest->ptr, len);
-    *rest = (struct slice){rest->ptr + len, rest->len - len};
-    *len_out = len;
-    return ERR_OK;
-}
-
 /* The body may be a stream of events, so each piece is flushed. */
 static enum err write_output(void *arg, const void *bytes, size_t len)
 {
@@ -185,7 +174,7 @@ static enum err open_body(const struct opts *o, struct call_body *body,
 
     if (data != NULL) {
         body->rest = slice_of_string(data);
-        rq->read = read_data;
+        rq->read = http_read_slice;
         rq->arg = &body->rest;
         rq->size = body->rest.len;
         rq->type = rq->type != NULL ? rq->type : "application/json";

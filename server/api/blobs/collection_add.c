@@ -52,17 +52,12 @@ struct collection_add_job {
     bool is_missing; /* a file is not complete on this node */
 };
 
-static int compare_hashes(const void *a, const void *b)
-{
-    return hash_compare(a, b);
-}
-
 /* Find the look-up result for this file. */
 static struct store_presence *find_held(const struct collection_add_job *add,
                                         const struct hash *h)
 {
     const struct hash *at =
-        bsearch(h, add->sorted + 1, add->len - 1, sizeof *h, compare_hashes);
+        bsearch(h, add->sorted + 1, add->len - 1, sizeof *h, hash_order);
 
     return at != NULL ? &add->held[at - add->sorted] : NULL;
 }
@@ -659,7 +654,7 @@ static enum err take_children(struct collection_add_job *add,
     if (add->held == NULL || add->sorted == NULL)
         return ERR_NOMEM;
     memcpy(add->sorted + 1, add->children + 1, (len - 1) * HASH_SIZE);
-    qsort(add->sorted + 1, len - 1, HASH_SIZE, compare_hashes);
+    qsort(add->sorted + 1, len - 1, HASH_SIZE, hash_order);
     return ERR_OK;
 }
 

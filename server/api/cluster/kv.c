@@ -3,7 +3,6 @@
 #include "server/api/cluster/kv.h"
 
 #include <inttypes.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -90,17 +89,6 @@ void kv_describe_missing(const struct daemon *daemon, struct errmsg *em)
     }
 }
 
-__attribute__((format(printf, 2, 3))) static void
-append_text(struct errmsg *em, const char *fmt, ...)
-{
-    size_t len = strlen(em->text);
-    va_list args;
-
-    va_start(args, fmt);
-    vsnprintf(em->text + len, sizeof em->text - len, fmt, args);
-    va_end(args);
-}
-
 #define NAMED_MEMBERS_MAX 4
 
 void kv_describe_level(const struct node *n, const char *subject,
@@ -114,7 +102,7 @@ void kv_describe_level(const struct node *n, const char *subject,
     const struct cluster_member *m;
     size_t it = 0, count = 0;
 
-    append_text(em, "%s feature level %d", subject, FEATURE_LEVEL_FLEET);
+    err_append(em, "%s feature level %d", subject, FEATURE_LEVEL_FLEET);
     while (n->cluster.now != NULL &&
            (m = members_next(n->cluster.now->members, &it)) != NULL) {
         enum level_obstacle why = node_level_obstacle(n, &m->id);
@@ -125,14 +113,14 @@ void kv_describe_level(const struct node *n, const char *subject,
 
         node_id_short(&m->id, id);
         if (why != LEVEL_NO_OBSTACLE && count++ < NAMED_MEMBERS_MAX)
-            append_text(em, "%s %s %s", count == 1 ? ", but" : ",",
-                        *name != '\0' ? name : id, reasons[why]);
+            err_append(em, "%s %s %s", count == 1 ? ", but" : ",",
+                       *name != '\0' ? name : id, reasons[why]);
     }
     if (count > NAMED_MEMBERS_MAX)
-        append_text(em, ", and further members (%zu) hold the level back",
-                    count - NAMED_MEMBERS_MAX);
+        err_append(em, ", and further members (%zu) hold the level back",
+                   count - NAMED_MEMBERS_MAX);
     else if (count == 0)
-        append_text(em, ", which the cluster will reach in a few seconds");
+        err_append(em, ", which the cluster will reach in a few seconds");
 }
 
 /* The result of a command does not say which limit it met, so consult this node's copy of the
@@ -152,15 +140,15 @@ static void describe_full(struct http_job *job, bool is_own)
                               .max_bytes = KV_MAX_BYTES};
     err_set(&job->em, "the write would exceed the limit of ");
     if (lacks_keys || !lacks_bytes)
-        append_text(&job->em, "%" PRIu64 " keys", q.max_keys);
+        err_append(&job->em, "%" PRIu64 " keys", q.max_keys);
     if (lacks_keys == lacks_bytes)
-        append_text(&job->em, " or ");
+        err_append(&job->em, " or ");
     if (lacks_bytes || !lacks_keys)
-        append_text(&job->em, "%.3g MiB of keys and values",
-                    (double)q.max_bytes / (1 << 20));
+        err_append(&job->em, "%.3g MiB of keys and values",
+                   (double)q.max_bytes / (1 << 20));
     if (is_own && info.has_reserve)
-        append_text(&job->em, " for channels, shared settings and imports, "
-                              "which rises as other keys are deleted");
+        err_append(&job->em, " for channels, shared settings and imports, "
+                             "which rises as other keys are deleted");
     else if (is_own)
         kv_describe_level(
             job->node, "; the reserve for channels and shared settings needs",
@@ -177,13 +165,6 @@ void kv_describe_err(struct http_job *job, enum err e, bool is_own)
         describe_full(job, is_own);
 }
 
-/* Returns `out`, or NULL for revision 0, which means that the key does not exist. */
-static const char *kv_etag(uint64_t revision, char out[static ETAG_MAX])
-{
-    snprintf(out, ETAG_MAX, "\"%" PRIu64 "\"", revision);
-    return revision != 0 ? out : NULL;
-}
-
 /* A Raft command compares only one revision, so begin with the first that the request names.
  * If the command fails, its result has the key's revision; see on_kv_done(). */
 static void guess_condition(const struct condition *k, struct kv_command *out)
@@ -196,7 +177,7 @@ static void guess_condition(const struct condition *k, struct kv_command *out)
     }
     out->condition = KV_REVISION;
     out->revision = strtoull(k->match + 1, NULL, 10);
-    if (!condition_holds(k, kv_etag(out->revision, etag)))
+    if (!condition_holds(k, revision_etag(out->revision, etag)))
         out->revision = INT64_MAX; /* no key has this revision */
 }
 
@@ -208,7 +189,8 @@ static void on_kv_done(enum err e, const struct consensus_result *r,
     char etag[ETAG_MAX];
 
     if (e == ERR_CONFLICT && job_is_open(&job->job) &&
-        condition_holds(&job->job.condition, kv_etag(r->key_revision, etag))) {
+        condition_holds(&job->job.condition,
+                        revision_etag(r->key_revision, etag))) {
         job->command.condition = r->key_revision != 0 ? KV_REVISION : KV_ABSENT;
         job->command.revision = r->key_revision;
         consensus_write(node_kv_consensus(daemon->kv), &job->command,
@@ -293,7 +275,7 @@ static void put_revision(struct call *c, uint64_t revision)
 {
     char etag[ETAG_MAX];
 
-    reply_etag(c, kv_etag(revision, etag), ETAG_COMPLETE);
+    reply_etag(c, revision_etag(revision, etag), ETAG_COMPLETE);
 }
 
 /* ---- http: parameters ---------------------------------------------------*/
@@ -363,7 +345,7 @@ static void reply_write(struct call *c)
                       revision == 0 ? "the key does not exist"
                                     : "the key has revision %" PRIu64,
                       revision);
-        if (kv_etag(revision, etag) != NULL)
+        if (revision_etag(revision, etag) != NULL)
             reply_header(c, "ETag", etag);
         break;
     case ERR_NOT_FOUND:

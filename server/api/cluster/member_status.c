@@ -90,7 +90,7 @@ void member_describe(struct daemon *d, const struct node_id *id,
 /* With cluster.secret, an unlinked node proves its membership when it is called. */
 static bool may_call(const struct node *n, const struct node_id *id)
 {
-    return forward_is_member(n, id) ||
+    return node_is_fellow_member(n, id) ||
            (n->peers != NULL && core_is_unproven(peers_core(n->peers), id));
 }
 

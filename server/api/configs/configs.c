@@ -136,12 +136,6 @@ json_t *config_job_take(struct configuration_job *j)
 
 /* ---- JSON -----------------------------------------------------------------*/
 
-const char *config_etag(uint64_t revision, char out[static ETAG_MAX])
-{
-    snprintf(out, ETAG_MAX, "\"%" PRIu64 "\"", revision);
-    return revision != 0 ? out : NULL;
-}
-
 json_t *json_revision_number(uint64_t number)
 {
     return number != 0 ? json_u64(number) : json_null();
@@ -295,7 +289,7 @@ static void get_answered(struct call *c)
     if (!config_job_succeeded(c))
         return;
     reply_json(c, 200, config_job_take(&get->config));
-    reply_etag(c, config_etag(get->current, etag), ETAG_PARTIAL);
+    reply_etag(c, revision_etag(get->current, etag), ETAG_PARTIAL);
 }
 
 void handle_config_get(struct call *c)

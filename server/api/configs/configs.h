@@ -46,9 +46,6 @@ bool config_job_succeeded(struct call *c);
  * config_replicas_survey() first. */
 json_t *json_configuration(struct daemon *d, const struct configuration *c);
 
-/* [any] The ETag of a revision. Returns `out`, or NULL for revision 0. */
-const char *config_etag(uint64_t revision, char out[static ETAG_MAX]);
-
 /* [any] Take the job's result, for a reply. */
 json_t *config_job_take(struct configuration_job *j);
 

@@ -52,7 +52,7 @@ static enum err check_condition(struct revision_job *j,
     if (!job_is_open(&j->config.job))
         return ERR_CLOSED;
     return job_check(&j->config.job,
-                     config_etag(record->len > 0 ? record->last : 0, etag))
+                     revision_etag(record->len > 0 ? record->last : 0, etag))
                ? ERR_OK
                : ERR_MISMATCH;
 }
@@ -237,7 +237,7 @@ static void change_answered(struct call *c)
                       json_boolean(j->is_changed));
     if (j->is_settled || j->poll.wait_ms == 0) {
         reply_json(c, j->is_changed ? 201 : 200, result);
-        reply_etag(c, config_etag(number, etag), ETAG_PARTIAL);
+        reply_etag(c, revision_etag(number, etag), ETAG_PARTIAL);
     } else {
         reply_problem_with(c, PROBLEM_CONFIG_UNREPLICATED,
                            json_pack("{s:o}", "configuration", result),

@@ -102,11 +102,6 @@ static enum err read_names(struct blob *metadata, uint64_t children,
     return ERR_OK;
 }
 
-static int compare_hashes(const void *a, const void *b)
-{
-    return hash_compare(a, b);
-}
-
 static void read_collection(void *arg)
 {
     struct summarizer *s = arg;
@@ -128,7 +123,7 @@ static void read_collection(void *arg)
         return;
     /* The store looks up sorted hashes several times faster. */
     memcpy(s->files, children + (len - f->files), f->files * HASH_SIZE);
-    qsort(s->files, f->files, HASH_SIZE, compare_hashes);
+    qsort(s->files, f->files, HASH_SIZE, hash_order);
 }
 
 /* ---- on the loop -----------------------------------------------------------*/

@@ -527,25 +527,6 @@ static void reply_image_list(struct call *c)
     buf_clear(&out);
 }
 
-/* Copy a query parameter of limited length. Returns false if an error response has already been
- * sent. */
-static bool read_word(struct call *c, const char *name, char *out, size_t size)
-{
-    const char *text = uri_param(&c->uri, name);
-    char pointer[32];
-
-    if (text == NULL)
-        return true;
-    if (strlen(text) < size) {
-        snprintf(out, size, "%s", text);
-        return true;
-    }
-    snprintf(pointer, sizeof pointer, "?%s", name);
-    reply_invalid(c, pointer, "the value must be at most %zu bytes long",
-                  size - 1);
-    return false;
-}
-
 bool image_read_format(struct call *c, enum image_format *out)
 {
     const char *text = uri_param(&c->uri, "format");
@@ -562,10 +543,10 @@ static bool read_filter(struct call *c, struct image_filter *f)
 {
     const char *text = uri_param(&c->uri, "q");
 
-    if (!read_word(c, "name", f->name, sizeof f->name) ||
-        !read_word(c, "os", f->os, sizeof f->os) ||
-        !read_word(c, "arch", f->arch, sizeof f->arch) ||
-        !read_word(c, "label", f->label, sizeof f->label) ||
+    if (!read_text_param(c, "name", f->name, sizeof f->name) ||
+        !read_text_param(c, "os", f->os, sizeof f->os) ||
+        !read_text_param(c, "arch", f->arch, sizeof f->arch) ||
+        !read_text_param(c, "label", f->label, sizeof f->label) ||
         !image_read_format(c, &f->format))
         return false;
     label_trim(f->label);
@@ -583,7 +564,7 @@ void handle_image_list(struct call *c)
         return;
     buf_init(&list->text, PAGE_BYTES);
     if (!read_limit(c, &list->limit) || !read_filter(c, &list->filter) ||
-        !read_word(c, "cursor", list->after, sizeof list->after))
+        !read_text_param(c, "cursor", list->after, sizeof list->after))
         return;
     if (list->after[0] != '\0' && !image_name_split(list->after, name, version))
         reply_bad_cursor(c);

@@ -141,16 +141,6 @@ struct bandwidth_job {
     uint64_t download, upload; /* bytes per second */
 };
 
-static void leave_stream(struct bandwidth_job *b)
-{
-    if (b->stream != NULL) {
-        stream_set_ops(b->stream, NULL, NULL);
-        stream_reset(b->stream, FORWARD_OK);
-        stream_stop(b->stream, FORWARD_OK);
-    }
-    b->stream = NULL;
-}
-
 /* If a dial is cancelled here, on_dialled() finishes the job. */
 static void end_test(struct bandwidth_job *b, enum forward_end end,
                      const char *why)
@@ -158,7 +148,7 @@ static void end_test(struct bandwidth_job *b, enum forward_end end,
     if (b->phase == PHASE_DONE)
         return;
     b->phase = PHASE_DONE;
-    leave_stream(b);
+    stream_abandon(&b->stream);
     timer_free(b->timer);
     b->timer = NULL;
     conn_unref(b->link);
@@ -230,7 +220,7 @@ static void begin_phase(struct bandwidth_job *b, enum bandwidth_phase phase)
 static void end_download(struct bandwidth_job *b)
 {
     b->download = speed_meter_rate(&b->meter);
-    leave_stream(b);
+    stream_abandon(&b->stream);
     begin_phase(b, PHASE_UPLOAD);
 }
 

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "base/map.h"
+#include "base/units.h"
 #include "server/api/network/transfers.h"
 #include "server/api/routes.h"
 #include "server/api/status/event_feed.h"
@@ -36,22 +37,6 @@ struct events {
     bool closing;
 };
 
-static bool number_parse(const char *text, uint64_t *out)
-{
-    uint64_t number = 0;
-
-    if (*text == '\0')
-        return false;
-    for (; *text != '\0'; text++) {
-        if (*text < '0' || *text > '9' ||
-            __builtin_mul_overflow(number, (uint64_t)10, &number) ||
-            __builtin_add_overflow(number, (uint64_t)(*text - '0'), &number))
-            return false;
-    }
-    *out = number;
-    return true;
-}
-
 bool event_since_parse(const char *text, const char *boot,
                        struct event_since *out)
 {
@@ -61,7 +46,7 @@ bool event_since_parse(const char *text, const char *boot,
         return false;
     memcpy(out->boot, text, DAEMON_BOOT_SIZE - 1);
     out->is_foreign = memcmp(text, boot, DAEMON_BOOT_SIZE - 1) != 0;
-    return number_parse(text + DAEMON_BOOT_SIZE, &out->number);
+    return units_parse_count(text + DAEMON_BOOT_SIZE, &out->number);
 }
 
 /* ---- on the loop: sinks -------------------------------------------------*/
@@ -680,7 +665,7 @@ static bool read_since(struct call *c, bool is_number, struct event_since *out)
     if (text == NULL)
         return true;
     out->is_given = true;
-    if (is_number ? number_parse(text, &out->number)
+    if (is_number ? units_parse_count(text, &out->number)
                   : event_since_parse(text, c->daemon->boot, out))
         return true;
     reply_invalid(c, text == param ? "?since" : "",
