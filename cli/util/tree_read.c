@@ -14,6 +14,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/array.h"
 #include "base/text.h"
 #include "cli/util/cli.h"
 #include "cli/util/opts.h"
@@ -113,17 +114,10 @@ static enum err add_item(struct tree_scan *w, char *source, size_t name_at,
 {
     struct tree_item *item;
 
-    if (w->len == w->cap) {
-        size_t cap = w->cap > 0 ? w->cap * 2 : 64;
-        void *grown = reallocarray(w->items, cap, sizeof *w->items);
-
-        if (grown == NULL) {
-            free(source);
-            free(target);
-            return ERR_NOMEM;
-        }
-        w->items = grown;
-        w->cap = cap;
+    if (ARRAY_GROW(w->items, w->len, w->cap) != ERR_OK) {
+        free(source);
+        free(target);
+        return ERR_NOMEM;
     }
     item = &w->items[w->len++];
     *item = (struct tree_item){.source = source, .target = target};

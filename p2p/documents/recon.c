@@ -18,6 +18,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/array.h"
 #include "documents/entry.h"
 #include "documents/recon_int.h"
 
@@ -39,21 +40,6 @@ static void tasks_clear(struct tasks *t)
     *t = (struct tasks){0};
 }
 
-static enum err tasks_grow(struct tasks *t)
-{
-    size_t cap = t->cap == 0 ? 16 : 2 * t->cap;
-    struct task *at;
-
-    if (t->len < t->cap)
-        return ERR_OK;
-    at = realloc(t->at, cap * sizeof *at);
-    if (at == NULL)
-        return ERR_NOMEM;
-    t->at = at;
-    t->cap = cap;
-    return ERR_OK;
-}
-
 static enum err add_task(struct recon *r, struct tasks *t,
                          const struct id_range *range, const struct hash *sum)
 {
@@ -61,7 +47,7 @@ static enum err add_task(struct recon *r, struct tasks *t,
 
     if (t->len == TASKS_MAX || t->bytes > TASKS_BYTES)
         return later_add(&r->later, range);
-    e = tasks_grow(t);
+    e = ARRAY_GROW(t->at, t->len, t->cap);
     if (e == ERR_OK)
         e = id_range_copy(range, &t->at[t->len].range);
     if (e != ERR_OK)

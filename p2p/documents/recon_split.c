@@ -7,6 +7,7 @@
 #include <stdbool.h>
 #include <stdlib.h>
 
+#include "base/array.h"
 #include "documents/entry.h"
 #include "documents/recon_int.h"
 
@@ -210,21 +211,6 @@ void later_clear(struct later *l)
     *l = (struct later){0};
 }
 
-static enum err grow_later(struct later *l)
-{
-    size_t cap = l->cap == 0 ? 16 : 2 * l->cap;
-    struct id_range *at;
-
-    if (l->len < l->cap)
-        return ERR_OK;
-    at = realloc(l->at, cap * sizeof *at);
-    if (at == NULL)
-        return ERR_NOMEM;
-    l->at = at;
-    l->cap = cap;
-    return ERR_OK;
-}
-
 static size_t size_of(const struct id_range *r)
 {
     return r->x.len + r->y.len;
@@ -312,7 +298,7 @@ enum err later_add(struct later *l, const struct id_range *range)
         e = shrink_later(l);
     if (e != ERR_OK || is_everything(l))
         return e;
-    e = grow_later(l);
+    e = ARRAY_GROW(l->at, l->len, l->cap);
     if (e == ERR_OK)
         e = id_range_copy(range, &l->at[l->len]);
     if (e != ERR_OK)

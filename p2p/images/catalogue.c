@@ -13,6 +13,7 @@
  *
  * Channels that are stored in Raft are records in a separate map. In catalogue_sort_channels(), those
  * records take precedence over the document's records. */
+#include "base/array.h"
 #include "images/catalogue_int.h"
 
 #include <assert.h>
@@ -248,15 +249,8 @@ static enum err push_record(struct catalogue_record ***at, size_t *len,
                             size_t *cap, struct catalogue_record *r)
 {
     assert(r->kind != ENTRY_OTHER && r->is_read); /* invariant 3 */
-    if (*len == *cap) {
-        size_t more = *cap * 2 + 16;
-        struct catalogue_record **bigger = reallocarray(*at, more, sizeof **at);
-
-        if (bigger == NULL)
-            return ERR_NOMEM;
-        *at = bigger;
-        *cap = more;
-    }
+    if (ARRAY_GROW(*at, *len, *cap) != ERR_OK)
+        return ERR_NOMEM;
     (*at)[(*len)++] = r;
     return ERR_OK;
 }

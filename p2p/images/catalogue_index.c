@@ -1,6 +1,7 @@
 /* The catalogue's sorted arrays of records. A change moves one pointer into place, so its cost is
  * practically independent of the number of images. Each order is total, which lets a binary search
  * find a record in order to remove it. */
+#include "base/array.h"
 #include "images/catalogue_int.h"
 
 #include <assert.h>
@@ -138,15 +139,7 @@ void index_remove(struct catalogue *c, struct catalogue_record *r)
 
 static bool reserve(struct record_index *x)
 {
-    size_t cap = x->cap * 2 + 16;
-    struct catalogue_record **at;
-
-    if (x->len < x->cap)
-        return true;
-    at = reallocarray(x->at, cap, sizeof *at);
-    if (at != NULL)
-        *x = (struct record_index){at, x->len, cap};
-    return at != NULL;
+    return ARRAY_GROW(x->at, x->len, x->cap) == ERR_OK;
 }
 
 enum err index_reserve(struct catalogue *c)

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/array.h"
 #include "peers/peers_int.h"
 #include "store/store.h"
 
@@ -33,11 +34,9 @@ void find_heard(struct peers *p, const struct core_action *a)
     for (size_t i = 0; q != NULL && i < a->len; i++) {
         const struct node_match *m = &a->matches[i];
         struct finding *f;
-        void *at = q->at;
 
-        if (!question_grow(&at, q->len, &q->cap, sizeof *q->at))
+        if (ARRAY_GROW(q->at, q->len, q->cap) != ERR_OK)
             return;
-        q->at = at;
         f = &q->at[q->len++];
         *f = (struct finding){.peer = a->id, .place = i, .match = *m};
         if (m->name.len > 0)

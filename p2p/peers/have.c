@@ -6,6 +6,7 @@
  * A question of a peer is answered from the store. */
 #include <stdlib.h>
 
+#include "base/array.h"
 #include "peers/peers_int.h"
 #include "store/store.h"
 
@@ -30,13 +31,10 @@ void have_heard(struct peers *p, const struct core_action *a)
     if (q == NULL || a->len != q->hashes)
         return;
     for (size_t i = 0; i < a->len; i++) {
-        void *at = q->at;
-
         if (a->len > 1 && a->haves[i].state == NODE_HAVE_NOT)
             continue;
-        if (!question_grow(&at, q->len, &q->cap, sizeof *q->at))
+        if (ARRAY_GROW(q->at, q->len, q->cap) != ERR_OK)
             return;
-        q->at = at;
         q->at[q->len++] = (struct holder){.peer = a->id,
                                           .state = a->haves[i].state,
                                           .size = a->haves[i].size,

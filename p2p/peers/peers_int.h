@@ -391,8 +391,6 @@ ERR_RESULT enum err question_ask(struct peers *p, struct question *q,
 /* An answer arrived. NULL: this peer has none to give. */
 struct question *question_answered(struct peers *p, enum node_msg_type type,
                                    const struct core_action *a);
-/* Make room for one more element of `size` bytes. False: no memory. */
-bool question_grow(void **at, size_t len, size_t *cap, size_t size);
 
 /* A frame was sent; if it is a question of ours, wait for its answer. */
 void questions_sent(struct peers *p, const struct link *l, const uint8_t *frame,

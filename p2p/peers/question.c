@@ -3,6 +3,7 @@
  * the query is a lookup, the core sends it to further members under the same number. */
 #include <stdlib.h>
 
+#include "base/array.h"
 #include "base/rng.h"
 #include "peers/peers_int.h"
 
@@ -41,21 +42,6 @@ static struct question *find_question(const struct peers *p, uint64_t type,
             return q;
     }
     return NULL;
-}
-
-bool question_grow(void **at, size_t len, size_t *cap, size_t size)
-{
-    size_t more = *cap > 0 ? 2 * *cap : 16;
-    void *bigger;
-
-    if (len < *cap)
-        return true;
-    bigger = reallocarray(*at, more, size);
-    if (bigger == NULL)
-        return false;
-    *at = bigger;
-    *cap = more;
-    return true;
 }
 
 /* Returns false if no response is expected from this connection. */
@@ -103,7 +89,6 @@ void questions_sent(struct peers *p, const struct link *l, const uint8_t *frame,
     struct cursor body;
     uint64_t request;
     size_t used;
-    void *at;
 
     if (list_is_empty(&p->questions) ||
         node_frame_read(frame, len, &f, &used) != ERR_OK)
@@ -115,11 +100,9 @@ void questions_sent(struct peers *p, const struct link *l, const uint8_t *frame,
     q = find_question(p, f.type, request);
     if (q == NULL)
         return;
-    at = q->asked;
     /* If memory runs out, the response of this peer is ignored. */
-    if (!question_grow(&at, q->asked_len, &q->asked_cap, sizeof *q->asked))
+    if (ARRAY_GROW(q->asked, q->asked_len, q->asked_cap) != ERR_OK)
         return;
-    q->asked = at;
     q->asked[q->asked_len++] = (struct question_link){l->number, l->id};
 }
 

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/array.h"
 #include "base/list.h"
 #include "base/map.h"
 #include "raft/kv_txn.h"
@@ -200,15 +201,8 @@ static struct kv_item *make_item(struct slice key, struct slice value)
 
 static enum err insert(struct kv *kv, size_t at, struct kv_item *it)
 {
-    if (kv->len == kv->cap) {
-        size_t cap = kv->cap > 0 ? 2 * kv->cap : 64;
-        struct kv_item **items = reallocarray(kv->items, cap, sizeof *items);
-
-        if (items == NULL)
-            return ERR_NOMEM;
-        kv->items = items;
-        kv->cap = cap;
-    }
+    if (ARRAY_GROW(kv->items, kv->len, kv->cap) != ERR_OK)
+        return ERR_NOMEM;
     memmove(kv->items + at + 1, kv->items + at,
             (kv->len - at) * sizeof *kv->items);
     kv->items[at] = it;

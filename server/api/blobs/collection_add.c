@@ -17,6 +17,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/array.h"
 #include "base/base64.h"
 #include "blobs/blobs_limits.h"
 #include "crypto/hash.h"
@@ -394,24 +395,6 @@ static bool read_mtime(struct body_reader *r, const struct entry_fields *f,
 
 /* ---- http: all entries -----------------------------------------------------*/
 
-/* Reserve space for one more element of `size` bytes. */
-static bool grow(struct body_reader *r, void *array, size_t len, size_t *cap,
-                 size_t size)
-{
-    void **at = array;
-    size_t more = *cap > 0 ? *cap * 2 : 64;
-    void *grown;
-
-    if (len < *cap)
-        return true;
-    grown = reallocarray(*at, more, size);
-    if (grown == NULL)
-        return refuse_nomem(r);
-    *at = grown;
-    *cap = more;
-    return true;
-}
-
 static bool add_child(struct body_reader *r, const char *hash)
 {
     struct collection_body *out = r->out;
@@ -431,11 +414,10 @@ static bool add_entry(struct body_reader *r, json_t *entry)
 
     if (out->children_len == CHILDREN_MAX)
         return refuse_entry(r, "", "there are too many files");
-    if (!grow(r, &out->entries, out->len, &r->entries_cap,
-              sizeof *out->entries) ||
-        !grow(r, &out->children, out->children_len, &r->children_cap,
-              sizeof *out->children) ||
-        !read_fields(r, entry, &f) || !read_kind(r, &f, &e) ||
+    if (ARRAY_GROW(out->entries, out->len, r->entries_cap) != ERR_OK ||
+        ARRAY_GROW(out->children, out->children_len, r->children_cap) != ERR_OK)
+        return refuse_nomem(r);
+    if (!read_fields(r, entry, &f) || !read_kind(r, &f, &e) ||
         !read_path(r, &f, &e) || !read_target(r, &f, &e) ||
         !read_mode(r, &f, &e) || !read_mtime(r, &f, &e))
         return false;
@@ -535,9 +517,9 @@ static bool parse_body(struct call *c, struct collection_body *out)
     };
 
     *out = (struct collection_body){.children_len = 1};
-    return grow(&r, &out->children, 0, &r.children_cap,
-                sizeof *out->children) &&
-           read_object(&r) && check_entries(&r);
+    if (ARRAY_GROW(out->children, 0, r.children_cap) != ERR_OK)
+        return refuse_nomem(&r);
+    return read_object(&r) && check_entries(&r);
 }
 
 /* ---- http: the response ---------------------------------------------------*/

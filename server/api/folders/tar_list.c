@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/array.h"
 #include "base/escape.h"
 #include "blobs/blobs_limits.h"
 #include "formats/file_tree.h"
@@ -76,15 +77,8 @@ enum err tar_list_add(struct tar_list *l, const struct tar_member *m,
     const struct slice *path = &m->entry.path, *target = &m->entry.target;
     struct tar_item *it;
 
-    if (l->items_len == l->items_cap) {
-        size_t cap = l->items_cap > 0 ? 2 * l->items_cap : 64;
-
-        it = reallocarray(l->items, cap, sizeof *it);
-        if (it == NULL)
-            return ERR_NOMEM;
-        l->items = it;
-        l->items_cap = cap;
-    }
+    if (ARRAY_GROW(l->items, l->items_len, l->items_cap) != ERR_OK)
+        return ERR_NOMEM;
     it = &l->items[l->items_len++];
     *it = (struct tar_item){*m, malloc(target->len + path->len + 1)};
     if (it->text == NULL)
