@@ -51,11 +51,6 @@ export const transfers = computed(() => {
   );
 });
 
-export const totalRate = computed(() =>
-  (transfers.value ?? [])
-    .filter((t) => t.state === 'running')
-    .reduce((sum, t) => sum + (t.rate_bps || 0), 0));
-
 /** The list has the newest first, so active transfers may be far down: read them too. */
 async function readList() {
   const page = await call('GET', routes.transfers({ limit: newest }));
