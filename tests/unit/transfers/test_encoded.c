@@ -1,8 +1,11 @@
 /* The encoded stream between nodes: zeros, compression, and peers that send wrong items. */
 #include <zstd.h>
 
+#include "blobs/frame_cache.h"
 #include "blobs/item_wire.h"
+#include "blobs/loan.h"
 #include "nodes.h"
+#include "transfers/transfer_int.h"
 
 #define MIB ((size_t)1 << 20)
 
@@ -213,17 +216,28 @@ TEST(encoded, the_small_files_of_a_collection_are_compressed)
 TEST(encoded, cached_frames_serve_a_further_node)
 {
     uint8_t *text = make_text(6 * MIB, 1);
-    struct node d;
+    const struct cached_frame *frame;
+    struct node d = {0}, e = {0};
     struct hash h;
 
     open_nodes(COMPRESSION_ON, COMPRESSION_ON);
     node_open(&d, &world, 4);
+    node_open(&e, &world, 5);
     h = node_add(&a, text, 6 * MIB);
     node_fetch(&b, &h, false, &a);
     node_fetch(&c, &h, false, &a);
     CHECK(fetch(&d, &h, false, &a)->bytes_wire < 3.6 * MIB);
     check_holds(&d, &h, text, 6 * MIB);
+
+    /* The blob is intact, so a damaged frame can only come from the cache. */
+    frame = frame_cache_get(a.transfers->frames,
+                            &(struct frame_key){h, 3 * SUBTREE_MAX_GROUPS},
+                            &e.key.id);
+    CHECK(frame != NULL);
+    frame->item->bytes[frame->item->len / 2] ^= 0xff;
+    CHECK(fetch(&e, &h, false, &a)->error[0] != '\0');
     free(text);
+    node_close(&e);
     node_close(&d);
     close_nodes();
 }
