@@ -6,8 +6,7 @@ import { join, resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 
-import { start } from '../node/lib/cli.mjs';
-import { cli, startCluster } from '../node/lib/kv.mjs';
+import { startCluster } from '../node/lib/cluster.mjs';
 import { scoped, tempDir } from '../node/lib/scope.mjs';
 import { until } from '../node/lib/wait.mjs';
 import { spread, table } from './runs.mjs';
@@ -41,8 +40,9 @@ await scoped(async (scope) => {
   const [publisher, ...hosts] = await startCluster(scope, followers + 1);
   const source = tempDir(scope);
   const folders = hosts.map(() => tempDir(scope));
-  const follow = (i, ...args) => start(['follow', 'bench', 'conf.d', '--check', 'test -s conf.d/0.conf',
-    '--exec', 'touch applied.$FIRN_FOLLOW_REVISION', ...args], { url: hosts[i].url(''), cwd: folders[i] });
+  const follow = (i, ...args) => hosts[i].spawn(
+    ['follow', 'bench', 'conf.d', '--check', 'test -s conf.d/0.conf',
+    '--exec', 'touch applied.$FIRN_FOLLOW_REVISION', ...args], { cwd: folders[i] });
   let revision = 0;
 
   /** Publishes a revision in which `count` files differ. Returns the time of the command's start. */
@@ -50,7 +50,7 @@ await scoped(async (scope) => {
     revision++;
     for (let i = 0; i < count; i++) writeFileSync(join(source, `${i}.conf`), `${revision} ${i}\n`.padEnd(2048, '#'));
     const began = performance.now();
-    await cli(publisher, 'publish', 'bench', source);
+    await publisher.quiet('publish', 'bench', source);
     return began;
   }
 

@@ -8,8 +8,8 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
 
-import { callKey, fillLinks, heartbeats, keyPath, keysOf, killLeader, leaderOf, startCluster,
-  startOnSlowLinks } from '../node/lib/kv.mjs';
+import { keysOf, startCluster } from '../node/lib/cluster.mjs';
+import { callKey, fillLinks, heartbeats, keyPath, killLeader, leaderOf, startOnSlowLinks } from '../node/lib/kv.mjs';
 import { netnsMissing } from '../node/lib/netns.mjs';
 import { scoped } from '../node/lib/scope.mjs';
 import { until } from '../node/lib/wait.mjs';

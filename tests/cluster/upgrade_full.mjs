@@ -10,8 +10,9 @@ import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 
+import { addMember, formCluster, keysOf } from '../node/lib/cluster.mjs';
 import { Firnd } from '../node/lib/firnd.mjs';
-import { callKey, cli, joinCluster, keysOf, transact } from '../node/lib/kv.mjs';
+import { callKey, transact } from '../node/lib/kv.mjs';
 import { releasedPrograms } from '../node/lib/released.mjs';
 import { tempDir } from '../node/lib/scope.mjs';
 import { until } from '../node/lib/wait.mjs';
@@ -65,8 +66,7 @@ test('a full key store gains the reserve with the upgrade', { skip: old.skip }, 
   let atlas = await startOld('atlas');
   const birch = await start('birch');
   let cedar = await startOld('cedar');
-  const code = await cli(atlas, 'cluster', 'new', '--reusable');
-  for (const node of [birch, cedar]) await cli(node, 'cluster', 'join', code);
+  await formCluster([atlas, birch, cedar]);
   await until('all vote', async () => (await keysOf(birch)).voters.length === 3);
   await birch.api('PUT', '/images/debian/12', { body: 'a disk' });
 
@@ -93,7 +93,7 @@ test('a full key store gains the reserve with the upgrade', { skip: old.skip }, 
   for (const call of [share, promote]) assert.ok((await call(birch)).status < 300);
   assert.match((await callKey(birch, 'PUT', 'more', { body: 'x'.repeat(99) })).value,
     /limit of 64 MiB of keys and values/);
-  nodes.push(await joinCluster(t, birch));
+  nodes.push(await addMember(t, birch));
   await agree(nodes);
   const before = await fingerprint(birch);
   for (const node of nodes) await node.kill9();

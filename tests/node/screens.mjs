@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
 import { assertAccessible, openBrowser, openPage, overflow } from './lib/browser.mjs';
-import { Firnd } from './lib/firnd.mjs';
+import { startNode } from './lib/cluster.mjs';
 import { copiesOf, serveRecording } from './lib/recording.mjs';
 import { scoped } from './lib/scope.mjs';
 import { startShowcase } from './lib/showcase.mjs';
@@ -41,7 +41,7 @@ async function openSource(scope, isEmpty) {
   const file = join(out, `recorded-${isEmpty ? 0 : 7}-${role}.json`);
   if ('replay' in options && existsSync(file)) return JSON.parse(readFileSync(file, 'utf8'));
   const { node, tokens, ids } = isEmpty
-    ? { node: await Firnd.start(scope, { cluster: '', args: ['--node.name=atlas'] }) }
+    ? { node: await startNode(scope, { name: 'atlas' }) }
     : await startShowcase(scope);
   const token = tokens?.[role];
   const headers = token && { authorization: `Bearer ${token}` };
@@ -73,8 +73,9 @@ async function takePictures(page, name) {
   for (const complaint of new Set(page.complaints.splice(0))) console.log(`  ${name}: ${complaint}`);
 }
 
-async function visit(browser, source, nodes) {
-  const server = await serveRecording({ ...source, copies: nodes > 7 ? copiesOf(source.members, nodes) : [] });
+async function visit(scope, browser, source, nodes) {
+  const server = await serveRecording(scope,
+    { ...source, copies: nodes > 7 ? copiesOf(source.members, nodes) : [] });
   const context = await browser.newContext({ viewport: { width: 1440, height: 900 } });
   for (const [name, address] of wanted) {
     if (!nodes && /-(one|folder)$/.test(name)) continue;
@@ -87,7 +88,6 @@ async function visit(browser, source, nodes) {
     await page.close();
   }
   await context.close();
-  await server.close();
 }
 
 mkdirSync(out, { recursive: true });
@@ -96,5 +96,5 @@ await scoped(async (scope) => {
   const counts = list('nodes', '0,7,100').map(Number);
   for (const nodes of counts) sources[!nodes] ??= await openSource(scope, !nodes);
   const browser = await openBrowser(scope);
-  for (const nodes of counts) await visit(browser, sources[!nodes], nodes);
+  for (const nodes of counts) await visit(scope, browser, sources[!nodes], nodes);
 });

@@ -6,7 +6,7 @@ import { connect } from 'node:net';
 import { join } from 'node:path';
 import { test } from 'node:test';
 
-import { firn, lines, start } from '../lib/cli.mjs';
+import { lines } from '../lib/cli.mjs';
 import { Firnd } from '../lib/firnd.mjs';
 import { tempDir } from '../lib/scope.mjs';
 import { until } from '../lib/wait.mjs';
@@ -89,16 +89,15 @@ test('refused origins are recorded, and a flood of them is summarized', async (t
 
 test('firn audit prints the latest lines and follows new ones', async (t) => {
   const node = await Firnd.start(t);
-  const url = node.url('');
   await node.api('POST', '/blobs?tag=one', { body: '1' });
   await node.api('POST', '/blobs?tag=two', { body: '2' });
-  const { out } = await firn(['audit'], { url });
+  const { out } = await node.cli(['audit']);
   assert.match(out, /^\S+Z\tlocal\t127\.0\.0\.1\t201\tPOST \/api\/v1\/blobs\?tag=one\n.*tag=two\n$/);
-  const json = await firn(['audit', '--json', '--target', 'one'], { url });
+  const json = await node.cli(['audit', '--json', '--target', 'one']);
   assert.deepEqual(lines(json.out).map(({ action }) => action), ['addBlob']);
-  assert.match((await firn(['audit', '--since', 'now'], { url })).err, /2026-11-20/);
+  assert.match((await node.cli(['audit', '--since', 'now'])).err, /2026-11-20/);
 
-  const follower = start(['audit', '-f', '-n', '1'], { url });
+  const follower = node.spawn(['audit', '-f', '-n', '1']);
   let seen = '';
   follower.stdout.on('data', (d) => { seen += d; });
   await until('the last line', () => seen.includes('tag=two'));

@@ -9,6 +9,7 @@ import { request } from 'node:http';
 import { join } from 'node:path';
 import { test } from 'node:test';
 
+import { admit } from '../lib/cluster.mjs';
 import { pattern } from '../lib/content.mjs';
 import { Firnd } from '../lib/firnd.mjs';
 import { LISTED } from '../lib/imports.mjs';
@@ -57,8 +58,7 @@ async function startNode(t, name, cluster, args = []) {
 async function startPair(t) {
   const [alder, birch] = await Promise.all(['alder', 'birch'].map((n) => startNode(t, n, '')));
   await alder.admin('POST', '/cluster', { json: {} });
-  const { code } = await alder.admin('POST', '/cluster/invitations', { json: {} });
-  await birch.admin('POST', '/cluster/join', { json: { code } });
+  await admit(alder, birch);
   await until('birch is connected', async () =>
     (await alder.admin('GET', '/nodes')).items.some((it) => it.id === birch.id && it.connected));
   await Promise.all([alder.requireLogin(), birch.requireLogin()]);

@@ -8,11 +8,11 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { connect as connectTls } from 'node:tls';
 
-import { code, firn, lines, listedCommands, program } from '../lib/cli.mjs';
-import { Firnd } from '../lib/firnd.mjs';
-import { cli } from '../lib/kv.mjs';
+import { code, fails, firn, lines, listedCommands, program } from '../lib/cli.mjs';
+import { formCluster, startNode } from '../lib/cluster.mjs';
 import { call, HOST, noHost as skip, PAGE, PASSWORD } from '../lib/login.mjs';
 import { tempDir } from '../lib/scope.mjs';
+import { listen } from '../lib/server.mjs';
 import { onTerminal } from '../lib/terminal.mjs';
 import { until } from '../lib/wait.mjs';
 
@@ -31,9 +31,9 @@ function refused(got, message) {
 test('the owner reaches other nodes without a login', async (t) => {
   const socket = `unix:${join(tempDir(t), 'api')}`;
   const [alder, birch] = await Promise.all([
-    Firnd.start(t, { cluster: '', args: ['--node.name=alder', `--http.listen=127.0.0.1:0,${socket}`] }),
-    Firnd.start(t, { cluster: '', args: ['--node.name=birch'] })]);
-  await cli(birch, 'cluster', 'join', await cli(alder, 'cluster', 'new'));
+    startNode(t, { name: 'alder', args: [`--http.listen=127.0.0.1:0,${socket}`] }),
+    startNode(t, { name: 'birch' })]);
+  await formCluster([alder, birch]);
   await until('alder can call birch', async () => (await alder.api('GET', '/nodes')).items
     .some(({ name, connected }) => name === 'birch' && connected));
   const url = alder.url('');
@@ -51,14 +51,14 @@ test('the owner reaches other nodes without a login', async (t) => {
   });
 
   await t.test('other local users are told what to run', async () => {
-    refused(await firn(['--node', 'birch', 'ls'], { url }),
+    refused(await alder.cli(['--node', 'birch', 'ls']),
       /\n +As root or the node's account, set FIRN_DATA_DIR [^.]*\. Other users need sudo, [^.]*\.\n$/);
-    refused(await firn(['dashboard'], { url }), /Run `sudo firn dashboard`.*FIRN_DATA_DIR/);
+    refused(await alder.cli(['dashboard']), /Run `sudo firn dashboard`.*FIRN_DATA_DIR/);
     refused(await firn(['--node', 'birch', 'dashboard'], asOwner(alder)), /does not work with --node/);
     const session = await alder.api('GET', '/session');
     assert.deepEqual([session.may_forward, session.may_set_passwords], [false, false]);
     const { token } = await alder.api('POST', '/tokens', { json: { name: 'mine', scopes: ['admin'] } });
-    refused(await firn(['dashboard'], { url, env: { FIRN_DATA_DIR: alder.dir, FIRN_TOKEN: token } }),
+    refused(await alder.cli(['dashboard'], { env: { FIRN_DATA_DIR: alder.dir, FIRN_TOKEN: token } }),
       /Unset FIRN_TOKEN/);
     for (const headers of [{}, { authorization: `Bearer ${token}` }]) {
       for (const [method, path] of [['POST', 'session/links'], ['PUT', 'remote'], ['DELETE', 'remote']])
@@ -90,11 +90,11 @@ test('the owner reaches other nodes without a login', async (t) => {
   });
 
   await t.test('doctor without a login reports no fault', async () => {
-    const findings = lines(ok(await firn(['doctor', '--json'], { url })).out);
+    const findings = lines(ok(await alder.cli(['doctor', '--json'])).out);
     assert.deepEqual(findings.map(({ check, verdict }) => `${verdict} ${check}`),
       ['ok node', 'warn login', 'ok health']);
     assert.match(findings[1].hint, /sudo firn doctor/);
-    const wrong = await firn(['doctor'], { url, env: { FIRN_TOKEN: `firn_${'a'.repeat(43)}` } });
+    const wrong = await alder.cli(['doctor'], { env: { FIRN_TOKEN: `firn_${'a'.repeat(43)}` } });
     assert.equal(wrong.code, code.failed);
     assert.match(wrong.out, /^fail +login/m);
     assert.doesNotMatch(wrong.out, /ports|data_dir/);
@@ -103,7 +103,7 @@ test('the owner reaches other nodes without a login', async (t) => {
 
 test('remote access opens and closes while the node runs', { skip }, async (t) => {
   const dir = tempDir(t);
-  let node = await Firnd.start(t, { dir, cluster: '' });
+  let node = await startNode(t, { dir });
   const port = Number(new URL(node.url('')).port);
   const remote = `https://${HOST}:${port}`;
   const laptop = { env: { HOME: tempDir(t) } };
@@ -112,7 +112,7 @@ test('remote access opens and closes while the node runs', { skip }, async (t) =
   let fingerprint;
 
   await t.test('enable sets the password, and prints the address and the fingerprint', async () => {
-    refused(await firn(['remote', 'enable'], { url: node.url(''), input: `${PASSWORD}\n` }),
+    refused(await node.cli(['remote', 'enable'], { input: `${PASSWORD}\n` }),
       /Run `sudo firn remote enable`/);
     const [, owner] = readFileSync(join(dir, 'owner'), 'utf8').split('\n');
     assert.equal((await node.call('PUT', '/api/v1/remote',
@@ -151,7 +151,7 @@ test('remote access opens and closes while the node runs', { skip }, async (t) =
     ok(await logIn(PASSWORD));
     assert.deepEqual(await chosen(), [remote]);
     assert.equal(lines(ok(await firn(['node', '--json'], laptop)).out)[0].id, node.id);
-    refused(await firn(['node'], { ...laptop, url: node.url('') }), /firn login/);
+    refused(await node.cli(['node'], laptop), /firn login/);
     for (const command of [['dashboard'], ['remote', 'enable'], ['remote', 'disable']])
       refused(await firn(command, laptop), /run `firn use local` first/);
     refused(await firn(['dashboard'], { ...laptop, url: remote }), /omit --url and FIRN_URL/);
@@ -173,12 +173,10 @@ test('remote access opens and closes while the node runs', { skip }, async (t) =
   });
 
   await t.test('an address that is in use leaves the previous one open', async () => {
-    const other = createServer().listen(0, HOST);
-    t.after(() => other.close());
-    await once(other, 'listening');
+    const other = await listen(t, createServer(), 0, HOST);
     refused(await firn(['remote', 'enable', '--listen', `${HOST}:${other.address().port}`],
       asOwner(node)), /the address is in use/);
-    const second = await Firnd.start(t, { cluster: '' });
+    const second = await startNode(t);
     refused(await firn(['remote', 'enable', '--listen', `0.0.0.0:${port}`],
       asOwner(second, { input: `${PASSWORD}\n` })), /the address is in use/);
     ok(await firn(['node'], laptop));
@@ -186,7 +184,7 @@ test('remote access opens and closes while the node runs', { skip }, async (t) =
 
   await t.test('the port opens again after kill -9', async () => {
     await node.kill9();
-    node = await Firnd.start(t, { dir, cluster: '' });
+    node = await startNode(t, { dir });
     ok(await firn(['node'], laptop));
   });
 
@@ -197,13 +195,11 @@ test('remote access opens and closes while the node runs', { skip }, async (t) =
     ok(await firn(['remote', 'disable'], asOwner(node)));
     await closed;
     await isClosed();
-    const lost = await firn(['ls'], laptop);
-    assert.equal(lost.code, code.noNode);
-    assert.match(lost.err, /firn use local/);
+    await fails(['ls'], code.noNode, /firn use local/, laptop);
     await node.stop();
-    node = await Firnd.start(t, { dir, cluster: '', args: [`--http.listen=127.0.0.1:0,${HOST}:0`] });
-    const { listen, urls } = await status();
-    assert.equal(listen, null);
+    node = await startNode(t, { dir, args: [`--http.listen=127.0.0.1:0,${HOST}:0`] });
+    const { listen: configured, urls } = await status();
+    assert.equal(configured, null);
     assert.equal(urls.length, 1);
     refused(await firn(['remote', 'disable'], asOwner(node)), /http\.listen contains/);
   });
@@ -211,7 +207,7 @@ test('remote access opens and closes while the node runs', { skip }, async (t) =
   await t.test('http.insecure never opens the port without TLS', async () => {
     ok(await firn(['remote', 'enable', '--listen', `0.0.0.0:${port}`], asOwner(node)));
     await node.stop();
-    node = await Firnd.start(t, { dir, cluster: '', args: ['--http.insecure=true'] });
+    node = await startNode(t, { dir, args: ['--http.insecure=true'] });
     assert.match((await status()).problem, /http\.insecure/);
     await isClosed();
   });

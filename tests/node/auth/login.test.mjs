@@ -6,7 +6,7 @@ import { existsSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 
-import { firn } from '../lib/cli.mjs';
+import { firn, succeed } from '../lib/cli.mjs';
 import { Firnd } from '../lib/firnd.mjs';
 import { impliedBy, HOST, LISTEN, PAGE, PASSWORD, call, logIn, noHost as skip, openNode, setPassword }
   from '../lib/login.mjs';
@@ -20,13 +20,12 @@ const status = async (...args) => (await call(...args)).status;
 
 test('with a password, loopback clients other than the owner must log in', async (t) => {
   const node = await Firnd.start(t);
-  const here = (args, env = {}) => firn(args, { url: node.url(''), env });
+  const here = (args, env = {}) => node.cli(args, { env });
   const owner = { FIRN_DATA_DIR: node.dir };
 
   // A caller without a login may not set the first password.
-  const anonymous = await firn(['passwd'], { url: node.url(''), input: 'mine mine\n' });
-  assert.equal(anonymous.code, 1);
-  assert.match(anonymous.err, /needs root or the account that runs the node/);
+  await node.fails(['passwd'], 1, /needs root or the account that runs the node/,
+    { input: 'mine mine\n' });
   assert.equal((await node.call('PUT', '/api/v1/users/admin',
     { json: { password: 'mine mine' } })).body.code, 'owner_required');
   assert.equal((await here(['node'])).code, 0);
@@ -226,8 +225,8 @@ test('firn login stores a token, firn logout ends it', { skip }, async (t) => {
   assert.match((await there(['token', 'ls'])).out, /^admin@/m);
   assert.equal((await there(['login', '--fingerprint', pin], `${PASSWORD}\n`)).code, 0);
   const neighbour = { url, env: { HOME: tempDir(t) }, input: `${PASSWORD}\n` };
-  assert.equal((await firn(['login', '--fingerprint', pin], neighbour)).code, 0);
-  assert.equal((await firn(['login', node.url('')], neighbour)).code, 0);
+  await succeed(['login', '--fingerprint', pin], neighbour);
+  await succeed(['login', node.url('')], neighbour);
   assert.equal((await firn(['ls'], neighbour)).code, 0, 'a login at another URL revokes nothing');
   assert.equal((await there(['ls'])).code, 0, 'a login from another HOME revokes nothing');
   assert.equal((await there(['token', 'ls'])).out.match(/^admin@/gm).length, 3);

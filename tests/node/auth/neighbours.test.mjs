@@ -2,29 +2,20 @@
 
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
-import { chmodSync, mkdirSync, readdirSync, statSync, symlinkSync, utimesSync, writeFileSync }
-  from 'node:fs';
-import { dirname, join } from 'node:path';
+import { chmodSync, mkdirSync, readdirSync, statSync, symlinkSync, utimesSync } from 'node:fs';
+import { join } from 'node:path';
 import { describe, test } from 'node:test';
 
-import { code, firn, program } from '../lib/cli.mjs';
+import { code } from '../lib/cli.mjs';
+import { writeFiles } from '../lib/content.mjs';
 import { Firnd } from '../lib/firnd.mjs';
 import { releasedPrograms } from '../lib/released.mjs';
 import { tempDir } from '../lib/scope.mjs';
 import { hasReplica, sql, storedEntries } from '../lib/stored.mjs';
-import { onTerminal } from '../lib/terminal.mjs';
 import { until } from '../lib/wait.mjs';
 
 const old = releasedPrograms('0.2.0');
 const MB = 1_000_000;
-
-const run = (node, args, options) => firn(args, { url: node.url(''), ...options });
-
-async function succeed(node, args, options) {
-  const done = await run(node, args, options);
-  assert.equal(done.code, code.ok, `firn ${args.join(' ')}: ${done.err}`);
-  return done;
-}
 
 const startNode = (t, name, { args = [], ...options } = {}) => Firnd.start(t,
   { cluster: '', args: [`--node.name=${name}`, '--images.grace=1s', ...args], ...options });
@@ -41,31 +32,22 @@ async function startNeighbours(t, mine, others) {
   return nodes;
 }
 
-function makeFolder(t, files) {
-  const dir = tempDir(t);
-  for (const [path, text] of Object.entries(files)) {
-    mkdirSync(dirname(join(dir, path)), { recursive: true });
-    writeFileSync(join(dir, path), text);
-  }
-  return dir;
-}
-
 const modeOf = (...path) => statSync(join(...path)).mode & 0o7777;
 const tree = (dir) => readdirSync(dir, { recursive: true }).sort();
 
 describe('firn get NAME', { concurrency: 2 }, () => {
   test('a download from a neighbour stays below NAME and reports its source', async (t) => {
     const [me, other] = await startNeighbours(t);
-    const from = makeFolder(t, { '.ssh/keys': 'k', '.profile': 'p' });
+    const from = writeFiles(tempDir(t), { '.ssh/keys': 'k', '.profile': 'p' });
     chmodSync(join(from, '.ssh'), 0o777);
     chmodSync(join(from, '.profile'), 0o6777);
-    await succeed(other, ['send', '--tag', 'report.pdf', '.ssh', '.profile'], { cwd: from });
+    await other.succeed(['send', '--tag', 'report.pdf', '.ssh', '.profile'], { cwd: from });
     const cwd = tempDir(t);
     mkdirSync(join(cwd, '.ssh'), 0o700);
 
     // In the second round, the node already has the collection.
     for (let i = 0; i < 2; i++) {
-      const { err } = await succeed(me, ['get', 'report.pdf'], { cwd });
+      const { err } = await me.succeed(['get', 'report.pdf'], { cwd });
       assert.match(err, new RegExp(`comes from other \\(${other.id.slice(0, 10)}\\)`));
       assert.deepEqual(tree(cwd),
         ['.ssh', 'report.pdf', 'report.pdf/.profile', 'report.pdf/.ssh', 'report.pdf/.ssh/keys']);
@@ -74,16 +56,16 @@ describe('firn get NAME', { concurrency: 2 }, () => {
     assert.equal(modeOf(cwd, 'report.pdf/.ssh'), 0o777 & ~process.umask());
     assert.equal(modeOf(cwd, 'report.pdf/.profile'), 0o777 & ~process.umask());
 
-    await succeed(me, ['get', 'report.pdf', '-o', 'chosen'], { cwd });
+    await me.succeed(['get', 'report.pdf', '-o', 'chosen'], { cwd });
     assert.deepEqual(readdirSync(join(cwd, 'chosen')).sort(), ['.profile', '.ssh']);
   });
 
   test('a single top-level entry NAME is written directly, without links to its siblings',
     async (t) => {
       const [me, other] = await startNeighbours(t);
-      const from = makeFolder(t, { 'photos/a': 'a', 'note.txt': 'n' });
+      const from = writeFiles(tempDir(t), { 'photos/a': 'a', 'note.txt': 'n' });
       symlinkSync('a', join(from, 'photos/inside'));
-      await succeed(other, ['send', '--tag', 'note.txt', 'note.txt'], { cwd: from });
+      await other.succeed(['send', '--tag', 'note.txt', 'note.txt'], { cwd: from });
       const { hash } = await other.addBytes(Buffer.from('a'));
       const offer = (name, entries) =>
         other.api('POST', `/collections?name=${name}`, { json: { entries } });
@@ -91,36 +73,35 @@ describe('firn get NAME', { concurrency: 2 }, () => {
         { path: 'photos/inside', kind: 'link', target: 'a' },
         { path: 'photos/outside', kind: 'link', target: '../secret' }]);
       await offer('alias', [{ path: 'alias', kind: 'link', target: 'secret' }]);
-      const cwd = makeFolder(t, { secret: 's' });
+      const cwd = writeFiles(tempDir(t), { secret: 's' });
 
-      await succeed(me, ['get', 'note.txt'], { cwd });
-      await succeed(me, ['get', 'alias'], { cwd });
+      await me.succeed(['get', 'note.txt'], { cwd });
+      await me.succeed(['get', 'alias'], { cwd });
       // The node must not have adopted the name.
-      await succeed(me, ['get', 'alias'], { cwd });
-      const photos = await run(me, ['get', 'photos'], { cwd });
-      assert.equal(photos.code, code.failed);
-      assert.match(photos.err, /photos\/outside: the link points outside/);
+      await me.succeed(['get', 'alias'], { cwd });
+      await me.fails(['get', 'photos'], code.failed, /photos\/outside: the link points outside/,
+        { cwd });
       assert.deepEqual(tree(cwd),
         ['alias', 'alias/alias', 'note.txt', 'photos', 'photos/a', 'photos/inside', 'secret']);
     });
 
   test('existing files keep their modes and times without --force', async (t) => {
     const [me, other] = await startNeighbours(t);
-    const [from, cwd] = [makeFolder(t, { 'd/same': 's', 'd/new': 'n' }), makeFolder(t, { 'd/same': 's' })];
+    const [from, cwd] = [writeFiles(tempDir(t), { 'd/same': 's', 'd/new': 'n' }), writeFiles(tempDir(t), { 'd/same': 's' })];
     chmodSync(join(from, 'd'), 0o755);
     chmodSync(join(from, 'd/same'), 0o755);
     utimesSync(join(from, 'd/same'), 1000, 1000);
     chmodSync(join(cwd, 'd'), 0o700);
     chmodSync(join(cwd, 'd/same'), 0o600);
-    const { out } = await succeed(other, ['send', '-q', '--times', '--tag', 'd', 'd'], { cwd: from });
+    const { out } = await other.succeed(['send', '-q', '--times', '--tag', 'd', 'd'], { cwd: from });
     const modes = () => [modeOf(cwd, 'd'), modeOf(cwd, 'd/same')];
 
-    await succeed(me, ['get', 'd'], { cwd });
+    await me.succeed(['get', 'd'], { cwd });
     assert.deepEqual(modes(), [0o700, 0o600]);
     assert.notEqual(statSync(join(cwd, 'd/same')).mtimeMs, 1_000_000);
-    await succeed(me, ['get', out.trim()], { cwd });
+    await me.succeed(['get', out.trim()], { cwd });
     assert.deepEqual(modes(), [0o700, 0o600]);
-    await succeed(me, ['get', '--force', out.trim()], { cwd });
+    await me.succeed(['get', '--force', out.trim()], { cwd });
     assert.deepEqual(modes(), [0o755, 0o755]);
   });
 
@@ -129,17 +110,17 @@ describe('firn get NAME', { concurrency: 2 }, () => {
     const { hash } = await other.api('POST', '/blobs?name=.profile', { body: Buffer.from('p') });
     const cwd = tempDir(t);
     for (let i = 0; i < 2; i++) {
-      await onTerminal([program, 'get', hash], { env: { FIRN_URL: me.url('') }, cwd });
+      await me.terminal(['get', hash], { cwd });
     }
     assert.deepEqual(tree(cwd), [hash.slice(0, 16)]);
-    assert.match((await succeed(me, ['images', 'add', 'x:1', '.profile'], { cwd })).err,
+    assert.match((await me.succeed(['images', 'add', 'x:1', '.profile'], { cwd })).err,
       /comes from other/);
   });
 });
 
 async function addImage(node, ref, size = 100_000) {
   const bytes = randomBytes(size);
-  const { out } = await succeed(node, ['images', 'add', ref, '-', '--json'], { input: bytes });
+  const { out } = await node.succeed(['images', 'add', ref, '-', '--json'], { input: bytes });
   return { ref, bytes, hash: JSON.parse(out).hash };
 }
 
@@ -156,7 +137,7 @@ const writeEntry = (node, key, value) => node.api('PUT',
 /** Adds an image on `other` and waits until `me` has a replica. */
 async function pushImage(me, other, ref, size) {
   const image = await addImage(other, ref, size);
-  await succeed(other, ['images', 'copies', ref, 'all']);
+  await other.succeed(['images', 'copies', ref, 'all']);
   await untilKept(me, image);
   return image;
 }
@@ -164,7 +145,7 @@ async function pushImage(me, other, ref, size) {
 /** Returns when `me` has acted on everything that `other` has written so far. */
 async function settle(me, other) {
   const marker = await pushImage(me, other, 'marker:1', 20_000);
-  await succeed(other, ['images', 'rm', marker.ref]);
+  await other.succeed(['images', 'rm', marker.ref]);
   await until('the marker is released', async () => !await hasReplica(me, marker));
 }
 
@@ -172,10 +153,10 @@ describe('images', { concurrency: 4 }, () => {
   test('a neighbour cannot remove or replace an image, also after a restart', async (t) => {
     const [me, other] = await startNeighbours(t);
     const image = await addImage(me, 'x:1');
-    await succeed(me, ['images', 'promote', 'x:1', 'stable']);
+    await me.succeed(['images', 'promote', 'x:1', 'stable']);
     await until('the neighbour has the channel',
       async () => (await other.call('GET', '/api/v1/images/x/stable')).status === 200);
-    await succeed(other, ['images', 'rm', 'x:1']);
+    await other.succeed(['images', 'rm', 'x:1']);
     const { hash } = await other.addBytes(randomBytes(10));
     await writeEntry(other, `image/x/1/${hash}/`,
       { size: 10, format: 'raw', added: '2000-01-01T00:00:00.000Z' });
@@ -187,12 +168,11 @@ describe('images', { concurrency: 4 }, () => {
       }
     };
     await assertIntact();
-    await me.kill9();
-    await me.restart({ samePort: true });
+    await me.killAndRestart({ samePort: true });
     await link(me, other);
     await assertIntact();
 
-    await succeed(me, ['images', 'rm', 'x:1']);
+    await me.succeed(['images', 'rm', 'x:1']);
     assert.deepEqual(await refs(me), []);
     await until('its owner has removed it', async () => !await hasReplica(me, image));
   });
@@ -202,13 +182,13 @@ describe('images', { concurrency: 4 }, () => {
     const own = await addImage(me, 'x:1');
     const guest = await pushImage(me, other, 'y:1');
     await untilListed(other, 'x:1');
-    await succeed(other, ['images', 'copies', 'x:1', '1', '--where', 'site=there']);
+    await other.succeed(['images', 'copies', 'x:1', '1', '--where', 'site=there']);
     await untilKept(other, own);
     await settle(me, other);
-    await succeed(other, ['images', 'copies', 'y:1', '1', '--where', 'site=there']);
+    await other.succeed(['images', 'copies', 'y:1', '1', '--where', 'site=there']);
     await until('the later surplus is released', async () => !await hasReplica(me, guest));
     assert.ok(await hasReplica(me, own));
-    assert.match((await succeed(me, ['images', 'copies', 'x:1'])).out, /^me\tyes\t.*its own replica/m);
+    assert.match((await me.succeed(['images', 'copies', 'x:1'])).out, /^me\tyes\t.*its own replica/m);
   });
 
   test('replicas for neighbours take at most half of the space', async (t) => {
@@ -221,23 +201,23 @@ describe('images', { concurrency: 4 }, () => {
     const bytes = randomBytes(3 * MB);
     const second = { ref: 'b:1', bytes, hash: (await other.addBytes(bytes)).hash };
     await writeEntry(other, `image/b/1/${second.hash}/`, { size: 1, format: 'raw' });
-    await succeed(other, ['images', 'copies', 'b:1', 'all']);
+    await other.succeed(['images', 'copies', 'b:1', 'all']);
     await me.restart({ samePort: true });
     await link(me, other);
     await untilRefused(me, 'b:1');
     assert.deepEqual(await tagsOnDisk(me), ['image:a:1']);
-    assert.match((await succeed(me, ['images', 'copies', 'b:1'])).out, /^me\tno\t.*half of its space/m);
+    assert.match((await me.succeed(['images', 'copies', 'b:1'])).out, /^me\tno\t.*half of its space/m);
 
     // A lease does not keep the removed image either.
     await other.api('GET', '/images/a/1/disk');
-    await succeed(other, ['images', 'rm', 'a:1']);
+    await other.succeed(['images', 'rm', 'a:1']);
     await untilKept(me, second);
     assert.deepEqual(await tagsOnDisk(me), ['image:b:1']);
 
     const third = await addImage(other, 'c:1', 3 * MB);
-    await succeed(other, ['images', 'copies', 'c:1', 'all']);
+    await other.succeed(['images', 'copies', 'c:1', 'all']);
     await untilRefused(me, 'c:1');
-    await succeed(me, ['images', 'copies', 'c:1', 'all']);
+    await me.succeed(['images', 'copies', 'c:1', 'all']);
     await untilKept(me, third);
   });
 
@@ -245,12 +225,11 @@ describe('images', { concurrency: 4 }, () => {
     const [me, other] = await startNeighbours(t);
     const own = await addImage(me, 'x:1');
     await untilListed(other, 'x:1');
-    await succeed(other, ['images', 'rm', 'x:1']);
+    await other.succeed(['images', 'rm', 'x:1']);
     const guest = await pushImage(me, other, 'y:1');
-    await succeed(me, ['cluster', 'new', '-q']);
+    await me.succeed(['cluster', 'new', '-q']);
     assert.deepEqual(await refs(me), ['x:1']);
-    await me.stop();
-    await me.restart();
+    await me.stopAndRestart();
     await until('the replica is counted',
       async () => (await me.api('GET', '/images/x/1/placement')).online === 1);
     const keys = (await storedEntries(me, 'image-catalogue')).map(({ key }) => `${key}`);
@@ -260,17 +239,16 @@ describe('images', { concurrency: 4 }, () => {
 
   test('a neighbour cannot release the replica of a former cluster', async (t) => {
     const [me, other] = await Promise.all([startNode(t, 'me'), startNode(t, 'other')]);
-    await succeed(me, ['cluster', 'new', '-q']);
+    await me.succeed(['cluster', 'new', '-q']);
     const image = await addImage(me, 'x:1');
-    await succeed(me, ['cluster', 'leave']);
+    await me.succeed(['cluster', 'leave']);
     await link(me, other);
-    await succeed(other, ['images', 'add', 'x:1', '-'], { input: image.bytes });
+    await other.succeed(['images', 'add', 'x:1', '-'], { input: image.bytes });
     await until('the neighbour counts both replicas',
       async () => (await other.api('GET', '/images/x/1/placement')).online === 2);
-    await succeed(other, ['images', 'rm', 'x:1']);
+    await other.succeed(['images', 'rm', 'x:1']);
     await settle(me, other);
-    await me.stop();
-    await me.restart({ samePort: true });
+    await me.stopAndRestart({ samePort: true });
     await link(me, other);
     await settle(me, other);
     assert.ok(await hasReplica(me, image));
@@ -288,9 +266,9 @@ describe('images', { concurrency: 4 }, () => {
 
       const me = await startNode(t, 'me', mine);
       await link(me, other);
-      await succeed(other, ['images', 'rm', 'x:1']);
+      await other.succeed(['images', 'rm', 'x:1']);
       await addImage(other, 'z:1');
-      await succeed(other, ['images', 'copies', 'z:1', 'all']);
+      await other.succeed(['images', 'copies', 'z:1', 'all']);
       await untilRefused(me, 'z:1');
       assert.deepEqual(await refs(me), ['x:1', 'y:1', 'z:1']);
       assert.ok(await hasReplica(me, own) && await hasReplica(me, guest));

@@ -5,7 +5,7 @@ import assert from 'node:assert/strict';
 import { randomBytes, randomUUID } from 'node:crypto';
 import { describe, test } from 'node:test';
 
-import { firn } from '../lib/cli.mjs';
+import { admit, untilLinked } from '../lib/cluster.mjs';
 import { Firnd } from '../lib/firnd.mjs';
 import { storedEntries, untilValueStored } from '../lib/stored.mjs';
 import { until } from '../lib/wait.mjs';
@@ -13,23 +13,12 @@ import { until } from '../lib/wait.mjs';
 const start = (t, cluster = '', args = []) =>
   Firnd.start(t, { cluster, args: ['--transfers.max_attempts=1', ...args] });
 
-const run = (node, ...args) => firn([...args, '-q'], { url: node.url('') });
-
-async function cli(node, ...args) {
-  const done = await run(node, ...args);
-  assert.equal(done.code, 0, done.err);
-  return done.out.trim();
-}
-
 /** A cluster with a member list: the host and `count` more members. */
-async function startCluster(t, count, args) {
+async function startMembers(t, count, args) {
   const [host, ...members] =
     await Promise.all(Array.from({ length: count + 1 }, () => start(t, '', args)));
-  await cli(host, 'cluster', 'new');
-  for (const member of members) {
-    await cli(member, 'cluster', 'join', await cli(host, 'cluster', 'invite'));
-    await until('the member is linked', () => host.isLinkedTo(member.id));
-  }
+  await host.quiet('cluster', 'new');
+  for (const member of members) await untilLinked(host, await admit(host, member));
   return [host, ...members];
 }
 
@@ -125,8 +114,8 @@ const MATRIX = {
 async function startMode(t, mode) {
   const outsider = await start(t, randomUUID());
   if (mode === 'member list') {
-    const [host, member, removed] = await startCluster(t, 2);
-    await cli(host, 'cluster', 'remove', removed.id);
+    const [host, member, removed] = await startMembers(t, 2);
+    await host.quiet('cluster', 'remove', removed.id);
     return { host, peers: { member, outsider, removed } };
   }
   const secret = mode === 'no cluster' ? '' : randomUUID();
@@ -158,7 +147,7 @@ for (const [mode, rules] of Object.entries(MATRIX)) {
     };
     for (const peer of Object.values(peers)) {
       // The peers must not obtain anything from each other.
-      await cli(peer, 'access', host.id);
+      await peer.quiet('access', host.id);
       for (const doc of [world.closed, world.open, world.system]) {
         await joinDoc(peer, await share(host, doc));
       }
@@ -166,7 +155,7 @@ for (const [mode, rules] of Object.entries(MATRIX)) {
     await revoke(host, world.closed);
 
     for (const [rule, expected] of Object.entries(rules)) {
-      if (rule !== 'default') await cli(host, 'access', peers[rule]?.id ?? rule);
+      if (rule !== 'default') await host.quiet('access', peers[rule]?.id ?? rule);
       for (const doc of [world.open, world.system]) await share(host, doc);
       const rows = await Promise.all(Object.entries(peers).map(
         async ([name, peer]) => [name, await probeRow(world, peer)]));
@@ -178,22 +167,22 @@ for (const [mode, rules] of Object.entries(MATRIX)) {
 // ---- members ------------------------------------------------------------------------
 
 test('a removed node needs an invitation that is newer than its removal', async (t) => {
-  const [host, removed] = await startCluster(t, 1);
-  const spare = await cli(host, 'cluster', 'invite');
-  await cli(host, 'cluster', 'remove', removed.id);
+  const [host, removed] = await startMembers(t, 1);
+  const spare = await host.quiet('cluster', 'invite');
+  await host.quiet('cluster', 'remove', removed.id);
   await until('it knows', async () => (await removed.api('GET', '/cluster')).state === 'removed');
-  assert.match((await run(removed, 'cluster', 'join', spare)).err, /removed after the invitation/);
-  await cli(await start(t), 'cluster', 'join', spare);
-  await cli(removed, 'cluster', 'join', await cli(host, 'cluster', 'invite'));
+  assert.match((await removed.cli(['cluster', 'join', spare, '-q'])).err, /removed after the invitation/);
+  await (await start(t)).quiet('cluster', 'join', spare);
+  await admit(host, removed);
 });
 
 test('a node that has left uses tickets and older invitations', async (t) => {
-  const [host, former] = await startCluster(t, 1);
-  const [spare, hash] = [await cli(host, 'cluster', 'invite'), await addBlob(host)];
-  await cli(former, 'cluster', 'leave');
+  const [host, former] = await startMembers(t, 1);
+  const [spare, hash] = [await host.quiet('cluster', 'invite'), await addBlob(host)];
+  await former.quiet('cluster', 'leave');
   await until('the host knows', async () => (await host.api('GET', '/cluster')).members.length === 1);
-  await cli(former, 'get', await cli(host, 'ticket', hash), '-o', '-');
-  await cli(former, 'cluster', 'join', spare);
+  await former.quiet('get', await host.quiet('ticket', hash), '-o', '-');
+  await former.quiet('cluster', 'join', spare);
 });
 
 test('with cluster.secret only members learn which blobs a node has', async (t) => {
@@ -217,14 +206,14 @@ test('with cluster.secret only members learn which blobs a node has', async (t) 
   assert.deepEqual(await providers(outsider, value.hash), []);
   await host.ticket(value.hash);
   assert.ok(await canFetch(outsider, host, value.hash));
-  await cli(host, 'access', 'members');
+  await host.quiet('access', 'members');
   assert.deepEqual(await providers(outsider, hash), []);
 });
 
 // ---- what a ticket opens ------------------------------------------------------------
 
 test('the ticket of a blob does not open the blobs whose hashes it contains', async (t) => {
-  const [[host], guest] = await Promise.all([startCluster(t, 0), start(t)]);
+  const [[host], guest] = await Promise.all([startMembers(t, 0), start(t)]);
   const inner = await addBlob(host);
   const child = await addBlob(host, Buffer.from(inner, 'hex'));
   const list = await addBlob(host, Buffer.from(child, 'hex'));
@@ -245,7 +234,7 @@ test('the ticket of a blob does not open the blobs whose hashes it contains', as
 
 test('the ticket of a document opens the values of all members, also after a restart',
   async (t) => {
-    const [[host, member], guest] = await Promise.all([startCluster(t, 1), start(t)]);
+    const [[host, member], guest] = await Promise.all([startMembers(t, 1), start(t)]);
     const doc = await newDoc(host);
     await put(member, 'metadata');
     await joinDoc(member, await share(host, doc));
@@ -266,7 +255,7 @@ test('the ticket of a document opens the values of all members, also after a res
   });
 
 test('a guest does not open a blob by writing an entry with its hash', async (t) => {
-  const [[host], guest, other] = await Promise.all([startCluster(t, 0), start(t), start(t)]);
+  const [[host], guest, other] = await Promise.all([startMembers(t, 0), start(t), start(t)]);
   const bytes = randomBytes(2000);
   const hash = await addBlob(host, bytes);
   const doc = await newDoc(host);
@@ -286,25 +275,25 @@ const openBoth = (host, doc, hash, seconds) => Promise.all(
 const ENDINGS = {
   async revocation(host, doc, hash) {
     await openBoth(host, doc, hash, 3600);
-    await cli(host, 'access', 'members');
+    await host.quiet('access', 'members');
     await Promise.all([revoke(host, doc), revoke(host, hash)]);
   },
   async expiry(host, doc, hash) {
     await openBoth(host, doc, hash, 2);
-    await cli(host, 'access', 'members');
+    await host.quiet('access', 'members');
   },
-  'another rule': (host) => cli(host, 'access', 'members'),
+  'another rule': (host) => host.quiet('access', 'members'),
 };
 
 describe('open connections', { concurrency: true }, () => {
   for (const [ending, endAccess] of Object.entries(ENDINGS)) {
     test(`${ending} ends a live document and a running download`, async (t) => {
       const [[host], guest] =
-        await Promise.all([startCluster(t, 0, ['--limits.upload=64KiB']), start(t)]);
+        await Promise.all([startMembers(t, 0, ['--limits.upload=64KiB']), start(t)]);
       const [doc, hash] = [await newDoc(host), await addBlob(host, randomBytes(8 << 20))];
       const neighbours = async () => (await guest.api('GET', `/docs/${doc}`)).peers;
       await host.ticket(await addBlob(host)); // an unrelated share, which stays open
-      await cli(host, 'access', guest.id);
+      await host.quiet('access', guest.id);
       await joinDoc(guest, await share(host, doc));
       await revoke(host, doc);
       const { id } = await guest.startTransfer({ hash, peers: [host.peer] });
@@ -319,8 +308,7 @@ describe('open connections', { concurrency: true }, () => {
       // The host remembers the guest, and dials it.
       await put(host, doc);
       await sync(host, doc);
-      await host.stop();
-      await host.restart({ samePort: true });
+      await host.stopAndRestart({ samePort: true });
       await sync(host, doc);
       assert.equal((await storedEntries(guest, doc)).length, 1);
       assert.equal((await storedEntries(host, doc)).length, 1);
@@ -329,7 +317,7 @@ describe('open connections', { concurrency: true }, () => {
 });
 
 test('a member of one cluster syncs a document of another, also after a restart', async (t) => {
-  const [[host], [guest]] = await Promise.all([startCluster(t, 0), startCluster(t, 0)]);
+  const [[host], [guest]] = await Promise.all([startMembers(t, 0), startMembers(t, 0)]);
   const doc = await newDoc(host);
   const first = await put(host, doc);
   await joinDoc(guest, await share(host, doc, { mode: 'read' }));

@@ -2,17 +2,18 @@
 
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
-import { once } from 'node:events';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { networkInterfaces } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 
-import { code, firn } from '../lib/cli.mjs';
+import { code, firn, succeed } from '../lib/cli.mjs';
+import { startNode } from '../lib/cluster.mjs';
 import { Firnd } from '../lib/firnd.mjs';
 import { setPassword } from '../lib/login.mjs';
 import { tempDir } from '../lib/scope.mjs';
+import { listen } from '../lib/server.mjs';
 import { until } from '../lib/wait.mjs';
 
 const noIPv6 = !Object.values(networkInterfaces()).flat().some((a) => a.address === '::1')
@@ -20,21 +21,14 @@ const noIPv6 = !Object.values(networkInterfaces()).flat().some((a) => a.address 
 const portOf = (node) => new URL(node.url('')).port;
 const asOwner = (node, url = node.url('')) => ({ url, env: { FIRN_DATA_DIR: node.dir } });
 
-async function succeed(args, options) {
-  const result = await firn(args, options);
-  assert.equal(result.code, code.ok, result.err);
-  return result.out;
-}
-
 /** A server at [::1]. Returns its port and the Authorization headers that it receives. */
 async function otherServer(t, port = 0) {
   const tokens = [];
   const server = createServer((request, response) => {
     if (request.headers.authorization) tokens.push(request.headers.authorization);
     response.writeHead(404, { connection: 'close' }).end();
-  }).listen({ host: '::1', port, ipv6Only: true });
-  t.after(() => server.close());
-  await once(server, 'listening');
+  });
+  await listen(t, server, { host: '::1', port, ipv6Only: true });
   return { tokens, port: server.address().port };
 }
 
@@ -66,26 +60,26 @@ test('a node at 0.0.0.0 does not vouch for [::1]', { skip: noIPv6 }, async (t) =
 test('localhost reaches a node that listens only at [::1]', { skip: noIPv6 }, async (t) => {
   const node = await Firnd.start(t, { args: ['--http.listen=[::1]:0'] });
   await setPassword(node);
-  assert.match(await succeed(['user', 'ls'], asOwner(node, `http://localhost:${portOf(node)}`)), /admin/);
+  assert.match((await succeed(['user', 'ls'], asOwner(node, `http://localhost:${portOf(node)}`))).out, /admin/);
 });
 
 test('codes and tickets are read from standard input and from files', async (t) => {
-  const [a, b, c] = await Promise.all([0, 1, 2].map(() => Firnd.start(t, { cluster: '' })));
+  const [a, b, c] = await Promise.all([0, 1, 2].map(() => startNode(t)));
   const file = join(tempDir(t), 'code');
-  const command = await succeed(['cluster', 'new'], asOwner(a));
+  const command = (await succeed(['cluster', 'new'], asOwner(a))).out;
   await succeed(['cluster', 'join', '-'], { ...asOwner(b), input: command });
 
   const missing = await firn(['cluster', 'join', '--code-file', file], asOwner(c));
   assert.match(missing.err, /Cannot read the code from .*No such file/);
   assert.match((await firn(['cluster', 'join', '-'], asOwner(c))).err, /no code in standard input/);
   assert.equal((await firn(['cluster', 'join'], asOwner(c))).code, code.usage);
-  writeFileSync(file, await succeed(['cluster', 'invite', '-q'], asOwner(a)));
+  writeFileSync(file, (await succeed(['cluster', 'invite', '-q'], asOwner(a))).out);
   await succeed(['cluster', 'join', '--code-file', file], asOwner(c));
   assert.equal((await a.api('GET', '/cluster')).members.length, 3);
 
   await succeed(['docs', 'new', 'notes'], asOwner(a));
-  const ticket = await succeed(['docs', 'share', 'notes', '--write'], asOwner(a));
-  assert.match(await succeed(['docs', 'join', '-', 'copy'], { ...asOwner(b), input: ticket }), /copy/);
+  const ticket = (await succeed(['docs', 'share', 'notes', '--write'], asOwner(a))).out;
+  assert.match((await succeed(['docs', 'join', '-', 'copy'], { ...asOwner(b), input: ticket })).out, /copy/);
 
   await a.call('DELETE', `/api/v1/cluster/invitations/${readFileSync(file, 'utf8').trim()}`);
   await a.call('DELETE', `/api/v1/docs/${ticket.trim()}`);
@@ -98,12 +92,12 @@ test('tokens are read from standard input and from files', async (t) => {
   const cwd = tempDir(t);
   await node.api('PUT', '/images/base/1', { body: Buffer.alloc(4096, 1) });
   await setPassword(node);
-  const token = await succeed(['token', 'new', 'vm', '--scope', 'images:read'], asOwner(node));
+  const token = (await succeed(['token', 'new', 'vm', '--scope', 'images:read'], asOwner(node))).out;
   writeFileSync(join(cwd, 'token'), token);
 
   const url = `http://localhost:${portOf(node)}`;
   const vm = { url, cwd, env: { FIRN_TOKEN_FILE: 'token' } };
-  assert.match(await succeed(['images', 'ls'], vm), /base/);
+  assert.match((await succeed(['images', 'ls'], vm)).out, /base/);
   const missing = await firn(['images', 'ls'], { url, cwd, env: { FIRN_TOKEN_FILE: 'none' } });
   assert.match(missing.err, /Cannot read the token from none/);
 

@@ -12,21 +12,20 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { connect, createServer } from 'node:tls';
 
-import { firn } from '../lib/cli.mjs';
+import { firn, succeed } from '../lib/cli.mjs';
+import { admit, formCluster, startNode, untilLinked } from '../lib/cluster.mjs';
 import { arrives, FirnDoc } from '../lib/docs.mjs';
-import { Firnd } from '../lib/firnd.mjs';
-import { cli } from '../lib/kv.mjs';
 import { HOST, LISTEN, PASSWORD, call, logIn, noHost as skip, openNode, setPassword }
   from '../lib/login.mjs';
 import { tempDir } from '../lib/scope.mjs';
+import { listen } from '../lib/server.mjs';
 import { storedEntries, untilValueStored } from '../lib/stored.mjs';
 import { until } from '../lib/wait.mjs';
 
 const NODE = '/api/v1/node';
 
-const start = (t, { args = [], ...options } = {}) => Firnd.start(t, {
-  cluster: '', discovery: ['exchange'], args: ['--transfers.max_attempts=1', ...args], ...options,
-});
+const start = (t, { args = [], ...options } = {}) => startNode(t,
+  { discovery: ['exchange'], args: ['--transfers.max_attempts=1', ...args], ...options });
 const portOf = (node) => Number(node.p2p[0].split(':').at(-1));
 const metadata = (node) => new FirnDoc(node, 'metadata');
 const ownerToken = (node) => readFileSync(join(node.dir, 'owner'), 'utf8').split('\n')[1];
@@ -36,19 +35,11 @@ const memberIds = async (node) => (await node.api('GET', '/cluster')).members.ma
 const find = async (node, name) =>
   (await node.api('GET', `/resolve?what=${name}&peers=true`)).matches;
 
-const untilLinked = (a, b) => until('the nodes are linked',
-  async () => await a.isLinkedTo(b.id) && await b.isLinkedTo(a.id));
-
-async function admit(member, node) {
-  await cli(node, 'cluster', 'join', await cli(member, 'cluster', 'invite'));
-  await untilLinked(member, node);
-}
-
 /** The nodes of a new cluster with a member list, the founder first. */
-async function cluster(t, size) {
+async function startMembers(t, size) {
   const nodes = await Promise.all(Array.from({ length: size }, () => start(t)));
-  await cli(nodes[0], 'cluster', 'new');
-  for (const node of nodes.slice(1)) await admit(nodes[0], node);
+  await nodes[0].quiet('cluster', 'new');
+  for (const node of nodes.slice(1)) await untilLinked(nodes[0], await admit(nodes[0], node));
   return nodes;
 }
 
@@ -105,9 +96,7 @@ async function forwardTls(t, node, seen) {
       from.on('data', (bytes) => seen.push(bytes)).on('error', () => to.destroy()).pipe(to);
     }
   });
-  t.after(() => server.close());
-  await once(server.listen(0, '127.0.0.1'), 'listening');
-  return server.address().port;
+  return (await listen(t, server)).address().port;
 }
 
 /** Joins `near` to `far` through `port` and exchanges one object of each kind. Checks
@@ -116,8 +105,8 @@ async function assertEncrypted({ near, far }, port, seen) {
   const markers = Object.fromEntries(['cluster', 'content', 'name', 'key', 'value']
     .map((kind) => [kind, `${kind}-${randomBytes(6).toString('hex')}`]));
   const content = Buffer.alloc(300_000, markers.content);
-  const code = await cli(far, 'cluster', 'new', markers.cluster);
-  await cli(near, 'cluster', 'join', code, '--address', `127.0.0.1:${port}`);
+  const code = await far.quiet('cluster', 'new', markers.cluster);
+  await near.quiet('cluster', 'join', code, '--address', `127.0.0.1:${port}`);
   await untilLinked(near, far);
   const { hash } = await far.api('POST', `/blobs?name=${markers.name}`, { body: content });
   assert.deepEqual((await find(near, markers.name)).map((match) => match.hash), [hash]);
@@ -154,16 +143,15 @@ test('only the owner can read the data directory and a backup, whatever the umas
     const umask = process.umask(0);
     t.after(() => process.umask(umask));
     const first = await start(t, { dir });
-    await cli(first, 'cluster', 'new');
-    await cli(first, 'token', 'new', 'script');
+    await first.quiet('cluster', 'new');
+    await first.quiet('token', 'new', 'script');
     await FirnDoc.create(first, 'notes');
     await first.addBytes(randomBytes(100_000));
     await setPassword(first);
     await first.stop();
     const node = await start(t, { dir, args: [LISTEN] });
     await node.stop();
-    const done = await firn(['backup', '--data-dir', dir, backup]);
-    assert.equal(done.code, 0, done.err);
+    await succeed(['backup', '--data-dir', dir, backup]);
 
     const keys = pathsIn(join(dir, 'keys')).map((name) => join('keys', name));
     assert.ok(keys.length >= 2, 'an author and a document have keys');
@@ -180,9 +168,8 @@ test('only the owner can read the data directory and a backup, whatever the umas
 
 test('no file and no log line contains an invitation, a password or a token', async (t) => {
   const [a, b] = await Promise.all([start(t), start(t)]);
-  const code = await cli(a, 'cluster', 'new', '--reusable');
-  await cli(b, 'cluster', 'join', code);
-  const [token] = (await cli(a, 'token', 'new', 'script')).split('.');
+  const code = await formCluster([a, b]);
+  const [token] = (await a.quiet('token', 'new', 'script')).split('.');
   await setPassword(a);
   await a.api('GET', '/node', bearer(token));
   await a.api('POST', '/session', { json: { password: PASSWORD } });
@@ -197,7 +184,7 @@ test('no file and no log line contains an invitation, a password or a token', as
 });
 
 test('a node key is replaced by removal, a new identity and a new invitation', async (t) => {
-  const [a, b] = await cluster(t, 2);
+  const [a, b] = await startMembers(t, 2);
   const { hash } = await a.addBytes(Buffer.from('before the removal'));
   const oldId = b.id;
   await b.stop();
@@ -208,10 +195,10 @@ test('a node key is replaced by removal, a new identity and a new invitation', a
   assert.ok(await canFetch(copy, a, hash));
   await copy.stop();
 
-  await cli(a, 'cluster', 'remove', oldId);
+  await a.quiet('cluster', 'remove', oldId);
   execFileSync(process.env.FIRND, ['--new-identity', `--data_dir=${b.dir}`], { stdio: 'pipe' });
   await b.restart();
-  await admit(a, b);
+  await untilLinked(a, await admit(a, b));
   assert.deepEqual((await memberIds(a)).sort(), [a.id, b.id].sort());
 
   const later = await a.addBytes(Buffer.from('after the removal'));
@@ -221,7 +208,7 @@ test('a node key is replaced by removal, a new identity and a new invitation', a
 });
 
 test('the cluster file opens nothing to a node that is not on the member list', async (t) => {
-  const [a] = await cluster(t, 1);
+  const [a] = await startMembers(t, 1);
   const { hash } = await a.api('POST', '/blobs?name=plans.txt', { body: 'for members' });
   await metadata(a).put('plans', 'for members');
   const dir = tempDir(t);
@@ -238,10 +225,10 @@ test('the cluster file opens nothing to a node that is not on the member list', 
 });
 
 test('a new cluster has new document keys', async (t) => {
-  const [a] = await cluster(t, 1);
+  const [a] = await startMembers(t, 1);
   const before = (await metadata(a).info()).id;
-  await cli(a, 'cluster', 'leave');
-  await cli(a, 'cluster', 'new');
+  await a.quiet('cluster', 'leave');
+  await a.quiet('cluster', 'new');
   assert.notEqual((await metadata(a).info()).id, before);
 });
 
@@ -264,7 +251,7 @@ test('a changed cluster.secret excludes the nodes that have the old one', async 
 });
 
 test('a share opens a blob to everyone who knows its hash, until the share expires', async (t) => {
-  const [[a], outsider] = await Promise.all([cluster(t, 1), start(t)]);
+  const [[a], outsider] = await Promise.all([startMembers(t, 1), start(t)]);
   const [lasting, brief] = await Promise.all(['lasting', 'brief'].map(
     async (text) => (await a.addBytes(Buffer.from(text))).hash));
   await a.ticket(lasting, { expires: 3600 });
@@ -276,12 +263,12 @@ test('a share opens a blob to everyone who knows its hash, until the share expir
 });
 
 test('a write ticket outlasts its revocation, but not a new document', async (t) => {
-  const [[a], writer, reader] = await Promise.all([cluster(t, 1), start(t), start(t)]);
+  const [[a], writer, reader] = await Promise.all([startMembers(t, 1), start(t), start(t)]);
   const notes = await FirnDoc.create(a, 'notes');
   const theirs = await FirnDoc.join(writer, await notes.share('write'), 'notes');
   await theirs.put('first', '1');
   await arrives(notes, 'first', '1');
-  await cli(a, 'access', '--withdraw', (await notes.info()).id);
+  await a.quiet('access', '--withdraw', (await notes.info()).id);
 
   // Any later share lets the former writer connect, and its key is still valid.
   const readOnly = await FirnDoc.join(reader, await notes.share('read'), 'notes');
@@ -315,8 +302,7 @@ test('a restart replaces the owner token', async (t) => {
   await setPassword(node);
   const old = ownerToken(node);
   await node.api('GET', '/tokens', bearer(old));
-  await node.stop();
-  await node.restart();
+  await node.stopAndRestart();
   assert.equal((await node.call('GET', NODE, bearer(old))).status, 401);
   await node.api('GET', '/tokens', bearer(ownerToken(node)));
 });
@@ -327,10 +313,9 @@ const fingerprintOf = async (node) => (await until('the log has the fingerprint'
 /** Runs `firn login` in a new home directory. Returns a function that runs `firn` there. */
 async function loggedInClient(t, node) {
   const options = { url: `https://${HOST}:8420`, env: { HOME: tempDir(t) } };
-  const done = await firn(['login', '--fingerprint', await fingerprintOf(node)],
+  await succeed(['login', '--fingerprint', await fingerprintOf(node)],
     { ...options, input: `${PASSWORD}\n` });
-  assert.equal(done.code, 0, done.err);
-  assert.equal((await firn(['node'], options)).code, 0);
+  await succeed(['node'], options);
   return (args, input) => firn(args, { ...options, input });
 }
 
@@ -355,7 +340,7 @@ test('deleting the HTTP key and certificate replaces both', { skip }, async (t) 
 // ---- what each party can do ---------------------------------------------------
 
 test('a non-member sees neither the members nor the file names of a cluster', async (t) => {
-  const [[a, b], outsider] = await Promise.all([cluster(t, 2), start(t)]);
+  const [[a, b], outsider] = await Promise.all([startMembers(t, 2), start(t)]);
   const { hash } = await a.api('POST', '/blobs?name=plans.txt', { body: 'for members' });
   const view = async (node) =>
     JSON.stringify([await node.topology(), await node.api('GET', '/peers')]);
@@ -397,12 +382,12 @@ test('without a cluster a neighbour finds files, reads blobs and writes shared d
   });
 
 test('a removed node keeps its blobs and documents', async (t) => {
-  const [a, b] = await cluster(t, 2);
+  const [a, b] = await startMembers(t, 2);
   const { hash } = await a.addBytes(Buffer.from('plans'));
   await b.fetch({ hash, peers: [a.id] });
   await metadata(a).put('plans', 'old');
   await arrives(metadata(b), 'plans', 'old');
-  await cli(a, 'cluster', 'remove', b.id);
+  await a.quiet('cluster', 'remove', b.id);
   await until('it has learned of its removal',
     async () => (await b.api('GET', '/cluster')).state === 'removed');
   assert.equal(String(await b.getBytes(hash)), 'plans');
@@ -410,15 +395,15 @@ test('a removed node keeps its blobs and documents', async (t) => {
 });
 
 test('a removed node can remove a member through a node that missed its removal', async (t) => {
-  const [a, stale, removed, victim] = await cluster(t, 4);
+  const [a, stale, removed, victim] = await startMembers(t, 4);
   for (const node of [stale, removed]) {
     await until('the list is complete', async () => (await memberIds(node)).length === 4);
   }
   await Promise.all([stale.stop(), removed.stop(), victim.stop()]);
-  await cli(a, 'cluster', 'remove', removed.id);
+  await a.quiet('cluster', 'remove', removed.id);
   await a.stop();
   await Promise.all([stale, removed].map((node) => node.restart({ samePort: true })));
-  await cli(removed, 'cluster', 'remove', victim.id);
+  await removed.quiet('cluster', 'remove', victim.id);
   await removed.connect(stale.peer);
   await until('the removal has spread', async () => !(await memberIds(stale)).includes(victim.id));
   await a.restart({ samePort: true });
@@ -429,7 +414,7 @@ test('a removed node can remove a member through a node that missed its removal'
     assert.deepEqual(items.map(({ by, name }) => [by, name]), [['peer', removed.id]]);
   }
   await victim.restart({ samePort: true });
-  await admit(a, victim);
+  await untilLinked(a, await admit(a, victim));
 });
 
 test('the Unix socket needs no login, and admits only its owner and group', async (t) => {
@@ -462,7 +447,7 @@ test('the audit log names the token and address of a change, and omits reads', {
   });
 
 test('a member cannot change the access rule of another node', async (t) => {
-  const [a, b] = await cluster(t, 2);
+  const [a, b] = await startMembers(t, 2);
   const { token } = await a.api('POST', '/tokens', { json: { name: 'x', scopes: ['admin'] } });
   const before = await b.api('GET', '/access');
   const forwarded = await a.call('PUT', `/api/v1/nodes/${b.id}/api/v1/access`,

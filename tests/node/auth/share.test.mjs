@@ -5,31 +5,19 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 
-import { code, firn, program } from '../lib/cli.mjs';
+import { code } from '../lib/cli.mjs';
+import { admit, startNode, untilLinked } from '../lib/cluster.mjs';
 import { Firnd } from '../lib/firnd.mjs';
 import { setPassword } from '../lib/login.mjs';
 import { tempDir } from '../lib/scope.mjs';
-import { onTerminal } from '../lib/terminal.mjs';
 import { until } from '../lib/wait.mjs';
 
-const start = (t, args) => Firnd.start(t, { cluster: '', args });
-
-async function succeed(node, args, options) {
-  const done = await firn(args, { url: node.url(''), ...options });
-  assert.equal(done.code, 0, done.err);
-  return done;
-}
+const start = (t, args) => startNode(t, { args });
 
 async function startFounder(t, args) {
   const node = await start(t, args);
   await node.api('POST', '/cluster');
   return node;
-}
-
-async function admit(founder, node) {
-  const invitation = await founder.api('POST', '/cluster/invitations');
-  await node.api('POST', '/cluster/join', { json: { code: invitation.code } });
-  await until('the members are linked', () => founder.isLinkedTo(node.id));
 }
 
 let files = 0;
@@ -55,8 +43,8 @@ const auditedTickets = async (node) => (await node.api('GET', '/audit?action=get
 test('only the write scope opens a share', async (t) => {
   const [a, b, limited, outsider] = await Promise.all([startFounder(t), start(t),
     start(t, ['--access.calls=viewer']), start(t)]);
-  await admit(a, b);
-  await admit(a, limited);
+  await untilLinked(a, await admit(a, b));
+  await untilLinked(a, await admit(a, limited));
   const [own, remote, guarded] = await Promise.all([a, b, limited].map(addFile));
   const tokens = {};
   for (const name of ['viewer', 'operator', 'admin'])
@@ -80,7 +68,7 @@ test('only the write scope opens a share', async (t) => {
     const login = await a.call('POST', '/api/v1/session', { json: { password: 'correct horse' } });
     const cookie = login.headers.get('set-cookie').split(';')[0];
     assertClosed(await a.api('GET', path, { headers: { cookie } }));
-    const { out, err } = await succeed(a, ['ticket', own], { env: { FIRN_TOKEN: tokens.viewer } });
+    const { out, err } = await a.succeed(['ticket', own], { env: { FIRN_TOKEN: tokens.viewer } });
     assert.match(out, /^blob\w+\n$/);
     assert.match(err, /grants no access: only members.*\n.*blobs:write/);
     assert.deepEqual(await state(), { shares: [], audit: [] });
@@ -119,21 +107,21 @@ test('send, ticket and docs share say who can download, and how to revoke it', a
   const cwd = tempDir(t);
   writeFileSync(join(cwd, 'report.txt'), 'figures');
   const hash = await addFile(node);
-  assert.match((await succeed(node, ['ticket', hash])).err, /Anyone .* without a time limit/);
+  assert.match((await node.succeed(['ticket', hash])).err, /Anyone .* without a time limit/);
 
   await node.api('POST', '/cluster');
-  await succeed(node, ['docs', 'new', 'notes']);
+  await node.succeed(['docs', 'new', 'notes']);
   for (const [args, line] of [[['send', 'report.txt'], /^firn get blob\w+\n$/],
     [['ticket', hash], /^blob\w+\n$/], [['docs', 'share', 'notes'], /^doc\w+\n$/]]) {
-    const { out, err } = await succeed(node, args, { cwd });
+    const { out, err } = await node.succeed(args, { cwd });
     const [share] = await sharesOf(node);
     assert.match(out, line);
     assert.ok(err.includes(`until ${share.expires.slice(0, 16).replace('T', ' ')} UTC`), err);
-    await succeed(node, /firn (shares .*)/.exec(err)[1].split(' '));
+    await node.succeed(/firn (shares .*)/.exec(err)[1].split(' '));
     assert.deepEqual(await sharesOf(node), []);
   }
   assert.equal(await canDownload(outsider, node, hash), false);
-  assert.equal((await succeed(node, ['ticket', hash, '-q'])).err, '');
+  assert.equal((await node.succeed(['ticket', hash, '-q'])).err, '');
 });
 
 test('cluster leave warns that the node opens, or keeps it closed', async (t) => {
@@ -141,7 +129,7 @@ test('cluster leave warns that the node opens, or keeps it closed', async (t) =>
   const hash = await addFile(node);
   const stateOf = async (of) => (await of.api('GET', '/cluster')).state;
   const leaveOnTerminal = (args, input) =>
-    onTerminal([program, ...args], { env: { FIRN_URL: node.url('') }, input });
+    node.terminal(args, { input });
 
   await t.test('asks on a terminal, unless --yes is given', async () => {
     const refused = await leaveOnTerminal(['cluster', 'leave'], 'n\n');
@@ -155,7 +143,7 @@ test('cluster leave warns that the node opens, or keeps it closed', async (t) =>
   });
 
   await t.test('warns in a script, also with --quiet, and in the log', async () => {
-    const { out, err } = await succeed(node, ['cluster', 'leave', '-q']);
+    const { out, err } = await node.succeed(['cluster', 'leave', '-q']);
     assert.equal(out, '');
     assert.match(err, /^Warning: any node on the local network/);
     await until('the log warns', () => /has left its cluster, so any node/.test(node.log));
@@ -169,9 +157,8 @@ test('cluster leave warns that the node opens, or keeps it closed', async (t) =>
 
   await t.test('--stay-closed refuses neighbours, also after kill -9', async () => {
     await node.api('POST', '/cluster');
-    assert.doesNotMatch((await succeed(node, ['cluster', 'leave', '--stay-closed'])).err, /Warning/);
-    await node.kill9();
-    await node.restart();
+    assert.doesNotMatch((await node.succeed(['cluster', 'leave', '--stay-closed'])).err, /Warning/);
+    await node.killAndRestart();
     assert.equal(await canNeighbourDownload(neighbour, node, hash), false);
     await node.api('PUT', '/tags/plan', { json: { hash } });
     const search = async () => (await neighbour.api('GET', '/resolve?what=plan&peers=true')).matches.length;
@@ -179,12 +166,12 @@ test('cluster leave warns that the node opens, or keeps it closed', async (t) =>
     await node.ticket(hash);
     assert.equal(await search(), 1);
     assert.equal(await canDownload(neighbour, node, hash), true);
-    await succeed(node, ['access', '--withdraw', hash]);
+    await node.succeed(['access', '--withdraw', hash]);
   });
 
   await t.test('the members of its next cluster are admitted', async () => {
     await node.api('POST', '/cluster');
-    await admit(node, neighbour);
+    await untilLinked(node, await admit(node, neighbour));
     assert.equal(await canDownload(neighbour, node, hash), true);
   });
 
@@ -193,18 +180,17 @@ test('cluster leave warns that the node opens, or keeps it closed', async (t) =>
     await node.api('DELETE', `/cluster/members/${neighbour.id}`);
     await until('the node knows of its removal', async () => await stateOf(neighbour) === 'removed');
     assert.equal(await canDownload(outsider, neighbour, kept), false);
-    assert.match((await succeed(neighbour, ['cluster', 'leave'])).err, /^Warning/);
+    assert.match((await neighbour.succeed(['cluster', 'leave'])).err, /^Warning/);
   });
 
   await t.test('a node that stays closed leaves again without a warning', async () => {
-    assert.match((await succeed(node, ['cluster', 'leave'])).err, /stay closed/);
+    assert.match((await node.succeed(['cluster', 'leave'])).err, /stay closed/);
     assert.deepEqual((await node.api('GET', '/access')).peers, []);
   });
 
   await t.test('an empty list of peers survives a restart', async () => {
     await node.api('PUT', '/access', { json: { peers: [] } });
-    await node.stop();
-    await node.restart();
+    await node.stopAndRestart();
     assert.deepEqual((await node.api('GET', '/access')).peers, []);
   });
 });
@@ -216,7 +202,7 @@ test('with cluster.secret, doctor warns unless the rule of docker/ is set', asyn
   const [open, closed, outsider] = await Promise.all([Firnd.start(t, { cluster: 'sesame' }),
     Firnd.start(t, { cluster: 'sesame', env: { FIRN_ACCESS_PEERS: rule } }), start(t)]);
   const warns = async (node) =>
-    /cluster.secret does not protect/.test((await firn(['doctor'], { url: node.url('') })).out);
+    /cluster.secret does not protect/.test((await node.cli(['doctor'])).out);
   assert.deepEqual([await warns(open), await warns(closed)], [true, false]);
   const hash = await addFile(closed);
   assert.equal(await canDownload(outsider, closed, hash), false);
@@ -241,14 +227,13 @@ test('access.peers still applies after a share', async (t) => {
   assert.deepEqual(items.map((item) => [item.name, item.target]), [[first.id, hash]]);
 
   await node.api('PUT', '/access', { json: { peers: 'anyone' } });
-  await node.stop();
-  await node.restart();
+  await node.stopAndRestart();
   await until('the log names the ignored setting', () => /access.peers is ignored/.test(node.log));
 });
 
 test('entering a cluster warns if the rule stays open', async (t) => {
   const [founder, node] = await Promise.all([start(t, ['--access.peers=anyone']), start(t)]);
-  assert.match((await succeed(founder, ['cluster', 'new'])).err, /non-members can still/);
+  assert.match((await founder.succeed(['cluster', 'new'])).err, /non-members can still/);
   const invitation = await founder.api('POST', '/cluster/invitations');
-  assert.doesNotMatch((await succeed(node, ['cluster', 'join', invitation.code])).err, /Warning/);
+  assert.doesNotMatch((await node.succeed(['cluster', 'join', invitation.code])).err, /Warning/);
 });

@@ -6,7 +6,8 @@ import { request } from 'node:https';
 import { join } from 'node:path';
 import { test } from 'node:test';
 
-import { firn } from '../lib/cli.mjs';
+import { firn, succeed } from '../lib/cli.mjs';
+import { startNode } from '../lib/cluster.mjs';
 import { Firnd } from '../lib/firnd.mjs';
 import { impliedBy, HOST, LISTEN, noHost as skip } from '../lib/login.mjs';
 import { operations, ownerOnly } from '../lib/operations.mjs';
@@ -33,7 +34,7 @@ function call(method, path, { token, headers = {}, body, agent } = {}) {
 /** Starts a node that other machines can reach, with tokens of these scopes. */
 async function open(t, ...scopes) {
   const dir = tempDir(t);
-  const before = await Firnd.start(t, { dir, cluster: '' });
+  const before = await startNode(t, { dir });
   const tokens = {};
   for (const scope of scopes) {
     const { token } = await before.api('POST', '/tokens',
@@ -41,7 +42,7 @@ async function open(t, ...scopes) {
     tokens[scope] = token;
   }
   await before.stop();
-  const node = await Firnd.start(t, { dir, cluster: '', args: [LISTEN] });
+  const node = await startNode(t, { dir, args: [LISTEN] });
   return { node, tokens };
 }
 
@@ -151,6 +152,6 @@ test('firn sends the token and verifies the node by its pin', { skip }, async (t
     { url: `http://${HOST}:8420`, env: { FIRN_TOKEN: token } })).err, /https/);
   assert.match((await there(['token', 'ls'])).err, /admin/);
   assert.match((await firn(['token', 'ls'], here)).out, /^laptop\t/m);
-  assert.equal((await firn(['token', 'rm', 'laptop'], here)).code, 0);
+  await succeed(['token', 'rm', 'laptop'], here);
   assert.match((await there(['node'])).err, /token/);
 });

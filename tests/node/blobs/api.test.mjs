@@ -7,17 +7,17 @@ import { closeSync, openSync, readdirSync, statSync, writeSync } from 'node:fs';
 import { once } from 'node:events';
 import { request } from 'node:http';
 import { join } from 'node:path';
-import { after, before, test } from 'node:test';
+import { before, test } from 'node:test';
 
 import { pattern } from '../lib/content.mjs';
 import { Firnd } from '../lib/firnd.mjs';
-import { Scope } from '../lib/scope.mjs';
+import { fileScope } from '../lib/scope.mjs';
 import { until } from '../lib/wait.mjs';
 
 const SIZE = 1_000_003;
 const GROUP = 16384;
 const content = randomBytes(SIZE);
-const scope = new Scope();
+const scope = fileScope();
 let node;
 let hash;
 
@@ -25,7 +25,6 @@ before(async () => {
   node = await Firnd.start(scope);
   ({ hash } = await node.addBytes(content));
 });
-after(() => scope.close());
 
 const get = (range, headers = {}, h = hash) =>
   node.call('GET', `/api/v1/blobs/${h}`,
@@ -145,8 +144,7 @@ test('a small blob, which has no file, by ranges', async () => {
 test('after a restart the bytes are checked while they are sent', async (t) => {
   const other = await Firnd.start(t);
   const added = await other.addBytes(content);
-  await other.stop();
-  await other.restart();
+  await other.stopAndRestart();
   assert.ok((await other.getBytes(added.hash)).equals(content));
   assert.ok((await other.getBytes(added.hash, { range: '70000-200000' }))
     .equals(content.subarray(70000, 200001)));

@@ -6,13 +6,13 @@ import { randomFillSync } from 'node:crypto';
 import { closeSync, copyFileSync, ftruncateSync, openSync, writeSync }
   from 'node:fs';
 import { join } from 'node:path';
-import { after, before, test } from 'node:test';
+import { before, test } from 'node:test';
 
-import { code, firn } from '../lib/cli.mjs';
+import { firn, succeed } from '../lib/cli.mjs';
 import { sha256, writeRandom } from '../lib/content.mjs';
 import { Firnd } from '../lib/firnd.mjs';
 import { BULK_MS, Iroh035 } from '../lib/iroh.mjs';
-import { Scope, tempDir } from '../lib/scope.mjs';
+import { fileScope, tempDir } from '../lib/scope.mjs';
 import { until } from '../lib/wait.mjs';
 
 const GROUP = 16384;
@@ -20,7 +20,7 @@ const GROUPS = 12_207;
 const SIZE = GROUPS * GROUP; // 200 MB
 const CHANGED = Math.floor(GROUPS / 20);
 
-const scope = new Scope();
+const scope = fileScope();
 const dir = tempDir(scope);
 const images = [join(dir, 'image-1'), join(dir, 'image-2')];
 const hashes = [];
@@ -47,7 +47,6 @@ before(async () => {
     hashes.push((await publisher.addFile(image)).hash);
   }
 });
-after(() => scope.close());
 
 const received = (node) => node.metric('firn_quic_bytes_total{direction="in"}');
 
@@ -82,8 +81,7 @@ test('a node that is killed while it copies continues after a restart',
       { hash: hashes[1], peers: [publisher.peer], base: hashes[0] });
     await until('something is copied',
       async () => (await node.transfer(id)).bytes_copied > 0);
-    await node.kill9();
-    await node.restart();
+    await node.killAndRestart();
     const done = await node.ended(id, BULK_MS);
     assert.equal(done.state, 'completed', JSON.stringify(done));
     assert.equal(done.base, hashes[0]);
@@ -139,8 +137,7 @@ test('firn get --base copies from the older version', async (t) => {
     return sent.out.match(/blob[a-z0-9]+/)[0];
   };
   const get = async (...args) => {
-    const got = await firn(['get', ...args], { url: here, cwd });
-    assert.equal(got.code, code.ok, got.err);
+    const got = await succeed(['get', ...args], { url: here, cwd });
     return got;
   };
   const older = await get('--keep', await send(images[0]));

@@ -2,20 +2,21 @@
 
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
-import { randomBytes, randomUUID } from 'node:crypto';
+import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import {
   mkdirSync, readFileSync, readdirSync, readlinkSync, statSync, writeFileSync,
 } from 'node:fs';
 import { request } from 'node:http';
-import { after, before, test } from 'node:test';
+import { before, test } from 'node:test';
 
+import { startWithSecret } from '../lib/cluster.mjs';
 import { writeRandom } from '../lib/content.mjs';
 import { Contract } from '../lib/contract.mjs';
 import { Firnd } from '../lib/firnd.mjs';
 import { Iroh035 } from '../lib/iroh.mjs';
 import { cpuSeconds } from '../lib/proc.mjs';
-import { Scope, tempDir } from '../lib/scope.mjs';
+import { fileScope, tempDir } from '../lib/scope.mjs';
 import { record } from '../lib/speed.mjs';
 import { until } from '../lib/wait.mjs';
 
@@ -24,7 +25,7 @@ const NOWHERE = '0'.repeat(64);
 const MANY = Number(process.env.FIRN_COLLECTION_FILES ?? 100_000);
 
 const contract = new Contract();
-const scope = new Scope();
+const scope = fileScope();
 let node;
 let one; // a file of 3 bytes
 let two; // a file of 5 bytes
@@ -36,7 +37,6 @@ before(async () => {
   one = (await node.addBytes(Buffer.from('one'))).hash;
   two = (await node.addBytes(Buffer.from('two..'))).hash;
 });
-after(() => scope.close());
 
 const base64 = (bytes) => Buffer.from(bytes).toString('base64url');
 const collect = async (entries, query = '') =>
@@ -244,9 +244,7 @@ test('a file can be read by its path', async () => {
 });
 
 test('a missing file is fetched from peers', async () => {
-  const cluster = randomUUID();
-  const [here, there] = await Promise.all([
-    Firnd.start(scope, { cluster }), Firnd.start(scope, { cluster })]);
+  const [here, there] = await startWithSecret(scope, {}, {});
   const bytes = randomBytes(300_000);
   const { hash } = await there.addBytes(bytes);
   const made = await there.api('POST', '/collections',

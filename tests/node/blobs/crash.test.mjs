@@ -123,8 +123,7 @@ test(`a receiver is killed ${TIMES} times`, { timeout: 300_000 }, async (t) => {
   for (let i = 0; i < TIMES; i++) {
     const receiver = await Firnd.start(t, { args: QUICK });
     const reported = await runForAWhile(receiver, ticket);
-    await receiver.kill9();
-    await receiver.restart();
+    await receiver.killAndRestart();
     await finishByItself(receiver, hash, reported, t);
     assert.equal(await receiver.stop(), 0);
     assert.deepEqual(files(receiver), files(calm));

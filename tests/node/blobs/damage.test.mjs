@@ -6,7 +6,7 @@ import { existsSync, readdirSync, readFileSync, rmSync, truncateSync, writeFileS
 import { join } from 'node:path';
 import { test } from 'node:test';
 
-import { code, firn } from '../lib/cli.mjs';
+import { code, succeed } from '../lib/cli.mjs';
 import { pattern } from '../lib/content.mjs';
 import { fileOf, flipBit, hasFile, sql, stateOf } from '../lib/stored.mjs';
 import { Firnd } from '../lib/firnd.mjs';
@@ -114,7 +114,7 @@ test('the scrub resumes where it was, and catches up after a long stop', async (
 test('verify tells of a file that is gone', async (t) => {
   const node = await Firnd.start(t);
   const { hash } = await node.addBytes(content);
-  const verify = () => firn(['verify', hash], { url: node.url('') });
+  const verify = () => node.cli(['verify', hash]);
   assert.equal((await verify()).code, code.ok);
   rmSync(fileOf(node, hash, '.data'));
   for (let i = 0; i < 2; i++) {
@@ -125,9 +125,8 @@ test('verify tells of a file that is gone', async (t) => {
     assert.equal(said.code, code.mismatch);
     assert.match(said.err, /damaged/);
   }
-  await node.stop();
-  await node.restart();
-  assert.equal((await firn(['verify', hash], { url: node.url('') })).code,
+  await node.stopAndRestart();
+  assert.equal((await node.cli(['verify', hash])).code,
     code.mismatch);
 });
 
@@ -153,11 +152,10 @@ test('a list of a damaged database is whole or an error', async (t) => {
   const keys = Array.from({ length: 1000 }, (_, i) =>
     `key-${String(i).padStart(4, '0')}`);
   const url = node.url('');
-  const made = await firn(['docs', 'import', 'many', '-'], {
+  await succeed(['docs', 'import', 'many', '-'], {
     url, input: keys.map((key) => `${JSON.stringify({ key, value: key })}\n`)
       .join(''),
   });
-  assert.equal(made.code, code.ok, made.err);
   await node.stop();
   const path = join(node.dir, 'firn.db');
   const whole = readFileSync(path);
@@ -177,7 +175,7 @@ test('a list of a damaged database is whole or an error', async (t) => {
       assert.equal(got.body.code, 'database_damaged');
     }
     for (const args of [['docs', 'ls', 'many'], ['docs', 'export', 'many']]) {
-      const said = await firn(args, { url: node.url('') });
+      const said = await node.cli(args);
       if (said.code === code.ok)
         assert.equal(said.out.trimEnd().split('\n').length, keys.length);
       else

@@ -4,20 +4,20 @@ import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { closeSync, ftruncateSync, openSync, writeSync } from 'node:fs';
 import { join } from 'node:path';
-import { after, before, test } from 'node:test';
+import { before, test } from 'node:test';
 
 import { sha256 } from '../lib/content.mjs';
 import { Firnd } from '../lib/firnd.mjs';
 import { BULK_MS } from '../lib/iroh.mjs';
 import { releasedPrograms } from '../lib/released.mjs';
-import { Scope, tempDir } from '../lib/scope.mjs';
+import { fileScope, tempDir } from '../lib/scope.mjs';
 import { until } from '../lib/wait.mjs';
 
 const MiB = 1 << 20;
 const SIZE = 64 * MiB;
 const DATA = 8 * MiB; // of text, which compresses to about a half
 
-const scope = new Scope();
+const scope = fileScope();
 const dir = tempDir(scope);
 const disk = join(dir, 'disk');
 
@@ -29,7 +29,6 @@ before(() => {
   }
   closeSync(fd);
 });
-after(() => scope.close());
 
 async function assertHasDisk(node, hash) {
   const copy = join(dir, node.id);
@@ -50,8 +49,7 @@ for (const victim of ['sender', 'receiver']) {
       return seen.saved_zeros > MiB && seen.saved_compression > 0;
     });
     const node = { sender, receiver }[victim];
-    await node.kill9();
-    await node.restart({ samePort: true });
+    await node.killAndRestart({ samePort: true });
     const first = await receiver.status(hash);
     assert.equal(first.held_bytes, first.held.reduce((sum, { begin, end }) => sum + end - begin, 0));
     assert.equal((await receiver.api('POST', `/blobs/${hash}/verify`)).bad_bytes, 0);

@@ -2,17 +2,17 @@
 import assert from 'node:assert/strict';
 import { readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { after, before, test } from 'node:test';
+import { before, test } from 'node:test';
 
 import { noise } from '../lib/content.mjs';
 import { Contract } from '../lib/contract.mjs';
 import { Firnd } from '../lib/firnd.mjs';
-import { Scope } from '../lib/scope.mjs';
+import { fileScope } from '../lib/scope.mjs';
 import { until } from '../lib/wait.mjs';
 
 const API = '/api/v1';
 const contract = new Contract();
-const scope = new Scope();
+const scope = fileScope();
 let node;
 let other;
 let photos; // the hash of a folder
@@ -44,7 +44,6 @@ before(async () => {
   await node.api('POST', '/blobs?name=Motd.txt', { body: 'hello' });
   await addPiece('a file whose folder does not exist yet');
 });
-after(() => scope.close());
 
 test('a folder is one item with the size of its files', async () => {
   const { items, total } = await list();

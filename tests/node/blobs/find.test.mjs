@@ -3,18 +3,19 @@
 import assert from 'node:assert/strict';
 import { mkdirSync, readFileSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { after, before, test } from 'node:test';
+import { before, test } from 'node:test';
 
-import { code, firn, program } from '../lib/cli.mjs';
+import { code, program } from '../lib/cli.mjs';
+import { startNode } from '../lib/cluster.mjs';
 import { noise } from '../lib/content.mjs';
 import { Firnd } from '../lib/firnd.mjs';
-import { Scope, tempDir } from '../lib/scope.mjs';
+import { fileScope, tempDir } from '../lib/scope.mjs';
 import { onTerminal } from '../lib/terminal.mjs';
 import { until } from '../lib/wait.mjs';
 
 const CLUSTER = { cluster: 'a secret of these tests' };
 
-const scope = new Scope();
+const scope = fileScope();
 let here;
 let attic;
 let cellar;
@@ -30,7 +31,7 @@ before(async () => {
     Firnd.start(scope, { ...CLUSTER, args: ['--node.name=here'] }),
     Firnd.start(scope, { ...CLUSTER, args: ['--node.name=attic'] }),
     Firnd.start(scope, { ...CLUSTER, args: ['--node.name=cellar'] }),
-    Firnd.start(scope, { cluster: '' }),
+    startNode(scope),
   ]);
   for (const node of [attic, cellar, stranger]) await here.connect(node.peer);
   await stranger.connect(attic.peer);
@@ -38,7 +39,6 @@ before(async () => {
     (await here.peerNamed(attic.id)).member && (await here.peerNamed(cellar.id)).member &&
     (await attic.peerNamed(here.id)).member && (await cellar.peerNamed(here.id)).member);
 });
-after(() => scope.close());
 
 test('a file of another node is found by its name, and fetched from there', async () => {
   const hash = await add(attic, 'a disk', 'name=disk%20%C3%BC.img&tag=base');
@@ -92,7 +92,7 @@ test('files that were sent together can be found individually', async (t) => {
   const paths = ['loose.img', 'other.img', 'scans'].map((name) => join(dir, name));
   // The second time, the node already has the files.
   for (let i = 0; i < 2; i++)
-    assert.equal((await firn(['send', ...paths], { url: attic.url('') })).code, 0);
+    await attic.succeed(['send', ...paths]);
   const { matches } = await find(here, 'loose.img');
   assert.deepEqual(matches.map((match) => [match.format, match.names]),
     [['raw', ['loose.img']]]);
@@ -134,19 +134,16 @@ test('a node without the secret finds nothing, and is not queried', async () => 
 
 test('firn get writes a file of another node under the name that was typed', async (t) => {
   const cwd = tempDir(t);
-  const run = (...args) => firn(['get', ...args], { url: here.url(''), cwd });
   await add(attic, 'a plan', 'name=plan.txt');
   await add(attic, 'a plan', 'name=.profile');
-  const got = await run('plan.txt');
-  assert.equal(got.code, code.ok, got.err);
+  await here.succeed(['get', 'plan.txt'], { cwd });
   assert.deepEqual(readdirSync(cwd), ['plan.txt']);
   assert.equal(readFileSync(join(cwd, 'plan.txt'), 'utf8'), 'a plan');
 
   await add(cellar, 'a list', 'name=list.txt');
-  const other = await run('list.txt', '-o', 'other.txt');
-  assert.equal(other.code, code.ok, other.err);
+  await here.succeed(['get', 'list.txt', '-o', 'other.txt'], { cwd });
   assert.equal(readFileSync(join(cwd, 'other.txt'), 'utf8'), 'a list');
-  assert.equal((await run('nowhere.txt')).code, code.notFound);
+  assert.equal((await here.cli(['get', 'nowhere.txt'], { cwd })).code, code.notFound);
 });
 
 test('firn get writes a folder of another node', async (t) => {
@@ -154,22 +151,19 @@ test('firn get writes a folder of another node', async (t) => {
   const file = await add(cellar, 'a song', 'keep=cache');
   await cellar.api('POST', '/collections?name=music',
     { json: { entries: [{ path: 'music/1.ogg', hash: file }] } });
-  const got = await firn(['get', 'music'], { url: here.url(''), cwd });
-  assert.equal(got.code, code.ok, got.err);
+  await here.succeed(['get', 'music'], { cwd });
   assert.equal(readFileSync(join(cwd, 'music', '1.ogg'), 'utf8'), 'a song');
 });
 
 test('firn get lists different files with the same name, and their nodes', async (t) => {
   const cwd = tempDir(t);
-  const run = (...args) => firn(['get', ...args], { url: here.url(''), cwd });
   const one = await add(attic, 'first', 'name=both.txt');
   const two = await add(cellar, 'second', 'name=both.txt');
-  const got = await run('both.txt');
-  assert.equal(got.code, code.usage);
-  assert.match(got.err, new RegExp(`^${one}  5 B  attic \\(${attic.id.slice(0, 10)}\\)$`, 'm'));
+  const got = await here.fails(['get', 'both.txt'], code.usage,
+    new RegExp(`^${one}  5 B  attic \\(${attic.id.slice(0, 10)}\\)$`, 'm'), { cwd });
   assert.match(got.err, new RegExp(`^${two}  6 B  cellar \\(${cellar.id.slice(0, 10)}\\)$`, 'm'));
   assert.deepEqual(readdirSync(cwd), []);
-  assert.equal((await run(two, '-o', 'mine.txt')).code, code.ok);
+  await here.succeed(['get', two, '-o', 'mine.txt'], { cwd });
   assert.equal(readFileSync(join(cwd, 'mine.txt'), 'utf8'), 'second');
 });
 
@@ -194,13 +188,12 @@ test('firn get writes a folder with an ambiguous name when given its hash', asyn
 
 test('a failed download of a folder does not turn its name into that of a file', async (t) => {
   const cwd = tempDir(t);
-  const run = (node, ...args) => firn(args, { url: node.url(''), cwd });
   mkdirSync(join(cwd, 'album'));
   for (const name of ['album/1.txt', 'album/2.txt', 'file']) writeFileSync(join(cwd, name), name);
-  assert.equal((await run(attic, 'add', 'album')).code, code.ok);
-  assert.notEqual((await run(here, 'get', 'album', '-o', 'file')).code, code.ok);
+  await attic.succeed(['add', 'album'], { cwd });
+  assert.notEqual((await here.cli(['get', 'album', '-o', 'file'], { cwd })).code, code.ok);
 
-  assert.equal((await run(here, 'get', 'album', '-o', 'copy')).code, code.ok);
+  await here.succeed(['get', 'album', '-o', 'copy'], { cwd });
   assert.equal(readFileSync(join(cwd, 'copy/album/1.txt'), 'utf8'), 'album/1.txt');
   await until('the complete folder has its name', async () =>
     (await here.api('GET', '/resolve?what=album')).matches[0]?.format === 'hash_seq');

@@ -11,7 +11,6 @@ import { test } from 'node:test';
 import { promisify } from 'node:util';
 import { gzipSync } from 'node:zlib';
 
-import { firn } from '../lib/cli.mjs';
 import { Firnd } from '../lib/firnd.mjs';
 import { tempDir } from '../lib/scope.mjs';
 import { until } from '../lib/wait.mjs';
@@ -45,7 +44,7 @@ test('folders with standard tools', async (t) => {
     { cwd, env: { PATH: process.env.PATH, HOME: cwd, LC_ALL: 'C.UTF-8' } });
   const put = (body, query = '') => node.call('PUT', `/api/v1/collections${query}`, { body });
   const add = async (...args) =>
-    JSON.parse((await firn(['add', ...args, '--json'], { url: node.url(''), cwd })).out).hash;
+    JSON.parse((await node.cli(['add', ...args, '--json'], { cwd })).out).hash;
   const upload = async (command, query = '') => JSON.parse((await sh(
     `${command} | curl -sS -T - '${node.url(`/api/v1/collections${query}`)}'`)).stdout);
   const stored = async () =>
@@ -84,7 +83,7 @@ test('folders with standard tools', async (t) => {
   });
 
   await t.test('firn get HASH -o writes the hash list, and says how to get the files', async () => {
-    const get = (...args) => firn(['get', ...args], { url: node.url(''), cwd });
+    const get = (...args) => node.cli(['get', ...args], { cwd });
     const { body: { hash } } = await put(tar(member('photos/a', 'photo')));
     const list = await get(hash, '-o', 'list');
     assert.equal(list.code, 0, list.err);

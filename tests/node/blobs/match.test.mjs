@@ -102,8 +102,7 @@ for (const side of ['source', 'node']) {
     await limit(65_536);
     const { id } = await node.startTransfer(request);
     await until('something is copied', async () => (await node.transfer(id)).bytes_copied > 0);
-    await all[side].kill9();
-    await all[side].restart({ samePort: true });
+    await all[side].killAndRestart({ samePort: true });
     await limit(0);
     assert.equal((await node.ended(id, 60_000)).state, 'completed');
     assert.ok(await received(node) < 0.15 * v1.length, `${await received(node)}`);

@@ -1,12 +1,12 @@
 // File names of blobs: kept with the upload, searched, sorted, and resolved to hashes.
 
 import assert from 'node:assert/strict';
-import { after, before, test } from 'node:test';
+import { before, test } from 'node:test';
 
 import { Firnd } from '../lib/firnd.mjs';
-import { Scope } from '../lib/scope.mjs';
+import { fileScope } from '../lib/scope.mjs';
 
-const scope = new Scope();
+const scope = fileScope();
 const hashes = {};
 let node;
 
@@ -23,7 +23,6 @@ before(async () => {
   hashes.latin = await add('coffee', `name_b64=${Buffer.from([0x63, 0x61, 0x66, 0xe9]).toString('base64url')}`);
   hashes.plain = await add('no name at all, and longer than the others', '');
 });
-after(() => scope.close());
 
 const list = async (query) =>
   (await node.api('GET', `/blobs?${query}`)).items.map((blob) => blob.hash);

@@ -10,7 +10,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { promisify } from 'node:util';
 
-import { code, firn } from '../lib/cli.mjs';
+import { startNode } from '../lib/cluster.mjs';
 import { Firnd, startInVain } from '../lib/firnd.mjs';
 import { Iroh035 } from '../lib/iroh.mjs';
 import { releasedPrograms } from '../lib/released.mjs';
@@ -21,18 +21,12 @@ import { until } from '../lib/wait.mjs';
 const old = releasedPrograms('0.2.0');
 const SIZES = [16_385, 20_000, 32_768, 40_000, 100_001, 262_144];
 
-async function cli(node, ...args) {
-  const got = await firn(args, { url: node.url('') });
-  assert.equal(got.code, code.ok, got.err);
-  return got.out;
-}
-
 /** Sends a folder with files of these sizes: { root, ticket, files: [{ hash, bytes }] }. */
 async function sendFolder(t, node, sizes = SIZES) {
   const dir = tempDir(t);
   const contents = sizes.map((size) => randomBytes(size));
   contents.forEach((bytes, i) => writeFileSync(join(dir, String(i).padStart(4, '0')), bytes));
-  const [ticket] = (await cli(node, 'send', dir)).match(/\bblob\w{50,}/);
+  const [ticket] = (await node.succeed(['send', dir])).out.match(/\bblob\w{50,}/);
   const [[root]] = await sql(node, `SELECT lower(hex(parent)) FROM children
     JOIN blobs ON hash = parent ORDER BY added_ms DESC LIMIT 1`);
   // The first child has the names.
@@ -102,7 +96,7 @@ test('0.2.0 gets and gives packed blobs, but neither opens nor backs up their di
     assert.match((await startInVain(node.dir, old.firnd)).text, /layout 7.*up to 6/);
 
     const backup = join(tempDir(t), 'backup');
-    await cli(released, 'backup', backup);
+    await released.succeed(['backup', backup]);
     await assertFiles(await Firnd.start(t, { dir: backup }), files);
   });
 
@@ -126,26 +120,26 @@ test('the scrub finds damage in a pack, and the node fetches only that blob', as
 
 test('after pruning, a backup links the rewritten pack, which survives the database',
   async (t) => {
-    const node = await Firnd.start(t, { cluster: '' });
+    const node = await startNode(t);
     const { files } = await sendFolder(t, node, Array(8).fill(30_000));
     const kept = files.slice(0, 1);
     for (const { hash } of kept) await node.api('PUT', `/tags/${hash}`, { json: { hash } });
     for (const { name } of (await node.api('GET', '/tags')).items)
       if (!kept.some(({ hash }) => hash === name)) await node.api('DELETE', `/tags/${name}`);
-    await cli(node, 'prune', '--untagged');
+    await node.succeed(['prune', '--untagged']);
     await until('the space is reclaimed', async () =>
       (await sql(node, 'SELECT sum(bytes) FROM packs'))[0][0] < 2 * 30_000);
 
     const backup = join(tempDir(t), 'backup');
-    assert.equal(JSON.parse(await cli(node, 'backup', backup, '--json')).lost, 0);
+    assert.equal(JSON.parse(await node.output(['backup', backup, '--json'])).lost, 0);
     const sizeOf = (dir) => packsIn(dir).reduce((sum, path) => sum + statSync(path).size, 0);
     assert.equal(sizeOf(backup), sizeOf(node.dir));
     rmSync(join(backup, 'firn.db'));
-    await assertPacked(await Firnd.start(t, { dir: backup, cluster: '' }), kept);
+    await assertPacked(await startNode(t, { dir: backup }), kept);
   });
 
 test('a copied backup keeps holes, and sparse blobs survive the database', async (t) => {
-  const node = await Firnd.start(t, { cluster: '' });
+  const node = await startNode(t);
   const disk = Buffer.alloc(24 << 20);
   randomBytes(100_000).copy(disk, 9 << 20);
   const files = [];
@@ -155,7 +149,7 @@ test('a copied backup keeps holes, and sparse blobs survive the database', async
   // Another file system, so that the files cannot be linked.
   const parent = execFileSync('mktemp', ['-d', '-p', '/dev/shm'], { encoding: 'utf8' }).trim();
   t.after(() => rmSync(parent, { recursive: true, force: true }));
-  await cli(node, 'backup', join(parent, 'backup'));
+  await node.succeed(['backup', join(parent, 'backup')]);
   const dir = join(tempDir(t), 'data');
   execFileSync('cp', ['-a', join(parent, 'backup'), dir]);
   for (const copy of [join(parent, 'backup'), dir]) {
@@ -163,7 +157,7 @@ test('a copied backup keeps holes, and sparse blobs survive the database', async
     assert.ok(taken('.data') < 200_000 && taken('.tree') < 50_000, copy);
   }
   rmSync(join(dir, 'firn.db'));
-  await assertFiles(await Firnd.start(t, { dir, cluster: '' }), files);
+  await assertFiles(await startNode(t, { dir }), files);
 });
 
 test('kill -9 during the fetch of a folder keeps the stored batches, and the fetch resumes',

@@ -6,7 +6,7 @@ import { once } from 'node:events';
 import { request } from 'node:http';
 import { test } from 'node:test';
 
-import { code, start } from '../lib/cli.mjs';
+import { code } from '../lib/cli.mjs';
 import { noise, pattern } from '../lib/content.mjs';
 import { startEvil } from '../lib/evil.mjs';
 import { Firnd } from '../lib/firnd.mjs';
@@ -284,11 +284,10 @@ test('the node stops with readers that wait', async (t) => {
 
 test('firn get without --peer', async (t) => {
   const { b, hash } = await pair(t, pattern(SIZE));
-  const run = (args) => start(args, { url: b.url('') }).done;
-  const got = await run(['get', hash, '-o', '-']);
+  const got = await b.cli(['get', hash, '-o', '-']);
   assert.equal(got.code, code.ok, got.err);
   assert.ok(got.bytes.equals(pattern(SIZE)));
-  const none = await run(['get', NOWHERE, '-o', '-']);
+  const none = await b.cli(['get', NOWHERE, '-o', '-']);
   assert.equal(none.code, code.notFound);
   assert.equal(none.bytes.length, 0);
 });

@@ -5,14 +5,13 @@ import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { after, before, describe, test } from 'node:test';
+import { before, describe, test } from 'node:test';
 
-import { code, firn, program } from '../lib/cli.mjs';
+import { code } from '../lib/cli.mjs';
 import { assertAddsUp, hexText, MIB, writeSparse } from '../lib/disk_image.mjs';
 import { Firnd } from '../lib/firnd.mjs';
 import { releasedPrograms } from '../lib/released.mjs';
-import { Scope, tempDir } from '../lib/scope.mjs';
-import { onTerminal } from '../lib/terminal.mjs';
+import { fileScope, tempDir } from '../lib/scope.mjs';
 import { until } from '../lib/wait.mjs';
 
 const SIZE = 256 * MIB;
@@ -21,7 +20,7 @@ const OVERHEAD = MIB; // hashes, block lists, and requests that were repeated
 const LAST_LINE = /([\d.]+ \w+) in [\d.]+ (?:min \d+ )?s: ([\d.]+) (\w+) transferred\r\n$/;
 
 const old = releasedPrograms('0.2.0');
-const scope = new Scope();
+const scope = fileScope();
 const dir = tempDir(scope);
 const [first, second] = [hexText(DATA / 2), hexText(DATA / 2)];
 const v1 = writeSparse(join(dir, 'v1'), SIZE, [[0, first], [200 * MIB, second]]);
@@ -30,16 +29,10 @@ const v2 = writeSparse(join(dir, 'v2'), SIZE,
 const hashes = {};
 let publisher;
 
-async function succeed(node, args, options) {
-  const done = await firn(args, { url: node.url(''), ...options });
-  assert.equal(done.code, code.ok, done.err);
-  return done;
-}
-
-const add = async (node, path) => (await succeed(node, ['add', '-q', path])).out.trim();
+const add = async (node, path) => await node.output(['add', '-q', path]);
 
 async function screenOf(node, args, options) {
-  const done = await onTerminal([program, ...args], { env: { FIRN_URL: node.url('') }, ...options });
+  const done = await node.terminal(args, options);
   assert.equal(done.code, code.ok, done.screen);
   return done.screen;
 }
@@ -65,7 +58,6 @@ before(async () => {
   hashes.v1 = await add(publisher, v1);
   hashes.v2 = await add(publisher, v2);
 });
-after(() => scope.close());
 
 describe('the figures of a transfer', { concurrency: true }, () => {
   test('zeros and compression are reported everywhere, and after a restart', async (t) => {
@@ -86,10 +78,9 @@ describe('the figures of a transfer', { concurrency: true }, () => {
       done.bytes_wire);
     assert.match(await screenOf(node, ['transfers'], { columns: 120 }),
       /SIZE +TRANSFERRED +ZEROS +COMPRESSION +NAME[^]* 256 MiB +\d\.\d+ MiB +25\d MiB +[\d.]+ [KM]iB /);
-    assert.equal((await succeed(node, ['transfers'])).out.split('\t').length, 11);
+    assert.equal((await node.succeed(['transfers'])).out.split('\t').length, 11);
 
-    await node.stop();
-    await node.restart();
+    await node.stopAndRestart();
     assert.deepEqual(figuresOf(await node.transfer(done.id)), figuresOf(done));
   });
 
@@ -104,8 +95,7 @@ describe('the figures of a transfer', { concurrency: true }, () => {
     assertAddsUp(done, OVERHEAD);
     assert.deepEqual(await countersOf(node), figuresOf(done));
 
-    await node.stop();
-    await node.restart();
+    await node.stopAndRestart();
     assert.deepEqual(figuresOf(await node.transfer(done.id)), figuresOf(done));
   });
 
@@ -123,8 +113,7 @@ describe('the figures of a transfer', { concurrency: true }, () => {
       });
       assert.ok((await node.api('GET', '/transfers/stats')).totals.in <= 2 * DATA + MIB);
 
-      await node.stop();
-      await node.restart();
+      await node.stopAndRestart();
       await node.api('PATCH', `/transfers/${id}`, { json: { max_bps: 0 } });
       const done = await node.ended(id);
       assert.equal(done.state, 'completed');
@@ -150,7 +139,7 @@ describe('the figures of a transfer', { concurrency: true }, () => {
     writeSparse(join(folder, 'disk'), 64 * MIB, [[MIB, randomBytes(MIB)]]);
     for (let i = 0; i < 20; i++) writeFileSync(join(folder, `file-${i}`), hexText(100 + i * 4000));
     const [node, other] = await Promise.all([Firnd.start(t), Firnd.start(t)]);
-    const ticket = (await succeed(publisher, ['send', '-q', folder])).out.trim();
+    const ticket = await publisher.output(['send', '-q', folder]);
     const cwd = tempDir(t);
 
     const line = lastLine(await screenOf(node, ['get', ticket], { cwd }));
@@ -161,7 +150,7 @@ describe('the figures of a transfer', { concurrency: true }, () => {
     for (const transfer of items) assertAddsUp(transfer, OVERHEAD);
 
     assert.doesNotMatch(await screenOf(node, ['get', ticket], { cwd }), /transferred/);
-    const piped = await succeed(other, ['get', ticket], { cwd: tempDir(t) });
+    const piped = await other.succeed(['get', ticket], { cwd: tempDir(t) });
     assert.doesNotMatch(piped.out + piped.err, /transferred/);
   });
 

@@ -3,16 +3,16 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { request } from 'node:http';
-import { after, before, test } from 'node:test';
+import { before, test } from 'node:test';
 
 import { pattern } from '../lib/content.mjs';
 import { Firnd } from '../lib/firnd.mjs';
-import { Scope, scoped } from '../lib/scope.mjs';
+import { fileScope, scoped } from '../lib/scope.mjs';
 import { SmallDisk } from '../lib/small_disk.mjs';
 import { untilDeleted, untilStored } from '../lib/stored.mjs';
 import { until } from '../lib/wait.mjs';
 
-const scope = new Scope();
+const scope = fileScope();
 let source;
 let node;
 let files; // hashes: small and large
@@ -26,7 +26,6 @@ before(async () => {
     files.push((await source.addBytes(pattern(size))).hash);
   all = (await source.addBytes(Buffer.from(files.join(''), 'hex'))).hash;
 });
-after(() => scope.close());
 
 const listed = async (at) =>
   (await at.api('GET', '/blobs?limit=1000')).items.map((blob) => blob.hash);
@@ -49,8 +48,7 @@ test('files that a transfer keeps as a collection are deleted with it', async ()
   for (const keep of ['collection', 'cache']) {
     await fetchAll({ keep });
     assert.deepEqual(await listed(node), [all]);
-    await node.stop();
-    await node.restart();
+    await node.stopAndRestart();
     for (const hash of files) assert.ok(await isHeld(node, hash));
     assert.deepEqual(await listed(node), [all]);
     await node.remove(all);
@@ -82,8 +80,7 @@ test('the `keep` of a transfer survives a restart', async () => {
   await source.stop();
   const { id } = await node.startTransfer(
     { hash: all, format: 'hash_seq', keep: 'cache', peers: [source.peer] });
-  await node.kill9();
-  await node.restart();
+  await node.killAndRestart();
   assert.equal((await node.transfer(id)).keep, 'cache');
   await source.restart({ samePort: true });
   for (const hash of files) await untilStored(node, hash);
@@ -154,8 +151,7 @@ test('only cached files are evicted, least recently used first', (t) =>
     assert.deepEqual(first.by.cache, { blobs: 4, bytes: 32 * MB, allocated: 32 * MB });
     assert.deepEqual(first.by.kept, { blobs: 1, bytes: 10 * MB, allocated: 10 * MB });
     await read(small, a);
-    await small.stop();
-    await small.restart();
+    await small.stopAndRestart();
 
     const { hash } = await small.addBytes(fresh(20 * MB));
     for (const stays of [kept, hash, a, d]) assert.ok(await isHeld(small, stays));
@@ -178,8 +174,7 @@ test('with store.eviction=lfu the least frequently used files are evicted first'
     if (!made) return;
     const { small, kept, cached: [a, b, c, d] } = made;
     for (const often of [a, b, a, b, a, b, a, b, c, d]) await read(small, often);
-    await small.stop();
-    await small.restart();
+    await small.stopAndRestart();
     const { hash } = await small.addBytes(fresh(20 * MB));
     for (const stays of [kept, hash, a, b]) assert.ok(await isHeld(small, stays));
     for (const goes of [c, d]) assert.ok(!await isHeld(small, goes));

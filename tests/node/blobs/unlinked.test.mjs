@@ -9,7 +9,6 @@ import { test } from 'node:test';
 
 import { code, firn } from '../lib/cli.mjs';
 import { Firnd } from '../lib/firnd.mjs';
-import { cli } from '../lib/kv.mjs';
 import { releasedPrograms } from '../lib/released.mjs';
 import { tempDir } from '../lib/scope.mjs';
 import { until } from '../lib/wait.mjs';
@@ -45,11 +44,11 @@ test('members without a link', async (t) => {
   const add = async (node, name) => {
     const bytes = randomBytes(30_000);
     writeFileSync(join(dir, name), bytes);
-    return { bytes, hash: await cli(node, 'add', '-q', join(dir, name)) };
+    return { bytes, hash: await node.quiet('add', '-q', join(dir, name)) };
   };
   const get = async (node, ...command) => {
     const out = join(tempDir(t), 'out');
-    await cli(node, ...command, '-o', out);
+    await node.quiet(...command, '-o', out);
     return readFileSync(out);
   };
   const resolve = (node, name) => node.api('GET', `/resolve?what=${name}&peers=true`);
@@ -73,7 +72,7 @@ test('members without a link', async (t) => {
     const { items } = await asker.api('GET', `/blobs/${hash}/providers?timeout=30`);
     assert.deepEqual(items.map(({ peer, size }) => [peer, size]), [[holder.id, 30_000]]);
     await until('providers resolves the name', async () =>
-      (await firn(['providers', '-q', 'listed.bin'], { url: asker.url('') })).out.trim() === holder.id);
+      (await asker.cli(['providers', '-q', 'listed.bin'])).out.trim() === holder.id);
   });
 
   await t.test('the access rule applies to the node that asks', async () => {
@@ -101,7 +100,7 @@ test('members without a link', async (t) => {
     await until('the catalogue has the image',
       async () => (await asker.call('GET', '/api/v1/images/debian/1')).status === 200);
     assert.deepEqual((await asker.call('GET', '/api/v1/images/debian/1/disk')).body, bytes);
-    assert.match(await cli(asker, 'providers', '-q', '--timeout', '30', 'debian:1'), new RegExp(holder.id));
+    assert.match(await asker.quiet('providers', '-q', '--timeout', '30', 'debian:1'), new RegExp(holder.id));
   });
 
   await t.test('a replica on an unlinked member permits a deletion', async () => {
@@ -116,7 +115,7 @@ test('members without a link', async (t) => {
 
   await t.test('--node dials the member, and the idle connection is closed', async () => {
     const [entry, target] = await farPair();
-    const FIRN_TOKEN = await cli(entry, 'token', 'new', '-q', 'calls', '--scope', 'operator');
+    const FIRN_TOKEN = await entry.quiet('token', 'new', '-q', 'calls', '--scope', 'operator');
     const options = { url: entry.url(''), env: { FIRN_TOKEN } };
     const done = await firn(['--node', target.name, 'node', '-q'], options);
     assert.equal(done.out.trim(), target.id, done.err);
@@ -137,9 +136,8 @@ test('members without a link', async (t) => {
     });
     const { id } = await asker.api('POST', '/transfers', { json: { hash } });
     await Promise.all(['absent.bin', 'ab'.repeat(32)].map(async (what) => {
-      const done = await firn(['get', what, '-o', 'absent'], { url: asker.url(''), cwd: dir });
-      assert.equal(done.code, code.notFound);
-      assert.match(done.err, new RegExp(`The search is incomplete\\..*\\b${dead.name}\\b`));
+      await asker.fails(['get', what, '-o', 'absent'], code.notFound,
+        new RegExp(`The search is incomplete\\..*\\b${dead.name}\\b`), { cwd: dir });
     }));
     await until('the transfer of the image dials the offline holder', async () => {
       const { sources } = await asker.api('GET', `/transfers/${id}`);

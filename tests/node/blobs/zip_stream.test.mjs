@@ -7,7 +7,6 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { gzipSync, inflateRawSync } from 'node:zlib';
 
-import { firn } from '../lib/cli.mjs';
 import { Firnd } from '../lib/firnd.mjs';
 import { tempDir } from '../lib/scope.mjs';
 
@@ -53,7 +52,7 @@ test('a streaming reader gets every entry of a zip file', async (t) => {
   mkdirSync(join(cwd, 'd/empty'), { recursive: true });
   symlinkSync('ü1', join(cwd, 'd/link'));
   for (const [name, bytes] of Object.entries(files)) writeFileSync(join(cwd, name), bytes);
-  const { hash } = JSON.parse((await firn(['add', 'd', '--json'], { url: node.url(''), cwd })).out);
+  const { hash } = JSON.parse((await node.cli(['add', 'd', '--json'], { cwd })).out);
   const { body } = await node.call('GET', `/api/v1/collections/${hash}?format=zip`);
 
   const entries = readStream(body);
@@ -69,7 +68,7 @@ test('unzip restores the modes and times of folders that contain files', async (
   mkdirSync(join(cwd, 'd/private'), { recursive: true, mode: 0o700 });
   writeFileSync(join(cwd, 'd/private/file'), 'text');
   utimesSync(join(cwd, 'd/private'), 1e9, 1e9);
-  const added = await firn(['add', '--times', 'd', '-q'], { url: node.url(''), cwd });
+  const added = await node.cli(['add', '--times', 'd', '-q'], { cwd });
   const { body } = await node.call('GET', `/api/v1/collections/${added.out.trim()}?format=zip`);
   writeFileSync(join(cwd, 'd.zip'), body);
   execFileSync('unzip', ['-q', 'd.zip', '-d', 'out'], { cwd });

@@ -7,8 +7,7 @@ import { promisify } from 'node:util';
 
 import { sentenceOf } from '../../../web/src/lib/audit.js';
 import { assertAccessible, assertCalm, goTo, missing, openBrowser, openPage } from '../lib/browser.mjs';
-import { firn } from '../lib/cli.mjs';
-import { Firnd } from '../lib/firnd.mjs';
+import { startNode } from '../lib/cluster.mjs';
 import { PAGE, PASSWORD, setPassword } from '../lib/login.mjs';
 import { until } from '../lib/wait.mjs';
 
@@ -46,7 +45,7 @@ test('audit lines become sentences with names', () => {
 });
 
 test('the page Access', { skip: missing }, async (t) => {
-  const node = await Firnd.start(t, { cluster: '', args: ['--node.name=atlas'] });
+  const node = await startNode(t, { name: 'atlas' });
   await node.api('POST', '/cluster');
   const context = await (await openBrowser(t)).newContext(
     { permissions: ['clipboard-read', 'clipboard-write'] });
@@ -76,7 +75,7 @@ test('the page Access', { skip: missing }, async (t) => {
     await page.getByText('No users yet').waitFor();
     assert.match(await button('Add user').getAttribute('aria-description'), /sudo firn dashboard/);
     await page.getByText('sudo firn passwd').waitFor();
-    const link = await firn(['dashboard'], { url: node.url(''), env: { FIRN_DATA_DIR: node.dir } });
+    const link = await node.cli(['dashboard'], { env: { FIRN_DATA_DIR: node.dir } });
     await page.goto('about:blank');
     await page.goto(link.out.trim());
     await page.waitForSelector('.pill.good'); // the page starts only after it has reloaded itself

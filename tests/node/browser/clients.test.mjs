@@ -2,14 +2,14 @@
 // another one by each of the three. Names and bytes must arrive in every combination.
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
-import { randomBytes, randomUUID } from 'node:crypto';
+import { randomBytes } from 'node:crypto';
 import { mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { test } from 'node:test';
 import { promisify } from 'node:util';
 
 import { assertCalm, missing, openBrowser, openPage } from '../lib/browser.mjs';
-import { code, firn } from '../lib/cli.mjs';
+import { startWithSecret } from '../lib/cluster.mjs';
 import { Firnd } from '../lib/firnd.mjs';
 import { tempDir } from '../lib/scope.mjs';
 import { until } from '../lib/wait.mjs';
@@ -37,12 +37,6 @@ async function unzip(dir, name) {
   assert.deepEqual(readdirSync(dir), [`${name}.zip`]);
   await run('unzip', ['-q', `${name}.zip`], { cwd: dir, env: { ...process.env, LC_ALL: 'C.UTF-8' } });
   rmSync(join(dir, `${name}.zip`));
-}
-
-async function client(node, cwd, ...args) {
-  const got = await firn(args, { url: node.url(''), cwd });
-  assert.equal(got.code, code.ok, got.err);
-  return got.out.trim();
 }
 
 async function curl(node, cwd, path, ...options) {
@@ -80,7 +74,7 @@ async function paste(page, node, text) {
 
 /** Each returns what a user would pass on: a ticket, or the line of `firn send`. */
 const adders = {
-  client: ({ node }, { dir, name }) => client(node, dir, 'send', name),
+  client: ({ node }, { dir, name }) => node.output(['send', name], { cwd: dir }),
 
   async page({ page }, { dir, name, isFolder }) {
     await page.bringToFront();
@@ -107,7 +101,7 @@ const adders = {
 
 /** Each stores the item in `dir`. Only the test's own checks use `name`. */
 const fetchers = {
-  client: ({ node }, text, dir) => client(node, dir, 'get', ticketIn(text)),
+  client: ({ node }, text, dir) => node.output(['get', ticketIn(text)], { cwd: dir }),
 
   async page({ node, page }, text, dir, { name, isFolder }) {
     await page.bringToFront();
@@ -150,7 +144,7 @@ test('files and folders cross the clients', { skip: missing }, async (t) => {
 
   /** A ticket as iroh and older nodes make it. */
   async function sendUnnamed(item) {
-    const { hash } = JSON.parse(await client(from.node, item.dir, 'send', '--json', item.name));
+    const { hash } = JSON.parse(await from.node.output(['send', '--json', item.name], { cwd: item.dir }));
     return from.node.ticket(hash, { sequence: true });
   }
 
@@ -215,9 +209,7 @@ test('files and folders cross the clients', { skip: missing }, async (t) => {
 });
 
 test('a collection remains a collection on another member', { skip: missing }, async (t) => {
-  const cluster = randomUUID();
-  const [attic, cellar] = await Promise.all(['attic', 'cellar'].map((name) =>
-    Firnd.start(t, { cluster, args: [`--node.name=${name}`] })));
+  const [attic, cellar] = await startWithSecret(t, 'attic', 'cellar');
   await attic.connect(cellar.peer);
   await until('they are one cluster', async () => (await Promise.all([attic, cellar].map(
     (node) => node.api('GET', '/nodes')))).every(({ items }) => items.length === 2));
@@ -230,14 +222,14 @@ test('a collection remains a collection on another member', { skip: missing }, a
   await t.test('when its hash is pasted', async (tt) => {
     const item = makeItem(tt, 'report.pdf', false);
     const dir = tempDir(tt);
-    const { hash } = JSON.parse(await client(cellar, item.dir, 'send', '--json', item.name));
+    const { hash } = JSON.parse(await cellar.output(['send', '--json', item.name], { cwd: item.dir }));
     await fetchers.page({ node: attic, page }, hash, dir, item);
     assert.deepEqual(filesIn(dir), filesIn(item.dir));
   });
 
   await t.test('when the page sends it', async (tt) => {
     const item = makeItem(tt, 'photos', true);
-    const hash = await client(attic, item.dir, 'add', '-q', item.name);
+    const hash = await attic.output(['add', '-q', item.name], { cwd: item.dir });
     await rowOf(page, 'photos').getByRole('button', { name: /^More/ }).click();
     await page.getByRole('menuitem', { name: 'Send to…' }).click();
     await page.getByLabel('cellar').check();

@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 
-import { assertAccessible, assertCalm, goTo, missing, openBrowser, openPage, overflow, poorContrast }
-  from '../lib/browser.mjs';
+import { assertAccessible, assertCalm, goTo, missing, openBrowser, openPage, overflow, poorContrast,
+  press } from '../lib/browser.mjs';
 import { FakeDoc, author, docId, docsRoutes } from '../lib/fake_docs.mjs';
 import { nodeId, node, peer, readyz } from '../lib/fake_network.mjs';
 import { eventStream, fakeNode } from '../lib/fake_node.mjs';
@@ -22,7 +22,7 @@ const syncPeer = (n, values) => ({
 
 async function start(t, docs) {
   const none = { json: { items: [], next: null } };
-  const fake = await fakeNode({
+  const fake = await fakeNode(t, {
     'GET /api/v1/node': { json: node },
     'GET /readyz': { type: 'text/plain; charset=utf-8', text: readyz },
     'GET /api/v1/blobs': none,
@@ -33,11 +33,9 @@ async function start(t, docs) {
     'GET /api/v1/authors': { json: { items: [{ id: author, default: true }] } },
     other: docsRoutes(docs),
   });
-  t.after(() => fake.close());
   return fake;
 }
 
-const press = (at, name) => at.getByRole('button', { name, exact: true }).click();
 const key = (page, name) => page.locator('.key-name').getByText(name, { exact: true });
 const card = (page) => page.locator('.value-card');
 

@@ -2,9 +2,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 
-import {
-  assertCalm, goTo, missing, openBrowser, openPage, overflow, poorContrast,
-} from '../lib/browser.mjs';
+import { assertCalm, goTo, missing, openBrowser, openContext, openPage, overflow,
+  poorContrast } from '../lib/browser.mjs';
 import { eventStream, fakeNode, problem } from '../lib/fake_node.mjs';
 import { nodeNetwork as network, readyz } from '../lib/fake_network.mjs';
 import { until } from '../lib/wait.mjs';
@@ -49,7 +48,7 @@ const transfers = [
 // A node with the above; `streams` are the event streams that are open.
 async function fake(t, routes = {}) {
   const streams = new Set();
-  const it = await fakeNode({
+  const it = await fakeNode(t, {
     'GET /api/v1/node': { json: node },
     'GET /readyz': { type: 'text/plain; charset=utf-8', text: readyz },
     'GET /api/v1/files': (request, response, url) => it.answer(response, { json: {
@@ -64,7 +63,6 @@ async function fake(t, routes = {}) {
     },
     ...routes,
   });
-  t.after(() => it.close());
   return Object.assign(it, {
     streams,
     send: (type, data) => streams.forEach((s) => s.send(type, data, 'e-1')),
@@ -76,8 +74,7 @@ async function fake(t, routes = {}) {
 test('the page', { skip: missing }, async (t) => {
   const browser = await openBrowser(t);
   const open = async (tt, it, options, place = '#/files') => {
-    const context = await browser.newContext(options);
-    tt.after(() => context.close());
+    const context = await openContext(tt, browser, options);
     return openPage(context, `${it.url}/${place}`);
   };
 
@@ -209,8 +206,7 @@ test('the page', { skip: missing }, async (t) => {
 
   await t.test('listens once for all tabs, and hands over', async (tt) => {
     const it = await fake(tt);
-    const context = await browser.newContext();
-    tt.after(() => context.close());
+    const context = await openContext(tt, browser);
     const one = await openPage(context, it.url);
     const two = await openPage(context, it.url);
     await until('one listens', () => it.streams.size === 1);
@@ -250,8 +246,7 @@ test('the page', { skip: missing }, async (t) => {
   });
 
   await t.test('without scripts it can still be read', async (tt) => {
-    const context = await browser.newContext({ javaScriptEnabled: false });
-    tt.after(() => context.close());
+    const context = await openContext(tt, browser, { javaScriptEnabled: false });
     const page = await context.newPage();
     await page.goto((await fake(tt)).url);
     assert.match(await page.locator('noscript').innerText(),
@@ -265,8 +260,7 @@ test('the page', { skip: missing }, async (t) => {
         'GET /api/v1/node': no, 'GET /api/v1/files': no,
         'GET /api/v1/transfers': no, 'GET /api/v1/events': no,
       });
-      const context = await browser.newContext();
-      tt.after(() => context.close());
+      const context = await openContext(tt, browser);
       const page = await context.newPage();
       await page.goto(it.url);
       await until('both parts say why', async () =>

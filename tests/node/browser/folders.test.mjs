@@ -1,25 +1,19 @@
 // Folders on the page Files: one row each, browsing, unusual names; and unfinished uploads.
 import assert from 'node:assert/strict';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { join } from 'node:path';
 import { test } from 'node:test';
 
 import { assertAccessible, assertCalm, missing, openBrowser, openPage } from '../lib/browser.mjs';
-import { firn } from '../lib/cli.mjs';
+import { writeFiles } from '../lib/content.mjs';
 import { Firnd } from '../lib/firnd.mjs';
 import { tempDir } from '../lib/scope.mjs';
 
 const odd = '<b>#1 50% ?';
 
 /** Each file contains its path. Returns the folder `name`. */
-function makeFolder(t, name, paths) {
-  const folder = join(tempDir(t), name);
-  for (const path of paths) {
-    mkdirSync(dirname(join(folder, path)), { recursive: true });
-    writeFileSync(join(folder, path), path);
-  }
-  return folder;
-}
+const makeFolder = (t, name, paths) =>
+  writeFiles(join(tempDir(t), name), Object.fromEntries(paths.map((path) => [path, path])));
 
 test('folders on the page', { skip: missing }, async (t) => {
   const node = await Firnd.start(t);
@@ -28,8 +22,7 @@ test('folders on the page', { skip: missing }, async (t) => {
   const latin = (path) => Buffer.concat([Buffer.from(folder), Buffer.from(path, 'latin1')]);
   mkdirSync(latin('/ét/é'), { recursive: true });
   writeFileSync(latin('/ét/é/old.txt'), 'old');
-  const added = await firn(['add', '-q', folder], { url: node.url('') });
-  assert.equal(added.code, 0, added.err);
+  await node.succeed(['add', '-q', folder]);
   await node.call('POST', '/api/v1/uploads?name=big%20disk.img',
     { headers: { 'Tus-Resumable': '1.0.0', 'Upload-Length': '4096' } });
 

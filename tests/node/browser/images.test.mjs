@@ -5,8 +5,8 @@ import { test } from 'node:test';
 
 import { cellsOf, fewerReplicas, latestOf, nextVersion } from '../../../web/src/lib/images.js';
 import { assertAccessible, assertCalm, goTo, missing, openBrowser, openPage, overflow } from '../lib/browser.mjs';
+import { formCluster } from '../lib/cluster.mjs';
 import { MIB } from '../lib/disk_image.mjs';
-import { cli } from '../lib/kv.mjs';
 import { compress, contentOf, digest, file, startImporter, startOrigin } from '../lib/origin.mjs';
 import { until } from '../lib/wait.mjs';
 
@@ -37,7 +37,7 @@ test('the page Images', { skip: missing }, async (t) => {
   const origin = await startOrigin(t);
   const [attic, barn] = await Promise.all(['attic', 'barn'].map((name) =>
     startImporter(t, origin.address, { cluster: '', args: [`--node.name=${name}`, `--node.labels=site=${name}`] })));
-  await cli(barn, 'cluster', 'join', await cli(attic, 'cluster', 'new'));
+  await formCluster([attic, barn]);
   const context = await (await openBrowser(t)).newContext({ permissions: ['clipboard-read', 'clipboard-write'] });
   const page = await openPage(context, attic.url('/'));
   const dialog = page.getByRole('dialog');

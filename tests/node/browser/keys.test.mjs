@@ -5,15 +5,15 @@ import { test } from 'node:test';
 
 import { assertAccessible, assertCalm, goTo, missing, openBrowser, openPage, overflow }
   from '../lib/browser.mjs';
-import { start } from '../lib/cli.mjs';
-import { callKey, joinCluster, keyPath, startCluster } from '../lib/kv.mjs';
+import { addMember, startCluster } from '../lib/cluster.mjs';
+import { callKey, keyPath } from '../lib/kv.mjs';
 import { until } from '../lib/wait.mjs';
 
 const evil = '<img src=x onerror=alert(1)>';
 
 test('keys, settings and logs', { skip: missing }, async (t) => {
   const [alder] = await startCluster(t, 1, { options: { args: ['--node.name=alder'] } });
-  const birch = await joinCluster(t, alder, { args: ['--node.name=birch', '--images.grace=7m'] });
+  const birch = await addMember(t, alder, { args: ['--node.name=birch', '--images.grace=7m'] });
   const browser = await openBrowser(t);
   const openAs = async (role, address) => {
     const { token } = await birch.api('POST', '/tokens', { json: { name: role, scopes: [role] } });
@@ -127,7 +127,7 @@ test('keys, settings and logs', { skip: missing }, async (t) => {
   await t.test('a lock names its node', async (tt) => {
     await tab('Locks');
     await page.getByText('No lock is held').waitFor();
-    const holder = start(['kv', 'lock', 'backup', '--', 'sleep', '600'], { url: alder.url('') });
+    const holder = alder.spawn(['kv', 'lock', 'backup', '--', 'sleep', '600']);
     tt.after(() => holder.kill());
     await page.getByRole('row', { name: /backup/ }).getByRole('link', { name: 'alder' }).waitFor();
     await press('Release backup');

@@ -2,7 +2,7 @@
 // timers run exactly when the next page is already shown.
 import { test } from 'node:test';
 
-import { assertCalm, missing, openBrowser, openPage } from '../lib/browser.mjs';
+import { assertCalm, missing, openBrowser, openContext, openPage } from '../lib/browser.mjs';
 import { Firnd } from '../lib/firnd.mjs';
 import { until } from '../lib/wait.mjs';
 
@@ -13,8 +13,7 @@ test('timers and responses that outlive their page', { skip: missing }, async (t
   const browser = await openBrowser(t);
 
   async function open(tt, place, sign) {
-    const context = await browser.newContext();
-    tt.after(() => context.close());
+    const context = await openContext(tt, browser);
     await context.clock.install();
     await context.addInitScript(() => {
       window.EventSource = class extends EventSource {

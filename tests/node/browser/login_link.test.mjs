@@ -3,19 +3,15 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 
 import { assertCalm, missing, openBrowser, openPage } from '../lib/browser.mjs';
-import { firn } from '../lib/cli.mjs';
-import { Firnd } from '../lib/firnd.mjs';
-import { cli } from '../lib/kv.mjs';
+import { formCluster, startNodes } from '../lib/cluster.mjs';
 import { until } from '../lib/wait.mjs';
 
 test('a login link opens the other nodes, once', { skip: missing }, async (t) => {
-  const [alder, birch] = await Promise.all(['alder', 'birch'].map((name) =>
-    Firnd.start(t, { cluster: '', args: [`--node.name=${name}`] })));
-  await cli(birch, 'cluster', 'join', await cli(alder, 'cluster', 'new'));
+  const [alder, birch] = await startNodes(t, ['alder', 'birch']);
+  await formCluster([alder, birch]);
   await until('alder can call birch', async () => (await alder.api('GET', '/nodes')).items
     .some(({ name, connected }) => name === 'birch' && connected));
-  const link = (await firn(['dashboard'],
-    { url: alder.url(''), env: { FIRN_DATA_DIR: alder.dir } })).out.trim();
+  const link = (await alder.cli(['dashboard'], { env: { FIRN_DATA_DIR: alder.dir } })).out.trim();
   const browser = await openBrowser(t);
 
   const page = await openPage(await browser.newContext(), link);

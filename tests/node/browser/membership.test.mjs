@@ -2,17 +2,17 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 
-import { assertAccessible, assertCalm, missing, openBrowser, openPage } from '../lib/browser.mjs';
+import { assertAccessible, assertCalm, missing, openBrowser, openPage,
+  press } from '../lib/browser.mjs';
+import { startNode } from '../lib/cluster.mjs';
 import { noise } from '../lib/content.mjs';
-import { Firnd } from '../lib/firnd.mjs';
 import { until } from '../lib/wait.mjs';
 
 const fresh = (t, name, site) =>
-  Firnd.start(t, { cluster: '', args: [`--node.name=${name}`, `--node.labels=site=${site}`] });
+  startNode(t, { name, args: [`--node.labels=site=${site}`] });
 
 const row = (page, node) => page.locator(`tr[data-id="${node.id}"]`);
 const dialog = (page) => page.locator('dialog');
-const press = (root, name) => root.getByRole('button', { name, exact: true }).click();
 const shows = (locator, hasText) => locator.filter({ hasText }).waitFor();
 
 async function choose(page, node, name) {
@@ -114,8 +114,7 @@ test('a cluster on the Nodes page', { skip: missing }, async (t) => {
     await page.locator('.map-link.lost').waitFor({ state: 'attached' });
     assertCalm(page);
     await page.goto('about:blank');
-    await atlas.stop();
-    await atlas.restart({ samePort: true });
+    await atlas.stopAndRestart({ samePort: true });
     await page.goto(atlas.url('/#/nodes'));
     await shows(row(page, birch), /Offline\s*last seen .*127\.0\.0\.1:\d+\s*\d+\.\d+.*site=oslo.*free/);
     await shows(page.locator('.map-node.offline .map-label'), 'birch');

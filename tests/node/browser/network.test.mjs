@@ -2,9 +2,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 
-import {
-  assertAccessible, assertCalm, goTo, missing, openBrowser, openPage, overflow, poorContrast,
-} from '../lib/browser.mjs';
+import { assertAccessible, assertCalm, goTo, missing, openBrowser, openContext, openPage, overflow,
+  poorContrast, press } from '../lib/browser.mjs';
 import { eventStream, fakeNode, problem } from '../lib/fake_node.mjs';
 import {
   awayPeer, discovery, killed, mesh, nodeId, node, peer, peerDetail,
@@ -42,7 +41,7 @@ function answerEvents(it, request, response, url) {
 // A node in the middle of `it.topology`, which a test may change.
 async function fake(t, routes = {}) {
   const streams = new Set();
-  const it = await fakeNode({
+  const it = await fakeNode(t, {
     'GET /api/v1/node': (q, r) => it.answer(r, { json: it.node }),
     'GET /api/v1/nodes': (q, r) => it.answer(r, { json: { items: it.members } }),
     'GET /readyz': { type: 'text/plain; charset=utf-8', text: readyz },
@@ -56,7 +55,6 @@ async function fake(t, routes = {}) {
       [`GET /api/v1/peers/${p.id}`, { json: peerDetail(p) }])),
     ...routes,
   });
-  t.after(() => it.close());
   const send = (type, data) => streams.forEach((s) => s.send(type, data, 'abcdef-9'));
   return Object.assign(it, {
     streams, send, topology: mesh(5), peers, node, members: [],
@@ -72,7 +70,6 @@ async function fake(t, routes = {}) {
 
 const links = (page) => page.locator('.links-table tbody tr');
 const row = (page, n) => page.locator(`tr[data-id="${nodeId(n)}"]`);
-const press = (page, name) => page.getByRole('button', { name, exact: true }).click();
 const choose = async (page, n, name) => {
   await row(page, n).getByRole('button', { name: /^More/ }).click();
   await page.getByRole('menuitem', { name }).click();
@@ -113,8 +110,7 @@ const unreadableLabels = (page) => page.locator('.map').evaluate((map) => {
 test('the network on the page', { skip: missing }, async (t) => {
   const browser = await openBrowser(t);
   const open = async (tt, it, name, options) => {
-    const context = await browser.newContext({ viewport: { width: 1440, height: 900 }, ...options });
-    tt.after(() => context.close());
+    const context = await openContext(tt, browser, { viewport: { width: 1440, height: 900 }, ...options });
     const page = await openPage(context, it.url);
     await goTo(page, name);
     return page;

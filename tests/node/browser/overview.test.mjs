@@ -7,9 +7,9 @@ import { test } from 'node:test';
 import {
   assertAccessible, assertCalm, goTo, missing, openBrowser, openPage, overflow,
 } from '../lib/browser.mjs';
+import { formCluster, keysOf, startNode } from '../lib/cluster.mjs';
 import { pattern } from '../lib/content.mjs';
-import { Firnd } from '../lib/firnd.mjs';
-import { cli, keysOf, untilLocal } from '../lib/kv.mjs';
+import { untilLocal } from '../lib/kv.mjs';
 import { setPassword } from '../lib/login.mjs';
 import { tempDir } from '../lib/scope.mjs';
 import { until } from '../lib/wait.mjs';
@@ -19,7 +19,7 @@ const untilFocused = (locator) =>
 
 test('the frame and the overview', { skip: missing }, async (t) => {
   const [atlas, ...others] = await Promise.all(['atlas', 'birch', 'cedar'].map((name) =>
-    Firnd.start(t, { cluster: '', discovery: ['exchange'], args: [`--node.name=${name}`] })));
+    startNode(t, { discovery: ['exchange'], name })));
   const browser = await openBrowser(t);
   const page = await openPage(await browser.newContext(), atlas.url('/'));
   const card = (text, on = page) => on.locator('.issue', { hasText: text });
@@ -36,7 +36,7 @@ test('the frame and the overview', { skip: missing }, async (t) => {
     const dir = join(tempDir(t), 'orbit photos');
     mkdirSync(dir);
     for (const n of [1, 2, 3]) writeFileSync(join(dir, `${n}.jpg`), pattern(n * 10_240));
-    await cli(atlas, 'send', dir);
+    await atlas.quiet('send', dir);
     await tile('Files', /3\s+60\.0 KiB/);
     await page.locator('.happened', { hasText: 'orbit photos was added' }).waitFor();
   });
@@ -69,11 +69,10 @@ test('the frame and the overview', { skip: missing }, async (t) => {
   });
 
   await t.test('the search finds nodes, images, folders and keys', async () => {
-    const code = await cli(atlas, 'cluster', 'new', 'test', '--reusable');
-    for (const node of others) await cli(node, 'cluster', 'join', code);
+    await formCluster([atlas, ...others], 'test');
     await until('there are three voters', async () => (await keysOf(atlas)).voters.length === 3);
     await atlas.api('PUT', '/images/orbit-os/1', { body: pattern(5000) });
-    await cli(atlas, 'kv', 'set', 'app/orbit', 'the value');
+    await atlas.quiet('kv', 'set', 'app/orbit', 'the value');
     await untilLocal(atlas, 'app/orbit');
     await page.reload();
     await tile('Nodes', '3 of 3');
@@ -109,7 +108,7 @@ test('the frame and the overview', { skip: missing }, async (t) => {
     await page.close();
     await atlas.api('POST', '/p2p/stop');
     const tokens = {};
-    for (const role of ['viewer', 'operator']) tokens[role] = await cli(atlas, 'token', 'new', role, '--scope', role);
+    for (const role of ['viewer', 'operator']) tokens[role] = await atlas.quiet('token', 'new', role, '--scope', role);
     await setPassword(atlas); // without a password, local requests have every scope
     const openAs = async (role) => openPage(await browser.newContext(
       { extraHTTPHeaders: { authorization: `Bearer ${tokens[role]}` } }), atlas.url('/'));

@@ -6,8 +6,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 
 import { assertAccessible, assertCalm, missing, openBrowser, openPage } from '../lib/browser.mjs';
-import { firn } from '../lib/cli.mjs';
-import { Firnd } from '../lib/firnd.mjs';
+import { admit, startNode, untilLinked } from '../lib/cluster.mjs';
 import { PASSWORD, setPassword } from '../lib/login.mjs';
 import { tempDir } from '../lib/scope.mjs';
 import { until } from '../lib/wait.mjs';
@@ -17,23 +16,16 @@ const pageNames = readdirSync(new URL('../../../web/src/pages', import.meta.url)
   .map((file) => file.replace('.js', '').replace('documents', 'docs'))
   .filter((name) => name !== 'login');
 
-async function cli(node, ...args) {
-  const done = await firn(args, { url: node.url(''), env: { FIRN_DATA_DIR: node.dir } });
-  assert.equal(done.code, 0, done.err);
-  return done.out;
-}
-
 test('the dashboard, as admin', { skip: missing }, async (t) => {
-  const nodes = await Promise.all([1, 2].map(() => Firnd.start(t, { cluster: '' })));
+  const nodes = await Promise.all([1, 2].map(() => startNode(t)));
   const [a, b] = nodes;
   await a.api('POST', '/cluster');
-  const { code } = await a.api('POST', '/cluster/invitations');
-  await b.api('POST', '/cluster/join', { json: { code } });
-  await until('the members are linked', () => a.isLinkedTo(b.id));
+  await untilLinked(a, await admit(a, b));
+  for (const node of nodes) node.cliOptions = { env: { FIRN_DATA_DIR: node.dir } };
   const folder = tempDir(t);
   writeFileSync(join(folder, 'payroll.txt'), 'salaries');
   writeFileSync(join(folder, 'notes.txt'), 'notes');
-  await cli(a, 'add', folder);
+  await a.succeed(['add', folder]);
   const { hash } = await a.api('POST', '/blobs?name=report.pdf', { body: 'a report' });
   const remote = await b.api('POST', '/blobs?name=plan.pdf', { body: 'a plan' });
   await a.api('PUT', '/images/debian/12', { body: 'a disk' });
@@ -47,7 +39,7 @@ test('the dashboard, as admin', { skip: missing }, async (t) => {
     { permissions: ['clipboard-read', 'clipboard-write'] });
   await context.request.post(a.url('/api/v1/session'), { data: { password: PASSWORD } });
   const state = () => Promise.all(nodes.flatMap((node) =>
-    [cli(node, 'access'), cli(node, 'audit', '--json')]));
+    [node.output(['access']), node.output(['audit', '--json'])]));
   const before = await state();
   const page = await openPage(context, a.url('/'));
   const drawer = page.locator('.drawer');
@@ -106,8 +98,8 @@ test('the dashboard, as admin', { skip: missing }, async (t) => {
     await drawer.getByText(/Anyone with the ticket can download until \d+ \w+ \d{4}/).waitFor();
     await shoot('shared');
     assert.match(await page.evaluate(() => navigator.clipboard.readText()), /^blob/);
-    assert.match(await cli(a, 'access'), new RegExp(hash));
-    assert.match(await cli(a, 'audit', '--json'), /getBlobTicket/);
+    assert.match(await a.output(['access']), new RegExp(hash));
+    assert.match(await a.output(['audit', '--json']), /getBlobTicket/);
     await tt.test('a viewer sees the share, but cannot revoke it', async () => {
       const { token } = await (await context.request.post(a.url('/api/v1/tokens'),
         { data: { name: 'viewer', scopes: ['viewer'] }, headers: { 'X-Firn-Page': '1' } })).json();
@@ -123,7 +115,7 @@ test('the dashboard, as admin', { skip: missing }, async (t) => {
     await drawer.getByRole('button', { name: 'Revoke' }).click();
     await page.getByRole('button', { name: 'Revoke share' }).click();
     await drawer.getByRole('button', { name: 'Share' }).waitFor();
-    assert.equal(await cli(a, 'access'), before[0]);
+    assert.equal(await a.output(['access']), before[0]);
     assertCalm(page);
   });
 });

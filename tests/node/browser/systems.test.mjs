@@ -2,16 +2,13 @@
 // page and is the only voter; birch dies.
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
-import { randomUUID } from 'node:crypto';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 
 import { assertAccessible, assertCalm, goTo, missing, openBrowser, openPage, overflow }
   from '../lib/browser.mjs';
-import { firn } from '../lib/cli.mjs';
-import { Firnd } from '../lib/firnd.mjs';
-import { joinCluster, startCluster } from '../lib/kv.mjs';
+import { addMember, startCluster, startWithSecret } from '../lib/cluster.mjs';
 import { PAGE, PASSWORD, setPassword } from '../lib/login.mjs';
 import { releasedPrograms } from '../lib/released.mjs';
 import { tempDir } from '../lib/scope.mjs';
@@ -22,7 +19,7 @@ const released = releasedPrograms('0.2.0');
 
 test('configurations, services, shipped logs and the DHT', { skip: missing }, async (t) => {
   const [atlas] = await startCluster(t, 1, { options: { args: ['--node.name=atlas'] } });
-  const birch = await joinCluster(t, atlas, { args: ['--node.name=birch', '--log.ship_level=info'] });
+  const birch = await addMember(t, atlas, { args: ['--node.name=birch', '--log.ship_level=info'] });
   const browser = await openBrowser(t);
   const context = await browser.newContext();
   const [admin, operator] = await Promise.all(['admin', 'operator'].map(async (name) =>
@@ -47,8 +44,8 @@ test('configurations, services, shipped logs and the DHT', { skip: missing }, as
   const dir = tempDir(t);
   const publish = async (text) => {
     writeFileSync(join(dir, 'site.conf'), text);
-    const { code, err } = await firn(['publish', 'nginx', dir, '--message', text],
-      { url: atlas.url(''), env: { FIRN_TOKEN: admin } });
+    const { code, err } = await atlas.cli(['publish', 'nginx', dir, '--message', text],
+      { env: { FIRN_TOKEN: admin } });
     assert.equal(code, 0, err);
   };
   const report = (node, json) => until('the node knows the configuration', async () =>
@@ -209,10 +206,8 @@ test('configurations, services, shipped logs and the DHT', { skip: missing }, as
   });
 
   await t.test('the pages of a released node say that it is older', { skip: released.skip }, async () => {
-    const cluster = randomUUID();
-    const [current, old] = await Promise.all([
-      Firnd.start(t, { cluster, args: ['--http.local_forwarding=true'] }),
-      Firnd.start(t, { cluster, program: released.firnd, args: ['--node.name=old'] })]);
+    const [current, old] = await startWithSecret(t, { args: ['--http.local_forwarding=true'] },
+      { name: 'old', program: released.firnd });
     await current.connect(old.peer);
     await until('the node accepts forwarded requests', async () =>
       (await current.call('GET', '/api/v1/nodes/old/api/v1/node')).status === 200);

@@ -2,9 +2,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 
-import {
-  assertAccessible, assertCalm, goTo, missing, openBrowser, openPage, overflow, poorContrast,
-} from '../lib/browser.mjs';
+import { assertAccessible, assertCalm, goTo, missing, openBrowser, openContext, openPage, overflow,
+  poorContrast, press } from '../lib/browser.mjs';
 import { eventStream, fakeNode, problem } from '../lib/fake_node.mjs';
 import { nodeId, node, peer, readyz } from '../lib/fake_network.mjs';
 import { hashOf, limits, schedule, source, stats, transfer, transfers, upload, uploads }
@@ -27,7 +26,7 @@ async function fake(t, routes = {}) {
   const streams = new Set();
   const asked = [];
   const list = (items) => ({ json: { items, next: null } });
-  const it = await fakeNode({
+  const it = await fakeNode(t, {
     'GET /api/v1/node': { json: node },
     'GET /readyz': { type: 'text/plain; charset=utf-8', text: readyz },
     'GET /api/v1/blobs': list([]),
@@ -83,7 +82,6 @@ async function fake(t, routes = {}) {
     },
     ...routes,
   });
-  t.after(() => it.close());
   return Object.assign(it, {
     asked, streams, transfers: transfers(), uploads: uploads(), stats: stats(), limits: limits(),
     schedule: schedule(), version: 1, page: 100,
@@ -94,7 +92,6 @@ async function fake(t, routes = {}) {
   });
 }
 
-const press = (at, name) => at.getByRole('button', { name, exact: true }).click();
 const row = (page, n) => page.locator(`.transfer[data-id="5f03a1-${n}"]`);
 const ids = (page, state) => page.locator(`.transfer[data-state=${state}]`)
   .evaluateAll((all) => all.map((r) => Number(r.dataset.id.split('-')[1])));
@@ -110,8 +107,7 @@ test('transfers and limits on the page', { skip: missing }, async (t) => {
   const browser = await openBrowser(t);
   // With `now` the date of the page stands still, so that what it counts down or up does too.
   const open = async (tt, it, name, { now, ...options } = {}) => {
-    const context = await browser.newContext(options);
-    tt.after(() => context.close());
+    const context = await openContext(tt, browser, options);
     if (now) await context.clock.setFixedTime(now);
     const page = await openPage(context, it.url);
     await goTo(page, name);

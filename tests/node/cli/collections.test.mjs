@@ -1,7 +1,7 @@
 // Files and folders by their names: add, send, get.
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
-import { randomBytes, randomUUID } from 'node:crypto';
+import { randomBytes } from 'node:crypto';
 import {
   chmodSync, existsSync, mkdirSync, readdirSync, readFileSync, statSync, symlinkSync,
   unlinkSync, writeFileSync,
@@ -9,11 +9,11 @@ import {
 import { join } from 'node:path';
 import { test } from 'node:test';
 
-import { code, firn, lines, program, start } from '../lib/cli.mjs';
+import { code, lines, start, succeed } from '../lib/cli.mjs';
+import { startWithSecret } from '../lib/cluster.mjs';
 import { collectionNames, hashSequence, pattern } from '../lib/content.mjs';
 import { Firnd } from '../lib/firnd.mjs';
 import { tempDir } from '../lib/scope.mjs';
-import { onTerminal } from '../lib/terminal.mjs';
 import { until } from '../lib/wait.mjs';
 
 /** Create a folder with every kind of entry. */
@@ -34,18 +34,12 @@ function makeTree(dir, name) {
 
 test('a folder is stored as one named item', async (t) => {
   const node = await Firnd.start(t);
-  const url = node.url('');
   const cwd = tempDir(t);
-  const run = async (...args) => {
-    const got = await firn(args, { url, cwd });
-    assert.equal(got.code, code.ok, `firn ${args.join(' ')}: ${got.err}`);
-    return got.out.trim();
-  };
   makeTree(cwd, 'photos');
   writeFileSync(join(cwd, 'disk.img'), 'disk');
 
   await t.test('add gives the hash of the collection', async () => {
-    const [hash, name] = (await run('add', 'photos')).split('  ');
+    const [hash, name] = (await node.output(['add', 'photos'], { cwd })).split('  ');
     assert.equal(name, 'photos');
     const { items, files } = await node.api('GET', `/collections/${hash}`);
     assert.equal(files, 5);
@@ -54,92 +48,87 @@ test('a folder is stored as one named item', async (t) => {
         ['photos/link', undefined, 'inner/größe 漢字 & ?.txt']]);
     assert.equal(items.find((e) => e.path === 'photos/run').mode, '0755');
     assert.ok(items.some((e) => e.path_b64 !== undefined), 'a name that is not UTF-8');
-    const [again] = lines(await run('add', '--json', 'photos/'));
+    const [again] = lines(await node.output(['add', '--json', 'photos/'], { cwd }));
     assert.equal(again.hash, hash, 'the same folder again');
     assert.equal(again.name, 'photos');
   });
 
   await t.test('send prints the command for the other machine', async () => {
-    const { out, err } = await firn(['send', 'disk.img', 'photos'], { url, cwd });
+    const { out, err } = await node.cli(['send', 'disk.img', 'photos'], { cwd });
     assert.match(out, /^firn get blob[a-z2-7]+\n$/);
     assert.match(err, /disk\.img, photos: 6 files, 2\.86 MiB/);
-    assert.match(await run('send', '-q', 'disk.img'), /^blob[a-z2-7]+$/);
+    assert.match(await node.output(['send', '-q', 'disk.img'], { cwd }), /^blob[a-z2-7]+$/);
   });
 
   await t.test('what cannot be sent is told, and nothing is made', async () => {
     execFileSync('mkfifo', [join(cwd, 'photos', 'pipe')]);
-    const got = await firn(['send', 'photos'], { url, cwd });
-    assert.equal(got.code, code.ok);
+    const got = await node.succeed(['send', 'photos'], { cwd });
     assert.match(got.err, /not sent: photos\/pipe: is a pipe/);
-    const none = await firn(['send', 'photos', 'none'], { url, cwd });
-    assert.equal(none.code, code.notFound);
-    assert.match(none.err, /^firn: send: none: No such file or directory$/m);
+    const none = await node.fails(['send', 'photos', 'none'], code.notFound,
+      /^firn: send: none: No such file or directory$/m, { cwd });
     assert.equal(none.out, '');
   });
 });
 
 test('a file is resolved by tag, name or hash prefix', async (t) => {
   const node = await Firnd.start(t);
-  const url = node.url('');
   const cwd = tempDir(t);
-  const run = (...args) => firn(args, { url, cwd });
   for (const [name, text] of [['a.txt', 'one'], ['b.txt', 'two']])
     writeFileSync(join(cwd, name), text);
-  const a = (await run('add', '-q', 'a.txt')).out.trim();
-  const b = (await run('add', '-q', 'b.txt')).out.trim();
+  const a = (await node.cli(['add', '-q', 'a.txt'], { cwd })).out.trim();
+  const b = (await node.cli(['add', '-q', 'b.txt'], { cwd })).out.trim();
 
   await t.test('in every command', async () => {
     for (const name of ['a.txt', a.slice(0, 8), a]) {
-      assert.equal((await run('verify', name)).out, `${a}  ok\n`, name);
-      assert.match((await run('ticket', name)).out, /^blob/, name);
-      assert.equal((await run('providers', name)).code, code.notFound, name);
+      assert.equal((await node.cli(['verify', name], { cwd })).out, `${a}  ok\n`, name);
+      assert.match((await node.cli(['ticket', name], { cwd })).out, /^blob/, name);
+      assert.equal((await node.cli(['providers', name], { cwd })).code, code.notFound, name);
     }
-    await run('tag', 'b.txt', 'a.txt');
-    assert.equal((await run('verify', 'b.txt')).out, `${a}  ok\n`, 'a tag comes before a name');
-    await run('untag', 'b.txt');
+    await node.cli(['tag', 'b.txt', 'a.txt'], { cwd });
+    assert.equal((await node.cli(['verify', 'b.txt'], { cwd })).out, `${a}  ok\n`, 'a tag comes before a name');
+    await node.cli(['untag', 'b.txt'], { cwd });
   });
 
   await t.test('a folder is one by its hash, too', async () => {
     mkdirSync(join(cwd, 'photos'));
     writeFileSync(join(cwd, 'photos', 'one.jpg'), 'a photo');
-    const hash = (await run('add', '-q', 'photos')).out.trim();
+    const hash = (await node.cli(['add', '-q', 'photos'], { cwd })).out.trim();
     const tickets = [];
-    for (const name of [hash, hash.slice(0, 8)]) tickets.push((await run('ticket', name)).out);
+    for (const name of [hash, hash.slice(0, 8)]) tickets.push((await node.cli(['ticket', name], { cwd })).out);
     assert.equal(tickets[0], tickets[1]);
     const other = await Firnd.start(t);
     const target = tempDir(t);
-    await firn(['get', tickets[0].trim()], { url: other.url(''), cwd: target });
+    await other.cli(['get', tickets[0].trim()], { cwd: target });
     assert.equal(readFileSync(join(target, 'photos', 'one.jpg'), 'utf8'), 'a photo');
-    await run('tag', 'album', hash);
+    await node.cli(['tag', 'album', hash], { cwd });
     assert.equal((await node.api('GET', '/tags/album')).format, 'hash_seq');
-    await run('rm', '-f', hash);
+    await node.cli(['rm', '-f', hash], { cwd });
   });
 
   await t.test('when it means several things they are listed and nothing is done', async () => {
     writeFileSync(join(cwd, 'a.txt'), 'another');
-    const other = (await run('add', '-q', 'a.txt')).out.trim();
-    const got = await run('rm', 'b.txt', 'a.txt');
-    assert.equal(got.code, code.usage);
-    assert.match(got.err, new RegExp(`^${a.slice(0, 12)} .* a\\.txt$`, 'm'));
+    const other = (await node.cli(['add', '-q', 'a.txt'], { cwd })).out.trim();
+    const got = await node.fails(['rm', 'b.txt', 'a.txt'], code.usage,
+      new RegExp(`^${a.slice(0, 12)} .* a\\.txt$`, 'm'), { cwd });
     assert.match(got.err, new RegExp(`^${other.slice(0, 12)} .* a\\.txt$`, 'm'));
-    assert.equal((await run('verify', b)).code, code.ok, 'b.txt is still there');
+    assert.equal((await node.cli(['verify', b], { cwd })).code, code.ok, 'b.txt is still there');
   });
 
   await t.test('a file that was added and sent is one file for get', async () => {
     writeFileSync(join(cwd, 'c.txt'), 'three');
-    await run('add', 'c.txt');
-    await run('send', 'c.txt');
+    await node.cli(['add', 'c.txt'], { cwd });
+    await node.cli(['send', 'c.txt'], { cwd });
     unlinkSync(join(cwd, 'c.txt'));
-    assert.equal((await run('get', 'c.txt')).code, code.ok);
+    await node.succeed(['get', 'c.txt'], { cwd });
     assert.equal(readFileSync(join(cwd, 'c.txt'), 'utf8'), 'three');
-    assert.equal((await run('rm', 'c.txt')).code, code.usage, 'but not for rm');
+    assert.equal((await node.cli(['rm', 'c.txt'], { cwd })).code, code.usage, 'but not for rm');
   });
 
   await t.test('what is not there is told, the rest is done', async () => {
-    const got = await run('rm', 'none', 'b.txt');
+    const got = await node.cli(['rm', 'none', 'b.txt'], { cwd });
     assert.equal(got.code, code.notFound);
     assert.match(got.err, /^firn: rm none: No file or folder "none" on this node\. See `firn ls`, or `firn images ls` for images\.$/m);
-    assert.equal((await run('verify', b)).code, code.notFound);
+    assert.equal((await node.cli(['verify', b], { cwd })).code, code.notFound);
   });
 });
 
@@ -157,11 +146,10 @@ test('the command that send prints downloads files and folders on another node',
   makeTree(from, 'photos');
   writeFileSync(join(from, 'disk.img'), 'disk');
   const send = async (...paths) => {
-    const got = await firn(['send', '-q', ...paths], { url: a.url(''), cwd: from });
-    assert.equal(got.code, code.ok, got.err);
+    const got = await a.succeed(['send', '-q', ...paths], { cwd: from });
     return got.out.trim();
   };
-  const get = (...args) => firn(['get', ...args], { url: b.url(''), cwd: to });
+  const get = (...args) => b.cli(['get', ...args], { cwd: to });
   const ticket = await send('photos', 'disk.img');
 
   await t.test('all is as it was: names, modes, links, empty folders', async () => {
@@ -222,22 +210,20 @@ test('the command that send prints downloads files and folders on another node',
   await t.test('on a terminal the ticket of a blob gives a file, too', async () => {
     const { hash } = await a.addBytes(Buffer.from('blob'));
     const blob = await a.ticket(hash);
-    const { code: end, screen } = await onTerminal(
-      [program, '--url', b.url(''), 'get', blob], { cwd: to });
+    const { code: end, screen } = await b.terminal(['get', blob], { cwd: to });
     assert.equal(end, code.ok, screen);
     assert.equal(readFileSync(join(to, hash.slice(0, 16)), 'utf8'), 'blob');
   });
 });
 
 test('get finds a file by name on a connected node', async (t) => {
-  const cluster = randomUUID();
-  const [a, b] = await Promise.all([Firnd.start(t, { cluster }), Firnd.start(t, { cluster })]);
+  const [a, b] = await startWithSecret(t, {}, {});
   const [from, to] = [tempDir(t), tempDir(t)];
   makeTree(from, 'photos');
   writeFileSync(join(from, 'disk.img'), 'disk');
-  await firn(['add', 'photos', 'disk.img'], { url: a.url(''), cwd: from });
+  await a.cli(['add', 'photos', 'disk.img'], { cwd: from });
   await b.connect(a.peer);
-  const get = (name) => firn(['get', name], { url: b.url(''), cwd: to });
+  const get = (name) => b.cli(['get', name], { cwd: to });
   await until('the other machine is asked', async () => (await get('disk.img')).code === code.ok);
   assert.equal(readFileSync(join(to, 'disk.img'), 'utf8'), 'disk');
   assert.equal((await get('photos')).code, code.ok);
@@ -247,11 +233,10 @@ test('get finds a file by name on a connected node', async (t) => {
   // A shell completes the name of a folder with a slash.
   for (const node of [a, b]) {
     const cwd = tempDir(t);
-    const got = await firn(['get', 'photos/'], { url: node.url(''), cwd });
-    assert.equal(got.code, code.ok, got.err);
+    await node.succeed(['get', 'photos/'], { cwd });
     assertSame(join(from, 'photos'), join(cwd, 'photos'));
   }
-  assert.equal((await firn(['ticket', 'photos/'], { url: a.url('') })).code, code.ok);
+  await a.succeed(['ticket', 'photos/']);
   assert.equal((await get('none/')).code, code.notFound);
 });
 
@@ -261,7 +246,7 @@ test('an interrupted get resumes', async (t) => {
   mkdirSync(join(from, 'many'));
   for (let i = 0; i < 300; i++)
     writeFileSync(join(from, 'many', `${i}`), randomBytes(50_000));
-  const { out } = await firn(['send', '-q', 'many'], { url: a.url(''), cwd: from });
+  const { out } = await a.cli(['send', '-q', 'many'], { cwd: from });
   const args = ['get', out.trim()];
   const options = { url: b.url(''), cwd: to };
 
@@ -279,8 +264,7 @@ test('an interrupted get resumes', async (t) => {
   killed.kill('SIGKILL');
   await killed.done;
 
-  const last = await firn(args, options);
-  assert.equal(last.code, code.ok, last.err);
+  await succeed(args, options);
   assertSame(join(from, 'many'), join(to, 'many'));
   const fetched = (await b.api('GET', '/transfers')).items
     .reduce((sum, x) => sum + x.bytes_fetched, 0);
@@ -302,8 +286,7 @@ test('an interrupted send resumes', async (t) => {
   await until('some are there', async () => await uploads() > 20);
   killed.kill('SIGKILL');
   await killed.done;
-  const got = await firn(['send', 'many'], options);
-  assert.equal(got.code, code.ok, got.err);
+  await succeed(['send', 'many'], options);
   const sent = await uploads();
   assert.ok(sent <= 100 + 16, `${sent} uploads of 100 files`);
 });
@@ -319,7 +302,7 @@ test('untrusted names cannot escape the target folder', async (t) => {
   const list = await node.addBytes(collectionNames(names));
   const collection = await node.addBytes(hashSequence([list.hash, ...names.map(() => hash)]));
   const ticket = await node.ticket(collection.hash, { sequence: true });
-  const got = await firn(['get', ticket], { url: node.url(''), cwd });
+  const got = await node.cli(['get', ticket], { cwd });
   assert.equal(got.code, code.failed);
   assert.deepEqual(readdirSync(outer), ['in']);
   assert.deepEqual(readdirSync(cwd).sort(), ['fine', 'good']);

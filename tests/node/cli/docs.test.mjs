@@ -5,24 +5,22 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 
-import { code, firn, lines, program, start } from '../lib/cli.mjs';
+import { code, lines } from '../lib/cli.mjs';
 import { Contract } from '../lib/contract.mjs';
 import { FakeDoc, author, docId, docsRoutes } from '../lib/fake_docs.mjs';
 import { fakeNode } from '../lib/fake_node.mjs';
 import { Firnd } from '../lib/firnd.mjs';
 import { tempDir } from '../lib/scope.mjs';
-import { onTerminal } from '../lib/terminal.mjs';
 import { until } from '../lib/wait.mjs';
 
 const evil = '\u001b[2J\u202egnp.\u0007';
 const odd = Buffer.from([0x61, 0, 0xff, 0x5c, 0x0a]); // no text, and a backslash
 
 async function node(t, ...docs) {
-  const fake = await fakeNode({ other: docsRoutes(docs) });
-  t.after(() => fake.close());
+  const fake = await fakeNode(t, { other: docsRoutes(docs) });
   return Object.assign(fake, {
-    run: (...args) => firn(['docs', ...args], { url: fake.url }),
-    feed: (input, ...args) => firn(['docs', ...args], { url: fake.url, input }),
+    run: (...args) => fake.cli(['docs', ...args]),
+    feed: (input, ...args) => fake.cli(['docs', ...args], { input }),
   });
 }
 
@@ -64,8 +62,7 @@ test('a value comes out byte for byte, but does not drive a terminal', async (t)
   const file = join(tempDir(t), 'v');
   await fake.run('get', 'notes', 'odd', '-o', file);
   assert.ok(readFileSync(file).equals(odd));
-  const { screen } = await onTerminal(
-    [program, '--url', fake.url, 'docs', 'get', 'notes', 'evil']);
+  const { screen } = await fake.terminal(['docs', 'get', 'notes', 'evil']);
   assert.equal(screen, 'line\r\n\t\\x1B[2J\\u{202E}gnp.\\x07\r\n');
   const none = await fake.run('get', 'notes', 'nothing');
   assert.equal(none.code, code.notFound);
@@ -99,8 +96,8 @@ test('ls: documents, keys, a prefix; for people and for scripts', async (t) => {
     ['a/2', '2', author, 'missing']);
   assert.deepEqual(lines((await fake.run('ls', 'notes', '--json')).out).map((v) => v.key),
     ['a/1', 'a/2', 'b']);
-  const screen = async (...args) => (await onTerminal(
-    [program, '--url', fake.url, 'docs', 'ls', ...args], { columns: 120 })).screen;
+  const screen = async (...args) => (await fake.terminal(['docs', 'ls', ...args],
+    { columns: 120 })).screen;
   assert.match(await screen(), /^NAME +ID +ACCESS +ENTRIES.*\r\nnotes +1111111111 +write +3 +4 B +1/);
   assert.match(await screen('notes'),
     /KEY\r\n +1 B +0:0\d +yes +9f3a1c5b9f +a\/1\r\n.* no .*a\/2\r\n.*\r\n3 keys, 4 B; 1 missing/);
@@ -126,15 +123,11 @@ test('what would take other keys along is refused and says which', async (t) => 
 
 test('an empty variable does not cost a document', async (t) => {
   const docs = [notes().put('k', 'v')];
-  const fake = await fakeNode({ other: docsRoutes(docs) });
-  t.after(() => fake.close());
-  const run = (...args) => firn(['docs', 'rm', ...args], { url: fake.url });
-  const got = await run('notes');
-  assert.equal(got.code, code.usage);
-  assert.match(got.err, /KEY is missing/);
-  assert.equal((await run('notes', 'k', '--forget')).code, code.usage);
+  const fake = await fakeNode(t, { other: docsRoutes(docs) });
+  await fake.fails(['docs', 'rm', 'notes'], code.usage, /KEY is missing/);
+  assert.equal((await fake.cli(['docs', 'rm', 'notes', 'k', '--forget'])).code, code.usage);
   assert.equal(docs.length, 1);
-  assert.equal((await run('--forget', 'notes')).code, code.ok);
+  await fake.succeed(['docs', 'rm', '--forget', 'notes']);
   assert.equal(docs.length, 0);
 });
 
@@ -199,7 +192,7 @@ test('import takes what others write, and tells bad lines by their number', asyn
 test('watch prints changes as lines, and comes back by itself', async (t) => {
   const doc = notes();
   const fake = await node(t, doc);
-  const child = start(['docs', 'watch', 'notes', 'a'], { url: fake.url });
+  const child = fake.spawn(['docs', 'watch', 'notes', 'a']);
   const listening = () => until('it listens', () => doc.streams.size === 1);
   let out = '';
   child.stdout.on('data', (d) => { out += d; });
@@ -238,8 +231,7 @@ test('the lines of the README, on two real nodes', async (t) => {
   const [a, b] = await Promise.all(['attic', 'cellar'].map((name) =>
     Firnd.start(t, { cluster: 'of two', args: [`--node.name=${name}`] })));
   const on = (peer) => async (...args) => {
-    const got = await firn(['docs', ...args], { url: `http://${peer.http}` });
-    assert.equal(got.code, code.ok, got.err);
+    const got = await peer.succeed(['docs', ...args]);
     return got.out;
   };
   const here = on(a);
@@ -257,8 +249,7 @@ test('the lines of the README, on two real nodes', async (t) => {
   assert.equal((await here('sync', 'notes')).split('\t')[0], b.id);
   await until('the authors are known', async () =>
     (await here('ls', '-q', 'node-state')).includes(b.id));
-  const { screen } = await onTerminal(
-    [program, '--url', `http://${a.http}`, 'docs', 'ls', 'notes']);
+  const { screen } = await a.terminal(['docs', 'ls', 'notes']);
   assert.match(screen, /yes +cellar +answer\r\n.*yes +attic +greeting\r\n/);
 });
 
@@ -268,44 +259,38 @@ test('watching outlives a kill -9 of the node, and so does what was written', as
   // The port is fixed, so that `watch` finds the node again after its restart.
   const args = [`--http.listen=${first.http}`];
   const real = await Firnd.start(t, { dir: first.dir, args });
-  const run = (input, ...rest) => firn(['docs', ...rest], { url: `http://${real.http}`, input });
-  await run('', 'new', 'notes');
+  await real.cli(['docs', 'new', 'notes'], { input: '' });
   const input = Array.from({ length: 5000 }, (_, i) =>
     JSON.stringify({ key: `k/${i}`, value: `value ${i}` })).join('\n');
-  assert.equal((await run(input, 'import', 'notes')).code, code.ok);
-  const before = (await run('', 'export', 'notes')).out;
+  await real.succeed(['docs', 'import', 'notes'], { input });
+  const before = (await real.cli(['docs', 'export', 'notes'], { input: '' })).out;
   assert.equal(before.split('\n').length, 5001);
 
-  const child = start(['docs', 'watch', '-q', 'notes', 'after'], { url: `http://${real.http}` });
+  const child = real.spawn(['docs', 'watch', '-q', 'notes', 'after']);
   let seen = '';
   child.stdout.on('data', (d) => { seen += d; });
   const written = (key) => until(`${key} is seen`, async () => {
-    await run('x', 'set', 'notes', key);
+    await real.cli(['docs', 'set', 'notes', key], { input: 'x' });
     return seen.includes(`${key}\n`);
   });
   await written('after/1');
-  await real.kill9();
-  await real.restart();
+  await real.killAndRestart();
   await written('after/2');
   child.kill('SIGINT');
   const { err } = await child.done;
   assert.match(err, /^firn: changes were lost; read the keys again\n$/);
-  assert.ok((await run('', 'export', 'notes', 'k/')).out === before);
+  assert.ok((await real.cli(['docs', 'export', 'notes', 'k/'], { input: '' })).out === before);
   await real.stop();
 });
 
 test('a list of long keys is whole', async (t) => {
   const real = await Firnd.start(t);
-  const url = real.url('');
   await real.api('POST', '/docs', { json: { name: 'long' } });
   const keys = Array.from({ length: 1100 }, (_, i) =>
     `${String(i).padStart(4, '0')}-${'k'.repeat(1000)}`);
-  const made = await firn(['docs', 'import', 'long', '-'], {
-    url, input: keys.map((key) => `${JSON.stringify({ key, value: 'v' })}\n`)
-      .join(''),
-  });
-  assert.equal(made.code, code.ok, made.err);
-  const listed = await firn(['docs', 'ls', 'long'], { url });
-  assert.equal(listed.code, code.ok, listed.err);
+  await real.succeed(['docs', 'import', 'long', '-'],
+    { input: keys.map((key) => `${JSON.stringify({ key, value: 'v' })}\n`)
+      .join('') });
+  const listed = await real.succeed(['docs', 'ls', 'long']);
   assert.equal(listed.out.trimEnd().split('\n').length, keys.length);
 });

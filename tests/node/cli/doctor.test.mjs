@@ -11,6 +11,7 @@ import { code, firn, lines } from '../lib/cli.mjs';
 import { Contract } from '../lib/contract.mjs';
 import { fakeNode, problem } from '../lib/fake_node.mjs';
 import { guard, tempDir } from '../lib/scope.mjs';
+import { freePort, serve } from '../lib/server.mjs';
 
 const { out: versionText } = await firn(['--version']);
 const version = versionText.trim().split(' ')[1];
@@ -41,7 +42,7 @@ const metrics = (values) => Object.entries({
 
 // A healthy node, except for the given answers.
 async function examine(t, { node = {}, discovery, peers, tasks, values, ready, aheadS = 0 } = {}) {
-  const fake = await fakeNode({
+  const fake = await fakeNode(t, {
     'GET /api/v1/node': (request, response) => {
       const text = JSON.stringify({ ...healthyNode, ...node });
       response.writeHead(200, { 'Content-Type': 'application/json',
@@ -58,8 +59,7 @@ async function examine(t, { node = {}, discovery, peers, tasks, values, ready, a
     'GET /api/v1/peers': { json: { items: peers ?? [peer(1)], next: null } },
     'GET /api/v1/diag/tasks': { json: { items: tasks ?? [task()] } },
   });
-  t.after(() => fake.close());
-  const got = await firn(['doctor', '--json'], { url: fake.url });
+  const got = await fake.cli(['doctor', '--json']);
   const found = lines(got.out);
   return {
     ...got,
@@ -91,10 +91,10 @@ test('a healthy node passes all checks', async (t) => {
   // The data directory is not on this machine, so the multicast of this one is not checked.
   assert.ok(!got.found.some((f) => f.check === 'multicast'));
 
-  const plain = await firn(['doctor'], { url: got.fake.url });
+  const plain = await got.fake.cli(['doctor']);
   assert.match(plain.out, /^ok {4}version {4}firn and firnd are /m);
   assert.match(plain.err, /^\d+ ok, 0 with warnings, 0 failed\n$/);
-  const quiet = await firn(['doctor', '-q'], { url: got.fake.url });
+  const quiet = await got.fake.cli(['doctor', '-q']);
   assert.equal(quiet.out + quiet.err, '');
 });
 
@@ -190,18 +190,16 @@ test('the network checks are skipped for a node without p2p', async (t) => {
 });
 
 test('an older node, or one that refuses, gets the checks that are possible', async (t) => {
-  const fake = await fakeNode({
+  const fake = await fakeNode(t, {
     'GET /api/v1/node': { json: { id: 'ab'.repeat(32), version, p2p: [] } },
     'GET /readyz': problem(500, 'internal', 'it broke'),
   });
-  t.after(() => fake.close());
-  const got = await firn(['doctor', '--json'], { url: fake.url });
+  const got = await fake.cli(['doctor', '--json']);
   assert.ok(lines(got.out).some((f) => f.check === 'version' && f.verdict === 'ok'));
   // Checks without data are neither passed nor failed.
   assert.ok(!lines(got.out).some((f) => ['http', 'p2p', 'disk'].includes(f.check)));
 
-  const closed = await fakeNode({ 'GET /api/v1/node': problem(403, 'forbidden', 'Access is denied.') });
-  t.after(() => closed.close());
+  const closed = await fakeNode(t, { 'GET /api/v1/node': problem(403, 'forbidden', 'Access is denied.') });
   const refused = await firn(['doctor', '--json'], { url: closed.url });
   assert.equal(refused.code, code.failed);
   assert.equal(lines(refused.out)[0].text, 'Access is denied.');
@@ -209,10 +207,7 @@ test('an older node, or one that refuses, gets the checks that are possible', as
 
 // A free port, so that no node is there, and what firn says of this machine.
 async function alone(t, { dir, env = {}, args = [] } = {}) {
-  const server = createServer();
-  await new Promise((resolve) => server.listen(0, '127.0.0.1', resolve));
-  const { port } = server.address();
-  await new Promise((resolve) => server.close(resolve));
+  const port = await freePort();
   const got = await firn(['doctor', '--json', ...args], { url: `http://127.0.0.1:${port}`,
     env: { FIRN_DATA_DIR: dir ?? tempDir(t), FIRN_P2P_LISTEN: '127.0.0.1:0', ...env } });
   const found = lines(got.out);
@@ -270,17 +265,14 @@ test('no node, and another program has the UDP port', async (t) => {
 });
 
 test('doctor reports a server that is not a node', async (t) => {
-  const server = createServer((socket) => socket.end('SSH-2.0-x\r\n'));
-  await new Promise((resolve) => server.listen(0, '127.0.0.1', resolve));
-  t.after(() => server.close());
-  const { port } = server.address();
-  const got = await firn(['doctor', '--json'], { url: `http://127.0.0.1:${port}`,
+  const url = await serve(t, createServer((socket) => socket.end('SSH-2.0-x\r\n')));
+  const got = await firn(['doctor', '--json'], { url,
     env: { FIRN_DATA_DIR: tempDir(t), FIRN_P2P_LISTEN: '127.0.0.1:0' } });
   assert.equal(got.code, code.failed);
   const found = lines(got.out);
   assert.match(found[0].text, /is not a node/);
   assert.ok(found.some((f) => f.verdict === 'fail' &&
-    f.text === `TCP 127.0.0.1:${port} cannot be bound: Address already in use`));
+    f.text === `TCP ${new URL(url).host} cannot be bound: Address already in use`));
 });
 
 test('an unreachable remote node causes no checks of this machine', async () => {

@@ -6,9 +6,10 @@ import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { test } from 'node:test';
 
-import { code, firn, lines, program, start } from '../lib/cli.mjs';
+import { code, fails, firn, lines, program } from '../lib/cli.mjs';
 import { eventStream, fakeNode, problem } from '../lib/fake_node.mjs';
 import { tempDir } from '../lib/scope.mjs';
+import { serve } from '../lib/server.mjs';
 import { onTerminal } from '../lib/terminal.mjs';
 import { until } from '../lib/wait.mjs';
 
@@ -22,12 +23,6 @@ const transfer = (values) => ({
 const done = transfer({ state: 'completed', bytes_done: 1000 });
 const events = `GET /api/v1/transfers/${done.id}/events`;
 
-async function node(t, routes) {
-  const fake = await fakeNode(routes);
-  t.after(() => fake.close());
-  return fake;
-}
-
 const accepts = (values) => (request, response) => {
   request.resume();
   request.on('end', () => {
@@ -40,33 +35,23 @@ test('an unreachable node is reported with its URL and a hint', async () => {
   const url = 'http://127.0.0.1:1';
   for (const args of [['node'], ['ls'], ['get', ticket], ['watch'],
     ['rm', hash], ['add', '/dev/null']]) {
-    const got = await firn(args, { url });
-    assert.equal(got.code, code.noNode, args.join(' '));
-    assert.match(got.err, /^firn: .*no node answers at http:\/\/127\.0\.0\.1:1/);
+    const got = await fails(args, code.noNode, /^firn: .*no node answers at http:\/\/127\.0\.0\.1:1/,
+      { url });
     assert.match(got.err, /start one with `firnd`/);
     assert.equal(got.out, '');
   }
 });
 
 test('a server that is not a node is reported', async (t) => {
-  const server = createServer((socket) => socket.end('SSH-2.0-x\r\n'));
-  await new Promise((resolve) => server.listen(0, '127.0.0.1', resolve));
-  t.after(() => server.close());
-  const got = await firn(['node'],
-    { url: `http://127.0.0.1:${server.address().port}` });
-  assert.equal(got.code, code.failed);
-  assert.match(got.err, /is not a node/);
+  const url = await serve(t, createServer((socket) => socket.end('SSH-2.0-x\r\n')));
+  await fails(['node'], code.failed, /is not a node/, { url });
 
-  const fake = await node(t, {
-    'GET /api/v1/node': (q, r) => r.end('<html>hello</html>'),
-  });
-  const page = await firn(['node'], { url: fake.url });
-  assert.equal(page.code, code.failed);
-  assert.match(page.err, /not JSON; is it a firn node/);
+  const fake = await fakeNode(t, { 'GET /api/v1/node': (q, r) => r.end('<html>hello</html>') });
+  await fake.fails(['node'], code.failed, /not JSON; is it a firn node/);
 });
 
 test('the command line is checked before any request is sent', async (t) => {
-  const fake = await node(t, {});
+  const fake = await fakeNode(t, {});
   const wrong = [
     [], ['foo'], ['get'], ['get', 'x', 'y'], ['get', '--foo', ticket],
     ['add'], ['ls', 'x', 'y'], ['rm'], ['tag', 'a'],
@@ -75,7 +60,7 @@ test('the command line is checked before any request is sent', async (t) => {
     ['get', ticket, '--sequence'],
   ];
   for (const args of wrong) {
-    const got = await firn(args, { url: fake.url });
+    const got = await fake.cli(args);
     assert.equal(got.code, code.usage, `firn ${args.join(' ')}`);
     assert.notEqual(got.err, '', `firn ${args.join(' ')}`);
   }
@@ -86,23 +71,21 @@ test('the command line is checked before any request is sent', async (t) => {
 
 test('an error names the command and its argument; an internal error names the request',
   async (t) => {
-    const fake = await node(t, {
+    const fake = await fakeNode(t, {
       [`DELETE /api/v1/blobs/${hash}`]:
         problem(409, 'blob_tagged', 'The tag base keeps it.', 'Use ?force=true.'),
       'GET /api/v1/blobs': problem(500, 'internal', 'A check failed.'),
     });
-    const rm = await firn(['rm', hash], { url: fake.url });
+    const rm = await fake.cli(['rm', hash]);
     assert.equal(rm.code, code.failed);
     assert.equal(rm.err, `firn: rm ${hash}: The tag base keeps it.\n` +
       '      `firn rm --force` removes the file together with its tags.\n');
-    const ls = await firn(['ls'], { url: fake.url });
-    assert.equal(ls.code, code.failed);
-    assert.match(ls.err, /A check failed\.\n[^]*under request abcdef-1\./);
+    await fake.fails(['ls'], code.failed, /A check failed\.\n[^]*under request abcdef-1\./);
   });
 
 test('text from the node cannot control the terminal', async (t) => {
   const evil = '\u001b[2J\u001b]0;x\u0007\r\n\u202ereversed\u0085';
-  const fake = await node(t, {
+  const fake = await fakeNode(t, {
     'GET /api/v1/blobs': { json: { items: [
       { hash, size: 1, state: 'complete', held_bytes: 1, tags: [evil, 'a,b'] },
     ], next: null } },
@@ -114,14 +97,14 @@ test('text from the node cannot control the terminal', async (t) => {
   });
   for (const args of [['ls'], ['transfers'], ['node'], ['rm', hash],
     ['ls', '--json'], ['transfers', '--json'], ['node', '--json']]) {
-    const piped = await firn(args, { url: fake.url });
+    const piped = await fake.cli(args);
     assert.doesNotMatch(piped.out + piped.err, /[\u0000-\u0008\u000b-\u001f\u007f-\u009f\u202e]/);
-    const { screen } = await onTerminal([program, ...args], { env: { FIRN_URL: fake.url } });
+    const { screen } = await fake.terminal(args);
     assert.doesNotMatch(screen, /\u001b\[2J|\u001b\]|\u202e|\u0085/);
   }
-  const [blob] = lines((await firn(['ls', '--json'], { url: fake.url })).out);
+  const [blob] = lines((await fake.cli(['ls', '--json'])).out);
   assert.equal(blob.tags[0], evil);
-  const words = await firn(['__complete', 'blobs'], { url: fake.url });
+  const words = await fake.cli(['__complete', 'blobs']);
   assert.equal(words.out, hash + '\n');
 });
 
@@ -141,12 +124,11 @@ test('transfers: rate, time left, place and attempts where there are any',
       bytes_done: 1000, priority: 'normal', position: null, attempts: 1,
       next_attempt: null });
     let listed = [...items, plain];
-    const fake = await node(t, {
+    const fake = await fakeNode(t, {
       'GET /api/v1/transfers': (q, r) => r.end(
         JSON.stringify({ items: listed, next: null })),
     });
-    const show = async () => (await onTerminal([program, 'transfers'],
-      { columns: 200, env: { FIRN_URL: fake.url } })).screen
+    const show = async () => (await fake.terminal(['transfers'], { columns: 200 })).screen
       .trimEnd().split(/\r?\n/);
     const [titles, ...rows] = await show();
     assert.deepEqual(titles.trim().split(/ {2,}/), ['ID', 'STATE', 'PRIORITY',
@@ -161,7 +143,7 @@ test('transfers: rate, time left, place and attempts where there are any',
       ['abcdef-2', 'queued', 'low', '0%', '?']);
     assert.match(cells[2][5], /^2, next in \d+ d/);
     assert.equal(cells[2][6], 'no answer');
-    const piped = (await firn(['transfers'], { url: fake.url })).out
+    const piped = (await fake.cli(['transfers'])).out
       .split('\n').map((line) => line.split('\t'));
     assert.deepEqual(piped[1], ['abcdef-3', 'queued', '0', '1000', hash, '',
       'normal', '0', '3', '0', '']);
@@ -177,7 +159,7 @@ test('lists are read page by page, and a repeated cursor is an error',
   async (t) => {
     const item = (n) => ({ hash: n.repeat(64), size: 1, state: 'complete',
       held_bytes: 1, tags: [] });
-    const fake = await node(t, {
+    const fake = await fakeNode(t, {
       'GET /api/v1/blobs': (q, r, url) => {
         const cursor = url.searchParams.get('cursor');
         fake.answer(r, { json: cursor === null
@@ -185,9 +167,8 @@ test('lists are read page by page, and a repeated cursor is an error',
           : { items: [item('b')], next: 'x&y' } });
       },
     });
-    const got = await firn(['ls', '-q', '--state=complete'], { url: fake.url });
-    assert.equal(got.code, code.failed);
-    assert.match(got.err, /the node sent the same page of a list twice/);
+    const got = await fake.fails(['ls', '-q', '--state=complete'], code.failed,
+      /the node sent the same page of a list twice/);
     assert.equal(got.out, `${'a'.repeat(64)}\n${'b'.repeat(64)}\n`);
     assert.match(fake.requests[1].url, /state=complete.*cursor=x%26y/);
   });
@@ -195,7 +176,7 @@ test('lists are read page by page, and a repeated cursor is an error',
 test('a transfer is followed over a broken stream, after the last event',
   async (t) => {
     const seen = [];
-    const fake = await node(t, {
+    const fake = await fakeNode(t, {
       'POST /api/v1/transfers': accepts({}),
       [events]: (request, response) => {
         seen.push(request.headers['last-event-id']);
@@ -206,8 +187,7 @@ test('a transfer is followed over a broken stream, after the last event',
         else stream.send('completed', done, 'e-4');
       },
     });
-    const got = await firn(['get', ticket], { url: fake.url });
-    assert.equal(got.code, code.ok, got.err);
+    const got = await fake.succeed(['get', ticket]);
     assert.equal(got.out, hash + '\n');
     assert.deepEqual(seen, [undefined, 'e-1', 'e-2']);
   });
@@ -219,12 +199,12 @@ test('a transfer that fails ends with the code of its reason', async (t) => {
   ];
   for (const [name, want] of cases) {
     const error = { code: name, detail: `peer X did ${name}` };
-    const fake = await node(t, {
+    const fake = await fakeNode(t, {
       'POST /api/v1/transfers': accepts({}),
       [events]: (q, response) => eventStream(response)
         .send('failed', transfer({ state: 'failed', error }), 'e-1'),
     });
-    const got = await firn(['get', ticket], { url: fake.url });
+    const got = await fake.cli(['get', ticket]);
     assert.equal(got.code, want, name);
     assert.match(got.err, new RegExp(`^firn: peer X did ${name}\n$`));
   }
@@ -232,7 +212,7 @@ test('a transfer that fails ends with the code of its reason', async (t) => {
 
 test('Ctrl-C and --timeout cancel the transfer', async (t) => {
   const cancelled = [];
-  const fake = await node(t, {
+  const fake = await fakeNode(t, {
     'POST /api/v1/transfers': accepts({}),
     [events]: (q, response) => eventStream(response)
       .send('progress', transfer({}), 'e-1'),
@@ -241,11 +221,9 @@ test('Ctrl-C and --timeout cancel the transfer', async (t) => {
       response.writeHead(204).end();
     },
   });
-  const late = await firn(['get', ticket, '--timeout', '1'], { url: fake.url });
-  assert.equal(late.code, code.timeout, late.err);
-  assert.match(late.err, /the time limit was reached/);
+  await fake.fails(['get', ticket, '--timeout', '1'], code.timeout, /the time limit was reached/);
 
-  const child = start(['get', ticket], { url: fake.url });
+  const child = fake.spawn(['get', ticket]);
   await until('it listens', () =>
     fake.requests.filter((r) => r.url.endsWith('/events')).length === 2);
   child.kill('SIGINT');
@@ -257,7 +235,7 @@ test('Ctrl-C and --timeout cancel the transfer', async (t) => {
 
 test('a duplicate signal does not prevent the cleanup', async (t) => {
   let cancelled = 0;
-  const fake = await node(t, {
+  const fake = await fakeNode(t, {
     'POST /api/v1/transfers': accepts({}),
     [events]: (q, response) => eventStream(response)
       .send('progress', transfer({}), 'e-1'),
@@ -267,7 +245,7 @@ test('a duplicate signal does not prevent the cleanup', async (t) => {
     },
   });
   const dir = tempDir(t);
-  const child = start(['get', ticket, '-o', join(dir, 'x')], { url: fake.url });
+  const child = fake.spawn(['get', ticket, '-o', join(dir, 'x')]);
   await until('it listens', () =>
     fake.requests.some((r) => r.url.endsWith('/events')));
   child.kill('SIGTERM');
@@ -282,7 +260,7 @@ test('a download cut short leaves no file, and an old one as it was',
   async (t) => {
     const dir = tempDir(t);
     const file = join(dir, 'out');
-    const fake = await node(t, {
+    const fake = await fakeNode(t, {
       [`GET /api/v1/blobs/${hash}/status`]: { json: { hash, state: 'complete' } },
       [`GET /api/v1/blobs/${hash}`]: (q, response) => {
         response.writeHead(200, { 'Content-Length': 1000 });
@@ -290,26 +268,24 @@ test('a download cut short leaves no file, and an old one as it was',
         setTimeout(() => response.destroy(), 20);
       },
     });
-    const first = await firn(['get', hash, '-o', file], { url: fake.url });
-    assert.equal(first.code, code.failed);
-    assert.match(first.err, /closed the connection too early/);
+    await fake.fails(['get', hash, '-o', file], code.failed, /closed the connection too early/);
     assert.deepEqual(readdirSync(dir), []);
     writeFileSync(file, 'old');
-    await firn(['get', hash, '-o', file], { url: fake.url });
+    await fake.cli(['get', hash, '-o', file]);
     assert.deepEqual(readdirSync(dir), ['out']);
     assert.equal(readFileSync(file, 'utf8'), 'old');
   });
 
 test('Ctrl-C in a download leaves nothing behind', async (t) => {
   const dir = tempDir(t);
-  const fake = await node(t, {
+  const fake = await fakeNode(t, {
     [`GET /api/v1/blobs/${hash}/status`]: { json: { hash, state: 'complete' } },
     [`GET /api/v1/blobs/${hash}`]: (q, response) => {
       response.writeHead(200, { 'Content-Length': 1000 });
       response.write('half');
     },
   });
-  const child = start(['get', hash, '-o', join(dir, 'x')], { url: fake.url });
+  const child = fake.spawn(['get', hash, '-o', join(dir, 'x')]);
   await until('bytes are there', () => readdirSync(dir).length === 1);
   child.kill('SIGTERM');
   assert.equal((await child.done).code, code.cancelled);
@@ -321,32 +297,29 @@ test('an early refusal stops the upload', async (t) => {
   const file = join(dir, 'big');
   writeFileSync(file, Buffer.alloc(4 << 20));
   let received = 0;
-  const fake = await node(t, {
+  const fake = await fakeNode(t, {
     'PUT /api/v1/blobs': (request, response) => {
       request.on('data', (d) => { received += d.length; });
       fake.answer(response, problem(507, 'no_space', 'The disk is full.'));
     },
   });
-  const got = await firn(['add', file], { url: fake.url });
-  assert.equal(got.code, code.failed);
-  assert.match(got.err, /add .*: The disk is full/);
+  await fake.fails(['add', file], code.failed, /add .*: The disk is full/);
   assert.ok(received < 4 << 20);
 });
 
 test('some files fail, the others are added', async (t) => {
   const dir = tempDir(t);
   writeFileSync(join(dir, 'good'), 'x');
-  const fake = await node(t, {
+  const fake = await fakeNode(t, {
     'PUT /api/v1/blobs': (request, response) => {
       request.resume();
       request.on('end', () => fake.answer(response,
         { status: 201, json: { hash, size: 1, created: true } }));
     },
   });
-  const got = await firn(['add', 'none', 'good'], { url: fake.url, cwd: dir });
-  assert.equal(got.code, code.notFound);
+  const got = await fake.fails(['add', 'none', 'good'], code.notFound,
+    /^firn: add none: No such file or directory$/m, { cwd: dir });
   assert.equal(got.out, `${hash}  good\n`);
-  assert.match(got.err, /^firn: add none: No such file or directory$/m);
 });
 
 test('many files are sent at once, and reported in the order given', async (t) => {
@@ -356,7 +329,7 @@ test('many files are sent at once, and reported in the order given', async (t) =
   const hashOf = (name) => Buffer.from(name).toString('hex').padEnd(64, '0');
   for (const name of good) writeFileSync(join(dir, name), name);
   const waiting = [];
-  const fake = await node(t, {
+  const fake = await fakeNode(t, {
     'PUT /api/v1/blobs': async (request, response) => {
       const name = await text(request);
       waiting.push(() => fake.answer(response,
@@ -366,19 +339,19 @@ test('many files are sent at once, and reported in the order given', async (t) =
         while (waiting.length > 0) waiting.pop()();
     },
   });
-  const got = await firn(['add', ...names], { url: fake.url, cwd: dir });
+  const got = await fake.cli(['add', ...names], { cwd: dir });
   assert.equal(got.code, code.notFound);
   assert.equal(got.out,
     good.map((name) => `${hashOf(name)}  ${name}\n`).join(''));
   assert.equal(got.err, 'firn: add file50: No such file or directory\n');
   await fake.close();
-  const gone = await firn(['add', ...good], { url: fake.url, cwd: dir });
+  const gone = await fake.cli(['add', ...good], { cwd: dir });
   assert.equal(gone.code, code.noNode);
   assert.equal(gone.err.match(/no node answers/g).length, 1);
 });
 
 test('a bar is drawn on a terminal and nowhere else', async (t) => {
-  const fake = await node(t, {
+  const fake = await fakeNode(t, {
     'POST /api/v1/transfers': accepts({}),
     [events]: (q, response) => {
       const stream = eventStream(response);
@@ -387,7 +360,7 @@ test('a bar is drawn on a terminal and nowhere else', async (t) => {
       stream.send('completed', done, 'e-9');
     },
   });
-  const piped = await firn(['get', ticket], { url: fake.url });
+  const piped = await fake.cli(['get', ticket]);
   assert.doesNotMatch(piped.err, /%|\r/);
   const env = { FIRN_URL: fake.url };
   const { screen } = await onTerminal([program, 'get', ticket], { columns: 60, env });
@@ -402,7 +375,7 @@ test('on a terminal the bytes of a blob go to a file', async (t) => {
   const dir = tempDir(t);
   const content = 'content\u001b[2J';
   const known = 'a6a1e8c0e1a8a3f1c1ab6a0ee4c66b0ee0a7a0e9c4a1a7e8b3a1a6e2d3c4b5a6';
-  const fake = await node(t, {
+  const fake = await fakeNode(t, {
     'GET /api/v1/resolve': { json: { what: known, level: 'hash', matches: [{
       hash: known, format: 'raw', size: content.length, state: 'complete',
       names: ['../../notes.txt'], tags: [] }] } },
@@ -410,8 +383,7 @@ test('on a terminal the bytes of a blob go to a file', async (t) => {
       { json: { hash: known, state: 'complete', size: content.length } },
     [`GET /api/v1/blobs/${known}`]: { text: content },
   });
-  const { code: got, screen } = await onTerminal([program, 'get', known],
-    { env: { FIRN_URL: fake.url }, cwd: dir });
+  const { code: got, screen } = await fake.terminal(['get', known], { cwd: dir });
   assert.equal(got, code.ok, screen);
   assert.doesNotMatch(screen, /content/);
   const name = known.slice(0, 16); // not the one that leads out of the folder

@@ -3,53 +3,43 @@ import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { after, before, test } from 'node:test';
+import { before, test } from 'node:test';
 
-import { code, firn, lines, program } from '../lib/cli.mjs';
+import { code, lines, program } from '../lib/cli.mjs';
+import { joinAll, startNode } from '../lib/cluster.mjs';
 import { noise } from '../lib/content.mjs';
 import { Firnd } from '../lib/firnd.mjs';
 import { setPassword } from '../lib/login.mjs';
 import { releasedPrograms } from '../lib/released.mjs';
-import { guard, Scope, tempDir } from '../lib/scope.mjs';
-import { onTerminal } from '../lib/terminal.mjs';
+import { fileScope, guard, tempDir } from '../lib/scope.mjs';
 import { until } from '../lib/wait.mjs';
 
 const released = releasedPrograms('0.2.0');
-const scope = new Scope();
+const scope = fileScope();
 const cwd = tempDir(scope);
-const tokens = new Map(); // of an operator, by node
 let atlas;
 let birch;
 let admin; // a token for atlas
 
-const envOf = (node) => ({ FIRN_URL: node.url(''), FIRN_TOKEN: tokens.get(node) });
-const run = (node, args, dir = cwd) => firn(args, { url: node.url(''), env: envOf(node), cwd: dir });
-
-async function succeed(node, args, dir) {
-  const got = await run(node, args, dir);
-  assert.equal(got.code, code.ok, `firn ${args.join(' ')}: ${got.err}`);
-  return got.out;
-}
-
 async function assertFails(node, args, exit, message) {
-  const got = await run(node, args);
+  const got = await node.cli(args);
   assert.deepEqual([got.code, got.err], [exit, `firn: ${message}\n`]);
 }
 
 const fields = async (node, args) =>
-  (await succeed(node, args)).split('\n').slice(0, -1).map((line) => line.split('\t'));
-const screenOf = async (node, args, env = envOf(node), dir = cwd) =>
-  (await onTerminal([program, ...args], { env, cwd: dir, columns: 120 })).screen;
+  (await node.succeed(args)).out.split('\n').slice(0, -1).map((line) => line.split('\t'));
+const screenOf = async (node, args, options) =>
+  (await node.terminal(args, { columns: 120, ...options })).screen;
 
 async function startMember(name, options) {
   // At this feature level, a released node can join.
   const args = [`--node.name=${name}`, ...options ? [] : ['--cluster.max_feature_level=1']];
-  const node = await Firnd.start(scope, { cluster: '', args, ...options });
+  const node = await startNode(scope, { args, cli: { cwd }, ...options });
   if (atlas === undefined) {
     await node.api('POST', '/cluster');
   } else {
     const { code: invitation } = await atlas.api('POST', '/cluster/invitations', { json: {} });
-    await node.api('POST', '/cluster/join', { json: { code: invitation } });
+    await joinAll([node], invitation);
     await until(`${name} and atlas are linked members`, async () => {
       const lists = await Promise.all([atlas, node].map((it) => it.api('GET', '/cluster')));
       return lists.every(({ members }) => [atlas, node].every((it) => members.some((m) => m.id === it.id))) &&
@@ -57,8 +47,10 @@ async function startMember(name, options) {
     });
   }
   const scopes = ['operator'];
-  if (options === undefined)
-    tokens.set(node, (await node.api('POST', '/tokens', { json: { name: 'operator', scopes } })).token);
+  if (options === undefined) {
+    const { token } = await node.api('POST', '/tokens', { json: { name: 'operator', scopes } });
+    node.cliOptions.env = { FIRN_TOKEN: token };
+  }
   return node;
 }
 
@@ -77,15 +69,14 @@ before(async () => {
   const call = atlas.call.bind(atlas);
   atlas.call = (method, path, options) => call(method, path,
     { ...options, headers: { authorization: `Bearer ${admin}`, ...options?.headers } });
-  await succeed(atlas, ['send', 'disk.qcow2', 'photos/']);
+  await atlas.succeed(['send', 'disk.qcow2', 'photos/']);
 });
-after(() => scope.close());
 
 async function assertListsPhotos(node) {
   const rows = await fields(node, ['ls', 'photos']);
   assert.deepEqual(rows.map(([kind, size, files, , name]) => [kind, size, files, name]),
     [['folder', '2097152', '1', '2026'], ['file', '1048576', '1', 'dog.jpg'], ['link', '0', '0', 'latest']]);
-  assert.equal(await succeed(node, ['ls', '-q', 'photos/2026/']), 'cat.jpg\n');
+  assert.equal((await node.succeed(['ls', '-q', 'photos/2026/'])).out, 'cat.jpg\n');
   await assertFails(node, ['ls', 'photos/2025'], code.notFound,
     'No folder "2025" in "photos". See `firn ls photos`.');
   await assertFails(node, ['ls', 'nope/x'], code.notFound, 'No file or folder "nope" on this node. See `firn ls`.');
@@ -110,7 +101,7 @@ test('ls lists a folder that was sent together with a file', async () => {
 
 test('a member gets that folder alone', async (t) => {
   const dir = tempDir(t);
-  await succeed(birch, ['get', 'photos'], dir);
+  await birch.succeed(['get', 'photos'], { cwd: dir });
   assert.deepEqual(readdirSync(dir), ['photos']);
   assert.deepEqual(readFileSync(join(dir, 'photos', 'latest')), readFileSync(join(cwd, 'photos', 'dog.jpg')));
   const screen = await until('atlas responds in time', async () => {
@@ -124,13 +115,13 @@ test('a member gets that folder alone', async (t) => {
 
 test('a downloaded folder has an expected size, and ls finds the folders in it', async (t) => {
   const node = await Firnd.start(t);
-  const ticket = (await succeed(atlas, ['send', '-q', 'disk.qcow2', 'photos/'])).trim();
+  const ticket = await atlas.output(['send', '-q', 'disk.qcow2', 'photos/']);
   assert.equal((await node.fetch({ ticket, keep: 'collection' })).expected_size, 3145732);
   await assertListsPhotos(node);
 });
 
 test('send --to copies to a member without a share', async () => {
-  const hash = (await succeed(atlas, ['send', '--to', 'birch', 'motd.txt'])).trim();
+  const hash = await atlas.output(['send', '--to', 'birch', 'motd.txt']);
   const file = await birch.api('GET', `/files/${hash}`);
   assert.deepEqual([file.name, file.size, file.state, file.cached], ['motd.txt', 5, 'complete', false]);
   assert.equal((await atlas.api('GET', `/files/${hash}`)).shared_until, null);
@@ -141,21 +132,21 @@ test('send --to copies to a member without a share', async () => {
 });
 
 test('an operator lists shares by name and revokes them', async () => {
-  const ticket = (await succeed(atlas, ['ticket', 'motd.txt'])).trim();
+  const ticket = await atlas.output(['ticket', 'motd.txt']);
   await (await Firnd.start(scope)).fetch({ ticket, keep: 'cache' });
-  const shares = lines(await succeed(atlas, ['shares', '--json']));
+  const shares = lines(await atlas.output(['shares', '--json']));
   assert.deepEqual(shares.map((it) => [it.name, it.kind, it.size]),
     [['motd.txt', 'file', 5], ['disk.qcow2, photos', 'folder', 3145732]]);
   assert.ok(shares[0].downloads >= 1);
   assert.equal(shares[1].downloads, 1); // without birch, which got only photos
-  assert.match(await succeed(atlas, ['shares', '--help']), /by name is not counted/);
-  assert.match(await screenOf(atlas, ['access'], { ...envOf(atlas), FIRN_TOKEN: admin }),
+  assert.match((await atlas.succeed(['shares', '--help'])).out, /by name is not counted/);
+  assert.match(await screenOf(atlas, ['access'], { env: { FIRN_TOKEN: admin } }),
     /\w{12} +folder +3\.00 MiB +in \d d \d+ h +1 +disk\.qcow2, photos/);
-  await succeed(atlas, ['shares', '--revoke', 'motd.txt']);
+  await atlas.succeed(['shares', '--revoke', 'motd.txt']);
   await assertFails(atlas, ['shares', '--revoke', 'motd.txt'], code.notFound,
     'No share "motd.txt". See `firn shares`.');
-  await succeed(atlas, ['shares', '--revoke', shares[1].id.slice(0, 8)]);
-  assert.equal(await succeed(atlas, ['shares']), '');
+  await atlas.succeed(['shares', '--revoke', shares[1].id.slice(0, 8)]);
+  assert.equal((await atlas.succeed(['shares'])).out, '');
 });
 
 test('shares need the scopes of what is shared', async () => {
@@ -164,7 +155,7 @@ test('shares need the scopes of what is shared', async () => {
   const [reader, writer] = [await login('reader', ['blobs:read']), await login('writer', ['blobs:write'])];
   const doc = await atlas.api('POST', '/docs', { json: { name: 'notes' } });
   await atlas.api('POST', `/docs/${doc.id}/share`, { json: { mode: 'read' } });
-  await succeed(atlas, ['ticket', 'motd.txt']);
+  await atlas.succeed(['ticket', 'motd.txt']);
   assert.deepEqual((await fields(atlas, ['shares'])).map((row) => row.at(-1)).sort(), ['motd.txt', 'notes']);
   const [file, ...more] = (await atlas.api('GET', '/shares', reader)).items;
   assert.deepEqual([file.name, more], ['motd.txt', []]);
@@ -173,7 +164,7 @@ test('shares need the scopes of what is shared', async () => {
 });
 
 test('rm of the whole frees the folder inside it', async () => {
-  await succeed(atlas, ['rm', 'disk.qcow2, photos', 'motd.txt']);
+  await atlas.succeed(['rm', 'disk.qcow2, photos', 'motd.txt']);
   await until('nothing is stored for folders', async () =>
     (await atlas.api('GET', '/storage')).by.collections.blobs === 0);
   assert.deepEqual((await atlas.api('GET', '/resolve?what=photos')).matches, []);
@@ -181,16 +172,16 @@ test('rm of the whole frees the folder inside it', async () => {
 
 test('events show a folder as one line', async (t) => {
   const { next } = await atlas.api('GET', '/events?wait=0', { headers: { accept: 'application/json' } });
-  await succeed(atlas, ['send', 'motd.txt']);
-  await succeed(atlas, ['rm', 'motd.txt']);
-  await succeed(atlas, ['add', 'photos']);
+  await atlas.succeed(['send', 'motd.txt']);
+  await atlas.succeed(['rm', 'motd.txt']);
+  await atlas.succeed(['add', 'photos']);
   const child = guard(spawn('script', ['-qec', `exec '${program}' events --types blob_added,blob_removed --since ${next}`,
-    '/dev/null'], { env: { ...process.env, SHELL: '/bin/sh', ...envOf(atlas) } }));
+    '/dev/null'], { env: { ...process.env, SHELL: '/bin/sh', FIRN_URL: atlas.url(''), ...atlas.cliOptions.env } }));
   let screen = '';
   child.stdout.on('data', (text) => { screen += text; });
   t.after(() => child.kill());
   await until('the folder is shown', () => screen.includes('photos'));
-  await succeed(atlas, ['rm', 'photos']);
+  await atlas.succeed(['rm', 'photos']);
   await until('its removal is shown', () => /blob_removed +photos\s/.test(screen));
   assert.deepEqual(screen.trim().split(/\r?\n/).map((line) => line.split(/ +/).slice(1).join(' ')),
     ['blob_added motd.txt', 'blob_removed motd.txt', 'blob_added photos (2 files) 3.00 MiB', 'blob_removed photos']);
@@ -198,29 +189,29 @@ test('events show a folder as one line', async (t) => {
 
 test('deleting a file or folder ends its share', async (t) => {
   writeFileSync(join(cwd, 'secret'), 'secret');
-  const ticket = (await succeed(atlas, ['send', '-q', 'secret'])).trim();
-  await succeed(atlas, ['rm', 'secret']);
-  assert.equal(await succeed(atlas, ['shares']), '');
-  await succeed(atlas, ['add', 'secret']);
+  const ticket = await atlas.output(['send', '-q', 'secret']);
+  await atlas.succeed(['rm', 'secret']);
+  assert.equal((await atlas.succeed(['shares'])).out, '');
+  await atlas.succeed(['add', 'secret']);
   const guest = await Firnd.start(t);
-  assert.equal((await run(guest, ['get', ticket], tempDir(t))).code, code.notFound);
+  assert.equal((await guest.cli(['get', ticket], { cwd: tempDir(t) })).code, code.notFound);
 
-  await succeed(atlas, ['add', 'disk.qcow2']);
-  await succeed(atlas, ['ticket', 'disk.qcow2']);
-  await succeed(atlas, ['rm', 'disk.qcow2', 'secret']);
-  await succeed(atlas, ['send', 'disk.qcow2', 'photos']);
-  await succeed(atlas, ['ticket', 'photos']);
-  await succeed(atlas, ['rm', 'disk.qcow2, photos']);
-  await until('the share of the inner folder has ended', async () => await succeed(atlas, ['shares']) === '');
+  await atlas.succeed(['add', 'disk.qcow2']);
+  await atlas.succeed(['ticket', 'disk.qcow2']);
+  await atlas.succeed(['rm', 'disk.qcow2', 'secret']);
+  await atlas.succeed(['send', 'disk.qcow2', 'photos']);
+  await atlas.succeed(['ticket', 'photos']);
+  await atlas.succeed(['rm', 'disk.qcow2, photos']);
+  await until('the share of the inner folder has ended', async () => (await atlas.succeed(['shares'])).out === '');
 });
 
 test('get shows the same size and name as ls', async (t) => {
   const [from, to] = [tempDir(t), tempDir(t)];
-  const onBirch = (...args) => screenOf(birch, args, undefined, to);
+  const onBirch = (...args) => screenOf(birch, args, { cwd: to });
   const bytes = Buffer.alloc(1 << 20, 'twin');
   for (const name of ['twins', 'copy', 'empty']) mkdirSync(join(from, name));
   for (const name of ['twins/a', 'twins/b', 'copy/a']) writeFileSync(join(from, name), bytes);
-  await succeed(atlas, ['add', 'twins', 'copy', 'empty'], from);
+  await atlas.succeed(['add', 'twins', 'copy', 'empty'], { cwd: from });
   assert.match(await onBirch('get', 'twins'), /\(2 files\) written, 2\.00 MiB \(1\.00 MiB from 1 peer, [^]*2\.00 MiB in /);
   assert.match(await onBirch('transfers'), /100% +2\.00 MiB .* twins\s/);
 
@@ -231,14 +222,14 @@ test('get shows the same size and name as ls', async (t) => {
   assert.match(await onBirch('ls'), /copy \(1 file\)[^]*empty \(0 files\)/);
   const table = await onBirch('transfers');
   assert.doesNotMatch(table, /[0-9a-f]{12}/);
-  await succeed(birch, ['rm', (await birch.api('GET', '/files?q=empty')).items[0].hash]);
+  await birch.succeed(['rm', (await birch.api('GET', '/files?q=empty')).items[0].hash]);
   assert.equal((await onBirch('transfers')).split('\n').length, table.split('\n').length);
 
   writeFileSync(join(from, 'big'), noise(4 << 20).reverse());
-  await succeed(atlas, ['add', 'big'], from);
-  const get = run(birch, ['get', 'big', '--max-rate', '50kB/s'], to);
+  await atlas.succeed(['add', 'big'], { cwd: from });
+  const get = birch.cli(['get', 'big', '--max-rate', '50kB/s'], { cwd: to });
   await until('the partial file has its name', async () => / \d?\d% +\w{12} +big\s/.test(await onBirch('ls')));
-  await succeed(birch, ['cancel', (await birch.api('GET', '/transfers')).items[0].id]);
+  await birch.succeed(['cancel', (await birch.api('GET', '/transfers')).items[0].id]);
   await get;
   assert.match(await onBirch('ls'), / \d?\d% +\w{12} +big\s/);
 });
@@ -249,25 +240,25 @@ test('two folders with one name are listed with size and age', async (t) => {
     const dir = tempDir(t);
     mkdirSync(join(dir, 'album'));
     writeFileSync(join(dir, 'album', 'a'), text);
-    hashes.push((await succeed(birch, ['add', '-q', 'album'], dir)).trim());
+    hashes.push(await birch.output(['add', '-q', 'album'], { cwd: dir }));
   }
   assert.match(await screenOf(birch, ['rm', 'album']), /\w{12} +5 B +\d+ (s|min) ago +folder +album/);
   assert.match(await screenOf(atlas, ['get', 'album']),
     new RegExp(`${hashes[1]}  folder  5 B  added \\d+ (s|min) ago  birch[^]*: firn get HASH\\s`));
-  assert.match((await run(atlas, ['get', hashes[0].slice(0, 12)])).err, /A short hash works only on a node that has/);
+  assert.match((await atlas.cli(['get', hashes[0].slice(0, 12)])).err, /A short hash works only on a node that has/);
 });
 
 test('the commands work with a released node', { skip: released.skip }, async () => {
   const old = await startMember('cedar', { program: released.firnd });
-  const hash = (await succeed(atlas, ['send', '--to', 'cedar', 'photos'])).trim();
+  const hash = await atlas.output(['send', '--to', 'cedar', 'photos']);
   assert.equal((await old.api('GET', `/collections/${hash}`)).bytes, 3145728);
   // A released node learns the name only some time after the download.
-  await succeed(old, ['add', 'photos']);
+  await old.succeed(['add', 'photos']);
   assert.deepEqual((await fields(old, ['ls', '--long'])).map((row) => row.slice(1)),
     [['3145728', '2', 'complete', 'folder', '', 'photos']]);
   await assertListsPhotos(old);
-  await succeed(old, ['send', 'motd.txt']);
+  await old.succeed(['send', 'motd.txt']);
   assert.equal((await fields(old, ['shares']))[0].at(-1), 'motd.txt');
-  await succeed(old, ['shares', '--revoke', 'motd.txt']);
-  assert.equal(await succeed(old, ['shares']), '');
+  await old.succeed(['shares', '--revoke', 'motd.txt']);
+  assert.equal((await old.succeed(['shares'])).out, '');
 });

@@ -3,14 +3,14 @@
 import assert from 'node:assert/strict';
 import { execFile, execFileSync, spawnSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
-import {
-  chmodSync, copyFileSync, lstatSync, mkdirSync, readdirSync, readFileSync, symlinkSync,
-  truncateSync, writeFileSync,
-} from 'node:fs';
+import { chmodSync, copyFileSync, lstatSync, mkdirSync, readdirSync, readFileSync, symlinkSync,
+  truncateSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { test } from 'node:test';
 
-import { code, firn, program } from '../lib/cli.mjs';
+import { code, program } from '../lib/cli.mjs';
+import { recordRun } from '../lib/cli_runs.mjs';
+import { writeFiles } from '../lib/content.mjs';
 import { Firnd } from '../lib/firnd.mjs';
 import { Iroh035 } from '../lib/iroh.mjs';
 import { releasedPrograms } from '../lib/released.mjs';
@@ -20,22 +20,7 @@ import { until } from '../lib/wait.mjs';
 const MiB = 1 << 20;
 const released = releasedPrograms('0.2.0');
 
-/** `files`: { path: content }. */
-function makeFiles(dir, files) {
-  for (const [path, content] of Object.entries(files)) {
-    mkdirSync(dirname(join(dir, path)), { recursive: true });
-    writeFileSync(join(dir, path), content);
-  }
-  return dir;
-}
-
 const listed = (dir) => readdirSync(dir, { recursive: true }).sort();
-
-async function ok(node, cwd, ...args) {
-  const got = await firn(args, { url: node.url(''), cwd });
-  assert.equal(got.code, code.ok, got.err);
-  return got.out.trim();
-}
 
 /** Run the client as a user to whom permissions apply, after the shell commands `before`. */
 function asUser(t, node, cwd, args, before = '') {
@@ -44,9 +29,12 @@ function asUser(t, node, cwd, args, before = '') {
   for (const dir of [dirname(copy), cwd]) chmodSync(dir, 0o777);
   // In a user namespace there is only one user, who can give up the capabilities.
   const drop = process.getuid() === 0 ? 'setpriv --bounding-set=-all --inh-caps=-all' : '';
-  return new Promise((resolve) => execFile('sh',
-    ['-c', `${before} exec ${drop} "$0" "$@"`, copy, '--url', node.url(''), ...args], { cwd },
-    (error, out, err) => resolve({ code: error?.code ?? 0, out: out.trim(), err })));
+  const words = ['--url', node.url(''), ...args];
+  return new Promise((resolve) => {
+    recordRun([program, ...words],
+      execFile('sh', ['-c', `${before} exec ${drop} "$0" "$@"`, copy, ...words], { cwd },
+        (error, out, err) => resolve({ code: error?.code ?? 0, out: out.trim(), err })));
+  });
 }
 
 const succeeds = (...command) => spawnSync(command[0], command.slice(1)).status === 0;
@@ -68,7 +56,7 @@ test('send handles unreadable and excluded entries', async (t) => {
     (await node.api('GET', `/collections/${hash}`)).items.map((entry) => entry.path).sort();
 
   await t.test('an unreadable entry is named, with the options that leave it out', async (tt) => {
-    const cwd = makeFiles(tempDir(tt), { 'disk/notes': 'text', 'disk/secret': 'text' });
+    const cwd = writeFiles(tempDir(tt), { 'disk/notes': 'text', 'disk/secret': 'text' });
     mkdirSync(join(cwd, 'disk/lost+found'), 0);
     chmodSync(join(cwd, 'disk/secret'), 0);
     for (const command of ['send', 'add']) {
@@ -90,43 +78,43 @@ test('send handles unreadable and excluded entries', async (t) => {
   });
 
   await t.test('a file that fails while it is read can be skipped too', async (tt) => {
-    const cwd = makeFiles(tempDir(tt), { notes: 'text' });
+    const cwd = writeFiles(tempDir(tt), { notes: 'text' });
     const args = ['send', '--json', 'notes', '/proc/self/mem'];
-    const refused = await firn(args, { url: node.url(''), cwd });
+    const refused = await node.cli(args, { cwd });
     assert.match(refused.err, /mem: Input\/output error\n.*--skip-unreadable/);
-    const { hash } = JSON.parse(await ok(node, cwd, ...args, '--skip-unreadable'));
+    const { hash } = JSON.parse(await node.output([...args, '--skip-unreadable'], { cwd }));
     assert.deepEqual(await pathsOf(hash), ['notes']);
   });
 
   await t.test('what will not arrive is noted, one line each', async (tt) => {
-    const cwd = makeFiles(tempDir(tt), { 'odd/kept': 'text', 'odd/new\nline': 'text' });
+    const cwd = writeFiles(tempDir(tt), { 'odd/kept': 'text', 'odd/new\nline': 'text' });
     symlinkSync('../../out', join(cwd, 'odd/up'));
-    const run = async (...args) => (await firn(args, { url: node.url(''), cwd })).err;
-    const notes = await run('send', 'odd');
+    const errorOf = async (...args) => (await node.cli(args, { cwd })).err;
+    const notes = await errorOf('send', 'odd');
     assert.match(notes, /^not sent: odd\/new\\x0aline: /im);
     assert.match(notes, /^receivers may skip odd\/up: the link points outside/m);
-    assert.match(await run('add', 'odd', '--exclude', 'odd'), /not added: odd: it matches/);
+    assert.match(await errorOf('add', 'odd', '--exclude', 'odd'), /not added: odd: it matches/);
   });
 
   await t.test('--exclude takes names, ends of paths, and paths from the top', async (tt) => {
     const all = ['p/a.tmp', 'p/build/x', 'p/keep', 'p/src/b.tmp', 'p/src/build', 'p/src/keep'];
-    const cwd = makeFiles(tempDir(tt), Object.fromEntries(all.map((path) => [path, path])));
+    const cwd = writeFiles(tempDir(tt), Object.fromEntries(all.map((path) => [path, path])));
     for (const [pattern, ...gone] of [
       ['*.tmp', 'p/a.tmp', 'p/src/b.tmp'], ['build', 'p/build/x', 'p/src/build'],
       ['build/', 'p/build/x'], ['/*.tmp', 'p/a.tmp'], ['./build', 'p/build/x'],
       ['src/build', 'p/src/build'], ['p/build', 'p/build/x'], ['uild'],
     ]) {
-      const hash = await ok(node, cwd, 'add', '-q', '--exclude', pattern, 'p');
+      const hash = await node.output(['add', '-q', '--exclude', pattern, 'p'], { cwd });
       assert.deepEqual(await pathsOf(hash), all.filter((path) => !gone.includes(path)), pattern);
     }
-    assert.match(await ok(node, cwd, 'add', '--exclude=*.tmp', 'p/a.tmp', 'p/keep'),
+    assert.match(await node.output(['add', '--exclude=*.tmp', 'p/a.tmp', 'p/keep'], { cwd }),
       /^\w{64} {2}p\/keep$/);
   });
 });
 
 test('modification times and file names are preserved', async (t) => {
   const [a, b] = await Promise.all([Firnd.start(t), Firnd.start(t)]);
-  const from = makeFiles(tempDir(t), { 'photos/trip/1.jpg': 'one', 'photos/2.jpg': 'two' });
+  const from = writeFiles(tempDir(t), { 'photos/trip/1.jpg': 'one', 'photos/2.jpg': 'two' });
   symlinkSync('2.jpg', join(from, 'photos/best'));
   const paths = listed(from);
   paths.forEach((path, i) => execFileSync('touch',
@@ -137,12 +125,12 @@ test('modification times and file names are preserved', async (t) => {
 
   await t.test('--times keeps those of files, folders and links', async (tt) => {
     const to = tempDir(tt);
-    await ok(b, to, 'get', await ok(a, from, 'send', '-q', 'photos'));
+    await b.succeed(['get', await a.output(['send', '-q', 'photos'], { cwd: from })], { cwd: to });
     assert.notEqual(timeOf(to, 'photos/2.jpg'), timeOf(from, 'photos/2.jpg'));
-    const line = await ok(a, from, 'send', '--times', 'photos');
-    await ok(b, to, 'get', line);
+    const line = await a.output(['send', '--times', 'photos'], { cwd: from });
+    await b.succeed(['get', line], { cwd: to });
     assertTimes(to);
-    const hash = await ok(b, to, 'get', line, '-o', 'new');
+    const hash = await b.output(['get', line, '-o', 'new'], { cwd: to });
     assertTimes(join(to, 'new'));
     const tar = await b.api('GET', `/collections/${hash}?format=tar`);
     execFileSync('tar', ['-x', '--warning=no-timestamp', '-C', to], { input: tar });
@@ -151,17 +139,18 @@ test('modification times and file names are preserved', async (t) => {
 
   await t.test('add --times keeps that of a single file, also with -o', async (tt) => {
     const to = tempDir(tt);
-    const hash = await ok(a, from, 'add', '-q', '--times', 'photos/2.jpg');
-    await ok(b, to, 'get', await ok(a, from, 'ticket', hash), '-o', 'other.jpg');
+    const hash = await a.output(['add', '-q', '--times', 'photos/2.jpg'], { cwd: from });
+    await b.succeed(['get', await a.output(['ticket', hash], { cwd: from }), '-o', 'other.jpg'], { cwd: to });
     assert.equal(timeOf(to, 'other.jpg'), timeOf(from, 'photos/2.jpg'));
   });
 
   await t.test('in a script only a ticket with a name writes a file', async (tt) => {
     const to = tempDir(tt);
-    const hash = await ok(a, from, 'add', '-q', 'photos/trip/1.jpg');
-    await ok(b, to, 'get', await ok(a, from, 'ticket', hash));
+    const hash = await a.output(['add', '-q', 'photos/trip/1.jpg'], { cwd: from });
+    await b.succeed(['get', await a.output(['ticket', hash], { cwd: from })], { cwd: to });
     assert.deepEqual(listed(to), []);
-    assert.equal(await ok(b, to, 'get', await ok(a, from, 'ticket', '--named', hash)), hash);
+    assert.equal(await b.output(
+      ['get', await a.output(['ticket', '--named', hash], { cwd: from })], { cwd: to }), hash);
     assert.equal(readFileSync(join(to, '1.jpg'), 'utf8'), 'one');
   });
 
@@ -171,8 +160,7 @@ test('modification times and file names are preserved', async (t) => {
     const { id } = await node.startTransfer(
       { ticket: await a.ticket(hash, { named: true }), max_bps: 200_000 });
     await until('the part has the name', async () => (await node.blobs()).items[0]?.names.length);
-    await node.kill9();
-    await node.restart();
+    await node.killAndRestart();
     await node.api('PATCH', `/transfers/${id}`, { json: { max_bps: 0 } });
     assert.equal((await node.ended(id)).state, 'completed');
     assert.deepEqual((await node.status(hash)).names, ['film.mkv']);
@@ -182,17 +170,17 @@ test('modification times and file names are preserved', async (t) => {
     { skip: released.skip }, async (tt) => {
       const old = await Firnd.start(tt, { program: released.firnd });
       const to = tempDir(tt);
-      const ticket = await ok(a, from, 'send', '-q', '--times', 'photos');
+      const ticket = await a.output(['send', '-q', '--times', 'photos'], { cwd: from });
       execFileSync(released.firn, ['--url', old.url(''), 'get', '-q', ticket], { cwd: to });
       execFileSync('diff', ['-r', '--no-dereference', from, to]);
       const again = tempDir(tt);
-      await ok(b, again, 'get', await ok(old, to, 'send', '-q', 'photos'));
+      await b.succeed(['get', await old.output(['send', '-q', 'photos'], { cwd: to })], { cwd: again });
       execFileSync('diff', ['-r', '--no-dereference', from, again]);
     });
 
   await t.test('stock iroh reads such a ticket and such a collection', async (tt) => {
     const iroh = await Iroh035.start(tt);
-    const { hash, ticket } = JSON.parse(await ok(a, from, 'send', '--json', '--times', 'photos'));
+    const { hash, ticket } = JSON.parse(await a.output(['send', '--json', '--times', 'photos'], { cwd: from }));
     const to = join(tempDir(tt), 'out');
     await iroh.download(ticket);
     await iroh.exportCollection(hash, to);
@@ -204,11 +192,11 @@ test('a failing entry does not prevent the others from being written', async (t)
   const node = await Firnd.start(t);
 
   await t.test('a folder that is not writable, and a file that is too large', async (tt) => {
-    const from = makeFiles(tempDir(tt),
+    const from = writeFiles(tempDir(tt),
       { 'old/file': 'a', 'new/large': randomBytes(MiB), 'new/small': 'b' });
     const to = tempDir(tt);
     mkdirSync(join(to, 'old'), 0o555);
-    const ticket = await ok(node, from, 'send', '-q', 'old', 'new');
+    const ticket = await node.output(['send', '-q', 'old', 'new'], { cwd: from });
     const got = await asUser(tt, node, to, ['get', ticket], 'trap "" XFSZ; ulimit -f 100;');
     assert.equal(got.code, code.failed);
     assert.match(got.err, /not written: old\/file: permission denied/);
@@ -218,27 +206,26 @@ test('a failing entry does not prevent the others from being written', async (t)
   });
 
   await t.test('long names that begin alike', async (tt) => {
-    const from = makeFiles(tempDir(tt), Object.fromEntries(Array.from({ length: 16 },
+    const from = writeFiles(tempDir(tt), Object.fromEntries(Array.from({ length: 16 },
       (_, i) => [`long/${'n'.repeat(250)}${i}`, randomBytes(200_000)])));
     const to = tempDir(tt);
-    await ok(node, to, 'get', await ok(node, from, 'send', '-q', 'long'));
+    await node.succeed(['get', await node.output(['send', '-q', 'long'], { cwd: from })], { cwd: to });
     execFileSync('diff', ['-r', from, to]);
   });
 
   await t.test('a link, a colon and names that differ in case, on exFAT', (tt) => scoped(async (scope) => {
-    const image = join(makeFiles(tempDir(scope), { image: '' }), 'image');
+    const image = join(writeFiles(tempDir(scope), { image: '' }), 'image');
     truncateSync(image, 16 * MiB);
     const stick = mount(scope, (dir) => succeeds('mkfs.exfat', image) &&
       ['exfat', 'exfat-fuse'].some((type) => succeeds('mount', '-t', type, '-o', 'loop', image, dir)));
     if (!stick) return tt.skip('exFAT cannot be mounted here');
-    const from = makeFiles(tempDir(scope), {
+    const from = writeFiles(tempDir(scope), {
       'p/12:30.txt': 'a', 'p/a:b/inner': 'b', 'p/Case': 'c', 'p/case': 'd', 'p/z/good': 'e', 'q:/x': 'f',
     });
     symlinkSync('z/good', join(from, 'p/link'));
-    const ticket = await ok(node, from, 'send', '-q', '--times', 'p', 'q:');
-    const got = await firn(['get', '--force', ticket], { url: node.url(''), cwd: stick });
-    assert.equal(got.code, code.failed);
-    assert.match(got.err, /not written: p\/12:30.txt: the file system does not allow the name/);
+    const ticket = await node.output(['send', '-q', '--times', 'p', 'q:'], { cwd: from });
+    const got = await node.fails(['get', '--force', ticket], code.failed,
+      /not written: p\/12:30.txt: the file system does not allow the name/, { cwd: stick });
     assert.match(got.err, /not written: p\/link: the file system does not support links/);
     assert.match(got.err, /not written: p\/[Cc]ase: another file already has that name/);
     return assert.deepEqual(listed(stick).map((path) => path.toLowerCase()).sort(),
@@ -251,15 +238,15 @@ test('get checks the free space first', (t) => scoped(async (scope) => {
   if (!shared || !stick) return t.skip('nothing can be mounted here');
   const [a, b, tight] = await Promise.all([Firnd.start(scope), Firnd.start(scope),
     Firnd.start(scope, { dir: join(shared, 'node') })]);
-  const from = makeFiles(tempDir(scope), {
+  const from = writeFiles(tempDir(scope), {
     video: randomBytes(18 * MiB), huge: randomBytes(33 * MiB),
     ...Object.fromEntries([1, 2, 3, 4].map((i) => [`photos/${i}`, randomBytes(3 * MiB)])),
   });
   const send = async (name, ...options) =>
-    JSON.parse(await ok(a, from, 'send', '--json', ...options, name));
+    JSON.parse(await a.output(['send', '--json', ...options, name], { cwd: from }));
   async function refused(node, cwd, ...args) {
     const before = listed(cwd);
-    const got = await firn(['get', ...args], { url: node.url(''), cwd });
+    const got = await node.cli(['get', ...args], { cwd });
     assert.equal(got.code, code.failed, got.err);
     assert.deepEqual(listed(cwd), before);
     return got.err;
@@ -292,7 +279,7 @@ test('get checks the free space first', (t) => scoped(async (scope) => {
 
   await t.test('without a size in the ticket, the transfer stops once the size is known', async () => {
     const { hash } = await send('huge');
-    const blob = await ok(a, from, 'add', '-q', 'video');
+    const blob = await a.output(['add', '-q', 'video'], { cwd: from });
     // At this rate either transfer would take minutes.
     for (const args of [[await a.ticket(hash, { sequence: true })], [await a.ticket(blob), '-o', 'film']]) {
       assert.match(await refused(b, stick, ...args, '--max-rate', '200kB/s'), /needs (33|18)\.0 MiB in/);
@@ -302,12 +289,12 @@ test('get checks the free space first', (t) => scoped(async (scope) => {
   });
 
   return t.test('files that are there or are replaced are not counted twice', async () => {
-    makeFiles(from, Object.fromEntries([1, 2, 3].map((i) => [`set/${i}`, randomBytes(1.9 * MiB | 0)])));
-    await ok(b, stick, 'get', (await send('set')).ticket);
-    makeFiles(from, { 'set/new': randomBytes(MiB / 8) });
-    await ok(b, stick, 'get', (await send('set')).ticket);
-    makeFiles(from, { 'set/1': randomBytes(MiB), 'set/2': randomBytes(MiB), 'set/3': randomBytes(MiB / 8) });
-    await ok(b, stick, 'get', '--force', (await send('set')).ticket);
+    writeFiles(from, Object.fromEntries([1, 2, 3].map((i) => [`set/${i}`, randomBytes(1.9 * MiB | 0)])));
+    await b.succeed(['get', (await send('set')).ticket], { cwd: stick });
+    writeFiles(from, { 'set/new': randomBytes(MiB / 8) });
+    await b.succeed(['get', (await send('set')).ticket], { cwd: stick });
+    writeFiles(from, { 'set/1': randomBytes(MiB), 'set/2': randomBytes(MiB), 'set/3': randomBytes(MiB / 8) });
+    await b.succeed(['get', '--force', (await send('set')).ticket], { cwd: stick });
     execFileSync('diff', ['-r', join(from, 'set'), join(stick, 'set')]);
   });
 }));

@@ -8,20 +8,13 @@ import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 
-import { code, firn, listedCommands, program } from '../lib/cli.mjs';
+import { code, firn, program, succeed } from '../lib/cli.mjs';
 import { FakeDoc, docId, docsRoutes } from '../lib/fake_docs.mjs';
 import { fakeNode } from '../lib/fake_node.mjs';
+import { commandNames } from '../lib/options.mjs';
 
 const at = (path) => fileURLToPath(new URL(`../../../${path}`, import.meta.url));
 const marks = ['<!-- firn help: begin -->', '<!-- firn help: end -->'];
-
-// All commands, a group before its commands: ['ls'], ['docs'], ['docs', 'ls'].
-async function commands(group = []) {
-  const { out } = await firn(['help', ...group]);
-  const words = listedCommands(out, group.length > 0);
-  const below = await Promise.all(words.map((word) => commands([...group, word])));
-  return words.flatMap((word, i) => [[...group, word], ...below[i]]);
-}
 
 const block = (text) => '```text\n' + text + '```\n';
 
@@ -30,7 +23,7 @@ const ownPart = (text) => text.replace(/\nOptions of every command:\n( {2}.*\n)+
 
 async function reference() {
   let text = '\n## firn\n\n' + block((await firn(['help'])).out);
-  for (const name of await commands())
+  for (const name of await commandNames())
     text += `\n## firn ${name.join(' ')}\n\n${block(ownPart((await firn(['help', ...name])).out))}`;
   return text + '\n';
 }
@@ -58,9 +51,8 @@ test('the completion scripts are what firn prints', async () => {
 });
 
 test('every command has help, reached in three ways', async () => {
-  for (const name of await commands()) {
-    const got = await firn(['help', ...name]);
-    assert.equal(got.code, code.ok);
+  for (const name of await commandNames()) {
+    const got = await succeed(['help', ...name]);
     assert.match(got.out, new RegExp(`^usage: firn ${name.join(' ')}\\b`));
     assert.equal((await firn([...name, '--help'])).out, got.out);
     assert.equal((await firn([...name, '-h', 'x', 'y', 'z'])).out, got.out);
@@ -111,12 +103,11 @@ test('bash completes hashes by asking the node it was told of', async (t) => {
   const hash = 'ab'.repeat(32);
   const evil = '$(touch /tmp/firn-evil)';
   const list = (items) => ({ json: { items, next: null } });
-  const fake = await fakeNode({
+  const fake = await fakeNode(t, {
     'GET /api/v1/blobs': list([{ hash }, { hash: evil }]),
     'GET /api/v1/peers': list([{ id: hash, name: 'attic' }, { id: evil, name: evil }]),
     'GET /api/v1/tags': list([{ name: 'good' }, { name: evil }, { name: '-x' }]),
   });
-  t.after(() => fake.close());
   assert.deepEqual(await offered(`firn --url ${fake.url} rm a`), [hash]);
   assert.deepEqual(await offered(`firn --url=${fake.url} untag `), ['good']);
   assert.deepEqual(await offered(`firn --url=${fake.url} ping at`), ['attic']);
@@ -125,11 +116,10 @@ test('bash completes hashes by asking the node it was told of', async (t) => {
 });
 
 test('bash completes machines, and asks the one that was chosen', async (t) => {
-  const fake = await fakeNode({
+  const fake = await fakeNode(t, {
     'GET /api/v1/nodes': { json: { items: [{ name: 'atlas' }, { name: 'birch' }] } },
     'GET /api/v1/nodes/birch/api/v1/tags': { json: { items: [{ name: 'there' }], next: null } },
   });
-  t.after(() => fake.close());
   assert.deepEqual(await offered(`firn --url ${fake.url} --node at`), ['atlas']);
   assert.deepEqual(await offered(`firn --url ${fake.url} --node birch untag `), ['there']);
 });
@@ -137,8 +127,7 @@ test('bash completes machines, and asks the one that was chosen', async (t) => {
 test('bash completes documents, and then their keys', async (t) => {
   const docs = [new FakeDoc('notes', docId(1)), new FakeDoc(null, docId(2))];
   for (const key of ['a/1', 'a/2', 'b', '$(x)', '*']) docs[0].put(key, 'v');
-  const fake = await fakeNode({ other: docsRoutes(docs) });
-  t.after(() => fake.close());
+  const fake = await fakeNode(t, { other: docsRoutes(docs) });
   const after = (line) => offered(`firn --url ${fake.url} docs ${line}`);
   assert.deepEqual(await after('get '), ['notes', docId(2)]);
   assert.deepEqual(await after('get notes '), ['a/1', 'a/2', 'b']);
@@ -159,10 +148,9 @@ async function offeredByFish(line, url) {
 const hasFish = spawnSync('fish', ['--version']).status === 0;
 
 test('fish completes the same', { skip: !hasFish && 'no fish here' }, async (t) => {
-  const fake = await fakeNode({
+  const fake = await fakeNode(t, {
     other: docsRoutes([new FakeDoc('notes', docId(1)).put('a/1', 'v').put('b', 'v')]),
   });
-  t.after(() => fake.close());
   for (const [line, words] of [['firn do', ['docs', 'doctor']],
     ['firn docs --json s', ['set', 'share', 'sync']], ['firn get --pri', ['--priority']],
     ['firn docs rm --f', ['--forget']], ['firn docs get ', ['notes']],

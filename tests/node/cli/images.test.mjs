@@ -4,46 +4,38 @@ import { execFile } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { after, before, test } from 'node:test';
+import { before, test } from 'node:test';
 import { promisify } from 'node:util';
 
-import { code, firn, lines, program } from '../lib/cli.mjs';
+import { code, lines, program } from '../lib/cli.mjs';
 import { Firnd } from '../lib/firnd.mjs';
-import { Scope, tempDir } from '../lib/scope.mjs';
-import { onTerminal } from '../lib/terminal.mjs';
+import { fileScope, tempDir } from '../lib/scope.mjs';
 import { until } from '../lib/wait.mjs';
 
 const CLUSTER = { cluster: 'a secret of these tests' };
 const GIB = 2 ** 30;
 
-const scope = new Scope();
+const scope = fileScope();
 let here;
 let attic;
 let cwd;
 
 before(async () => {
   cwd = tempDir(scope);
-  [here, attic] = await Promise.all([
-    Firnd.start(scope, CLUSTER), Firnd.start(scope, CLUSTER),
-  ]);
+  [here, attic] = await Promise.all([1, 2].map(() => Firnd.start(scope, { ...CLUSTER, cli: { cwd } })));
   await here.connect(attic.peer);
   await until('the nodes know each other', async () =>
     (await here.peerNamed(attic.id))?.member && (await attic.peerNamed(here.id))?.member);
 });
-after(() => scope.close());
-
-const on = (node, ...args) => firn(args, { url: node.url(''), cwd });
-const run = (...args) => on(here, 'images', ...args);
 
 /** Run a command that must succeed, and return its output. */
 async function done(...args) {
-  const got = await run(...args);
-  assert.equal(got.code, code.ok, got.err);
+  const got = await here.succeed(['images', ...args]);
   return got.out;
 }
 
 async function refused(exit, message, ...args) {
-  const got = await run(...args);
+  const got = await here.cli(['images', ...args]);
   assert.match(got.err, message);
   assert.deepEqual([got.code, got.out], [exit, '']);
 }
@@ -74,9 +66,9 @@ function file(name, bytes = randomBytes(100_000)) {
 
 test('an image added on one node can be written to a file on another', async () => {
   const disk = file('disk.qcow2', qcow2(2 * GIB));
-  const got = await run('add', 'debian:12.4', 'disk.qcow2', '--os', 'linux',
-    '--arch', 'amd64', '--label', 'site=berlin', '-l', 'tier=test',
-    '--description', 'for the build machines');
+  const got = await here.cli(['images', 'add', 'debian:12.4', 'disk.qcow2', '--os', 'linux',
+    '--arch', 'amd64', '--label', 'site=berlin', '-l', 'tier=test', '--description',
+    'for the build machines']);
   assert.equal(got.out, 'debian:12.4\n', got.err);
   assert.match(got.err, /^qcow2, 256 KiB, virtual size 2\.00 GiB$/m);
 
@@ -87,11 +79,10 @@ test('an image added on one node can be written to a file on another', async () 
     { site: 'berlin', tier: 'test' }]);
 
   await until('the other node knows it', async () =>
-    (await on(attic, 'images', 'ls', '-q')).out === 'debian:12.4\n');
+    (await attic.cli(['images', 'ls', '-q'])).out === 'debian:12.4\n');
   for (const [args, name] of [[['images', 'get', 'debian'], 'debian-12.4.qcow2'],
     [['get', 'debian:12.4', '-o', 'a'], 'a'], [['get', 'debian:latest', '-o', 'b'], 'b']]) {
-    const fetched = await on(attic, ...args);
-    assert.equal(fetched.code, code.ok, fetched.err);
+    await attic.succeed(args);
     assert.ok(readFileSync(join(cwd, name)).equals(disk), name);
   }
 });
@@ -109,8 +100,7 @@ test('images ls prints a table or fields, and applies filters', async () => {
   assert.deepEqual(await names('ALPINE:latest'), ['alpine:3.10']);
   assert.deepEqual((await done('ls', 'alpine:3.1')).trimEnd().split('\t').slice(0, 8),
     ['alpine:3.1', 'raw', '100000', '100000', 'Linux', '', '', 'complete']);
-  const { screen } = await onTerminal([program, '--url', here.url(''), 'images', 'ls'],
-    { columns: 120 });
+  const { screen } = await here.terminal(['images', 'ls'], { columns: 120 });
   assert.match(screen, /^IMAGE +FORMAT +SIZE +DISK +OS\/ARCH +HERE +ADDED\r\n/);
   assert.match(screen, /debian:12\.4 +qcow2 +256 KiB +2\.00 GiB +linux\/amd64 +yes +0:\d\d/);
   await refused(code.notFound, /there is no image "nothing"\n.*`firn images ls`/, 'ls', 'nothing');
@@ -194,30 +184,29 @@ test('a file from another node can be added as an image', async () => {
 test('tags and files with a colon are found before images', async () => {
   const mine = randomBytes(1000);
   await here.addBytes(mine, { tag: 'alpine:3.9' });
-  assert.equal((await on(here, 'get', 'alpine:3.9', '-o', 'tagged')).code, code.ok);
+  await here.succeed(['get', 'alpine:3.9', '-o', 'tagged']);
   assert.ok(readFileSync(join(cwd, 'tagged')).equals(mine));
   await here.api('DELETE', '/tags/alpine:3.9');
-  assert.equal((await on(here, 'get', 'alpine:3.9', '-o', 'image')).code, code.ok);
+  await here.succeed(['get', 'alpine:3.9', '-o', 'image']);
   assert.ok(readFileSync(join(cwd, 'image')).equals(readFileSync(join(cwd, 'raw.img'))));
-  const plain = await on(here, 'get', 'alpine');
-  assert.equal(plain.code, code.notFound);
-  assert.match(plain.err, /neither this node nor a connected node has a file with this name/);
+  const plain = await here.fails(['get', 'alpine'], code.notFound,
+    /neither this node nor a connected node has a file with this name/);
   for (const word of ['nowhere:1', 'http://a/b'])
-    assert.equal((await on(here, 'get', word)).err, plain.err.replace('alpine', word));
+    assert.equal((await here.cli(['get', word])).err, plain.err.replace('alpine', word));
 });
 
 test('getting a new version fetches only the changes', async () => {
   const disk = randomBytes(8_000_000);
   file('old.img', disk);
   await done('add', 'grows:1', 'old.img');
-  assert.equal((await on(attic, 'images', 'get', 'grows:1', '-o', 'grown')).code, code.ok);
+  await attic.succeed(['images', 'get', 'grows:1', '-o', 'grown']);
   disk.fill(1, 4_000_000, 4_000_100);
   file('new.img', disk);
   await done('add', 'grows:2', 'new.img');
   const received = () => attic.metric('firn_quic_bytes_total{direction="in"}');
   const earlier = await received();
   await until('the other node knows it', async () =>
-    (await on(attic, 'images', 'get', 'grows:2', '-o', 'grown')).code === code.ok);
+    (await attic.cli(['images', 'get', 'grows:2', '-o', 'grown'])).code === code.ok);
   assert.ok(readFileSync(join(cwd, 'grown')).equals(disk));
   assert.ok(await received() - earlier < 1_000_000);
   await done('rm', 'grows:1', 'grows:2');
@@ -227,8 +216,7 @@ test('image references tolerate variations in spelling', async () => {
   const disk = readFileSync(join(cwd, 'raw.img'));
   for (const words of [['alpine', '3.9'], ['Alpine:3.9'], [' alpine:3.9 '], ['alpine:3.9/'],
     ['ALPINE', ' 3.9 ']]) {
-    const got = await run('get', ...words, '-o', 'typed', '--force');
-    assert.equal(got.code, code.ok, got.err);
+    await here.succeed(['images', 'get', ...words, '-o', 'typed', '--force']);
     assert.ok(readFileSync(join(cwd, 'typed')).equals(disk));
   }
   mkdirSync(join(cwd, 'folder'));
@@ -251,7 +239,7 @@ test('image references tolerate variations in spelling', async () => {
 
 test('the shell completes an image after the colon', async () => {
   const words = async (kind, begun) =>
-    (await on(here, '__complete', kind, begun)).out.trim().split('\n');
+    (await here.cli(['__complete', kind, begun])).out.trim().split('\n');
   await done('promote', 'alpine:3.9', 'old');
   assert.deepEqual(await words('images', ''), ['alpine:3.1', 'alpine:3.9', 'alpine:old',
     'alpine:3.10', 'debian:12.4', 'golden:1', 'golden:2']);
@@ -273,8 +261,7 @@ test('a conflict is shown, and ends when one side is deleted', async () => {
   await here.connect(attic.peer);
   await until('both are known', async () =>
     (await here.api('GET', '/images?name=both')).items.length === 2);
-  const { screen } = await onTerminal(
-    [program, '--url', here.url(''), 'images', 'ls', 'both'], { columns: 140 });
+  const { screen } = await here.terminal(['images', 'ls', 'both'], { columns: 140 });
   const digits = screen.match(/firn images rm both:1 --hash ([0-9a-f]{12})/)?.[1];
   assert.ok(digits, screen);
   assert.match(screen, new RegExp(` CONFLICT .*\\r\\n.* \\(used\\) .*\\r\\n.* ${digits} `));
@@ -290,7 +277,7 @@ test('a deleted version disappears from all nodes', async () => {
   await done('rm', 'alpine:3.9', 'alpine:3.1');
   await done('rm', 'alpine', '3.10');
   await until('on the other as well', async () =>
-    !(await on(attic, 'images', 'ls', '-q')).out.includes('alpine'));
+    !(await attic.cli(['images', 'ls', '-q'])).out.includes('alpine'));
   await refused(code.notFound, /there is no image "alpine"/, 'rm', 'alpine:3.9');
   await refused(code.usage, /the version is missing; `firn images ls debian`/, 'rm', 'debian');
 });
@@ -314,17 +301,17 @@ test('images copies sets and lists the replicas', async () => {
 test('prefetch caches an image and pin keeps it', async () => {
   file('pinned.raw');
   await done('add', 'pinned:1', 'pinned.raw');
-  const state = async () => JSON.parse((await on(attic, 'images', 'ls', 'pinned', '--json')).out).state;
+  const state = async () => JSON.parse((await attic.cli(['images', 'ls', 'pinned', '--json'])).out).state;
   await until('the other machine knows it', async () =>
-    (await on(attic, 'images', 'ls', 'pinned', '-q')).out !== '');
+    (await attic.cli(['images', 'ls', 'pinned', '-q'])).out !== '');
   assert.equal(await state(), 'absent');
-  await on(attic, 'images', 'prefetch', 'pinned:1');
+  await attic.cli(['images', 'prefetch', 'pinned:1']);
   await until('it is there', async () => await state() === 'complete');
-  await on(attic, 'images', 'pin', 'pinned:1');
-  await on(attic, 'prune');
+  await attic.cli(['images', 'pin', 'pinned:1']);
+  await attic.cli(['prune']);
   assert.equal(await state(), 'complete');
-  await on(attic, 'images', 'unpin', 'pinned:1');
-  await on(attic, 'prune');
+  await attic.cli(['images', 'unpin', 'pinned:1']);
+  await attic.cli(['prune']);
   assert.equal(await state(), 'absent');
   await refused(code.notFound, /not pinned on this node/, 'unpin', 'pinned:1');
 });

@@ -3,8 +3,7 @@
 
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
-import { randomBytes, randomUUID } from 'node:crypto';
-import { once } from 'node:events';
+import { randomBytes } from 'node:crypto';
 import {
   closeSync, linkSync, openSync, readdirSync, readFileSync, rmSync, statSync, truncateSync,
   writeFileSync, writeSync,
@@ -14,11 +13,13 @@ import { connect, createServer } from 'node:net';
 import { join } from 'node:path';
 import { test } from 'node:test';
 
-import { code, firn, program, start } from '../lib/cli.mjs';
+import { Client, code, fails, firn, program, start, succeed } from '../lib/cli.mjs';
+import { startWithSecret } from '../lib/cluster.mjs';
 import { Firnd } from '../lib/firnd.mjs';
 import { HOST, LISTEN, noHost } from '../lib/login.mjs';
 import { releasedPrograms } from '../lib/released.mjs';
 import { scoped, tempDir } from '../lib/scope.mjs';
+import { listen } from '../lib/server.mjs';
 import { SmallDisk } from '../lib/small_disk.mjs';
 import { fileOf, flipBit } from '../lib/stored.mjs';
 import { until } from '../lib/wait.mjs';
@@ -50,12 +51,6 @@ function assertDisk(path) {
   assert.ok(allocated(path) < 1.05 * DATA, `${path} takes ${allocated(path)} bytes`);
 }
 
-async function ok(options, ...args) {
-  const got = await firn(args, options);
-  assert.equal(got.code, code.ok, got.err);
-  return got.out.trim();
-}
-
 const withSocket = (scope, options = {}) => Firnd.start(scope, {
   ...options, args: [`--http.listen=127.0.0.1:0,unix:${join(tempDir(scope), 'firn.sock')}`],
 });
@@ -67,9 +62,8 @@ async function meter(t, node) {
     const upstream = connect(new URL(node.url('')).port, '127.0.0.1');
     for (const [from, to] of [[client, upstream], [upstream, client]])
       from.on('data', (d) => { bytes += d.length; }).on('error', () => to.destroy()).pipe(to);
-  }).listen(0, '127.0.0.1');
-  await once(server, 'listening');
-  t.after(() => server.close());
+  });
+  await listen(t, server);
   return {
     url: `http://127.0.0.1:${server.address().port}`,
     take() {
@@ -98,15 +92,15 @@ test('zeros are neither sent nor written', async (t) => {
   const assertSparse = (what) => assert.ok(take() < 1.05 * DATA, what);
   writeDisk(cwd);
 
-  const hash = await ok(options, 'add', '-q', 'disk');
+  const hash = (await succeed(['add', '-q', 'disk'], options)).out.trim();
   assertSparse('add');
   assert.equal((await node.addBytes(disk)).hash, hash);
-  assert.equal(await ok({ url, input: disk }, 'add', '-q', '-'), hash);
+  assert.equal((await succeed(['add', '-q', '-'], { url, input: disk })).out.trim(), hash);
   assertSparse('add from a pipe');
-  await ok(options, 'images', 'add', 'debian:1', 'disk');
+  await succeed(['images', 'add', 'debian:1', 'disk'], options);
   assertSparse('images add');
 
-  await ok(options, 'get', 'debian:1', '-o', 'image');
+  await succeed(['get', 'debian:1', '-o', 'image'], options);
   assertSparse('get of an image');
   assertDisk(join(cwd, 'image'));
   assert.ok((await firn(['get', hash], options)).bytes.equals(disk), 'a pipe receives zeros');
@@ -114,7 +108,7 @@ test('zeros are neither sent nor written', async (t) => {
   // A file with a second link is overwritten in place.
   writeFileSync(join(cwd, 'old'), Buffer.alloc(disk.length + MiB, 1));
   linkSync(join(cwd, 'old'), join(cwd, 'link'));
-  await ok(options, 'get', hash, '-o', 'old');
+  await succeed(['get', hash, '-o', 'old'], options);
   assertDisk(join(cwd, 'link'));
 
   const shell = (line) => assert.equal(
@@ -131,18 +125,18 @@ test('a local client passes descriptors, with the rights of its login', async (t
   const { url, take } = await meter(t, node);
   const cwd = tempDir(t);
   writeDisk(cwd);
-  const hash = await ok({ url, cwd }, 'add', '-q', 'disk');
-  await ok({ url, cwd }, 'get', hash, '-o', 'copy');
+  const hash = (await succeed(['add', '-q', 'disk'], { url, cwd })).out.trim();
+  await succeed(['get', hash, '-o', 'copy'], { url, cwd });
   assertDisk(join(cwd, 'copy'));
   assert.ok(take() < 10_000, 'no content passes through HTTP');
   const [entry] = (await node.api('GET', '/audit')).items;
   assert.notEqual(entry.address, 'unix');
 
   const { token } = await node.api('POST', '/tokens', { json: { name: 'v', scopes: ['viewer'] } });
-  await ok({ url: node.url(''), env: { FIRN_DATA_DIR: node.dir }, input: 'correct horse\n' }, 'passwd');
+  await node.succeed(['passwd'], { env: { FIRN_DATA_DIR: node.dir }, input: 'correct horse\n' });
   const viewer = { url, cwd, env: { FIRN_TOKEN: token } };
   assert.equal((await firn(['add', 'disk'], viewer)).code, code.failed);
-  await ok(viewer, 'get', hash, '-o', 'viewed');
+  await succeed(['get', hash, '-o', 'viewed'], viewer);
   assertDisk(join(cwd, 'viewed'));
   assert.equal((await firn(['get', hash, '-o', 'denied'], { url, cwd })).code, code.failed);
   assert.deepEqual(readdirSync(cwd).sort(), ['copy', 'disk', 'viewed']);
@@ -158,7 +152,7 @@ test('written zeros do not count against the quota', async (t) => {
   const node = await withSocket(t, { env: { FIRN_STORE_QUOTA: '32MiB' } });
   const file = join(tempDir(t), 'zeros');
   writeFileSync(file, Buffer.alloc(64 * MiB));
-  await ok({ url: node.url('') }, 'add', file);
+  await node.succeed(['add', file]);
 });
 
 test('damage in the store never reaches a copied file', async (t) => {
@@ -170,7 +164,7 @@ test('damage in the store never reaches a copied file', async (t) => {
   const fd = openSync(fileOf(node, hash), 'r+');
   writeSync(fd, randomBytes(16), 0, 16, 17 * MiB + 500);
   closeSync(fd);
-  assert.equal((await firn(['get', hash, '-o', 'copy'], { url: node.url(''), cwd })).code, code.mismatch);
+  assert.equal((await node.cli(['get', hash, '-o', 'copy'], { cwd })).code, code.mismatch);
   assert.deepEqual(readdirSync(cwd), []);
 });
 
@@ -178,12 +172,12 @@ test('get writes the output while the blob arrives', async (t) => {
   const source = await Firnd.start(t);
   const from = tempDir(t);
   writeDisk(from);
-  const sent = await ok({ url: source.url(''), cwd: from }, 'send', '-q', 'disk');
+  const sent = await source.output(['send', '-q', 'disk'], { cwd: from });
   const plain = await source.ticket((await source.addBytes(disk)).hash);
 
   /** Start a slow download, and wait until a part of its data is in the output. */
   async function begin(node, cwd, ...args) {
-    const child = start(['get', '--max-rate', '100kB/s', ...args], { url: node.url(''), cwd });
+    const child = node.spawn(['get', '--max-rate', '100kB/s', ...args], { cwd });
     const [transfer] = await until('the output has data', async () => {
       const { items } = await node.api('GET', '/transfers?state=running');
       const isWritten = readdirSync(cwd).some((name) => allocated(join(cwd, name)) > 0);
@@ -210,10 +204,9 @@ test('get writes the output while the blob arrives', async (t) => {
     const socket = join(tempDir(tt), 'firn.sock');
     const node = await Firnd.start(tt, { args: [`--http.listen=127.0.0.1:0,unix:${socket}`] });
     const cwd = tempDir(tt);
-    const client = { url: () => `unix:${socket}`, api: (...args) => node.api(...args) };
+    const client = Object.assign(new Client(`unix:${socket}`), { api: (...args) => node.api(...args) });
     const { child, hurry } = await begin(client, cwd, sent, '-o', 'out');
-    await node.kill9();
-    await node.restart();
+    await node.killAndRestart();
     await hurry();
     const got = await child.done;
     assert.equal(got.code, code.ok, got.err);
@@ -226,25 +219,25 @@ test('a sparse file fits where its data fits', (t) => scoped(async (scope) => {
   if (!small) return t.skip('nothing can be mounted here');
   const [a, b] = await Promise.all([withSocket(scope), Firnd.start(scope)]);
   const from = tempDir(scope);
-  const ticket = await ok({ url: a.url('') }, 'send', '-q', writeDisk(from));
+  const ticket = await a.output(['send', '-q', writeDisk(from)]);
   for (const [node, args] of [[b, []], [a, ['-o', 'second']]])
-    await ok({ url: node.url(''), cwd: small.dir }, 'get', ticket, ...args);
+    await node.succeed(['get', ticket, ...args], { cwd: small.dir });
   for (const name of ['disk', 'second']) assertDisk(join(small.dir, name));
   // The node does not read a descriptor of another file system, so the client sends the content.
-  return assert.equal(await ok({ url: a.url(''), cwd: small.dir }, 'add', '-q', 'disk'),
+  return assert.equal(await a.output(['add', '-q', 'disk'], { cwd: small.dir }),
     (await a.addBytes(disk)).hash);
 }));
 
 async function roundTrip(t, options, ...prefix) {
   const cwd = tempDir(t);
-  const hash = await ok({ ...options, cwd }, ...prefix, 'add', '-q', writeDisk(cwd));
-  await ok({ ...options, cwd }, ...prefix, 'get', hash, '-o', 'copy');
+  const hash = (await succeed([...prefix, 'add', '-q', writeDisk(cwd)], { ...options, cwd })).out.trim();
+  await succeed([...prefix, 'get', hash, '-o', 'copy'], { ...options, cwd });
   assertDisk(join(cwd, 'copy'));
   return hash;
 }
 
 const operator = async (node) =>
-  (await ok({ url: node.url('') }, 'token', 'new', 'op', '--scope', 'operator', '-q'));
+  (await node.output(['token', 'new', 'op', '--scope', 'operator', '-q']));
 
 test('holes survive TLS', { skip: noHost }, async (t) => {
   const first = await Firnd.start(t);
@@ -256,9 +249,7 @@ test('holes survive TLS', { skip: noHost }, async (t) => {
 
 test('released nodes work as the target and as the entry of --node', { skip: released.skip },
   async (t) => {
-    const cluster = randomUUID();
-    const [old, recent] = await Promise.all([['old', released.firnd], ['recent']].map(
-      ([name, firnd]) => Firnd.start(t, { cluster, program: firnd, args: [`--node.name=${name}`] })));
+    const [old, recent] = await startWithSecret(t, { name: 'old', program: released.firnd }, 'recent');
     await recent.connect(old.peer);
     const hashes = new Set([(await old.addBytes(disk)).hash]);
     for (const [entry, target] of [[old, 'recent'], [recent, 'old']]) {
@@ -295,9 +286,8 @@ test('the client writes no file from a malformed sparse response', async (t) => 
     const isStatus = request.url.endsWith('/status');
     response.setHeader('content-type', isStatus ? 'application/json' : TYPE);
     response.end(isStatus ? '{"state": "complete"}' : Buffer.concat(records));
-  }).listen(0, '127.0.0.1');
-  await once(server, 'listening');
-  t.after(() => server.close());
+  });
+  await listen(t, server);
   const cwd = tempDir(t);
   const get = () => firn(['get', '0'.repeat(64), '-o', 'out'],
     { url: `http://127.0.0.1:${server.address().port}`, cwd });
@@ -328,25 +318,21 @@ test('get continues after the repair of damage, and exits with 5 without one', a
 
   await damage();
   await node.connect(other.peer);
-  await ok(options, 'get', hash, '-o', 'copy');
+  await succeed(['get', hash, '-o', 'copy'], options);
   assertDisk(join(options.cwd, 'copy'));
 
   await damage();
   await node.connect(other.peer);
-  const piped = await firn(['get', hash], options);
-  assert.equal(piped.code, code.ok, piped.err);
+  const piped = await succeed(['get', hash], options);
   assert.ok(piped.bytes.equals(disk));
 
   await other.api('DELETE', `/blobs/${hash}`);
   await damage();
-  const failed = await firn(['get', hash, '-o', 'copy'], options);
-  assert.equal(failed.code, code.mismatch, failed.err);
-  assert.match(failed.err, /copy is damaged/);
+  await fails(['get', hash, '-o', 'copy'], code.mismatch, /copy is damaged/, options);
 });
 
 test('a download by name survives kill -9 of the client and the node', async (t) => {
-  const cluster = randomUUID();
-  const [source, node] = await Promise.all([Firnd.start(t, { cluster }), Firnd.start(t, { cluster })]);
+  const [source, node] = await startWithSecret(t, {}, {});
   const cwd = tempDir(t);
   const { hash } = await source.api('POST', '/blobs?name=k3', { body: disk });
   const other = await source.api('POST', '/blobs?name=k4', { body: 'another file' });
@@ -357,21 +343,20 @@ test('a download by name survives kill -9 of the client and the node', async (t)
   await until('a part has arrived', async () =>
     (await node.api('GET', '/transfers')).items.some((transfer) => transfer.bytes_fetched > 0));
   const [part] = readdirSync(cwd);
-  await ok(options(), 'get', 'k4', '-o', 'out');
+  await succeed(['get', 'k4', '-o', 'out'], options());
   assert.deepEqual(readdirSync(cwd).sort(), [part, 'out'], 'a file in use remains');
 
   child.kill('SIGKILL');
   await child.done;
-  await node.kill9();
-  await node.restart({ samePort: true });
+  await node.killAndRestart({ samePort: true });
   const { items } = await node.api('GET', '/transfers');
   const { id } = items.find((transfer) => transfer.hash === hash);
   await until('the node has reconnected', () => node.isLinkedTo(source.id));
   await node.api('PATCH', `/transfers/${id}`, { json: { max_bps: 0 } });
   await until('the file has its name', async () => (await node.status(hash)).names.includes('k3'));
-  await ok(options(), 'get', 'k3', '-o', 'out');
+  await succeed(['get', 'k3', '-o', 'out'], options());
   assert.deepEqual(readdirSync(cwd), ['out']);
   assertDisk(join(cwd, 'out'));
-  const cached = await ok(options(), 'prune', '-n');
+  const cached = (await succeed(['prune', '-n'], options())).out.trim();
   assert.ok(cached.includes(hash) && cached.includes(other.hash), cached);
 });

@@ -1,17 +1,17 @@
 // Folders of many small files, which the client uploads and downloads in batches.
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
-import { randomBytes, randomUUID } from 'node:crypto';
+import { randomBytes } from 'node:crypto';
 import { existsSync, mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 
-import { code, firn, program, start } from '../lib/cli.mjs';
+import { code, fails } from '../lib/cli.mjs';
+import { startWithSecret } from '../lib/cluster.mjs';
 import { Firnd } from '../lib/firnd.mjs';
 import { releasedPrograms } from '../lib/released.mjs';
 import { tempDir } from '../lib/scope.mjs';
 import { sql } from '../lib/stored.mjs';
-import { onTerminal } from '../lib/terminal.mjs';
 import { until } from '../lib/wait.mjs';
 
 const BATCH_BLOB_MAX = 256 << 10;
@@ -28,12 +28,6 @@ function makeFolder(t, contents) {
 const randomFiles = (count, size) => Array.from({ length: count }, () => randomBytes(size));
 const assertSame = (a, b) => execFileSync('diff', ['-r', a, b]);
 
-async function ok(node, cwd, ...args) {
-  const got = await firn(args, { url: node.url(''), cwd });
-  assert.equal(got.code, code.ok, got.err);
-  return got.out.trim();
-}
-
 /** The number of requests so far whose labels match the pattern. */
 async function requests(node, labels = '') {
   const text = String((await node.call('GET', '/metrics')).body);
@@ -49,9 +43,9 @@ test('small files share requests', async (t) => {
     ...randomFiles(1100, 50)]);
   const to = tempDir(t);
 
-  const ticket = await ok(a, from, 'send', '-q', 'many');
+  const ticket = await a.output(['send', '-q', 'many'], { cwd: from });
   assert.ok(await requests(a) < 30);
-  await ok(b, to, 'get', ticket);
+  await b.succeed(['get', ticket], { cwd: to });
   assertSame(from, to);
   assert.ok(statSync(join(to, 'many/0')).blocks * 512 < 100_000, 'zeros are holes');
   assert.ok(await requests(b, 'method="GET",route="/api/v1/blobs/') < 10);
@@ -59,14 +53,14 @@ test('small files share requests', async (t) => {
   await t.test('files that the node has are not uploaded again', async () => {
     const uploads = () => requests(a, 'method="(?:PUT|POST)",route="/api/v1/blob');
     const before = await uploads();
-    assert.equal(await ok(a, from, 'add', '-q', 'many'), await ok(b, to, 'get', ticket));
+    assert.equal(await a.output(['add', '-q', 'many'], { cwd: from }), await b.output(['get', ticket], { cwd: to }));
     assert.equal(await uploads(), before);
   });
 
   await t.test('changed files among them are uploaded', async (tt) => {
     for (const name of ['10', '500', '999']) writeFileSync(join(from, 'many', name), randomBytes(70));
     const copy = tempDir(tt);
-    await ok(a, copy, 'get', await ok(a, from, 'send', '-q', 'many'));
+    await a.succeed(['get', await a.output(['send', '-q', 'many'], { cwd: from })], { cwd: copy });
     assertSame(from, copy);
   });
 });
@@ -75,11 +69,11 @@ test('get writes files during the transfer, and resumes with one transfer', asyn
   const [a, b] = await Promise.all([Firnd.start(t), Firnd.start(t)]);
   const from = makeFolder(t, randomFiles(300, 30_000));
   const to = tempDir(t);
-  const ticket = await ok(a, from, 'send', '-q', 'many');
+  const ticket = await a.output(['send', '-q', 'many'], { cwd: from });
   const hidden = join(to, '.many.firn-part');
 
   // At this rate the transfer cannot end before the deadline of the wait.
-  const slow = start(['get', ticket, '--max-rate', '100kB/s'], { url: b.url(''), cwd: to });
+  const slow = b.spawn(['get', ticket, '--max-rate', '100kB/s'], { cwd: to });
   await until('a file is written', () =>
     existsSync(hidden) && readdirSync(hidden).some((name) => !name.startsWith('.')));
   slow.kill('SIGINT');
@@ -90,7 +84,7 @@ test('get writes files during the transfer, and resumes with one transfer', asyn
 
   const transfers = async () => (await b.api('GET', '/transfers')).items.length;
   const before = await transfers();
-  const { same } = JSON.parse(await ok(b, to, 'get', '--json', ticket));
+  const { same } = JSON.parse(await b.output(['get', '--json', ticket], { cwd: to }));
   assert.ok(same > 0);
   assert.equal(await transfers(), before + 1);
   assertSame(from, to);
@@ -102,25 +96,23 @@ test('an error in a batch names the file', async (t) => {
   const url = node.url('');
   const cwd = makeFolder(t, [...randomFiles(5, 9000), randomBytes(20_001)]);
 
-  const refused = await firn(['send', 'many'], { url, cwd });
-  assert.equal(refused.code, code.failed);
-  assert.match(refused.err, /many\/5: /);
+  await fails(['send', 'many'], code.failed, /many\/5: /, { url, cwd });
 
-  const hash = await ok(node, cwd, 'add', '-q', '--exclude=5', 'many');
+  const hash = await node.output(['add', '-q', '--exclude=5', 'many'], { cwd });
   const { items } = await node.api('GET', `/collections/${hash}`);
   await node.stop();
   await sql(node, `UPDATE content SET bytes = zeroblob(9000)
     WHERE id = (SELECT content FROM blobs WHERE lower(hex(hash)) = ?)`, items[3].hash);
   await node.restart();
   const to = tempDir(t);
-  const damaged = await firn(['get', 'many'], { url: node.url(''), cwd: to });
+  const damaged = await node.cli(['get', 'many'], { cwd: to });
   assert.notEqual(damaged.code, code.ok);
   assert.match(damaged.err, /many\/3: the node's copy is damaged/);
   assert.ok(!existsSync(join(to, 'many')) && !existsSync(join(to, '.many.firn-part/3')));
 
   // Adding the folder again repairs the file.
-  await ok(node, cwd, 'add', '--exclude=5', 'many');
-  await ok(node, to, 'get', 'many');
+  await node.succeed(['add', '--exclude=5', 'many'], { cwd });
+  await node.succeed(['get', 'many'], { cwd: to });
   execFileSync('diff', ['-r', '--exclude=5', cwd, to]);
 });
 
@@ -128,10 +120,10 @@ test('verify and backup cover the files of a folder', async (t) => {
   const node = await Firnd.start(t, { args: ['--p2p.enabled=false'] });
   const contents = randomFiles(8, 30_000);
   const cwd = makeFolder(t, [...contents, contents[2]]);
-  const hash = await ok(node, cwd, 'add', '-q', 'many');
-  assert.equal(await ok(node, cwd, 'verify', 'many'), `${hash}  ok`);
+  const hash = await node.output(['add', '-q', 'many'], { cwd });
+  assert.equal(await node.output(['verify', 'many'], { cwd }), `${hash}  ok`);
 
-  const backup = JSON.parse(await ok(node, cwd, 'backup', '--json', join(tempDir(t), 'backup')));
+  const backup = JSON.parse(await node.output(['backup', '--json', join(tempDir(t), 'backup')], { cwd }));
   assert.ok(backup.blobs > 8 && backup.bytes > 8 * 30_000, JSON.stringify(backup));
 
   const packs = join(node.dir, 'blobs', 'packs');
@@ -141,15 +133,15 @@ test('verify and backup cover the files of a folder', async (t) => {
     if (at >= 0) writeFileSync(join(packs, name), bytes.fill(1, at, at + 100), { flag: 'r+' });
   }
   for (const what of ['many', hash]) {
-    const got = await firn(['verify', '--json', what], { url: node.url('') });
+    const got = await node.cli(['verify', '--json', what]);
     assert.equal(got.code, code.mismatch, got.err);
     assert.deepEqual(got.err.match(/^firn: (damaged|incomplete): .*/gm),
       ['firn: damaged: many/2', 'firn: damaged: many/8']);
     assert.equal(JSON.parse(got.out).ok, false);
   }
-  await ok(node, cwd, 'add', 'many');
-  await ok(node, cwd, 'verify', 'many');
-  assert.match((await firn(['get', 'many'], { url: node.url(''), cwd })).err,
+  await node.succeed(['add', 'many'], { cwd });
+  await node.succeed(['verify', 'many'], { cwd });
+  assert.match((await node.cli(['get', 'many'], { cwd })).err,
     new RegExp(`version ${hash.slice(0, 12)}, which this node has`));
 });
 
@@ -158,8 +150,8 @@ test('the progress of a folder has the right total', async (t) => {
 
   await t.test('identical files count each time that they are written', async (tt) => {
     const from = makeFolder(tt, Array(100).fill(randomBytes(10_240)));
-    const { screen } = await onTerminal([program, 'get', await ok(a, from, 'send', '-q', 'many')],
-      { cwd: tempDir(tt), env: { FIRN_URL: b.url('') } });
+    const { screen } = await b.terminal(
+      ['get', await a.output(['send', '-q', 'many'], { cwd: from })], { cwd: tempDir(tt) });
     const units = { B: 1, KiB: 1024, MiB: 1 << 20 };
     for (const [line, done, unit, total, totalUnit] of
       screen.matchAll(/([\d.]+) (\w*B) of ([\d.]+) (\w*B)/g)) {
@@ -168,9 +160,9 @@ test('the progress of a folder has the right total', async (t) => {
   });
 
   await t.test('an interruption reports the share of the size in the ticket', async (tt) => {
-    const ticket = await ok(a, makeFolder(tt, randomFiles(200, 30_000)), 'send', '-q', 'many');
+    const ticket = await a.output(['send', '-q', 'many'], { cwd: makeFolder(tt, randomFiles(200, 30_000)) });
     const cwd = tempDir(tt);
-    const slow = start(['get', ticket, '--max-rate', '200kB/s'], { url: b.url(''), cwd });
+    const slow = b.spawn(['get', ticket, '--max-rate', '200kB/s'], { cwd });
     await until('a twentieth has arrived', async () => (await b.api('GET', '/transfers')).items
       .some((one) => one.state === 'running' && one.bytes_done > 300_000));
     slow.kill('SIGINT');
@@ -179,18 +171,14 @@ test('the progress of a folder has the right total', async (t) => {
 });
 
 test('batches work through --node', async (t) => {
-  const cluster = randomUUID();
-  const [entry, birch] = await Promise.all([Firnd.start(t, { cluster }),
-    Firnd.start(t, { cluster, args: ['--node.name=birch'] })]);
+  const [entry, birch] = await startWithSecret(t, {}, 'birch');
   await entry.connect(birch.peer);
   await until('birch is a member', async () =>
     (await entry.api('GET', '/nodes')).items.some(({ name }) => name === 'birch'));
   const { token } = await entry.api('POST', '/tokens', { json: { name: 't', scopes: ['operator'] } });
   const [from, to] = [makeFolder(t, randomFiles(100, 30_000)), tempDir(t)];
   for (const [cwd, command] of [[from, 'add'], [to, 'get']]) {
-    const got = await firn(['--node', 'birch', command, 'many'],
-      { url: entry.url(''), cwd, env: { FIRN_TOKEN: token } });
-    assert.equal(got.code, code.ok, got.err);
+    await entry.succeed(['--node', 'birch', command, 'many'], { cwd, env: { FIRN_TOKEN: token } });
   }
   assertSame(from, to);
   assert.ok(await requests(birch) < 100);
@@ -199,6 +187,6 @@ test('batches work through --node', async (t) => {
 test('a released node gets a request for each file', { skip: released.skip }, async (t) => {
   const [a, b] = await Promise.all([1, 2].map(() => Firnd.start(t, { program: released.firnd })));
   const [from, to] = [makeFolder(t, randomFiles(20, 20_000)), tempDir(t)];
-  await ok(b, to, 'get', await ok(a, from, 'send', '-q', 'many'));
+  await b.succeed(['get', await a.output(['send', '-q', 'many'], { cwd: from })], { cwd: to });
   assertSame(from, to);
 });

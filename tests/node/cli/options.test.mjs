@@ -3,40 +3,26 @@ import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { after, before, describe, test } from 'node:test';
+import { before, describe, test } from 'node:test';
 
-import { code, firn, lines, start } from '../lib/cli.mjs';
+import { Client, code, firn, lines } from '../lib/cli.mjs';
+import { joinAll, keysOf, untilVoters } from '../lib/cluster.mjs';
 import { docId, docsRoutes, FakeDoc } from '../lib/fake_docs.mjs';
 import { fakeNode } from '../lib/fake_node.mjs';
 import { Firnd } from '../lib/firnd.mjs';
-import { keysOf } from '../lib/kv.mjs';
-import { Scope, tempDir } from '../lib/scope.mjs';
+import { fileScope, tempDir } from '../lib/scope.mjs';
 import { until } from '../lib/wait.mjs';
 
 const DAY_S = 86_400;
 
-const scope = new Scope();
+const scope = fileScope();
 const cwd = tempDir(scope);
-after(() => scope.close());
 
-const run = (node, args, options) =>
-  firn(args, { url: node.url(''), cwd, env: { HOME: cwd, FIRN_TOKEN: node.token ?? '' }, ...options });
+const cli = { cwd, env: { HOME: cwd, FIRN_TOKEN: '' } };
+const startFirnd = (t, options) => Firnd.start(t, { cli, ...options });
 
-/** The output of a command that must succeed. */
-async function out(node, args, options) {
-  const got = await run(node, args, options);
-  assert.equal(got.code, code.ok, `firn ${args.join(' ')}: ${got.err}`);
-  return got.out.trimEnd();
-}
-
-const rows = async (node, args) => (await out(node, args)).split('\n').filter(Boolean);
-const objects = async (node, args) => lines(await out(node, [...args, '--json']));
-
-async function fails(node, args, exit, message, options) {
-  const got = await run(node, args, options);
-  assert.match(got.err, message);
-  assert.equal(got.code, exit, got.err);
-}
+const rows = async (node, args) => (await node.output(args)).split('\n').filter(Boolean);
+const objects = async (node, args) => lines(await node.output([...args, '--json']));
 
 /** Assert that `action` returns a time `seconds` after some moment during its run. */
 async function assertEndsAfter(seconds, action) {
@@ -52,11 +38,11 @@ function file(name, bytes = randomBytes(100_000)) {
 
 describe('on one node', () => {
   let node;
-  before(async () => { node = await Firnd.start(scope); });
+  before(async () => { node = await startFirnd(scope); });
 
   test('send --tag names the collection', async () => {
-    await out(node, ['send', file('a'), file('b'), '--tag', 'pair']);
-    await out(node, ['get', 'pair', '-o', 'copy']);
+    await node.succeed(['send', file('a'), file('b'), '--tag', 'pair']);
+    await node.succeed(['get', 'pair', '-o', 'copy']);
     for (const name of ['a', 'b'])
       assert.deepEqual(readFileSync(join(cwd, 'copy', name)), readFileSync(join(cwd, name)));
   });
@@ -66,8 +52,8 @@ describe('on one node', () => {
     for (const name of ['keep', 'drop.tmp']) file(`folder/${name}`);
     // Not even root can read the first page of this file.
     const unreadable = '/proc/self/mem';
-    await fails(node, ['send', 'folder', unreadable], code.failed, /--skip-unreadable/);
-    await out(node, ['send', 'folder', unreadable, '--skip-unreadable', '--exclude', '*.tmp',
+    await node.fails(['send', 'folder', unreadable], code.failed, /--skip-unreadable/);
+    await node.succeed(['send', 'folder', unreadable, '--skip-unreadable', '--exclude', '*.tmp',
       '--tag', 'some']);
     const { hash } = (await objects(node, ['tags'])).find(({ name }) => name === 'some');
     assert.deepEqual((await node.api('GET', `/collections/${hash}`)).items.map(({ path }) => path),
@@ -75,17 +61,17 @@ describe('on one node', () => {
   });
 
   test('limits --peer-download sets one direction', async () => {
-    await out(node, ['limits', '--peer-download', '2MB/s']);
+    await node.succeed(['limits', '--peer-download', '2MB/s']);
     assert.deepEqual((await node.api('GET', '/limits')).per_peer,
       { upload_bytes_per_s: 0, download_bytes_per_s: 2_000_000 });
   });
 
   test('images ls filters by system, processor, label and format', async () => {
-    await out(node, ['images', 'add', 'one:1', file('one'), '--os', 'linux', '--arch', 'amd64',
+    await node.succeed(['images', 'add', 'one:1', file('one'), '--os', 'linux', '--arch', 'amd64',
       '--label', 'site=berlin', '--description', 'the first']);
-    await out(node, ['images', 'add', 'two:1', file('two'), '--os', 'linux', '--arch', 'arm64',
+    await node.succeed(['images', 'add', 'two:1', file('two'), '--os', 'linux', '--arch', 'arm64',
       '--label', 'site=paris']);
-    await out(node, ['images', 'add', 'three:1', file('three'), '--os', 'bsd']);
+    await node.succeed(['images', 'add', 'three:1', file('three'), '--os', 'bsd']);
     const listed = (args) => rows(node, [...args, '-q']);
     assert.deepEqual(await listed(['images', 'ls', '--os', 'linux']), ['one:1', 'two:1']);
     assert.deepEqual(await listed(['images', 'ls', '--arch', 'arm64']), ['two:1']);
@@ -94,77 +80,76 @@ describe('on one node', () => {
     assert.deepEqual(await listed(['images', 'ls', '--label', 'site=berlin']), ['one:1']);
     assert.equal((await listed(['images', 'ls', '--format', 'raw'])).length, 3);
     assert.deepEqual(await listed(['images', 'ls', '--format', 'qcow2']), []);
-    await fails(node, ['images', 'ls', '--format', 'floppy'], code.usage, /qcow2/);
+    await node.fails(['images', 'ls', '--format', 'floppy'], code.usage, /qcow2/);
   });
 
   test('images url mentions a login only if the node needs one', async (t) => {
-    const own = await Firnd.start(t);
+    const own = await startFirnd(t);
     const asOwner = { input: 'a long password\n', env: { HOME: cwd, FIRN_DATA_DIR: own.dir } };
-    await out(own, ['images', 'add', 'base:1', file('base')]);
-    const open = await run(own, ['images', 'url', 'base:1'], asOwner);
+    await own.succeed(['images', 'add', 'base:1', file('base')]);
+    const open = await own.cli(['images', 'url', 'base:1'], asOwner);
     assert.deepEqual([open.code, open.err], [code.ok, '']);
-    await out(own, ['passwd'], asOwner);
-    assert.match((await run(own, ['images', 'url', 'base:1'], asOwner)).err, /login/);
+    await own.succeed(['passwd'], asOwner);
+    assert.match((await own.cli(['images', 'url', 'base:1'], asOwner)).err, /login/);
   });
 
   test('docs --author writes, reads and deletes the entries of one author', async () => {
-    const first = await out(node, ['docs', 'authors', '-q']);
-    const second = await out(node, ['docs', 'authors', '--new']);
+    const first = await node.output(['docs', 'authors', '-q']);
+    const second = await node.output(['docs', 'authors', '--new']);
     assert.deepEqual(await rows(node, ['docs', 'authors']), [`${first}\tdefault`, second]);
-    await out(node, ['docs', 'new', 'signed']);
-    await out(node, ['docs', 'set', 'signed', 'k', 'older', '--author', second]);
-    await out(node, ['docs', 'set', 'signed', 'k', 'newer']);
-    await out(node, ['docs', 'set', 'signed', 'only-first', 'x']);
-    await out(node, ['docs', 'import', 'signed', '--author', second],
+    await node.succeed(['docs', 'new', 'signed']);
+    await node.succeed(['docs', 'set', 'signed', 'k', 'older', '--author', second]);
+    await node.succeed(['docs', 'set', 'signed', 'k', 'newer']);
+    await node.succeed(['docs', 'set', 'signed', 'only-first', 'x']);
+    await node.succeed(['docs', 'import', 'signed', '--author', second],
       { input: '{"key":"imported","value":"y"}\n' });
 
-    assert.equal(await out(node, ['docs', 'get', 'signed', 'k']), 'newer');
-    assert.equal(await out(node, ['docs', 'get', 'signed', 'k', '--author', second]), 'older');
+    assert.equal(await node.output(['docs', 'get', 'signed', 'k']), 'newer');
+    assert.equal(await node.output(['docs', 'get', 'signed', 'k', '--author', second]), 'older');
     assert.deepEqual(await rows(node, ['docs', 'ls', 'signed', '-q', '--author', second]),
       ['imported', 'k']);
-    assert.deepEqual(lines(await out(node, ['docs', 'export', 'signed', '--author', second])),
+    assert.deepEqual(lines(await node.output(['docs', 'export', 'signed', '--author', second])),
       [{ key: 'imported', value: 'y' }, { key: 'k', value: 'older' }]);
 
-    await out(node, ['docs', 'rm', 'signed', 'imported', '--author', second]);
+    await node.succeed(['docs', 'rm', 'signed', 'imported', '--author', second]);
     assert.deepEqual(await rows(node, ['docs', 'ls', 'signed', '-q', '--author', second]), ['k']);
-    await fails(node, ['docs', 'set', 'signed', 'k', 'v', '--author', 'ab'.repeat(32)],
-      code.usage, /author id/);
+    await node.fails(['docs', 'set', 'signed', 'k', 'v', '--author', 'ab'.repeat(32)], code.usage,
+      /author id/);
   });
 
   test('docs --prefix permits a key that deletes longer ones', async () => {
-    await out(node, ['docs', 'new', 'tree']);
-    for (const key of ['a/1', 'b/1', 'c/1']) await out(node, ['docs', 'set', 'tree', key, 'v']);
+    await node.succeed(['docs', 'new', 'tree']);
+    for (const key of ['a/1', 'b/1', 'c/1']) await node.succeed(['docs', 'set', 'tree', key, 'v']);
     const input = '{"key":"b","value":"v"}\n';
-    await fails(node, ['docs', 'set', 'tree', 'a', 'v'], code.failed, /--prefix/);
-    await fails(node, ['docs', 'import', 'tree'], code.failed, /line 1/, { input });
+    await node.fails(['docs', 'set', 'tree', 'a', 'v'], code.failed, /--prefix/);
+    await node.fails(['docs', 'import', 'tree'], code.failed, /line 1/, { input });
     assert.deepEqual(await rows(node, ['docs', 'ls', 'tree', '-q']), ['a/1', 'b/1', 'c/1']);
-    await out(node, ['docs', 'set', 'tree', 'a', 'v', '--prefix']);
-    await out(node, ['docs', 'import', 'tree', '--prefix'], { input });
+    await node.succeed(['docs', 'set', 'tree', 'a', 'v', '--prefix']);
+    await node.succeed(['docs', 'import', 'tree', '--prefix'], { input });
     assert.deepEqual(await rows(node, ['docs', 'ls', 'tree', '-q']), ['a', 'b', 'c/1']);
   });
 
   test('docs --escaped reads keys as docs ls prints them', async () => {
     const printed = 'a\\x0Ab';
-    await out(node, ['docs', 'new', 'odd']);
-    await out(node, ['docs', 'set', 'odd', printed, 'line break', '--escaped']);
-    await out(node, ['docs', 'set', 'odd', printed, 'backslash']);
+    await node.succeed(['docs', 'new', 'odd']);
+    await node.succeed(['docs', 'set', 'odd', printed, 'line break', '--escaped']);
+    await node.succeed(['docs', 'set', 'odd', printed, 'backslash']);
     assert.deepEqual(await rows(node, ['docs', 'ls', 'odd', 'a\\x0A', '-q', '--escaped']), [printed]);
-    assert.equal(await out(node, ['docs', 'get', 'odd', printed, '--escaped']), 'line break');
-    assert.deepEqual(lines(await out(node, ['docs', 'export', 'odd', printed, '--escaped'])),
+    assert.equal(await node.output(['docs', 'get', 'odd', printed, '--escaped']), 'line break');
+    assert.deepEqual(lines(await node.output(['docs', 'export', 'odd', printed, '--escaped'])),
       [{ key: 'a\nb', value: 'line break' }]);
-    await out(node, ['docs', 'policy', 'odd', 'nothing', '--except-key', printed, '--escaped']);
+    await node.succeed(['docs', 'policy', 'odd', 'nothing', '--except-key', printed, '--escaped']);
     assert.deepEqual(await rows(node, ['docs', 'policy', 'odd']), ['nothing', `except-key\t${printed}`]);
-    await out(node, ['docs', 'rm', 'odd', printed, '--escaped']);
+    await node.succeed(['docs', 'rm', 'odd', printed, '--escaped']);
     assert.deepEqual(await rows(node, ['docs', 'ls', 'odd', '-q']), ['a\\\\x0Ab']);
   });
 
   test('docs watch --since continues after an event', async () => {
-    await out(node, ['docs', 'new', 'log']);
-    await out(node, ['docs', 'set', 'log', '\nbefore', 'v']);
+    await node.succeed(['docs', 'new', 'log']);
+    await node.succeed(['docs', 'set', 'log', '\nbefore', 'v']);
     const { next } = await node.api('GET', '/docs/log/events?wait=0');
-    for (const key of ['\n1', 'other', '\n2']) await out(node, ['docs', 'set', 'log', key, 'v']);
-    const watch = start(['docs', 'watch', 'log', '\\x0A', '-q', '--escaped', '--since', next],
-      { url: node.url('') });
+    for (const key of ['\n1', 'other', '\n2']) await node.succeed(['docs', 'set', 'log', key, 'v']);
+    const watch = node.spawn(['docs', 'watch', 'log', '\\x0A', '-q', '--escaped', '--since', next]);
     let text = '';
     watch.stdout.on('data', (d) => { text += d; });
     await until('the last key is printed', () => text.endsWith('2\n'));
@@ -182,7 +167,7 @@ describe('on one node', () => {
 
   test('token new --days sets the expiry', () =>
     assertEndsAfter(3 * DAY_S, async () => {
-      await out(node, ['token', 'new', 'brief', '--days', '3']);
+      await node.succeed(['token', 'new', 'brief', '--days', '3']);
       return (await objects(node, ['token', 'ls']))[0].expires;
     }));
 
@@ -195,20 +180,20 @@ describe('on one node', () => {
 });
 
 test('passwd --role, login --user and the audit filters take effect', async (t) => {
-  const node = await Firnd.start(t);
+  const node = await startFirnd(t);
   const input = 'a long password\n';
   const asOwner = { input, env: { HOME: cwd, FIRN_DATA_DIR: node.dir } };
-  await out(node, ['passwd'], asOwner);
-  await out(node, ['passwd', 'anna', '--role', 'operator'], asOwner);
-  await out(node, ['passwd', 'bert'], asOwner);
-  await fails(node, ['passwd', 'carl', '--role', 'king'], code.usage, /operator/, asOwner);
+  await node.succeed(['passwd'], asOwner);
+  await node.succeed(['passwd', 'anna', '--role', 'operator'], asOwner);
+  await node.succeed(['passwd', 'bert'], asOwner);
+  await node.fails(['passwd', 'carl', '--role', 'king'], code.usage, /operator/, asOwner);
 
   const as = (user) => ({ input, env: { HOME: join(cwd, user) } });
-  for (const user of ['anna', 'bert']) await out(node, ['login', '--user', user], as(user));
-  await out(node, ['docs', 'new', 'allowed'], as('anna'));
-  await fails(node, ['docs', 'new', 'refused'], code.failed, /docs:write/, as('bert'));
+  for (const user of ['anna', 'bert']) await node.succeed(['login', '--user', user], as(user));
+  await node.succeed(['docs', 'new', 'allowed'], as('anna'));
+  await node.fails(['docs', 'new', 'refused'], code.failed, /docs:write/, as('bert'));
 
-  const audited = async (args) => lines(await out(node, [...args, '--json'], asOwner))
+  const audited = async (args) => lines(await node.output([...args, '--json'], asOwner))
     .filter(({ target }) => target.endsWith('/docs'));
   const statuses = async (args) => (await audited(args)).map(({ status }) => status);
   await until('both requests are recorded', async () => (await audited(['audit'])).length === 2);
@@ -223,33 +208,33 @@ test('passwd --role, login --user and the audit filters take effect', async (t) 
 });
 
 test('docs join and docs get handle an offline source', async (t) => {
-  const [source, node] = await Promise.all([Firnd.start(t), Firnd.start(t)]);
-  await out(source, ['docs', 'new', 'notes']);
-  const plain = await out(source, ['docs', 'share', 'notes']);
-  const ticket = await out(source, ['docs', 'share', 'notes', '--format', 'iroh-0.94']);
+  const [source, node] = await Promise.all([startFirnd(t), startFirnd(t)]);
+  await source.succeed(['docs', 'new', 'notes']);
+  const plain = await source.output(['docs', 'share', 'notes']);
+  const ticket = await source.output(['docs', 'share', 'notes', '--format', 'iroh-0.94']);
   assert.notEqual(ticket, plain);
-  assert.equal(await out(source, ['docs', 'share', 'notes', '--format', 'iroh-0.35']), plain);
-  await fails(source, ['docs', 'share', 'notes', '--format', 'iroh-9'], code.usage, /iroh-0\.94/);
+  assert.equal(await source.output(['docs', 'share', 'notes', '--format', 'iroh-0.35']), plain);
+  await source.fails(['docs', 'share', 'notes', '--format', 'iroh-9'], code.usage, /iroh-0\.94/);
 
   source.freeze(true);
   try {
-    await out(node, ['docs', 'join', ticket, 'notes', '--detach']);
-    await out(node, ['docs', 'policy', 'notes', 'nothing']);
+    await node.succeed(['docs', 'join', ticket, 'notes', '--detach']);
+    await node.succeed(['docs', 'policy', 'notes', 'nothing']);
   } finally {
     source.freeze(false);
   }
-  await out(source, ['docs', 'set', 'notes', 'large', `@${file('large')}`]);
+  await source.succeed(['docs', 'set', 'notes', 'large', `@${file('large')}`]);
   await until('the entry has arrived', async () =>
-    /^large\t.*missing$/.test(await out(node, ['docs', 'ls', 'notes'])));
-  await out(node, ['docs', 'sync', 'notes']);
+    /^large\t.*missing$/.test(await node.output(['docs', 'ls', 'notes'])));
+  await node.succeed(['docs', 'sync', 'notes']);
   await source.stop();
 
   const [stats] = await objects(node, ['docs', 'sync', 'notes', '--stats']);
   assert.equal(stats.peer, source.id);
   assert.ok(stats.syncs > 0);
   await Promise.all([
-    fails(node, ['docs', 'get', 'notes', 'large', '--timeout', '1'], code.timeout, /--timeout/),
-    fails(node, ['docs', 'export', 'notes', '--timeout', '1'], code.timeout, /large/),
+    node.fails(['docs', 'get', 'notes', 'large', '--timeout', '1'], code.timeout, /--timeout/),
+    node.fails(['docs', 'export', 'notes', '--timeout', '1'], code.timeout, /large/),
   ]);
 });
 
@@ -261,18 +246,17 @@ test('ping and docs get pass their options to the node', async (t) => {
     bodies.push(JSON.parse(Buffer.concat(await request.toArray())));
     response.setHeader('content-type', 'application/json').end(JSON.stringify(json));
   };
-  const fake = await fakeNode({
+  const fake = await fakeNode(t, {
     'POST /api/v1/diag/bandwidth-test':
       answer({ download_bytes_per_s: 2 << 20, upload_bytes_per_s: 3 << 10 }),
     [`POST /api/v1/peers/${id}/ping`]: answer({ sent: 5, received: 5 }),
     other: docsRoutes([new FakeDoc('notes', docId(1)).put('k', 'v')]),
   });
-  t.after(() => fake.close());
-  const node = { url: () => fake.url };
-  assert.equal(await out(node, ['ping', id, '--bandwidth']), 'received 2.00 MiB/s, sent 3.00 KiB/s');
-  await out(node, ['ping', id, '--timeout', '77', '-q']);
+  const node = new Client(fake.url, cli);
+  assert.equal(await node.output(['ping', id, '--bandwidth']), 'received 2.00 MiB/s, sent 3.00 KiB/s');
+  await node.succeed(['ping', id, '--timeout', '77', '-q']);
   assert.deepEqual(bodies, [{ peer: id }, { count: 5, size: 32, timeout_s: 77 }]);
-  assert.equal(await out(node, ['docs', 'get', 'notes', 'k', '--timeout', '77']), 'v');
+  assert.equal(await node.output(['docs', 'get', 'notes', 'k', '--timeout', '77']), 'v');
   assert.match(fake.requests.at(-1).url, /[?&]timeout=77\b/);
 });
 
@@ -281,47 +265,47 @@ describe('in a cluster', () => {
 
   before(async () => {
     nodes = await Promise.all([['atlas', 'a'], ['birch', 'a'], ['cedar', 'b']].map(([name, rack]) =>
-      Firnd.start(scope, { cluster: '', discovery: ['exchange'],
+      startFirnd(scope, { cluster: '', discovery: ['exchange'],
         args: [`--node.name=${name}`, `--node.labels=rack=${rack}`] })));
     [atlas, birch, cedar] = nodes;
   });
 
   test('cluster new with an invalid --expires creates no cluster', async () => {
     for (const time of ['soon', '99999d'])
-      await fails(atlas, ['cluster', 'new', '--expires', time], code.usage, /--expires/);
+      await atlas.fails(['cluster', 'new', '--expires', time], code.usage, /--expires/);
     await assertEndsAfter(2 * 3600, async () =>
       (await objects(atlas, ['cluster', 'new', '--expires', '2h']))[0].expires);
   });
 
   test('cluster invite --address replaces the addresses of the invitation', async () => {
-    const invitation = await out(atlas, ['cluster', 'invite', '-q', '--address', cedar.p2p[0]]);
-    await fails(birch, ['cluster', 'join', invitation], code.failed,
+    const invitation = await atlas.output(['cluster', 'invite', '-q', '--address', cedar.p2p[0]]);
+    await birch.fails(['cluster', 'join', invitation], code.failed,
       /The node at the invitation's address is not in a cluster/);
   });
 
   test('cluster invite --reusable admits several nodes', async () => {
-    const invitation = await out(atlas, ['cluster', 'invite', '--reusable', '-q']);
-    for (const node of [birch, cedar]) await out(node, ['cluster', 'join', invitation]);
-    await until('all three vote', async () => (await Promise.all(nodes.map(keysOf)))
-      .every(({ state, voters }) => state === 'ready' && voters.length === 3));
-    atlas.token = await out(atlas, ['token', 'new', 'test', '--scope', 'admin']);
+    const invitation = await atlas.output(['cluster', 'invite', '--reusable', '-q']);
+    await joinAll([birch, cedar], invitation);
+    await untilVoters(nodes, 3);
+    const token = await atlas.output(['token', 'new', 'test', '--scope', 'admin']);
+    atlas.cliOptions = { cwd, env: { HOME: cwd, FIRN_TOKEN: token } };
   });
 
   test('kv --revision changes a key only at that revision', async () => {
     const [{ revision: old }] = await objects(atlas, ['kv', 'set', 'k', 'one']);
     const [{ revision }] = await objects(birch, ['kv', 'set', 'k', 'two', '--revision', `${old}`]);
-    await fails(cedar, ['kv', 'set', 'k', 'three', '--revision', `${old}`], code.failed, /revision/);
-    await fails(cedar, ['kv', 'rm', 'k', '--revision', `${old}`], code.failed, /revision/);
-    assert.equal(await out(cedar, ['kv', 'get', 'k']), 'two');
-    await out(cedar, ['kv', 'rm', 'k', '--revision', `${revision}`]);
-    assert.equal((await run(atlas, ['kv', 'get', 'k'])).code, code.notFound);
+    await cedar.fails(['kv', 'set', 'k', 'three', '--revision', `${old}`], code.failed, /revision/);
+    await cedar.fails(['kv', 'rm', 'k', '--revision', `${old}`], code.failed, /revision/);
+    assert.equal(await cedar.output(['kv', 'get', 'k']), 'two');
+    await cedar.succeed(['kv', 'rm', 'k', '--revision', `${revision}`]);
+    assert.equal((await atlas.cli(['kv', 'get', 'k'])).code, code.notFound);
   });
 
   test('kv set --ttl deletes the key', async () => {
-    await out(atlas, ['kv', 'set', 'ttl/long', 'v', '--ttl', '1h']);
-    await out(atlas, ['kv', 'set', 'ttl/short', 'v', '--ttl', '1s']);
+    await atlas.succeed(['kv', 'set', 'ttl/long', 'v', '--ttl', '1h']);
+    await atlas.succeed(['kv', 'set', 'ttl/short', 'v', '--ttl', '1s']);
     await until('only the first key is left', async () =>
-      await out(birch, ['kv', 'ls', 'ttl/', '-q']) === 'ttl/long');
+      await birch.output(['kv', 'ls', 'ttl/', '-q']) === 'ttl/long');
   });
 
   test('config --all and --label choose the nodes', async () => {
@@ -330,14 +314,14 @@ describe('in a cluster', () => {
       return all.every(({ items }, i) =>
         items.find(({ name }) => name === 'store.quota').value === expected[i] * 2 ** 40);
     });
-    await out(atlas, ['config', 'set', '--all', 'store.quota=1TiB', 'log.level=warn']);
-    await out(atlas, ['config', 'set', '--label', 'rack=b', 'store.quota=2TiB']);
+    await atlas.succeed(['config', 'set', '--all', 'store.quota=1TiB', 'log.level=warn']);
+    await atlas.succeed(['config', 'set', '--label', 'rack=b', 'store.quota=2TiB']);
     await reach(1, 1, 2);
     assert.deepEqual((await rows(atlas, ['config', 'ls', '--shared', 'store.'])).sort(),
       ['store.quota\t1TiB\tall machines', 'store.quota\t2TiB\track=b']);
-    await out(atlas, ['config', 'rm', '--label', 'rack=b', 'store.quota']);
+    await atlas.succeed(['config', 'rm', '--label', 'rack=b', 'store.quota']);
     await reach(1, 1, 1);
-    await out(atlas, ['config', 'rm', '--all', 'store.quota']);
+    await atlas.succeed(['config', 'rm', '--all', 'store.quota']);
     await reach(0, 0, 0);
   });
 
@@ -356,15 +340,15 @@ describe('in a cluster', () => {
 
   test('images get --keep writes no file', async () => {
     const hash = await addImage('kept:1');
-    assert.equal(await out(birch, ['images', 'get', 'kept:1', '--keep']), hash);
+    assert.equal(await birch.output(['images', 'get', 'kept:1', '--keep']), hash);
     assert.equal((await birch.status(hash)).state, 'complete');
     assert.ok(!existsSync(join(cwd, 'kept-1.raw')) && !existsSync(join(cwd, 'kept-1.img')));
   });
 
   test('images get --detach starts a transfer with the given priority and rate', async () => {
     const hash = await addImage('slow:1', 4_000_000);
-    const id = await out(birch, ['images', 'get', 'slow:1', '--detach', '--priority', 'high',
-      '--max-rate', '20kB/s']);
+    const id = await birch.output(
+      ['images', 'get', 'slow:1', '--detach', '--priority', 'high', '--max-rate', '20kB/s']);
     const transfer = await birch.transfer(id);
     assert.deepEqual([transfer.hash, transfer.priority, transfer.max_bps], [hash, 'high', 20_000]);
     await birch.cancel(id);
@@ -372,8 +356,9 @@ describe('in a cluster', () => {
 
   test('images get --timeout cancels the transfer', async () => {
     const hash = await addImage('late:1', 4_000_000);
-    await fails(birch, ['images', 'get', 'late:1', '-o', 'late', '--max-rate', '20kB/s',
-      '--timeout', '1'], code.timeout, /late:1/);
+    await birch.fails(
+      ['images', 'get', 'late:1', '-o', 'late', '--max-rate', '20kB/s', '--timeout', '1'],
+      code.timeout, /late:1/);
     await until('the transfer is cancelled', async () =>
       (await transferOf(birch, hash)).state === 'cancelled');
     assert.ok(!existsSync(join(cwd, 'late')));
@@ -381,9 +366,9 @@ describe('in a cluster', () => {
 
   test('images get --peer names a source', async () => {
     const hash = await addImage('sourced:1');
-    await fails(birch, ['images', 'get', 'sourced:1', '--keep', '--peer', 'nonsense'],
-      code.usage, /peer/);
-    await out(birch, ['images', 'get', 'sourced:1', '-o', 'sourced', '--peer', atlas.peer]);
+    await birch.fails(['images', 'get', 'sourced:1', '--keep', '--peer', 'nonsense'], code.usage,
+      /peer/);
+    await birch.succeed(['images', 'get', 'sourced:1', '-o', 'sourced', '--peer', atlas.peer]);
     assert.deepEqual(readFileSync(join(cwd, 'sourced')), readFileSync(join(cwd, 'disk')));
     assert.equal((await transferOf(birch, hash)).sources[0].peer, atlas.id);
   });
@@ -391,7 +376,7 @@ describe('in a cluster', () => {
   test('images prefetch --on starts a transfer on that node only', async () => {
     const hash = await addImage('early:1');
     await assertEndsAfter(600, async () => {
-      await out(atlas, ['images', 'prefetch', 'early:1', '--on', 'cedar', '--priority', 'high',
+      await atlas.succeed(['images', 'prefetch', 'early:1', '--on', 'cedar', '--priority', 'high',
         '--deadline', '600']);
       return (await transferOf(cedar, hash)).deadline;
     });
@@ -402,7 +387,7 @@ describe('in a cluster', () => {
 
   test('images prefetch --all fetches to every node', async () => {
     const hash = await addImage('everywhere:1');
-    await out(atlas, ['images', 'prefetch', 'everywhere:1', '--all']);
+    await atlas.succeed(['images', 'prefetch', 'everywhere:1', '--all']);
     await until('all have the image', () => nodes.every((node) => holds(node, hash)));
   });
 
@@ -410,19 +395,19 @@ describe('in a cluster', () => {
     // Without the option, each image would miss cedar with a probability of one third.
     for (const name of ['spread:1', 'spread:2', 'spread:3', 'spread:4']) {
       const hash = await addImage(name);
-      await out(atlas, ['images', 'copies', name, '2', '--spread', 'rack']);
+      await atlas.succeed(['images', 'copies', name, '2', '--spread', 'rack']);
       await until('the only node of rack b has a replica', () => holds(cedar, hash));
     }
   });
 
   test('without a majority, kv --local reads and ping --timeout ends', async (t) => {
-    await out(atlas, ['kv', 'set', 'local/k', 'v']);
-    assert.equal(await out(atlas, ['kv', 'get', 'local/k']), 'v');
+    await atlas.succeed(['kv', 'set', 'local/k', 'v']);
+    assert.equal(await atlas.output(['kv', 'get', 'local/k']), 'v');
     t.after(() => [birch, cedar].forEach((node) => node.freeze(false)));
     [birch, cedar].forEach((node) => node.freeze(true));
-    await fails(atlas, ['ping', 'birch', '--count', '1', '--timeout', '1'], code.timeout, /birch/);
+    await atlas.fails(['ping', 'birch', '--count', '1', '--timeout', '1'], code.timeout, /birch/);
     await until('atlas has lost the majority', async () => (await keysOf(atlas)).state !== 'ready');
-    assert.equal(await out(atlas, ['kv', 'get', 'local/k', '--local']), 'v');
-    assert.equal(await out(atlas, ['kv', 'ls', 'local/', '--local']), 'local/k\tv');
+    assert.equal(await atlas.output(['kv', 'get', 'local/k', '--local']), 'v');
+    assert.equal(await atlas.output(['kv', 'ls', 'local/', '--local']), 'local/k\tv');
   });
 });

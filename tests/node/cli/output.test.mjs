@@ -8,7 +8,7 @@ import {
 import { join } from 'node:path';
 import { test } from 'node:test';
 
-import { code, firn, program, start } from '../lib/cli.mjs';
+import { code, program } from '../lib/cli.mjs';
 import { collectionNames, hashSequence } from '../lib/content.mjs';
 import { eventStream, fakeNode } from '../lib/fake_node.mjs';
 import { Firnd } from '../lib/firnd.mjs';
@@ -24,7 +24,7 @@ test('a command that waits for the node ends when its reader has left',
       eventStream(response).send('hello', {}, 'e-1');
       waiting++;
     };
-    const fake = await fakeNode({
+    const fake = await fakeNode(t, {
       'GET /api/v1/events': stall,
       'GET /api/v1/transfers/abcdef-1/events': stall,
       'GET /api/v1/docs/notes/events': stall,
@@ -35,11 +35,10 @@ test('a command that waits for the node ends when its reader has left',
         waiting++;
       },
     });
-    t.after(() => fake.close());
     for (const args of [['events'], ['watch'], ['watch', '--json'],
       ['watch', 'abcdef-1'], ['docs', 'watch', 'notes'], ['get', hash]]) {
       const before = waiting;
-      const child = start(args, { url: fake.url });
+      const child = fake.spawn(args);
       await until(`${args.join(' ')} waits`, () => waiting > before);
       child.stdout.destroy();
       const { signal, err } =
@@ -53,23 +52,21 @@ test('files, tickets and collections of a real node', async (t) => {
   const url = node.url('');
   const dir = tempDir(t);
   const at = (name) => join(dir, name);
-  const run = (...args) => firn(args, { url, cwd: dir });
   const { hash: blob } = await node.addBytes(Buffer.from('content'));
 
   await t.test('a file keeps its mode and its other names', async () => {
     writeFileSync(at('private'), 'old');
     chmodSync(at('private'), 0o600);
     linkSync(at('private'), at('other'));
-    assert.equal((await run('get', blob, '-o', 'private')).code, code.ok);
+    await node.succeed(['get', blob, '-o', 'private'], { cwd: dir });
     assert.equal(readFileSync(at('other'), 'utf8'), 'content');
     assert.equal(statSync(at('private')).mode & 0o777, 0o600);
-    await run('docs', 'new', 'notes');
-    await run('docs', 'set', 'notes', 'a', 'secret');
+    await node.cli(['docs', 'new', 'notes'], { cwd: dir });
+    await node.cli(['docs', 'set', 'notes', 'a', 'secret'], { cwd: dir });
     for (const args of [['get', 'notes', 'a'], ['export', 'notes']]) {
       writeFileSync(at('out'), 'old');
       chmodSync(at('out'), 0o640);
-      const got = await run('docs', ...args, '-o', 'out');
-      assert.equal(got.code, code.ok, got.err);
+      await node.succeed(['docs', ...args, '-o', 'out'], { cwd: dir });
       assert.match(readFileSync(at('out'), 'utf8'), /secret/);
       assert.equal(statSync(at('out')).mode & 0o777, 0o640);
     }
@@ -77,54 +74,51 @@ test('files, tickets and collections of a real node', async (t) => {
 
   await t.test('with standard output closed nothing else gets into a file',
     async () => {
-      const { out: ticket } = await run('ticket', blob);
+      const { out: ticket } = await node.cli(['ticket', blob], { cwd: dir });
       execFileSync('sh', ['-c', '"$0" get "$1" -o closed 2>&- >&- || true',
         program, ticket], { cwd: dir, env: { FIRN_URL: url } });
       assert.equal(readFileSync(at('closed'), 'utf8'), 'content');
     });
 
   await t.test('hash and ticket as a mail or a terminal gives them', async () => {
-    const { out: ticket } = await run('ticket', blob);
+    const { out: ticket } = await node.cli(['ticket', blob], { cwd: dir });
     const wrapped = ticket.trim().replace(/.{60}/g, '$&\r\n  ');
     for (const name of [`  ${blob}\n`, blob.toUpperCase(), wrapped,
       ticket.trim().toUpperCase(), `\ufeff${ticket}`]) {
-      const got = await run('get', name, '-o', '-');
+      const got = await node.cli(['get', name, '-o', '-'], { cwd: dir });
       assert.deepEqual([got.code, got.out], [code.ok, 'content'], got.err);
       const key = /^\s*\ufeff?blob/i.test(name) ? 'ticket' : 'hash';
       await node.api('POST', '/transfers', { json: { [key]: name } });
     }
-    const cut = await run('get', ticket.trim().slice(0, -30));
-    assert.equal(cut.code, code.usage);
-    assert.match(cut.err, /truncated/);
-    const wrong = await run('get', `${ticket.trim().slice(0, -1)}!`);
+    await node.fails(['get', ticket.trim().slice(0, -30)], code.usage, /truncated/, { cwd: dir });
+    const wrong = await node.cli(['get', `${ticket.trim().slice(0, -1)}!`], { cwd: dir });
     assert.match(wrong.err, /invalid character "!"/);
     for (const [other, hint] of [['doc', 'docs join'], ['node', 'connect'],
       ['endpoint', 'connect']]) {
-      assert.match((await run('get', other + 'a'.repeat(64))).err, new RegExp(`firn ${hint}`));
+      assert.match((await node.cli(['get', other + 'a'.repeat(64)], { cwd: dir })).err, new RegExp(`firn ${hint}`));
     }
   });
 
   await t.test('of a collection the files are written, not its hashes', async () => {
     const names = await node.addBytes(collectionNames(['a']));
     const list = await node.addBytes(hashSequence([names.hash, blob]));
-    const { out: ticket } = await run('ticket', '-s', list.hash);
-    assert.equal((await run('get', ticket, '-o', '-')).out, 'content');
-    assert.equal((await run('get', ticket, '-o', 'b')).code, code.ok);
+    const { out: ticket } = await node.cli(['ticket', '-s', list.hash], { cwd: dir });
+    assert.equal((await node.cli(['get', ticket, '-o', '-'], { cwd: dir })).out, 'content');
+    await node.succeed(['get', ticket, '-o', 'b'], { cwd: dir });
     assert.equal(readFileSync(at('b'), 'utf8'), 'content');
-    assert.equal((await run('get', ticket)).out.trim(), list.hash);
+    assert.equal((await node.cli(['get', ticket], { cwd: dir })).out.trim(), list.hash);
     assert.equal(readFileSync(at('a'), 'utf8'), 'content');
     // A hash gives the blob itself, as it always did.
-    const parts = await run('get', list.hash, '-o', '-');
+    const parts = await node.cli(['get', list.hash, '-o', '-'], { cwd: dir });
     assert.equal(parts.bytes.toString('hex'), names.hash + blob);
   });
 
   await t.test('a target that cannot be is told before anything is fetched',
     async () => {
-      const { out: ticket } = await run('ticket', blob);
+      const { out: ticket } = await node.cli(['ticket', blob], { cwd: dir });
       const before = (await node.api('GET', '/transfers')).items.length;
-      const got = await run('get', ticket, '-o', '.');
-      assert.equal(got.code, code.failed);
-      assert.match(got.err, /is a directory; give the name of a file/);
+      await node.fails(['get', ticket, '-o', '.'], code.failed,
+        /is a directory; give the name of a file/, { cwd: dir });
       assert.equal((await node.api('GET', '/transfers')).items.length, before);
       assert.ok(!existsSync(at('none')));
     });
@@ -137,18 +131,17 @@ test('files, tickets and collections of a real node', async (t) => {
       ['wide without a mark', Buffer.from(line, 'utf16le')],
     ]) {
       writeFileSync(at('lines'), bytes);
-      await run('docs', 'rm', 'notes', 'café');
-      const got = await run('docs', 'import', 'notes', 'lines');
+      await node.cli(['docs', 'rm', 'notes', 'café'], { cwd: dir });
+      const got = await node.cli(['docs', 'import', 'notes', 'lines'], { cwd: dir });
       assert.equal(got.code, code.ok, `${name}: ${got.err}`);
-      assert.equal((await run('docs', 'get', 'notes', 'café')).out, '5 €', name);
+      assert.equal((await node.cli(['docs', 'get', 'notes', 'café'], { cwd: dir })).out, '5 €', name);
     }
     writeFileSync(at('lines'), Buffer.concat([
       Buffer.from('{"key":"good","value":"1"}\n{"key":"caf'), Buffer.from([0xe9]),
       Buffer.from('","value":"2"}\n'),
     ]));
-    const got = await run('docs', 'import', 'notes', 'lines');
-    assert.equal(got.code, code.failed);
-    assert.match(got.err, /line 2: the byte \\xE9 is not UTF-8 text; save the file/);
+    const got = await node.fails(['docs', 'import', 'notes', 'lines'], code.failed,
+      /line 2: the byte \\xE9 is not UTF-8 text; save the file/, { cwd: dir });
     assert.match(got.err, /1 written, 0 deleted, 1 failed/);
   });
 
@@ -172,18 +165,18 @@ test('files, tickets and collections of a real node', async (t) => {
       [['priority', 'x', 'high'], '^firn: priority x: The transfer does not exist'],
       [['docs', 'set', 'notes', 'a', ''], 'must not be empty'],
     ]) {
-      const got = await run(...args);
+      const got = await node.cli(args, { cwd: dir });
       assert.notEqual(got.code, code.ok, args.join(' '));
       assert.match(got.err, new RegExp(want.replaceAll('?', '\\?')), args.join(' '));
     }
-    assert.match((await run('docs', 'help')).out, /^usage: firn docs COMMAND/);
+    assert.match((await node.cli(['docs', 'help'], { cwd: dir })).out, /^usage: firn docs COMMAND/);
     for (const short of [node.http, `${url}/api/v1`, `${url}/api/v1/`])
-      assert.equal((await run('node', '-q', '--url', short)).out, `${node.id}\n`);
+      assert.equal((await node.cli(['node', '-q', '--url', short], { cwd: dir })).out, `${node.id}\n`);
   });
 });
 
 test('a note has several lines', async (t) => {
   const node = await Firnd.start(t);
-  const { err } = await firn(['token', 'new', 'laptop'], { url: node.url('') });
+  const { err } = await node.cli(['token', 'new', 'laptop']);
   assert.match(err, /on another machine:\n {2}export FIRN_URL=/);
 });

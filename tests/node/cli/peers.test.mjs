@@ -4,10 +4,9 @@ import assert from 'node:assert/strict';
 import { execFileSync, spawnSync } from 'node:child_process';
 import { test } from 'node:test';
 
-import { code, firn, lines, program, start } from '../lib/cli.mjs';
+import { code, fails, firn, lines, succeed } from '../lib/cli.mjs';
 import { Contract } from '../lib/contract.mjs';
 import { eventStream, fakeNode, problem } from '../lib/fake_node.mjs';
-import { onTerminal } from '../lib/terminal.mjs';
 import { until } from '../lib/wait.mjs';
 
 const attic = 'ae58ff88'.repeat(8);
@@ -55,12 +54,6 @@ const providers = [
 const stock = peer({ id: iroh, name: null, kind: 'iroh', version: null });
 const list = (items) => ({ json: { items, next: null } });
 
-async function node(t, routes) {
-  const fake = await fakeNode(routes);
-  t.after(() => fake.close());
-  return fake;
-}
-
 const body = (request) => new Promise((resolve) => {
   let text = '';
   request.on('data', (d) => { text += d; });
@@ -91,9 +84,8 @@ test('the fixtures match the OpenAPI schemas', () => {
 });
 
 test('peers: a table for people, fields for scripts', async (t) => {
-  const fake = await node(t, { 'GET /api/v1/peers': list([peer(), lost, stock]) });
-  const { screen } = await onTerminal([program, '--url', fake.url, 'peers'],
-    { columns: 160 });
+  const fake = await fakeNode(t, { 'GET /api/v1/peers': list([peer(), lost, stock]) });
+  const { screen } = await fake.terminal(['peers'], { columns: 160 });
   const rows = screen.split('\r\n');
   assert.match(rows[0], /^NAME +ID +STATE +KIND +RTT +LOSS +IN +OUT +SCORE/);
   assert.match(rows[1],
@@ -105,7 +97,7 @@ test('peers: a table for people, fields for scripts', async (t) => {
   for (const row of rows.slice(1, 4))
     assert.equal(row.indexOf(row.split(/ +/)[2]), rows[0].indexOf('STATE'));
 
-  const piped = await firn(['peers'], { url: fake.url });
+  const piped = await fake.cli(['peers']);
   assert.equal(piped.err, '');
   const fields = piped.out.split('\n').map((line) => line.split('\t'));
   assert.deepEqual(fields[0].slice(0, 9), ['attic', attic, 'connected', 'firn',
@@ -113,20 +105,18 @@ test('peers: a table for people, fields for scripts', async (t) => {
   assert.equal(fields[0][10], '192.0.2.7:8421');
   assert.deepEqual(fields[1].slice(3, 6), ['firn', '', '']);
   assert.equal(fields[1][11], '192.0.2.8:8421: no answer');
-  assert.equal((await firn(['peers', '-q'], { url: fake.url })).out,
+  assert.equal((await fake.cli(['peers', '-q'])).out,
     `${attic}\n${cellar}\n${iroh}\n`);
-  const json = lines((await firn(['peers', '--json'], { url: fake.url })).out);
+  const json = lines((await fake.cli(['peers', '--json'])).out);
   assert.deepEqual(json[1], lost);
 });
 
 test('peers: the node filters and sorts', async (t) => {
-  const fake = await node(t, { 'GET /api/v1/peers': list([]) });
-  const got = await firn(['peers', '--state', 'failed,closed', '--sort=score'],
-    { url: fake.url });
-  assert.equal(got.code, code.ok);
+  const fake = await fakeNode(t, { 'GET /api/v1/peers': list([]) });
+  const got = await fake.succeed(['peers', '--state', 'failed,closed', '--sort=score']);
   assert.equal(got.out, '');
   assert.match(fake.requests[0].url, /[?&]state=failed%2Cclosed&sort=score(&|$)/);
-  const none = await onTerminal([program, '--url', fake.url, 'peers']);
+  const none = await fake.terminal(['peers']);
   assert.match(none.screen, /no peers yet; `firn connect/);
 });
 
@@ -134,14 +124,14 @@ test('a peer is found by name, by id, and by the first digits of its id',
   async (t) => {
     const seen = [];
     const twins = '7777'.repeat(16);
-    const fake = await node(t, {
+    const fake = await fakeNode(t, {
       'GET /api/v1/peers': list([peer(), lost, peer({ id: twins, name: 'twin' }),
         peer({ id: iroh, name: 'twin' }), peer({ id: 'deadbeef'.repeat(8), name: '0011aabb' })]),
       [`POST /api/v1/peers/${attic}/ban`]: keeps(seen),
       [`POST /api/v1/peers/${'deadbeef'.repeat(8)}/ban`]: keeps(seen),
       [`POST /api/v1/peers/${'99'.repeat(32)}/ban`]: keeps(seen),
     });
-    const ban = (...who) => firn(['ban', ...who], { url: fake.url });
+    const ban = (...who) => fake.cli(['ban', ...who]);
     for (const who of ['attic', 'ae58ff88', 'AE58FF88AE', attic])
       assert.equal((await ban(who)).code, code.ok, who);
     // The name of a node may be the beginning of another node's id.
@@ -166,35 +156,34 @@ test('a peer is found by name, by id, and by the first digits of its id',
 
 test('disconnect and unban name the peer to the node', async (t) => {
   const seen = [];
-  const fake = await node(t, {
+  const fake = await fakeNode(t, {
     'GET /api/v1/peers': list([peer()]),
     [`DELETE /api/v1/peers/${attic}`]: keeps(seen),
     [`POST /api/v1/peers/${attic}/unban`]: keeps(seen),
   });
-  assert.equal((await firn(['disconnect', 'attic'], { url: fake.url })).code, code.ok);
-  assert.equal((await firn(['unban', attic], { url: fake.url })).code, code.ok);
+  await fake.succeed(['disconnect', 'attic']);
+  await fake.succeed(['unban', attic]);
   assert.deepEqual(seen.map((s) => s.path),
     [`/api/v1/peers/${attic}`, `/api/v1/peers/${attic}/unban`]);
 });
 
 test('connect: by address, by ticket, by name', async (t) => {
   const seen = [];
-  const fake = await node(t, {
+  const fake = await fakeNode(t, {
     'GET /api/v1/peers': list([peer()]),
     'POST /api/v1/peers': keeps(seen, { status: 201, json: peer() }),
   });
   const ticket = 'node' + 'a2'.repeat(40);
   const address = `${attic}@192.0.2.7:8421`;
-  const got = await firn(['connect', address, '--timeout', '3'], { url: fake.url });
-  assert.equal(got.code, code.ok, got.err);
+  const got = await fake.succeed(['connect', address, '--timeout', '3']);
   assert.equal(got.out, attic + '\n');
   assert.match(got.err, /^connected to attic \(ae58ff88ae\) at 192\.0\.2\.7:8421, firn, rtt 0\.42 ms\n$/);
-  await firn(['connect', ticket, 'attic', attic], { url: fake.url });
+  await fake.cli(['connect', ticket, 'attic', attic]);
   assert.deepEqual(seen.map((s) => s.body), [{ address, timeout_s: 3 },
     { ticket }, { address: attic }, { address: attic }]);
   const contract = new Contract();
   for (const one of seen) contract.checkData('PeerAdd', one.body);
-  const quiet = await firn(['connect', '-q', address], { url: fake.url });
+  const quiet = await fake.cli(['connect', '-q', address]);
   assert.equal(quiet.out + quiet.err, attic + '\n');
 });
 
@@ -206,10 +195,10 @@ test('connect: the problem code determines the exit code', async (t) => {
     [503, 'p2p_disabled', code.failed],
   ];
   for (const [status, name, want] of cases) {
-    const fake = await node(t, {
+    const fake = await fakeNode(t, {
       'POST /api/v1/peers': problem(status, name, `it was ${name}`, 'Do this.'),
     });
-    const got = await firn(['connect', `${attic}@192.0.2.7:1`, '--verbose'], { url: fake.url });
+    const got = await fake.cli(['connect', `${attic}@192.0.2.7:1`, '--verbose']);
     assert.equal(got.code, want, name);
     assert.match(got.err, /^firn: connect \S+ [A-Z].*\.\n +\S/, name);
     assert.match(got.err, new RegExp(`it was ${name}`));
@@ -219,12 +208,12 @@ test('connect: the problem code determines the exit code', async (t) => {
 
 test('peer prints the details of one peer', async (t) => {
   const failed = { ...lost, failures: 7, next_dial_in_s: 3.25 };
-  const fake = await node(t, {
+  const fake = await fakeNode(t, {
     'GET /api/v1/peers': list([peer(), lost]),
     [`GET /api/v1/peers/${attic}`]: { json: detail },
     [`GET /api/v1/peers/${cellar}`]: { json: failed },
   });
-  const { out } = await firn(['peer', 'attic'], { url: fake.url });
+  const { out } = await fake.cli(['peer', 'attic']);
   for (const line of [/^id +ae58/m, /^state +connected for [2-9]:\d\d, pinned$/m,
     /^at +192\.0\.2\.7:8421 \(it answered first\)$/m,
     /^sees us at +203\.0\.113\.5:40771$/m, /^rtt +0\.42 ms, varying by 0\.11 ms$/m,
@@ -232,13 +221,13 @@ test('peer prints the details of one peer', async (t) => {
     /^addresses +192\.0\.2\.7:8421 {2}\(manual; worked [2-9]:\d\d ago\)$/m,
     /^ +\[2001:db8::7\]:8421 {2}\(mdns; never worked\)$/m])
     assert.match(out, line);
-  const gone = (await firn(['peer', 'cellar'], { url: fake.url })).out;
+  const gone = (await fake.cli(['peer', 'cellar'])).out;
   assert.match(gone, /^tried next +in 3\.2 s, after 7 failures$/m);
   assert.match(gone, /^last error +192\.0\.2\.8:8421: no answer$/m);
   assert.doesNotMatch(gone, /^rtt/m);
-  assert.deepEqual(JSON.parse((await firn(['peer', '--json', attic], { url: fake.url })).out),
+  assert.deepEqual(JSON.parse((await fake.cli(['peer', '--json', attic])).out),
     detail);
-  const none = await firn(['peer', 'nobody'], { url: fake.url });
+  const none = await fake.cli(['peer', 'nobody']);
   assert.equal(none.code, code.notFound);
 });
 
@@ -248,9 +237,8 @@ test('ping prints the replies, and fails without any', async (t) => {
     'GET /api/v1/peers': list([peer()]),
     [`POST /api/v1/peers/${attic}/ping`]: keeps(seen, answer),
   });
-  const well = await node(t, ping({ json: pong() }));
-  const got = await firn(['ping', 'attic', '--count', '10', '--size=64'], { url: well.url });
-  assert.equal(got.code, code.ok, got.err);
+  const well = await fakeNode(t, ping({ json: pong() }));
+  const got = await succeed(['ping', 'attic', '--count', '10', '--size=64'], { url: well.url });
   assert.equal(got.out, `attic  ${attic}\n` +
     '10 sent with 64 bytes each, 10 received, 0% lost\n' +
     'rtt min/mean/max = 0.301/0.420/1.500 ms\n');
@@ -258,20 +246,18 @@ test('ping prints the replies, and fails without any', async (t) => {
   new Contract().checkData('PingRequest', seen[0].body);
   assert.equal((await firn(['ping', '-q', 'attic'], { url: well.url })).out, '0.420\n');
 
-  const some = await node(t, ping({ json: pong({ received: 7, lost: 3, error: 'timed out' }) }));
-  const part = await firn(['ping', 'attic'], { url: some.url });
-  assert.equal(part.code, code.ok);
+  const some = await fakeNode(t, ping({ json: pong({ received: 7, lost: 3, error: 'timed out' }) }));
+  const part = await succeed(['ping', 'attic'], { url: some.url });
   assert.match(part.out, /7 received, 30% lost/);
 
-  const silent = await node(t, ping({ json: pong({ received: 0, lost: 10, error: 'timed out',
+  const silent = await fakeNode(t, ping({ json: pong({ received: 0, lost: 10, error: 'timed out',
     rtt_ms: { min: 0, mean: 0, max: 0 } }) }));
-  const late = await firn(['ping', 'attic'], { url: silent.url });
-  assert.equal(late.code, code.timeout);
+  const late = await fails(['ping', 'attic'], code.timeout, /^firn: ping attic: timed out\n$/,
+    { url: silent.url });
   assert.match(late.out, /0 received, 100% lost/);
   assert.doesNotMatch(late.out, /rtt/);
-  assert.match(late.err, /^firn: ping attic: timed out\n$/);
 
-  const quic = await node(t, ping({ json: pong({ by: 'quic' }) }));
+  const quic = await fakeNode(t, ping({ json: pong({ by: 'quic' }) }));
   assert.match((await firn(['ping', 'attic'], { url: quic.url })).out,
     /stock iroh endpoint does not answer pings.*\nrtt min/);
   for (const args of [['--count', '10001'], ['--size', '1025'], ['--count', 'x'],
@@ -290,17 +276,16 @@ const source = (values) => ({
 test('discovery: the sources, then what they see', async (t) => {
   const sources = [source(), source({ name: 'dns', state: 'failed', announced: false,
     error: 'no such name', sightings: [], faults: {} })];
-  const fake = await node(t, { 'GET /api/v1/discovery': { json: { sources } } });
-  const { screen } = await onTerminal([program, '--url', fake.url, 'discovery'],
-    { columns: 120 });
+  const fake = await fakeNode(t, { 'GET /api/v1/discovery': { json: { sources } } });
+  const { screen } = await fake.terminal(['discovery'], { columns: 120 });
   assert.match(screen, /^mdns +running +1:\d\d +yes +1 +4 +3 /m);
   assert.match(screen, /^dns +failed .* no such name\r$/m);
   assert.match(screen, /^mdns +attic +ae58ff88ae +0\.1\.0 +0:\d\d +192\.0\.2\.7:8421,\[2001:db8::7\]:8421\r$/m);
-  const piped = (await firn(['discovery'], { url: fake.url })).out.split('\n');
+  const piped = (await fake.cli(['discovery'])).out.split('\n');
   assert.match(piped[0], /^source\tmdns\trunning\t20\S+Z\tyes\t1\t4\t3\t$/);
   assert.match(piped[2], new RegExp(`^sighting\tmdns\tattic\t${attic}\t0\\.1\\.0\t20`));
-  assert.equal((await firn(['discovery', '-q'], { url: fake.url })).out, attic + '\n');
-  assert.deepEqual(lines((await firn(['discovery', '--json'], { url: fake.url })).out), sources);
+  assert.equal((await fake.cli(['discovery', '-q'])).out, attic + '\n');
+  assert.deepEqual(lines((await fake.cli(['discovery', '--json'])).out), sources);
 });
 
 const graph = (values) => ({
@@ -322,20 +307,19 @@ const graph = (values) => ({
 });
 
 test('topology: nodes, then links, with names and in words', async (t) => {
-  const fake = await node(t, { 'GET /api/v1/topology': { json: graph() } });
-  const { screen } = await onTerminal([program, '--url', fake.url, 'topology'],
-    { columns: 120 });
+  const fake = await fakeNode(t, { 'GET /api/v1/topology': { json: graph() } });
+  const { screen } = await fake.terminal(['topology'], { columns: 120 });
   assert.match(screen, /^attic +ae58ff88ae +this node +firn\/0\.1\.0 +1:00:00 +3 +4\.00 KiB/m);
   assert.match(screen, /^cellar +ae58ffffae +connected to others /m);
   assert.match(screen, /^- +0011aabb00 +connected to us +- +- +- +-/m);
   assert.match(screen, /^attic +0011aabb00 +0\.42 ms +2\.0% +2\.00 KiB\/s +0 B\/s +ipv4 +1:0\d/m);
   assert.match(screen, /^attic +cellar +- +0\.0% /m);
   assert.match(screen, /^3 nodes, 2 links/m);
-  const piped = (await firn(['topology'], { url: fake.url })).out.split('\n');
+  const piped = (await fake.cli(['topology'])).out.split('\n');
   assert.equal(piped[0], `node\tattic\t${attic}\tself\tfirn/0.1.0\t3600\t3\t4096`);
   assert.equal(piped[2], `node\t\t${iroh}\tconnected\t\t\t\t`);
   assert.match(piped[3], new RegExp(`^link\t${attic}\t${iroh}\t0\\.42\t0\\.02\t2048\t0\tipv4\t20`));
-  assert.deepEqual(JSON.parse((await firn(['topology', '--json'], { url: fake.url })).out).nodes,
+  assert.deepEqual(JSON.parse((await fake.cli(['topology', '--json'])).out).nodes,
     graph().nodes);
 });
 
@@ -368,8 +352,8 @@ test('topology --dot: Graphviz, whatever a node calls itself', async (t) => {
     id: `${i}`.repeat(64), state: i === 0 ? 'self' : 'lost' }));
   const links = [{ ...graph().links[0], from: nodes[0].id, to: nodes[1].id },
     { ...graph().links[1], from: nodes[1].id, to: nodes[2].id }];
-  const fake = await node(t, { 'GET /api/v1/topology': { json: graph({ nodes, links }) } });
-  const { out } = await firn(['topology', '--dot'], { url: fake.url });
+  const fake = await fakeNode(t, { 'GET /api/v1/topology': { json: graph({ nodes, links }) } });
+  const { out } = await fake.cli(['topology', '--dot']);
   const got = readDot(out);
   assert.equal(got.nodes.length, names.length);
   assert.equal(got.nodes[0], 'a"]; evil [x="\n0000000000\nself');
@@ -389,26 +373,24 @@ test('topology --dot: Graphviz, whatever a node calls itself', async (t) => {
 
 test('providers lists the nodes that have a blob, or exits with 4', async (t) => {
   const route = `GET /api/v1/blobs/${hash}/providers`;
-  const fake = await node(t, { [route]: { json: { items: providers } },
-    'GET /api/v1/peers': list([peer()]) });
-  const { screen } = await onTerminal([program, '--url', fake.url, 'providers', hash],
-    { columns: 130 });
+  const fake = await fakeNode(t,
+    { [route]: { json: { items: providers } }, 'GET /api/v1/peers': list([peer()]) });
+  const { screen } = await fake.terminal(['providers', hash], { columns: 130 });
   assert.match(screen, new RegExp(`^attic +4\\.00 KiB +100% +\\d+:\\d\\d +${attic}`, 'm'));
   assert.match(screen, new RegExp(`^- +\\? +0% +\\d+:\\d\\d +${iroh}`, 'm'));
-  const got = await firn(['providers', hash, '--timeout', '1'], { url: fake.url });
+  const got = await fake.cli(['providers', hash, '--timeout', '1']);
   assert.match(got.out, new RegExp(`^${attic}\tcomplete\t4096\t4096\t20`));
   assert.match(fake.requests.at(-1).url, /timeout=1$/);
-  assert.equal((await firn(['providers', '-q', hash], { url: fake.url })).out,
+  assert.equal((await fake.cli(['providers', '-q', hash])).out,
     `${attic}\n${iroh}\n`);
-  const nobody = await node(t, { [route]: { json: { items: [] } } });
-  const none = await firn(['providers', hash], { url: nobody.url });
-  assert.equal(none.code, code.notFound);
-  assert.match(none.err, /no connected node has this file/);
+  const nobody = await fakeNode(t, { [route]: { json: { items: [] } } });
+  await fails(['providers', hash], code.notFound, /no connected node has this file/,
+    { url: nobody.url });
 });
 
 test('events: filtered, one per line, resumed after a disconnection', async (t) => {
   const asked = [];
-  const fake = await node(t, {
+  const fake = await fakeNode(t, {
     'GET /api/v1/events': (request, response, url) => {
       asked.push([url.search, request.headers['last-event-id']]);
       const stream = eventStream(response);
@@ -419,8 +401,7 @@ test('events: filtered, one per line, resumed after a disconnection', async (t) 
       if (asked.length === 1) stream.end();
     },
   });
-  const child = start(['events', '--types', 'peer,p2p', '--since', 'abcdef-7'],
-    { url: fake.url });
+  const child = fake.spawn(['events', '--types', 'peer,p2p', '--since', 'abcdef-7']);
   let text = '';
   child.stdout.on('data', (d) => { text += d; });
   await until('both streams are printed', () => text.split('\n').length === 7);
@@ -434,7 +415,7 @@ test('events: filtered, one per line, resumed after a disconnection', async (t) 
   assert.match(two, /peer {2}ae58ffffae {2}failed {2}\\x1B\[2J/);
   assert.match(three, /p2p {2}state=failed error=in use$/);
 
-  const json = start(['events', '--json'], { url: fake.url });
+  const json = fake.spawn(['events', '--json']);
   let first = '';
   json.stdout.on('data', (d) => { first += d; });
   await until('an event is printed', () => first.includes('\n'));
@@ -447,19 +428,17 @@ test('events: filtered, one per line, resumed after a disconnection', async (t) 
 });
 
 test('events: a refusal ends it', async (t) => {
-  const fake = await node(t, {
-    'GET /api/v1/events': problem(400, 'invalid_request', 'there is no event type foo'),
-  });
-  const got = await firn(['events', '--types', 'foo'], { url: fake.url });
-  assert.equal(got.code, code.usage);
-  assert.match(got.err, /^firn: events: .*invalid value: there is no event type foo/);
+  const fake = await fakeNode(t,
+    { 'GET /api/v1/events': problem(400, 'invalid_request', 'there is no event type foo') });
+  await fake.fails(['events', '--types', 'foo'], code.usage,
+    /^firn: events: .*invalid value: there is no event type foo/);
 });
 
 test('text from peers cannot control the terminal', async (t) => {
   const bad = peer({ name: evil, last_error: evil, state: evil, kind: evil,
     version: evil, path: { kind: evil, addr: evil, why: evil },
     addresses: [{ addr: evil, source: evil, last_ok: null }] });
-  const fake = await node(t, {
+  const fake = await fakeNode(t, {
     'GET /api/v1/peers': list([bad]),
     'POST /api/v1/peers': { json: bad },
     [`GET /api/v1/peers/${attic}`]: { json: bad },
@@ -471,9 +450,9 @@ test('text from peers cannot control the terminal', async (t) => {
   });
   for (const args of [['peers'], ['peer', attic], ['discovery'], ['topology'],
     ['topology', '--dot'], ['connect', attic]]) {
-    const piped = await firn(args, { url: fake.url });
+    const piped = await fake.cli(args);
     assert.doesNotMatch(piped.out + piped.err, /[\u0000-\u0008\u000b-\u001f\u007f-\u009f\u202e]/);
-    const { screen } = await onTerminal([program, ...args], { env: { FIRN_URL: fake.url } });
+    const { screen } = await fake.terminal(args);
     assert.doesNotMatch(screen, /\u001b\[2J|\u001b\]|\u202e|\u0085/, args.join(' '));
   }
 });
@@ -487,29 +466,28 @@ test('a response of an unexpected shape causes no crash', async (t) => {
       `POST /api/v1/peers/${attic}/ping`, 'GET /api/v1/discovery', 'GET /api/v1/topology',
       `GET /api/v1/blobs/${hash}/providers`, 'GET /api/v1/node'])
       routes[route] = { json };
-    const fake = await node(t, routes);
+    const fake = await fakeNode(t, routes);
     for (const args of [['peers'], ['peer', attic], ['ping', attic], ['discovery'],
       ['topology'], ['topology', '--dot'], ['providers', hash], ['doctor'], ['node']]) {
-      const got = await firn(args, { url: fake.url });
+      const got = await fake.cli(args);
       assert.equal(got.signal, null, args.join(' '));
-      const { code: end } = await onTerminal([program, '--url', fake.url, ...args]);
+      const { code: end } = await fake.terminal(args);
       assert.ok(end < 8, `${args.join(' ')}: ${end}`);
     }
   }
 });
 
 test('the shell is offered names and ids of peers', async (t) => {
-  const fake = await node(t, { 'GET /api/v1/peers': list([peer(), stock,
-    peer({ name: '$(touch x)', id: cellar })]) });
-  const got = await firn(['__complete', 'peers'], { url: fake.url });
+  const fake = await fakeNode(t,
+    { 'GET /api/v1/peers': list([peer(), stock, peer({ name: '$(touch x)', id: cellar })]) });
+  const got = await fake.cli(['__complete', 'peers']);
   assert.equal(got.out, `attic\n${attic}\n${iroh}\n${cellar}\n`);
   const states = await firn(['__complete', 'peer-states'], { url: 'http://127.0.0.1:1' });
   assert.match(states.out, /^connected\nconnecting\n/);
 });
 
 test('an unsupported request is reported as a version difference', async (t) => {
-  const fake = await node(t, {});
-  const got = await firn(['discovery'], { url: fake.url });
-  assert.equal(got.code, code.notFound);
-  assert.match(got.err, /older or newer version than this program; see `firn version`/);
+  const fake = await fakeNode(t, {});
+  await fake.fails(['discovery'], code.notFound,
+    /older or newer version than this program; see `firn version`/);
 });

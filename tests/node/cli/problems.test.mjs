@@ -5,11 +5,11 @@ import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 
-import { code, firn, start } from '../lib/cli.mjs';
+import { code } from '../lib/cli.mjs';
+import { admit, startNode, startNodes } from '../lib/cluster.mjs';
 import { noise } from '../lib/content.mjs';
 import { fakeNode } from '../lib/fake_node.mjs';
 import { Firnd } from '../lib/firnd.mjs';
-import { cli } from '../lib/kv.mjs';
 import { PASSWORD, setPassword } from '../lib/login.mjs';
 import { problems } from '../lib/problems.mjs';
 import { tempDir } from '../lib/scope.mjs';
@@ -59,15 +59,14 @@ const details = {
 /** The result of `firn node ARGS` when the node responds with `problem`. */
 async function provoke(t, problem, ...args) {
   const detail = details[problem.code] ?? 'nope: not found';
-  const fake = await fakeNode({
+  const fake = await fakeNode(t, {
     'GET /api/v1/node': {
       status: problem.status, type: 'application/problem+json',
       headers: problem.status === 429 ? { 'Retry-After': '4' } : {},
       json: { ...problem, detail, request_id: 'abcdef-1' },
     },
   });
-  t.after(() => fake.close());
-  return firn(['node', ...args], { url: fake.url });
+  return fake.cli(['node', ...args]);
 }
 
 const named = (name) => problems.find((problem) => problem.code === name);
@@ -131,75 +130,64 @@ ${rows.join('')}`;
 
 // ---- real nodes ----
 
-const startNode = (t, name) =>
-  Firnd.start(t, { cluster: '', args: [`--node.name=${name}`] });
-const run = (node, args, options) => firn(args, { url: node.url(''), ...options });
-
-async function assertFails(node, args, exit, message, options) {
-  const got = await run(node, args, options);
-  assert.equal(got.code, exit, got.err);
-  assert.match(got.err, message);
-}
-
 test('errors of passwords and logins name the user, the role and the remedy', async (t) => {
-  const node = await startNode(t, 'atlas');
+  const node = await startNode(t, { name: 'atlas' });
   // Without input, a command that asked for the password first would end with a usage error.
-  await assertFails(node, ['passwd'], code.failed,
+  await node.fails(['passwd'], code.failed,
     /^firn: Setting the first password needs root.*\n +Run `sudo firn passwd`/);
   await setPassword(node);
   await setPassword(node, PASSWORD, 'vera', 'viewer');
   const env = { HOME: tempDir(t) };
-  await assertFails(node, ['login'], code.failed, /^firn: Wrong password for admin\.\n$/,
+  await node.fails(['login'], code.failed, /^firn: Wrong password for admin\.\n$/,
     { env, input: 'wrong password\n' });
-  const login = await run(node, ['login', '--user', 'vera'], { env, input: `${PASSWORD}\n` });
-  assert.equal(login.code, code.ok, login.err);
-  await assertFails(node, ['untag', 'x'], code.failed,
+  await node.succeed(['login', '--user', 'vera'], { env, input: `${PASSWORD}\n` });
+  await node.fails(['untag', 'x'], code.failed,
     /blobs:write.*\n +The role operator has this scope.*\n.*stored login; `firn logout`/, { env });
 });
 
 test('errors of clusters name the node and the next command', async (t) => {
   const [atlas, birch, cedar] =
-    await Promise.all(['atlas', 'birch', 'cedar'].map((name) => startNode(t, name)));
+    await startNodes(t, ['atlas', 'birch', 'cedar']);
   for (const command of ['leave', 'invite'])
-    await assertFails(atlas, ['cluster', command], code.notFound, /This node is not in a cluster\./);
-  const invitation = await cli(atlas, 'cluster', 'new');
-  assert.equal((await run(birch, ['cluster', 'join', invitation])).err,
+    await atlas.fails(['cluster', command], code.notFound, /This node is not in a cluster\./);
+  const invitation = await atlas.quiet('cluster', 'new');
+  assert.equal((await birch.cli(['cluster', 'join', invitation])).err,
     'Joined the cluster of atlas (2 nodes).\n');
-  await assertFails(cedar, ['cluster', 'join', invitation], code.failed,
+  await cedar.fails(['cluster', 'join', invitation], code.failed,
     /^firn: This invitation was already used\. Run `firn cluster invite` on atlas\.\n$/);
-  await assertFails(atlas, ['cluster', 'new'], code.failed,
+  await atlas.fails(['cluster', 'new'], code.failed,
     /already in a cluster\.\n +To add a node, run `firn cluster invite`\./);
-  await assertFails(atlas, ['kv', 'get', 'nope'], code.notFound,
+  await atlas.fails(['kv', 'get', 'nope'], code.notFound,
     /^firn: No key "nope"\. See `firn kv ls`\.\n$/);
 
   const { id } = await atlas.api('POST', '/cluster/invitations', { json: { reusable: true } });
-  assert.match((await run(atlas, ['cluster', 'remove', 'birch'])).err,
+  assert.match((await atlas.cli(['cluster', 'remove', 'birch'])).err,
     new RegExp(`reusable invitations were revoked.*\\n  ${id.slice(0, 10)}, created`));
 });
 
 test('with cluster.secret, invite advises setting the secret on the new node', async (t) => {
   const node = await Firnd.start(t); // with a random cluster.secret
-  await assertFails(node, ['cluster', 'invite'], code.failed,
+  await node.fails(['cluster', 'invite'], code.failed,
     /To add a node, set the same cluster\.secret on that node\./);
 });
 
 test('rm of a file in a folder names the folder', async (t) => {
-  const node = await startNode(t, 'atlas');
+  const node = await startNode(t, { name: 'atlas' });
   const cwd = tempDir(t);
   mkdirSync(join(cwd, 'photos'));
   writeFileSync(join(cwd, 'photos', 'cat.jpg'), 'cat');
   writeFileSync(join(cwd, 'disk.qcow2'), 'disk');
-  assert.equal((await run(node, ['send', 'disk.qcow2', 'photos'], { cwd })).code, code.ok);
-  await assertFails(node, ['rm', 'disk.qcow2'], code.failed,
+  await node.succeed(['send', 'disk.qcow2', 'photos'], { cwd });
+  await node.fails(['rm', 'disk.qcow2'], code.failed,
     /^firn: rm disk\.qcow2: The file is part of "disk\.qcow2, photos"\. Remove that instead\.\n$/);
 });
 
 test('get reports an interruption, a revoked share and an offline sender', async (t) => {
-  const [grove, atlas] = await Promise.all([startNode(t, 'grove'), startNode(t, 'atlas')]);
-  await cli(grove, 'cluster', 'new');
+  const [grove, atlas] = await Promise.all([startNode(t, { name: 'grove' }), startNode(t, { name: 'atlas' })]);
+  await grove.quiet('cluster', 'new');
   const { hash } = await grove.addBytes(noise(8 << 20));
   const ticket = await grove.ticket(hash);
-  const child = start(['get', ticket, '--max-rate', '200kB/s'], { url: atlas.url('') });
+  const child = atlas.spawn(['get', ticket, '--max-rate', '200kB/s']);
   await until('the download has begun', async () =>
     (await atlas.api('GET', '/transfers')).items.some((one) => one.bytes_done > 0));
   child.kill('SIGINT');
@@ -207,17 +195,17 @@ test('get reports an interruption, a revoked share and an offline sender', async
   assert.equal(stopped.code, code.cancelled);
   assert.match(stopped.err, /^firn: Stopped at \d+ %\. Run the command again to resume\.\n$/);
 
-  await cli(grove, 'access', '--withdraw', hash);
-  await assertFails(atlas, ['get', ticket], code.notFound,
+  await grove.quiet('access', '--withdraw', hash);
+  await atlas.fails(['get', ticket], code.notFound,
     /does not have this file, or does not share it.*\n.*expires or is revoked/);
 
-  const birch = await startNode(t, 'birch');
-  await cli(birch, 'cluster', 'join', await cli(grove, 'cluster', 'invite'));
+  const birch = await startNode(t, { name: 'birch' });
+  await admit(grove, birch);
   await until('birch knows the name of grove', async () =>
     (await birch.peerNamed(grove.id))?.name === 'grove');
   await grove.stop();
   const [plain, verbose] = await Promise.all(
-    [[], ['--verbose']].map((option) => run(birch, ['get', ticket, ...option])));
+    [[], ['--verbose']].map((option) => birch.cli(['get', ticket, ...option])));
   assert.equal(plain.err, 'firn: grove is offline, and no other node has this file.\n');
   assert.match(verbose.err, /\n +Details: .*127\.0\.0\.1/);
 });

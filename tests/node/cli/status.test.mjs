@@ -1,50 +1,42 @@
 // firn status, prune, ls on a terminal, and the message for an unknown command.
 import assert from 'node:assert/strict';
-import { randomUUID } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 
-import { code, firn, lines, program } from '../lib/cli.mjs';
+import { code, firn, lines } from '../lib/cli.mjs';
+import { startWithSecret } from '../lib/cluster.mjs';
 import { fakeNode, problem } from '../lib/fake_node.mjs';
 import { Firnd } from '../lib/firnd.mjs';
 import { tempDir } from '../lib/scope.mjs';
-import { onTerminal } from '../lib/terminal.mjs';
 import { until } from '../lib/wait.mjs';
 
 test('status fits on one screen', async (t) => {
-  const cluster = randomUUID();
-  const [a, b] = await Promise.all(['attic', 'cellar'].map((name) =>
-    Firnd.start(t, { cluster, args: [`--node.name=${name}`] })));
+  const [a, b] = await startWithSecret(t, 'attic', 'cellar');
   await a.addBytes(Buffer.alloc(3 << 20, 1));
   await b.connect(a.peer);
-  const run = async (...args) => {
-    const got = await firn(args, { url: a.url('') });
-    assert.equal(got.code, code.ok, got.err);
-    return got.out;
-  };
 
   await t.test('it shows this node', async () => {
-    const out = await run('status');
+    const out = await a.output(['status']);
     assert.match(out, /^attic works\n/);
     assert.match(out, /^storage {4}3\.00 MiB used, \S+ [KMGT]iB free$/m);
     assert.match(out, /^peers {6}1 connected, 1 known$/m);
     assert.match(out, /^transfers {2}0 running, 0 waiting; 0 B\/s in, 0 B\/s out$/m);
-    const [v] = lines(await run('status', '--json'));
+    const [v] = lines(await a.output(['status', '--json']));
     assert.deepEqual([v.id, v.problems, v.storage.used >= 3 << 20], [a.id, [], true]);
   });
 
   await t.test('it shows all nodes', async () => {
     await until('both nodes have published their state', async () =>
-      (await run('status', '--all')).trim().split('\n').length === 2);
-    const rows = (await run('status', '--all')).trim().split('\n').map((l) => l.split('\t'));
+      (await a.output(['status', '--all'])).trim().split('\n').length === 2);
+    const rows = (await a.output(['status', '--all'])).trim().split('\n').map((l) => l.split('\t'));
     assert.deepEqual(rows.map((r) => [r[0], r[1], r[6]]).sort(),
       [['attic', 'works', a.id], ['cellar', 'works', b.id]]);
   });
 });
 
 test('status reports failed components', async (t) => {
-  const fake = await fakeNode({
+  const fake = await fakeNode(t, {
     'GET /api/v1/node': { json: { id: 'ab', name: 'attic', peers: {} } },
     'GET /api/v1/storage': { json: { used: 0, free: 0 } },
     'GET /api/v1/transfers/stats': { json: {} },
@@ -52,29 +44,26 @@ test('status reports failed components', async (t) => {
     'GET /readyz': { status: 503, type: 'text/plain',
       text: '[+]loop ok\n[-]store failed: the disk is gone\u001b[2J\n[!]p2p degraded: slow\n' },
   });
-  t.after(() => fake.close());
-  const { out } = await firn(['status', '-q'], { url: fake.url });
+  const { out } = await fake.cli(['status', '-q']);
   assert.equal(out, 'attic is failing: store: the disk is gone\\x1B[2J; p2p: slow ' +
     '(`firn doctor` explains it)\n');
 });
 
 test('prune deletes cached files, and with --untagged also untagged files', async (t) => {
   const node = await Firnd.start(t);
-  const url = node.url('');
   const cwd = tempDir(t);
-  const run = (...args) => firn(args, { url, cwd });
   writeFileSync(join(cwd, 'kept'), 'kept');
   writeFileSync(join(cwd, 'base'), 'base');
-  await run('add', 'kept');
-  await run('add', 'base', '--tag', 'base');
+  await node.cli(['add', 'kept'], { cwd });
+  await node.cli(['add', 'base', '--tag', 'base'], { cwd });
   const { hash } = await node.api('POST', '/blobs?keep=cache', { body: Buffer.alloc(50_000) });
 
-  const dry = await run('prune', '--dry-run');
+  const dry = await node.cli(['prune', '--dry-run'], { cwd });
   assert.deepEqual([dry.code, dry.out], [code.ok, `${hash}\n`], dry.err);
   assert.match(dry.err, /^1 file, 48\.8 KiB would be deleted$/m);
-  assert.match((await run('prune')).err, /^1 file, 48\.8 KiB deleted$/m);
+  assert.match((await node.cli(['prune'], { cwd })).err, /^1 file, 48\.8 KiB deleted$/m);
   assert.equal((await node.blobs()).items.length, 2);
-  assert.match((await run('prune', '--untagged')).out, /^[0-9a-f]{64} {2}kept\n$/);
+  assert.match((await node.cli(['prune', '--untagged'], { cwd })).out, /^[0-9a-f]{64} {2}kept\n$/);
   assert.deepEqual((await node.blobs()).items.map((x) => x.names), [['base']]);
 });
 
@@ -82,10 +71,9 @@ test('ls shows names on a terminal', async (t) => {
   const node = await Firnd.start(t);
   const cwd = tempDir(t);
   writeFileSync(join(cwd, 'disk.img'), Buffer.alloc(2048));
-  const hash = (await firn(['add', '-q', 'disk.img', '-t', 'base'],
-    { url: node.url(''), cwd })).out.trim();
-  await firn(['send', '.'], { url: node.url(''), cwd });
-  const { screen } = await onTerminal([program, '--url', node.url(''), 'ls']);
+  const hash = (await node.cli(['add', '-q', 'disk.img', '-t', 'base'], { cwd })).out.trim();
+  await node.cli(['send', '.'], { cwd });
+  const { screen } = await node.terminal(['ls']);
   assert.match(screen, new RegExp(`2\\.00 KiB +100% +${hash.slice(0, 12)} +disk\\.img +tagged base`));
   assert.match(screen, /2\.00 KiB +100% +[0-9a-f]{12} +firn-test-\S+ \(1 file\)/);
 });
@@ -101,13 +89,11 @@ test('an unknown command gets a suggestion', async () => {
 });
 
 test('the error for a full disk says what to do', async (t) => {
-  const fake = await fakeNode({
+  const fake = await fakeNode(t, {
     'PUT /api/v1/blobs': problem(507, 'no_space', 'no room for 5 GB', 'Delete something.'),
   });
-  t.after(() => fake.close());
   const cwd = tempDir(t);
   writeFileSync(join(cwd, 'big'), 'x'.repeat(100_000));
-  const got = await firn(['send', 'big'], { url: fake.url, cwd });
-  assert.equal(got.code, code.failed);
-  assert.match(got.err, /no room for 5 GB\.\n +`firn prune` deletes/);
+  await fake.fails(['send', 'big'], code.failed, /no room for 5 GB\.\n +`firn prune` deletes/,
+    { cwd });
 });

@@ -6,8 +6,7 @@ import { appendFileSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, test } from 'node:test';
 
-import { Firnd } from '../lib/firnd.mjs';
-import { cli, joinCluster, keysOf, startCluster } from '../lib/kv.mjs';
+import { addMember, admit, clusterOf, keysOf, startCluster, startNode } from '../lib/cluster.mjs';
 import { until } from '../lib/wait.mjs';
 
 const PKCS8_PREFIX = Buffer.from('302e020100300506032b657004220420', 'hex');
@@ -16,7 +15,6 @@ const CHECKPOINT_MIN = 512;
 const fileOf = (node) => readFileSync(join(node.dir, 'cluster'), 'utf8');
 // The file is read, because a request could start the work.
 const hasCheckpoint = (node) => /^accepted /m.test(fileOf(node));
-const clusterOf = (node) => node.api('GET', '/cluster');
 const membersOf = async (node) => (await clusterOf(node)).members.map(({ id }) => id).sort();
 const idsOf = (nodes) => nodes.map(({ id }) => id).sort();
 
@@ -43,11 +41,8 @@ async function historyOf(member, count) {
 }
 
 /** No checkpoint replaces the ADD of a single-use invitation while that invitation is valid. */
-async function joinWithReusable(t, member, options) {
-  const node = await Firnd.start(t, { cluster: '', discovery: ['exchange'], ...options });
-  await cli(node, 'cluster', 'join', await cli(member, 'cluster', 'invite', '--reusable'));
-  return node;
-}
+const joinWithReusable = async (t, member, options) =>
+  admit(member, await startNode(t, { discovery: ['exchange'], ...options }), '--reusable');
 
 const hasRecordAbout = (node, { id }) => [...fileOf(node).matchAll(/^verified \S+ (.*)/gm)]
   .some(([, text]) => Buffer.from(text, 'base64').toString('hex', 1, 33) === id);
@@ -88,7 +83,7 @@ describe('checkpoints of the member list', { concurrency: true }, () => {
   test('offline nodes learn of a removal after the only voter was replaced', async (t) => {
     const options = { args: ['--cluster.voters=1'] };
     const [founder] = await startCluster(t, 1, { options });
-    const offline = await joinCluster(t, founder, options);
+    const offline = await addMember(t, founder, options);
     const removed = await joinWithReusable(t, founder, options);
     await until('they are linked', async () =>
       await removed.isLinkedTo(offline.id) && await offline.isLinkedTo(removed.id));
@@ -96,10 +91,10 @@ describe('checkpoints of the member list', { concurrency: true }, () => {
     await founder.api('DELETE', `/cluster/members/${removed.id}`);
     await addHistory(founder);
     await until('the list is compacted', () => hasCheckpoint(founder));
-    const successor = await joinCluster(t, founder, options);
+    const successor = await addMember(t, founder, options);
     await until('the successor has the checkpoint', () => hasCheckpoint(successor));
     assert.ok(!hasRecordAbout(successor, removed));
-    await cli(founder, 'cluster', 'leave');
+    await founder.quiet('cluster', 'leave');
     await founder.stop();
     await until('the successor leads', async () =>
       (await keysOf(successor)).leader === successor.id);

@@ -6,7 +6,7 @@ import { readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 
-import { firn } from '../lib/cli.mjs';
+import { admit, formCluster, startNode } from '../lib/cluster.mjs';
 import { Firnd } from '../lib/firnd.mjs';
 import { Netns, netnsMissing } from '../lib/netns.mjs';
 import { tempDir } from '../lib/scope.mjs';
@@ -14,14 +14,8 @@ import { timed } from '../lib/speed.mjs';
 import { untilValueStored } from '../lib/stored.mjs';
 import { until } from '../lib/wait.mjs';
 
-const cli = async (node, ...args) => {
-  const done = await firn([...args, '-q'], { url: node.url('') });
-  assert.equal(done.code, 0, done.err);
-  return done.out.trim();
-};
-
 const start = (t, options = {}) =>
-  Firnd.start(t, { cluster: '', discovery: ['exchange'], ...options });
+  startNode(t, { discovery: ['exchange'], ...options });
 
 const membersOf = async (node) =>
   (await node.api('GET', '/cluster')).members.filter((m) => m.connected || m.id === node.id)
@@ -56,7 +50,7 @@ test('three commands form a cluster of three nodes, and a non-member sees nothin
     const hosts = await Netns.lan(t, 4);
     const nodes = [];
     for (const ns of hosts) {
-      nodes.push(await Firnd.start(t, { ns, cluster: '', discovery: ['lan', 'exchange'] }));
+      nodes.push(await startNode(t, { ns, discovery: ['lan', 'exchange'] }));
     }
     const [a, b, c, stranger] = nodes;
     const inside = [a, b, c];
@@ -64,9 +58,7 @@ test('three commands form a cluster of three nodes, and a non-member sees nothin
     await untilHas(stranger, 'before', 'written before');
     const { hash } = await a.addBytes(Buffer.from('for members'));
 
-    const code = await cli(a, 'cluster', 'new', 'office', '--reusable');
-    await cli(b, 'cluster', 'join', code);
-    await cli(c, 'cluster', 'join', code);
+    await formCluster([a, b, c], 'office');
     await timed('join until a document is shared, ms', async () => {
       await put(c, 'after', 'written after');
       for (const node of [a, b]) await untilHas(node, 'after', 'written after');
@@ -98,56 +90,52 @@ test('three commands form a cluster of three nodes, and a non-member sees nothin
 
 test('a single-use invitation admits only the first node, which may present it again', async (t) => {
   const [a, b, c] = await Promise.all([start(t), start(t), start(t)]);
-  const code = await cli(a, 'cluster', 'new');
-  await cli(b, 'cluster', 'join', code);
-  await cli(b, 'cluster', 'join', code);
-  const refused = await firn(['cluster', 'join', code], { url: c.url('') });
-  assert.equal(refused.code, 1);
-  assert.match(refused.err, /already used/);
-  const next = await cli(b, 'cluster', 'invite');
-  await cli(c, 'cluster', 'join', next);
+  const code = await a.quiet('cluster', 'new');
+  await b.quiet('cluster', 'join', code);
+  await b.quiet('cluster', 'join', code);
+  await c.fails(['cluster', 'join', code], 1, /already used/);
+  const next = await b.quiet('cluster', 'invite');
+  await c.quiet('cluster', 'join', next);
   await until('all are together', () => areTogether([a, b, c]));
-  const second = await firn(['cluster', 'new'], { url: c.url('') });
+  const second = await c.cli(['cluster', 'new']);
   assert.match(second.err, /cluster leave/);
 
   // A revoked invitation and an expired one are refused.
   const d = await start(t);
-  const withdrawn = await cli(a, 'cluster', 'invite');
+  const withdrawn = await a.quiet('cluster', 'invite');
   const [{ id }] = (await a.api('GET', '/cluster/invitations')).items.filter((i) => !i.used_by);
-  await cli(a, 'cluster', 'withdraw', id);
-  assert.match((await firn(['cluster', 'join', withdrawn], { url: d.url('') })).err, /revoked/);
-  const short = await cli(a, 'cluster', 'invite', '--expires', '1s');
+  await a.quiet('cluster', 'withdraw', id);
+  assert.match((await d.cli(['cluster', 'join', withdrawn])).err, /revoked/);
+  const short = await a.quiet('cluster', 'invite', '--expires', '1s');
   const expiry = Date.now() + 1100;
   await until('the invitation has expired', () => Date.now() > expiry);
-  assert.match((await firn(['cluster', 'join', short], { url: d.url('') })).err, /expired/);
-  assert.match((await firn(['cluster', 'join', 'joinabc'], { url: d.url('') })).err,
+  assert.match((await d.cli(['cluster', 'join', short])).err, /expired/);
+  assert.match((await d.cli(['cluster', 'join', 'joinabc'])).err,
     /not a complete invitation/);
 });
 
 test('every member refuses a removed node, even under a new key', async (t) => {
   const [a, b, c] = await Promise.all([start(t), start(t), start(t)]);
-  const code = await cli(a, 'cluster', 'new', '--reusable');
-  await cli(b, 'cluster', 'join', code);
-  await cli(c, 'cluster', 'join', code);
+  const code = await formCluster([a, b, c]);
   await until('all are together', () => areTogether([a, b, c]));
   await put(a, 'x', 'one');
   await untilHas(c, 'x', 'one');
   const { hash } = await a.addBytes(Buffer.from('secret plans'));
 
   await timed('removal until disconnected, ms', async () => {
-    await cli(b, 'cluster', 'remove', c.id.slice(0, 10));
+    await b.quiet('cluster', 'remove', c.id.slice(0, 10));
     await until('nobody is connected to it', async () =>
       !await a.isConnectedTo(c.id) && !await b.isConnectedTo(c.id));
   });
   await until('it knows', async () => (await c.api('GET', '/cluster')).state === 'removed');
   for (const args of [['get', 'k'], ['set', 'k', 'v'], ['ls']])
-    assert.match((await firn(['kv', ...args], { url: c.url('') })).err, /was removed from its cluster/);
+    assert.match((await c.cli(['kv', ...args])).err, /was removed from its cluster/);
 
   await put(a, 'x', 'two');
   await untilHas(b, 'x', 'two');
   assert.notEqual(await fetchFrom(c, a, hash), 'completed');
   assert.equal(await get(c, 'x'), 'one');
-  assert.match((await firn(['cluster', 'join', code], { url: c.url('') })).err, /revoked/);
+  assert.match((await c.cli(['cluster', 'join', code])).err, /revoked/);
 
   // A node with the same data and a new key still knows the secret and all ids.
   await c.stop();
@@ -158,8 +146,8 @@ test('every member refuses a removed node, even under a new key', async (t) => {
   assert.equal(await get(c, 'x'), 'one');
 
   // Only a later invitation readmits the node.
-  await cli(c, 'cluster', 'leave');
-  await cli(c, 'cluster', 'join', await cli(a, 'cluster', 'invite'));
+  await c.quiet('cluster', 'leave');
+  await admit(a, c);
   await untilHas(c, 'x', 'two');
   assert.equal(await get(c, 'x'), 'two');
   await until('it is back', () => areTogether([a, b, c]));
@@ -168,16 +156,15 @@ test('every member refuses a removed node, even under a new key', async (t) => {
 test('removals on both sides of a partition both apply after it heals', async (t) => {
   const nodes = await Promise.all([start(t), start(t), start(t), start(t)]);
   const [a, b, c, d] = nodes;
-  const code = await cli(a, 'cluster', 'new', '--reusable');
-  for (const node of [b, c, d]) await cli(node, 'cluster', 'join', code);
+  await formCluster([a, b, c, d]);
   await until('all are together', () => areTogether(nodes));
 
   // The sides of the partition, {a, b} and {c, d}, run in turn.
   await Promise.all([c.stop(), d.stop()]);
-  await cli(a, 'cluster', 'remove', c.id);
+  await a.quiet('cluster', 'remove', c.id);
   await Promise.all([a.stop(), b.stop()]);
   await Promise.all([c, d].map((n) => n.restart({ samePort: true })));
-  await cli(d, 'cluster', 'remove', b.id);
+  await d.quiet('cluster', 'remove', b.id);
   await Promise.all([a, b].map((n) => n.restart({ samePort: true })));
   await a.connect(d.peer).catch(() => {});
   await until('a and d are alone', () => areTogether([a, d]));
@@ -189,10 +176,10 @@ test('removals on both sides of a partition both apply after it heals', async (t
 
 test('a member accepts a node that was admitted while it was offline', async (t) => {
   const [a, b, c] = await Promise.all([start(t), start(t), start(t)]);
-  await cli(b, 'cluster', 'join', await cli(a, 'cluster', 'new'));
+  await b.quiet('cluster', 'join', await a.quiet('cluster', 'new'));
   await until('both are together', () => areTogether([a, b]));
   await b.stop();
-  await cli(c, 'cluster', 'join', await cli(a, 'cluster', 'invite'));
+  await admit(a, c);
   await until('both are together', () => areTogether([a, c]));
   await a.stop();
   await b.restart({ samePort: true });
@@ -204,7 +191,7 @@ test('a member accepts a node that was admitted while it was offline', async (t)
 test('a member finds the cluster through a host name in the settings, but a non-member does not', async (t) => {
   const dir = tempDir(t);
   const [a, b] = await Promise.all([start(t), start(t, { dir })]);
-  await cli(b, 'cluster', 'join', await cli(a, 'cluster', 'new'));
+  await b.quiet('cluster', 'join', await a.quiet('cluster', 'new'));
   await until('they are together', () => areTogether([a, b]));
   await b.stop();
   // The node has the member list but no addresses.
@@ -221,7 +208,7 @@ test('a member finds the cluster through a host name in the settings, but a non-
 
 test('a ticket opens a blob to every peer until it is revoked', async (t) => {
   const [a, outside] = await Promise.all([start(t), start(t)]);
-  await cli(a, 'cluster', 'new');
+  await a.quiet('cluster', 'new');
   const { hash } = await a.addBytes(Buffer.from('for a friend'));
   const other = await a.addBytes(Buffer.from('for nobody'));
   assert.notEqual(await fetchFrom(outside, a, hash), 'completed');
@@ -232,14 +219,14 @@ test('a ticket opens a blob to every peer until it is revoked', async (t) => {
   assert.equal((await a.api('GET', '/access')).tickets[0].id, hash);
   assert.equal(await fetchFrom(outside, a, hash), 'completed');
   assert.notEqual(await fetchFrom(outside, a, other.hash), 'completed');
-  await cli(a, 'access', '--withdraw', hash);
+  await a.quiet('access', '--withdraw', hash);
   await outside.api('DELETE', `/blobs/${hash}?force=true`);
   assert.notEqual(await fetchFrom(outside, a, hash), 'completed');
-  await cli(a, 'access', 'anyone');
+  await a.quiet('access', 'anyone');
   assert.equal(await fetchFrom(outside, a, hash), 'completed');
-  await cli(a, 'access', a.id);
+  await a.quiet('access', a.id);
   assert.notEqual(await fetchFrom(outside, a, other.hash), 'completed');
-  await cli(a, 'access', outside.id);
+  await a.quiet('access', outside.id);
   assert.equal(await fetchFrom(outside, a, other.hash), 'completed');
 });
 
@@ -247,11 +234,9 @@ test('a ticket opens a blob to every peer until it is revoked', async (t) => {
 test('the access rule applies to every kind of node, for blobs and documents', async (t) => {
   const [a, member, other, removed] =
     await Promise.all([start(t), start(t), start(t), start(t)]);
-  const code = await cli(a, 'cluster', 'new', '--reusable');
-  await cli(member, 'cluster', 'join', code);
-  await cli(removed, 'cluster', 'join', code);
+  await formCluster([a, member, removed]);
   await until('all are together', () => areTogether([a, member, removed]));
-  await cli(a, 'cluster', 'remove', removed.id);
+  await a.quiet('cluster', 'remove', removed.id);
   const nodes = { member, other, removed };
   const { id: doc } = await a.api('POST', '/docs', { json: { name: 'notes' } });
   const { ticket } = await a.api('POST', `/docs/${doc}/share`, { json: { mode: 'read' } });
@@ -261,9 +246,9 @@ test('the access rule applies to every kind of node, for blobs and documents', a
     ['members', ['member']], ['anyone', ['member', 'other']], [other.id, ['other']],
   ];
   for (const [rule, allowed] of rules) {
-    await cli(a, 'access', rule);
+    await a.quiet('access', rule);
     for (const { id } of (await a.api('GET', '/access')).tickets) {
-      await cli(a, 'access', '--withdraw', id);
+      await a.quiet('access', '--withdraw', id);
     }
     const { hash } = await a.addBytes(Buffer.from(`under ${rule.slice(0, 8)}`));
     const readers = async () => {
@@ -299,7 +284,7 @@ test('the access rule applies to every kind of node, for blobs and documents', a
 test('with cluster.secret, the settings determine the cluster', async (t) => {
   const node = await Firnd.start(t);
   for (const args of [['new'], ['invite'], ['remove', node.id]]) {
-    const { code, err } = await firn(['cluster', ...args], { url: node.url('') });
+    const { code, err } = await node.cli(['cluster', ...args]);
     assert.notEqual(code, 0);
     assert.match(err, args[0] === 'remove' ? /./ : /cluster\.secret/);
   }

@@ -5,14 +5,13 @@ import assert from 'node:assert/strict';
 import { existsSync, readFileSync } from 'node:fs';
 import { describe, test } from 'node:test';
 
-import { firn } from '../lib/cli.mjs';
+import { keysOf, startCluster } from '../lib/cluster.mjs';
 import { Firnd } from '../lib/firnd.mjs';
-import { cli, keysOf, leaderOf, startCluster } from '../lib/kv.mjs';
+import { leaderOf } from '../lib/kv.mjs';
 import { until } from '../lib/wait.mjs';
 
 const NODE = { cluster: '', discovery: ['exchange'] };
 
-const run = (node, args) => firn(args, { url: node.url('') });
 const membersOf = async (node) =>
   (await node.api('GET', '/cluster')).members.map(({ id }) => id).sort();
 const idsOf = (nodes) => nodes.map(({ id }) => id).sort();
@@ -25,14 +24,14 @@ const auditFile = ({ dir }) =>
 
 async function join(t, code) {
   const node = await Firnd.start(t, NODE);
-  await cli(node, 'cluster', 'join', code);
+  await node.quiet('cluster', 'join', code);
   return node;
 }
 
 describe('ephemeral members', { concurrency: true }, () => {
   test('the leader expires those that are offline, and the invitation stays valid', async (t) => {
     const [a, b] = await startCluster(t, 2);
-    const code = await cli(a, 'cluster', 'invite', '--ephemeral', '--reusable');
+    const code = await a.quiet('cluster', 'invite', '--ephemeral', '--reusable');
     const [kept, ...lost] = [await join(t, code), await join(t, code), await join(t, code)];
     assert.deepEqual((await invitationsOf(a)).map((it) => it.ephemeral), [false, true]);
     await until('all members are linked', async () =>
@@ -41,7 +40,7 @@ describe('ephemeral members', { concurrency: true }, () => {
     const permanent = leader === a ? b : a;
 
     await Promise.all([permanent, ...lost].map((node) => node.stop()));
-    await cli(leader, 'config', 'set', '--all', 'cluster.expire_after=3s');
+    await leader.quiet('config', 'set', '--all', 'cluster.expire_after=3s');
     // The data directory is read, because a request could start the work.
     await until('both have expired', () =>
       lost.every(({ id }) => auditFile(kept).includes(`"expireMember","target":"${id}"`)));
@@ -56,7 +55,7 @@ describe('ephemeral members', { concurrency: true }, () => {
     const nodes = await startCluster(t, 3, { options });
     const leader = await leaderOf(nodes);
     const followers = nodes.filter((node) => node !== leader);
-    const lost = await join(t, await cli(leader, 'cluster', 'invite', '--ephemeral'));
+    const lost = await join(t, await leader.quiet('cluster', 'invite', '--ephemeral'));
     await until('it is linked', () => leader.isLinkedTo(lost.id));
 
     await Promise.all(followers.map((node) => node.stop()));
@@ -74,20 +73,20 @@ describe('ephemeral members', { concurrency: true }, () => {
 
   test('they cannot change the cluster, but can leave it', async (t) => {
     const [a] = await startCluster(t, 1);
-    const node = await join(t, await cli(a, 'cluster', 'invite', '--ephemeral'));
+    const node = await join(t, await a.quiet('cluster', 'invite', '--ephemeral'));
     const [{ id }] = await invitationsOf(a);
     for (const args of [['invite'], ['withdraw', id], ['remove', a.id], ['recover', '--yes']]) {
-      const { code, err } = await run(node, ['cluster', ...args]);
+      const { code, err } = await node.cli(['cluster', ...args]);
       assert.notEqual(code, 0);
       assert.match(err, /This node is an ephemeral member, so it cannot .*\n.*permanent member/);
     }
-    await cli(node, 'cluster', 'leave');
+    await node.quiet('cluster', 'leave');
     await until('it has left', async () => (await membersOf(a)).length === 1);
   });
 
   test('they need feature level 3', async (t) => {
     const node = await Firnd.start(t, { ...NODE, args: ['--cluster.max_feature_level=2'] });
-    const refused = await run(node, ['cluster', 'new', '--ephemeral']);
+    const refused = await node.cli(['cluster', 'new', '--ephemeral']);
     assert.match(refused.err, /need feature level 3, but the cluster uses level 2\.\n.*firn status/);
     const { status, body } =
       await node.call('POST', '/api/v1/cluster/invitations', { json: { ephemeral: true } });
@@ -96,16 +95,16 @@ describe('ephemeral members', { concurrency: true }, () => {
 
   test('--keep-invitations keeps all but those of the removed node', async (t) => {
     const [a] = await startCluster(t, 1);
-    const code = await cli(a, 'cluster', 'invite', '--reusable');
+    const code = await a.quiet('cluster', 'invite', '--reusable');
     const b = await join(t, code);
     const own = await b.api('POST', '/cluster/invitations', { json: {} });
     await until('the invitation has arrived', async () => (await invitationsOf(a)).length === 3);
 
-    const { err } = await run(a, ['cluster', 'remove', '--keep-invitations', b.id]);
+    const { err } = await a.cli(['cluster', 'remove', '--keep-invitations', b.id]);
     assert.deepEqual(err.match(/^ {2}\w{10}(?=, created)/gm), [`  ${own.id.slice(0, 10)}`]);
     await until('the node knows of its removal', async () =>
       (await b.api('GET', '/cluster')).state === 'removed');
-    assert.notEqual((await run(b, ['cluster', 'join', code])).code, 0);
+    assert.notEqual((await b.cli(['cluster', 'join', code])).code, 0);
     await join(t, code);
   });
 });

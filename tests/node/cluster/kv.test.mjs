@@ -5,11 +5,10 @@ import { cpSync, existsSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 
-import { firn } from '../lib/cli.mjs';
-import { callKey, cli, keysOf, raftProcess, startCluster } from '../lib/kv.mjs';
+import { keysOf, startCluster, startNode } from '../lib/cluster.mjs';
+import { callKey, raftProcess } from '../lib/kv.mjs';
 import { tempDir } from '../lib/scope.mjs';
 import { sseEvents } from '../lib/sse.mjs';
-import { Firnd } from '../lib/firnd.mjs';
 import { until } from '../lib/wait.mjs';
 
 const put = (node, key, body, options) => callKey(node, 'PUT', key, { body, ...options });
@@ -156,8 +155,7 @@ test('a member restored from a backup receives the latest keys', async (t) => {
   await put(a, 'k', 'old');
   await until('b has saved its keys', () => existsSync(join(b.dir, 'raft/state')));
   const copy = join(tempDir(t), 'backup');
-  const backup = await firn(['backup', copy], { url: b.url('') });
-  assert.equal(backup.code, 0, backup.err);
+  await b.succeed(['backup', copy]);
   await put(a, 'k', 'new');
   await b.stop();
   rmSync(b.dir, { recursive: true });
@@ -176,7 +174,7 @@ test('a restored member keeps its keys if all others are lost while it rejoins',
   await put(a, 'k', 'old');
   await until('b has saved its keys', () => existsSync(join(b.dir, 'raft/state')));
   const copy = join(tempDir(t), 'backup');
-  await firn(['backup', copy], { url: b.url('') });
+  await b.cli(['backup', copy]);
   await b.stop();
   rmSync(b.dir, { recursive: true });
   cpSync(copy, b.dir, { recursive: true });
@@ -186,7 +184,7 @@ test('a restored member keeps its keys if all others are lost while it rejoins',
   await until('b waits for them', async () => (await keysOf(b)).state === 'no_leader');
   process.kill(raftProcess(a), 'SIGKILL');
   await a.kill9();
-  await cli(b, 'cluster', 'recover', '--yes');
+  await b.quiet('cluster', 'recover', '--yes');
   await until('it writes again', async () => (await keysOf(b)).state === 'ready');
   assert.equal((await get(b, 'k')).value, 'old');
 });
@@ -197,8 +195,7 @@ test('after all members are restored from backups, one recovers on request', asy
   const dir = tempDir(t);
   for (const node of nodes) {
     await until('it has saved its keys', () => existsSync(join(node.dir, 'raft/state')));
-    const done = await firn(['backup', join(dir, node.id)], { url: node.url('') });
-    assert.equal(done.code, 0, done.err);
+    await node.succeed(['backup', join(dir, node.id)]);
   }
   for (const node of nodes) {
     await node.stop();
@@ -208,8 +205,8 @@ test('after all members are restored from backups, one recovers on request', asy
   for (const node of nodes) await node.restart({ samePort: true });
   await until('the status says what to do', async () =>
     /keys: all members .*`firn cluster recover`/.test(
-      (await firn(['status'], { url: nodes[1].url('') })).out));
-  await cli(nodes[1], 'cluster', 'recover', '--yes');
+      (await nodes[1].cli(['status'])).out));
+  await nodes[1].quiet('cluster', 'recover', '--yes');
   await until('all vote', async () => (await Promise.all(nodes.map(keysOf)))
     .every((k) => k.state === 'ready' && k.voters.length === 3));
   for (const node of nodes) assert.equal((await get(node, 'k')).value, 'old');
@@ -221,7 +218,7 @@ test('after two of three members are lost, the third recovers on request', async
   await b.kill9();
   await c.kill9();
   await until('the majority is missing', async () => (await keysOf(a)).state === 'no_leader');
-  await cli(a, 'cluster', 'recover', '--yes');
+  await a.quiet('cluster', 'recover', '--yes');
   await until('it writes again', async () => (await keysOf(a)).state === 'ready');
   const next = await put(a, 'k2', 'new');
   assert.equal(next.status, 200);
@@ -236,7 +233,7 @@ test('after two of three members are lost, the third recovers on request', async
 test('when the only voter leaves, the other member keeps the keys', async (t) => {
   const [a, b] = await startCluster(t, 2);
   await put(a, 'k', 'kept');
-  await cli(a, 'cluster', 'leave');
+  await a.quiet('cluster', 'leave');
   assert.equal((await get(b, 'k')).value, 'kept');
   assert.equal((await put(b, 'k', 'new')).status, 200);
   assert.equal((await get(a, 'k')).code, 'no_cluster');
@@ -244,23 +241,21 @@ test('when the only voter leaves, the other member keeps the keys', async (t) =>
 });
 
 test('a node without a cluster rejects calls for keys with a hint', async (t) => {
-  const node = await Firnd.start(t, { cluster: '' });
-  const done = await firn(['kv', 'set', 'k', 'v'], { url: node.url('') });
-  assert.equal(done.code, 1);
-  assert.match(done.err, /firn cluster new/);
+  const node = await startNode(t);
+  await node.fails(['kv', 'set', 'k', 'v'], 1, /firn cluster new/);
 });
 
 test('firn kv', async (t) => {
   const [a, b] = await startCluster(t, 2);
-  await cli(a, 'kv', 'set', 'app/x', 'one two');
-  assert.equal(await cli(b, 'kv', 'get', 'app/x'), 'one two');
-  await cli(b, 'kv', 'set', 'app/y', '2');
-  assert.equal((await firn(['kv', 'ls', 'app/'], { url: a.url('') })).out,
+  await a.quiet('kv', 'set', 'app/x', 'one two');
+  assert.equal(await b.quiet('kv', 'get', 'app/x'), 'one two');
+  await b.quiet('kv', 'set', 'app/y', '2');
+  assert.equal((await a.cli(['kv', 'ls', 'app/'])).out,
     'app/x\tone two\napp/y\t2\n');
-  const taken = await firn(['kv', 'set', 'app/x', 'z', '--new'], { url: a.url('') });
+  const taken = await a.cli(['kv', 'set', 'app/x', 'z', '--new']);
   assert.equal(taken.code, 1);
-  await cli(a, 'kv', 'rm', 'app/x');
-  assert.equal((await firn(['kv', 'get', 'app/x'], { url: b.url('') })).code, 4);
+  await a.quiet('kv', 'rm', 'app/x');
+  assert.equal((await b.cli(['kv', 'get', 'app/x'])).code, 4);
 });
 
 test('firn kv lock runs one command at a time, with an increasing token', async (t) => {
@@ -268,14 +263,13 @@ test('firn kv lock runs one command at a time, with an increasing token', async 
   const file = join(tempDir(t), 'log');
   const line = `echo "+$FIRN_LOCK_REVISION" >> ${file}; sleep 0.2; echo "-" >> ${file}`;
   const all = await Promise.all([a, b, a, b].map((node) =>
-    firn(['kv', 'lock', 'job', '--', 'sh', '-c', line], { url: node.url('') })));
+    node.cli(['kv', 'lock', 'job', '--', 'sh', '-c', line])));
   assert.deepEqual(all.map((d) => d.code), [0, 0, 0, 0], all.map((d) => d.err).join());
   const lines = readFileSync(file, 'utf8').trim().split('\n');
   assert.match(lines.join(''), /^(\+\d+-){4}$/);
   const numbers = lines.filter((l) => l.startsWith('+')).map(Number);
   assert.deepEqual(numbers, [...numbers].sort((x, y) => x - y));
-  const failed = await firn(['kv', 'lock', 'job', '--', 'sh', '-c', 'exit 7'],
-    { url: a.url('') });
+  const failed = await a.cli(['kv', 'lock', 'job', '--', 'sh', '-c', 'exit 7']);
   assert.equal(failed.code, 7);
 });
 
@@ -304,7 +298,7 @@ test('a stream of changes resumes where it was interrupted', async (t) => {
   const last = await second.next();
   assert.deepEqual([last.data.key, last.data.deleted], ['s/1', true]);
 
-  const alone = await Firnd.start(t, { cluster: '' });
+  const alone = await startNode(t);
   const refused = await fetch(alone.url('/api/v1/cluster/changes'));
   assert.deepEqual([refused.status, (await refused.json()).code], [409, 'no_cluster']);
 });

@@ -8,7 +8,8 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 
-import { History, TransactionHistory, startCluster, sufferFaults } from '../lib/kv.mjs';
+import { startCluster } from '../lib/cluster.mjs';
+import { History, TransactionHistory, sufferFaults } from '../lib/kv.mjs';
 import { Netns, netnsMissing } from '../lib/netns.mjs';
 import { tempDir } from '../lib/scope.mjs';
 

@@ -5,9 +5,8 @@ import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, test } from 'node:test';
 
-import { Firnd } from '../lib/firnd.mjs';
-import { callKey, cli, joinCluster, keysOf, leaderOf, startCluster, untilLocal }
-  from '../lib/kv.mjs';
+import { addMember, keysOf, startCluster, startNode } from '../lib/cluster.mjs';
+import { callKey, leaderOf, untilLocal } from '../lib/kv.mjs';
 import { until } from '../lib/wait.mjs';
 
 const write = (node, key) => until(`the key "${key}" is written`, async () =>
@@ -30,8 +29,8 @@ describe('non-voters', { concurrency: true }, () => {
   test('find the leader after all voters that they knew were replaced', async (t) => {
     const options = { args: ['--cluster.voters=1'] };
     const [founder, withLog] = await startCluster(t, 2, { options });
-    const withoutLog = await joinCluster(t, founder, options);
-    const successor = await joinCluster(t, founder, options);
+    const withoutLog = await addMember(t, founder, options);
+    const successor = await addMember(t, founder, options);
     const returning = [withLog, withoutLog];
     await write(founder, 'before');
     for (const node of returning) {
@@ -41,7 +40,7 @@ describe('non-voters', { concurrency: true }, () => {
       await node.stop();
     }
     rmSync(join(withoutLog.dir, 'raft'), { recursive: true });
-    await cli(founder, 'cluster', 'leave');
+    await founder.quiet('cluster', 'leave');
     await founder.stop();
     await write(successor, 'after');
     for (const node of returning) await node.restart({ samePort: true });
@@ -51,24 +50,24 @@ describe('non-voters', { concurrency: true }, () => {
   test('do not become voters just after they have died', async (t) => {
     const options = { args: ['--cluster.voters=1'] };
     const [founder, dead] = await startCluster(t, 2, { options });
-    const successor = await joinCluster(t, founder, options);
+    const successor = await addMember(t, founder, options);
     await write(founder, 'before');
     for (const node of [dead, successor]) await untilLocal(node, 'before');
     await dead.kill9();
-    await cli(founder, 'cluster', 'leave');
+    await founder.quiet('cluster', 'leave');
     await write(successor, 'after');
   });
 
   test('include every ephemeral member', async (t) => {
     const [founder] = await startCluster(t, 1);
-    const code = await cli(founder, 'cluster', 'invite', '--ephemeral', '--reusable');
+    const code = await founder.quiet('cluster', 'invite', '--ephemeral', '--reusable');
     for (let i = 0; i < 2; i++) {
-      const node = await Firnd.start(t, { cluster: '', discovery: ['exchange'] });
-      await cli(node, 'cluster', 'join', code);
+      const node = await startNode(t, { discovery: ['exchange'] });
+      await node.quiet('cluster', 'join', code);
       await write(node, node.id);
       await untilLocal(node, node.id);
     }
-    const permanent = [founder, await joinCluster(t, founder), await joinCluster(t, founder)];
+    const permanent = [founder, await addMember(t, founder), await addMember(t, founder)];
     const { voters } = await until('three members vote', async () => {
       const keys = await keysOf(founder);
       return keys.voters.length === 3 && keys;

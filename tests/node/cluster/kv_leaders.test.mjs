@@ -5,7 +5,8 @@
 
 import { test } from 'node:test';
 
-import { killLeader, startCluster } from '../lib/kv.mjs';
+import { startCluster } from '../lib/cluster.mjs';
+import { killLeader } from '../lib/kv.mjs';
 
 const kills = Number(process.env.KV_KILLS ?? 3);
 

@@ -4,8 +4,6 @@
 //     KV_FLAPS   how often the link fails (10); for longer runs: tests/cluster/run --only=locks
 
 import assert from 'node:assert/strict';
-import { execFile } from 'node:child_process';
-import { once } from 'node:events';
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import http, { createServer } from 'node:http';
 import { join } from 'node:path';
@@ -13,9 +11,11 @@ import { test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 
 import { firn } from '../lib/cli.mjs';
-import { random, startCluster } from '../lib/kv.mjs';
+import { startCluster } from '../lib/cluster.mjs';
+import { random } from '../lib/content.mjs';
 import { Netns, netnsMissing } from '../lib/netns.mjs';
 import { tempDir } from '../lib/scope.mjs';
+import { serve } from '../lib/server.mjs';
 import { until } from '../lib/wait.mjs';
 
 const flaps = Number(process.env.KV_FLAPS ?? 10);
@@ -29,16 +29,13 @@ test(`two nodes share a lock while their link fails ${flaps} times`,
     let isOver = false;
     const seen = nodes.map(() => ({ done: 0, ended: 0, both: 0 }));
 
-    const runLocked = (node) => new Promise((resolve) => {
-      execFile(process.env.FIRN, ['--url', node.url(''), 'kv', 'lock', '--ttl=1s', '--timeout=3s',
-        'job', '--', 'flock', '--no-fork', '-n', '-E', BOTH, file, 'sleep', '0.3'],
-      (error) => resolve(error ? error.code : 0));
-    });
+    const runLocked = (node) => node.cli(['kv', 'lock', '--ttl=1s', '--timeout=3s',
+      'job', '--', 'flock', '--no-fork', '-n', '-E', `${BOTH}`, file, 'sleep', '0.3']);
     const clients = nodes.map(async (node, i) => {
       const pause = random(i + 2);
       while (!isOver) {
         await sleep(400 * pause());
-        const code = await runLocked(node);
+        const { code } = await runLocked(node);
         const what = code === 0 ? 'done' : code === BOTH ? 'both' : 'ended';
         seen[i][what] += 1;
       }
@@ -77,10 +74,7 @@ async function holdFirstPut(t, node) {
       seen.pipe(answer);
     }));
   });
-  server.listen(0, '127.0.0.1');
-  await once(server, 'listening');
-  t.after(() => server.close());
-  proxy.url = `http://127.0.0.1:${server.address().port}`;
+  proxy.url = await serve(t, server);
   return proxy;
 }
 

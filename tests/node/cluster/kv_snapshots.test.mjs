@@ -5,7 +5,8 @@ import { readdirSync, readFileSync, rmSync, statSync, truncateSync, writeFileSyn
 import { join } from 'node:path';
 import { describe, test } from 'node:test';
 
-import { callKey, joinCluster, raftProcess, startCluster, untilLocal } from '../lib/kv.mjs';
+import { addMember, startCluster } from '../lib/cluster.mjs';
+import { callKey, raftProcess, untilLocal } from '../lib/kv.mjs';
 import { until } from '../lib/wait.mjs';
 
 const VALUE = 'version-42';
@@ -43,7 +44,7 @@ describe('snapshots', { concurrency: true }, () => {
   test('a leader replaces a damaged snapshot, and a follower fetches the keys again', async (t) => {
     const a = await startWithSnapshots(t);
     for (const path of snapshotsOf(a)) flipBit(path);
-    const b = await joinCluster(t, a);
+    const b = await addMember(t, a);
     assert.equal(await untilLocal(b, 'released'), VALUE);
     assert.match(a.log, /snapshot .* is damaged; this node takes a new one/);
 
@@ -59,7 +60,7 @@ describe('snapshots', { concurrency: true }, () => {
     const a = await startWithSnapshots(t);
     const pid = raftProcess(a);
     flipBit(`${snapshotsOf(a)[0]}.meta`, 40);
-    assert.equal(await untilLocal(await joinCluster(t, a), 'released'), VALUE);
+    assert.equal(await untilLocal(await addMember(t, a), 'released'), VALUE);
     assert.equal(raftProcess(a), pid);
   });
 

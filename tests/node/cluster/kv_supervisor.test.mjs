@@ -5,8 +5,8 @@ import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 
-import { firn, program, start } from '../lib/cli.mjs';
-import { startCluster } from '../lib/kv.mjs';
+import { program } from '../lib/cli.mjs';
+import { startCluster } from '../lib/cluster.mjs';
 import { tempDir } from '../lib/scope.mjs';
 import { onTerminal } from '../lib/terminal.mjs';
 import { until } from '../lib/wait.mjs';
@@ -39,16 +39,15 @@ const ENDINGS = {
 test('the descendants of a command end before the next holder begins', { concurrency: true },
   async (t) => {
     const [node] = await startCluster(t, 1);
-    const url = node.url('');
     await Promise.all(Object.entries(ENDINGS).map(([name, [end, result]]) =>
       t.test(name, async (sub) => {
         const cwd = tempDir(sub);
         writeFileSync(join(cwd, 'job'), JOB);
-        const holder = start(['kv', 'lock', '--ttl=6s', name, '--', 'sh', 'job'], { url, cwd });
+        const holder = node.spawn(['kv', 'lock', '--ttl=6s', name, '--', 'sh', 'job'], { cwd });
         await until('all workers run', () => WORKERS.every((w) => existsSync(join(cwd, w))));
         end(holder, cwd);
-        const next = await firn(['kv', 'lock', name, '--', 'flock', '-n', 'busy', 'true'],
-          { url, cwd });
+        const next = await node.cli(['kv', 'lock', name, '--', 'flock', '-n', 'busy', 'true'],
+          { cwd });
         holder.kill('SIGCONT');
         assert.equal(next.code, 0, 'a worker still runs');
         const { code, signal } = await holder.done;
@@ -67,10 +66,10 @@ test('the command has the terminal, and its exit code is that of firn', async (t
   assert.equal(code, 0, screen);
 
   const codeOf = async (...command) =>
-    (await firn(['kv', 'lock', 'job', '--', ...command], { url })).code;
+    (await node.cli(['kv', 'lock', 'job', '--', ...command])).code;
   assert.equal(await codeOf('sh', '-c', 'kill -USR1 $$'), 138);
   assert.equal(await codeOf('/dev/null'), 126);
   assert.equal(await codeOf('/no/such/program'), 127);
-  const piped = await firn(['kv', 'lock', 'job', '--', 'cat'], { url, input: 'text' });
+  const piped = await node.cli(['kv', 'lock', 'job', '--', 'cat'], { input: 'text' });
   assert.deepEqual([piped.out, piped.err], ['text', '']);
 });

@@ -7,7 +7,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 
-import { callKey, fillLinks, heartbeats, keysOf, leaderOf, startOnSlowLinks } from '../lib/kv.mjs';
+import { keysOf } from '../lib/cluster.mjs';
+import { callKey, fillLinks, heartbeats, leaderOf, startOnSlowLinks } from '../lib/kv.mjs';
 import { netnsMissing } from '../lib/netns.mjs';
 
 const seconds = Number(process.env.KV_BUSY_S ?? 5);

@@ -3,23 +3,22 @@
 import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { after, before, test } from 'node:test';
+import { before, test } from 'node:test';
 
-import { firn } from '../lib/cli.mjs';
+import { formCluster, startCluster } from '../lib/cluster.mjs';
 import { Firnd } from '../lib/firnd.mjs';
-import { callKey, cli, leaderOf, startCluster, transact, writeMany } from '../lib/kv.mjs';
+import { callKey, leaderOf, transact, writeMany } from '../lib/kv.mjs';
 import { call, noHost, openNode, setPassword } from '../lib/login.mjs';
 import { releasedPrograms } from '../lib/released.mjs';
-import { Scope, tempDir } from '../lib/scope.mjs';
+import { fileScope, tempDir } from '../lib/scope.mjs';
 import { sseEvents } from '../lib/sse.mjs';
 import { until } from '../lib/wait.mjs';
 
 const old = releasedPrograms('0.2.0');
-const scope = new Scope();
+const scope = fileScope();
 let leader;
 let follower;
 
-after(() => scope.close());
 before(async () => {
   const nodes = await startCluster(scope, 2, { options: { args: ['--events.backlog=16KiB'] } });
   leader = await leaderOf(nodes);
@@ -29,7 +28,6 @@ before(async () => {
 const list = async (prefix) => Object.fromEntries(
   (await leader.api('GET', `/cluster/kv?prefix=${prefix}`)).items.map((i) => [i.key, i.value]));
 const writes = (values) => Object.entries(values).map(([key, value]) => ({ key, value }));
-const run = (node, args, input) => firn(args, { url: node.url(''), input });
 
 test('a transaction applies its deletions and writes only if all conditions hold', async () => {
   const first = await transact(follower, { writes: writes({ 'a/1': 'x', 'a/2': 'y', b: 'z' }) });
@@ -130,33 +128,31 @@ test('the client applies transactions and deletes by prefix', async (t) => {
     writes: writes({ 'c/1': 'one', 'c/2': 'two', 'd/1': 'three' }) });
   const file = join(tempDir(t), 'txn.json');
   writeFileSync(file, text);
-  assert.match((await run(follower, ['kv', 'txn', file])).err, /Wrote 3 keys and deleted 0\./);
-  const again = await run(follower, ['kv', 'txn'], text);
-  assert.equal(again.code, 1);
-  assert.match(again.err, /"c\/1" exists, at revision \d+/);
-  assert.match((await run(follower, ['kv', 'txn'], '{')).err, /line 1 is not valid JSON/);
+  assert.match((await follower.cli(['kv', 'txn', file])).err, /Wrote 3 keys and deleted 0\./);
+  await follower.fails(['kv', 'txn'], 1, /"c\/1" exists, at revision \d+/, { input: text });
+  assert.match((await follower.cli(['kv', 'txn'], { input: '{' })).err, /line 1 is not valid JSON/);
 
-  const removed = await run(follower, ['kv', 'rm', '--prefix', 'c/', '--json']);
+  const removed = await follower.cli(['kv', 'rm', '--prefix', 'c/', '--json']);
   assert.equal(JSON.parse(removed.out).deleted, 2);
-  assert.match((await run(follower, ['kv', 'rm', '--prefix', 'd/', ''])).err, /Add --all/);
+  assert.match((await follower.cli(['kv', 'rm', '--prefix', 'd/', ''])).err, /Add --all/);
   assert.deepEqual([await list('c/'), await list('d/')], [{}, { 'd/1': 'three' }]);
 
   await leader.api('PATCH', '/cluster/settings', { json: { values: { 'images.grace': '5m' } } });
   assert.equal((await follower.api('DELETE', '/cluster/kv?prefix=fir')).deleted, 0);
-  await cli(follower, 'kv', 'rm', '--prefix', '', '--all');
+  await follower.quiet('kv', 'rm', '--prefix', '', '--all');
   assert.deepEqual(Object.keys(await list('')), ['firn/settings/images.grace']);
 });
 
 test('channels and settings work while the user keys are at their limit', async (t) => {
   const [node] = await startCluster(t, 1);
   await writeMany(node, 'full/', 100_000);
-  const refused = await run(node, ['kv', 'set', 'one', 'more']);
+  const refused = await node.cli(['kv', 'set', 'one', 'more']);
   assert.match(refused.err, /limit of 100000 keys\.[^]*firn kv rm/);
   const replace = { deletes: [{ key: 'full/0000000' }], writes: writes({ one: '', two: '' }) };
   assert.equal((await transact(node, replace)).code, 'kv_full');
 
   await node.api('PUT', '/images/debian/12', { body: 'a disk' });
-  await cli(node, 'images', 'promote', 'debian:12', 'stable');
+  await node.quiet('images', 'promote', 'debian:12', 'stable');
   await node.api('PATCH', '/cluster/settings', { json: { values: { 'images.grace': '5m' } } });
   assert.equal((await callKey(node, 'GET', 'firn/channels/debian/stable')).value, '12');
   assert.equal((await transact(node, { ...replace, writes: writes({ one: '' }) })).status, 200);
@@ -167,13 +163,13 @@ test('transactions wait until the released member is upgraded', { skip: old.skip
     ...options, args: [`--node.name=${name}`, ...options?.args ?? []] });
   const atlas = await start('atlas', { program: old.firnd, dir: tempDir({ after() {} }) });
   const birch = await start('birch');
-  await cli(birch, 'cluster', 'join', await cli(atlas, 'cluster', 'new'));
+  await formCluster([atlas, birch]);
   const txn = { writes: writes({ a: '1', b: '2' }) };
   await until('the refusal names the released member', async () =>
     /level 3, but atlas needs an upgrade$/.test((await transact(birch, txn)).detail));
-  assert.match((await run(birch, ['kv', 'rm', '--prefix', 'a'])).err, /feature level 3/);
-  assert.match((await run(atlas, ['kv', 'rm', '--prefix', 'a'])).err, /Upgrade it/);
-  assert.match((await run(atlas, ['kv', 'txn'], JSON.stringify(txn))).err, /Upgrade it/);
+  assert.match((await birch.cli(['kv', 'rm', '--prefix', 'a'])).err, /feature level 3/);
+  assert.match((await atlas.cli(['kv', 'rm', '--prefix', 'a'])).err, /Upgrade it/);
+  assert.match((await atlas.cli(['kv', 'txn'], { input: JSON.stringify(txn) })).err, /Upgrade it/);
 
   await atlas.stop();
   await start('atlas', { dir: atlas.dir, args: [`--p2p.listen=${atlas.p2p[0]}`] });

@@ -6,9 +6,9 @@ import { copyFileSync, existsSync, readdirSync, rmSync, writeFileSync } from 'no
 import { join } from 'node:path';
 import { describe, test } from 'node:test';
 
+import { addMember, keysOf, startCluster } from '../lib/cluster.mjs';
 import { Firnd } from '../lib/firnd.mjs';
-import { callKey, cli, joinCluster, keysOf, leaderOf, raftProcess, startCluster, untilLocal }
-  from '../lib/kv.mjs';
+import { callKey, leaderOf, raftProcess, untilLocal } from '../lib/kv.mjs';
 import { Scope, tempDir } from '../lib/scope.mjs';
 import { SmallDisk } from '../lib/small_disk.mjs';
 import { until } from '../lib/wait.mjs';
@@ -54,8 +54,8 @@ describe('a member that cannot run Raft', { concurrency: 3 }, () => {
       async (t) => {
         const a = await Firnd.start(t, { ...NODE, shell: `exec "$REFUSE" ${feature} "$0" "$@"` });
         const others = [await Firnd.start(t, NODE), await Firnd.start(t, NODE)];
-        const code = await cli(a, 'cluster', 'new', 'keys', '--reusable');
-        await Promise.all(others.map((node) => cli(node, 'cluster', 'join', code)));
+        const code = await a.quiet('cluster', 'new', 'keys', '--reusable');
+        await Promise.all(others.map((node) => node.quiet('cluster', 'join', code)));
         await until('the founder has no part in Raft', async () =>
           (await keysOf(a)).state === 'failed');
         assert.match((await keysOf(a)).error, reason);
@@ -73,7 +73,7 @@ describe('a member that cannot run Raft', { concurrency: 3 }, () => {
         assert.equal((await a.call('POST', '/api/v1/cluster/recover')).body.code,
           'kv_has_majority');
 
-        await cli(others[0], 'config', 'set', '--all', 'log.level=debug');
+        await others[0].quiet('config', 'set', '--all', 'log.level=debug');
         await until('the founder applies a shared setting', () =>
           a.log.includes('shared setting log.level is debug'));
       });
@@ -96,7 +96,7 @@ describe('a member that cannot run Raft', { concurrency: 3 }, () => {
       await restartWithout(a, 'O_TMPFILE');
       assert.equal((await callKey(a, 'GET', 'k')).value, 'kept');
       assert.match(await healthOf(a), REASONS.O_TMPFILE);
-      const b = await joinCluster(t, a);
+      const b = await addMember(t, a);
       await untilVoters(b, [b]);
       await until('its Raft process has ended', () => raftProcess(a) === undefined);
       assert.equal((await callKey(b, 'GET', 'k')).value, 'kept');
@@ -146,7 +146,7 @@ describe('health predicts the outcome of a write', { concurrency: true }, () => 
       return;
     }
     const [a] = await startCluster(scope, 1, { options: { dir: join(disk.dir, 'node') } });
-    const b = await joinCluster(scope, a);
+    const b = await addMember(scope, a);
     await put(a, 'k', 'kept');
     disk.fill();
     const body = Buffer.alloc(65536);
@@ -173,18 +173,18 @@ describe('the Raft data of a former cluster', { concurrency: true }, () => {
     const [a, b] = await startCluster(t, 2);
     await put(a, 'k', 'latest');
     await untilLocal(b, 'k');
-    await cli(a, 'cluster', 'remove', b.id);
+    await a.quiet('cluster', 'remove', b.id);
     const raft = join(b.dir, 'raft');
     await until('the data is moved aside', () => existsSync(join(raft, 'former.1')));
 
     // As in docs/kv.md.
-    await cli(b, 'cluster', 'leave');
-    await cli(b, 'cluster', 'new');
+    await b.quiet('cluster', 'leave');
+    await b.quiet('cluster', 'new');
     await b.stop();
     copyFileSync(join(raft, 'former.1/state'), join(raft, 'state'));
     for (const name of ['metadata1', 'metadata2']) rmSync(join(raft, name), { force: true });
     await b.restart();
-    await cli(b, 'cluster', 'recover', '--yes');
+    await b.quiet('cluster', 'recover', '--yes');
     assert.equal(await untilLocal(b, 'k'), 'latest');
   });
 
@@ -194,8 +194,8 @@ describe('the Raft data of a former cluster', { concurrency: true }, () => {
       assert.equal((await put(a, `key ${i}`, 'v')).revision, 1);
       const { items } = await a.api('GET', '/cluster/changes?since=0&wait=0');
       assert.deepEqual(items.map((item) => item.key), [`key ${i}`]);
-      await cli(a, 'cluster', 'leave');
-      await cli(a, 'cluster', 'new');
+      await a.quiet('cluster', 'leave');
+      await a.quiet('cluster', 'new');
     }
     await untilReady(a, 1);
     assert.deepEqual(formerOf(a), ['former.1', 'former.2', 'former.3']);

@@ -5,11 +5,10 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 
-import { Firnd } from '../lib/firnd.mjs';
-import { cli } from '../lib/kv.mjs';
+import { admit, startNode } from '../lib/cluster.mjs';
 import { until } from '../lib/wait.mjs';
 
-const start = (t, args) => Firnd.start(t, { cluster: '', discovery: ['exchange'], args });
+const start = (t, args) => startNode(t, { discovery: ['exchange'], args });
 
 test('nodes that join, are removed and leave repeatedly stay outside the cluster',
   async (t) => {
@@ -46,7 +45,7 @@ test('a stored cluster name with a tab, and long names and labels, reach a new m
   async (t) => {
     const long = 'é'.repeat(140);
     const founder = await start(t, [`--node.name=${long}`, `--node.labels=site=${long}`]);
-    await cli(founder, 'cluster', 'new', 'lab_one');
+    await founder.quiet('cluster', 'new', 'lab_one');
     await founder.stop();
     const file = join(founder.dir, 'cluster');
     writeFileSync(file, readFileSync(file, 'utf8').replace('lab_one', 'lab\tone'));
@@ -54,7 +53,7 @@ test('a stored cluster name with a tab, and long names and labels, reach a new m
     assert.equal((await founder.node()).name, 'é'.repeat(127));
 
     const node = await start(t);
-    await cli(node, 'cluster', 'join', await cli(founder, 'cluster', 'invite'));
+    await admit(founder, node);
     assert.equal((await node.api('GET', '/cluster')).name, 'lab one');
     await until('the name of the founder arrives', async () =>
       (await node.peerNamed(founder.id))?.name === 'é'.repeat(31));
@@ -75,8 +74,8 @@ test('a leave right after a join reaches the cluster', async (t) => {
 test('an invitation with which a member reconnects admits no other node', async (t) => {
   const [founder, member, other] = await Promise.all([start(t), start(t), start(t)]);
   await founder.api('POST', '/cluster', { json: {} });
-  await cli(member, 'cluster', 'join', await cli(founder, 'cluster', 'invite'));
-  const code = await cli(founder, 'cluster', 'invite');
-  await cli(member, 'cluster', 'join', code);
-  await assert.rejects(cli(other, 'cluster', 'join', code), /withdrawn|revoked/);
+  await admit(founder, member);
+  const code = await founder.quiet('cluster', 'invite');
+  await member.quiet('cluster', 'join', code);
+  await assert.rejects(other.quiet('cluster', 'join', code), /withdrawn|revoked/);
 });

@@ -7,7 +7,8 @@ import { request } from 'node:http';
 import { join } from 'node:path';
 import { test } from 'node:test';
 
-import { code, firn, lines, start } from '../lib/cli.mjs';
+import { code, fails, firn, lines, start } from '../lib/cli.mjs';
+import { admit } from '../lib/cluster.mjs';
 import { pattern } from '../lib/content.mjs';
 import { Firnd } from '../lib/firnd.mjs';
 import { tempDir } from '../lib/scope.mjs';
@@ -29,7 +30,7 @@ async function token(node, scope) {
 }
 
 /** Nodes of one cluster, the first connected with all others, and its tokens. */
-async function cluster(t, ...all) {
+async function startWithTokens(t, ...all) {
   const [entry, ...others] = await Promise.all(all.map((name) => named(t, name)));
   await Promise.all(others.map((other) => entry.connect(other.peer)));
   await until('all are members', async () => (await names(entry)).length === all.length);
@@ -45,7 +46,7 @@ const through = (entry, name, bearer) => (method, path, { headers, ...options } 
   });
 
 test('a member forwards API calls to another member', async (t) => {
-  const { entry, others: [birch, cedar], tokens } = await cluster(t, 'alder', 'birch', 'cedar');
+  const { entry, others: [birch, cedar], tokens } = await startWithTokens(t, 'alder', 'birch', 'cedar');
   const call = through(entry, 'birch', tokens.operator);
 
   await t.test('by its name, its id, and the first digits of it', async () => {
@@ -142,7 +143,7 @@ test('a member forwards API calls to another member', async (t) => {
 });
 
 test('both nodes authorize a forwarded call', async (t) => {
-  const { entry, others: [birch], tokens } = await cluster(t, 'alder', 'birch');
+  const { entry, others: [birch], tokens } = await startWithTokens(t, 'alder', 'birch');
   const refused = async (bearer, status, problem, method, path, options) => {
     const answer = await through(entry, 'birch', bearer)(method, path, options);
     assert.equal(answer.status, status, `${method} ${path}: ${JSON.stringify(answer.body)}`);
@@ -208,7 +209,7 @@ test('a node can restrict or refuse forwarded calls', async (t) => {
 });
 
 test('a forwarded stream ends when the local login ends', async (t) => {
-  const { entry, tokens } = await cluster(t, 'alder', 'birch');
+  const { entry, tokens } = await startWithTokens(t, 'alder', 'birch');
   const { body } = await fetch(entry.url('/api/v1/nodes/birch/api/v1/events'),
     { headers: { authorization: `Bearer ${tokens.viewer}` } });
   const ended = body.pipeTo(new WritableStream()).then(() => 'whole', () => 'broken');
@@ -217,14 +218,14 @@ test('a forwarded stream ends when the local login ends', async (t) => {
 });
 
 test('nodes with the same name are distinguished by id', async (t) => {
-  const { entry, others, tokens } = await cluster(t, 'alder', 'twin', 'twin');
+  const { entry, others, tokens } = await startWithTokens(t, 'alder', 'twin', 'twin');
   const { status, body } = await through(entry, 'twin', tokens.viewer)('GET', '/api/v1/node');
   assert.equal(status, 409);
   assert.deepEqual(body.nodes.sort(), others.map(({ id }) => id).sort());
 });
 
 test('non-members and removed members are refused', async (t) => {
-  const { entry, others: [birch], tokens } = await cluster(t, 'alder', 'birch');
+  const { entry, others: [birch], tokens } = await startWithTokens(t, 'alder', 'birch');
   const [stranger, open] = await Promise.all([
     named(t, 'stranger', { cluster: 'another' }), named(t, 'open', { cluster: '' })]);
   for (const other of [stranger, open]) {
@@ -259,8 +260,7 @@ test('an invited member can forward calls until it is removed', async (t) => {
   const call = through(alder, 'birch', bearer);
   assert.equal((await call('GET', '/api/v1/node')).body.code, 'no_cluster');
   await alder.api('POST', '/cluster', { json: {} });
-  const { code: invitation } = await alder.api('POST', '/cluster/invitations', { json: {} });
-  await birch.api('POST', '/cluster/join', { json: { code: invitation } });
+  await admit(alder, birch);
   await until('it is connected', async () =>
     (await alder.api('GET', '/nodes')).items.some((it) => it.id === birch.id && it.connected));
   assert.equal((await call('GET', '/api/v1/node')).body.id, birch.id);
@@ -280,7 +280,7 @@ test('an invited member can forward calls until it is removed', async (t) => {
 });
 
 test('a member that dies or hangs does not hold up the others', async (t) => {
-  const { entry, others: [birch, cedar], tokens } = await cluster(t, 'alder', 'birch', 'cedar');
+  const { entry, others: [birch, cedar], tokens } = await startWithTokens(t, 'alder', 'birch', 'cedar');
   const authorization = `Bearer ${tokens.operator}`;
   const { hash } = await birch.addBytes(pattern(60_000_000));
 
@@ -303,7 +303,7 @@ test('a member that dies or hangs does not hold up the others', async (t) => {
 });
 
 test('firn --node runs a command on another member', async (t) => {
-  const { entry, others: [birch], tokens } = await cluster(t, 'alder', 'birch');
+  const { entry, others: [birch], tokens } = await startWithTokens(t, 'alder', 'birch');
   const dir = tempDir(t);
   const file = join(dir, 'a file.bin');
   writeFileSync(file, pattern(5_000_000));
@@ -338,11 +338,9 @@ test('firn --node runs a command on another member', async (t) => {
   await events.done;
 
   assert.match((await there('token', 'ls')).err, /on that machine/);
-  const without = await firn(['--node', 'birch', 'ls'], { url: entry.url('') });
+  const without = await entry.cli(['--node', 'birch', 'ls']);
   assert.match(without.err, /firn token new/);
-  const wrong = await firn(['ls', '--node', 'maple'], options);
-  assert.equal(wrong.code, code.notFound);
-  assert.match(wrong.err, /firn nodes/);
+  await fails(['ls', '--node', 'maple'], code.notFound, /firn nodes/, options);
   assert.deepEqual((await firn(['__complete', 'nodes'], options)).out.trim().split('\n'),
     ['alder', 'birch']);
   await birch.stop();

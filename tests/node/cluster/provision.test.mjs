@@ -6,21 +6,19 @@ import { existsSync, readdirSync, readFileSync, statSync, writeFileSync } from '
 import { join } from 'node:path';
 import { describe, test } from 'node:test';
 
-import { code, firn, program } from '../lib/cli.mjs';
-import { cli } from '../lib/kv.mjs';
-import { allHaveKeys, clusterOf, joinState, prepare, startNode } from '../lib/provision.mjs';
+import { code, firn } from '../lib/cli.mjs';
+import { clusterOf } from '../lib/cluster.mjs';
+import { allHaveKeys, joinState, prepare, startWithFlags } from '../lib/provision.mjs';
 import { releasedPrograms } from '../lib/released.mjs';
 import { tempDir } from '../lib/scope.mjs';
-import { onTerminal } from '../lib/terminal.mjs';
 import { until } from '../lib/wait.mjs';
 
 const BOOTSTRAP = '--cluster.bootstrap=true';
 const via = (...nodes) => `--discovery.static=${nodes.map((node) => node.p2p[0])}`;
 const startWith = (t, invitation, args = [], options = {}) =>
-  startNode(t, args, { env: { FIRN_CLUSTER_JOIN: invitation }, ...options });
+  startWithFlags(t, args, { env: { FIRN_CLUSTER_JOIN: invitation }, ...options });
 const startFounder = (t, prepared, args, options) =>
-  startNode(t, [`--cluster.founder_file=${prepared.founder_file}`, ...args], options);
-const run = (node, ...args) => firn(args, { url: node.url('') });
+  startWithFlags(t, [`--cluster.founder_file=${prepared.founder_file}`, ...args], options);
 const isListed = async (at, node) => (await clusterOf(at)).members.some((m) => m.id === node.id);
 const secretOf = (node) => readFileSync(join(node.dir, 'cluster'), 'utf8').match(/^secret (.*)/m)[1];
 
@@ -28,23 +26,23 @@ describe('provisioning', { concurrency: 3 }, () => {
   test('a node joins when its file appears and the inviting node returns', async (t) => {
     const file = join(tempDir(t), 'invitation');
     const [member, node] =
-      await Promise.all([startNode(t), startNode(t, [`--cluster.join_file=${file}`])]);
+      await Promise.all([startWithFlags(t), startWithFlags(t, [`--cluster.join_file=${file}`])]);
     assert.equal((await clusterOf(member)).join, null);
-    const printed = (await run(member, 'cluster', 'new')).out;
+    const printed = (await member.cli(['cluster', 'new'])).out;
     await member.stop();
 
     await joinState(node, 'joining', /Cannot read an invitation from .*No such file/);
-    assert.match((await run(node, 'status')).out, /not joined: Cannot read an invitation/);
-    assert.match((await run(node, 'cluster', 'ls')).err, /Not joined: Cannot read/);
+    assert.match((await node.cli(['status'])).out, /not joined: Cannot read an invitation/);
+    assert.match((await node.cli(['cluster', 'ls'])).err, /Not joined: Cannot read/);
     assert.equal((await node.call('GET', '/readyz')).status, 503);
     for (const args of [['doctor'], ['kv', 'set', 'a', 'b'], ['kv', 'rm', 'a'], ['cluster', 'invite']]) {
-      const { out, err } = await run(node, ...args);
+      const { out, err } = await node.cli(args);
       assert.match(out + err, /not joined[^]*Cannot read an invitation/, `${args}`);
       assert.doesNotMatch(out + err, /cluster new|may write/, `${args}`);
     }
     writeFileSync(file, `\ufeff${printed}`, 'utf16le');
     await joinState(node, 'joining', /UTF-16/);
-    assert.match((await run(node, 'cluster', 'join', '--code-file', file)).err, /UTF-16/);
+    assert.match((await node.cli(['cluster', 'join', '--code-file', file])).err, /UTF-16/);
     writeFileSync(file, printed.slice(0, 60));
     await joinState(node, 'joining', /not a complete invitation/);
     writeFileSync(file, printed);
@@ -58,10 +56,10 @@ describe('provisioning', { concurrency: 3 }, () => {
   });
 
   test('a waiting node names the node that answers instead of a member', async (t) => {
-    const [other, { invitation }] = await Promise.all([startNode(t), prepare(t)]);
+    const [other, { invitation }] = await Promise.all([startWithFlags(t), prepare(t)]);
     const node = await startWith(t, `"${invitation}"`, [via(other)]);
     await joinState(node, 'joining', new RegExp(`node at ${other.p2p[0]} belongs to no cluster`));
-    await cli(other, 'cluster', 'new');
+    await other.quiet('cluster', 'new');
     await joinState(node, 'joining', /belongs to another cluster/);
   });
 
@@ -77,22 +75,22 @@ describe('provisioning', { concurrency: 3 }, () => {
     await until('all three vote', async () => (await clusterOf(member)).keys.voters.length === 3);
     await founder.stop();
     await until('the doctor names the offline founder', async () =>
-      /1 of 3 members is offline: \S/.test((await run(member, 'doctor')).out));
+      /1 of 3 members is offline: \S/.test((await member.cli(['doctor'])).out));
     const wiped = await startFounder(t, prepared, [BOOTSTRAP],
       { dir: twin.dir, listen: founder.p2p[0] });
     await until('the founder warns', () => /cluster\.bootstrap is still set/.test(wiped.log));
-    assert.match((await run(wiped, 'doctor')).out, /warn.*cluster\.bootstrap is still set/);
+    assert.match((await wiped.cli(['doctor'])).out, /warn.*cluster\.bootstrap is still set/);
 
     const warning = new RegExp(`${founder.id.slice(0, 10)}.* refuses this node.*cluster leave`, 'g');
     await until('both members warn', () => [member, other].every((n) => n.log.match(warning)));
     for (const command of ['status', 'doctor']) {
-      assert.ok((await run(member, command)).out.match(warning), command);
+      assert.ok((await member.cli([command])).out.match(warning), command);
     }
     assert.equal(member.log.match(warning).length, 1);
     assert.doesNotMatch(member.log + other.log, /disconnected: this node is not a member/);
     assert.ok((member.log + other.log).split('code 1: not a member').length < 45, 'Raft backs off');
 
-    await cli(wiped, 'cluster', 'leave');
+    await wiped.quiet('cluster', 'leave');
     await wiped.stop();
     const repaired = await startFounder(t, prepared, [via(member)],
       { dir: twin.dir, listen: founder.p2p[0] });
@@ -104,9 +102,9 @@ describe('provisioning', { concurrency: 3 }, () => {
   test('a waiting node refuses its neighbours and reveals no secret', async (t) => {
     const prepared = await prepare(t);
     const [node, neighbour] = await Promise.all([
-      startNode(t, [], { env: { FIRN_CLUSTER_JOIN: prepared.invitation,
+      startWithFlags(t, [], { env: { FIRN_CLUSTER_JOIN: prepared.invitation,
         FIRN_CLUSTER_FOUNDER: prepared.secret } }),
-      startNode(t)]);
+      startWithFlags(t)]);
     await joinState(node, 'joining', /cluster\.bootstrap=true/);
     const { hash } = await node.addBytes(Buffer.from('private'));
     await assert.rejects(neighbour.fetch({ hash, peers: [node.peer] }));
@@ -115,20 +113,19 @@ describe('provisioning', { concurrency: 3 }, () => {
     for (const secret of [prepared.invitation, prepared.secret]) {
       assert.ok(!shown.includes(secret.slice(-40)));
     }
-    const shared = await run(node, 'config', 'set', '--all', `cluster.join=${prepared.invitation}`);
+    const shared = await node.cli(['config', 'set', '--all', `cluster.join=${prepared.invitation}`]);
     assert.notEqual(shared.code, code.ok);
     assert.ok(!shared.err.includes(prepared.invitation));
   });
 
   test('a member ignores the setting, and stays out after leaving until it restarts', async (t) => {
-    const [member, other] = await Promise.all([startNode(t), prepare(t)]);
-    const node = await startWith(t, await cli(member, 'cluster', 'new', '--reusable'));
+    const [member, other] = await Promise.all([startWithFlags(t), prepare(t)]);
+    const node = await startWith(t, await member.quiet('cluster', 'new', '--reusable'));
     await joinState(node, 'joined');
-    await cli(node, 'cluster', 'leave');
+    await node.quiet('cluster', 'leave');
     await joinState(node, 'stopped', /has left/);
     assert.equal((await clusterOf(node)).state, 'none');
-    await node.stop();
-    await node.restart();
+    await node.stopAndRestart();
     await joinState(node, 'joined');
 
     await node.stop();
@@ -141,11 +138,11 @@ describe('provisioning', { concurrency: 3 }, () => {
   test('an expired node rejoins while it runs; a removed one waits for a new invitation',
     async (t) => {
       const fast = ['--peers.ping_interval=500ms', '--peers.dead_after=2s'];
-      const member = await startNode(t, ['--cluster.expire_after=1s', ...fast]);
+      const member = await startWithFlags(t, ['--cluster.expire_after=1s', ...fast]);
       const file = join(tempDir(t), 'invitation');
-      await cli(member, 'cluster', 'new');
-      writeFileSync(file, await cli(member, 'cluster', 'invite', '--reusable', '--ephemeral'));
-      const node = await startNode(t, [`--cluster.join_file=${file}`, ...fast]);
+      await member.quiet('cluster', 'new');
+      writeFileSync(file, await member.quiet('cluster', 'invite', '--reusable', '--ephemeral'));
+      const node = await startWithFlags(t, [`--cluster.join_file=${file}`, ...fast]);
       await allHaveKeys([member, node]);
       node.freeze(true);
       try {
@@ -157,28 +154,27 @@ describe('provisioning', { concurrency: 3 }, () => {
       await allHaveKeys([member, node]);
       await until('the node logs its expiry', () => /node has expired/.test(node.log));
       assert.doesNotMatch(node.log, /this node was removed/);
-      const codes = await onTerminal([program, '--url', member.url(''), 'cluster', 'codes'],
-        { columns: 160 });
+      const codes = await member.terminal(['cluster', 'codes'], { columns: 160 });
       assert.match(codes.screen, new RegExp(`${node.id.slice(0, 10)}, maybe more`));
 
       const { err } = await until('the node is removed', async () => {
-        const done = await run(member, 'cluster', 'remove', node.id);
+        const done = await member.cli(['cluster', 'remove', node.id]);
         return done.code === code.ok && done;
       });
       assert.match(err, /created \S+, ephemeral\n.*invite --reusable --ephemeral`/);
       await joinState(node, 'stopped', /was removed/);
       await until('the node logs an error', () => /error.*cannot join the cluster/i.test(node.log));
       assert.equal(await isListed(member, node), false);
-      writeFileSync(file, await cli(member, 'cluster', 'invite'));
+      writeFileSync(file, await member.quiet('cluster', 'invite'));
       await joinState(node, 'joined');
     });
 
   test('a node that was removed while it was offline learns of the removal', async (t) => {
-    const member = await startNode(t);
-    const node = await startWith(t, await cli(member, 'cluster', 'new', '--reusable'));
+    const member = await startWithFlags(t);
+    const node = await startWith(t, await member.quiet('cluster', 'new', '--reusable'));
     await allHaveKeys([member, node]);
     await node.stop();
-    await cli(member, 'cluster', 'remove', '--keep-invitations', node.id);
+    await member.quiet('cluster', 'remove', '--keep-invitations', node.id);
     await node.restart();
     await joinState(node, 'stopped', /was removed/);
     assert.equal((await clusterOf(node)).state, 'removed');
@@ -194,7 +190,7 @@ describe('provisioning', { concurrency: 3 }, () => {
       assert.equal(founder.id, prepared.founder);
       assert.equal((await clusterOf(second)).name, 'fleet');
       await until('all three vote', async () => (await clusterOf(second)).keys.voters.length === 3);
-      await cli(founder, 'kv', 'set', 'colour', 'blue');
+      await founder.quiet('kv', 'set', 'colour', 'blue');
       await founder.kill9();
 
       const worker = await startWith(t, prepared.ephemeral, [via(second)]);
@@ -205,16 +201,16 @@ describe('provisioning', { concurrency: 3 }, () => {
 
       // The founder needs no valid invitation, and cluster.bootstrap does no harm.
       for (const { id } of (await second.api('GET', '/cluster/invitations')).items) {
-        await cli(second, 'cluster', 'withdraw', id);
+        await second.quiet('cluster', 'withdraw', id);
       }
       const returned = await startFounder(t, prepared, [BOOTSTRAP, via(worker, second)]);
       await allHaveKeys([returned, second, third, worker]);
       assert.equal(secretOf(returned), secretOf(second));
       await until('the founder reads the old key', async () =>
-        (await run(returned, 'kv', 'get', 'colour')).out.trim() === 'blue');
+        (await returned.cli(['kv', 'get', 'colour'])).out.trim() === 'blue');
       await returned.kill9();
 
-      await cli(second, 'cluster', 'remove', prepared.founder);
+      await second.quiet('cluster', 'remove', prepared.founder);
       const removed = await startFounder(t, prepared, [BOOTSTRAP, via(second)]);
       await until('the founder has been refused often enough to have founded', async () =>
         (await joinState(removed, 'joining', /was removed/)).failed_attempts > 3);
@@ -224,7 +220,7 @@ describe('provisioning', { concurrency: 3 }, () => {
   test('an invitation does not found a cluster, and founding twice gives two clusters',
     async (t) => {
       const prepared = await prepare(t);
-      const used = await startNode(t);
+      const used = await startWithFlags(t);
       await used.stop();
       const [holder, first, second] = await Promise.all([
         startWith(t, prepared.invitation, [BOOTSTRAP]),
@@ -240,21 +236,21 @@ describe('provisioning', { concurrency: 3 }, () => {
     });
 
   test('host names in an invitation work in the settings and on the command line', async (t) => {
-    const [probe, manual] = await Promise.all([startNode(t), startNode(t)]);
+    const [probe, manual] = await Promise.all([startWithFlags(t), startWithFlags(t)]);
     const port = probe.p2p[0].split(':')[1];
     const prepared = await prepare(t, '--address', `localhost:${port}`);
     const node = await startWith(t, prepared.invitation);
     await probe.stop();
     const founder = await startFounder(t, prepared, [BOOTSTRAP], { listen: probe.p2p[0] });
     await joinState(node, 'joined');
-    await cli(manual, 'cluster', 'join', prepared.invitation);
+    await manual.quiet('cluster', 'join', prepared.invitation);
     await allHaveKeys([founder, node, manual]);
   });
 
   test('a new member learns the addresses of the others from the join response', async (t) => {
-    const alone = () => startNode(t, ['--relay.serve=none'], { discovery: [] });
+    const alone = () => startWithFlags(t, ['--relay.serve=none'], { discovery: [] });
     const [founder, ...nodes] = await Promise.all([1, 2, 3, 4].map(alone));
-    const invitation = await cli(founder, 'cluster', 'new', '--reusable');
+    const invitation = await founder.quiet('cluster', 'new', '--reusable');
     await Promise.all(nodes.map((node) =>
       node.api('POST', '/cluster/join', { json: { code: invitation } })));
     for (const [i, node] of nodes.entries()) {
@@ -265,8 +261,8 @@ describe('provisioning', { concurrency: 3 }, () => {
   const old = releasedPrograms('0.2.0');
   test('a released member admits a node that joins from its settings', { skip: old.skip },
     async (t) => {
-      const member = await startNode(t, [], { program: old.firnd });
-      const node = await startWith(t, await cli(member, 'cluster', 'new'));
+      const member = await startWithFlags(t, [], { program: old.firnd });
+      const node = await startWith(t, await member.quiet('cluster', 'new'));
       await allHaveKeys([member, node]);
     });
 });

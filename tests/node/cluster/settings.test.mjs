@@ -5,17 +5,12 @@ import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 
-import { firn } from '../lib/cli.mjs';
-import { Firnd } from '../lib/firnd.mjs';
-import { cli, joinCluster, startCluster } from '../lib/kv.mjs';
+import { addMember, admit, formCluster, startCluster, startNode } from '../lib/cluster.mjs';
 import { releasedPrograms } from '../lib/released.mjs';
 import { until } from '../lib/wait.mjs';
 
-const run = async (node, ...args) => firn(['config', ...args], { url: node.url('') });
-
 async function set(node, ...args) {
-  const done = await run(node, 'set', ...args);
-  assert.equal(done.code, 0, done.err);
+  const done = await node.succeed(['config', 'set', ...args]);
   return done.err;
 }
 
@@ -41,8 +36,8 @@ const untilSaved = (node, line) => until(`"${line}" is saved`, () => {
 test('a node that joins applies the shared settings without a request', async (t) => {
   const [a] = await startCluster(t, 1);
   await set(a, '--all', 'images.grace=5m');
-  const b = await Firnd.start(t, { cluster: '', discovery: ['exchange'] });
-  await cli(b, 'cluster', 'join', await cli(a, 'cluster', 'invite'));
+  const b = await startNode(t, { discovery: ['exchange'] });
+  await admit(a, b);
   await untilLogged(b, 'images.grace is 5m');
   await set(a, '--all', 'images.grace=6m');
   await untilLogged(b, 'images.grace is 6m');
@@ -51,7 +46,7 @@ test('a node that joins applies the shared settings without a request', async (t
 
 test('one command changes a setting on all nodes, on some, or on one', async (t) => {
   const [a, b] = await startCluster(t, 2);
-  const c = await joinCluster(t, a, { args: ['--node.labels=rack=a', '--images.grace=7m'] });
+  const c = await addMember(t, a, { args: ['--node.labels=rack=a', '--images.grace=7m'] });
   const all = [a, b, c];
 
   const began = performance.now();
@@ -71,11 +66,11 @@ test('one command changes a setting on all nodes, on some, or on one', async (t)
   await until('it does as it says', () => c.log.includes(' debug '));
 
   for (const args of [['log.level'], ['--label=rack=a', 'log.level'], ['--all', 'log.level']]) {
-    assert.equal((await run(c, 'rm', ...args)).code, 0);
+    await c.succeed(['config', 'rm', ...args]);
   }
   await holds(all, 'log.level', 'info');
   assert.equal((await setting(a, 'log.level')).source, 'default');
-  const { out } = await run(a, 'ls', '--shared');
+  const { out } = await a.cli(['config', 'ls', '--shared']);
   assert.equal(out, 'images.grace\t5m\tall machines\n');
 });
 
@@ -90,7 +85,7 @@ test('an invalid or per-node setting is rejected, and nothing is written', async
     [['--label=berlin', 'log.level=debug'], /must be KEY=VALUE/],
     [['--all', 'log.level'], /must be NAME=VALUE/],
   ]) {
-    const done = await run(a, 'set', ...args);
+    const done = await a.cli(['config', 'set', ...args]);
     assert.notEqual(done.code, 0, args.join(' '));
     assert.match(done.err, why);
   }
@@ -103,13 +98,13 @@ test('an invalid or per-node setting is rejected, and nothing is written', async
 test('firn doctor reports conflicting shared settings until they are withdrawn', async (t) => {
   const [a] = await startCluster(t, 1);
   const trouble = async () => (await a.api('GET', '/config')).trouble;
-  const findings = async () => (await firn(['doctor'], { url: a.url('') })).out;
+  const findings = async () => (await a.cli(['doctor'])).out;
   await set(a, '--all', 'peers.ping_interval=1m');
   await until('the node finds the conflict', trouble);
   assert.match(await set(a, '--all', 'images.grace=5m'), /warning: .*peers\.dead_after/);
-  assert.equal((await run(a, 'rm', '--all', 'images.grace')).code, 0);
+  await a.succeed(['config', 'rm', '--all', 'images.grace']);
   assert.match(await findings(), /^warn +settings .*peers\.dead_after/m);
-  assert.equal((await run(a, 'rm', '--all', 'peers.ping_interval')).code, 0);
+  await a.succeed(['config', 'rm', '--all', 'peers.ping_interval']);
   await until('the conflict is gone', async () => await trouble() === null);
   assert.doesNotMatch(await findings(), /^warn +settings/m);
 });
@@ -124,8 +119,7 @@ test('shared settings apply after a restart, even while the others are offline',
     (await setting(c, 'workers.threads')).next], ['0', '3']);
   await a.stop();
   await b.stop();
-  await c.stop();
-  await c.restart({ samePort: true });
+  await c.stopAndRestart({ samePort: true });
   const threads = await setting(c, 'workers.threads');
   assert.deepEqual([threads.text, threads.source, threads.next], ['3', 'cluster', null]);
 });
@@ -150,14 +144,12 @@ const old = releasedPrograms('0.2.0');
 
 test('values as people type them reach a released member, and work through it',
   { skip: old.skip }, async (t) => {
-    const a = await Firnd.start(t,
-      { cluster: '', discovery: ['exchange'], args: ['--node.labels=site = berlin'] });
-    const b = await Firnd.start(t, {
-      program: old.firnd, cluster: '', discovery: ['exchange'], args: ['--node.labels=site=berlin'],
-    });
-    await cli(a, 'cluster', 'join', await cli(b, 'cluster', 'new'));
+    const a = await startNode(t, { discovery: ['exchange'], args: ['--node.labels=site = berlin'] });
+    const b = await startNode(t,
+      { program: old.firnd, discovery: ['exchange'], args: ['--node.labels=site=berlin'] });
+    await formCluster([b, a]);
     const write = (node, ...args) =>
-      until('the setting is written', async () => (await run(node, ...args)).code === 0);
+      until('the setting is written', async () => (await node.cli(['config', ...args])).code === 0);
 
     await write(a, 'set', '--label=site = berlin', 'images.grace=1h 30m', 'log.level=WARN',
       'limits.upload=1.5 MiB/s', 'images.prefetch=Off', 'store.quota=2TB');
@@ -174,7 +166,7 @@ test('values as people type them reach a released member, and work through it',
     await write(b, 'rm', '--label=site = berlin', 'log.level');
     await holds([a, b], 'log.level', 'info');
 
-    await cli(b, 'schedule', '8:00-18:00', '--days=Saturday-Mon', '--upload=1 MB/s');
+    await b.quiet('schedule', '8:00-18:00', '--days=Saturday-Mon', '--upload=1 MB/s');
     const entry = { days: ['mon', 'sat', 'sun'], from: '08:00', to: '18:00',
       upload_bytes_per_s: 1_000_000, download_bytes_per_s: 0 };
     assert.deepEqual((await b.api('GET', '/schedules')).items, [entry]);

@@ -1,22 +1,18 @@
-// Configurations through crashes, a lack of space, and changes of the cluster. The cases of each
-// group share their nodes.
+// Configurations through crashes, a lack of space, and changes of the cluster.
 
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
-import { after, before, describe, test } from 'node:test';
+import { before, describe, test } from 'node:test';
 
-import { code, firn, start } from '../lib/cli.mjs';
+import { code } from '../lib/cli.mjs';
+import { addMember, keysOf, startCluster } from '../lib/cluster.mjs';
 import { configHelpers, readAt, report, tagsOf } from '../lib/configs.mjs';
-import { cli, joinCluster, keysOf, startCluster } from '../lib/kv.mjs';
-import { Scope } from '../lib/scope.mjs';
+import { fileScope } from '../lib/scope.mjs';
 import { STEP_MS, until, within } from '../lib/wait.mjs';
 
-const scope = new Scope();
+const scope = fileScope();
 const { folderOf, put, tarOf } = configHelpers(scope);
-const run = (at, ...args) => firn(args, { url: at.url('') });
 const untilReady = (at) => until('the node has a leader', async () => (await keysOf(at)).state === 'ready');
-
-after(() => scope.close());
 
 describe('one node', () => {
   let node;
@@ -26,17 +22,16 @@ describe('one node', () => {
   });
 
   test('firn publish warns that no other member has a replica', async () => {
-    const done = await run(node, 'publish', 'alone', folderOf({ a: '1' }));
-    assert.equal(done.code, code.ok);
+    const done = await node.succeed(['publish', 'alone', folderOf({ a: '1' })]);
     assert.match(done.err, /no other member has a replica/);
   });
 
   test('a revision that does not fit changes nothing', async () => {
-    const done = await run(node, 'publish', 'alone', folderOf({ a: '2', large: randomBytes(3 << 20) }));
-    assert.equal(done.code, code.failed);
-    assert.match(done.err, /space|quota/);
-    assert.equal(await readAt(node, 'alone'), '1');
-    assert.equal((await put(node, 'alone', { a: '2' })).revision, 2);
+    await put(node, 'large', { a: '1' });
+    await node.fails(['publish', 'large', folderOf({ a: '2', large: randomBytes(3 << 20) })],
+      code.failed, /space|quota/);
+    assert.equal(await readAt(node, 'large'), '1');
+    assert.equal((await put(node, 'large', { a: '2' })).revision, 2);
   });
 
   test('kill -9 during publications loses no revision that was acknowledged or listed', async () => {
@@ -44,8 +39,7 @@ describe('one node', () => {
       .map((options) => node.api('PUT', '/configs/crash', options));
     const results = Promise.allSettled(calls);
     await Promise.any(calls);
-    await node.kill9();
-    await node.restart();
+    await node.killAndRestart();
     await untilReady(node);
     await node.api('POST', '/storage/prune', { json: { untagged: true } });
 
@@ -58,9 +52,10 @@ describe('one node', () => {
   });
 
   test('a failure that repeats with other output is stored once', async () => {
+    await put(node, 'failing', { a: '1' });
     const fail = async (error) => {
-      await report(node, 'alone', { path: '/a', failed_revision: 2, error });
-      return (await node.api('GET', '/configs/alone/followers')).items[0].error;
+      await report(node, 'failing', { path: '/a', failed_revision: 1, error });
+      return (await node.api('GET', '/configs/failing/followers')).items[0].error;
     };
     assert.equal(await fail('check failed\n10:00 bad'), 'check failed\n10:00 bad');
     assert.equal(await fail('check failed\n10:01 bad'), 'check failed\n10:00 bad');
@@ -68,6 +63,8 @@ describe('one node', () => {
   });
 
   test('reports cannot use up the space for revisions', async () => {
+    await put(node, 'reported', { a: '1' });
+    await report(node, 'reported', { path: '/a', failed_revision: 1, error: 'first\noutput' });
     // JSON doubles these characters, so that each report takes 6 KB.
     const failure = (i) => ({ path: `${i}`.padEnd(1024, '"'), failed_revision: 1, error: 'why\n'.padEnd(2000, '"') });
     const same = tarOf({ a: '1' });
@@ -81,38 +78,37 @@ describe('one node', () => {
     }
     assert.equal(refusal.body.code, 'config_limit');
 
-    assert.equal((await put(node, 'alone', { a: '3' })).revision, 3);
-    await report(node, 'alone', { path: '/a', failed_revision: 3, error: 'why\noutput' });
-    assert.equal((await node.api('GET', '/configs/alone/followers')).items[0].error, 'why');
+    assert.equal((await put(node, 'reported', { a: '2' })).revision, 2);
+    await report(node, 'reported', { path: '/a', failed_revision: 2, error: 'why\noutput' });
+    assert.equal((await node.api('GET', '/configs/reported/followers')).items[0].error, 'why');
   });
 });
 
-describe('four members, of which one votes', () => {
-  const options = { args: ['--cluster.voters=1'] };
-  let voter;
-  let b;
-  let c;
-  let d;
-
+describe('members of which one votes', () => {
   const untilSeen = (at, others, state) => until('the node knows who is online', async () => {
     const { members } = await at.api('GET', '/cluster');
     return others.every((it) => members.find((m) => m.id === it.id)?.state === state);
   });
 
-  before(async () => {
-    [voter] = await startCluster(scope, 1, { options });
-    b = await joinCluster(scope, voter, options);
-    c = await joinCluster(scope, voter, options);
-    d = await joinCluster(scope, voter, options);
-    for (const at of [voter, b, c, d]) await untilSeen(at, [voter, b, c, d], 'online');
-  });
+  /** The voter, followed by the other members. */
+  async function startMembers(t, count) {
+    const options = { args: ['--cluster.voters=1'] };
+    const nodes = await startCluster(t, 1, { options });
+    while (nodes.length < count) nodes.push(await addMember(t, nodes[0], options));
+    for (const at of nodes) await untilSeen(at, nodes, 'online');
+    return nodes;
+  }
 
-  test('a drain waits for the replicas, and a removal names what would be lost', async () => {
+  const untilReplicas = (at, name, count) => until(`${name} has ${count} replicas`, async () =>
+    (await at.api('GET', `/configs/${name}`)).replicas === count);
+
+  test('a drain waits for the replicas', async (t) => {
+    const [voter, , , d] = await startMembers(t, 4);
     await d.api('PUT', '/access', { json: { peers: [] } });
     await d.api('PUT', '/configs/only?wait=0', tarOf({ a: 'only' }));
     await until('the replica is reported', async () => (await voter.api('GET', '/configs'))
       .items[0]?.holders.some((it) => it.node === d.id));
-    const drain = start(['cluster', 'drain', d.id], { url: voter.url('') });
+    const drain = voter.spawn(['cluster', 'drain', d.id]);
     await within(STEP_MS, 'the drain waits', new Promise((resolve) => {
       drain.stderr.on('data', (text) => /configurations/.test(text) && resolve());
     }));
@@ -121,33 +117,41 @@ describe('four members, of which one votes', () => {
     assert.ok((await voter.api('GET', '/configs/only')).holders.some((it) => it.node !== d.id));
     await until('the other members have their replicas', async () =>
       (await voter.api('GET', '/configs/only')).holders.filter((it) => it.node !== d.id).length === 3);
+  });
 
+  test('a minority of the members keeps replicas while the voters have a majority', async (t) => {
+    const [voter, b, c, d] = await startMembers(t, 4);
+    await Promise.all([c.stop(), d.stop()]);
+    for (const at of [voter, b]) await untilSeen(at, [c, d], 'offline');
+    const done = await voter.cli(['publish', 'few', folderOf({ a: '1' })]);
+    assert.deepEqual([done.code, done.err], [code.ok, '']);
+    assert.equal((await tagsOf(b, 'few')).length, 1);
+    await c.restart({ samePort: true });
+    await untilReplicas(voter, 'few', 3);
+  });
+
+  test('a removal names what would be lost, and deletes the keys of the member', async (t) => {
+    const [voter, , d] = await startMembers(t, 3);
+    await put(voter, 'kept', { a: 'kept' });
+    await untilReplicas(voter, 'kept', 3);
     await d.api('PUT', '/access', { json: { peers: [] } });
     await d.api('PUT', '/configs/lost?wait=0', tarOf({ a: 'lost' }));
     await report(d, 'lost', { path: '/a', revision: 1 });
-    await until('the replica is reported', async () => (await voter.api('GET', '/configs/lost')).replicas === 1);
-  });
-
-  test('a minority of the members keeps replicas while the voters have a majority', async () => {
-    await Promise.all([c.stop(), d.stop()]);
-    for (const at of [voter, b]) await untilSeen(at, [c, d], 'offline');
-    const done = await run(voter, 'publish', 'few', folderOf({ a: '1' }));
-    assert.deepEqual([done.code, done.err], [code.ok, '']);
-    assert.equal((await tagsOf(b, 'few')).length, 1);
-  });
-
-  test('the keys of a removed member are deleted', async () => {
-    const removed = await run(voter, 'cluster', 'remove', d.id, '--yes');
+    await untilReplicas(voter, 'lost', 1);
+    await d.stop();
+    await untilSeen(voter, [d], 'offline');
+    const removed = await voter.cli(['cluster', 'remove', d.id, '--yes']);
     assert.match(removed.err, /no online member has these configurations:\n {2}lost\n(?! )/);
-    await c.restart({ samePort: true });
-    await until('three records and the holdings of two configurations remain', async () => {
+    await until('two records and the two holdings of one configuration remain', async () => {
       const { items } = await voter.api('GET', '/configs');
-      return items.map((it) => it.replicas).join() === '3,0,3' &&
-        /^firn_keys_stored\{owner="firn"\} 9$/m.test((await voter.call('GET', '/metrics')).body);
+      return items.map((it) => it.replicas).join() === '2,0' &&
+        /^firn_keys_stored\{owner="firn"\} 4$/m.test((await voter.call('GET', '/metrics')).body);
     });
   });
 
-  test('a recovery that undoes a revision ends the wait for a later one', async () => {
+  test('a recovery that undoes a revision ends the wait for a later one', async (t) => {
+    const [voter, b, c] = await startMembers(t, 3);
+    await put(voter, 'few', { a: '1' });
     await b.api('GET', '/configs/few?after=0&wait=40');
     await b.stop();
     await put(voter, 'few', { a: 'undone' });
@@ -157,7 +161,7 @@ describe('four members, of which one votes', () => {
     await b.restart({ samePort: true });
     await untilSeen(b, [c], 'online');
     await until('the majority is missing', async () => (await keysOf(b)).state === 'no_leader');
-    await cli(b, 'cluster', 'recover', '--yes');
+    await b.quiet('cluster', 'recover', '--yes');
     assert.equal((await within(STEP_MS, 'the poll ends', waiting)).revision, 1);
     await untilReady(c);
     assert.equal((await put(b, 'few', { a: 'again' })).revision, 2);
@@ -165,11 +169,13 @@ describe('four members, of which one votes', () => {
     assert.equal(await readAt(c, 'few', '&revision=2'), 'again');
   });
 
-  test('a node that leaves releases its replicas', async () => {
-    await until('the node has a replica', async () => (await tagsOf(c, 'few')).length === 2);
-    await cli(c, 'cluster', 'leave', '--yes');
-    await until('the replicas are released', async () => (await tagsOf(c, 'only')).length === 0);
-    await cli(c, 'cluster', 'new');
+  test('a node that leaves releases its replicas', async (t) => {
+    const [voter, c] = await startMembers(t, 2);
+    await put(voter, 'few', { a: '1' });
+    await until('the node has a replica', async () => (await tagsOf(c, 'few')).length === 1);
+    await c.quiet('cluster', 'leave', '--yes');
+    await until('the replicas are released', async () => (await tagsOf(c, 'few')).length === 0);
+    await c.quiet('cluster', 'new');
     await untilReady(c);
     assert.equal((await put(c, 'few', { a: 'own' })).revision, 1);
   });

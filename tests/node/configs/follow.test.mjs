@@ -7,17 +7,16 @@ import {
   readlinkSync, renameSync, rmSync, statSync, symlinkSync, writeFileSync,
 } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { after, before, test } from 'node:test';
+import { before, test } from 'node:test';
 
-import { code, firn, lines, start } from '../lib/cli.mjs';
+import { code, fails, firn, lines, start, succeed } from '../lib/cli.mjs';
+import { addMember, admit, startCluster, startNode } from '../lib/cluster.mjs';
 import { fakeNode, problem } from '../lib/fake_node.mjs';
-import { Firnd } from '../lib/firnd.mjs';
-import { cli, joinCluster, startCluster } from '../lib/kv.mjs';
 import { setPassword } from '../lib/login.mjs';
-import { Scope, tempDir } from '../lib/scope.mjs';
+import { fileScope, tempDir } from '../lib/scope.mjs';
 import { STEP_MS, until, within } from '../lib/wait.mjs';
 
-const scope = new Scope();
+const scope = fileScope();
 let publisher;
 let host;
 let socket; // of the host; unlike its port, it outlives a restart
@@ -27,12 +26,11 @@ let statusToken;
 before(async () => {
   socket = join(tempDir(scope), 'host.sock');
   [publisher] = await startCluster(scope, 1);
-  host = await joinCluster(scope, publisher, { args: [`--http.listen=127.0.0.1:0,unix:${socket}`] });
-  token = await cli(host, 'token', 'new', 'follower', '--scope', 'configs:follow');
-  statusToken = await cli(host, 'token', 'new', 'status', '--scope', 'node:read');
+  host = await addMember(scope, publisher, { args: [`--http.listen=127.0.0.1:0,unix:${socket}`] });
+  token = await host.quiet('token', 'new', 'follower', '--scope', 'configs:follow');
+  statusToken = await host.quiet('token', 'new', 'status', '--scope', 'node:read');
   await setPassword(host);
 });
-after(() => scope.close());
 
 const read = (path) => (existsSync(path) ? readFileSync(path, 'utf8') : undefined);
 const modeOf = (path) => (statSync(path).mode & 0o7777).toString(8);
@@ -70,8 +68,8 @@ class Site {
   }
 
   start(...args) {
-    const child = start(['follow', this.name, 'conf.d', ...args],
-      { url: host.url(''), cwd: this.cwd, env: { FIRN_TOKEN: token } });
+    const child = host.spawn(['follow', this.name, 'conf.d', ...args],
+      { cwd: this.cwd, env: { FIRN_TOKEN: token } });
     this.t.after(() => child.kill('SIGKILL'));
     return child;
   }
@@ -115,12 +113,12 @@ test('--once succeeds directly after a join', async (t) => {
   const founder = (await startCluster(t, 1))[0];
   const dir = tempDir(t);
   write(dir, { 'source/a': '1' });
-  await cli(founder, 'publish', 'early', join(dir, 'source'));
-  const node = await Firnd.start(t, { cluster: '', discovery: ['exchange'] });
-  await cli(node, 'cluster', 'join', await cli(founder, 'cluster', 'invite'));
-  await cli(node, 'follow', 'early', join(dir, 'applied'), '--once');
+  await founder.quiet('publish', 'early', join(dir, 'source'));
+  const node = await startNode(t, { discovery: ['exchange'] });
+  await admit(founder, node);
+  await node.quiet('follow', 'early', join(dir, 'applied'), '--once');
   assert.deepEqual(contentOf(join(dir, 'applied')), { a: '1' });
-  const refused = await firn(['follow', 'early', join(dir, 'new'), '--once', '--check', 'false'], { url: node.url('') });
+  const refused = await node.cli(['follow', 'early', join(dir, 'new'), '--once', '--check', 'false']);
   assert.match(refused.err, /exit code 1; the new content was removed/);
   assert.ok(!existsSync(join(dir, 'new')));
 });
@@ -129,9 +127,9 @@ test('the list is complete directly after a join', async (t) => {
   const founder = (await startCluster(t, 1))[0];
   const dir = tempDir(t);
   write(dir, { a: '1' });
-  await cli(founder, 'publish', 'early', dir);
-  const node = await Firnd.start(t, { cluster: '', discovery: ['exchange'] });
-  await cli(node, 'cluster', 'join', await cli(founder, 'cluster', 'invite'));
+  await founder.quiet('publish', 'early', dir);
+  const node = await startNode(t, { discovery: ['exchange'] });
+  await admit(founder, node);
   const { items } = await node.api('GET', '/configs');
   assert.deepEqual(items.map(({ name, revision }) => [name, revision]), [['early', 1]]);
 });
@@ -146,8 +144,8 @@ test('--once writes a folder, and later downloads only what has changed', async 
   };
   const log = 'echo $FIRN_FOLLOW_NAME $FIRN_FOLLOW_REVISION $FIRN_FOLLOW_PATH >>log';
   await site.publish(files, { prepare });
-  const first = await firn(['follow', 'once', 'conf.d/', '--once', '--json', '--exec', log],
-    { url: host.url(''), cwd: site.cwd, env: { FIRN_TOKEN: token } });
+  const first = await host.cli(['follow', 'once', 'conf.d/', '--once', '--json', '--exec', log],
+    { cwd: site.cwd, env: { FIRN_TOKEN: token } });
   assert.deepEqual([first.code, first.err, lines(first.out)[0]?.downloaded], [code.ok, '', 4]);
   assert.deepEqual(contentOf(site.path), files);
   assert.equal(modeOf(join(site.path, 'run')), '755');
@@ -218,8 +216,7 @@ test('--once prints the output of its commands, leaves a daemon running, and is 
   assert.equal(out, '');
 
   await site.publish({ a: '2' });
-  const waited = await firn(['publish', '--status', 'cron', '--wait', '--timeout', '5'], { url: publisher.url('') });
-  assert.equal(waited.code, code.ok, waited.err);
+  const waited = await publisher.succeed(['publish', '--status', 'cron', '--wait', '--timeout', '5']);
   assert.match(waited.out, /\tpending\t1\t.*\tonce\n$/);
   assert.match(waited.err, /1 follower runs with --once/);
   assert.ok(isRunning(pid));
@@ -246,8 +243,7 @@ test('files that were added or edited locally are replaced only with --force', a
   assert.match((await site.once(code.failed)).err, /did not write: a\./);
   await site.reported({ state: 'failed', revision: 1, once: true });
   assert.deepEqual(contentOf(site.path), { a: 'edited' });
-  const forced = await firn(['follow', 'foreign', site.path, '--once', '--force'], { url: `unix:${socket}` });
-  assert.equal(forced.code, code.ok, forced.err);
+  await succeed(['follow', 'foreign', site.path, '--once', '--force'], { url: `unix:${socket}` });
   assert.deepEqual(contentOf(site.path), { a: '2' });
 });
 
@@ -284,8 +280,7 @@ test('a running follower applies revisions, restores after a failed check, and o
   assert.equal(error, '--check failed with exit code 1; the previous content was restored.\nconf.d/b:bad');
   assert.deepEqual(contentOf(site.path), { a: '1', b: '1' });
 
-  await host.stop();
-  await host.restart({ samePort: true });
+  await host.stopAndRestart({ samePort: true });
   await site.publish({ a: '3', b: '3' });
   await site.reported({ state: 'applied', revision: 3, error: null });
   assert.deepEqual(contentOf(site.path), { a: '3', b: '3' });
@@ -331,10 +326,9 @@ test('SIGTERM and --timeout end a check, and a failed --exec is repeated at the 
   assert.throws(() => process.kill(pid, 0), { code: 'ESRCH' });
   assert.ok(!existsSync(site.path));
 
-  const late = await firn(['follow', 'commands', 'conf.d', '--once', '--check', HANG, '--timeout', '1'],
+  await fails(['follow', 'commands', 'conf.d', '--once', '--check', HANG, '--timeout', '1'],
+    code.failed, /--check did not end within 1 s; the new content was removed/,
     { url: `unix:${socket}`, cwd: site.cwd });
-  assert.equal(late.code, code.failed);
-  assert.match(late.err, /--check did not end within 1 s; the new content was removed/);
   assert.ok(!existsSync(site.path));
 
   await site.once(code.failed, '--exec', 'seq 100000; printf "\\377\\033[0m no such unit"; exit 5');
@@ -356,7 +350,7 @@ test('a wrong name, path, option or login is reported, and leaves nothing behind
     [['nope', 'x'], code.failed, /a follower needs the scope configs:follow/, statusToken],
   ]) {
     const got = await within(STEP_MS, 'firn follow ends',
-      firn(['follow', ...args], { url: host.url(''), cwd, env: { FIRN_TOKEN } }));
+      host.cli(['follow', ...args], { cwd, env: { FIRN_TOKEN } }));
     assert.match(got.err, message);
     assert.equal(got.code, exit, got.err);
   }
@@ -365,7 +359,7 @@ test('a wrong name, path, option or login is reported, and leaves nothing behind
 
 /** A node whose configuration "x" has these entries, and serves `content` for each file. */
 async function serveEntries(t, items, content, routes = {}) {
-  const fake = await fakeNode({
+  const fake = await fakeNode(t, {
     'GET /api/v1/configs/x': (request, response, url) => {
       const reply = () => fake.answer(response, { json: { revision: 1, hash: 'a'.repeat(64), kind: 'folder' } });
       setTimeout(reply, url.searchParams.has('wait') ? 100 : 0);
@@ -375,7 +369,6 @@ async function serveEntries(t, items, content, routes = {}) {
     other: (request) => (request.url.includes('/blobs/') ? { type: 'application/octet-stream', text: content } : null),
     ...routes,
   });
-  t.after(() => fake.close());
   return fake;
 }
 
@@ -392,7 +385,7 @@ test('a path or link that leaves the folder, or wrong content, is never applied'
     [[file('a')], 'evil', code.mismatch],
   ]) {
     const fake = await serveEntries(t, items, content);
-    const got = await firn(['follow', 'x', 'conf.d', '--once'], { url: fake.url, cwd });
+    const got = await fake.cli(['follow', 'x', 'conf.d', '--once'], { cwd });
     assert.equal(got.code, exit, got.err);
     assert.deepEqual(readdirSync(cwd), [], got.err);
   }
@@ -408,7 +401,7 @@ test('unavailable content and a refused report are retried, and a failed check i
     'POST /api/v1/configs/x/followers': (request, response) => fake.answer(response,
       ++reports < 2 ? problem(503, 'no_majority', 'no majority') : { status: 204 }),
   });
-  const follower = start(['follow', 'x', 'conf.d', '--check', 'echo ran >>log; false'], { url: fake.url, cwd });
+  const follower = fake.spawn(['follow', 'x', 'conf.d', '--check', 'echo ran >>log; false'], { cwd });
   t.after(() => follower.kill('SIGKILL'));
   await until('the report is accepted', () => reports >= 2);
   const seen = fake.requests.length;
@@ -426,16 +419,15 @@ test('an earlier revision is applied only if the leader confirms it', async (t) 
     [5, false, code.ok, '5\n'], [4, false, code.failed, ''], [4, true, code.ok, '4\n'],
   ]) {
     current = { revision, confirmed, hash: `${revision}`.repeat(64), kind: 'folder' };
-    const got = await firn(['follow', 'x', 'conf.d', '--once', '-q'], { url: fake.url, cwd });
+    const got = await fake.cli(['follow', 'x', 'conf.d', '--once', '-q'], { cwd });
     assert.deepEqual([got.code, got.out], [exit, out], got.err);
   }
 });
 
 test('a node without configurations ends the follower', async (t) => {
-  const fake = await fakeNode();
-  t.after(() => fake.close());
+  const fake = await fakeNode(t);
   const got = await within(STEP_MS, 'firn follow ends',
-    firn(['follow', 'x', 'conf.d'], { url: fake.url, cwd: tempDir(t) }));
+    fake.cli(['follow', 'x', 'conf.d'], { cwd: tempDir(t) }));
   assert.match(got.err, /older release.*Upgrade/);
   assert.equal(got.code, code.failed);
 });
@@ -456,7 +448,7 @@ test('a node that has lost its keys or left its cluster does not deny that a nam
   assert.deepEqual([outside.code, contentOf(site.path)], [code.failed, { a: '1' }]);
 
   // A backup lacks the Raft log too.
-  const restored = await joinCluster(t, publisher);
+  const restored = await addMember(t, publisher);
   await Promise.all([publisher.stop(), restored.stop()]);
   rmSync(join(restored.dir, 'raft'), { recursive: true });
   await restored.restart();

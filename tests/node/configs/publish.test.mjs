@@ -9,28 +9,28 @@ import {
   symlinkSync, utimesSync, writeFileSync,
 } from 'node:fs';
 import { join } from 'node:path';
-import { after, before, test } from 'node:test';
+import { before, test } from 'node:test';
 
-import { code, firn, lines, start } from '../lib/cli.mjs';
+import { code, lines } from '../lib/cli.mjs';
+import { formCluster, keysOf, startCluster } from '../lib/cluster.mjs';
 import { configHelpers, readAt, report, tagsOf, tarOfFolder } from '../lib/configs.mjs';
 import { Contract } from '../lib/contract.mjs';
 import { Firnd } from '../lib/firnd.mjs';
-import { callKey, cli, keysOf, startCluster, transact } from '../lib/kv.mjs';
+import { callKey, transact } from '../lib/kv.mjs';
 import { setPassword } from '../lib/login.mjs';
 import { releasedPrograms } from '../lib/released.mjs';
-import { Scope } from '../lib/scope.mjs';
+import { fileScope } from '../lib/scope.mjs';
 import { until } from '../lib/wait.mjs';
 
 const CONFIGS = '/api/v1/configs';
 
 const contract = new Contract();
-const scope = new Scope();
+const scope = fileScope();
 const released = releasedPrograms('0.2.0');
 let nodes;
 let node;
 
 const { expect, refused } = contract.calls(() => node);
-const run = (at, args, env) => firn(args, { url: at.url(''), env });
 const running = () => nodes.filter((it) => it.isRunning);
 
 const { folderOf, put, tarOf } = configHelpers(scope);
@@ -56,7 +56,6 @@ before(async () => {
   await until('all members are linked', async () => (await Promise.all(nodes.flatMap((a) =>
     nodes.map((b) => a === b || a.isLinkedTo(b.id))))).every(Boolean));
 });
-after(() => scope.close());
 
 test('revisions: numbers, conditions, rollback and deletion', async () => {
   const path = `${CONFIGS}/web`;
@@ -156,7 +155,7 @@ test('firn publish keeps modes, links, empty folders and long names', async () =
   chmodSync(join(dir, 'sub/run'), 0o750);
   mkdirSync(join(dir, 'empty'));
   symlinkSync(long, join(dir, 'link'));
-  const done = await run(node, ['publish', 'tree', `${dir}/`, '--exclude', '*.swp', '--message', 'a tree']);
+  const done = await node.cli(['publish', 'tree', `${dir}/`, '--exclude', '*.swp', '--message', 'a tree']);
   assert.match(done.out, /^Published revision 1 of tree \(3 files, /, done.err);
 
   const copy = await download(nodes[1], 'tree');
@@ -164,30 +163,28 @@ test('firn publish keeps modes, links, empty folders and long names', async () =
   assert.equal(statSync(join(copy, 'sub/run')).mode & 0o777, 0o750);
   assert.equal(readlinkSync(join(copy, 'link')), long);
   assert.deepEqual(readFileSync(join(copy, long)), large);
-  assert.match((await run(node, ['publish', 'tree', copy])).out, /^Revision 1 of tree already has/);
+  assert.match((await node.cli(['publish', 'tree', copy])).out, /^Revision 1 of tree already has/);
   assert.equal((await node.api('PUT', '/configs/tree', { body: tarOfFolder(copy) })).changed, false);
 
-  const stale = await run(node, ['publish', 'tree', dir, '--if-revision', '0']);
-  assert.equal(stale.code, code.failed);
-  assert.match(stale.err, /current revision of tree is 1/);
-  const [file] = lines((await run(node, ['publish', 'tree', join(dir, 'sub/run'), '--if-revision', '1', '--json'])).out);
+  await node.fails(['publish', 'tree', dir, '--if-revision', '0'], code.failed,
+    /current revision of tree is 1/);
+  const [file] = lines((await node.cli(['publish', 'tree', join(dir, 'sub/run'), '--if-revision', '1', '--json'])).out);
   assert.deepEqual([file.revision, file.kind], [2, 'file']);
-  assert.equal((await run(node, ['publish', '--rollback', 'tree', '1', '-q'])).out, '3\n');
-  assert.match((await run(node, ['publish', '--history', 'tree'])).out, /^3\t.*\trollback to 1\n2\t.*\n1\t.*\ta tree\n$/);
-  assert.match((await run(node, ['publish', '--list'])).out, /^tree\t3\t/m);
+  assert.equal((await node.cli(['publish', '--rollback', 'tree', '1', '-q'])).out, '3\n');
+  assert.match((await node.cli(
+    ['publish', '--history', 'tree'])).out, /^3\t.*\trollback to 1\n2\t.*\n1\t.*\ta tree\n$/);
+  assert.match((await node.cli(['publish', '--list'])).out, /^tree\t3\t/m);
 
-  assert.match((await run(node, ['publish', 'tree', join(dir, 'empty')])).err, /is empty/);
-  assert.match((await run(node, ['publish', 'tree', dir, '--exclude', '*'])).err, /--exclude also applies/);
-  const unnamed = await run(node, ['publish', '', dir]);
-  assert.equal(unnamed.code, code.usage);
-  assert.match(unnamed.err, /name must not be empty/);
+  assert.match((await node.cli(['publish', 'tree', join(dir, 'empty')])).err, /is empty/);
+  assert.match((await node.cli(['publish', 'tree', dir, '--exclude', '*'])).err, /--exclude also applies/);
+  await node.fails(['publish', '', dir], code.usage, /name must not be empty/);
   symlinkSync('../outside', join(dir, 'up'));
-  assert.match((await run(node, ['publish', 'tree', dir])).err, /up cannot be published: the link points outside/);
+  assert.match((await node.cli(['publish', 'tree', dir])).err, /up cannot be published: the link points outside/);
   for (const args of [['tree'], ['--status'], ['--list', '--wait'], ['--rollback', 'tree', 'x']]) {
-    assert.equal((await run(node, ['publish', ...args])).code, code.usage, args.join(' '));
+    assert.equal((await node.cli(['publish', ...args])).code, code.usage, args.join(' '));
   }
-  assert.equal((await run(node, ['publish', '--delete', 'tree'])).code, code.ok);
-  assert.equal((await run(node, ['publish', '--status', 'tree'])).code, code.notFound);
+  await node.succeed(['publish', '--delete', 'tree']);
+  assert.equal((await node.cli(['publish', '--status', 'tree'])).code, code.notFound);
 });
 
 test('firn publish omits only the folders of followers, and makes links relative', async () => {
@@ -196,8 +193,7 @@ test('firn publish omits only the folders of followers, and makes links relative
   symlinkSync(dir, alias);
   symlinkSync(join(dir, 'available/default'), join(dir, 'enabled/default'));
   symlinkSync(alias, join(dir, 'top'));
-  const done = await run(node, ['publish', 'sites', alias]);
-  assert.equal(done.code, code.ok, done.err);
+  await node.succeed(['publish', 'sites', alias]);
   const copy = await download(node, 'sites');
   assert.deepEqual(readdirSync(copy).sort(), ['.file.firn', 'available', 'enabled', 'top']);
   assert.deepEqual(['enabled/default', 'top'].map((it) => readlinkSync(join(copy, it))), ['../available/default', '.']);
@@ -209,19 +205,17 @@ test('firn publish omits only the folders of followers, and makes links relative
     ['pipe', (path) => execFileSync('mkfifo', [path]), /pipe cannot be published \(is a pipe\)/],
   ]) {
     make(join(dir, name));
-    const got = await run(node, ['publish', 'sites', dir]);
-    assert.match(got.err, message);
-    assert.equal(got.code, code.failed);
-    assert.match((await run(node, ['publish', 'sites', dir, '--exclude', name])).out, /^Revision 1 of sites already/);
+    await node.fails(['publish', 'sites', dir], code.failed, message);
+    assert.match((await node.cli(['publish', 'sites', dir, '--exclude', name])).out, /^Revision 1 of sites already/);
     rmSync(join(dir, name));
   }
 });
 
 test('repeated rollbacks go further back, and a failure names only a revision that can help', async () => {
-  const rollBack = (...args) => run(node, ['publish', '--rollback', 'back', ...args]);
+  const rollBack = (...args) => node.cli(['publish', '--rollback', 'back', ...args]);
   const advice = async (revision, failed) => {
     await report(node, 'back', { path: '/a', revision, failed_revision: failed });
-    const got = await run(node, ['publish', '--status', 'back', '--wait']);
+    const got = await node.cli(['publish', '--status', 'back', '--wait']);
     assert.equal(got.code, code.failed);
     return /--rollback[^`]*/.exec(got.err)?.[0];
   };
@@ -250,7 +244,7 @@ test('times, order and the umask of a machine make no revision', async () => {
   }
   const body = execFileSync('tar', ['-c', '-C', dir, '--no-recursion', 'sub/c', 'a', 'sub/b', 'sub']);
   assert.equal((await nodes[1].api('PUT', '/configs/same', { body })).changed, false);
-  assert.match((await run(nodes[2], ['publish', 'same', dir])).out, /^Revision 1 of same already has/);
+  assert.match((await nodes[2].cli(['publish', 'same', dir])).out, /^Revision 1 of same already has/);
 });
 
 test('the routes of keys, tags and other nodes cannot change a configuration', async () => {
@@ -277,8 +271,8 @@ test('the scopes of configurations give access to nothing else', async (t) => {
     { json: { name, scopes: [`configs:${name}`] } })).token;
   const [publisher, follower] = [await token('publish'), await token('follow')];
   await setPassword(guarded);
-  const done = await run(guarded, ['publish', 'scoped', folderOf({ a: 'text' }), '--wait'], { FIRN_TOKEN: publisher });
-  assert.equal(done.code, code.ok, done.err);
+  await guarded.succeed(['publish', 'scoped', folderOf({ a: 'text' }), '--wait'],
+    { env: { FIRN_TOKEN: publisher } });
 
   const path = `${CONFIGS}/scoped`;
   const headers = { authorization: `Bearer ${follower}` };
@@ -314,7 +308,7 @@ test('--status and --wait show what the followers report', async () => {
   assert.equal((await callKey(node, 'PUT', 'firn/configs/app', { body: '{}' })).status, 400);
   assert.deepEqual((await node.api('GET', '/cluster/kv?prefix=firn/followers/')).items, []);
 
-  const waiting = start(['publish', 'app', folderOf({ a: '2' }), '--wait'], { url: node.url('') });
+  const waiting = node.spawn(['publish', 'app', folderOf({ a: '2' }), '--wait']);
   await b.api('GET', '/configs/app?after=1&wait=40');
   await report(b, 'app', { path: '/etc/app', revision: 2 });
   await report(c, 'app', { path: '/etc/app', revision: 1, failed_revision: 2, error: 'line 3:\u001b bad\nend' });
@@ -324,18 +318,18 @@ test('--status and --wait show what the followers report', async () => {
   assert.match(failed.err, /Revision 2 of app failed on 1 follower[^]*`firn publish --rollback app 1`/);
   assert.equal(await c.metric('firn_config_failures_total'), 1);
   await until('doctor warns', async () =>
-    /revision of app failed on 1/.test((await firn(['doctor'], { url: c.url('') })).out));
+    /revision of app failed on 1/.test((await c.cli(['doctor'])).out));
 
   await node.api('POST', '/configs/app/rollback');
   const states = (await expect(200, 'listFollowers', `${CONFIGS}/app/followers`)).body.items;
   assert.deepEqual(states.map((it) => it.state), ['pending', 'pending']);
   await report(b, 'app', { path: '/etc/app', revision: 3 });
-  assert.equal((await run(node, ['publish', '--status', 'app', '--wait', '--timeout', '1'])).code, code.timeout);
-  assert.equal((await run(node, ['publish', '--forget', 'app', c.id, '/other'])).code, code.notFound);
+  assert.equal((await node.cli(['publish', '--status', 'app', '--wait', '--timeout', '1'])).code, code.timeout);
+  assert.equal((await node.cli(['publish', '--forget', 'app', c.id, '/other'])).code, code.notFound);
   await expect(204, 'forgetFollower', `${CONFIGS}/app/followers?node=${c.id}`);
-  assert.equal((await run(node, ['publish', '--status', 'app', '--wait'])).code, code.ok);
-  assert.equal((await run(node, ['publish', '--forget', 'app', b.id])).code, code.ok);
-  assert.equal((await run(node, ['publish', '--status', 'app'])).out, '');
+  await node.succeed(['publish', '--status', 'app', '--wait']);
+  await node.succeed(['publish', '--forget', 'app', b.id]);
+  assert.equal((await node.cli(['publish', '--status', 'app'])).out, '');
 });
 
 test('a replica survives pruning, and is restored after a forced deletion', async () => {
@@ -343,13 +337,14 @@ test('a replica survives pruning, and is restored after a forced deletion', asyn
   const holder = (await holdersOf('kept', 1)).find((it) => it !== node);
   const [tag] = await tagsOf(holder, 'kept');
   assert.equal((await holder.call('DELETE', `/api/v1/tags/${tag}`)).body.code, 'tag_reserved');
-  assert.match((await run(holder, ['untag', tag])).err, /configuration kept, which `firn publish --delete` deletes\.\n$/);
+  assert.match((await holder.cli(
+    ['untag', tag])).err, /configuration kept, which `firn publish --delete` deletes\.\n$/);
   for (const at of nodes) await at.api('POST', '/storage/prune', { json: { untagged: true } });
   assert.equal(`${await holder.api('GET', `/collections/${hash}/a`)}`, 'kept');
   assert.equal((await holder.api('GET', `/files/${hash}`)).name, 'config:kept');
   const [file] = (await holder.api('GET', '/configs/kept/content')).items;
   for (const args of [[hash], [file.hash], ['--force', file.hash]]) {
-    assert.match((await run(holder, ['rm', ...args])).err, /keeps the file for the configuration kept/);
+    assert.match((await holder.cli(['rm', ...args])).err, /keeps the file for the configuration kept/);
   }
   await holder.remove(hash, { force: true });
   await until('the node has its replica again', async () => (await tagsOf(holder, 'kept')).length === 1);
@@ -371,13 +366,13 @@ test('a node without a cluster cannot publish; a released member holds no replic
     const [own, old] = await Promise.all(
       [Firnd.start(t, options), Firnd.start(t, { ...options, program: released.firnd })]);
     const dir = folderOf({ a: 'mixed' });
-    assert.match((await run(own, ['publish', 'mixed', dir])).err, /firn cluster new/);
+    assert.match((await own.cli(['publish', 'mixed', dir])).err, /firn cluster new/);
     assert.deepEqual((await own.api('GET', '/configs')).items, []);
-    assert.match((await run(old, ['publish', 'mixed', dir])).err, /^firn: The node runs an older release/);
+    assert.match((await old.cli(['publish', 'mixed', dir])).err, /^firn: The node runs an older release/);
 
-    await cli(own, 'cluster', 'join', await cli(old, 'cluster', 'new'));
+    await formCluster([old, own]);
     await until('the node has the keys', async () => (await keysOf(own)).state === 'ready');
-    const [result] = lines((await run(own, ['publish', 'mixed', dir, '--json'])).out);
+    const [result] = lines((await own.cli(['publish', 'mixed', dir, '--json'])).out);
     assert.equal(result.revision, 1);
     for (const method of ['PUT', 'DELETE']) assert.equal((await callKey(old, method, 'firn/configs/mixed')).status, 400);
     await until('the node is the only holder', async () => {
@@ -390,12 +385,11 @@ test('firn publish does not wait for a released member that has just joined', { 
   const options = { cluster: '', discovery: ['exchange'] };
   const [own, old] = await Promise.all([Firnd.start(t, { ...options, args: ['--cluster.max_feature_level=1'] }),
     Firnd.start(t, { ...options, program: released.firnd })]);
-  await cli(old, 'cluster', 'join', await cli(own, 'cluster', 'new'));
+  await formCluster([own, old]);
   await until('both members are online', async () =>
     (await own.api('GET', '/cluster')).members.filter((it) => it.state === 'online').length === 2);
   await until('the node has the keys', async () => (await keysOf(own)).state === 'ready');
-  const done = await run(own, ['publish', 'mixed', folderOf({ a: 'mixed' }), '--timeout', '20']);
-  assert.equal(done.code, code.ok, done.err);
+  const done = await own.succeed(['publish', 'mixed', folderOf({ a: 'mixed' }), '--timeout', '20']);
   assert.match(done.err, /no other member has a replica/);
 });
 
@@ -403,7 +397,7 @@ test('the list is empty on a member whose leader runs a released version', { ski
   const options = { cluster: '', discovery: ['exchange'] };
   const [own, old] = await Promise.all([Firnd.start(t, options),
     Firnd.start(t, { ...options, program: released.firnd })]);
-  await cli(own, 'cluster', 'join', await cli(old, 'cluster', 'new'));
+  await formCluster([old, own]);
   assert.deepEqual((await own.api('GET', '/configs')).items, []);
   assert.equal((await keysOf(old)).leader, old.id);
 });
@@ -419,14 +413,13 @@ test('content outlives its publisher, and stays readable without a majority', as
   assert.ok((await holdersOf('last', 2)).includes(spare));
   await until('the follower is offline', async () =>
     (await reader.api('GET', '/configs/last/followers')).items[0].state === 'offline');
-  assert.equal((await run(reader, ['publish', '--status', 'last', '--wait'])).code, code.ok);
+  await reader.succeed(['publish', '--status', 'last', '--wait']);
 
   await Promise.all([spare.kill9(), third.kill9()]);
   // Without a leader, a node starts with the keys that it has saved, which it does every five seconds.
   const saved = join(reader.dir, 'raft/state');
   await until('the node has saved its keys', () => existsSync(saved) && readFileSync(saved).includes(hash));
-  await reader.kill9();
-  await reader.restart();
+  await reader.killAndRestart();
   const { revision, confirmed } = await reader.api('GET', '/configs/last');
   assert.deepEqual([revision, confirmed], [2, false]);
   await Promise.all(['nope', 'nope?wait=0.01', 'nope/followers', 'last/content?revision=3'].map(async (path) =>

@@ -4,11 +4,11 @@ import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
 import { once } from 'node:events';
 import { request } from 'node:http';
-import { after, before, test } from 'node:test';
+import { before, test } from 'node:test';
 
 import { pattern } from '../lib/content.mjs';
 import { Firnd } from '../lib/firnd.mjs';
-import { Scope } from '../lib/scope.mjs';
+import { fileScope } from '../lib/scope.mjs';
 import { sseEvents } from '../lib/sse.mjs';
 import { untilValueStored } from '../lib/stored.mjs';
 import { until } from '../lib/wait.mjs';
@@ -16,13 +16,12 @@ import { until } from '../lib/wait.mjs';
 const API = '/api/v1';
 const MIB = 1 << 20;
 
-const scope = new Scope();
+const scope = fileScope();
 let node;
 
 before(async () => {
   node = await Firnd.start(scope);
 });
-after(() => scope.close());
 
 /** A new document; gives its path. */
 async function newDoc(on, name) {
@@ -306,8 +305,7 @@ test('what was acknowledged outlives a crash', async (t) => {
     await mine.call('PUT', `${doc}/entries/${key}`, { body: pattern(size) });
   }
   await mine.call('POST', `${doc}/entries`, { body: '{"key":"batch","value":"x"}' });
-  await mine.kill9();
-  await mine.restart();
+  await mine.killAndRestart();
   assert.deepEqual((await mine.call('GET', `${doc}/entries/small`)).body,
     pattern(10));
   assert.deepEqual((await mine.call('GET', `${doc}/entries/large`)).body,

@@ -2,14 +2,14 @@
 // networks that split, clusters with secrets, and which values are fetched.
 
 import assert from 'node:assert/strict';
-import { after, before, test } from 'node:test';
+import { before, test } from 'node:test';
 
+import { startNode } from '../lib/cluster.mjs';
 import { pattern } from '../lib/content.mjs';
 import { arrives, FirnDoc, untilSame } from '../lib/docs.mjs';
 import { Firnd } from '../lib/firnd.mjs';
-import { cli } from '../lib/kv.mjs';
 import { Netns, netnsMissing } from '../lib/netns.mjs';
-import { Scope } from '../lib/scope.mjs';
+import { fileScope } from '../lib/scope.mjs';
 import { isBenchmark, record } from '../lib/speed.mjs';
 import { storedEntries, untilValuesStored } from '../lib/stored.mjs';
 import { until } from '../lib/wait.mjs';
@@ -19,7 +19,7 @@ const APART_S = Number(process.env.FIRN_DOC_APART ?? 0); // and longer
 const ROUNDS = 100; // of writing, meanwhile
 const CLUSTER = { cluster: 'a secret of these tests' };
 
-const scope = new Scope();
+const scope = fileScope();
 let a;
 let b;
 let c;
@@ -31,7 +31,6 @@ before(async () => {
   await c.connect(a.peer);
   await c.connect(b.peer);
 });
-after(() => scope.close());
 
 /** One document on all: [of the first, of the second, ...]. */
 async function shared(nodes, name) {
@@ -167,7 +166,7 @@ test('without a secret neighbours share, and the internet does not take part',
     await far.addAddress('eth0', '198.51.100.3/24');
     await far.removeAddress('eth0', '10.77.0.3/24');
     const [node, neighbor, stranger] = await Promise.all([ours, near, far].map(
-      (ns) => Firnd.start(t, { ns, cluster: '' })));
+      (ns) => startNode(t, { ns })));
     await neighbor.connect(node.peerInNetwork);
     const outside = node.peerInNetwork.replace(ours.address, '198.51.100.1');
     await stranger.connect(outside);
@@ -228,11 +227,11 @@ test('three nodes write while none reaches another, and are soon the same',
 
 test('a neighbor that creates a cluster causes no warning of failed syncs', async (t) => {
   const [founder, other] = await Promise.all([0, 1].map(() =>
-    Firnd.start(t, { cluster: '', discovery: ['exchange'] })));
+    startNode(t, { discovery: ['exchange'] })));
   const syncs = (result) => other.metric(`firn_docs_syncs_total{result="${result}"}`);
   await other.connect(founder.peer);
   await until('the system documents are synced', async () => await syncs('ok') > 0);
-  await cli(founder, 'cluster', 'new');
+  await founder.quiet('cluster', 'new');
   await until('the founder denies a sync', async () => await syncs('failed') > 0);
   const { items } = await other.api('GET', '/diag/tasks');
   assert.equal(items.find(({ name }) => name === 'docs.sync').last_error, null);

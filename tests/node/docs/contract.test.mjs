@@ -2,11 +2,11 @@
 // bad input, on a running daemon: each answer must be one that is described.
 
 import assert from 'node:assert/strict';
-import { after, before, test } from 'node:test';
+import { before, test } from 'node:test';
 
 import { Contract } from '../lib/contract.mjs';
 import { Firnd } from '../lib/firnd.mjs';
-import { Scope } from '../lib/scope.mjs';
+import { fileScope } from '../lib/scope.mjs';
 
 const API = '/api/v1';
 const DOC = `${API}/docs/contract`;
@@ -14,7 +14,7 @@ const STRANGER = // a key that nobody here has
   'ae58ff8833241ac82d6ff7611046ed67b5072d142c588d0063e942d9a75502b6';
 
 const contract = new Contract();
-const scope = new Scope();
+const scope = fileScope();
 let node;
 let other;
 
@@ -32,7 +32,6 @@ before(async () => {
   [node, other] = await Promise.all([Firnd.start(scope), Firnd.start(scope)]);
   await node.api('POST', '/docs', { json: { name: 'contract' } });
 });
-after(() => scope.close());
 
 test('documents: create, list, get, delete', async () => {
   const made = await expect(201, 'createDoc', `${API}/docs`,

@@ -4,15 +4,15 @@
 
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
-import { after, before, test } from 'node:test';
+import { before, test } from 'node:test';
 import { promisify } from 'node:util';
 
 import { arrives, FirnDoc, untilSame } from '../lib/docs.mjs';
 import { Firnd } from '../lib/firnd.mjs';
-import { Scope } from '../lib/scope.mjs';
+import { fileScope } from '../lib/scope.mjs';
 import { until } from '../lib/wait.mjs';
 
-const scope = new Scope();
+const scope = fileScope();
 let node;
 let doc;
 let friend;
@@ -27,18 +27,11 @@ before(async () => {
   friend = await FirnDoc.join(other, ticket, 'ours');
   await untilSame([doc, friend]);
 });
-after(() => scope.close());
 
 async function misbehave(mode, n = 20) {
   const { stdout } = await promisify(execFile)(process.env.EVIL_DOC,
     [mode, ticket, `${n}`]);
   return JSON.parse(stdout);
-}
-
-async function metric(name) {
-  const text = await (await fetch(node.url('/metrics'))).text();
-  return Number(text.split('\n').find((line) => line.startsWith(`${name} `))
-    ?.slice(name.length));
 }
 
 /** The node's report on its sync with this peer, after the end of the sync. */
@@ -61,12 +54,12 @@ async function assertUnharmed(label) {
 for (const [mode, reason] of [['forged', /signature/],
   ['foreign', /another document/], ['future', /future|ahead/]]) {
   test(`entries are refused one by one: ${mode}`, async () => {
-    const refused = await metric('firn_docs_refused_total');
+    const refused = await node.metric('firn_docs_refused_total');
     const { id } = await misbehave(mode);
     const seen = await ended(id);
     assert.equal(seen.refused, 20);
     assert.match(seen.error, reason);
-    assert.equal(await metric('firn_docs_refused_total'), refused + 20);
+    assert.equal(await node.metric('firn_docs_refused_total'), refused + 20);
     await assertUnharmed(mode);
   });
 }
@@ -99,10 +92,10 @@ test('who asks beyond the document gets what is in it', async () => {
 for (const mode of ['unknown', 'oversized', 'cut', 'noise']) {
   test(`who names no document of ours is refused: ${mode}`, async () => {
     const name = 'firn_docs_syncs_total{result="refused"}';
-    const refused = await metric(name);
+    const refused = await node.metric(name);
     const { received } = await misbehave(mode);
     assert.ok(received <= 6, `${received} bytes were told`);
-    await until('it is counted', async () => await metric(name) === refused + 1);
+    await until('it is counted', async () => await node.metric(name) === refused + 1);
     await assertUnharmed(mode);
   });
 }

@@ -2,19 +2,19 @@
 // written by all at once, disconnected, deleted from. In the end all are equal.
 
 import assert from 'node:assert/strict';
-import { after, before, test } from 'node:test';
+import { before, test } from 'node:test';
 
 import { pattern } from '../lib/content.mjs';
 import { arrives, FirnDoc, IrohDoc, untilSame } from '../lib/docs.mjs';
 import { Firnd } from '../lib/firnd.mjs';
 import { Iroh035 } from '../lib/iroh.mjs';
-import { Scope } from '../lib/scope.mjs';
+import { fileScope } from '../lib/scope.mjs';
 import { record } from '../lib/speed.mjs';
 import { until } from '../lib/wait.mjs';
 
 const ROUNDS = 20;
 
-const scope = new Scope();
+const scope = fileScope();
 let a; // two of Firn
 let b;
 let iroh;
@@ -23,7 +23,6 @@ before(async () => {
   [a, b, iroh] = await Promise.all([Firnd.start(scope), Firnd.start(scope),
     Iroh035.start(scope, { docs: true })]);
 });
-after(() => scope.close());
 
 /** Entries of all kinds: [[key, value], ...]. */
 const some = (count) => [

@@ -3,6 +3,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 
+import { startNode } from '../lib/cluster.mjs';
 import { pattern } from '../lib/content.mjs';
 import { arrives, FirnDoc, untilSame } from '../lib/docs.mjs';
 import { Firnd } from '../lib/firnd.mjs';
@@ -122,7 +123,7 @@ test('a value that only a slow node has comes from there', async (t) => {
 });
 
 test('a member fetches values from a writer outside its cluster, and syncs with it', async (t) => {
-  const [member, guest] = await Promise.all([1, 2].map(() => Firnd.start(t, { cluster: '' })));
+  const [member, guest] = await Promise.all([1, 2].map(() => startNode(t)));
   await member.api('POST', '/cluster', { json: {} });
   const doc = await FirnDoc.create(member, 'guest');
   const ticket = await doc.share('write');

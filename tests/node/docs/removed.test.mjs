@@ -3,9 +3,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 
+import { admit, formCluster, startNode } from '../lib/cluster.mjs';
 import { arrives, FirnDoc } from '../lib/docs.mjs';
-import { Firnd } from '../lib/firnd.mjs';
-import { cli } from '../lib/kv.mjs';
 import { releasedPrograms } from '../lib/released.mjs';
 import { sql, storedEntries } from '../lib/stored.mjs';
 import { until } from '../lib/wait.mjs';
@@ -13,7 +12,7 @@ import { until } from '../lib/wait.mjs';
 const DOCS = ['node-state', 'image-catalogue'];
 const old = releasedPrograms('0.2.0');
 
-const start = (t, options) => Firnd.start(t, { cluster: '', discovery: ['exchange'], ...options });
+const start = (t, options) => startNode(t, { discovery: ['exchange'], ...options });
 
 /** The first part of each stored key that names `subject`. */
 async function keysAbout(node, subject) {
@@ -30,8 +29,7 @@ async function clusterWithImage(t, secondOptions) {
   const nodes = await Promise.all([start(t, { args: ['--cluster.max_feature_level=1'] }),
     start(t, secondOptions), start(t)]);
   const [founder, second, last] = nodes;
-  const code = await cli(founder, 'cluster', 'new', '--reusable');
-  for (const node of [second, last]) await cli(node, 'cluster', 'join', code);
+  await formCluster([founder, second, last]);
   await last.api('PUT', '/images/base/1', { body: Buffer.from('a disk') });
   await last.api('PUT', '/images/base/1/placement', { json: { replicas: 'all' } });
   for (const node of [founder, second]) await untilKeys(node, last, 'copy node state');
@@ -84,6 +82,6 @@ test('the entries of a node return when the node joins again', async (t) => {
   const [founder, , node] = await clusterWithImage(t);
   await node.api('DELETE', '/cluster');
   await untilKeys(founder, node, '');
-  await cli(node, 'cluster', 'join', await cli(founder, 'cluster', 'invite'));
+  await admit(founder, node);
   await untilKeys(founder, node, 'copy node state');
 });

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 
-import { code, firn, lines } from '../lib/cli.mjs';
+import { firn, lines } from '../lib/cli.mjs';
 import { Contract } from '../lib/contract.mjs';
 import { Firnd } from '../lib/firnd.mjs';
 import { releasedPrograms } from '../lib/released.mjs';
@@ -16,13 +16,12 @@ test('documents with their values', async (t) => {
   const newDoc = async () => (await node.api('POST', '/docs', { json: { name: `d${count++}` } })).name;
   const list = (doc, query = '') => node.api('GET', `/docs/${doc}/entries?values=true${query}`);
   const post = (doc, body) => node.call('POST', `/api/v1/docs/${doc}/entries`, { body });
-  const run = (args, input) => firn(['docs', ...args], { url: node.url(''), input });
   const values = async (doc) => Object.fromEntries((await list(doc)).items.map((e) => [e.key, e.value]));
 
   /** Import by the route and by the client. Both must write `want`, and fail at `failed`. */
   async function check(input, want, failed = []) {
     const [a, b] = [await newDoc(), await newDoc()];
-    const [{ body }, { err }] = await Promise.all([post(a, input), run(['import', b], input)]);
+    const [{ body }, { err }] = await Promise.all([post(a, input), node.cli(['docs', 'import', b], { input })]);
     assert.deepEqual(body.errors.map((e) => e.line), failed, input);
     assert.deepEqual([...err.matchAll(/(?:line|entry) (\d+):/g)].map((m) => Number(m[1])), failed, input);
     assert.deepEqual([await values(a), await values(b)], [want, want], input);
@@ -50,8 +49,9 @@ test('documents with their values', async (t) => {
   await t.test('the client imports an object of any length', async () => {
     const doc = await newDoc();
     const value = Array(5000).fill('text');
-    assert.equal((await run(['import', doc], JSON.stringify([{ key: 'k', value }], null, 2))).code, code.ok);
-    assert.equal((await run(['get', doc, 'k'])).out, JSON.stringify(value));
+    await node.succeed(['docs', 'import', doc],
+      { input: JSON.stringify([{ key: 'k', value }], null, 2) });
+    assert.equal((await node.cli(['docs', 'get', doc, 'k'])).out, JSON.stringify(value));
   });
 
   await t.test('a list has text, base64 and marks, and can be imported', async () => {
@@ -65,7 +65,7 @@ test('documents with their values', async (t) => {
       [['AP8'], ['too_large'], [all.limit], [all.text]]);
     await check(JSON.stringify(page).repeat(2), { bytes: undefined, limit: all.limit, text: all.text }, [2, 6]);
 
-    assert.deepEqual(lines((await run(['export', doc])).out)
+    assert.deepEqual(lines((await node.cli(['docs', 'export', doc])).out)
       .map((e) => Buffer.from(e.value ?? e.value_b64, e.value ? 'utf8' : 'base64url')),
     Object.values(all).map((v) => Buffer.from(v)));
   });

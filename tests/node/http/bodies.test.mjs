@@ -11,9 +11,9 @@ import { text } from 'node:stream/consumers';
 import { test } from 'node:test';
 import { promisify } from 'node:util';
 
+import { startCluster } from '../lib/cluster.mjs';
 import { batchOf, noise } from '../lib/content.mjs';
 import { Firnd } from '../lib/firnd.mjs';
-import { startCluster } from '../lib/kv.mjs';
 import { releasedPrograms } from '../lib/released.mjs';
 import { tempDir } from '../lib/scope.mjs';
 import { until } from '../lib/wait.mjs';

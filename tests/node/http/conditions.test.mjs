@@ -5,9 +5,8 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 
-import { firn } from '../lib/cli.mjs';
+import { startCluster } from '../lib/cluster.mjs';
 import { Firnd } from '../lib/firnd.mjs';
-import { startCluster } from '../lib/kv.mjs';
 import { releasedPrograms } from '../lib/released.mjs';
 import { until } from '../lib/wait.mjs';
 
@@ -104,9 +103,9 @@ test('a cluster', async (t) => {
   });
 
   await t.test('firn images promote --from moves a channel only from that version', async () => {
-    const promote = (...args) => firn(['images', 'promote', ...args], { url: b.url('') });
+    const promote = (...args) => b.cli(['images', 'promote', ...args]);
     await expect(200, send(a, 'PUT', '/cluster/kv/taken', 'x'));
-    const conflict = (await firn(['kv', 'set', 'taken', 'y', '--revision=999999'], { url: b.url('') })).code;
+    const conflict = (await b.cli(['kv', 'set', 'taken', 'y', '--revision=999999'])).code;
     assert.equal((await promote('os:1', 'beta', '--from=2')).code, conflict);
     assert.equal((await promote('os:1', 'beta')).code, 0);
     const refused = await promote('os:3', 'beta', '--from=2');
@@ -264,7 +263,7 @@ test('a released member never receives a condition that it would ignore', { skip
   await expect(200, patch(match(etag)));
 
   await released.call('PUT', '/api/v1/images/os/1', { body: 'disk' });
-  const promote = (...args) => firn(['images', 'promote', 'os:1', 'stable', ...args], { url: released.url('') });
+  const promote = (...args) => released.cli(['images', 'promote', 'os:1', 'stable', ...args]);
   assert.equal((await promote()).code, 0);
   assert.match((await promote('--from=1')).err, /older version/);
 });

@@ -6,13 +6,13 @@ import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { after, before, test } from 'node:test';
+import { before, test } from 'node:test';
 
+import { keysOf, startCluster, startNode } from '../lib/cluster.mjs';
 import { Contract } from '../lib/contract.mjs';
 import { batchItem, batchOf, pattern } from '../lib/content.mjs';
 import { Firnd } from '../lib/firnd.mjs';
-import { keysOf, startCluster } from '../lib/kv.mjs';
-import { Scope } from '../lib/scope.mjs';
+import { fileScope } from '../lib/scope.mjs';
 import { record } from '../lib/speed.mjs';
 import { sseEvents } from '../lib/sse.mjs';
 import { until } from '../lib/wait.mjs';
@@ -23,7 +23,7 @@ const STRANGER = // a key that nobody here has
 const API = '/api/v1';
 
 const contract = new Contract();
-const scope = new Scope();
+const scope = fileScope();
 let node;
 let other; // a second node with a blob to fetch
 let far; // a third one, which the first has nothing to do with at first
@@ -49,7 +49,6 @@ before(async () => {
   blob = await node.addBytes(pattern(100_000), { tag: 'contract' });
   foreign = await other.addBytes(pattern(50_000));
 });
-after(() => scope.close());
 
 test('the page, its parts and the document', async () => {
   const page = await expect(200, 'getDashboard', '/');
@@ -854,7 +853,7 @@ test('users and sessions', async () => {
 
 test('keys of a cluster', async () => {
   const [first, alone] = await Promise.all([
-    Firnd.start(scope, { cluster: '' }), Firnd.start(scope, { cluster: '' })]);
+    startNode(scope), startNode(scope)]);
   const { expect: good, refused: bad } = contract.calls(() => first);
   const path = `${API}/cluster/kv`;
   const key = `${path}/app%2Fx`;
@@ -910,7 +909,7 @@ test('keys of a cluster', async () => {
 
 test('clusters and access', async () => {
   const [first, second] = await Promise.all([
-    Firnd.start(scope, { cluster: '' }), Firnd.start(scope, { cluster: '' })]);
+    startNode(scope), startNode(scope)]);
   const { expect: good, refused: bad } = contract.calls(() => first);
   const { expect: there } = contract.calls(() => second);
   const [path, codes] = [`${API}/cluster`, `${API}/cluster/invitations`];

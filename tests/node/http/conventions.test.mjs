@@ -3,10 +3,10 @@
 // applies to its shape (conventions_rules.mjs), or has an exception below.
 
 import assert from 'node:assert/strict';
-import { after, before, test } from 'node:test';
+import { before, test } from 'node:test';
 
 import { Contract } from '../lib/contract.mjs';
-import { Scope } from '../lib/scope.mjs';
+import { Scope, fileScope } from '../lib/scope.mjs';
 import { requests, resources, startWorld } from './conventions_fixtures.mjs';
 import { rules } from './conventions_rules.mjs';
 import { resourceOf, Trial } from './conventions_trial.mjs';
@@ -47,12 +47,11 @@ const all = contract.operations().map((op) => contract.inline(op));
 const operations = all.map((op) =>
   ({ ...op, get: all.find(({ path, method }) => path === op.path && method === 'get') }));
 
-const scope = new Scope();
+const scope = fileScope();
 let world;
 before(async () => {
   world = await startWorld(scope);
 });
-after(() => scope.close());
 
 /** The reason why the operation need not follow the rule, or undefined. */
 const exceptionFor = (rule, id) =>

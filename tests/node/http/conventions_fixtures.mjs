@@ -14,17 +14,17 @@
 
 import { execFileSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
-import { once } from 'node:events';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { join } from 'node:path';
 
+import { keysOf, startCluster, startNode } from '../lib/cluster.mjs';
 import { batchOf } from '../lib/content.mjs';
 import { Firnd } from '../lib/firnd.mjs';
-import { keysOf, startCluster } from '../lib/kv.mjs';
 import { PASSWORD } from '../lib/login.mjs';
 import { file, startImporter, startOrigin } from '../lib/origin.mjs';
 import { tempDir } from '../lib/scope.mjs';
+import { listen } from '../lib/server.mjs';
 import { until } from '../lib/wait.mjs';
 
 const API = '/api/v1';
@@ -130,8 +130,7 @@ async function startService({ single, scope }) {
     res.writeHead(holds ? 200 : 412, { etag, 'content-type': 'application/json' });
     res.end(JSON.stringify(holds ? {} : { code: 'precondition_failed' }));
   }));
-  scope.after(() => server.close());
-  await once(server.listen(join(tempDir(scope), 'service')), 'listening');
+  await listen(scope, server, join(tempDir(scope), 'service'));
   const name = unique();
   await single.api('PUT', `/services/${name}`, { json: { address: `unix:${server.address()}` } });
   return { node: single, params: { name, path: 'a/b' } };
@@ -144,7 +143,7 @@ async function addUser({ guarded }) {
 }
 
 const invite = (node) => node.api('POST', '/cluster/invitations', { json: {} });
-const newNode = ({ scope }) => Firnd.start(scope, { cluster: '' });
+const newNode = ({ scope }) => startNode(scope);
 
 async function newFounder(world) {
   const node = await newNode(world);
@@ -369,7 +368,7 @@ export const requests = {
 
   newCluster: async (world) => ({ node: await newNode(world), json: { name: 'office' } }),
   leaveCluster: async (world) => ({ node: await newFounder(world) }),
-  joinCluster: async (world) =>
+  addMember: async (world) =>
     ({ node: await newNode(world), json: { code: (await invite(await newFounder(world))).code } }),
   endDrain: async ({ single }) => {
     await single.api('PUT', `/cluster/members/${single.id}/drain`);

@@ -11,6 +11,7 @@ import { promisify } from 'node:util';
 
 import { parseDocument, visit } from 'yaml';
 
+import { startNode } from '../lib/cluster.mjs';
 import { Firnd } from '../lib/firnd.mjs';
 import { tempDir } from '../lib/scope.mjs';
 import { until } from '../lib/wait.mjs';
@@ -38,7 +39,7 @@ test('openapi.yaml equals /openapi.json also in YAML 1.1, which PyYAML implement
 test('a generated TypeScript client runs the tutorial', async (t) => {
   const names = ['birch', 'cedar', 'atlas'];
   const started = await Promise.all(names.map((name) =>
-    Firnd.start(t, { cluster: '', discovery: ['exchange'], args: [`--node.name=${name}`] })));
+    startNode(t, { discovery: ['exchange'], name })));
 
   const dir = tempDir(t);
   symlinkSync(local('../node_modules'), join(dir, 'node_modules'));

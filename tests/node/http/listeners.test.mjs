@@ -10,6 +10,7 @@ import { connect as connectTls } from 'node:tls';
 
 import { Firnd } from '../lib/firnd.mjs';
 import { cpuSeconds } from '../lib/proc.mjs';
+import { listen } from '../lib/server.mjs';
 import { until } from '../lib/wait.mjs';
 
 const UPGRADE = 'GET /firn/relay HTTP/1.1\r\nHost: x\r\nConnection: Upgrade\r\nUpgrade: firn-relay\r\n\r\n';
@@ -39,9 +40,8 @@ async function tcpOnly(t, node) {
     sockets.push(onward);
     hold(t, client).pipe(onward).pipe(client);
     onward.on('close', () => client.destroy());
-  }).listen(0, '127.0.0.1');
-  t.after(() => server.close());
-  await once(server, 'listening');
+  });
+  await listen(t, server);
   return { sockets, peer: `${node.id}@127.0.0.1:${server.address().port}` };
 }
 

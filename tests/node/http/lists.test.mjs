@@ -2,15 +2,15 @@
 
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
-import { once } from 'node:events';
 import { createServer, get } from 'node:http';
 import { createInterface } from 'node:readline';
 import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 
-import { cli, startCluster } from '../lib/kv.mjs';
+import { startCluster } from '../lib/cluster.mjs';
 import { pathProxy } from '../lib/path_proxy.mjs';
 import { guard } from '../lib/scope.mjs';
+import { serve } from '../lib/server.mjs';
 import { until } from '../lib/wait.mjs';
 
 /** The items of all pages, by following Link as a generic client does. */
@@ -55,13 +55,8 @@ async function cuttingProxy(t, node, isOpen) {
       (answer) => answer.pipe(res));
     out.on('error', () => res.destroy());
     res.on('close', () => out.destroy());
-  }).listen(0, '127.0.0.1');
-  await once(server, 'listening');
-  t.after(() => {
-    server.close();
-    server.closeAllConnections();
   });
-  return { cut, url: `http://127.0.0.1:${server.address().port}` };
+  return { cut, url: await serve(t, server) };
 }
 
 test('lists, names, times and streams follow one convention each', async (t) => {
@@ -212,9 +207,9 @@ test('lists, names, times and streams follow one convention each', async (t) => 
     }
     assert.equal(hashes.size, 1);
     for (const since of forms(Date.now() - 1800_000)) {
-      assert.match(await cli(node, 'audit', `--since=${since}`), /tokens/);
+      assert.match(await node.quiet('audit', `--since=${since}`), /tokens/);
     }
-    assert.equal(await cli(node, 'docs', 'get', 'notes', 'a/b', '--timeout=1m'), 'v');
+    assert.equal(await node.quiet('docs', 'get', 'notes', 'a/b', '--timeout=1m'), 'v');
     await node.api('PUT', '/cluster/kv/lease?ttl=90m', { body: 'v' });
     assert.equal((await node.api('GET', '/cluster/kv?prefix=lease')).items[0].ttl_s, 5400);
   });

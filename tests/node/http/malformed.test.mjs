@@ -2,16 +2,16 @@
 // written into a socket.
 
 import assert from 'node:assert/strict';
-import { after, before, test } from 'node:test';
+import { before, test } from 'node:test';
 
 import { pattern } from '../lib/content.mjs';
 import { Firnd } from '../lib/firnd.mjs';
 import { Raw, answers, exchange } from '../lib/raw.mjs';
-import { Scope } from '../lib/scope.mjs';
+import { fileScope } from '../lib/scope.mjs';
 import { timed } from '../lib/speed.mjs';
 import { until } from '../lib/wait.mjs';
 
-const scope = new Scope();
+const scope = fileScope();
 let node;
 let blob;
 
@@ -19,7 +19,6 @@ before(async () => {
   node = await Firnd.start(scope, { args: ['--http.idle_timeout=2s'] });
   blob = await node.addBytes(pattern(1000));
 });
-after(() => scope.close());
 
 const host = () => `Host: ${node.http}\r\n`;
 const END = 'Connection: close\r\n\r\n';

@@ -8,8 +8,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 
 import { firn } from '../lib/cli.mjs';
-import { Firnd } from '../lib/firnd.mjs';
-import { cli } from '../lib/kv.mjs';
+import { formCluster, startNode } from '../lib/cluster.mjs';
 import { HOST, LISTEN, noHost as skip } from '../lib/login.mjs';
 import { guard, tempDir } from '../lib/scope.mjs';
 import { until } from '../lib/wait.mjs';
@@ -17,10 +16,10 @@ import { until } from '../lib/wait.mjs';
 /** Starts a node that other machines can reach. Returns the node and a token. */
 async function open(t, scope, args = []) {
   const dir = tempDir(t);
-  const before = await Firnd.start(t, { dir, cluster: '' });
+  const before = await startNode(t, { dir });
   const { token } = await before.api('POST', '/tokens', { json: { name: scope, scopes: [scope] } });
   await before.stop();
-  return { token, node: await Firnd.start(t, { dir, cluster: '', args: [LISTEN, ...args] }) };
+  return { token, node: await startNode(t, { dir, args: [LISTEN, ...args] }) };
 }
 
 /** Writes a new certificate and its key to one file. */
@@ -62,7 +61,7 @@ test('a new certificate is used without a restart, and an invalid one is reporte
   replace(certify(dir, 'second', 3));
   await until('the new one is used', async () => await nameSeen() === 'second');
   assert.equal(await nameSeen(old), 'first', 'an open connection keeps its certificate');
-  const doctor = async () => (await firn(['doctor'], { url: node.url('') })).out;
+  const doctor = async () => (await node.cli(['doctor'])).out;
   assert.match(await doctor(), /warn\s+tls\s+the certificate expires at/);
 
   writeFileSync(path, readFileSync(`${path.replace('node', 'first')}.crt`));
@@ -154,18 +153,17 @@ test('Prometheus discovers and scrapes all members through one node', {
 }, async (t) => {
   const dir = tempDir(t);
   const start = (name, options) =>
-    Firnd.start(t, { cluster: '', ...options, args: [`--node.name=${name}`] });
+    startNode(t, { ...options, args: [`--node.name=${name}`] });
   const [first, birch, cedar] = await Promise.all([
     start('atlas', { dir }), start('birch'), start('cedar')]);
   const { token } =
     await first.api('POST', '/tokens', { json: { name: 'p', scopes: ['metrics:read'] } });
-  const code = await cli(birch, 'cluster', 'new', '--reusable');
-  for (const node of [first, cedar]) await cli(node, 'cluster', 'join', code);
+  await formCluster([birch, first, cedar]);
   await until('all are linked', async () => await birch.isLinkedTo(first.id) &&
     (await first.api('GET', '/nodes')).items.length === 3);
   await Promise.all([first.stop(), cedar.stop()]);
-  const atlas = await Firnd.start(t, { dir, cluster: '', args: [LISTEN, '--node.name=atlas',
-    '--node.labels=rack=a'] });
+  const atlas = await startNode(t,
+    { dir, args: [LISTEN, '--node.name=atlas', '--node.labels=rack=a'] });
 
   const value = startPrometheus(t, atlas, token, documented()[1]);
   for (const [name, up] of [['atlas', '1'], ['birch', '1'], ['cedar', '0']]) {

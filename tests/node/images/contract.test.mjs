@@ -2,12 +2,12 @@
 // daemon: every response must match the description.
 
 import assert from 'node:assert/strict';
-import { after, before, test } from 'node:test';
+import { before, test } from 'node:test';
 
 import { Contract } from '../lib/contract.mjs';
 import { pattern } from '../lib/content.mjs';
 import { Firnd } from '../lib/firnd.mjs';
-import { Scope } from '../lib/scope.mjs';
+import { fileScope } from '../lib/scope.mjs';
 import { until } from '../lib/wait.mjs';
 
 const IMAGES = '/api/v1/images';
@@ -15,7 +15,7 @@ const IMAGE = `${IMAGES}/debian/12.4`;
 const NOWHERE = '0'.repeat(64);
 
 const contract = new Contract();
-const scope = new Scope();
+const scope = fileScope();
 let node;
 
 const { expect, refused } = contract.calls(() => node);
@@ -24,7 +24,6 @@ const bytes = (body) => ({ body, headers: { 'content-type': 'application/octet-s
 before(async () => {
   node = await Firnd.start(scope, { args: ['--import.allowed_hosts=localhost'] });
 });
-after(() => scope.close());
 
 test('images: add, list, get, change, delete', async () => {
   const body = pattern(40_000);

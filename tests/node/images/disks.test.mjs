@@ -1,13 +1,14 @@
 // A VM keeps reading the bytes that it started with: addresses, leases and overlays.
 import assert from 'node:assert/strict';
 import { execFile, spawnSync } from 'node:child_process';
-import { randomBytes, randomUUID } from 'node:crypto';
+import { randomBytes } from 'node:crypto';
 import { existsSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { promisify } from 'node:util';
 
 import { code, firn } from '../lib/cli.mjs';
+import { startWithSecret } from '../lib/cluster.mjs';
 import { Firnd } from '../lib/firnd.mjs';
 import { setPassword } from '../lib/login.mjs';
 import { tempDir } from '../lib/scope.mjs';
@@ -25,9 +26,8 @@ const qemuImg = async (cwd, ...args) =>
 const add = async (node, name, body) => (await node.api('PUT', `/images/${name}`, { body })).hash;
 const disk = (node, name, hash) =>
   node.call('GET', `${API}/${name}/disk${hash ? `?hash=${hash}` : ''}`);
-const images = (node, args, options) => firn(['images', ...args], { url: node.url(''), ...options });
 const tags = async (node) => (await node.api('GET', '/tags')).items.map((tag) => tag.name);
-const prune = async (node) => assert.equal((await firn(['prune'], { url: node.url('') })).code, code.ok);
+const prune = async (node) => assert.equal((await node.cli(['prune'])).code, code.ok);
 
 async function assertServes(bytes, ...address) {
   const { status, body } = await disk(...address);
@@ -35,15 +35,10 @@ async function assertServes(bytes, ...address) {
   assert.ok(body.equals(bytes), 'the address serves other bytes');
 }
 
-function startPair(t) {
-  const cluster = randomUUID();
-  return Promise.all(['a', 'b'].map((name) => Firnd.start(t, { cluster, args: [`--node.name=${name}`] })));
-}
-
 test('only an address with a hash is immutable', async (t) => {
   const node = await Firnd.start(t);
   const hash = await add(node, 'base/1', OLD);
-  assert.equal((await images(node, ['url', 'base'])).out, node.url(`${API}/base/1/disk?hash=${hash}\n`));
+  assert.equal((await node.cli(['images', 'url', 'base'])).out, node.url(`${API}/base/1/disk?hash=${hash}\n`));
   assert.match((await disk(node, 'base/1', hash)).headers.get('cache-control'), /immutable/);
   assert.equal((await disk(node, 'base/1')).headers.get('cache-control'), 'no-cache');
 });
@@ -66,12 +61,11 @@ test('addresses that were read keep their bytes when a version is added again', 
   await assertServes(OLD, node, 'base/1', before);
   await node.api('DELETE', '/images/base/1');
   await assertServes(OLD, node, 'base/1');
-  const added = await images(node, ['add', 'base:1', '-'], { input: NEW });
+  const added = await node.cli(['images', 'add', 'base:1', '-'], { input: NEW });
   assert.match(added.err, /Warning: this version previously had different content, which was read/);
   const { hash: after } = await node.api('GET', '/images/base/1');
 
-  await node.kill9();
-  await node.restart();
+  await node.killAndRestart();
   await assertServes(OLD, node, 'base/1');
   await assertServes(OLD, node, 'base/1', before);
   await assertServes(NEW, node, 'base/1', after);
@@ -95,7 +89,7 @@ test('an address keeps its bytes when the node moves to another cluster', async 
 });
 
 test('VMs keep reading the losing side of a conflict', async (t) => {
-  const [a, b] = await startPair(t);
+  const [a, b] = await startWithSecret(t, 'a', 'b');
   const winner = await add(a, 'twice/1', NEW);
   const loser = await add(b, 'twice/1', OLD);
   await assertServes(OLD, b, 'twice/1');
@@ -108,7 +102,7 @@ test('VMs keep reading the losing side of a conflict', async (t) => {
 });
 
 test('rm lists the nodes that read a version, and they can still read it', async (t) => {
-  const [a, b] = await startPair(t);
+  const [a, b] = await startWithSecret(t, 'a', 'b');
   await a.connect(b.peer);
   const hash = await add(a, 'base/1', OLD);
   const unread = await add(a, 'base/2', NEW);
@@ -118,9 +112,8 @@ test('rm lists the nodes that read a version, and they can still read it', async
   await until('b has all of it', async () => (await b.api('GET', '/images/base/1')).state === 'complete');
   await until('a knows the reader', async () => (await a.api('GET', '/images/base/1')).readers.length > 0);
 
-  assert.equal((await images(a, ['rm', 'base:stable', 'base:2'])).err, '');
-  const removed = await images(a, ['rm', 'base:1']);
-  assert.equal(removed.code, code.ok);
+  assert.equal((await a.cli(['images', 'rm', 'base:stable', 'base:2'])).err, '');
+  const removed = await a.succeed(['images', 'rm', 'base:1']);
   assert.match(removed.err, /Warning: base:1 may be in use: .* on b\./);
   for (const node of [a, b])
     await until('only the lease has a tag', async () => (await tags(node)).join() === `image-lease:${hash}`);
@@ -132,7 +125,7 @@ test('rm lists the nodes that read a version, and they can still read it', async
 });
 
 test('a removed version is released a day after its latest read', async (t) => {
-  const [node, reader] = await startPair(t);
+  const [node, reader] = await startWithSecret(t, 'a', 'b');
   const hash = await add(node, 'base/1', OLD);
   const report = (hours) => node.api('PUT', `/docs/image-catalogue/entries/lease/base/1/${hash}/${reader.id}/`,
     { body: JSON.stringify({ read_ms: Date.now() - hours * HOUR_MS }) });
@@ -159,8 +152,7 @@ test('qemu reads every format through an overlay, and writes only to the overlay
       const overlay = `${format}.overlay`;
       const driver = format === 'iso' ? 'raw' : format;
       const hash = await add(node, `${format}/1`, readFileSync(join(cwd, `disk.${format}`)));
-      const made = await images(node, ['overlay', format, overlay], { cwd });
-      assert.equal(made.code, code.ok, made.err);
+      await node.succeed(['images', 'overlay', format, overlay], { cwd });
       const info = JSON.parse(await qemuImg(cwd, 'info', '--output=json', overlay));
       const { file } = JSON.parse(info['backing-filename'].slice('json:'.length));
       assert.deepEqual([info['backing-filename-format'], file.timeout, file.url],
@@ -174,24 +166,23 @@ test('qemu reads every format through an overlay, and writes only to the overlay
 
     await qemuImg(cwd, 'create', '-f', 'qcow2', 'large.qcow2', '9T');
     await add(node, 'large/1', readFileSync(join(cwd, 'large.qcow2')));
-    await images(node, ['overlay', 'large:1', 'large.overlay'], { cwd });
+    await node.cli(['images', 'overlay', 'large:1', 'large.overlay'], { cwd });
     await qemuImg(cwd, 'check', 'large.overlay');
     assert.match(await qemuImg(cwd, 'info', 'large.overlay'), /virtual size: 9 TiB/);
   });
 
 test('an overlay can be made while the source is offline, and counts as a read', async (t) => {
-  const [a, b] = await startPair(t);
+  const [a, b] = await startWithSecret(t, 'a', 'b');
   await a.connect(b.peer);
   await add(a, 'base/1', OLD);
   await until('b knows the image', async () => (await b.call('GET', `${API}/base/1`)).status === 200);
   await a.stop();
-  const made = await images(b, ['overlay', 'base:1', join(tempDir(t), 'vm.qcow2')]);
-  assert.equal(made.code, code.ok, made.err);
+  await b.succeed(['images', 'overlay', 'base:1', join(tempDir(t), 'vm.qcow2')]);
   await until('b is a reader', async () => (await b.api('GET', '/images/base/1')).readers.length > 0);
 });
 
 test('the first read of a disk waits for its offline holder', async (t) => {
-  const [a, b] = await startPair(t);
+  const [a, b] = await startWithSecret(t, 'a', 'b');
   await a.connect(b.peer);
   await add(a, 'base/1', OLD);
   await until('b knows the holder', async () =>
@@ -209,11 +200,9 @@ test('an overlay does not replace a file', async (t) => {
   const file = join(tempDir(t), 'vm.qcow2');
   await add(node, 'base/1', OLD);
   writeFileSync(file, 'what a VM wrote');
-  const got = await images(node, ['overlay', 'base:1', file]);
-  assert.equal(got.code, code.failed);
-  assert.match(got.err, /already exists/);
+  await node.fails(['images', 'overlay', 'base:1', file], code.failed, /already exists/);
   assert.equal(readFileSync(file, 'utf8'), 'what a VM wrote');
-  assert.equal((await images(node, ['overlay', 'base:1', '-'])).code, code.usage);
+  assert.equal((await node.cli(['images', 'overlay', 'base:1', '-'])).code, code.usage);
 });
 
 test('on a node with a password, an overlay needs a token of its own', { skip: noQemu }, async (t) => {
@@ -222,13 +211,12 @@ test('on a node with a password, an overlay needs a token of its own', { skip: n
   const owner = { url: node.url(''), cwd, env: { FIRN_DATA_DIR: node.dir } };
   await add(node, 'base/1', OLD);
   await setPassword(node);
-  const refused = await images(node, ['overlay', 'base:1', 'vm.qcow2'], owner);
+  const refused = await node.cli(['images', 'overlay', 'base:1', 'vm.qcow2'], owner);
   assert.match(refused.err, /needs a token.*\n.*--token/);
   assert.ok(!existsSync(join(cwd, 'vm.qcow2')));
 
   const token = await firn(['token', 'new', 'vm', '--scope', 'images:read'], owner);
-  const made = await images(node, ['overlay', 'base:1', 'vm.qcow2', '--token', token.out.trim()], owner);
-  assert.equal(made.code, code.ok, made.err);
+  await node.succeed(['images', 'overlay', 'base:1', 'vm.qcow2', '--token', token.out.trim()], owner);
   assert.equal(statSync(join(cwd, 'vm.qcow2')).mode & 0o777, 0o600);
   writeFileSync(join(cwd, 'disk'), OLD);
   await qemuImg(cwd, 'compare', '-F', 'raw', 'vm.qcow2', 'disk');

@@ -5,33 +5,18 @@ import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { describe, test } from 'node:test';
 
-import { code, firn, program } from '../lib/cli.mjs';
-import { Firnd } from '../lib/firnd.mjs';
+import { code } from '../lib/cli.mjs';
+import { admit, clusterOf, formCluster, joinAll, startNodes } from '../lib/cluster.mjs';
 import { hasReplica, holdersOf, storedEntries, untilValuesStored } from '../lib/stored.mjs';
-import { onTerminal } from '../lib/terminal.mjs';
 import { until } from '../lib/wait.mjs';
 
-const run = (node, args, options) => firn(args, { url: node.url(''), ...options });
+const startNamed = (t, names, args) => startNodes(t, names, { discovery: ['exchange'], args });
 
-async function succeed(node, args, options) {
-  const done = await run(node, args, options);
-  assert.equal(done.code, code.ok, `firn ${args.join(' ')}: ${done.err}`);
-  return done;
-}
-
-const startNodes = (t, names, args = []) => Promise.all([...names].map((name) => Firnd.start(t,
-  { cluster: '', discovery: ['exchange'], args: [`--node.name=${name}`, ...args] })));
-
-async function admit(member, nodes, ...flags) {
-  const { out } = await succeed(member, ['cluster', 'invite', '--reusable', '-q', ...flags]);
-  for (const node of nodes) await succeed(node, ['cluster', 'join', out.trim()]);
-}
-
-async function formCluster([founder, ...others]) {
-  await succeed(founder, ['cluster', 'new']);
+async function formAtLevel3([founder, ...others]) {
+  const invitation = await formCluster([founder]);
   await until('the feature level has risen',
-    async () => (await founder.api('GET', '/cluster')).feature_level.current >= 3);
-  await admit(founder, others);
+    async () => (await clusterOf(founder)).feature_level.current >= 3);
+  await joinAll(others, invitation);
 }
 
 const catalogueKeys = async (node) =>
@@ -63,50 +48,48 @@ const untilHolds = (node, member, images) => until(`${images} replicas are repor
 
 describe('members that leave', { concurrency: 4 }, () => {
   test('a drain moves the images, survives a restart, and can be undone', async (t) => {
-    const nodes = await startNodes(t, 'abc', ['--images.grace=1s']);
+    const nodes = await startNamed(t, 'abc', ['--images.grace=1s']);
     const [a, b, c] = nodes;
-    await formCluster(nodes);
+    await formAtLevel3(nodes);
     await untilAllKnown(nodes);
     const [only, everywhere] = [await addImage(c, 'only:1'), await addImage(c, 'three:1')];
-    await succeed(c, ['images', 'copies', 'three:1', '3']);
+    await c.succeed(['images', 'copies', 'three:1', '3']);
     await untilHolds(a, c, 2);
     await untilHolds(a, b, 1);
     await untilHolds(a, a, 1);
-    assert.match((await succeed(a, ['cluster', 'drain', 'c', '--status'])).out,
+    assert.match((await a.succeed(['cluster', 'drain', 'c', '--status'])).out,
       /^c is not draining\. A drain would copy 2 images.*\n {2}only:1 /);
     assert.deepEqual(await holdersOf(nodes, only), [c]);
 
-    const blocked = await run(a, ['cluster', 'drain', 'c']);
-    assert.equal(blocked.code, code.failed);
-    assert.match(blocked.err, /three:1 .*needs 3 replicas, but only 2 other nodes match/);
+    const blocked = await a.fails(['cluster', 'drain', 'c'], code.failed,
+      /three:1 .*needs 3 replicas, but only 2 other nodes match/);
     assert.match(blocked.err, /The drain of c cannot finish/);
     assert.equal((await holdersOf([a, b], only)).length, 1);
     assert.ok(await hasReplica(c, everywhere));
 
-    await a.kill9();
-    await a.restart({ samePort: true });
-    assert.match((await succeed(a, ['images', 'copies', 'three:1', '2'])).out,
+    await a.killAndRestart({ samePort: true });
+    assert.match((await a.succeed(['images', 'copies', 'three:1', '2'])).out,
       /^c\t.*(draining|offline)/m);
     await until('the drain is done', async () => (await drainOf(a, c)).state === 'done');
-    assert.match((await succeed(a, ['cluster', 'drain', 'c'])).err, /c is drained/);
+    assert.match((await a.succeed(['cluster', 'drain', 'c'])).err, /c is drained/);
     await until('the drained node has released its replica',
       async () => !await hasReplica(c, everywhere));
     assert.deepEqual(await holdersOf(nodes, everywhere), [a, b]);
 
-    await succeed(b, ['cluster', 'drain', 'c', '--undo']);
-    await succeed(b, ['images', 'copies', 'three:1', 'all']);
+    await b.succeed(['cluster', 'drain', 'c', '--undo']);
+    await b.succeed(['images', 'copies', 'three:1', 'all']);
     await until('the node takes replicas again', () => hasReplica(c, everywhere));
-    assert.equal((await run(a, ['cluster', 'drain', 'z'])).code, code.notFound);
-    assert.equal((await run(a, ['cluster', 'drain', 'c', '--undo', '--status'])).code, code.usage);
+    assert.equal((await a.cli(['cluster', 'drain', 'z'])).code, code.notFound);
+    assert.equal((await a.cli(['cluster', 'drain', 'c', '--undo', '--status'])).code, code.usage);
   });
 
   test('a drain reports a lack of space, and a node that is offline', async (t) => {
     const [[a], [b]] = await Promise.all(
-      [startNodes(t, 'a', ['--store.quota=2MiB']), startNodes(t, 'b')]);
-    await formCluster([a, b]);
+      [startNamed(t, 'a', ['--store.quota=2MiB']), startNamed(t, 'b')]);
+    await formAtLevel3([a, b]);
     await addImage(b, 'large:1', 3 << 20);
     await untilHolds(a, b, 1);
-    assert.match((await succeed(a, ['cluster', 'drain', 'b', '--no-wait'])).out, /^b is draining/);
+    assert.match((await a.succeed(['cluster', 'drain', 'b', '--no-wait'])).out, /^b is draining/);
     const isBlockedBy = (state) => async () => {
       const drain = await drainOf(a, b);
       return drain.state === 'blocked' && drain.remaining === 1 && drain.items[0].state === state;
@@ -119,15 +102,15 @@ describe('members that leave', { concurrency: 4 }, () => {
   });
 
   test('leave and remove name the images that the cluster loses', async (t) => {
-    const nodes = await startNodes(t, 'abc');
+    const nodes = await startNamed(t, 'abc');
     const [a, b, c] = nodes;
-    await formCluster(nodes);
+    await formAtLevel3(nodes);
     await addImage(b, 'golden:1');
     await addImage(c, 'silver:1');
     await untilHolds(a, b, 1);
     await untilHolds(a, c, 1);
     const typed = (node, args, input) =>
-      onTerminal([program, 'cluster', ...args], { env: { FIRN_URL: node.url('') }, input });
+      node.terminal(['cluster', ...args], { input });
 
     for (const [node, args] of [[a, ['remove', 'b']], [b, ['leave', '--stay-closed']]]) {
       const refused = await typed(node, args, 'n\n');
@@ -136,12 +119,12 @@ describe('members that leave', { concurrency: 4 }, () => {
     }
     assert.equal((await a.api('GET', '/cluster')).members.length, 3);
 
-    const left = await succeed(c, ['cluster', 'leave', '--stay-closed', '-q']);
+    const left = await c.succeed(['cluster', 'leave', '--stay-closed', '-q']);
     assert.equal(left.out, '');
     assert.match(left.err, /^Warning: without c, .*\n {2}silver:1 /);
     await until('the founder knows that the node has left',
       async () => (await a.api('GET', '/cluster')).members.length === 2);
-    assert.match((await run(a, ['images', 'get', 'silver:1', '-o', '-'])).err,
+    assert.match((await a.cli(['images', 'get', 'silver:1', '-o', '-'])).err,
       /No member has a replica of this image/);
     const removed = await typed(a, ['remove', 'b', '--yes']);
     assert.equal(removed.code, code.ok);
@@ -156,10 +139,10 @@ describe('members that leave', { concurrency: 4 }, () => {
   });
 
   test('new images get replicas on the permanent members that are online', async (t) => {
-    const nodes = await startNodes(t, 'abcde');
+    const nodes = await startNamed(t, 'abcde');
     const [a, b, c, d, ephemeral] = nodes;
-    await formCluster([a, b, c, d]);
-    await admit(a, [ephemeral], '--ephemeral');
+    await formAtLevel3([a, b, c, d]);
+    await admit(a, ephemeral, '--reusable', '--ephemeral');
     await untilAllKnown(nodes);
     for (const node of [c, d]) await node.stop();
     await until('the nodes are seen as offline', async () =>
@@ -168,7 +151,7 @@ describe('members that leave', { concurrency: 4 }, () => {
     const images = [];
     for (const replicas of [2, 2, 2, 2, 2, 'all']) {
       const image = await addImage(a, `x:${images.length}`);
-      await succeed(a, ['images', 'copies', image.ref, String(replicas)]);
+      await a.succeed(['images', 'copies', image.ref, String(replicas)]);
       images.push(image);
     }
     for (const image of images) await until(`b has ${image.ref}`, () => hasReplica(b, image));
@@ -178,10 +161,8 @@ describe('members that leave', { concurrency: 4 }, () => {
   });
 
   test('a drain waits for feature level 3', async (t) => {
-    const [a] = await startNodes(t, 'a', ['--cluster.max_feature_level=2']);
-    await succeed(a, ['cluster', 'new']);
-    const refused = await run(a, ['cluster', 'drain', 'a']);
-    assert.equal(refused.code, code.failed);
-    assert.match(refused.err, /feature level 3/);
+    const [a] = await startNamed(t, 'a', ['--cluster.max_feature_level=2']);
+    await a.succeed(['cluster', 'new']);
+    await a.fails(['cluster', 'drain', 'a'], code.failed, /feature level 3/);
   });
 });

@@ -4,18 +4,18 @@ import { execFileSync, spawnSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { after, before, test } from 'node:test';
+import { before, test } from 'node:test';
 import { gzipSync } from 'node:zlib';
 
-import { code, firn } from '../lib/cli.mjs';
+import { code } from '../lib/cli.mjs';
 import { Firnd } from '../lib/firnd.mjs';
-import { Scope, tempDir } from '../lib/scope.mjs';
+import { fileScope, tempDir } from '../lib/scope.mjs';
 
 const SECTOR = 512;
 const DISK_BYTES = 2 << 20;
 const skip = spawnSync('qemu-img', ['--version']).status !== 0 && 'qemu-utils is not installed';
 
-const scope = new Scope();
+const scope = fileScope();
 let node;
 let cwd;
 let versions = 0;
@@ -25,7 +25,6 @@ before(async () => {
   node = await Firnd.start(scope);
   writeFileSync(join(cwd, 'disk'), Buffer.from(randomBytes(DISK_BYTES / 2).toString('hex')));
 });
-after(() => scope.close());
 
 const put = (body) => node.call('PUT', `/api/v1/images/test/${++versions}`, { body });
 
@@ -117,7 +116,7 @@ test('other disk formats are not accepted as raw', { skip }, async () => {
 
 test('an archive is added with a warning, whatever its name', async () => {
   writeFileSync(join(cwd, 'vm.ovf'), '<Envelope/>');
-  const add = (input) => firn(['images', 'add', `test:${++versions}`, '-'], { url: node.url(''), input });
+  const add = (input) => node.cli(['images', 'add', `test:${++versions}`, '-'], { input });
   const tar = (...files) => execFileSync('tar', ['cf', '-', ...files], { cwd, maxBuffer: 2 * DISK_BYTES });
   for (const [input, warning] of [[tar('vm.ovf', 'disk'), /Warning: .* OVA .*tar xf/],
     [tar('disk'), /Warning: .*unpack it/], [gzipSync('disk'), /Warning: .*unpack it/]]) {

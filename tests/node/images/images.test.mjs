@@ -1,21 +1,20 @@
 // Images of a cluster: every node lists them, and the chosen nodes hold replicas.
 
 import assert from 'node:assert/strict';
-import { randomBytes, randomUUID } from 'node:crypto';
+import { randomBytes } from 'node:crypto';
 import { test } from 'node:test';
 
+import { startWithSecret } from '../lib/cluster.mjs';
 import { pattern } from '../lib/content.mjs';
 import { hasReplica, holdersOf, sql } from '../lib/stored.mjs';
-import { Firnd } from '../lib/firnd.mjs';
 import { until } from '../lib/wait.mjs';
 
 const API = '/api/v1/images';
 
 /** Nodes of one cluster, all connected to the first node. */
 async function openCluster(t, names, args = []) {
-  const cluster = randomUUID();
-  const nodes = await Promise.all(names.map((name) => Firnd.start(t, {
-    cluster, discovery: ['exchange'], args: [`--node.name=${name}`, ...args] })));
+  const nodes = await startWithSecret(t,
+    ...names.map((name) => ({ name, discovery: ['exchange'], args })));
   await Promise.all(nodes.slice(1).map((n) => nodes[0].connect(n.peer)));
   return nodes;
 }
@@ -71,8 +70,7 @@ test('the content of a version never changes, and channels have no disk', async 
 });
 
 test('a version that two nodes add concurrently is shown as a conflict', async (t) => {
-  const cluster = randomUUID();
-  const [a, b] = await Promise.all([Firnd.start(t, { cluster }), Firnd.start(t, { cluster })]);
+  const [a, b] = await startWithSecret(t, {}, {});
   const first = await put(a, 'x/1', pattern(1000));
   const second = await put(b, 'x/1', pattern(2000));
   await a.connect(b.peer);

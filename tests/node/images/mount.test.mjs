@@ -1,7 +1,6 @@
 // firn mount: images as files, read by ordinary programs while nodes and names change.
 import assert from 'node:assert/strict';
 import { randomBytes, randomUUID } from 'node:crypto';
-import { once } from 'node:events';
 import { constants, copyFileSync, existsSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { lstat, open, readdir, readFile, readlink, stat } from 'node:fs/promises';
 import { createServer } from 'node:http';
@@ -9,12 +8,14 @@ import { dirname, join } from 'node:path';
 import { test } from 'node:test';
 
 import { code, firn, program } from '../lib/cli.mjs';
+import { admit, untilLinked } from '../lib/cluster.mjs';
 import { MIB, writeSparse } from '../lib/disk_image.mjs';
 import { Firnd } from '../lib/firnd.mjs';
 import { setPassword } from '../lib/login.mjs';
 import { cannotMount as skip, MountPoint } from '../lib/mount.mjs';
 import { releasedPrograms } from '../lib/released.mjs';
 import { tempDir } from '../lib/scope.mjs';
+import { serve } from '../lib/server.mjs';
 import { stateOf } from '../lib/stored.mjs';
 import { STEP_MS, until, within } from '../lib/wait.mjs';
 
@@ -92,8 +93,7 @@ test('an image is a sparse read-only file that is fetched as it is read', { skip
   await succeed(point, 'dd', `if=${inside}`, `of=${file}.direct`, 'bs=1M', 'iflag=direct');
   assertBytes(readFileSync(`${file}.direct`), bytes);
   await until('the image is stored', async () => await stateOf(host, hash) === 'complete');
-  await host.stop();
-  await host.restart();
+  await host.stopAndRestart();
   assert.deepEqual(await dataRanges(point, 'disk/1'), SMALL.map(([at, data]) => [at, at + data.length]));
   await succeed(point, 'cp', inside, `${file}.copy`);
   assertBytes(readFileSync(`${file}.copy`), bytes);
@@ -154,8 +154,7 @@ test('names follow the catalogue, and an open file keeps its content', { skip },
   assertBytes(await readFile(point.path('os/1.9')), second);
   assert.notEqual((await stat(point.path('os/1.9'))).ino, ino);
   assert.equal((await firn(['prune'], { url: node.apiUrl })).code, 0);
-  await node.kill9();
-  await node.restart();
+  await node.killAndRestart();
   assertBytes(await kept.readFile(), first);
   assertBytes(await readFile(point.path('os/1.9')), second);
 });
@@ -237,13 +236,8 @@ async function startFake(t) {
     } else {
       response.writeHead(206).end(Buffer.alloc(last - first + (name === 'short' ? 0 : 1), 7));
     }
-  }).listen(0, '127.0.0.1');
-  await once(server, 'listening');
-  t.after(() => {
-    server.close();
-    server.closeAllConnections();
   });
-  return Object.assign(server, { waiting: 0, marks: [], url: `http://127.0.0.1:${server.address().port}` });
+  return Object.assign(server, { waiting: 0, marks: [], url: await serve(t, server) });
 }
 
 test('reads that wait delay neither other files nor the end of the mount', { skip }, async (t) => {
@@ -347,9 +341,7 @@ test('a token with the scope images:read is sufficient', { skip }, async (t) => 
 test('the images of another member are read through --node', { skip }, async (t) => {
   const [entry, member] = await Promise.all([1, 2].map(() => startNode(t, { cluster: '' })));
   await entry.api('POST', '/cluster', { json: {} });
-  const { code: invitation } = await entry.api('POST', '/cluster/invitations', { json: {} });
-  await member.api('POST', '/cluster/join', { json: { code: invitation } });
-  await until('the member is linked', () => entry.isLinkedTo(member.id));
+  await untilLinked(entry, await admit(entry, member));
   const { bytes } = await addDisk(t, member);
   const token = await firn(['token', 'new', '-q', 'vm', '--scope', 'images:read,node:read'],
     { url: entry.apiUrl });

@@ -7,7 +7,6 @@ import { join } from 'node:path';
 import { describe, test } from 'node:test';
 import { promisify } from 'node:util';
 
-import { code, firn } from '../lib/cli.mjs';
 import { MIB, writeSparse } from '../lib/disk_image.mjs';
 import { Firnd } from '../lib/firnd.mjs';
 import { CMD, NbdClient, OPT, pack, REP, startWithNbd } from '../lib/nbd.mjs';
@@ -24,7 +23,6 @@ const EXTENTS = [[MIB, 0], [7 * MIB, ZERO], [MIB, 0], [7 * MIB, ZERO], [1536, 0]
 const skip = ['nbdinfo', 'qemu-img'].some((program) => spawnSync(program, ['--version']).status !== 0) &&
   'libnbd-bin and qemu-utils are not installed';
 const run = async (program, ...args) => (await promisify(execFile)(program, args)).stdout;
-const images = (node, args) => firn(['images', ...args], { url: node.url('') });
 const assertBytes = (got, expected) => assert.ok(got.equals(expected), 'the export has other bytes');
 const untilMetric = (node, name, value) =>
   until(`${name} is ${value}`, async () => await node.metric(name) === value);
@@ -56,7 +54,7 @@ describe('the NBD server', { concurrency: 2 }, () => {
     const users = async () => (await node.api('GET', '/images/disk/1')).in_use.map(({ open }) => open);
     const profile = `/docs/image-catalogue/entries/boot/${hash}/`;
     await node.api('PUT', profile, { body: '{"groups":[0,1]}' }); // as after nbdinfo
-    await images(node, ['overlay', 'disk:1', join(tempDir(t), 'overlay'), '--nbd']);
+    await node.cli(['images', 'overlay', 'disk:1', join(tempDir(t), 'overlay'), '--nbd']);
     assert.deepEqual(await users(), []);
 
     const client = await NbdClient.open(t, node.socket, hash);
@@ -74,14 +72,13 @@ describe('the NBD server', { concurrency: 2 }, () => {
       e.can_cache, e.contexts]), [['disk:1', SIZE, true, true, true, ['base:allocation']]]);
     assert.ok(!existsSync(join(host.dir, 'disk-leases')), 'a listing leases nothing');
 
-    const url = (await images(host, ['url', 'disk', '--nbd'])).out.trim();
+    const url = (await host.cli(['images', 'url', 'disk', '--nbd'])).out.trim();
     assert.equal(url, host.nbd(`disk:1@${hash}`));
     await run('nbdcopy', url, `${file}.copy`);
     assertBytes(readFileSync(`${file}.copy`), bytes);
     await until('the disk is stored', async () => await stateOf(host, hash) === 'complete');
 
-    await host.stop();
-    await host.restart();
+    await host.stopAndRestart();
     const map = JSON.parse(await run('nbdinfo', '--json', '--map', host.nbd(hash)));
     assert.deepEqual(map.map(({ length, type }) => [length, type]), EXTENTS);
     await run('qemu-img', 'compare', '-f', 'raw', '-F', 'raw', file, host.nbd('disk:1'));
@@ -91,7 +88,7 @@ describe('the NBD server', { concurrency: 2 }, () => {
     const node = await startWithNbd(t);
     const { hash } = await addDisk(t, node);
     const other = await node.addBytes(randomBytes(100));
-    await images(node, ['promote', 'disk:1', 'stable']);
+    await node.cli(['images', 'promote', 'disk:1', 'stable']);
     const client = await NbdClient.connect(t, node.socket);
     for (const [name, message] of [
       [other.hash, /No image has this hash/], [`disk:1@${other.hash}`, /No image has this hash/],
@@ -213,8 +210,7 @@ describe('the NBD server', { concurrency: 2 }, () => {
     for (const name of names) await NbdClient.open(t, node.socket, name);
     await node.api('DELETE', '/images/disk/1');
     await node.api('PUT', '/images/disk/1', { body: randomBytes(4096) });
-    await node.kill9();
-    await node.restart();
+    await node.killAndRestart();
     for (const name of names) {
       const client = await NbdClient.open(t, node.socket, name);
       assertBytes(await client.read(0, 4096), bytes.subarray(0, 4096));
@@ -225,7 +221,7 @@ describe('the NBD server', { concurrency: 2 }, () => {
     const { source, host, file, bytes } = await startPair(t);
     const overlay = `${file}.qcow2`;
     await source.stop();
-    assert.equal((await images(host, ['overlay', 'disk:1', overlay])).code, code.ok);
+    await host.succeed(['images', 'overlay', 'disk:1', overlay]);
     const qemu = guard(spawn('qemu-img', ['convert', '-O', 'raw', overlay, `${file}.copy`], { stdio: 'inherit' }));
     t.after(() => qemu.kill('SIGKILL'));
     const ended = new Promise((resolve) => qemu.on('exit', resolve));
@@ -244,18 +240,18 @@ describe('the NBD server', { concurrency: 2 }, () => {
   test('an overlay uses HTTP if that is requested, or if NBD is not available', async (t) => {
     const { source, host, hash, file } = await startPair(t);
     const driverOf = (name) => readFileSync(`${file}.${name}`, 'latin1').match(/"driver":"(\w+)"/)[1];
-    const { out } = await images(host, ['overlay', 'disk:1', `${file}.nbd`, '--nbd', '--json']);
+    const { out } = await host.cli(['images', 'overlay', 'disk:1', `${file}.nbd`, '--nbd', '--json']);
     assert.equal(JSON.parse(out).nbd_url, host.nbd(`disk:1@${hash}`));
     assert.equal(JSON.parse(out).url, host.url(`/api/v1/images/disk/1/disk?hash=${hash}`));
-    await images(host, ['overlay', 'disk:1', `${file}.http`, '--http']);
-    await images(source, ['overlay', 'disk:1', `${file}.off`]);
+    await host.cli(['images', 'overlay', 'disk:1', `${file}.http`, '--http']);
+    await source.cli(['images', 'overlay', 'disk:1', `${file}.off`]);
     for (const args of [['url', 'disk:1', '--nbd'], ['overlay', 'disk:1', `${file}.no`, '--nbd']]) {
-      assert.match((await images(source, args)).err, /no NBD server. Set nbd.listen/);
+      assert.match((await source.cli(['images', ...args])).err, /no NBD server. Set nbd.listen/);
     }
 
     // The client sees this if the node runs in a container.
     renameSync(host.socket, `${host.socket}.moved`);
-    assert.match((await images(host, ['overlay', 'disk:1', `${file}.hidden`])).err,
+    assert.match((await host.cli(['images', 'overlay', 'disk:1', `${file}.hidden`])).err,
       /Cannot open the NBD socket .*\n.*uses HTTP instead/);
     assert.deepEqual(['nbd', 'http', 'off', 'hidden'].map(driverOf), ['nbd', 'http', 'http', 'http']);
   });

@@ -6,41 +6,26 @@ import { randomBytes } from 'node:crypto';
 import { rmSync } from 'node:fs';
 import { describe, test } from 'node:test';
 
-import { code, firn } from '../lib/cli.mjs';
+import { code } from '../lib/cli.mjs';
+import { admit, formCluster, startNode, startNodes } from '../lib/cluster.mjs';
 import { fileOf, flipBit, hasFile, hasReplica, holdersOf, sql, stateOf }
   from '../lib/stored.mjs';
-import { Firnd } from '../lib/firnd.mjs';
 import { releasedPrograms } from '../lib/released.mjs';
 import { until } from '../lib/wait.mjs';
 
 const old = releasedPrograms('0.2.0');
 
-const run = (node, args, options) => firn(args, { url: node.url(''), ...options });
+const startNamed = (t, names, args) => startNodes(t, names, { discovery: ['exchange'], args });
 
-async function succeed(node, args, options) {
-  const done = await run(node, args, options);
-  assert.equal(done.code, code.ok, `firn ${args.join(' ')}: ${done.err}`);
-  return done;
-}
-
-const startNodes = (t, names, args = []) => Promise.all([...names].map((name) => Firnd.start(t,
-  { cluster: '', discovery: ['exchange'], args: [`--node.name=${name}`, ...args] })));
-
-async function formCluster([founder, ...others]) {
-  const invitation = (await succeed(founder, ['cluster', 'new', 'lab', '--reusable', '-q']))
-    .out.trim();
-  for (const node of others) await succeed(node, ['cluster', 'join', invitation]);
-}
-
-async function startCluster(t, names, args) {
-  const nodes = await startNodes(t, names, args);
-  await formCluster(nodes);
+async function startLab(t, names, args) {
+  const nodes = await startNamed(t, names, args);
+  await formCluster(nodes, 'lab');
   return nodes;
 }
 
 async function addImage(node, ref) {
   const bytes = randomBytes(300_000);
-  const { out } = await succeed(node, ['images', 'add', ref, '-', '--json'], { input: bytes });
+  const { out } = await node.succeed(['images', 'add', ref, '-', '--json'], { input: bytes });
   return { ref, bytes, hash: JSON.parse(out).hash };
 }
 
@@ -50,7 +35,7 @@ const allHave = (nodes, image) => until(`${nodes.length} nodes have a replica of
 /** An image with a replica on each node. */
 async function replicate(nodes, ref) {
   const image = await addImage(nodes[0], ref);
-  await succeed(nodes[0], ['images', 'copies', ref, String(nodes.length)]);
+  await nodes[0].succeed(['images', 'copies', ref, String(nodes.length)]);
   await allHave(nodes, image);
   return image;
 }
@@ -59,7 +44,7 @@ const placement = (node, { ref }) =>
   node.api('GET', `/images/${ref.replace(':', '/')}/placement`);
 const counts = (node, image, online) => until(`${online} replicas are counted`,
   async () => (await placement(node, image)).online === online);
-const table = async (node, { ref }) => (await succeed(node, ['images', 'copies', ref])).out;
+const table = async (node, { ref }) => (await node.succeed(['images', 'copies', ref])).out;
 const tagsOnDisk = async (node) => (await sql(node, 'SELECT name FROM tags')).flat();
 
 // The tests mostly wait for timers of the nodes.
@@ -68,9 +53,9 @@ const TOGETHER = { concurrency: 4 };
 describe('replicas', TOGETHER, () => {
   test('a new cluster makes three replicas, and restores a removed and a damaged one',
     async (t) => {
-      const nodes = await startCluster(t, 'abc', ['--store.scrub_interval=1s']);
+      const nodes = await startLab(t, 'abc', ['--store.scrub_interval=1s']);
       const image = await addImage(nodes[0], 'debian:12');
-      await succeed(nodes[0], ['images', 'copies', 'debian:12', '3']);
+      await nodes[0].succeed(['images', 'copies', 'debian:12', '3']);
       await allHave(nodes, image);
 
       rmSync(fileOf(nodes[0], image.hash));
@@ -80,7 +65,7 @@ describe('replicas', TOGETHER, () => {
 
   test('a removed file is noticed without the scrub, and not counted until it is back',
     async (t) => {
-      const [a, b] = await startCluster(t, 'ab', ['--store.scrub_interval=0s']);
+      const [a, b] = await startLab(t, 'ab', ['--store.scrub_interval=0s']);
       const image = await replicate([a, b], 'x:1');
       await counts(a, image, 2);
       await a.api('PATCH', '/limits', { json: { upload_bytes_per_s: 16_384 } });
@@ -92,7 +77,7 @@ describe('replicas', TOGETHER, () => {
     });
 
   test('a replica that is deleted through the API is fetched again', async (t) => {
-    const [a, b] = await startCluster(t, 'ab');
+    const [a, b] = await startLab(t, 'ab');
     const image = await replicate([a, b], 'x:1');
     await counts(a, image, 2);
     await a.remove(image.hash, { force: true });
@@ -100,7 +85,7 @@ describe('replicas', TOGETHER, () => {
   });
 
   test('simultaneous forced deletions leave a replica', async (t) => {
-    const nodes = await startCluster(t, 'ab');
+    const nodes = await startLab(t, 'ab');
     const images = await Promise.all([1, 2, 3, 4].map((n) => replicate(nodes, `x:${n}`)));
     for (const image of images) {
       for (const node of nodes) await counts(node, image, 2);
@@ -113,10 +98,10 @@ describe('replicas', TOGETHER, () => {
   });
 
   test('a holder that has lost its file or was killed does not permit a deletion', async (t) => {
-    const [a, b] = await startCluster(t, 'ab');
+    const [a, b] = await startLab(t, 'ab');
     const [x, y] = await Promise.all(['x:1', 'y:1'].map((ref) => replicate([a, b], ref)));
     const assertStays = async (image) => {
-      assert.match((await run(a, ['rm', '--force', image.hash])).err, /no other node has confirmed/);
+      assert.match((await a.cli(['rm', '--force', image.hash])).err, /no other node has confirmed/);
       assert.ok(await hasReplica(a, image));
     };
     await counts(a, x, 2);
@@ -130,54 +115,53 @@ describe('replicas', TOGETHER, () => {
 
   test('without a policy the replicas stay, and holders without the labels are listed',
     async (t) => {
-      const nodes = await startCluster(t, 'abc', ['--images.grace=1s']);
+      const nodes = await startLab(t, 'abc', ['--images.grace=1s']);
       const [a, b, c] = nodes;
       const image = await replicate([b, a, c], 'x:1');
       await counts(a, image, 3);
       const { out, err } =
-        await succeed(a, ['images', 'copies', 'x:1', '2', '--where', 'site=nowhere']);
+        await a.succeed(['images', 'copies', 'x:1', '2', '--where', 'site=nowhere']);
       assert.equal(out.match(/^[abc]\tyes\tthis node lacks the required labels/gm).length, 3);
       assert.match(err, /0 of 2 replicas.*3 nodes without the labels still hold the image/);
 
-      await succeed(a, ['images', 'copies', 'x:1', 'none']);
+      await a.succeed(['images', 'copies', 'x:1', 'none']);
       assert.deepEqual((await table(a, image)).match(/^[abc]\t.*/gm).sort(), [
         'a\tyes\twithout a policy, existing replicas stay',
         'b\tyes\tthe image was added here',
         'c\tyes\twithout a policy, existing replicas stay']);
-      await succeed(a, ['images', 'copies', 'x:1', '1']);
+      await a.succeed(['images', 'copies', 'x:1', '1']);
       await until('one replica is left', async () => (await holdersOf(nodes, image)).length === 1);
     });
 
   test('an offline holder is shown as offline, and is not used as a source', async (t) => {
-    const [a, b] = await startCluster(t, 'ab');
+    const [a, b] = await startLab(t, 'ab');
     const image = await addImage(b, 'x:1');
     await until('the other node knows the replica', async () =>
       (await placement(a, image).catch(() => ({}))).online === 1);
     await b.stop();
     await counts(a, image, 0);
     assert.match(await table(a, image), /^b\toffline\tthis node is offline/m);
-    await succeed(a, ['images', 'copies', 'x:1', 'all']);
+    await a.succeed(['images', 'copies', 'x:1', 'all']);
     assert.match(await table(a, image), /^a\tmissing\t.*no online node has a copy/m);
   });
 
   test('a node of the released version is shown as unreported, and confirms a replica', { skip: old.skip },
     async (t) => {
-      const [a] = await startNodes(t, 'a');
+      const [a] = await startNamed(t, 'a');
       const [founder, b] = await Promise.all([1, 2].map(() =>
-        Firnd.start(t, { cluster: '', discovery: ['exchange'], program: old.firnd })));
-      await formCluster([founder, b, a]);
+        startNode(t, { discovery: ['exchange'], program: old.firnd })));
+      await formCluster([founder, b, a], 'lab');
       const image = await addImage(a, 'x:1');
-      await succeed(a, ['images', 'copies', 'x:1', '3']);
+      await a.succeed(['images', 'copies', 'x:1', '3']);
       await until('status names the cause', async () =>
-        /can hold one; \d nodes? ha(s|ve) not reported yet/.test((await run(a, ['status'])).out));
-      await b.stop();
-      await b.restart({ samePort: true });
+        /can hold one; \d nodes? ha(s|ve) not reported yet/.test((await a.cli(['status'])).out));
+      await b.stopAndRestart({ samePort: true });
       await allHave([a, b], image);
-      await succeed(a, ['rm', '--force', image.hash]);
+      await a.succeed(['rm', '--force', image.hash]);
     });
 
   test('a replica that was lost while its node was down is fetched again', async (t) => {
-    const [a, b] = await startCluster(t, 'ab');
+    const [a, b] = await startLab(t, 'ab');
     const removed = await replicate([a, b], 'x:1');
     const untagged = await addImage(b, 'y:1');
     await until('the other node knows the replica', async () =>
@@ -193,18 +177,18 @@ describe('replicas', TOGETHER, () => {
 
   test('a version that is deleted and added again gets replicas of the new content',
     async (t) => {
-      const [a, b] = await startCluster(t, 'ab');
+      const [a, b] = await startLab(t, 'ab');
       await replicate([a, b], 'x:1');
       await b.stop();
-      await succeed(a, ['images', 'rm', 'x:1']);
+      await a.succeed(['images', 'rm', 'x:1']);
       const image = await addImage(a, 'x:1');
-      await succeed(a, ['images', 'copies', 'x:1', '2']);
+      await a.succeed(['images', 'copies', 'x:1', '2']);
       await b.restart({ samePort: true });
       await allHave([a, b], image);
     });
 
   test('an entry that arrives before its value does not release the replica', async (t) => {
-    const [a, b] = await startCluster(t, 'ab');
+    const [a, b] = await startLab(t, 'ab');
     const edited = await addImage(a, 'x:1');
     const deleted = await addImage(a, 'y:1');
     await until('the other node lists both',
@@ -217,7 +201,7 @@ describe('replicas', TOGETHER, () => {
   });
 
   test('no client can change the tag of a replica, or delete the last one', async (t) => {
-    const [a] = await startNodes(t, 'a');
+    const [a] = await startNamed(t, 'a');
     const image = await addImage(a, 'x:1');
     const { hash } = await a.addBytes(randomBytes(100));
     for (const tag of ['image:x:1', 'image:x:2', `image-lease:${hash}`]) {
@@ -231,36 +215,33 @@ describe('replicas', TOGETHER, () => {
         assert.deepEqual([status, body.code], [409, 'tag_reserved'], `${method} ${path}`);
       }
     }
-    const untag = await run(a, ['untag', 'image:x:1']);
-    assert.equal(untag.code, code.failed);
-    assert.match(untag.err, /keeps the replica of an image.*firn images rm/s);
-    assert.match((await run(a, ['rm', 'image:x:1'])).err, /is a replica of the image x:1/);
-    const rm = await run(a, ['rm', '--force', image.hash]);
-    assert.equal(rm.code, code.failed);
-    assert.match(rm.err, /is the image x:1, and no other node/);
-    await succeed(a, ['prune', '--untagged']);
+    await a.fails(['untag', 'image:x:1'], code.failed,
+      /keeps the replica of an image.*firn images rm/s);
+    assert.match((await a.cli(['rm', 'image:x:1'])).err, /is a replica of the image x:1/);
+    await a.fails(['rm', '--force', image.hash], code.failed, /is the image x:1, and no other node/);
+    await a.succeed(['prune', '--untagged']);
     assert.ok(await hasReplica(a, image));
 
-    await succeed(a, ['tag', 'image:holiday', image.hash]);
-    await succeed(a, ['untag', 'image:holiday']);
+    await a.succeed(['tag', 'image:holiday', image.hash]);
+    await a.succeed(['untag', 'image:holiday']);
 
     const lease = `image-lease:${image.hash}`;
     await a.api('GET', '/images/x/1/disk');
-    await succeed(a, ['images', 'rm', 'x:1']);
+    await a.succeed(['images', 'rm', 'x:1']);
     await until('the lease has a tag', async () => (await tagsOnDisk(a)).includes(lease));
     assert.equal((await a.call('DELETE', `/api/v1/tags/${lease}`)).body.code, 'tag_reserved');
   });
 
   test('a shortage shows in the command, status, doctor and metrics', async (t) => {
-    const [a, b] = await startCluster(t, 'ab', ['--node.labels=site=berlin']);
+    const [a, b] = await startLab(t, 'ab', ['--node.labels=site=berlin']);
     const image = await replicate([a, b], 'x:1');
-    const copies = async (...args) => (await succeed(a, ['images', 'copies', 'x:1', ...args])).err;
+    const copies = async (...args) => (await a.succeed(['images', 'copies', 'x:1', ...args])).err;
     const gauges = (wanted) => until(`the metrics are ${wanted}`, async () => wanted ===
       `${await a.metric('firn_images_underreplicated')} ${
         await a.metric('firn_images_unsatisfiable')}`);
     await gauges('0 0');
     assert.equal(await copies('all', '--where', 'site=berlin', '--spread', 'site'), '');
-    assert.doesNotMatch((await succeed(a, ['status'])).out, /replica/);
+    assert.doesNotMatch((await a.succeed(['status'])).out, /replica/);
 
     assert.match(await copies('3'), /warning: x:1 has 2 of 3 replicas, and only 2 nodes can/);
     await gauges('1 1');
@@ -272,8 +253,8 @@ describe('replicas', TOGETHER, () => {
     await b.stop();
     await gauges('1 0');
     assert.match(await copies(), /warning: x:1 has 1 of 2 replicas\./);
-    assert.match((await succeed(a, ['status'])).out, /images: x:1 has 1 of 2 replicas/);
-    assert.match((await run(a, ['doctor'])).out, /^warn +images +x:1 has 1 of 2 replicas/m);
+    assert.match((await a.succeed(['status'])).out, /images: x:1 has 1 of 2 replicas/);
+    assert.match((await a.cli(['doctor'])).out, /^warn +images +x:1 has 1 of 2 replicas/m);
     assert.equal((await a.call('GET', '/readyz')).status, 200);
     await b.restart({ samePort: true });
     await gauges('0 0');
@@ -281,32 +262,30 @@ describe('replicas', TOGETHER, () => {
   });
 
   test('the loss of the only replica is reported without a policy', async (t) => {
-    const [a] = await startNodes(t, 'a');
+    const [a] = await startNamed(t, 'a');
     const image = await addImage(a, 'x:1');
     rmSync(fileOf(a, image.hash));
     await until('the node has noticed', async () => await stateOf(a, image.hash) === 'partial');
     await until('status says so',
-      async () => (await succeed(a, ['status'])).out.includes('x:1 has no replica'));
+      async () => (await a.succeed(['status'])).out.includes('x:1 has no replica'));
     assert.match(await table(a, image), /^a\tmissing\tthis node's replica is damaged/m);
-    await succeed(a, ['images', 'add', 'x:1', '-'], { input: image.bytes });
+    await a.succeed(['images', 'add', 'x:1', '-'], { input: image.bytes });
     await allHave([a], image);
     await counts(a, image, 1);
   });
 
   test('prefetch reaches all nodes, or only the named ones', async (t) => {
-    const nodes = await startCluster(t, 'abc');
+    const nodes = await startLab(t, 'abc');
     const [a, b, c] = nodes;
     const [first, second] = [await addImage(a, 'x:1'), await addImage(a, 'x:2')];
     await until('the nodes are connected', async () =>
       (await b.api('GET', '/nodes')).items.filter((n) => n.connected).length === 3 &&
       (await b.api('GET', '/images')).items.length === 2);
-    const env = { FIRN_TOKEN: (await succeed(b, ['token', 'new', 'all', '-q'])).out.trim() };
+    const env = { FIRN_TOKEN: await b.output(['token', 'new', 'all', '-q']) };
     const prefetch = async (...args) =>
-      (await succeed(b, ['images', 'prefetch', ...args], { env })).out.trim().split('\n').sort();
+      (await b.succeed(['images', 'prefetch', ...args], { env })).out.trim().split('\n').sort();
 
-    const anonymous = await run(b, ['images', 'prefetch', 'x:1', '--on', 'c']);
-    assert.equal(anonymous.code, code.failed);
-    assert.match(anonymous.err, /firn login/);
+    await b.fails(['images', 'prefetch', 'x:1', '--on', 'c'], code.failed, /firn login/);
     assert.deepEqual(await prefetch('x:1', '--all'), ['a', 'b', 'c']);
     await until('all have it', () => nodes.every((node) => hasFile(node, first)));
     assert.deepEqual(
@@ -317,58 +296,57 @@ describe('replicas', TOGETHER, () => {
   });
 
   test('images that a node had before it founded or joined a cluster stay', async (t) => {
-    const [a, b] = await startNodes(t, 'ab');
+    const [a, b] = await startNamed(t, 'ab');
     const [founders, own, clashing] =
       [await addImage(a, 'x:1'), await addImage(b, 'own:1'), await addImage(b, 'x:1')];
-    await formCluster([a, b]);
-    await succeed(a, ['images', 'copies', 'x:1', 'all']);
+    await formCluster([a, b], 'lab');
+    await a.succeed(['images', 'copies', 'x:1', 'all']);
     await allHave([a, b], founders);
-    await succeed(b, ['prune']);
+    await b.succeed(['prune']);
     assert.ok(await hasReplica(b, own));
     assert.ok(hasFile(b, clashing));
 
-    await succeed(b, ['cluster', 'leave']);
+    await b.succeed(['cluster', 'leave']);
     await allHave([b], clashing);
     assert.ok(await hasReplica(b, own));
   });
 
   test('a founder that has left another cluster adds its replicas again from their tags',
     async (t) => {
-      const [a, b] = await startNodes(t, 'ab');
+      const [a, b] = await startNamed(t, 'ab');
       const own = await addImage(b, 'own:1');
-      await formCluster([a, b]);
+      await formCluster([a, b], 'lab');
       const image = await replicate([a, b], 'x:1');
-      await succeed(b, ['cluster', 'leave']);
-      await formCluster([b]);
+      await b.succeed(['cluster', 'leave']);
+      await formCluster([b], 'lab');
       const names = async () => (await b.api('GET', '/images')).items.map(({ name }) => name);
       assert.deepEqual(await names(), ['own']);
-      await succeed(b, ['images', 'add', 'x:1', 'image:x:1']);
+      await b.succeed(['images', 'add', 'x:1', 'image:x:1']);
       assert.deepEqual(await names(), ['own', 'x']);
       assert.ok(await hasReplica(b, image) && await hasReplica(b, own));
     });
 
   test('a node that leaves drops the channels and settings, and takes replicas when it returns',
     async (t) => {
-      const [a, b] = await startNodes(t, 'ab');
+      const [a, b] = await startNamed(t, 'ab');
       await addImage(b, 'x:1');
-      await formCluster([a, b]);
+      await formCluster([a, b], 'lab');
       const kept = await replicate([a, b], 'y:1');
       await addImage(a, 'x:1');
       await until('the other node has reported its state', async () =>
-        (await succeed(a, ['status', '--all', '-q'])).out.includes(b.id));
-      await succeed(a, ['images', 'promote', 'x:1', 'stable']);
-      await succeed(a, ['config', 'set', 'store.scrub_interval=48h', '--all']);
+        (await a.succeed(['status', '--all', '-q'])).out.includes(b.id));
+      await a.succeed(['images', 'promote', 'x:1', 'stable']);
+      await a.succeed(['config', 'set', 'store.scrub_interval=48h', '--all']);
       await until('the setting has arrived', () => /store.scrub_interval is 48h/.test(b.log));
 
-      await succeed(b, ['cluster', 'leave']);
+      await b.succeed(['cluster', 'leave']);
       await until('the setting has ended', () => /store.scrub_interval is 720h/.test(b.log));
       assert.equal((await b.call('GET', '/api/v1/images/x/stable')).status, 404);
       assert.ok(await hasReplica(b, kept));
-      await succeed(b, ['untag', 'image:y:1']);
+      await b.succeed(['untag', 'image:y:1']);
       assert.deepEqual(await tagsOnDisk(b), ['image:x:1']);
 
-      const next = await succeed(a, ['cluster', 'invite', '-q']);
-      await succeed(b, ['cluster', 'join', next.out.trim()]);
+      await admit(a, b);
       await allHave([a, b], kept);
     });
 });

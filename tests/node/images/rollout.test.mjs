@@ -4,23 +4,14 @@ import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { test } from 'node:test';
 
-import { code, firn, program } from '../lib/cli.mjs';
+import { formCluster, startNodes } from '../lib/cluster.mjs';
 import { MIB } from '../lib/disk_image.mjs';
-import { Firnd } from '../lib/firnd.mjs';
-import { onTerminal } from '../lib/terminal.mjs';
 import { until } from '../lib/wait.mjs';
 
-async function succeed(node, args) {
-  const done = await firn(args, { url: node.url('') });
-  assert.equal(done.code, code.ok, `firn ${args.join(' ')}: ${done.err}`);
-  return done.out;
-}
-
 test('a member shows the rollout on a member to which it has no link', async (t) => {
-  const [hub, near, far] = await Promise.all(['hub', 'near', 'far'].map((name) =>
-    Firnd.start(t, { cluster: '', args: [`--node.name=${name}`, '--transfers.compression=on'] })));
-  const invitation = (await succeed(hub, ['cluster', 'new', '--reusable', '--quiet'])).trim();
-  for (const node of [near, far]) await succeed(node, ['cluster', 'join', invitation]);
+  const [hub, near, far] = await startNodes(t, ['hub', 'near', 'far'],
+    { args: ['--transfers.compression=on'] });
+  await formCluster([hub, near, far]);
   await near.api('POST', `/peers/${far.id}/ban`);
 
   const farIn = async (version) => {
@@ -50,10 +41,10 @@ test('a member shows the rollout on a member to which it has no link', async (t)
     await until('near has its replica', async () => (await near.api('GET', '/images')).items[0].replicas.online === 2);
     assert.deepEqual((await near.api('GET', '/images')).items[0].replicas,
       { wanted: 3, online: 2, fetching: 1, short: true });
-    assert.match(await succeed(near, ['images', 'show', 'os:1']), /^replicas\t2 of 3\nfetching\tfar: \d+ %, paused$/m);
+    assert.match((await near.succeed(['images', 'show', 'os:1'])).out, /^replicas\t2 of 3\nfetching\tfar: \d+ %, paused$/m);
     await until('status in a pipe reports the shortage', async () =>
-      /^near is degraded: .*os:1 has 2 of 3/.test(await succeed(near, ['status'])));
-    const shown = async (command) => (await onTerminal([program, '--url', near.url(''), command])).screen;
+      /^near is degraded: .*os:1 has 2 of 3/.test((await near.succeed(['status'])).out));
+    const shown = async (command) => (await near.terminal([command])).screen;
     await until('status on a terminal reports a rollout', async () =>
       /^near works\r\n.*^rollout +os:1 has 2 of 3/ms.test(await shown('status')));
     assert.match(await shown('doctor'), /a rollout is running/);
@@ -72,10 +63,9 @@ test('a member shows the rollout on a member to which it has no link', async (t)
       assert.ok(reported[field] > 0, field);
       assert.equal(reported[field], transfer[field], field);
     }
-    assert.match(await succeed(near, ['images', 'show', 'os:2']),
+    assert.match((await near.succeed(['images', 'show', 'os:2'])).out,
       /^saved\t[\d.]+ MiB \([\d.]+ MiB from other versions, [\d.]+ MiB of zeros, [\d.]+ MiB by compression\)$/m);
-    await near.stop();
-    await near.restart({ samePort: true });
+    await near.stopAndRestart({ samePort: true });
     assert.deepEqual(await untilFar('near has read the catalogue', '2', () => true), reported);
   });
 
@@ -85,8 +75,7 @@ test('a member shows the rollout on a member to which it has no link', async (t)
     await rollOut('2.1', [bytes]);
     const before = await untilFar('far has a part', '2.1', (it) => it.bytes_done > 0);
     const { hash } = await hub.api('GET', '/images/os/2.1');
-    await far.kill9();
-    await far.restart({ samePort: true });
+    await far.killAndRestart({ samePort: true });
     await far.api('PATCH', '/limits', { json: { download_bytes_per_s: 100_000 } });
     await untilFar('far reports again', '2.1', (it) => it.bytes_done > before.bytes_done);
     await far.api('PATCH', '/limits', { json: { download_bytes_per_s: 0 } });
@@ -99,7 +88,7 @@ test('a member shows the rollout on a member to which it has no link', async (t)
   await t.test('a shortage that no rollout can end is degraded on a terminal too', async () => {
     await hub.api('PUT', '/images/os/1/placement', { json: { replicas: 4 } });
     await until('status reports the shortage', async () =>
-      /^hub is degraded: images: /.test((await onTerminal([program, '--url', hub.url(''), 'status'])).screen));
+      /^hub is degraded: images: /.test((await hub.terminal(['status'])).screen));
   });
 
   await t.test('a failed download has a reason', async () => {

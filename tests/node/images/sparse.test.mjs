@@ -2,17 +2,15 @@
 // fits, and the views of the storage count its allocated bytes.
 
 import assert from 'node:assert/strict';
-import { randomBytes, randomUUID } from 'node:crypto';
+import { randomBytes } from 'node:crypto';
 import { join } from 'node:path';
 import { test } from 'node:test';
 
-import { code, firn, program } from '../lib/cli.mjs';
+import { admit, startNode, startWithSecret } from '../lib/cluster.mjs';
 import { MIB, writeSparse } from '../lib/disk_image.mjs';
-import { Firnd } from '../lib/firnd.mjs';
 import { releasedPrograms } from '../lib/released.mjs';
 import { tempDir } from '../lib/scope.mjs';
 import { sql } from '../lib/stored.mjs';
-import { onTerminal } from '../lib/terminal.mjs';
 import { until } from '../lib/wait.mjs';
 
 const old = releasedPrograms('0.2.0');
@@ -20,19 +18,13 @@ const SIZE = 512 * MIB;
 const DATA = 2 * MIB;
 const QUOTA = '--store.quota=32MiB';
 
-async function succeed(node, args) {
-  const done = await firn(args, { url: node.url('') });
-  assert.equal(done.code, code.ok, `firn ${args.join(' ')}: ${done.err}`);
-  return done.out;
-}
-
 const screenOf = async (node, args) =>
-  (await onTerminal([program, ...args], { env: { FIRN_URL: node.url('') }, columns: 120 })).screen;
+  (await node.terminal(args, { columns: 120 })).screen;
 
 /** Adds an image whose only data is `bytes`, at `offset`. */
 async function addSparse(t, node, ref, offset, bytes) {
   const path = writeSparse(join(tempDir(t), 'disk.raw'), SIZE, [[offset, bytes]]);
-  return { ref, ...JSON.parse(await succeed(node, ['images', 'add', '--json', ref, path])) };
+  return { ref, ...JSON.parse(await node.output(['images', 'add', '--json', ref, path])) };
 }
 
 const untilListed = (node, { name, version }) => until('the image is listed',
@@ -46,12 +38,12 @@ const isAbout = (allocated, data) => allocated >= data && allocated <= data + MI
 
 test('a member that is too full for a dense image takes a larger sparse one', async (t) => {
   const [a, b] = await Promise.all([['--node.name=a', QUOTA], ['--node.name=b']]
-    .map((args) => Firnd.start(t, { cluster: '', discovery: ['exchange'], args })));
-  await succeed(a, ['cluster', 'new']);
-  await succeed(b, ['cluster', 'join', (await succeed(a, ['cluster', 'invite', '-q'])).trim()]);
+    .map((args) => startNode(t, { discovery: ['exchange'], args })));
+  await a.succeed(['cluster', 'new']);
+  await admit(a, b);
   await b.api('PUT', '/images/dense/1', { body: randomBytes(33 * MIB) });
   await untilListed(a, { name: 'dense', version: '1' });
-  await succeed(a, ['cluster', 'drain', 'b', '--no-wait']);
+  await a.succeed(['cluster', 'drain', 'b', '--no-wait']);
   const drain = () => a.api('GET', `/cluster/members/${b.id}/drain`);
   await until('the dense image does not fit',
     async () => (await drain()).items[0]?.state === 'no_space');
@@ -72,13 +64,13 @@ test('a member that is too full for a dense image takes a larger sparse one', as
   assert.ok(isAbout(await b.metric('firn_blob_store_allocated_bytes'), 33 * MIB + DATA));
   assert.match(await screenOf(a, ['ls']), /512 MiB +100% .*\(2\.\d\d MiB on disk\)/);
   assert.match(await screenOf(a, ['images', 'ls']), /ALLOCATED[^]*sparse:1 +raw +512 MiB +2\.\d\d MiB/);
-  assert.match(await succeed(b, ['status']), /storage +35\.\d MiB used/);
+  assert.match((await b.succeed(['status'])).out, /storage +35\.\d MiB used/);
 
   // A prefetch needs only the space of the data, and uses the earlier version as its base.
-  await succeed(a, ['cluster', 'drain', 'b', '--undo']);
+  await a.succeed(['cluster', 'drain', 'b', '--undo']);
   const next = await addSparse(t, b, 'sparse:2', 100 * MIB + 4096, data);
   await untilListed(a, next);
-  await succeed(a, ['images', 'prefetch', 'sparse:2']);
+  await a.succeed(['images', 'prefetch', 'sparse:2']);
   const { id } = (await a.api('GET', '/transfers')).items.find(({ hash }) => hash === next.hash);
   const done = await a.ended(id);
   assert.equal(done.state, 'completed', JSON.stringify(done));
@@ -89,36 +81,33 @@ test('a member that is too full for a dense image takes a larger sparse one', as
 test('a neighbour counts the data of a replica against its limit, also after a restart',
   async (t) => {
     const [a, b] = await Promise.all([[QUOTA], []]
-      .map((args) => Firnd.start(t, { cluster: '', discovery: ['exchange'], args })));
+      .map((args) => startNode(t, { discovery: ['exchange'], args })));
     const replicate = async (ref) => {
       await a.connect(b.peer);
       const image = await addSparse(t, b, ref, MIB, randomBytes(DATA));
-      await succeed(b, ['images', 'copies', ref, 'all']);
+      await b.succeed(['images', 'copies', ref, 'all']);
       await until(`the neighbour has ${ref}`, () => hasReplica(a, image));
     };
     await replicate('one:1');
-    await a.stop();
-    await a.restart({ samePort: true });
+    await a.stopAndRestart({ samePort: true });
     await replicate('two:1');
 
     // An entry that claims holes which the file does not have gains nothing.
     const { hash, size } = await b.addBytes(randomBytes(16 * MIB));
     await b.api('PUT', `/docs/image-catalogue/entries/${encodeURIComponent(`image/dense/1/${hash}/`)}`,
       { body: Buffer.from(JSON.stringify({ size, allocated_size: 1, format: 'raw' })) });
-    await succeed(b, ['images', 'copies', 'dense:1', 'all']);
+    await b.succeed(['images', 'copies', 'dense:1', 'all']);
     await until('the replica is refused',
       () => a.log.includes('image dense:1: this node refuses the replica'));
     assert.equal(await hasReplica(a, { ref: 'dense:1' }), false);
   });
 
 test('a sparse image fits even if only a released node has it', { skip: old.skip }, async (t) => {
-  const cluster = randomUUID();
-  const [a, b, released] = await Promise.all(
-    [{ args: [QUOTA] }, {}, { program: old.firnd }].map((own) => Firnd.start(t, { cluster, ...own })));
+  const [a, b, released] = await startWithSecret(t, { args: [QUOTA] }, {}, { program: old.firnd });
   const path = writeSparse(join(tempDir(t), 'disk.raw'), 48 * MIB, [[40 * MIB, randomBytes(DATA)]]);
   await released.addFile(path);
   await Promise.all([a, b].map((node) => node.connect(released.peer)));
-  const image = JSON.parse(await succeed(b, ['images', 'add', '--json', 'sparse:1', path]));
+  const image = JSON.parse(await b.output(['images', 'add', '--json', 'sparse:1', path]));
   await untilListed(a, image);
   await untilListed(released, image);
   await b.stop();

@@ -8,34 +8,25 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, test } from 'node:test';
 
-import { code, firn, program } from '../lib/cli.mjs';
+import { code } from '../lib/cli.mjs';
+import { formCluster, startWithSecret } from '../lib/cluster.mjs';
 import { Firnd } from '../lib/firnd.mjs';
 import { NbdClient, startWithNbd } from '../lib/nbd.mjs';
 import { releasedPrograms } from '../lib/released.mjs';
 import { hasReplica, holdersOf, sql, stateOf } from '../lib/stored.mjs';
-import { onTerminal } from '../lib/terminal.mjs';
 import { until } from '../lib/wait.mjs';
 
 const old = releasedPrograms('0.2.0');
-
-const run = (node, args, options) => firn(args, { url: node.url(''), ...options });
-
-async function succeed(node, args, options) {
-  const done = await run(node, args, options);
-  assert.equal(done.code, code.ok, `firn ${args.join(' ')}: ${done.err}`);
-  return done;
-}
 
 const lines = (text) => text.trimEnd().split('\n');
 
 const startNode = (t, name, args = []) =>
   startWithNbd(t, { cluster: '', discovery: ['exchange'], args: [`--node.name=${name}`, ...args] });
 
-async function formCluster(nodes) {
-  const [founder, ...others] = await Promise.all(nodes);
-  const invitation = (await succeed(founder, ['cluster', 'new', 'lab', '--reusable', '-q'])).out.trim();
-  for (const node of others) await succeed(node, ['cluster', 'join', invitation]);
-  return [founder, ...others];
+async function formLab(starting) {
+  const nodes = await Promise.all(starting);
+  await formCluster(nodes, 'lab');
+  return nodes;
 }
 
 const pathOf = ({ ref }) => `/images/${ref.replace(':', '/')}`;
@@ -58,22 +49,22 @@ const seesUsers = (node, image, expected) => until(`${image.ref} is used by [${e
     .sort().join() === expected);
 
 const explains = (node, { ref }, pattern) => until(`the placement of ${ref} matches ${pattern}`, async () =>
-  pattern.test((await succeed(node, ['images', 'copies', ref])).out));
+  pattern.test((await node.succeed(['images', 'copies', ref])).out));
 
 // The tests mostly wait for timers of the nodes.
 describe('images in use', { concurrency: 4 }, () => {
   test('all nodes see an open image until it is closed, and a connection that a restart cut off', async (t) => {
-    const [a, b] = await formCluster([startNode(t, 'a'), startNode(t, 'b')]);
+    const [a, b] = await formLab([startNode(t, 'a'), startNode(t, 'b')]);
     const image = await addImage(a, 'base:1');
     const other = await addImage(a, 'base:2');
-    const unused = (await succeed(a, ['images', 'ls'])).out;
+    const unused = (await a.succeed(['images', 'ls'])).out;
     await startVm(t, b, image);
     await seesUsers(a, image, 'b open');
-    assert.equal((await succeed(a, ['images', 'ls'])).out, unused);
-    assert.equal((await succeed(a, ['images', 'ls', '--in-use'])).out, `${unused.split('\n')[0]}\tb\n`);
-    assert.match((await succeed(a, ['images', 'show', 'base:1'])).out, /^in use\tb: open$/m);
-    assert.match((await succeed(a, ['images', 'show', 'base'])).out, /^image\tbase:2$[^]*^in use\tno$/m);
-    const { screen } = await onTerminal([program, 'images', 'ls'], { env: { FIRN_URL: a.url('') } });
+    assert.equal((await a.succeed(['images', 'ls'])).out, unused);
+    assert.equal((await a.succeed(['images', 'ls', '--in-use'])).out, `${unused.split('\n')[0]}\tb\n`);
+    assert.match((await a.succeed(['images', 'show', 'base:1'])).out, /^in use\tb: open$/m);
+    assert.match((await a.succeed(['images', 'show', 'base'])).out, /^image\tbase:2$[^]*^in use\tno$/m);
+    const { screen } = await a.terminal(['images', 'ls']);
     assert.match(screen, /IN USE[^]*base:1 .* yes +b /);
     const metrics = async () => String((await b.call('GET', '/metrics')).body);
     assert.match(await metrics(), /^firn_image_in_use\{image="base",version="1",state="open"\} 1$/m);
@@ -99,7 +90,7 @@ describe('images in use', { concurrency: 4 }, () => {
   });
 
   test('a node above its quota receives the catalogue and reports its use', async (t) => {
-    const [a, b] = await formCluster([startNode(t, 'a'), startNode(t, 'b')]);
+    const [a, b] = await formLab([startNode(t, 'a'), startNode(t, 'b')]);
     const first = await addImage(b, 'base:1', 2 << 20);
     await b.stop();
     const missed = await addImage(a, 'base:2', 10);
@@ -117,19 +108,19 @@ describe('images in use', { concurrency: 4 }, () => {
   });
 
   test('a node that stays offline stops counting', async (t) => {
-    const [a, , c] = await formCluster([...'abc'].map((name) => startNode(t, name, ['--images.grace=1s'])));
+    const [a, , c] = await formLab([...'abc'].map((name) => startNode(t, name, ['--images.grace=1s'])));
     const image = await addImage(a, 'base:1');
     await startVm(t, c, image);
     await seesUsers(a, image, 'c open');
     await c.stop();
     await seesUsers(a, image, '');
     await until('keep warns', async () =>
-      /warning: c is offline, so its VMs may use/.test((await run(a, ['images', 'keep', 'base', '--last', '1', '-q'])).err));
+      /warning: c is offline, so its VMs may use/.test((await a.cli(
+        ['images', 'keep', 'base', '--last', '1', '-q'])).err));
   });
 
   test('eviction and prune skip content in use, even a part of a deleted version', async (t) => {
-    const cluster = randomUUID();
-    const [a, b] = await Promise.all([[], ['--store.quota=12MiB']].map((args) => Firnd.start(t, { cluster, args })));
+    const [a, b] = await startWithSecret(t, {}, { args: ['--store.quota=12MiB'] });
     await a.connect(b.peer);
     const [used, unused] = [await addImage(a, 'base:1', 2 << 20), await addImage(a, 'other:1', 4 << 20)];
     await until('b knows the images', async () => (await b.api('GET', '/images')).items.length === 2);
@@ -143,7 +134,7 @@ describe('images in use', { concurrency: 4 }, () => {
     await sql(b, 'UPDATE blobs SET used_ms = 1 WHERE lower(hex(hash)) = ?', used.hash);
 
     for (const flags of [['--dry-run'], [], ['--untagged']])
-      assert.doesNotMatch((await succeed(b, ['prune', '--json', ...flags])).out, new RegExp(used.hash));
+      assert.doesNotMatch((await b.succeed(['prune', '--json', ...flags])).out, new RegExp(used.hash));
     await b.api('POST', '/transfers', { json: { hash: unused.hash, keep: 'cache' } });
     await until('b caches the other image', async () => await stateOf(b, unused.hash) === 'complete');
     await b.api('PUT', handle);
@@ -153,22 +144,22 @@ describe('images in use', { concurrency: 4 }, () => {
   });
 
   test('keep deletes only older versions without a channel or a user', async (t) => {
-    const [a, b] = await formCluster([startNode(t, 'a'), startNode(t, 'b')]);
+    const [a, b] = await formLab([startNode(t, 'a'), startNode(t, 'b')]);
     const images = [];
     for (const version of ['1', '2', '3', '4', '9', '10', '11-rc1', '11-rc2'])
       images.push(await addImage(a, `base:${version}`, 20_000));
     await addImage(a, 'base2:1', 10);
-    await succeed(a, ['images', 'promote', 'base:2', 'stable']);
+    await a.succeed(['images', 'promote', 'base:2', 'stable']);
     await startVm(t, b, images[2]);
     await a.call('GET', '/api/v1/images/base/4/disk');
     await a.call('HEAD', '/api/v1/images/base/9/disk');
     await seesUsers(a, images[2], 'b open');
-    const listed = async () => lines((await succeed(a, ['images', 'ls', '-q'])).out);
+    const listed = async () => lines((await a.succeed(['images', 'ls', '-q'])).out);
 
     const keep = ['images', 'keep', 'base', '--last', '2'];
-    assert.equal((await succeed(a, [...keep, '--dry-run', '-q'])).out, 'base:1\nbase:9\n');
+    assert.equal((await a.succeed([...keep, '--dry-run', '-q'])).out, 'base:1\nbase:9\n');
     assert.equal((await listed()).length, 9);
-    assert.deepEqual(lines((await succeed(a, keep)).out), [
+    assert.deepEqual(lines((await a.succeed(keep)).out), [
       'base:1\tdeleted\tolder, without a channel, and not in use',
       'base:2\tkept\tchannel stable',
       'base:3\tkept\tin use on b',
@@ -180,17 +171,17 @@ describe('images in use', { concurrency: 4 }, () => {
     assert.deepEqual(await listed(),
       ['base:2', 'base:3', 'base:4', 'base:10', 'base:11-rc1', 'base:11-rc2', 'base2:1']);
     for (const args of [['base'], ['base:2', '--last', '1'], ['base', '--last', '0']])
-      assert.equal((await run(a, ['images', 'keep', ...args])).code, code.usage);
-    assert.match((await succeed(a, ['images', 'rm', 'base:3'])).err,
+      assert.equal((await a.cli(['images', 'keep', ...args])).code, code.usage);
+    assert.match((await a.succeed(['images', 'rm', 'base:3'])).err,
       /^Warning: base:3 is in use: VMs have it open on b\.\nThe version is removed/);
   });
 
   test('keep deletes nothing while the channels cannot be read', async (t) => {
-    const [a, b] = await formCluster([startNode(t, 'a'), startNode(t, 'b')]);
+    const [a, b] = await formLab([startNode(t, 'a'), startNode(t, 'b')]);
     await addImage(b, 'base:1', 10);
     await addImage(b, 'base:2', 10);
     await a.stop();
-    const refused = await run(b, ['images', 'keep', 'base', '--last', '1']);
+    const refused = await b.cli(['images', 'keep', 'base', '--last', '1']);
     assert.notEqual(refused.code, code.ok);
     assert.match(refused.err, /no version was deleted, because the channels of base cannot be read/);
     assert.equal((await b.api('GET', '/images')).items.length, 2);
@@ -198,12 +189,12 @@ describe('images in use', { concurrency: 4 }, () => {
 
   test('auto: a user gets its version and the next, and releases both when unused', async (t) => {
     // The ranking prefers the node with far more space.
-    const [a, b, c] = await formCluster([['a', '1000TiB'], ['b', '1GiB'], ['c', '1GiB']].map(([name, quota]) =>
+    const [a, b, c] = await formLab([['a', '1000TiB'], ['b', '1GiB'], ['c', '1GiB']].map(([name, quota]) =>
       startNode(t, name, ['--images.grace=1s', `--store.quota=${quota}`,
         `--node.labels=site=${name === 'c' ? 'far' : 'near'}`])));
     const first = await addImage(a, 'base:1');
-    const set = await succeed(a,
-      ['images', 'copies', 'base', 'auto', '--min', '1', '--unused-after', '1s', '--where', 'site=near']);
+    const set = await a.succeed(['images', 'copies', 'base', 'auto', '--min', '1', '--unused-after',
+      '1s', '--where', 'site=near']);
     assert.match(set.err, /All versions of base are placed by usage \(--min 1 --unused-after 1s\)/);
     const close = await startVm(t, b, first);
     await startVm(t, c, first);
@@ -221,12 +212,12 @@ describe('images in use', { concurrency: 4 }, () => {
       await until('only the minimum is left', async () => (await holdersOf([b, c], image)).length === 0);
     assert.ok(await hasReplica(a, first) && await hasReplica(a, next));
 
-    await succeed(a, ['images', 'copies', 'base:1', 'none']);
+    await a.succeed(['images', 'copies', 'base:1', 'none']);
     assert.equal((await a.api('GET', `${pathOf(first)}/placement`)).replicas, 'auto');
-    await succeed(a, ['images', 'copies', 'base', 'none']);
+    await a.succeed(['images', 'copies', 'base', 'none']);
     assert.equal((await a.api('GET', `${pathOf(first)}/placement`)).replicas, null);
     for (const args of [['2', '--min', '1'], ['auto', '--unused-after', 'soon'], ['auto', '--unused-after', '7']])
-      assert.equal((await run(a, ['images', 'copies', 'base', ...args])).code, code.usage);
+      assert.equal((await a.cli(['images', 'copies', 'base', ...args])).code, code.usage);
   });
 
   test('auto: a released node keeps its replica, and other nodes do not wait for it', { skip: old.skip },
@@ -239,18 +230,18 @@ describe('images in use', { concurrency: 4 }, () => {
       const first = await addImage(released, 'base:1');
       await until('a knows the replica', async () =>
         (await a.api('GET', `${pathOf(first)}/placement`).catch(() => ({}))).online === 1);
-      await succeed(a, ['images', 'copies', 'base', 'auto']);
+      await a.succeed(['images', 'copies', 'base', 'auto']);
       const next = await addImage(a, 'base:2');
       await until('the new nodes have the minimum', async () => (await holdersOf([a, b], next)).length === 2);
       await until('one new node completes the minimum', async () => (await holdersOf([a, b], first)).length === 1);
       await explains(a, first, /^old\tyes\t.*older version of Firn, which keeps its replica/m);
       assert.deepEqual((await released.api('GET', '/tags')).items.map((tag) => tag.name), ['image:base:1']);
-      assert.match((await succeed(a, ['images', 'keep', 'base', '--last', '2'])).err,
+      assert.match((await a.succeed(['images', 'keep', 'base', '--last', '2'])).err,
         /warning: old runs an older version of Firn, so its VMs may use/);
 
       for (const args of [['copies', 'base', 'auto'], ['keep', 'base', '--last', '1'], ['ls', '--in-use']])
-        assert.match((await run(released, ['images', ...args])).err, /runs an older version of Firn/);
-      await succeed(released, ['images', 'show', 'base:1']);
-      await succeed(released, ['images', 'copies', 'base', 'none']);
+        assert.match((await released.cli(['images', ...args])).err, /runs an older version of Firn/);
+      await released.succeed(['images', 'show', 'base:1']);
+      await released.succeed(['images', 'copies', 'base', 'none']);
     });
 });

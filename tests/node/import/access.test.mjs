@@ -5,21 +5,20 @@ import { spawnSync } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { after, before, test } from 'node:test';
+import { before, test } from 'node:test';
 
-import { code, firn } from '../lib/cli.mjs';
+import { code } from '../lib/cli.mjs';
+import { startCluster, startNode } from '../lib/cluster.mjs';
 import { noise } from '../lib/content.mjs';
-import { Firnd } from '../lib/firnd.mjs';
 import {
   LISTED, noNginx, startImport, startNginx, sum, untilClean, untilEnded, untilTransfer,
 } from '../lib/imports.mjs';
-import { startCluster } from '../lib/kv.mjs';
 import { PASSWORD } from '../lib/login.mjs';
-import { Scope } from '../lib/scope.mjs';
+import { fileScope } from '../lib/scope.mjs';
 import { until } from '../lib/wait.mjs';
 
 const options = { skip: noNginx };
-const scope = new Scope();
+const scope = fileScope();
 let nginx, alder, birch;
 
 const bearer = (token) => ({ authorization: `Bearer ${token}` });
@@ -47,7 +46,6 @@ before(async () => {
     startCluster(scope, 2, { options: { args: [LISTED, '--log.level=debug'] } })]);
   await Promise.all([alder, birch].map(requireLogin));
 });
-after(() => scope.close());
 
 test('each role imports only from its hosts, directly and forwarded', options, async () => {
   const listed = nginx.put('role.raw', 'a disk');
@@ -77,8 +75,8 @@ test('each role imports only from its hosts, directly and forwarded', options, a
   const headers = bearer(await newToken(alder, ['operator']));
   const sums = await alder.call('POST', '/api/v1/imports', { json: { url: listed, checksum: unlisted }, headers });
   assert.equal(sums.body.code, 'import_refused');
-  const shared = await firn(['config', 'set', '--all', 'import.allowed_hosts=*'],
-    { url: alder.url(''), env: { FIRN_TOKEN: await newToken(alder, ['admin']) } });
+  const shared = await alder.cli(['config', 'set', '--all', 'import.allowed_hosts=*'],
+    { env: { FIRN_TOKEN: await newToken(alder, ['admin']) } });
   assert.match(shared.err, /cannot be shared/);
 });
 
@@ -98,7 +96,7 @@ test('a checksum alone does not give access to content', options, async () => {
   const other = nginx.put('private.raw', 'another disk');
   for (const node of [alder, birch]) {
     const env = { FIRN_TOKEN: await newToken(node, ['import', 'images:read', 'images:write']) };
-    const add = (...args) => firn(['images', 'add', ...args], { url: node.url(''), env });
+    const add = (...args) => node.cli(['images', 'add', ...args], { env });
     const stolen = await add('stolen:1', other, '--checksum', checksum);
     assert.equal(stolen.code, code.mismatch, stolen.err);
     const own = await add(`own:${node.id}`, other);
@@ -133,7 +131,7 @@ test('credentials and queries are kept only until the import ends', options, asy
   const env = { FIRN_TOKEN: await newToken(alder, ['admin']) };
   for (const args of [['add', hide(nginx.url('missing'))], ['add', url], ['images', 'add', 'secret', url],
     ['add', hide(nginx.url('x').replace('http', 'ftp'))], ['--node', birch.id, 'images', 'add', 'secret:2', url]]) {
-    const { out, err } = await firn(args, { url: alder.url(''), env });
+    const { out, err } = await alder.cli(args, { env });
     seen.push(out, err);
   }
   await Promise.all([alder, birch].map(untilClean));
@@ -150,7 +148,7 @@ test('credentials and queries are kept only until the import ends', options, asy
 });
 
 test('the origin that a neighbour has recorded is not trusted', options, async (t) => {
-  const [neighbour, node] = await Promise.all([0, 1].map(() => Firnd.start(t, { cluster: '', args: [LISTED] })));
+  const [neighbour, node] = await Promise.all([0, 1].map(() => startNode(t, { args: [LISTED] })));
   const url = nginx.put('trusted.raw', 'as the neighbour claims');
   await untilEnded(neighbour, await startImport(neighbour, 'trusted/1', { url }));
   await node.connect(neighbour.peer);

@@ -3,11 +3,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 
+import { addMember, startCluster } from '../lib/cluster.mjs';
 import { noise } from '../lib/content.mjs';
 import {
   LISTED, noNginx, startImport, startNginx, sum, untilEnded, untilPhase, untilTransfer, xz,
 } from '../lib/imports.mjs';
-import { callKey, joinCluster, leaderOf, startCluster } from '../lib/kv.mjs';
+import { callKey, leaderOf } from '../lib/kv.mjs';
 import { releasedPrograms } from '../lib/released.mjs';
 import { until } from '../lib/wait.mjs';
 
@@ -71,8 +72,7 @@ test('five nodes share the download of an image', { skip: noNginx }, async (t) =
     const { slow, checksum, copies } = publish('killed.raw.xz');
     const first = await leaderOf(nodes);
     const { started } = await startBehind(first, 'killed/1', { url: slow, checksum });
-    await first.kill9();
-    await first.restart({ samePort: true });
+    await first.killAndRestart({ samePort: true });
     await completed(nodes, started);
     const sent = await copies();
     assert.ok(sent <= 1.05, `${sent} copies`);
@@ -81,8 +81,7 @@ test('five nodes share the download of an image', { skip: noNginx }, async (t) =
   await t.test('also without a checksum, for a plain file', async () => {
     const { slow, copies } = publish('plain.xz');
     const { own, started } = await startBehind(nodes[1], undefined, { url: slow });
-    await nodes[1].stop();
-    await nodes[1].restart({ samePort: true });
+    await nodes[1].stopAndRestart({ samePort: true });
     const [{ import: { checksum } }] = await completed(nodes, started);
     assert.equal(checksum, (await untilEnded(nodes[1], own)).import.checksum);
     assert.ok(await copies() <= 1.05);
@@ -135,7 +134,7 @@ test('a released member reads an imported version, and learns no credentials',
   { skip: noNginx || released.skip }, async (t) => {
     const nginx = await startNginx(t);
     const [old] = await startCluster(t, 1, { options: { program: released.firnd } });
-    const node = await joinCluster(t, old, { args: [LISTED] });
+    const node = await addMember(t, old, { args: [LISTED] });
     const url = nginx.put('disk.raw', 'a disk');
     const json = { url: `${url.replace('//', '//user:hunter2@')}?sig=hunter2`, checksum: sum('a disk') };
     // The released node forwards the scopes of its caller, which do not contain `import`.

@@ -3,27 +3,25 @@
 import assert from 'node:assert/strict';
 import { rmSync, utimesSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { after, before, test } from 'node:test';
+import { before, test } from 'node:test';
 
 import { assertCalm, missing, openBrowser, openPage } from '../lib/browser.mjs';
-import { code, firn, start } from '../lib/cli.mjs';
+import { code } from '../lib/cli.mjs';
 import { noise } from '../lib/content.mjs';
 import { Contract } from '../lib/contract.mjs';
 import { Firnd } from '../lib/firnd.mjs';
 import {
   LISTED, noNginx, startImport, startNginx, sum, untilClean, untilEnded, untilTransfer, xz,
 } from '../lib/imports.mjs';
-import { Scope } from '../lib/scope.mjs';
-import { onTerminal } from '../lib/terminal.mjs';
+import { fileScope } from '../lib/scope.mjs';
 import { until } from '../lib/wait.mjs';
 
 const options = { skip: noNginx };
-const scope = new Scope();
+const scope = fileScope();
 const contract = new Contract();
 const disk = Buffer.concat([noise(100_000), Buffer.alloc(1 << 20)]);
 let nginx, node, packed;
 
-const run = (args, at = node) => firn(args, { url: at.url('') });
 const untilDownloading = (at, { id }) =>
   untilTransfer(at, id, 'bytes arrive', (transfer) => transfer.bytes_done > 0);
 const imports = async (at, result) => Number(new RegExp(
@@ -34,14 +32,13 @@ before(async () => {
   [nginx, node] = await Promise.all([startNginx(scope), Firnd.start(scope, { args: [LISTED] })]);
   packed = xz(disk);
 });
-after(() => scope.close());
 
 test('images add publishes a URL with its origin, and a repetition needs no origin', options, async () => {
   const url = nginx.put('debian.raw.xz', packed);
   const checksum = sum(packed, 'sha512');
   const sums = nginx.put('SHA512SUMS', `${checksum.slice(7)}  debian.raw.xz\n`);
   const args = ['images', 'add', 'debian:13', url, '--checksum', sums, '--copies', '3', '--os', 'linux'];
-  const added = await run(args);
+  const added = await node.cli(args);
   assert.deepEqual([added.code, added.out], [code.ok, 'debian:13\n'], added.err);
   assert.doesNotMatch(added.err, /Warning/);
   assert.ok(disk.equals(await node.api('GET', '/images/debian/13/disk')));
@@ -51,17 +48,16 @@ test('images add publishes a URL with its origin, and a repetition needs no orig
   contract.checkData('Image', image);
   assert.equal(image.os, 'linux');
   assert.match(image.origin.etag, /^".+"$/);
-  const shown = (await run(['images', 'show', 'debian:13'])).out;
+  const shown = (await node.cli(['images', 'show', 'debian:13'])).out;
   assert.ok(shown.includes(`origin\t${url}\netag\t${image.origin.etag}\nchecksum\t${checksum}\n`), shown);
 
   for (const name of ['debian.raw.xz', 'SHA512SUMS']) rmSync(join(nginx.root, name));
   for (const again of [args, args.slice(0, 4), args.with(5, checksum)]) {
-    const { code: status, out, err } = await run(again);
+    const { code: status, out, err } = await node.cli(again);
     assert.deepEqual([status, out], [code.ok, 'debian:13\n'], err);
   }
-  const other = await run(args.with(5, sum('other', 'sha512')));
-  assert.equal(other.code, code.failed);
-  assert.match(other.err, /debian:13 already exists with different content/);
+  await node.fails(args.with(5, sum('other', 'sha512')), code.failed,
+    /debian:13 already exists with different content/);
   assert.equal((await nginx.responses('debian.raw.xz')).length, 1);
   assert.deepEqual((await node.api('GET', '/images/debian/13')).origin, image.origin);
   await untilClean(node);
@@ -70,10 +66,8 @@ test('images add publishes a URL with its origin, and a repetition needs no orig
 test('a wrong checksum or format publishes nothing, and is counted', options, async () => {
   const url = nginx.put('bad.qcow2', disk);
   const failed = await imports(node, 'failed');
-  const wrong = await run(['images', 'add', 'bad:1', url, '--checksum', sum('other')]);
-  assert.equal(wrong.code, code.mismatch, wrong.err);
-  assert.match(wrong.err, /checksum/);
-  const format = await run(['images', 'add', 'bad:1', url]);
+  await node.fails(['images', 'add', 'bad:1', url, '--checksum', sum('other')], code.mismatch, /checksum/);
+  const format = await node.cli(['images', 'add', 'bad:1', url]);
   assert.match(format.err, /the format was given as qcow2/);
   assert.equal((await node.call('GET', '/api/v1/images/bad/1')).status, 404);
   assert.equal(await imports(node, 'failed'), failed + 2);
@@ -82,7 +76,7 @@ test('a wrong checksum or format publishes nothing, and is counted', options, as
 
 test('a version is compared by content if a query may have selected it', options, async () => {
   const url = nginx.put('query.raw', noise(1000));
-  const add = (query) => run(['images', 'add', 'query:1', url + query]);
+  const add = (query) => node.cli(['images', 'add', 'query:1', url + query]);
   assert.equal((await add('?v=1')).code, code.ok);
   nginx.put('query.raw', noise(1001));
   assert.equal((await add('?v=1')).code, code.ok);
@@ -91,19 +85,19 @@ test('a version is compared by content if a query may have selected it', options
 
 test('options choose unpacking and replicas, and some need a URL', options, async () => {
   const url = nginx.put('kept.raw.xz', packed);
-  const kept = await run(['images', 'add', 'kept:1', url, '--no-unpack', '--copies', 'auto']);
+  const kept = await node.cli(['images', 'add', 'kept:1', url, '--no-unpack', '--copies', 'auto']);
   assert.match(kept.err, /is compressed/);
   assert.equal((await node.api('GET', '/images/kept/1')).size, packed.length);
   assert.equal((await node.api('GET', '/images/kept/1/placement')).replicas, 'auto');
 
   const file = join(nginx.root, 'kept.raw.xz');
-  assert.equal((await run(['images', 'add', 'local:1', file, '--copies', 'all'])).code, code.ok);
+  await node.succeed(['images', 'add', 'local:1', file, '--copies', 'all']);
   assert.equal((await node.api('GET', '/images/local/1/placement')).replicas, 'all');
   for (const args of [['images', 'add', 'x:1', file, '--checksum', sum(packed)],
     ['images', 'add', 'x:1', url, '--copies', '0'], ['images', 'add', 'x:1', url, '--convert', 'vdi'],
     ['images', 'add', 'x:1', url, '--unpack', '--no-unpack'], ['add', file, '--detach'],
     ['add', url, '--convert', 'vdi']])
-    assert.equal((await run(args)).code, code.usage, args.join(' '));
+    assert.equal((await node.cli(args)).code, code.usage, args.join(' '));
 });
 
 test('firn add stores a URL as a named file, and asks the origin only for changes', options, async () => {
@@ -111,7 +105,7 @@ test('firn add stores a URL as a named file, and asks the origin only for change
   const file = xz(notes);
   const url = nginx.put('notes.txt.xz', file);
   const add = async (args) => {
-    const { code: status, out, err } = await run(args);
+    const { code: status, out, err } = await node.cli(args);
     assert.equal(status, code.ok, err);
     assert.equal(out.slice(64), `  ${url}\n`);
     return out.slice(0, 64);
@@ -140,26 +134,24 @@ test('an import is listed, limited, paused, queued and cancelled as a transfer',
   const bytes = noise(8_000_000);
   const url = nginx.put('large', bytes);
   const args = ['add', url, '--detach', '--max-rate', '20KB/s', '--priority', 'high'];
-  const first = { id: (await run(args, own)).out.trim() };
+  const first = { id: (await own.cli(args)).out.trim() };
   const running = await untilDownloading(own, first);
   contract.checkData('Transfer', running);
   assert.deepEqual([running.size, running.priority, running.max_bps, running.name, running.import.phase],
     [bytes.length, 'high', 20_000, 'large', 'downloading']);
-  const listed = await onTerminal([process.env.FIRN, 'transfers'],
-    { columns: 160, env: { FIRN_URL: own.url('') } });
+  const listed = await own.terminal(['transfers'], { columns: 160 });
   assert.match(listed.screen, /downloading .*\/large/);
-  assert.match((await run(['status'], own)).out, /% .*\/large$/m);
+  assert.match((await own.cli(['status'])).out, /% .*\/large$/m);
 
-  const second = { id: (await run(['images', 'add', 'large:1', url, '--no-unpack', '--detach',
-    '--max-rate', '20KB/s', '--priority', 'low', '--checksum', sum(bytes)], own)).out.trim() };
+  const second = { id: (await own.cli(['images', 'add', 'large:1', url, '--no-unpack', '--detach',
+    '--max-rate', '20KB/s', '--priority', 'low', '--checksum', sum(bytes)])).out.trim() };
   assert.equal((await own.api('GET', `/transfers/${second.id}`)).position, 1);
   assert.equal((await own.api('PATCH', `/transfers/${first.id}`, { json: { state: 'paused' } })).state, 'paused');
   await untilDownloading(own, second);
   await own.api('DELETE', `/transfers/${second.id}`);
 
   // The same request resumes the import, here without a limit.
-  const done = await run(['add', url, '--json'], own);
-  assert.equal(done.code, code.ok, done.err);
+  const done = await own.succeed(['add', url, '--json']);
   const transfer = JSON.parse(done.out);
   assert.deepEqual([transfer.id, transfer.import.checksum], [first.id, sum(bytes)]);
   assert.ok(bytes.equals(await own.getBytes(transfer.hash)));
@@ -174,8 +166,8 @@ test('the node finishes an import without its client, after a stop and after kil
   const bytes = noise(20_000_000);
   nginx.put('resumed.raw', bytes);
   for (const [version, end] of [['1', () => own.stop()], ['2', () => own.kill9()]]) {
-    const client = start(['images', 'add', `resumed:${version}`,
-      nginx.url(`slow/resumed.raw?v=${version}`)], { url: own.url('') });
+    const client = own.spawn(['images', 'add', `resumed:${version}`,
+      nginx.url(`slow/resumed.raw?v=${version}`)]);
     const { id } = await until('bytes arrive', async () => (await own.api('GET', '/transfers')).items
       .find((one) => one.state === 'running' && one.bytes_done > 0));
     await until('the client follows the import', async () => await own.metric('firn_http_sse_clients') > 0);
@@ -211,7 +203,7 @@ test('concurrent imports on one node share a download', options, async () => {
 });
 
 test('a checksum shares a result only with a URL that has the same file name', options, async () => {
-  const add = (image, url) => run(['images', 'add', image, url, '--checksum', sum('old disk')]);
+  const add = (image, url) => node.cli(['images', 'add', image, url, '--checksum', sum('old disk')]);
   assert.equal((await add('stale:1', nginx.put('old.raw', 'old disk'))).code, code.ok);
   for (const image of ['stale:1', 'stale:2']) {
     assert.equal((await add(image, nginx.put('new.raw', 'new disk'))).code, code.mismatch);
@@ -224,23 +216,20 @@ test('a checksum shares a result only with a URL that has the same file name', o
 test('a web page or an empty file does not become an image', options, async () => {
   for (const [name, bytes, reason] of [['login.html', '\n<h1>Log in</h1>', /an HTML or XML page/],
     ['login.xz', xz('<!DOCTYPE html>'), /an HTML or XML page/], ['empty.raw', '', /file is empty/]]) {
-    const refused = await run(['images', 'add', 'web:1', nginx.put(name, bytes)]);
-    assert.equal(refused.code, code.failed, refused.err);
-    assert.match(refused.err, reason);
+    await node.fails(['images', 'add', 'web:1', nginx.put(name, bytes)], code.failed, reason);
   }
   assert.equal((await node.call('GET', '/api/v1/images/web/1')).status, 404);
-  assert.equal((await run(['images', 'add', 'web:1', nginx.put('boot.raw', '<\0\0')])).code, code.ok);
+  await node.succeed(['images', 'add', 'web:1', nginx.put('boot.raw', '<\0\0')]);
 });
 
 test('a repetition with other replicas or metadata resumes the import and changes it', options, async (t) => {
   const own = await Firnd.start(t, { args: [LISTED] });
   const args = ['images', 'add', 'amended:1', nginx.put('amended.raw', noise(8_000_000)), '-d', '--max-rate', '20KB/s'];
-  const id = (await run([...args, '--os', 'linux'], own)).out.trim();
+  const id = (await own.cli([...args, '--os', 'linux'])).out.trim();
   await untilDownloading(own, { id });
   await own.api('PATCH', `/transfers/${id}`, { json: { state: 'paused' } });
-  assert.equal((await run([...args, '--copies', '2', '--label', 'a=b'], own)).out.trim(), id);
-  await own.stop();
-  await own.restart();
+  assert.equal((await own.cli([...args, '--copies', '2', '--label', 'a=b'])).out.trim(), id);
+  await own.stopAndRestart();
   await own.api('PATCH', `/transfers/${id}`, { json: { max_bps: 0 } });
   assert.equal((await untilEnded(own, { id })).state, 'completed');
   assert.equal((await own.api('GET', '/images/amended/1/placement')).replicas, 2);
@@ -252,12 +241,12 @@ test('a repetition with other replicas or metadata resumes the import and change
 test('an error of the client shows a URL without its credentials and query', options, async () => {
   const url = nginx.url('x');
   const hide = (password) => `${url.replace('//', `//bob:${password}@`)}?to=a@b&sig=SECRET`;
-  const nameless = await run(['images', 'add', hide('SECRET')]);
+  const nameless = await node.cli(['images', 'add', hide('SECRET')]);
   assert.ok(nameless.err.includes(`${url}: the name is missing`), nameless.err);
   for (const secret of ['SECRET', 'SECRET/SECRET', 'SECRET?SECRET', 'SECRET@SECRET'].map(hide)) {
     for (const args of [['add', secret], ['get', secret], ['send', secret], ['images', 'add', secret],
       ['images', 'add', secret, 'x:1'], ['images', 'get', secret], ['status', secret]]) {
-      const { code: status, out, err } = await run(args);
+      const { code: status, out, err } = await node.cli(args);
       assert.notEqual(status, code.ok);
       assert.doesNotMatch(out + err, /SECRET|bob/, `${args.join(' ')}: ${err}`);
     }

@@ -6,7 +6,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 
-import { code, firn } from '../lib/cli.mjs';
+import { code } from '../lib/cli.mjs';
 import { MIB } from '../lib/disk_image.mjs';
 import { assertLeavesNothing, compress, digest, failure, file, imported, startImporter, startOrigin }
   from '../lib/origin.mjs';
@@ -175,25 +175,25 @@ test('a conversion needs qemu-img, which ends with its import and with the node'
 test('firn add and firn images add unpack and convert local files', { skip: noQemu }, async (t) => {
   const { node } = await start(t);
   const cwd = tempDir(t);
-  const run = (args, options) => firn(args, { url: node.url(''), cwd, env: { TMPDIR: cwd }, ...options });
+  node.cliOptions = { cwd, env: { TMPDIR: cwd } };
   const raw = disk();
   const packed = compress('xz', raw);
   for (const [name, bytes] of Object.entries({ 'a.raw.xz': packed, 'b.gz': compress('gzip', raw), c: raw,
     'cut.xz': packed.subarray(0, -1), 'd.qcow2.zst': compress('zstd', convert(t, raw, 'qcow2')),
     'top.qcow2': overlay(t) })) writeFileSync(join(cwd, name), bytes);
 
-  const added = await run(['add', '--unpack', 'a.raw.xz', 'b.gz', 'c']);
+  const added = await node.cli(['add', '--unpack', 'a.raw.xz', 'b.gz', 'c']);
   const hash = added.out.slice(0, 64);
   assert.equal(added.out, `${hash}  a.raw.xz\n${hash}  b.gz\n${hash}  c\n`, added.err);
   assert.ok(raw.equals(await node.getBytes(hash)));
-  assert.equal((await run(['add', '--unpack', '-'], { input: packed })).out, `${hash}  -\n`);
-  assert.equal((await run(['add', '--convert', 'raw', 'd.qcow2.zst'])).out, `${hash}  d.qcow2.zst\n`);
+  assert.equal((await node.cli(['add', '--unpack', '-'], { input: packed })).out, `${hash}  -\n`);
+  assert.equal((await node.cli(['add', '--convert', 'raw', 'd.qcow2.zst'])).out, `${hash}  d.qcow2.zst\n`);
   assert.deepEqual((await node.blobs()).items.flatMap(({ names }) => names).sort(), ['a.raw', 'b', 'c', 'd.raw']);
 
   // The second and third command find the version with the same content.
   for (const args of [['images', 'add', 'os:1', 'a.raw.xz', '--unpack'], ['images', 'add', 'os:1', 'b.gz', '--unpack'],
     ['images', 'add', 'os:1', 'd.qcow2.zst', '--convert', 'raw']]) {
-    const result = await run(args);
+    const result = await node.cli(args);
     assert.equal(result.code, code.ok, result.err);
     assert.doesNotMatch(result.err, /Warning/);
   }
@@ -206,7 +206,7 @@ test('firn add and firn images add unpack and convert local files', { skip: noQe
     [['add', '--unpack', '.'], code.usage, /single files/],
     [['images', 'add', 'os:2', hash, '--unpack'], code.usage, /local file or a URL/],
   ]) {
-    const result = await run(args);
+    const result = await node.cli(args);
     assert.equal(result.code, exit, result.err);
     assert.match(result.err, message);
   }

@@ -50,11 +50,9 @@ test('kill -9, a stop and a pause lose no downloaded byte', async (t) => {
   const transfer = await startImport(node, { url, checksum: digest(packed, 'sha512'), unpack: true });
 
   await hasReceived(node, transfer, cuts[0]);
-  await node.kill9();
-  await node.restart();
+  await node.killAndRestart();
   await hasReceived(node, transfer, cuts[1]);
-  await node.stop();
-  await node.restart();
+  await node.stopAndRestart();
   await hasReceived(node, transfer, cuts[2]);
   for (const state of ['paused', 'running']) await node.api('PATCH', `/transfers/${transfer.id}`, { json: { state } });
   assert.ok(raw.equals(await contentOf(node, transfer)));

@@ -118,3 +118,12 @@ export const poorContrast = (page) => page.evaluate(() => {
 /** How much wider the page is than its window. */
 export const overflow = (page) => page.evaluate(() =>
   document.documentElement.scrollWidth - document.documentElement.clientWidth);
+
+export const press = (within, name) => within.getByRole('button', { name, exact: true }).click();
+
+/** A context of `browser` that closes with the scope. */
+export async function openContext(scope, browser, options) {
+  const context = await browser.newContext(options);
+  scope.after(() => context.close());
+  return context;
+}

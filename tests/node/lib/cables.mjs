@@ -1,7 +1,7 @@
 // Machines of one cluster that reach each other only in part.
 
+import { admit } from './cluster.mjs';
 import { Firnd } from './firnd.mjs';
-import { cli } from './kv.mjs';
 import { Netns } from './netns.mjs';
 
 /** Each of `cables` names two machines that have a network of their own. `options(name, nodes)`:
@@ -22,9 +22,9 @@ export async function startHosts(t, names, cables, options = () => ({})) {
 
 /** `pairs`: who comes in by whom; the first one makes the cluster. */
 export async function join(nodes, first, pairs) {
-  await cli(nodes[first], 'cluster', 'new');
+  await nodes[first].quiet('cluster', 'new');
   for (const [name, by] of pairs)
-    await cli(nodes[name], 'cluster', 'join', await cli(nodes[by], 'cluster', 'invite'));
+    await admit(nodes[by], nodes[name]);
 }
 
 export const pathOf = async (node, other) => (await node.peerNamed(other.id))?.path;

@@ -1,8 +1,10 @@
-// The command line client, $FIRN, as a script would run it.
+// The command line client, $FIRN, as a script or a user at a terminal would run it.
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 
+import { recordRun } from './cli_runs.mjs';
 import { guard } from './scope.mjs';
+import { onTerminal } from './terminal.mjs';
 
 export const program = process.env.FIRN;
 
@@ -19,6 +21,7 @@ export function start(args, { url, input, env = {}, cwd, client = program } = {}
     env: { ...process.env, FIRN_URL: url ?? '', ...env },
     stdio: [input === undefined ? 'ignore' : 'pipe', 'pipe', 'pipe'],
   }));
+  recordRun([program, ...args], child);
   const out = [];
   const err = [];
   child.stdout.on('data', (d) => out.push(d));
@@ -47,6 +50,67 @@ export async function succeed(args, options) {
   const done = await firn(args, options);
   assert.equal(done.code, code.ok, `firn ${args.join(' ')}: ${done.err}`);
   return done;
+}
+
+/** Like firn(), but the command must exit with `exit` and print an error that matches `message`. */
+export async function fails(args, exit, message, options) {
+  const done = await firn(args, options);
+  assert.equal(done.code, exit, `firn ${args.join(' ')}: ${done.err}`);
+  assert.match(done.err, message);
+  return done;
+}
+
+/** The client, directed at one node. Real and fake nodes inherit these methods. */
+export class Client {
+  #url;
+
+  /** `cliOptions`: defaults for the options of each command, { input, env, cwd }. */
+  constructor(url, cliOptions = {}) {
+    this.#url = url;
+    this.cliOptions = cliOptions;
+  }
+
+  get cliUrl() {
+    return this.#url;
+  }
+
+  #with(options) {
+    return { url: this.cliUrl, ...this.cliOptions, ...options };
+  }
+
+  /** Run a command. Returns { code, signal, out, err, bytes }. */
+  cli(args, options) {
+    return firn(args, this.#with(options));
+  }
+
+  /** Start a command, and return its process. */
+  spawn(args, options) {
+    return start(args, this.#with(options));
+  }
+
+  succeed(args, options) {
+    return succeed(args, this.#with(options));
+  }
+
+  fails(args, exit, message, options) {
+    return fails(args, exit, message, this.#with(options));
+  }
+
+  /** The standard output of a command that must succeed, without its last newline. */
+  async output(args, options) {
+    return (await this.succeed(args, options)).out.replace(/\n$/, '');
+  }
+
+  /** The output of a command with -q, such as a hash, a ticket or an invitation. */
+  async quiet(...args) {
+    return (await this.output([...args, '-q'])).trim();
+  }
+
+  /** Run a command on a terminal: see onTerminal(). */
+  terminal(args, options) {
+    const { url, env, ...rest } = this.#with(options);
+    return onTerminal([program, ...args], { ...rest, env: { FIRN_URL: url, ...env } });
+  }
 }
 
 /** The objects of --json output. */

@@ -1,4 +1,6 @@
-// Clusters of real nodes, formed with invitations as an operator does it.
+// Clusters of real nodes, formed with invitations as an operator does it, or with a secret.
+
+import { randomUUID } from 'node:crypto';
 
 import { Firnd } from './firnd.mjs';
 import { until } from './wait.mjs';
@@ -9,9 +11,17 @@ export function startNode(scope, { name, args = [], ...options } = {}) {
   return Firnd.start(scope, { cluster: '', args: named, ...options });
 }
 
-/** Start one such node for each name. */
+/** Start one such node for each name. The string 'ab' stands for the names a and b. */
 export const startNodes = (scope, names, options) =>
-  Promise.all(names.map((name) => startNode(scope, { name, ...options })));
+  Promise.all([...names].map((name) => startNode(scope, { name, ...options })));
+
+/** Start nodes that share a new `cluster.secret`, without connecting them. Each of `nodes` is a
+ * name, or options for startNode(). */
+export function startWithSecret(scope, ...nodes) {
+  const cluster = randomUUID();
+  return Promise.all(nodes.map((own) =>
+    startNode(scope, { cluster, ...typeof own === 'string' ? { name: own } : own })));
+}
 
 export const clusterOf = (node) => node.api('GET', '/cluster');
 export const keysOf = async (node) => (await clusterOf(node)).keys;

@@ -1,9 +1,9 @@
 // Helpers for configurations.
 
 import { execFileSync } from 'node:child_process';
-import { chmodSync, mkdirSync, writeFileSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { chmodSync } from 'node:fs';
 
+import { writeFiles } from './content.mjs';
 import { tempDir } from './scope.mjs';
 
 /** Functions whose temporary folders belong to `scope`. `files` maps paths to their content. */
@@ -11,11 +11,7 @@ export function configHelpers(scope) {
   function folderOf(files) {
     const dir = tempDir(scope);
     chmodSync(dir, 0o755);
-    for (const [path, content] of Object.entries(files)) {
-      mkdirSync(dirname(join(dir, path)), { recursive: true });
-      writeFileSync(join(dir, path), content);
-    }
-    return dir;
+    return writeFiles(dir, files);
   }
   const tarOf = (files, headers) => ({ body: tarOfFolder(folderOf(files)), headers });
   const put = (at, name, files) => at.api('PUT', `/configs/${name}`, tarOf(files));

@@ -1,8 +1,9 @@
 // Content for tests: patterns, random files, collections, recorded streams.
 
 import { createCipheriv, createHash, randomFillSync } from 'node:crypto';
-import { closeSync, createReadStream, openSync, readFileSync, writeSync }
-  from 'node:fs';
+import { closeSync, createReadStream, mkdirSync, openSync, readFileSync, writeFileSync,
+  writeSync } from 'node:fs';
+import { dirname, join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 
 const VECTORS = new URL('../../vectors/', import.meta.url);
@@ -83,3 +84,23 @@ export function batchItem(kind, size, content = Buffer.alloc(0)) {
 /** The batch with these contents. */
 export const batchOf = (contents) =>
   Buffer.concat(contents.map((content) => batchItem(1, content.length, content)));
+
+/** Pseudo-random numbers from 0 to 1, determined by the seed. */
+export function random(seed) {
+  let s = seed >>> 0;
+  return () => {
+    s = (s + 0x6d2b79f5) >>> 0;
+    let x = Math.imul(s ^ (s >>> 15), s | 1);
+    x ^= x + Math.imul(x ^ (x >>> 7), x | 61);
+    return ((x ^ (x >>> 14)) >>> 0) / 4294967296;
+  };
+}
+
+/** Write `files`, which maps relative paths to their content, below `dir`. Returns `dir`. */
+export function writeFiles(dir, files) {
+  for (const [path, content] of Object.entries(files)) {
+    mkdirSync(dirname(join(dir, path)), { recursive: true });
+    writeFileSync(join(dir, path), content);
+  }
+  return dir;
+}

@@ -1,11 +1,11 @@
 // A server with prepared answers, for cases that a real node does not produce on
 // demand: certain errors, broken answers, silence, hostile text.
 //
-//   const fake = await fakeNode({
+//   const fake = await fakeNode(t, {
 //     'GET /api/v1/node': { json: {...} },
 //     'GET /api/v1/blobs': (request, response) => {...},
 //   });
-//   fake.url, fake.requests, await fake.close()
+//   fake.url, fake.requests, await fake.cli(['ls']), await fake.close()
 //
 // `other` is called for every route that is not listed. It gives an answer, null for
 // none, or undefined when it has answered itself.
@@ -17,7 +17,9 @@ import { readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 
+import { Client } from './cli.mjs';
 import { problems } from './problems.mjs';
+import { closeServer, serve } from './server.mjs';
 
 const dist = fileURLToPath(new URL('../../../web/dist', import.meta.url));
 
@@ -102,7 +104,7 @@ const quiet = {
   },
 };
 
-export async function fakeNode(routes = {}) {
+export async function fakeNode(scope, routes = {}) {
   const requests = [];
   const server = createServer(async (request, response) => {
     const url = new URL(request.url, 'http://fake');
@@ -129,14 +131,7 @@ export async function fakeNode(routes = {}) {
       return answer(response, { json: quiet[url.pathname.split('/').at(-1)] });
     return answer(response, problem(404, 'route_not_found', 'there is no such route'));
   });
-  await new Promise((resolve) => server.listen(0, '127.0.0.1', resolve));
-  return {
-    url: `http://127.0.0.1:${server.address().port}`,
-    requests,
-    answer,
-    close: () => {
-      server.closeAllConnections();
-      return new Promise((resolve) => server.close(resolve));
-    },
-  };
+  const address = await serve(scope, server);
+  return Object.assign(new Client(address),
+    { url: address, requests, answer, close: () => closeServer(server) });
 }

@@ -8,7 +8,7 @@ import { request } from 'node:http';
 import { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 
-import { firn, succeed } from './cli.mjs';
+import { Client } from './cli.mjs';
 import { anonymousBytes, residentBytes } from './proc.mjs';
 import { guard, removeDir, tempDir } from './scope.mjs';
 import { sseEvents } from './sse.mjs';
@@ -49,7 +49,7 @@ export async function startInVain(dir, program = process.env.FIRND) {
   return { code, text: Buffer.concat(await said).toString() };
 }
 
-export class Firnd {
+export class Firnd extends Client {
   #process;
   #args;
   #env;
@@ -58,9 +58,6 @@ export class Firnd {
   #program;
   #listen;
   #open;
-
-  /** Defaults for the options of cli(), such as `cwd` or an `env` with a token. */
-  cliOptions = {};
 
   /** Start a node and wait until it serves. When the scope ends it is stopped,
    * which must go well, and unless `dir` was given its folder is removed.
@@ -72,10 +69,11 @@ export class Firnd {
    * namespace to run in (netns.mjs); it then listens there on all addresses.
    * `http`: an address there that serves HTTP to other namespaces as well.
    * `shell`: a line for sh that becomes the node by `exec "$0" "$@"`.
-   * `program`: instead of $FIRND. `listen`: the address for peers. */
+   * `program`: instead of $FIRND. `listen`: the address for peers. `cli`: the
+   * default options of cli() and the other methods of Client. */
   static async start(scope, { dir, args = [], env = {}, discovery = [],
-    cluster = randomUUID(), ns, http, shell, program, listen } = {}) {
-    const node = new Firnd();
+    cluster = randomUUID(), ns, http, shell, program, listen, cli } = {}) {
+    const node = new Firnd(undefined, cli);
     node.#ns = ns;
     node.#shell = shell;
     node.#program = program ?? process.env.FIRND;
@@ -256,29 +254,22 @@ export class Firnd {
     await this.#launch();
   }
 
+  async stopAndRestart(options) {
+    await this.stop();
+    await this.restart(options);
+  }
+
+  async killAndRestart(options) {
+    await this.kill9();
+    await this.restart(options);
+  }
+
   url(path) {
     return `http://${this.http}${path}`;
   }
 
-  /** Run the client against this node. Returns { code, signal, out, err, bytes }.
-   * `options`: { input, env, cwd }. */
-  cli(args, options) {
-    return firn(args, { url: this.url(''), ...this.cliOptions, ...options });
-  }
-
-  /** Like cli(), but the command must exit with 0. */
-  succeed(args, options) {
-    return succeed(args, { url: this.url(''), ...this.cliOptions, ...options });
-  }
-
-  /** The standard output of a command that must succeed, without its last newline. */
-  async output(args, options) {
-    return (await this.succeed(args, options)).out.replace(/\n$/, '');
-  }
-
-  /** The output of a command with -q, such as a hash, a ticket or an invitation. */
-  async quiet(...args) {
-    return (await this.output([...args, '-q'])).trim();
+  get cliUrl() {
+    return this.url('');
   }
 
   /** Any request. Gives { status, headers, body }; JSON bodies are parsed,

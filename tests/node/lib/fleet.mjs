@@ -7,9 +7,8 @@ import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 
-import { firn } from './cli.mjs';
+import { keysOf } from './cluster.mjs';
 import { Firnd } from './firnd.mjs';
-import { cli, keysOf } from './kv.mjs';
 import { anonymousBytes, children, residentBytes } from './proc.mjs';
 import { removeDir, tempDir } from './scope.mjs';
 import { hasFile } from './stored.mjs';
@@ -100,7 +99,7 @@ export class Fleet {
     const fleet = Object.assign(new Fleet(), { scope, args, address, ms });
     fleet.founder = await fleet.#start();
     fleet.nodes.push(fleet.founder);
-    fleet.invitation = await cli(fleet.founder, 'cluster', 'new', 'fleet', '--reusable');
+    fleet.invitation = await fleet.founder.quiet('cluster', 'new', 'fleet', '--reusable');
     return fleet;
   }
 
@@ -170,7 +169,7 @@ export class Fleet {
     const addFile = async (node, name) => {
       const bytes = randomBytes(50_000);
       writeFileSync(join(dir, name), bytes);
-      return { bytes, hash: await cli(node, 'add', join(dir, name)) };
+      return { bytes, hash: await node.quiet('add', join(dir, name)) };
     };
     const files = await mapLimited(nodes, 4, async (node, i) => ({
       named: await addFile(other(i, 1), `for-${node.name}.bin`),
@@ -184,7 +183,7 @@ export class Fleet {
       for (const [{ bytes }, ...command] of [[named, 'get', `for-${node.name}.bin`],
         [hashed, 'get', hashed.hash], [image, 'images', 'get', `${node.name}:1`]]) {
         const out = join(dir, `${node.name}-${command.at(-1)}.out`);
-        await cli(node, ...command, '-o', out);
+        await node.quiet(...command, '-o', out);
         assert.ok(readFileSync(out).equals(bytes), `${node.name}: ${command.join(' ')}`);
       }
     });
@@ -193,12 +192,12 @@ export class Fleet {
   /** Every node forwards a request to every other node. */
   async callEverywhere() {
     await mapLimited(this.nodes, 2, async (node, i) => {
-      const token = await cli(node, 'token', 'new', 'calls', '--scope', 'viewer');
+      const token = await node.quiet('token', 'new', 'calls', '--scope', 'viewer');
       const headers = { authorization: `Bearer ${token}` };
       await mapLimited(this.nodes.filter((other) => other !== node), 4, async ({ id, name }) =>
         assert.equal((await node.api('GET', `/nodes/${name}/api/v1/node`, { headers })).id, id));
       const { id, name } = this.nodes[(i + (this.nodes.length >> 1)) % this.nodes.length];
-      const done = await firn(['--node', name, 'node', '-q'], { url: node.url(''), env: { FIRN_TOKEN: token } });
+      const done = await node.cli(['--node', name, 'node', '-q'], { env: { FIRN_TOKEN: token } });
       assert.equal(done.out.trim(), id, done.err);
     });
   }
@@ -206,7 +205,7 @@ export class Fleet {
   /** `count` ephemeral nodes join, and are killed without notice. Before and after their end, a
    * new image must get three replicas on running nodes. */
   async churn(count) {
-    this.ephemeral ??= await cli(this.founder, 'cluster', 'invite', '--ephemeral', '--reusable');
+    this.ephemeral ??= await this.founder.quiet('cluster', 'invite', '--ephemeral', '--reusable');
     const workers = await this.#startJoining(count, this.ephemeral);
     await untilEach(workers, 'the ephemeral nodes have the keys',
       async (node) => (await keysOf(node))?.state === 'ready', this.ms);

@@ -8,6 +8,7 @@
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
 
+import { random } from './content.mjs';
 import { FirnDoc } from './docs.mjs';
 import { Firnd, HttpError } from './firnd.mjs';
 import { Ledger } from './ledger.mjs';
@@ -19,17 +20,6 @@ const TOO_LARGE = 80 << 20; // more than the disk
 const OFFERED = 12; // blobs that can be fetched
 const KEYS = 40;
 const VERIFIED = 3; // blobs that are read after each start
-
-/** Numbers below one, the same for the same seed (mulberry32). */
-function random(seed) {
-  let state = seed >>> 0;
-  return () => {
-    state = (state + 0x6d2b79f5) >>> 0;
-    let t = Math.imul(state ^ (state >>> 15), state | 1);
-    t ^= t + Math.imul(t ^ (t >>> 7), t | 61);
-    return ((t ^ (t >>> 14)) >>> 0) / 2 ** 32;
-  };
-}
 
 const digest = (bytes) => createHash('sha256').update(bytes).digest('hex');
 

@@ -1,13 +1,13 @@
 // Origins and requests for the tests of imports.
 
-import { execFileSync, spawn } from 'node:child_process';
+import { execFileSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
-import { once } from 'node:events';
 import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
-import { connect, createServer } from 'node:net';
 import { join } from 'node:path';
 
-import { guard, tempDir } from './scope.mjs';
+import { runNginx } from './nginx.mjs';
+import { tempDir } from './scope.mjs';
+import { freePort } from './server.mjs';
 import { until } from './wait.mjs';
 
 export const LISTED = '--import.allowed_hosts=127.0.0.1';
@@ -18,54 +18,21 @@ export const sum = (bytes, type = 'sha256') =>
 
 export const xz = (input) => execFileSync('xz', ['-0'], { input, maxBuffer: 1 << 28 });
 
-async function freePort() {
-  const server = createServer().listen(0, '127.0.0.1');
-  await once(server, 'listening');
-  const { port } = server.address();
-  await new Promise((resolve) => { server.close(resolve); });
-  return port;
-}
-
-const accepts = (port) => new Promise((resolve) => {
-  const socket = connect(port, '127.0.0.1', () => resolve(true));
-  socket.on('error', () => resolve(false));
-  socket.on('connect', () => socket.destroy());
-});
-
 /** nginx, serving a new folder. Below `/slow/`, the same files are sent at `rate` bytes per
  * second, unless the request has a range. */
 export async function startNginx(t, { rate = 100_000 } = {}) {
   const home = tempDir(t);
   const root = tempDir(t);
   const port = await freePort();
-  const temp = ['client_body', 'proxy', 'fastcgi', 'uwsgi', 'scgi']
-    .map((name) => `${name}_temp_path ${home}/${name};`).join('\n');
-  writeFileSync(join(home, 'conf'), `
-    ${process.getuid() === 0 ? 'user root;' : ''}
-    daemon off;
-    master_process off;
-    pid ${home}/pid;
-    events {}
-    http {
-      log_format bytes '$status $body_bytes_sent $uri';
-      access_log ${home}/access.log bytes;
-      map $http_range $rate { "" ${rate}; default 0; }
-      ${temp}
-      server {
-        listen 127.0.0.1:${port};
-        root ${root};
-        location /slow/ { alias ${root}/; limit_rate $rate; }
-      }
+  const stop = await runNginx(t, { home, host: '127.0.0.1', port }, `
+    log_format bytes '$status $body_bytes_sent $uri';
+    access_log ${home}/access.log bytes;
+    map $http_range $rate { "" ${rate}; default 0; }
+    server {
+      listen 127.0.0.1:${port};
+      root ${root};
+      location /slow/ { alias ${root}/; limit_rate $rate; }
     }`);
-  const child = guard(spawn('/usr/sbin/nginx',
-    ['-p', home, '-c', join(home, 'conf'), '-e', join(home, 'error.log')], { stdio: 'ignore' }));
-  const ended = once(child, 'exit');
-  const stop = async () => {
-    child.kill('SIGTERM');
-    await ended;
-  };
-  t.after(stop);
-  await until('nginx listens', () => accepts(port));
   const url = (path) => `http://127.0.0.1:${port}/${path}`;
   return {
     root,

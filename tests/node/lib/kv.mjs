@@ -1,5 +1,5 @@
-// Helpers for consistent keys: a cluster of real nodes, fault injection, and a check that the
-// history is linearizable.
+// Helpers for consistent keys: calls, fault injection, and a check that the history is
+// linearizable.
 
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
@@ -7,9 +7,8 @@ import { readdirSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 
-import { firn } from './cli.mjs';
-import { writeRandom } from './content.mjs';
-import { Firnd } from './firnd.mjs';
+import { keysOf, startCluster } from './cluster.mjs';
+import { random, writeRandom } from './content.mjs';
 import { Netns } from './netns.mjs';
 import { tempDir } from './scope.mjs';
 import { until } from './wait.mjs';
@@ -56,8 +55,6 @@ export async function writeMany(node, prefix, count) {
   return last;
 }
 
-export const keysOf = async (node) => (await node.api('GET', '/cluster')).keys;
-
 /** The value of a key in the node's own copy, as soon as it has one. */
 export async function untilLocal(node, key) {
   const { value } = await until(`the node has the key "${key}"`, async () => {
@@ -65,40 +62,6 @@ export async function untilLocal(node, key) {
     return seen.status === 200 && seen;
   });
   return value;
-}
-
-export async function cli(node, ...args) {
-  const done = await firn([...args, '-q'], { url: node.url('') });
-  if (done.code !== 0) throw new Error(`firn ${args[0]}: ${done.err}`);
-  return done.out.trim();
-}
-
-/** Starts a cluster and waits until it has all its voters. `hosts`: network
- * namespaces, one for each. */
-export async function startCluster(t, count, { hosts, options = {}, env } = {}) {
-  const nodes = [];
-  for (let i = 0; i < count; i++) {
-    nodes.push(await Firnd.start(t, {
-      ns: hosts?.[i], cluster: '', discovery: hosts ? ['lan', 'exchange'] : ['exchange'],
-      ...options, env: env?.(i),
-    }));
-  }
-  const code = await cli(nodes[0], 'cluster', 'new', 'keys', '--reusable');
-  for (const node of nodes.slice(1)) await cli(node, 'cluster', 'join', code);
-  const voters = count < 3 ? 1 : (options.args ?? []).includes('--cluster.voters=5') ? 5 : 3;
-  await until('all have the keys', async () => {
-    const all = await Promise.all(nodes.map(keysOf));
-    return all.every((k) => k.state === 'ready' && k.voters.length === voters);
-  });
-  return nodes;
-}
-
-/** One more node for the cluster of `member`. */
-export async function joinCluster(t, member, options) {
-  const node = await Firnd.start(t, { cluster: '', discovery: ['exchange'], ...options });
-  await cli(node, 'cluster', 'join', await cli(member, 'cluster', 'invite'));
-  await until('it has the keys', async () => (await keysOf(node)).state === 'ready');
-  return node;
 }
 
 export async function leaderOf(nodes) {
@@ -339,17 +302,6 @@ export class TransactionHistory {
     }
     return undefined;
   }
-}
-
-/** Pseudo-random numbers from 0 to 1, determined by the seed. */
-export function random(seed) {
-  let s = seed >>> 0;
-  return () => {
-    s = (s + 0x6d2b79f5) >>> 0;
-    let x = Math.imul(s ^ (s >>> 15), s | 1);
-    x ^= x + Math.imul(x ^ (x >>> 7), x | 61);
-    return ((x ^ (x >>> 14)) >>> 0) / 4294967296;
-  };
 }
 
 let written = 0;

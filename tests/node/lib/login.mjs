@@ -4,8 +4,7 @@ import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { Agent, request } from 'node:https';
 
-import { firn } from './cli.mjs';
-import { Firnd } from './firnd.mjs';
+import { startNode } from './cluster.mjs';
 import { tempDir } from './scope.mjs';
 
 export const HOST = '192.0.2.7';
@@ -48,9 +47,8 @@ export function call(method, path, { token, cookie, headers = {}, json, port = 8
 
 /** As the owner of the node: `firn passwd`. */
 export async function setPassword(node, password = PASSWORD, user = 'admin', role) {
-  const set = await firn(['passwd', user, ...(role ? ['--role', role] : [])],
-    { url: node.url(''), env: { FIRN_DATA_DIR: node.dir }, input: `${password}\n` });
-  assert.equal(set.code, 0, set.err);
+  await node.succeed(['passwd', user, ...(role ? ['--role', role] : [])],
+    { env: { FIRN_DATA_DIR: node.dir }, input: `${password}\n` });
 }
 
 /** The cookie of a login, as a browser sends it. */
@@ -63,10 +61,10 @@ export async function logIn(fields = { password: PASSWORD }, options = {}) {
 /** A node with a password, open to others. `before` may use it while it is not. */
 export async function openNode(t, { args = [], before = setPassword } = {}) {
   const dir = tempDir(t);
-  const first = await Firnd.start(t, { dir, cluster: '' });
+  const first = await startNode(t, { dir });
   await before(first);
   await first.stop();
-  return Firnd.start(t, { dir, cluster: '', args: [LISTEN, ...args] });
+  return startNode(t, { dir, args: [LISTEN, ...args] });
 }
 
 /** The scopes that a token with one scope has. For `admin`, the result is incomplete. */

@@ -4,6 +4,7 @@ import { once } from 'node:events';
 import { accessSync, chmodSync, constants, mkdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 
+import { recordRun } from './cli_runs.mjs';
 import { guard, tempDir } from './scope.mjs';
 import { STEP_MS, until, within } from './wait.mjs';
 
@@ -54,6 +55,7 @@ export class MountPoint {
   start(command, env = {}) {
     const child = guard(spawn('nsenter', ['-m', '-t', this.#holder.pid, ...command],
       { env: { ...process.env, ...env }, stdio: ['ignore', 'pipe', 'pipe'] }));
+    recordRun(command, child);
     this.#children.add(child);
     Object.assign(child, { out: '', err: '' });
     child.stdout.on('data', (text) => (child.out += text));

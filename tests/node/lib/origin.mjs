@@ -2,7 +2,6 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
-import { once } from 'node:events';
 import { existsSync, readdirSync } from 'node:fs';
 import http from 'node:http';
 import https from 'node:https';
@@ -10,6 +9,7 @@ import { join } from 'node:path';
 
 import { Firnd } from './firnd.mjs';
 import { untilEnded } from './imports.mjs';
+import { listen } from './server.mjs';
 import { until } from './wait.mjs';
 
 export const digest = (bytes, type = 'sha256') => createHash(type).update(bytes).digest('hex');
@@ -55,11 +55,7 @@ export async function startOrigin(scope, { host = '127.0.0.1', tls } = {}) {
     else res.writeHead(404, { 'content-type': 'text/html' }).end('<html>Not found</html>');
   });
   server.on('connection', () => origin.connections++);
-  await once(server.listen(0, host), 'listening');
-  scope.after(() => {
-    server.close(); // returns nothing in Node.js 18
-    server.closeAllConnections();
-  });
+  await listen(scope, server, 0, host);
   origin.port = server.address().port;
   origin.address = `${host}:${origin.port}`;
   origin.url = `${tls ? 'https' : 'http'}://${origin.address}`;

@@ -1,8 +1,9 @@
 // A proxy that serves a node below a path, as nginx does with
 // `location /firn/ { proxy_pass http://node/; }`.
 
-import { once } from 'node:events';
 import { createServer, request } from 'node:http';
+
+import { serve } from './server.mjs';
 
 /** Gives the address of the node behind it: "http://127.0.0.1:PORT/firn/". */
 export async function pathProxy(t, node, path = '/firn/') {
@@ -20,11 +21,5 @@ export async function pathProxy(t, node, path = '/firn/') {
     res.on('close', () => out.destroy());
     req.pipe(out);
   });
-  server.listen(0, '127.0.0.1');
-  await once(server, 'listening');
-  t.after(() => {
-    server.closeAllConnections();
-    server.close();
-  });
-  return `http://127.0.0.1:${server.address().port}${path}`;
+  return await serve(t, server) + path;
 }

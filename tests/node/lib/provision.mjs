@@ -1,17 +1,15 @@
 // Nodes that join a cluster from their settings.
 
-import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 
-import { firn } from './cli.mjs';
-import { Firnd } from './firnd.mjs';
+import { succeed } from './cli.mjs';
+import { clusterOf, startNode } from './cluster.mjs';
 import { tempDir } from './scope.mjs';
 import { until } from './wait.mjs';
 
 /** Runs `firn cluster prepare`; gives its JSON output and the content of its files. */
 export async function prepare(t, ...options) {
-  const done = await firn(['cluster', 'prepare', '--json', ...options, tempDir(t)]);
-  assert.equal(done.code, 0, done.err);
+  const done = await succeed(['cluster', 'prepare', '--json', ...options, tempDir(t)]);
   const files = JSON.parse(done.out);
   const read = (path) => path && readFileSync(path, 'utf8').trim();
   return {
@@ -22,10 +20,8 @@ export async function prepare(t, ...options) {
   };
 }
 
-export const startNode = (t, args = [], options = {}) =>
-  Firnd.start(t, { cluster: '', discovery: ['exchange'], args, ...options });
-
-export const clusterOf = (node) => node.api('GET', '/cluster');
+export const startWithFlags = (t, args = [], options = {}) =>
+  startNode(t, { discovery: ['exchange'], args, ...options });
 
 /** Waits until the node reports `state` and a matching reason. */
 export const joinState = (node, state, reason = /^/) =>

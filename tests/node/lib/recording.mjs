@@ -102,9 +102,9 @@ function forward(from, url, token, done) {
  * With a `node`, records its responses in `responses`; without one, plays them back. Event streams
  * stay open and silent. Returns the server, as fakeNode() does.
  */
-export function serveRecording({ node, token, members, responses, copies = [] }) {
+export function serveRecording(scope, { node, token, members, responses, copies = [] }) {
   const source = { members, responses, copies };
-  return fakeNode({
+  return fakeNode(scope, {
     other(from, response, url) {
       // A request about a copy goes to its original.
       const path = from.url.replace(/(?<=\/(?:nodes|peers|members)\/)[^/?]+/, (name) =>

@@ -4,6 +4,7 @@
 import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { after } from 'node:test';
 
 const alive = new Set(); // processes to end by their id at exit
 const folders = new Set();
@@ -40,6 +41,13 @@ export class Scope {
   async close() {
     while (this.#undo.length > 0) await this.#undo.pop()();
   }
+}
+
+/** A scope that is closed after the last test of the file. */
+export function fileScope() {
+  const scope = new Scope();
+  after(() => scope.close());
+  return scope;
 }
 
 /** Run `fn` with a scope that is closed whatever happens. */

@@ -4,9 +4,8 @@ import { randomBytes } from 'node:crypto';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 
-import { start } from './cli.mjs';
+import { joinAll, keysOf } from './cluster.mjs';
 import { Firnd } from './firnd.mjs';
-import { cli, keysOf } from './kv.mjs';
 import { PASSWORD, setPassword } from './login.mjs';
 import { tempDir } from './scope.mjs';
 import { until } from './wait.mjs';
@@ -21,11 +20,11 @@ async function startNodes(scope) {
   const nodes = await Promise.all(Object.entries(sites).flatMap(([site, names]) =>
     names.map((name) => Firnd.start(scope, { cluster: '', discovery: ['exchange'],
       args: [`--node.name=${name}`, `--node.labels=site=${site}`] }))));
-  const code = await cli(nodes[0], 'cluster', 'new', 'production', '--reusable');
+  const code = await nodes[0].quiet('cluster', 'new', 'production', '--reusable');
   // The first three become the voters, so that the offline node is none of them.
-  for (const node of nodes.slice(1, 3)) await cli(node, 'cluster', 'join', code);
+  await joinAll(nodes.slice(1, 3), code);
   await until('there are three voters', async () => (await keysOf(nodes[0])).voters.length === 3);
-  await Promise.all(nodes.slice(3).map((node) => cli(node, 'cluster', 'join', code)));
+  await Promise.all(nodes.slice(3).map((node) => node.quiet('cluster', 'join', code)));
   return nodes;
 }
 
@@ -35,7 +34,7 @@ async function addFiles(scope, [atlas, birch, cedar]) {
     mkdirSync(dirname(join(dir, 'photos', path)), { recursive: true });
     writeFileSync(join(dir, 'photos', path), randomBytes(path.length * 40_000));
   }
-  await cli(atlas, 'send', join(dir, 'photos'));
+  await atlas.quiet('send', join(dir, 'photos'));
   await addFile(atlas, 'minutes of the meeting about the new racks in Lisbon, second part.odt', 90_000);
   const { hash } = await addFile(atlas, 'model.bin', 3 * MIB);
   await atlas.api('GET', `/blobs/${hash}/ticket`);
@@ -47,8 +46,8 @@ async function addFiles(scope, [atlas, birch, cedar]) {
 
 async function addKeys(scope, [atlas, birch]) {
   for (const [key, value] of [['app/released', 'v42'], ['app/flags', '{"search": true}'], ['db/primary', 'cedar']])
-    await cli(atlas, 'kv', 'set', key, value);
-  const lock = start(['kv', 'lock', 'backup', '--', 'sleep', '3600'], { url: birch.url('') });
+    await atlas.quiet('kv', 'set', key, value);
+  const lock = birch.spawn(['kv', 'lock', 'backup', '--', 'sleep', '3600']);
   scope.after(() => lock.kill());
   const { id } = await atlas.api('POST', '/docs', { json: { name: 'web servers' } });
   for (const [key, body] of [['nginx/workers', '4'], ['nginx/site.json', '{"port": 443, "tls": true}'],
@@ -63,7 +62,7 @@ async function addConfigsAndServices(scope, nodes) {
   const dir = tempDir(scope);
   for (const [name, message] of [['nginx', 'Add the site'], ['nginx', 'Require TLS 1.3'], ['ssh-keys', 'Add maria']]) {
     writeFileSync(join(dir, 'site.conf'), message);
-    await cli(atlas, 'publish', name, dir, '--message', message);
+    await atlas.quiet('publish', name, dir, '--message', message);
   }
   const report = (node, json) => until('the report is accepted', () =>
     node.api('POST', '/configs/nginx/followers', { json: { path: '/etc/nginx/conf.d', ...json } }).then(() => true, () => false));
@@ -123,7 +122,7 @@ export async function startShowcase(scope) {
   await addActivity(nodes);
   const tokens = {};
   for (const [role, name] of [['admin', 'terraform'], ['operator', 'ci'], ['viewer', 'grafana']])
-    tokens[role] = await cli(atlas, 'token', 'new', name, '--scope', role);
+    tokens[role] = await atlas.quiet('token', 'new', name, '--scope', role);
   await setPassword(atlas);
   await setPassword(atlas, PASSWORD, 'maria', 'operator');
   return { node: atlas, tokens, ids };

@@ -2,6 +2,8 @@
 // it drew there.
 import { spawn } from 'node:child_process';
 
+import { recordRun } from './cli_runs.mjs';
+
 const quote = (word) => `'${word.replaceAll("'", "'\\''")}'`;
 
 /** What `argv` writes to a terminal of `columns`, on which `input` is typed; { code, screen }.
@@ -13,6 +15,7 @@ export function onTerminal(argv, { columns = 80, env = {}, cwd, input, onScreen 
     env: { ...process.env, SHELL: '/bin/sh', ...env },
     stdio: [input === undefined ? 'ignore' : 'pipe', 'pipe', 'inherit'],
   });
+  recordRun(argv, child);
   child.stdin?.end(input);
   let screen = '';
   child.stdout.on('data', (d) => { screen += d; onScreen?.(screen); });

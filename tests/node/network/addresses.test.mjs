@@ -5,8 +5,8 @@ import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { test } from 'node:test';
 
-import { code, firn } from '../lib/cli.mjs';
-import { Firnd } from '../lib/firnd.mjs';
+import { code } from '../lib/cli.mjs';
+import { startNode } from '../lib/cluster.mjs';
 import { Netns, netnsMissing } from '../lib/netns.mjs';
 import { until } from '../lib/wait.mjs';
 
@@ -14,18 +14,11 @@ const skip = netnsMissing({ nft: true });
 const PORT = 8421; // only in namespaces of the test's own
 
 const start = (t, options = {}) =>
-  Firnd.start(t, { cluster: '', discovery: ['exchange'], ...options });
+  startNode(t, { discovery: ['exchange'], ...options });
 const startIn = (t, ns, ...args) =>
   start(t, { ns, args: [`--p2p.listen=0.0.0.0:${PORT}`, ...args] });
-const run = (node, ...args) => firn(args, { url: node.url('') });
 
-async function succeed(node, ...args) {
-  const done = await run(node, ...args);
-  assert.equal(done.code, code.ok, done.err);
-  return done;
-}
-
-const invite = async (node, ...args) => (await succeed(node, 'cluster', ...args, '-q')).out.trim();
+const invite = async (node, ...args) => await node.output(['cluster', ...args, '-q']);
 
 /** The IPv4 addresses of an invitation, read as docs/protocol.md describes it. */
 function addressesOf(invitation) {
@@ -52,8 +45,8 @@ async function addBridge(ns, name, ip) {
 
 async function fetchByTicket(node, source) {
   const { hash } = await source.addBytes(Buffer.from(`for ${node.id}`));
-  const ticket = (await succeed(source, 'ticket', '-q', hash)).out.trim();
-  assert.equal((await succeed(node, 'get', ticket, '-o', '-')).out, `for ${node.id}`);
+  const ticket = await source.output(['ticket', '-q', hash]);
+  assert.equal((await node.succeed(['get', ticket, '-o', '-'])).out, `for ${node.id}`);
 }
 
 test('40 bridges do not displace the one address that leads to a server', { skip }, async (t) => {
@@ -73,7 +66,7 @@ test('40 bridges do not displace the one address that leads to a server', { skip
 
   const invitation = await invite(a, 'new');
   assert.equal(addressesOf(invitation)[0], usable);
-  await succeed(b, 'cluster', 'join', invitation);
+  await b.succeed(['cluster', 'join', invitation]);
   await until('the node record has the usable address', async () =>
     (await b.api('GET', '/discovery')).sources.find((s) => s.name === 'exchange')
       .sightings.some((s) => s.id === a.id && s.addresses.includes(usable)));
@@ -127,7 +120,7 @@ test('a server behind 1:1 NAT is joined by its public address', { skip }, async 
     ...[1, 2, 3].map(() => start(t, { ns: world }))]);
 
   const joinAndConnect = async (node, member, ...args) => {
-    assert.match((await succeed(node, 'cluster', 'join', ...args)).err, /Joined the cluster/);
+    assert.match((await node.succeed(['cluster', 'join', ...args])).err, /Joined the cluster/);
     await until('they are connected', () => member.isConnectedTo(node.id));
   };
   await joinAndConnect(joiners[0], a, await invite(a, 'new', '--address', outside));
@@ -141,11 +134,11 @@ test('an unrelated node at one address of an invitation does not end the join', 
   const [a, b, unrelated] = await Promise.all([start(t), start(t), start(t)]);
   const invitation = await invite(a, 'new',
     ...[b, unrelated, a].flatMap((node) => ['--address', node.p2p[0]]));
-  const failed = await run(b, 'cluster', 'join', invitation, '--address', b.p2p[0]);
+  const failed = await b.cli(['cluster', 'join', invitation, '--address', b.p2p[0]]);
   assert.match(failed.err, /No member responds[^]*--address/);
 
   a.freeze(true);
-  const joining = run(b, 'cluster', 'join', invitation);
+  const joining = b.cli(['cluster', 'join', invitation]);
   await until('the unrelated node has refused', () => unrelated.log.includes('was refused admission'))
     .finally(() => a.freeze(false));
   const joined = await joining;
@@ -155,10 +148,10 @@ test('an unrelated node at one address of an invitation does not end the join', 
 
 test('join on a member reconnects it, also with a used invitation', async (t) => {
   const [a, b, c] = await Promise.all([start(t), start(t), start(t)]);
-  await succeed(b, 'cluster', 'join', await invite(a, 'new'));
+  await b.succeed(['cluster', 'join', await invite(a, 'new')]);
   const used = await invite(a, 'invite');
-  await succeed(c, 'cluster', 'join', used);
-  await succeed(c, 'cluster', 'leave');
+  await c.succeed(['cluster', 'join', used]);
+  await c.succeed(['cluster', 'leave']);
   await until('they are connected', () => a.isConnectedTo(b.id));
   const moveBoth = async () => {
     await Promise.all([a.stop(), b.stop()]);
@@ -166,24 +159,24 @@ test('join on a member reconnects it, also with a used invitation', async (t) =>
   };
 
   await moveBoth();
-  const again = await succeed(b, 'cluster', 'join', await invite(a, 'invite'));
+  const again = await b.succeed(['cluster', 'join', await invite(a, 'invite')]);
   assert.match(again.err, /already a member of firn/);
   await until('they are connected again', () => a.isConnectedTo(b.id));
 
   await moveBoth();
-  await succeed(b, 'cluster', 'join', used, '--address', a.p2p[0].replace('127.0.0.1', 'localhost'));
+  await b.succeed(['cluster', 'join', used, '--address', a.p2p[0].replace('127.0.0.1', 'localhost')]);
   await until('they are connected by the given address', () => a.isConnectedTo(b.id));
 });
 
 test('a member reconnects through a node that joined while it was offline', async (t) => {
   const [a, b, c] = await Promise.all([start(t), start(t), start(t)]);
-  await succeed(b, 'cluster', 'join', await invite(a, 'new'));
+  await b.succeed(['cluster', 'join', await invite(a, 'new')]);
   await b.stop();
-  await succeed(c, 'cluster', 'join', await invite(a, 'invite'));
+  await c.succeed(['cluster', 'join', await invite(a, 'invite')]);
   await a.stop();
   await c.stop();
   await Promise.all([b.restart(), c.restart()]);
-  await succeed(b, 'cluster', 'join', await invite(c, 'invite'));
+  await b.succeed(['cluster', 'join', await invite(c, 'invite')]);
   await until('they are connected', () => c.isConnectedTo(b.id));
   await until('the member list is complete', async () =>
     (await b.api('GET', '/cluster')).members.length === 3);
@@ -191,20 +184,20 @@ test('a member reconnects through a node that joined while it was offline', asyn
 
 test('the next cluster of the same founder is not mistaken for the present one', async (t) => {
   const [a, b] = await Promise.all([start(t), start(t)]);
-  await succeed(b, 'cluster', 'join', await invite(a, 'new'));
+  await b.succeed(['cluster', 'join', await invite(a, 'new')]);
   await b.stop();
-  await succeed(a, 'cluster', 'leave');
+  await a.succeed(['cluster', 'leave']);
   const invitation = await invite(a, 'new', 'second');
   await b.restart();
-  assert.match((await run(b, 'cluster', 'join', invitation)).err, /firn cluster leave/);
-  await succeed(b, 'cluster', 'leave');
-  assert.match((await succeed(b, 'cluster', 'join', invitation)).err, /Joined the cluster second/);
+  assert.match((await b.cli(['cluster', 'join', invitation])).err, /firn cluster leave/);
+  await b.succeed(['cluster', 'leave']);
+  assert.match((await b.succeed(['cluster', 'join', invitation])).err, /Joined the cluster second/);
 });
 
 test('addresses that nobody can dial are refused', async (t) => {
   const a = await start(t);
   for (const bad of ['0.0.0.0', '224.0.0.1:5', '192.0.2.7:0', '192.0.2.7:70000', '[::1', '']) {
-    assert.equal((await run(a, 'cluster', 'new', '--address', bad)).code, code.usage, bad);
+    assert.equal((await a.cli(['cluster', 'new', '--address', bad])).code, code.usage, bad);
   }
   assert.equal((await a.api('GET', '/cluster')).state, 'none');
 

@@ -4,7 +4,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 
-import { firn } from '../lib/cli.mjs';
 import { Discover } from '../lib/discover.mjs';
 import { Firnd } from '../lib/firnd.mjs';
 import { Netns, netnsMissing } from '../lib/netns.mjs';
@@ -151,7 +150,7 @@ test('without Avahi a node is healthy and quiet, and uses it once it appears', {
     (await node.api('GET', '/discovery')).sources.find((s) => s.name === 'mdns');
   await until('it waits for Avahi', async () => (await mdns()).state === 'off');
   assert.doesNotMatch(String((await node.call('GET', '/readyz?verbose')).body), /^\[[!-]\]/m);
-  assert.match((await firn(['doctor'], { url: node.url('') })).out, /^ok\s+mdns\s.*optional/m);
+  assert.match((await node.cli(['doctor'])).out, /^ok\s+mdns\s.*optional/m);
 
   await withAvahi(ns);
   const running = await until('it uses Avahi', async () => {

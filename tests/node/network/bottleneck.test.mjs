@@ -5,13 +5,11 @@ import { randomBytes } from 'node:crypto';
 import { describe, test } from 'node:test';
 
 import { join, startHosts } from '../lib/cables.mjs';
-import { firn, program } from '../lib/cli.mjs';
 import { Contract } from '../lib/contract.mjs';
 import { Firnd } from '../lib/firnd.mjs';
 import { Netns, netnsMissing } from '../lib/netns.mjs';
 import { file, startImport, startImporter, startOrigin } from '../lib/origin.mjs';
 import { releasedPrograms } from '../lib/released.mjs';
-import { onTerminal } from '../lib/terminal.mjs';
 import { until } from '../lib/wait.mjs';
 
 const MB = 1e6;
@@ -57,7 +55,7 @@ async function assertLimit(node, id, summary, kind, scope, bytes_per_s) {
   return found;
 }
 
-const show = (node, args, onScreen) => onTerminal([program, ...args], { env: { FIRN_URL: node.url('') }, onScreen });
+const show = (node, args, onScreen) => node.terminal(args, { onScreen });
 const untilListed = (node, words) =>
   until(`the client shows ${words}`, async () => words.test((await show(node, ['transfers'])).screen));
 
@@ -74,7 +72,7 @@ describe('the bottleneck', { concurrency: true }, () => {
     const { peer } = await assertLimit(node, id, "limited by elm's upload limit", 'upload_limit', 'node', 100_000);
     assert.deepEqual(peer, { id: elm.id, name: 'elm' });
     await untilListed(node, /limited by elm's upload limit \(100 kB\/s\)/);
-    assert.doesNotMatch((await firn(['transfers'], { url: node.url('') })).out, /limited/);
+    assert.doesNotMatch((await node.cli(['transfers'])).out, /limited/);
 
     await limit(elm, { per_peer: { upload_bytes_per_s: 40_000 } });
     await assertLimit(node, id, "limited by elm's upload limit for each peer", 'upload_limit', 'peer', 40_000);

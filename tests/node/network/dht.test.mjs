@@ -8,7 +8,6 @@ import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 
 import { join } from '../lib/cables.mjs';
-import { firn } from '../lib/cli.mjs';
 import { Firnd } from '../lib/firnd.mjs';
 import { Netns, netnsMissing } from '../lib/netns.mjs';
 import { STEP_MS, until, within } from '../lib/wait.mjs';
@@ -78,7 +77,7 @@ test('nodes find each other through the DHT', { skip: netnsMissing() }, async (t
     await until('the node has published', async () => (await sourceOf(a)).announced);
     const metrics = String((await a.call('GET', '/metrics')).body);
     assert.match(metrics, /^firn_discovery_announced\{method="dht"\} 1$/m);
-    assert.match((await firn(['doctor'], { url: a.url('') })).out,
+    assert.match((await a.cli(['doctor'])).out,
       /^ok\s+dht\s+running.*announces this node/m);
   });
 

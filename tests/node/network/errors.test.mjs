@@ -6,7 +6,7 @@ import { once } from 'node:events';
 import { createServer } from 'node:net';
 import { test } from 'node:test';
 
-import { code, firn } from '../lib/cli.mjs';
+import { code, fails, firn } from '../lib/cli.mjs';
 import { Firnd } from '../lib/firnd.mjs';
 import { until } from '../lib/wait.mjs';
 
@@ -35,10 +35,9 @@ test('firn names a failing proxy, and not its password', async (t) => {
   for (const scheme of ['https', 'http']) {
     for (const [status, cause] of [[undefined, /failed: .*connect/], [407, /needs a valid login/],
       [403, /refuses the connection \(HTTP 403\)/], [502, /cannot reach the node/]]) {
-      const done = await firn(['ls'], { url: `${scheme}://node.test:8420`,
+      const done = await fails(['ls'], code.noNode,
+        new RegExp(`the proxy in ${scheme}_proxy \\(127`), { url: `${scheme}://node.test:8420`,
         env: { ...NO_EXCEPTIONS, [`${scheme}_proxy`]: await startProxy(t, status) } });
-      assert.equal(done.code, code.noNode, done.err);
-      assert.match(done.err, new RegExp(`the proxy in ${scheme}_proxy \\(127`));
       assert.match(done.err, cause);
       assert.doesNotMatch(done.err, /secret|is firnd running/);
     }
@@ -75,8 +74,8 @@ function relayTicket(id, relay) {
 test('a ticket that needs an iroh relay says so', async (t) => {
   const [node, other] = await Promise.all(
     [Firnd.start(t, { args: ['--transfers.max_attempts=1'] }), Firnd.start(t)]);
-  const get = (relay) => firn(['get', relayTicket(other.id, Buffer.from(relay, 'latin1')), '-o', '-'],
-    { url: node.url('') });
+  const get = (relay) => node.cli(
+    ['get', relayTicket(other.id, Buffer.from(relay, 'latin1')), '-o', '-']);
   const done = await get('https://relay.test./');
   assert.notEqual(done.code, code.ok);
   assert.match(done.err, /needs the iroh relay https:\/\/relay\.test\.\/, and Firn does not use/);

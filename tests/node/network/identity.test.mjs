@@ -7,6 +7,7 @@ import { cpSync, readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 
+import { startNode } from '../lib/cluster.mjs';
 import { pattern } from '../lib/content.mjs';
 import { Contract } from '../lib/contract.mjs';
 import { Firnd } from '../lib/firnd.mjs';
@@ -30,7 +31,7 @@ const renew = (dir) => spawnSync(process.env.FIRND,
 
 test('two nodes with one key are noticed and named', async (t) => {
   const [original, copy] = await twins(t, '');
-  const third = await Firnd.start(t, { cluster: '' });
+  const third = await startNode(t);
   const both = [original, copy].map((n) => n.p2p[0]).sort();
   await third.connect(original.peer);
   await third.connect(copy.peer);

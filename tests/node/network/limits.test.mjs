@@ -6,7 +6,6 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 
-import { firn } from '../lib/cli.mjs';
 import { noise } from '../lib/content.mjs';
 import { Firnd } from '../lib/firnd.mjs';
 import { tempDir } from '../lib/scope.mjs';
@@ -97,8 +96,7 @@ test('settings are where a node starts; what is set later wins', async (t) => {
     from: '00:00', to: '24:00', upload_bytes_per_s: 7,
     download_bytes_per_s: 8 }];
   await node.api('PUT', '/schedules', { json: { items } });
-  await node.kill9();
-  await node.restart();
+  await node.killAndRestart();
 
   const { now, ...rest } = await limits(node);
   assert.deepEqual(now, { upload_bytes_per_s: 7, download_bytes_per_s: 8 });
@@ -127,20 +125,18 @@ test('settings are where a node starts; what is set later wins', async (t) => {
 
 test('slow mode caps the totals and the schedule, and survives a restart', async (t) => {
   const node = await Firnd.start(t, { args: ['--limits.upload=5kB'] });
-  const run = (...args) => firn(['limits', ...args], { url: node.url('') });
   const now = async () => Object.values((await limits(node)).now);
-  await run('--slow-mode=on', '--slow-upload=9kB/s', '--slow-download=7kB/s');
-  await node.kill9();
-  await node.restart();
+  await node.cli(['limits', '--slow-mode=on', '--slow-upload=9kB/s', '--slow-download=7kB/s']);
+  await node.killAndRestart();
   assert.deepEqual(await now(), [5000, 7000]);
   await node.api('PUT', '/schedules',
     { json: { items: [{ from: '00:00', to: '24:00', upload_bytes_per_s: 20_000 }] } });
   assert.deepEqual(await now(), [9000, 7000]);
-  await run('--slow-upload=none', '--slow-download=default');
+  await node.cli(['limits', '--slow-upload=none', '--slow-download=default']);
   assert.deepEqual(await now(), [20_000, 1e6]);
-  await run('--slow-mode=off');
+  await node.cli(['limits', '--slow-mode=off']);
   assert.deepEqual(await now(), [20_000, 0]);
-  assert.match((await run('--slow-mode=maybe')).err, /--slow-mode must be on or off/);
+  assert.match((await node.cli(['limits', '--slow-mode=maybe'])).err, /--slow-mode must be on or off/);
   for (const json of [{ slow_mode: 1 }, { slow_mode_limits: { upload_bytes_per_s: -1 } }])
     assert.equal((await node.call('PATCH', '/api/v1/limits', { json })).status, 400);
 });
@@ -188,7 +184,6 @@ test('the settings tell the ceilings in force, and where they come from',
         [3 << 20, '3MiB', 'file', file]);
       assert.deepEqual(await of('exempt_local'), [true, 'true', 'file', file]);
       assert.deepEqual(await of('download'), flag);
-      await node.stop();
-      await node.restart();
+      await node.stopAndRestart();
     }
   });

@@ -117,8 +117,7 @@ test('a peer that was killed and started again is connected again',
   async (t) => {
     const [a, b] = await startMany(t, 2);
     await a.connect(b.peer);
-    await b.kill9();
-    await b.restart({ samePort: true });
+    await b.killAndRestart({ samePort: true });
     await untilBack('both are connected again', async () => {
       const peer = await a.peerNamed(b.id);
       return peer.reconnects >= 1 && await connected(a, b);

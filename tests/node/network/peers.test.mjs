@@ -298,8 +298,7 @@ test('a gap in the events is told', async (t) => {
   assert.deepEqual([lost.reset, lost.events], [true, []]);
   const now = await poll(node, `since=${lost.next}&wait=0`);
   assert.deepEqual([now.reset, now.events], [false, []]);
-  await node.kill9();
-  await node.restart();
+  await node.killAndRestart();
   assert.equal((await poll(node, `since=${lost.next}&wait=20`)).reset, true);
 });
 

@@ -5,11 +5,10 @@ import { closeSync, openSync, readFileSync, readSync } from 'node:fs';
 import { test } from 'node:test';
 
 import { join, pathOf, startHosts } from '../lib/cables.mjs';
-import { firn } from '../lib/cli.mjs';
+import { startNode } from '../lib/cluster.mjs';
 import { writeRandom } from '../lib/content.mjs';
 import { arrives, FirnDoc, untilSame } from '../lib/docs.mjs';
 import { Firnd } from '../lib/firnd.mjs';
-import { cli } from '../lib/kv.mjs';
 import { Netns, netnsMissing } from '../lib/netns.mjs';
 import { tempDir } from '../lib/scope.mjs';
 import { isBenchmark, record, timed } from '../lib/speed.mjs';
@@ -88,8 +87,8 @@ test('in a chain of four nodes, the ends connect over two hops', { skip: netnsMi
   const { hops } = await a.api('GET', `/peers/${d.id}`);
   assert.deepEqual(hops.map((hop) => [hop.id, hop.name]),
     [[nodes.b.id, 'b'], [nodes.c.id, 'c']]);
-  assert.match(await cli(a, 'ping', 'd'), /^\d/);
-  const { out } = await firn(['ping', 'd', '--count=1'], { url: a.url('') });
+  assert.match(await a.quiet('ping', 'd'), /^\d/);
+  const { out } = await a.cli(['ping', 'd', '--count=1']);
   assert.match(out, /^through b( \([\d.]+ ms\))?, c( \([\d.]+ ms\))?: /m);
 });
 
@@ -146,8 +145,8 @@ test('a node without UDP uses an HTTPS tunnel for everything', { skip: netnsMiss
     await blockUdp(hosts.a);
     const nodes = {};
     for (const name of ['a', 'b', 'c']) {
-      nodes[name] = await Firnd.start(t, { ns: hosts[name], cluster: '',
-        discovery: ['exchange'], args: [`--node.name=${name}`, '--relay.tcp=true'] });
+      nodes[name] = await startNode(t,
+        { ns: hosts[name], discovery: ['exchange'], name, args: ['--relay.tcp=true'] });
     }
     const { a, b, c } = nodes;
     await join(nodes, 'b', [['c', 'b'], ['a', 'b']]);
@@ -229,8 +228,8 @@ async function behindNats(t, kinds, prepare) {
   }
   const nodes = {};
   for (const name of ['b', ...Object.keys(kinds)]) {
-    nodes[name] = await Firnd.start(t, { ns: hosts[name], cluster: '',
-      discovery: ['exchange'], args: [`--node.name=${name}`, `--p2p.listen=0.0.0.0:8421`] });
+    nodes[name] = await startNode(t,
+      { ns: hosts[name], discovery: ['exchange'], name, args: [`--p2p.listen=0.0.0.0:8421`] });
   }
   await prepare?.(nodes, world);
   await join(nodes, 'b', Object.keys(kinds).map((name) => [name, 'b']));

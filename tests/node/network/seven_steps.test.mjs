@@ -5,9 +5,10 @@ import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { test } from 'node:test';
 
+import { formCluster, keysOf, startNode } from '../lib/cluster.mjs';
 import { writeRandom } from '../lib/content.mjs';
 import { Firnd } from '../lib/firnd.mjs';
-import { callKey, cli, heartbeats, keysOf } from '../lib/kv.mjs';
+import { callKey, heartbeats } from '../lib/kv.mjs';
 import { udpSockets } from '../lib/proc.mjs';
 import { tempDir } from '../lib/scope.mjs';
 import { isBenchmark, record } from '../lib/speed.mjs';
@@ -35,8 +36,8 @@ test('the seven steps', { timeout: 300_000 }, async (t) => {
 
   await t.test('2: with p2p on a node is ready, and its UDP port is bound',
     async () => {
-      a = await Firnd.start(t, { cluster: '', args: ['--node.name=a'] });
-      b = await Firnd.start(t, { cluster: '', args: ['--node.name=b'] });
+      a = await startNode(t, { name: 'a' });
+      b = await startNode(t, { name: 'b' });
       for (const node of [a, b]) {
         assert.equal((await node.call('GET', '/readyz')).status, 200);
         assert.equal(udpSockets(node.pid).length, 1);
@@ -70,7 +71,7 @@ test('the seven steps', { timeout: 300_000 }, async (t) => {
 
   await t.test('7: messages and Raft work beside a bulk transfer',
     async () => {
-      await cli(b, 'cluster', 'join', await cli(a, 'cluster', 'new'));
+      await formCluster([a, b]);
       await until('both have the keys', async () =>
         (await keysOf(a)).state === 'ready' && (await keysOf(b)).state === 'ready');
       const file = join(tempDir(t), 'bulk');

@@ -3,20 +3,20 @@
 
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
-import { after, before, test } from 'node:test';
+import { before, test } from 'node:test';
 
 import { collectionNames, hashSequence, pattern, writeRandom }
   from '../lib/content.mjs';
 import { startEvil } from '../lib/evil.mjs';
 import { Firnd } from '../lib/firnd.mjs';
-import { Scope, tempDir } from '../lib/scope.mjs';
+import { fileScope, tempDir } from '../lib/scope.mjs';
 import { until } from '../lib/wait.mjs';
 
 const SIZE = 1_000_003;
 const QUICK = ['--transfers.max_attempts=1',
   '--transfers.stall_timeout=1s', '--transfers.connect_timeout=1s'];
 
-const scope = new Scope();
+const scope = fileScope();
 let honest; // a node that has the blob the evil ones offer
 let hash;
 
@@ -24,7 +24,6 @@ before(async () => {
   honest = await Firnd.start(scope);
   ({ hash } = await honest.addBytes(pattern(SIZE)));
 });
-after(() => scope.close());
 
 // Fault of the peer -> code of the transfer's error.
 const FAULTS = [

@@ -4,7 +4,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 
-import { firn } from '../lib/cli.mjs';
+import { firn, succeed } from '../lib/cli.mjs';
 import { noise, pattern } from '../lib/content.mjs';
 import { startEvil } from '../lib/evil.mjs';
 import { Firnd } from '../lib/firnd.mjs';
@@ -183,8 +183,7 @@ test('firn pauses, resumes, and says what is urgent', async (t) => {
     [['resume', id], 'state', 'queued'],
     [['priority', id, 'critical'], 'priority', 'critical'],
   ]) {
-    const done = await firn([...args, url]);
-    assert.equal(done.code, 0, done.err);
+    await succeed([...args, url]);
     assert.equal((await node.transfer(id))[field], value);
   }
   assert.notEqual((await firn(['priority', id, 'soon', url])).code, 0);

@@ -9,7 +9,8 @@ import { copyFileSync, existsSync, mkdirSync, readdirSync, readFileSync, statSyn
 import { join } from 'node:path';
 import { test } from 'node:test';
 
-import { code, firn, lines, start } from '../lib/cli.mjs';
+import { code, fails, lines, succeed } from '../lib/cli.mjs';
+import { startNode } from '../lib/cluster.mjs';
 import { noise } from '../lib/content.mjs';
 import { Firnd, startInVain } from '../lib/firnd.mjs';
 import { tempDir } from '../lib/scope.mjs';
@@ -24,8 +25,7 @@ function content(name, size) {
 }
 
 async function backup(node, dir) {
-  const got = await firn(['backup', dir, '--json'], { url: node.url('') });
-  assert.equal(got.code, code.ok, got.err);
+  const got = await node.succeed(['backup', dir, '--json']);
   return lines(got.out)[0];
 }
 
@@ -33,14 +33,14 @@ async function backup(node, dir) {
 async function restored(t, dir, options = {}) {
   const to = join(tempDir(t), 'data');
   execFileSync('cp', ['-a', dir, to]);
-  return Firnd.start(t, { dir: to, cluster: '', ...options });
+  return startNode(t, { dir: to, ...options });
 }
 
 const names = (dir) => readdirSync(dir, { recursive: true }).sort();
 
 test('a backup of a running node has all, and the next one what is new',
   async (t) => {
-    const node = await Firnd.start(t, { cluster: '' });
+    const node = await startNode(t);
     const dir = join(tempDir(t), 'backup');
     const kept = [];
     for (const size of [0, 1, 16384, 16385, 1_000_000])
@@ -81,7 +81,7 @@ test('a backup of a running node has all, and the next one what is new',
 // backup without one of these files would have a key without a value.
 test('values that are replaced and blobs that go meanwhile leave no gap',
   async (t) => {
-    const node = await Firnd.start(t, { cluster: '' });
+    const node = await startNode(t);
     const dir = join(tempDir(t), 'backup');
     await node.api('POST', '/docs', { json: { name: 'busy' } });
     const sure = [];
@@ -117,14 +117,14 @@ test('values that are replaced and blobs that go meanwhile leave no gap',
   });
 
 test('a backup that breaks off leaves the one before it whole', async (t) => {
-  const node = await Firnd.start(t, { cluster: '' });
+  const node = await startNode(t);
   const dir = join(tempDir(t), 'backup');
   const first = await node.addBytes(content('first', 100_000));
   await backup(node, dir);
   for (let i = 0; i < SMALL / 4; i++)
     await node.addBytes(content(`later ${i}`, 17_000));
   const files = names(dir).length;
-  const broken = start(['backup', dir], { url: node.url('') });
+  const broken = node.spawn(['backup', dir]);
   await until('it has begun', () =>
     names(dir).length > files + 10 || broken.exitCode !== null);
   broken.kill('SIGKILL');
@@ -133,7 +133,7 @@ test('a backup that breaks off leaves the one before it whole', async (t) => {
   assert.equal((await half.getBytes(first.hash)).length, 100_000);
 
   // The node may also stop, even during the backup.
-  const whole = start(['backup', dir, '--json'], { url: node.url('') });
+  const whole = node.spawn(['backup', dir, '--json']);
   const before = names(dir).length;
   await until('it has begun', () =>
     names(dir).length > before || whole.exitCode !== null);
@@ -141,8 +141,7 @@ test('a backup that breaks off leaves the one before it whole', async (t) => {
   const { code: end, out, err } = await whole.done;
   assert.equal(end, code.ok, err);
   assert.equal(lines(out)[0].blobs, SMALL / 4 + 1);
-  const got = await firn(['backup', dir, '--data-dir', node.dir]);
-  assert.equal(got.code, code.ok, got.err);
+  await succeed(['backup', dir, '--data-dir', node.dir]);
 
   const copy = await restored(t, dir);
   const last = await copy.addBytes(content(`later ${SMALL / 4 - 1}`, 17_000));
@@ -151,7 +150,7 @@ test('a backup that breaks off leaves the one before it whole', async (t) => {
 
 test('a transfer that was under way goes on from the backup', async (t) => {
   const [node, source] = await Promise.all([
-    Firnd.start(t, { cluster: '' }), Firnd.start(t)]);
+    startNode(t), Firnd.start(t)]);
   const bytes = noise(3_000_000);
   const { hash } = await source.addBytes(bytes);
   const { id } = await node.startTransfer(
@@ -172,9 +171,7 @@ test('what is no place for a backup is left alone', async (t) => {
   const dir = tempDir(t);
   const refused = async (to, text) => {
     const before = existsSync(to) ? names(to) : [];
-    const got = await firn(['backup', to], { url: node.url('') });
-    assert.equal(got.code, code.usage, got.err);
-    assert.match(got.err, text);
+    await node.fails(['backup', to], code.usage, text);
     assert.deepEqual(existsSync(to) ? names(to) : [], before);
   };
   // A node creates its log file shortly after the start, which would change the list of names.
@@ -187,9 +184,8 @@ test('what is no place for a backup is left alone', async (t) => {
   await backup(other, join(dir, 'other'));
   await refused(join(dir, 'other'), /the backup of another node/);
 
-  const got = await firn(['backup', join(dir, 'new'), '--data-dir', join(dir, 'mine')]);
-  assert.equal(got.code, code.usage);
-  assert.match(got.err, /not a data directory: it has no firn\.db/);
+  await fails(['backup', join(dir, 'new'), '--data-dir', join(dir, 'mine')], code.usage,
+    /not a data directory: it has no firn\.db/);
 });
 
 const batch = (node, name) => node.api('POST', '/docs/notes/entries', {
@@ -200,7 +196,7 @@ const batch = (node, name) => node.api('POST', '/docs/notes/entries', {
 
 // A copy by a program that knows nothing of databases.
 test('a copy made file by file is good, or refused with a way out', async (t) => {
-  const node = await Firnd.start(t, { cluster: '' });
+  const node = await startNode(t);
   const dir = join(tempDir(t), 'copy');
   const copy = (name) => copyFileSync(join(node.dir, name), join(dir, name));
   mkdirSync(dir);
@@ -217,8 +213,7 @@ test('a copy made file by file is good, or refused with a way out', async (t) =>
   assert.equal(entries, 1000);
 
   // SQLite has restarted the log since firn.db was copied.
-  await node.stop();
-  await node.restart();
+  await node.stopAndRestart();
   await batch(node, 'later');
   copy('firn.db-wal');
   const log = readFileSync(join(dir, 'firn.db-wal'));

@@ -6,7 +6,6 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 
-import { firn } from '../lib/cli.mjs';
 import { Firnd, startInVain } from '../lib/firnd.mjs';
 import { setPassword } from '../lib/login.mjs';
 
@@ -47,7 +46,7 @@ test('secret files that fsGroup has opened to the group become private again', a
   const node = await Firnd.start(t);
   const { id } = node;
   await setPassword(node);
-  await firn(['token', 'new', 'vm'], { url: node.url(''), env: { FIRN_DATA_DIR: node.dir } });
+  await node.cli(['token', 'new', 'vm'], { env: { FIRN_DATA_DIR: node.dir } });
   await node.stop();
   const keys = readdirSync(join(node.dir, 'keys')).map((name) => join('keys', name));
   const secrets = ['key', 'users', 'tokens', ...keys].map((name) => join(node.dir, name));

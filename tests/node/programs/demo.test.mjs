@@ -5,7 +5,7 @@ import { once } from 'node:events';
 import { readdirSync } from 'node:fs';
 import { test } from 'node:test';
 
-import { code, firn, lines, start } from '../lib/cli.mjs';
+import { code, fails, firn, lines, start } from '../lib/cli.mjs';
 import { tempDir } from '../lib/scope.mjs';
 import { until } from '../lib/wait.mjs';
 
@@ -54,8 +54,7 @@ test('a cluster with sites, images, files, keys and a rollout, of which nothing 
 
 test('a demo that cannot start says why, and leaves nothing', async (t) => {
   const dir = tempDir(t);
-  const got = await firn(['demo'], { env: { TMPDIR: `${dir}/missing` } });
-  assert.equal(got.code, code.failed);
-  assert.match(got.err, /missing\/firn-demo.*No such file/);
+  await fails(['demo'], code.failed, /missing\/firn-demo.*No such file/,
+    { env: { TMPDIR: `${dir}/missing` } });
   assert.deepEqual(readdirSync(dir), []);
 });

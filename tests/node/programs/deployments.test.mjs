@@ -8,8 +8,8 @@ import { describe, test } from 'node:test';
 
 import YAML from 'yaml';
 
-import { cli } from '../lib/kv.mjs';
-import { allHaveKeys, clusterOf, prepare, startNode } from '../lib/provision.mjs';
+import { clusterOf } from '../lib/cluster.mjs';
+import { allHaveKeys, prepare, startWithFlags } from '../lib/provision.mjs';
 import { tempDir } from '../lib/scope.mjs';
 
 const read = (path) => readFileSync(new URL(`../../../${path}`, import.meta.url), 'utf8');
@@ -46,8 +46,8 @@ describe('deployments', { concurrency: 3 }, () => {
     test(`the nodes of ${platform} form a cluster with keys`, async (t) => {
       const { invitation, secret, founder } = await prepare(t);
       const values = { FIRN_INVITATION: invitation, FIRN_FOUNDER: secret };
-      const first = await startNode(t, ['--discovery.static='], node(0, values, true));
-      const others = await Promise.all([1, 2].map((i) => startNode(t,
+      const first = await startWithFlags(t, ['--discovery.static='], node(0, values, true));
+      const others = await Promise.all([1, 2].map((i) => startWithFlags(t,
         [`--discovery.static=localhost:${first.p2p[0].split(':')[1]}`], node(i, values, true))));
       await allHaveKeys([first, ...others]);
       assert.deepEqual([first, ...others].map(({ id }) => id === founder), [true, false, false]);
@@ -55,14 +55,14 @@ describe('deployments', { concurrency: 3 }, () => {
     });
 
     test(`a deployment of ${platform} with cluster.secret keeps working`, async (t) => {
-      const one = await startNode(t, ['--discovery.static='], node(0, { [secretKey]: 'sesame' }));
+      const one = await startWithFlags(t, ['--discovery.static='], node(0, { [secretKey]: 'sesame' }));
       assert.equal((await clusterOf(one)).state, 'secret');
     });
   }
 
   test('a machine from cloud-init joins with the credentials of the unit', async (t) => {
-    const member = await startNode(t);
-    const invitation = await cli(member, 'cluster', 'new');
+    const member = await startWithFlags(t);
+    const invitation = await member.quiet('cluster', 'new');
     const files = YAML.parse(read('examples/cloud-init.yaml').replace(/: INVITATION/, `: ${invitation}`))
       .write_files;
     const unit = read('packaging/firnd.service');
@@ -72,12 +72,12 @@ describe('deployments', { concurrency: 3 }, () => {
     }
     const options = { env: { CREDENTIALS_DIRECTORY: dir } };
     const args = [`--config=${dir}/firn.yaml`, '--discovery.static='];
-    assert.equal((await clusterOf(await startNode(t, args, options))).join, null);
+    assert.equal((await clusterOf(await startWithFlags(t, args, options))).join, null);
 
     for (const [, name, path] of unit.matchAll(/^LoadCredential=(.*?):(.*)$/gm)) {
       const file = files.find((one) => one.path === path);
       if (file) writeFileSync(join(dir, name), file.content);
     }
-    await allHaveKeys([member, await startNode(t, args, options)]);
+    await allHaveKeys([member, await startWithFlags(t, args, options)]);
   });
 });

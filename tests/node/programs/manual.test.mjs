@@ -11,8 +11,8 @@ import { dirname, join, resolve } from 'node:path';
 import { describe, test } from 'node:test';
 
 import { code } from '../lib/cli.mjs';
+import { admit, keysOf } from '../lib/cluster.mjs';
 import { Firnd } from '../lib/firnd.mjs';
-import { cli, keysOf } from '../lib/kv.mjs';
 import { commandsOfHelp, commandsOfPage, mentionedCommands } from '../lib/manual.mjs';
 import { helpTexts, listedOptions } from '../lib/options.mjs';
 import { guard, tempDir } from '../lib/scope.mjs';
@@ -88,7 +88,7 @@ class Reader {
   async #makePlaceholders() {
     const { atlas, birch, cedar } = this;
     const ticket = async (name) =>
-      (await cli(atlas, 'send', join(this.root, 'birch', name))).split(' ').at(-1);
+      (await atlas.quiet('send', join(this.root, 'birch', name))).split(' ').at(-1);
     const first = await ticket('disk.img');
     await ticket('disk.qcow2');
     this.placeholders = {
@@ -108,8 +108,8 @@ class Reader {
 
   /** Let the others join the cluster that birch has made. */
   async completeCluster(invitation) {
-    await cli(this.cedar, 'cluster', 'join', invitation);
-    await cli(this.atlas, 'cluster', 'join', await cli(this.birch, 'cluster', 'invite'));
+    await this.cedar.quiet('cluster', 'join', invitation);
+    await admit(this.birch, this.atlas);
     const nodes = [this.atlas, this.birch, this.cedar];
     for (const [i, node] of nodes.entries())
       await until('three connected nodes vote', async () => {

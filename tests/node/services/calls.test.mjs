@@ -6,16 +6,16 @@ import { once } from 'node:events';
 import { createServer, request } from 'node:http';
 import { createServer as createRawServer } from 'node:net';
 import { join } from 'node:path';
-import { after, before, test } from 'node:test';
+import { before, test } from 'node:test';
 
-import { join as joinCluster, pathOf, startHosts } from '../lib/cables.mjs';
+import { join as addMember, pathOf, startHosts } from '../lib/cables.mjs';
 import { pattern, writeRandom } from '../lib/content.mjs';
 import { Contract } from '../lib/contract.mjs';
 import { Firnd } from '../lib/firnd.mjs';
 import { netnsMissing } from '../lib/netns.mjs';
 import { Raw } from '../lib/raw.mjs';
 import { releasedPrograms } from '../lib/released.mjs';
-import { Scope, tempDir } from '../lib/scope.mjs';
+import { fileScope, tempDir } from '../lib/scope.mjs';
 import { delayed } from '../lib/udp_relay.mjs';
 import { until } from '../lib/wait.mjs';
 
@@ -43,7 +43,7 @@ async function listen(t, server, isTcp = false) {
   return isTcp ? `http://127.0.0.1:${server.address().port}` : `unix:${server.address()}`;
 }
 
-const scope = new Scope();
+const scope = fileScope();
 let alder, birch, caller, address, handle, received;
 
 /** Replaces the handler of the service "app", which alder and birch offer. */
@@ -81,7 +81,7 @@ async function untilMembers(x, y) {
       (await one.api('GET', '/nodes')).items.some(({ id }) => id === other.id));
 }
 
-async function addMember(t, name, options) {
+async function startMember(t, name, options) {
   const node = await named(t, name, options);
   await alder.connect(node.peer);
   await untilMembers(alder, node);
@@ -97,13 +97,12 @@ before(async () => {
     return handle(req, res);
   });
   alder = await named(scope, 'alder');
-  birch = await addMember(scope, 'birch');
+  birch = await startMember(scope, 'birch');
   caller = await login(alder, 'services:call');
   address = await listen(scope, server());
   await register(alder, 'app', address);
   await register(birch, 'app', await listen(scope, server(), true));
 });
-after(() => scope.close());
 
 test('a service receives the request and the proven caller, but no credentials', async () => {
   serve(describeRequest);
@@ -285,8 +284,8 @@ test('a refused request does not reach the service', async () => {
 });
 
 test('a node refuses the calls of a member that it excludes, and ends running ones', async (t) => {
-  const cedar = await addMember(t, 'cedar');
-  const closed = await addMember(t, 'closed', { args: ['--access.calls=none'] });
+  const cedar = await startMember(t, 'cedar');
+  const closed = await startMember(t, 'closed', { args: ['--access.calls=none'] });
   for (const node of [cedar, closed]) await register(node, 'app', address);
   serve(() => {});
   const running = call('cedar', 'POST', 'app/running');
@@ -370,7 +369,7 @@ test('the nearest node that can deliver a call is the only one to receive it', a
 });
 
 test('a node that does not respond leaves time for the next one', async (t) => {
-  const [fir, gum] = await Promise.all(['fir', 'gum'].map((name) => addMember(t, name)));
+  const [fir, gum] = await Promise.all(['fir', 'gum'].map((name) => startMember(t, name)));
   for (const node of [fir, gum]) await register(node, 'twice', address);
   await untilOffered('twice', 2);
   serve(describeRequest);
@@ -387,7 +386,7 @@ test('a node that does not respond leaves time for the next one', async (t) => {
 });
 
 test('a timeout has an unknown outcome only if the node has reached the service', async (t) => {
-  const dogwood = await addMember(t, 'dogwood');
+  const dogwood = await startMember(t, 'dogwood');
   const paths = [];
   await register(dogwood, 'app', await listen(t, createServer((req, res) => paths.push(req.url) === 1 && res.end())));
   assert.equal((await call('dogwood', 'POST', 'app/quick')).status, 200);
@@ -456,12 +455,11 @@ test('the remote node with the shortest round-trip time is the nearest', { skip:
 });
 
 test('the first call after a crash of the other node is delivered', async (t) => {
-  const elm = await addMember(t, 'elm');
+  const elm = await startMember(t, 'elm');
   await register(elm, 'app', address);
   serve(describeRequest);
   assert.equal((await call('elm', 'POST', 'app/before')).status, 200);
-  await elm.kill9();
-  await elm.restart({ samePort: true });
+  await elm.killAndRestart({ samePort: true });
   await until('the nodes are connected again', () => elm.isConnectedTo(alder.id));
   await untilMembers(alder, elm);
   assert.equal((await call('elm', 'POST', 'app/after')).status, 200);
@@ -491,7 +489,7 @@ test('calls of services have limits of their own', async () => {
 
 const released = releasedPrograms('0.2.0');
 test('a released node is too old for calls', { skip: released.skip }, async (t) => {
-  const old = await addMember(t, 'old', { program: released.firnd });
+  const old = await startMember(t, 'old', { program: released.firnd });
   assertProblem(await call('old', 'POST', 'app'), 503, 'not_delivered', /^app on old: .* older version/);
   assert.ok(await alder.isConnectedTo(old.id));
 });
@@ -501,7 +499,7 @@ test('1,000 direct and 1,000 relayed calls beside a transfer are each delivered 
     const CALLS = 1000;
     const { nodes } = await startHosts(t, ['a', 'b', 'c'], [['a', 'b'], ['b', 'c']]);
     const { a, b, c } = nodes;
-    await joinCluster(nodes, 'a', [['b', 'a'], ['c', 'b']]);
+    await addMember(nodes, 'a', [['b', 'a'], ['c', 'b']]);
     await until('a and c are connected', () => a.isConnectedTo(c.id));
     for (const node of [b, c]) await untilMembers(a, node);
     assert.deepEqual([(await pathOf(a, b)).kind, (await pathOf(a, c)).kind], ['ipv4', 'relay']);

@@ -7,32 +7,24 @@ import { readdirSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { dirname, join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
-import { after, before, test } from 'node:test';
+import { before, test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 
-import { code, firn } from '../lib/cli.mjs';
+import { code } from '../lib/cli.mjs';
+import { formCluster, startNode } from '../lib/cluster.mjs';
 import { noise, writeRandom } from '../lib/content.mjs';
-import { Firnd } from '../lib/firnd.mjs';
 import { expected, guestArguments, guestMissing, scatter } from '../lib/guest.mjs';
-import { cli } from '../lib/kv.mjs';
-import { guard, Scope, tempDir } from '../lib/scope.mjs';
+import { fileScope, guard, tempDir } from '../lib/scope.mjs';
+import { listen } from '../lib/server.mjs';
 import { until } from '../lib/wait.mjs';
 
-const scope = new Scope();
+const scope = fileScope();
 const dir = tempDir(scope, '/tmp');
 const requests = [];
 let host, caller, env;
 
-const run = (args, options) => firn(args, { url: caller.url(''), env, ...options });
 const tokenFor = async (scopes) =>
   ({ FIRN_TOKEN: (await caller.api('POST', '/tokens', { json: { name: scopes[0], scopes } })).token });
-
-async function listen(t, handler, ...at) {
-  const server = createServer(handler).listen(...at);
-  await once(server, 'listening');
-  t.after(() => server.close().closeAllConnections());
-  return server;
-}
 
 async function echo(request, response) {
   const { method, url, headers } = request;
@@ -49,15 +41,15 @@ async function echo(request, response) {
 
 before(async () => {
   [host, caller] = await Promise.all(['atlas', 'birch'].map((name) =>
-    Firnd.start(scope, { cluster: '', args: [`--node.name=${name}`, `--nbd.listen=unix:${dir}/${name}.nbd`] })));
-  await cli(caller, 'cluster', 'join', await cli(host, 'cluster', 'new'));
-  await listen(scope, echo, join(dir, 'echo.sock'));
-  for (const name of ['dead', 'echo']) await cli(host, 'services', 'register', name, `unix:${dir}/${name}.sock`);
+    startNode(scope, { name, args: [`--nbd.listen=unix:${dir}/${name}.nbd`] })));
+  await formCluster([host, caller]);
+  await listen(scope, createServer(echo), join(dir, 'echo.sock'));
+  for (const name of ['dead', 'echo']) await host.quiet('services', 'register', name, `unix:${dir}/${name}.sock`);
   env = await tokenFor(['services:call']);
+  caller.cliOptions = { env };
   await until('the caller lists both services', async () =>
     (await caller.api('GET', '/services')).items.filter(({ online }) => online).length === 2);
 });
-after(() => scope.close());
 
 test('a call sends its method, path and body, and prints the response', async () => {
   const content = noise(300_000);
@@ -73,8 +65,7 @@ test('a call sends its method, path and body, and prints the response', async ()
     [['services', 'call', 'echo', '--file', '-', '--type', 'text/plain'], 'piped', 'piped',
       { method: 'POST', url: '/', type: 'text/plain' }],
   ]) {
-    const done = await run(args, { input });
-    assert.equal(done.code, code.ok, done.err);
+    const done = await caller.succeed(args, { input });
     assert.ok(done.bytes.equals(Buffer.from(output)));
     assert.deepEqual(requests.splice(0), [request]);
   }
@@ -82,11 +73,10 @@ test('a call sends its method, path and body, and prints the response', async ()
 
 test('--header sends fields to the service, and replaces the defaults', async () => {
   for (const args of [[], ['-X', 'POST'], ['--data', 'text', '--node', 'atlas', '--timeout', '5m']]) {
-    const done = await run(['services', 'call', 'echo', '/fields', ...args, '-H', 'Idempotency-Key: a:1, b',
+    const done = await caller.succeed(['services', 'call', 'echo', '/fields', ...args, '-H', 'Idempotency-Key: a:1, b',
       '--header', 'x-tag:one', '-H', 'X-Tag: two', '-H', 'If-Match: "7"', '-H', 'accept: text/csv',
       '-H', 'Content-Type: text/plain']);
     assert.equal(requests.splice(0).length, 1, done.err);
-    assert.equal(done.code, code.ok, done.err);
     const received = JSON.parse(done.out);
     for (const [name, values] of Object.entries({ 'idempotency-key': ['a:1, b'], 'x-tag': ['one', 'two'],
       'if-match': ['"7"'], accept: ['text/csv'], 'content-type': ['text/plain'] })) {
@@ -106,7 +96,7 @@ test('--header refuses a field that the service would not receive', async () => 
     [Array(33).fill('X-A: 1'), /at most 32/],
     [[`Accept: ${'a'.repeat(8193)}`], /at most 8192/],
   ]) {
-    const done = await run(['services', 'call', 'echo', ...args, ...fields.flatMap((field) => ['-H', field])]);
+    const done = await caller.cli(['services', 'call', 'echo', ...args, ...fields.flatMap((field) => ['-H', field])]);
     assert.equal(done.code, code.usage, `${fields}: ${done.err}`);
     assert.match(done.err, message);
   }
@@ -118,7 +108,7 @@ test('an error names the node, the limit or the redirect', async () => {
     [['echo', '--node', 'birch'], /echo on birch: that node has no service of this name/],
     [['echo', '--timeout', '11m'], /from 1s to 10m/],
     [['echo', '/sub'], /status 301, and redirects to \/sub\/\n/],
-  ]) assert.match((await run(['services', 'call', ...args])).err, message);
+  ]) assert.match((await caller.cli(['services', 'call', ...args])).err, message);
   assert.equal(requests.splice(0).length, 1);
 });
 
@@ -139,7 +129,7 @@ test('the exit code tells an undelivered call from an unknown outcome', async ()
     [['echo', '/lost', '--data', '{}'], code.outcomeUnknown, 1],
     [['echo', '/cut'], code.outcomeUnknown, 1],
   ]) {
-    const done = await run(['services', 'call', ...args], options);
+    const done = await caller.cli(['services', 'call', ...args], options);
     assert.equal(done.code, exit, `${args}: ${done.err}`);
     assert.match(done.err, /^firn: \S/);
     assert.equal(requests.splice(0).length, deliveries, `${args}`);
@@ -154,10 +144,8 @@ test('the outcome is unknown if the node or a proxy fails after the request', as
     else request.socket.destroy();
   }, 0, '127.0.0.1');
   for (const path of ['/crash', '/proxy']) {
-    const done = await run(['services', 'call', 'echo', path, '--timeout', '2m'],
-      { url: `http://127.0.0.1:${node.address().port}` });
-    assert.equal(done.code, code.outcomeUnknown, done.err);
-    assert.match(done.err, /may have acted/);
+    await caller.fails(['services', 'call', 'echo', path, '--timeout', '2m'], code.outcomeUnknown,
+      /may have acted/, { url: `http://127.0.0.1:${node.address().port}` });
   }
   assert.deepEqual(timeouts, ['120', '120']);
 });
@@ -171,11 +159,11 @@ test('vm_service.py boots a VM from an image of the calling node', { skip: guest
     [vms, ...guestArguments(reads)], { stdio: 'ignore', env: { ...process.env, CALLERS: caller.id,
       FIRN_URL: host.url(''), PATH: `${dirname(process.env.FIRN)}:${process.env.PATH}` } }));
   const ended = once(service, 'close');
-  const call = (...args) => run(['services', 'call', '--node', 'atlas', 'vm', ...args]);
+  const call = (...args) => caller.cli(['services', 'call', '--node', 'atlas', 'vm', ...args]);
   const start = (image) => call('/vms/web', '-X', 'PUT', '--data', JSON.stringify({ image }));
   try {
-    await cli(caller, 'images', 'add', 'guest:1', disk);
-    await cli(host, 'services', 'register', 'vm', `unix:${vms}/api.sock`);
+    await caller.succeed(['images', 'add', 'guest:1', disk], { env: {} });
+    await host.quiet('services', 'register', 'vm', `unix:${vms}/api.sock`);
     await until('the host knows the image', async () => (await host.api('GET', '/images')).items.length === 1);
     await until('the service responds', async () => /There is no VM/.test((await call('/vms/web')).out));
 

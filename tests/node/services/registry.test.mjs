@@ -5,36 +5,36 @@ import { randomUUID } from 'node:crypto';
 import { appendFileSync, existsSync, linkSync, mkdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { join } from 'node:path';
-import { after, before, test } from 'node:test';
+import { before, test } from 'node:test';
 
-import { code, firn, lines } from '../lib/cli.mjs';
+import { code, lines } from '../lib/cli.mjs';
+import { formCluster, startNode } from '../lib/cluster.mjs';
 import { Contract } from '../lib/contract.mjs';
 import { Firnd } from '../lib/firnd.mjs';
-import { cli } from '../lib/kv.mjs';
 import { Netns, netnsMissing } from '../lib/netns.mjs';
 import { releasedPrograms } from '../lib/released.mjs';
-import { Scope, tempDir } from '../lib/scope.mjs';
+import { fileScope, tempDir } from '../lib/scope.mjs';
+import { listen } from '../lib/server.mjs';
 import { until } from '../lib/wait.mjs';
 
 const API = '/api/v1/services';
 const old = releasedPrograms('0.2.0');
 const contract = new Contract();
-const scope = new Scope();
+const scope = fileScope();
 const dir = tempDir(scope, '/tmp');
 const ABSENT = `unix:${dir}/absent.sock`;
 let atlas, birch, hub, invitation;
 
 const { expect, refused } = contract.calls(() => atlas);
-const run = (node, args) => firn(args, { url: node.url('') });
 const put = (status, name, json) => expect(status, 'putService', `${API}/${name}`, { json });
 const register = (node, name, json) => node.api('PUT', `/services/${name}`, { json: { address: ABSENT, ...json } });
 const offers = async (node, name) => (await node.api('GET', `/services?name=${name}`)).items;
 const callError = async (node, ...args) => {
   const { token } = await node.api('POST', '/tokens', { json: { name: randomUUID(), scopes: ['services:call'] } });
-  return (await firn(['services', 'call', ...args], { url: node.url(''), env: { FIRN_TOKEN: token } })).err;
+  return (await node.cli(['services', 'call', ...args], { env: { FIRN_TOKEN: token } })).err;
 };
 const findings = async (node) =>
-  lines((await run(node, ['doctor', '--json'])).out).filter(({ check }) => check === 'services');
+  lines((await node.cli(['doctor', '--json'])).out).filter(({ check }) => check === 'services');
 
 async function removeAll(node) {
   const own = (await node.api('GET', '/services')).items.filter(({ self }) => self);
@@ -51,15 +51,13 @@ const untilEvent = (node, fields) => until(`the event ${JSON.stringify(fields)}`
 // The members learn only the address of the founder, which is a released node if there is one.
 before(async () => {
   const start = (name, args, options) =>
-    Firnd.start(scope, { cluster: '', args: [`--node.name=${name}`, ...args], ...options });
+    startNode(scope, { args: [`--node.name=${name}`, ...args], ...options });
   [atlas, birch, hub] = await Promise.all([
     start('atlas', [`--http.listen=127.0.0.1:0,unix:${dir}/api.sock`, `--nbd.listen=unix:${dir}/nbd.sock`]),
     start('birch', []),
     start('hub', [], old.skip ? {} : { program: old.firnd })]);
-  invitation = await cli(hub, 'cluster', 'new', '--reusable');
-  for (const node of [atlas, birch]) await cli(node, 'cluster', 'join', invitation);
+  invitation = await formCluster([hub, atlas, birch]);
 });
-after(() => scope.close());
 
 test('a service is registered, replaced, listed and removed', async () => {
   const made = await put(201, 'vm', { address: 'localhost:9/' });
@@ -94,8 +92,8 @@ test('only a valid name and a local address of another program are accepted', as
 
 test('show and doctor report whether the node can connect', async (t) => {
   const socket = join(dir, 'late.sock');
-  const state = async () => (await run(atlas, ['services', 'show', 'late'])).out;
-  assert.equal((await run(atlas, ['services', 'register', 'late', `unix:${socket}`])).code, code.ok);
+  const state = async () => (await atlas.cli(['services', 'show', 'late'])).out;
+  await atlas.succeed(['services', 'register', 'late', `unix:${socket}`]);
   assert.match(await state(), /the socket does not exist/);
   assert.match((await findings(atlas))[0].text, /cannot connect to late/);
 
@@ -103,17 +101,15 @@ test('show and doctor report whether the node can connect', async (t) => {
   assert.match(await state(), /belongs to the node itself/);
   rmSync(socket);
 
-  const server = createServer();
-  await new Promise((resolve) => server.listen(socket, resolve));
-  t.after(() => server.close());
+  await listen(t, createServer(), socket);
   assert.match(await state(), /accepts connections/);
   assert.deepEqual((await findings(atlas)).map(({ verdict }) => verdict), ['ok']);
-  assert.equal((await run(atlas, ['services', 'rm', 'late'])).code, code.ok);
-  assert.equal((await run(atlas, ['services', 'rm', 'late'])).code, code.notFound);
+  await atlas.succeed(['services', 'rm', 'late']);
+  assert.equal((await atlas.cli(['services', 'rm', 'late'])).code, code.notFound);
 });
 
 test('register reports a replacement, a lease, the callers and a dead address', async () => {
-  const said = async (...args) => (await run(atlas, ['services', 'register', 'told', ...args])).err;
+  const said = async (...args) => (await atlas.cli(['services', 'register', 'told', ...args])).err;
   writeFileSync(join(dir, 'file'), '');
   assert.equal(await said(`unix:${dir}/file`), `Registered told at unix:${dir}/file. Every member can call it.\n` +
     'Warning: the node cannot connect to the service: the file is not a socket.\n');
@@ -124,12 +120,12 @@ test('register reports a replacement, a lease, the callers and a dead address', 
   await atlas.api('PUT', '/access', { json: { peers: 'members' } });
   for (const ttl of ['0', '2d']) assert.match(await said(ABSENT, '--ttl', ttl), /--ttl must be a duration from 1s to (1d|24h)/);
   for (const verb of ['show', 'rm'])
-    assert.match((await run(birch, ['services', verb, 'told'])).err, /No service "told" is registered on birch/);
+    assert.match((await birch.cli(['services', verb, 'told'])).err, /No service "told" is registered on birch/);
   await removeAll(atlas);
 });
 
 test('a renewal extends a lease without an audit line', async () => {
-  const made = await run(atlas, ['services', 'register', 'leased', ABSENT, '--ttl', '1h', '--json']);
+  const made = await atlas.cli(['services', 'register', 'leased', ABSENT, '--ttl', '1h', '--json']);
   const [first] = lines(made.out);
   assert.equal(first.ttl_s, 3600);
   await until('the lease is longer', async () =>
@@ -141,7 +137,7 @@ test('a renewal extends a lease without an audit line', async () => {
 test('another member sees a service come, and go with its lease', async () => {
   await untilEvent(birch, { news: 'added', name: 'leased', node: atlas.id, node_name: 'atlas' });
   await until('birch lists the service as online', async () =>
-    (await run(birch, ['services', 'ls', 'leased'])).out === `leased\tatlas\tonline\t${atlas.id}\n`);
+    (await birch.cli(['services', 'ls', 'leased'])).out === `leased\tatlas\tonline\t${atlas.id}\n`);
   await register(atlas, 'leased', { ttl_s: 1 });
   await untilEvent(birch, { news: 'removed', name: 'leased' });
   assert.deepEqual(await offers(birch, 'leased'), []);
@@ -171,18 +167,18 @@ test('only registrations without a lease survive kill -9, also beside a damaged 
   await node.kill9();
   appendFileSync(join(node.dir, 'services'), 'remote http://192.0.2.7:80\ntruncated http://127.0.0.1:90');
   await node.restart();
-  assert.equal(await cli(node, 'services', 'ls'), 'kept');
+  assert.equal(await node.quiet('services', 'ls'), 'kept');
 
   const backup = join(tempDir(t), 'backup');
-  const done = await firn(['backup', backup], { url: node.url(''), env: { FIRN_DATA_DIR: node.dir } });
+  const done = await node.cli(['backup', backup], { env: { FIRN_DATA_DIR: node.dir } });
   assert.ok(existsSync(join(backup, 'services')), done.err);
 });
 
 test('access.calls=none is named, and a removed node lists only its own services', async (t) => {
-  const cedar = await Firnd.start(t, { cluster: '', args: ['--node.name=cedar', '--access.calls=none'] });
-  const said = async () => (await run(cedar, ['services', 'register', 'closed', ABSENT])).err;
+  const cedar = await startNode(t, { name: 'cedar', args: ['--access.calls=none'] });
+  const said = async () => (await cedar.cli(['services', 'register', 'closed', ABSENT])).err;
   assert.match(await said(), /Only this node can call it until the node is in a cluster/);
-  await cli(cedar, 'cluster', 'join', invitation);
+  await cedar.quiet('cluster', 'join', invitation);
   assert.match(await said(), /Only this node can call it, because access.calls is none/);
   await register(atlas, 'vm');
   await until('each node lists the service of the other', async () =>
@@ -198,7 +194,7 @@ test('access.calls=none is named, and a removed node lists only its own services
 });
 
 test('a released node is told how to reach a member without --address', { skip: old.skip }, async () => {
-  const { err } = await run(hub, ['cluster', 'join', invitation, '--address', atlas.peer.split('@')[1]]);
+  const { err } = await hub.cli(['cluster', 'join', invitation, '--address', atlas.peer.split('@')[1]]);
   assert.match(err, /too old for --address\.\n +Run `firn connect ID@IP:PORT`/);
 });
 
@@ -216,7 +212,7 @@ test('the services of an offline member are listed until the member is removed',
 });
 
 test('the services of a neighbour that is not a member are not listed', async (t) => {
-  const [node, other] = await Promise.all([1, 2].map(() => Firnd.start(t, { cluster: '' })));
+  const [node, other] = await Promise.all([1, 2].map(() => startNode(t)));
   await register(other, 'foreign');
   await node.connect(other.peer);
   await until('the link record of the neighbour has arrived', async () =>
@@ -225,7 +221,7 @@ test('the services of a neighbour that is not a member are not listed', async (t
 });
 
 test('nodes without a cluster do not list the services of their neighbours', { skip: netnsMissing() }, async (t) => {
-  const [node, other] = await Promise.all((await Netns.lan(t, 2)).map((ns) => Firnd.start(t, { ns, cluster: '' })));
+  const [node, other] = await Promise.all((await Netns.lan(t, 2)).map((ns) => startNode(t, { ns })));
   await register(other, 'foreign');
   await offers(other, 'foreign');
   await node.connect(other.peerInNetwork);

@@ -16,6 +16,7 @@ import { Firnd } from '../lib/firnd.mjs';
 import { peakBytes, residentBytes, resetPeak } from '../lib/proc.mjs';
 import { Raw } from '../lib/raw.mjs';
 import { guard, tempDir } from '../lib/scope.mjs';
+import { listen } from '../lib/server.mjs';
 import { timed } from '../lib/speed.mjs';
 import { until } from '../lib/wait.mjs';
 
@@ -104,9 +105,9 @@ test('--check-config refuses what a start refuses, and creates nothing', async (
     '--http.listen=192.0.2.1:0,127.0.0.1:0', '--http.insecure', '--p2p.listen=192.0.2.1:0']);
   assert.equal(partial.code, 0, partial.stderr);
   assert.match(partial.stderr, /p2p\.listen.*192\.0\.2\.1/);
-  for (const listen of [`unix:${dir}/x.sock`, `unix:${dir}/checked/x.sock`,
+  for (const address of [`unix:${dir}/x.sock`, `unix:${dir}/checked/x.sock`,
     `127.0.0.1:0,unix:${dir}/missing/x.sock`]) {
-    const good = await run([...QUIET, `--data_dir=${dir}/checked`, `--http.listen=${listen}`, '--check-config']);
+    const good = await run([...QUIET, `--data_dir=${dir}/checked`, `--http.listen=${address}`, '--check-config']);
     assert.equal(good.code, 0, good.stderr);
   }
   assert.deepEqual(readdirSync(dir).sort(), ['junk', 'started']);
@@ -151,9 +152,7 @@ test('all sources together', async (t) => {
 
 test('what is in the way of a start is told', async (t) => {
   const dir = tempDir(t);
-  const taken = createServer().listen(0, '127.0.0.1');
-  await once(taken, 'listening');
-  t.after(() => taken.close());
+  const taken = await listen(t, createServer());
   const { port } = taken.address();
   const busy = await run([...QUIET, `--http.listen=127.0.0.1:${port}`,
     `--data_dir=${dir}/a`]);
@@ -177,9 +176,7 @@ test('what is in the way of a start is told', async (t) => {
 
 test('one of two addresses for HTTP taken: the other one serves',
   async (t) => {
-    const taken = createServer().listen(0, '127.0.0.1');
-    await once(taken, 'listening');
-    t.after(() => taken.close());
+    const taken = await listen(t, createServer());
     const at = `127.0.0.1:${taken.address().port}`;
     const node = await Firnd.start(t,
       { args: [`--http.listen=${at},127.0.0.1:0`] });

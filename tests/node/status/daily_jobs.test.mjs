@@ -6,20 +6,19 @@ import { execFile } from 'node:child_process';
 import { readFileSync, truncateSync } from 'node:fs';
 import { get } from 'node:http';
 import { join } from 'node:path';
-import { after, before, test } from 'node:test';
+import { before, test } from 'node:test';
 import { promisify } from 'node:util';
 
-import { start } from '../lib/cli.mjs';
+import { formCluster } from '../lib/cluster.mjs';
 import { noise } from '../lib/content.mjs';
 import { Contract } from '../lib/contract.mjs';
-import { cli } from '../lib/kv.mjs';
 import { file, startImporter, startOrigin } from '../lib/origin.mjs';
 import { pathProxy } from '../lib/path_proxy.mjs';
-import { Scope, tempDir } from '../lib/scope.mjs';
+import { fileScope, tempDir } from '../lib/scope.mjs';
 import { until } from '../lib/wait.mjs';
 
 const API = '/api/v1';
-const scope = new Scope();
+const scope = fileScope();
 const contract = new Contract();
 const disks = [noise(200_000), noise(200_000).map((byte) => byte ^ 1)];
 let a, b, c, origin, auth;
@@ -49,13 +48,11 @@ before(async () => {
   [a, b, c] = await Promise.all(['a', 'b', 'c'].map((name) =>
     startImporter(scope, origin.address, { cluster: '',
       args: [`--node.name=${name}`, '--http.allowed_hosts=127.0.0.1'] })));
-  const code = await cli(a, 'cluster', 'new', '--reusable');
-  await cli(b, 'cluster', 'join', code);
+  const code = await formCluster([a, b]);
   await untilEvent(b, 'member', { news: 'joined', id: b.id });
-  await cli(c, 'cluster', 'join', code);
+  await c.quiet('cluster', 'join', code);
   auth = await tokenOf(a, 'script', ['admin']);
 });
-after(() => scope.close());
 
 test('a transfer with wait succeeds only if it has completed', async () => {
   const hash = await add(b, noise(100_000), 'far');
@@ -165,7 +162,7 @@ test('every member reports images and channels, but only to their readers', asyn
     `/nodes/c${API}/events?wait=0&since=${since}&types=image,channel,replicas,member`, { headers });
   assert.deepEqual([...new Set(events.map((it) => it.type))], ['member']);
 
-  const printer = start(['events', '--since', since, '--types', 'image,channel'], { url: c.url('') });
+  const printer = c.spawn(['events', '--since', since, '--types', 'image,channel']);
   let printed = '';
   printer.stdout.on('data', (text) => { printed += text; });
   await until('the events are printed', () =>

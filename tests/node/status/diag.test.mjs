@@ -4,8 +4,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 
 import { firn, start } from '../lib/cli.mjs';
+import { startCluster } from '../lib/cluster.mjs';
 import { Firnd } from '../lib/firnd.mjs';
-import { startCluster } from '../lib/kv.mjs';
 import { Netns, netnsMissing } from '../lib/netns.mjs';
 import { record } from '../lib/speed.mjs';
 import { until } from '../lib/wait.mjs';
@@ -88,7 +88,7 @@ test('the client prints the log of all nodes in chronological order', async (t) 
   const names = [];
   for (const node of nodes) names.push((await node.api('GET', '/node')).name);
   await nodes[2].stop();
-  const { out, err, code } = await firn(['logs', '--all', '-n', '50'], { url: nodes[0].url('') });
+  const { out, err, code } = await nodes[0].cli(['logs', '--all', '-n', '50']);
   assert.equal(code, 0, err);
   const lines = out.trim().split('\n');
   for (const name of names.slice(0, 2))

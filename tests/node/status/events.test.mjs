@@ -3,16 +3,16 @@
 
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
-import { after, before, test } from 'node:test';
+import { before, test } from 'node:test';
 
 import { pattern, writeRandom } from '../lib/content.mjs';
 import { Firnd } from '../lib/firnd.mjs';
 import { Raw } from '../lib/raw.mjs';
-import { Scope, tempDir } from '../lib/scope.mjs';
+import { fileScope, tempDir } from '../lib/scope.mjs';
 import { record, timed } from '../lib/speed.mjs';
 import { until } from '../lib/wait.mjs';
 
-const scope = new Scope();
+const scope = fileScope();
 let node;
 
 before(async () => {
@@ -21,7 +21,6 @@ before(async () => {
     '--events.max_clients=100',
   ] });
 });
-after(() => scope.close());
 
 /** A stream read from a socket: its events so far, as { id, type, data }. */
 class Stream {
@@ -97,8 +96,7 @@ test('what is lost is told, also after a restart', async (t) => {
   const late = await Stream.open(other, `/events?since=${id}`);
   assert.equal((await late.wait(1))[0].type, 'reset');
   late.close();
-  await other.stop();
-  await other.restart();
+  await other.stopAndRestart();
   const again = await Stream.open(other, `/events?since=${id}`);
   assert.equal((await again.wait(1))[0].type, 'reset');
   again.close();

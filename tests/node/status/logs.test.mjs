@@ -5,11 +5,11 @@ import { appendFileSync, readFileSync, readdirSync, rmSync, writeFileSync } from
 import { join } from 'node:path';
 import { test } from 'node:test';
 
-import { code, firn, lines } from '../lib/cli.mjs';
+import { code, lines } from '../lib/cli.mjs';
+import { formCluster, startNode } from '../lib/cluster.mjs';
 import { Contract } from '../lib/contract.mjs';
 import { Firnd } from '../lib/firnd.mjs';
 import { Iroh1 } from '../lib/iroh.mjs';
-import { cli } from '../lib/kv.mjs';
 import { releasedPrograms } from '../lib/released.mjs';
 import { tempDir } from '../lib/scope.mjs';
 import { SmallDisk } from '../lib/small_disk.mjs';
@@ -20,15 +20,14 @@ const WARNING = /transfer \d+ of \w+: failed/;
 const FAST_DETECTION = ['--peers.ping_interval=500ms', '--peers.dead_after=4s'];
 const released = releasedPrograms('0.2.0');
 
-const run = (node, ...args) => firn(args, { url: node.url(''), env: { FIRN_DATA_DIR: node.dir } });
 const bearer = (token) => ({ headers: { authorization: `Bearer ${token}` } });
 const owner = (node) => bearer(readFileSync(join(node.dir, 'owner'), 'utf8').split('\n')[1]);
 const shipping = (node) => node.api('GET', '/log-shipping');
 
 async function startNamed(t, name, { args = [], ...options } = {}) {
-  const node = await Firnd.start(t,
-    { cluster: '', discovery: ['exchange'], args: [`--node.name=${name}`, ...args], ...options });
-  return Object.assign(node, { name });
+  const node = await startNode(t,
+    { discovery: ['exchange'], args: [`--node.name=${name}`, ...args], ...options });
+  return Object.assign(node, { name, cliOptions: { env: { FIRN_DATA_DIR: node.dir } } });
 }
 
 /** Causes a warning that names a blob. */
@@ -80,7 +79,7 @@ test('a node that cannot write its log says so, and continues later', async (t) 
   const node = await Firnd.start(t, { dir });
   await until('the node warns', async () => (await node.api('GET', '/logs?text=cannot+write+the+log+file')).items.length > 0);
   assert.ok(await node.metric('firn_log_lines_unsaved_total') > 0);
-  const finding = lines((await run(node, 'doctor', '--json')).out).find(({ check }) => check === 'logs');
+  const finding = lines((await node.cli(['doctor', '--json'])).out).find(({ check }) => check === 'logs');
   assert.equal(finding.verdict, 'warn');
 
   rmSync(join(dir, 'logs'));
@@ -170,8 +169,7 @@ test('lines outlive their node', async (t) => {
   const nodes = await Promise.all(['atlas', 'birch', 'cedar', 'delta', 'grove'].map((name) =>
     startNamed(t, name, { args: FAST_DETECTION })));
   const [atlas, grove] = [nodes[0], nodes[4]];
-  const invitation = await cli(atlas, 'cluster', 'new', 'logs', '--reusable');
-  for (const node of nodes.slice(1)) await cli(node, 'cluster', 'join', invitation);
+  await formCluster(nodes, 'logs');
   await until('all are online', async () => (await Promise.all(nodes.map((node) => node.api('GET', '/nodes'))))
     .every(({ items }) => items.filter(({ connected }) => connected).length === nodes.length));
   const members = () => nodes.filter((node) => node.isRunning && node !== grove);
@@ -217,12 +215,11 @@ test('lines outlive their node', async (t) => {
     const note = /grove: the node cannot be reached; its last shipped line is \d+ \w+ old \(held by \w+/;
     for (const [args, line] of [[['--node', 'grove', 'logs'], /^20.* warn .*transfer \d+ of/m],
       [['logs', '--all'], /^grove 20.* warn .*transfer \d+ of/m]]) {
-      const done = await run(node, ...args);
-      assert.equal(done.code, 0, done.err);
+      const done = await node.succeed(args);
       assert.match(done.out, line);
       assert.match(done.err, note);
     }
-    assert.equal((await run(node, '--node', 'grove', 'logs', '--level=error')).out, '');
+    assert.equal((await node.cli(['--node', 'grove', 'logs', '--level=error'])).out, '');
   });
 
   await t.test('shipped lines need a login, and shipped audit lines need admin', async () => {
@@ -249,14 +246,14 @@ test('lines outlive their node', async (t) => {
 
   await t.test('a removed node is found by its name and by its id', async () => {
     const [node] = members();
-    await cli(node, 'cluster', 'remove', grove.id);
+    await node.quiet('cluster', 'remove', grove.id);
     for (const name of ['grove', grove.id.slice(0, 8), grove.id]) {
-      const logs = await run(node, '--node', name, 'logs');
+      const logs = await node.cli(['--node', name, 'logs']);
       assert.match(logs.out, WARNING, logs.err);
-      const { out, err } = await run(node, '--node', name, 'audit', '--json');
+      const { out, err } = await node.cli(['--node', name, 'audit', '--json']);
       assert.equal(lines(out).filter(({ action }) => action === 'joinCluster').length, 1, err);
     }
-    assert.equal((await run(node, '--node', 'nobody', 'logs')).code, code.notFound);
+    assert.equal((await node.cli(['--node', 'nobody', 'logs'])).code, code.notFound);
   });
 
   await t.test('a line from the future with control characters is shown as such', async () => {
@@ -264,7 +261,7 @@ test('lines outlive their node', async (t) => {
     const id = Date.now() + 86_400_000;
     appendFileSync(heldFile(holder, grove), `${JSON.stringify(
       { id, time: new Date(id).toISOString(), level: 'warn', subject: 'node', text: 'late\x1b[2J\x07' })}\n`);
-    const { out, err } = await run(holder, '--node', 'grove', 'logs');
+    const { out, err } = await holder.cli(['--node', 'grove', 'logs']);
     assert.match(err, /its last shipped line is dated .* in the future, so a clock is wrong/);
     assert.match(out, /warn +node: late/);
     assert.ok(!out.includes('\x1b') && !out.includes('\x07'));
@@ -272,7 +269,7 @@ test('lines outlive their node', async (t) => {
 
   await t.test('a removed node that has shipped only audit lines is still known', async () => {
     for (const holder of members().filter((node) => heldFile(node, grove))) rmSync(heldFile(holder, grove));
-    const result = await run(members()[0], '--node', 'grove', 'logs');
+    const result = await members()[0].cli(['--node', 'grove', 'logs']);
     assert.deepEqual([result.code, result.out], [0, ''], result.err);
     assert.match(result.err, /it has shipped no lines of this log/);
   });
@@ -284,7 +281,7 @@ test('lines outlive their node', async (t) => {
       return (body.shipped?.holders ?? []).filter(({ id }) => id !== removed.id).length;
     };
     await until('another holder responds', async () => await otherHolders() > 0);
-    await cli(node, 'cluster', 'remove', removed.id);
+    await node.quiet('cluster', 'remove', removed.id);
     await until('no other holder responds', async () => await otherHolders() === 0);
   });
 });

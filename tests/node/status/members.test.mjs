@@ -5,14 +5,13 @@ import { appendFileSync, existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 
-import { firn, lines, program } from '../lib/cli.mjs';
+import { lines, program } from '../lib/cli.mjs';
 import { fakeNode } from '../lib/fake_node.mjs';
 import { Firnd } from '../lib/firnd.mjs';
-import { cli } from '../lib/kv.mjs';
 import { onTerminal } from '../lib/terminal.mjs';
 import { until } from '../lib/wait.mjs';
 
-const pipe = async (node, args) => (await firn(args, { url: node.url('') })).out;
+const pipe = async (node, args) => (await node.cli(args)).out;
 const screenOf = async (url, args, columns = 120) =>
   (await onTerminal([program, '--url', url, ...args], { columns })).screen.replaceAll('\r', '');
 const listOf = async (node) => (await node.api('GET', '/nodes')).items;
@@ -32,10 +31,10 @@ test('a cluster in which two members have no control link to each other', async 
     args: [`--node.name=n${i}`, `--node.labels=my-rack=r${i}`, `--peers.reconnect=${i % 4 > 0}`],
   })));
   const [a, hub, , , far] = nodes;
-  const code = await cli(hub, 'cluster', 'new', '--reusable');
-  const ephemeral = await cli(hub, 'cluster', 'invite', '--ephemeral');
+  const code = await hub.quiet('cluster', 'new', '--reusable');
+  const ephemeral = await hub.quiet('cluster', 'invite', '--ephemeral');
   for (const node of nodes.filter((it) => it !== hub)) {
-    await cli(node, 'cluster', 'join', node === far ? ephemeral : code);
+    await node.quiet('cluster', 'join', node === far ? ephemeral : code);
     await hub.connect(node.peer);
   }
   const scraper = await bearerFor(a, 'metrics:read');
@@ -79,7 +78,7 @@ test('a cluster in which two members have no control link to each other', async 
   });
 
   await t.test('a member that is drained has that state until it goes offline', async () => {
-    await cli(a, 'cluster', 'drain', far.id);
+    await a.quiet('cluster', 'drain', far.id);
     await until('it is draining', async () => (await entryOf(a, far)).state === 'draining');
     assert.match(await pipe(a, ['status']), /^nodes +4 online, 1 draining$/m);
     assert.equal(await a.metric('firn_cluster_members{state="draining"}'), 1);
@@ -117,7 +116,7 @@ test('a cluster in which two members have no control link to each other', async 
   });
 
   await t.test('a removed member disappears', async () => {
-    await cli(a, 'cluster', 'remove', far.id);
+    await a.quiet('cluster', 'remove', far.id);
     for (const args of [['nodes'], ['status', '--all'], ['cluster', 'ls']]) {
       assert.doesNotMatch(await pipe(a, args), new RegExp(far.id));
     }
@@ -173,8 +172,7 @@ test('100 nodes fit a terminal, with the offline ones last', async (t) => {
     address: `192.0.2.${i}:8421`, version: '0.1.0', free_bytes: 2 ** 39,
     labels: { site: 'north\u001b[2J', rack: `r${i}` },
   }));
-  const fake = await fakeNode({ 'GET /api/v1/nodes': { json: { items } } });
-  t.after(() => fake.close());
+  const fake = await fakeNode(t, { 'GET /api/v1/nodes': { json: { items } } });
   for (const columns of [80, 100, 120]) {
     const rows = (await screenOf(fake.url, ['nodes'], columns)).trimEnd().split('\n');
     assert.equal(rows.pop(),

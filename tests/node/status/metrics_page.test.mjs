@@ -3,7 +3,6 @@ import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { test } from 'node:test';
 
-import { cli } from '../lib/kv.mjs';
 import { noHost as skip, openNode } from '../lib/login.mjs';
 import { until } from '../lib/wait.mjs';
 
@@ -14,7 +13,7 @@ test('docs/metrics.md lists every metric', { skip }, async (t) => {
   let token;
   const node = await openNode(t, { before: async (first) => {
     token = (await first.api('POST', '/tokens', { json: { name: 'm', scopes: ['viewer'] } })).token;
-    await cli(first, 'cluster', 'new');
+    await first.quiet('cluster', 'new');
   } });
   const headers = { Authorization: `Bearer ${token}` };
   let text;

@@ -9,9 +9,9 @@ import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { isDeepStrictEqual } from 'node:util';
 
+import { formCluster, keysOf } from '../lib/cluster.mjs';
 import { Firnd } from '../lib/firnd.mjs';
 import { LISTED, startImport, untilEnded } from '../lib/imports.mjs';
-import { cli, keysOf } from '../lib/kv.mjs';
 import { LISTEN, noHost } from '../lib/login.mjs';
 import { file, startOrigin } from '../lib/origin.mjs';
 import { guard, Scope, tempDir } from '../lib/scope.mjs';
@@ -148,10 +148,9 @@ test('faults of a real cluster raise their alerts', { skip: skip || noHost }, as
     start('dune', undefined, '--store.scrub_interval=1s')]);
   const [atlas, birch, cedar, dune] = nodes;
   // Prometheus scrapes through atlas, which joins last so that it does not vote.
-  const code = await cli(birch, 'cluster', 'new', '--reusable');
-  for (const node of [cedar, dune]) await cli(node, 'cluster', 'join', code);
+  const code = await formCluster([birch, cedar, dune]);
   await until('there are three voters', async () => (await keysOf(birch)).voters.length === 3);
-  await cli(atlas, 'cluster', 'join', code);
+  await atlas.quiet('cluster', 'join', code);
   await until('atlas knows all names', async () =>
     (await atlas.api('GET', '/nodes')).items.filter(({ name }) => name).length === 4);
   const forgetEvents = startPrometheus(scope, atlas, token);

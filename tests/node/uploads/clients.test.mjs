@@ -2,14 +2,15 @@
 // the first test.
 
 import assert from 'node:assert/strict';
-import { randomBytes, randomUUID } from 'node:crypto';
+import { randomBytes } from 'node:crypto';
 import { createReadStream, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 
 import { Upload } from 'tus-js-client';
 
-import { code, firn, start } from '../lib/cli.mjs';
+import { code, fails, firn, start, succeed } from '../lib/cli.mjs';
+import { startWithSecret } from '../lib/cluster.mjs';
 import { sha256, writeRandom } from '../lib/content.mjs';
 import { MIB, writeSparse } from '../lib/disk_image.mjs';
 import { Firnd } from '../lib/firnd.mjs';
@@ -32,15 +33,8 @@ const tusUpload = (source, options) => new Promise((resolve, reject) => {
   upload.start();
 });
 
-async function ok(options, ...args) {
-  const got = await firn(args, options);
-  assert.equal(got.code, code.ok, got.err);
-  return got;
-}
-
 const restart = async (node) => {
-  await node.kill9();
-  await node.restart();
+  await node.killAndRestart();
 };
 
 // The file is large enough for a resumable upload. Its data precedes its holes, so offsets in the
@@ -85,7 +79,7 @@ test('firn images add continues after kill -9 of the node, and sends no holes', 
     await untilWritten(node, 11 * MIB);
     await restart(node);
   } }]);
-  const { err } = await ok({ url: proxy.url }, 'images', 'add', 'debian:13', path, '--os', 'linux');
+  const { err } = await succeed(['images', 'add', 'debian:13', path, '--os', 'linux'], { url: proxy.url });
   assert.match(err, /Resuming the upload at \d+ %/);
   assert.ok(proxy.sent < DATA + BUFFERED + 2 * MIB, `${proxy.sent}`);
   const { hash, os } = await node.api('GET', '/images/debian/13');
@@ -93,9 +87,8 @@ test('firn images add continues after kill -9 of the node, and sends no holes', 
   await assertSame(node, hash, path);
   assert.ok(statSync(fileOf(node, hash)).blocks * 512 < 1.05 * DATA);
 
-  const refused = await firn(['images', 'add', 'debian:13', writeDisk(t)], { url: proxy.url });
-  assert.equal(refused.code, code.failed);
-  assert.match(refused.err, /already exists with different content/);
+  await fails(['images', 'add', 'debian:13', writeDisk(t)], code.failed,
+    /already exists with different content/, { url: proxy.url });
   assert.deepEqual((await node.api('GET', '/image-uploads')).items, []);
 
   await node.api('PUT', '/images/debian/stable', { json: { version: '13' } });
@@ -118,18 +111,18 @@ test('firn shows, lists and deletes unfinished uploads', async (t) => {
   }
   const { uploads } = await node.api('GET', '/storage');
   assert.ok(uploads.count === 2 && uploads.allocated >= 2 * MIB, JSON.stringify(uploads));
-  assert.match((await ok(options, 'status')).out, /MiB more in 2 unfinished uploads; see `firn uploads ls`/);
+  assert.match((await succeed(['status'], options)).out, /MiB more in 2 unfinished uploads; see `firn uploads ls`/);
   const path = join(tempDir(t), 'file');
   writeRandom(path, 3 * MIB);
   assert.match((await firn(['add', path], options)).err, /`firn\s+uploads\s+ls`/);
 
-  const rows = (await ok(options, 'uploads', 'ls')).out.trim().split('\n').map((line) => line.split('\t'));
+  const rows = (await succeed(['uploads', 'ls'], options)).out.trim().split('\n').map((line) => line.split('\t'));
   assert.deepEqual(rows.map((row) => row.toSpliced(3, 2)),
     ['a.img', 'debian:13'].map((name, i) => [ids[i], `${MIB}`, `${2 * MIB}`, name]));
-  await ok(options, 'uploads', 'rm', ...ids);
+  await succeed(['uploads', 'rm', ...ids], options);
   assert.deepEqual((await node.api('GET', '/storage')).uploads, { count: 0, allocated: 0 });
-  assert.doesNotMatch((await ok(options, 'status')).out, /unfinished/);
-  await ok(options, 'add', path);
+  assert.doesNotMatch((await succeed(['status'], options)).out, /unfinished/);
+  await succeed(['add', path], options);
 
   // A login may have the scope of only one kind of upload.
   const tokens = await Promise.all(['blobs', 'images'].map((name) =>
@@ -137,7 +130,7 @@ test('firn shows, lists and deletes unfinished uploads', async (t) => {
   await setPassword(node);
   for (const { token } of tokens) {
     const limited = { ...options, env: { FIRN_TOKEN: token } };
-    assert.equal((await ok(limited, 'uploads', 'ls', '-q')).out, '');
+    assert.equal((await succeed(['uploads', 'ls', '-q'], limited)).out, '');
     assert.match((await firn(['uploads', 'rm', ids[0]], limited)).err, /no such upload/);
   }
 });
@@ -158,7 +151,7 @@ test('firn add resumes in a later run, unless the file has changed', async (t) =
   }
   async function finish() {
     const before = proxy.sent;
-    await assertSame(node, (await ok({ url: proxy.url }, 'add', '-q', path)).out.trim(), path);
+    await assertSame(node, (await succeed(['add', '-q', path], { url: proxy.url })).out.trim(), path);
     assert.deepEqual(uploadFiles(node, '.data'), []);
     return proxy.sent - before;
   }
@@ -171,9 +164,8 @@ test('firn add resumes in a later run, unless the file has changed', async (t) =
 });
 
 async function startPair(t, otherProgram) {
-  const cluster = randomUUID();
-  const nodes = await Promise.all([['a'], ['b', otherProgram]].map(([name, program]) =>
-    Firnd.start(t, { cluster, program, args: [`--node.name=${name}`, PROXIED] })));
+  const nodes = await startWithSecret(t,
+    { name: 'a', args: [PROXIED] }, { name: 'b', args: [PROXIED], program: otherProgram });
   await nodes[0].connect(nodes[1].peer);
   for (const [node, other] of [nodes, [...nodes].reverse()]) {
     await until('both are members', () => node.isLinkedTo(other.id));
@@ -195,7 +187,8 @@ test('uploads continue through another node, and below the path of a proxy', asy
 
   const path = writeDisk(t);
   const proxy = await cuttingProxy(t, entry, [{ at: 12 * MIB, before: () => untilWritten(target, 11 * MIB) }]);
-  const { out } = await ok({ url: proxy.url, env: { FIRN_TOKEN: entry.token } }, '--node', 'b', 'add', '-q', path);
+  const { out } = await succeed(['--node', 'b', 'add', '-q', path],
+    { url: proxy.url, env: { FIRN_TOKEN: entry.token } });
   await assertSame(target, out.trim(), path);
   assert.ok(proxy.sent < DATA + BUFFERED + 2 * MIB, `${proxy.sent}`);
   proxy.close();
@@ -205,7 +198,7 @@ test('firn sends a plain upload to a released node, and through one', { skip: re
   const [recent, old] = await startPair(t, released.firnd);
   const path = writeDisk(t);
   for (const [target, ...args] of [[old], [recent, '--node', 'a']]) {
-    const { out } = await ok({ url: old.url(''), env: { FIRN_TOKEN: old.token } }, ...args, 'add', '-q', path);
+    const { out } = await old.succeed([...args, 'add', '-q', path], { env: { FIRN_TOKEN: old.token } });
     await assertSame(target, out.trim(), path);
   }
   assert.deepEqual(uploadFiles(recent), []);

@@ -174,8 +174,7 @@ test('uploads continue after kill -9 at any offset, and results are kept', async
   }
   const written = statSync(uploadFiles(node, `${running.slice(-32)}.data`)[0]).size;
 
-  await node.kill9();
-  await node.restart();
+  await node.killAndRestart();
   const offset = await tus.offset(running);
   assert.ok(offset >= written && written > 0, 'bytes that were not acknowledged are kept too');
   cases.push({ offset, bytes: large, path: running });
@@ -184,8 +183,7 @@ test('uploads continue after kill -9 at any offset, and results are kept', async
     await tus.patch(204, one.path, one.offset, one.bytes.subarray(one.offset));
   }
 
-  await node.kill9();
-  await node.restart();
+  await node.killAndRestart();
   for (const { path, bytes } of cases) {
     assert.equal(await tus.offset(path), bytes.length);
     await assertStored(node, tus, path, bytes);
@@ -224,8 +222,7 @@ test('an image gets the checks and the metadata of a plain upload', async (t) =>
     { 'upload-metadata': metadata({ version: '13', os: 'linux', filename: 'ignored' }) });
   await tus.patch(204, path, 0, bytes.subarray(0, 70_000));
   assert.equal((await tus.list()).length, 1);
-  await node.stop();
-  await node.restart();
+  await node.stopAndRestart();
   await tus.patch(204, path, 70_000, bytes.subarray(70_000));
   const result = await assertStored(node, tus, path, bytes);
   contract.checkData('Image', result);
@@ -287,8 +284,7 @@ test('uploads are limited in space and number', async (t) => {
   const [path, second] = [await tus.create(3 * MiB), await tus.create(3 * MiB)];
   await tus.patch(204, path, 0, randomBytes(2 * MiB));
   await tus.patch(507, second, 0, 'x');
-  await node.stop();
-  await node.restart();
+  await node.stopAndRestart();
   await tus.post(507, 3 * MiB);
   await tus.delete(path);
   await tus.patch(204, second, 0, randomBytes(3 * MiB));

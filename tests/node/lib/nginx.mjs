@@ -1,0 +1,34 @@
+// Debian's nginx, in one process that ends with the scope.
+
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+
+import { guard } from './scope.mjs';
+import { accepts } from './server.mjs';
+import { until } from './wait.mjs';
+
+/** Run nginx in the folder `home` with `http` in its http block, and wait until it listens at
+ * `host` and `port`. Returns a function that stops it. */
+export async function runNginx(scope, { home, host, port }, http) {
+  const temp = ['client_body', 'proxy', 'fastcgi', 'uwsgi', 'scgi']
+    .map((name) => `${name}_temp_path ${home}/${name};`).join('\n');
+  writeFileSync(join(home, 'conf'), `
+    ${process.getuid() === 0 ? 'user root;' : ''}
+    daemon off;
+    master_process off;
+    pid ${home}/pid;
+    events {}
+    http { ${temp} ${http} }`);
+  const child = guard(spawn('/usr/sbin/nginx',
+    ['-p', home, '-c', join(home, 'conf'), '-e', join(home, 'error.log')], { stdio: 'ignore' }));
+  const ended = once(child, 'exit');
+  const stop = async () => {
+    child.kill('SIGTERM');
+    await ended;
+  };
+  scope.after(stop);
+  await until('nginx listens', () => accepts(port, host));
+  return stop;
+}
