@@ -4,9 +4,7 @@
 
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
-import { readFileSync } from 'node:fs';
 import { request } from 'node:http';
-import { join } from 'node:path';
 import { test } from 'node:test';
 
 import { admit } from '../lib/cluster.mjs';
@@ -35,13 +33,7 @@ const client = (node, headers, to) => (method, path, options) =>
 /** A node whose `admin()` calls as its owner and returns the body of a successful call. */
 async function startNode(t, name, cluster, args = []) {
   const node = await Firnd.start(t, { cluster, args: [`--node.name=${name}`, ...args] });
-  const owner = await until('the token of the owner is written', () => {
-    try {
-      return readFileSync(join(node.dir, 'owner'), 'utf8').split('\n')[1];
-    } catch {
-      return false;
-    }
-  });
+  const owner = await node.untilOwnerToken();
   node.admin = async (method, path, options) => {
     const { status, body } = await client(node, bearer(owner))(method, path, options);
     assert.ok(status < 300, `${method} ${path}: ${JSON.stringify(body)}`);

@@ -2,7 +2,6 @@
 
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
-import { readFileSync } from 'node:fs';
 import { connect, createServer } from 'node:net';
 import { join } from 'node:path';
 import { test } from 'node:test';
@@ -57,7 +56,7 @@ test('the owner reaches other nodes without a login', async (t) => {
     refused(await firn(['--node', 'birch', 'dashboard'], asOwner(alder)), /does not work with --node/);
     const session = await alder.api('GET', '/session');
     assert.deepEqual([session.may_forward, session.may_set_passwords], [false, false]);
-    const { token } = await alder.api('POST', '/tokens', { json: { name: 'mine', scopes: ['admin'] } });
+    const token = await alder.newToken('mine', 'admin');
     refused(await alder.cli(['dashboard'], { env: { FIRN_DATA_DIR: alder.dir, FIRN_TOKEN: token } }),
       /Unset FIRN_TOKEN/);
     for (const headers of [{}, { authorization: `Bearer ${token}` }]) {
@@ -114,9 +113,8 @@ test('remote access opens and closes while the node runs', { skip }, async (t) =
   await t.test('enable sets the password, and prints the address and the fingerprint', async () => {
     refused(await node.cli(['remote', 'enable'], { input: `${PASSWORD}\n` }),
       /Run `sudo firn remote enable`/);
-    const [, owner] = readFileSync(join(dir, 'owner'), 'utf8').split('\n');
     assert.equal((await node.call('PUT', '/api/v1/remote',
-      { headers: { authorization: `Bearer ${owner}` } })).body.code, 'no_password');
+      { headers: { authorization: `Bearer ${node.ownerToken()}` } })).body.code, 'no_password');
     assert.notEqual((await firn(['remote', 'enable'], asOwner(node, { input: 'short\n' }))).code, code.ok);
     assert.equal((await status()).enabled, false);
     await isClosed();

@@ -122,7 +122,7 @@ test('wrong passwords are throttled, but valid tokens are not', { skip }, async 
   const node = await openNode(t);
   const { token } = await node.api('POST', '/tokens', {
     json: { name: 'x', scopes: ['viewer'] },
-    headers: { authorization: `Bearer ${readFileSync(join(node.dir, 'owner'), 'utf8').split('\n')[1]}` },
+    headers: { authorization: `Bearer ${node.ownerToken()}` },
   });
   const tried = (headers, password = 'wrong') =>
     call('POST', SESSION, { json: { password }, headers });

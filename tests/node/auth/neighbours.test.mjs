@@ -7,6 +7,7 @@ import { join } from 'node:path';
 import { describe, test } from 'node:test';
 
 import { code } from '../lib/cli.mjs';
+import { untilLinked } from '../lib/cluster.mjs';
 import { writeFiles } from '../lib/content.mjs';
 import { Firnd } from '../lib/firnd.mjs';
 import { releasedPrograms } from '../lib/released.mjs';
@@ -22,8 +23,7 @@ const startNode = (t, name, { args = [], ...options } = {}) => Firnd.start(t,
 
 async function link(me, other) {
   await other.connect(me.peer);
-  await until('the nodes are linked', async () =>
-    (await me.peerNamed(other.id))?.member && (await other.peerNamed(me.id))?.member);
+  await untilLinked(me, other);
 }
 
 async function startNeighbours(t, mine, others) {

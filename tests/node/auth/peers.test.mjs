@@ -40,11 +40,6 @@ async function put(node, doc, body = randomBytes(2000)) {
 const hasEntry = async (node, doc, { key }) =>
   (await node.call('HEAD', `/api/v1/docs/${doc}/entries/${key}`)).status === 200;
 
-async function canFetch(node, source, hash, more) {
-  const { id } = await node.startTransfer({ hash, peers: [source.peer], ...more });
-  return (await node.ended(id)).state === 'completed';
-}
-
 const addBlob = async (node, bytes = randomBytes(100)) => (await node.addBytes(bytes)).hash;
 
 /** Does an entry of `writer` arrive at `reader` when `dialler` starts a sync? */
@@ -61,29 +56,29 @@ async function arrives(doc, writer, reader, dialler) {
 const COLUMNS = [
   [
     // A blob; a blob with a ticket.
-    async ({ host }, peer) => canFetch(peer, host, await addBlob(host)),
+    async ({ host }, peer) => peer.canFetch(host, await addBlob(host)),
     async ({ host }, peer) => {
       const hash = await addBlob(host);
       await host.ticket(hash);
-      return canFetch(peer, host, hash);
+      return peer.canFetch(host, hash);
     },
   ], [
     // A document without a ticket: reading it, writing it, and reading a value.
     ({ host, closed }, peer) => arrives(closed, host, peer, peer),
     ({ host, closed }, peer) => arrives(closed, peer, host, peer),
-    async ({ host, closed }, peer) => canFetch(peer, host, (await put(host, closed)).hash),
+    async ({ host, closed }, peer) => peer.canFetch(host, (await put(host, closed)).hash),
   ], [
     // A document with a ticket: the same three operations.
     ({ host, open }, peer) => arrives(open, host, peer, peer),
     ({ host, open }, peer) => arrives(open, peer, host, peer),
-    async ({ host, open }, peer) => canFetch(peer, host, (await put(host, open)).hash),
+    async ({ host, open }, peer) => peer.canFetch(host, (await put(host, open)).hash),
   ], [
     // A system document with a write ticket: reading it and writing it.
     ({ host, system }, peer) => arrives(system, host, peer, peer),
     ({ host, system }, peer) => arrives(system, peer, host, peer),
   ], [
     // A value of a document whose id the peer does not know.
-    async ({ host, unknown }, peer) => canFetch(peer, host, (await put(host, unknown)).hash),
+    async ({ host, unknown }, peer) => peer.canFetch(host, (await put(host, unknown)).hash),
   ],
 ];
 
@@ -205,7 +200,7 @@ test('with cluster.secret only members learn which blobs a node has', async (t) 
   const value = await put(host, 'cluster-config');
   assert.deepEqual(await providers(outsider, value.hash), []);
   await host.ticket(value.hash);
-  assert.ok(await canFetch(outsider, host, value.hash));
+  assert.ok(await outsider.canFetch(host, value.hash));
   await host.quiet('access', 'members');
   assert.deepEqual(await providers(outsider, hash), []);
 });
@@ -219,17 +214,17 @@ test('the ticket of a blob does not open the blobs whose hashes it contains', as
   const list = await addBlob(host, Buffer.from(child, 'hex'));
   const fetchList = async (hash) => {
     await guest.call('DELETE', `/api/v1/blobs/${hash}?force=true`);
-    return canFetch(guest, host, hash, { format: 'hash_seq' });
+    return guest.canFetch(host, hash, { format: 'hash_seq' });
   };
   await host.ticket(list);
   assert.equal(await fetchList(list), false);
-  assert.equal(await canFetch(guest, host, child), false);
-  assert.equal(await canFetch(guest, host, list), true);
+  assert.equal(await guest.canFetch(host, child), false);
+  assert.equal(await guest.canFetch(host, list), true);
 
   await host.ticket(list, { sequence: true });
   assert.equal(await fetchList(list), true);
   assert.equal(await fetchList(child), false);
-  assert.equal(await canFetch(guest, host, inner), false);
+  assert.equal(await guest.canFetch(host, inner), false);
 });
 
 test('the ticket of a document opens the values of all members, also after a restart',
@@ -263,7 +258,7 @@ test('a guest does not open a blob by writing an entry with its hash', async (t)
   const entry = await put(guest, doc, bytes);
   await sync(guest, doc, host);
   assert.ok(await hasEntry(host, doc, entry));
-  assert.equal(await canFetch(other, host, hash), false);
+  assert.equal(await other.canFetch(host, hash), false);
 });
 
 // ---- open connections ---------------------------------------------------------------

@@ -112,7 +112,7 @@ test('credentials in URLs are masked in reports, logs and errors', async (t) => 
   const node = await Firnd.start(t, {
     args: ['--log.level=debug', '--relay.https=https://anna:hunter2@127.0.0.1:1'],
   });
-  const { token } = await node.api('POST', '/tokens', { json: { name: 'x', scopes: ['viewer'] } });
+  const token = await node.newToken('x', 'viewer');
   const seen = [
     await node.call('GET', '/api/v1/nothing?access_token=hunter2'),
     await node.call('DELETE', '/api/v1/tags/x?password=hunter2'),

@@ -28,7 +28,6 @@ const start = (t, { args = [], ...options } = {}) => startNode(t,
   { discovery: ['exchange'], args: ['--transfers.max_attempts=1', ...args], ...options });
 const portOf = (node) => Number(node.p2p[0].split(':').at(-1));
 const metadata = (node) => new FirnDoc(node, 'metadata');
-const ownerToken = (node) => readFileSync(join(node.dir, 'owner'), 'utf8').split('\n')[1];
 const bearer = (token) => ({ headers: { authorization: `Bearer ${token}` } });
 const memberIds = async (node) => (await node.api('GET', '/cluster')).members.map((m) => m.id);
 
@@ -41,12 +40,6 @@ async function startMembers(t, size) {
   await nodes[0].quiet('cluster', 'new');
   for (const node of nodes.slice(1)) await untilLinked(nodes[0], await admit(nodes[0], node));
   return nodes;
-}
-
-/** Can `node` download a blob from `source`? */
-async function canFetch(node, source, hash) {
-  const { id } = await node.startTransfer({ hash, peers: [source.peer] });
-  return (await node.ended(id)).state === 'completed';
 }
 
 /** The paths of everything below `dir`, relative to it. */
@@ -192,7 +185,7 @@ test('a node key is replaced by removal, a new identity and a new invitation', a
   cpSync(b.dir, dir, { recursive: true });
   const copy = await start(t, { dir });
   assert.equal(copy.id, oldId);
-  assert.ok(await canFetch(copy, a, hash));
+  assert.ok(await copy.canFetch(a, hash));
   await copy.stop();
 
   await a.quiet('cluster', 'remove', oldId);
@@ -203,8 +196,8 @@ test('a node key is replaced by removal, a new identity and a new invitation', a
 
   const later = await a.addBytes(Buffer.from('after the removal'));
   await copy.restart();
-  assert.ok(await canFetch(b, a, later.hash));
-  assert.ok(!await canFetch(copy, a, later.hash));
+  assert.ok(await b.canFetch(a, later.hash));
+  assert.ok(!await copy.canFetch(a, later.hash));
 });
 
 test('the cluster file opens nothing to a node that is not on the member list', async (t) => {
@@ -216,7 +209,7 @@ test('the cluster file opens nothing to a node that is not on the member list', 
   const outsider = await start(t, { dir });
   assert.equal((await metadata(outsider).info()).id, (await metadata(a).info()).id);
 
-  assert.ok(!await canFetch(outsider, a, hash));
+  assert.ok(!await outsider.canFetch(a, hash));
   await assert.rejects(metadata(outsider).sync(a.peer));
   assert.equal(await metadata(outsider).get('plans'), undefined);
   assert.deepEqual(await find(outsider, 'plans.txt'), []);
@@ -258,8 +251,8 @@ test('a share opens a blob to everyone who knows its hash, until the share expir
   await a.ticket(brief, { expires: 1 });
   const expiry = Date.now() + 1100;
   await until('the share has expired', () => Date.now() > expiry);
-  assert.ok(await canFetch(outsider, a, lasting));
-  assert.ok(!await canFetch(outsider, a, brief));
+  assert.ok(await outsider.canFetch(a, lasting));
+  assert.ok(!await outsider.canFetch(a, brief));
 });
 
 test('a write ticket outlasts its revocation, but not a new document', async (t) => {
@@ -286,7 +279,7 @@ test('a write ticket outlasts its revocation, but not a new document', async (t)
 test('a new password ends the old one and its logins, but no other token', { skip }, async (t) => {
   const node = await openNode(t);
   const { token } = await node.api('POST', '/tokens',
-    { json: { name: 'script', scopes: ['viewer'] }, ...bearer(ownerToken(node)) });
+    { json: { name: 'script', scopes: ['viewer'] }, ...bearer(node.ownerToken()) });
   const remote = await loggedInClient(t, node);
   const cookie = await logIn();
   await setPassword(node, 'another password');
@@ -300,11 +293,11 @@ test('a new password ends the old one and its logins, but no other token', { ski
 test('a restart replaces the owner token', async (t) => {
   const node = await start(t);
   await setPassword(node);
-  const old = ownerToken(node);
+  const old = node.ownerToken();
   await node.api('GET', '/tokens', bearer(old));
   await node.stopAndRestart();
   assert.equal((await node.call('GET', NODE, bearer(old))).status, 401);
-  await node.api('GET', '/tokens', bearer(ownerToken(node)));
+  await node.api('GET', '/tokens', bearer(node.ownerToken()));
 });
 
 const fingerprintOf = async (node) => (await until('the log has the fingerprint',
@@ -345,7 +338,7 @@ test('a non-member sees neither the members nor the file names of a cluster', as
   const view = async (node) =>
     JSON.stringify([await node.topology(), await node.api('GET', '/peers')]);
   assert.equal((await find(b, 'plans.txt')).length, 1);
-  assert.ok(await canFetch(b, a, hash));
+  assert.ok(await b.canFetch(a, hash));
 
   // A share lets the non-member connect, which must reveal nothing else.
   const shared = await a.addBytes(Buffer.from('for a friend'));
@@ -364,8 +357,8 @@ test('with cluster.secret a non-member reads blobs unless access.peers is member
     await member.connect(node.peer);
     await untilLinked(node, member);
     const { hash } = await node.addBytes(randomBytes(100));
-    assert.ok(await canFetch(member, node, hash));
-    assert.equal(await canFetch(outsider, node, hash), isReadable, `${args}`);
+    assert.ok(await member.canFetch(node, hash));
+    assert.equal(await outsider.canFetch(node, hash), isReadable, `${args}`);
   }
 });
 
@@ -376,7 +369,7 @@ test('without a cluster a neighbour finds files, reads blobs and writes shared d
     await neighbour.connect(node.peer);
     await untilLinked(node, neighbour);
     assert.equal((await find(neighbour, 'plans.txt')).length, 1);
-    assert.ok(await canFetch(neighbour, node, hash));
+    assert.ok(await neighbour.canFetch(node, hash));
     await metadata(neighbour).put('greeting', 'hello');
     await arrives(metadata(node), 'greeting', 'hello');
   });
@@ -430,7 +423,7 @@ test('the Unix socket needs no login, and admits only its owner and group', asyn
 test('the audit log names the token and address of a change, and omits reads', { skip },
   async (t) => {
     const node = await openNode(t);
-    const asOwner = bearer(ownerToken(node));
+    const asOwner = bearer(node.ownerToken());
     const { token } = await node.api('POST', '/tokens',
       { json: { name: 'laptop', scopes: ['operator'] }, ...asOwner });
     const lastUse = async () => (await node.api('GET', '/tokens', asOwner)).items[0].used;
@@ -448,7 +441,7 @@ test('the audit log names the token and address of a change, and omits reads', {
 
 test('a member cannot change the access rule of another node', async (t) => {
   const [a, b] = await startMembers(t, 2);
-  const { token } = await a.api('POST', '/tokens', { json: { name: 'x', scopes: ['admin'] } });
+  const token = await a.newToken('x', 'admin');
   const before = await b.api('GET', '/access');
   const forwarded = await a.call('PUT', `/api/v1/nodes/${b.id}/api/v1/access`,
     { json: { peers: ['anyone'] }, ...bearer(token) });

@@ -24,8 +24,7 @@ let files = 0;
 const addFile = async (node) => (await node.addBytes(Buffer.from(`file ${files++}`))).hash;
 
 async function canDownload(node, source, hash) {
-  const { id } = await node.startTransfer({ hash, peers: [source.peer] });
-  const isDone = (await node.ended(id)).state === 'completed';
+  const isDone = await node.canFetch(source, hash);
   if (isDone) await node.remove(hash, { force: true });
   return isDone;
 }
@@ -48,7 +47,7 @@ test('only the write scope opens a share', async (t) => {
   const [own, remote, guarded] = await Promise.all([a, b, limited].map(addFile));
   const tokens = {};
   for (const name of ['viewer', 'operator', 'admin'])
-    tokens[name] = (await a.api('POST', '/tokens', { json: { name, scopes: [name] } })).token;
+    tokens[name] = await a.newToken(name, name);
   await setPassword(a);
   const as = (role) => ({ headers: { authorization: `Bearer ${tokens[role]}` } });
   const state = async () => ({

@@ -37,8 +37,7 @@ async function open(t, ...scopes) {
   const before = await startNode(t, { dir });
   const tokens = {};
   for (const scope of scopes) {
-    const { token } = await before.api('POST', '/tokens',
-      { json: { name: `for ${scope}`, scopes: [scope] } });
+    const token = await before.newToken(`for ${scope}`, scope);
     tokens[scope] = token;
   }
   await before.stop();

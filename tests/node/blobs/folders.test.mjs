@@ -136,7 +136,7 @@ test('folders with standard tools', async (t) => {
     for (const name of [...NAMES, 'index.html', 'sub dir#1/a?b'])
       writeFileSync(join(cwd, 'site', name), `<p>${name}`);
     const path = `/api/v1/collections/${await add('site')}/`;
-    const { token } = await entry.api('POST', '/tokens', { json: { name: 'v', scopes: ['viewer'] } });
+    const token = await entry.newToken('v', 'viewer');
     const forwarded = `/api/v1/nodes/birch${path}`;
     const headers = { authorization: `Bearer ${token}` };
     await until('birch is a member', async () => (await entry.call('GET', forwarded, { headers })).status === 200);

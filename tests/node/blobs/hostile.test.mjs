@@ -3,14 +3,13 @@
 // fault. The peers are iroh 1.1 endpoints with forged answers.
 
 import assert from 'node:assert/strict';
-import { createSocket } from 'node:dgram';
-import { once } from 'node:events';
 import { test } from 'node:test';
 
 import { blobVectors, pattern, recorded } from '../lib/content.mjs';
 import { startEvil } from '../lib/evil.mjs';
 import { Firnd } from '../lib/firnd.mjs';
 import { Iroh035, Iroh1 } from '../lib/iroh.mjs';
+import { silentPort } from '../lib/server.mjs';
 import { record } from '../lib/speed.mjs';
 
 const SIZE = 65537; // four whole groups and a byte
@@ -42,8 +41,7 @@ async function pair(t, answer) {
 }
 
 async function failed(firnd, peers) {
-  const { id } = await firnd.startTransfer({ hash: HASH, peers });
-  const transfer = await firnd.ended(id);
+  const transfer = await firnd.tryFetch({ hash: HASH, peers });
   assert.equal(transfer.state, 'failed', JSON.stringify(transfer));
   assert.ok(transfer.error.code.length > 0);
   return transfer;
@@ -128,14 +126,11 @@ test('a server gives up its connection id as it completes the handshake',
   });
 
 test('a peer that is not there is named', async (t) => {
-  const silent = createSocket('udp4').bind(0, '127.0.0.1');
-  t.after(() => silent.close());
-  await once(silent, 'listening');
   const [firnd, someone] = await Promise.all([
     Firnd.start(t, { args: ['--transfers.max_attempts=1'] }), Iroh1.start(t)]);
 
   const start = performance.now();
-  const peers = [`${someone.id}@127.0.0.1:${silent.address().port}`];
+  const peers = [`${someone.id}@127.0.0.1:${await silentPort(t)}`];
   const transfer = await failed(firnd, peers);
   record('failure with an absent peer, ms', performance.now() - start);
   assert.match(transfer.error.detail, new RegExp(someone.id.slice(0, 10)));

@@ -4,7 +4,7 @@ import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 
-import { assertCalm, goTo, missing, openBrowser, openPage } from '../lib/browser.mjs';
+import { assertCalm, choose, goTo, missing, openBrowser, openPage } from '../lib/browser.mjs';
 import { pattern, writeRandom } from '../lib/content.mjs';
 import { policy } from '../lib/fake_node.mjs';
 import { Firnd } from '../lib/firnd.mjs';
@@ -22,10 +22,6 @@ test('the page of a real node', { skip: missing }, async (t) => {
   const page = await openPage(context, a.url('/'));
   await page.waitForSelector('.pill.good');
   const row = (hash) => page.locator(`.blob[data-hash="${hash}"]`);
-  const choose = async (at, name) => {
-    await at.getByRole('button', { name: /^More/ }).click();
-    await page.getByRole('menuitem', { name }).click();
-  };
 
   await t.test('comes under the strict policy', async () => {
     const answer = await a.call('GET', '/');

@@ -213,8 +213,7 @@ test('a collection remains a collection on another member', { skip: missing }, a
   await attic.connect(cellar.peer);
   await until('they are one cluster', async () => (await Promise.all([attic, cellar].map(
     (node) => node.api('GET', '/nodes')))).every(({ items }) => items.length === 2));
-  const { token } = await attic.api('POST', '/tokens',
-    { json: { name: 'browser', scopes: ['operator'] } });
+  const token = await attic.newToken('browser', 'operator');
   const context = await (await openBrowser(t)).newContext(
     { extraHTTPHeaders: { authorization: `Bearer ${token}` } });
   const page = await openPage(context, attic.url('/#/files'));

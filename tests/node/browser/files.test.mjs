@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 
 import { assertCalm, goTo, missing, openBrowser, openPage } from '../lib/browser.mjs';
+import { untilNodes } from '../lib/cluster.mjs';
 import { pattern } from '../lib/content.mjs';
 import { Firnd } from '../lib/firnd.mjs';
 import { tempDir } from '../lib/scope.mjs';
@@ -23,15 +24,13 @@ test('files and images of a cluster', { skip: missing }, async (t) => {
   const [attic, cellar, garage] = await Promise.all(['attic', 'cellar', 'garage'].map((name) =>
     Firnd.start(t, { cluster: 'files', args: [`--node.name=${name}`, `--node.labels=site=${name}`] })));
   for (const other of [cellar, garage]) await attic.connect(other.peer);
-  await until('they are one cluster', async () =>
-    (await attic.api('GET', '/nodes')).items.length === 3);
+  await untilNodes(attic, 3);
   const add = (name, n) =>
     attic.api('PUT', `/blobs?name_b64=${Buffer.from(name).toString('base64url')}`,
       { body: content(n) });
   const { hash: notes } = await add('notes.pdf', 1);
   const { hash: odd } = await add(formula, 2);
-  const { token } = await attic.api('POST', '/tokens',
-    { json: { name: 'browser', scopes: ['operator'] } });
+  const token = await attic.newToken('browser', 'operator');
   const context = await (await openBrowser(t)).newContext({
     extraHTTPHeaders: { authorization: `Bearer ${token}` } });
   const page = await openPage(context, attic.url('/#/files'));

@@ -76,7 +76,7 @@ test('a cluster of twelve nodes', { skip: missing }, async (t) => {
   await until('they are one cluster', async () =>
     (await first.api('GET', '/nodes')).items.filter((it) => it.connected).length === MACHINES);
   await first.api('POST', '/blobs?name=report.odt', { body: pattern(20_000) });
-  const { token } = await first.api('POST', '/tokens', { json: { name: 'b', scopes: ['operator'] } });
+  const token = await first.newToken('b', 'operator');
   const context = await (await openBrowser(t)).newContext({
     extraHTTPHeaders: { authorization: `Bearer ${token}` } });
   const page = await openPage(context, first.url('/'));

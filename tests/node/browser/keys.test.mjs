@@ -16,7 +16,7 @@ test('keys, settings and logs', { skip: missing }, async (t) => {
   const birch = await addMember(t, alder, { args: ['--node.name=birch', '--images.grace=7m'] });
   const browser = await openBrowser(t);
   const openAs = async (role, address) => {
-    const { token } = await birch.api('POST', '/tokens', { json: { name: role, scopes: [role] } });
+    const token = await birch.newToken(role, role);
     const context = await browser.newContext({ extraHTTPHeaders: { authorization: `Bearer ${token}` } });
     return openPage(context, birch.url(address));
   };

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 
-import { assertAccessible, assertCalm, missing, openBrowser, openPage,
+import { assertAccessible, assertCalm, choose, missing, openBrowser, openPage,
   press } from '../lib/browser.mjs';
 import { startNode } from '../lib/cluster.mjs';
 import { noise } from '../lib/content.mjs';
@@ -14,11 +14,6 @@ const fresh = (t, name, site) =>
 const row = (page, node) => page.locator(`tr[data-id="${node.id}"]`);
 const dialog = (page) => page.locator('dialog');
 const shows = (locator, hasText) => locator.filter({ hasText }).waitFor();
-
-async function choose(page, node, name) {
-  await row(page, node).getByRole('button', { name: /^More/ }).click();
-  await page.getByRole('menuitem', { name }).click();
-}
 
 async function join(page, text) {
   await dialog(page).getByLabel('Invitation').fill(text);
@@ -88,7 +83,7 @@ test('a cluster on the Nodes page', { skip: missing }, async (t) => {
       await until('the image is at risk', async () =>
         (await node.api('GET', `/cluster/members/${birch.id}/drain`)).at_risk === 1);
     for (const [at, action] of [[page, 'Remove…'], [other, 'Leave cluster…']]) {
-      await choose(at, birch, action);
+      await choose(row(at, birch), action);
       await shows(dialog(at), /no replica of these images:\s*debian:12/);
       await press(at, 'Cancel');
     }
@@ -97,7 +92,7 @@ test('a cluster on the Nodes page', { skip: missing }, async (t) => {
 
   await t.test('a drain copies the image, and can be ended', async () => {
     await until('the cluster can drain', async () => (await clusterOf(atlas)).feature_level.current >= 3);
-    await choose(page, birch, 'Drain…');
+    await choose(row(page, birch), 'Drain…');
     await shows(dialog(page), 'debian:12');
     await press(dialog(page), 'Drain');
     await shows(drawer, 'birch is drained');
@@ -127,12 +122,12 @@ test('a cluster on the Nodes page', { skip: missing }, async (t) => {
       const drain = await atlas.api('GET', `/cluster/members/${birch.id}/drain`);
       return drain.images === 1 && drain.at_risk === 0;
     });
-    await choose(page, birch, 'Remove…');
+    await choose(row(page, birch), 'Remove…');
     await shows(dialog(page), 'No image is lost');
     await press(dialog(page), 'Remove');
     await row(page, birch).waitFor({ state: 'detached' });
     await page.locator('.map-node.offline').waitFor({ state: 'detached' });
-    await choose(page, atlas, 'Leave cluster…');
+    await choose(row(page, atlas), 'Leave cluster…');
     await press(dialog(page), 'Leave');
     await page.getByRole('button', { name: 'Create cluster' }).waitFor();
     assert.equal((await atlas.api('GET', '/access')).open_without_cluster, false);

@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 
-import { assertAccessible, assertCalm, goTo, missing, openBrowser, openContext, openPage, overflow,
-  poorContrast, press } from '../lib/browser.mjs';
+import { assertAccessible, assertCalm, choose, goTo, missing, openBrowser, openContext, openPage,
+  overflow, poorContrast, press } from '../lib/browser.mjs';
 import { eventStream, fakeNode, problem } from '../lib/fake_node.mjs';
 import {
   awayPeer, discovery, killed, mesh, nodeId, node, peer, peerDetail,
@@ -70,10 +70,6 @@ async function fake(t, routes = {}) {
 
 const links = (page) => page.locator('.links-table tbody tr');
 const row = (page, n) => page.locator(`tr[data-id="${nodeId(n)}"]`);
-const choose = async (page, n, name) => {
-  await row(page, n).getByRole('button', { name: /^More/ }).click();
-  await page.getByRole('menuitem', { name }).click();
-};
 
 const openTab = (page, name) =>
   page.getByRole('navigation', { name: 'Tables' }).getByRole('link', { name }).click();
@@ -358,7 +354,7 @@ test('the network on the page', { skip: missing }, async (t) => {
       'POST /api/v1/peers': problem(504, 'peer_timeout', 'dial: timed out'),
     });
     const page = await open(tt, it, 'Nodes');
-    await choose(page, 1, 'Details and tests');
+    await choose(row(page, 1), 'Details and tests');
     await press(page, 'Test connection');
     await page.getByText('4 of 4 replies in 0.3 ms, on a direct path').waitFor();
     await press(page, 'Test bandwidth');
@@ -368,17 +364,17 @@ test('the network on the page', { skip: missing }, async (t) => {
     await page.locator('.form-error', { hasText: /cellar-1 is not reachable.*firewall/s }).waitFor();
     await page.keyboard.press('Escape');
     await page.waitForSelector('.drawer', { state: 'detached' });
-    await choose(page, 1, 'Ban…');
+    await choose(row(page, 1), 'Ban…');
     await press(page, 'Cancel');
     await page.waitForSelector('dialog', { state: 'detached' });
     assert.equal(it.count(`POST /api/v1/peers/${nodeId(1)}/ban`), 0);
-    await choose(page, 1, 'Ban…');
+    await choose(row(page, 1), 'Ban…');
     await press(page, 'Ban');
     await until('banned', () => it.count(`POST /api/v1/peers/${nodeId(1)}/ban`) === 1);
-    await choose(page, 6, 'Unban…');
+    await choose(row(page, 6), 'Unban…');
     await press(page, 'Unban');
     await until('unbanned', () => it.count(`POST /api/v1/peers/${nodeId(6)}/unban`) === 1);
-    await choose(page, 2, 'Disconnect…');
+    await choose(row(page, 2), 'Disconnect…');
     await press(page, 'Disconnect');
     await until('gone', () => it.count(`DELETE /api/v1/peers/${nodeId(2)}`) === 1);
     await page.fill('#connect-to', 'nonsense');

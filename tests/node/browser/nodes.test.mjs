@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 
 import { assertCalm, goTo, missing, openBrowser, openPage } from '../lib/browser.mjs';
+import { untilNodes } from '../lib/cluster.mjs';
 import { pattern } from '../lib/content.mjs';
 import { Firnd } from '../lib/firnd.mjs';
 import { PASSWORD, setPassword } from '../lib/login.mjs';
@@ -14,11 +15,9 @@ const named = (t, name) =>
 test('the node menu', { skip: missing }, async (t) => {
   const [alder, birch] = await Promise.all([named(t, 'alder'), named(t, 'birch')]);
   await alder.connect(birch.peer);
-  await until('they are one cluster', async () =>
-    (await alder.api('GET', '/nodes')).items.length === 2);
+  await untilNodes(alder, 2);
   await birch.addBytes(pattern(1_000_000), { tag: 'only-there' });
-  const { token } = await alder.api('POST', '/tokens',
-    { json: { name: 'browser', scopes: ['operator'] } });
+  const token = await alder.newToken('browser', 'operator');
 
   const browser = await openBrowser(t);
   const context = await browser.newContext({
@@ -107,8 +106,7 @@ test('the node menu', { skip: missing }, async (t) => {
 test('a login on the serving node applies to other nodes', { skip: missing }, async (t) => {
   const [alder, birch] = await Promise.all([named(t, 'alder'), named(t, 'birch')]);
   await alder.connect(birch.peer);
-  await until('they are one cluster', async () =>
-    (await alder.api('GET', '/nodes')).items.length === 2);
+  await untilNodes(alder, 2);
   const context = await (await openBrowser(t)).newContext();
 
   // Local access without a login does not extend to other nodes.

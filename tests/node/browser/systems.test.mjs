@@ -23,7 +23,7 @@ test('configurations, services, shipped logs and the DHT', { skip: missing }, as
   const browser = await openBrowser(t);
   const context = await browser.newContext();
   const [admin, operator] = await Promise.all(['admin', 'operator'].map(async (name) =>
-    (await atlas.api('POST', '/tokens', { json: { name, scopes: [name] } })).token));
+    await atlas.newToken(name, name)));
   await setPassword(atlas); // without it, every local caller has full access
   const headers = { authorization: `Bearer ${admin}` };
   await context.request.post(atlas.url('/api/v1/session'), { headers: PAGE, data: { password: PASSWORD } });

@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 
-import { assertAccessible, assertCalm, goTo, missing, openBrowser, openContext, openPage, overflow,
-  poorContrast, press } from '../lib/browser.mjs';
+import { assertAccessible, assertCalm, choose, goTo, missing, openBrowser, openContext, openPage,
+  overflow, poorContrast, press } from '../lib/browser.mjs';
 import { eventStream, fakeNode, problem } from '../lib/fake_node.mjs';
 import { nodeId, node, peer, readyz } from '../lib/fake_network.mjs';
 import { hashOf, limits, schedule, source, stats, transfer, transfers, upload, uploads }
@@ -98,10 +98,7 @@ const ids = (page, state) => page.locator(`.transfer[data-state=${state}]`)
 const unfold = (page, n) => row(page, n).locator('.fold-button').click();
 const tab = (page, name) => page.getByRole('navigation', { name: 'Transfers shown' })
   .getByRole('link', { name }).click();
-const choose = async (page, n, name) => {
-  await row(page, n).getByRole('button', { name: /^More/ }).click();
-  await page.getByRole('menuitem', { name, exact: true }).click();
-};
+const chooseFor = (page, n, name) => choose(row(page, n), name, { exact: true });
 
 test('transfers and limits on the page', { skip: missing }, async (t) => {
   const browser = await openBrowser(t);
@@ -245,11 +242,11 @@ test('transfers and limits on the page', { skip: missing }, async (t) => {
     await unfold(page, 7);
     await row(page, 7).getByLabel(/^Priority/).selectOption('low');
     await last('5f03a1-7', { priority: 'low' });
-    await choose(page, 7, 'Move to the front');
+    await chooseFor(page, 7, 'Move to the front');
     await last('5f03a1-7', { position: 1 });
-    await choose(page, 6, 'Try again now');
+    await chooseFor(page, 6, 'Try again now');
     await last('5f03a1-6', { state: 'running' });
-    await choose(page, 9, 'Limit the speed…');
+    await chooseFor(page, 9, 'Limit the speed…');
     assert.equal(await page.inputValue('#cap'), '50 MB/s');
     await page.fill('#cap', '1.5 MiB/s');
     await press(page, 'Set limit');

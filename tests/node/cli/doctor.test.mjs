@@ -1,7 +1,6 @@
 // firn doctor: its output for nodes with faults, and for machines without a node.
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
-import { createSocket } from 'node:dgram';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
@@ -11,7 +10,7 @@ import { code, firn, lines } from '../lib/cli.mjs';
 import { Contract } from '../lib/contract.mjs';
 import { fakeNode, problem } from '../lib/fake_node.mjs';
 import { guard, tempDir } from '../lib/scope.mjs';
-import { freePort, serve } from '../lib/server.mjs';
+import { freePort, serve, silentPort } from '../lib/server.mjs';
 
 const { out: versionText } = await firn(['--version']);
 const version = versionText.trim().split(' ')[1];
@@ -254,10 +253,7 @@ test('no node at the URL, but its data is in use', async (t) => {
 });
 
 test('no node, and another program has the UDP port', async (t) => {
-  const socket = createSocket('udp4');
-  await new Promise((resolve) => socket.bind(0, '127.0.0.1', resolve));
-  t.after(() => socket.close());
-  const listen = `127.0.0.1:${socket.address().port}`;
+  const listen = `127.0.0.1:${await silentPort(t)}`;
   const got = await alone(t, { env: { FIRN_P2P_LISTEN: `${listen}, nonsense` } });
   assert.deepEqual(got.say('ports').slice(1), [
     `fail UDP ${listen} cannot be bound: Address already in use`,

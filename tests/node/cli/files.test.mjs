@@ -48,7 +48,7 @@ async function startMember(name, options) {
   }
   const scopes = ['operator'];
   if (options === undefined) {
-    const { token } = await node.api('POST', '/tokens', { json: { name: 'operator', scopes } });
+    const token = await node.newToken('operator', ...scopes);
     node.cliOptions.env = { FIRN_TOKEN: token };
   }
   return node;
@@ -151,7 +151,7 @@ test('an operator lists shares by name and revokes them', async () => {
 
 test('shares need the scopes of what is shared', async () => {
   const login = async (name, scopes) => ({ headers: { authorization:
-    `Bearer ${(await atlas.api('POST', '/tokens', { json: { name, scopes } })).token}` } });
+    `Bearer ${await atlas.newToken(name, ...scopes)}` } });
   const [reader, writer] = [await login('reader', ['blobs:read']), await login('writer', ['blobs:write'])];
   const doc = await atlas.api('POST', '/docs', { json: { name: 'notes' } });
   await atlas.api('POST', `/docs/${doc.id}/share`, { json: { mode: 'read' } });

@@ -8,6 +8,7 @@ import { before, test } from 'node:test';
 import { promisify } from 'node:util';
 
 import { code, lines, program } from '../lib/cli.mjs';
+import { untilLinked } from '../lib/cluster.mjs';
 import { Firnd } from '../lib/firnd.mjs';
 import { fileScope, tempDir } from '../lib/scope.mjs';
 import { until } from '../lib/wait.mjs';
@@ -24,8 +25,7 @@ before(async () => {
   cwd = tempDir(scope);
   [here, attic] = await Promise.all([1, 2].map(() => Firnd.start(scope, { ...CLUSTER, cli: { cwd } })));
   await here.connect(attic.peer);
-  await until('the nodes know each other', async () =>
-    (await here.peerNamed(attic.id))?.member && (await attic.peerNamed(here.id))?.member);
+  await untilLinked(here, attic);
 });
 
 /** Run a command that must succeed, and return its output. */

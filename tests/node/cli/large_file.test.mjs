@@ -14,7 +14,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 
 import { Client, code, fails, firn, program, start, succeed } from '../lib/cli.mjs';
-import { startWithSecret } from '../lib/cluster.mjs';
+import { startWithSecret, untilNodes } from '../lib/cluster.mjs';
 import { Firnd } from '../lib/firnd.mjs';
 import { HOST, LISTEN, noHost } from '../lib/login.mjs';
 import { releasedPrograms } from '../lib/released.mjs';
@@ -132,7 +132,7 @@ test('a local client passes descriptors, with the rights of its login', async (t
   const [entry] = (await node.api('GET', '/audit')).items;
   assert.notEqual(entry.address, 'unix');
 
-  const { token } = await node.api('POST', '/tokens', { json: { name: 'v', scopes: ['viewer'] } });
+  const token = await node.newToken('v', 'viewer');
   await node.succeed(['passwd'], { env: { FIRN_DATA_DIR: node.dir }, input: 'correct horse\n' });
   const viewer = { url, cwd, env: { FIRN_TOKEN: token } };
   assert.equal((await firn(['add', 'disk'], viewer)).code, code.failed);
@@ -253,7 +253,7 @@ test('released nodes work as the target and as the entry of --node', { skip: rel
     await recent.connect(old.peer);
     const hashes = new Set([(await old.addBytes(disk)).hash]);
     for (const [entry, target] of [[old, 'recent'], [recent, 'old']]) {
-      await until('both are members', async () => (await entry.api('GET', '/nodes')).items.length === 2);
+      await untilNodes(entry, 2);
       const options = { url: entry.url(''), env: { FIRN_TOKEN: await operator(entry) } };
       hashes.add(await roundTrip(t, options, '--node', target));
     }
@@ -337,7 +337,7 @@ test('a download by name survives kill -9 of the client and the node', async (t)
   const { hash } = await source.api('POST', '/blobs?name=k3', { body: disk });
   const other = await source.api('POST', '/blobs?name=k4', { body: 'another file' });
   await node.connect(source.peer);
-  await until('both are members', async () => (await node.api('GET', '/nodes')).items.length === 2);
+  await untilNodes(node, 2);
   const options = () => ({ url: node.url(''), cwd });
   const child = start(['get', 'k3', '--max-rate', '100kB/s', '-o', 'out'], options());
   await until('a part has arrived', async () =>

@@ -175,7 +175,7 @@ test('batches work through --node', async (t) => {
   await entry.connect(birch.peer);
   await until('birch is a member', async () =>
     (await entry.api('GET', '/nodes')).items.some(({ name }) => name === 'birch'));
-  const { token } = await entry.api('POST', '/tokens', { json: { name: 't', scopes: ['operator'] } });
+  const token = await entry.newToken('t', 'operator');
   const [from, to] = [makeFolder(t, randomFiles(100, 30_000)), tempDir(t)];
   for (const [cwd, command] of [[from, 'add'], [to, 'get']]) {
     await entry.succeed(['--node', 'birch', command, 'many'], { cwd, env: { FIRN_TOKEN: token } });

@@ -41,8 +41,7 @@ const untilHas = (node, key, text) => untilValueStored(node, 'metadata', key, te
 
 /** How a transfer of `hash` from `source` to `node` ends. */
 const fetchFrom = async (node, source, hash) => {
-  const { id } = await node.startTransfer({ hash, peers: [source.peer], deadline_s: 3 });
-  return (await node.ended(id)).state;
+  return (await node.tryFetch({ hash, peers: [source.peer], deadline_s: 3 })).state;
 };
 
 test('three commands form a cluster of three nodes, and a non-member sees nothing',

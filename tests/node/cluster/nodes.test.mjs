@@ -24,18 +24,13 @@ const named = (t, name, options = {}) =>
 const names = async (node) =>
   (await node.api('GET', '/nodes')).items.map(({ name }) => name).sort();
 
-async function token(node, scope) {
-  const made = await node.api('POST', '/tokens', { json: { name: scope, scopes: [scope] } });
-  return made.token;
-}
-
 /** Nodes of one cluster, the first connected with all others, and its tokens. */
 async function startWithTokens(t, ...all) {
   const [entry, ...others] = await Promise.all(all.map((name) => named(t, name)));
   await Promise.all(others.map((other) => entry.connect(other.peer)));
   await until('all are members', async () => (await names(entry)).length === all.length);
   const tokens = {};
-  for (const role of ['viewer', 'operator', 'admin']) tokens[role] = await token(entry, role);
+  for (const role of ['viewer', 'operator', 'admin']) tokens[role] = await entry.newToken(role, role);
   return { entry, others, tokens };
 }
 
@@ -155,7 +150,7 @@ test('both nodes authorize a forwarded call', async (t) => {
   assert.match(hint, /firn token new/);
   await refused('wrong', 403, 'login_ends_here', 'GET', '/api/v1/node');
   // A token of the target node is not valid on the forwarding node.
-  await refused(await token(birch, 'admin'), 403, 'login_ends_here', 'GET', '/api/v1/node');
+  await refused(await birch.newToken('admin', 'admin'), 403, 'login_ends_here', 'GET', '/api/v1/node');
 
   const small = Buffer.from('x');
   await refused(tokens.viewer, 403, 'scope_missing', 'POST', '/api/v1/blobs', { body: small });
@@ -195,7 +190,7 @@ test('both nodes authorize a forwarded call', async (t) => {
 
 test('a node can restrict or refuse forwarded calls', async (t) => {
   const entry = await named(t, 'alder');
-  const bearer = await token(entry, 'admin');
+  const bearer = await entry.newToken('admin', 'admin');
   for (const [calls, ...expected] of [['viewer', 200, 403], ['none', 502, 502]]) {
     const other = await Firnd.start(t, { cluster: secret, args: [`--access.calls=${calls}`,
       `--node.name=${calls}`] });
@@ -231,7 +226,7 @@ test('non-members and removed members are refused', async (t) => {
   for (const other of [stranger, open]) {
     await other.connect(entry.peer);
     await until('they know each other', () => entry.isConnectedTo(other.id));
-    const bearer = await token(other, 'admin');
+    const bearer = await other.newToken('admin', 'admin');
     const answer = await through(other, 'alder', bearer)('GET', '/api/v1/node');
     assert.ok(['no_cluster', 'node_refused'].includes(answer.body.code), answer.body.code);
     assert.deepEqual(await names(other), [other === open ? 'open' : 'stranger']);
@@ -255,8 +250,8 @@ test('non-members and removed members are refused', async (t) => {
 test('an invited member can forward calls until it is removed', async (t) => {
   const [alder, birch] = await Promise.all(
     ['alder', 'birch'].map((name) => named(t, name, { cluster: '' })));
-  const bearer = await token(alder, 'admin');
-  const from = await token(birch, 'admin');
+  const bearer = await alder.newToken('admin', 'admin');
+  const from = await birch.newToken('admin', 'admin');
   const call = through(alder, 'birch', bearer);
   assert.equal((await call('GET', '/api/v1/node')).body.code, 'no_cluster');
   await alder.api('POST', '/cluster', { json: {} });

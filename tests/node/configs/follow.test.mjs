@@ -2,15 +2,14 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
-import {
-  chmodSync, closeSync, existsSync, lstatSync, mkdirSync, openSync, readdirSync, readFileSync,
-  readlinkSync, renameSync, rmSync, statSync, symlinkSync, writeFileSync,
-} from 'node:fs';
-import { dirname, join } from 'node:path';
+import { chmodSync, closeSync, existsSync, lstatSync, mkdirSync, openSync, readdirSync,
+  readFileSync, readlinkSync, renameSync, rmSync, statSync, symlinkSync } from 'node:fs';
+import { join } from 'node:path';
 import { before, test } from 'node:test';
 
 import { code, fails, firn, lines, start, succeed } from '../lib/cli.mjs';
 import { addMember, admit, startCluster, startNode } from '../lib/cluster.mjs';
+import { writeFiles } from '../lib/content.mjs';
 import { fakeNode, problem } from '../lib/fake_node.mjs';
 import { setPassword } from '../lib/login.mjs';
 import { fileScope, tempDir } from '../lib/scope.mjs';
@@ -35,13 +34,6 @@ before(async () => {
 const read = (path) => (existsSync(path) ? readFileSync(path, 'utf8') : undefined);
 const modeOf = (path) => (statSync(path).mode & 0o7777).toString(8);
 
-function write(dir, files) {
-  for (const [name, content] of Object.entries(files)) {
-    mkdirSync(dirname(join(dir, name)), { recursive: true });
-    writeFileSync(join(dir, name), content);
-  }
-}
-
 const contentOf = (dir) => Object.fromEntries(readdirSync(dir, { recursive: true })
   .filter((name) => lstatSync(join(dir, name)).isFile()).map((name) => [name, read(join(dir, name))]));
 
@@ -57,7 +49,7 @@ class Site {
   /** Returns the revision. `prepare` may change the folder before it is published. */
   async publish(files, { prepare, query = '' } = {}) {
     const source = tempDir(this.t);
-    write(source, files);
+    writeFiles(source, files);
     prepare?.(source);
     const body = execFileSync('tar', ['-c', '-C', source, ...readdirSync(source)]);
     const { revision } = await publisher.api('PUT', `/configs/${this.name}${query}`, { body });
@@ -112,7 +104,7 @@ async function untilHanging(site) {
 test('--once succeeds directly after a join', async (t) => {
   const founder = (await startCluster(t, 1))[0];
   const dir = tempDir(t);
-  write(dir, { 'source/a': '1' });
+  writeFiles(dir, { 'source/a': '1' });
   await founder.quiet('publish', 'early', join(dir, 'source'));
   const node = await startNode(t, { discovery: ['exchange'] });
   await admit(founder, node);
@@ -126,7 +118,7 @@ test('--once succeeds directly after a join', async (t) => {
 test('the list is complete directly after a join', async (t) => {
   const founder = (await startCluster(t, 1))[0];
   const dir = tempDir(t);
-  write(dir, { a: '1' });
+  writeFiles(dir, { a: '1' });
   await founder.quiet('publish', 'early', dir);
   const node = await startNode(t, { discovery: ['exchange'] });
   await admit(founder, node);
@@ -181,7 +173,7 @@ test('a single file keeps a mode that was set locally', async (t) => {
 test('the path gets the published mode, and a local mode does not open a closed folder', async (t) => {
   const site = new Site(t, 'secret');
   const source = tempDir(t);
-  write(source, { key: 'secret' });
+  writeFiles(source, { key: 'secret' });
   const modeAfter = async (mode) => {
     chmodSync(source, mode);
     const done = await firn(['publish', 'secret', source], { url: `unix:${socket}` });
@@ -225,7 +217,7 @@ test('--once prints the output of its commands, leaves a daemon running, and is 
 
 test('files that were added or edited locally are replaced only with --force', async (t) => {
   const site = new Site(t, 'foreign');
-  write(site.path, { a: '1', mine: 'precious' });
+  writeFiles(site.path, { a: '1', mine: 'precious' });
   await site.publish({ a: '1' });
   assert.match((await site.once(code.failed)).err, /did not write: mine\..*--force/);
   assert.deepEqual((await host.api('GET', '/configs/foreign/followers',
@@ -238,7 +230,7 @@ test('files that were added or edited locally are replaced only with --force', a
   rmSync(join(site.path, 'mine'));
   await site.once(code.ok);
 
-  write(site.path, { a: 'edited' });
+  writeFiles(site.path, { a: 'edited' });
   await site.publish({ a: '2' });
   assert.match((await site.once(code.failed)).err, /did not write: a\./);
   await site.reported({ state: 'failed', revision: 1, once: true });
@@ -256,7 +248,7 @@ test('old content is deleted after a minute, except files of others', async (t) 
     await site.once(code.ok);
   }
   // A program that had the folder of revision 1 open has written into it.
-  write(join(work, olds().at(-2), 'content'), { late: 'precious' });
+  writeFiles(join(work, olds().at(-2), 'content'), { late: 'precious' });
   olds().forEach((name, i, all) => renameSync(join(work, name), join(work, `old.${9 - all.length + i}`)));
   assert.match((await site.once(code.ok)).err, /Earlier content remains in .*kept\.7/);
   assert.deepEqual(readdirSync(work).sort(), ['current', 'kept.7', 'old.8']);

@@ -171,8 +171,8 @@ test('firn publish keeps modes, links, empty folders and long names', async () =
   const [file] = lines((await node.cli(['publish', 'tree', join(dir, 'sub/run'), '--if-revision', '1', '--json'])).out);
   assert.deepEqual([file.revision, file.kind], [2, 'file']);
   assert.equal((await node.cli(['publish', '--rollback', 'tree', '1', '-q'])).out, '3\n');
-  assert.match((await node.cli(
-    ['publish', '--history', 'tree'])).out, /^3\t.*\trollback to 1\n2\t.*\n1\t.*\ta tree\n$/);
+  assert.match((await node.cli(['publish', '--history', 'tree'])).out,
+    /^3\t.*\trollback to 1\n2\t.*\n1\t.*\ta tree\n$/);
   assert.match((await node.cli(['publish', '--list'])).out, /^tree\t3\t/m);
 
   assert.match((await node.cli(['publish', 'tree', join(dir, 'empty')])).err, /is empty/);
@@ -267,8 +267,7 @@ test('the scopes of configurations give access to nothing else', async (t) => {
   const [guarded] = await startCluster(t, 1);
   const calls = contract.calls(() => guarded);
   const other = (await guarded.addBytes(Buffer.from('not published'))).hash;
-  const token = async (name) => (await guarded.api('POST', '/tokens',
-    { json: { name, scopes: [`configs:${name}`] } })).token;
+  const token = (name) => guarded.newToken(name, `configs:${name}`);
   const [publisher, follower] = [await token('publish'), await token('follow')];
   await setPassword(guarded);
   await guarded.succeed(['publish', 'scoped', folderOf({ a: 'text' }), '--wait'],
@@ -337,8 +336,8 @@ test('a replica survives pruning, and is restored after a forced deletion', asyn
   const holder = (await holdersOf('kept', 1)).find((it) => it !== node);
   const [tag] = await tagsOf(holder, 'kept');
   assert.equal((await holder.call('DELETE', `/api/v1/tags/${tag}`)).body.code, 'tag_reserved');
-  assert.match((await holder.cli(
-    ['untag', tag])).err, /configuration kept, which `firn publish --delete` deletes\.\n$/);
+  assert.match((await holder.cli(['untag', tag])).err,
+    /configuration kept, which `firn publish --delete` deletes\.\n$/);
   for (const at of nodes) await at.api('POST', '/storage/prune', { json: { untagged: true } });
   assert.equal(`${await holder.api('GET', `/collections/${hash}/a`)}`, 'kept');
   assert.equal((await holder.api('GET', `/files/${hash}`)).name, 'config:kept');

@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { execFile, execFileSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { once } from 'node:events';
-import { readFileSync, writeFileSync } from 'node:fs';
+import { writeFileSync } from 'node:fs';
 import { request } from 'node:http';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
@@ -27,13 +27,12 @@ const WRONG = digestOf('other bytes');
 
 /** Calls the node as its owner. `body` is bytes, a string, or an object for JSON. */
 async function send(node, method, path, body = '', headers = {}, trailers = undefined) {
-  const [, token] = readFileSync(join(node.dir, 'owner'), 'utf8').split('\n');
   const isJson = typeof body === 'object' && !Buffer.isBuffer(body);
   const bytes = isJson ? JSON.stringify(body) : body;
   const length = headers['transfer-encoding'] ? {} : { 'content-length': Buffer.byteLength(bytes) };
   const call = request(node.url(`/api/v1${path}`), {
     method, agent: false,
-    headers: { authorization: `Bearer ${token}`, ...length, ...(isJson && JSON_TYPE), ...headers },
+    headers: { authorization: `Bearer ${node.ownerToken()}`, ...length, ...(isJson && JSON_TYPE), ...headers },
   });
   if (trailers) call.addTrailers(trailers);
   call.end(bytes);

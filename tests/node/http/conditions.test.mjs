@@ -1,8 +1,6 @@
 // If-Match and If-None-Match: no write ignores them, and concurrent writers lose no update.
 
 import assert from 'node:assert/strict';
-import { readFileSync } from 'node:fs';
-import { join } from 'node:path';
 import { test } from 'node:test';
 
 import { startCluster } from '../lib/cluster.mjs';
@@ -16,13 +14,12 @@ const hashOf = (digit) => String(digit).repeat(64);
 
 /** Calls the node as its owner. `body` is an object for JSON, or a string. */
 async function send(node, method, path, body, headers = {}) {
-  const [, token] = readFileSync(join(node.dir, 'owner'), 'utf8').split('\n');
   const isJson = typeof body === 'object';
   const response = await fetch(node.url(`/api/v1${path}`), {
     method,
     body: isJson ? JSON.stringify(body) : body,
     headers: {
-      authorization: `Bearer ${token}`, ...(isJson && { 'content-type': 'application/json' }), ...headers,
+      authorization: `Bearer ${node.ownerToken()}`, ...(isJson && { 'content-type': 'application/json' }), ...headers,
     },
   });
   const text = await response.text();

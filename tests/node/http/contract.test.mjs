@@ -4,8 +4,6 @@
 import assert from 'node:assert/strict';
 import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
-import { readFileSync } from 'node:fs';
-import { join } from 'node:path';
 import { before, test } from 'node:test';
 
 import { keysOf, startCluster, startNode } from '../lib/cluster.mjs';
@@ -13,6 +11,7 @@ import { Contract } from '../lib/contract.mjs';
 import { batchItem, batchOf, pattern } from '../lib/content.mjs';
 import { Firnd } from '../lib/firnd.mjs';
 import { fileScope } from '../lib/scope.mjs';
+import { silentPort } from '../lib/server.mjs';
 import { record } from '../lib/speed.mjs';
 import { sseEvents } from '../lib/sse.mjs';
 import { until } from '../lib/wait.mjs';
@@ -33,12 +32,7 @@ let foreign;
 const { expect, refused } = contract.calls(() => node);
 
 /** A port without a server. */
-async function deafPort() {
-  const socket = createSocket('udp4').bind(0, '127.0.0.1');
-  await once(socket, 'listening');
-  scope.after(() => socket.close());
-  return `127.0.0.1:${socket.address().port}`;
-}
+const deafPort = async () => `127.0.0.1:${await silentPort(scope)}`;
 
 before(async () => {
   [node, other, far] = await Promise.all([
@@ -744,7 +738,7 @@ test('nodes', async () => {
   const cluster = 'contract.test';
   const [near, there] = await Promise.all([
     Firnd.start(scope, { cluster }), Firnd.start(scope, { cluster })]);
-  const { token } = await near.api('POST', '/tokens', { json: { name: 'x', scopes: ['operator'] } });
+  const token = await near.newToken('x', 'operator');
   const headers = { authorization: `Bearer ${token}` };
   const to = (path) => `${API}/nodes/${there.id}${API}${path}`;
   const calls = contract.calls(() => near);
@@ -802,8 +796,7 @@ test('nodes', async () => {
 test('users and sessions', async () => {
   const guarded = await Firnd.start(scope);
   const { expect: good, refused: bad } = contract.calls(() => guarded);
-  const [, token] = readFileSync(join(guarded.dir, 'owner'), 'utf8').split('\n');
-  const headers = { authorization: `Bearer ${token}` };
+  const headers = { authorization: `Bearer ${guarded.ownerToken()}` };
   const [path, users] = [`${API}/session`, `${API}/users`];
   assert.equal((await good(200, 'getSession', path)).body.kind, 'local');
   await bad(400, 'invalid_request', 'getSession', `${path}?x`);

@@ -14,7 +14,7 @@
 
 import { execFileSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
-import { readFileSync, writeFileSync } from 'node:fs';
+import { writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { join } from 'node:path';
 
@@ -36,7 +36,7 @@ const twice = async (make) => [await make(), await make()];
 
 /** The header that identifies the owner of a node, who may call every operation. */
 export const asOwner = (node) =>
-  ({ authorization: `Bearer ${readFileSync(join(node.dir, 'owner'), 'utf8').split('\n')[1]}` });
+  ({ authorization: `Bearer ${node.ownerToken()}` });
 
 const api = (node, method, path, options = {}) =>
   node.api(method, path, { ...options, headers: { ...asOwner(node), ...options.headers } });
@@ -349,9 +349,8 @@ export const requests = {
   addPeer: ({ peers }) => ({ json: { address: peers[0].peer } }),
   pingPeer: ({ node, peers }) => ({ node, params: { id: peers[0].id }, json: { count: 1 } }),
   getDiagErrors: listOf(async ({ single, silent }) => {
-    const { id } = await single.startTransfer(
+    await single.tryFetch(
       { hash: randomBytes(32).toString('hex'), peers: [silent.peer], deadline_s: 0.01 });
-    await single.ended(id);
     return { node: single };
   }),
   testConnection: ({ peers }) => ({ json: { peer: peers[0].id } }),

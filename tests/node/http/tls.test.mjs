@@ -17,7 +17,7 @@ import { until } from '../lib/wait.mjs';
 async function open(t, scope, args = []) {
   const dir = tempDir(t);
   const before = await startNode(t, { dir });
-  const { token } = await before.api('POST', '/tokens', { json: { name: scope, scopes: [scope] } });
+  const token = await before.newToken(scope, scope);
   await before.stop();
   return { token, node: await startNode(t, { dir, args: [LISTEN, ...args] }) };
 }
@@ -156,8 +156,7 @@ test('Prometheus discovers and scrapes all members through one node', {
     startNode(t, { ...options, args: [`--node.name=${name}`] });
   const [first, birch, cedar] = await Promise.all([
     start('atlas', { dir }), start('birch'), start('cedar')]);
-  const { token } =
-    await first.api('POST', '/tokens', { json: { name: 'p', scopes: ['metrics:read'] } });
+  const token = await first.newToken('p', 'metrics:read');
   await formCluster([birch, first, cedar]);
   await until('all are linked', async () => await birch.isLinkedTo(first.id) &&
     (await first.api('GET', '/nodes')).items.length === 3);

@@ -2,7 +2,6 @@
 // most members are offline. The tests inspect the disks of the nodes that must act.
 
 import assert from 'node:assert/strict';
-import { randomBytes } from 'node:crypto';
 import { describe, test } from 'node:test';
 
 import { code } from '../lib/cli.mjs';
@@ -32,12 +31,6 @@ async function untilAllKnown(nodes) {
   }
 }
 
-async function addImage(node, ref, size = 100_000) {
-  const bytes = randomBytes(size);
-  const { hash } = await node.api('PUT', `/images/${ref.replace(':', '/')}`, { body: bytes });
-  return { ref, bytes, hash };
-}
-
 const drainOf = (node, member) => node.api('GET', `/cluster/members/${member.id}/drain`);
 const untilHolds = (node, member, images) => until(`${images} replicas are reported`, async () => {
   await untilValuesStored(node, 'image-catalogue');
@@ -52,7 +45,7 @@ describe('members that leave', { concurrency: 4 }, () => {
     const [a, b, c] = nodes;
     await formAtLevel3(nodes);
     await untilAllKnown(nodes);
-    const [only, everywhere] = [await addImage(c, 'only:1'), await addImage(c, 'three:1')];
+    const [only, everywhere] = [await c.addImage('only:1'), await c.addImage('three:1')];
     await c.succeed(['images', 'copies', 'three:1', '3']);
     await untilHolds(a, c, 2);
     await untilHolds(a, b, 1);
@@ -87,7 +80,7 @@ describe('members that leave', { concurrency: 4 }, () => {
     const [[a], [b]] = await Promise.all(
       [startNamed(t, 'a', ['--store.quota=2MiB']), startNamed(t, 'b')]);
     await formAtLevel3([a, b]);
-    await addImage(b, 'large:1', 3 << 20);
+    await b.addImage('large:1', 3 << 20);
     await untilHolds(a, b, 1);
     assert.match((await a.succeed(['cluster', 'drain', 'b', '--no-wait'])).out, /^b is draining/);
     const isBlockedBy = (state) => async () => {
@@ -95,7 +88,7 @@ describe('members that leave', { concurrency: 4 }, () => {
       return drain.state === 'blocked' && drain.remaining === 1 && drain.items[0].state === state;
     };
     await until('the drain lacks space', isBlockedBy('no_space'));
-    const small = await addImage(b, 'small:1');
+    const small = await b.addImage('small:1');
     await until('a smaller image still fits', () => hasReplica(a, small));
     await b.stop();
     await until('the drain lacks a source', isBlockedBy('no_source'));
@@ -105,8 +98,8 @@ describe('members that leave', { concurrency: 4 }, () => {
     const nodes = await startNamed(t, 'abc');
     const [a, b, c] = nodes;
     await formAtLevel3(nodes);
-    await addImage(b, 'golden:1');
-    await addImage(c, 'silver:1');
+    await b.addImage('golden:1');
+    await c.addImage('silver:1');
     await untilHolds(a, b, 1);
     await untilHolds(a, c, 1);
     const typed = (node, args, input) =>
@@ -150,7 +143,7 @@ describe('members that leave', { concurrency: 4 }, () => {
 
     const images = [];
     for (const replicas of [2, 2, 2, 2, 2, 'all']) {
-      const image = await addImage(a, `x:${images.length}`);
+      const image = await a.addImage(`x:${images.length}`);
       await a.succeed(['images', 'copies', image.ref, String(replicas)]);
       images.push(image);
     }

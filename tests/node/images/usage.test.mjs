@@ -31,11 +31,6 @@ async function formLab(starting) {
 
 const pathOf = ({ ref }) => `/images/${ref.replace(':', '/')}`;
 
-async function addImage(node, ref, size = 300_000) {
-  const bytes = randomBytes(size);
-  return { ref, bytes, hash: (await node.api('PUT', pathOf({ ref }), { body: bytes })).hash };
-}
-
 /** Opens the image as a VM does, once the node knows it. Returns a function that closes it. */
 async function startVm(t, node, image) {
   await until('the node knows the image', async () =>
@@ -55,8 +50,8 @@ const explains = (node, { ref }, pattern) => until(`the placement of ${ref} matc
 describe('images in use', { concurrency: 4 }, () => {
   test('all nodes see an open image until it is closed, and a connection that a restart cut off', async (t) => {
     const [a, b] = await formLab([startNode(t, 'a'), startNode(t, 'b')]);
-    const image = await addImage(a, 'base:1');
-    const other = await addImage(a, 'base:2');
+    const image = await a.addImage('base:1', 300_000);
+    const other = await a.addImage('base:2', 300_000);
     const unused = (await a.succeed(['images', 'ls'])).out;
     await startVm(t, b, image);
     await seesUsers(a, image, 'b open');
@@ -91,13 +86,13 @@ describe('images in use', { concurrency: 4 }, () => {
 
   test('a node above its quota receives the catalogue and reports its use', async (t) => {
     const [a, b] = await formLab([startNode(t, 'a'), startNode(t, 'b')]);
-    const first = await addImage(b, 'base:1', 2 << 20);
+    const first = await b.addImage('base:1', 2 << 20);
     await b.stop();
-    const missed = await addImage(a, 'base:2', 10);
+    const missed = await a.addImage('base:2', 10);
     const full = await startWithNbd(t,
       { dir: b.dir, cluster: '', discovery: ['exchange'], args: ['--node.name=b', '--store.quota=1MiB'] });
     await full.connect(a.peer);
-    for (const image of [first, missed, await addImage(a, 'base:3', 10)]) {
+    for (const image of [first, missed, await a.addImage('base:3', 10)]) {
       await until('b knows the image', async () => (await full.call('GET', `/api/v1${pathOf(image)}`)).status === 200);
     }
     await startVm(t, full, first);
@@ -109,7 +104,7 @@ describe('images in use', { concurrency: 4 }, () => {
 
   test('a node that stays offline stops counting', async (t) => {
     const [a, , c] = await formLab([...'abc'].map((name) => startNode(t, name, ['--images.grace=1s'])));
-    const image = await addImage(a, 'base:1');
+    const image = await a.addImage('base:1', 300_000);
     await startVm(t, c, image);
     await seesUsers(a, image, 'c open');
     await c.stop();
@@ -122,7 +117,7 @@ describe('images in use', { concurrency: 4 }, () => {
   test('eviction and prune skip content in use, even a part of a deleted version', async (t) => {
     const [a, b] = await startWithSecret(t, {}, { args: ['--store.quota=12MiB'] });
     await a.connect(b.peer);
-    const [used, unused] = [await addImage(a, 'base:1', 2 << 20), await addImage(a, 'other:1', 4 << 20)];
+    const [used, unused] = [await a.addImage('base:1', 2 << 20), await a.addImage('other:1', 4 << 20)];
     await until('b knows the images', async () => (await b.api('GET', '/images')).items.length === 2);
     const { id } = await b.api('POST', '/transfers', { json: { hash: used.hash, keep: 'cache', max_bps: 30_000 } });
     await until('b has a part', async () => (await b.api('GET', `/transfers/${id}`)).bytes_done > 0);
@@ -147,8 +142,8 @@ describe('images in use', { concurrency: 4 }, () => {
     const [a, b] = await formLab([startNode(t, 'a'), startNode(t, 'b')]);
     const images = [];
     for (const version of ['1', '2', '3', '4', '9', '10', '11-rc1', '11-rc2'])
-      images.push(await addImage(a, `base:${version}`, 20_000));
-    await addImage(a, 'base2:1', 10);
+      images.push(await a.addImage(`base:${version}`, 20_000));
+    await a.addImage('base2:1', 10);
     await a.succeed(['images', 'promote', 'base:2', 'stable']);
     await startVm(t, b, images[2]);
     await a.call('GET', '/api/v1/images/base/4/disk');
@@ -178,8 +173,8 @@ describe('images in use', { concurrency: 4 }, () => {
 
   test('keep deletes nothing while the channels cannot be read', async (t) => {
     const [a, b] = await formLab([startNode(t, 'a'), startNode(t, 'b')]);
-    await addImage(b, 'base:1', 10);
-    await addImage(b, 'base:2', 10);
+    await b.addImage('base:1', 10);
+    await b.addImage('base:2', 10);
     await a.stop();
     const refused = await b.cli(['images', 'keep', 'base', '--last', '1']);
     assert.notEqual(refused.code, code.ok);
@@ -192,7 +187,7 @@ describe('images in use', { concurrency: 4 }, () => {
     const [a, b, c] = await formLab([['a', '1000TiB'], ['b', '1GiB'], ['c', '1GiB']].map(([name, quota]) =>
       startNode(t, name, ['--images.grace=1s', `--store.quota=${quota}`,
         `--node.labels=site=${name === 'c' ? 'far' : 'near'}`])));
-    const first = await addImage(a, 'base:1');
+    const first = await a.addImage('base:1', 300_000);
     const set = await a.succeed(['images', 'copies', 'base', 'auto', '--min', '1', '--unused-after',
       '1s', '--where', 'site=near']);
     assert.match(set.err, /All versions of base are placed by usage \(--min 1 --unused-after 1s\)/);
@@ -202,7 +197,7 @@ describe('images in use', { concurrency: 4 }, () => {
     await explains(a, first, /^b\tyes\tVMs on this node use the image, so it keeps a replica$/m);
     await explains(a, first, /^a\tyes\tthis node keeps one of the minimum number of replicas$/m);
 
-    const next = await addImage(a, 'base:2');
+    const next = await a.addImage('base:2', 300_000);
     await until('b has the next version', () => hasReplica(b, next));
     await explains(a, next, /^b\tyes\t.*earlier version, so it has this version in advance$/m);
     assert.equal(await stateOf(c, next.hash), 'absent');
@@ -227,11 +222,11 @@ describe('images in use', { concurrency: 4 }, () => {
         Firnd.start(t, { cluster, args: [`--node.name=${name}`, '--images.grace=1s'], ...options });
       const [released, a, b] = await Promise.all([start('old', { program: old.firnd }), start('a'), start('b')]);
       for (const [from, to] of [[a, released], [b, released], [a, b]]) await from.connect(to.peer);
-      const first = await addImage(released, 'base:1');
+      const first = await released.addImage('base:1', 300_000);
       await until('a knows the replica', async () =>
         (await a.api('GET', `${pathOf(first)}/placement`).catch(() => ({}))).online === 1);
       await a.succeed(['images', 'copies', 'base', 'auto']);
-      const next = await addImage(a, 'base:2');
+      const next = await a.addImage('base:2', 300_000);
       await until('the new nodes have the minimum', async () => (await holdersOf([a, b], next)).length === 2);
       await until('one new node completes the minimum', async () => (await holdersOf([a, b], first)).length === 1);
       await explains(a, first, /^old\tyes\t.*older version of Firn, which keeps its replica/m);

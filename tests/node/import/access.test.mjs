@@ -22,18 +22,11 @@ const scope = fileScope();
 let nginx, alder, birch;
 
 const bearer = (token) => ({ authorization: `Bearer ${token}` });
-const newToken = async (node, scopes) =>
-  (await node.api('POST', '/tokens', { json: { name: randomUUID(), scopes } })).token;
+const newToken = (node, scopes) => node.newToken(randomUUID(), ...scopes);
 
 /** Require a login, and send the owner token with each call that has no other. */
 async function requireLogin(node) {
-  const owner = await until('the owner token is written', () => {
-    try {
-      return readFileSync(join(node.dir, 'owner'), 'utf8').split('\n')[1];
-    } catch {
-      return false;
-    }
-  });
+  const owner = await node.untilOwnerToken();
   const call = node.call.bind(node);
   node.call = (method, path, more) =>
     call(method, path, { ...more, headers: { ...bearer(owner), ...more?.headers } });

@@ -138,7 +138,7 @@ test('a released member reads an imported version, and learns no credentials',
     const url = nginx.put('disk.raw', 'a disk');
     const json = { url: `${url.replace('//', '//user:hunter2@')}?sig=hunter2`, checksum: sum('a disk') };
     // The released node forwards the scopes of its caller, which do not contain `import`.
-    const { token } = await old.api('POST', '/tokens', { json: { name: 'ci', scopes: ['operator'] } });
+    const token = await old.newToken('ci', 'operator');
     const started = await old.api('POST', `/nodes/${node.id}/api/v1/images/disk/1/import`,
       { json, headers: { authorization: `Bearer ${token}` } });
     await completed([node], [started]);

@@ -83,7 +83,7 @@ test('a proxy gets only requests that the rule permits', async (t) => {
 test('an operator cannot leave the listed hosts through a redirect or a sums file', async (t) => {
   const proxy = await startOrigin(t);
   const node = await startImporter(t, 'listed.invalid', { env: { http_proxy: proxy.url } });
-  const { token } = await node.api('POST', '/tokens', { json: { name: 'operator', scopes: ['operator'] } });
+  const token = await node.newToken('operator', 'operator');
   // Until a password is set, every local caller is an administrator.
   await setPassword(node);
   const call = node.call.bind(node);

@@ -127,3 +127,9 @@ export async function openContext(scope, browser, options) {
   scope.after(() => context.close());
   return context;
 }
+
+/** Choose an item in the menu of a row. */
+export async function choose(row, name, options) {
+  await row.getByRole('button', { name: /^More/ }).click();
+  await row.page().getByRole('menuitem', { name, ...options }).click();
+}

@@ -53,6 +53,10 @@ export async function untilLinked(node, ...others) {
   }
 }
 
+/** Wait until `node` lists `count` nodes, itself included. */
+export const untilNodes = (node, count) => until(`the node lists ${count} nodes`, async () =>
+  (await node.api('GET', '/nodes')).items.length === count);
+
 /** Wait until all `nodes` serve the consistent keys and know `count` voters. */
 export const untilVoters = (nodes, count) => until(`all nodes know ${count} voters`, async () =>
   (await Promise.all(nodes.map(keysOf)))

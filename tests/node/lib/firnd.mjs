@@ -1,10 +1,11 @@
 // The real daemon, $FIRND, in a process of its own, and its REST interface.
 
 import { spawn } from 'node:child_process';
-import { randomUUID } from 'node:crypto';
+import { randomBytes, randomUUID } from 'node:crypto';
 import { once } from 'node:events';
-import { createReadStream, createWriteStream, statSync } from 'node:fs';
+import { createReadStream, createWriteStream, existsSync, readFileSync, statSync } from 'node:fs';
 import { request } from 'node:http';
+import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 
@@ -12,7 +13,7 @@ import { Client } from './cli.mjs';
 import { anonymousBytes, residentBytes } from './proc.mjs';
 import { guard, removeDir, tempDir } from './scope.mjs';
 import { sseEvents } from './sse.mjs';
-import { STEP_MS, within } from './wait.mjs';
+import { STEP_MS, until, within } from './wait.mjs';
 
 const LOG_KEPT = 64 * 1024;
 const CRASHES = ['SIGSEGV', 'SIGABRT', 'SIGBUS', 'SIGILL', 'SIGFPE'];
@@ -305,6 +306,29 @@ export class Firnd extends Client {
     return this.api('GET', '/node');
   }
 
+  /** Create a token, and return its secret. */
+  async newToken(name, ...scopes) {
+    return (await this.api('POST', '/tokens', { json: { name, scopes } })).token;
+  }
+
+  /** The owner's token, from the data directory. */
+  ownerToken() {
+    return readFileSync(join(this.dir, 'owner'), 'utf8').split('\n')[1];
+  }
+
+  /** The same, as soon as a node that has just started has written it. */
+  untilOwnerToken() {
+    return until('the owner token is written',
+      () => existsSync(join(this.dir, 'owner')) && this.ownerToken());
+  }
+
+  /** Add the image "NAME:VERSION" with `size` random bytes. Returns { ref, bytes, hash }. */
+  async addImage(ref, size = 100_000) {
+    const bytes = randomBytes(size);
+    const { hash } = await this.api('PUT', `/images/${ref.replace(':', '/')}`, { body: bytes });
+    return { ref, bytes, hash };
+  }
+
   /** Add a small blob; gives { hash, size, created }. */
   addBytes(bytes, { tag } = {}) {
     return this.api('POST', '/blobs' + query({ tag }), {
@@ -397,10 +421,18 @@ export class Firnd extends Client {
     throw new Error(`transfer ${id}: the events ended, the transfer did not`);
   }
 
+  /** Start a transfer, and return it after its end, with any result. */
+  async tryFetch(what, ms) {
+    return this.ended((await this.startTransfer(what)).id, ms);
+  }
+
+  async canFetch(source, hash, more) {
+    return (await this.tryFetch({ hash, peers: [source.peer], ...more })).state === 'completed';
+  }
+
   /** Transfer and wait; an error unless it completed. */
   async fetch(what, ms = STEP_MS) {
-    const { id } = await this.startTransfer(what);
-    const transfer = await this.ended(id, ms);
+    const transfer = await this.tryFetch(what, ms);
     if (transfer.state !== 'completed') {
       throw new Error(`transfer: ${JSON.stringify(transfer)}`);
     }

@@ -1,5 +1,6 @@
 // Servers that run inside the process of a test.
 
+import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
 import { connect, createServer } from 'node:net';
 
@@ -38,3 +39,11 @@ export const accepts = (port, host) => new Promise((resolve) => {
   socket.on('error', () => resolve(false));
   socket.on('connect', () => socket.destroy());
 });
+
+/** A UDP port of the loopback address that drops everything, as a firewall does. */
+export async function silentPort(scope) {
+  const socket = createSocket('udp4');
+  await once(socket.bind(0, '127.0.0.1'), 'listening');
+  scope.after(() => socket.close());
+  return socket.address().port;
+}

@@ -1,13 +1,13 @@
 // Network errors name their cause: a proxy of the environment, or an iroh relay.
 
 import assert from 'node:assert/strict';
-import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
 import { createServer } from 'node:net';
 import { test } from 'node:test';
 
 import { code, fails, firn } from '../lib/cli.mjs';
 import { Firnd } from '../lib/firnd.mjs';
+import { silentPort } from '../lib/server.mjs';
 import { until } from '../lib/wait.mjs';
 
 /** A proxy that gives every request this status; without one it has stopped. */
@@ -19,14 +19,6 @@ async function startProxy(t, status) {
   if (status) t.after(() => server.close());
   else await once(server.close(), 'close');
   return url;
-}
-
-/** A UDP port that drops everything, as a firewall does. */
-async function silentPort(t) {
-  const socket = createSocket('udp4');
-  await once(socket.bind(0, '127.0.0.1'), 'listening');
-  t.after(() => socket.close());
-  return socket.address().port;
 }
 
 const NO_EXCEPTIONS = { no_proxy: '', NO_PROXY: '' };

@@ -12,6 +12,7 @@ import { pattern, writeRandom } from '../lib/content.mjs';
 import { startEvil } from '../lib/evil.mjs';
 import { Firnd } from '../lib/firnd.mjs';
 import { tempDir } from '../lib/scope.mjs';
+import { silentPort } from '../lib/server.mjs';
 import { untilStored } from '../lib/stored.mjs';
 import { until } from '../lib/wait.mjs';
 
@@ -267,14 +268,11 @@ test('a large transfer while the sender stops goes on afterwards',
   });
 
 test('a dial under way ends when p2p stops', async (t) => {
-  const deaf = createSocket('udp4').bind(0, '127.0.0.1');
-  await once(deaf, 'listening');
-  t.after(() => deaf.close());
   const [node, other] = await Promise.all([
     Firnd.start(t, { args: ['--transfers.connect_timeout=60s'] }),
     Firnd.start(t),
   ]);
-  const at = `127.0.0.1:${deaf.address().port}`;
+  const at = `127.0.0.1:${await silentPort(t)}`;
   const { id } = await node.startTransfer(
     { hash: '0'.repeat(64), peers: [`${other.id}@${at}`] });
   await until('it dials', async () =>
@@ -371,10 +369,7 @@ test('a port that is taken at the start is waited for', async (t) => {
 });
 
 test('one of two ports taken: the other one is used', async (t) => {
-  const thief = createSocket('udp4').bind(0, '127.0.0.1');
-  await once(thief, 'listening');
-  t.after(() => thief.close());
-  const at = `127.0.0.1:${thief.address().port}`;
+  const at = `127.0.0.1:${await silentPort(t)}`;
   const node = await Firnd.start(t,
     { args: [`--p2p.listen=${at},127.0.0.2:0`] });
   assert.equal(node.p2p.length, 1);

@@ -3,13 +3,13 @@
 
 import assert from 'node:assert/strict';
 import { createSocket } from 'node:dgram';
-import { once } from 'node:events';
 import { test } from 'node:test';
 
 import { pattern } from '../lib/content.mjs';
 import { Contract } from '../lib/contract.mjs';
 import { Firnd } from '../lib/firnd.mjs';
 import { udpSockets } from '../lib/proc.mjs';
+import { silentPort } from '../lib/server.mjs';
 import { timed } from '../lib/speed.mjs';
 import { sseEvents } from '../lib/sse.mjs';
 import { STEP_MS, until } from '../lib/wait.mjs';
@@ -85,9 +85,6 @@ test('a handshake, then both know each other', async (t) => {
 
 test('what is in the way of a connection is reported', async (t) => {
   const [a, b] = await named(t, ['alpha', 'beta']);
-  const deaf = createSocket('udp4').bind(0, '127.0.0.1');
-  await once(deaf, 'listening');
-  t.after(() => deaf.close());
   const refused = async (json, status, code, by) => {
     const answer = await timed(`refusal by ${by}, ms`, () => add(a, json));
     assert.deepEqual([answer.status, answer.body.code], [status, code],
@@ -97,7 +94,7 @@ test('what is in the way of a connection is reported', async (t) => {
 
   await refused({ address: `${STRANGER}@${b.p2p[0]}` }, 422,
     'peer_wrong_identity', 'the peer');
-  const silent = `127.0.0.1:${deaf.address().port}`;
+  const silent = `127.0.0.1:${await silentPort(t)}`;
   await refused({ address: `${STRANGER}@${silent}`, timeout_s: 0.5 }, 504,
     'peer_timeout', 'the node itself');
   await refused({ address: 'nonsense' }, 400, 'invalid_address', 'the node itself');

@@ -57,8 +57,7 @@ for (const [mode, codes] of FAULTS) {
       Firnd.start(t, { args: QUICK }), startEvil(t, mode),
     ]);
     assert.equal(evil.hash, hash);
-    const { id } = await node.startTransfer({ ticket: evil.ticket });
-    const failed = await node.ended(id);
+    const failed = await node.tryFetch({ ticket: evil.ticket });
     assert.equal(failed.state, 'failed', JSON.stringify(failed));
     assert.match(failed.error.code, new RegExp(`^(${codes})$`),
       JSON.stringify(failed.error));
@@ -90,8 +89,7 @@ test('a peer that answers and goes on for ever is left', async (t) => {
   const [node, evil] = await Promise.all([
     Firnd.start(t, { args: QUICK }), startEvil(t, 'endless'),
   ]);
-  const { id } = await node.startTransfer({ ticket: evil.ticket });
-  await node.ended(id);
+  await node.tryFetch({ ticket: evil.ticket });
   const done = await node.fetch({ hash, peers: [honest.peer] });
   assert.equal(done.bytes_done, SIZE);
 });

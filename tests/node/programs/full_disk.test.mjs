@@ -76,8 +76,7 @@ test('a transfer for which there is no room fails', (t) =>
     // A blob that is larger than the disk is not tried again.
     disk.clear();
     const { hash } = await source.addBytes(noise(80 << 20));
-    const other = await node.startTransfer({ hash, peers: [source.peer] });
-    const refused = await node.ended(other.id);
+    const refused = await node.tryFetch({ hash, peers: [source.peer] });
     assert.equal(refused.state, 'failed');
     assert.match(refused.error.detail, MISSING);
     assert.equal(refused.attempts, 1);

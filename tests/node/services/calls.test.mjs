@@ -26,7 +26,7 @@ const named = (t, name, { args = [], ...options } = {}) =>
 const register = (node, name, address) => node.api('PUT', `/services/${name}`, { json: { address } });
 
 async function login(node, scope) {
-  const { token } = await node.api('POST', '/tokens', { json: { name: scope, scopes: [scope] } });
+  const token = await node.newToken(scope, scope);
   return { authorization: `Bearer ${token}` };
 }
 

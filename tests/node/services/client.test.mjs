@@ -15,7 +15,7 @@ import { formCluster, startNode } from '../lib/cluster.mjs';
 import { noise, writeRandom } from '../lib/content.mjs';
 import { expected, guestArguments, guestMissing, scatter } from '../lib/guest.mjs';
 import { fileScope, guard, tempDir } from '../lib/scope.mjs';
-import { listen } from '../lib/server.mjs';
+import { listen, serve } from '../lib/server.mjs';
 import { until } from '../lib/wait.mjs';
 
 const scope = fileScope();
@@ -24,7 +24,7 @@ const requests = [];
 let host, caller, env;
 
 const tokenFor = async (scopes) =>
-  ({ FIRN_TOKEN: (await caller.api('POST', '/tokens', { json: { name: scopes[0], scopes } })).token });
+  ({ FIRN_TOKEN: await caller.newToken(scopes[0], ...scopes) });
 
 async function echo(request, response) {
   const { method, url, headers } = request;
@@ -138,14 +138,14 @@ test('the exit code tells an undelivered call from an unknown outcome', async ()
 
 test('the outcome is unknown if the node or a proxy fails after the request', async (t) => {
   const timeouts = [];
-  const node = await listen(t, (request, response) => {
+  const url = await serve(t, createServer((request, response) => {
     timeouts.push(request.headers['x-firn-timeout']);
     if (request.url.endsWith('/proxy')) response.writeHead(502).end('Bad Gateway');
     else request.socket.destroy();
-  }, 0, '127.0.0.1');
+  }));
   for (const path of ['/crash', '/proxy']) {
     await caller.fails(['services', 'call', 'echo', path, '--timeout', '2m'], code.outcomeUnknown,
-      /may have acted/, { url: `http://127.0.0.1:${node.address().port}` });
+      /may have acted/, { url });
   }
   assert.deepEqual(timeouts, ['120', '120']);
 });

@@ -30,7 +30,7 @@ const put = (status, name, json) => expect(status, 'putService', `${API}/${name}
 const register = (node, name, json) => node.api('PUT', `/services/${name}`, { json: { address: ABSENT, ...json } });
 const offers = async (node, name) => (await node.api('GET', `/services?name=${name}`)).items;
 const callError = async (node, ...args) => {
-  const { token } = await node.api('POST', '/tokens', { json: { name: randomUUID(), scopes: ['services:call'] } });
+  const token = await node.newToken(randomUUID(), 'services:call');
   return (await node.cli(['services', 'call', ...args], { env: { FIRN_TOKEN: token } })).err;
 };
 const findings = async (node) =>

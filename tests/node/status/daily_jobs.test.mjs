@@ -27,7 +27,7 @@ const { expect, refused } = contract.calls(() => a);
 const curl = (...args) => promisify(execFile)('curl', ['-fsSL', '--noproxy', '*', ...args]);
 const add = async (node, body, tag) => (await node.api('PUT', `/blobs?tag=${tag}`, { body })).hash;
 const tokenOf = async (node, name, scopes) =>
-  ({ authorization: `Bearer ${(await node.api('POST', '/tokens', { json: { name, scopes } })).token}` });
+  ({ authorization: `Bearer ${await node.newToken(name, ...scopes)}` });
 const stalled = (path) => origin.serve(path, file(disks[0], { upTo: 1000, then() {} }));
 
 /** The events of a node since its start. Reading them does not make the node do any work. */

@@ -44,7 +44,7 @@ test('a long poll returns the next log line, and each line only once', async (t)
 
 test('the diagnostic report has its sections and no secrets', async (t) => {
   const node = await Firnd.start(t, { cluster: secret });
-  const { token } = await node.api('POST', '/tokens', { json: { name: 'x', scopes: ['admin'] } });
+  const token = await node.newToken('x', 'admin');
   const { headers, body } = await node.call('GET', '/api/v1/diag?download');
   assert.match(headers.get('content-disposition'), /filename="firn-.*\.json"/);
   const text = JSON.stringify(body);

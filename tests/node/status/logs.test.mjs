@@ -21,7 +21,7 @@ const FAST_DETECTION = ['--peers.ping_interval=500ms', '--peers.dead_after=4s'];
 const released = releasedPrograms('0.2.0');
 
 const bearer = (token) => ({ headers: { authorization: `Bearer ${token}` } });
-const owner = (node) => bearer(readFileSync(join(node.dir, 'owner'), 'utf8').split('\n')[1]);
+const owner = (node) => bearer(node.ownerToken());
 const shipping = (node) => node.api('GET', '/log-shipping');
 
 async function startNamed(t, name, { args = [], ...options } = {}) {

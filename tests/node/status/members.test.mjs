@@ -20,7 +20,7 @@ const presenceOf = ({ dir }) =>
   existsSync(join(dir, 'presence')) ? readFileSync(join(dir, 'presence'), 'utf8') : '';
 
 async function bearerFor(node, scope) {
-  const { token } = await node.api('POST', '/tokens', { json: { name: scope, scopes: [scope] } });
+  const token = await node.newToken(scope, scope);
   return { headers: { authorization: `Bearer ${token}` } };
 }
 

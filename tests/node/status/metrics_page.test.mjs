@@ -12,7 +12,7 @@ test('docs/metrics.md lists every metric', { skip }, async (t) => {
   // Some metrics exist only with TLS or in a cluster.
   let token;
   const node = await openNode(t, { before: async (first) => {
-    token = (await first.api('POST', '/tokens', { json: { name: 'm', scopes: ['viewer'] } })).token;
+    token = await first.newToken('m', 'viewer');
     await first.quiet('cluster', 'new');
   } });
   const headers = { Authorization: `Bearer ${token}` };

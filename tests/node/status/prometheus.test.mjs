@@ -140,8 +140,7 @@ test('faults of a real cluster raise their alerts', { skip: skip || noHost }, as
   const dirs = [tempDir(scope), tempDir(scope)];
   symlinkSync(disk.dir, join(dirs[1], 'blobs'));
   const first = await start('atlas', dirs[0]);
-  const { token } =
-    await first.api('POST', '/tokens', { json: { name: 'p', scopes: ['metrics:read'] } });
+  const token = await first.newToken('p', 'metrics:read');
   await first.stop();
   const nodes = await Promise.all([start('atlas', dirs[0], LISTEN),
     start('birch', dirs[1], '--store.min_free=16MiB'), start('cedar', undefined, '--store.quota=8MiB'),

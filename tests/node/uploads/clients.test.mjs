@@ -169,7 +169,7 @@ async function startPair(t, otherProgram) {
   await nodes[0].connect(nodes[1].peer);
   for (const [node, other] of [nodes, [...nodes].reverse()]) {
     await until('both are members', () => node.isLinkedTo(other.id));
-    node.token = (await node.api('POST', '/tokens', { json: { name: 'op', scopes: ['operator'] } })).token;
+    node.token = await node.newToken('op', 'operator');
   }
   return nodes;
 }
