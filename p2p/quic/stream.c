@@ -290,18 +290,6 @@ void stream_stop(struct stream *s, uint64_t code)
     conn_touch(s->c);
 }
 
-void stream_abandon(struct stream **s)
-{
-    struct stream *old = *s;
-
-    if (old == NULL)
-        return;
-    *s = NULL;
-    stream_set_ops(old, NULL, NULL);
-    stream_reset(old, 0);
-    stream_stop(old, 0);
-}
-
 void stream_received(struct stream *s, const uint8_t *bytes, size_t len,
                      bool fin)
 {

@@ -89,5 +89,16 @@ size_t stream_unsent(const struct stream *s);
  * (STOP_SENDING). Queued bytes are released. */
 void stream_reset(struct stream *s, uint64_t code);
 void stream_stop(struct stream *s, uint64_t code);
-/* Clear `*s`, remove its callbacks, and reset and stop it with code 0. `*s` may be NULL. */
-void stream_abandon(struct stream **s);
+/* Clear `*s`, remove its callbacks, and reset and stop it with code 0. `*s` may be NULL. This
+ * function is inline so that the fuzz targets can wrap its three calls. */
+static inline void stream_abandon(struct stream **s)
+{
+    struct stream *old = *s;
+
+    if (old == NULL)
+        return;
+    *s = NULL;
+    stream_set_ops(old, NULL, NULL);
+    stream_reset(old, 0);
+    stream_stop(old, 0);
+}
