@@ -64,6 +64,10 @@ static enum err check_file(struct pool_worker *w, void *arg, size_t i,
 
     if (f->list.entries[i].kind != MANIFEST_FILE || f->files[i].first != i)
         return ERR_OK;
+    /* A node need not store the empty blob, so it may not find it. */
+    f->files[i].verdict.is_ok = f->list.entries[i].size == 0;
+    if (f->files[i].verdict.is_ok)
+        return ERR_OK;
     e = request_check(&w->cli, f->list.blobs[i].hash, &v, em);
     if (e == ERR_OK)
         f->files[i].verdict = read_verdict(v);

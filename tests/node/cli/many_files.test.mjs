@@ -119,7 +119,7 @@ test('an error in a batch names the file', async (t) => {
 test('verify and backup cover the files of a folder', async (t) => {
   const node = await Firnd.start(t, { args: ['--p2p.enabled=false'] });
   const contents = randomFiles(8, 30_000);
-  const cwd = makeFolder(t, [...contents, contents[2]]);
+  const cwd = makeFolder(t, [...contents, contents[2], '']);
   const hash = await node.output(['add', '-q', 'many'], { cwd });
   assert.equal(await node.output(['verify', 'many'], { cwd }), `${hash}  ok`);
 
