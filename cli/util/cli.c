@@ -1,11 +1,13 @@
 /* Functions that all commands use: cli.h explains them. */
+#include <errno.h>
 #include <signal.h>
 #include <stdarg.h>
+#include <stdatomic.h>
 #include <stddef.h>
 #include <stdio.h>
 #include <string.h>
-#include <time.h>
 
+#include "base/clock.h"
 #include "cli/util/cli.h"
 #include "cli/util/opts.h"
 #include "cli/util/output.h"
@@ -224,31 +226,24 @@ enum exit_code exit_from_err(enum err e)
 
 enum { SAME_SIGNAL_MS = 500 };
 
-static volatile sig_atomic_t seen;
-static struct timespec first; /* of the signals, on the monotonic clock */
-
-static long ms_since_first(void)
-{
-    struct timespec now;
-
-    clock_gettime(CLOCK_MONOTONIC, &now);
-    return (now.tv_sec - first.tv_sec) * 1000 +
-           (now.tv_nsec - first.tv_nsec) / 1000000;
-}
+/* A handler can run on any thread, and the threads of a pool read `seen`. */
+static atomic_bool seen;
+static _Atomic uint64_t first_signal_ms; /* monotonic; 0: none yet */
 
 /* timeout(1) and some supervisors send a signal to the process and to its
  * group, so the same request can arrive twice within SAME_SIGNAL_MS. */
 static void on_signal(int signum)
 {
-    static volatile sig_atomic_t was_seen;
+    int saved_errno = errno;
+    uint64_t now = clock_mono_ms(), first = 0;
 
-    if (was_seen == 0) {
-        clock_gettime(CLOCK_MONOTONIC, &first);
-        was_seen = seen = 1;
-    } else if (ms_since_first() >= SAME_SIGNAL_MS) {
+    if (atomic_compare_exchange_strong(&first_signal_ms, &first, now)) {
+        seen = true;
+    } else if (now >= first + SAME_SIGNAL_MS) {
         signal(signum, SIG_DFL);
         raise(signum);
     }
+    errno = saved_errno;
 }
 
 void interrupt_install(void)
@@ -266,12 +261,12 @@ void interrupt_install(void)
 
 bool interrupt_seen(void)
 {
-    return seen != 0;
+    return seen;
 }
 
 void interrupt_clear(void)
 {
-    seen = 0;
+    seen = false;
 }
 
 /* ---- JSON from the node ---- */
