@@ -314,8 +314,8 @@ static enum err check_contents(struct backup_work *w)
         if (is_ours(ent->d_name))
             continue;
         e = ERR_INVALID;
-        if (strcmp(ent->d_name, "lock") == 0 ||
-            strcmp(ent->d_name, "reserve") == 0)
+        if (faccessat(w->to, "lock", F_OK, 0) == 0 ||
+            faccessat(w->to, "reserve", F_OK, 0) == 0)
             err_set(w->em,
                     "a node has used %s as its data directory; choose another "
                     "directory",
