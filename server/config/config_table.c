@@ -629,11 +629,9 @@ static const char page_top[] =
     "\n"
     "If a node loses contact with all other nodes within two minutes of a "
     "settings change, it reverts\n"
-    "to its previous settings until contact is restored. `data_dir` and the "
-    "groups `node`,\n"
-    "`http`, `p2p`, `discovery`, `cluster` and `access` can only be set "
-    "locally, except for\n"
-    "`cluster.expire_after`.\n";
+    "to its previous settings until contact is restored. Only the settings "
+    "marked *shared* below\n"
+    "can be set for the cluster.\n";
 
 /* Escapes "|", which would end the table cell. */
 static void put_cell(FILE *out, const char *text)
@@ -652,7 +650,7 @@ static void put_row(FILE *out, const struct setting *s)
     put_cell(out, allowed);
     fputs(" | ", out);
     put_cell(out, s->help);
-    fputs(" |\n", out);
+    fputs(s->flags & SETTING_SHARED ? " (*shared*) |\n" : " |\n", out);
 }
 
 void config_help_markdown(FILE *out)

@@ -336,7 +336,7 @@ const struct cmd images_commands[] = {
          "NAME:latest. A pre-release such as 2.0-rc1 is the latest version\n"
          "only if the image has only pre-releases.\n"
          "\n"
-         "See also docs/images.md.",
+         "See also docs/images.md, docs/vms.md and docs/replicas.md.",
      .min_args = 1,
      .max_args = CMD_MANY,
      .group = images_subcommands},

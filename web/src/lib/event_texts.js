@@ -24,7 +24,7 @@ export const eventTexts = {
   transfer: (d) => `${hashOf(d)} ${d.state}` +
     (d.size ? `, ${percent(d.bytes_done, d.size)} %` : '') +
     (d.error ? `: ${reasonOf(d)}` : ''),
-  tag: (d) => `${d.name} ${d.hash ? `points to ${hashOf(d)}` : 'removed'}`,
+  tag: (d) => `${d.name} ${d.hash ? `points to ${shortHash(d.hash)}` : 'removed'}`,
   peer: (d, peerName) => `${peerOf(d, peerName)}: ${d.news === 'state' ? d.state : d.news}`,
   discovery: (d) => `${d.source}: ${d.state}` + (d.error ? `, ${d.error}` : ''),
   p2p: (d) => `p2p: ${d.state}` + (d.error ? `, ${d.error}` : ''),
