@@ -144,15 +144,16 @@ test('a cluster of 0.2.0 has all its data, before and after its level rises', as
   });
 });
 
-async function checkImages({ a, b, c, out }, stored) {
+async function checkImages({ a, b, c, out, isRestart }, stored) {
   const { hash } = await get(a, '/images/debian/1.1');
   for (const node of [a, b, c])
     assert.ok((await get(node, `/blobs/${hash}/status`)).allocated_bytes < 3 << 20, 'it is sparse');
   assert.ok(statSync(join(out, 'latest')).blocks * 512 < 4 << 20, 'the download is sparse');
   assert.notEqual((await get(c, `/cluster/members/${b.id}/drain`)).state, 'none');
   // The origin no longer has the image. A node ignores the record of an import from the future.
+  // This comes last, because an import measures allocated_size again, on this file system.
   const { url, checksum } = stored.together.c['/images/imported/1'].origin;
-  if (Date.now() / 1000 > stored.made + 600)
+  if (isRestart && Date.now() / 1000 > stored.made + 600)
     await c.succeed(['images', 'add', 'imported:1', url, '--checksum', checksum]);
 }
 

@@ -5,7 +5,7 @@ import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 
-import { Firnd } from '../lib/firnd.mjs';
+import { Firnd, isSanitized } from '../lib/firnd.mjs';
 import { PASSWORD, setPassword } from '../lib/login.mjs';
 
 async function start(t) {
@@ -49,8 +49,7 @@ test('a login clears the failures of its own user', async (t) => {
   }
 });
 
-const skip = /lib[at]san|__[at]san_init/.test(readFileSync(process.env.FIRND, 'latin1'))
-  && 'a sanitizer cannot run with a limit on memory';
+const skip = isSanitized() && 'a sanitizer cannot run with a limit on memory';
 
 test('a password check that runs out of memory does not count as a failure', { skip }, async (t) => {
   const { node, logIn } = await start(t);

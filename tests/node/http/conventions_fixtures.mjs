@@ -367,7 +367,7 @@ export const requests = {
 
   newCluster: async (world) => ({ node: await newNode(world), json: { name: 'office' } }),
   leaveCluster: async (world) => ({ node: await newFounder(world) }),
-  addMember: async (world) =>
+  joinCluster: async (world) =>
     ({ node: await newNode(world), json: { code: (await invite(await newFounder(world))).code } }),
   endDrain: async ({ single }) => {
     await single.api('PUT', `/cluster/members/${single.id}/drain`);

@@ -2,12 +2,11 @@
 // description.
 
 import assert from 'node:assert/strict';
-import { readFileSync } from 'node:fs';
 
 import Ajv2020 from 'ajv/dist/2020.js';
-import { parse } from 'yaml';
 
-const FILE = new URL('../../../openapi/openapi.yaml', import.meta.url);
+import { openapi } from './operations.mjs';
+
 const RFC3339 = /^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(\.\d+)?Z$/;
 const METHODS = ['get', 'put', 'post', 'delete', 'patch'];
 
@@ -23,7 +22,7 @@ function close(schema) {
 }
 
 export class Contract {
-  #doc = parse(readFileSync(FILE, 'utf8'));
+  #doc = openapi();
   #ajv = new Ajv2020({ strict: false, allErrors: true });
   #seen = new Map(); // operationId -> statuses answered
   #compiled = new Map(); // a schema as JSON -> its validator

@@ -4,7 +4,7 @@ import { spawn } from 'node:child_process';
 import { randomBytes, randomUUID } from 'node:crypto';
 import { once } from 'node:events';
 import { createReadStream, createWriteStream, existsSync, readFileSync, statSync } from 'node:fs';
-import { request } from 'node:http';
+import { Agent, get, request } from 'node:http';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
@@ -19,6 +19,7 @@ const LOG_KEPT = 64 * 1024;
 const CRASHES = ['SIGSEGV', 'SIGABRT', 'SIGBUS', 'SIGILL', 'SIGFPE'];
 const API = '/api/v1';
 const SOURCES = ['mdns', 'lan', 'exchange'];
+const agent = new Agent({ keepAlive: true, timeout: 1000 }); // closes idle connections before a node does
 
 // FIRN_* are settings of the daemon, and it refuses those it does not know;
 // the tests have some of their own.
@@ -26,6 +27,20 @@ function withoutSettings(env) {
   return Object.fromEntries(
     Object.entries(env).filter(([name]) => !name.startsWith('FIRN_')));
 }
+
+function decoded(status, headers, bytes) {
+  const isJson = /\bjson\b/.test(headers.get('content-type') ?? '');
+  return { status, headers, body: isJson && bytes.length > 0 ? JSON.parse(bytes) : bytes };
+}
+
+// Most requests of a test poll a node, and fetch() needs three times as much CPU for one.
+async function plainGet(url) {
+  const [answer] = await once(get(url, { agent, signal: AbortSignal.timeout(STEP_MS) }), 'response');
+  return decoded(answer.statusCode, new Headers(answer.headers), Buffer.concat(await answer.toArray()));
+}
+
+/** Whether $FIRND was built with a sanitizer, whose own memory would count as the node's. */
+export const isSanitized = () => /__[at]san_init/.test(readFileSync(process.env.FIRND, 'latin1'));
 
 /** An answer that was not the one expected. */
 export class HttpError extends Error {
@@ -275,7 +290,12 @@ export class Firnd extends Client {
 
   /** Any request. Gives { status, headers, body }; JSON bodies are parsed,
    * others are Buffers. */
-  async call(method, path, { body, json, headers = {}, redirect = 'follow' } = {}) {
+  async call(method, path, options) {
+    if (method === 'GET' && !options && path.startsWith(API)) {
+      const answer = await plainGet(this.url(path));
+      if (answer.status < 300 || answer.status >= 400) return answer;
+    }
+    const { body, json, headers = {}, redirect = 'follow' } = options ?? {};
     const answer = await fetch(this.url(path), {
       method,
       redirect,
@@ -284,13 +304,7 @@ export class Firnd extends Client {
       body: json === undefined ? body : JSON.stringify(json),
       signal: AbortSignal.timeout(STEP_MS),
     });
-    const bytes = Buffer.from(await answer.arrayBuffer());
-    const isJson = /\bjson\b/.test(answer.headers.get('content-type') ?? '');
-    return {
-      status: answer.status,
-      headers: answer.headers,
-      body: isJson && bytes.length > 0 ? JSON.parse(bytes) : bytes,
-    };
+    return decoded(answer.status, answer.headers, Buffer.from(await answer.arrayBuffer()));
   }
 
   /** The same under /api/v1, and an error unless it went well. */

@@ -2,13 +2,16 @@
 
 import { readFileSync } from 'node:fs';
 
-import { parse } from 'yaml';
+import { CORE_SCHEMA, load } from 'js-yaml';
+
+/** openapi.yaml, parsed. The package `yaml` would need a second for it. */
+export const openapi = () => load(
+  readFileSync(new URL('../../../openapi/openapi.yaml', import.meta.url), 'utf8'), { schema: CORE_SCHEMA });
 
 /** { id, method, scope, path }: the scope that it needs, and something in place of each
  * parameter in the path. */
 export function operations() {
-  const file = new URL('../../../openapi/openapi.yaml', import.meta.url);
-  return Object.entries(parse(readFileSync(file, 'utf8')).paths).flatMap(([path, methods]) =>
+  return Object.entries(openapi().paths).flatMap(([path, methods]) =>
     Object.entries(methods).filter(([, { operationId }]) => operationId)
       .map(([method, { operationId, security }]) => ({
         id: operationId, method: method.toUpperCase(), scope: security[0]?.token[0],

@@ -70,7 +70,9 @@ test('a node that publishes its addresses in the DNS is found by its id', { skip
     [{ algorithm: 'hmac-sha3' }, /ldns library does not support the algorithm hmac-sha3/],
     [{ text: '*' }, /TSIG key in discovery\.dns\.update_key cannot be used/],
   ]) {
-    const refused = await Firnd.start(t, { ns: a, args: publish(keyFile(variant)) });
+    // ldns_pkt_tsig_sign() leaks 32 bytes when it rejects a key.
+    const env = { LSAN_OPTIONS: `detect_leaks=${variant.algorithm || variant.text === '*' ? 0 : 1}` };
+    const refused = await Firnd.start(t, { ns: a, env, args: publish(keyFile(variant)) });
     assert.match(await warningOf(refused, 'discovery.dns.publish'), cause);
   }
 

@@ -1,4 +1,4 @@
-// Peer-to-peer in seven steps (row J7 of the requirements): off, on, addresses,
+// Peer-to-peer in seven steps: off, on, addresses,
 // connection, messages, and keys that both agree on while a bulk transfer runs.
 
 import assert from 'node:assert/strict';

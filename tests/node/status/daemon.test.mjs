@@ -12,7 +12,7 @@ import { test } from 'node:test';
 import { promisify } from 'node:util';
 
 import { pattern, sha256, writeRandom } from '../lib/content.mjs';
-import { Firnd } from '../lib/firnd.mjs';
+import { Firnd, isSanitized } from '../lib/firnd.mjs';
 import { peakBytes, residentBytes, resetPeak } from '../lib/proc.mjs';
 import { Raw } from '../lib/raw.mjs';
 import { guard, tempDir } from '../lib/scope.mjs';
@@ -451,7 +451,7 @@ test('a full disk is told, reads go on, and room is used again', async (t) => {
   return undefined;
 });
 
-test('an idle node is small', async (t) => {
+test('an idle node is small', { skip: isSanitized() && 'a sanitizer needs memory too' }, async (t) => {
   const node = await Firnd.start(t);
   assert.ok(node.rss() < 40 << 20, `${node.rss()} bytes`);
 });

@@ -61,7 +61,7 @@ const panels = () => JSON.parse(read('packaging/grafana/firn.json')).panels
     .replaceAll('$__rate_interval', '1m').replaceAll('$instance', '.*')]));
 
 /** Starts Prometheus with both configurations of the manual. The configuration for one node gets
- * the label cluster="single". Alerts fire without delay. Returns a function that shortens the hour
+ * the label cluster="single". Alerts fire without delay. Returns a function that shortens the time
  * for which an alert remembers an event. */
 function startPrometheus(scope, node, token) {
   const dir = tempDir(scope);
@@ -82,7 +82,7 @@ function startPrometheus(scope, node, token) {
   scope.after(() => child.kill() && ended);
   return () => {
     writeFileSync(join(dir, 'rules.yml'),
-      rules.replaceAll('< 3600', '< 1').replaceAll('[1h]', '[1s]'));
+      rules.replaceAll('< 3600', '< 1').replaceAll(/\[(1h|15m)\]/g, '[1s]'));
     child.kill('SIGHUP');
   };
 }
