@@ -11,8 +11,11 @@ endif()
 # -O2 in every optimised build, assertions kept: they state what must hold.
 set(CMAKE_C_FLAGS_RELWITHDEBINFO "-O2 -g")
 set(CMAKE_C_FLAGS_RELEASE "-O2 -g1")
+# Tests need line numbers only; the preset "debug" is for the debugger.
 if(FIRN_SANITIZE)
   set(CMAKE_C_FLAGS_RELWITHDEBINFO "-O1 -g1") # a third less time to compile
+elseif(FIRN_TESTS)
+  set(CMAKE_C_FLAGS_RELWITHDEBINFO "-O2 -g1")
 endif()
 
 # Programs are linked as position independent, too.

@@ -32,14 +32,15 @@ function(firn_fuzz file)
   firn_fuzz_mocks(${target} ${file})
   if(FIRN_FUZZ)
     target_link_options(${target} PRIVATE -fsanitize=fuzzer)
-    add_test(NAME fuzz/${name} COMMAND ${target} -runs=0 ${corpus})
+    set(corpus -runs=0 ${corpus})
   else()
-    target_sources(${target} PRIVATE ${PROJECT_SOURCE_DIR}/tests/fuzz/standalone.c)
-    add_test(NAME fuzz/${name} COMMAND ${target} ${corpus})
+    target_link_libraries(${target} PRIVATE standalone_fuzzer)
   endif()
-  set_tests_properties(fuzz/${name} PROPERTIES
-    LABELS fuzz TIMEOUT 300 PROCESSORS 4)
+  firn_add_test(fuzz/${name} COMMAND $<TARGET_FILE:${target}> ${corpus} NEEDS ${target}
+    LABELS fuzz ci IN_MEMORY PROPERTIES PROCESSORS 4)
 endfunction()
+
+add_library(standalone_fuzzer OBJECT ${PROJECT_SOURCE_DIR}/tests/fuzz/standalone.c)
 
 file(GLOB fuzz_files CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/tests/fuzz/fuzz_*.c)
 foreach(file ${fuzz_files})

@@ -9,7 +9,6 @@ set_tests_properties(lint/tree lint/lint lint/install-deps PROPERTIES
 
 # Release builds have the same flags as RelWithDebInfo.
 if(TARGET firnd AND TARGET firn AND NOT FIRN_SANITIZE AND NOT CMAKE_BUILD_TYPE STREQUAL "Debug")
-  add_test(NAME lint/hardening COMMAND Python3::Interpreter -B ${lint}/test_hardening.py
-    $<TARGET_FILE:firnd> $<TARGET_FILE:firn>)
-  set_tests_properties(lint/hardening PROPERTIES LABELS lint TIMEOUT 120)
+  firn_add_test(lint/hardening COMMAND Python3::Interpreter -B ${lint}/test_hardening.py
+    $<TARGET_FILE:firnd> $<TARGET_FILE:firn> NEEDS firnd firn LABELS lint)
 endif()

@@ -3,7 +3,35 @@
 #
 # One executable per file: tests/unit/<folder>/test_<file>.c becomes the CTest
 # test "unit/<folder>/<file>", linked with firn_<folder>; likewise tests/sim and
-# tests/fault. Each kind is also a label: ctest -L fault.
+# tests/fault. Each kind is also a label: ctest -L fault. The other labels:
+#
+#   quick   scripts/test --quick
+#   tsan    runs threads, and so also under ThreadSanitizer
+#   ci      .ci/run runs it under the sanitizers too
+
+# firn_add_test(NAME COMMAND WORD... [NEEDS TARGET...] [LABELS LABEL...] [IN_MEMORY]
+#               [PROPERTIES NAME VALUE...])
+# NEEDS is what scripts/test builds if the test is selected. IN_MEMORY keeps the test's files
+# off the disk; every test runs so under a sanitizer, which checks no file system.
+file(WRITE ${PROJECT_BINARY_DIR}/test-targets "")
+function(firn_add_test name)
+  cmake_parse_arguments(PARSE_ARGV 1 ARG IN_MEMORY "" "COMMAND;NEEDS;LABELS;PROPERTIES")
+  if(ARG_IN_MEMORY OR FIRN_SANITIZE)
+    list(PREPEND ARG_COMMAND ${PROJECT_SOURCE_DIR}/tests/in-memory)
+  endif()
+  add_test(NAME ${name} COMMAND ${ARG_COMMAND})
+  set_tests_properties(${name} PROPERTIES LABELS "${ARG_LABELS}" TIMEOUT 300 ${ARG_PROPERTIES})
+  list(JOIN ARG_NEEDS " " targets)
+  file(APPEND ${PROJECT_BINARY_DIR}/test-targets "${name} ${targets}\n")
+endfunction()
+
+# The code of most tests runs once, so optimising it takes longer than it saves.
+if(FIRN_SANITIZE OR CMAKE_BUILD_TYPE STREQUAL "Debug")
+  set(test_optimisation -O0)
+else()
+  set(test_optimisation -O1)
+endif()
+
 file(GLOB test_lib CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/lib/*.c)
 add_library(firn_test_lib STATIC ${test_lib})
 target_include_directories(firn_test_lib PUBLIC ${CMAKE_CURRENT_SOURCE_DIR}/lib)
@@ -13,7 +41,7 @@ target_compile_definitions(firn_test_lib PUBLIC
   FIRN_SOURCE="${PROJECT_SOURCE_DIR}")
 
 # Folders whose tests run threads, and so also under ThreadSanitizer (-L tsan).
-set(threaded base store discovery documents server_api lib)
+set(threaded base formats store discovery documents server_api lib)
 # Tests of these folders that have one thread and much to compute.
 set(unthreaded unit/documents/recon unit/documents/recon_model)
 # Tests of other folders that run threads.
@@ -23,8 +51,11 @@ set(long_computing sim/peers/many sim/transfers/swarm_many sim/gossip/swarm
   sim/gossip/idle
   unit/transfers/swarm unit/transfers/sequence unit/store/crash)
 
-# Folders whose tests mostly wait for timers and for the loopback network.
-set(networked documents lib peers quic relay transfers)
+# They take long under a sanitizer, and use the same code paths as other tests.
+set(not_in_ci "^(sim/.*many|unit/transfers/(swarm|sequence|smalls|transfer_many))$")
+
+# Folders whose tests mostly wait: for timers, the loopback network or the disk.
+set(waiting_folders discovery documents gossip lib peers quic relay server_api store transfers)
 
 # What tests/lib/fault.c can make fail, in our code alone: calls from inside
 # shared libraries are not seen by the linker.
@@ -33,9 +64,6 @@ set(fault_wraps malloc calloc realloc reallocarray strdup strndup
 list(TRANSFORM fault_wraps PREPEND "-Wl,--wrap=")
 
 add_library(firn_server ALIAS firn_server_node) # for unit/server
-
-# What ThreadSanitizer needs, and no more: ninja tests_threaded
-add_custom_target(tests_threaded)
 
 function(firn_test kind folder file)
   get_filename_component(stem ${file} NAME_WE)
@@ -64,12 +92,20 @@ function(firn_test kind folder file)
   if(kind STREQUAL "fault")
     target_link_options(${target} PRIVATE ${fault_wraps})
   endif()
+  if(NOT kind STREQUAL "sim")
+    target_compile_options(${target} PRIVATE ${test_optimisation})
+  endif()
   set(labels ${kind})
+  if(kind STREQUAL "unit")
+    list(APPEND labels quick)
+  endif()
+  if(NOT name MATCHES ${not_in_ci})
+    list(APPEND labels ci)
+  endif()
   # That calls fail changes nothing about who runs beside whom.
   if((folder IN_LIST threaded OR name IN_LIST also_threaded)
       AND NOT name IN_LIST unthreaded AND NOT kind STREQUAL "fault")
     list(APPEND labels tsan)
-    add_dependencies(tests_threaded ${target})
   endif()
   # Real nodes run where they reach no other machine.
   set(isolated)
@@ -78,17 +114,21 @@ function(firn_test kind folder file)
     set(isolated ${CMAKE_CURRENT_SOURCE_DIR}/node/isolated)
     set(options TSAN_OPTIONS=suppressions=${CMAKE_CURRENT_SOURCE_DIR}/unit/lib/tsan.txt)
   endif()
-  add_test(NAME ${name} COMMAND ${isolated} $<TARGET_FILE:${target}>)
+  # Only these folders test what the file system does.
+  set(place IN_MEMORY)
+  if(folder MATCHES "^(base|formats|store|cli|lib)$")
+    set(place)
+  endif()
   set(quarters 4)
-  if(folder IN_LIST networked AND NOT kind STREQUAL "sim"
+  if(folder IN_LIST waiting_folders AND NOT kind STREQUAL "sim"
       AND NOT name IN_LIST long_computing)
     set(quarters 2)
   endif()
   # As for the daemon (daemon.cmake): a thread that is cancelled, as the log's may
   # be, ends with a false report of the address sanitizer otherwise.
-  set_tests_properties(${name} PROPERTIES
-    TIMEOUT 300 LABELS "${labels}" PROCESSORS ${quarters}
-    ENVIRONMENT "ASAN_OPTIONS=use_sigaltstack=0;${options}")
+  firn_add_test(${name} COMMAND ${isolated} $<TARGET_FILE:${target}> NEEDS ${target}
+    LABELS ${labels} ${place}
+    PROPERTIES PROCESSORS ${quarters} ENVIRONMENT "ASAN_OPTIONS=use_sigaltstack=0;${options}")
   # Long ones first, or one processor has nothing to do at the end.
   if(name IN_LIST long_computing OR kind STREQUAL "fault")
     set_tests_properties(${name} PROPERTIES COST 50)

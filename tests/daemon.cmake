@@ -8,69 +8,23 @@ if(NOT NODE_PROGRAM OR NOT NPM_PROGRAM OR NOT TARGET firnd)
   return()
 endif()
 
-add_test(NAME node/packages
-  COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/node/packages ${NPM_PROGRAM})
-set_tests_properties(node/packages PROPERTIES
-  FIXTURES_SETUP node_packages LABELS daemon TIMEOUT 300)
-
-# The address sanitizer of clang 14 reports, and then hangs, when it takes down
-# its own signal stack at the end of a thread; no frame of ours is in it. What
-# was freed it keeps for a while: 256 MiB, which tests of memory would count.
-set(programs FIRND=$<TARGET_FILE:firnd> ASAN_OPTIONS=use_sigaltstack=0:quarantine_size_mb=16)
-if(TARGET firn)
-  list(APPEND programs FIRN=$<TARGET_FILE:firn>)
-endif()
-# To install libfirn from. With a sanitizer, programs would have to be built with it too.
-if(NOT FIRN_SANITIZE)
-  list(APPEND programs FIRN_BUILD=${PROJECT_BINARY_DIR})
-endif()
-if(TARGET evil_provider)
-  list(APPEND programs EVIL=$<TARGET_FILE:evil_provider>)
-endif()
-if(TARGET ahead_clock)
-  list(APPEND programs AHEAD_CLOCK=$<TARGET_FILE:ahead_clock>
-                       SLOW_DISK=$<TARGET_FILE:slow_disk>)
-endif()
-if(TARGET refuse)
-  list(APPEND programs REFUSE=$<TARGET_FILE:refuse>)
-endif()
-if(TARGET check_docs)
-  list(APPEND programs CHECK_DOCS=$<TARGET_FILE:check_docs>)
-endif()
-if(TARGET evil_doc_peer)
-  list(APPEND programs EVIL_DOC=$<TARGET_FILE:evil_doc_peer>)
-endif()
-if(TARGET evil_node)
-  list(APPEND programs EVIL_NODE=$<TARGET_FILE:evil_node>)
-endif()
-if(TARGET discover)
-  list(APPEND programs WAN_LINK=$<TARGET_FILE:wan_link>
-                       DISCOVER=$<TARGET_FILE:discover>)
-endif()
-if(TARGET chatter)
-  list(APPEND programs CHATTER=$<TARGET_FILE:chatter>)
-endif()
-
-# The virtual machine of node/images/vm and node/programs/examples, which are shorter without it.
-find_program(QEMU_PROGRAM qemu-system-x86_64)
-find_program(APT_PROGRAM apt-get)
-if(QEMU_PROGRAM AND APT_PROGRAM)
-  add_test(NAME node/guest
-    COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/images/guest ${PROJECT_BINARY_DIR}/guest)
-  set_tests_properties(node/guest PROPERTIES
-    FIXTURES_SETUP guest SKIP_RETURN_CODE 77 LABELS daemon TIMEOUT 300)
-endif()
-list(APPEND programs GUEST=${PROJECT_BINARY_DIR}/guest)
-
-file(GLOB releases RELATIVE ${CMAKE_CURRENT_SOURCE_DIR}/released CONFIGURE_DEPENDS
-  ${CMAKE_CURRENT_SOURCE_DIR}/released/*.*.*)
-foreach(version ${releases})
-  add_test(NAME node/build-${version}
-    COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/released/build ${version} ${PROJECT_BINARY_DIR}/released)
-  set_tests_properties(node/build-${version} PROPERTIES
-    FIXTURES_SETUP released LABELS daemon PROCESSORS 8 TIMEOUT 900)
-endforeach()
-list(APPEND programs RELEASED=${PROJECT_BINARY_DIR}/released)
+# A subject is a folder of tests/node. Each of these two lists names a test of every subject:
+# the one for scripts/test --quick, and those that .ci/run repeats under ASan.
+set(quick auth/audit blobs/folders browser/proxy cli/status cluster/kv_leaders configs/publish
+  docs/values http/socket images/formats import/origin_resume network/seven_steps
+  programs/process services/registry status/daily_jobs uploads/protocol)
+set(sanitized_in_ci auth/audit blobs/hostile blobs/interop browser/uploads cli/many_files
+  cluster/kv_leaders configs/publish docs/contract docs/hostile http/contract http/malformed
+  images/contract images/nbd import/imports network/relay_hostile programs/process
+  services/calls status/logs uploads/protocol)
+# Tests in which requests, callbacks or buffers pass between threads.
+set(threaded "^(configs|http|import|services|uploads)/|^blobs/(api|collections|folders|packs|\
+pull_through|sparse|storage)$|^docs/api$|^images/(disks|mount|nbd)$|\
+^cli/(collections|folders|large_file|many_files)$|\
+^status/(events|logs)$|^auth/(audit|login)$|^cluster/(kv|nodes)$")
+# Tests whose results depend on the file system. The others keep their files in memory.
+set(on_disk "^(blobs|cli|configs|images|import|programs|uploads)/|^released|^status/(daemon|logs)$|\
+^cluster/kv_(faults|snapshots|voters)$|^docs/crash$")
 
 # A test counts as two quarters of a processor (CMakeLists.txt), unless it is in one of
 # these lists. No test needs the machine for itself, as none asserts speed.
@@ -88,20 +42,85 @@ set(waiting auth/login auth/tokens blobs/hostile blobs/pull_through blobs/source
 # These begin first, or they would run alone at the end.
 set(longest blobs/crash images/vm network/mesh network/relay)
 
-file(GLOB files CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/node/*.test.mjs
-  ${CMAKE_CURRENT_SOURCE_DIR}/node/*/*.test.mjs)
-foreach(file ${files})
-  file(RELATIVE_PATH name ${CMAKE_CURRENT_SOURCE_DIR}/node ${file})
-  string(REPLACE .test.mjs "" name ${name})
-  # Only the test that builds the page anew needs packages from outside.
-  set(isolated ${CMAKE_CURRENT_SOURCE_DIR}/node/isolated)
-  if(name STREQUAL browser/dist)
-    set(isolated)
+# ---- fixtures ------------------------------------------------------------------
+
+add_test(NAME node/packages
+  COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/node/packages ${NPM_PROGRAM})
+set_tests_properties(node/packages PROPERTIES
+  FIXTURES_SETUP node_packages LABELS daemon TIMEOUT 300 COST 100)
+
+# The guest and the released programs do not depend on the preset.
+cmake_path(GET PROJECT_BINARY_DIR PARENT_PATH builds)
+if(NOT builds STREQUAL ${PROJECT_SOURCE_DIR}/build)
+  set(builds ${PROJECT_BINARY_DIR})
+endif()
+
+# The virtual machine of the tests that read $GUEST, which are shorter without it.
+find_program(QEMU_PROGRAM qemu-system-x86_64)
+find_program(APT_PROGRAM apt-get)
+if(QEMU_PROGRAM AND APT_PROGRAM)
+  add_test(NAME node/guest COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/images/guest ${builds}/guest)
+  set_tests_properties(node/guest PROPERTIES
+    FIXTURES_SETUP guest SKIP_RETURN_CODE 77 LABELS daemon TIMEOUT 300 COST 100)
+endif()
+
+file(GLOB releases RELATIVE ${CMAKE_CURRENT_SOURCE_DIR}/released CONFIGURE_DEPENDS
+  ${CMAKE_CURRENT_SOURCE_DIR}/released/*.*.*)
+foreach(version ${releases})
+  add_test(NAME node/build-${version}
+    COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/released/build ${version} ${builds}/released)
+  set_tests_properties(node/build-${version} PROPERTIES
+    FIXTURES_SETUP ${version} LABELS daemon PROCESSORS 2 TIMEOUT 900 COST 100)
+endforeach()
+
+# ---- the environment -----------------------------------------------------------
+
+set(environment GUEST=${builds}/guest RELEASED=${builds}/released)
+set(programs)
+foreach(pair FIRND=firnd FIRN=firn EVIL=evil_provider AHEAD_CLOCK=ahead_clock
+    SLOW_DISK=slow_disk REFUSE=refuse CHECK_DOCS=check_docs EVIL_DOC=evil_doc_peer
+    EVIL_NODE=evil_node WAN_LINK=wan_link DISCOVER=discover CHATTER=chatter)
+  string(REGEX MATCH "(.*)=(.*)" pair ${pair})
+  list(APPEND environment ${CMAKE_MATCH_1}=$<TARGET_FILE:${CMAKE_MATCH_2}>)
+  list(APPEND programs ${CMAKE_MATCH_2})
+endforeach()
+# To install libfirn from. With a sanitizer, programs would have to be built with it too.
+if(NOT FIRN_SANITIZE)
+  list(APPEND environment FIRN_BUILD=${PROJECT_BINARY_DIR})
+endif()
+
+# The address sanitizer of clang 14 reports, and then hangs, when it takes down
+# its own signal stack at the end of a thread; no frame of ours is in it. What
+# was freed it keeps for a while: 256 MiB, which tests of memory would count.
+# Some tests preload a library, which then precedes the sanitizer's.
+set(asan use_sigaltstack=0:quarantine_size_mb=16:verify_asan_link_order=0)
+set(tsan suppressions=${CMAKE_CURRENT_SOURCE_DIR}/unit/lib/tsan.txt)
+
+# ---- the tests -----------------------------------------------------------------
+
+file(GLOB names RELATIVE ${CMAKE_CURRENT_SOURCE_DIR}/node CONFIGURE_DEPENDS
+  ${CMAKE_CURRENT_SOURCE_DIR}/node/*.test.mjs ${CMAKE_CURRENT_SOURCE_DIR}/node/*/*.test.mjs)
+list(TRANSFORM names REPLACE "[.]test[.]mjs$" "")
+foreach(name ${names})
+  set(file ${CMAKE_CURRENT_SOURCE_DIR}/node/${name}.test.mjs)
+  if(name MATCHES "^(.*)/")
+    set(subject "(^|;)${CMAKE_MATCH_1}/")
+    if(NOT quick MATCHES "${subject}" OR NOT sanitized_in_ci MATCHES "${subject}")
+      message(FATAL_ERROR "add a test of the folder of ${name} to quick and to sanitized_in_ci")
+    endif()
   endif()
-  # tests/skips reads TAP, which later versions of Node.js do not print by default.
-  add_test(NAME node/${name}
-    COMMAND ${isolated} ${NODE_PROGRAM} --test --test-reporter=tap ${file}
-    WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR}/node)
+
+  set(labels daemon)
+  if(name IN_LIST quick)
+    list(APPEND labels quick)
+  endif()
+  if(name IN_LIST sanitized_in_ci AND NOT FIRN_SANITIZE STREQUAL "thread")
+    list(APPEND labels ci)
+  endif()
+  if(name MATCHES ${threaded})
+    list(APPEND labels tsan)
+  endif()
+
   set(quarters 2)
   set(cost 20)
   if(name IN_LIST computing)
@@ -114,14 +133,44 @@ foreach(file ${files})
   if(name IN_LIST longest)
     set(cost 60)
   endif()
-  set(fixtures node_packages)
-  file(STRINGS ${file} uses_released REGEX "releasedPrograms\\(")
-  if(uses_released)
-    list(APPEND fixtures released)
+
+  file(READ ${file} text)
+  string(REGEX MATCHALL "releasedPrograms[(]'[0-9.]+" fixtures "${text}")
+  list(TRANSFORM fixtures REPLACE ".*'" "")
+  list(APPEND fixtures node_packages)
+  if(name MATCHES "^(images/vm|programs/examples|services/client)$")
+    list(APPEND fixtures guest)
   endif()
-  set_tests_properties(node/${name} PROPERTIES
-    ENVIRONMENT "${programs}" FIXTURES_REQUIRED "${fixtures}"
-    LABELS daemon PROCESSORS ${quarters} COST ${cost} TIMEOUT 600)
+  set(needs ${programs})
+  if(name STREQUAL programs/library AND NOT FIRN_SANITIZE)
+    list(APPEND needs firn_shared firn_static)
+  endif()
+
+  # Only the test that builds the page anew needs packages from outside.
+  set(isolated ${CMAKE_CURRENT_SOURCE_DIR}/node/isolated)
+  if(name STREQUAL browser/dist)
+    set(isolated)
+  endif()
+  set(place IN_MEMORY)
+  if(name MATCHES ${on_disk})
+    set(place)
+  endif()
+  # scripts/test prints the reports of the sanitizers.
+  string(REPLACE / - log ${name})
+  set(log log_path=${PROJECT_BINARY_DIR}/reports/${log})
+  set(options ASAN_OPTIONS=${asan}:${log} UBSAN_OPTIONS=print_stacktrace=1:${log}
+    TSAN_OPTIONS=${tsan}:${log})
+
+  # tests/skips reads TAP, which later versions of Node.js do not print by default.
+  firn_add_test(node/${name}
+    COMMAND ${isolated} ${NODE_PROGRAM} --test --test-reporter=tap ${file}
+    NEEDS ${needs} LABELS ${labels} ${place}
+    PROPERTIES WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR}/node
+      ENVIRONMENT "${environment};${options}" FIXTURES_REQUIRED "${fixtures}"
+      PROCESSORS ${quarters} COST ${cost} TIMEOUT 600)
 endforeach()
-set_tests_properties(node/images/vm node/programs/examples node/services/client PROPERTIES
-  FIXTURES_REQUIRED "node_packages;guest")
+
+# It reads the record of the client's runs in all other tests.
+list(REMOVE_ITEM names cli/coverage)
+list(TRANSFORM names PREPEND node/)
+set_tests_properties(node/cli/coverage PROPERTIES DEPENDS "${names}")

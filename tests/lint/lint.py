@@ -296,13 +296,14 @@ def check_calls(tree):
         bare = without_comments(text)
         timeless = re.match(r"tests/(unit|sim|fault)/", path)
         for match in CALL.finditer(bare):
-            name, line = match.group(1), line_of(text, match.start())
+            name = match.group(1)
             if name in BANNED:
-                tree.problem(path, line, f"{name}() is banned; use "
-                             f"{BANNED[name]}")
+                tree.problem(path, line_of(text, match.start()),
+                             f"{name}() is banned; use {BANNED[name]}")
             elif timeless and name in SLEEPS:
-                tree.problem(path, line, f"{name}(): a test waits for what "
-                             "happens, not for time to pass")
+                tree.problem(path, line_of(text, match.start()),
+                             f"{name}(): a test waits for what happens, not "
+                             "for time to pass")
 
 
 def outside_of_braces(text):
@@ -330,7 +331,7 @@ def paragraph(lines, at):
 def prototypes(text):
     """(index of its first line, name) of each in a header."""
     bare = outside_of_braces(without_comments(text))
-    for match in re.finditer(r"[^;{}]+;", bare):
+    for match in re.finditer(r"(?<![^;{}])[^;{}]+;", bare):
         proto = match.group(0)
         names = [name for name in IDENT_CALL.findall(proto)
                  if name != "__attribute__"]
