@@ -37,7 +37,8 @@ function(firn_fuzz file)
     target_link_libraries(${target} PRIVATE standalone_fuzzer)
   endif()
   firn_add_test(fuzz/${name} COMMAND $<TARGET_FILE:${target}> ${corpus} NEEDS ${target}
-    LABELS fuzz ci IN_MEMORY PROPERTIES PROCESSORS 4)
+    LABELS fuzz ci IN_MEMORY PROPERTIES PROCESSORS 4
+      ENVIRONMENT ASAN_OPTIONS=quarantine_size_mb=32)
 endfunction()
 
 add_library(standalone_fuzzer OBJECT ${PROJECT_SOURCE_DIR}/tests/fuzz/standalone.c)

@@ -25,13 +25,6 @@ function(firn_add_test name)
   file(APPEND ${PROJECT_BINARY_DIR}/test-targets "${name} ${targets}\n")
 endfunction()
 
-# The code of most tests runs once, so optimising it takes longer than it saves.
-if(FIRN_SANITIZE OR CMAKE_BUILD_TYPE STREQUAL "Debug")
-  set(test_optimisation -O0)
-else()
-  set(test_optimisation -O1)
-endif()
-
 file(GLOB test_lib CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/lib/*.c)
 add_library(firn_test_lib STATIC ${test_lib})
 target_include_directories(firn_test_lib PUBLIC ${CMAKE_CURRENT_SOURCE_DIR}/lib)
@@ -92,8 +85,9 @@ function(firn_test kind folder file)
   if(kind STREQUAL "fault")
     target_link_options(${target} PRIVATE ${fault_wraps})
   endif()
-  if(NOT kind STREQUAL "sim")
-    target_compile_options(${target} PRIVATE ${test_optimisation})
+  # The code of most tests runs once, so -O2 takes longer than it saves.
+  if(NOT kind STREQUAL "sim" AND NOT CMAKE_BUILD_TYPE STREQUAL "Debug")
+    target_compile_options(${target} PRIVATE -O1)
   endif()
   set(labels ${kind})
   if(kind STREQUAL "unit")
@@ -114,9 +108,9 @@ function(firn_test kind folder file)
     set(isolated ${CMAKE_CURRENT_SOURCE_DIR}/node/isolated)
     set(options TSAN_OPTIONS=suppressions=${CMAKE_CURRENT_SOURCE_DIR}/unit/lib/tsan.txt)
   endif()
-  # Only these folders test what the file system does.
+  # Only these tests depend on what the file system does.
   set(place IN_MEMORY)
-  if(folder MATCHES "^(base|formats|store|cli|lib)$")
+  if(name MATCHES "^unit/(base|formats|store|cli|lib)/|^fault/store/(disk|power)$")
     set(place)
   endif()
   set(quarters 4)
@@ -128,7 +122,8 @@ function(firn_test kind folder file)
   # be, ends with a false report of the address sanitizer otherwise.
   firn_add_test(${name} COMMAND ${isolated} $<TARGET_FILE:${target}> NEEDS ${target}
     LABELS ${labels} ${place}
-    PROPERTIES PROCESSORS ${quarters} ENVIRONMENT "ASAN_OPTIONS=use_sigaltstack=0;${options}")
+    PROPERTIES PROCESSORS ${quarters}
+      ENVIRONMENT "ASAN_OPTIONS=use_sigaltstack=0:quarantine_size_mb=32;${options}")
   # Long ones first, or one processor has nothing to do at the end.
   if(name IN_LIST long_computing OR kind STREQUAL "fault")
     set_tests_properties(${name} PROPERTIES COST 50)

@@ -23,8 +23,9 @@ pull_through|sparse|storage)$|^docs/api$|^images/(disks|mount|nbd)$|\
 ^cli/(collections|folders|large_file|many_files)$|\
 ^status/(events|logs)$|^auth/(audit|login)$|^cluster/(kv|nodes)$")
 # Tests whose results depend on the file system. The others keep their files in memory.
-set(on_disk "^(blobs|cli|configs|images|import|programs|uploads)/|^released|^status/(daemon|logs)$|\
-^cluster/kv_(faults|snapshots|voters)$|^docs/crash$")
+set(on_disk "^blobs/(api|damage|packs|sparse|storage)$|^cli/(files|folders|large_file|many_files)$|\
+^cluster/kv_(faults|snapshots)$|^configs/follow$|^images/(disks|mount|sparse)$|^uploads/protocol$|\
+^programs/(backup|confinement|full_disk|library|packaging)$|^released(_cluster)?$|^status/logs$")
 
 # A test counts as two quarters of a processor (CMakeLists.txt), unless it is in one of
 # these lists. No test needs the machine for itself, as none asserts speed.

@@ -20,7 +20,7 @@ void consensus_read(struct consensus *c, const struct consensus_query *r,
                     consensus_done_fn *done, void *arg)
 {
     CHECK(pending == NULL);
-    next_key = after.len == 0 ? 'a' : (char)(after.ptr[0] + 1);
+    next_key = (char)(after.len == 0 ? 'a' : after.ptr[0] + 1);
     pending = done;
     pending_arg = arg;
 }
