@@ -33,7 +33,7 @@ enum event_type {
 static inline const char *event_type_name(enum event_type t)
 {
     static const char *const names[] = {
-#define EVENT_NAME(name, text) [EVENT_##name] = text,
+#define EVENT_NAME(name, text) text,
         EVENT_TYPES(EVENT_NAME)
 #undef EVENT_NAME
     };
