@@ -53,5 +53,5 @@ void label_trim(char *label);
  * excludes the spaces at both ends. */
 const char *text_trim(const char *text, size_t *len);
 
-/* What follows the last "/", or all of `path`. */
+/* Return the part of `path` after its last "/", or all of `path`. */
 const char *path_last_part(const char *path);
