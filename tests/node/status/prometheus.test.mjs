@@ -9,6 +9,8 @@ import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { isDeepStrictEqual } from 'node:util';
 
+import { parse } from 'yaml';
+
 import { formCluster, keysOf } from '../lib/cluster.mjs';
 import { Firnd } from '../lib/firnd.mjs';
 import { LISTED, startImport, untilEnded } from '../lib/imports.mjs';
@@ -42,9 +44,16 @@ test('each alert fires under its condition, and only then', { skip }, () => {
   execFileSync('promtool', ['test', 'rules', at('tests/prometheus/alerts.yml')]);
 });
 
-test('the manual lists every alert', () => {
-  const names = (text, pattern) => [...text.matchAll(pattern)].map(([, name]) => name).sort();
-  assert.deepEqual(names(MANUAL, /^\| `(Firn\w+)`/gm), names(RULES, /- alert: (\w+)/g));
+test('the manual lists every alert with the severity and the delay of its rule', () => {
+  const severities = { 'Critical alert': 'critical', Warning: 'warning' };
+  const tables = MANUAL.matchAll(/^\| (.*) \| Condition \| After \|.*\n\|-.*\n((?:\|.*\n)+)/gm);
+  const documented = [...tables].flatMap(([, heading, rows]) => rows.trim().split('\n')
+    .map((row) => row.split(/ ?\| /))
+    .map(([, name, , after]) => `${name}: ${severities[heading]}, ${after}`));
+  const shipped = parse(RULES).groups.flatMap(({ rules }) => rules).filter(({ alert }) => alert)
+    .map((rule) => `\`${rule.alert}\`: ${rule.labels.severity}, ${
+      rule.for?.replace(/^(\d+)m$/, '$1 min') ?? 'at once'}`);
+  assert.deepEqual(documented.sort(), shipped.sort());
 });
 
 const get = async (path) => {
