@@ -11,6 +11,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/array.h"
 #include "base/clock.h"
 #include "base/log.h"
 #include "base/loop.h"
@@ -753,7 +754,7 @@ static struct prune_op *to_prune(struct job *j)
 static enum err add_pruned(sqlite3_stmt *st, void *arg)
 {
     struct prune_op *op = arg;
-    enum err e = db_grow(&op->rows, op->len, &op->cap, sizeof *op->rows);
+    enum err e = ARRAY_GROW(op->rows, op->len, op->cap);
     struct pruned_row *row;
 
     if (e != ERR_OK)

@@ -365,22 +365,6 @@ void db_save_undo(struct db *db)
         roll_back(db);
 }
 
-enum err db_grow(void *array, size_t len, size_t *cap, size_t size)
-{
-    size_t more = *cap * 2 + 16;
-    void *at;
-
-    if (len < *cap)
-        return ERR_OK;
-    memcpy(&at, array, sizeof at);
-    at = reallocarray(at, more, size);
-    if (at == NULL)
-        return ERR_NOMEM;
-    memcpy(array, &at, sizeof at);
-    *cap = more;
-    return ERR_OK;
-}
-
 /* ---- values of statements --------------------------------------------------*/
 
 void db_bind_hash(sqlite3_stmt *st, int at, const struct hash *h)

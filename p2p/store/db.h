@@ -426,10 +426,6 @@ ERR_RESULT enum err db_done(struct db *db, sqlite3_stmt *st);
 /* Translate a result code of SQLite; ERR_OK for a row as well. */
 enum err db_err(struct db *db, int rc);
 
-/* Make room for one more element in an array of `size` bytes each. `array` is
- * the address of the pointer to it. ERR_NOMEM */
-ERR_RESULT enum err db_grow(void *array, size_t len, size_t *cap, size_t size);
-
 /* Whole numbers by name. ERR_NOT_FOUND. */
 ERR_RESULT enum err db_meta_get(struct db *db, const char *name, int64_t *out);
 ERR_RESULT enum err db_meta_set(struct db *db, const char *name, int64_t v);

@@ -1,6 +1,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/array.h"
 #include "store/blob_int.h"
 #include "store/doc_int.h"
 #include "store/list.h"
@@ -342,7 +343,7 @@ enum err doc_all(struct db *db, struct doc_row **out, size_t *len)
     enum err e;
 
     while (db_next(db, st, &e)) {
-        e = db_grow(&rows, n, &cap, sizeof *rows);
+        e = ARRAY_GROW(rows, n, cap);
         if (e == ERR_OK)
             e = read_doc(st, &rows[n]);
         if (e != ERR_OK)

@@ -2,6 +2,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/array.h"
 #include "store/doc_int.h"
 
 static enum err report_difference(struct errmsg *em, const char *what)
@@ -130,7 +131,7 @@ struct checker {
 
 static enum err push_level(struct checker *c, const struct doc_entry *e)
 {
-    enum err err = db_grow(&c->levels, c->len, &c->cap, sizeof *c->levels);
+    enum err err = ARRAY_GROW(c->levels, c->len, c->cap);
 
     if (err != ERR_OK)
         return err;

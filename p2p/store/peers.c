@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/array.h"
 #include "store/store_int.h"
 
 struct peer_request {
@@ -42,7 +43,7 @@ static enum err read_peers(struct db *db, struct peer_request *r)
 
     db_bind_u64(st, 1, r->limit);
     while (db_next(db, st, &e)) {
-        e = db_grow(&r->peers, r->len, &cap, sizeof *r->peers);
+        e = ARRAY_GROW(r->peers, r->len, cap);
         if (e != ERR_OK)
             break;
         if (read_peer(st, &r->peers[r->len]))

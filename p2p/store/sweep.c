@@ -8,6 +8,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/array.h"
 #include "base/log.h"
 #include "crypto/tree.h"
 #include "crypto/zeros.h"
@@ -77,7 +78,7 @@ static struct sweep *to_sweep(struct job *j)
 
 static enum err hashes_add(struct hashes *hs, const struct hash *h)
 {
-    enum err e = db_grow(&hs->at, hs->len, &hs->cap, sizeof *hs->at);
+    enum err e = ARRAY_GROW(hs->at, hs->len, hs->cap);
 
     if (e == ERR_OK)
         hs->at[hs->len++] = *h;

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/array.h"
 #include "store/store_int.h"
 
 struct transfer_rows {
@@ -72,7 +73,7 @@ static enum err read_transfers(struct db *db, struct transfer_rows *r)
     enum err e;
 
     while (db_next(db, st, &e)) {
-        e = db_grow(&r->rows, r->len, &cap, sizeof *r->rows);
+        e = ARRAY_GROW(r->rows, r->len, cap);
         if (e != ERR_OK)
             break;
         if (read_transfer(st, &r->rows[r->len]))

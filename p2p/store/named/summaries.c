@@ -2,6 +2,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/array.h"
 #include "store/named/named.h"
 #include "store/named/named_sql.h"
 #include "store/store_int.h"
@@ -36,7 +37,7 @@ struct unsummarized_op {
 static enum err add_hash(sqlite3_stmt *st, void *arg)
 {
     struct unsummarized_op *op = arg;
-    enum err e = db_grow(&op->hashes, op->len, &op->cap, sizeof *op->hashes);
+    enum err e = ARRAY_GROW(op->hashes, op->len, op->cap);
 
     return e == ERR_OK ? db_column_hash(st, 0, &op->hashes[op->len++]) : e;
 }

@@ -13,6 +13,7 @@
 
 #include <stdlib.h>
 
+#include "base/array.h"
 #include "base/log.h"
 #include "base/loop.h"
 #include "store/cache.h"
@@ -316,8 +317,7 @@ void reclaim_wake(struct store *s)
 enum err reclaim_salvage(struct store *s, uint64_t id)
 {
     struct reclaim *r = s->reclaim;
-    enum err e =
-        db_grow(&r->salvage, r->salvage_len, &r->salvage_cap, sizeof id);
+    enum err e = ARRAY_GROW(r->salvage, r->salvage_len, r->salvage_cap);
 
     if (e == ERR_OK)
         r->salvage[r->salvage_len++] = id;

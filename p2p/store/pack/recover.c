@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <sys/stat.h>
 
+#include "base/array.h"
 #include "base/log.h"
 #include "store/blob_int.h"
 #include "store/doc_refs.h"
@@ -83,7 +84,7 @@ static enum err note_file(struct recovery *r, const char *name)
         p.mtime_ms = st.st_mtime > 0 ? (uint64_t)st.st_mtime * 1000 : 0;
     }
     p.has_marker = stat_pack(s, p.id, PACK_MARKER, &st);
-    e = db_grow(&r->packs, r->packs_len, &r->packs_cap, sizeof p);
+    e = ARRAY_GROW(r->packs, r->packs_len, r->packs_cap);
     if (e == ERR_OK)
         r->packs[r->packs_len++] = p;
     return e;
@@ -118,7 +119,7 @@ static enum err compare_row(struct recovery *r, const struct pack_row *row)
         p->has_row = true;
     if (p != NULL && p->bytes >= row->bytes)
         return ERR_OK;
-    e = db_grow(&r->damaged, r->damaged_len, &r->damaged_cap, sizeof row->id);
+    e = ARRAY_GROW(r->damaged, r->damaged_len, r->damaged_cap);
     if (e == ERR_OK)
         r->damaged[r->damaged_len++] = row->id;
     return e;
@@ -146,8 +147,7 @@ static enum err read_records(struct recovery *r, struct found_pack *p)
 
     pack_parser_init(&parser, bytes, len);
     while (e == ERR_OK && pack_parser_next(&parser, &record)) {
-        e = db_grow(&r->records, r->records_len, &r->records_cap,
-                    sizeof *r->records);
+        e = ARRAY_GROW(r->records, r->records_len, r->records_cap);
         if (e == ERR_OK)
             r->records[r->records_len++].record = record;
     }

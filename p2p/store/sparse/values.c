@@ -7,6 +7,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "base/array.h"
 #include "base/holes.h"
 #include "base/io.h"
 #include "crypto/zeros.h"
@@ -123,8 +124,7 @@ static uint64_t largest_subtree(uint64_t first, uint64_t end)
 
 static enum err add_subtree(struct values *v, uint64_t first, uint64_t groups)
 {
-    enum err e = db_grow(&v->subtrees, v->subtrees_len, &v->subtrees_cap,
-                         sizeof *v->subtrees);
+    enum err e = ARRAY_GROW(v->subtrees, v->subtrees_len, v->subtrees_cap);
 
     if (e == ERR_OK)
         v->subtrees[v->subtrees_len++] =
