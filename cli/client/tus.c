@@ -269,6 +269,16 @@ static bool is_transient(const struct tus_client *t, enum err e)
            has_problem(t, "upload_conflict");
 }
 
+/* Would the same upload be refused again? A full disk, a timeout, a rate limit and an expired login
+ * all pass. */
+static bool is_final_refusal(const struct tus_client *t)
+{
+    long status = t->reply->status;
+
+    return status >= 400 && status < 500 && status != 401 && status != 408 &&
+           status != 429 && !is_transient(t, ERR_OK);
+}
+
 /* Returns false if the command was interrupted. */
 static bool pause_for(const struct infile *f, uint64_t ms)
 {
@@ -339,8 +349,11 @@ enum err tus_upload(struct cli *c, const struct tus_file *file,
     } else if (e != ERR_OK && is_transient(&t, e)) {
         err_set(em, "%s\nRun the command again to resume.", cause.text);
     } else if (file->f->is_unreadable ||
-               (e == ERR_OK && out->status >= 400 && !is_transient(&t, e))) {
+               (e == ERR_OK && is_final_refusal(&t))) {
         delete_upload(&t);
+    } else if (e == ERR_OK && out->status >= 400) {
+        e = api_problem(out, &cause);
+        err_set(em, "%s\nRun the command again to resume.", cause.text);
     }
     return e;
 }

@@ -23,6 +23,7 @@
 
 #include "base/clock.h"
 #include "base/loop.h"
+#include "base/minmax.h"
 #include "base/rng.h"
 #include "store/staging.h"
 
@@ -432,6 +433,18 @@ void resumable_submit(struct upload_request *r)
 uint64_t resumables_allocated(const struct resumables *all)
 {
     return upload_files_allocated(all->dir);
+}
+
+uint64_t resumable_received(const struct resumable *u)
+{
+    char path[PATH_MAX];
+    struct stat st;
+
+    upload_file_path(u->table->dir, u->spec.id, ".data", path);
+    if (!u->state.is_same_boot || stat(path, &st) != 0)
+        return u->state.offset;
+    return max_u64(u->state.offset,
+                   min_u64((uint64_t)st.st_size, u->spec.length));
 }
 
 static struct resumable *next_upload(struct resumables *all,

@@ -72,6 +72,10 @@ struct upload_state resumable_state(const struct resumable *u);
 uint64_t resumable_next_offset(const struct upload_spec *spec,
                                const struct upload_state *state);
 
+/* [loop] The bytes that the next request would find. They exceed the recorded offset while a body
+ * arrives, and after a request that failed, for example on a full disk. */
+uint64_t resumable_received(const struct resumable *u);
+
 enum upload_action {
     UPLOAD_CREATE,
     UPLOAD_SETTLE,   /* dismiss the writer, and flush what it has added */

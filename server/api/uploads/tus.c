@@ -200,6 +200,7 @@ static void list_run(void *arg)
     for (struct resumable *u = NULL; (u = next_visible(j, u)) != NULL;) {
         struct upload_state state = resumable_state(u);
 
+        state.offset = resumable_received(u);
         if (state.result == NULL)
             j->items =
                 json_push(j->items, json_upload(resumable_spec(u), &state,

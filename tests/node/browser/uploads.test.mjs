@@ -35,6 +35,14 @@ test('an interrupted upload continues, also in a new page, and Stop deletes it',
   await interrupt(first, 11 * MiB);
   await first.close();
   proxy.isDown = false;
+  const refused = await open();
+  for (const [i, status] of [507, 408, 429].entries()) {
+    await refused.route('**/uploads/*', (route) =>
+      (route.request().method() === 'HEAD' ? route.fulfill({ status }) : route.continue()));
+    await refused.getByLabel('Add files').setInputFiles(path);
+    await refused.locator('.upload[data-state=failed]').nth(i).waitFor();
+  }
+  await refused.close();
   const page = await open();
   await interrupt(page, 19 * MiB);
   proxy.isDown = false;

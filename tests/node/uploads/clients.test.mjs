@@ -3,7 +3,9 @@
 
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
+import { once } from 'node:events';
 import { createReadStream, statSync, writeFileSync } from 'node:fs';
+import { createServer, request } from 'node:http';
 import { join } from 'node:path';
 import { test } from 'node:test';
 
@@ -135,7 +137,22 @@ test('firn shows, lists and deletes unfinished uploads', async (t) => {
   }
 });
 
-test('firn add resumes in a later run, unless the file has changed', async (t) => {
+/** Resolves to the URL of a proxy that responds to each part of an upload with `status`. */
+async function refusingProxy(t, node, status) {
+  const server = createServer((incoming, response) => {
+    const { method, url, headers } = incoming;
+    if (method === 'PATCH') incoming.resume().on('end', () => response.writeHead(status).end());
+    else {
+      incoming.pipe(request(node.url(url), { method, headers }, (reply) =>
+        reply.pipe(response.writeHead(reply.statusCode, reply.headers))));
+    }
+  }).listen(0, '127.0.0.1');
+  await once(server, 'listening');
+  t.after(() => server.close());
+  return `http://127.0.0.1:${server.address().port}`;
+}
+
+test('firn add resumes in a later run, unless the file has changed or is refused permanently', async (t) => {
   const node = await Firnd.start(t, { args: [PROXIED] });
   const proxy = await cuttingProxy(t, node);
   const path = writeDisk(t);
@@ -156,7 +173,15 @@ test('firn add resumes in a later run, unless the file has changed', async (t) =
     return proxy.sent - before;
   }
   await interrupt();
+  assert.ok((await node.api('GET', '/uploads')).items[0].offset > 7 * MIB);
+  for (const status of [507, 408, 429, 500]) {
+    const { err } = await firn(['add', path], { url: await refusingProxy(t, node, status) });
+    assert.match(err, /Run the command again to resume\./, `${status}`);
+  }
   assert.ok(await finish() < DATA - 7 * MIB);
+  await interrupt();
+  await firn(['add', path], { url: await refusingProxy(t, node, 413) });
+  assert.deepEqual(uploadFiles(node, '.data'), []);
   await interrupt();
   writeFileSync(path, 'changed', { flag: 'r+' });
   assert.ok(await finish() > DATA);

@@ -13,6 +13,10 @@ const tus = { 'Tus-Resumable': '1.0.0' };
 const isTransient = ({ code, status }) =>
   ['unreachable', 'cancelled', 'upload_conflict'].includes(code) || (status > 501 && status < 505);
 
+/** The upload is kept after a full disk, a timeout, a rate limit or an expired login.
+ * @type {(problem: { status: number }) => boolean} */
+const isFinal = ({ status }) => status < 500 && ![401, 408, 429].includes(status);
+
 /** @typedef {(bytes: number, isInterrupted?: boolean) => void} OnProgress */
 /** @typedef {ReturnType<typeof upload>} Running */
 
@@ -88,7 +92,7 @@ function uploadTo(method, plain, list, creation, file, onProgress) {
       } catch (error) {
         const problem = asProblem(error);
         if (isAborted || !isTransient(problem)) {
-          if (address) send('DELETE', address).catch(() => {});
+          if (address && (isAborted || isFinal(problem))) send('DELETE', address).catch(() => {});
           throw isAborted ? stopped() : problem;
         }
       }
