@@ -241,8 +241,9 @@ static enum err keep_old(struct outfile *f, struct errmsg *em)
         return ERR_OK;
     }
     dir = dir != NULL && *dir != '\0' ? dir : "/tmp";
-    f->fd = open(dir, O_TMPFILE | O_RDWR | O_CLOEXEC, 0600);
-    return f->fd < 0 ? fail_output(em, "write in", dir) : ERR_OK;
+    if (io_open_temp(AT_FDCWD, dir, &f->fd) != ERR_OK)
+        return fail_output(em, "write in", dir);
+    return ERR_OK;
 }
 
 static enum err open_over(struct outfile *f, const struct stat *old,
@@ -341,9 +342,11 @@ static enum err reserve_space(const struct outfile *f, uint64_t size,
     if (fstat(f->old_fd, &old) != 0)
         return fail_output(em, "write", f->name);
     while (errnum == 0 && holes_next_data(f->fd, data.end, size, &data))
-        errnum = posix_fallocate(f->old_fd, (off_t)data.begin,
-                                 (off_t)(data.end - data.begin));
-    /* Not every file system supports preallocation. */
+        if (fallocate(f->old_fd, 0, (off_t)data.begin,
+                      (off_t)(data.end - data.begin)) != 0)
+            errnum = errno;
+    /* Not every file system supports preallocation. The emulation of posix_fallocate() would fail,
+     * because it reads from the descriptor. */
     if (errnum == 0 || errnum == EINVAL || errnum == EOPNOTSUPP)
         return ERR_OK;
     (void)!ftruncate(f->old_fd, old.st_size);

@@ -5,11 +5,13 @@
 #include <fcntl.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <sys/vfs.h>
 #include <unistd.h>
 
 #include "base/io.h"
 
 #define CLEAR_RUN 65536 /* bytes written at a time where holes are impossible */
+#define ZFS_MAGIC 0x2fc12fc1
 
 bool holes_is_zero(const void *bytes, size_t len)
 {
@@ -113,13 +115,28 @@ bool holes_punch(int fd, uint64_t from, uint64_t end)
                      (off_t)from, (off_t)(end - from)) == 0;
 }
 
+static bool is_on_zfs(int fd)
+{
+    struct statfs fs;
+
+    return fstatfs(fd, &fs) == 0 && fs.f_type == ZFS_MAGIC;
+}
+
+bool holes_ensure(int fd, uint64_t from, uint64_t end)
+{
+    /* Seeking is usually the cheaper call. In a file with recent writes, however, OpenZFS first
+     * commits a transaction group of the entire pool. */
+    return (!is_on_zfs(fd) && seek_data(fd, from) >= end) ||
+           holes_punch(fd, from, end);
+}
+
 enum err holes_clear(int fd, uint64_t from, uint64_t end)
 {
     static uint8_t
         zeros[CLEAR_RUN]; /* not const: that would enlarge the program */
     enum err e = ERR_OK;
 
-    if (from >= end || seek_data(fd, from) >= end || holes_punch(fd, from, end))
+    if (from >= end || holes_ensure(fd, from, end))
         return ERR_OK;
     for (uint64_t at = from; at < end && e == ERR_OK; at += CLEAR_RUN)
         e = io_write_at(fd, zeros,
@@ -136,4 +153,12 @@ uint64_t holes_allocated(int fd)
         return 0;
     return (uint64_t)(st.st_blocks * 512 < st.st_size ? st.st_blocks * 512
                                                       : st.st_size);
+}
+
+uint64_t holes_stored_bytes(int fd, uint64_t size)
+{
+    /* Searching takes two calls for each hole, so the block count is used where it is reliable. */
+    if (is_on_zfs(fd))
+        return holes_data_bytes(fd, 0, size);
+    return lseek(fd, 0, SEEK_HOLE) == (off_t)size ? size : holes_allocated(fd);
 }

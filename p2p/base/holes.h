@@ -46,10 +46,18 @@ uint64_t holes_data_bytes(int fd, uint64_t from, uint64_t end);
  * that; the content is then unchanged. */
 bool holes_punch(int fd, uint64_t from, uint64_t end);
 
+/* The same, but cheap if the range is a hole already. */
+bool holes_ensure(int fd, uint64_t from, uint64_t end);
+
 /* Make [from, end), which lies within the file, read as zeros: as a hole if
- * possible. This costs one system call if the range is a hole already. */
+ * possible. */
 ERR_RESULT enum err holes_clear(int fd, uint64_t from, uint64_t end);
 
 /* Returns the bytes that the file takes on disk, but at most its length; 0 after
- * an error. */
+ * an error. A small result does not prove that the file has holes: ZFS counts compressed blocks,
+ * and counts them only some seconds after the write. */
 uint64_t holes_allocated(int fd);
+
+/* Returns the bytes that a complete file of `size` bytes would take on a disk without
+ * compression. */
+uint64_t holes_stored_bytes(int fd, uint64_t size);

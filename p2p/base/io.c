@@ -64,6 +64,33 @@ static int rename_exclusive(const char *from, const char *to)
     return 0;
 }
 
+const struct dirent *io_read_folder(DIR *folder, enum err *e)
+{
+    const struct dirent *entry;
+
+    if (*e != ERR_OK)
+        return NULL;
+    errno = 0;
+    entry = readdir(folder);
+    if (entry == NULL && errno != 0)
+        *e = err_from_errno(errno);
+    return entry;
+}
+
+enum err io_open_temp(int at, const char *path, int *fd)
+{
+    char name[PATH_MAX + 32];
+
+    *fd = openat(at, path, O_TMPFILE | O_RDWR | O_CLOEXEC, 0600);
+    if (*fd < 0 && errno == EOPNOTSUPP) {
+        snprintf(name, sizeof name, "%s/firn-%016" PRIx64, path, rng_u64());
+        *fd = openat(at, name, O_CREAT | O_EXCL | O_RDWR | O_CLOEXEC, 0600);
+        if (*fd >= 0)
+            (void)unlinkat(at, name, 0);
+    }
+    return *fd >= 0 ? ERR_OK : err_from_errno(errno);
+}
+
 enum err io_sync_folder(const char *path)
 {
     int fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);

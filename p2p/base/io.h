@@ -6,6 +6,7 @@
  * Thread: any that may block. */
 #pragma once
 
+#include <dirent.h>
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -25,6 +26,15 @@ ERR_RESULT enum err io_write_at(int fd, const void *bytes, size_t len,
 
 /* Flush a folder. A new name in it is durable only after this call. */
 ERR_RESULT enum err io_sync_folder(const char *path);
+
+/* Returns the next entry of a folder, or NULL at its end. Unlike with readdir(), a failure cannot be
+ * mistaken for the end: it sets `*e`. Returns NULL without reading if `*e` is an error already. */
+const struct dirent *io_read_folder(DIR *folder, enum err *e);
+
+/* Open a file without a name in the folder `path`, which is relative to `at` as for openat(). If the
+ * file system lacks O_TMPFILE, as NFS does, the file has a name for a moment. The caller closes
+ * `*fd`, which is -1 after a failure. */
+ERR_RESULT enum err io_open_temp(int at, const char *path, int *fd);
 
 enum io_save_mode {
     /* Mode 0600, flushed to disk. The path must have only one writer, because the

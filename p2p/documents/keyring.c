@@ -10,6 +10,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/io.h"
+
 #define PATH_SIZE 4096
 
 static const char *prefix_of(enum keyring_kind kind)
@@ -179,7 +181,7 @@ static enum err read_key(struct keyring *k, const char *name,
 static enum err read_keys(struct keyring *k, struct errmsg *em)
 {
     DIR *d = opendir(k->dir);
-    struct dirent *entry;
+    const struct dirent *entry;
     enum keyring_kind kind;
     enum err e = ERR_OK;
 
@@ -187,7 +189,7 @@ static enum err read_keys(struct keyring *k, struct errmsg *em)
         err_set(em, "%s", strerror(errno));
         return err_from_errno(errno);
     }
-    while (e == ERR_OK && (entry = readdir(d)) != NULL)
+    while ((entry = io_read_folder(d, &e)) != NULL)
         if (is_key_file(entry->d_name, &kind))
             e = read_key(k, entry->d_name, kind, em);
     closedir(d);

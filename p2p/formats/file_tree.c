@@ -456,7 +456,12 @@ static bool is_named(int folder, const char *part, const struct stat *st)
 /* False only when another process has the lock: some file systems have none. */
 static bool lock_file(int fd)
 {
-    return flock(fd, LOCK_EX | LOCK_NB) == 0 || errno != EWOULDBLOCK;
+    int rc = flock(fd, LOCK_EX | LOCK_NB);
+
+    /* NFS grants only a shared lock on a file that is open for reading. */
+    if (rc != 0 && errno == EBADF)
+        rc = flock(fd, LOCK_SH | LOCK_NB);
+    return rc == 0 || errno != EWOULDBLOCK;
 }
 
 /* Remove a leftover part, unless another process is writing it. */

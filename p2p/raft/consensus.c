@@ -33,6 +33,7 @@
 #include <unistd.h>
 
 #include "base/feature_level.h"
+#include "base/io.h"
 #include "base/log.h"
 #include "base/loop.h"
 #include "base/rng.h"
@@ -220,7 +221,7 @@ static enum err move_files(const char *from, const char *to)
 
     if (dir == NULL)
         return err_from_errno(errno);
-    while (e == ERR_OK && (x = readdir(dir)) != NULL) {
+    while ((x = io_read_folder(dir, &e)) != NULL) {
         snprintf(path, sizeof path, "%s/%s", to, x->d_name);
         if (is_member_file(x->d_name) &&
             renameat(dirfd(dir), x->d_name, AT_FDCWD, path) != 0)

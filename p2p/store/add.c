@@ -872,7 +872,8 @@ static enum err link_staged(struct store_add *a)
     files_name(&a->added.hash, FILE_DATA, name);
     (void)unlinkat(blobs, name, 0);
     if (linkat(AT_FDCWD, a->staged, blobs, name, 0) == 0 ||
-        (errno == EPERM && renameat(AT_FDCWD, a->staged, blobs, name) == 0))
+        ((errno == EPERM || errno == EOPNOTSUPP) &&
+         renameat(AT_FDCWD, a->staged, blobs, name) == 0))
         return ERR_OK;
     return err_from_errno(errno);
 }

@@ -26,6 +26,7 @@
 #include <unistd.h>
 
 #include "base/err.h"
+#include "base/io.h"
 #include "store/backup.h"
 #include "store/db.h"
 #include "store/files.h"
@@ -305,12 +306,12 @@ static bool is_ours(const char *name)
 static enum err check_contents(struct backup_work *w)
 {
     DIR *d = files_list(w->to, ".");
-    struct dirent *ent;
+    const struct dirent *ent;
     enum err e = ERR_OK;
 
     if (d == NULL)
         return failed(w, "list", w->b->to);
-    while (e == ERR_OK && (ent = readdir(d)) != NULL) {
+    while ((ent = io_read_folder(d, &e)) != NULL) {
         if (is_ours(ent->d_name))
             continue;
         e = ERR_INVALID;
@@ -544,15 +545,17 @@ static enum err copy_all(struct backup_work *w, int from, int to,
                          bool (*is_wanted)(const char *name))
 {
     DIR *d = files_list(from, ".");
-    struct dirent *ent;
-    enum err e = ERR_OK;
+    const struct dirent *ent;
+    enum err e = ERR_OK, listed = ERR_OK;
 
     if (d == NULL)
         return failed(w, "list", w->b->from);
-    while (e == ERR_OK && (ent = readdir(d)) != NULL) {
+    while (e == ERR_OK && (ent = io_read_folder(d, &listed)) != NULL) {
         if (is_wanted(ent->d_name))
             e = copy_small(w, from, to, ent->d_name);
     }
+    if (listed != ERR_OK)
+        e = failed(w, "list", w->b->from);
     closedir(d);
     return e;
 }
@@ -564,7 +567,7 @@ static enum err copy_folder(struct backup_work *w, const char *name,
     int from = -1, to = -1;
     enum err e;
 
-    if (faccessat(w->from, name, F_OK, 0) != 0)
+    if (faccessat(w->from, name, F_OK, 0) != 0 && errno == ENOENT)
         return ERR_OK;
     e = open_dir(w, w->from, name, &from);
     if (e == ERR_OK)
@@ -802,7 +805,7 @@ static void clean_dir(int at, const char *name, sqlite3_stmt *st,
                       bool (*is_used)(sqlite3_stmt *st, const char *name))
 {
     DIR *d = files_list(at, name);
-    struct dirent *ent;
+    const struct dirent *ent;
 
     if (d == NULL)
         return;

@@ -201,15 +201,14 @@ void files_close(struct files *f)
     }
 }
 
-/* A file system without nameless files cannot be tried; ERR_OK. */
 static enum err probe_dir(int dir)
 {
     static const char bytes[4096];
-    int fd = openat(dir, ".", O_TMPFILE | O_RDWR | O_CLOEXEC, 0600);
-    enum err e;
+    int fd;
+    enum err e = io_open_temp(dir, ".", &fd);
 
-    if (fd < 0)
-        return errno == EOPNOTSUPP ? ERR_OK : err_from_errno(errno);
+    if (e != ERR_OK)
+        return e;
     e = io_write_at(fd, bytes, sizeof bytes, 0);
     close(fd);
     return e;

@@ -8,7 +8,10 @@
 #include <sys/statvfs.h>
 #include <unistd.h>
 
+#include "base/io.h"
 #include "base/log.h"
+#include "base/minmax.h"
+#include "base/rng.h"
 #include "store/db.h"
 #include "store/files.h"
 #include "store/room.h"
@@ -41,11 +44,14 @@ static uint64_t size_for(int dir, uint64_t most)
     return n < LEAST ? LEAST : n > most ? most : n;
 }
 
+/* ZFS counts the blocks of a write only some seconds later. */
 static uint64_t reserve_len(const struct room *r)
 {
     struct stat st;
 
-    return fstat(r->reserve, &st) == 0 ? (uint64_t)st.st_blocks * 512 : 0;
+    if (fstat(r->reserve, &st) != 0)
+        return 0;
+    return max_u64((uint64_t)st.st_blocks * 512, r->written);
 }
 
 static uint64_t disk_bytes(int dir)
@@ -128,9 +134,28 @@ bool room_spend(struct room *r)
     pthread_mutex_lock(&r->lock);
     has_more =
         r->reserve >= 0 && reserve_len(r) > 0 && ftruncate(r->reserve, 0) == 0;
+    if (has_more)
+        r->written = 0;
     atomic_store(&r->is_spent, r->reserve >= 0);
     pthread_mutex_unlock(&r->lock);
     return has_more;
+}
+
+/* Extend the written part of the reserve to `len` bytes. The bytes are random, so that neither
+ * compression nor deduplication saves their space. Returns 0 or an errno value. */
+static int write_reserve(struct room *r, uint64_t len)
+{
+    uint8_t bytes[32768];
+
+    while (r->written < len) {
+        size_t n = (size_t)min_u64(len - r->written, sizeof bytes);
+
+        rng_bytes(bytes, n);
+        if (io_write_at(r->reserve, bytes, n, r->written) != ERR_OK)
+            return errno;
+        r->written += n;
+    }
+    return 0;
 }
 
 /* Allocate real blocks. If that is impossible or forbidden (`ulimit -f`), there is no
@@ -146,6 +171,9 @@ static bool fill_reserve(struct room *r)
     if (want - have > left)
         want = have + left;
     rc = want > have ? posix_fallocate(r->reserve, 0, (off_t)want) : ENOSPC;
+    /* OpenZFS reports success, but only sets the length of the file. */
+    if (rc == 0 && reserve_len(r) < want)
+        rc = write_reserve(r, want);
     if (rc != 0 && rc != ENOSPC && rc != EDQUOT && rc != EINTR) {
         close(r->reserve);
         r->reserve = -1;

@@ -30,8 +30,9 @@ struct room {
     int root, blobs; /* borrowed: directories of the database, of content */
     int reserve;     /* the file; -1: there can be none */
     uint64_t reserve_bytes; /* as large as it should be; 0: not open */
-    uint64_t log_bytes;     /* what the log may take before it is merged */
-    uint64_t margin;        /* for the database */
+    uint64_t written;   /* bytes written to it by this process; under `lock` */
+    uint64_t log_bytes; /* what the log may take before it is merged */
+    uint64_t margin;    /* for the database */
     atomic_uint_least64_t
         min_free;        /* at least the margin: other content leaves it free */
     uint64_t disk_bytes; /* all, where content is */

@@ -9,6 +9,8 @@
 #include <unistd.h>
 
 #include "base/array.h"
+#include "base/holes.h"
+#include "base/io.h"
 #include "base/log.h"
 #include "crypto/tree.h"
 #include "crypto/zeros.h"
@@ -104,12 +106,12 @@ static struct hashes *hashes_of(struct sweep *sw, enum file_kind kind)
 
 static enum err read_names(struct sweep *sw, DIR *d)
 {
-    struct dirent *ent;
+    const struct dirent *ent;
     struct hash h;
     enum file_kind kind;
     enum err e = ERR_OK;
 
-    while (e == ERR_OK && (ent = readdir(d)) != NULL) {
+    while ((ent = io_read_folder(d, &e)) != NULL) {
         if (files_parse(ent->d_name, &h, &kind))
             e = hashes_add(hashes_of(sw, kind), &h);
     }
@@ -521,19 +523,31 @@ static void files_opened(struct job *j)
         scan_find(&op->scan, j->store, op->blob, adopt_scanned);
 }
 
-/* A data file without blocks is either a blob of zeros, or a download that had not begun.
+/* The block count proves nothing: ZFS counts a block for an empty file, and other file systems
+ * count none for data that they have not yet allocated. */
+static bool is_one_hole(const struct files *f, const struct hash *h,
+                        enum file_kind kind)
+{
+    struct range data;
+    bool is_hole;
+    int fd = -1;
+    enum err e = files_open_blob(f, h, kind, O_RDONLY | O_NONBLOCK, &fd);
+
+    if (e != ERR_OK)
+        return e == ERR_NOT_FOUND;
+    is_hole = !holes_next_data(fd, 0, INT64_MAX, &data);
+    close(fd);
+    return is_hole;
+}
+
+/* A data file that is one hole is either a blob of zeros, or a download that had not begun.
  * A large blob of zeros has parents in its tree file. */
 static bool may_be_zeros(const struct files *f, const struct hash *h,
                          uint64_t size)
 {
-    char name[FILES_NAME_SIZE];
-    struct stat st;
-
     if (tree_groups(size) <= ZEROS_MAX_GROUPS)
         return size > STORE_INLINE_MAX;
-    files_name(h, FILE_TREE, name);
-    return fstatat(f->blobs, name, &st, AT_SYMLINK_NOFOLLOW) == 0 &&
-           st.st_blocks > 0;
+    return !is_one_hole(f, h, FILE_TREE);
 }
 
 /* The store writes no file of at most one group: such content is in the database. */
@@ -549,7 +563,7 @@ static enum err open_files(struct job *j)
     if (fstatat(f->blobs, name, &st, AT_SYMLINK_NOFOLLOW) != 0)
         return errno == ENOENT ? files_unlink(f, &op->hash)
                                : err_from_errno(errno);
-    op->is_blank = st.st_blocks == 0;
+    op->is_blank = is_one_hole(f, &op->hash, FILE_DATA);
     if (op->is_blank && !may_be_zeros(f, &op->hash, (uint64_t)st.st_size))
         return files_unlink(f, &op->hash);
     if (!S_ISREG(st.st_mode) || st.st_size <= STORE_INLINE_MAX) {

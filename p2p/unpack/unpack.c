@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "base/holes.h"
+#include "base/io.h"
 #include "base/units.h"
 #include "unpack/decoders.h"
 
@@ -209,14 +210,5 @@ enum err unpack_run(const struct unpack_config *cfg, struct unpack_result *out,
 
 enum err unpack_open_temp(const char *dir, int *fd)
 {
-    char path[PATH_MAX];
-
-    *fd = open(dir, O_TMPFILE | O_RDWR | O_CLOEXEC, 0600);
-    if (*fd < 0 && errno == EOPNOTSUPP) {
-        snprintf(path, sizeof path, "%s/firn-XXXXXX", dir);
-        *fd = mkostemp(path, O_CLOEXEC);
-        if (*fd >= 0)
-            unlink(path);
-    }
-    return *fd >= 0 ? ERR_OK : err_from_errno(errno);
+    return io_open_temp(AT_FDCWD, dir, fd);
 }

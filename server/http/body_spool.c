@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "base/io.h"
 #include "store/staging.h"
 #include "store/store.h"
 
@@ -21,11 +22,12 @@ struct body_spool {
 enum err body_spool_new(struct store *store, const char *dir,
                         struct body_spool **out)
 {
-    int fd = open(dir, O_TMPFILE | O_RDWR | O_CLOEXEC, 0600);
     struct body_spool *s;
+    int fd;
+    enum err e = io_open_temp(AT_FDCWD, dir, &fd);
 
-    if (fd < 0)
-        return err_from_errno(errno);
+    if (e != ERR_OK)
+        return e;
     s = malloc(sizeof *s);
     if (s == NULL) {
         close(fd);

@@ -83,7 +83,7 @@ static enum err list_senders(const char *folder, struct held_senders *out)
     if (dir == NULL)
         return errno == ENOENT ? ERR_OK : err_from_errno(errno);
     buf_init(&all, SIZE_MAX);
-    while (e == ERR_OK && (entry = readdir(dir)) != NULL) {
+    while ((entry = io_read_folder(dir, &e)) != NULL) {
         struct held_sender s = {0};
 
         if (strlen(entry->d_name) <= STEM_LEN ||

@@ -7,6 +7,7 @@
 #include <sys/stat.h>
 
 #include "base/array.h"
+#include "base/io.h"
 #include "base/log.h"
 #include "store/blob_int.h"
 #include "store/doc_refs.h"
@@ -99,7 +100,7 @@ static enum err list_packs(struct job *j)
 
     if (d == NULL)
         return errno == ENOENT ? ERR_OK : err_from_errno(errno);
-    while (e == ERR_OK && (ent = readdir(d)) != NULL)
+    while ((ent = io_read_folder(d, &e)) != NULL)
         e = note_file(r, ent->d_name);
     closedir(d);
     if (r->packs_len > 0)

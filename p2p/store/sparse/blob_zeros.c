@@ -4,8 +4,6 @@
  * That a group is zeros is a fact about the blob, not about its files, so an
  * entry of `zeros` is never withdrawn. Every path that marks a group as checked
  * notes its zeros first. */
-#include <unistd.h>
-
 #include "base/holes.h"
 #include "crypto/outboard.h"
 #include "crypto/zeros.h"
@@ -158,7 +156,7 @@ static void find_trimmed(const struct blob *b, const struct range *gained,
 
 void blob_trim_tree(struct blob *b, uint64_t begin, uint64_t end)
 {
-    struct range gained = {begin, end}, data;
+    struct range gained = {begin, end};
     struct ranges blocks;
     int fd;
 
@@ -175,8 +173,7 @@ void blob_trim_tree(struct blob *b, uint64_t begin, uint64_t end)
         uint64_t from = blocks.at[i].begin * HOLES_BLOCK;
         uint64_t to = blocks.at[i].end * HOLES_BLOCK;
 
-        if (holes_next_data(fd, from, to, &data))
-            (void)holes_punch(fd, from, to);
+        (void)holes_ensure(fd, from, to);
     }
     ranges_clear(&blocks);
 }
@@ -187,13 +184,11 @@ uint64_t measure_holes(int fd, uint64_t held, uint64_t size)
 {
     uint64_t allocated = holes_allocated(fd);
 
-    if (allocated >= held)
-        return 0;
-    /* A file system that compresses, or that allocates late, has too few blocks
-     * even for a file without holes. */
-    if (held == size && lseek(fd, 0, SEEK_HOLE) == (off_t)size)
-        return 0;
-    return held - allocated;
+    /* A file system that compresses, or that allocates late, has too few blocks. A partial blob is
+     * measured after each write, which is too often for a closer look. */
+    if (allocated < held && held == size)
+        allocated = holes_stored_bytes(fd, size);
+    return allocated < held ? held - allocated : 0;
 }
 
 uint64_t blob_measure_holes(const struct blob *b)

@@ -42,14 +42,11 @@ void values_clear(struct values *v)
 
 static enum err write_values(struct values *v)
 {
-    enum err e;
+    enum err e = v->fd < 0 ? io_open_temp(v->dir_fd, ".", &v->fd) : ERR_OK;
 
-    if (v->fd < 0)
-        v->fd = openat(v->dir_fd, ".", O_TMPFILE | O_RDWR | O_CLOEXEC, 0600);
-    if (v->fd < 0)
-        return err_from_errno(errno);
-    e = io_write_at(v->fd, v->at, v->len * sizeof *v->at,
-                    v->in_file * sizeof *v->at);
+    if (e == ERR_OK)
+        e = io_write_at(v->fd, v->at, v->len * sizeof *v->at,
+                        v->in_file * sizeof *v->at);
     if (e != ERR_OK)
         return e;
     v->in_file += v->len;

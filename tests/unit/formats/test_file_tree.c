@@ -6,6 +6,7 @@
 #include <string.h>
 #include <sys/file.h>
 #include <sys/stat.h>
+#include <sys/syscall.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -440,6 +441,18 @@ TEST(file_tree, new_folder_appears_when_it_is_complete)
     CHECK(!is_there("in/.d.firn-part"));
 }
 
+static bool locks_like_nfs;
+
+int flock(int fd, int operation)
+{
+    if (locks_like_nfs && (operation & LOCK_EX) != 0 &&
+        (fcntl(fd, F_GETFL) & O_ACCMODE) == O_RDONLY) {
+        errno = EBADF;
+        return -1;
+    }
+    return (int)syscall(SYS_flock, fd, operation);
+}
+
 TEST(file_tree, part_of_a_running_process_is_left_alone)
 {
     struct source s = {0};
@@ -456,11 +469,15 @@ TEST(file_tree, part_of_a_running_process_is_left_alone)
     put("in/.a.firn-part", "theirs");
     fd = open("in/.a.firn-part", O_RDONLY);
     CHECK(fd >= 0 && flock(fd, LOCK_EX) == 0);
-    CHECK_OK(tree_writer_open(&w, &c, &em));
-    e = tree_writer_fetch(&w, 0, &s, &em);
-    tree_writer_close(&w);
-    CHECK_ERR(e, ERR_BUSY);
-    check_file("in/.a.firn-part", 0600, "theirs");
+    for (int i = 0; i < 2; i++) {
+        CHECK_OK(tree_writer_open(&w, &c, &em));
+        locks_like_nfs = i == 1;
+        e = tree_writer_fetch(&w, 0, &s, &em);
+        locks_like_nfs = false;
+        tree_writer_close(&w);
+        CHECK_ERR(e, ERR_BUSY);
+        check_file("in/.a.firn-part", 0600, "theirs");
+    }
     close(fd);
     write_all(&s, false);
     CHECK_EQ_U64(count_files("in"), 1);
