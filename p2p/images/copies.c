@@ -10,6 +10,8 @@
 #include "images/labels.h"
 
 /* Changes of the catalogue start a pass at most once in this time per image, up to TICK_MS. */
+#define BEFORE_TAGS "image" /* sorts just before "image:" */
+#define TAGS_RETRY_MS 3000
 #define GAP_PER_IMAGE_MS 1
 /* Interval between ticks while the catalogue has no image. */
 #define EMPTY_TICK_MS 60000
@@ -476,6 +478,8 @@ static void ignore_result(enum err e, void *arg)
 {
 }
 
+static void read_tags(struct copies *k, const char *after);
+
 /* The timer starts a pass only if something has changed, so that a node with thousands
  * of images can stay idle. */
 static void on_tick(struct timer *t, void *arg)
@@ -484,6 +488,10 @@ static void on_tick(struct timer *t, void *arg)
     uint64_t now = loop_now_ms(k->cfg.loop);
 
     (void)t;
+    if (k->tags_retry_ms != 0 && now >= k->tags_retry_ms) {
+        k->tags_retry_ms = 0;
+        read_tags(k, BEFORE_TAGS);
+    }
     /* After an error, only catalogue_sync() makes the catalogue read its document
      * again. */
     if (k->has_tags && !is_ready(k))
@@ -660,8 +668,6 @@ size_t copies_places(struct copies *k, const struct image *im,
 
 /* ---- opening, closing ------------------------------------------------------------------------*/
 
-static void read_tags(struct copies *k, const char *after);
-
 /* A store query for the size of a replica that was kept in an earlier run. */
 struct size_query {
     struct copies *copies;
@@ -724,8 +730,12 @@ static void on_tags(enum err e, const struct store_tag *tags, size_t len,
         read_tags(k, tags[len - 1].name);
         return;
     }
-    if (e != ERR_OK)
-        log_warn(LOG_BLOBS, "cannot read the tags of images: %s", err_text(e));
+    if (e != ERR_OK) {
+        if (k->tags_failures++ == 0)
+            log_warn(LOG_BLOBS, "cannot read the tags of images: %s",
+                     err_text(e));
+        k->tags_retry_ms = loop_now_ms(k->cfg.loop) + TAGS_RETRY_MS;
+    }
     k->has_tags = e == ERR_OK;
     copies_start_pass(k);
 }
@@ -762,7 +772,7 @@ enum err copies_new(const struct copies_config *cfg, struct copies **out)
     }
     k->watcher = (struct store_watcher){.fn = on_store_change, .arg = k};
     store_watch(cfg->store, &k->watcher);
-    read_tags(k, "image"); /* sorts just before "image:" */
+    read_tags(k, BEFORE_TAGS);
     *out = k;
     return ERR_OK;
 }

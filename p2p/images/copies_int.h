@@ -77,6 +77,8 @@ struct copies {
     size_t position;      /* the next image of the running pass */
     bool is_due;          /* a pass is scheduled or running */
     bool has_tags;        /* the tags of earlier runs have been read */
+    unsigned tags_failures;
+    uint64_t tags_retry_ms;   /* after a failure to read them; otherwise 0 */
     bool has_changed_cluster; /* since startup */
     bool is_waiting;          /* see is_newcomer() */
     uint64_t joined_ms;       /* the first pass in this cluster */

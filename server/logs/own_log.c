@@ -150,25 +150,27 @@ static bool report_file_line(uint64_t id, struct slice line, void *arg)
     return !log_entry_decode(line, w->min_level, &w->entry) || report_entry(w);
 }
 
-void own_log_walk(const struct own_log *o, struct line_range range,
-                  enum log_level min_level, log_entry_fn *fn, void *arg)
+enum err own_log_walk(const struct own_log *o, struct line_range range,
+                      enum log_level min_level, log_entry_fn *fn, void *arg)
 {
     struct own_walk w = {range, UINT64_MAX, min_level, fn, arg};
+    enum err e = ERR_OK;
 
     if (!range.is_forward) {
         while (log_ring_before(w.range.id, &w.entry) && report_entry(&w))
             ;
         if (!w.has_ended && (log_ring_lost() > 0 || o->file.last_id > 0))
-            (void)!line_file_walk(o->file.path, w.range, report_file_line, &w);
-        return;
+            e = line_file_walk(o->file.path, w.range, report_file_line, &w);
+        return e;
     }
     if (range.id < log_ring_lost() || range.id < o->file.last_id) {
         if (log_ring_after(range.id, &w.entry))
             w.ring_number = w.entry.number;
-        (void)!line_file_walk(o->file.path, range, report_file_line, &w);
+        e = line_file_walk(o->file.path, range, report_file_line, &w);
     }
-    while (!w.has_ended && log_ring_after(w.range.id, &w.entry))
+    while (e == ERR_OK && !w.has_ended && log_ring_after(w.range.id, &w.entry))
         report_entry(&w);
+    return e;
 }
 
 bool own_log_has_gap(const struct own_log *o, uint64_t number)

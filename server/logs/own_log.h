@@ -30,11 +30,13 @@ void own_log_close(struct own_log *o);
 void own_log_set_limit(struct own_log *o, uint64_t max_bytes);
 
 /* Call `fn` for the lines in the range until it returns false. Lines below `min_level` may be
- * omitted. `fn` may change the entry. Blocks if it reaches the file, and treats an unreadable file
- * as empty. */
+ * omitted. `fn` may change the entry. Blocks if it reaches the file. If the file cannot be
+ * read, the walk ends there with the error of line_file_walk(). */
 typedef bool log_entry_fn(struct log_entry *e, void *arg);
-void own_log_walk(const struct own_log *o, struct line_range range,
-                  enum log_level min_level, log_entry_fn *fn, void *arg);
+ERR_RESULT enum err own_log_walk(const struct own_log *o,
+                                 struct line_range range,
+                                 enum log_level min_level, log_entry_fn *fn,
+                                 void *arg);
 
 /* Did this process log a line above `number` that is no longer available? May block. */
 bool own_log_has_gap(const struct own_log *o, uint64_t number);

@@ -19,6 +19,7 @@
 #define FLUSH_MS 1000
 #define RETRY_FIRST_MS 1000
 #define RETRY_MAX_MS 600000
+#define LOG_READ_TRIES 10
 
 /* The lines of one kind in a batch. The walk goes backwards, so `bytes` fills from its end. */
 struct log_part {
@@ -28,6 +29,7 @@ struct log_part {
     size_t len;
     uint64_t lines, dropped;
     bool is_full, has_failed;
+    enum err read_error;
 };
 
 struct log_batch_job {
@@ -42,8 +44,9 @@ struct log_holder {
     bool is_chosen, has_lines;
     struct node_id id;
     uint64_t acked[LOG_KINDS];
-    uint64_t next_ms;            /* no batch starts earlier */
-    struct log_batch_job *batch; /* NULL: none is running */
+    unsigned failed_reads[LOG_KINDS]; /* in consecutive batches */
+    uint64_t next_ms;                 /* no batch starts earlier */
+    struct log_batch_job *batch;      /* NULL: none is running */
 };
 
 struct holder_failure {
@@ -113,12 +116,12 @@ static void read_batch(struct work *w)
 
     /* The walk omits lines below its level, and then could not stop at the cursor. */
     if (log->last > log->after)
-        own_log_walk(b->shipper->log, (struct line_range){.id = log->last + 1},
-                     log->after == 0 ? b->level : LOG_DEBUG, prepend_entry, b);
-    /* An unreadable audit log must not hold back the warning about it. */
+        log->read_error = own_log_walk(
+            b->shipper->log, (struct line_range){.id = log->last + 1},
+            log->after == 0 ? b->level : LOG_DEBUG, prepend_entry, b);
     if (audit->last > audit->after)
-        (void)!audit_walk(b->shipper->node->audit, audit->last + 1,
-                          prepend_line, audit);
+        audit->read_error = audit_walk(b->shipper->node->audit, audit->last + 1,
+                                       prepend_line, audit);
 }
 
 /* ---- failures -----------------------------------------------------------*/
@@ -211,6 +214,35 @@ static void count_dropped(struct shipper *s, const struct log_batch_job *b)
                  dropped);
 }
 
+/* A holder accepts no line that is older than its newest one. Therefore a part that could not be
+ * read completely is left out, and its cursor stays; the other part is still sent. Only the log is
+ * eventually shipped with a gap, because the lines in memory may explain the failure of the disk. */
+static void defer_unread(struct log_batch_job *b, size_t kind)
+{
+    struct log_part *p = &b->parts[kind];
+    unsigned *failures = &b->holder->failed_reads[kind];
+
+    *failures = p->read_error == ERR_OK ? 0 : *failures + 1;
+    if (*failures == 0)
+        return;
+    if (kind == LOG_KIND_LOG && *failures >= LOG_READ_TRIES) {
+        if (*failures == LOG_READ_TRIES)
+            log_warn(LOG_NODE,
+                     "older log lines are not shipped, because the log file "
+                     "cannot be read: %s",
+                     err_text(p->read_error));
+        return;
+    }
+    if (kind == LOG_KIND_AUDIT && *failures == 1)
+        log_warn(
+            LOG_NODE,
+            "audit lines are not shipped until the audit log can be read: %s",
+            err_text(p->read_error));
+    p->last = p->after;
+    p->len = 0;
+    p->lines = p->dropped = 0;
+}
+
 static void send_batch(struct work *w)
 {
     struct log_batch_job *b = LIST_ENTRY(w, struct log_batch_job, work);
@@ -219,6 +251,8 @@ static void send_batch(struct work *w)
     enum err e = ERR_OK;
     size_t len = 0;
 
+    for (size_t i = 0; i < LOG_KINDS; i++)
+        defer_unread(b, i);
     count_dropped(s, b);
     snprintf(m.text, sizeof m.text, "%s", s->node->name);
     for (size_t i = 0; i < LOG_KINDS; i++) {

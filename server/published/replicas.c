@@ -52,7 +52,9 @@ struct config_replicas {
     struct map by_id; /* the same */
     struct store_watcher watcher;
     struct defer pass;
-    bool has_tags; /* the tags have been loaded */
+    bool has_tags;         /* the tags have been loaded */
+    uint64_t reload_at_ms; /* after a failure to load them; otherwise 0 */
+    struct backoff reload_backoff;
     bool is_closed;
     size_t fetching;
     uint64_t next_pass_ms, fingerprint;
@@ -152,24 +154,41 @@ static void on_tags(enum err e, const struct store_tag *tags, size_t len,
     if (k->is_closed)
         return;
     for (size_t i = 0; e == ERR_OK && i < len; i++) {
-        struct replica *r =
-            parse_tag(tags[i].name, &id) ? find_or_add(k, &id) : NULL;
+        struct replica *r;
 
-        if (r == NULL)
+        if (!parse_tag(tags[i].name, &id))
             continue;
+        r = find_or_add(k, &id);
+        if (r == NULL) {
+            e = ERR_NOMEM;
+            break;
+        }
         r->is_held = true;
         /* After a crash, the local keys lack the latest records for a while. */
         r->pinned_until_ms = now_ms(k) + PIN_MS;
     }
-    if (e == ERR_OK && more &&
-        strncmp(tags[len - 1].name, CONFIG_TAG_PREFIX,
-                strlen(CONFIG_TAG_PREFIX)) == 0) {
+    /* With an incomplete list, the node would report that it has lost its replicas. */
+    if (e != ERR_OK) {
+        if (k->reload_backoff.failures == 0)
+            log_warn(LOG_NODE, "cannot read the tags of configurations: %s",
+                     err_text(e));
+        k->reload_at_ms = now_ms(k) + backoff_fail(&k->reload_backoff, 0);
+        return;
+    }
+    if (more && strncmp(tags[len - 1].name, CONFIG_TAG_PREFIX,
+                        strlen(CONFIG_TAG_PREFIX)) == 0) {
         store_tag_list(k->cfg.node->store, tags[len - 1].name, TAG_PAGE,
                        on_tags, k);
         return;
     }
     k->has_tags = true;
     config_replicas_reconcile(k);
+}
+
+static void load_tags(struct config_replicas *k)
+{
+    k->reload_at_ms = 0;
+    store_tag_list(k->cfg.node->store, CONFIG_TAG_PREFIX, TAG_PAGE, on_tags, k);
 }
 
 /* The forced deletion of a blob removes its tags. */
@@ -546,6 +565,8 @@ void config_replicas_reconcile(struct config_replicas *k)
 
 void config_replicas_tick(struct config_replicas *k)
 {
+    if (k->reload_at_ms != 0 && now_ms(k) >= k->reload_at_ms)
+        load_tags(k);
     if (!has_work(k))
         return;
     survey_nodes(k->cfg.survey);
@@ -574,7 +595,8 @@ enum err config_replicas_new(const struct config_replicas_config *cfg,
     list_init(&k->all);
     map_init(&k->by_id, offsetof(struct replica_id, name), SIZE_MAX);
     store_watch(cfg->node->store, &k->watcher);
-    store_tag_list(cfg->node->store, CONFIG_TAG_PREFIX, TAG_PAGE, on_tags, k);
+    backoff_init(&k->reload_backoff, RETRY_FIRST_MS, PASS_EVERY_MS);
+    load_tags(k);
     *out = k;
     return ERR_OK;
 }

@@ -166,7 +166,9 @@ static bool add_shipped_line(uint64_t id, struct slice line, void *arg)
     return !log_entry_decode(line, LOG_DEBUG, &e) || add_entry(&e, arg);
 }
 
-static void fill_page(struct call *c, struct log_page *p, uint64_t since)
+/* Returns false if the page would skip lines that could not be read. The newest lines are useful
+ * even then, because they may explain the failure of the disk. */
+static bool fill_page(struct call *c, struct log_page *p, uint64_t since)
 {
     struct line_range range =
         since > 0 ? (struct line_range){true, since} : LINES_NEWEST_FIRST;
@@ -174,10 +176,13 @@ static void fill_page(struct call *c, struct log_page *p, uint64_t since)
     p->is_forward = range.is_forward;
     p->next = since;
     p->items = json_array();
-    if (call_shipped(c) != NULL)
+    if (call_shipped(c) != NULL) {
         shipped_walk(call_shipped(c), range, add_shipped_line, p);
-    else
-        own_log_walk(c->daemon->log, range, p->filter.level, add_entry, p);
+        return true;
+    }
+    return own_log_walk(c->daemon->log, range, p->filter.level, add_entry, p) ==
+               ERR_OK ||
+           !range.is_forward;
 }
 
 static bool read_filter(struct call *c, struct log_filter *out)
@@ -263,7 +268,13 @@ void handle_logs(struct call *c)
         call_collect(c, LOG_KIND_LOG, handle_logs);
         return;
     }
-    fill_page(c, &page, since);
+    if (!fill_page(c, &page, since)) {
+        json_decref(page.items);
+        reply_problem(
+            c, PROBLEM_STORAGE_FAILED,
+            "the log file cannot be read; only the newest lines are available");
+        return;
+    }
     /* A request that already has a job has finished waiting. */
     if (wait_ms == 0 || c->job != NULL || json_array_size(page.items) > 0) {
         reply_lines(c, &page, since);

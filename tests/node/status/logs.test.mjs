@@ -1,7 +1,7 @@
 // The log on disk, and lines that outlive their node at its log holders.
 
 import assert from 'node:assert/strict';
-import { appendFileSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { appendFileSync, readFileSync, readdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 
@@ -129,6 +129,20 @@ test('a node does not ship what it would refuse to a member', async (t) => {
 
   await listing.api('PUT', '/access', { json: { peers: 'members' }, ...owner(listing) });
   await until('the node ships', async () => (await shipping(listing)).shipped_lines > 0);
+});
+
+test('audit lines that could not be read are shipped later', async (t) => {
+  const [sender, holder] = await Promise.all(['sender', 'holder'].map((name) =>
+    startNamed(t, name, { cluster: 'logs.unread.secret' })));
+  // A link to itself cannot be opened, not even by root.
+  const rotated = join(sender.dir, 'audit.old');
+  symlinkSync(rotated, rotated);
+  await sender.api('POST', '/tokens', { json: { name: 'unread', scopes: ['admin'] }, ...owner(sender) });
+  await sender.connect(holder.peer);
+  await until('the holder has the warning', () => stored(holder, sender.id).includes('audit lines are not shipped'));
+  assert.doesNotMatch(stored(holder, sender.id), /"action"/);
+  rmSync(rotated);
+  await until('the holder has the audit line', () => /"action".*unread/.test(stored(holder, sender.id)));
 });
 
 test('a sender with a full disk ships, and a holder with a full disk catches up', async (t) => {

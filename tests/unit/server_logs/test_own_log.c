@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include "base/clock.h"
 #include "base/io.h"
@@ -35,7 +36,7 @@ static struct own_walked walk(const struct own_log *o, struct line_range range)
 {
     struct own_walked w = {.step = range.is_forward ? 1 : -1};
 
-    own_log_walk(o, range, LOG_DEBUG, take_entry, &w);
+    CHECK_OK(own_log_walk(o, range, LOG_DEBUG, take_entry, &w));
     return w;
 }
 
@@ -88,6 +89,13 @@ TEST(own_log, memory_and_disk_are_one_bounded_log)
     w = walk(o, after_ahead);
     CHECK(w.first == 1 && w.last == 3000);
     CHECK(!own_log_has_gap(o, ahead.number));
+
+    /* A walk does not skip from an unreadable file to the lines in memory. */
+    CHECK(symlink("own.old", path_of("own.old")) == 0);
+    w = (struct own_walked){.step = 1};
+    CHECK(own_log_walk(o, after_ahead, LOG_DEBUG, take_entry, &w) != ERR_OK);
+    CHECK_EQ_U64(w.len, 0);
+    CHECK(unlink(path_of("own.old")) == 0);
 
     own_log_set_limit(o, 65536);
     own_log_close(o);
