@@ -1985,8 +1985,8 @@ paths:
       summary: Delete the old versions of an image
       description: |
         Deletes each version that is not among the `keep_last` highest, is not `latest`, has no
-        channel, and is not `in_use`. If the current channels cannot be read, nothing is deleted,
-        and the response is `503`.
+        channel, is not `in_use`, and has no `overlays`. If the current channels cannot be read,
+        nothing is deleted, and the response is `503`.
       parameters:
         - name: keep_last
           in: query
@@ -2030,9 +2030,10 @@ paths:
                         reasons:
                           type: array
                           description: Why the version stays.
-                          items: {type: string, enum: [last, latest, channel, in_use]}
+                          items: {type: string, enum: [last, latest, channel, in_use, overlay]}
                         channels: {type: array, items: {$ref: "#/components/schemas/ImageWord"}}
                         in_use: {$ref: "#/components/schemas/ImageUsers"}
+                        overlays: {type: array, items: {$ref: "#/components/schemas/Overlay"}}
               example:
                 dry_run: false
                 unreported: []
@@ -2182,8 +2183,13 @@ paths:
       summary: Delete a version or a channel
       description: |
         The files of a deleted version become cached files, which nodes evict when they need
-        space. Content that has `readers` is kept until a day after its latest read.
+        space. Content that has `readers` is kept until a day after its latest read. Content that
+        has `overlays` stays readable while they are registered.
       parameters:
+        - name: force
+          in: query
+          description: Also unregister the overlays of the version, even if it has been deleted already.
+          schema: {type: boolean}
         - name: hash
           in: query
           description: If the version is in conflict, delete only this content.
@@ -2383,6 +2389,106 @@ paths:
       responses:
         "204": {$ref: "#/components/responses/Done"}
         "400": {$ref: "#/components/responses/Problem"}
+        default: {$ref: "#/components/responses/Problem"}
+  /api/v1/overlays:
+    get:
+      operationId: listOverlays
+      security: [{token: ["images:read"]}]
+      tags: [images]
+      summary: List the registered overlays of all nodes
+      description: The list also has the overlays of deleted versions.
+      parameters:
+        - {name: name, in: query, description: Only the overlays of this image., schema: {type: string}}
+        - {name: version, in: query, description: Only the overlays of this version., schema: {type: string}}
+        - {name: path, in: query, description: "Only the overlays with this path, on any host.", schema: {type: string}}
+        - {$ref: "#/components/parameters/Cursor"}
+        - {$ref: "#/components/parameters/OptionalLimit"}
+      responses:
+        "200":
+          description: The overlays, by image.
+          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}, Link: {$ref: "#/components/headers/Link"}}
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [items, next]
+                properties:
+                  items: {type: array, items: {$ref: "#/components/schemas/Overlay"}}
+                  next: {$ref: "#/components/schemas/Next"}
+              example: {items: [], next: null}
+        "400": {$ref: "#/components/responses/Problem"}
+        default: {$ref: "#/components/responses/Problem"}
+    post:
+      operationId: registerOverlay
+      security: [{token: ["images:read"]}]
+      tags: [images]
+      summary: Register an overlay, so that the cluster keeps its base
+      description: |
+        The registration replaces this node's earlier one of the same `host` and `path`. If that
+        one has another base, it is replaced only for a caller with `images:write`.
+      parameters:
+        - {$ref: "#/components/parameters/ContentDigest"}
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              required: [name, version, path]
+              additionalProperties: false
+              properties:
+                name: {$ref: "#/components/schemas/ImageWord"}
+                version: {$ref: "#/components/schemas/ImageWord"}
+                hash:
+                  $ref: "#/components/schemas/Hash"
+                  description: >-
+                    The hash in the overlay's backing address. Omit it if the address has none;
+                    the version then cannot be added again with other content.
+                host: {type: string, maxLength: 64, description: The name of the host that has the file.}
+                path: {type: string, maxLength: 1023, description: The absolute path of the file.}
+                file_id:
+                  type: string
+                  maxLength: 55
+                  description: >-
+                    The output of `stat -c %i:%.9W FILE`. If the node finds this file at `path`,
+                    the registration ends when the file is deleted.
+            example: {name: debian, version: "12.4", path: /var/lib/libvirt/images/web.qcow2}
+      responses:
+        "200":
+          description: The registration.
+          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}}
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/Overlay"}
+              example:
+                id: 5f0c1d2e3a4b6978
+                name: debian
+                version: "12.4"
+                hash: af1349b9f5f9a1a6a0404dea36dcc9499bcb25c9adc112b7cc9a93cae41f3262
+                size: 2147483648
+                node: ae58ff8833241ac82d6ff7611046ed67b5072d142c588d0063e942d9a75502b6
+                by_name: true
+                node_name: birch
+                host: null
+                path: /var/lib/libvirt/images/web.qcow2
+                visible: false
+                registered: "2026-11-27T10:11:12.345Z"
+        "400": {$ref: "#/components/responses/Problem"}
+        "404": {$ref: "#/components/responses/Problem"}
+        "409": {$ref: "#/components/responses/Problem"}
+        default: {$ref: "#/components/responses/Problem"}
+  /api/v1/overlays/{id}:
+    parameters:
+      - {name: id, in: path, required: true, description: The `id` of the registration., schema: {type: string}, example: 5f0c1d2e3a4b6978}
+    delete:
+      operationId: unregisterOverlay
+      security: [{token: ["images:write"]}]
+      tags: [images]
+      summary: End the registration of an overlay
+      description: Any member accepts the request, also while the overlay's node is offline. The file is not changed.
+      responses:
+        "204": {$ref: "#/components/responses/Done"}
+        "404": {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
   /api/v1/images/{name}/{version}/import:
     parameters:
@@ -7995,6 +8101,23 @@ components:
                   bytes_copied: {type: integer}
                   saved_zeros: {type: integer}
                   saved_compression: {type: integer}
+    Overlay:
+      type: object
+      description: A registered overlay. `name`, `version`, `hash` and `size` describe its base.
+      required: [id, name, version, hash, size, by_name, node, node_name, host, path, visible, registered]
+      properties:
+        id: {type: string}
+        name: {$ref: "#/components/schemas/ImageWord"}
+        version: {$ref: "#/components/schemas/ImageWord"}
+        hash: {$ref: "#/components/schemas/Hash"}
+        size: {$ref: "#/components/schemas/Bytes"}
+        by_name: {type: boolean, description: The overlay was registered without a hash.}
+        node: {$ref: "#/components/schemas/NodeId"}
+        node_name: {type: [string, "null"]}
+        host: {type: [string, "null"], description: "The host of the file, as the client named it."}
+        path: {type: [string, "null"], description: "`null` until the details have arrived from the overlay's node."}
+        visible: {type: boolean, description: "The node can see the file, and will notice its deletion."}
+        registered: {type: [string, "null"], format: date-time}
     ImageUsers:
       type: array
       description: The nodes on which VMs use the image.
@@ -8128,6 +8251,11 @@ components:
             Path of the Unix socket on which the answering node exports this version through NBD,
             as `NAME:VERSION@HASH`. Absent in lists, and if `nbd.listen` is empty.
         in_use: {$ref: "#/components/schemas/ImageUsers", readOnly: true}
+        overlays:
+          readOnly: true
+          type: array
+          description: The registered overlays of this version, on all nodes.
+          items: {$ref: "#/components/schemas/Overlay"}
         replicas:
           readOnly: true
           type: object
@@ -8752,6 +8880,8 @@ components:
         - image_exists
         - image_word_taken
         - image_changes
+        - overlay_not_found
+        - too_many_overlays
         - tag_reserved
         - last_replica
         - image_refused

@@ -12,6 +12,7 @@
 #include "images/copies.h"
 #include "images/holders.h"
 #include "images/leases.h"
+#include "images/overlays.h"
 #include "server/api/auth/login.h"
 #include "server/api/blobs/collection_open.h"
 #include "server/api/long_poll.h"
@@ -167,10 +168,20 @@ enum err daemon_new(const struct config *config, struct daemon **out,
 
 /* ---- services -------------------------------------------------------------*/
 
+static void on_overlays_changed(void *arg)
+{
+    struct daemon *d = arg;
+
+    if (d->leases != NULL)
+        leases_reconcile(d->leases);
+}
+
 static void on_images_changed(void *arg)
 {
     struct daemon *d = arg;
 
+    if (d->overlays != NULL)
+        overlays_reconcile(d->overlays);
     if (d->leases != NULL)
         leases_reconcile(d->leases);
     if (d->copies != NULL)
@@ -205,6 +216,26 @@ static bool get_member(const struct node_id *id, struct survey_member *out,
         m->is_ephemeral &&
         members_level(n->cluster.now->members) >= FEATURE_LEVEL_FLEET;
     return true;
+}
+
+static bool is_member(const struct node_id *id, void *arg)
+{
+    return get_member(id, &(struct survey_member){0}, arg);
+}
+
+/* Other content under the same name would corrupt the disk of an overlay that has no hash. */
+static bool is_version_reserved(const char *name, const char *version,
+                                const struct hash *hash, void *arg)
+{
+    const struct overlays *o = ((struct daemon *)arg)->overlays;
+    const struct overlay_filter f = {
+        .name = name, .version = version, .is_trusted = true};
+    const struct registered_overlay *r;
+
+    for (size_t it = 0; o != NULL && (r = overlays_next(o, &f, &it)) != NULL;)
+        if (r->is_by_name && !hash_equal(&r->hash, hash))
+            return true;
+    return false;
 }
 
 static bool trusts_writers(void *arg)
@@ -319,6 +350,32 @@ static enum err join_labels(struct daemon *d)
     return e;
 }
 
+/* The modules that keep the disks of VMs readable. */
+static enum err open_disks(struct daemon *d)
+{
+    enum err e =
+        overlays_new(&(struct overlays_config){.loop = d->node->loop,
+                                               .workers = d->node->workers,
+                                               .catalogue = d->images,
+                                               .data_dir = d->node->data_dir,
+                                               .self = d->node->key.id,
+                                               .is_member = is_member,
+                                               .changed = on_overlays_changed,
+                                               .arg = d},
+                     &d->overlays);
+
+    if (e == ERR_OK)
+        e = leases_new(&(struct leases_config){.loop = d->node->loop,
+                                               .workers = d->node->workers,
+                                               .store = d->node->store,
+                                               .catalogue = d->images,
+                                               .overlays = d->overlays,
+                                               .data_dir = d->node->data_dir,
+                                               .self = d->node->key.id},
+                       &d->leases);
+    return e;
+}
+
 static enum err open_images(struct daemon *d)
 {
     struct catalogue_config cfg = {.loop = d->node->loop,
@@ -327,6 +384,7 @@ static enum err open_images(struct daemon *d)
                                    .changed = on_images_changed,
                                    .news = on_image_news,
                                    .trusts_writers = trusts_writers,
+                                   .is_reserved = is_version_reserved,
                                    .arg = d};
     struct copies_config copies = {.loop = d->node->loop,
                                    .store = d->node->store,
@@ -359,13 +417,7 @@ static enum err open_images(struct daemon *d)
     if (d->node->peers != NULL)
         peers_filter_tags(d->node->peers, offers_tag, d);
     if (e == ERR_OK)
-        e = leases_new(&(struct leases_config){.loop = d->node->loop,
-                                               .workers = d->node->workers,
-                                               .store = d->node->store,
-                                               .catalogue = d->images,
-                                               .data_dir = d->node->data_dir,
-                                               .self = d->node->key.id},
-                       &d->leases);
+        e = open_disks(d);
     return e == ERR_OK ? boot_profiles_new(&profiles, &d->profiles) : e;
 }
 
@@ -583,6 +635,20 @@ void daemon_close(struct daemon *d)
     events_close(d->events);
 }
 
+static void close_images(struct daemon *d)
+{
+    leases_free(d->leases);
+    d->leases = NULL; /* the catalogue may still report changes */
+    overlays_free(d->overlays);
+    d->overlays = NULL;
+    boot_profiles_free(d->profiles);
+    copies_free(d->copies);
+    d->copies = NULL; /* members may still query tags */
+    if (d->node != NULL)
+        d->node->catalogue = (struct node_catalogue){0};
+    catalogue_free(d->images);
+}
+
 void daemon_free(struct daemon *d)
 {
     if (d == NULL)
@@ -609,14 +675,7 @@ void daemon_free(struct daemon *d)
     node_channels_free(d->channels);
     node_settings_free(d->settings);
     node_kv_free(d->kv);
-    leases_free(d->leases);
-    d->leases = NULL; /* the catalogue may still report changes */
-    boot_profiles_free(d->profiles);
-    copies_free(d->copies);
-    d->copies = NULL; /* members may still query tags */
-    if (d->node != NULL)
-        d->node->catalogue = (struct node_catalogue){0};
-    catalogue_free(d->images);
+    close_images(d);
     free(d->labels);
 
     /* Deliver the last messages that the HTTP threads posted. */

@@ -60,6 +60,7 @@ struct daemon {
     struct copies *copies;
     struct boot_profiles *profiles;
     struct leases *leases;
+    struct overlays *overlays;
     struct nbd *nbd; /* NULL unless nbd.listen is set */
     struct node_kv *kv;
     struct node_settings *settings;

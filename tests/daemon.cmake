@@ -19,12 +19,12 @@ set(sanitized_in_ci auth/audit blobs/hostile blobs/interop browser/uploads cli/m
   services/calls status/logs uploads/protocol)
 # Tests in which requests, callbacks or buffers pass between threads.
 set(threaded "^(configs|http|import|services|uploads)/|^blobs/(api|collections|folders|packs|\
-pull_through|sparse|storage)$|^docs/api$|^images/(disks|mount|nbd)$|\
+pull_through|sparse|storage)$|^docs/api$|^images/(disks|mount|nbd|overlays)$|\
 ^cli/(collections|folders|large_file|many_files)$|\
 ^status/(events|logs)$|^auth/(audit|login)$|^cluster/(kv|nodes)$")
 # Tests whose results depend on the file system. The others keep their files in memory.
 set(on_disk "^blobs/(api|damage|packs|sparse|storage)$|^cli/(files|folders|large_file|many_files)$|\
-^cluster/kv_(faults|snapshots)$|^configs/follow$|^images/(disks|mount|sparse)$|^uploads/protocol$|\
+^cluster/kv_(faults|snapshots)$|^configs/follow$|^images/(disks|mount|overlays|sparse)$|^uploads/protocol$|\
 ^programs/(backup|confinement|full_disk|library|packaging)$|^released(_cluster)?$|^status/logs$")
 
 # A test counts as two quarters of a processor (CMakeLists.txt), unless it is in one of

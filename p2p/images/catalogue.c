@@ -1233,6 +1233,9 @@ static enum err prepare_put(struct catalogue_change *x)
         x->hash = im->hash;
     if (im != NULL && !hash_equal(&im->hash, &x->hash))
         return ERR_EXISTS;
+    if (im == NULL && x->c->cfg.is_reserved != NULL &&
+        x->c->cfg.is_reserved(x->name, x->version, &x->hash, x->c->cfg.arg))
+        return ERR_EXISTS;
     e = make_metadata(x, im);
     if (e != ERR_OK)
         return e;

@@ -75,6 +75,10 @@ struct catalogue_config {
      * each full read of the document. A change of cluster, for example, causes a full read. If the
      * callback is NULL, all writers are trusted. */
     bool (*trusts_writers)(void *arg);
+    /* Returns whether a removed version is still needed with other content than `hash`. May be
+     * NULL. */
+    bool (*is_reserved)(const char *name, const char *version,
+                        const struct hash *hash, void *arg);
     void *arg;
 };
 
@@ -162,7 +166,7 @@ void catalogue_take_turn(struct catalogue *c, catalogue_done_fn *done,
  * replace the existing ones, and null removes a member. The function copies `json`. If `hash`
  * is NULL, the version must already exist.
  *   ERR_NOT_FOUND  there is no such version
- *   ERR_EXISTS     the version already exists with different content
+ *   ERR_EXISTS     the version already exists, or is reserved, with different content
  *   ERR_CONFLICT   a channel has the same name as the version
  *   ERR_TOO_LARGE  the metadata exceeds IMAGE_JSON_MAX bytes
  * Other errors are those of doc_write(). */

@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/text.h"
 #include "crypto/tree.h"
 #include "images/labels.h"
 #include "images/placement.h"
@@ -21,6 +22,7 @@ void entry_free(struct catalogue_record *r)
     free(r->description);
     free(r->labels);
     free(r->progress);
+    free(r->overlay);
     ranges_clear(&r->boot);
     free(r);
 }
@@ -95,6 +97,23 @@ static bool parse_lease_key(const char **at, struct catalogue_record *r)
     return parse_image_key(at, r) && take_node(at, &r->node);
 }
 
+/* The key alone keeps the base, because the value may arrive later. */
+static bool parse_overlay_key(const char **at, struct catalogue_record *r)
+{
+    struct registered_overlay v = {0};
+
+    if (!parse_lease_key(at, r) || !take_part(at, v.id, sizeof v.id) ||
+        strspn(v.id, "0123456789abcdef") != OVERLAY_ID_SIZE - 1 ||
+        (r->overlay = malloc(sizeof v)) == NULL)
+        return false;
+    memcpy(v.name, r->image.name, sizeof v.name);
+    memcpy(v.version, r->image.version, sizeof v.version);
+    v.hash = r->image.hash;
+    v.node = r->node;
+    *r->overlay = v;
+    return true;
+}
+
 static bool parse_boot_key(const char **at, struct catalogue_record *r)
 {
     char hash[HASH_TEXT_SIZE];
@@ -115,6 +134,7 @@ static const struct {
                   [ENTRY_DRAIN] = {DRAIN_KEY, parse_node_key},
                   [ENTRY_AUTO] = {AUTO_KEY, parse_name_key},
                   [ENTRY_PROGRESS] = {PROGRESS_KEY, parse_node_key},
+                  [ENTRY_OVERLAY] = {OVERLAY_KEY, parse_overlay_key},
                   [ENTRY_BOOT] = {BOOT_KEY, parse_boot_key}};
 
 void entry_parse_key(struct catalogue_record *r)
@@ -295,6 +315,31 @@ static bool parse_progress(struct catalogue_record *r, json_t *metadata)
     return r->progress != NULL;
 }
 
+bool entry_parse_overlay(const json_t *value, struct registered_overlay *out)
+{
+    const char *host = json_string_value(json_object_get(value, "host"));
+    const char *path = json_string_value(json_object_get(value, "path"));
+    json_int_t size = json_integer_value(json_object_get(value, "size"));
+    json_int_t registered_ms =
+        json_integer_value(json_object_get(value, "registered_ms"));
+
+    if (host == NULL || path == NULL || size < 0 || registered_ms < 0)
+        return false;
+    utf8_copy_text(out->host, sizeof out->host, host, strlen(host));
+    utf8_copy_text(out->path, sizeof out->path, path, strlen(path));
+    out->size = (uint64_t)size;
+    out->registered_ms = (uint64_t)registered_ms;
+    out->is_by_name = json_is_true(json_object_get(value, "by_name"));
+    out->is_visible = json_is_true(json_object_get(value, "visible"));
+    out->is_ended = json_is_true(json_object_get(value, "unregistered"));
+    return true;
+}
+
+static bool parse_overlay(struct catalogue_record *r, json_t *metadata)
+{
+    return entry_parse_overlay(metadata, r->overlay);
+}
+
 /* The "groups" array consists of pairs: the number of groups that the VM skipped, followed by
  * the number that it read. A group is TREE_GROUP bytes. */
 static bool parse_boot(struct catalogue_record *r, json_t *metadata)
@@ -321,11 +366,12 @@ bool entry_parse_value(struct catalogue_record *r, const struct slice *value)
 {
     static bool (*const parse[])(struct catalogue_record *r,
                                  json_t *metadata) = {
-        [ENTRY_IMAGE] = parse_image, [ENTRY_CHANNEL] = parse_channel,
-        [ENTRY_NODE] = parse_node,   [ENTRY_POLICY] = parse_policy,
-        [ENTRY_COPY] = parse_copy,   [ENTRY_BOOT] = parse_boot,
-        [ENTRY_LEASE] = parse_lease, [ENTRY_DRAIN] = parse_drain,
-        [ENTRY_AUTO] = parse_auto,   [ENTRY_PROGRESS] = parse_progress};
+        [ENTRY_IMAGE] = parse_image,    [ENTRY_CHANNEL] = parse_channel,
+        [ENTRY_NODE] = parse_node,      [ENTRY_POLICY] = parse_policy,
+        [ENTRY_COPY] = parse_copy,      [ENTRY_BOOT] = parse_boot,
+        [ENTRY_LEASE] = parse_lease,    [ENTRY_DRAIN] = parse_drain,
+        [ENTRY_AUTO] = parse_auto,      [ENTRY_PROGRESS] = parse_progress,
+        [ENTRY_OVERLAY] = parse_overlay};
     json_t *metadata = value->len > 0 && value->len <= IMAGE_JSON_MAX
                            ? json_loadb((const char *)value->ptr, value->len,
                                         JSON_REJECT_DUPLICATES, NULL)

@@ -117,6 +117,8 @@ static void edit_indexes(struct catalogue *c, struct catalogue_record *r,
 {
     if (r->is_missing)
         (void)edit(&c->missing, order_by_value, r);
+    if (r->kind == ENTRY_OVERLAY && (r->is_read || r->is_missing))
+        (void)edit(&c->overlays, order_by_key, r);
     if (!r->is_read) /* invariant 3 */
         return;
     if (r->kind == ENTRY_LEASE) {
@@ -145,7 +147,7 @@ static bool reserve(struct record_index *x)
 enum err index_reserve(struct catalogue *c)
 {
     return reserve(&c->images) && reserve(&c->by_hash) && reserve(&c->leases) &&
-                   reserve(&c->missing)
+                   reserve(&c->overlays) && reserve(&c->missing)
                ? ERR_OK
                : ERR_NOMEM;
 }
@@ -155,8 +157,10 @@ void index_clear(struct catalogue *c)
     free(c->images.at);
     free(c->by_hash.at);
     free(c->leases.at);
+    free(c->overlays.at);
     free(c->missing.at);
-    c->images = c->by_hash = c->leases = c->missing = (struct record_index){0};
+    c->images = c->by_hash = c->leases = c->overlays = c->missing =
+        (struct record_index){0};
 }
 
 size_t index_find_missing(const struct catalogue *c, const struct hash *value)
@@ -173,6 +177,14 @@ size_t index_find_leases(const struct catalogue *c, const char *name,
 
     snprintf(first.key, sizeof first.key, LEASE_KEY "%s/%s/", name, version);
     return search(&c->leases, order_by_key, &first);
+}
+
+size_t index_find_overlays(const struct catalogue *c, const char *prefix)
+{
+    struct catalogue_record first = {0};
+
+    snprintf(first.key, sizeof first.key, "%s", prefix);
+    return search(&c->overlays, order_by_key, &first);
 }
 
 const struct image *catalogue_find_hash(struct catalogue *c,

@@ -13,6 +13,7 @@
 #include "documents/documents.h"
 #include "images/catalogue.h"
 #include "images/disk_use.h"
+#include "images/overlays.h"
 #include "images/progress.h"
 
 #define CATALOGUE_KEY_MAX 400 /* bytes */
@@ -27,6 +28,7 @@
 #define DRAIN_KEY "drain/"
 #define AUTO_KEY "auto/"
 #define PROGRESS_KEY "progress/"
+#define OVERLAY_KEY "overlay/"
 
 /* The values of "use" in the entry of a lease, by enum use_kind. */
 extern const char *const lease_use_names[USE_OPEN + 1];
@@ -42,6 +44,7 @@ enum entry_kind {
     ENTRY_DRAIN,  /* a node is taken out of placement; see drain.h */
     ENTRY_AUTO,   /* all versions of a name are placed by usage; see usage.h */
     ENTRY_PROGRESS, /* a node's downloads of replicas; see progress.h */
+    ENTRY_OVERLAY,  /* an overlay is registered; see overlays.h */
     ENTRY_BOOT      /* the boot profile of an image */
 };
 
@@ -83,7 +86,8 @@ struct catalogue_record {
     uint64_t read_ms;               /* LEASE: wall clock */
     struct use_report use;          /* LEASE */
     struct progress_list *progress; /* PROGRESS; owned */
-    char channel[IMAGE_NAME_SIZE];  /* CHANNEL: points to image.version */
+    struct registered_overlay *overlay; /* OVERLAY; owned */
+    char channel[IMAGE_NAME_SIZE];      /* CHANNEL: points to image.version */
 };
 
 /* Records in a sorted array; see catalogue_index.c. */
@@ -104,11 +108,12 @@ struct catalogue {
     /* catalogue_version_id() -> struct list of COPY records; with the version "", of LEASE
      * records */
     struct map copies;
-    unsigned agreeing;           /* number of calls to catalogue_agreed() */
-    struct record_index images;  /* in the order of catalogue_next() */
-    struct record_index by_hash; /* the same records, by content */
-    struct record_index leases;  /* by key */
-    struct record_index missing; /* records whose value has not arrived */
+    unsigned agreeing;            /* number of calls to catalogue_agreed() */
+    struct record_index images;   /* in the order of catalogue_next() */
+    struct record_index by_hash;  /* the same records, by content */
+    struct record_index leases;   /* by key */
+    struct record_index overlays; /* by key, with or without a value */
+    struct record_index missing;  /* records whose value has not arrived */
     struct catalogue_record **channels;
     size_t channels_len, channels_cap;
     bool is_sorted;
@@ -148,6 +153,8 @@ struct catalogue {
 void entry_parse_key(struct catalogue_record *r);
 /* Returns false if the value is malformed or has not arrived. */
 bool entry_parse_value(struct catalogue_record *r, const struct slice *value);
+/* Read the value of an overlay's entry. After false, `out` is unchanged. */
+bool entry_parse_overlay(const json_t *value, struct registered_overlay *out);
 void entry_free(struct catalogue_record *r);
 
 /* Make space for one more record in each index, so that index_add() cannot fail. ERR_NOMEM */
@@ -161,6 +168,8 @@ size_t index_find_missing(const struct catalogue *c, const struct hash *value);
 /* The position in `leases` of the first lease on this version, or on a later one. */
 size_t index_find_leases(const struct catalogue *c, const char *name,
                          const char *version);
+/* The position in `overlays` of the first key that begins with `prefix`, or of a later one. */
+size_t index_find_overlays(const struct catalogue *c, const char *prefix);
 
 /* Rebuild and sort the list of channels if one of its records has changed. */
 void catalogue_sort_channels(struct catalogue *c);

@@ -9,8 +9,8 @@
  *
  *     drop expired leases -> save the file
  *     -> publish the leases as entries lease/NAME/VERSION/HASH/NODE/
- *     -> tag each leased blob that is no longer in the catalogue, and remove all
- *        other lease tags */
+ *     -> tag each leased blob and each base of an overlay that is no longer in the catalogue,
+ *        and remove all other lease tags */
 #include "images/leases.h"
 
 #include <assert.h>
@@ -467,6 +467,14 @@ const struct disk_address *leases_next_use(const struct leases *l, size_t *it,
     return NULL;
 }
 
+static const struct registered_overlay *
+next_overlay(const struct leases *l, struct overlay_filter f, size_t *it)
+{
+    f.is_trusted = true;
+    return l->cfg.overlays != NULL ? overlays_next(l->cfg.overlays, &f, it)
+                                   : NULL;
+}
+
 static bool is_in_use(const struct hash *hash, void *arg)
 {
     const struct leases *l = arg;
@@ -476,7 +484,9 @@ static bool is_in_use(const struct hash *hash, void *arg)
         if (lease->use.report.kind != USE_NONE &&
             hash_equal(&lease->address.hash, hash))
             return true;
-    return false;
+    return next_overlay(l,
+                        (struct overlay_filter){.hash = hash, .is_own = true},
+                        &(size_t){0}) != NULL;
 }
 
 /* ---- the leases of the cluster ------------------------------------------- */
@@ -601,11 +611,19 @@ static void publish_leases(struct leases *l)
 
 /* ---- keeping removed content that is leased ------------------------------ */
 
-/* Collect the hashes of leased blobs that are no longer in the catalogue, as the keys of `out`.
+static bool has_removed_base(const struct leases *l,
+                             const struct registered_overlay *r)
+{
+    return catalogue_content(l->cfg.catalogue, r->name, r->version, &r->hash) ==
+           NULL;
+}
+
+/* Collect the leased blobs and the bases that are no longer in the catalogue, as the keys of `out`.
  * The leases of non-members are ignored, because a non-member could otherwise fill the store
  * with removed images. */
 static enum err find_removed(struct leases *l, struct map *out)
 {
+    const struct registered_overlay *overlay;
     const struct catalogue_record *r;
     size_t it = 0;
     enum err e = ERR_OK;
@@ -616,6 +634,11 @@ static enum err find_removed(struct leases *l, struct map *out)
             catalogue_content(l->cfg.catalogue, r->image.name, r->image.version,
                               &r->image.hash) == NULL)
             e = map_set(out, &r->image.hash, l);
+    for (it = 0;
+         e == ERR_OK &&
+         (overlay = next_overlay(l, (struct overlay_filter){0}, &it)) != NULL;)
+        if (has_removed_base(l, overlay))
+            e = map_set(out, &overlay->hash, l);
     return e;
 }
 
@@ -683,6 +706,26 @@ void leases_reconcile(struct leases *l)
         loop_defer(l->cfg.loop, &l->defer);
 }
 
+static void ignore_result(enum err e, void *arg)
+{
+}
+
+/* A holder that runs 0.3.0 knows no overlays, and keeps removed content only for a lease. */
+static void lease_removed_bases(struct leases *l)
+{
+    const struct overlay_filter own = {.is_own = true};
+    const struct registered_overlay *r;
+
+    for (size_t it = 0; (r = next_overlay(l, own, &it)) != NULL;) {
+        struct disk_address a = {.has_hash = true, .hash = r->hash};
+
+        memcpy(a.name, r->name, sizeof a.name);
+        memcpy(a.version, r->version, sizeof a.version);
+        if (has_removed_base(l, r))
+            (void)!leases_acquire(l, &a, ignore_result, NULL);
+    }
+}
+
 static void expire_leases(struct timer *t, void *arg)
 {
     struct leases *l = arg;
@@ -692,6 +735,7 @@ static void expire_leases(struct timer *t, void *arg)
     if (l->is_stopping)
         return;
     update_uses(t, l);
+    lease_removed_bases(l);
     while ((lease = map_next(&l->own, &it, NULL)) != NULL)
         if (has_expired(lease))
             drop_lease(l, lease);
@@ -704,6 +748,35 @@ static void expire_leases(struct timer *t, void *arg)
 
 /* ---- reads --------------------------------------------------------------- */
 
+/* A registered overlay whose base has this address, which has a hash; or NULL. */
+static const struct registered_overlay *
+find_overlay(const struct leases *l, const struct disk_address *a)
+{
+    bool has_name = *a->name != '\0';
+
+    return next_overlay(
+        l,
+        (struct overlay_filter){.name = has_name ? a->name : NULL,
+                                .version = has_name ? a->version : NULL,
+                                .hash = &a->hash},
+        &(size_t){0});
+}
+
+/* If the version has had several contents, an overlay whose address has no hash decides. */
+static enum err resolve_removed_name(struct leases *l, struct disk_address *a)
+{
+    const struct overlay_filter f = {.name = a->name, .version = a->version};
+    const struct registered_overlay *r;
+    enum err e = ERR_NOT_FOUND;
+
+    for (size_t it = 0; (r = next_overlay(l, f, &it)) != NULL;) {
+        if (e != ERR_OK || r->is_by_name)
+            a->hash = r->hash;
+        e = ERR_OK;
+    }
+    return e;
+}
+
 static enum err resolve_name(struct leases *l, struct disk_address *a)
 {
     bool is_version;
@@ -711,7 +784,7 @@ static enum err resolve_name(struct leases *l, struct disk_address *a)
         catalogue_find(l->cfg.catalogue, a->name, a->version, &is_version);
 
     if (im == NULL)
-        return ERR_NOT_FOUND;
+        return resolve_removed_name(l, a);
     a->hash = im->hash;
     return is_version ? ERR_OK : ERR_CONFLICT;
 }
@@ -723,6 +796,7 @@ static enum err resolve_hash(struct leases *l, struct disk_address *a)
 {
     struct catalogue *c = l->cfg.catalogue;
     struct lease_reader reader;
+    const struct registered_overlay *overlay;
     const struct lease *own;
     const struct image *im;
     size_t it = 0;
@@ -736,6 +810,12 @@ static enum err resolve_hash(struct leases *l, struct disk_address *a)
     if (im != NULL) {
         memcpy(a->name, im->name, sizeof a->name);
         memcpy(a->version, im->version, sizeof a->version);
+        return ERR_OK;
+    }
+    overlay = find_overlay(l, a);
+    if (overlay != NULL) {
+        memcpy(a->name, overlay->name, sizeof a->name);
+        memcpy(a->version, overlay->version, sizeof a->version);
         return ERR_OK;
     }
     /* An address without a name must also survive the removal of its version. */

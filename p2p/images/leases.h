@@ -17,6 +17,9 @@
  * does not expire, and the store neither evicts nor prunes its blob, complete or not. usage.h reads
  * what the nodes have published about the use of their disks.
  *
+ * The base of a registered overlay (overlays.h) is kept in the same ways without a read, for as
+ * long as the registration counts.
+ *
  * Thread: the loop. */
 #pragma once
 
@@ -35,6 +38,7 @@
 
 struct leases;
 struct loop;
+struct overlays;
 struct store;
 struct workers;
 
@@ -44,6 +48,7 @@ struct leases_config {
     struct workers *workers;
     struct store *store;
     struct catalogue *catalogue;
+    const struct overlays *overlays; /* may be NULL */
     const char *data_dir;
     struct node_id self;
 };
@@ -72,7 +77,7 @@ struct disk_address {
  * served, possibly inside this call. A new lease is saved before `done` runs. If saving fails,
  * the node logs the error, tries again later, and still serves the disk. If the result is one
  * of these errors, `done` does not run:
- *   ERR_NOT_FOUND  neither the catalogue nor a lease has this content
+ *   ERR_NOT_FOUND  neither the catalogue, a lease nor an overlay has this content
  *   ERR_CONFLICT   the address has no hash and names a channel or "latest"
  *   ERR_NOMEM */
 ERR_RESULT enum err leases_acquire(struct leases *l, struct disk_address *a,

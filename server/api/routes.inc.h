@@ -230,7 +230,7 @@ ROUTE_IF("PUT", V1 "/images/{name}/{version}", "putImage",
          handle_image_put)
 ROUTE_IF("PATCH", V1 "/images/{name}/{version}", "patchImage", "", BODY_JSON,
          SCOPE_IMAGES_WRITE, handle_image_patch)
-ROUTE_IF("DELETE", V1 "/images/{name}/{version}", "deleteImage", "hash",
+ROUTE_IF("DELETE", V1 "/images/{name}/{version}", "deleteImage", "hash force",
          BODY_NONE, SCOPE_IMAGES_WRITE, handle_image_delete)
 ROUTE("GET", V1 "/images/{name}/{version}/disk", "getImageDisk",
       "hash download timeout", BODY_NONE, SCOPE_IMAGES_READ, handle_image_disk)
@@ -253,6 +253,13 @@ ROUTE_IF("PUT", V1 "/images/{name}/{version}/placement", "putImagePlacement",
 ROUTE_IF("DELETE", V1 "/images/{name}/{version}/placement",
          "deleteImagePlacement", "auto", BODY_NONE, SCOPE_IMAGES_WRITE,
          handle_placement_delete)
+
+ROUTE("GET", V1 "/overlays", "listOverlays", "name version path cursor limit",
+      BODY_NONE, SCOPE_IMAGES_READ, handle_overlay_list)
+ROUTE("POST", V1 "/overlays", "registerOverlay", "", BODY_JSON,
+      SCOPE_IMAGES_READ, handle_overlay_register)
+ROUTE("DELETE", V1 "/overlays/{id}", "unregisterOverlay", "", BODY_NONE,
+      SCOPE_IMAGES_WRITE, handle_overlay_unregister)
 
 ROUTE("GET", V1 "/configs", "listConfigurations", "allow_stale cursor limit",
       BODY_NONE, SCOPE_CONFIGS_READ, handle_config_list)

@@ -85,6 +85,12 @@
       "A disk cannot be opened by channel, because a channel can move",        \
       "Specify a version instead of a channel, so that the disk of a "         \
       "running VM never changes.")                                             \
+    X(OVERLAY_NOT_FOUND, "overlay_not_found", 404, false,                      \
+      "The overlay is not registered",                                         \
+      "GET /api/v1/overlays lists all overlays.")                              \
+    X(TOO_MANY_OVERLAYS, "too_many_overlays", 409, false,                      \
+      "The node has too many registered overlays",                             \
+      "Unregister the overlays that were deleted.")                            \
     X(TAG_RESERVED, "tag_reserved", 409, false,                                \
       "The tag is reserved for images",                                        \
       "The tags image:NAME:VERSION and image-lease:HASH are managed by the "   \

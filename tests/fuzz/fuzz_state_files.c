@@ -6,6 +6,7 @@
 #include "base/clock.h"
 #include "base/text.h"
 #include "images/leases.h"
+#include "images/overlays.h"
 #include "raft/consensus_int.h"
 #include "real_node.inc.h"
 #include "server/auth/tokens.h"
@@ -169,6 +170,17 @@ static void check_leases(const char *path)
     leases_free(l);
 }
 
+/* Nor do damaged registrations of overlays. */
+static void check_overlays(const char *path)
+{
+    struct overlays *o;
+
+    REQUIRE_OK(overlays_new(&(struct overlays_config){.loop = real.node->loop,
+                                                      .data_dir = fuzz_dir()},
+                            &o));
+    overlays_free(o);
+}
+
 static void check_member(const char *path)
 {
     static const struct hash cluster;
@@ -255,6 +267,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
         {"disk-leases", check_leases}, {"member", check_member},
         {"audit", check_audit},        {"key", check_key},
         {"presence", check_presence},  {"services", check_services},
+        {"overlays", check_overlays},
     };
     const struct slice in = {data, len};
     char path[PATH_MAX + 16];

@@ -25,6 +25,7 @@ static const struct opt ls_options[] = {
     {"format", 0, "FORMAT", OPT_NOTHING,
      "list only raw, qcow2, vmdk, vhdx or iso"},
     {"in-use", 0, NULL, OPT_NOTHING, "list only images that VMs use"},
+    {"overlays", 0, NULL, OPT_NOTHING, "list the registered overlays instead"},
     {0},
 };
 
@@ -66,6 +67,9 @@ static const struct opt overlay_options[] = {
      "token for the VM, if HTTP requires a login"},
     {"token-file", 0, "FILE", OPT_FILES,
      "read the token from FILE; \"-\" is standard input"},
+    {"register", 0, NULL, OPT_NOTHING, "register FILE, which already exists"},
+    {"unregister", 0, NULL, OPT_NOTHING,
+     "end the registration of each FILE or ID"},
     {0},
 };
 
@@ -100,6 +104,8 @@ static const struct opt prefetch_options[] = {
 static const struct opt rm_options[] = {
     {"hash", 0, "HASH", OPT_NOTHING,
      "if a version has a conflict, delete only this hash"},
+    {"force", 'f', NULL, OPT_NOTHING,
+     "also unregister the overlays of the version"},
     {0},
 };
 
@@ -134,12 +140,14 @@ static const struct cmd images_subcommands[] = {
          "terminal shows the file size, the virtual disk size if it differs\n"
          "from the file size, the channels, and whether this node has the\n"
          "file. For a sparse file, ALLOCATED is the space that a copy takes.\n"
-         "IN USE names the nodes on which VMs use the version.\n"
+         "IN USE names the nodes on which VMs use the version, or that have\n"
+         "an overlay of it.\n"
          "\n"
          "In a pipe, the tab-separated fields are NAME:VERSION, format, file\n"
          "size and disk size in bytes, os, arch, channels (joined by commas),\n"
          "state, time, hash, and \"conflict\" or nothing. --in-use adds the\n"
-         "nodes that use the version, joined by commas.",
+         "nodes that use the version, joined by commas. --overlays prints\n"
+         "id, image, node, host, whether the node sees the file, and path.",
      .options = ls_options,
      .max_args = 2,
      .complete = OPT_IMAGES,
@@ -200,10 +208,17 @@ static const struct cmd images_subcommands[] = {
          "its NBD socket; the VM then also survives a restart of the node.\n"
          "Otherwise, or if you give a token, the VM reads through HTTP.\n"
          "\n"
+         "The node registers FILE, and the cluster keeps the image until FILE\n"
+         "is deleted. Use --register for an overlay that you made by hand or\n"
+         "moved. If the node cannot see FILE, it does not notice the "
+         "deletion;\n"
+         "give --unregister the file, or an id from `firn images ls "
+         "--overlays`.\n"
+         "\n"
          "  firn images overlay debian:12.4 vm.qcow2",
      .options = overlay_options,
-     .min_args = 2,
-     .max_args = 3,
+     .min_args = 1,
+     .max_args = CMD_MANY,
      .complete = OPT_IMAGES,
      .exec = cmd_images_overlay},
     {.name = "images promote",
@@ -293,7 +308,8 @@ static const struct cmd images_subcommands[] = {
          "channel is deleted. Nodes evict the files when they need space. If\n"
          "a VM has the version open or has read it in the past day, the\n"
          "command names the nodes, and the file is kept until one day after\n"
-         "its latest use.",
+         "its latest use. The command also names the registered overlays of\n"
+         "the version. Their disks stay readable, unless you give --force.",
      .options = rm_options,
      .min_args = 1,
      .max_args = CMD_MANY,
@@ -304,10 +320,10 @@ static const struct cmd images_subcommands[] = {
      .summary = "delete old versions that are not in use",
      .help =
          "Delete the versions of NAME on all nodes, except for the N highest,\n"
-         "the latest, those that a channel points at, and those that VMs use.\n"
-         "If the channels cannot be read, the command deletes nothing and\n"
-         "fails. Each version is listed with the action and its reason; -q\n"
-         "lists only the deleted versions.\n"
+         "the latest, those that a channel points at, those that VMs use,\n"
+         "and the bases of registered overlays. If the channels cannot be\n"
+         "read, the command deletes nothing and fails. Each version is listed\n"
+         "with the action and its reason; -q lists only the deleted versions.\n"
          "\n"
          "  firn images keep debian --last 3 --dry-run",
      .options = keep_options,

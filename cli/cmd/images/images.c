@@ -220,28 +220,55 @@ enum err image_check_usage(const json_t *image, struct errmsg *em)
     return ERR_REFUSED;
 }
 
-bool image_users(const json_t *image, bool is_open_only, char *out, size_t size)
+/* The value is false if the key is the id of a node without a name. */
+static void add_user(json_t *names, const json_t *user, const char *field)
 {
-    const json_t *user;
-    size_t i, more = 0;
+    const char *name = api_str(user, field);
 
-    *out = '\0';
+    (void)json_object_set_new(names,
+                              *name != '\0' ? name : api_str(user, "node"),
+                              json_boolean(*name != '\0'));
+}
+
+json_t *image_user_names(const json_t *image, enum image_use use)
+{
+    json_t *names = json_object();
+    const json_t *user;
+    size_t i;
+
     json_array_foreach(json_object_get(image, "in_use"), i, user)
     {
-        const char *name = api_str(user, "name");
-        size_t len = strlen(out), room = size - len - MORE_SIZE;
-        int n;
+        if (use != IMAGE_OPEN || json_is_true(json_object_get(user, "open")))
+            add_user(names, user, "name");
+    }
+    json_array_foreach(json_object_get(image, "overlays"), i, user)
+    {
+        if (use == IMAGE_IN_USE_OR_OVERLAY)
+            add_user(names, user, "node_name");
+    }
+    return names;
+}
 
-        if (is_open_only && !json_is_true(json_object_get(user, "open")))
-            continue;
-        n = snprintf(out + len, room, "%s%.*s", len > 0 ? ", " : "",
-                     *name != '\0' ? 64 : 10,
-                     *name != '\0' ? name : api_str(user, "node"));
+bool image_users(const json_t *image, enum image_use use, char *out,
+                 size_t size)
+{
+    json_t *names = image_user_names(image, use), *is_name;
+    const char *name;
+    size_t more = 0;
+
+    *out = '\0';
+    json_object_foreach(names, name, is_name)
+    {
+        size_t len = strlen(out), room = size - len - MORE_SIZE;
+        int n = snprintf(out + len, room, "%s%.*s", len > 0 ? ", " : "",
+                         json_is_true(is_name) ? 64 : 10, name);
+
         if (len > 0 && (size_t)n >= room) {
             out[len] = '\0';
             more++;
         }
     }
+    json_decref(names);
     if (more > 0)
         snprintf(out + strlen(out), MORE_SIZE, " +%hu", (unsigned short)more);
     return *out != '\0';

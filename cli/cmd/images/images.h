@@ -58,9 +58,13 @@ ERR_RESULT enum err image_from_arg(struct cli *c, const struct opts *o,
 bool image_readers(const json_t *image, const char *hash, bool is_other,
                    char *out, size_t size);
 
-/* List the nodes on which VMs use the image, joined by commas. Names that do not fit are counted,
+/* The names of the nodes that use the image or have an overlay of it, each once, as the keys of an
+ * object. The caller releases the result, which is NULL if memory runs out. */
+enum image_use { IMAGE_OPEN, IMAGE_IN_USE, IMAGE_IN_USE_OR_OVERLAY };
+json_t *image_user_names(const json_t *image, enum image_use use);
+/* The same list, joined by commas. Names that do not fit are counted,
  * as in "a, b +3". `size` must be at least 32. Returns false if the list is empty. */
-bool image_users(const json_t *image, bool is_open_only, char *out,
+bool image_users(const json_t *image, enum image_use use, char *out,
                  size_t size);
 /* Returns ERR_REFUSED if the node that sent `image` does not track the use of images. */
 ERR_RESULT enum err image_check_usage(const json_t *image, struct errmsg *em);
@@ -116,6 +120,29 @@ void image_nbd_url(struct path *p, const struct image_nbd *nbd);
  * ERR_ACCESS and ERR_UNREACHABLE. */
 ERR_RESULT enum err image_nbd_check(const struct image_nbd *nbd,
                                     struct errmsg *em);
+
+/* Register `file` as an overlay of exactly this version. `hash` is the hash in the overlay's backing
+ * address, or NULL. The caller releases *out. Errors are those of api_call() and of the file, and:
+ *   ERR_UNSUPPORTED  the node is too old */
+ERR_RESULT enum err image_register_overlay(struct cli *c,
+                                           const struct image_ref *base,
+                                           const char *hash, const char *file,
+                                           json_t **out, struct errmsg *em);
+/* Print a note if the node will not notice the deletion of this overlay. */
+void image_note_if_hidden(const struct cli *c, const json_t *overlay);
+/* The name of an overlay's node, or else its id. */
+const char *image_overlay_node(const json_t *overlay);
+/* `overlay --register`, `overlay --unregister` and `ls --overlays`. */
+ERR_RESULT enum err image_register_existing(struct cli *c,
+                                            const struct image_ref *base,
+                                            const char *file,
+                                            struct errmsg *em);
+ERR_RESULT enum err image_unregister_overlay(struct cli *c,
+                                             const char *file_or_id,
+                                             struct errmsg *em);
+ERR_RESULT enum err image_print_overlays(struct cli *c,
+                                         const struct image_ref *base,
+                                         struct errmsg *em);
 
 /* Print a warning if the node has detected an archive, or if the name `file`
  * suggests one. `file` may be "". */

@@ -25,8 +25,17 @@ static void add_reason(const json_t *item, const char *reason, unsigned last,
         image_channels(item, names, sizeof names);
         snprintf(out + len, left, "%schannel %s", gap, names);
     } else if (strcmp(reason, "in_use") == 0) {
-        (void)image_users(item, false, names, sizeof names);
+        (void)image_users(item, IMAGE_IN_USE, names, sizeof names);
         snprintf(out + len, left, "%sin use on %s", gap, names);
+    } else if (strcmp(reason, "overlay") == 0) {
+        const json_t *all = json_object_get(item, "overlays");
+        const json_t *first = json_array_get(all, 0);
+
+        snprintf(names, sizeof names, " and %zu more",
+                 json_array_size(all) - 1);
+        snprintf(out + len, left, "%sthe base of the overlay %s on %s%s", gap,
+                 api_str(first, "path"), image_overlay_node(first),
+                 json_array_size(all) > 1 ? names : "");
     } else {
         snprintf(out + len, left, "%s%s", gap, reason);
     }

@@ -90,7 +90,7 @@ static void put_row(struct image_listing *l, const json_t *image,
     image_channels(image, channels, sizeof channels);
     table_cell(t, channels);
     table_cell(t, local_state_text(image));
-    (void)image_users(image, false, users, sizeof users);
+    (void)image_users(image, IMAGE_IN_USE_OR_OVERLAY, users, sizeof users);
     table_cell(t, users);
     when_ago(api_str(image, "added"), text);
     table_cell(t, text);
@@ -101,8 +101,11 @@ static void print_fields(const json_t *image, const char *name, bool with_users)
     static const char *const last[] = {"state", "added", "hash"};
     uint64_t size = api_u64(image, "size", 0);
     char channels[IMAGE_REF_SIZE * 16];
-    const json_t *user;
-    size_t n;
+    json_t *users =
+        with_users ? image_user_names(image, IMAGE_IN_USE_OR_OVERLAY) : NULL;
+    const json_t *unused;
+    const char *node;
+    size_t n = 0;
 
     term_put(stdout, name);
     printf("\t%s\t%" PRIu64 "\t%" PRIu64 "\t", api_str(image, "format"), size,
@@ -120,14 +123,12 @@ static void print_fields(const json_t *image, const char *name, bool with_users)
     fputs(json_is_true(json_object_get(image, "conflict")) ? "\tconflict"
                                                            : "\t",
           stdout);
-    json_array_foreach(with_users ? json_object_get(image, "in_use") : NULL, n,
-                       user)
+    json_object_foreach(users, node, unused)
     {
-        const char *node = api_str(user, "name");
-
-        putchar(n == 0 ? '\t' : ',');
-        term_put(stdout, *node != '\0' ? node : api_str(user, "node"));
+        putchar(n++ == 0 ? '\t' : ',');
+        term_put(stdout, node);
     }
+    json_decref(users);
     putchar('\n');
 }
 
@@ -140,7 +141,8 @@ static enum err on_image(const json_t *image, void *arg)
     if (*l->wanted.version != '\0' && strcmp(version, l->wanted.version) != 0)
         return ERR_OK;
     if (l->is_in_use_only &&
-        json_array_size(json_object_get(image, "in_use")) == 0)
+        json_array_size(json_object_get(image, "in_use")) == 0 &&
+        json_array_size(json_object_get(image, "overlays")) == 0)
         return image_check_usage(image, l->em);
     snprintf(name, sizeof name, "%s:%s", api_str(image, "name"), version);
     l->len++;
@@ -222,12 +224,26 @@ static enum err list_images(struct image_listing *l, const struct opts *o,
     return e;
 }
 
+/* The base of an overlay may have been removed, so its name is not resolved. */
+static enum err list_overlays(struct cli *c, const struct opts *o,
+                              struct errmsg *em)
+{
+    struct image_ref base = {0};
+    enum err e = opts_args(o) > 0
+                     ? image_ref_read(opts_arg(o, 0), opts_arg(o, 1), &base, em)
+                     : ERR_OK;
+
+    return e == ERR_OK ? image_print_overlays(c, &base, em) : e;
+}
+
 enum err cmd_images_ls(struct cli *c, const struct opts *o, struct errmsg *em)
 {
     struct image_listing l = {
         .c = c, .is_in_use_only = opts_has(o, "in-use"), .em = em};
     enum err e = ERR_INVALID;
 
+    if (opts_has(o, "overlays"))
+        return cli_result(list_overlays(c, o, em), em, "images ls");
     if (opts_nth(o, "label", 1) != NULL)
         err_set(em, "--label can be given only once");
     else

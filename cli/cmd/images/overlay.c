@@ -30,6 +30,9 @@
 /* Seconds for which qemu waits for an HTTP read, or for the NBD server to return; the node
  * waits as long for its peers. With qemu's defaults, a restart causes disk errors. */
 #define READ_TIMEOUT_S 600
+/* Seconds for which a starting VM waits for the NBD server. qemu also retries after a permanent
+ * error, such as a missing permission, and reports the error only after this time. */
+#define OPEN_TIMEOUT_S 120
 
 struct overlay {
     const char *file;
@@ -43,6 +46,7 @@ struct overlay {
     bool has_nbd;
     struct path nbd_url; /* if `has_nbd` */
     char *backing;
+    json_t *registration; /* NULL: the node has not registered the file */
 };
 
 /* ---- the backing file ---- */
@@ -192,10 +196,11 @@ static enum err use_nbd(struct cli *c, struct overlay *v, const json_t *image,
     else
         image_nbd_url(&v->url, &nbd);
     return set_backing(v,
-                       json_pack("{s:{s:s, s:{s:s, s:s}, s:s, s:i}}", "file",
-                                 "driver", "nbd", "server", "type", "unix",
-                                 "path", nbd.socket, "export", nbd.export,
-                                 "reconnect-delay", READ_TIMEOUT_S),
+                       json_pack("{s:{s:s, s:{s:s, s:s}, s:s, s:i, s:i}}",
+                                 "file", "driver", "nbd", "server", "type",
+                                 "unix", "path", nbd.socket, "export",
+                                 nbd.export, "reconnect-delay", READ_TIMEOUT_S,
+                                 "open-timeout", OPEN_TIMEOUT_S),
                        em);
 }
 
@@ -312,6 +317,30 @@ static enum err read_disk(struct overlay *v, const json_t *image,
     return ERR_OK;
 }
 
+/* The overlay works without a registration, so a failure is a warning. It appears even with --quiet
+ * and --json. */
+static void register_overlay(struct cli *c, struct overlay *v,
+                             const json_t *image)
+{
+    struct errmsg why = {0}, warning = {0};
+    struct image_ref base;
+    enum err e;
+
+    snprintf(base.name, sizeof base.name, "%s", api_str(image, "name"));
+    snprintf(base.version, sizeof base.version, "%s",
+             api_str(image, "version"));
+    e = image_register_overlay(c, &base, api_str(image, "hash"), v->file,
+                               &v->registration, &why);
+    if (e == ERR_OK)
+        return;
+    err_set(
+        &warning,
+        "warning: `firn images keep` can delete %s:%s until you register the "
+        "overlay with --register.\n%s",
+        base.name, base.version, *why.text != '\0' ? why.text : err_text(e));
+    cli_complain(ERR_OK, &warning);
+}
+
 static enum err print_overlay(struct cli *c, struct overlay *v,
                               const json_t *image)
 {
@@ -322,6 +351,8 @@ static enum err print_overlay(struct cli *c, struct overlay *v,
 
     cli_note(c, "Created %s, an overlay of %s:%s.", v->file, name, version);
     image_warn_if_archive(c, image, "");
+    if (v->registration != NULL)
+        image_note_if_hidden(c, v->registration);
     if (v->has_nbd)
         cli_note(
             c, "It reads through NBD, so the user of qemu needs access to %s.",
@@ -333,10 +364,11 @@ static enum err print_overlay(struct cli *c, struct overlay *v,
             "Set http.tls_cert on the node, or run a node on this host.");
     if (!c->json)
         return ERR_OK;
-    result = json_pack("{s:s, s:s, s:s, s:s, s:s, s:s*}", "name", name,
+    result = json_pack("{s:s, s:s, s:s, s:s, s:s, s:s*, s:O*}", "name", name,
                        "version", version, "hash", api_str(image, "hash"),
                        "url", path_text(&v->url), "backing_format", v->driver,
-                       "nbd_url", v->has_nbd ? path_text(&v->nbd_url) : NULL);
+                       "nbd_url", v->has_nbd ? path_text(&v->nbd_url) : NULL,
+                       "registration", v->registration);
     e = result != NULL ? cli_print_json(result) : ERR_NOMEM;
     json_decref(result);
     return e;
@@ -364,18 +396,16 @@ static enum err read_token(const struct opts *o, char out[static SECRET_SIZE],
     return e;
 }
 
-enum err cmd_images_overlay(struct cli *c, const struct opts *o,
-                            struct errmsg *em)
+static enum err create_overlay(struct cli *c, const struct opts *o,
+                               struct image_ref *ref, const char *file,
+                               struct errmsg *em)
 {
-    size_t last = opts_args(o) - 1;
-    struct overlay v = {.file = opts_arg(o, last)};
+    struct overlay v = {.file = file};
     char token[SECRET_SIZE] = "";
-    struct image_ref ref;
     json_t *image = NULL;
-    enum err e = image_ref_read(opts_arg(o, 0),
-                                last > 1 ? opts_arg(o, 1) : NULL, &ref, em);
+    enum err e = ERR_OK;
 
-    if (e == ERR_OK && strcmp(v.file, "-") == 0) {
+    if (strcmp(v.file, "-") == 0) {
         err_set(em, "An overlay must be a file; it cannot be written to "
                     "standard output.");
         e = ERR_INVALID;
@@ -389,7 +419,7 @@ enum err cmd_images_overlay(struct cli *c, const struct opts *o,
         e = ERR_INVALID;
     }
     if (e == ERR_OK)
-        e = image_find(c, &ref, &image, em);
+        e = image_find(c, ref, &image, em);
     if (e == ERR_OK)
         e = read_disk(&v, image, em);
     if (e == ERR_OK)
@@ -397,10 +427,43 @@ enum err cmd_images_overlay(struct cli *c, const struct opts *o,
     if (e == ERR_OK)
         e = write_overlay(&v, em);
     if (e == ERR_OK)
+        register_overlay(c, &v, image);
+    if (e == ERR_OK)
         e = print_overlay(c, &v, image);
     path_clear(&v.url);
     path_clear(&v.nbd_url);
     free(v.backing);
+    json_decref(v.registration);
     json_decref(image);
+    return e;
+}
+
+static enum err unregister_one(struct cli *c, const struct opts *o,
+                               const char *word, struct errmsg *em)
+{
+    return image_unregister_overlay(c, word, em);
+}
+
+enum err cmd_images_overlay(struct cli *c, const struct opts *o,
+                            struct errmsg *em)
+{
+    size_t last = opts_args(o) - 1;
+    const char *file = opts_arg(o, last);
+    struct image_ref ref;
+    enum err e = ERR_INVALID;
+
+    if (opts_has(o, "unregister") && opts_has(o, "register"))
+        err_set(em, "Use either --register or --unregister.");
+    else if (opts_has(o, "unregister"))
+        return cli_each(c, o, 0, "images overlay", unregister_one);
+    else if (last < 1 || last > 2)
+        err_set(em, "Give an image and a file, as in `firn images overlay "
+                    "debian:12.4 vm.qcow2`.");
+    else
+        e = image_ref_read(opts_arg(o, 0), last > 1 ? opts_arg(o, 1) : NULL,
+                           &ref, em);
+    if (e == ERR_OK)
+        e = opts_has(o, "register") ? image_register_existing(c, &ref, file, em)
+                                    : create_overlay(c, o, &ref, file, em);
     return cli_result(e, em, "images overlay %s", opts_arg(o, 0));
 }

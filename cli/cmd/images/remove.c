@@ -49,9 +49,10 @@ static enum err find_side(struct cli *c, const struct image_ref *ref,
     return ERR_NOT_FOUND;
 }
 
-/* The names of the nodes that use a version. */
+/* The names of the nodes that use a version, and its overlays. */
 struct version_use {
     char open[200], readers[200];
+    json_t *overlays; /* an array; NULL if the node is too old */
 };
 
 /* `hash` is the side of a conflict, or NULL. `image` lists the open disks of its own side only. */
@@ -59,16 +60,70 @@ static void find_use(const json_t *image, const char *hash,
                      struct version_use *out)
 {
     if (hash == NULL || strcmp(hash, api_str(image, "hash")) == 0)
-        (void)image_users(image, true, out->open, sizeof out->open);
+        (void)image_users(image, IMAGE_OPEN, out->open, sizeof out->open);
     (void)image_readers(image, hash, false, out->readers, sizeof out->readers);
 }
 
+/* The list of the node also has the overlays of a removed version, and of each side of a conflict. */
+static enum err find_overlays(struct cli *c, const struct image_ref *ref,
+                              const char *hash, struct version_use *out,
+                              struct errmsg *em)
+{
+    json_t *list = NULL, *overlay;
+    struct path p;
+    enum err e;
+    size_t i;
+
+    path_start(&p, "/api/v1/overlays");
+    path_query(&p, "name", ref->name);
+    path_query(&p, "version", ref->version);
+    e = api_call(c, "GET", path_text(&p), NULL, &list, em);
+    path_clear(&p);
+    if (e != ERR_OK)
+        return e;
+    out->overlays = json_array();
+    json_array_foreach(json_object_get(list, "items"), i, overlay)
+    {
+        if ((hash == NULL || strcmp(hash, api_str(overlay, "hash")) == 0) &&
+            json_array_append(out->overlays, overlay) != 0)
+            e = ERR_NOMEM;
+    }
+    json_decref(list);
+    return e;
+}
+
+static void warn_about_overlays(const struct cli *c,
+                                const struct image_ref *ref,
+                                const json_t *overlays, bool is_forced)
+{
+    const json_t *overlay;
+    size_t i;
+
+    json_array_foreach(overlays, i, overlay)
+    {
+        cli_note(c, "Warning: %s:%s is the base of the overlay %s on %s.",
+                 ref->name, ref->version, api_str(overlay, "path"),
+                 image_overlay_node(overlay));
+    }
+    if (is_forced)
+        cli_note(c,
+                 "The version is removed, and its overlays are unregistered. "
+                 "They become unreadable a day after their latest use.");
+    else
+        cli_note(c, "The version is removed. Its disk stays readable while "
+                    "these overlays exist; --force unregisters them.");
+}
+
 static void warn_about_use(const struct cli *c, const struct image_ref *ref,
-                           const struct version_use *use)
+                           const struct version_use *use, bool is_forced)
 {
     if (*use->open != '\0')
         cli_note(c, "Warning: %s:%s is in use: VMs have it open on %s.",
                  ref->name, ref->version, use->open);
+    if (json_array_size(use->overlays) > 0) {
+        warn_about_overlays(c, ref, use->overlays, is_forced);
+        return;
+    }
     /* The nodes that have a disk open are among its readers, in another order. */
     if (strlen(use->readers) > strlen(use->open))
         cli_note(c,
@@ -80,17 +135,39 @@ static void warn_about_use(const struct cli *c, const struct image_ref *ref,
                     "is open, and until a day after the latest read.");
 }
 
+static enum err delete_image(struct cli *c, const struct image_ref *ref,
+                             const char *hash, bool is_forced,
+                             struct errmsg *em)
+{
+    struct path p;
+    enum err e;
+
+    image_path(&p, ref->name, ref->version, "");
+    path_query(&p, "hash", hash);
+    path_query(&p, "force", is_forced ? "true" : NULL);
+    e = api_call(c, "DELETE", path_text(&p), NULL, NULL, em);
+    path_clear(&p);
+    return e;
+}
+
 static enum err remove_ref(struct cli *c, const struct opts *o,
                            struct image_ref *ref, struct errmsg *em)
 {
     struct image_side side = {.digits = opts_value(o, "hash")};
+    const char *hash = side.digits != NULL ? side.hash : NULL;
     json_t *image = NULL;
     struct version_use use = {0};
-    struct path p;
+    bool is_forced = opts_has(o, "force");
     enum err e = image_ref_check(ref->version, em);
 
     if (e == ERR_OK)
         e = image_find(c, ref, &image, em);
+    /* A second, forced removal ends the overlays that the first one kept. */
+    if (e == ERR_NOT_FOUND && is_forced && side.digits == NULL &&
+        *ref->version != '\0' &&
+        find_overlays(c, ref, NULL, &use, NULL) == ERR_OK &&
+        json_array_size(use.overlays) > 0)
+        e = ERR_OK;
     if (e == ERR_OK && *ref->version == '\0') {
         err_set(
             em,
@@ -102,16 +179,15 @@ static enum err remove_ref(struct cli *c, const struct opts *o,
         e = find_side(c, ref, &side, em);
     /* Removing only a channel does not affect a VM. */
     if (e == ERR_OK && strcmp(api_str(image, "version"), ref->version) == 0)
-        find_use(image, side.digits != NULL ? side.hash : NULL, &use);
-    json_decref(image);
-    if (e != ERR_OK)
-        return e;
-    image_path(&p, ref->name, ref->version, "");
-    path_query(&p, "hash", side.digits != NULL ? side.hash : NULL);
-    e = api_call(c, "DELETE", path_text(&p), NULL, NULL, em);
-    path_clear(&p);
+        find_use(image, hash, &use);
+    if (e == ERR_OK && json_object_get(image, "overlays") != NULL)
+        e = find_overlays(c, ref, hash, &use, em);
     if (e == ERR_OK)
-        warn_about_use(c, ref, &use);
+        e = delete_image(c, ref, hash, is_forced && use.overlays != NULL, em);
+    if (e == ERR_OK)
+        warn_about_use(c, ref, &use, is_forced);
+    json_decref(image);
+    json_decref(use.overlays);
     return e;
 }
 

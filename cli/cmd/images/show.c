@@ -16,10 +16,12 @@ void image_print_field(const char *title, const char *text)
 static void print_users(const json_t *image)
 {
     const json_t *users = json_object_get(image, "in_use"), *user;
-    char text[200];
+    const json_t *overlays = json_object_get(image, "overlays");
+    char text[1200];
     size_t i;
 
-    if (users != NULL && json_array_size(users) == 0)
+    if (users != NULL &&
+        json_array_size(users) + json_array_size(overlays) == 0)
         image_print_field("in use", "no");
     json_array_foreach(users, i, user)
     {
@@ -31,6 +33,12 @@ static void print_users(const json_t *image)
                      ? "open"
                      : "used in the last day");
         image_print_field("in use", text);
+    }
+    json_array_foreach(overlays, i, user)
+    {
+        snprintf(text, sizeof text, "%.64s: %s", image_overlay_node(user),
+                 api_str(user, "path"));
+        image_print_field("overlay", text);
     }
 }
 

@@ -191,10 +191,10 @@ static int reply_entry(const struct fs_lookup *l, const json_t *image)
     return 0;
 }
 
-static void on_looked_up(struct fs_request *r, int errnum)
+/* Takes over the reference to `image`. */
+static void finish_lookup(struct fs_lookup *l, json_t *image, int errnum)
 {
-    struct fs_lookup *l = LIST_ENTRY(r, struct fs_lookup, request);
-    json_t *image = errnum == 0 ? request_parse(r) : NULL;
+    struct fs_request *r = &l->request;
 
     if (errnum == 0)
         errnum =
@@ -205,6 +205,48 @@ static void on_looked_up(struct fs_request *r, int errnum)
     json_decref(image);
     request_clear(r);
     free(l);
+}
+
+/* An overlay has the fields of its base. If the version has had several contents, an overlay whose
+ * address has no hash decides. */
+static void on_overlays(struct fs_request *r, int errnum)
+{
+    json_t *list = errnum == 0 ? request_parse(r) : NULL;
+    json_t *overlay, *base = NULL;
+    size_t i;
+
+    json_array_foreach(json_object_get(list, "items"), i, overlay)
+    {
+        /* The path is null until the size has arrived too. */
+        if (*api_str(overlay, "path") != '\0' &&
+            (base == NULL || json_is_true(json_object_get(overlay, "by_name"))))
+            base = overlay;
+    }
+    if (errnum == ENOSYS || (errnum == 0 && base == NULL))
+        errnum = ENOENT;
+    finish_lookup(LIST_ENTRY(r, struct fs_lookup, request), json_incref(base),
+                  errnum);
+    json_decref(list);
+}
+
+/* A removed version is not listed, but its path works while it is the base of an overlay. */
+static void on_looked_up(struct fs_request *r, int errnum)
+{
+    struct fs_lookup *l = LIST_ENTRY(r, struct fs_lookup, request);
+    fuse_req_t req = r->req;
+
+    if (errnum != ENOENT) {
+        finish_lookup(l, errnum == 0 ? request_parse(r) : NULL, errnum);
+        return;
+    }
+    request_clear(r);
+    request_init(r, l->fs->requests, req, fs_name_timeout_ms(l->fs),
+                 on_overlays);
+    path_start(&r->path, "/api/v1/overlays");
+    path_query(&r->path, "name", l->name);
+    path_query(&r->path, "version", l->word[0] != '\0' ? l->word : NULL);
+    path_query(&r->path, "limit", l->word[0] != '\0' ? NULL : "1");
+    request_send(r, 0);
 }
 
 void fs_lookup(fuse_req_t req, fuse_ino_t parent, const char *name)

@@ -89,6 +89,8 @@ static json_t *judge(const struct keep_job *k, const struct image *im,
 {
     struct catalogue *c = k->job.daemon->images;
     json_t *users = list_users(k, im, it);
+    json_t *overlays =
+        image_list_overlays(&k->job, im->name, im->version, NULL);
     json_t *channels = json_array(), *reasons = json_array();
     const char *channel;
 
@@ -102,10 +104,12 @@ static json_t *judge(const struct keep_job *k, const struct image *im,
         reasons = json_push(reasons, json_string("channel"));
     if (json_array_size(users) > 0)
         reasons = json_push(reasons, json_string("in_use"));
-    return json_pack("{s:s, s:s, s:b, s:o, s:o, s:o}", "name", im->name,
-                     "version", im->version, "deleted",
-                     json_array_size(reasons) == 0, "reasons", reasons,
-                     "channels", channels, "in_use", users);
+    if (json_array_size(overlays) > 0)
+        reasons = json_push(reasons, json_string("overlay"));
+    return json_pack(
+        "{s:s, s:s, s:b, s:o, s:o, s:o, s:o}", "name", im->name, "version",
+        im->version, "deleted", json_array_size(reasons) == 0, "reasons",
+        reasons, "channels", channels, "in_use", users, "overlays", overlays);
 }
 
 /* Without a member list, the channels are entries of the catalogue, which is out of date on a node

@@ -8,6 +8,7 @@
 #include "base/text.h"
 #include "images/copies.h"
 #include "images/leases.h"
+#include "images/overlays.h"
 #include "images/usage.h"
 #include "peers/peers.h"
 #include "server/api/blobs/blobs.h"
@@ -109,6 +110,10 @@ static enum err add_image(struct buf *out, const struct http_job *job,
     if (e == ERR_OK)
         e = add_member(out, "in_use",
                        image_push_users(json_array(), job, im, false));
+    if (e == ERR_OK)
+        e = add_member(
+            out, "overlays",
+            image_list_overlays(job, im->name, im->version, &im->hash));
     if (e == ERR_OK)
         e = buf_printf(out, ",\"conflict\":%s,\"channels\":[",
                        im->is_conflict ? "true" : "false");
@@ -340,6 +345,28 @@ static void list_release(void *arg)
 
 /* ---- on the loop: changes --------------------------------------------------------*/
 
+static void on_overlays_ended(enum err e, void *arg)
+{
+    job_done(e == ERR_NOT_FOUND ? ERR_OK : e, arg);
+}
+
+/* A forced deletion also applies to a version that only its overlays still keep. */
+static void end_overlays(enum err e, void *arg)
+{
+    struct image_job *del = arg;
+
+    if (!job_is_open(&del->job) || (e != ERR_OK && e != ERR_NOT_FOUND)) {
+        job_finish(&del->job, e);
+        return;
+    }
+    overlays_unregister(
+        del->job.daemon->overlays,
+        &(struct overlay_filter){.name = del->name,
+                                 .version = del->word,
+                                 .hash = del->has_hash ? &del->hash : NULL},
+        e == ERR_OK ? on_overlays_ended : job_done, del);
+}
+
 static void delete_synced(enum err e, void *arg)
 {
     struct image_job *del = arg;
@@ -361,7 +388,7 @@ static void delete_synced(enum err e, void *arg)
     if (!del->has_hash)
         node_channels_drop(del->job.daemon->channels, del->name, del->word);
     catalogue_delete(c, del->name, del->word, del->has_hash ? &del->hash : NULL,
-                     job_done, del);
+                     del->is_forced ? end_overlays : job_done, del);
 }
 
 static void delete_run(void *arg)
@@ -587,7 +614,7 @@ void handle_image_delete(struct call *c)
     struct image_job *del = image_job_new(c, delete_run);
     const char *hash = uri_param(&c->uri, "hash");
 
-    if (del == NULL)
+    if (del == NULL || !read_flag(c, "force", &del->is_forced))
         return;
     del->has_hash = hash != NULL;
     if (hash == NULL || read_hash(c, hash, &del->hash))

@@ -22,6 +22,7 @@ struct image_job {
     char name[IMAGE_NAME_SIZE], word[IMAGE_NAME_SIZE];
     bool has_hash; /* delete, put */
     struct hash hash;
+    bool is_forced;                /* delete */
     char version[IMAGE_NAME_SIZE]; /* put: the channel's target */
     char *json;                    /* put, patch */
     /* ---- */
@@ -59,6 +60,10 @@ const char *image_node_name(const struct node *n, const struct node_id *id);
  * caller must first call survey_nodes(). For `is_cautious`, see struct image_user. */
 json_t *image_push_users(json_t *users, const struct http_job *job,
                          const struct image *im, bool is_cautious);
+/* [loop] The registered overlays of a version as an array, or NULL if memory runs out. If `hash` is
+ * NULL, those of all its contents. */
+json_t *image_list_overlays(const struct http_job *job, const char *name,
+                            const char *version, const struct hash *hash);
 /* [http] Reply with the error of a failed job about an image. */
 void image_reply_err(struct call *c, const struct http_job *job);
 

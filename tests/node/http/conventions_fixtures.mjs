@@ -82,6 +82,14 @@ async function addImage({ node }, name = unique(), version = '1') {
   return { params: { name, version }, hash };
 }
 
+async function overlayOf(world) {
+  const { params } = await addImage(world);
+  return { ...params, path: `/${unique()}` };
+}
+
+const addOverlay = async (world) =>
+  ({ params: { id: (await world.node.api('POST', '/overlays', { json: await overlayOf(world) })).id } });
+
 async function addDoc({ node }) {
   const doc = unique();
   await node.api('POST', '/docs', { json: { name: doc } });
@@ -197,6 +205,7 @@ export const resources = {
     ({ node: single, params: { name: unique(), version: '1' } }),
   '/docs/{doc}': addDoc,
   '/authors/{id}': async ({ node }) => ({ params: await node.api('POST', '/authors', { json: {} }) }),
+  '/overlays/{id}': addOverlay,
   '/transfers/{id}': addTransfer,
   '/peers/{id}': async ({ single, scope }) => {
     const peer = await Firnd.start(scope);
@@ -308,6 +317,9 @@ export const requests = {
   importImage: ({ url }) => ({ json: { url, max_bps: rate() } }),
   importFile: ({ single, url }) => ({ node: single, json: { url, max_bps: rate() } }),
   putImagePlacement: () => ({ json: { replicas: 2 } }),
+
+  listOverlays: listOf(addOverlay),
+  registerOverlay: async (world) => ({ json: await overlayOf(world) }),
 
   listConfigurations: listOf(addConfiguration),
   publishConfiguration: (world) => ({ body: configurationTar(world) }),

@@ -157,6 +157,23 @@ test('images: handles, placement by usage, and old versions', async () => {
     await refused(400, 'invalid_request', 'deleteOldImages', `${IMAGES}/debian?${query}`);
 });
 
+test('images: overlays', async () => {
+  const overlays = '/api/v1/overlays';
+  await expect(201, 'putImage', `${IMAGES}/base/1`, bytes(pattern(10)));
+  const json = { name: 'base', version: 'latest', path: '/vms/web.qcow2' };
+  const { body } = await expect(200, 'registerOverlay', overlays, { json });
+  assert.deepEqual([body.version, body.node, body.visible], ['1', node.id, false]);
+  assert.deepEqual((await expect(200, 'getImage', `${IMAGES}/base/1`)).body.overlays, [body]);
+  assert.deepEqual((await expect(200, 'listOverlays', `${overlays}?path=${json.path}`)).body.items, [body]);
+  await refused(400, 'invalid_request', 'listOverlays', `${overlays}?limit=0`);
+  for (const wrong of [{ path: 'web' }, { path: '/a\nb' }, { path: '/a'.repeat(512) }, { name: 'a/b' }, { version: null }])
+    await refused(400, 'invalid_request', 'registerOverlay', overlays, { json: { ...json, ...wrong } });
+  await refused(404, 'image_not_found', 'registerOverlay', overlays, { json: { ...json, version: '1', hash: NOWHERE } });
+  await expect(204, 'unregisterOverlay', `${overlays}/${body.id}`);
+  await refused(404, 'overlay_not_found', 'unregisterOverlay', `${overlays}/${body.id}`);
+  await expect(204, 'deleteImage', `${IMAGES}/base/1?force=true`);
+});
+
 test('images: the drain of a member', async () => {
   const drain = `/api/v1/cluster/members/${node.id}/drain`;
   const started = await expect(200, 'startDrain', drain);

@@ -159,6 +159,19 @@ test('names follow the catalogue, and an open file keeps its content', { skip },
   assertBytes(await readFile(point.path('os/1.9')), second);
 });
 
+test('the path of a removed version works while it has a registered overlay', { skip }, async (t) => {
+  const node = await startNode(t);
+  const { bytes, file } = await addDisk(t, node);
+  const point = await MountPoint.create(t);
+  await point.mount(node.apiUrl);
+  await images(node, ['overlay', '--register', 'disk:1', file]);
+  await images(node, ['rm', 'disk:1']);
+  assertBytes(await readFile(point.path('disk/1')), bytes);
+  await assert.rejects(stat(point.path('disk/2')), { code: 'ENOENT' });
+  await images(node, ['rm', 'disk:1', '--force']);
+  await assert.rejects(stat(point.path('disk/1')), { code: 'ENOENT' });
+});
+
 test('an image is in use until its last descriptor is closed', { skip }, async (t) => {
   const node = await startNode(t);
   for (const version of [1, 2]) await put(node, `os/${version}`, `disk ${version}`);

@@ -92,3 +92,7 @@ export function cellsOf({ items, warning }, size) {
   }).sort((a, b) => Number(!a.tone) - Number(!b.tone) ||
     a.name.localeCompare(b.name, 'en', { numeric: true }));
 }
+
+/** The registered overlays of a version, as its users. @param {Rest.Image} im */
+export const overlaysOf = (im) =>
+  (im.overlays ?? []).map((it) => ({ node: it.node, name: it.node_name, use: `overlay ${it.path ?? ''}` }));

@@ -2,7 +2,7 @@
 import { useState } from 'preact/hooks';
 import { html } from 'htm/preact';
 import { count, visible } from '../../lib/format.js';
-import { fewerReplicas, nodeName, refOf, someOf } from '../../lib/images.js';
+import { fewerReplicas, nodeName, overlaysOf, refOf, someOf } from '../../lib/images.js';
 import { call } from '../../api/client.js';
 import { routes } from '../../api/routes.js';
 import { changeImages, inTurn } from '../../state/images.js';
@@ -161,6 +161,7 @@ export async function deleteVersions(doomed, versions) {
   const { readers = [] } = isOne ? await call('GET', routes.image(first.name, first.version)) : {};
   const users = new Set([...readers.filter((it) => it.hash === first.hash),
     ...doomed.flatMap((im) => im.in_use ?? [])].map(nodeName));
+  const overlays = doomed.flatMap(overlaysOf).map((it) => `${visible(it.use)} on ${nodeName(it)}`);
   const channels = hash ? [] : doomed.flatMap((im) => im.channels);
   await confirmLoss({
     title: `Delete ${title}?`, confirm: 'Delete',
@@ -168,7 +169,8 @@ export async function deleteVersions(doomed, versions) {
         on all nodes${channels.length > 0 && `, together with the channel${channels.length > 1 ? 's' : ''} ${channels.join(', ')}`}.
         ${' '}The replicas become cached files, which the nodes evict when they need the space.</p>
       ${users.size > 0 && html`<p><strong>${title} may be in use.</strong> A VM or another program read it in
-        the last day on ${someOf([...users], 8)}. The disk stays readable until a day after the latest read.</p>`}`,
+        the last day on ${someOf([...users], 8)}. The disk stays readable until a day after the latest read.</p>`}
+      ${overlays.length > 0 && html`<p><strong>${title} has overlays.</strong> Their disks stay readable: ${someOf(overlays)}.</p>`}`,
     async run() {
       await changeImages(inTurn(async () => {
         for (const version of new Set(doomed.map((im) => im.version)))

@@ -2,7 +2,7 @@
 import { useEffect, useState } from 'preact/hooks';
 import { html } from 'htm/preact';
 import { ago, onDisk, size, visible } from '../../lib/format.js';
-import { descriptionOf, latestOf, missingOf, nodeName, refOf, someOf } from '../../lib/images.js';
+import { descriptionOf, latestOf, missingOf, nodeName, overlaysOf, refOf, someOf } from '../../lib/images.js';
 import { call } from '../../api/client.js';
 import { routes } from '../../api/routes.js';
 import { imageChanges, inTurn } from '../../state/images.js';
@@ -32,7 +32,7 @@ export function replicaBadge(im) {
 
 /** @param {Rest.Image[]} versions */
 export const usersText = (versions) =>
-  someOf([...new Set(versions.flatMap((im) => im.in_use ?? []).map(nodeName))], 2) ||
+  someOf([...new Set(versions.flatMap((im) => [...im.in_use ?? [], ...overlaysOf(im)]).map(nodeName))], 2) ||
   (versions[0].in_use ? '–' : 'unknown');
 
 /** useLoad() that also reloads after events and this browser's changes, and every second during a rollout.
@@ -131,9 +131,10 @@ const Boot = ({ im }) => html`
 
 /** @param {{ im: Rest.Image }} props */
 const Users = ({ im }) => html`
-  <${Card} title="In use on">${im.in_use?.length ? html`
-    <ul class="image-users">${im.in_use.map((it) => html`<li key=${it.node}>
-      <a href=${hrefOf('nodes', it.node)}>${nodeName(it)}</a> <span class="muted">${it.open ? 'open now' : 'read in the last day'}</span></li>`)}</ul>`
+  <${Card} title="In use on">${im.in_use?.length || im.overlays?.length ? html`
+    <ul class="image-users">${[...im.in_use?.map((it) => ({ ...it, use: it.open ? 'open now' : 'read in the last day' })) ?? [],
+      ...overlaysOf(im)].map((it) => html`<li>
+      <a href=${hrefOf('nodes', it.node)}>${nodeName(it)}</a> <span class="muted">${visible(it.use)}</span></li>`)}</ul>`
     : html`<p class="muted">${im.in_use ? `No VM has used ${refOf(im)} in the last day.`
       : 'This node runs an older version, which does not track the use of images.'}</p>`}
   <//>`;

@@ -1,0 +1,283 @@
+/* The registrations of overlays: `images overlay --register` and `--unregister`, and `images ls
+ * --overlays`. */
+#include <endian.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/text.h"
+#include "cli/client/resolve.h"
+#include "cli/cmd/images/images.h"
+#include "cli/util/table.h"
+
+#define OVERLAYS_PATH "/api/v1/overlays"
+#define HASH_DIGITS (HASH_TEXT_SIZE - 1)
+
+/* How a registration names a file. */
+struct overlay_place {
+    char host[HOST_NAME_MAX + 1], path[2 * PATH_MAX];
+};
+
+/* The file, and some of the directories above it, may have been deleted. */
+static void find_place(const char *file, struct overlay_place *out)
+{
+    char text[PATH_MAX], head[PATH_MAX], real[PATH_MAX], all[2 * PATH_MAX];
+    size_t len;
+
+    snprintf(text, sizeof text, "%s%s", *file == '/' ? "" : "./", file);
+    for (len = strlen(text); len > 0; len--) {
+        if (text[len] != '/' && text[len] != '\0')
+            continue;
+        snprintf(head, sizeof head, "%.*s", (int)len, text);
+        if (realpath(head, real) != NULL)
+            break;
+    }
+    if (len == 0 || strcmp(real, "/") == 0)
+        *real = '\0';
+    snprintf(all, sizeof all, "%s%s", real, text + len);
+    utf8_copy_text(out->path, sizeof out->path, all, strlen(all));
+    if (gethostname(head, sizeof head) != 0)
+        *head = '\0';
+    utf8_copy_text(out->host, sizeof out->host, head, strlen(head));
+}
+
+static enum err explain_old_node(const struct cli *c, enum err e,
+                                 struct errmsg *em)
+{
+    if (e == ERR_OK || strcmp(c->problem, "route_not_found") != 0)
+        return e;
+    err_set(em, "The node runs an older version of Firn, which cannot register "
+                "overlays. Upgrade the node.");
+    return ERR_UNSUPPORTED;
+}
+
+const char *image_overlay_node(const json_t *overlay)
+{
+    const char *name = api_str(overlay, "node_name");
+
+    return *name != '\0' ? name : api_str(overlay, "node");
+}
+
+/* ---- registering ---- */
+
+/* The node recognizes the file by its inode and its time of birth. */
+static enum err read_file_id(const char *file, char *out, size_t size,
+                             struct errmsg *em)
+{
+    struct statx st;
+
+    if (statx(AT_FDCWD, file, 0, STATX_INO | STATX_BTIME, &st) != 0) {
+        int failure = errno;
+
+        err_set(em, "Cannot find %s: %s.", file, strerror(failure));
+        return err_from_errno(failure);
+    }
+    if (!S_ISREG(st.stx_mode) && !S_ISBLK(st.stx_mode)) {
+        err_set(em, "%s is not a file.", file);
+        return ERR_INVALID;
+    }
+    if ((st.stx_mask & STATX_BTIME) == 0)
+        st.stx_btime = (struct statx_timestamp){0};
+    snprintf(out, size, "%llu:%lld.%09u", st.stx_ino, st.stx_btime.tv_sec,
+             st.stx_btime.tv_nsec);
+    return ERR_OK;
+}
+
+enum err image_register_overlay(struct cli *c, const struct image_ref *base,
+                                const char *hash, const char *file,
+                                json_t **out, struct errmsg *em)
+{
+    struct overlay_place place;
+    char file_id[64];
+    json_t *body;
+    enum err e = read_file_id(file, file_id, sizeof file_id, em);
+
+    if (e != ERR_OK)
+        return e;
+    find_place(file, &place);
+    body = json_pack("{s:s, s:s, s:s*, s:s, s:s, s:s}", "name", base->name,
+                     "version", base->version, "hash", hash, "host", place.host,
+                     "path", place.path, "file_id", file_id);
+    e = body != NULL ? api_call(c, "POST", OVERLAYS_PATH, body, out, em)
+                     : ERR_NOMEM;
+    json_decref(body);
+    return explain_old_node(c, e, em);
+}
+
+void image_note_if_hidden(const struct cli *c, const json_t *overlay)
+{
+    if (!json_is_true(json_object_get(overlay, "visible")))
+        cli_note(c, "The node cannot see this file. When you delete the file, "
+                    "also run `firn images overlay --unregister FILE`.");
+}
+
+/* Find the hash in the backing file name of a qcow2 file, as in the addresses of `firn images
+ * url`. Returns false for any other file. */
+static bool read_backing_hash(const char *file, char out[static HASH_TEXT_SIZE])
+{
+    struct {
+        char magic[4];
+        uint32_t version;
+        uint64_t name_at;
+        uint32_t name_len;
+    } head;
+    char name[1024] = "";
+    int fd = open(file, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+
+    if (fd < 0)
+        return false;
+    if (read(fd, &head, sizeof head) == (ssize_t)sizeof head &&
+        memcmp(head.magic, "QFI\xfb", 4) == 0 &&
+        be32toh(head.name_len) < sizeof name)
+        (void)!pread(fd, name, be32toh(head.name_len),
+                     (off_t)be64toh(head.name_at));
+    close(fd);
+    for (const char *at = name; (at = strpbrk(at, "@=/\"")) != NULL;) {
+        if (strspn(++at, "0123456789abcdef") == HASH_DIGITS &&
+            at[HASH_DIGITS] != '@') { /* not a token */
+            snprintf(out, HASH_TEXT_SIZE, "%.*s", HASH_DIGITS, at);
+            return true;
+        }
+    }
+    return false;
+}
+
+enum err image_register_existing(struct cli *c, const struct image_ref *base,
+                                 const char *file, struct errmsg *em)
+{
+    char hash[HASH_TEXT_SIZE];
+    bool has_hash = read_backing_hash(file, hash);
+    json_t *overlay = NULL;
+    enum err e;
+
+    if (*base->version == '\0') {
+        err_set(em, "Give the version that %s was created from, as in %s:1.",
+                file, base->name);
+        return ERR_INVALID;
+    }
+    e = image_register_overlay(c, base, has_hash ? hash : NULL, file, &overlay,
+                               em);
+    if (e != ERR_OK && has_hash && strcmp(c->problem, "image_not_found") == 0)
+        err_set(em,
+                "The base of %s is not %s:%s. `qemu-img info` shows its "
+                "backing file.",
+                file, base->name, base->version);
+    if (e != ERR_OK)
+        return e;
+    cli_note(c, "Registered %s as an overlay of %s:%s.", file,
+             api_str(overlay, "name"), api_str(overlay, "version"));
+    image_note_if_hidden(c, overlay);
+    if (c->json)
+        e = cli_print_json(overlay);
+    json_decref(overlay);
+    return e;
+}
+
+/* ---- unregistering ---- */
+
+struct overlay_search {
+    const char *id;
+    struct overlay_place place;
+    json_t *found;
+};
+
+/* Several hosts often have the same path. */
+static enum err collect_match(const json_t *overlay, void *arg)
+{
+    struct overlay_search *s = arg;
+
+    if (strcmp(api_str(overlay, "id"), s->id) != 0 &&
+        (strcmp(api_str(overlay, "path"), s->place.path) != 0 ||
+         strcmp(api_str(overlay, "host"), s->place.host) != 0))
+        return ERR_OK;
+    return json_array_append_new(s->found, json_deep_copy(overlay)) == 0
+               ? ERR_OK
+               : ERR_NOMEM;
+}
+
+enum err image_unregister_overlay(struct cli *c, const char *file_or_id,
+                                  struct errmsg *em)
+{
+    struct overlay_search s = {.id = file_or_id, .found = json_array()};
+    enum err e;
+
+    find_place(file_or_id, &s.place);
+    e = explain_old_node(
+        c, pages_walk_all(c, OVERLAYS_PATH, collect_match, &s, em), em);
+    if (e == ERR_OK && json_array_size(s.found) == 0) {
+        err_set(em, "No overlay on this host has this path, and none has this "
+                    "id. See `firn images ls --overlays`.");
+        e = ERR_NOT_FOUND;
+    }
+    for (size_t i = 0; i < json_array_size(s.found) && e == ERR_OK; i++) {
+        const json_t *overlay = json_array_get(s.found, i);
+
+        e = thing_call(c,
+                       &(struct thing){.method = "DELETE",
+                                       .prefix = OVERLAYS_PATH "/",
+                                       .name = api_str(overlay, "id")},
+                       NULL, NULL, em);
+        if (e == ERR_OK)
+            cli_note(c, "%s on %s no longer keeps %s:%s.",
+                     api_str(overlay, "path"), image_overlay_node(overlay),
+                     api_str(overlay, "name"), api_str(overlay, "version"));
+    }
+    json_decref(s.found);
+    return e;
+}
+
+/* ---- listing ---- */
+
+struct overlay_listing {
+    const struct cli *c;
+    struct table table;
+};
+
+static enum err put_overlay(const json_t *overlay, void *arg)
+{
+    struct overlay_listing *l = arg;
+    struct table *t = &l->table;
+
+    if (l->c->json)
+        return cli_print_json(overlay);
+    if (l->c->quiet) {
+        term_line(stdout, api_str(overlay, "id"));
+        return ERR_OK;
+    }
+    table_cell(t, api_str(overlay, "id"));
+    table_cellf(t, "%s:%s", api_str(overlay, "name"),
+                api_str(overlay, "version"));
+    table_cell(t, image_overlay_node(overlay));
+    table_cell(t, api_str(overlay, "host"));
+    table_cell(t, json_is_true(json_object_get(overlay, "visible")) ? "yes"
+                                                                    : "no");
+    table_cell(t, api_str(overlay, "path"));
+    return ERR_OK;
+}
+
+enum err image_print_overlays(struct cli *c, const struct image_ref *base,
+                              struct errmsg *em)
+{
+    static const struct table_column columns[] = {
+        {"ID"}, {"IMAGE"}, {"NODE"}, {"HOST", false, 1}, {"VISIBLE"}, {"PATH"}};
+    struct overlay_listing l = {.c = c};
+    struct path p;
+    enum err e;
+
+    path_start(&p, OVERLAYS_PATH);
+    path_query(&p, "name", *base->name != '\0' ? base->name : NULL);
+    path_query(&p, "version", *base->version != '\0' ? base->version : NULL);
+    table_init(&l.table, columns, sizeof columns / sizeof *columns,
+               term_is_tty(stdout), stdout);
+    e = explain_old_node(c, pages_walk(c, &p, put_overlay, &l, em), em);
+    if (e == ERR_OK)
+        e = table_print(&l.table);
+    table_clear(&l.table);
+    path_clear(&p);
+    return e;
+}

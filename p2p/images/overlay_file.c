@@ -1,0 +1,180 @@
+#include "images/overlay_file.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <sys/vfs.h>
+#include <unistd.h>
+
+#include "crypto/hash.h"
+
+/* Returns 0 or an errno. Links are followed. */
+static int read_status(const char *path, struct statx *st,
+                       char id[static OVERLAY_FILE_ID_SIZE])
+{
+    if (statx(AT_FDCWD, path, AT_NO_AUTOMOUNT,
+              STATX_TYPE | STATX_INO | STATX_BTIME, st) != 0)
+        return errno;
+    if ((st->stx_mask & STATX_BTIME) == 0)
+        st->stx_btime = (struct statx_timestamp){0};
+    snprintf(id, OVERLAY_FILE_ID_SIZE, "%llu:%lld.%09u", st->stx_ino,
+             st->stx_btime.tv_sec, st->stx_btime.tv_nsec);
+    return 0;
+}
+
+/* A device number can change at a reboot, so the fingerprint has the file system's id instead.
+ * Returns 0 or an errno. */
+static int read_directory(const char *path, struct statx *st,
+                          uint64_t *fingerprint)
+{
+    struct {
+        char id[OVERLAY_FILE_ID_SIZE];
+        int64_t type;
+        fsid_t fsid;
+    } parts = {0};
+    struct statfs fs;
+    struct hash h;
+    int failure = read_status(path, st, parts.id);
+
+    if (failure != 0)
+        return failure;
+    if (statfs(path, &fs) != 0)
+        return errno;
+    parts.type = fs.f_type;
+    parts.fsid = fs.f_fsid;
+    hash_bytes(&parts, sizeof parts, &h);
+    memcpy(fingerprint, h.b, sizeof *fingerprint);
+    *fingerprint = *fingerprint >> 1 | 1;
+    return 0;
+}
+
+/* Remove the last part of the path. Returns false at the root. */
+static bool go_up(char *path)
+{
+    char *slash = strrchr(path, '/');
+
+    if (slash == NULL || strcmp(path, "/") == 0)
+        return false;
+    slash[slash == path] = '\0';
+    return true;
+}
+
+/* A directory above the file's mount says nothing about the file. */
+static void record_directories(const char *path, struct statx st,
+                               struct overlay_file *f)
+{
+    const uint32_t major = st.stx_dev_major, minor = st.stx_dev_minor;
+    char dir[OVERLAY_PATH_SIZE];
+    uint64_t fingerprint = 0;
+
+    snprintf(dir, sizeof dir, "%s", path);
+    memset(f->dirs, 0, sizeof f->dirs);
+    for (size_t i = 0; i < OVERLAY_FILE_DIRS; i++) {
+        if ((st.stx_attributes & STATX_ATTR_MOUNT_ROOT) != 0 || !go_up(dir) ||
+            read_directory(dir, &st, &fingerprint) != 0 ||
+            st.stx_dev_major != major || st.stx_dev_minor != minor)
+            return;
+        f->dirs[i] = fingerprint;
+    }
+}
+
+static bool is_same_file(const char *path, const struct overlay_file *f,
+                         struct statx *st)
+{
+    char id[OVERLAY_FILE_ID_SIZE];
+
+    return read_status(path, st, id) == 0 && S_ISREG(st->stx_mode) &&
+           strcmp(id, f->id) == 0;
+}
+
+/* Is `path` the file (level 0), or the directory that was `level` steps above the file? Without a
+ * time of birth, a reused inode matches too; that only keeps a registration for too long. */
+static bool is_known(const char *path, const struct dirent *entry, size_t level,
+                     const struct overlay_file *f)
+{
+    uint64_t fingerprint = 0;
+    struct statx st;
+
+    if (level == 0)
+        return entry->d_ino == strtoull(f->id, NULL, 10) &&
+               is_same_file(path, f, &st);
+    return (entry->d_type == DT_DIR || entry->d_type == DT_UNKNOWN) &&
+           read_directory(path, &st, &fingerprint) == 0 &&
+           fingerprint == f->dirs[level - 1];
+}
+
+/* Search `dir` for the new name of the part of `path` that follows it, and update `path`. */
+static bool follow_rename(char path[static OVERLAY_PATH_SIZE], const char *dir,
+                          size_t level, const struct overlay_file *f)
+{
+    const char *rest = strchrnul(path + strlen(dir) + 1, '/');
+    char other[3 * OVERLAY_PATH_SIZE];
+    const struct dirent *entry;
+    bool is_found = false;
+    DIR *d = opendir(dir);
+    int len = 0;
+
+    if (d == NULL)
+        return false;
+    while (!is_found && (entry = readdir(d)) != NULL) {
+        len = snprintf(other, sizeof other, "%s/%s", dir[1] != '\0' ? dir : "",
+                       entry->d_name);
+        is_found = is_known(other, entry, level, f);
+    }
+    closedir(d);
+    snprintf(other + len, sizeof other - (size_t)len, "%s", rest);
+    if (is_found && overlay_path_is_valid(other))
+        memcpy(path, other, strlen(other) + 1);
+    return is_found;
+}
+
+/* A link whose target is missing may point to a volume that is not mounted. */
+static bool is_absent(const char *path)
+{
+    struct stat st;
+
+    return lstat(path, &st) != 0 && errno == ENOENT;
+}
+
+/* The file that an earlier check found is not at `path`. */
+static enum overlay_presence search_file(char path[static OVERLAY_PATH_SIZE],
+                                         const struct overlay_file *f)
+{
+    char dir[OVERLAY_PATH_SIZE];
+    uint64_t fingerprint = 0;
+    struct statx st;
+
+    snprintf(dir, sizeof dir, "%s", path);
+    for (size_t level = 0; level < OVERLAY_FILE_DIRS; level++) {
+        bool is_missing = is_absent(dir);
+
+        if ((level > 0 && !is_missing) || !go_up(dir))
+            break;
+        if (read_directory(dir, &st, &fingerprint) != 0)
+            continue;
+        if (fingerprint != f->dirs[level])
+            break;
+        if (follow_rename(path, dir, level, f))
+            return OVERLAY_PRESENT;
+        if (is_missing)
+            return OVERLAY_DELETED;
+        /* Another file at the path may be a copy of the overlay, as after a restore. */
+        return access(path, F_OK) == 0 ? OVERLAY_PRESENT : OVERLAY_HIDDEN;
+    }
+    return OVERLAY_HIDDEN;
+}
+
+enum overlay_presence overlay_file_check(char path[static OVERLAY_PATH_SIZE],
+                                         struct overlay_file *f)
+{
+    struct statx st;
+
+    if (!is_same_file(path, f, &st))
+        return f->dirs[0] != 0 ? search_file(path, f) : OVERLAY_HIDDEN;
+    record_directories(path, st, f);
+    return OVERLAY_PRESENT;
+}

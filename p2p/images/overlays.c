@@ -1,0 +1,719 @@
+/* The node's own registrations are held in memory and in the file "overlays", one per line:
+ *
+ *     KEY VALUE
+ *
+ * These are the key and the value of the catalogue's entry. In the file, the value also has the
+ * fields of struct overlay_file. One idempotent pass runs after each change, and periodically while
+ * the node has registrations:
+ *
+ *     apply the latest check of the files -> start the next check -> save -> answer waiting calls
+ *     -> reconcile the node's entries overlay/NAME/VERSION/HASH/NODE/ID/ with the registrations
+ *
+ * Any member ends a registration by setting "unregistered" in its entry. The node of the
+ * registration then drops it from its file, and deletes the entry. */
+#include "images/overlays.h"
+
+#include <inttypes.h>
+#include <limits.h>
+#include <pthread.h>
+#include <stdatomic.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/array.h"
+#include "base/log.h"
+#include "base/minmax.h"
+#include "base/rng.h"
+#include "base/statefile.h"
+#include "base/text.h"
+#include "base/workers.h"
+#include "images/catalogue_int.h"
+#include "images/overlay_file.h"
+
+#define CHECK_MS 3000 /* the interval of checks */
+/* A file must be missing for this long, because a program may be replacing it. */
+#define MISSING_MS 2000
+/* A new registration waits this long for its first check. */
+#define FIRST_CHECK_MS 5000
+#define RETRY_FIRST_MS 50
+#define RETRY_MAX_MS 60000
+
+struct own_overlay {
+    struct registered_overlay r;
+    struct overlay_file file;
+    uint64_t missing_ms; /* since when, by the loop's clock; 0: not missing */
+    bool is_checked;
+};
+
+/* One check of all files. A file system can block for ever, so the check has a detached thread,
+ * which neither occupies a worker nor delays the node's exit. */
+struct overlay_check {
+    atomic_int owners; /* the loop, and the thread until it has finished */
+    uint64_t started_ms;
+    size_t len;
+    struct checked_file {
+        char id[OVERLAY_ID_SIZE], path[OVERLAY_PATH_SIZE];
+        struct overlay_file file;
+        enum overlay_presence presence;
+    } files[];
+};
+
+/* A call of overlays_register() that has not completed. */
+struct overlay_waiter {
+    struct list list;
+    char id[OVERLAY_ID_SIZE];
+    bool replaces;
+    uint64_t deadline_ms; /* of the first check */
+    uint64_t change;      /* that must be saved; 0 until the check has ended */
+    catalogue_done_fn *done;
+    void *arg;
+};
+
+struct overlays {
+    struct overlays_config cfg;
+    char path[PATH_MAX + 16];
+    struct own_overlay *own; /* the oldest first */
+    size_t len, cap;
+    struct list waiters;
+
+    struct overlay_check *check; /* NULL unless one is running */
+    uint64_t check_due_ms;
+
+    uint64_t changes; /* counter of changes to `own` */
+    uint64_t saving;  /* value of `changes` when `text` was built */
+    /* Value of `changes` that the last finished save covered, even if it failed. */
+    uint64_t attempted;
+    struct work save;
+    struct buf text;   /* the worker owns this and `save_err` during a save */
+    enum err save_err; /* result of the latest save */
+    struct backoff save_backoff;
+    uint64_t save_due_ms; /* of the retry of a failed save */
+
+    size_t calls; /* running calls to the catalogue */
+    struct backoff publish_backoff;
+    uint64_t publish_due_ms;
+
+    struct timer *timer;
+    struct defer defer;
+    bool is_closing;
+};
+
+bool overlay_path_is_valid(const char *path)
+{
+    size_t len = strlen(path);
+
+    return *path == '/' && len < OVERLAY_PATH_SIZE && utf8_is_text(path, len);
+}
+
+void overlays_reconcile(struct overlays *o)
+{
+    if (!o->is_closing)
+        loop_defer(o->cfg.loop, &o->defer);
+}
+
+/* ---- the node's own registrations ---------------------------------------- */
+
+static struct own_overlay *find_own(const struct overlays *o, const char *id)
+{
+    for (size_t i = 0; i < o->len; i++)
+        if (strcmp(o->own[i].r.id, id) == 0)
+            return &o->own[i];
+    return NULL;
+}
+
+static enum err add_own(struct overlays *o, const struct own_overlay *v)
+{
+    if (o->len >= OVERLAYS_MAX)
+        return ERR_LIMIT;
+    if (ARRAY_GROW(o->own, o->len, o->cap) != ERR_OK)
+        return ERR_NOMEM;
+    o->own[o->len++] = *v;
+    return ERR_OK;
+}
+
+static void note_change(struct overlays *o)
+{
+    o->changes++;
+    backoff_reset(&o->publish_backoff);
+    o->publish_due_ms = 0;
+    overlays_reconcile(o);
+    o->cfg.changed(o->cfg.arg);
+}
+
+/* The registration stays in `own` until its entry is deleted. */
+static void end_own(struct overlays *o, struct own_overlay *v, const char *why)
+{
+    if (v->r.is_ended)
+        return;
+    log_info(LOG_IMAGES, "the overlay %s no longer keeps %s:%s: %s", v->r.path,
+             v->r.name, v->r.version, why);
+    v->r.is_ended = true;
+    note_change(o);
+}
+
+/* ---- keys and values ----------------------------------------------------- */
+
+static void format_key(const struct registered_overlay *r,
+                       char out[static CATALOGUE_KEY_MAX + 1])
+{
+    char hash[HASH_TEXT_SIZE], node[NODE_ID_HEX_SIZE];
+
+    hash_format(&r->hash, hash);
+    node_id_hex(&r->node, node);
+    snprintf(out, CATALOGUE_KEY_MAX + 1, OVERLAY_KEY "%s/%s/%s/%s/%s/", r->name,
+             r->version, hash, node, r->id);
+}
+
+/* `f` may be NULL. Returns NULL if memory runs out. */
+static char *format_value(const struct registered_overlay *r,
+                          const struct overlay_file *f)
+{
+    json_t *v = json_pack("{s:s, s:s, s:I, s:I, s:b, s:b, s:b}", "host",
+                          r->host, "path", r->path, "size", (json_int_t)r->size,
+                          "registered_ms", (json_int_t)r->registered_ms,
+                          "by_name", (int)r->is_by_name, "visible",
+                          (int)r->is_visible, "unregistered", (int)r->is_ended);
+    json_t *dirs = f != NULL ? json_array() : NULL;
+    int failed = v == NULL;
+    char *text;
+
+    for (size_t i = 0; f != NULL && i < OVERLAY_FILE_DIRS; i++)
+        failed |=
+            json_array_append_new(dirs, json_integer((json_int_t)f->dirs[i]));
+    if (f != NULL)
+        failed |= json_object_set_new(v, "dirs", dirs) |
+                  json_object_set_new(v, "file_id", json_string(f->id));
+    text = failed ? NULL : json_dumps(v, JSON_COMPACT);
+    json_decref(v);
+    return text;
+}
+
+/* ---- the file ------------------------------------------------------------ */
+
+static void parse_file(const json_t *value, struct overlay_file *f)
+{
+    const char *id = json_string_value(json_object_get(value, "file_id"));
+
+    if (id != NULL)
+        utf8_copy_text(f->id, sizeof f->id, id, strlen(id));
+    for (size_t i = 0; i < OVERLAY_FILE_DIRS; i++)
+        f->dirs[i] = (uint64_t)json_integer_value(
+            json_array_get(json_object_get(value, "dirs"), i));
+}
+
+static enum err load_line(char *line, void *arg)
+{
+    struct overlays *o = arg;
+    struct catalogue_record *entry = calloc(1, sizeof *entry);
+    const char *key = strsep(&line, " ");
+    json_t *value = json_loads(line != NULL ? line : "", 0, NULL);
+    struct own_overlay v = {0};
+    enum err e = entry != NULL ? ERR_CORRUPT : ERR_NOMEM;
+
+    if (entry != NULL) {
+        snprintf(entry->key, sizeof entry->key, "%s", key);
+        entry_parse_key(entry);
+        if (entry->kind == ENTRY_OVERLAY &&
+            entry_parse_overlay(value, entry->overlay)) {
+            v.r = *entry->overlay;
+            v.r.node = o->cfg.self; /* the node may have a new key */
+            parse_file(value, &v.file);
+            e = find_own(o, v.r.id) == NULL ? add_own(o, &v) : ERR_OK;
+        }
+        entry_free(entry);
+    }
+    json_decref(value);
+    return e;
+}
+
+static const struct statefile overlays_file = {
+    .magic = "firn overlays",
+    .version = 1,
+    .parse_line = load_line,
+    .skips_damage = true,
+};
+
+static enum err format_file(const struct overlays *o, struct buf *out)
+{
+    enum err e = statefile_header(&overlays_file, out);
+
+    for (size_t i = 0; i < o->len && e == ERR_OK; i++) {
+        char key[CATALOGUE_KEY_MAX + 1];
+        char *value = format_value(&o->own[i].r, &o->own[i].file);
+
+        format_key(&o->own[i].r, key);
+        e = value != NULL ? buf_printf(out, "%s %s\n", key, value) : ERR_NOMEM;
+        free(value);
+    }
+    return e;
+}
+
+static void write_file(struct work *w)
+{
+    struct overlays *o = LIST_ENTRY(w, struct overlays, save);
+
+    if (o->save_err == ERR_OK)
+        o->save_err = buf_save(&o->text, o->path);
+}
+
+static bool is_saved(const struct overlays *o)
+{
+    return o->attempted == o->changes && o->save_err == ERR_OK;
+}
+
+static void start_save(struct overlays *o, uint64_t now_ms)
+{
+    if (o->saving != o->attempted || is_saved(o) ||
+        (o->attempted == o->changes && now_ms < o->save_due_ms))
+        return;
+    o->changes += o->attempted == o->changes;
+    o->saving = o->changes;
+    o->save_err = format_file(o, &o->text);
+    workers_submit(o->cfg.workers, &o->save);
+}
+
+static void finish_waiter(struct overlay_waiter *w, enum err e)
+{
+    list_remove(&w->list);
+    w->done(e, w->arg);
+    free(w);
+}
+
+static void finish_save(struct work *work)
+{
+    struct overlays *o = LIST_ENTRY(work, struct overlays, save);
+
+    buf_clear(&o->text);
+    o->attempted = o->saving;
+    if (o->save_err == ERR_OK) {
+        backoff_reset(&o->save_backoff);
+    } else {
+        log_warn(LOG_IMAGES, "cannot save the overlays to %s: %s", o->path,
+                 err_text(o->save_err));
+        o->save_due_ms =
+            loop_now_ms(o->cfg.loop) + backoff_fail(&o->save_backoff, 0);
+    }
+    LIST_FOREACH (it, tmp, &o->waiters) {
+        struct overlay_waiter *w = LIST_ENTRY(it, struct overlay_waiter, list);
+
+        if (w->change != 0 && w->change <= o->attempted)
+            finish_waiter(w, o->save_err);
+    }
+    overlays_reconcile(o);
+}
+
+/* ---- checking the files -------------------------------------------------- */
+
+static void release_check(struct overlay_check *check)
+{
+    if (check != NULL && atomic_fetch_sub(&check->owners, 1) == 1)
+        free(check);
+}
+
+static void *run_check(void *arg)
+{
+    struct overlay_check *check = arg;
+
+    for (size_t i = 0; i < check->len; i++)
+        check->files[i].presence =
+            overlay_file_check(check->files[i].path, &check->files[i].file);
+    release_check(check);
+    return NULL;
+}
+
+/* After a failure, the next check is due as usual. */
+static void start_check(struct overlays *o, uint64_t now_ms)
+{
+    struct overlay_check *check;
+    pthread_t thread;
+
+    if (o->check != NULL || o->len == 0 || now_ms < o->check_due_ms)
+        return;
+    o->check_due_ms = now_ms + CHECK_MS;
+    check = calloc(1, sizeof *check + o->len * sizeof *check->files);
+    if (check == NULL)
+        return;
+    atomic_init(&check->owners, 2);
+    check->started_ms = now_ms;
+    check->len = o->len;
+    for (size_t i = 0; i < o->len; i++) {
+        memcpy(check->files[i].id, o->own[i].r.id, OVERLAY_ID_SIZE);
+        memcpy(check->files[i].path, o->own[i].r.path, OVERLAY_PATH_SIZE);
+        check->files[i].file = o->own[i].file;
+    }
+    if (pthread_create(&thread, NULL, run_check, check) != 0) {
+        free(check);
+        return;
+    }
+    pthread_detach(thread);
+    o->check = check;
+}
+
+static void apply_result(struct overlays *o, struct own_overlay *v,
+                         const struct checked_file *f, uint64_t at_ms)
+{
+    bool is_visible = f->presence != OVERLAY_HIDDEN;
+
+    v->is_checked = true;
+    if (f->presence != OVERLAY_DELETED)
+        v->missing_ms = 0;
+    else if (v->missing_ms == 0)
+        v->missing_ms = at_ms;
+    else if (at_ms - v->missing_ms >= MISSING_MS)
+        end_own(o, v, "the file was deleted");
+    if (is_visible == v->r.is_visible && strcmp(f->path, v->r.path) == 0 &&
+        memcmp(f->file.dirs, v->file.dirs, sizeof v->file.dirs) == 0)
+        return;
+    v->r.is_visible = is_visible;
+    memcpy(v->r.path, f->path, sizeof v->r.path);
+    v->file = f->file;
+    note_change(o);
+}
+
+static void apply_check(struct overlays *o)
+{
+    struct overlay_check *check = o->check;
+
+    if (check == NULL || atomic_load(&check->owners) > 1)
+        return;
+    /* `own` keeps its order, and only grows at its end. */
+    for (size_t i = 0, k = 0; i < check->len && k < o->len; i++)
+        if (strcmp(check->files[i].id, o->own[k].r.id) == 0)
+            apply_result(o, &o->own[k++], &check->files[i], check->started_ms);
+    o->check = NULL;
+    release_check(check);
+}
+
+/* ---- publishing ---------------------------------------------------------- */
+
+static void end_call(enum err e, void *arg)
+{
+    struct overlays *o = arg;
+
+    (void)e; /* a later pass tries again */
+    if (--o->calls == 0)
+        overlays_reconcile(o);
+}
+
+static const struct registered_overlay *find_entry(const struct overlays *o,
+                                                   const char *key)
+{
+    const struct catalogue *c = o->cfg.catalogue;
+    size_t i = index_find_overlays(c, key);
+
+    return i < c->overlays.len && strcmp(c->overlays.at[i]->key, key) == 0
+               ? c->overlays.at[i]->overlay
+               : NULL;
+}
+
+/* Restore the registrations that only the catalogue has, as after the loss of the file. Without a
+ * file id, they last until a client ends them. */
+static void adopt_entries(struct overlays *o)
+{
+    const struct catalogue *c = o->cfg.catalogue;
+
+    for (size_t i = 0; i < c->overlays.len; i++) {
+        const struct catalogue_record *r = c->overlays.at[i];
+
+        if (r->is_read && (r->is_own || !c->is_guarded) &&
+            node_id_equal(&r->node, &o->cfg.self) &&
+            find_own(o, r->overlay->id) == NULL &&
+            add_own(o, &(struct own_overlay){.r = *r->overlay}) == ERR_OK)
+            note_change(o);
+    }
+}
+
+/* Returns false once an ended registration has no entry any more. */
+static bool publish_own(struct overlays *o, struct own_overlay *v)
+{
+    char key[CATALOGUE_KEY_MAX + 1], *value = NULL;
+    const struct registered_overlay *entry;
+
+    format_key(&v->r, key);
+    entry = find_entry(o, key);
+    if (entry != NULL && entry->is_ended)
+        end_own(o, v, "it was unregistered");
+    if (v->r.is_ended) {
+        if (entry == NULL)
+            return false;
+        /* Otherwise a restart would publish the registration again. */
+        if (!is_saved(o))
+            return true;
+    } else if ((entry != NULL && entry->is_visible == v->r.is_visible &&
+                strcmp(entry->path, v->r.path) == 0) ||
+               (value = format_value(&v->r, NULL)) == NULL) {
+        return true;
+    }
+    o->calls++;
+    catalogue_write(o->cfg.catalogue, key, value, end_call, o);
+    free(value);
+    return true;
+}
+
+/* Each write triggers another pass. The backoff keeps a write that fails, or that loses against a
+ * later timestamp, from repeating in a tight loop. */
+static void publish(enum err e, void *arg)
+{
+    struct overlays *o = arg;
+    size_t kept = 0;
+
+    if (e == ERR_OK && !o->is_closing) {
+        adopt_entries(o);
+        for (size_t i = 0; i < o->len; i++)
+            if (publish_own(o, &o->own[i]))
+                o->own[kept++] = o->own[i];
+        if (kept < o->len) {
+            o->len = kept;
+            note_change(o);
+        }
+    }
+    if (--o->calls > 0 || e != ERR_OK)
+        o->publish_due_ms =
+            loop_now_ms(o->cfg.loop) + backoff_fail(&o->publish_backoff, 0);
+}
+
+/* ---- the pass ------------------------------------------------------------ */
+
+/* This runs after the check, which has moved the registrations of renamed files out of the way. */
+static void end_replaced(struct overlays *o, const struct own_overlay *new,
+                         bool replaces)
+{
+    for (struct own_overlay *v = o->own; v < new; v++) {
+        bool is_repeated = hash_equal(&v->r.hash, &new->r.hash) &&
+                           strcmp(v->r.name, new->r.name) == 0 &&
+                           strcmp(v->r.version, new->r.version) == 0 &&
+                           v->r.is_by_name == new->r.is_by_name;
+
+        if ((replaces || is_repeated) && strcmp(v->r.host, new->r.host) == 0 &&
+            strcmp(v->r.path, new->r.path) == 0)
+            end_own(o, v, "the path was registered again");
+    }
+}
+
+static void advance_waiters(struct overlays *o, uint64_t now_ms)
+{
+    LIST_FOREACH (it, tmp, &o->waiters) {
+        struct overlay_waiter *w = LIST_ENTRY(it, struct overlay_waiter, list);
+        const struct own_overlay *v = find_own(o, w->id);
+
+        if (w->change != 0 ||
+            (v != NULL && !v->is_checked && now_ms < w->deadline_ms))
+            continue;
+        if (v != NULL)
+            end_replaced(o, v, w->replaces);
+        w->change = ++o->changes;
+    }
+}
+
+/* A running check is polled, at intervals that double. */
+static void schedule_pass(struct overlays *o, uint64_t now_ms)
+{
+    uint64_t due_ms = o->check_due_ms;
+
+    if (o->check != NULL)
+        due_ms = now_ms + min_u64(now_ms - o->check->started_ms + 2, CHECK_MS);
+    if (o->publish_due_ms > now_ms)
+        due_ms = min_u64(due_ms, o->publish_due_ms);
+    if (o->len > 0)
+        timer_start(o->timer, due_ms > now_ms ? due_ms - now_ms : 0);
+}
+
+static void run_pass(struct defer *d)
+{
+    struct overlays *o = LIST_ENTRY(d, struct overlays, defer);
+    uint64_t now = loop_now_ms(o->cfg.loop);
+
+    apply_check(o);
+    start_check(o, now);
+    advance_waiters(o, now);
+    start_save(o, now);
+    if (o->calls == 0 && now >= o->publish_due_ms) {
+        o->calls++;
+        catalogue_sync(o->cfg.catalogue, publish, o);
+    }
+    schedule_pass(o, now);
+}
+
+static void on_timer(struct timer *t, void *arg)
+{
+    overlays_reconcile(arg);
+}
+
+/* ---- queries and changes ------------------------------------------------- */
+
+static bool matches_word(const char *wanted, const char *word)
+{
+    return wanted == NULL || strcmp(wanted, word) == 0;
+}
+
+static bool matches(const struct overlay_filter *f,
+                    const struct registered_overlay *r)
+{
+    return !r->is_ended && matches_word(f->name, r->name) &&
+           matches_word(f->version, r->version) && matches_word(f->id, r->id) &&
+           matches_word(f->path, r->path) &&
+           (f->hash == NULL || hash_equal(f->hash, &r->hash));
+}
+
+/* `*it` is a position in `own`, or `len` plus a position in the catalogue's index. */
+const struct registered_overlay *overlays_next(const struct overlays *o,
+                                               const struct overlay_filter *f,
+                                               size_t *it)
+{
+    const struct catalogue *c = o->cfg.catalogue;
+    char prefix[CATALOGUE_KEY_MAX + 1] = "";
+
+    while (*it < o->len)
+        if (matches(f, &o->own[(*it)++].r))
+            return &o->own[*it - 1].r;
+    if (f->is_own || (f->is_trusted && c->is_guarded))
+        return NULL;
+    if (f->name != NULL)
+        snprintf(prefix, sizeof prefix, OVERLAY_KEY "%s/%s", f->name,
+                 f->version != NULL ? f->version : "");
+    if (*it == o->len)
+        *it += index_find_overlays(c, prefix);
+    while (*it - o->len < c->overlays.len) {
+        const struct catalogue_record *r = c->overlays.at[(*it)++ - o->len];
+
+        if (strncmp(r->key, prefix, strlen(prefix)) != 0)
+            break;
+        if (matches(f, r->overlay) && !node_id_equal(&r->node, &o->cfg.self) &&
+            o->cfg.is_member(&r->node, o->cfg.arg))
+            return r->overlay;
+    }
+    return NULL;
+}
+
+void overlays_register(struct overlays *o, struct registered_overlay *r,
+                       const char *file_id, bool replaces,
+                       catalogue_done_fn *done, void *arg)
+{
+    struct overlay_waiter *w = malloc(sizeof *w);
+    struct own_overlay v = {0};
+    enum err e;
+
+    snprintf(r->id, sizeof r->id, "%016" PRIx64, rng_u64());
+    r->node = o->cfg.self;
+    r->registered_ms = clock_wall_ms();
+    v.r = *r;
+    snprintf(v.file.id, sizeof v.file.id, "%s", file_id);
+    e = w != NULL ? add_own(o, &v) : ERR_NOMEM;
+    if (e != ERR_OK) {
+        free(w);
+        done(e, arg);
+        return;
+    }
+    *w = (struct overlay_waiter){.replaces = replaces,
+                                 .deadline_ms =
+                                     loop_now_ms(o->cfg.loop) + FIRST_CHECK_MS,
+                                 .done = done,
+                                 .arg = arg};
+    memcpy(w->id, r->id, sizeof w->id);
+    list_push_back(&o->waiters, &w->list);
+    o->check_due_ms = 0;
+    note_change(o);
+}
+
+/* A call of overlays_unregister() that has not completed. */
+struct unregistration {
+    size_t pending;
+    enum err err;
+    catalogue_done_fn *done;
+    void *arg;
+};
+
+static void on_unregistered(enum err e, void *arg)
+{
+    struct unregistration *u = arg;
+
+    if (e != ERR_OK)
+        u->err = e;
+    if (--u->pending > 0)
+        return;
+    u->done(u->err, u->arg);
+    free(u);
+}
+
+void overlays_unregister(struct overlays *o, const struct overlay_filter *f,
+                         catalogue_done_fn *done, void *arg)
+{
+    struct unregistration *u = malloc(sizeof *u);
+    const struct registered_overlay *r;
+    enum err e = ERR_NOT_FOUND;
+
+    if (u == NULL) {
+        done(ERR_NOMEM, arg);
+        return;
+    }
+    /* `pending` starts at 1 on behalf of this function. */
+    *u = (struct unregistration){.pending = 1, .done = done, .arg = arg};
+    for (size_t it = 0; (r = overlays_next(o, f, &it)) != NULL;) {
+        struct registered_overlay ended = *r;
+        char key[CATALOGUE_KEY_MAX + 1], *value;
+
+        ended.is_ended = true;
+        format_key(&ended, key);
+        value = format_value(&ended, NULL);
+        e = value != NULL ? ERR_OK : ERR_NOMEM;
+        if (e != ERR_OK)
+            break;
+        if (node_id_equal(&r->node, &o->cfg.self))
+            end_own(o, find_own(o, r->id), "it was unregistered");
+        u->pending++;
+        catalogue_write(o->cfg.catalogue, key, value, on_unregistered, u);
+        free(value);
+    }
+    on_unregistered(e, u);
+}
+
+/* ---- opening, closing ---------------------------------------------------- */
+
+enum err overlays_new(const struct overlays_config *cfg, struct overlays **out)
+{
+    struct overlays *o = calloc(1, sizeof *o);
+    enum err e;
+
+    if (o == NULL)
+        return ERR_NOMEM;
+    o->cfg = *cfg;
+    snprintf(o->path, sizeof o->path, "%s/overlays", cfg->data_dir);
+    list_init(&o->waiters);
+    buf_init(&o->text, SIZE_MAX);
+    backoff_init(&o->save_backoff, CHECK_MS, RETRY_MAX_MS);
+    backoff_init(&o->publish_backoff, RETRY_FIRST_MS, RETRY_MAX_MS);
+    o->save = (struct work){.run = write_file, .done = finish_save};
+    o->defer.fn = run_pass;
+    e = timer_new(cfg->loop, on_timer, o, &o->timer);
+    if (e == ERR_OK)
+        e = statefile_read(&overlays_file, o->path, o, NULL);
+    if (e == ERR_NOMEM) {
+        overlays_free(o);
+        return e;
+    }
+    if (e != ERR_OK && e != ERR_NOT_FOUND)
+        log_warn(LOG_IMAGES,
+                 "cannot read %s: %s; the registered overlays are restored "
+                 "from the catalogue",
+                 o->path, err_text(e));
+    overlays_reconcile(o);
+    *out = o;
+    return ERR_OK;
+}
+
+void overlays_free(struct overlays *o)
+{
+    if (o == NULL)
+        return;
+    o->is_closing = true;
+    timer_free(o->timer);
+    loop_defer_cancel(&o->defer);
+    while (o->calls > 0 || o->saving != o->attempted)
+        loop_run_once(o->cfg.loop, 100);
+    LIST_FOREACH (it, tmp, &o->waiters)
+        finish_waiter(LIST_ENTRY(it, struct overlay_waiter, list), ERR_CLOSED);
+    release_check(o->check);
+    free(o->own);
+    free(o);
+}

@@ -1,0 +1,106 @@
+/* The registrations of overlays: files that store the writes of a VM, and read everything else
+ * from an image, their base.
+ *
+ * A registration belongs to the node that accepted it. That node saves it in a file, so that it
+ * survives restarts and changes of cluster, and publishes it in the catalogue. It counts, also
+ * while its node is offline, until:
+ *
+ *   - its node has proof that the file was deleted (overlay_file.h);
+ *   - a client of any member unregisters it; or
+ *   - its node is no longer a member.
+ *
+ * leases.h keeps the base of a registered overlay readable after its version is removed.
+ *
+ * Thread: the loop. */
+#pragma once
+
+#include <jansson.h>
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "base/err.h"
+#include "crypto/hash.h"
+#include "crypto/id.h"
+#include "images/catalogue.h"
+
+#define OVERLAYS_MAX 4096 /* registrations of one node */
+#define OVERLAY_ID_SIZE 17
+#define OVERLAY_HOST_SIZE 65
+#define OVERLAY_PATH_SIZE 1024
+
+struct overlays;
+struct workers;
+
+struct registered_overlay {
+    char id[OVERLAY_ID_SIZE]; /* random hex digits */
+    struct node_id node;
+    /* The base. */
+    char name[IMAGE_NAME_SIZE], version[IMAGE_NAME_SIZE];
+    struct hash hash;
+    uint64_t size; /* bytes */
+    /* The overlay's address of its base has no hash, so the version must not get other content. */
+    bool is_by_name;
+    /* The file. Both strings are "" until the value of another node's entry has arrived. */
+    char host[OVERLAY_HOST_SIZE], path[OVERLAY_PATH_SIZE];
+    uint64_t registered_ms; /* wall clock */
+    bool is_visible;        /* the node found the file at its latest check */
+    bool is_ended;          /* private */
+};
+
+struct overlays_config {
+    /* Borrowed, like all pointers here; must outlive the module. */
+    struct loop *loop;
+    struct workers *workers;
+    struct catalogue *catalogue;
+    const char *data_dir;
+    struct node_id self;
+    bool (*is_member)(const struct node_id *node, void *arg);
+    void (*changed)(void *arg); /* a registration of this node began or ended */
+    void *arg;
+};
+
+/* Loads the registrations of earlier runs. If the file cannot be read, a warning is logged, and
+ * they are restored from the catalogue. May fail with ERR_NOMEM. */
+ERR_RESULT enum err overlays_new(const struct overlays_config *cfg,
+                                 struct overlays **out);
+/* Waits for running writes. Call this before catalogue_free(). `o` may be NULL. */
+void overlays_free(struct overlays *o);
+
+/* Call this when the catalogue has changed. */
+void overlays_reconcile(struct overlays *o);
+
+/* A zeroed filter matches all registrations. The pointers are borrowed. */
+struct overlay_filter {
+    const char *id, *name, *version, *path;
+    const struct hash *hash;
+    bool is_own; /* only those of this node */
+    /* Skip those of non-members, who can write to a guarded catalogue (catalogue.h). */
+    bool is_trusted;
+};
+
+/* Iterate over the registrations that count, those of this node first. Start with *it = 0. Returns
+ * NULL at the end. The iteration and the use of its results must finish within one loop callback. */
+const struct registered_overlay *overlays_next(const struct overlays *o,
+                                               const struct overlay_filter *f,
+                                               size_t *it);
+
+/* Register the overlay that `r` describes from `name` to `path`, and set `r->id`. `file_id` is as
+ * in overlay_file.h, or "". The call ends this node's earlier registrations of the same host, path
+ * and base; with `replaces`, also those of another base.
+ *
+ * `done` runs when the node has checked the file and saved the registration, possibly inside
+ * this call. After an error of the file system, the registration counts, and the node tries again
+ * to save it.
+ *   ERR_LIMIT  the node has OVERLAYS_MAX registrations */
+void overlays_register(struct overlays *o, struct registered_overlay *r,
+                       const char *file_id, bool replaces,
+                       catalogue_done_fn *done, void *arg);
+
+/* End the matching registrations of all nodes. `done` may run inside the call. The errors are
+ * those of catalogue_write(), and ERR_NOT_FOUND if none matches. */
+void overlays_unregister(struct overlays *o, const struct overlay_filter *f,
+                         catalogue_done_fn *done, void *arg);
+
+/* Is this an absolute path that fits into a registration, and that is safe to print? Thread: any. */
+bool overlay_path_is_valid(const char *path);

@@ -1,0 +1,266 @@
+/* The routes under /overlays: listing, registering and unregistering the overlays of images. */
+#include <stdio.h>
+#include <string.h>
+
+#include "base/text.h"
+#include "images/overlay_file.h"
+#include "images/overlays.h"
+#include "server/api/blobs/blobs.h"
+#include "server/api/images/images.h"
+#include "server/api/routes.h"
+#include "server/http/items.h"
+#include "server/http/json.h"
+#include "server/http/reply.h"
+
+struct overlay_job {
+    struct http_job job;
+    /* The new registration; or a filter, in which "" matches any value. */
+    struct registered_overlay r;
+    char file_id[OVERLAY_FILE_ID_SIZE];
+    void (*act)(struct overlay_job *j); /* runs when the catalogue is current */
+    /* ---- */
+    json_t *items;
+};
+
+/* ---- on the loop --------------------------------------------------------*/
+
+static json_t *json_overlay(const struct node *n,
+                            const struct registered_overlay *r)
+{
+    return json_pack(
+        "{s:s, s:s, s:s, s:o, s:o, s:b, s:o, s:o, s:o, s:o, s:b, s:o}", "id",
+        r->id, "name", r->name, "version", r->version, "hash",
+        json_hash(&r->hash), "size", json_u64(r->size), "by_name",
+        (int)r->is_by_name, "node", json_node_id(&r->node), "node_name",
+        json_text(node_name_of(n, &r->node)), "host", json_text(r->host),
+        "path", json_text(r->path), "visible", (int)r->is_visible, "registered",
+        json_time(r->registered_ms));
+}
+
+static json_t *list_overlays(const struct http_job *job,
+                             const struct overlay_filter *f)
+{
+    json_t *items = json_array();
+    const struct registered_overlay *r;
+
+    for (size_t it = 0;
+         (r = overlays_next(job->daemon->overlays, f, &it)) != NULL;)
+        items = json_push(items, json_overlay(job->node, r));
+    return items;
+}
+
+json_t *image_list_overlays(const struct http_job *job, const char *name,
+                            const char *version, const struct hash *hash)
+{
+    return list_overlays(job, &(struct overlay_filter){.name = name,
+                                                       .version = version,
+                                                       .hash = hash});
+}
+
+static const char *or_any(const char *word)
+{
+    return *word != '\0' ? word : NULL;
+}
+
+static void finish_with_items(struct overlay_job *j)
+{
+    j->items = list_overlays(
+        &j->job, &(struct overlay_filter){.id = or_any(j->r.id),
+                                          .name = or_any(j->r.name),
+                                          .version = or_any(j->r.version),
+                                          .path = or_any(j->r.path)});
+    job_finish(&j->job, j->items != NULL ? ERR_OK : ERR_NOMEM);
+}
+
+static void on_registered(enum err e, void *arg)
+{
+    struct overlay_job *j = arg;
+
+    if (e != ERR_OK || !job_is_open(&j->job)) {
+        job_finish(&j->job, e);
+        return;
+    }
+    j->r.path[0] = '\0'; /* the file may have been renamed already */
+    finish_with_items(j);
+}
+
+/* A removed version can be the base only while another overlay keeps it. A client therefore cannot
+ * make an arbitrary blob readable as an image. */
+static bool find_base(const struct daemon *d, struct registered_overlay *r)
+{
+    const struct image *im =
+        r->is_by_name
+            ? catalogue_find(d->images, r->name, r->version, &(bool){false})
+            : catalogue_content(d->images, r->name, r->version, &r->hash);
+    const struct registered_overlay *other = overlays_next(
+        d->overlays,
+        &(struct overlay_filter){.name = r->name,
+                                 .version = r->version,
+                                 .hash = r->is_by_name ? NULL : &r->hash,
+                                 .is_trusted = true},
+        &(size_t){0});
+
+    if (im != NULL) {
+        memcpy(r->version, im->version, sizeof r->version);
+        r->hash = im->hash;
+        r->size = im->size;
+    } else if (other != NULL) {
+        r->hash = other->hash;
+        r->size = other->size;
+    }
+    return im != NULL || other != NULL;
+}
+
+/* A caller who may only read images must not end the registration of another base. */
+static void register_overlay(struct overlay_job *j)
+{
+    bool may_write =
+        caller_decide(&j->job.caller, ACL_WRITE, ACL_IMAGE).verdict ==
+        ACL_ALLOWED;
+
+    if (find_base(j->job.daemon, &j->r))
+        overlays_register(j->job.daemon->overlays, &j->r, j->file_id, may_write,
+                          on_registered, j);
+    else
+        job_finish(&j->job, ERR_NOT_FOUND);
+}
+
+static void unregister_overlay(struct overlay_job *j)
+{
+    overlays_unregister(j->job.daemon->overlays,
+                        &(struct overlay_filter){.id = j->r.id}, job_done, j);
+}
+
+static void on_synced(enum err e, void *arg)
+{
+    struct overlay_job *j = arg;
+
+    if (e == ERR_OK && job_is_open(&j->job))
+        j->act(j);
+    else
+        job_finish(&j->job, e);
+}
+
+static void overlay_run(void *arg)
+{
+    struct overlay_job *j = arg;
+
+    catalogue_sync(j->job.daemon->images, on_synced, j);
+}
+
+static void overlay_release(void *arg)
+{
+    json_decref(((struct overlay_job *)arg)->items);
+}
+
+/* ---- http ---------------------------------------------------------------*/
+
+static struct overlay_job *new_job(struct call *c,
+                                   void (*act)(struct overlay_job *j))
+{
+    struct overlay_job *j =
+        call_job(c, sizeof *j, overlay_run, overlay_release);
+
+    if (j != NULL)
+        j->act = act;
+    return j;
+}
+
+static void reply_list(struct call *c)
+{
+    reply_items(c, json_incref(((struct overlay_job *)c->job)->items),
+                "name version node id");
+}
+
+void handle_overlay_list(struct call *c)
+{
+    struct overlay_job *j = new_job(c, finish_with_items);
+
+    if (j != NULL && read_text_param(c, "name", j->r.name, sizeof j->r.name) &&
+        read_text_param(c, "version", j->r.version, sizeof j->r.version) &&
+        read_text_param(c, "path", j->r.path, sizeof j->r.path))
+        call_run(c, SUBJECT_NODE, reply_list);
+}
+
+static void reply_registered(struct call *c)
+{
+    const struct overlay_job *j = c->job;
+
+    if (j->job.err == ERR_NOT_FOUND)
+        reply_problem(c, PROBLEM_IMAGE_NOT_FOUND, "there is no image %s:%s%s",
+                      j->r.name, j->r.version,
+                      j->r.is_by_name ? "" : " with this content");
+    else if (j->job.err == ERR_LIMIT)
+        reply_problem(c, PROBLEM_TOO_MANY_OVERLAYS,
+                      "the node has reached the limit of %d overlays",
+                      OVERLAYS_MAX);
+    else if (j->job.err != ERR_OK)
+        reply_err(c, j->job.err, SUBJECT_NODE, &j->job.em);
+    else if (json_array_size(j->items) == 0)
+        reply_problem(c, PROBLEM_OVERLAY_NOT_FOUND,
+                      "another request has ended the registration");
+    else
+        reply_json(c, 200, json_incref(json_array_get(j->items, 0)));
+}
+
+/* `out` stays empty if the field is absent. */
+static void read_string(struct json_in *in, const char *name, char *out,
+                        size_t size)
+{
+    const char *text = json_in_text(in, name);
+
+    if (text == NULL)
+        return;
+    if (strlen(text) < size && utf8_is_text(text, strlen(text)))
+        memcpy(out, text, strlen(text) + 1);
+    else
+        json_in_refuse(in, name,
+                       "must have at most %zu bytes, and no control characters",
+                       size - 1);
+}
+
+void handle_overlay_register(struct call *c)
+{
+    struct overlay_job *j = new_job(c, register_overlay);
+    char hash[HASH_TEXT_SIZE] = "";
+    struct json_in in;
+
+    if (j == NULL || !json_in_open(&in, c))
+        return;
+    read_string(&in, "name", j->r.name, sizeof j->r.name);
+    read_string(&in, "version", j->r.version, sizeof j->r.version);
+    read_string(&in, "hash", hash, sizeof hash);
+    read_string(&in, "host", j->r.host, sizeof j->r.host);
+    read_string(&in, "path", j->r.path, sizeof j->r.path);
+    read_string(&in, "file_id", j->file_id, sizeof j->file_id);
+    if (!overlay_path_is_valid(j->r.path))
+        json_in_refuse(&in, "path", "must be an absolute path");
+    j->r.is_by_name = *hash == '\0';
+    if (json_in_end(&in) && image_check_name(c, "/name", j->r.name) &&
+        image_check_name(c, "/version", j->r.version) &&
+        (j->r.is_by_name || read_hash(c, hash, &j->r.hash)))
+        call_run_any(c, reply_registered);
+}
+
+static void reply_unregistered(struct call *c)
+{
+    const struct overlay_job *j = c->job;
+
+    if (j->job.err == ERR_OK)
+        reply_no_content(c);
+    else if (j->job.err == ERR_NOT_FOUND)
+        reply_problem(c, PROBLEM_OVERLAY_NOT_FOUND, "no overlay has this id");
+    else
+        reply_err(c, j->job.err, SUBJECT_NODE, &j->job.em);
+}
+
+void handle_overlay_unregister(struct call *c)
+{
+    struct overlay_job *j = new_job(c, unregister_overlay);
+
+    if (j == NULL)
+        return;
+    if (strlen(c->args[0]) < sizeof j->r.id)
+        memcpy(j->r.id, c->args[0], strlen(c->args[0]));
+    call_run_any(c, reply_unregistered);
+}

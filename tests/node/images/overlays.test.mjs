@@ -1,0 +1,192 @@
+// Registered overlays keep their bases. tests/unit/images/test_overlay_file.c has the rules by which
+// a file counts as deleted.
+
+import assert from 'node:assert/strict';
+import { execFile, execFileSync, spawnSync } from 'node:child_process';
+import { randomBytes } from 'node:crypto';
+import { existsSync, mkdirSync, readFileSync, realpathSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { describe, test } from 'node:test';
+import { promisify } from 'node:util';
+
+import { code } from '../lib/cli.mjs';
+import { formCluster } from '../lib/cluster.mjs';
+import { Firnd } from '../lib/firnd.mjs';
+import { setPassword } from '../lib/login.mjs';
+import { cannotMount } from '../lib/mount.mjs';
+import { NbdClient, startWithNbd } from '../lib/nbd.mjs';
+import { releasedPrograms } from '../lib/released.mjs';
+import { tempDir } from '../lib/scope.mjs';
+import { until } from '../lib/wait.mjs';
+
+const old = releasedPrograms('0.3.0');
+const noQemu = spawnSync('qemu-img', ['--version']).error && 'qemu-img is not installed';
+const BASE = randomBytes(1 << 20);
+
+const qemuImg = (...args) => promisify(execFile)('qemu-img', args);
+const folder = (t) => realpathSync(tempDir(t));
+const overlaysOf = async (node) => (await node.api('GET', '/overlays')).items;
+const sees = (node, paths) => until(`the overlays are [${paths}]`, async () =>
+  `${(await overlaysOf(node)).map((it) => it.path).sort()}` === `${paths}`);
+const keep = async (node) => (await node.succeed(['images', 'keep', 'base', '--last', '1'])).out.split('\n')[0];
+
+/** Nodes a, b ... that know base:1 and base:2. Only a has their content. */
+async function startLab(t, names) {
+  const nodes = await Promise.all([...names].map((name) =>
+    startWithNbd(t, { cluster: '', discovery: ['exchange'], args: [`--node.name=${name}`] })));
+  if (nodes.length > 1) await formCluster(nodes, 'lab');
+  const { hash } = await nodes[0].api('PUT', '/images/base/1', { body: BASE });
+  await nodes[0].addImage('base:2', 10);
+  for (const node of nodes)
+    await until('the images are known', async () => (await node.api('GET', '/images')).items.length === 2);
+  return { nodes, hash };
+}
+
+/** Restarts the node without its leases, as if no VM had read a disk for days. */
+async function restartDaysLater(node) {
+  await node.kill9();
+  rmSync(join(node.dir, 'disk-leases'), { force: true });
+  await node.restart({ samePort: true });
+}
+
+describe('registered overlays', { concurrency: 4 }, () => {
+  test('keep skips the base of a stopped VM until its overlay is deleted', async (t) => {
+    const { nodes: [a, b] } = await startLab(t, 'ab');
+    const cwd = folder(t);
+    const [file, renamed] = [join(cwd, 'vm.qcow2'), join(cwd, 'web.qcow2')];
+    assert.doesNotMatch((await b.succeed(['images', 'overlay', 'base:1', 'vm.qcow2'], { cwd })).err, /cannot see/);
+    await restartDaysLater(b);
+    await sees(a, [file]);
+    assert.equal(await keep(a), `base:1\tkept\tthe base of the overlay ${file} on b`);
+    assert.match((await a.succeed(['images', 'ls', '--in-use'])).out, /^base:1\t.*\tb\n$/);
+    assert.match((await a.terminal(['images', 'ls'])).screen, /IN USE[^]*base:1 .* yes +b /);
+    assert.ok((await a.succeed(['images', 'show', 'base:1'])).out.includes(`overlay\tb: ${file}\n`));
+
+    renameSync(file, renamed);
+    await b.succeed(['images', 'overlay', 'base:2', file]);
+    await sees(a, [file, renamed]);
+    rmSync(renamed);
+    await sees(a, [file]);
+    assert.match(await keep(a), /^base:1\tdeleted/);
+  });
+
+  test('the overlay of an offline node counts until it is unregistered, or the node is removed', async (t) => {
+    const { nodes: [a, , c] } = await startLab(t, 'abc');
+    const [one, two] = ['one', 'two'].map((name) => join(folder(t), name)).sort();
+    for (const file of [one, two]) await c.succeed(['images', 'overlay', 'base:1', file]);
+    await sees(a, [one, two]);
+    await c.stop();
+    const [id] = (await a.succeed(['images', 'ls', '--overlays', 'base:1'])).out.split('\n')
+      .find((line) => line.endsWith(one)).split('\t');
+    await a.succeed(['images', 'overlay', '--unregister', id]);
+    await c.restart({ samePort: true });
+    await until('c drops the registration', () => !readFileSync(join(c.dir, 'overlays'), 'utf8').includes(one));
+    await c.stop();
+    assert.equal(await until('keep reads the channels', () => keep(a).catch(() => false)),
+      `base:1\tkept\tthe base of the overlay ${two} on c`);
+    await a.api('DELETE', `/cluster/members/${c.id}`);
+    await sees(a, []);
+  });
+
+  test('after rm, the base stays readable until rm --force', async (t) => {
+    const { nodes: [a, b], hash } = await startLab(t, 'ab');
+    const file = join(folder(t), 'by-hand');
+    writeFileSync(file, 'an overlay of another hypervisor');
+    await b.succeed(['images', 'overlay', '--register', 'base:1', file]);
+    await sees(a, [file]);
+    assert.ok((await a.succeed(['images', 'rm', 'base:1'])).err.includes(`the overlay ${file} on b.`));
+    const tags = async () => (await a.api('GET', '/tags')).items.map((tag) => tag.name).sort().join();
+    await until('only the overlay keeps the blob', async () => await tags() === `image-lease:${hash},image:base:2`);
+    await a.succeed(['prune', '--untagged']);
+    assert.equal((await a.call('PUT', '/api/v1/images/base/1', { body: randomBytes(10) })).status, 409);
+
+    await until('b knows of the removal', async () => (await b.call('GET', '/api/v1/images/base/1')).status === 404);
+    await restartDaysLater(b);
+    for (const name of [hash, 'base:1', `base:1@${hash}`]) {
+      const client = await NbdClient.open(t, b.socket, name);
+      assert.ok(BASE.subarray(4096, 8192).equals(await client.read(4096, 4096)), name);
+    }
+    assert.match((await a.succeed(['images', 'rm', 'base:1', '--force'])).err, /overlays are unregistered/);
+    await sees(b, []);
+    await a.api('PUT', '/images/base/1', { body: randomBytes(10) });
+  });
+
+  test('a registration survives the loss of its file and a change of cluster', async (t) => {
+    const { nodes: [node] } = await startLab(t, 'a');
+    const file = join(folder(t), 'vm.qcow2');
+    await node.succeed(['images', 'overlay', 'base:1', file]);
+    await until('the registration is published', async () =>
+      (await node.api('GET', '/docs/image-catalogue/entries?prefix=overlay/')).items.length === 1);
+    await node.stop();
+    rmSync(join(node.dir, 'overlays'));
+    await node.restart({ samePort: true });
+    await until('the registration is restored', () => existsSync(join(node.dir, 'overlays')));
+    await node.api('POST', '/cluster', { json: {} });
+    assert.equal((await overlaysOf(node))[0].path, file);
+
+    rmSync(file);
+    await node.succeed(['images', 'overlay', '--unregister', file]);
+    await sees(node, []);
+    await node.fails(['images', 'overlay', '--unregister', file], code.notFound, /No overlay on this host/);
+  });
+
+  test('an unmounted volume does not end a registration', { skip: cannotMount }, async (t) => {
+    const { nodes: [node] } = await startLab(t, 'a');
+    const dir = folder(t);
+    const [volume, control] = [join(dir, 'volume'), join(dir, 'control')];
+    mkdirSync(volume);
+    execFileSync('mount', ['-t', 'tmpfs', 'volume', volume]);
+    try {
+      for (const file of [join(volume, 'vm'), control]) await node.succeed(['images', 'overlay', 'base:1', file]);
+    } finally {
+      execFileSync('umount', ['--lazy', volume]);
+    }
+    rmSync(volume, { recursive: true });
+    rmSync(control);
+    await sees(node, [join(volume, 'vm')]);
+    assert.equal((await overlaysOf(node))[0].visible, false);
+  });
+
+  test('a reader of images can register, but neither probe paths nor end a registration', async (t) => {
+    const { nodes: [node] } = await startLab(t, 'a');
+    const file = join(folder(t), 'vm.qcow2');
+    await node.succeed(['images', 'overlay', 'base:1', file]);
+    const [{ id, host }] = await overlaysOf(node);
+    const owner = { env: { FIRN_DATA_DIR: node.dir } };
+    await setPassword(node);
+    const { out: token } = await node.succeed(['token', 'new', '-q', 'vm', '--scope', 'images:read'], owner);
+    const headers = { authorization: `Bearer ${token.trim().split('.')[0]}` };
+    const versions = async () => (await node.api('GET', `/overlays?path=${file}`, { headers })).items.map((it) => it.version);
+    const register = (path, fileId) =>
+      node.api('POST', '/overlays', { headers, json: { name: 'base', version: '2', host, path, file_id: fileId } });
+    for (const path of [file, `${file}.absent`]) assert.equal((await register(path, '1:0.000000000')).visible, false);
+    assert.ok((await register(file, String(execFileSync('stat', ['--printf=%i:%.9W', file])))).visible);
+    assert.equal((await node.call('DELETE', `/api/v1/overlays/${id}`, { headers })).status, 403);
+    assert.deepEqual(await versions(), ['1', '2']);
+
+    assert.match((await node.cli(['images', 'overlay', '--register', 'base:2', file], owner)).err, /is not base:2/);
+    await node.succeed(['images', 'overlay', '--register', 'base:1', file], owner);
+    assert.deepEqual(await versions(), ['1']);
+  });
+
+  test('qemu waits for a node that starts later', { skip: noQemu }, async (t) => {
+    const { nodes: [node] } = await startLab(t, 'a');
+    const file = join(folder(t), 'vm.qcow2');
+    await node.succeed(['images', 'overlay', 'base:1', file, '--nbd']);
+    await node.stop();
+    const copy = qemuImg('--trace', 'qio_channel_socket_connect_fail', 'convert', '-O', 'raw', file, `${file}.raw`);
+    t.after(() => copy.child.kill('SIGKILL'));
+    await new Promise((resolve) => copy.child.stderr.once('data', resolve));
+    await node.restart({ samePort: true });
+    await copy;
+    assert.ok(BASE.equals(readFileSync(`${file}.raw`)));
+  });
+
+  test('on a released node, an overlay is created with a warning', { skip: old.skip }, async (t) => {
+    const node = await Firnd.start(t, { program: old.firnd });
+    await node.api('PUT', '/images/base/1', { body: BASE });
+    assert.match((await node.succeed(['images', 'overlay', 'base:1', join(folder(t), 'vm.qcow2')])).err,
+      /warning: `firn images keep` can delete base:1 [^]*older version of Firn/);
+    await node.succeed(['images', 'rm', 'base:1', '--force']);
+  });
+});
