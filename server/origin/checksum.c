@@ -125,6 +125,7 @@ enum err checksum_parse(const char *text, struct checksum *out,
 struct sums_entry {
     struct checksum checksum;
     struct sums_text name; /* may be empty */
+    bool is_labelled;      /* with its algorithm */
 };
 
 static bool parse_bsd(struct sums_text line, struct sums_entry *out)
@@ -164,7 +165,8 @@ static bool parse_entry(struct sums_text line, struct sums_entry *out)
     (void)skip_word(&line, "\xef\xbb\xbf");
     (void)skip_word(&line, "- "); /* the escape of a clearsigned line */
     trim_text(&line);
-    if (!parse_bsd(line, out) && !parse_gnu(line, out))
+    out->is_labelled = parse_bsd(line, out);
+    if (!out->is_labelled && !parse_gnu(line, out))
         return false;
     (void)skip_word(name, "./");
     /* These are the names of standard input. */
@@ -198,14 +200,23 @@ struct sums_search {
     size_t rank;
     bool is_ambiguous;
     bool has_names;
+    bool ignores_names;
+    struct sums_text first_name;
+    size_t entries;
+    bool has_several_names;
 };
 
 static void consider_entry(struct sums_search *s, const struct sums_entry *e,
                            struct sums_text path)
 {
-    bool is_named = text_len(e->name) > 0;
+    size_t len = text_len(e->name);
+    bool is_named = len > 0 && !s->ignores_names;
     size_t rank = is_named ? rank_name(e->name, path) : 0;
 
+    if (s->entries++ == 0)
+        s->first_name = e->name;
+    s->has_several_names |= len != text_len(s->first_name) ||
+                            memcmp(e->name.at, s->first_name.at, len) != 0;
     s->has_names |= is_named;
     if (is_named && rank == 0)
         return;
@@ -242,10 +253,42 @@ static enum err explain_search(const struct sums_search *s, const char *path,
     return ERR_OK;
 }
 
+/* Gentoo and Flatcar name the algorithm in a comment such as "# BLAKE2B HASH". BLAKE2 and SHA-3
+ * have as many digits as SHA-2. */
+static void read_section(struct sums_text line, bool *is_foreign)
+{
+    trim_text(&line);
+    if (!skip_word(&line, "#") || text_len(line) < 5 ||
+        strncasecmp(line.end - 5, " HASH", 5) != 0)
+        return;
+    trim_text(&line);
+    if (memchr(line.at, ' ', text_len(line)) == line.end - 5)
+        *is_foreign =
+            skip_type(&line) == CHECKSUM_NONE || !skip_word(&line, " ");
+}
+
+static void search_sums(struct sums_search *s, const char *sums, size_t len,
+                        const char *path)
+{
+    bool is_foreign = false;
+
+    for (size_t at = 0, end; at < len; at = end + 1) {
+        struct sums_entry entry;
+        struct sums_text line;
+
+        for (end = at; end < len && sums[end] != '\n' && sums[end] != '\r';)
+            end++;
+        line = (struct sums_text){sums + at, sums + end};
+        read_section(line, &is_foreign);
+        if (parse_entry(line, &entry) && (!is_foreign || entry.is_labelled))
+            consider_entry(s, &entry,
+                           (struct sums_text){path, path + strlen(path)});
+    }
+}
+
 enum err checksum_find(const char *sums, size_t len, const char *path,
                        struct checksum *out, struct errmsg *em)
 {
-    struct sums_text whole_path = {path, path + strlen(path)};
     struct sums_search search = {0};
     enum err e;
 
@@ -253,13 +296,11 @@ enum err checksum_find(const char *sums, size_t len, const char *path,
         err_set(em, "the sums file is in UTF-16; it must be in UTF-8");
         return ERR_PARSE;
     }
-    for (size_t at = 0, end; at < len; at = end + 1) {
-        struct sums_entry entry;
-
-        for (end = at; end < len && sums[end] != '\n' && sums[end] != '\r';)
-            end++;
-        if (parse_entry((struct sums_text){sums + at, sums + end}, &entry))
-            consider_entry(&search, &entry, whole_path);
+    search_sums(&search, sums, len, path);
+    /* The sums file of "latest.img" often has the name under which the file was built. */
+    if (search.rank == 0 && !search.has_several_names) {
+        search = (struct sums_search){.ignores_names = true};
+        search_sums(&search, sums, len, path);
     }
     e = explain_search(&search, path, em);
     if (e == ERR_OK)

@@ -37,7 +37,9 @@ void checksum_format(const struct checksum *c,
  *     SHA512 (name) = HEX   BSD, and the variants of OpenSSL
  *     HEX                applies to any name, if the file has no other entry
  *
- * The entry that matches the longest end of `path` wins, and then SHA-512. A PGP signature
+ * Lines below a comment that names another algorithm, such as "# BLAKE2B HASH", are skipped.
+ * If all entries have the same name, they apply to any file. Otherwise the entry that matches
+ * the longest end of `path` wins. SHA-512 is preferred to SHA-256. A PGP signature
  * around the lines is not verified. The time is proportional to `len`.
  *   ERR_NOT_FOUND  no entry has this name
  *   ERR_CONFLICT   the best entries differ

@@ -66,6 +66,13 @@ TEST(checksum, sums_files_are_read_as_they_are_published)
         {A "  -\n", "sha256:" A},
         {"SHA256(stdin)= " A, "sha256:" A},
         {A "  /build/out/my disk.xz\n", "sha256:" A},
+        {A "  build-1234.xz\n", "sha256:" A},
+        {A "  other\n" A B "  other\n", "sha512:" A B},
+        {"# BLAKE2B HASH\n" B B "  my disk.xz\n# SHA512 HASH\n" A B
+         "  my disk.xz\n# SHA3_512 HASH\n" B A "  my disk.xz\n",
+         "sha512:" A B},
+        {"# BLAKE2B HASH\n" B B "  my disk.xz\n", "parse"},
+        {"# Verify each hash\n" A "  my disk.xz\n", "sha256:" A},
         /* The best of several entries wins. */
         {"MD5 (my disk.xz) = " MD5 "\nSHA256 (my disk.xz) = " B
          "\nSHA512 (my disk.xz) = " A B "\n",
