@@ -11,6 +11,7 @@
 
 #include "base/log.h"
 #include "base/loop.h"
+#include "base/redact.h"
 #include "raft/process.h"
 #include "server/auth/tokens.h"
 #include "server/auth/users.h"
@@ -363,12 +364,15 @@ int main(int argc, char **argv)
     if (e == ERR_OK && o.check_only)
         e = check_start(&config, &warnings, &em);
     if (e != ERR_OK) {
+        redact_logins(em.text, sizeof em.text);
         fprintf(stderr, "firnd: %s\n",
                 em.text[0] != '\0' ? em.text : err_text(e));
         code = EXIT_USAGE;
     } else if (o.check_only) {
-        for (size_t i = 0; i < warnings.len; i++)
+        for (size_t i = 0; i < warnings.len; i++) {
+            redact_logins(warnings.at[i].text, sizeof warnings.at[i].text);
             fprintf(stderr, "firnd: %s\n", warnings.at[i].text);
+        }
         puts("settings are good");
     } else if (o.new_identity) {
         code = renew_identity(&config);

@@ -153,9 +153,12 @@ static enum err check_url(struct http *h, const char *base, struct errmsg *em)
         h->proxy.url_port = port_of_url(u);
         e = h->is_loopback ? pin_address(h) : ERR_OK;
     } else {
+        /* In an invalid URL, anything before an '@' may be a password. */
+        const char *at = strrchr(base, '@');
+
         err_set(em,
-                "\"%s\" is not the URL of a node, like http://127.0.0.1:8420",
-                base);
+                "\"%s%s\" is not the URL of a node, like http://127.0.0.1:8420",
+                at != NULL ? "***" : "", at != NULL ? at : base);
     }
     curl_free(scheme);
     curl_free(host);

@@ -22,6 +22,7 @@
 
 #include "base/addr.h"
 #include "base/clock.h"
+#include "base/redact.h"
 #include "cli/client/peer.h"
 #include "cli/cmd/cmd.h"
 #include "cli/cmd/images/images.h"
@@ -94,6 +95,7 @@ doctor_say(struct doctor *d, enum doctor_verdict v, const char *check,
     va_start(ap, fmt);
     vsnprintf(text, sizeof text, fmt, ap);
     va_end(ap);
+    redact_logins(text, sizeof text);
     /* Cutting may have left half a character, which JSON has no place for. */
     term_clean(text, clean, sizeof clean);
     d->counts[v]++;

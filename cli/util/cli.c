@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "base/clock.h"
+#include "base/redact.h"
 #include "cli/util/cli.h"
 #include "cli/util/opts.h"
 #include "cli/util/output.h"
@@ -47,6 +48,7 @@ void cli_note(const struct cli *c, const char *fmt, ...)
     va_start(ap, fmt);
     vsnprintf(text, sizeof text, fmt, ap);
     va_end(ap);
+    redact_logins(text, sizeof text);
     while ((line = strsep(&rest, "\n")) != NULL)
         term_line(stderr, line);
 }
@@ -78,27 +80,11 @@ void cli_note_share(const struct cli *c, const json_t *response, const char *id)
                      : "the nodes listed by `firn access`");
 }
 
-/* A password may contain an unencoded '/', '?' or '#'. Its beginning then looks like an
- * invalid port. */
-static const char *skip_login(const char *start)
-{
-    size_t len = strcspn(start, "/?#"), host = strcspn(start, ":/?#");
-    const char *at = strchr(start, '@');
-    bool has_bad_port =
-        *start != '[' && host < len &&
-        (host + 1 == len ||
-         host + 1 + strspn(start + host + 1, "0123456789") < len);
-
-    if (at == NULL || (at > start + len && !has_bad_port))
-        return start;
-    return (const char *)memrchr(at, '@', strcspn(at, "/?#")) + 1;
-}
-
 void cli_redact_url(const char *url, char *out, size_t size)
 {
     const char *scheme_end = strstr(url, "://");
     const char *start = scheme_end != NULL ? scheme_end + 3 : url;
-    const char *host = skip_login(start);
+    const char *host = start + redact_login_len(start, strlen(start));
     /* A node shows the unprintable bytes of a host as question marks. */
     size_t len = strspn(host, "?");
 

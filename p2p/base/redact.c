@@ -5,6 +5,8 @@
 #include <string.h>
 #include <strings.h>
 
+#include "base/minmax.h"
+
 #define MASK "***"
 #define MASK_LEN (sizeof MASK - 1)
 
@@ -21,15 +23,33 @@ struct credential {
     size_t skip, len;
 };
 
+/* A password may contain an unencoded '/', '?' or '#'. Its beginning then looks like an
+ * invalid port. */
+size_t redact_login_len(const char *start, size_t len)
+{
+    size_t authority = strcspn(start, "/?#"), host = strcspn(start, ":/?#");
+    const char *at = memchr(start, '@', len);
+    bool has_bad_port =
+        *start != '[' && host < authority &&
+        (host + 1 == authority ||
+         host + 1 + strspn(start + host + 1, "0123456789") < authority);
+
+    if (at == NULL || (at > start + authority && !has_bad_port))
+        return 0;
+    len -= (size_t)(at - start);
+    at = memrchr(at, '@', min_u64(len, strcspn(at, "/?#")));
+    return (size_t)(at - start) + 1;
+}
+
 static struct credential match_userinfo(const char *p)
 {
-    const char *at;
+    size_t len;
 
     if (strncmp(p, "://", 3) != 0)
         return (struct credential){0};
     p += 3;
-    at = memrchr(p, '@', strcspn(p, "/?#" END_OF_URL));
-    return (struct credential){3, at != NULL ? (size_t)(at - p) : 0};
+    len = redact_login_len(p, strcspn(p, END_OF_URL));
+    return (struct credential){3, len > 0 ? len - 1 : 0};
 }
 
 static bool ends_with(const char *name, size_t len, const char *end)
@@ -121,6 +141,17 @@ static char *put_mask(char *p, size_t len, size_t capacity)
     p[MASK_LEN + rest] = '\0';
     memset(p, MASK[0], MASK_LEN);
     return p + MASK_LEN;
+}
+
+void redact_logins(char *text, size_t size)
+{
+    for (char *p = text; (p = strstr(p, "://")) != NULL;) {
+        struct credential c = match_userinfo(p);
+
+        p += c.skip;
+        if (c.len > 0)
+            p = put_mask(p, c.len, size - (size_t)(p - text));
+    }
 }
 
 void redact(char *text, size_t size)

@@ -150,7 +150,7 @@ static enum err confirm_pin(struct cli *c, const struct opts *o,
                             const char *pin, struct errmsg *em)
 {
     const char *expected = opts_value(o, "fingerprint");
-    char answer[16] = "";
+    char answer[16] = "", url[ERRMSG_MAX];
 
     if (expected != NULL && strcmp(expected, pin) == 0)
         return ERR_OK;
@@ -159,11 +159,12 @@ static enum err confirm_pin(struct cli *c, const struct opts *o,
                 http_base(c->http), pin);
         return ERR_AUTH;
     }
+    cli_redact_url(http_base(c->http), url, sizeof url);
     fprintf(
         stderr,
         "No trusted authority signed the certificate of %s. Its fingerprint is:"
         "\n\n  %s\n\n",
-        http_base(c->http), pin);
+        url, pin);
     if (isatty(STDIN_FILENO)) {
         fputs("Does `sudo firn remote status` on the node print the same "
               "fingerprint? [y/N] ",

@@ -2,6 +2,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/redact.h"
 #include "cli/client/logins.h"
 #include "cli/cmd/access/login.h"
 #include "cli/util/table.h"
@@ -16,9 +17,12 @@ struct node_choices {
 static void add_choice(const char *base, void *arg)
 {
     struct node_choices *all = arg;
+    char shown[LOGIN_LINE_SIZE];
 
+    snprintf(shown, sizeof shown, "%s", base);
+    redact_logins(shown, sizeof shown);
     json_array_append_new(all->items,
-                          json_pack("{s:s, s:b}", "node", base, "default",
+                          json_pack("{s:s, s:b}", "node", shown, "default",
                                     strcmp(base, all->chosen) == 0));
 }
 
@@ -76,7 +80,7 @@ static enum err choose_default(const struct cli *c, const char *url,
 
         err_set(em,
                 "No login is stored for %s.\nRun `firn login --default %s%s`.",
-                url, needs_tls ? "https:" : "", needs_tls ? base + 5 : base);
+                base, needs_tls ? "https:" : "", needs_tls ? base + 5 : base);
         e = ERR_NOT_FOUND;
     }
     explicit_bzero(token, sizeof token);

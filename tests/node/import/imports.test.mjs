@@ -253,6 +253,18 @@ test('an error of the client shows a URL without its credentials and query', opt
   }
 });
 
+test('no message shows the password in the URL of a node', options, async () => {
+  const host = node.http;
+  for (const url of [`http://bob:SECRET@${host}`, `bob:SECRET@${host}`, `http://bob:SECRET@${host}/wrong`,
+    `https://bob:SECRET@${host}`, `http://bob:SECRET/SECRET@${host}`, `http://bob:SECRET SECRET@${host}`,
+    'bob:SECRET@127.0.0.1']) {
+    for (const args of [['status', '--verbose'], ['doctor'], ['doctor', '--json'], ['logout'], ['use', url]]) {
+      const { out, err } = await node.cli(['--url', url, ...args]);
+      assert.doesNotMatch(out + err, /SECRET/, args.join(' '));
+    }
+  }
+});
+
 test('the dashboard names an import and its error', { skip: noNginx || missing }, async (t) => {
   const running = await startImport(node, 'page/1', { url: nginx.put('page', noise(8_000_000)), max_bps: 1000 });
   const failed = await untilEnded(node, await startImport(node, undefined, { url: nginx.url('absent.iso') }));

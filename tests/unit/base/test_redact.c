@@ -20,6 +20,8 @@ TEST(redact, credentials_are_masked)
 {
     check_redacted("https://anna:p@ss@hub/a@b,http://u@[::1]:1",
                    "https://***@hub/a@b,http://***@[::1]:1");
+    check_redacted("see http://anna:p/s?s#@hub/a and http://hub:80/b@c",
+                   "see http://***@hub/a and http://hub:80/b@c");
     check_redacted("/x?limit=1&access_token=a&Password=b%20c done",
                    "/x?limit=1&access_token=***&Password=*** done");
     check_redacted("/api/v1/services/vm/call/firn_" KEY64 "?a=\"1\"&b done",
