@@ -8007,7 +8007,7 @@ components:
     ImageFormat:
       type: string
       enum: [raw, qcow2, vmdk, vhdx, iso]
-      description: "`raw` is any file that is not in one of the other formats."
+      description: "`raw` is any file that is not in one of the other formats. An image with `archive` is not a disk."
     PlacementPut:
       type: object
       required: [replicas]
@@ -8214,12 +8214,13 @@ components:
           required: [url]
           properties:
             url: {type: string, description: Without credentials and query.}
-            redacted: {type: boolean, description: The URL may have had credentials or a query.}
+            redacted: {type: boolean, description: "The request may have had credentials, a query or headers."}
             etag: {type: string}
             checksum: {type: string, description: "Of the file as it was downloaded; computed if the request had none."}
             checksum_url: {type: string, description: "The sums file, unless its URL had credentials or a query."}
             unpack: {type: boolean}
             convert: {type: string}
+            member: {type: string, description: The path in the archive that the request named.}
         format: {$ref: "#/components/schemas/ImageFormat", readOnly: true}
         virtual_size: {type: integer, description: Bytes of the disk that a guest sees., readOnly: true}
         allocated_size: {type: integer, description: "Bytes that a copy occupies, without holes. Absent if an older node added the version.", readOnly: true}
@@ -8242,8 +8243,8 @@ components:
           readOnly: true
           type: string
           description: >-
-            The file must be unpacked before a VM can start from it: `ova`, `tar`, `zip`, `7z`,
-            `gzip`, `bzip2`, `xz` or `zstd`. Absent for other files.
+            The file is not a disk, whatever `format` says, but an archive or a compressed file,
+            such as `ova`, `tar`, `zip`, `7z`, `gzip`, `xz` or `lz4`. Absent for other files.
         nbd_socket:
           readOnly: true
           type: string
@@ -8600,8 +8601,10 @@ components:
       properties:
         url: {type: string, maxLength: 8191, description: "An http or https URL. Its credentials and query are used only for the download."}
         checksum: {type: string, description: "Of the file as it is downloaded: `sha256:HEX`, `sha512:HEX`, or the URL of a sums file."}
-        unpack: {type: boolean, default: false, description: "Decompress gzip, xz, zstd and bzip2."}
-        convert: {type: string, enum: [raw], description: "Unpack the file, and convert it with `qemu-img`."}
+        unpack: {type: boolean, default: false, description: "Decompress the file."}
+        convert: {type: string, enum: [raw], description: "Unpack the file, extract its disk, and convert that with `qemu-img`."}
+        member: {type: string, minLength: 1, maxLength: 1023, description: "Unpack the file, and extract this path from the archive."}
+        headers: {type: object, writeOnly: true, additionalProperties: {type: string}, description: "Request headers, such as `Authorization`. They are sent only to the host of `url`, and are never shown."}
         priority: {$ref: "#/components/schemas/Priority"}
         max_bps: {type: integer, minimum: 0, description: "Speed limit in bytes per second; 0: none."}
         deadline_s: {type: number, minimum: 0.001, maximum: 31622400, description: The import fails if it is not complete after this time.}
@@ -8614,8 +8617,10 @@ components:
       properties:
         url: {type: string, maxLength: 8191, description: "An http or https URL. Its credentials and query are used only for the download."}
         checksum: {type: string, description: "Of the file as it is downloaded: `sha256:HEX`, `sha512:HEX`, or the URL of a sums file."}
-        unpack: {type: boolean, default: true, description: "Decompress gzip, xz, zstd and bzip2."}
-        convert: {type: string, enum: [raw], description: "Unpack the file, and convert it with `qemu-img`."}
+        unpack: {type: boolean, default: true, description: "Decompress the file, and extract the only disk of an archive."}
+        convert: {type: string, enum: [raw], description: "Unpack the file, extract its disk, and convert that with `qemu-img`."}
+        member: {type: string, minLength: 1, maxLength: 1023, description: "Unpack the file, and extract this path from the archive."}
+        headers: {type: object, writeOnly: true, additionalProperties: {type: string}, description: "Request headers, such as `Authorization`. They are sent only to the host of `url`, and are never shown."}
         priority: {$ref: "#/components/schemas/Priority"}
         max_bps: {type: integer, minimum: 0, description: "Speed limit in bytes per second; 0: none."}
         deadline_s: {type: number, minimum: 0.001, maximum: 31622400, description: The import fails if it is not complete after this time.}

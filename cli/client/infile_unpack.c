@@ -12,10 +12,14 @@
 #include "base/holes.h"
 #include "cli/util/opts.h"
 #include "unpack/convert.h"
+#include "unpack/extract.h"
 #include "unpack/unpack.h"
 
 #define RESULT_MAX                                                             \
     (UINT64_C(16) << 40) /* no node stores a larger sparse file */
+
+static const char *const packed_endings[] = {
+    ".gz", ".xz", ".zst", ".bz2", ".lz4", ".lz", ".lzma", ".lzo", ".Z", NULL};
 
 struct local_unpack {
     struct infile *file;
@@ -25,7 +29,8 @@ struct local_unpack {
 
 bool infile_unpack_is_wanted(const struct opts *o)
 {
-    return opts_has(o, "unpack") || opts_has(o, "convert");
+    return opts_has(o, "unpack") || opts_has(o, "convert") ||
+           opts_has(o, "member");
 }
 
 static const char *find_temp_dir(void)
@@ -120,7 +125,6 @@ static bool is_plain_file(const struct infile *f)
 static enum err unpack_file(const struct cli *c, struct local_unpack *u,
                             char name[static PATH_MAX])
 {
-    static const char *const endings[] = {".gz", ".xz", ".zst", ".bz2", NULL};
     struct unpack_config cfg = {read_input, write_temp, u, false, RESULT_MAX};
     struct infile *f = u->file;
     struct unpack_result result;
@@ -138,13 +142,42 @@ static enum err unpack_file(const struct cli *c, struct local_unpack *u,
         return fail_temp(err_from_errno(errno), u->em);
     take_temp(u);
     if (result.compression != NULL)
-        rename_result(f, name, endings, "");
+        rename_result(f, name, packed_endings, "");
     return ERR_OK;
+}
+
+static enum err extract_file(struct local_unpack *u, const struct opts *o,
+                             bool is_image, char name[static PATH_MAX])
+{
+    const struct extract_config cfg = {.opens_archives =
+                                           is_image || opts_has(o, "convert") ||
+                                           opts_has(o, "member"),
+                                       .member = opts_value(o, "member"),
+                                       .temp_dir = find_temp_dir(),
+                                       .max_bytes = RESULT_MAX,
+                                       .poll = check_interrupt};
+    struct infile *f = u->file;
+    struct extract_result result;
+    enum err e = extract_run(&cfg, f->fd, &result, u->em);
+
+    if (e != ERR_OK && e != ERR_CANCELLED && *u->em->text == '\0')
+        return fail_temp(e, u->em);
+    if (e != ERR_OK)
+        return e == ERR_INVALID ? ERR_PARSE : e; /* the command line is valid */
+    if (result.fd >= 0) {
+        u->out = result.fd;
+        take_temp(u);
+        if (*result.name != '\0')
+            f->name = result.name;
+        rename_result(f, name, packed_endings, "");
+    }
+    return lseek(f->fd, 0, SEEK_SET) == 0 ? ERR_OK : err_from_errno(errno);
 }
 
 static enum err convert_file(struct local_unpack *u, char name[static PATH_MAX])
 {
-    static const char *const endings[] = {".qcow2", ".vmdk", ".vhdx", NULL};
+    static const char *const endings[] = {".qcow2", ".vmdk", ".vhdx", ".vhd",
+                                          NULL};
     const char *from = NULL;
     enum err e = open_temp(u);
 
@@ -162,7 +195,7 @@ static enum err convert_file(struct local_unpack *u, char name[static PATH_MAX])
     return e == ERR_INVALID ? ERR_PARSE : e; /* the command line is valid */
 }
 
-enum err infile_unpack(const struct cli *c, const struct opts *o,
+enum err infile_unpack(const struct cli *c, const struct opts *o, bool is_image,
                        struct infile *f, char name[static PATH_MAX],
                        struct errmsg *em)
 {
@@ -180,6 +213,8 @@ enum err infile_unpack(const struct cli *c, const struct opts *o,
         e = convert_check_installed(em);
     if (e == ERR_OK && !is_plain_file(f))
         e = unpack_file(c, &u, name);
+    if (e == ERR_OK)
+        e = extract_file(&u, o, is_image, name);
     if (e == ERR_OK && format != NULL)
         e = convert_file(&u, name);
     if (u.out >= 0)

@@ -1,4 +1,4 @@
-/* The options --unpack and --convert for a local file.
+/* The options --unpack, --member and --convert for a local file.
  *
  * The client does the work, so any node can take the result. The result is a sparse file
  * without a name, in $TMPDIR or /var/tmp.
@@ -14,15 +14,17 @@
 
 struct opts;
 
-/* Is one of the two options given? */
+/* Is one of these options given? */
 bool infile_unpack_is_wanted(const struct opts *o);
 
 /* Apply the options to a file that was just opened. If they change its content, `f` reads the
  * result afterwards, and its name is `name`: "disk.qcow2.xz" becomes "disk.qcow2", or
- * "disk.raw" after a conversion. The caller closes `f`, also after an error.
+ * "disk.raw" after a conversion. The disk of an archive is extracted for an image, and with
+ * --member or --convert. The caller closes `f`, also after an error.
  *   ERR_INVALID  an invalid option
  *   ERR_PARSE    a damaged stream, or an image that cannot be converted
- *   other errors of unpack_run(), convert_to_raw() and infile_read() */
+ *   other errors of unpack_run(), extract_run(), convert_to_raw() and infile_read() */
 ERR_RESULT enum err infile_unpack(const struct cli *c, const struct opts *o,
-                                  struct infile *f, char name[static PATH_MAX],
+                                  bool is_image, struct infile *f,
+                                  char name[static PATH_MAX],
                                   struct errmsg *em);

@@ -90,7 +90,7 @@ static enum err add_unpacked(struct cli *c, const struct opts *o,
     enum err e = infile_open(&f, name, em);
 
     if (e == ERR_OK)
-        e = infile_unpack(c, o, &f, new_name, em);
+        e = infile_unpack(c, o, false, &f, new_name, em);
     if (e == ERR_OK)
         e = send_file(c, &f, opts_value(o, "tag"), out, em);
     infile_close(&f);
@@ -316,8 +316,9 @@ static enum err check_path_options(const struct opts *o, const char *name,
 {
     if (infile_unpack_is_wanted(o) &&
         choose_method(o, name) == ADD_COLLECTION) {
-        err_set(em, "--unpack and --convert apply only to single files, "
-                    "without --times");
+        err_set(em,
+                "--unpack, --member and --convert apply only to single files, "
+                "without --times");
         return ERR_INVALID;
     }
     return import_refuse_options(o, em);

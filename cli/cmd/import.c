@@ -1,11 +1,14 @@
 #include "cli/cmd/import.h"
 
 #include <ctype.h>
+#include <errno.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <time.h>
 #include <unistd.h>
 
+#include "base/text.h"
 #include "cli/cmd/get.h"
 #include "cli/cmd/transfers.h"
 #include "cli/util/opts.h"
@@ -24,8 +27,8 @@ bool import_is_url(const char *arg)
 
 enum err import_refuse_options(const struct opts *o, struct errmsg *em)
 {
-    static const char *const names[] = {"checksum", "detach", "priority",
-                                        "max-rate"};
+    static const char *const names[] = {"checksum", "header", "detach",
+                                        "priority", "max-rate"};
 
     for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
         if (opts_has(o, names[i])) {
@@ -34,6 +37,68 @@ enum err import_refuse_options(const struct opts *o, struct errmsg *em)
         }
     }
     return ERR_OK;
+}
+
+/* No message repeats a header, because it may be a secret. */
+static enum err add_header(json_t *headers, const char *line, struct errmsg *em)
+{
+    size_t name_len = strcspn(line, ":"), len;
+    const char *value = line + name_len + (line[name_len] == ':');
+
+    len = strcspn(value, "\r\n");
+    if (line[name_len] == ':' &&
+        json_object_getn(headers, line, name_len) == NULL &&
+        value[len + strspn(value + len, "\r\n")] == '\0') {
+        value = text_trim(value, &len);
+        if (json_object_setn_new(headers, line, name_len,
+                                 json_stringn(value, len)) == 0)
+            return ERR_OK;
+    }
+    err_set(em, "--header must be one line 'NAME: VALUE', and each name may "
+                "occur once");
+    return ERR_INVALID;
+}
+
+static enum err add_header_file(json_t *headers, const char *path,
+                                struct errmsg *em)
+{
+    FILE *file = fopen(path, "re");
+    char *line = NULL;
+    size_t size = 0;
+    enum err e = ERR_OK;
+
+    while (file != NULL && e == ERR_OK && getline(&line, &size, file) > 0) {
+        if (line[strspn(line, " \t\r\n")] != '\0')
+            e = add_header(headers, line, em);
+    }
+    if (file == NULL || ferror(file)) {
+        err_set(em, "--header @%s: %s", path, strerror(errno));
+        e = ERR_INVALID;
+    }
+    if (file != NULL)
+        fclose(file);
+    free(line);
+    return e;
+}
+
+static enum err add_headers(const struct opts *o, json_t *body,
+                            struct errmsg *em)
+{
+    const char *text;
+    json_t *headers;
+    enum err e = ERR_OK;
+
+    /* Version 0.3.0 refuses the field. */
+    if (!opts_has(o, "header"))
+        return ERR_OK;
+    headers = json_object();
+    if (json_object_set_new(body, "headers", headers) != 0)
+        return ERR_NOMEM;
+    for (size_t i = 0; e == ERR_OK && (text = opts_nth(o, "header", i)) != NULL;
+         i++)
+        e = *text == '@' ? add_header_file(headers, text + 1, em)
+                         : add_header(headers, text, em);
+    return e;
 }
 
 static enum err start(struct cli *c, const struct opts *o, const char *path,
@@ -49,13 +114,16 @@ static enum err start(struct cli *c, const struct opts *o, const char *path,
     }
     if (json_object_update_new(
             body,
-            json_pack("{s:s, s:s*, s:s*, s:o*}", "url", url, "checksum",
+            json_pack("{s:s, s:s*, s:s*, s:s*, s:o*}", "url", url, "member",
+                      opts_value(o, "member"), "checksum",
                       opts_value(o, "checksum"), "convert", convert, "unpack",
                       opts_has(o, "unpack") ? json_true() : NULL)) != 0) {
         err_set(em, "an argument is not UTF-8 text");
         return ERR_INVALID;
     }
-    e = fetch_add_scheduling(o, body, em);
+    e = add_headers(o, body, em);
+    if (e == ERR_OK)
+        e = fetch_add_scheduling(o, body, em);
     if (e == ERR_OK)
         e = api_call(c, "POST", path, body, transfer, em);
     if (e == ERR_NOT_FOUND && strcmp(c->problem, "route_not_found") == 0) {

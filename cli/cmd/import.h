@@ -14,7 +14,11 @@
 #define IMPORT_OPTIONS                                                         \
     {"checksum", 0, "SUM", OPT_NOTHING,                                        \
      "SHA-256 or SHA-512 of a URL, or its sums file"},                         \
-    {"unpack", 0, NULL, OPT_NOTHING, "decompress gzip, xz, zstd or bzip2"},    \
+    {"header", 0, "HEADER", OPT_NOTHING,                                       \
+     "for a URL: 'NAME: VALUE' or @FILE; can be repeated"},                    \
+    {"unpack", 0, NULL, OPT_NOTHING,                                           \
+     "decompress; for an image, also extract the disk"},                       \
+    {"member", 0, "PATH", OPT_NOTHING, "extract this file from an archive"},   \
     {"convert", 0, "FORMAT", OPT_NOTHING,                                      \
      "convert a disk to raw, using qemu-img"},                                 \
     {"detach", 'd', NULL, OPT_NOTHING,                                         \

@@ -646,6 +646,40 @@ static enum err read_vhdx(struct image_file *f, uint64_t *virtual_size)
         sector);
 }
 
+/* ---- VHD --------------------------------------------------------------------*/
+
+#define VHD_FIXED 2
+#define VHD_DYNAMIC 3
+
+/* Every VHD ends with its footer, so a truncated file has none. */
+enum err image_format_read_vhd(image_read_fn *read, void *arg, uint64_t size,
+                               uint64_t *virtual_size, struct errmsg *em)
+{
+    const struct image_file f = {
+        .read = read, .arg = arg, .size = size, .em = em};
+    uint8_t footer[SECTOR], first[SECTOR];
+    enum err e = read_required(&f, 0, first, sizeof first);
+    uint64_t type;
+
+    if (e == ERR_OK)
+        e = read_required(&f, size - sizeof footer, footer, sizeof footer);
+    if (e != ERR_OK)
+        return e;
+    /* qemu prefers the copy of the footer at the beginning of the file. */
+    if (!begins_with(footer, "conectix") ||
+        (begins_with(first, "conectix") &&
+         memcmp(first + 48, footer + 48, 16) != 0))
+        return refuse_damaged(&f);
+    *virtual_size = get_be(footer + 48, 8);
+    type = get_be(footer + 60, 4);
+    if (type == VHD_FIXED)
+        return check_range(&f, sizeof footer, *virtual_size);
+    return type == VHD_DYNAMIC
+               ? ERR_OK
+               : refuse(&f, "the image has a parent disk, which other nodes do "
+                            "not have; merge both into one file");
+}
+
 /* ---- ISO 9660 -----------------------------------------------------------------*/
 
 #define ISO_AT 32768
@@ -693,11 +727,33 @@ static const struct image_magic unsupported[] = {
     MAGIC(0, "Bochs Virtual HD Image", "Bochs"),
     {0}};
 
+static const struct image_magic supported[] = {MAGIC(0, "QFI\xfb", "qcow2"),
+                                               MAGIC(0, "KDMV", "VMDK"),
+                                               MAGIC(0, "vhdxfile", "VHDX"),
+                                               {0}};
+
 static const struct image_magic archives[] = {
-    MAGIC(257, "ustar", "tar"),           MAGIC(0, "PK\3\4", "zip"),
-    MAGIC(0, "7z\xbc\xaf\x27\x1c", "7z"), MAGIC(0, "\x1f\x8b\x08", "gzip"),
-    MAGIC(4, "1AY&SY", "bzip2"),          MAGIC(0, "\3757zXZ\0", "xz"),
-    MAGIC(0, "\x28\xb5\x2f\xfd", "zstd"), {0}};
+    MAGIC(257, "ustar", "tar"),
+    MAGIC(0, "PK\3\4", "zip"),
+    MAGIC(0, "7z\xbc\xaf\x27\x1c", "7z"),
+    MAGIC(0, "070701", "cpio"),
+    MAGIC(0, "070702", "cpio"),
+    MAGIC(0, "070707", "cpio"),
+    MAGIC(0, "Rar!\x1a\x07", "rar"),
+    MAGIC(0, "\x1f\x8b\x08", "gzip"),
+    MAGIC(4, "1AY&SY", "bzip2"),
+    MAGIC(0, "\3757zXZ\0", "xz"),
+    MAGIC(0, "\x28\xb5\x2f\xfd", "zstd"),
+    MAGIC(0, "\x50\x2a\x4d\x18", "zstd"), /* of pzstd */
+    MAGIC(0, "\x04\x22\x4d\x18", "lz4"),
+    MAGIC(0, "\x02\x21\x4c\x18", "lz4"), /* the legacy frame */
+    MAGIC(0, "LZIP\1", "lzip"),
+    MAGIC(0, "\x5d\0\0", "lzma"),
+    MAGIC(0, "\x89LZO\0\r\n", "lzop"),
+    MAGIC(0, "LRZI\0", "lrzip"),
+    MAGIC(0, "GRZipII\0", "grzip"),
+    MAGIC(0, "\x1f\x9d\x90", "compress"),
+    {0}};
 
 /* The name of the first entry in `m` that matches `head`, or NULL. */
 static const char *match_magic(const struct image_magic *m, const char *head)
@@ -707,24 +763,59 @@ static const char *match_magic(const struct image_magic *m, const char *head)
     return m->name;
 }
 
-/* An OVA is a tar file whose first entry is an OVF descriptor. */
-static const char *find_archive(const char *head)
+static void pad_head(char out[static IMAGE_MAGIC_BYTES + 1], const void *head,
+                     size_t len)
 {
-    const char *name = match_magic(archives, head);
-    size_t len = strlen(head);
+    memset(out, 0, IMAGE_MAGIC_BYTES + 1);
+    if (len > 0)
+        memcpy(out, head, (size_t)min_u64(len, IMAGE_MAGIC_BYTES));
+}
 
+/* The oldest tar format has no magic. Its checksum counts its own field as spaces. */
+static bool has_tar_checksum(const char *head)
+{
+    const size_t at = 148, len = 8;
+    unsigned long sum = 0;
+
+    for (size_t i = 0; i < SECTOR; i++)
+        sum += i >= at && i < at + len ? ' ' : (uint8_t)head[i];
+    return strtoul(head + at, NULL, 8) == sum;
+}
+
+/* An OVA is a tar file whose first entry is an OVF descriptor. */
+const char *image_archive_type(const void *head, size_t len)
+{
+    char padded[IMAGE_MAGIC_BYTES + 1];
+    const char *name;
+
+    pad_head(padded, head, len);
+    name = match_magic(archives, padded);
+    if (name == NULL && has_tar_checksum(padded))
+        name = "tar";
+    len = strlen(padded);
     if (name != NULL && strcmp(name, "tar") == 0 && len > 4 &&
-        strcasecmp(head + len - 4, ".ovf") == 0)
+        strcasecmp(padded + len - 4, ".ovf") == 0)
         return "ova";
     return name;
 }
 
-static enum err refuse_unsupported(const struct image_file *f, const char *name)
+bool image_has_disk_magic(const void *head, size_t len)
 {
+    char padded[IMAGE_MAGIC_BYTES + 1];
+
+    pad_head(padded, head, len);
+    return match_magic(supported, padded) != NULL ||
+           match_magic(unsupported, padded) != NULL;
+}
+
+static enum err refuse_unsupported(const struct image_file *f, const char *name,
+                                   struct image_format_info *out)
+{
+    out->is_vhd = strcmp(name, "VHD") == 0;
     err_set(f->em,
-            "the format %s is not supported; convert it: qemu-img convert -O "
+            "the format %s is not supported; convert it%s: qemu-img convert -O "
             "qcow2 OLD NEW",
-            name);
+            name, out->is_vhd ? " with --convert raw, or by hand" : "");
     return ERR_INVALID;
 }
 
@@ -736,10 +827,10 @@ static enum err read_other(const struct image_file *f, const char *head,
     enum err e;
 
     if (name != NULL)
-        return refuse_unsupported(f, name);
+        return refuse_unsupported(f, name, out);
     if (begins_with(head, "COWD"))
         return refuse(f, vmdk_others);
-    out->archive = find_archive(head);
+    out->archive = image_archive_type(head, IMAGE_MAGIC_BYTES);
     e = check_not_descriptor(f, head);
     if (e == ERR_OK)
         e = read_iso(f, &out->format);
@@ -747,7 +838,7 @@ static enum err read_other(const struct image_file *f, const char *head,
         return e;
     e = read_required(f, f->size - sizeof footer, footer, sizeof footer);
     if (e == ERR_OK && begins_with(footer, "conectix"))
-        return refuse_unsupported(f, "VHD"); /* a fixed-size VHD */
+        return refuse_unsupported(f, "VHD", out); /* a fixed-size VHD */
     return e;
 }
 

@@ -7,6 +7,7 @@
  * Thread: any; no state. */
 #pragma once
 
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -35,14 +36,22 @@ enum image_format image_format_parse(const char *text);
 struct image_format_info {
     enum image_format format;
     uint64_t virtual_size; /* bytes of the disk that a guest sees */
-    /* The type of a raw file that must be unpacked before a VM can start from it:
-     * "ova", "tar", "zip", "7z", "gzip", "bzip2", "xz" or "zstd". NULL if the file is
-     * not an archive. */
+    /* Not NULL: the file is no disk, although `format` is IMAGE_RAW. The value is that of
+     * image_archive_type(). */
     const char *archive;
+    bool is_vhd; /* also valid after ERR_INVALID, which a VHD always causes */
 };
 
 /* This many bytes at the start of a file identify every format except ISO 9660. */
 #define IMAGE_MAGIC_BYTES 512
+
+/* The type of an archive ("ova", "tar", "zip", "7z", "cpio", "rar") or of compression ("gzip",
+ * "bzip2", "xz", "zstd", "lz4", "lzip", "lzma", "lzop", "lrzip", "grzip", "compress"). NULL for
+ * other files. `head` has at least IMAGE_MAGIC_BYTES bytes, or all of a shorter file. */
+const char *image_archive_type(const void *head, size_t len);
+
+/* Does a disk format other than raw begin here, whether or not it is supported? */
+bool image_has_disk_magic(const void *head, size_t len);
 
 /* Read exactly `len` bytes at offset `at`. The range is always within the file. If the callback
  * fails, image_format_read() stops and returns the callback's error. */
@@ -55,3 +64,8 @@ ERR_RESULT enum err image_format_read(image_read_fn *read, void *arg,
                                       uint64_t size,
                                       struct image_format_info *out,
                                       struct errmsg *em);
+
+/* Validate a VHD, which can only be converted. Errors are those of image_format_read(). */
+ERR_RESULT enum err image_format_read_vhd(image_read_fn *read, void *arg,
+                                          uint64_t size, uint64_t *virtual_size,
+                                          struct errmsg *em);

@@ -68,10 +68,15 @@ static enum err check_input(const struct convert_config *cfg,
     if (fstat(fd, &st) != 0)
         return err_from_errno(errno);
     e = image_format_read(read_image, &fd, (uint64_t)st.st_size, info, em);
+    if (e == ERR_INVALID && info->is_vhd) {
+        err_set(em, "%s", "");
+        e = image_format_read_vhd(read_image, &fd, (uint64_t)st.st_size,
+                                  &info->virtual_size, em);
+    }
     if (e != ERR_OK)
         return e;
     if (info->archive != NULL) {
-        err_set(em, "the file is an archive (%s), not a disk image",
+        err_set(em, "the file is an archive (%s) in which no disk was found",
                 info->archive);
         return ERR_INVALID;
     }
@@ -186,6 +191,10 @@ enum err convert_to_raw(const struct convert_config *cfg, const char **from,
     enum err e = check_input(cfg, &info, em);
 
     *from = NULL;
+    if (e == ERR_OK && info.is_vhd) {
+        *from = "vhd";
+        return run_qemu_img(cfg, "vpc", em);
+    }
     if (e != ERR_OK || info.format == IMAGE_RAW || info.format == IMAGE_ISO)
         return e;
     *from = image_format_text(info.format);

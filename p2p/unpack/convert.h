@@ -1,6 +1,6 @@
 /* Converts an untrusted disk image to raw with the installed qemu-img.
  *
- * qemu-img runs only on a file that image_format_read() has accepted, and is told the format,
+ * qemu-img runs only on a file that images/image_format.h has accepted, and is told the format,
  * so it opens no other file. It has a memory limit, and dies with the calling thread.
  *
  * Thread: any that may block. */

@@ -13,6 +13,7 @@
 #include "unpack/unpack.h"
 
 #define XZ_THREADS_MAX 8
+#define LZMA_MEMORY_MAX (UNPACK_MEMORY_MAX + (1u << 20))
 
 static void advance_io(struct decoder_io *io, size_t in_left, size_t out_left)
 {
@@ -78,7 +79,7 @@ static void *open_xz(void)
                                   : cores > XZ_THREADS_MAX ? XZ_THREADS_MAX
                                                            : cores,
                        .memlimit_threading = UNPACK_MEMORY_MAX,
-                       .memlimit_stop = UNPACK_MEMORY_MAX + (1u << 20)};
+                       .memlimit_stop = LZMA_MEMORY_MAX};
     lzma_stream *z = calloc(1, sizeof *z);
 
     if (z != NULL && lzma_stream_decoder_mt(z, &options) == LZMA_OK)
@@ -110,6 +111,40 @@ static void close_xz(void *state)
 {
     lzma_end(state);
     free(state);
+}
+
+/* ---- lzip and lzma, which liblzma also decodes -------------------------------*/
+
+static bool matches_lzip(const uint8_t *head)
+{
+    return memcmp(head, "LZIP\1", 5) == 0;
+}
+
+static void *open_lzip(void)
+{
+    lzma_stream *z = calloc(1, sizeof *z);
+
+    if (z != NULL && lzma_lzip_decoder(z, LZMA_MEMORY_MAX, 0) == LZMA_OK)
+        return z;
+    free(z);
+    return NULL;
+}
+
+/* The format has no magic. These are the usual properties, and the low bytes of the size of
+ * the dictionary. */
+static bool matches_lzma(const uint8_t *head)
+{
+    return memcmp(head, "\x5d\0\0", 3) == 0 && (head[3] != 0 || head[4] != 0);
+}
+
+static void *open_lzma(void)
+{
+    lzma_stream *z = calloc(1, sizeof *z);
+
+    if (z != NULL && lzma_alone_decoder(z, LZMA_MEMORY_MAX) == LZMA_OK)
+        return z;
+    free(z);
+    return NULL;
 }
 
 /* ---- zstd -----------------------------------------------------------------*/
@@ -205,6 +240,8 @@ const struct decoder *decoder_find(const void *head, size_t len)
     static const struct decoder all[] = {
         {"gzip", matches_gzip, open_gzip, step_gzip, close_gzip, true},
         {"xz", matches_xz, open_xz, step_xz, close_xz, false},
+        {"lzip", matches_lzip, open_lzip, step_xz, close_xz, true},
+        {"lzma", matches_lzma, open_lzma, step_xz, close_xz, false},
         {"zstd", matches_zstd, open_zstd, step_zstd, close_zstd, false},
         {"bzip2", matches_bzip2, open_bzip2, step_bzip2, close_bzip2, true},
     };

@@ -1,4 +1,5 @@
-/* Decompresses an untrusted stream: gzip, xz, zstd or bzip2, recognized by its first bytes.
+/* Decompresses an untrusted stream: gzip, xz, zstd, bzip2, lzip or lzma, recognized by its
+ * first bytes.
  *
  * A file may consist of several streams of one format. The checks that the format contains
  * are verified. A decoder gets about UNPACK_MEMORY_MAX bytes at most.
@@ -16,7 +17,7 @@
 #define UNPACK_MEMORY_LOG 28
 #define UNPACK_MEMORY_MAX (UINT64_C(1) << UNPACK_MEMORY_LOG)
 
-/* Returns "gzip", "xz", "zstd" or "bzip2"; NULL for other content. `head` has the first
+/* Returns the format, such as "gzip"; NULL for other content. `head` has the first
  * UNPACK_MAGIC_BYTES of a file, or all of a shorter one. */
 #define UNPACK_MAGIC_BYTES 6
 const char *unpack_detect(const void *head, size_t len);
@@ -24,7 +25,8 @@ const char *unpack_detect(const void *head, size_t len);
 struct unpack_config {
     /* Read up to `max` bytes; `*got` is 0 at the end. */
     enum err (*read)(void *arg, void *out, size_t max, size_t *got);
-    /* Take the next bytes of the result, which belong at `offset`. */
+    /* Take the next bytes of the result, which belong at `offset`. The first piece of copied
+     * input is what `read` has returned; other pieces are large, except for the last. */
     enum err (*write)(void *arg, const void *bytes, size_t len,
                       uint64_t offset);
     void *arg;

@@ -23,7 +23,7 @@ _firn()
     case $cmd in
         send) kind=files; options=" --to --tag --exclude --skip-unreadable --times --url --node --json --quiet --verbose --help " ;;
         get) kind=sources; options=" --output --peer --base --tag --sequence --timeout --priority --max-rate --deadline --detach --force --keep --url --node --json --quiet --verbose --help " ;;
-        add) kind=files; options=" --tag --exclude --skip-unreadable --times --checksum --unpack --convert --detach --priority --max-rate --url --node --json --quiet --verbose --help " ;;
+        add) kind=files; options=" --tag --exclude --skip-unreadable --times --checksum --header --unpack --member --convert --detach --priority --max-rate --url --node --json --quiet --verbose --help " ;;
         ls) kind=things; options=" --state --tag --long --url --node --json --quiet --verbose --help " ;;
         rm) kind=things; options=" --force --url --node --json --quiet --verbose --help " ;;
         tag) kind=things; options=" --url --node --json --quiet --verbose --help " ;;
@@ -38,7 +38,7 @@ _firn()
         uploads\ ls) kind=nothing; options=" --url --node --json --quiet --verbose --help " ;;
         uploads\ rm) kind=nothing; options=" --url --node --json --quiet --verbose --help " ;;
         images) kind=images-commands; options=" --url --node --json --quiet --verbose --help " ;;
-        images\ add) kind=files; options=" --os --arch --description --label --copies --checksum --unpack --convert --detach --priority --max-rate --no-unpack --url --node --json --quiet --verbose --help " ;;
+        images\ add) kind=files; options=" --os --arch --description --label --copies --checksum --header --unpack --member --convert --detach --priority --max-rate --no-unpack --url --node --json --quiet --verbose --help " ;;
         images\ ls) kind=images; options=" --os --arch --label --format --in-use --overlays --url --node --json --quiet --verbose --help " ;;
         images\ show) kind=images; options=" --url --node --json --quiet --verbose --help " ;;
         images\ get) kind=images; options=" --output --force --keep --detach --peer --priority --max-rate --timeout --url --node --json --quiet --verbose --help " ;;
@@ -161,6 +161,8 @@ _firn()
         add:--tag|add:-t) kind=tags ;;
         add:--exclude) kind=files ;;
         add:--checksum) kind=nothing ;;
+        add:--header) kind=nothing ;;
+        add:--member) kind=nothing ;;
         add:--convert) kind=nothing ;;
         add:--priority) kind=nothing ;;
         add:--max-rate) kind=nothing ;;
@@ -174,6 +176,8 @@ _firn()
         images\ add:--label|images\ add:-l) kind=nothing ;;
         images\ add:--copies) kind=nothing ;;
         images\ add:--checksum) kind=nothing ;;
+        images\ add:--header) kind=nothing ;;
+        images\ add:--member) kind=nothing ;;
         images\ add:--convert) kind=nothing ;;
         images\ add:--priority) kind=nothing ;;
         images\ add:--max-rate) kind=nothing ;;

@@ -118,6 +118,7 @@ static struct origin_config configure(struct import *im, origin_done_fn *done)
         .loop = im->all->cfg.node->loop,
         .url = im->request.url,
         .policy = {im->all->allowed_hosts, im->request.is_listed_only},
+        .headers = im->request.headers,
         .done = done,
         .arg = im};
 }
@@ -208,6 +209,8 @@ static void download(struct import *im)
     cfg.store = n->store;
     cfg.spool = spool;
     cfg.unpacks = im->request.unpacks;
+    cfg.extracts = im->request.extracts;
+    cfg.member = *im->request.member != '\0' ? im->request.member : NULL;
     cfg.converts = im->request.converts;
     cfg.max_bytes = n->config->import_max_bytes;
     cfg.limits = transfers_limits(n->transfers);

@@ -6,30 +6,37 @@
 
 #include "base/text.h"
 #include "crypto/cluster.h"
+#include "server/origin/origin.h"
 
 enum err import_request_parse(const char *text, struct import_request *out)
 {
     struct import_request rq = {.root = json_loads(text, 0, NULL),
                                 .checksum = "",
+                                .headers = "",
+                                .member = "",
                                 .name = "",
                                 .image = "",
                                 .version = "",
                                 .format = ""};
     int unpacks, converts, is_listed_only, may_read_blobs;
 
-    if (json_unpack(
-            rq.root,
-            "{s:s, s?s, s:b, s:b, s:b, s:b, s?s, s?s, s?s, s?s, s?o, s?o}",
-            "url", &rq.url, "checksum", &rq.checksum, "unpack", &unpacks,
-            "convert", &converts, "listed_only", &is_listed_only,
-            "may_read_blobs", &may_read_blobs, "name", &rq.name, "image",
-            &rq.image, "version", &rq.version, "format", &rq.format, "metadata",
-            &rq.metadata, "replicas", &rq.replicas) != 0) {
+    if (json_unpack(rq.root,
+                    "{s:s, s?s, s?s, s?s, s:b, s:b, s:b, s:b, s?s, s?s, s?s, "
+                    "s?s, s?o, s?o}",
+                    "url", &rq.url, "headers", &rq.headers, "member",
+                    &rq.member, "checksum", &rq.checksum, "unpack", &unpacks,
+                    "convert", &converts, "listed_only", &is_listed_only,
+                    "may_read_blobs", &may_read_blobs, "name", &rq.name,
+                    "image", &rq.image, "version", &rq.version, "format",
+                    &rq.format, "metadata", &rq.metadata, "replicas",
+                    &rq.replicas) != 0) {
         json_decref(rq.root);
         return ERR_PARSE;
     }
     rq.unpacks = unpacks || converts;
     rq.converts = converts;
+    rq.extracts =
+        rq.unpacks && (converts || *rq.image != '\0' || *rq.member != '\0');
     rq.is_listed_only = is_listed_only;
     rq.may_read_blobs = may_read_blobs;
     *out = rq;
@@ -46,7 +53,9 @@ bool import_is_sums_url(const char *checksum)
  *
  * Knowing a checksum must not give access to content. A caller that cannot read blobs
  * therefore shares only the result of a request that it could have made itself: the same
- * URL, with its credentials, under the same rule for hosts. */
+ * URL, with its credentials and headers, under the same rule for hosts.
+ *
+ * Version 0.3.0 extracts nothing, so an import that does must not share its results. */
 enum err import_key(const struct import_request *rq,
                     const struct store_import *known, const char *allowed_hosts,
                     const char *secret, char out[static HASH_TEXT_SIZE])
@@ -58,9 +67,14 @@ enum err import_key(const struct import_request *rq,
         by_checksum ? path_last_part(known->url) : rq->url, (int)rq->unpacks,
         (int)rq->converts, rq->may_read_blobs ? NULL : allowed_hosts,
         (int)(!rq->may_read_blobs && rq->is_listed_only));
-    char *text = json_dumps(parts, JSON_COMPACT);
+    const char *headers = by_checksum ? "" : rq->headers;
+    char *text = NULL;
     struct hash key;
 
+    if ((!rq->extracts && *headers == '\0') ||
+        json_array_append_new(parts, json_pack("[b, s, s]", (int)rq->extracts,
+                                               rq->member, headers)) == 0)
+        text = json_dumps(parts, JSON_COMPACT);
     json_decref(parts);
     if (text == NULL)
         return ERR_NOMEM;
@@ -75,6 +89,12 @@ enum err import_key(const struct import_request *rq,
 static bool may_have_secrets(const char *url)
 {
     return strpbrk(url, "?@#") != NULL;
+}
+
+/* A query or a header may select the file, so the public URL does not identify it. */
+static bool is_redacted(const struct import_request *rq)
+{
+    return may_have_secrets(rq->url) || *rq->headers != '\0';
 }
 
 static const char *or_null(const char *text)
@@ -94,12 +114,16 @@ static const char *public_sums_url(const struct import_request *rq)
 json_t *import_origin_json(const struct import_request *rq,
                            const struct store_import *result)
 {
-    return json_pack("{s:s, s:b, s:s*, s:s*, s:s*, s:b, s:s*}", "url",
-                     result->url, "redacted", (int)may_have_secrets(rq->url),
-                     "etag", or_null(result->etag), "checksum",
-                     or_null(result->checksum), "checksum_url",
-                     public_sums_url(rq), "unpack", (int)rq->unpacks, "convert",
-                     rq->converts ? "raw" : NULL);
+    char etag[sizeof result->etag];
+
+    snprintf(etag, sizeof etag, "%.*s", (int)origin_etag_len(result->etag),
+             result->etag);
+    return json_pack("{s:s, s:b, s:s*, s:s*, s:s*, s:b, s:s*, s:s*}", "url",
+                     result->url, "redacted", (int)is_redacted(rq), "etag",
+                     or_null(etag), "checksum", or_null(result->checksum),
+                     "checksum_url", public_sums_url(rq), "unpack",
+                     (int)rq->unpacks, "convert", rq->converts ? "raw" : NULL,
+                     "member", or_null(rq->member));
 }
 
 void import_adopt(struct store_import *to, const char *url,
@@ -131,7 +155,8 @@ static enum import_match compare_origin(const struct import_request *rq,
     const char *sums = public_sums_url(rq);
 
     if (json_is_true(json_object_get(origin, "unpack")) != rq->unpacks ||
-        (*text_of(origin, "convert") != '\0') != rq->converts)
+        (*text_of(origin, "convert") != '\0') != rq->converts ||
+        strcmp(text_of(origin, "member"), rq->member) != 0)
         return IMPORT_UNKNOWN;
     if (known->checksum[0] != '\0') {
         if (strcmp(checksum, known->checksum) == 0)
@@ -143,8 +168,7 @@ static enum import_match compare_origin(const struct import_request *rq,
                    ? IMPORT_DIFFERENT
                    : IMPORT_UNKNOWN;
     }
-    /* A query may select the file, so a URL that has lost it identifies nothing. */
-    if (may_have_secrets(rq->url) ||
+    if (is_redacted(rq) ||
         !json_is_false(json_object_get(origin, "redacted")) ||
         strcmp(text_of(origin, "url"), known->url) != 0)
         return IMPORT_UNKNOWN;

@@ -19,7 +19,10 @@ struct import_request {
     json_t *root;
     const char *url;
     const char *checksum; /* a value, the URL of a sums file, or "" */
+    const char *headers;  /* lines "NAME: VALUE\n", which are secret; or "" */
+    const char *member;   /* of an archive, or "" */
     bool unpacks, converts;
+    bool extracts;       /* the disk of an archive */
     bool is_listed_only; /* see struct host_policy */
     bool may_read_blobs; /* the caller may read every blob */
     const char *name;    /* of a plain file, or "" */

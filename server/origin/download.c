@@ -2,6 +2,7 @@
 
 #include <ctype.h>
 #include <gnutls/crypto.h>
+#include <inttypes.h>
 #include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -10,17 +11,22 @@
 
 #include "base/buf.h"
 #include "base/clock.h"
+#include "base/log.h"
+#include "base/minmax.h"
 #include "base/rng.h"
 #include "base/units.h"
 #include "server/origin/request.h"
 #include "server/origin/spool.h"
 #include "server/origin/url.h"
+#include "unpack/unpack.h"
 
 #define ATTEMPTS 3      /* in a row without a new byte */
 #define OUTAGE_MS 60000 /* of an origin that has sent a part of the file */
 #define SAVE_MS 30000   /* a power failure loses this much of a download */
 #define POLL_MS 50      /* interval between checks of `must_stop` */
 #define SNIFF_BYTES 512 /* that are searched for the beginning of HTML */
+#define DELAYS_MAX 10   /* in a row that an origin requests with Retry-After */
+#define DELAY_MAX_MS (15 * 60000) /* of one of them */
 #define SUMS_MAX (8u << 20)
 #define PIECE 65536
 
@@ -30,6 +36,7 @@ struct download_retry {
     struct backoff backoff;
     uint64_t since_ms; /* of the latest progress */
     unsigned failures; /* that count against ATTEMPTS */
+    unsigned delays;   /* that count against DELAYS_MAX */
 };
 
 static void reset_retry(struct download_retry *r)
@@ -38,19 +45,48 @@ static void reset_retry(struct download_retry *r)
     backoff_init(&r->backoff, 200, 8000);
 }
 
-/* Wait before another attempt, and return true; or return false with the final error in `*e`.
- * A URL that has never worked fails soon, since it is probably mistyped. */
-static bool wait_to_retry(struct download_retry *r, enum err *e, bool has_bytes,
-                          const atomic_bool *must_stop)
+/* Returns false with the final error in `*e` if the origin demands too much. */
+static bool accept_delay(struct download_retry *r, uint64_t ms, enum err *e,
+                         struct errmsg *em)
 {
+    const struct errmsg reason = *em;
+
+    if (ms <= DELAY_MAX_MS && ++r->delays <= DELAYS_MAX) {
+        log_info(LOG_BLOBS, "import: %s; retrying in %" PRIu64 " s", em->text,
+                 ms / 1000);
+        r->since_ms = clock_mono_ms() + ms;
+        return true;
+    }
+    err_set(em, "%s, and asks to retry in %" PRIu64 " seconds", reason.text,
+            ms / 1000);
+    /* After ERR_UNREACHABLE, the transfer could retry sooner than that. */
+    *e = ERR_REFUSED;
+    return false;
+}
+
+/* Wait before another attempt, and return true; or return false with the final error in `*e`.
+ * A URL that has never worked fails soon, since it is probably mistyped. Each attempt begins
+ * at the first URL, which gives it a new signature for the target of a redirect. */
+static bool wait_to_retry(struct download_retry *r,
+                          const struct origin_request *rq, enum err *e,
+                          bool has_bytes, struct errmsg *em)
+{
+    const atomic_bool *must_stop = rq->must_stop;
     uint64_t until_ms = clock_mono_ms();
 
-    if (*e != ERR_UNREACHABLE && *e != ERR_TRUNCATED)
+    if (*e != ERR_UNREACHABLE && *e != ERR_TRUNCATED &&
+        !(has_bytes && rq->is_target_denied))
         return false;
-    r->failures += *e == ERR_TRUNCATED || !has_bytes;
-    if (r->failures >= ATTEMPTS || until_ms - r->since_ms > OUTAGE_MS)
-        return false;
-    until_ms += backoff_fail(&r->backoff, rng_u64());
+    if (rq->retry_after_ms > 0) {
+        if (!accept_delay(r, rq->retry_after_ms, e, em))
+            return false;
+    } else {
+        r->failures += *e != ERR_UNREACHABLE || !has_bytes;
+        if (r->failures >= ATTEMPTS || until_ms > r->since_ms + OUTAGE_MS)
+            return false;
+    }
+    until_ms +=
+        max_u64(rq->retry_after_ms, backoff_fail(&r->backoff, rng_u64()));
     while (!atomic_load(must_stop)) {
         if (clock_mono_ms() >= until_ms)
             return true;
@@ -95,6 +131,11 @@ static enum err refuse_html(const struct url *url, struct errmsg *em)
 
 /* ---- a file ---------------------------------------------------------------------*/
 
+struct response_version {
+    char etag[SPOOL_HEADER_SIZE], last_modified[SPOOL_HEADER_SIZE];
+    uint64_t resource;
+};
+
 struct origin_download {
     const struct download_config *cfg;
     struct spool *spool;
@@ -103,8 +144,14 @@ struct origin_download {
     uint64_t at;           /* the offset of the next byte of the response */
     uint64_t saved_ms;
     struct addr remote;
+    struct response_version version; /* of a response with status 200 */
+    bool is_version_pending;         /* the spool does not have it yet */
     bool is_declared_html;
     bool has_other_version; /* a response had other validators than the first */
+    bool
+        may_be_truncated; /* nothing but the connection marks the end of the body */
+    char known_etag[SPOOL_HEADER_SIZE]; /* of `if_none_match`; "": none */
+    uint64_t known_resource;            /* to which it belongs */
     uint8_t piece[PIECE];
 };
 
@@ -149,15 +196,18 @@ static bool differs(const char *a, const char *b)
 }
 
 /* Mirrors have different ETags for the same file. With a checksum, the download therefore
- * continues, and its content decides. */
+ * continues, and its content decides. Validators of different URLs are not comparable; without
+ * a checksum, all bytes are then compared. */
 static enum err check_version(struct origin_download *d,
                               const struct response_head *head, uint64_t total)
 {
     const struct spool *s = d->spool;
+    bool is_other = differs(s->etag, head->etag) ||
+                    differs(s->last_modified, head->last_modified);
 
-    d->has_other_version |= differs(s->etag, head->etag) ||
-                            differs(s->last_modified, head->last_modified);
-    if ((d->has_other_version && !has_checksum(d)) ||
+    d->has_other_version |= is_other;
+    if ((is_other && !has_checksum(d) && head->resource == s->resource) ||
+        (head->status != 416 && head->is_coded != s->is_coded) ||
         (total != 0 && (s->total != 0 ? total != s->total : total < s->len)))
         return refuse_change(d);
     return ERR_OK;
@@ -177,6 +227,20 @@ static void parse_content_range(const char *text, uint64_t *first,
         *total = 0;
 }
 
+/* The validators of a response describe the spool only after all its bytes have been compared. */
+static enum err adopt_version(struct origin_download *d)
+{
+    struct spool *s = d->spool;
+
+    if (!d->is_version_pending || d->at < s->len)
+        return ERR_OK;
+    d->is_version_pending = false;
+    memcpy(s->etag, d->version.etag, sizeof s->etag);
+    memcpy(s->last_modified, d->version.last_modified, sizeof s->last_modified);
+    s->resource = d->version.resource;
+    return spool_save(s);
+}
+
 static enum err on_file_head(void *arg, const struct response_head *head)
 {
     struct origin_download *d = arg;
@@ -185,15 +249,19 @@ static enum err on_file_head(void *arg, const struct response_head *head)
     enum err e;
 
     d->at = 0;
+    d->is_version_pending = head->status == 200;
     d->remote = head->remote;
     d->is_declared_html = strncasecmp(head->content_type, "text/html", 9) == 0;
     if (head->status != 200)
         parse_content_range(head->content_range, &d->at, &total);
+    d->may_be_truncated =
+        head->status == 200 ? !head->is_delimited : head->status == 206;
     /* The earlier response had no length, and lacked only its end mark. */
     if (head->status == 416) {
         d->at = s->len;
-        return total == s->len ? check_version(d, head, total)
-                               : refuse_change(d);
+        return total == s->len || (total == 0 && s->total == 0)
+                   ? check_version(d, head, total)
+                   : refuse_change(d);
     }
     if (d->at > s->len) {
         err_set(d->em, "%s sent another range of the file than was requested",
@@ -207,12 +275,12 @@ static enum err on_file_head(void *arg, const struct response_head *head)
         return e;
     if (total != 0 || s->len == 0)
         s->total = total;
-    if (head->status == 200) {
-        copy_validator(s->etag, head->etag);
-        copy_validator(s->last_modified, head->last_modified);
-    }
+    s->is_coded = head->is_coded;
+    copy_validator(d->version.etag, head->etag);
+    copy_validator(d->version.last_modified, head->last_modified);
+    d->version.resource = head->resource;
     d->saved_ms = clock_mono_ms();
-    return spool_save(s);
+    return s->len == 0 ? adopt_version(d) : spool_save(s);
 }
 
 /* An origin that ignores the range sends the known bytes again. They must be equal. */
@@ -262,44 +330,69 @@ static enum err on_file_body(void *arg, const void *bytes, size_t len)
     enum err e = compare_known(d, bytes, known);
 
     atomic_store(d->cfg->is_writing, true);
+    if (e == ERR_OK)
+        e = adopt_version(d);
     if (e == ERR_OK && known < len)
         e = append_new(d, (const uint8_t *)bytes + known, len - known);
     atomic_store(d->cfg->is_writing, false);
     return e == ERR_OK ? d->cfg->on_received(d->cfg->arg, len, &d->remote) : e;
 }
 
-/* If-Range does not permit a weak ETag. */
+/* If-Range permits neither a weak ETag, nor a date in place of one. */
 static const char *choose_validator(const struct spool *s)
 {
-    if (*s->etag != '\0' && strncmp(s->etag, "W/", 2) != 0)
-        return s->etag;
+    if (*s->etag != '\0')
+        return strncmp(s->etag, "W/", 2) != 0 ? s->etag : NULL;
     return *s->last_modified != '\0' ? s->last_modified : NULL;
 }
 
-/* Without a validator or a checksum, only a comparison of all bytes can detect a change. */
-static enum err request_rest(struct origin_download *d)
+/* A validator belongs to the URL that sent it: nginx gives all files of one size and time the
+ * same ETag. Without a validator or a checksum, only a comparison of all bytes can detect a
+ * change. */
+static struct request_condition get_condition(void *arg, uint64_t resource)
 {
+    const struct origin_download *d = arg;
     const struct spool *s = d->spool;
-    const char *validator = choose_validator(s);
-    char known[SPOOL_HEADER_SIZE] = "";
-    struct origin_request r = {
-        .url = d->cfg->url,
-        .policy = d->cfg->policy,
-        .must_stop = d->cfg->must_stop,
-        .may_leave_https = has_checksum(d),
+    const char *validator =
+        resource == s->resource ? choose_validator(s) : NULL;
+    bool is_known =
+        s->len == 0 && *d->known_etag != '\0' && resource == d->known_resource;
+
+    return (struct request_condition){
         .offset = validator != NULL || has_checksum(d) ? s->len : 0,
         .if_range = validator,
-        .on_head = on_file_head,
-        .on_body = on_file_body,
-        .arg = d};
-    enum err e;
+        .if_none_match = is_known ? d->known_etag : NULL};
+}
 
-    if (s->len == 0 && d->cfg->if_none_match != NULL)
-        copy_validator(known, d->cfg->if_none_match);
-    r.if_none_match = *known != '\0' ? known : NULL;
-    e = request_run(&r, d->em);
-    if (e == ERR_OK && (d->at < s->len || s->len < s->total)) {
-        err_set(d->em, "the download from %s is truncated", r.url->host);
+static bool has_expected_bytes(const struct origin_download *d)
+{
+    struct checksum actual = {d->cfg->expected.type};
+    gnutls_hash_hd_t copy = has_checksum(d) ? gnutls_hash_copy(d->hash) : NULL;
+
+    if (copy == NULL)
+        return false;
+    gnutls_hash_deinit(copy, actual.digest);
+    return checksum_equal(&actual, &d->cfg->expected);
+}
+
+/* A body that ends with its connection may be incomplete (RFC 9112, section 6.3). It counts as
+ * complete if it has the checksum, or if a further response adds no byte. */
+static enum err request_rest(struct origin_download *d,
+                             struct origin_request *r)
+{
+    const struct spool *s = d->spool;
+    uint64_t before = s->len;
+    bool is_confirming = d->may_be_truncated && s->total == 0;
+    enum err e = request_run(r, d->em);
+
+    if (is_confirming && (e == ERR_REFUSED || e == ERR_NOT_FOUND) &&
+        !has_checksum(d))
+        err_wrap(d->em, "the response had no length, so the import needs a "
+                        "checksum or a second request");
+    if (e == ERR_OK && (d->at < s->len || s->len < s->total ||
+                        (d->may_be_truncated && s->total == 0 &&
+                         s->len > before && !has_expected_bytes(d)))) {
+        err_set(d->em, "the download from %s is truncated", r->url->host);
         return ERR_TRUNCATED;
     }
     return e;
@@ -308,6 +401,15 @@ static enum err request_rest(struct origin_download *d)
 static enum err complete_spool(struct origin_download *d)
 {
     struct spool *s = d->spool;
+    struct origin_request r = {.url = d->cfg->url,
+                               .policy = d->cfg->policy,
+                               .must_stop = d->cfg->must_stop,
+                               .headers = d->cfg->headers,
+                               .may_leave_https = has_checksum(d),
+                               .get_condition = get_condition,
+                               .on_head = on_file_head,
+                               .on_body = on_file_body,
+                               .arg = d};
     struct download_retry retry;
     enum err e = ERR_OK;
 
@@ -316,10 +418,10 @@ static enum err complete_spool(struct origin_download *d)
         uint64_t before = s->len;
 
         err_set(d->em, "%s", "");
-        e = request_rest(d);
+        e = request_rest(d, &r);
         if (s->len > before)
             reset_retry(&retry);
-        if (!wait_to_retry(&retry, &e, s->len > 0, d->cfg->must_stop))
+        if (!wait_to_retry(&retry, &r, &e, s->len > 0, d->em))
             break;
         e = ERR_OK;
     }
@@ -346,6 +448,116 @@ static enum err hash_known(struct origin_download *d)
     return e;
 }
 
+static enum err start_hash(const struct checksum *expected,
+                           gnutls_hash_hd_t *hash, struct checksum *sum)
+{
+    bool is_long = expected->type == CHECKSUM_SHA512;
+
+    *sum = (struct checksum){is_long ? CHECKSUM_SHA512 : CHECKSUM_SHA256};
+    return gnutls_hash_init(hash, is_long ? GNUTLS_DIG_SHA512
+                                          : GNUTLS_DIG_SHA256) == 0
+               ? ERR_OK
+               : ERR_NOMEM;
+}
+
+/* ---- content codings --------------------------------------------------------------*/
+
+struct spool_decoding {
+    const struct origin_download *download;
+    uint64_t at; /* in the spool */
+    gnutls_hash_hd_t hash;
+    bool is_compressed; /* also after decoding */
+};
+
+static enum err read_coded(void *arg, void *out, size_t max, size_t *got)
+{
+    struct spool_decoding *c = arg;
+    const struct spool *s = c->download->spool;
+
+    *got = (size_t)min_u64(max, s->len - c->at);
+    c->at += *got;
+    return spool_read(s, c->at - *got, out, *got);
+}
+
+static enum err hash_decoded(void *arg, const void *bytes, size_t len,
+                             uint64_t offset)
+{
+    struct spool_decoding *c = arg;
+
+    if (offset == 0)
+        c->is_compressed = unpack_detect(bytes, len) != NULL;
+    if (atomic_load(c->download->cfg->must_stop))
+        return ERR_CANCELLED;
+    return gnutls_hash(c->hash, bytes, len) == 0 ? ERR_OK : ERR_INTERNAL;
+}
+
+static bool names_compressed(const struct url *url)
+{
+    const char *dot = strrchr(url->path, '.');
+
+    return dot != NULL && strchr(dot, '/') == NULL &&
+           (strcasestr(dot, "gz") != NULL || strcasestr(dot, "zst") != NULL);
+}
+
+/* Some servers declare the compression of "disk.gz" as a content coding, although it is part
+ * of the file. The checksum tells the two cases apart, or else the name. */
+static enum err judge_coding(const struct origin_download *d,
+                             struct download_result *result)
+{
+    const struct download_config *cfg = d->cfg;
+    struct spool_decoding c = {.download = d};
+    const struct unpack_config unpack = {.read = read_coded,
+                                         .write = hash_decoded,
+                                         .arg = &c,
+                                         .max_bytes = cfg->max_bytes};
+    struct unpack_result unpacked;
+    struct checksum decoded;
+    enum err e;
+
+    if (!d->spool->is_coded ||
+        checksum_equal(&result->checksum, &cfg->expected))
+        return ERR_OK;
+    e = start_hash(&cfg->expected, &c.hash, &decoded);
+    if (e != ERR_OK)
+        return e;
+    e = unpack_run(&unpack, &unpacked, d->em);
+    gnutls_hash_deinit(c.hash, decoded.digest);
+    result->is_coded = checksum_equal(&decoded, &cfg->expected) ||
+                       c.is_compressed || !names_compressed(cfg->url);
+    if (result->is_coded)
+        result->checksum = decoded;
+    return e;
+}
+
+/* ---- the result -------------------------------------------------------------------*/
+
+static void parse_known_etag(struct origin_download *d)
+{
+    const char *text = d->cfg->if_none_match;
+    char *mark;
+
+    copy_validator(d->known_etag, text != NULL ? text : "");
+    mark = strstr(d->known_etag, ETAG_RESOURCE_MARK);
+    d->known_resource =
+        mark != NULL ? strtoull(mark + strlen(ETAG_RESOURCE_MARK), NULL, 16)
+                     : url_resource_id(d->cfg->url);
+    if (mark != NULL)
+        *mark = '\0';
+}
+
+static void format_etag(const struct origin_download *d,
+                        char out[static SPOOL_HEADER_SIZE])
+{
+    const struct spool *s = d->spool;
+
+    if (*s->etag == '\0' || s->resource == url_resource_id(d->cfg->url))
+        memcpy(out, s->etag, SPOOL_HEADER_SIZE);
+    else if (snprintf(out, SPOOL_HEADER_SIZE,
+                      "%s" ETAG_RESOURCE_MARK "%" PRIx64, s->etag,
+                      s->resource) >= SPOOL_HEADER_SIZE)
+        *out = '\0';
+}
+
 static enum err verify_spool(struct origin_download *d,
                              const struct checksum *actual)
 {
@@ -369,31 +581,34 @@ static enum err verify_spool(struct origin_download *d,
     return ERR_MISMATCH;
 }
 
-enum err download_run(const struct download_config *cfg, struct checksum *out,
-                      struct errmsg *em)
+enum err download_run(const struct download_config *cfg,
+                      struct download_result *out, struct errmsg *em)
 {
-    bool is_long = cfg->expected.type == CHECKSUM_SHA512;
-    struct checksum actual = {is_long ? CHECKSUM_SHA512 : CHECKSUM_SHA256};
+    struct download_result result = {0};
     struct origin_download *d = calloc(1, sizeof *d);
-    enum err e;
+    enum err e = d != NULL
+                     ? start_hash(&cfg->expected, &d->hash, &result.checksum)
+                     : ERR_NOMEM;
 
-    if (d == NULL ||
-        gnutls_hash_init(&d->hash, is_long ? GNUTLS_DIG_SHA512
-                                           : GNUTLS_DIG_SHA256) != 0) {
+    if (e != ERR_OK) {
         free(d);
-        return ERR_NOMEM;
+        return e;
     }
     d->cfg = cfg;
     d->spool = cfg->spool;
     d->em = em;
+    parse_known_etag(d);
     e = hash_known(d);
     if (e == ERR_OK)
         e = complete_spool(d);
-    gnutls_hash_deinit(d->hash, actual.digest);
+    gnutls_hash_deinit(d->hash, result.checksum.digest);
     if (e == ERR_OK)
-        e = verify_spool(d, &actual);
+        e = judge_coding(d, &result);
     if (e == ERR_OK)
-        *out = actual;
+        e = verify_spool(d, &result.checksum);
+    format_etag(d, result.etag);
+    if (e == ERR_OK)
+        *out = result;
     free(d);
     return e;
 }
@@ -405,16 +620,59 @@ static enum err on_sums_body(void *arg, const void *bytes, size_t len)
     return buf_add(arg, bytes, len);
 }
 
+struct sums_decoding {
+    struct slice input;
+    struct buf text;
+};
+
+static enum err read_sums(void *arg, void *out, size_t max, size_t *got)
+{
+    struct slice *input = &((struct sums_decoding *)arg)->input;
+
+    *got = (size_t)min_u64(max, input->len);
+    memcpy(out, input->ptr, *got);
+    *input = (struct slice){input->ptr + *got, input->len - *got};
+    return ERR_OK;
+}
+
+static enum err write_sums(void *arg, const void *bytes, size_t len,
+                           uint64_t offset)
+{
+    return buf_add(&((struct sums_decoding *)arg)->text, bytes, len);
+}
+
+/* Replace a compressed `text` with its content. */
+static enum err decode_sums(struct buf *text, struct errmsg *em)
+{
+    struct sums_decoding c = {.input = {text->ptr, text->len}};
+    const struct unpack_config cfg = {.read = read_sums,
+                                      .write = write_sums,
+                                      .arg = &c,
+                                      .max_bytes = SUMS_MAX};
+    struct unpack_result result;
+    enum err e;
+
+    if (unpack_detect(text->ptr, text->len) == NULL)
+        return ERR_OK;
+    buf_init(&c.text, SUMS_MAX);
+    e = unpack_run(&cfg, &result, em);
+    buf_clear(text);
+    *text = c.text;
+    return e;
+}
+
 enum err download_checksum(const struct download_config *cfg,
                            const struct url *sums, struct checksum *out,
                            struct errmsg *em)
 {
     struct buf text;
-    struct origin_request r = {.url = sums,
-                               .policy = cfg->policy,
-                               .must_stop = cfg->must_stop,
-                               .on_body = on_sums_body,
-                               .arg = &text};
+    struct origin_request r = {
+        .url = sums,
+        .policy = cfg->policy,
+        .must_stop = cfg->must_stop,
+        .headers = url_shares_login(cfg->url, sums) ? cfg->headers : NULL,
+        .on_body = on_sums_body,
+        .arg = &text};
     struct download_retry retry;
     enum err e;
 
@@ -423,7 +681,9 @@ enum err download_checksum(const struct download_config *cfg,
     do {
         text.len = 0;
         e = request_run(&r, em);
-    } while (wait_to_retry(&retry, &e, false, cfg->must_stop));
+    } while (wait_to_retry(&retry, &r, &e, false, em));
+    if (e == ERR_OK)
+        e = decode_sums(&text, em);
     if (e == ERR_OK && is_html(text.ptr, text.len, false))
         e = refuse_html(sums, em);
     if (e == ERR_OK)

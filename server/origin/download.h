@@ -11,19 +11,21 @@
 #include "base/err.h"
 #include "server/origin/checksum.h"
 #include "server/origin/host_rule.h"
+#include "server/origin/spool.h"
 
-struct spool;
 struct url;
 
 struct download_config {
     const struct url *url;
     const struct host_policy *policy;
     const atomic_bool *must_stop;
+    const char *headers; /* as in struct origin_config; may be NULL */
 
     /* Only for download_run(): */
     struct spool *spool;
-    struct checksum expected;  /* may be none */
-    const char *if_none_match; /* may be NULL */
+    struct checksum expected; /* may be none */
+    const char
+        *if_none_match; /* the `etag` of an earlier result; may be NULL */
     uint64_t max_bytes;
     /* Runs after `len` bytes have arrived and the spool has grown by those that are new. It
      * may wait, to limit the speed. An error ends the download, and is returned. */
@@ -32,9 +34,21 @@ struct download_config {
     atomic_bool *is_writing; /* true while received bytes go into the spool */
 };
 
-/* `*out` is the checksum of the spool. Errors are those of origin_done_fn. */
+/* In a result, this and a url_resource_id() follow the ETag of a redirect's target. An ETag
+ * itself contains no space. */
+#define ETAG_RESOURCE_MARK " @"
+
+struct download_result {
+    struct checksum checksum; /* of the file */
+    /* The spool has one layer of compression that is not part of the file. */
+    bool is_coded;
+    char etag[SPOOL_HEADER_SIZE]; /* as in struct origin_result */
+};
+
+/* Errors are those of origin_done_fn. */
 ERR_RESULT enum err download_run(const struct download_config *cfg,
-                                 struct checksum *out, struct errmsg *em);
+                                 struct download_result *out,
+                                 struct errmsg *em);
 
 /* Read a sums file, and find the checksum of `cfg->url` in it. Errors as above. */
 ERR_RESULT enum err download_checksum(const struct download_config *cfg,

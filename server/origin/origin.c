@@ -7,15 +7,16 @@
 #include "server/origin/origin.h"
 
 #include <assert.h>
+#include <ctype.h>
 #include <errno.h>
 #include <inttypes.h>
-#include <libgen.h>
 #include <limits.h>
 #include <pthread.h>
 #include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -30,6 +31,7 @@
 #include "server/origin/url.h"
 #include "store/store.h"
 #include "unpack/convert.h"
+#include "unpack/extract.h"
 #include "unpack/unpack.h"
 
 #define PIECE_MAX                                                              \
@@ -43,7 +45,7 @@ static_assert(ORIGIN_ETAG_SIZE == SPOOL_HEADER_SIZE, "an ETag fits");
 
 struct origin {
     struct origin_config cfg; /* its strings are those below */
-    char *allowed_hosts, *spool_path, *if_none_match;
+    char *allowed_hosts, *spool_path, *if_none_match, *headers, *member;
     struct url url, sums;
     pthread_t thread;
     atomic_bool must_stop;
@@ -60,10 +62,13 @@ struct origin {
     enum err err;
     struct errmsg em;
     uint64_t free_bytes; /* of the store when the read began */
-    int image_fd;        /* the input of the conversion; -1 */
+    int image_fd; /* the input of the extraction and the conversion; -1 */
+    char temp_dir[PATH_MAX];
+    struct extract_config extract;
 
     /* The download thread, and the main thread after it has ended: */
     struct spool spool;
+    struct download_result downloaded; /* valid once `is_verified` is set */
     enum err download_err;
     struct errmsg download_em;
     size_t uncounted;       /* bytes received since the last piece */
@@ -73,6 +78,7 @@ struct origin {
     pthread_cond_t changed;
     struct origin_progress progress;
     bool is_verified;
+    bool is_coded;     /* a copy of the spool's flag */
     size_t reported;   /* bytes that wait to be counted by the loop */
     size_t piece_size; /* bytes that may be received before the next report */
     struct addr remote;
@@ -120,6 +126,7 @@ static enum err on_received(void *arg, size_t len, const struct addr *from)
     p->received_bytes += len;
     p->total_bytes = o->spool.total;
     p->spooled_bytes = o->spool.len;
+    o->is_coded = o->spool.is_coded;
     if (p->spooled_bytes - p->consumed_bytes >= WAKE_BYTES)
         pthread_cond_broadcast(&o->changed);
     ends_piece = o->uncounted >= o->piece_size;
@@ -140,6 +147,7 @@ static struct download_config configure_download(struct origin *o)
     return (struct download_config){.url = &o->url,
                                     .policy = &o->cfg.policy,
                                     .must_stop = &o->must_stop,
+                                    .headers = o->headers,
                                     .spool = &o->spool,
                                     .expected = o->cfg.checksum,
                                     .if_none_match = o->if_none_match,
@@ -154,7 +162,7 @@ static void *run_download(void *arg)
     struct origin *o = arg;
     struct download_config cfg = configure_download(o);
 
-    o->download_err = download_run(&cfg, &o->result.checksum, &o->download_em);
+    o->download_err = download_run(&cfg, &o->downloaded, &o->download_em);
     if (o->download_err != ERR_OK) {
         stop_threads(o);
         return NULL;
@@ -193,12 +201,32 @@ static enum err write_unpacked(void *arg, const void *bytes, size_t len,
                                uint64_t offset)
 {
     struct origin *o = arg;
-    enum err e = o->image_fd >= 0 ? check_space(o) : check_stop(o);
+    enum err e = ERR_OK;
 
+    /* Other files go straight into the store. */
+    if (offset == 0 && o->image_fd < 0 && o->cfg.unpacks &&
+        extract_is_needed(&o->extract, bytes, len))
+        e = unpack_open_temp(o->temp_dir, &o->image_fd);
+    if (e == ERR_OK)
+        e = o->image_fd >= 0 ? check_space(o) : check_stop(o);
     if (e != ERR_OK)
         return e;
     return o->image_fd >= 0 ? holes_write_at(o->image_fd, bytes, len, offset)
                             : store_add_write(o->result.add, bytes, len);
+}
+
+/* Whether a content coding must be removed is known only at the end of the download. */
+static bool await_coding(struct origin *o)
+{
+    bool is_coded;
+
+    pthread_mutex_lock(&o->lock);
+    while ((o->progress.spooled_bytes == 0 || o->is_coded) && !o->is_verified &&
+           check_stop(o) == ERR_OK)
+        pthread_cond_wait(&o->changed, &o->lock);
+    is_coded = o->is_verified && o->downloaded.is_coded;
+    pthread_mutex_unlock(&o->lock);
+    return is_coded;
 }
 
 /* Download and unpack at the same time. */
@@ -207,7 +235,6 @@ static enum err unpack_download(struct origin *o)
     struct unpack_config cfg = {.read = read_spooled,
                                 .write = write_unpacked,
                                 .arg = o,
-                                .copies = !o->cfg.unpacks && !o->cfg.converts,
                                 .max_bytes = o->cfg.max_bytes};
     struct unpack_result unpacked = {0};
     pthread_t download;
@@ -216,9 +243,11 @@ static enum err unpack_download(struct origin *o)
     pthread_mutex_lock(&o->lock);
     o->progress.total_bytes = o->spool.total;
     o->progress.spooled_bytes = o->spool.len;
+    o->is_coded = o->spool.is_coded;
     pthread_mutex_unlock(&o->lock);
     if (pthread_create(&download, NULL, run_download, o) != 0)
         return ERR_LIMIT;
+    cfg.copies = !o->cfg.unpacks && !await_coding(o);
     e = unpack_run(&cfg, &unpacked, &o->em);
     if (e != ERR_OK)
         stop_threads(o);
@@ -227,17 +256,26 @@ static enum err unpack_download(struct origin *o)
         o->em = o->download_em;
         return o->download_err;
     }
+    o->result.checksum = o->downloaded.checksum;
+    memcpy(o->result.etag, o->downloaded.etag, sizeof o->result.etag);
     o->result.compression = unpacked.compression;
     o->result.size = unpacked.size;
     return e;
 }
 
-static enum err open_temp(const struct origin *o, int *fd)
+static enum err extract_image(struct origin *o)
 {
-    char path[PATH_MAX];
+    struct extract_result result;
+    enum err e;
 
-    snprintf(path, sizeof path, "%s", o->spool_path);
-    return unpack_open_temp(dirname(path), fd);
+    if (ftruncate(o->image_fd, (off_t)o->result.size) != 0)
+        return err_from_errno(errno);
+    e = extract_run(&o->extract, o->image_fd, &result, &o->em);
+    if (e == ERR_OK && result.fd >= 0) {
+        close(o->image_fd);
+        o->image_fd = result.fd;
+    }
+    return e;
 }
 
 /* The file is freed step by step, so that the disk never holds the image twice. */
@@ -268,13 +306,11 @@ static enum err convert_image(struct origin *o)
                                  .max_bytes = o->cfg.max_bytes,
                                  .poll = check_space,
                                  .arg = o};
-    enum err e = open_temp(o, &cfg.out);
+    enum err e = unpack_open_temp(o->temp_dir, &cfg.out);
 
     pthread_mutex_lock(&o->lock);
     o->progress.phase = ORIGIN_CONVERTING;
     pthread_mutex_unlock(&o->lock);
-    if (e == ERR_OK && ftruncate(cfg.in, (off_t)o->result.size) != 0)
-        e = err_from_errno(errno);
     if (e == ERR_OK)
         e = convert_to_raw(&cfg, &o->result.converted_from, &o->em);
     if (e == ERR_OK && o->result.converted_from != NULL) {
@@ -283,26 +319,38 @@ static enum err convert_image(struct origin *o)
     } else if (cfg.out >= 0) {
         close(cfg.out);
     }
-    return e == ERR_OK ? add_raw(o, o->image_fd) : e;
+    return e;
 }
 
 static enum err read_file(struct origin *o)
 {
     enum err e = spool_open(&o->spool, o->spool_path);
 
+    snprintf(o->temp_dir, sizeof o->temp_dir, "%.*s./",
+             (int)(path_last_part(o->spool_path) - o->spool_path),
+             o->spool_path);
+    o->extract = (struct extract_config){.opens_archives = o->cfg.extracts,
+                                         .member = o->member,
+                                         .temp_dir = o->temp_dir,
+                                         .max_bytes = o->cfg.max_bytes,
+                                         .poll = check_space,
+                                         .arg = o};
     o->free_bytes = store_room(o->cfg.store);
     if (e == ERR_OK && o->cfg.converts)
         e = convert_check_installed(&o->em);
-    if (e == ERR_OK && o->cfg.converts)
-        e = open_temp(o, &o->image_fd);
+    if (e == ERR_OK && (o->cfg.converts || o->member != NULL))
+        e = unpack_open_temp(o->temp_dir, &o->image_fd);
     if (e == ERR_OK)
         e = store_add_begin(o->cfg.store, &o->result.add);
     if (e == ERR_OK)
         e = unpack_download(o);
+    if (e == ERR_OK && o->image_fd >= 0)
+        e = extract_image(o);
     if (e == ERR_OK && o->cfg.converts)
         e = convert_image(o);
+    if (e == ERR_OK && o->image_fd >= 0)
+        e = add_raw(o, o->image_fd);
     o->result.downloaded_bytes = o->spool.len;
-    memcpy(o->result.etag, o->spool.etag, sizeof o->result.etag);
     return e;
 }
 
@@ -371,6 +419,8 @@ static void free_origin(struct origin *o)
     free(o->allowed_hosts);
     free(o->spool_path);
     free(o->if_none_match);
+    free(o->headers);
+    free(o->member);
     free(o);
 }
 
@@ -469,10 +519,15 @@ static enum err start_thread(const struct origin_config *cfg,
     if (e == ERR_OK &&
         (!copy_string(cfg->policy.allowed_hosts, &o->allowed_hosts) ||
          !copy_string(cfg->if_none_match, &o->if_none_match) ||
+         !copy_string(cfg->headers, &o->headers) ||
+         !copy_string(cfg->member, &o->member) ||
          !copy_string(cfg->spool, &o->spool_path)))
         e = ERR_NOMEM;
     o->cfg.policy.allowed_hosts = o->allowed_hosts;
     o->cfg.if_none_match = o->if_none_match;
+    o->cfg.headers = o->headers;
+    o->cfg.member = o->member;
+    o->cfg.unpacks |= cfg->converts;
     o->cfg.url = o->url.text;
     o->cfg.spool = o->spool_path;
     if (e == ERR_OK)
@@ -538,6 +593,47 @@ void origin_close(struct origin *o)
 void origin_remove_spool(const char *spool)
 {
     spool_remove(spool);
+}
+
+size_t origin_etag_len(const char *etag)
+{
+    const char *mark = strstr(etag, ETAG_RESOURCE_MARK);
+
+    return mark != NULL ? (size_t)(mark - etag) : strlen(etag);
+}
+
+static bool is_reserved_header(const char *name)
+{
+    static const char *const names[] = {
+        "Host", "Range",   "Accept-Encoding", "Content-Length",   "Connection",
+        "TE",   "Upgrade", "Expect",          "Transfer-Encoding"};
+
+    for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
+        if (strcasecmp(name, names[i]) == 0)
+            return true;
+    }
+    return strncasecmp(name, "If-", 3) == 0 ||
+           strncasecmp(name, "Proxy-", 6) == 0;
+}
+
+enum err origin_check_header(const char *name, const char *value,
+                             struct errmsg *em)
+{
+    bool is_valid = *name != '\0' && value[strspn(value, " ")] != '\0';
+
+    for (const char *c = name; *c != '\0'; c++)
+        is_valid &= isalnum((unsigned char)*c) || strchr("-_.", *c) != NULL;
+    for (const char *c = value; *c != '\0'; c++)
+        is_valid &= *c >= ' ' && *c <= '~';
+    if (!is_valid)
+        err_set(em, "a header must have a name of letters, digits and \"-\", "
+                    "and a value of printable ASCII characters");
+    else if (is_reserved_header(name))
+        err_set(em, "the headers for hosts, ranges, conditions, encodings, "
+                    "connections and proxies cannot be set");
+    else
+        return ERR_OK;
+    return ERR_INVALID;
 }
 
 enum err origin_check_url(const char *url, const struct host_policy *policy,

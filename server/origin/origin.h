@@ -1,11 +1,11 @@
 /* Reads one URL into the store.
  *
  *     download thread:  origin --> checksum --> spool
- *     unpack thread:    spool --> decoder [--> qemu-img] --> an add of the store
+ *     unpack thread:    spool --> decoder [--> extraction] [--> qemu-img] --> an add of the store
  *
  * The spool keeps the bytes as they were downloaded, so that a later read of the same URL
  * continues where this one stopped. A dropped connection is resumed without the caller.
- * No message or result contains the credentials or the query of a URL.
+ * No message or result contains the credentials or the query of a URL, or a header.
  *
  * Thread: the loop, for every function and callback that is not marked [any]. */
 #pragma once
@@ -42,19 +42,26 @@ ERR_RESULT enum err origin_check_url(const char *url,
                                      const struct host_policy *policy,
                                      struct origin_url *out, struct errmsg *em);
 
+/* [any] Check a header for origin_config. `em` repeats no part of it.
+ *   ERR_INVALID  it is malformed, or the node sets this header itself */
+ERR_RESULT enum err origin_check_header(const char *name, const char *value,
+                                        struct errmsg *em);
+
+/* [any] The length of the origin's own ETag at the beginning of a result's `etag`. */
+size_t origin_etag_len(const char *etag);
+
 struct origin_result {
     /* All content, verified but not yet finished. The callee must pass it to
      * store_add_finish() or store_add_abort(). NULL after origin_resolve(). */
     struct store_add *add;
     /* Of the bytes as downloaded: the expected checksum, or else their SHA-256. */
     struct checksum checksum;
-    char etag[ORIGIN_ETAG_SIZE]; /* printable ASCII; "": none */
-    const char
-        *compression; /* "gzip", "xz", "zstd", "bzip2"; NULL: not unpacked */
-    const char
-        *converted_from; /* "qcow2", "vmdk", "vhdx"; NULL: not converted */
-    uint64_t downloaded_bytes; /* the size of the file at the origin */
-    uint64_t size;             /* of the content of `add` */
+    /* The ETag, followed after a redirect by an id of the final URL. Printable ASCII; "": none */
+    char etag[ORIGIN_ETAG_SIZE];
+    const char *compression;    /* as of unpack_run() */
+    const char *converted_from; /* as of convert_to_raw() */
+    uint64_t downloaded_bytes;  /* the size of the file at the origin */
+    uint64_t size;              /* of the content of `add` */
 };
 
 /* Runs once, never inside another function of this header. `result` is NULL after an error,
@@ -71,7 +78,7 @@ struct origin_result {
  *   ERR_CONFLICT     the file changed at the origin during the download
  *   ERR_TRUNCATED    the response or the compressed stream ends early
  *   ERR_PARSE        an HTML page, a damaged stream, an invalid sums file
- *   ERR_INVALID      the image cannot be converted
+ *   ERR_INVALID      the image cannot be converted, or no member can be chosen
  *   ERR_UNSUPPORTED  qemu-img is not installed
  *   ERR_TOO_LARGE, ERR_NO_SPACE, ERR_IO, ERR_NOMEM */
 typedef void origin_done_fn(enum err e, const struct origin_result *result,
@@ -82,6 +89,9 @@ struct origin_config {
     struct loop *loop;
     const char *url;
     struct host_policy policy;
+    /* Lines "NAME: VALUE\n" that origin_check_header() has accepted; may be NULL. They are sent
+     * only to the scheme, host and port of `url`. */
+    const char *headers;
     origin_done_fn *done;
     void *arg;
 
@@ -91,9 +101,11 @@ struct origin_config {
     /* A file in an existing folder on the disk of the store, which is always used for the
      * same URL. The files SPOOL.state and SPOOL.state.new belong to it. */
     const char *spool;
-    /* The ETag of a version that the caller has already; may be NULL. */
+    /* The `etag` of a result that the caller has already; may be NULL. */
     const char *if_none_match;
     bool unpacks;            /* decompress if the magic bytes are known */
+    bool extracts;           /* the disk of an archive; needs `unpacks` */
+    const char *member;      /* the file to extract; NULL: the only disk */
     bool converts;           /* to a raw image; this implies `unpacks` */
     uint64_t max_bytes;      /* of the download and of the result; not 0 */
     struct limits *limits;   /* the node's speed limits; may be NULL */

@@ -8,9 +8,13 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
+#include <time.h>
 
 #include "base/clock.h"
+#include "base/minmax.h"
 #include "base/proxy_env.h"
+#include "base/units.h"
 #include "server/origin/url.h"
 
 #define REDIRECTS_MAX 10
@@ -93,10 +97,12 @@ static const char *choose_proxy(const struct url *url)
 /* ---- one exchange -------------------------------------------------------------*/
 
 struct request_hop {
-    const struct origin_request *request;
+    struct origin_request *request;
     const struct url *url;
     struct url *next; /* filled by a redirect */
     struct errmsg *em;
+    bool is_trusted; /* with the credentials and headers of the request */
+    struct request_condition condition;
     CURL *curl;
     const char *proxy; /* the name of its variable; NULL: none */
     struct addr remote;
@@ -157,26 +163,93 @@ static enum err take_redirect(struct request_hop *h)
     return ERR_OK;
 }
 
+/* Dates are compared with the clock of the origin, if the origin states it. */
+static time_t get_date(const struct request_hop *h)
+{
+    time_t date = curl_getdate(get_header(h, "Date"), NULL);
+
+    return date >= 0 ? date : (time_t)(clock_wall_ms() / 1000);
+}
+
+static uint64_t get_retry_after_ms(const struct request_hop *h)
+{
+    const char *text = get_header(h, "Retry-After");
+    uint64_t seconds;
+
+    if (!units_parse_count(text, &seconds)) {
+        time_t then = curl_getdate(text, NULL), now = get_date(h);
+
+        seconds = then > now ? (uint64_t)(then - now) : 0;
+    }
+    return min_u64(seconds, UINT32_MAX) * 1000;
+}
+
+/* A file can change twice within a second (RFC 9110, section 8.8.2.2). */
+static const char *get_strong_date(const struct request_hop *h)
+{
+    const char *text = get_header(h, "Last-Modified");
+
+    return curl_getdate(text, NULL) < get_date(h) ? text : "";
+}
+
+static bool is_word(const char *text, const char *word)
+{
+    return strcasecmp(text, word) == 0;
+}
+
+/* Object stores send the coding of an upload whatever the request accepts. They also send
+ * values that are no coding, such as "UTF-8" and "aws-chunked", so unknown ones are ignored. */
+static enum err take_codings(const struct request_hop *h,
+                             struct response_head *head)
+{
+    const char *transfer = get_header(h, "Transfer-Encoding");
+    const char *content = get_header(h, "Content-Encoding");
+    bool is_chunked = is_word(transfer, "chunked");
+
+    head->is_delimited = is_chunked || head->length >= 0;
+    head->is_coded = strcasestr(content, "gzip") != NULL ||
+                     strcasestr(content, "zstd") != NULL;
+    if ((is_chunked || *transfer == '\0' || is_word(transfer, "identity")) &&
+        !is_word(content, "br") && strcasestr(content, "deflate") == NULL &&
+        strcasestr(content, "compress") == NULL)
+        return ERR_OK;
+    err_set(h->em,
+            "%s sends the file in an encoding that the node has not requested "
+            "and cannot decode",
+            h->url->host);
+    return ERR_REFUSED;
+}
+
 static enum err refuse_status(const struct request_hop *h, long status)
 {
     const char *host = h->url->host;
+    /* Origins report an expired signature with any of these. */
+    bool is_denied =
+        status == 400 || status == 401 || status == 403 || status == 410;
+    const char *hint = is_denied && strchr(h->url->text, '?') != NULL
+                           ? "; if the URL is signed, it may have expired"
+                           : "";
 
-    if (status == 304 && h->request->if_none_match != NULL) {
+    h->request->retry_after_ms = get_retry_after_ms(h);
+    h->request->is_target_denied = is_denied && h->url != h->request->url;
+    if (status == 304 && h->condition.if_none_match != NULL) {
         err_set(h->em, "the file on %s has not changed", host);
         return ERR_EXISTS;
     }
     if (status == 404 || status == 410) {
-        err_set(h->em, "%s does not have the file (HTTP %ld)", host, status);
+        err_set(h->em, "%s does not have the file (HTTP %ld)%s", host, status,
+                hint);
         return ERR_NOT_FOUND;
     }
     if (status == 407 && h->proxy != NULL)
         err_set(h->em, "the proxy in %s needs a valid login (HTTP 407)",
                 h->proxy);
     else if (status == 401 || status == 403)
-        err_set(h->em, "%s denies access to the file (HTTP %ld)", host, status);
+        err_set(h->em, "%s denies access to the file (HTTP %ld)%s", host,
+                status, hint);
     else
-        err_set(h->em, "%s responds with HTTP %ld instead of the file", host,
-                status);
+        err_set(h->em, "%s responds with HTTP %ld instead of the file%s", host,
+                status, hint);
     return status >= 500 || status == 408 || status == 429 ? ERR_UNREACHABLE
                                                            : ERR_REFUSED;
 }
@@ -184,25 +257,28 @@ static enum err refuse_status(const struct request_hop *h, long status)
 static enum err take_head(struct request_hop *h)
 {
     const struct origin_request *r = h->request;
-    struct response_head head = {.remote = h->remote};
+    struct response_head head = {.resource = url_resource_id(h->url),
+                                 .remote = h->remote};
     curl_off_t length = -1;
+    enum err e;
 
     h->has_head = true;
     curl_easy_getinfo(h->curl, CURLINFO_RESPONSE_CODE, &head.status);
     if ((head.status >= 301 && head.status <= 303) || head.status == 307 ||
         head.status == 308)
         return take_redirect(h);
-    if (head.status != 200 &&
-        (r->offset == 0 || (head.status != 206 && head.status != 416)))
+    if (head.status != 200 && (h->condition.offset == 0 ||
+                               (head.status != 206 && head.status != 416)))
         return refuse_status(h, head.status);
     h->skips_body = head.status == 416;
     curl_easy_getinfo(h->curl, CURLINFO_CONTENT_LENGTH_DOWNLOAD_T, &length);
     head.length = length;
     head.etag = get_header(h, "ETag");
-    head.last_modified = get_header(h, "Last-Modified");
+    head.last_modified = get_strong_date(h);
     head.content_range = get_header(h, "Content-Range");
     head.content_type = get_header(h, "Content-Type");
-    return r->on_head != NULL ? r->on_head(r->arg, &head) : ERR_OK;
+    e = h->skips_body ? ERR_OK : take_codings(h, &head);
+    return e == ERR_OK && r->on_head != NULL ? r->on_head(r->arg, &head) : e;
 }
 
 static size_t take_body(char *bytes, size_t one, size_t len, void *arg)
@@ -217,8 +293,10 @@ static size_t take_body(char *bytes, size_t one, size_t len, void *arg)
     return h->failure == ERR_OK && !h->skips_body ? len : CURL_WRITEFUNC_ERROR;
 }
 
-static void set_options(struct request_hop *h, const struct url *login)
+static void set_options(struct request_hop *h)
 {
+    const struct url *login =
+        h->is_trusted && !h->url->has_login ? h->request->url : h->url;
     const char *authorities = getenv("SSL_CERT_FILE");
     CURL *curl = h->curl;
 
@@ -229,6 +307,7 @@ static void set_options(struct request_hop *h, const struct url *login)
     curl_easy_setopt(curl, CURLOPT_NOPROXY, "");
     /* With HTTP/2, libcurl buffers up to 32 MB, which a crash would lose. */
     curl_easy_setopt(curl, CURLOPT_HTTP_VERSION, (long)CURL_HTTP_VERSION_1_1);
+    curl_easy_setopt(curl, CURLOPT_HTTP_CONTENT_DECODING, 0L);
     curl_easy_setopt(curl, CURLOPT_USERAGENT, "firn/" FIRN_VERSION);
     curl_easy_setopt(curl, CURLOPT_CONNECTTIMEOUT_MS, (long)CONNECT_MS);
     curl_easy_setopt(curl, CURLOPT_BUFFERSIZE, RECEIVE_BYTES);
@@ -241,38 +320,54 @@ static void set_options(struct request_hop *h, const struct url *login)
         curl_easy_setopt(curl, CURLOPT_CAINFO, authorities);
         curl_easy_setopt(curl, CURLOPT_PROXY_CAINFO, authorities);
     }
-    if (login != NULL) {
+    if (login->has_login) {
         curl_easy_setopt(curl, CURLOPT_USERNAME, login->user);
         curl_easy_setopt(curl, CURLOPT_PASSWORD, login->password);
     }
 }
 
-static bool add_header(struct curl_slist **list, const char *name,
-                       const char *value)
+static bool add_line(struct curl_slist **list, const char *text, size_t len)
 {
-    struct curl_slist *longer;
-    char line[512];
+    char *line = strndup(text, len);
+    struct curl_slist *longer =
+        line != NULL ? curl_slist_append(*list, line) : NULL;
 
-    if (value == NULL)
-        return true;
-    snprintf(line, sizeof line, "%s: %s", name, value);
-    longer = curl_slist_append(*list, line);
+    free(line);
     if (longer != NULL)
         *list = longer;
     return longer != NULL;
 }
 
-/* CURLOPT_RANGE is not used, because libcurl would then judge the response itself. */
-static bool add_headers(const struct origin_request *r,
-                        struct curl_slist **list)
+static bool add_header(struct curl_slist **list, const char *name,
+                       const char *value)
 {
+    char line[512];
+
+    if (value == NULL)
+        return true;
+    snprintf(line, sizeof line, "%s: %s", name, value);
+    return add_line(list, line, strlen(line));
+}
+
+/* CURLOPT_RANGE is not used, because libcurl would then judge the response itself. */
+static bool add_headers(const struct request_hop *h, struct curl_slist **list)
+{
+    const struct request_condition *c = &h->condition;
+    const char *own = h->is_trusted ? h->request->headers : NULL;
     char range[40];
 
-    if (r->offset == 0)
-        return add_header(list, "If-None-Match", r->if_none_match);
-    snprintf(range, sizeof range, "bytes=%" PRIu64 "-", r->offset);
+    for (; own != NULL && *own != '\0'; own = strchr(own, '\n') + 1) {
+        if (!add_line(list, own, strcspn(own, "\n")))
+            return false;
+    }
+    /* Without this header, a request accepts every coding. */
+    if (!add_header(list, "Accept-Encoding", "identity"))
+        return false;
+    if (c->offset == 0)
+        return add_header(list, "If-None-Match", c->if_none_match);
+    snprintf(range, sizeof range, "bytes=%" PRIu64 "-", c->offset);
     return add_header(list, "Range", range) &&
-           add_header(list, "If-Range", r->if_range);
+           add_header(list, "If-Range", c->if_range);
 }
 
 static CURLcode perform_hop(struct request_hop *h, CURLM *multi)
@@ -350,7 +445,7 @@ static enum err finish_hop(struct request_hop *h, CURLcode rc)
 }
 
 /* Each exchange has handles of its own, so no connection is reused without a check. */
-static enum err run_hop(struct request_hop *h, const struct url *login)
+static enum err run_hop(struct request_hop *h)
 {
     const struct host_policy *policy = h->request->policy;
     struct curl_slist *headers = NULL;
@@ -365,8 +460,8 @@ static enum err run_hop(struct request_hop *h, const struct url *login)
     h->curl = curl_easy_init();
     multi = curl_multi_init();
     e = ERR_NOMEM;
-    if (h->curl != NULL && multi != NULL && add_headers(h->request, &headers)) {
-        set_options(h, login);
+    if (h->curl != NULL && multi != NULL && add_headers(h, &headers)) {
+        set_options(h);
         curl_easy_setopt(h->curl, CURLOPT_HTTPHEADER, headers);
         if (curl_multi_add_handle(multi, h->curl) == CURLM_OK)
             e = finish_hop(h, perform_hop(h, multi));
@@ -380,35 +475,39 @@ static enum err run_hop(struct request_hop *h, const struct url *login)
 
 /* ---- redirects ----------------------------------------------------------------*/
 
-static enum err follow_redirects(const struct origin_request *r,
+static enum err follow_redirects(struct origin_request *r,
                                  struct url targets[static 2],
                                  struct errmsg *em)
 {
     const struct url *url = r->url;
-    bool keeps_login = url->has_login;
+    bool is_trusted = true;
 
     for (size_t i = 0; i <= REDIRECTS_MAX; i++) {
-        struct request_hop h = {r, url, &targets[i % 2], em};
-        enum err e = run_hop(&h, url->has_login ? url
-                                 : keeps_login  ? r->url
-                                                : NULL);
+        struct request_hop h = {r, url, &targets[i % 2], em, is_trusted};
+        enum err e;
 
+        if (r->get_condition != NULL)
+            h.condition = r->get_condition(r->arg, url_resource_id(url));
+        e = run_hop(&h);
         if (e == ERR_ACCESS && i > 0)
             err_wrap(em, "the redirect from %s is refused", r->url->host);
         if (e != ERR_OK || !h.is_redirect)
             return e;
-        keeps_login = keeps_login && url_shares_login(url, h.next);
+        is_trusted = is_trusted && url_shares_login(url, h.next);
         url = h.next;
     }
     err_set(em, "%s redirects more than %d times", r->url->host, REDIRECTS_MAX);
     return ERR_REFUSED;
 }
 
-enum err request_run(const struct origin_request *r, struct errmsg *em)
+enum err request_run(struct origin_request *r, struct errmsg *em)
 {
     struct url *targets = malloc(2 * sizeof *targets);
-    enum err e = targets != NULL ? follow_redirects(r, targets, em) : ERR_NOMEM;
+    enum err e;
 
+    r->retry_after_ms = 0;
+    r->is_target_denied = false;
+    e = targets != NULL ? follow_redirects(r, targets, em) : ERR_NOMEM;
     free(targets);
     return e;
 }

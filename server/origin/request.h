@@ -21,22 +21,41 @@ struct url;
 /* Strings are "" if the header is absent. */
 struct response_head {
     long status; /* 200; after a request for a range also 206 or 416 */
-    const char *etag, *last_modified, *content_range, *content_type;
-    int64_t length;     /* of the body; -1: not stated */
+    const char *etag, *content_range, *content_type;
+    const char *
+        last_modified; /* "" also if it is too recent to be a strong validator */
+    int64_t length;    /* of the body; -1: not stated */
+    bool
+        is_delimited; /* by a length or by chunks, so a truncation is detected */
+    bool is_coded;    /* with a content coding that unpack_run() can remove */
+    uint64_t resource;  /* the url_resource_id() of the final URL */
     struct addr remote; /* the origin, or the proxy */
+};
+
+/* The part of a request that depends on the URL, which a redirect changes. */
+struct request_condition {
+    uint64_t offset; /* not 0: request the range from here on */
+    const char *if_range, *if_none_match; /* may be NULL */
 };
 
 struct origin_request {
     const struct url *url;
     const struct host_policy *policy;
     const atomic_bool *must_stop;
+    /* Lines "NAME: VALUE\n", which go only where the credentials of `url` may go; or NULL. */
+    const char *headers;
     bool may_leave_https; /* follow a redirect from https to http */
-    uint64_t offset;      /* not 0: request the range from here on */
-    const char *if_range, *if_none_match; /* may be NULL */
+    /* Runs before each exchange, with the url_resource_id() of its URL. May be NULL. */
+    struct request_condition (*get_condition)(void *arg, uint64_t resource);
     /* An error of a callback ends the request, and is returned. `on_head` may be NULL. */
     enum err (*on_head)(void *arg, const struct response_head *head);
     enum err (*on_body)(void *arg, const void *bytes, size_t len);
     void *arg;
+
+    /* Results after an error: */
+    uint64_t retry_after_ms; /* that the origin requests; 0: none */
+    /* The target of a redirect denies access, so its signature may have expired. */
+    bool is_target_denied;
 };
 
 /* Another attempt may succeed after the first two errors.
@@ -44,8 +63,7 @@ struct origin_request {
  *   ERR_TRUNCATED    the body ended early, or stalled
  *   ERR_EXISTS, ERR_ACCESS, ERR_NOT_FOUND, ERR_REFUSED  as in origin.h
  *   ERR_CANCELLED, ERR_NOMEM */
-ERR_RESULT enum err request_run(const struct origin_request *r,
-                                struct errmsg *em);
+ERR_RESULT enum err request_run(struct origin_request *r, struct errmsg *em);
 
 /* host_rule_check() for the host of a URL, with the node's current addresses. `addr` may be
  * NULL. ERR_ACCESS; other errors if the addresses cannot be listed. */

@@ -48,7 +48,11 @@ static enum err parse_state_line(char *line, void *arg)
         return units_parse_count(value, &state->flushed) ? ERR_OK : ERR_CORRUPT;
     if (strcmp(line, "total") == 0)
         return units_parse_count(value, &s->total) ? ERR_OK : ERR_CORRUPT;
-    if (strcmp(line, "etag") == 0) {
+    if (strcmp(line, "resource") == 0)
+        return units_parse_count(value, &s->resource) ? ERR_OK : ERR_CORRUPT;
+    if (strcmp(line, "coded") == 0) {
+        s->is_coded = strcmp(value, "1") == 0;
+    } else if (strcmp(line, "etag") == 0) {
         snprintf(s->etag, sizeof s->etag, "%s", value);
     } else if (strcmp(line, "modified") == 0) {
         snprintf(s->last_modified, sizeof s->last_modified, "%s", value);
@@ -124,8 +128,10 @@ enum err spool_save(const struct spool *s)
     if (e == ERR_OK)
         e = buf_printf(&text,
                        "boot %s\nflushed %" PRIu64 "\ntotal %" PRIu64
-                       "\netag %s\nmodified %s\n",
-                       boot, s->len, s->total, s->etag, s->last_modified);
+                       "\netag %s\nmodified %s\nresource %" PRIu64
+                       "\ncoded %d\n",
+                       boot, s->len, s->total, s->etag, s->last_modified,
+                       s->resource, s->is_coded);
     if (e == ERR_OK)
         e = buf_save(&text, path);
     buf_clear(&text);

@@ -25,6 +25,9 @@ struct spool {
     uint64_t total;               /* bytes at the origin; 0: not known */
     char etag[SPOOL_HEADER_SIZE]; /* printable ASCII; "": none */
     char last_modified[SPOOL_HEADER_SIZE]; /* likewise */
+    /* The url_resource_id() of the final URL, to which the validators belong; 0: not known. */
+    uint64_t resource;
+    bool is_coded; /* the response had a content coding */
 };
 
 /* Open or create. A spool without a valid state is emptied. Call spool_close() also after an

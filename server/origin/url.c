@@ -7,6 +7,8 @@
 #include <string.h>
 #include <strings.h>
 
+#include "crypto/hash.h"
+
 /* Returns false, with an empty `out`, if the part is absent or does not fit. */
 static bool get_part(CURLU *u, CURLUPart part, unsigned flags, char *out,
                      size_t size)
@@ -100,6 +102,51 @@ enum err url_parse(const char *text, const struct url *base, struct url *out,
     err_set(em, "the URL must be a valid http or https URL, with a host name "
                 "in ASCII");
     return ERR_INVALID;
+}
+
+/* An unknown parameter may select the file, so it counts as part of the resource. */
+static bool is_signature_parameter(const char *name, size_t len)
+{
+    /* Of S3, Google Cloud Storage, CloudFront, Swift, Azure, GitHub and nginx. */
+    static const char *const prefixes[] = {"x-amz-", "x-goog-", "temp_url_",
+                                           "expir", "signature"};
+    static const char *const names[] = {"policy", "key-pair-id", "sig", "se",
+                                        "st",     "skt",         "ske", "jwt",
+                                        "md5",    "token",       "exp", "hmac"};
+
+    for (size_t i = 0; i < sizeof prefixes / sizeof *prefixes; i++) {
+        if (strncasecmp(name, prefixes[i], strlen(prefixes[i])) == 0)
+            return true;
+    }
+    for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
+        if (strlen(names[i]) == len && strncasecmp(name, names[i], len) == 0)
+            return true;
+    }
+    return false;
+}
+
+uint64_t url_resource_id(const struct url *url)
+{
+    char text[URL_SIZE];
+    size_t len = strcspn(url->text, "?");
+    struct hash hash;
+    uint64_t id = 0;
+
+    memcpy(text, url->text, len);
+    for (const char *at = url->text + len; *at != '\0';) {
+        size_t part = strcspn(++at, "&");
+
+        if (!is_signature_parameter(at, strcspn(at, "=&"))) {
+            text[len++] = '&';
+            memcpy(text + len, at, part);
+            len += part;
+        }
+        at += part;
+    }
+    hash_bytes(text, len, &hash);
+    for (size_t i = 0; i < sizeof id; i++)
+        id = id << 8 | hash.b[i];
+    return id >> 1 | 1;
 }
 
 bool url_shares_login(const struct url *from, const struct url *to)

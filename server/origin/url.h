@@ -28,6 +28,10 @@ struct url {
 ERR_RESULT enum err url_parse(const char *text, const struct url *base,
                               struct url *out, struct errmsg *em);
 
+/* Identifies the resource to which a validator belongs. URLs that differ only in the
+ * parameters of a signature, such as X-Amz-Date or sig, have the same id. An id has 63 bits, and is never 0. */
+uint64_t url_resource_id(const struct url *url);
+
 /* May the credentials for `from` be sent to `to`? Host, port and scheme must be equal,
  * except for the step from port 80 to https on port 443. */
 bool url_shares_login(const struct url *from, const struct url *to);

@@ -36,5 +36,10 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t len)
             ? f.format >= IMAGE_FORMAT_COUNT || f.virtual_size > INT64_MAX
             : e != ERR_INVALID || em.text[0] == '\0')
         abort();
+    if (f.is_vhd &&
+        image_format_read_vhd(read_input, &in, len, &f.virtual_size, &em) !=
+            ERR_OK &&
+        em.text[0] == '\0')
+        abort();
     return 0;
 }

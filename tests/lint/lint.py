@@ -94,7 +94,7 @@ FOREIGN = [
     ("yaml.h", r"server/config"),
     ("systemd/", r"server/[^/]*$"),
     ("microhttpd.h", r"server/(http|forward|api)/"),
-    ("archive", r"server/api/"),
+    ("archive", r"server/api/|p2p/unpack/"),
     ("jansson.h",
      r"server/(published|http|import|uploads|api)/|cli/|p2p/images/"),
     ("fuse", r"cli/cmd/mount/"),

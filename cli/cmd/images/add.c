@@ -31,7 +31,7 @@ struct add_request {
     struct image_ref ref;
     const char *file;         /* as typed */
     bool is_file;             /* `file` is a local file or standard input */
-    bool is_unpacked;         /* --unpack or --convert */
+    bool is_unpacked;         /* --unpack, --member or --convert */
     uint64_t size;            /* or SIZE_UNKNOWN */
     struct resolved resolved; /* valid unless `is_file` */
     char labels[4096];        /* "KEY=VALUE,KEY=VALUE" */
@@ -257,7 +257,7 @@ static enum err send_file(struct cli *c, const struct opts *o,
     enum err e = infile_open(&f, w->file, em);
 
     if (e == ERR_OK)
-        e = infile_unpack(c, o, &f, new_name, em);
+        e = infile_unpack(c, o, true, &f, new_name, em);
     if (e != ERR_OK) {
         infile_close(&f);
         return e;
@@ -377,9 +377,9 @@ static enum err import_url(struct cli *c, const struct opts *o,
     struct path p;
     enum err e;
 
-    if (keeps && (opts_has(o, "unpack") || opts_has(o, "convert"))) {
-        err_set(em,
-                "--no-unpack cannot be combined with --unpack or --convert");
+    if (keeps && w->is_unpacked) {
+        err_set(em, "--no-unpack cannot be combined with --unpack, --member or "
+                    "--convert");
         return ERR_INVALID;
     }
     image_path(&p, w->ref.name, w->ref.version, "/import");
@@ -428,6 +428,13 @@ static bool is_compressed(const char *file)
     return false;
 }
 
+const char *image_kind(const json_t *image)
+{
+    const char *archive = api_str(image, "archive");
+
+    return *archive != '\0' ? archive : api_str(image, "format");
+}
+
 void image_warn_if_archive(const struct cli *c, const json_t *image,
                            const char *file)
 {
@@ -436,15 +443,17 @@ void image_warn_if_archive(const struct cli *c, const json_t *image,
         *file != '\0' && strcmp(file, "-") != 0 ? file : "the image";
 
     if (strcmp(archive, "ova") == 0 || ends_with(file, ".ova"))
-        cli_note(c,
-                 "Warning: %s is an OVA archive, from which no VM can start. "
-                 "Extract it with `tar xf`, and add the VMDK file.",
-                 what);
+        cli_note(
+            c,
+            "Warning: %s is an OVA archive, from which no VM can start. "
+            "Add it with --unpack, or extract the VMDK file with `tar xf`.",
+            what);
     else if (*archive != '\0' || is_compressed(file))
         cli_note(
             c,
             "Warning: %s is compressed or an archive, from which no VM can "
-            "start. To use it as a disk, unpack it first.",
+            "start. If it contains a disk, unpack it with --unpack, or name "
+            "the disk with --member.",
             what);
 }
 
@@ -463,7 +472,7 @@ static enum err print_added(const struct cli *c, const struct add_request *w,
         term_is_tty(stderr) ? api_u64(image, "allocated_size", size) : size,
         text);
     human_size(disk, disk_text);
-    cli_note(c, "%s, %s%s%s", api_str(image, "format"), text,
+    cli_note(c, "%s, %s%s%s", image_kind(image), text,
              disk != size ? ", virtual size " : "",
              disk != size ? disk_text : "");
     /* The name may be that of a file that has been unpacked. */
@@ -495,7 +504,8 @@ static enum err add_image(struct cli *c, const struct opts *o,
         e = read_file(w, em);
     if (e == ERR_OK && w->is_unpacked && !w->is_file) {
         err_set(em,
-                "there is no file %s; --unpack and --convert need a local file "
+                "there is no file %s; --unpack, --member and --convert need a "
+                "local file "
                 "or a URL",
                 w->file);
         return ERR_INVALID;

@@ -12,7 +12,8 @@ static const struct opt add_options[] = {
      "additional metadata; can be repeated"},
     {"copies", 0, "N", OPT_NOTHING, "number of replicas, all or auto"},
     IMPORT_OPTIONS,
-    {"no-unpack", 0, NULL, OPT_NOTHING, "keep a compressed URL as it is"},
+    {"no-unpack", 0, NULL, OPT_NOTHING,
+     "keep a compressed file or an archive as it is"},
     {0},
 };
 
@@ -121,6 +122,8 @@ static const struct cmd images_subcommands[] = {
          "If FILE is an http or https URL, the node downloads and unpacks it,\n"
          "once for the cluster, and continues if firn is interrupted. SUM is\n"
          "sha256:HEX, sha512:HEX, or the URL of a file such as SHA512SUMS.\n"
+         "From a tar, zip, OVA or Vagrant box, the only disk is extracted. A\n"
+         "local file is unpacked only with --unpack, --member or --convert.\n"
          "\n"
          "The content of a version never changes. A file whose name ends in\n"
          ".qcow2, .vmdk, .vhdx or .iso must have that format and must not\n"

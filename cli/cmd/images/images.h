@@ -144,6 +144,10 @@ ERR_RESULT enum err image_print_overlays(struct cli *c,
                                          const struct image_ref *base,
                                          struct errmsg *em);
 
+/* The format for people: that of the disk, or the type of an archive, which the API reports
+ * as raw. */
+const char *image_kind(const json_t *image);
+
 /* Print a warning if the node has detected an archive, or if the name `file`
  * suggests one. `file` may be "". */
 void image_warn_if_archive(const struct cli *c, const json_t *image,

@@ -79,7 +79,7 @@ static void put_row(struct image_listing *l, const json_t *image,
 
     table_cell(t, name);
     put_conflict(l, image, name);
-    table_cell(t, api_str(image, "format"));
+    table_cell(t, image_kind(image));
     human_size(size, text);
     table_cell(t, text);
     human_size(allocated, text);
@@ -108,7 +108,7 @@ static void print_fields(const json_t *image, const char *name, bool with_users)
     size_t n = 0;
 
     term_put(stdout, name);
-    printf("\t%s\t%" PRIu64 "\t%" PRIu64 "\t", api_str(image, "format"), size,
+    printf("\t%s\t%" PRIu64 "\t%" PRIu64 "\t", image_kind(image), size,
            api_u64(image, "virtual_size", size));
     term_put(stdout, api_str(image, "os"));
     putchar('\t');

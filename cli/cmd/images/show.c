@@ -44,14 +44,15 @@ static void print_users(const json_t *image)
 
 static void print_image(const json_t *image, const char *ref)
 {
-    static const char *const fields[] = {"hash", "format",      "os",
-                                         "arch", "description", "added"};
+    static const char *const fields[] = {"os", "arch", "description", "added"};
     uint64_t size = api_u64(image, "size", 0);
     const json_t *origin = json_object_get(image, "origin"), *value;
     const char *key;
     char text[1024];
 
     image_print_field("image", ref);
+    image_print_field("hash", api_str(image, "hash"));
+    image_print_field("format", image_kind(image));
     for (size_t i = 0; i < sizeof fields / sizeof *fields; i++)
         image_print_field(fields[i], api_str(image, fields[i]));
     human_size_on_disk(size, api_u64(image, "allocated_size", size), text);
@@ -63,6 +64,7 @@ static void print_image(const json_t *image, const char *ref)
         image_print_field("label", text);
     }
     image_print_field("origin", api_str(origin, "url"));
+    image_print_field("member", api_str(origin, "member"));
     image_print_field("etag", api_str(origin, "etag"));
     image_print_field("checksum", api_str(origin, "checksum"));
     image_channels(image, text, sizeof text);

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/text.h"
 #include "server/api/blobs/blobs.h"
 #include "server/api/images/images.h"
 #include "server/api/network/transfers.h"
@@ -15,6 +16,9 @@
 #include "server/import/import_request.h"
 #include "server/origin/origin.h"
 #include "transfers/transfer_import.h"
+#include "unpack/extract.h"
+
+#define HEADERS_MAX 16384 /* bytes of all headers of an import */
 
 struct import_call_job {
     struct http_job job;
@@ -125,6 +129,52 @@ static void check_checksum(struct json_in *in, const char *text,
 
 /* ---- http: the request ------------------------------------------------------*/
 
+/* Returns the lines of struct import_request, or NULL if there are none. */
+static json_t *read_headers(struct json_in *in)
+{
+    json_t *headers = json_in_any(in, "headers"), *value;
+    char lines[HEADERS_MAX + 1];
+    struct errmsg em = {0};
+    const char *name;
+    size_t len = 0;
+
+    if (headers != NULL && !json_is_null(headers) && !json_is_object(headers))
+        json_in_refuse(in, "headers", "the value must be an object");
+    json_object_foreach(headers, name, value)
+    {
+        const char *text =
+            json_is_string(value) ? json_string_value(value) : "";
+
+        if (origin_check_header(name, text, &em) != ERR_OK) {
+            json_in_refuse(in, "headers", "%s", em.text);
+            return NULL;
+        }
+        len += (size_t)snprintf(lines + len, sizeof lines - len, "%s: %s\n",
+                                name, text);
+        if (len > HEADERS_MAX) {
+            json_in_refuse(in, "headers",
+                           "the headers must have at most %d bytes",
+                           HEADERS_MAX);
+            return NULL;
+        }
+    }
+    return len > 0 ? json_string(lines) : NULL;
+}
+
+static const char *read_member(struct json_in *in, const json_t *unpack)
+{
+    const char *member = json_in_text(in, "member");
+
+    if (member != NULL &&
+        (*member == '\0' || strlen(member) >= EXTRACT_NAME_SIZE ||
+         !utf8_is_text(member, strlen(member))))
+        json_in_refuse(in, "member", "the value must be a path in the archive");
+    if (member != NULL && json_is_false(unpack))
+        json_in_refuse(in, "unpack",
+                       "a member can be chosen only when the file is unpacked");
+    return member;
+}
+
 /* Read the fields of both routes. Returns the request, or NULL after an error. */
 static json_t *read_request(struct json_in *in, bool unpacks,
                             struct origin_url *parts)
@@ -137,6 +187,8 @@ static json_t *read_request(struct json_in *in, bool unpacks,
     const char *checksum = json_in_text(in, "checksum");
     const char *convert = json_in_text(in, "convert");
     const json_t *unpack = json_in_any(in, "unpack");
+    const char *member = read_member(in, unpack);
+    json_t *headers = read_headers(in);
 
     if (url == NULL)
         json_in_refuse(in, "url", "the request must have a URL");
@@ -156,13 +208,16 @@ static json_t *read_request(struct json_in *in, bool unpacks,
         json_in_refuse(in, "unpack", "the value must be true or false");
     if (convert != NULL && json_is_false(unpack))
         json_in_refuse(in, "unpack", "a conversion always unpacks the file");
-    if (in->failed)
+    if (in->failed) {
+        json_decref(headers);
         return NULL;
-    return json_pack("{s:s, s:s*, s:b, s:b, s:b, s:b}", "url", url, "checksum",
-                     checksum, "unpack", (int)(unpacks || convert != NULL),
-                     "convert", (int)(convert != NULL), "listed_only",
-                     (int)policy.is_listed_only, "may_read_blobs",
-                     (int)caller_may_read(&c->caller, ACL_BLOB));
+    }
+    return json_pack(
+        "{s:s, s:o*, s:s*, s:s*, s:b, s:b, s:b, s:b}", "url", url, "headers",
+        headers, "member", member, "checksum", checksum, "unpack",
+        (int)(unpacks || convert != NULL || member != NULL), "convert",
+        (int)(convert != NULL), "listed_only", (int)policy.is_listed_only,
+        "may_read_blobs", (int)caller_may_read(&c->caller, ACL_BLOB));
 }
 
 static void start_answered(struct call *c)
@@ -224,12 +279,17 @@ static bool cut_extension(char *name, const char *const *extensions)
  * UTF-8. */
 static json_t *name_of_result(const char *file, const json_t *request)
 {
-    static const char *const packed[] = {"gz", "xz", "zst", "bz2", NULL};
-    static const char *const disks[] = {"qcow2", "vmdk", "vhdx", NULL};
+    static const char *const packed[] = {"gz", "xz",   "zst", "bz2", "lz4",
+                                         "lz", "lzma", "lzo", "Z",   NULL};
+    static const char *const disks[] = {"qcow2", "vmdk", "vhdx", "vhd",
+                                        "tar",   "tgz",  "zip",  "7z",
+                                        "ova",   "box",  NULL};
     char name[ORIGIN_NAME_SIZE];
+    const char *member = json_string_value(json_object_get(request, "member"));
     json_t *result;
 
-    snprintf(name, sizeof name, "%s", file);
+    snprintf(name, sizeof name, "%s",
+             member != NULL ? path_last_part(member) : file);
     if (json_is_true(json_object_get(request, "unpack")))
         (void)cut_extension(name, packed);
     if (json_is_true(json_object_get(request, "convert")) &&

@@ -22,6 +22,7 @@
 #include "server/api/status/history.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
+#include "server/origin/origin.h"
 #include "store/store.h"
 #include "transfers/transfer_import.h"
 #include "transfers/transfers.h"
@@ -441,12 +442,16 @@ static json_t *json_savings(const struct transfer_info *t)
 
 static json_t *json_import(const struct transfer_import *i)
 {
+    char etag[sizeof i->saved.etag];
+
     if (i == NULL)
         return json_null();
+    snprintf(etag, sizeof etag, "%.*s", (int)origin_etag_len(i->saved.etag),
+             i->saved.etag);
     return json_pack(
         "{s:o, s:o, s:o, s:o, s:o, s:o, s:o}", "url", json_text(i->saved.url),
         "image", json_text(i->saved.image), "checksum",
-        json_text(i->saved.checksum), "etag", json_text(i->saved.etag), "phase",
+        json_text(i->saved.checksum), "etag", json_text(etag), "phase",
         json_text(import_phase_name(i->phase)), "waiting_for",
         i->has_holder ? json_node_id(&i->holder) : json_null(),
         "bytes_unpacked", json_u64(i->unpacked_bytes));

@@ -81,7 +81,7 @@ test('a wrong checksum, a bad stream and an error page each fail and leave nothi
     [{ url: origin.serve('/denied', (req, res) => res.writeHead(403).end()) }, 'denies access'],
     [{ url, checksum: page }, 'an HTML page'],
     [{ url, checksum: `${origin.url}/missing` }, 'the sums file cannot be read'],
-    [{ url, checksum: sums(`${digest(raw)}  other\n`) }, 'does not list "disk"'],
+    [{ url, checksum: sums(`${digest(raw)}  other\n${digest(raw)}  third\n`) }, 'does not list "disk"'],
     [{ url, checksum: sums(`${digest(raw, 'md5')}  disk\n`) }, 'no SHA-256 or SHA-512'],
     [{ url, checksum: serve(Buffer.alloc(9 * MIB)) }, 'larger than 8 MiB'],
   ];
@@ -146,11 +146,10 @@ test('qemu-img converts an image, but never one that refers to another file', { 
   const qcow2 = convert(t, raw, 'qcow2', '-c');
 
   for (const [bytes, expected] of [[overlay(t), /has a backing file/], [qcow2.subarray(0, 300_000), /truncated/],
-    [convert(t, Buffer.alloc(9 * MIB), 'qcow2'), /larger than the limit/],
-    [compress('xz', compress('gzip', qcow2)), /is an archive \(gzip\)/]])
+    [convert(t, Buffer.alloc(9 * MIB), 'qcow2'), /larger than the limit/]])
     assert.match(await failure(node, { url: serve(bytes), convert: 'raw' }), expected);
   await assertLeavesNothing(node);
-  for (const bytes of [compress('zstd', qcow2), convert(t, raw, 'vmdk'), raw])
+  for (const bytes of [compress('xz', compress('gzip', qcow2)), convert(t, raw, 'vmdk'), raw])
     assert.ok(raw.equals(await imported(node, { url: serve(bytes), convert: 'raw', unpack: true })));
 });
 

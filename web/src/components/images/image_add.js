@@ -63,7 +63,7 @@ function AddForm({ given }) {
         placeholder="The HTTP or HTTPS address of the disk image" hint=${whyNot('import') &&
           'With this login, the node downloads only from the hosts in its setting import.allowed_hosts.'} />
       <${Field} label="Checksum (optional)" name="checksum" placeholder="sha256:…, sha512:…, or the address of a sums file" />
-      <${Field} label="After the download" name="then" options=${[['unpack', 'Unpack gzip, xz, zstd or bzip2'],
+      <${Field} label="After the download" name="then" options=${[['unpack', 'Unpack, and extract the disk'],
         ['raw', 'Unpack, and convert the disk to raw'], ['keep', 'Keep the file as it is']]} />`}
     <div class="image-fields">
       <${Field} label="Name" name="name" ...${word} value=${name} onInput=${withText(setName)} placeholder="debian" />

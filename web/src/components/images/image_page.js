@@ -121,7 +121,7 @@ const Boot = ({ im }) => html`
         : `firn images overlay ${refOf(im)} vm.qcow2 &&\nqemu-system-x86_64 -m 2G -drive file=vm.qcow2,format=qcow2,if=virtio,rerror=stop,werror=stop`} />`}
     <details class="image-details"><summary>Details of this version</summary><dl class="facts">
       ${Object.entries({
-        Size: size(im.size) + onDisk(im.size, im.allocated_size), Format: im.format,
+        Size: size(im.size) + onDisk(im.size, im.allocated_size), Format: im.archive ?? im.format,
         System: [im.os, im.arch].join(' ').trim(), Labels: pairsOf(im.labels ?? null).join(', '),
         'Imported from': im.origin?.url, Checksum: im.origin?.checksum,
       }).map(([name, text]) => text && html`<${Fact} name=${name}>${visible(text)}<//>`)}

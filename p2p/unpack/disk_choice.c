@@ -1,0 +1,159 @@
+#include "unpack/disk_choice.h"
+
+#include <stdio.h>
+#include <string.h>
+#include <strings.h>
+
+#include "base/text.h"
+#include "images/image_format.h"
+
+#define TREE_FILES 100 /* no vendor packs more files with a disk */
+#define SECTOR 512
+/* Smaller files are boot sectors or descriptors, unless their name or magic says otherwise. */
+#define DISK_MIN_BYTES (UINT64_C(1) << 20)
+
+static bool is_one_of(const char *text, size_t len, const char *const *words)
+{
+    for (; *words != NULL; words++) {
+        if (strlen(*words) == len && strncasecmp(text, *words, len) == 0)
+            return true;
+    }
+    return false;
+}
+
+/* Extensions of compression are skipped: "disk.img.xz" has the extension "img". */
+static bool has_extension(const char *name, const char *const *extensions)
+{
+    static const char *const packed[] = {"gz", "xz",   "zst", "bz2", "lz4",
+                                         "lz", "lzma", "lzo", "Z",   NULL};
+    const char *end = name + strlen(name), *dot;
+
+    while ((dot = memrchr(name, '.', (size_t)(end - name))) != NULL &&
+           is_one_of(dot + 1, (size_t)(end - dot - 1), packed))
+        end = dot;
+    return dot != NULL &&
+           is_one_of(dot + 1, (size_t)(end - dot - 1), extensions);
+}
+
+static bool is_appliance(const char *name)
+{
+    return has_extension(name, (const char *const[]){"ova", "box", NULL});
+}
+
+static const char *skip_root(const char *path)
+{
+    while (*path == '/' || strncmp(path, "./", 2) == 0)
+        path++;
+    return path;
+}
+
+/* The root may itself be a folder of the archive, such as "rootfs". */
+static bool is_in_system_folder(const char *path)
+{
+    static const char *const folders[] = {"etc", "usr", "sbin", "var", NULL};
+
+    for (int depth = 0; depth < 2; depth++) {
+        size_t len = strcspn(path, "/");
+
+        if (path[len] == '\0')
+            return false;
+        if (is_one_of(path, len, folders))
+            return true;
+        path += len + 1;
+    }
+    return false;
+}
+
+static bool has_bytes(struct slice head, size_t at, const char *bytes)
+{
+    return head.len >= at + strlen(bytes) &&
+           memcmp(head.ptr + at, bytes, strlen(bytes)) == 0;
+}
+
+static enum disk_rank rank_file(const struct archive_file *f)
+{
+    static const char *const disks[] = {"raw",  "img", "qcow2", "qcow", "vmdk",
+                                        "vhdx", "vhd", "vdi",   NULL};
+    const char *name = path_last_part(f->path);
+    bool has_disk_size = f->size >= DISK_MIN_BYTES && f->size % SECTOR == 0;
+
+    /* macOS adds a file "._NAME" for the attributes of NAME. */
+    if (f->head.len == 0 || strncmp(name, "._", 2) == 0 ||
+        strncmp(name, "initr", 5) == 0 ||
+        has_bytes(f->head, 0, "# Disk DescriptorFile"))
+        return RANK_NONE;
+    if (has_extension(name, (const char *const[]){"iso", NULL}))
+        return RANK_ISO;
+    if (has_extension(name, disks) || is_appliance(name) ||
+        image_has_disk_magic(f->head.ptr, f->head.len))
+        return RANK_DISK;
+    /* A Linux kernel has the boot signature too. */
+    if (has_disk_size && has_bytes(f->head, 510, "\x55\xaa") &&
+        !has_bytes(f->head, 0, "MZ"))
+        return RANK_DISK;
+    return has_disk_size ? RANK_POSSIBLE : RANK_NONE;
+}
+
+static void choose_file(struct disk_choice *c, const struct archive_file *f)
+{
+    const char *name = path_last_part(f->path);
+
+    c->index = f->index;
+    c->is_appliance = is_appliance(name);
+    utf8_copy_text(c->name, sizeof c->name, name, strlen(name));
+}
+
+static void list_disk(struct disk_choice *c, const char *path)
+{
+    size_t len = strlen(c->list);
+    char text[sizeof c->list / 2];
+
+    utf8_copy_text(text, sizeof text, path, strlen(path));
+    if (len + strlen(text) + sizeof ", \"\", ..." <= sizeof c->list)
+        snprintf(c->list + len, sizeof c->list - len, "%s\"%s\"",
+                 len > 0 ? ", " : "", text);
+    else if (c->list[len - 1] != '.')
+        snprintf(c->list + len, sizeof c->list - len, ", ...");
+}
+
+bool disk_choice_add(struct disk_choice *c, const struct archive_file *file)
+{
+    const char *path = skip_root(file->path);
+    enum disk_rank rank = rank_file(file);
+
+    /* As in tar, the last of several files with one path counts. */
+    if (c->member != NULL && strcmp(path, skip_root(c->member)) == 0) {
+        c->has_member = true;
+        choose_file(c, file);
+    }
+    c->is_tree |= ++c->files > TREE_FILES || is_in_system_folder(path);
+    if (rank > c->rank && !c->has_member) {
+        c->rank = rank;
+        c->disks = 0;
+        c->list[0] = '\0';
+        choose_file(c, file);
+    }
+    if (rank == c->rank && rank != RANK_NONE) {
+        c->disks++;
+        list_disk(c, path);
+    }
+    return c->member != NULL || !c->is_tree;
+}
+
+enum err disk_choice_finish(const struct disk_choice *c, struct errmsg *em)
+{
+    size_t disks =
+        c->is_tree || (c->rank == RANK_POSSIBLE && c->files > 1) ? 0 : c->disks;
+
+    if (c->has_member || (disks == 1 && (c->member == NULL || c->is_appliance)))
+        return ERR_OK;
+    if (c->member != NULL)
+        err_set(em, "the archive has no file \"%.100s\"%s%s", c->member,
+                disks > 0 ? "; its disks are " : "", disks > 0 ? c->list : "");
+    else if (disks > 0)
+        err_set(em, "the archive has %zu disks; choose one with --member: %s",
+                disks, c->list);
+    else
+        return ERR_NOT_FOUND;
+    return ERR_INVALID;
+}

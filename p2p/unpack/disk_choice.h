@@ -1,0 +1,52 @@
+/* Chooses the disk among the files of an archive, by their names and first bytes.
+ *
+ * A root file system also contains files such as boot.img. An archive that looks like a tree
+ * of files therefore has no disk. An ISO file counts only if there is no other disk, because
+ * appliances include one for their configuration.
+ *
+ * Thread: any; no state. */
+#pragma once
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "base/buf.h"
+#include "base/err.h"
+
+struct archive_file {
+    size_t index;     /* among all entries of the archive */
+    const char *path; /* untrusted bytes */
+    uint64_t size;    /* 0 if the archive does not state it */
+    struct slice
+        head; /* the first IMAGE_MAGIC_BYTES, or all of a shorter file */
+};
+
+enum disk_rank { RANK_NONE, RANK_POSSIBLE, RANK_ISO, RANK_DISK };
+
+/* Begin with zeros, and set `member`. */
+struct disk_choice {
+    const char *member; /* the path that the user has named, or NULL */
+
+    /* The result: */
+    bool has_member; /* `member` was found */
+    size_t index;    /* of the chosen file */
+    char name[256];  /* its file name, as valid text */
+
+    /* Private: */
+    size_t files;
+    bool is_tree, is_appliance;
+    enum disk_rank rank; /* the highest so far */
+    size_t disks;        /* files of that rank */
+    char list[300];      /* their paths, for a message */
+};
+
+/* Consider the next regular file. Returns false if further files cannot change the result. */
+bool disk_choice_add(struct disk_choice *c, const struct archive_file *file);
+
+/* If `member` is absent but the archive contains a single appliance, such as an OVA in a zip
+ * file, that appliance is chosen.
+ *   ERR_NOT_FOUND  there is no disk, and no `member`; `em` is unchanged
+ *   ERR_INVALID    there are several disks, or `member` is absent */
+ERR_RESULT enum err disk_choice_finish(const struct disk_choice *c,
+                                       struct errmsg *em);

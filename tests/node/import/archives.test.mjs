@@ -1,0 +1,155 @@
+// Disks as vendors package them: archives, layers of compression, and VHD.
+import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
+import { randomBytes } from 'node:crypto';
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { before, test } from 'node:test';
+import { crc32 } from 'node:zlib';
+
+import { code } from '../lib/cli.mjs';
+import { Contract } from '../lib/contract.mjs';
+import { MIB } from '../lib/disk_image.mjs';
+import { untilClean } from '../lib/imports.mjs';
+import { failure, file, imported, startImporter, startOrigin } from '../lib/origin.mjs';
+import { fileScope, tempDir } from '../lib/scope.mjs';
+
+const scope = fileScope();
+const disk = Buffer.concat([Buffer.alloc(8192), randomBytes(100_000), Buffer.alloc(MIB)], MIB);
+let cwd, origin, node, versions = 0;
+
+const sh = (script) => execFileSync('sh', ['-ec', script], { cwd, stdio: 'pipe' });
+const read = (name) => readFileSync(join(cwd, name));
+const urlOf = (name) => origin.serve(`/${name}`, file(read(name)));
+const add = (source, ...options) => node.cli(['images', 'add', `os:${++versions}`, source, ...options]);
+
+async function assertAdds(expected, source, ...options) {
+  const result = await add(source, ...options);
+  assert.equal(result.code, code.ok, `${source}: ${result.err}`);
+  const image = await node.api('GET', `/images/os/${versions}`);
+  assert.ok(expected.equals(await node.getBytes(image.hash)), source);
+  return { image, err: result.err };
+}
+
+async function assertRefuses(message, source, ...options) {
+  const result = await add(source, ...options);
+  assert.notEqual(result.code, code.ok, source);
+  assert.match(result.err, message);
+  assert.equal((await node.call('GET', `/api/v1/images/os/${versions}`)).status, 404);
+}
+
+/** An lzip member is an LZMA stream between a header and a trailer. */
+function lzip(bytes) {
+  const stream = execFileSync('xz', ['-0', '--format=lzma'], { input: bytes }).subarray(13);
+  const trailer = Buffer.alloc(20);
+  trailer.writeUInt32LE(crc32(bytes));
+  trailer.writeUInt32LE(bytes.length, 4);
+  trailer.writeUInt32LE(stream.length + 26, 12);
+  return Buffer.concat([Buffer.from('LZIP\x01\x14'), stream, trailer]);
+}
+
+before(async () => {
+  cwd = tempDir(scope);
+  [origin, node] = await Promise.all([startOrigin(scope),
+    startImporter(scope, '127.0.0.1', { args: ['--import.max_size=8MiB'] })]);
+  node.cliOptions = { cwd, env: { TMPDIR: cwd } };
+  writeFileSync(join(cwd, 'dense'), disk);
+  sh(`cp --sparse=always dense disk.raw; echo text >README; echo '<Envelope/>' >vm.ovf
+    head -c 4096 /dev/urandom >data.img; cp data.img seed.iso; cp data.img ._disk.raw
+    qemu-img convert -O vmdk -o subformat=streamOptimized disk.raw vm.vmdk
+    tar cf vm.ova vm.ovf vm.vmdk seed.iso; tar cf two.tar ./disk.raw data.img; zip -q disk.zip README disk.raw`);
+});
+
+test('the only disk is extracted, whatever the archive and the compression', async () => {
+  sh(`tar czSf gce.tar.gz --format=oldgnu disk.raw; tar cSf pax.tar --format=pax ._disk.raw disk.raw
+    tar cf v7.tar --format=v7 README disk.raw; tar cf nameless.tar dense; lz4 -q pax.tar pax.tar.lz4
+    lz4 -q disk.raw disk.lz4; xz -0k --format=lzma v7.tar; gzip <disk.raw | xz -0 >twice.xz
+    cp twice.xz dïsk.img.xz; zip -q inner.zip dïsk.img.xz; zip -q - disk.raw | cat >streamed.zip
+    echo disk.raw | cpio -o -H newc >disk.cpio`);
+  writeFileSync(join(cwd, 'v7.tar.lz'), lzip(read('v7.tar')));
+  for (const name of ['gce.tar.gz', 'nameless.tar', 'pax.tar.lz4', 'disk.lz4', 'v7.tar.lzma', 'v7.tar.lz', 'twice.xz',
+    'disk.zip', 'inner.zip', 'streamed.zip', 'disk.cpio']) {
+    const { image, err } = await assertAdds(disk, urlOf(name));
+    assert.doesNotMatch(err, /Warning/, name);
+    assert.ok(image.allocated_size < MIB / 2, name);
+  }
+  await assertAdds(disk, 'gce.tar.gz', '--unpack');
+  await assertAdds(disk, urlOf('inner.zip'), '--member', 'dïsk.img.xz');
+});
+
+test('an OVA, a Vagrant box and a VHD are converted', async () => {
+  sh(`qemu-img convert -O qcow2 disk.raw box.img; echo {} >metadata.json; tar czf vm.box metadata.json box.img
+    qemu-img convert -O vpc -o force_size disk.raw dynamic.vhd; head -c -512 dynamic.vhd >cut.vhd
+    qemu-img convert -O vpc -o force_size,subformat=fixed disk.raw fixed.vhd
+    zip -q azure.zip fixed.vhd; zip -q ova.zip vm.ova`);
+  assert.equal((await assertAdds(read('vm.vmdk'), urlOf('vm.ova'))).image.format, 'vmdk');
+  for (const source of [...['vm.box', 'dynamic.vhd', 'azure.zip', 'ova.zip'].map(urlOf), 'vm.ova', 'fixed.vhd'])
+    await assertAdds(disk, source, '--convert', 'raw');
+  await assertRefuses(/VHD is not supported; convert it with --convert raw/, urlOf('azure.zip'));
+  await assertRefuses(/truncated/, urlOf('cut.vhd'), '--convert', 'raw');
+
+  const child = read('dynamic.vhd');
+  for (const footer of [0, child.length - 512]) child.writeUInt32BE(4, footer + 60);
+  writeFileSync(join(cwd, 'child.vhd'), child);
+  await assertRefuses(/has a parent disk/, urlOf('child.vhd'), '--convert', 'raw');
+});
+
+test('--member chooses among several disks', async () => {
+  const url = urlOf('two.tar');
+  for (const source of [[url], ['two.tar', '--unpack']])
+    await assertRefuses(/2 disks; choose one with --member: "disk.raw", "data.img"/, ...source);
+  await assertRefuses(/no file "nope"; its disks are "disk.raw"/, url, '--member', 'nope');
+  await assertRefuses(/--member needs a tar/, urlOf('disk.raw'), '--member', 'disk.raw');
+  await assertRefuses(/cannot be combined/, url, '--member', 'disk.raw', '--no-unpack');
+  await assertAdds(read('data.img'), 'two.tar', '--member', 'data.img');
+  await assertAdds(read('data.img'), url, '--member', './data.img');
+  const { image } = await assertAdds(disk, url, '--member', 'disk.raw');
+  new Contract().checkData('Image', image);
+  assert.equal(image.origin.member, 'disk.raw');
+  await node.fails(['images', 'add', `os:${versions}`, url, '--member', 'data.img'], code.failed, /different content/);
+
+  sh('cp two.tar two.ova; zip -q two.zip two.ova');
+  await assertAdds(disk, urlOf('two.zip'), '--member', 'disk.raw');
+});
+
+test('a plain file stays an archive unless a member is named', async () => {
+  const url = urlOf('disk.zip');
+  assert.deepEqual(await imported(node, { url, unpack: true }), read('disk.zip'));
+  for (const source of [url, 'disk.zip']) {
+    const { out, err } = await node.cli(['add', source, '--member', 'README']);
+    assert.equal(String(await node.getBytes(out.slice(0, 64))), 'text\n', err);
+  }
+  assert.equal((await node.api('GET', '/resolve?what=README')).matches.length, 1);
+  assert.match(await failure(node, { url, member: 'README', unpack: false }), /only when the file is unpacked/);
+});
+
+test('an archive that is kept is never called a raw disk', async () => {
+  sh(`mkdir -p root/etc root/boot; cp disk.raw root/boot/efi.img; cp README root/etc/issue
+    tar cf root.tar -C root boot etc; gzip -k root.tar; tar cf texts.tar README; lz4 -q disk.raw kept.lz4`);
+  for (const [kind, expected, ...args] of [['tar', 'root.tar', urlOf('root.tar.gz')],
+    ['tar', 'texts.tar', urlOf('texts.tar')], ['zip', 'disk.zip', urlOf('disk.zip'), '--no-unpack'],
+    ['tar', 'root.tar', 'root.tar', '--unpack'], ['ova', 'vm.ova', 'vm.ova'], ['lz4', 'kept.lz4', 'kept.lz4']]) {
+    const { image, err } = await assertAdds(read(expected), ...args);
+    assert.equal(image.archive, kind);
+    assert.match(err, new RegExp(`^${kind}, .*\nWarning`));
+    assert.match((await node.cli(['images', 'show', `os:${versions}`])).out, new RegExp(`^format\t${kind}$`, 'm'));
+  }
+  assert.match((await node.cli(['images', 'ls', 'os'])).out, /\tlz4\t/);
+  await assertRefuses(/no disk was found/, urlOf('root.tar'), '--convert', 'raw');
+});
+
+test('a damaged, encrypted or excessive archive publishes nothing', async () => {
+  sh(`tar cf - dense | head -c 500000 >cut.tar; tar cf - README dense | head -c 50000 >cut-later.tar
+    head -c 50000 disk.zip >cut.zip; lz4 <disk.raw | head -c 50000 >cut.lz4; zip -q0 flipped.zip disk.raw
+    zip -q -P secret locked.zip disk.raw; truncate -s 1T huge.raw; tar cSf huge.tar huge.raw
+    (lz4 <disk.raw; echo damaged; lz4 <disk.raw) >gap.lz4
+    head -c 9M /dev/zero | lz4 >huge.lz4; gzip <README | gzip | gzip | gzip | gzip | gzip | gzip | gzip >deep.gz`);
+  const flipped = read('flipped.zip');
+  flipped[50_000] ^= 1;
+  writeFileSync(join(cwd, 'flipped.zip'), flipped);
+  for (const name of ['cut.tar', 'cut-later.tar', 'cut.zip', 'cut.lz4', 'gap.lz4', 'flipped.zip', 'locked.zip'])
+    await assertRefuses(/cannot be unpacked/, urlOf(name));
+  for (const name of ['huge.tar', 'huge.lz4']) await assertRefuses(/larger than the limit of 8MiB/, urlOf(name));
+  await assertRefuses(/packed more than/, urlOf('deep.gz'));
+  await untilClean(node);
+});
