@@ -117,10 +117,11 @@ void call_audit(struct call *c)
     bool is_refused = c->status == 401 || c->status == 403 || c->status == 429;
     /* `firn mount` renews its handles every few seconds; that is part of reading an image.
      * Each run of `firn follow` repeats its report, so the handler marks those that are new. */
-    bool is_change = r != NULL && r->scope != SCOPE_IMAGES_READ &&
-                     (c->is_change || (route_is_write(r) &&
-                                       r->scope != SCOPE_CONFIGS_FOLLOW)) &&
-                     (who->scopes != 0 || c->status < 400);
+    bool is_change =
+        r != NULL &&
+        (c->is_change || (route_is_write(r) && r->scope != SCOPE_IMAGES_READ &&
+                          r->scope != SCOPE_CONFIGS_FOLLOW)) &&
+        (who->scopes != 0 || c->status < 400);
     char address[CALL_CLIENT_SIZE] = "unix", target[TARGET_SIZE];
     char name[ACCESS_NAME_SIZE];
 

@@ -5,6 +5,7 @@
 #include "base/text.h"
 #include "images/overlay_file.h"
 #include "images/overlays.h"
+#include "server/api/auth/login.h"
 #include "server/api/blobs/blobs.h"
 #include "server/api/images/images.h"
 #include "server/api/routes.h"
@@ -27,13 +28,17 @@ struct overlay_job {
 static json_t *json_overlay(const struct node *n,
                             const struct registered_overlay *r)
 {
+    const char *name = node_id_equal(&r->node, &n->key.id)
+                           ? n->name
+                           : node_name_of(n, &r->node);
+
     return json_pack(
         "{s:s, s:s, s:s, s:o, s:o, s:b, s:o, s:o, s:o, s:o, s:b, s:o}", "id",
         r->id, "name", r->name, "version", r->version, "hash",
         json_hash(&r->hash), "size", json_u64(r->size), "by_name",
         (int)r->is_by_name, "node", json_node_id(&r->node), "node_name",
-        json_text(node_name_of(n, &r->node)), "host", json_text(r->host),
-        "path", json_text(r->path), "visible", (int)r->is_visible, "registered",
+        json_text(name), "host", json_text(r->host), "path", json_text(r->path),
+        "visible", (int)r->is_visible, "registered",
         json_time(r->registered_ms));
 }
 
@@ -236,6 +241,8 @@ void handle_overlay_register(struct call *c)
     if (!overlay_path_is_valid(j->r.path))
         json_in_refuse(&in, "path", "must be an absolute path");
     j->r.is_by_name = *hash == '\0';
+    c->is_change = true;
+    call_name_object(c, j->r.path);
     if (json_in_end(&in) && image_check_name(c, "/name", j->r.name) &&
         image_check_name(c, "/version", j->r.version) &&
         (j->r.is_by_name || read_hash(c, hash, &j->r.hash)))

@@ -15,7 +15,7 @@ import { Firnd } from '../lib/firnd.mjs';
 import { setPassword } from '../lib/login.mjs';
 import { cannotMount } from '../lib/mount.mjs';
 import { NbdClient, startWithNbd } from '../lib/nbd.mjs';
-import { releasedPrograms } from '../lib/released.mjs';
+import { asOwner, releasedPrograms } from '../lib/released.mjs';
 import { tempDir } from '../lib/scope.mjs';
 import { until } from '../lib/wait.mjs';
 
@@ -151,7 +151,10 @@ describe('registered overlays', { concurrency: 4 }, () => {
     const { nodes: [node] } = await startLab(t, 'a');
     const file = join(folder(t), 'vm.qcow2');
     await node.succeed(['images', 'overlay', 'base:1', file]);
-    const [{ id, host }] = await overlaysOf(node);
+    const [{ id, host, node_name: nodeName }] = await overlaysOf(node);
+    assert.equal(nodeName, 'a');
+    await until('the registration is audited', async () =>
+      JSON.stringify(await node.api('GET', '/audit', asOwner(node))).includes(file));
     const owner = { env: { FIRN_DATA_DIR: node.dir } };
     await setPassword(node);
     const { out: token } = await node.succeed(['token', 'new', '-q', 'vm', '--scope', 'images:read'], owner);
