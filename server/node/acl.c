@@ -112,6 +112,8 @@ static unsigned effective_scopes(unsigned scopes,
 
     if ((scopes & SCOPE_ADMIN) != 0)
         scopes |= SCOPE_DERIVED;
+    if (is_operator)
+        scopes |= SCOPE_CONFIGS_FOLLOW;
     if (is_operator && object->is_listed_host)
         scopes |= SCOPE_IMPORT;
     if ((scopes & (SCOPE_BLOBS_READ | SCOPE_CONFIGS_FOLLOW |

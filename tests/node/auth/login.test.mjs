@@ -160,7 +160,7 @@ test('each route checks each kind of login', { skip }, async (t) => {
   const scopes = [...new Set(all.map(({ scope }) => scope).filter(Boolean))];
   const roles = {
     viewer: scopes.filter((s) => s.endsWith(':read')),
-    operator: scopes.filter((s) => !['admin', 'configs:publish', 'configs:follow', 'services:call'].includes(s)),
+    operator: scopes.filter((s) => !['admin', 'configs:publish', 'services:call'].includes(s)),
     admin: scopes,
   };
   const kinds = [{ name: 'nothing', may: [] }];

@@ -208,7 +208,7 @@ TEST(acl, only_admin_implies_the_scopes_that_act_on_other_machines)
         bool is_allowed[LEN(needed)];
     } rows[] = {
         {"admin", {true, true, true, true}},
-        {"operator", {true, false, false, false}},
+        {"operator", {true, true, false, false}},
         {"viewer", {true, false, false, false}},
         {"node:read", {false, false, false, false}},
         {"configs:follow", {true, true, false, false}},

@@ -81,7 +81,7 @@ export async function loadSession() {
 }
 
 /** The scopes that no other role has. Nodes do not forward their requests. */
-const adminScopes = ['admin', 'configs:follow', 'configs:publish', 'services:call'];
+const adminScopes = ['admin', 'configs:publish', 'services:call'];
 
 /** @type {(held: string, scope: Rest.Scope) => boolean} as in server/node/acl.c */
 const implies = (held, scope) => held === scope || held === 'admin' ||

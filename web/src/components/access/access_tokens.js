@@ -36,7 +36,7 @@ function TokenFields() {
     ${!role && html`<${Choices} legend="Scopes (blobs are files; docs are keys)" name="scope"
       choices=${[...reading, ...writing, ...special].sort().map((value) => ({ value, text: value }))} />
       <p class="hint">The holder of configs:publish writes files on every follower, and the holder of
-        services:call uses the services of all nodes. Of the roles, only admin includes these two and configs:follow.</p>`}
+        services:call uses the services of all nodes. Of the roles, only admin includes these two.</p>`}
     <${Field} label="Expires after" name="expires" options=${[...lifetimes, ['', 'Never']]}
       defaultValue="2592000" />`;
 }
