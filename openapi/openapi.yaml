@@ -2684,6 +2684,7 @@ paths:
         `no_cluster` outside a cluster, and `kv_no_majority` without a leader.
       parameters:
         - {name: after, in: query, description: The revision that the client already has., schema: {type: integer, minimum: 0, default: 0}, example: 6}
+        - {name: attempt, in: query, description: "The `attempt` of that revision. Unless it is 0, another attempt also ends the wait.", schema: {type: integer, minimum: 0, default: 0}, example: 1}
         - {name: wait, in: query, description: Seconds to wait for a later revision., schema: {type: number, minimum: 0, maximum: 600, default: 0}, example: 30}
         - {$ref: "#/components/parameters/IfNoneMatch"}
       responses:
@@ -2700,14 +2701,19 @@ paths:
       description: |
         The body is an archive as for `putCollection`, such as the output of `tar c -C FOLDER .`.
         Modes, symbolic links and empty folders are kept; owners and times are not. The entry `.` gives
-        the mode of the folder, which is otherwise `0755`. The node refuses an absolute link, a link
-        that leaves the folder, and any entry that `putCollection` would skip.
+        the mode of the folder, which is otherwise `0755`. The node refuses any entry that
+        `putCollection` would skip and, without `links`, an absolute link or one that leaves the folder.
+
+        With `kind=file`, the body can also be the file itself, which gets the mode `0644`. A body
+        counts as an archive if it has that media type or begins like one, plain or compressed.
 
         The response is `201` for a new revision, and `200` if the current revision has this content.
+        In the second case, followers that have failed try again.
         It is sent once another permanent member has the content, or at once if none is online.
         The `ETag` is the number of the revision. Of several publishers with one `If-Match`, one wins.
       parameters:
-        - {name: kind, in: query, description: "With `file`, the archive has one file, which followers write under a name of their own.", schema: {type: string, enum: [folder, file], default: folder}}
+        - {name: kind, in: query, description: "With `file`, the body is one file or an archive of one file, which followers write under a name of their own.", schema: {type: string, enum: [folder, file], default: folder}}
+        - {name: links, in: query, description: "Allow symbolic links that leave the folder. Followers need `--links`, and an archive of the revision omits such links.", schema: {type: boolean, default: false}}
         - {name: message, in: query, description: One line of at most 200 bytes for the history., schema: {type: string, maxLength: 200}, example: Raise the timeout}
         - {$ref: "#/components/parameters/ConfigWait"}
         - {$ref: "#/components/parameters/IfMatch"}
@@ -2717,6 +2723,7 @@ paths:
         required: true
         content:
           application/x-tar: {schema: {type: string, format: binary}}
+          application/octet-stream: {schema: {type: string, format: binary}}
       responses:
         "200": {$ref: "#/components/responses/Configuration"}
         "201": {$ref: "#/components/responses/Configuration"}
@@ -2957,6 +2964,7 @@ paths:
                 once: {type: boolean, default: false, description: The follower exits after this run.}
                 revision: {type: [integer, "null"], minimum: 1, description: The revision that is at the path.}
                 failed_revision: {type: [integer, "null"], minimum: 1}
+                attempt: {type: [integer, "null"], minimum: 1, description: "The `attempt` of the configuration that the follower has seen. If it is given and a later one exists, a failure counts as `pending`."}
                 error: {type: [string, "null"], description: "The reason for the failure, of which 2,000 bytes are kept."}
             example: {path: /etc/nginx/conf.d, revision: 7}
       responses:
@@ -8323,6 +8331,7 @@ components:
         node_name: {type: [string, "null"]}
         message: {type: [string, "null"]}
         rollback_of: {type: [integer, "null"], description: The revision whose content was restored.}
+        attempt: {type: integer, minimum: 1, description: "Increases when this content is published again after a follower has failed."}
         replicas: {type: integer, minimum: 0, description: Online members that keep this revision.}
         replicas_wanted: {type: integer, minimum: 0}
         holders:

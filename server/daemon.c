@@ -40,6 +40,7 @@
 #include "server/node/presence.h"
 #include "server/published/cleanup.h"
 #include "server/published/fetches.h"
+#include "server/published/followers.h"
 #include "server/published/replicas.h"
 #include "server/services/directory.h"
 #include "server/services/registry.h"
@@ -448,6 +449,9 @@ static enum err open_configs(struct daemon *d)
     if (e == ERR_OK)
         e = config_cleanup_new(d->node, consensus, d->configs,
                                &d->config_cleanup);
+    if (e == ERR_OK)
+        e = config_followers_new(d->kv, d->configs, &d->node->key.id,
+                                 &d->config_followers);
     if (e != ERR_OK)
         return e;
     return config_replicas_new(
@@ -669,6 +673,8 @@ void daemon_free(struct daemon *d)
     d->nbd = NULL;
     config_replicas_close(d->config_replicas);
     config_fetches_close(&d->config_fetches);
+    config_followers_free(d->config_followers);
+    d->config_followers = NULL;
     configs_close(d->configs);
     imports_free(d->imports);
     member_expiry_free(d->expiry);

@@ -70,6 +70,7 @@ struct daemon {
     struct configs *configs;
     struct config_replicas *config_replicas;
     struct config_cleanup *config_cleanup;
+    struct config_followers *config_followers;
     struct list config_fetches; /* see published/fetches.h */
     uint64_t config_failures;   /* that this node's followers have reported */
 

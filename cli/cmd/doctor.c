@@ -1512,6 +1512,49 @@ static void check_services(struct doctor *d)
 
 /* ---- configurations -----------------------------------------------------*/
 
+/* A follower that runs applies a revision within seconds, unless the download or a command is slow. */
+#define FOLLOWER_LATE_MS 60000
+
+/* Returns whether a follower on an online node is late with the current revision of `config`. */
+static bool check_late_followers(struct doctor *d, const json_t *config)
+{
+    const struct thing followers = {.method = "GET",
+                                    .prefix = "/api/v1/configs/",
+                                    .name = api_str(config, "name"),
+                                    .suffix = "/followers"};
+    const json_t *item, *first = NULL;
+    uint64_t published_ms;
+    json_t *list = NULL;
+    size_t i, late = 0;
+
+    if (api_u64(json_object_get(config, "followers"), "pending", 0) == 0 ||
+        !when_parse(api_str(config, "published"), &published_ms) ||
+        clock_wall_ms() < published_ms + FOLLOWER_LATE_MS ||
+        thing_call(d->c, &followers, NULL, &list, &(struct errmsg){0}) !=
+            ERR_OK)
+        return false;
+    json_array_foreach(json_object_get(list, "items"), i, item)
+    {
+        if (strcmp(api_str(item, "state"), "pending") == 0 &&
+            !json_is_true(json_object_get(item, "once")) && late++ == 0)
+            first = item;
+    }
+    if (first != NULL)
+        doctor_say(d, DOCTOR_WARN, "configs",
+                   "Start each follower that `firn publish --status NAME` "
+                   "lists as pending, or remove it with `firn publish --forget "
+                   "NAME NODE`.",
+                   "the current revision of %s has not reached %zu of its "
+                   "followers on online nodes, such as %s:%s",
+                   followers.name, late,
+                   api_str(first, *api_str(first, "node_name") != '\0'
+                                      ? "node_name"
+                                      : "node"),
+                   api_str(first, "path"));
+    json_decref(list);
+    return late > 0;
+}
+
 static void check_configs(struct doctor *d)
 {
     size_t i, warnings = 0;
@@ -1541,7 +1584,8 @@ static void check_configs(struct doctor *d)
                        "and access.peers.",
                        "%s has %" PRIu64 " of %" PRIu64 " replicas",
                        api_str(item, "name"), replicas, wanted);
-        warnings += failed > 0 || replicas < wanted;
+        warnings +=
+            check_late_followers(d, item) || failed > 0 || replicas < wanted;
     }
     if (i > 0 && warnings == 0)
         doctor_say(d, DOCTOR_OK, "configs", NULL,

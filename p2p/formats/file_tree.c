@@ -704,7 +704,7 @@ static enum err write_link(struct tree_writer *w, size_t i, int folder,
         return ERR_OK;
     }
     set_time(folder, part, AT_SYMLINK_NOFOLLOW, &entry->mtime);
-    if (leads_out(w, &entry->path, part)) {
+    if (!w->config.allows_outside_links && leads_out(w, &entry->path, part)) {
         leave_out(w, i, "the link points outside the folder");
     } else if (rename_part(folder, part, name, w->config.force) == 0) {
         set_state(w, i, TREE_WRITTEN);
@@ -725,6 +725,11 @@ static const char *find_link_fault(const struct tree_writer *w,
     const uint8_t *slash = memchr(entry->path.ptr, '/', entry->path.len);
     struct manifest_entry link = *entry;
 
+    /* Any other fault concerns the place to which the link leads. */
+    if (w->config.allows_outside_links && link.target.len > 0 &&
+        link.target.len <= MANIFEST_PATH_MAX &&
+        memchr(link.target.ptr, '\0', link.target.len) == NULL)
+        return NULL;
     if (w->config.confines_links && slash != NULL) {
         link.path.ptr = slash + 1;
         link.path.len -= (size_t)(link.path.ptr - entry->path.ptr);

@@ -38,6 +38,8 @@ struct tree_config {
         mode_mask;    /* permission bits that no entry gets, as with umask(2) */
     bool keeps_times; /* existing entries keep their time, unless `force` */
     bool confines_links; /* a link may not leave the top folder that holds it */
+    /* Create links with any valid target. They are still never followed. */
+    bool allows_outside_links;
     tree_fetch_fn *fetch;
     tree_compare_fn *compare;
     tree_note_fn *note;

@@ -324,6 +324,7 @@ complete -c firn -n '__firn_in kv lock' -l timeout -x -d 'maximum time to wait f
 complete -c firn -n '__firn_at ' -a publish -d 'publish configuration files for followers'
 complete -c firn -n '__firn_in publish' -l message -s m -x -d 'describe the revision in the history'
 complete -c firn -n '__firn_in publish' -l exclude -r -F -d 'skip matching paths; can be repeated'
+complete -c firn -n '__firn_in publish' -l links -d 'allow symbolic links that leave the folder'
 complete -c firn -n '__firn_in publish' -l if-revision -x -d 'fail unless N is the current revision; 0: a new name'
 complete -c firn -n '__firn_in publish' -l wait -d 'wait until the followers have applied it'
 complete -c firn -n '__firn_in publish' -l timeout -x -d 'wait so long for a replica and for followers (60s)'
@@ -339,6 +340,8 @@ complete -c firn -n '__firn_in follow' -l check -x -d 'test the new content; a f
 complete -c firn -n '__firn_in follow' -l exec -x -d 'run this after the check has passed'
 complete -c firn -n '__firn_in follow' -l timeout -x -d 'end a command that has run this long (60)'
 complete -c firn -n '__firn_in follow' -l once -d 'apply the current revision and exit'
+complete -c firn -n '__firn_in follow' -l in-place -d 'keep the folder, and rename each file into it'
+complete -c firn -n '__firn_in follow' -l links -d 'allow symbolic links that leave the folder'
 complete -c firn -n '__firn_in follow' -l force -s f -d 'also replace files that the follower did not write'
 complete -c firn -n '__firn_in follow' -F
 complete -c firn -n '__firn_at ' -a config -d 'show or change the settings of one node or all nodes'

@@ -60,8 +60,11 @@ static void on_change(struct kv_watcher *w)
     concerns_us |= f->resets != node_kv_resets(f->cfg.kv);
     f->resets = node_kv_resets(f->cfg.kv);
     for (; c != NULL && !concerns_us; c = node_kv_next(f->cfg.kv, c))
-        concerns_us =
-            c->key_len >= len && memcmp(c->bytes, f->cfg.prefix, len) == 0;
+        concerns_us = c->key_len >= len &&
+                      memcmp(c->bytes, f->cfg.prefix, len) == 0 &&
+                      (f->cfg.is_relevant == NULL ||
+                       f->cfg.is_relevant((struct slice){c->bytes, c->key_len},
+                                          f->cfg.arg));
     f->seen = node_kv_revision(f->cfg.kv);
     if (concerns_us && f->is_reading)
         kv_walk_cancel(&f->walk);

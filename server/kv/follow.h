@@ -18,6 +18,8 @@ struct node_kv;
 struct kv_follow_config {
     struct node_kv *kv; /* borrowed, like every pointer here */
     const char *prefix;
+    /* If not NULL, only a change of a key that this function accepts starts a read. */
+    bool (*is_relevant)(struct slice key, void *arg);
     void (*begin)(void *arg); /* may be NULL */
     /* Called in key order; `e` is borrowed. */
     void (*take)(const struct kv_entry *e, void *arg);

@@ -199,7 +199,8 @@ static void report_change(const struct configs *k, const struct kv_change *x)
         config_key_parse((struct slice){x->bytes, x->key_len}, &key) != ERR_OK)
         return;
     if (key.kind == CONFIG_KEY_RECORD &&
-        config_record_parse(value, &record) == ERR_OK)
+        config_record_parse(value, &record) == ERR_OK &&
+        (record.len == 0 || record.attempt == 1))
         k->cfg.news(record.len > 0 ? CONFIG_PUBLISHED : CONFIG_DELETED,
                     key.name, record.last,
                     record.len > 0 ? &record.at[0].node : NULL, k->cfg.arg);
@@ -322,7 +323,8 @@ static void write_record(enum err e, void *arg)
         count_configurations(x->configs) >= CONFIGS_MAX)
         e = ERR_REFUSED;
     if (e == ERR_OK &&
-        (x->record.last != c->record.last || x->record.len != c->record.len) &&
+        (x->record.last != c->record.last || x->record.len != c->record.len ||
+         x->record.attempt != c->record.attempt) &&
         (value = config_record_format(&x->record)) == NULL)
         e = ERR_NOMEM;
     if (value == NULL) {

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/minmax.h"
 #include "base/text.h"
 
 #define PATH_ID_DIGITS 16
@@ -153,6 +154,7 @@ enum err config_record_parse(struct slice value, struct config_record *out)
 {
     json_t *root = load(value), *list = json_object_get(root, "revisions");
     uint64_t last = get_number(root, "last");
+    uint64_t attempt = max_u64(get_number(root, "attempt"), 1);
     bool ok = last > 0 && json_is_array(list);
     size_t len = 0;
 
@@ -166,6 +168,7 @@ enum err config_record_parse(struct slice value, struct config_record *out)
         return ERR_PARSE;
     }
     out->last = last;
+    out->attempt = attempt;
     out->len = len;
     return ERR_OK;
 }
@@ -195,8 +198,9 @@ char *config_record_format(const struct config_record *r)
             return NULL;
         }
     }
-    return dump(json_pack("{s:I, s:o}", "last", (json_int_t)r->last,
-                          "revisions", list));
+    return dump(json_pack("{s:I, s:I, s:o}", "last", (json_int_t)r->last,
+                          "attempt", (json_int_t)r->attempt, "revisions",
+                          list));
 }
 
 void config_record_add(struct config_record *r,
@@ -206,6 +210,7 @@ void config_record_add(struct config_record *r,
     memmove(r->at + 1, r->at, (r->len - 1) * sizeof *r->at);
     r->at[0] = *revision;
     r->at[0].number = ++r->last;
+    r->attempt = 1;
 }
 
 const struct config_revision *config_record_find(const struct config_record *r,
@@ -254,6 +259,23 @@ void config_report_set_error(struct config_report *r, const char *text)
     }
 }
 
+bool config_report_can_retry(const struct config_report *r)
+{
+    return r->attempt > 0 && !r->is_once;
+}
+
+enum config_follower_state config_report_state(const struct config_report *r,
+                                               uint64_t revision,
+                                               uint64_t attempt)
+{
+    if (r->failed >= revision)
+        return config_report_can_retry(r) && r->attempt < attempt
+                   ? CONFIG_FOLLOWER_PENDING
+                   : CONFIG_FOLLOWER_FAILED;
+    return r->applied >= revision ? CONFIG_FOLLOWER_APPLIED
+                                  : CONFIG_FOLLOWER_PENDING;
+}
+
 enum err config_report_parse(struct slice value, struct config_report *out)
 {
     json_t *root = load(value);
@@ -261,6 +283,7 @@ enum err config_report_parse(struct slice value, struct config_report *out)
     out->is_once = json_is_true(json_object_get(root, "once"));
     out->applied = get_number(root, "applied");
     out->failed = get_number(root, "failed");
+    out->attempt = get_number(root, "attempt");
     out->reported_ms = get_number(root, "time");
     copy_line(root, "path", out->path, sizeof out->path);
     config_report_set_error(out, get_string(root, "error"));
@@ -270,9 +293,9 @@ enum err config_report_parse(struct slice value, struct config_report *out)
 
 char *config_report_format(const struct config_report *r)
 {
-    return dump(json_pack("{s:s, s:b, s:I, s:I, s:s, s:I}", "path", r->path,
-                          "once", (int)r->is_once, "applied",
-                          (json_int_t)r->applied, "failed",
-                          (json_int_t)r->failed, "error", r->error, "time",
-                          (json_int_t)r->reported_ms));
+    return dump(json_pack(
+        "{s:s, s:b, s:I, s:I, s:I, s:s, s:I}", "path", r->path, "once",
+        (int)r->is_once, "applied", (json_int_t)r->applied, "failed",
+        (json_int_t)r->failed, "attempt", (json_int_t)r->attempt, "error",
+        r->error, "time", (json_int_t)r->reported_ms));
 }

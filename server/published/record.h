@@ -76,6 +76,9 @@ bool config_revision_same_content(const struct config_revision *a,
 /* A deleted configuration keeps `last`, so that no number is used twice. */
 struct config_record {
     uint64_t last;
+    /* 1 for a new revision. A publication of the same content increases it if a follower has failed,
+     * which makes that follower try again. */
+    uint64_t attempt;
     size_t len;                                /* 0: deleted */
     struct config_revision at[CONFIG_HISTORY]; /* newest first */
 };
@@ -110,9 +113,25 @@ struct config_report {
     char path[CONFIG_PATH_MAX + 1];
     bool is_once;             /* the follower exits after each run */
     uint64_t applied, failed; /* revisions; 0: none */
+    uint64_t
+        attempt; /* of the record that the follower has seen; 0: it does not say */
     char error[CONFIG_ERROR_MAX + 1];
     uint64_t reported_ms; /* wall clock */
 };
+
+enum config_follower_state {
+    CONFIG_FOLLOWER_APPLIED,
+    CONFIG_FOLLOWER_FAILED,
+    CONFIG_FOLLOWER_PENDING
+};
+
+/* Would the follower try again if the record's `attempt` increased? */
+bool config_report_can_retry(const struct config_report *r);
+/* `revision` and `attempt` are the current ones. A failure counts as pending until the follower has
+ * made the attempt that the publisher has requested. */
+enum config_follower_state config_report_state(const struct config_report *r,
+                                               uint64_t revision,
+                                               uint64_t attempt);
 
 ERR_RESULT enum err config_report_parse(struct slice value,
                                         struct config_report *out);

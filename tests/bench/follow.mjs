@@ -1,7 +1,7 @@
 // A configuration on its way to many followers: see ./follow for how to call it.
 
 import assert from 'node:assert/strict';
-import { closeSync, existsSync, openSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { closeSync, existsSync, fstatSync, openSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
@@ -26,14 +26,22 @@ const [followers, files, runs, kills] = ['followers', 'files', 'runs', 'kills'].
 process.env.FIRND = resolve(values.build, 'firnd');
 process.env.FIRN = resolve(values.build, 'firn');
 
-/** The revisions that the files of a folder name, read through one descriptor. */
+/** The revisions that the files of a folder name, read through one descriptor. The follower deletes a
+ * folder that it has replaced, so the read is then repeated. */
 function revisionsIn(path) {
   const fd = openSync(path, 'r');
   const dir = `/proc/self/fd/${fd}`;
-  const found = readdirSync(dir).map((name) => parseInt(readFileSync(join(dir, name), 'latin1'), 10));
-  closeSync(fd);
-  assert.equal(found.length, files);
-  return [...new Set(found)];
+  const isReplaced = () => fstatSync(fd).ino !== statSync(path).ino;
+  try {
+    const found = readdirSync(dir).map((name) => parseInt(readFileSync(join(dir, name), 'latin1'), 10));
+    assert.equal(found.length, files);
+    return [...new Set(found)];
+  } catch (error) {
+    if (!isReplaced()) throw error;
+    return revisionsIn(path);
+  } finally {
+    closeSync(fd);
+  }
 }
 
 await scoped(async (scope) => {

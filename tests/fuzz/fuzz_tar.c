@@ -102,6 +102,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
         if (memcmp(copy + at + 257, "ustar", 5) == 0)
             repair_checksum(copy + at);
     e = tar_read(&cfg, &list, &em);
+    REQUIRE(!tar_is_other_content((struct slice){copy, len}) || e != ERR_OK);
     if (e == ERR_OK)
         check_list(&list);
     else

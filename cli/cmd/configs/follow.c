@@ -4,11 +4,11 @@
  *   2. wait for a revision
  *   3. refuse it if the path has files that the follower did not write
  *   4. stage it, and swap it in
- *   5. run --check, then --exec; or restore the previous content
+ *   5. run --check; then delete the previous content and run --exec, or restore that content
  *   6. report the outcome to the node, and continue with 2
  *
- * Errors of the node and of the disk are retried with backoff. Any other failure stands until the
- * next revision or the next start. */
+ * Errors of the node and of the disk, and a failed --exec, are retried with backoff. Any other
+ * failure stands until the next publication or the next start. */
 #include <poll.h>
 #include <stdlib.h>
 #include <string.h>
@@ -16,6 +16,7 @@
 #include <unistd.h>
 
 #include "base/clock.h"
+#include "base/minmax.h"
 #include "cli/cmd/cmd.h"
 #include "cli/cmd/configs/follow_hook.h"
 #include "cli/cmd/configs/follow_inventory.h"
@@ -29,6 +30,8 @@ enum {
     HOOK_TIMEOUT_S = 60,
     RETRY_FIRST_MS = 200,
     RETRY_NODE_MS = 5000, /* the longest wait for a node that is down */
+    RETRY_EXEC_FIRST_MS = 2000,
+    RETRY_EXEC_MAX_MS = 300000,
     QUIET_RETRIES =
         2, /* a failure that may be temporary is reported only after these */
     NAMED_MAX = 5, /* files that a refusal names */
@@ -37,15 +40,19 @@ enum {
 struct follower {
     struct cli *c;
     const char *name;
-    bool is_once, is_forced;
+    bool is_once, is_forced, is_in_place, allows_links;
     bool has_slash; /* the path was given as that of a folder */
     struct hook check, exec;
     char cwd[PATH_MAX];
     struct target target;
+    struct backoff exec_backoff;
+    uint64_t
+        exec_due_ms; /* of the next retry while target.needs_exec; clock_mono_ms() */
 
     /* The latest attempt. */
     json_int_t revision;       /* 0: none */
     char hash[HASH_TEXT_SIZE]; /* of that revision */
+    json_int_t attempt;        /* as in struct revision */
     enum err result;
     struct errmsg reason;
     char output[HOOK_OUTPUT_SIZE];
@@ -113,8 +120,10 @@ static enum err check_content(struct follower *f, struct errmsg *em)
     struct errmsg why = {0};
     struct stat st;
 
-    if (e == ERR_OK)
+    if (e == ERR_OK) {
+        backoff_reset(&f->exec_backoff);
         return target_accept(&f->target, em);
+    }
     restored = target_restore(&f->target, &why);
     if (restored != ERR_OK)
         err_set(em, "%s, and restoring the previous content failed: %s",
@@ -131,9 +140,14 @@ static enum err finish_swap(struct follower *f, struct errmsg *em)
 {
     enum err e = f->target.unchecked != NULL ? check_content(f, em) : ERR_OK;
 
+    /* A program such as update-ca-certificates also reads the private folder. */
+    target_prune(&f->target, f->c);
     if (e != ERR_OK || !f->target.needs_exec)
         return e;
+    if (interrupt_seen())
+        return ERR_CANCELLED;
     e = run_hook(f, &f->exec, f->target.record, em);
+    f->exec_due_ms = clock_mono_ms() + backoff_fail(&f->exec_backoff, 0);
     if (e == ERR_OK)
         return target_settle(&f->target, em);
     err_set(em, "%s; the new content remains.", em->text);
@@ -176,14 +190,20 @@ static enum err survey_path(const struct follower *f, json_t *files,
     return ERR_CONFLICT;
 }
 
+static bool was_file(const struct follower *f)
+{
+    return json_is_true(json_object_get(own_record(f), "was_file"));
+}
+
 /* A file in place of a folder is a mistake of the publisher or of the command line, so not even
- * --force allows it. */
+ * --force allows it. The exception is a folder that a revision has put in place of a file, which
+ * would otherwise block all later revisions. */
 static enum err check_kind(const struct follower *f, const struct revision *r,
                            struct errmsg *em)
 {
     struct stat st;
 
-    if (!r->is_file ||
+    if (!r->is_file || was_file(f) ||
         !(lstat(f->target.path, &st) == 0 ? S_ISDIR(st.st_mode) : f->has_slash))
         return ERR_OK;
     err_set(em,
@@ -201,14 +221,20 @@ static enum err swap_staged(struct follower *f, const struct revision *r,
     enum err e = survey_path(f, r->files, &present, em);
 
     if (e == ERR_OK) {
-        record = json_pack("{s:s, s:I, s:s, s:i, s:i, s:O}", "name", f->name,
-                           "revision", r->number, "hash", r->hash, "mode",
-                           (int)r->mode, "local_mode", (int)r->local_mode,
-                           "files", r->files);
+        bool is_folder = inventory_is_folder(present);
+        bool is_file = !is_folder && json_object_size(present) > 0;
+        bool keeps_folder = f->is_in_place && is_folder && !r->is_file;
+
+        record = json_pack(
+            "{s:s, s:I, s:s, s:i, s:i, s:b, s:O}", "name", f->name, "revision",
+            r->number, "hash", r->hash, "mode", (int)r->mode, "local_mode",
+            (int)r->local_mode, "was_file",
+            (int)(!r->is_file && (is_file || was_file(f))), "files", r->files);
         deletable =
             f->is_forced ? json_true() : json_pack("[O,O]", present, r->files);
         e = record != NULL && deletable != NULL
-                ? target_swap_in(&f->target, record, deletable, em)
+                ? target_swap_in(&f->target, record, deletable,
+                                 keeps_folder ? present : NULL, em)
                 : ERR_NOMEM;
     }
     json_decref(present);
@@ -232,11 +258,12 @@ static enum err replace_path(struct follower *f, struct revision *r,
     if (e == ERR_OK)
         e = target_begin(&f->target, em);
     if (e == ERR_OK) {
-        e = stage_revision(f->c, &f->target, r, present, fetched, em);
+        e = stage_revision(f->c, &f->target, r, present, f->allows_links,
+                           fetched, em);
         if (e == ERR_OK)
             e = swap_staged(f, r, em);
         if (f->target.unchecked == NULL)
-            target_discard(&f->target);
+            target_prune(&f->target, f->c);
     }
     json_decref(present);
     /* Content that is in place must be checked, even if flushing it has failed. */
@@ -377,7 +404,8 @@ static void resume_swap(struct follower *f)
 
 static bool needs_retry(const struct follower *f)
 {
-    /* Waiting does not help with a failed command, a refusal or an unsuitable path. */
+    /* Waiting does not help with a failed check, a refusal or an unsuitable path. retry_exec()
+     * repeats a failed --exec. */
     return f->result != ERR_OK && f->result != ERR_CONFLICT &&
            f->result != ERR_UNSUPPORTED;
 }
@@ -390,6 +418,7 @@ static void report_outcome(struct follower *f)
         .is_once = f->is_once,
         .applied = revision_of(own_record(f)),
         .failed = f->result != ERR_OK ? f->revision : 0,
+        .attempt = f->attempt,
         .reason = f->reason.text,
         .output = f->output};
     struct errmsg em = {0};
@@ -412,15 +441,46 @@ static void report_outcome(struct follower *f)
 
 /* ---- the loop ---- */
 
+static bool is_exec_pending(const struct follower *f)
+{
+    return f->target.needs_exec && f->target.unchecked == NULL &&
+           own_record(f) != NULL;
+}
+
+/* This needs no node. If a later revision has failed meanwhile, its outcome remains the status. */
+static void retry_exec(struct follower *f)
+{
+    const json_t *record = f->target.record;
+    char output[HOOK_OUTPUT_SIZE];
+    struct errmsg em = {0};
+
+    if (!is_exec_pending(f) || clock_mono_ms() < f->exec_due_ms)
+        return;
+    if (is_attempted(f, revision_of(record), api_str(record, "hash"))) {
+        resume_swap(f);
+        if (f->is_in_step && !interrupt_seen())
+            report_outcome(f);
+        return;
+    }
+    memcpy(output, f->output, sizeof output);
+    (void)!finish_swap(f, &em);
+    memcpy(f->output, output, sizeof output);
+}
+
 /* The wait for a new revision is also the backoff, so that a retry does not delay that revision. */
 static unsigned choose_wait(const struct follower *f)
 {
+    uint64_t wait_s = REVISION_WAIT_MAX_S, now_ms = clock_mono_ms();
+
     if (!f->is_in_step)
         return 0;
     if (f->revision > 0 && (needs_retry(f) || !f->is_reported) &&
         f->retries < 6)
-        return 1u << f->retries;
-    return REVISION_WAIT_MAX_S;
+        wait_s = 1u << f->retries;
+    if (is_exec_pending(f))
+        wait_s =
+            min_u64(wait_s, sub_or_zero(f->exec_due_ms, now_ms) / 1000 + 1);
+    return (unsigned)wait_s;
 }
 
 /* A lower number is valid after a recovery or in another cluster, but only the leader knows that. */
@@ -435,7 +495,8 @@ static enum err follow_step(struct follower *f, struct errmsg *em)
 {
     struct revision r = {.origin.config = f->name};
     unsigned wait_s = choose_wait(f);
-    enum err e = revision_read(f->c, &r, f->revision, wait_s, em);
+    enum err e = revision_read(f->c, &r, f->revision, f->attempt, wait_s, em);
+    bool is_republished;
 
     f->is_in_step = e == ERR_OK && !is_stale(f, &r);
     /* After a long poll, the next request asks the leader. */
@@ -449,7 +510,15 @@ static enum err follow_step(struct follower *f, struct errmsg *em)
         return ERR_AGAIN;
     }
     f->retries += wait_s > 0;
-    if (!is_attempted(f, r.number, r.hash) || needs_retry(f)) {
+    is_republished =
+        f->result != ERR_OK && f->attempt != 0 && r.attempt != f->attempt;
+    f->attempt = r.attempt;
+    if (is_republished) {
+        f->is_reported = false;
+        backoff_reset(&f->exec_backoff);
+    }
+    if (!is_attempted(f, r.number, r.hash) || needs_retry(f) ||
+        is_republished) {
         begin_attempt(f, r.number, r.hash);
         end_attempt(f, apply_revision(f, &r, &f->reason));
     }
@@ -490,7 +559,6 @@ static enum err follow_until_stopped(struct follower *f, struct errmsg *em)
             return e;
         }
         f->is_admitted |= e == ERR_OK || is_missing;
-        target_prune(&f->target, f->c);
         if (is_missing && !was_missing)
             cli_note(f->c,
                      "No configuration is named \"%s\". Waiting until one is "
@@ -510,6 +578,7 @@ static enum err follow_until_stopped(struct follower *f, struct errmsg *em)
             complain_once(f, e, &why);
             http_choose_again(f->c->http);
         }
+        retry_exec(f);
         /* The duration of the request counts, so a long poll is repeated at once. */
         took_ms = clock_mono_ms() - began_ms;
         wait_ms = backoff_fail(&backoff, 0);
@@ -523,7 +592,6 @@ static enum err follow_once(struct follower *f, struct errmsg *em)
 {
     enum err e = follow_step(f, em);
 
-    target_prune(&f->target, f->c);
     if (e != ERR_OK)
         return e;
     /* end_attempt() has printed the reason. ERR_INVALID would blame the command line. */
@@ -538,6 +606,8 @@ static enum err cmd_follow(struct cli *c, const struct opts *o,
         .name = opts_arg(o, 0),
         .is_once = opts_has(o, "once"),
         .is_forced = opts_has(o, "force"),
+        .is_in_place = opts_has(o, "in-place"),
+        .allows_links = opts_has(o, "links"),
         .check = {"--check", opts_value(o, "check"), HOOK_TIMEOUT_S},
         .exec = {"--exec", opts_value(o, "exec"), 0}};
     enum err e = opts_seconds(o, "timeout", &f.check.timeout_s, em);
@@ -555,12 +625,19 @@ static enum err cmd_follow(struct cli *c, const struct opts *o,
     }
     f.has_slash = strchr(opts_arg(o, 1), '\0')[-1] == '/';
     f.exec.timeout_s = f.check.timeout_s;
+    backoff_init(&f.exec_backoff, RETRY_EXEC_FIRST_MS, RETRY_EXEC_MAX_MS);
     if (getcwd(f.cwd, sizeof f.cwd) == NULL)
         memcpy(f.cwd, "/", sizeof "/");
     e = target_open(&f.target, opts_arg(o, 1), em);
     if (e == ERR_OK) {
+        target_prune(&f.target, c);
         resume_swap(&f);
         e = f.is_once ? follow_once(&f, em) : follow_until_stopped(&f, em);
+        /* A signal has also interrupted the deletion of rejected or staged content. */
+        if (interrupt_seen()) {
+            interrupt_clear();
+            target_prune(&f.target, c);
+        }
     }
     target_close(&f.target);
     return e;
@@ -573,6 +650,10 @@ static const struct opt follow_options[] = {
     {"timeout", 0, "SECONDS", OPT_NOTHING,
      "end a command that has run this long (60)"},
     {"once", 0, NULL, OPT_NOTHING, "apply the current revision and exit"},
+    {"in-place", 0, NULL, OPT_NOTHING,
+     "keep the folder, and rename each file into it"},
+    {"links", 0, NULL, OPT_NOTHING,
+     "allow symbolic links that leave the folder"},
     {"force", 'f', NULL, OPT_NOTHING,
      "also replace files that the follower did not write"},
     {0},
@@ -596,6 +677,10 @@ const struct cmd follow_commands[] = {
          "FIRN_FOLLOW_REVISION and FIRN_FOLLOW_PATH. Without --force, a "
          "revision\n"
          "fails if PATH has a file that was added or edited locally.\n"
+         "\n"
+         "A failed --exec is retried with backoff. Use --in-place if a "
+         "program\n"
+         "watches the folder with inotify, or if a container mounts it.\n"
          "\n"
          "With --once, the exit code is 0 if PATH has the current revision and "
          "the\n"

@@ -93,9 +93,36 @@ static bool start_process(struct hook_process *p, const char *command)
     return p->pid > 0;
 }
 
+/* A daemon that the command has started would die of SIGPIPE once the pipe has no reader. cat(1)
+ * therefore discards the output until the daemon closes it, even after the follower has ended. */
+static void start_drain(int pipe)
+{
+    struct pollfd writers = {.fd = pipe};
+    pid_t child;
+
+    if (poll(&writers, 1, 0) > 0 && (writers.revents & POLLHUP) != 0)
+        return;
+    child = fork();
+    if (child == 0) {
+        /* The second fork leaves the follower no process to wait for. */
+        if (setsid() > 0 && fork() == 0 && chdir("/") == 0 &&
+            dup2(pipe, STDIN_FILENO) >= 0 &&
+            dup2(open("/dev/null", O_WRONLY | O_CLOEXEC), STDOUT_FILENO) >= 0 &&
+            dup2(STDOUT_FILENO, STDERR_FILENO) >= 0) {
+            closefrom(STDERR_FILENO + 1);
+            execl("/bin/cat", "cat", (char *)NULL);
+        }
+        _exit(0);
+    }
+    while (child > 0 && waitpid(child, NULL, 0) < 0 && errno == EINTR)
+        continue;
+}
+
 /* The guard ends first, so that a daemon that --exec has started keeps running. */
 static void release_process(const struct hook_process *p)
 {
+    if (p->pipe >= 0)
+        start_drain(p->pipe);
     if (p->guard > 0 && kill(p->guard, SIGKILL) == 0)
         while (waitpid(p->guard, NULL, 0) < 0 && errno == EINTR)
             continue;

@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -53,6 +54,41 @@ static size_t extend_key(char key[static KEY_SIZE], size_t at, const void *name,
     }
     key[at] = '\0';
     return at;
+}
+
+/* The inverse of extend_key() for the name that begins at `key`. Returns the end of that name. */
+static const char *decode_name(const char *key, char name[static NAME_MAX + 1])
+{
+    size_t len = 0;
+
+    for (; *key != '\0' && *key != '/' && len < NAME_MAX; len++) {
+        if (*key == '\\' && strnlen(key, 4) == 4) {
+            name[len] = (char)strtoul((char[]){key[2], key[3], 0}, NULL, 16);
+            key += 4;
+        } else {
+            name[len] = *key++;
+        }
+    }
+    name[len] = '\0';
+    return key;
+}
+
+int inventory_open_parent(const char *path, const char *key,
+                          char name[static NAME_MAX + 1])
+{
+    const int flags = O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC;
+    int fd = open(path, flags);
+
+    memcpy(name, ".", sizeof ".");
+    while (fd >= 0 && *key == '/' &&
+           *(key = decode_name(key + 1, name)) == '/') {
+        int child = openat(fd, name, flags), errnum = errno;
+
+        close(fd);
+        errno = errnum;
+        fd = child;
+    }
+    return fd;
 }
 
 static void describe_link(const void *target, size_t len,
@@ -113,6 +149,15 @@ bool inventory_is_folder(const json_t *inventory)
     return strcmp(api_str(inventory, ""), FOLDER) == 0;
 }
 
+bool inventory_has_parent(const json_t *inventory, const char *key)
+{
+    const char *slash = strrchr(key, '/');
+    const char *value = json_string_value(json_object_getn(
+        inventory, key, slash != NULL ? (size_t)(slash - key) : 0));
+
+    return value != NULL && strcmp(value, FOLDER) == 0;
+}
+
 bool inventory_has_entry(const json_t *inventory, const struct file_list *list,
                          bool is_file, size_t i)
 {
@@ -143,6 +188,7 @@ typedef bool visit_fn(struct inventory_walk *w, int folder, const char *name,
 struct inventory_walk {
     visit_fn *visit;
     const char *path;
+    int folder; /* that contains the current entry; AT_FDCWD for `path` */
     char key[KEY_SIZE]; /* of the current entry, also after a failure */
     const json_t *known;
     json_t *found;
@@ -151,62 +197,105 @@ struct inventory_walk {
     gid_t group;
 };
 
-static bool walk_entry(struct inventory_walk *w, int folder, const char *name);
+static bool walk_entry(struct inventory_walk *w, const char *name);
 
-static bool walk_folder(struct inventory_walk *w, int parent, const char *name)
+/* Make `name` the current folder, and close the previous one. */
+static bool enter_folder(struct inventory_walk *w, const char *name)
 {
-    int fd =
-        openat(parent, name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
-    DIR *dir = fd >= 0 ? fdopendir(fd) : NULL;
-    size_t len = strlen(w->key);
-    const struct dirent *d;
-    int errnum = dir != NULL ? 0 : errno;
+    int fd = openat(w->folder, name,
+                    O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
 
-    while (dir != NULL && errnum == 0) {
-        errno = 0;
-        d = readdir(dir);
-        if (d == NULL) {
-            errnum = errno;
-            break;
-        }
-        if (strcmp(d->d_name, ".") == 0 || strcmp(d->d_name, "..") == 0)
-            continue;
+    if (fd < 0)
+        return false;
+    if (w->folder != AT_FDCWD)
+        close(w->folder);
+    w->folder = fd;
+    return true;
+}
+
+/* If somebody has moved the current folder, ".." can lie outside the path. */
+static bool return_to_parent(struct inventory_walk *w,
+                             const struct stat *parent)
+{
+    struct stat st;
+
+    if (!enter_folder(w, "..") || fstat(w->folder, &st) != 0)
+        return false;
+    errno = ESTALE;
+    return st.st_dev == parent->st_dev && st.st_ino == parent->st_ino;
+}
+
+static int is_child(const struct dirent *d)
+{
+    return strcmp(d->d_name, ".") != 0 && strcmp(d->d_name, "..") != 0;
+}
+
+static bool walk_children(struct inventory_walk *w)
+{
+    struct dirent **children = NULL;
+    int count = scandirat(w->folder, ".", &children, is_child, NULL);
+    int errnum = count >= 0 ? 0 : errno;
+    size_t len = strlen(w->key);
+
+    for (int i = 0; i < count && errnum == 0; i++) {
+        const char *name = children[i]->d_name;
+
         if (len >= KEY_SIZE - 2 ||
-            extend_key(w->key, len, d->d_name, strlen(d->d_name)) == 0)
+            extend_key(w->key, len, name, strlen(name)) == 0)
             errnum = ENAMETOOLONG;
-        else if (!walk_entry(w, fd, d->d_name))
+        else if (!walk_entry(w, name))
             errnum = errno;
         if (errnum == 0 || errnum == ENAMETOOLONG)
             w->key[len] = '\0';
     }
-    if (dir != NULL)
-        closedir(dir);
-    else if (fd >= 0)
-        close(fd);
+    for (int i = 0; i < count; i++)
+        free(children[i]);
+    free(children);
     errno = errnum;
     return errnum == 0;
 }
 
-static bool walk_entry(struct inventory_walk *w, int folder, const char *name)
+static bool walk_folder(struct inventory_walk *w, const char *name)
+{
+    bool is_top = w->folder == AT_FDCWD;
+    struct stat parent;
+
+    if ((!is_top && fstat(w->folder, &parent) != 0) || !enter_folder(w, name) ||
+        !walk_children(w))
+        return false;
+    if (!is_top)
+        return return_to_parent(w, &parent);
+    close(w->folder);
+    w->folder = AT_FDCWD;
+    return true;
+}
+
+static bool walk_entry(struct inventory_walk *w, const char *name)
 {
     struct statx st;
 
-    if (statx(folder, name, AT_SYMLINK_NOFOLLOW, STATX_TYPE, &st) != 0)
+    if (statx(w->folder, name, AT_SYMLINK_NOFOLLOW, STATX_TYPE, &st) != 0)
         return errno == ENOENT;
     if ((st.stx_attributes & STATX_ATTR_MOUNT_ROOT) != 0) {
         errno = EXDEV;
         return false;
     }
-    return (!S_ISDIR(st.stx_mode) || walk_folder(w, folder, name)) &&
-           w->visit(w, folder, name, st.stx_mode);
+    return (!S_ISDIR(st.stx_mode) || walk_folder(w, name)) &&
+           w->visit(w, w->folder, name, st.stx_mode);
 }
 
 static enum err walk_path(struct inventory_walk *w, struct errmsg *em)
 {
     char path[ERRMSG_MAX];
+    int errnum;
 
-    if (walk_entry(w, AT_FDCWD, w->path))
+    w->folder = AT_FDCWD;
+    if (walk_entry(w, w->path))
         return ERR_OK;
+    errnum = errno;
+    if (w->folder != AT_FDCWD)
+        close(w->folder);
+    errno = errnum;
     if (errno == ECANCELED)
         return ERR_CANCELLED;
     snprintf(path, sizeof path, "%.200s%.200s", w->path, w->key);

@@ -6,12 +6,14 @@
  * The key "" is the file or folder itself. Modes and times are not listed.
  *
  * The functions follow no symbolic link below `path`, and fail with ERR_UNSUPPORTED at a mount
- * point. Other errors are ERR_CANCELLED after interrupt_seen(), and those of the file system.
+ * point. Other errors are ERR_CANCELLED after interrupt_seen(), and those of the file system. The
+ * number of open descriptors does not depend on the depth of a folder.
  *
  * Thread: main. */
 #pragma once
 
 #include <jansson.h>
+#include <limits.h>
 #include <stdbool.h>
 #include <sys/types.h>
 
@@ -24,6 +26,14 @@ struct file_list;
 json_t *inventory_of_list(const struct file_list *list, bool is_file);
 
 bool inventory_is_folder(const json_t *inventory);
+
+/* Returns whether the parent of `key` is a folder in `inventory`. The key "" is its own parent. */
+bool inventory_has_parent(const json_t *inventory, const char *key);
+
+/* Open the folder below `path` that contains the entry `key`, and store the entry's name, which is
+ * "." for the key "". Returns -1 and sets errno on failure. */
+int inventory_open_parent(const char *path, const char *key,
+                          char name[static NAME_MAX + 1]);
 
 /* Returns whether `inventory` has entry `i` of `list`, with the same content. */
 bool inventory_has_entry(const json_t *inventory, const struct file_list *list,

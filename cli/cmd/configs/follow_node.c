@@ -26,7 +26,7 @@ static enum err fail_response(struct errmsg *em)
 }
 
 enum err revision_read(struct cli *c, struct revision *r, json_int_t after,
-                       unsigned wait_s, struct errmsg *em)
+                       json_int_t attempt, unsigned wait_s, struct errmsg *em)
 {
     char number[NUMBER_SIZE];
     const char *mode;
@@ -41,6 +41,8 @@ enum err revision_read(struct cli *c, struct revision *r, json_int_t after,
         path_query(&p, "after", number);
         snprintf(number, sizeof number, "%u", wait_s);
         path_query(&p, "wait", number);
+        snprintf(number, sizeof number, "%" JSON_INTEGER_FORMAT, attempt);
+        path_query(&p, "attempt", attempt > 0 ? number : NULL);
     }
     e = api_call(c, "GET", path_text(&p), NULL, &v, em);
     path_clear(&p);
@@ -52,6 +54,7 @@ enum err revision_read(struct cli *c, struct revision *r, json_int_t after,
     if (e != ERR_OK)
         return translate(explain_old_node(c, e, em));
     r->number = (json_int_t)api_u64(v, "revision", 0);
+    r->attempt = (json_int_t)api_u64(v, "attempt", 0);
     r->is_confirmed = json_is_true(json_object_get(v, "confirmed"));
     r->is_file = strcmp(api_str(v, "kind"), "file") == 0;
     mode = api_str(v, "mode");
@@ -148,7 +151,13 @@ enum err follow_report_send(struct cli *c, const struct follow_report *report,
                             : json_sprintf("%s%s%s", reason,
                                            *report->output != '\0' ? "\n" : "",
                                            report->output));
-    e = body != NULL ? thing_call(c, &t, body, NULL, em) : ERR_NOMEM;
+    e = body != NULL ? ERR_OK : ERR_NOMEM;
+    if (e == ERR_OK && report->attempt > 0 &&
+        json_object_set_new(body, "attempt", json_integer(report->attempt)) !=
+            0)
+        e = ERR_NOMEM;
+    if (e == ERR_OK)
+        e = thing_call(c, &t, body, NULL, em);
     json_decref(body);
     return translate(e);
 }

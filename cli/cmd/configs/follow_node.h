@@ -22,6 +22,8 @@ struct revision {
     struct blob_origin
         origin; /* the caller sets `config` and zeroes all else */
     json_int_t number;
+    json_int_t
+        attempt; /* rises when the publisher asks for a retry; 0: the node predates that */
     char hash[HASH_TEXT_SIZE];
     bool is_confirmed; /* by the leader; otherwise a later revision may exist */
     bool is_file;      /* `list` has one entry, whose path is irrelevant */
@@ -32,10 +34,11 @@ struct revision {
 };
 
 /* Read the number, hash, kind and mode of the current revision. Unless `wait_s` is 0, the node first
- * waits that long for a revision above `after`, and reads only its own copy of the keys. */
+ * waits that long for a revision above `after` or for another `attempt` (unless that is 0), and
+ * reads only its own copy of the keys. */
 ERR_RESULT enum err revision_read(struct cli *c, struct revision *r,
-                                  json_int_t after, unsigned wait_s,
-                                  struct errmsg *em);
+                                  json_int_t after, json_int_t attempt,
+                                  unsigned wait_s, struct errmsg *em);
 
 /* Make the node fetch the revision, and fill `list` and `files`. */
 ERR_RESULT enum err revision_list(struct cli *c, struct revision *r,
@@ -53,6 +56,7 @@ struct follow_report {
     const char *name, *path;
     bool is_once;
     json_int_t applied, failed;  /* revisions; 0: none */
+    json_int_t attempt;          /* as in struct revision */
     const char *reason, *output; /* of the failure */
 };
 

@@ -106,6 +106,24 @@ static enum err check_free_space(const struct stager *s, struct errmsg *em)
     return ERR_NO_SPACE;
 }
 
+/* The writer would refuse the same, but only after the download. */
+static enum err check_links(const struct file_list *list, struct errmsg *em)
+{
+    for (size_t i = 0; i < list->len; i++) {
+        const struct manifest_entry *link = &list->entries[i];
+
+        if (link->kind != MANIFEST_LINK || manifest_link_fault(link) == NULL)
+            continue;
+        err_set(em,
+                "%.*s cannot be written: %s. Start the follower with --links "
+                "to allow links that leave the folder.",
+                link->path.len < 200 ? (int)link->path.len : 200,
+                (const char *)link->path.ptr, manifest_link_fault(link));
+        return ERR_CONFLICT;
+    }
+    return ERR_OK;
+}
+
 static enum err write_entries(struct cli *c, struct stager *s,
                               struct tree_config *config, struct errmsg *em)
 {
@@ -212,7 +230,7 @@ static enum err set_top(const struct target *t, struct revision *r,
 
 enum err stage_revision(struct cli *c, const struct target *t,
                         struct revision *r, const json_t *present,
-                        size_t *fetched, struct errmsg *em)
+                        bool allows_links, size_t *fetched, struct errmsg *em)
 {
     struct stager s = {.target = t,
                        .revision = r,
@@ -222,6 +240,7 @@ enum err stage_revision(struct cli *c, const struct target *t,
                                  .entries = r->list.entries,
                                  .len = r->list.len,
                                  .mode_mask = MODE_MASK,
+                                 .allows_outside_links = allows_links,
                                  .fetch = copy_present,
                                  .compare = compare_entry,
                                  .note = note_fault,
@@ -230,8 +249,10 @@ enum err stage_revision(struct cli *c, const struct target *t,
     struct manifest_entry file;
     char parent[PATH_MAX];
     struct stat old;
-    enum err e;
+    enum err e = allows_links ? ERR_OK : check_links(&r->list, em);
 
+    if (e != ERR_OK)
+        return e;
     /* The follower must be able to read its files, and to delete them later. */
     for (size_t i = 0; i < config.len; i++) {
         struct manifest_entry *entry = &config.entries[i];

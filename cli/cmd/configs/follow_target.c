@@ -18,13 +18,11 @@
 #include "base/io.h"
 #include "cli/client/api.h"
 #include "cli/cmd/configs/follow_inventory.h"
+#include "cli/cmd/configs/follow_moves.h"
 
 #define OLD "old."
 
-enum {
-    INNER_MAX = 64,  /* the longest path below the private folder */
-    KEEP_MS = 60000, /* the least time that a reader has to finish */
-};
+enum { INNER_MAX = 64 }; /* the longest path below the private folder */
 
 /* Returns `out`, which is the path of `name` in the private folder. */
 static const char *locate(const struct target *t, const char *name,
@@ -95,6 +93,86 @@ static enum err load_state(struct target *t, struct errmsg *em)
         json_decref(t->unchecked);
         t->unchecked = NULL;
     }
+    return e;
+}
+
+/* ---- moves ---- */
+
+static bool has_file(const struct target *t, const char *name)
+{
+    return faccessat(t->work_fd, name, F_OK, 0) == 0 || errno != ENOENT;
+}
+
+static enum err flush_folder(const struct target *t, const char *name,
+                             struct errmsg *em)
+{
+    int fd = openat(t->work_fd, name, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    enum err e =
+        fd >= 0 && fsync(fd) == 0 ? ERR_OK : follow_fail_errno(t->path, em);
+
+    if (fd >= 0)
+        close(fd);
+    return e;
+}
+
+/* Explain the errno of renameat2(). */
+static enum err fail_rename(const struct target *t, struct errmsg *em)
+{
+    if (errno == EINVAL || errno == ENOSYS)
+        err_set(
+            em,
+            "The file system of %s cannot exchange two paths atomically. Use a "
+            "path on a local file system, such as ext4, XFS or Btrfs.",
+            t->path);
+    else if (errno == EXDEV || errno == EBUSY)
+        err_set(
+            em,
+            "%s cannot be replaced atomically, because it is a mount point or "
+            "part of a container's image. Use a path that does not exist yet.",
+            t->path);
+    else
+        return follow_fail_errno(t->path, em);
+    return ERR_UNSUPPORTED;
+}
+
+/* Return to the previous content if the moves of --in-place are unfinished. */
+static enum err undo_moves(const struct target *t, struct errmsg *em)
+{
+    json_t *plan = NULL;
+    enum err e;
+
+    if (!has_file(t, "next/moving"))
+        return ERR_OK;
+    /* After a power failure, next/record must not reappear beside undone moves. */
+    e = flush_folder(t, "next", em);
+    if (e == ERR_OK)
+        e = load_json(t, "next/moves", &plan, em);
+    if (e == ERR_OK && !moves_undo(t->path, t->content, plan))
+        e = fail_rename(t, em);
+    json_decref(plan);
+    if (e == ERR_OK && unlinkat(t->work_fd, "next/moving", 0) != 0)
+        e = follow_fail_errno(t->work, em);
+    return e == ERR_OK ? flush_folder(t, "next", em) : e;
+}
+
+/* After an error, the caller must call undo_moves(). */
+static enum err make_moves(const struct target *t, json_t *record,
+                           json_t *present, struct errmsg *em)
+{
+    json_t *plan = json_array();
+    enum err e = moves_plan(t->path, present, t->content,
+                            json_object_get(record, "files"), plan)
+                     ? save_json(t, "next/moves", plan, em)
+                     : follow_fail_errno(t->path, em);
+
+    if (e == ERR_OK)
+        e = save_json(t, "next/moving", record, em);
+    if (e == ERR_OK && !moves_apply(t->path, t->content, plan))
+        e = fail_rename(t, em);
+    if (e == ERR_OK &&
+        renameat(t->work_fd, "next/moving", t->work_fd, "next/record") != 0)
+        e = follow_fail_errno(t->work, em);
+    json_decref(plan);
     return e;
 }
 
@@ -188,6 +266,8 @@ enum err target_open(struct target *t, const char *path, struct errmsg *em)
     e = resolve_path(t, path, em);
     if (e == ERR_OK)
         e = lock_work(t, em);
+    if (e == ERR_OK)
+        e = undo_moves(t, em);
     return e == ERR_OK ? load_state(t, em) : e;
 }
 
@@ -229,26 +309,41 @@ static uint64_t parse_old(const char *name)
                : 0;
 }
 
+/* A rename frees the name `next` even if the folder's content cannot be deleted. */
+static enum err retire_next(const struct target *t, struct errmsg *em)
+{
+    char name[INNER_MAX];
+    uint64_t ms = clock_wall_ms() + 1; /* parse_old() rejects 0 */
+    enum err e = undo_moves(t, em);
+
+    if (e != ERR_OK)
+        return e;
+    do {
+        snprintf(name, sizeof name, OLD "%" PRIu64, ms++);
+        if (renameat(t->work_fd, "next", t->work_fd, name) == 0 ||
+            errno == ENOENT)
+            return ERR_OK;
+    } while (errno == EEXIST || errno == ENOTEMPTY);
+    return follow_fail_errno(t->work, em);
+}
+
 void target_prune(const struct target *t, const struct cli *c)
 {
-    DIR *dir = opendir(t->work);
-    uint64_t now = clock_wall_ms(), newest = 0;
+    struct errmsg em = {0};
     const struct dirent *d;
+    DIR *dir;
 
+    if (t->unchecked == NULL && retire_next(t, &em) != ERR_OK)
+        cli_note(c, "Earlier content remains in %s/next: %s", t->work, em.text);
+    dir = opendir(t->work);
     if (dir == NULL)
         return;
-    while ((d = readdir(dir)) != NULL)
-        if (parse_old(d->d_name) > newest)
-            newest = parse_old(d->d_name);
-    rewinddir(dir);
     while ((d = readdir(dir)) != NULL && !interrupt_seen()) {
         uint64_t ms = parse_old(d->d_name);
-        struct errmsg em = {0};
         char kept[INNER_MAX];
 
-        if (ms == 0 || ms == newest ||
-            (now > ms ? now - ms : ms - now) < KEEP_MS ||
-            delete_old(t, d->d_name, &em) == ERR_OK || interrupt_seen())
+        if (ms == 0 || delete_old(t, d->d_name, &em) == ERR_OK ||
+            interrupt_seen())
             continue;
         snprintf(kept, sizeof kept, "kept.%" PRIu64, ms);
         if (renameat(t->work_fd, d->d_name, t->work_fd, kept) == 0)
@@ -258,46 +353,17 @@ void target_prune(const struct target *t, const struct cli *c)
     closedir(dir);
 }
 
-static enum err retire_next(const struct target *t, struct errmsg *em)
-{
-    char name[INNER_MAX];
-    uint64_t ms = clock_wall_ms();
-
-    do {
-        snprintf(name, sizeof name, OLD "%" PRIu64, ms++);
-        if (renameat(t->work_fd, "next", t->work_fd, name) == 0)
-            return ERR_OK;
-    } while (errno == EEXIST || errno == ENOTEMPTY);
-    return follow_fail_errno(t->work, em);
-}
-
 /* ---- staging and swapping ---- */
 
 enum err target_begin(struct target *t, struct errmsg *em)
 {
-    char next[PATH_MAX];
     enum err e;
 
     assert(t->unchecked == NULL);
-    /* Without `deletable`, an interrupted run did not reach the swap. */
-    if (faccessat(t->work_fd, "next/deletable", F_OK, 0) == 0 ||
-        errno != ENOENT)
-        e = retire_next(t, em);
-    else
-        e = inventory_remove(locate(t, "next", next), NULL, em);
+    e = retire_next(t, em);
     if (e == ERR_OK && mkdirat(t->work_fd, "next", 0700) != 0)
         e = follow_fail_errno(t->work, em);
     return e;
-}
-
-void target_discard(struct target *t)
-{
-    char next[PATH_MAX];
-
-    assert(t->unchecked == NULL);
-    /* The record goes first, because the inode in it is about to be reused. */
-    (void)unlinkat(t->work_fd, "next/record", 0);
-    (void)!inventory_remove(locate(t, "next", next), NULL, NULL);
 }
 
 /* Exchange two paths. If `to` does not exist, `from` is moved there. */
@@ -308,60 +374,48 @@ static enum err exchange(const struct target *t, const char *from,
         (errno == ENOENT &&
          renameat2(AT_FDCWD, from, AT_FDCWD, to, RENAME_NOREPLACE) == 0))
         return ERR_OK;
-    if (errno == EINVAL || errno == ENOSYS)
-        err_set(
-            em,
-            "The file system of %s cannot exchange two paths atomically. Use a "
-            "path on a local file system, such as ext4, XFS or Btrfs.",
-            t->path);
-    else if (errno == EXDEV || errno == EBUSY)
-        err_set(
-            em,
-            "%s cannot be replaced atomically, because it is a mount point or "
-            "part of a container's image. Use a path that does not exist yet.",
-            t->path);
-    else
-        return follow_fail_errno(t->path, em);
-    return ERR_UNSUPPORTED;
+    return fail_rename(t, em);
 }
 
 /* Flush the two folders that an exchange has changed. */
 static enum err flush_exchange(const struct target *t, struct errmsg *em)
 {
-    static const char *const folders[] = {"..", "next"};
-    enum err e = ERR_OK;
+    enum err e = flush_folder(t, "..", em);
 
-    for (size_t i = 0; i < 2 && e == ERR_OK; i++) {
-        int fd =
-            openat(t->work_fd, folders[i], O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    return e == ERR_OK ? flush_folder(t, "next", em) : e;
+}
 
-        if (fd < 0 || fsync(fd) != 0)
-            e = follow_fail_errno(t->path, em);
-        if (fd >= 0)
-            close(fd);
-    }
-    return e;
+static enum err exchange_staged(const struct target *t, const json_t *record,
+                                struct errmsg *em)
+{
+    enum err e = save_json(t, "next/record", record, em);
+
+    return e == ERR_OK ? exchange(t, t->content, t->path, em) : e;
 }
 
 enum err target_swap_in(struct target *t, json_t *record,
-                        const json_t *deletable, struct errmsg *em)
+                        const json_t *deletable, json_t *present,
+                        struct errmsg *em)
 {
+    const char *top = present != NULL ? t->path : t->content;
     struct stat st;
     enum err e;
 
     assert(t->unchecked == NULL);
-    if (lstat(t->content, &st) != 0)
-        return follow_fail_errno(t->content, em);
+    if (lstat(top, &st) != 0)
+        return follow_fail_errno(top, em);
     if (json_object_set_new(record, "inode",
                             json_integer((json_int_t)st.st_ino)) != 0)
         return ERR_NOMEM;
     e = save_json(t, "next/deletable", deletable, em);
     if (e == ERR_OK)
-        e = save_json(t, "next/record", record, em);
-    if (e == ERR_OK)
-        e = exchange(t, t->content, t->path, em);
-    if (e != ERR_OK)
+        e = present != NULL ? make_moves(t, record, present, em)
+                            : exchange_staged(t, record, em);
+    if (e != ERR_OK) {
+        /* target_prune() repeats this and reports its error. */
+        (void)!undo_moves(t, NULL);
         return e;
+    }
     t->unchecked = json_incref(record);
     return flush_exchange(t, em);
 }
@@ -384,12 +438,17 @@ enum err target_restore(struct target *t, struct errmsg *em)
     enum err e = ERR_OK;
 
     assert(t->unchecked != NULL);
-    /* Either of the two can be missing: the path if --check has deleted it, and the previous
-     * content before the first revision. */
-    if (access(t->path, F_OK) == 0)
+    if (has_file(t, "next/moves")) {
+        /* retire_next() then undoes the moves. */
+        if (renameat(t->work_fd, "next/record", t->work_fd, "next/moving") != 0)
+            e = follow_fail_errno(t->work, em);
+    } else if (access(t->path, F_OK) == 0) {
+        /* The previous content is missing before the first revision. */
         e = exchange(t, t->path, t->content, em);
-    else if (access(t->content, F_OK) == 0)
+    } else if (access(t->content, F_OK) == 0) {
+        /* --check has deleted the path. */
         e = exchange(t, t->content, t->path, em);
+    }
     if (e != ERR_OK)
         return e;
     json_decref(t->unchecked);

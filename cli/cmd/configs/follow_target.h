@@ -5,18 +5,21 @@
  *     next/content    the staged revision; after the swap, the previous content
  *     next/deletable  an array of the inventories that may be deleted from next/content, or true
  *     next/record     the record of the staged revision
- *     old.MS/         a former `next`, which readers may still have open
+ *     next/moves      only with --in-place: the plan of follow_moves.h
+ *     next/moving     the name of next/record while that plan is being carried out or undone
+ *     old.MS/         a former `next`, which is to be deleted
  *     kept.MS/        an old folder with files that the follower did not write
  *
- * A record is a JSON object with `name`, `revision`, `hash`, `mode`, `local_mode`, `inode` and the
- * inventory `files`. All files are flushed before the swap, and each later step is one rename. Thus,
- * a crash leaves one of these states, and a full disk does not prevent a restore:
+ * A record is a JSON object with `name`, `revision`, `hash`, `mode`, `local_mode`, `was_file`,
+ * `inode` and the inventory `files`. All files are flushed before the swap, and each later step only
+ * renames. Thus, a crash leaves one of these states, and a full disk does not prevent a restore:
  *
  *     SETTLED --target_swap_in()--> UNCHECKED --target_accept()--> ACCEPTED
  *     UNCHECKED --target_restore()--> the state before the swap
  *     ACCEPTED --target_settle()--> SETTLED
  *
- * The path is UNCHECKED if it has the inode in next/record.
+ * The path is UNCHECKED if it has the inode in next/record. If next/moving exists, the path can mix
+ * two revisions, and target_open() undoes the moves.
  *
  * Errors are ERR_NO_SPACE, ERR_IO and those of follow_inventory.h, unless stated.
  *
@@ -57,13 +60,12 @@ void target_close(struct target *t);
  * UNCHECKED. */
 ERR_RESULT enum err target_begin(struct target *t, struct errmsg *em);
 
-/* Delete what was staged and not swapped in. */
-void target_discard(struct target *t);
-
-/* Exchange the path and the staged revision. `record` gets its `inode`.
+/* Exchange the path and the staged revision. `record` gets its `inode`. If `present`, the inventory
+ * of the path, is not NULL, both are folders, and only their differing entries are exchanged.
  *   ERR_UNSUPPORTED  the file system cannot exchange them */
 ERR_RESULT enum err target_swap_in(struct target *t, json_t *record,
-                                   const json_t *deletable, struct errmsg *em);
+                                   const json_t *deletable, json_t *present,
+                                   struct errmsg *em);
 
 /* --check has passed. */
 ERR_RESULT enum err target_accept(struct target *t, struct errmsg *em);
@@ -78,6 +80,7 @@ ERR_RESULT enum err target_settle(struct target *t, struct errmsg *em);
 ERR_RESULT enum err target_renumber(struct target *t, json_int_t revision,
                                     struct errmsg *em);
 
-/* Delete the old folders, except the newest and those of the last minute. A note names each folder
- * that cannot be deleted. */
+/* Delete all replaced, rejected and staged content, which a recursive reader of the parent folder
+ * would find. Only the state UNCHECKED keeps the previous content. A note names each folder that
+ * cannot be deleted. */
 void target_prune(const struct target *t, const struct cli *c);

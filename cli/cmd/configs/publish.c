@@ -124,6 +124,7 @@ static enum err upload_tree(struct cli *c, const struct opts *o,
     tar_source_init(&tar, list, em);
     start_path(&p, o, "");
     path_query(&p, "kind", tar.is_file ? "file" : NULL);
+    path_query(&p, "links", opts_has(o, "links") ? "true" : NULL);
     path_query(&p, "message", opts_value(o, "message"));
     e = make_revision(c, o, &p,
                       (struct http_request){.method = "PUT",
@@ -210,6 +211,8 @@ static const struct opt publish_options[] = {
      "describe the revision in the history"},
     {"exclude", 0, "PATTERN", OPT_FILES,
      "skip matching paths; can be repeated"},
+    {"links", 0, NULL, OPT_NOTHING,
+     "allow symbolic links that leave the folder"},
     {"if-revision", 0, "N", OPT_NOTHING,
      "fail unless N is the current revision; 0: a new name"},
     {"wait", 0, NULL, OPT_NOTHING, "wait until the followers have applied it"},
@@ -238,7 +241,7 @@ static const struct publish_action {
     {"list", "--list", 0, 0, "", publish_list},
     {"delete", "--delete NAME", 1, 1, "if-revision", publish_delete},
     {"forget", "--forget NAME NODE [PATH]", 2, 3, "", publish_forget},
-    {NULL, "NAME PATH", 2, 2, "message exclude if-revision wait timeout",
+    {NULL, "NAME PATH", 2, 2, "message exclude links if-revision wait timeout",
      publish_path},
 };
 
@@ -279,7 +282,8 @@ const struct cmd publish_commands[] = {
          "NAME. `firn follow` applies it on other members. The command returns "
          "once\n"
          "another member has the content. Unchanged content makes no "
-         "revision.\n"
+         "revision, but\n"
+         "followers that have failed try again at once.\n"
          "\n"
          "With --wait, the command also waits for the followers on online "
          "nodes,\n"

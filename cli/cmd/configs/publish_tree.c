@@ -6,6 +6,7 @@
 #include <sys/stat.h>
 
 #include "cli/cmd/configs/follow_target.h"
+#include "cli/util/opts.h"
 #include "cli/util/table.h"
 #include "cli/util/tree_read.h"
 
@@ -43,6 +44,13 @@ static const char *find_below(const char *target, const char *top)
     return NULL;
 }
 
+static bool climbs_out(const char *rest)
+{
+    const struct manifest_entry link = {.target = slice_of_string(rest)};
+
+    return *rest != '\0' && manifest_link_fault(&link) != NULL;
+}
+
 /* Followers have the folder at other paths. `inner` is the path of the link below `top`. */
 static enum err make_relative(struct slice *target, struct slice inner,
                               const char *top)
@@ -51,7 +59,8 @@ static enum err make_relative(struct slice *target, struct slice inner,
     size_t len = 0, size;
     char *text;
 
-    if (rest == NULL)
+    /* After "..", the same target would lead elsewhere from a follower's path. */
+    if (rest == NULL || climbs_out(rest))
         return ERR_OK;
     size = 3 * inner.len + strlen(rest) + sizeof ".";
     text = malloc(size);
@@ -68,7 +77,7 @@ static enum err make_relative(struct slice *target, struct slice inner,
 
 /* The node would refuse the same, but only after the upload. */
 static enum err check_link(const char *path, struct tree_list *list, size_t i,
-                           struct errmsg *em)
+                           bool allows_outside, struct errmsg *em)
 {
     struct manifest_entry link = list->entries[i];
     size_t top = manifest_top(&link.path).len + 1;
@@ -77,11 +86,12 @@ static enum err check_link(const char *path, struct tree_list *list, size_t i,
     if (make_relative(&link.target, link.path, path) != ERR_OK)
         return ERR_NOMEM;
     list->entries[i].target = link.target;
-    if (manifest_link_fault(&link) == NULL)
+    if (allows_outside || manifest_link_fault(&link) == NULL)
         return ERR_OK;
     err_set(em,
-            "%s cannot be published: %s.\nReplace the link with a copy, or "
-            "skip it with --exclude.",
+            "%s cannot be published: %s.\nReplace the link with a copy, "
+            "skip it with --exclude, or give --links to both `firn publish` "
+            "and `firn follow`.",
             list->sources[i], manifest_link_fault(&link));
     return ERR_CONFLICT;
 }
@@ -113,6 +123,6 @@ enum err publish_tree_read(const char *path, const struct opts *o,
     }
     for (size_t i = 0; e == ERR_OK && i < out->len; i++)
         if (out->entries[i].kind == MANIFEST_LINK)
-            e = check_link(path, out, i, em);
+            e = check_link(path, out, i, opts_has(o, "links"), em);
     return e;
 }

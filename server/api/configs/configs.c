@@ -192,7 +192,8 @@ json_t *json_configuration(struct daemon *d, const struct configuration *c)
     struct config_replica_count count =
         config_replicas_count(d->config_replicas, c, &r->hash);
 
-    return json_merge(json_pack("{s:s, s:o, s:o, s:o}", "name", c->name,
+    return json_merge(json_pack("{s:s, s:o, s:o, s:o, s:o}", "name", c->name,
+                                "attempt", json_u64(c->record.attempt),
                                 "replicas", json_u64(count.online),
                                 "replicas_wanted", json_u64(count.wanted),
                                 "holders", json_holders(d->node, c)),
@@ -205,6 +206,8 @@ struct current_job {
     struct configuration_job config;
     struct long_poll poll;
     uint64_t after;
+    uint64_t
+        attempt; /* of the revision `after`, as the client knows it; 0: any */
     /* The latest revision that the poll has seen; number 0: none. */
     uint64_t seen_number;
     struct hash seen_hash;
@@ -227,6 +230,11 @@ static bool has_news(struct long_poll *p)
     if (r->number > get->after || r->number < get->seen_number ||
         (r->number == get->seen_number &&
          !hash_equal(&r->hash, &get->seen_hash)))
+        return true;
+    if (r->number == get->after && get->attempt != 0 &&
+        get->attempt !=
+            configs_find(get->config.job.daemon->configs, get->config.name)
+                ->record.attempt)
         return true;
     get->seen_number = r->number;
     get->seen_hash = r->hash;
@@ -302,6 +310,7 @@ void handle_config_get(struct call *c)
                                    .is_ready = has_news,
                                    .detach = take_current};
     if (read_line_number(c, "after", &get->after) &&
+        read_line_number(c, "attempt", &get->attempt) &&
         long_poll_prepare(&get->poll, c))
         call_run_any(c, get_answered);
 }

@@ -29,8 +29,8 @@ struct followers_job {
     struct node_id node;         /* DELETE */
     bool allows_stale;           /* the list of configurations */
     /* ---- */
-    uint64_t current;
-    size_t count; /* of the keys that the walk has matched */
+    uint64_t current, attempt; /* of the record */
+    size_t count;              /* of the keys that the walk has matched */
     bool is_known, is_repeated;
 };
 
@@ -55,13 +55,16 @@ static void start_walk(struct followers_job *j, const char *name,
 /* ---- reading --------------------------------------------------------------*/
 
 static const char *state_of(const struct config_report *r, uint64_t current,
-                            bool is_online)
+                            uint64_t attempt, bool is_online)
 {
-    if (r->failed >= current)
-        return "failed";
-    if (r->applied >= current)
+    switch (config_report_state(r, current, attempt)) {
+    case CONFIG_FOLLOWER_APPLIED:
         return "applied";
-    return is_online ? "pending" : "offline";
+    case CONFIG_FOLLOWER_FAILED:
+        return "failed";
+    default:
+        return is_online ? "pending" : "offline";
+    }
 }
 
 /* The leader deletes the reports of a former member only after a while. */
@@ -92,7 +95,7 @@ static bool add_follower(struct kv_walk *w, const struct kv_entry *entry)
                   json_node_id(&key.node), "node_name",
                   json_text(config_node_name(n, &key.node)), "online",
                   (int)online, "path", r.path, "once", (int)r.is_once, "state",
-                  state_of(&r, j->current, online), "revision",
+                  state_of(&r, j->current, j->attempt, online), "revision",
                   json_revision_number(r.applied), "failed_revision",
                   json_revision_number(r.failed), "error", json_text(r.error),
                   "reported", json_time(r.reported_ms)));
@@ -105,6 +108,8 @@ static void list_followers(struct configuration_job *job,
     struct followers_job *j = (struct followers_job *)job;
 
     j->current = current->number;
+    j->attempt =
+        configs_find(job->job.daemon->configs, job->name)->record.attempt;
     job->result = json_array();
     j->walk = (struct kv_walk){
         .source = KV_WALK_FRESHEST, .visit = add_follower, .done = finish_walk};
@@ -142,15 +147,16 @@ static bool count_follower(struct kv_walk *w, const struct kv_entry *entry)
     struct config_key key;
     struct config_report r;
     json_t *item, *count;
-    json_int_t current;
+    json_int_t current, attempt;
 
     if (!read_report(j, entry, &key, &r))
         return true;
     item = json_object_get(j->config.result, key.name);
     current = json_integer_value(json_object_get(item, "revision"));
+    attempt = json_integer_value(json_object_get(item, "attempt"));
     count = json_object_get(
         json_object_get(item, "followers"),
-        state_of(&r, (uint64_t)current,
+        state_of(&r, (uint64_t)current, (uint64_t)attempt,
                  config_node_is_online(j->config.job.node, &key.node)));
     if (count != NULL)
         json_integer_set(count, json_integer_value(count) + 1);
@@ -258,7 +264,8 @@ static bool repeats(const struct config_report *r,
     size_t len = strcspn(r->error, "\n");
 
     if (r->applied != old->applied || r->failed != old->failed ||
-        r->is_once != old->is_once)
+        r->is_once != old->is_once ||
+        (r->failed != 0 && r->attempt != old->attempt))
         return false;
     return strcmp(r->error, old->error) == 0 ||
            (strncmp(r->error, old->error, len + 1) == 0 &&
@@ -402,6 +409,7 @@ void handle_config_report(struct call *c)
                     &j->report.applied);
     json_in_integer(&in, "failed_revision", 1, CONFIG_REVISION_MAX,
                     &j->report.failed);
+    json_in_integer(&in, "attempt", 1, CONFIG_REVISION_MAX, &j->report.attempt);
     once = json_in_any(&in, "once");
     if (once != NULL && !json_is_boolean(once))
         json_in_refuse(&in, "once", "the value must be true or false");

@@ -1,8 +1,10 @@
 /* The routes that change a configuration: PUT, rollback and DELETE.
  *
- *     http  PUT only: store the tar stream as a cached collection
+ *     http  PUT only: store the tar stream or the plain file as a cached collection
  *     loop  PUT only: keep the collection
- *           -> change the record -> wait until another member has the content
+ *           -> change the record
+ *           -> if the content is unchanged and a follower has failed, request another attempt
+ *           -> wait until another member has the content
  *
  * The content arrives in the request, and never by its hash. Otherwise a publisher could read any
  * blob of the node by publishing it. */
@@ -20,6 +22,8 @@
 #include "server/daemon.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
+#include "server/kv/kv.h"
+#include "server/kv/walk.h"
 #include "server/published/replicas.h"
 
 #define DEFAULT_WAIT_MS 30000
@@ -28,11 +32,13 @@ _Static_assert(CONFIG_MESSAGE_MAX == 200, "see MESSAGE_RULE");
 
 struct revision_job {
     struct configuration_job config;
-    struct config_change change;
+    struct config_change change, retry;
     struct long_poll poll;
     /* Receives the number, and for a rollback the content. */
     struct config_revision revision;
     /* ---- */
+    struct kv_walk reports;
+    bool has_failed_follower;
     bool is_changed;
     bool is_settled; /* the wait for a replica has not timed out */
 };
@@ -174,19 +180,86 @@ static void take_result(struct long_poll *p)
                                   .is_elsewhere));
 }
 
-static void on_changed(struct config_change *x, enum err e)
+static void await_replica(struct revision_job *j, enum err e)
 {
-    struct revision_job *j = job_of(x);
     bool is_open = job_is_open(&j->config.job);
 
     if (e == ERR_REFUSED && is_open)
         err_set(&j->config.job.em,
                 "A cluster can have at most %d configurations.", CONFIGS_MAX);
-    if (e != ERR_OK || !is_open || x->record.len == 0)
+    if (e != ERR_OK || !is_open || j->change.record.len == 0)
         config_job_finish(&j->config, e);
     else if (long_poll_start(&j->poll, &j->config.job) && is_settled(&j->poll))
         long_poll_end(&j->poll, ERR_OK);
 }
+
+/* ---- unchanged content ----------------------------------------------------*/
+
+/* Another publisher may have been faster. Its revision then has new attempts anyway. */
+static enum err add_attempt(struct config_change *x,
+                            struct config_record *record)
+{
+    const struct revision_job *j = LIST_ENTRY(x, struct revision_job, retry);
+
+    if (record->len > 0 && record->last == j->change.record.last)
+        record->attempt++;
+    return ERR_OK;
+}
+
+/* The response describes the revision that the request has found unchanged. */
+static void on_attempt_added(struct config_change *x, enum err e)
+{
+    struct revision_job *j = LIST_ENTRY(x, struct revision_job, retry);
+
+    if (e == ERR_OK && x->record.last == j->change.record.last)
+        j->change.record.attempt = x->record.attempt;
+    await_replica(j, e);
+}
+
+static bool note_failure(struct kv_walk *w, const struct kv_entry *entry)
+{
+    struct revision_job *j = LIST_ENTRY(w, struct revision_job, reports);
+    struct config_report r;
+
+    j->has_failed_follower |= config_report_parse(entry->value, &r) == ERR_OK &&
+                              r.failed == j->change.record.last &&
+                              config_report_can_retry(&r);
+    return true;
+}
+
+static void on_reports_read(struct kv_walk *w, enum err e)
+{
+    struct revision_job *j = LIST_ENTRY(w, struct revision_job, reports);
+
+    if (e != ERR_OK || !j->has_failed_follower ||
+        !job_is_open(&j->config.job)) {
+        await_replica(j, e);
+        return;
+    }
+    j->retry =
+        (struct config_change){.edit = add_attempt, .done = on_attempt_added};
+    memcpy(j->retry.name, j->config.name, sizeof j->retry.name);
+    configs_change(j->config.job.daemon->configs, &j->retry);
+}
+
+/* Without a failed follower, unchanged content causes no write. */
+static void on_changed(struct config_change *x, enum err e)
+{
+    struct revision_job *j = job_of(x);
+
+    if (e != ERR_OK || j->is_changed || x->record.len == 0 ||
+        !job_is_open(&j->config.job)) {
+        await_replica(j, e);
+        return;
+    }
+    j->reports = (struct kv_walk){.source = KV_WALK_FRESHEST,
+                                  .visit = note_failure,
+                                  .done = on_reports_read};
+    config_report_key(x->name, NULL, NULL, j->reports.prefix);
+    kv_walk_start(&j->reports, node_kv_consensus(j->config.job.daemon->kv));
+}
+
+/* ---- starting the change --------------------------------------------------*/
 
 static void change_run(void *arg)
 {
@@ -290,6 +363,7 @@ static bool read_put_params(struct call *c, struct config_revision *out)
     else if (!copy_message(uri_param(&c->uri, "message"), out))
         reply_invalid(c, "?message", MESSAGE_RULE);
     else if (read_enum(c, "kind", kinds, 2, &kind) &&
+             read_flag(c, "links", &(bool){false}) &&
              long_poll_read_wait(c, &(uint64_t){0}))
         out->is_file = kind == 1;
     return c->response == NULL;
@@ -311,12 +385,13 @@ static bool is_publishable(struct call *c, const struct tar_list *l)
 {
     const struct manifest_entry *first = &l->entries[0];
     struct config_revision params = {0};
+    bool allows_links = false;
 
-    if (!read_put_params(c, &params))
+    if (!read_put_params(c, &params) || !read_flag(c, "links", &allows_links))
         return false;
     if (l->skipped_count > 0)
         return refuse_entry(c, &l->skipped[0], l->skipped[0].fault);
-    for (size_t i = 0; i < l->len; i++) {
+    for (size_t i = 0; i < l->len && !allows_links; i++) {
         const struct manifest_entry *e = &l->entries[i];
 
         if (e->kind == MANIFEST_LINK && manifest_link_fault(e) != NULL)
@@ -364,8 +439,10 @@ void handle_config_put(struct call *c)
     static const struct tar_consumer consumer = {
         .umask = 022, .accepts = is_publishable, .take = publish_collection};
 
-    if (read_put_params(c, &(struct config_revision){0}))
-        tar_upload_begin(c, &consumer);
+    struct config_revision params = {0};
+
+    if (read_put_params(c, &params))
+        tar_upload_begin(c, &consumer, params.is_file ? c->args[0] : NULL);
 }
 
 void handle_config_rollback(struct call *c)

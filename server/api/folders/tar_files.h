@@ -16,7 +16,7 @@ struct tar_files;
 /* [any] NULL: out of memory. */
 struct tar_files *tar_files_new(struct daemon *d);
 
-/* One file, as the callbacks of struct tar_config deliver it. */
+/* One file, as the callbacks of struct tar_config deliver it. `size` is UINT64_MAX if unknown. */
 ERR_RESULT enum err tar_files_begin(struct tar_files *f, uint64_t size);
 ERR_RESULT enum err tar_files_write(struct tar_files *f, const void *bytes,
                                     uint64_t len);

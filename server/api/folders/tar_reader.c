@@ -9,6 +9,7 @@
 #include <errno.h>
 #include <string.h>
 
+#include "base/minmax.h"
 #include "unpack/unpack.h"
 
 #define TAR_BLOCK 512
@@ -195,6 +196,39 @@ static enum err open_archive(struct tar_reader *r)
     err_set(r->em, "the body is not a tar archive, plain or compressed with "
                    "gzip, xz, zstd or bzip2");
     return ERR_PARSE;
+}
+
+static enum err read_head(void *arg, void *out, size_t max, size_t *got)
+{
+    struct slice *rest = arg;
+
+    *got = min_u64(rest->len, max);
+    memcpy(out, rest->ptr, *got);
+    rest->ptr += *got;
+    rest->len -= *got;
+    return ERR_OK;
+}
+
+bool tar_is_other_content(struct slice head)
+{
+    const struct unpack_config input = {
+        .read = read_head, .arg = &head, .max_bytes = UINT64_MAX};
+    struct errmsg ignored = {0};
+    struct tar_reader r = {.header_end = HEADER_MAX_BYTES, .em = &ignored};
+    bool is_other = false;
+
+    if (unpack_open(&input, &r.input, &ignored) == ERR_OK) {
+        enum err e = open_archive(&r);
+        struct archive_entry *header;
+
+        /* libarchive takes zeros for an empty archive. */
+        is_other = e == ERR_OK ? archive_read_next_header(r.archive, &header) ==
+                                     ARCHIVE_EOF
+                               : e == ERR_PARSE && r.err == ERR_OK;
+    }
+    archive_read_free(r.archive);
+    unpack_close(r.input);
+    return is_other;
 }
 
 enum err tar_read(const struct tar_config *cfg, struct tar_list *out,

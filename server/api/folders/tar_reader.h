@@ -29,6 +29,10 @@ struct tar_config {
     struct slice name; /* see tar_list_finish() */
 };
 
+/* Returns whether a stream that begins with `head` is certainly not a tar archive, plain or
+ * compressed. A compressed stream whose first block is damaged or incomplete could be one. */
+bool tar_is_other_content(struct slice head);
+
 /* Read the stream to its end. The caller clears the zeroed `out`, also after an error. An error
  * of a callback is returned as it is.
  *   ERR_TRUNCATED, ERR_PARSE  the stream is incomplete, damaged, or not a tar archive

@@ -23,6 +23,7 @@
 #include "server/api/folders/tar_reader.h"
 #include "server/api/routes.h"
 #include "server/daemon.h"
+#include "server/http/body.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
 #include "server/http/server.h"
@@ -34,6 +35,7 @@
 struct tar_upload {
     struct call *call;
     const struct tar_consumer *consumer; /* NULL: PUT /collections */
+    const char *plain_name;              /* see tar_upload_begin() */
     struct upload_target target;
     struct tar_config config;
     struct tar_files *files;
@@ -95,17 +97,21 @@ static enum err note_result(struct tar_upload *u, enum err e)
     return e;
 }
 
+static bool is_too_large(const struct tar_upload *u)
+{
+    uint64_t max = u->call->config->blobs_max_size;
+
+    return u->file_size > u->config.max_bytes ||
+           (max != 0 && u->file_size > max);
+}
+
 static enum err begin_file(void *arg, uint64_t size)
 {
     struct tar_upload *u = arg;
-    const struct config *cfg = u->call->config;
 
     u->file_size = size;
-    return note_result(
-        u, size > u->config.max_bytes ||
-                   (cfg->blobs_max_size != 0 && size > cfg->blobs_max_size)
-               ? ERR_TOO_LARGE
-               : tar_files_begin(u->files, size));
+    return note_result(u, is_too_large(u) ? ERR_TOO_LARGE
+                                          : tar_files_begin(u->files, size));
 }
 
 static enum err write_file(void *arg, const void *bytes, uint64_t len)
@@ -122,13 +128,45 @@ static enum err end_file(void *arg, struct hash *out)
     return note_result(u, tar_files_end(u->files, out));
 }
 
+/* An empty stream is more often a failed command in a pipe than an empty file. */
+static bool is_plain_file(const struct tar_upload *u)
+{
+    return u->plain_name != NULL &&
+           (u->input.len > 0 || !u->call->is_chunked) &&
+           tar_is_other_content((struct slice){u->input.ptr, u->input.len});
+}
+
+static enum err read_plain_file(struct tar_upload *u)
+{
+    struct tar_member m = {.entry = {.kind = MANIFEST_FILE,
+                                     .path = slice_of_string(u->plain_name),
+                                     .mode = MANIFEST_FILE_MODE}};
+    enum err e = note_result(u, tar_files_begin(u->files, UINT64_MAX));
+    uint8_t piece[16384];
+    size_t len;
+
+    while (e == ERR_OK &&
+           (e = read_input(u, piece, sizeof piece, &len)) == ERR_OK &&
+           len > 0) {
+        u->file_size += len;
+        e = is_too_large(u) ? note_result(u, ERR_TOO_LARGE)
+                            : write_file(u, piece, len);
+    }
+    if (e == ERR_OK)
+        e = end_file(u, &m.hash);
+    if (e == ERR_OK)
+        e = tar_list_add(&u->list, &m, &u->em);
+    return e == ERR_OK ? tar_list_finish(&u->list, u->config.name, &u->em) : e;
+}
+
 static void *run_reader(void *arg)
 {
     struct tar_upload *u = arg;
 
     wait_on(&u->turn);
     if (!u->is_cancelled)
-        u->err = tar_read(&u->config, &u->list, &u->em);
+        u->err = is_plain_file(u) ? read_plain_file(u)
+                                  : tar_read(&u->config, &u->list, &u->em);
     if (u->is_cancelled)
         return NULL;
     if (u->err == ERR_OK)
@@ -280,7 +318,8 @@ static void start_reader(struct call *c, struct tar_upload *u)
         reply_err(c, ERR_NOMEM, SUBJECT_NODE, NULL);
 }
 
-void tar_upload_begin(struct call *c, const struct tar_consumer *consumer)
+void tar_upload_begin(struct call *c, const struct tar_consumer *consumer,
+                      const char *plain_name)
 {
     struct tar_upload *u = calloc(1, sizeof *u);
 
@@ -290,6 +329,7 @@ void tar_upload_begin(struct call *c, const struct tar_consumer *consumer)
     }
     u->call = c;
     u->consumer = consumer;
+    u->plain_name = body_has_type(c, "application/x-tar") ? NULL : plain_name;
     buf_init(&u->input, INPUT_BYTES);
     sem_init(&u->turn, 0, 0);
     c->state = u;
@@ -307,5 +347,5 @@ void tar_upload_begin(struct call *c, const struct tar_consumer *consumer)
 
 void handle_tar_upload(struct call *c)
 {
-    tar_upload_begin(c, NULL);
+    tar_upload_begin(c, NULL, NULL);
 }

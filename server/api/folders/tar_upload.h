@@ -19,5 +19,7 @@ struct tar_consumer {
 };
 
 /* Call this from the handler of a BODY_STREAM route. The collection is a cached file without
- * names. `consumer` must outlive the call. */
-void tar_upload_begin(struct call *c, const struct tar_consumer *consumer);
+ * names. If `plain_name` is not NULL, a body that neither is nor claims to be a tar archive becomes
+ * the only file, with that name. Both pointers must outlive the call. */
+void tar_upload_begin(struct call *c, const struct tar_consumer *consumer,
+                      const char *plain_name);

@@ -30,6 +30,7 @@
 #include "server/forward/forward.h"
 #include "server/http/reply.h"
 #include "server/http/server.h"
+#include "server/published/followers.h"
 #include "server/published/replicas.h"
 #include "server/services/directory.h"
 #include "server/services/registry.h"
@@ -48,6 +49,7 @@ struct metrics_job {
     size_t offline_len;
     uint64_t failed_import_ms;
     uint64_t configs, short_configs, config_failures;
+    struct config_follower_counts followers;
     uint64_t own_services, online_services, offline_services;
 };
 
@@ -1143,6 +1145,8 @@ static void count_configs(struct metrics_job *job)
     const struct configuration *c;
 
     job->config_failures = d->config_failures;
+    if (d->config_followers != NULL)
+        job->followers = config_followers_count(d->config_followers);
     if (d->config_replicas == NULL)
         return;
     config_replicas_survey(d->config_replicas);
@@ -1169,6 +1173,15 @@ static void add_configs(struct metrics *m, const struct metrics_job *job)
     metrics_counter(m, "firn_config_failures_total",
                     "Revisions that a follower on this node could not apply.",
                     job->config_failures);
+    metrics_family(m, "firn_config_followers", "gauge",
+                   "Followers on this node, by their state for the current "
+                   "revision. A pending follower that runs with --once has the "
+                   "state pending_once.");
+    metrics_add(m, "{state=\"applied\"} %" PRIu64, job->followers.applied);
+    metrics_add(m, "{state=\"failed\"} %" PRIu64, job->followers.failed);
+    metrics_add(m, "{state=\"pending\"} %" PRIu64, job->followers.pending);
+    metrics_add(m, "{state=\"pending_once\"} %" PRIu64,
+                job->followers.pending_once);
 }
 
 static void metrics_run(void *arg)

@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
-import { chmodSync, closeSync, existsSync, lstatSync, mkdirSync, openSync, readdirSync,
-  readFileSync, readlinkSync, renameSync, rmSync, statSync, symlinkSync } from 'node:fs';
+import { chmodSync, existsSync, lstatSync, mkdirSync, readdirSync, readFileSync, readlinkSync,
+  renameSync, rmSync, statSync, symlinkSync, watch } from 'node:fs';
 import { join } from 'node:path';
 import { before, test } from 'node:test';
 
@@ -12,15 +12,18 @@ import { addMember, admit, startCluster, startNode } from '../lib/cluster.mjs';
 import { writeFiles } from '../lib/content.mjs';
 import { fakeNode, problem } from '../lib/fake_node.mjs';
 import { setPassword } from '../lib/login.mjs';
+import { releasedPrograms } from '../lib/released.mjs';
 import { fileScope, tempDir } from '../lib/scope.mjs';
 import { STEP_MS, until, within } from '../lib/wait.mjs';
 
 const scope = fileScope();
+const released = releasedPrograms('0.3.0');
 let publisher;
 let host;
 let socket; // of the host; unlike its port, it outlives a restart
 let token; // with only configs:follow
 let statusToken;
+let defaultToken;
 
 before(async () => {
   socket = join(tempDir(scope), 'host.sock');
@@ -28,6 +31,7 @@ before(async () => {
   host = await addMember(scope, publisher, { args: [`--http.listen=127.0.0.1:0,unix:${socket}`] });
   token = await host.quiet('token', 'new', 'follower', '--scope', 'configs:follow');
   statusToken = await host.quiet('token', 'new', 'status', '--scope', 'node:read');
+  defaultToken = await host.quiet('token', 'new', 'default');
   await setPassword(host);
 });
 
@@ -51,6 +55,7 @@ class Site {
     const source = tempDir(this.t);
     writeFiles(source, files);
     prepare?.(source);
+    this.source = source;
     const body = execFileSync('tar', ['-c', '-C', source, ...readdirSync(source)]);
     const { revision } = await publisher.api('PUT', `/configs/${this.name}${query}`, { body });
     await until('the host has the revision', async () => (await host.call(
@@ -239,20 +244,143 @@ test('files that were added or edited locally are replaced only with --force', a
   assert.deepEqual(contentOf(site.path), { a: '2' });
 });
 
-test('old content is deleted after a minute, except files of others', async (t) => {
-  const site = new Site(t, 'old');
+/** Lists the certificates that a recursive reader of the parent folder finds. */
+const FIND = "find . -name '*.crt' | sort >found";
+
+test('--exec finds no replaced, rejected or staged file beside the path', async (t) => {
+  const site = new Site(t, 'hidden');
   const work = join(site.cwd, '.conf.d.firn');
-  const olds = () => readdirSync(work).filter((name) => name.startsWith('old.')).sort();
-  for (const a of ['1', '2', '3']) {
-    await site.publish({ a });
-    await site.once(code.ok);
+  await site.publish({ 'good.crt': '1', 'leaked.crt': '1' });
+  await site.once(code.ok);
+  await site.publish({ 'rejected.crt': '2' });
+  const follower = site.start('--check', HANG);
+  await untilHanging(site);
+  follower.kill('SIGTERM');
+  await follower.done;
+  assert.deepEqual(readdirSync(work), ['current']);
+
+  writeFiles(work, { 'next/content/staged.crt': 'as a killed follower leaves it' });
+  await site.publish({ 'good.crt': '3' });
+  // A program that has the previous folder open writes into it.
+  const { err } = await site.once(code.ok, '--exec', FIND,
+    '--check', 'printf precious >.conf.d.firn/next/content/late');
+  assert.equal(site.file('found'), './conf.d/good.crt\n');
+  const kept = /Earlier content remains in (.*kept\.\d+):/.exec(err)[1];
+  assert.deepEqual(contentOf(join(kept, 'content')), { late: 'precious' });
+});
+
+test('the old folders of a released follower are deleted', { skip: released.skip }, async (t) => {
+  const site = new Site(t, 'upgraded');
+  for (const [name, check] of [['leaked.crt', 'true'], ['good.crt', 'true'], ['rejected.crt', 'false']]) {
+    await site.publish({ [name]: name });
+    await firn(['follow', 'upgraded', 'conf.d', '--once', '--check', check, '--exec', `${FIND}; false`],
+      { url: `unix:${socket}`, cwd: site.cwd, client: released.firn });
   }
-  // A program that had the folder of revision 1 open has written into it.
-  writeFiles(join(work, olds().at(-2), 'content'), { late: 'precious' });
-  olds().forEach((name, i, all) => renameSync(join(work, name), join(work, `old.${9 - all.length + i}`)));
-  assert.match((await site.once(code.ok)).err, /Earlier content remains in .*kept\.7/);
-  assert.deepEqual(readdirSync(work).sort(), ['current', 'kept.7', 'old.8']);
-  assert.deepEqual(contentOf(join(work, 'kept.7/content')), { late: 'precious' });
+  assert.match(site.file('found'), /leaked/);
+  await site.once(code.failed, '--check', 'false', '--exec', FIND);
+  assert.equal(site.file('found'), './conf.d/good.crt\n');
+});
+
+test('a program that --exec has started can print after the follower has ended', async (t) => {
+  const site = new Site(t, 'daemon');
+  await site.publish({ a: '1' });
+  await site.once(code.ok, '--exec',
+    '(while [ -e conf.d -a ! -e go ]; do sleep 0.05; done; seq 100000 && echo up >&2 && echo up >alive) &');
+  writeFiles(site.cwd, { go: '' });
+  await until('the program has printed', () => site.file('alive'));
+});
+
+test('--in-place keeps the folders and unchanged files, and a watcher sees each revision', async (t) => {
+  const site = new Site(t, 'watched');
+  const inodes = () => ['.', 'sub', 'sub/same'].map((name) => statSync(join(site.path, name)).ino);
+  const first = { 'a': '1', 'sub/same': 's', 'sub/\\é': '1', 'gone/x': '1', 'kind': 'file' };
+  const second = { 'a': '2', 'sub/same': 's', 'sub/\\é': '2', 'new/y': '2', 'kind/z': 'folder' };
+  await site.publish(first);
+  await site.once(code.ok, '--in-place');
+  const original = inodes();
+  const seen = new Set();
+  const watcher = watch(site.path, (kind, name) => seen.add(name));
+  t.after(() => watcher.close());
+
+  await site.publish(second, { prepare: (dir) => chmodSync(join(dir, 'sub'), 0o700) });
+  await site.once(code.failed, '--in-place', '--check', 'cat conf.d/kind/z >checked; rm conf.d/a; false');
+  assert.deepEqual([site.file('checked'), contentOf(site.path), modeOf(join(site.path, 'sub'))], ['folder', first, '755']);
+
+  // The follower is killed in the middle of its renames: the file "a" has not moved yet.
+  const follower = site.start('--in-place', '--check', HANG);
+  await untilHanging(site);
+  follower.kill('SIGKILL');
+  await follower.done;
+  const next = join(site.cwd, '.conf.d.firn/next');
+  for (const [from, to] of [['record', 'moving'], ['content/a', 'a'], ['../../conf.d/a', 'content/a'], ['a', '../../conf.d/a']]) {
+    renameSync(join(next, from), join(next, to));
+  }
+  await firn(['follow', 'watched', 'conf.d', '--once'], { url: `unix:${site.cwd}/none.sock`, cwd: site.cwd });
+  assert.deepEqual(contentOf(site.path), first);
+
+  await site.once(code.ok, '--in-place');
+  assert.deepEqual([contentOf(site.path), modeOf(join(site.path, 'sub'))], [second, '700']);
+  await site.publish({ ...second, last: '3' });
+  await site.once(code.ok, '--in-place');
+  await until('the watcher has seen the third revision', () => seen.has('last'));
+  assert.deepEqual(inodes(), original);
+  assert.deepEqual(readdirSync(join(site.cwd, '.conf.d.firn')), ['current']);
+});
+
+test('links that leave the folder need --links on both sides, and nothing is written through them', async (t) => {
+  const site = new Site(t, 'links');
+  const [source, outside] = [tempDir(t), tempDir(t)];
+  const publish = (...args) => firn(['publish', 'links', source, ...args], { url: `unix:${socket}` });
+  writeFiles(outside, { module: 'theirs' });
+  symlinkSync(outside, join(source, 'modules'));
+  symlinkSync('../up', join(source, 'up'));
+  assert.match((await publish()).err, /points outside the folder[^]*--links/);
+  assert.equal((await publish('--links')).code, code.ok);
+  assert.match((await site.once(code.failed)).err, /modules cannot be written.*--links/);
+  await site.once(code.ok, '--links');
+  assert.deepEqual([site.file('conf.d/modules/module'), readlinkSync(join(site.path, 'up'))], ['theirs', '../up']);
+
+  await site.publish({ 'modules/module': 'ours' });
+  await site.once(code.ok, '--links', '--in-place');
+  assert.deepEqual([site.file('conf.d/modules/module'), contentOf(outside)], ['ours', { module: 'theirs' }]);
+});
+
+test('neither a very deep revision nor a folder in place of a file blocks later revisions', async (t) => {
+  const site = new Site(t, 'odd');
+  const once = () => execFileSync('sh', ['-c', 'ulimit -n 64; exec "$FIRN" follow odd conf.d --once -q'],
+    { cwd: site.cwd, env: { ...process.env, FIRN_URL: `unix:${socket}` } });
+  const deep = `${'d/'.repeat(200)}file`;
+  await site.publish({ motd: 'one' }, { query: '?kind=file' });
+  once();
+  await site.publish({ [deep]: 'deep' });
+  once();
+  assert.equal(site.file(`conf.d/${deep}`), 'deep');
+  await site.publish({ motd: 'three' }, { query: '?kind=file' });
+  once();
+  assert.deepEqual([read(site.path), readdirSync(join(site.cwd, '.conf.d.firn'))], ['three', ['current']]);
+});
+
+test('a failed --exec is retried, and publishing the same content retries a failed check', async (t) => {
+  const site = new Site(t, 'retried');
+  const republish = () => publisher.cli(['publish', 'retried', site.source, '--wait']);
+  await site.publish({ a: '1' }, { prepare: (dir) => chmodSync(dir, 0o755) });
+  writeFiles(site.cwd, { busy: '' });
+  const follower = host.spawn(['follow', 'retried', 'conf.d', '--exec', 'test ! -e busy && cat conf.d/a >>loaded',
+    '--check', 'echo $FIRN_FOLLOW_REVISION >>checks; test ! -e strict'], { cwd: site.cwd, env: { FIRN_TOKEN: defaultToken } });
+  t.after(() => follower.kill('SIGKILL'));
+  await site.reported({ state: 'failed', revision: 1 });
+  renameSync(join(site.cwd, 'busy'), join(site.cwd, 'strict'));
+  await site.reported({ state: 'applied', revision: 1 });
+
+  await site.publish({ a: '2' }, { prepare: (dir) => chmodSync(dir, 0o755) });
+  await site.reported({ state: 'failed', failed_revision: 2 });
+  assert.equal((await republish()).code, code.failed);
+  rmSync(join(site.cwd, 'strict'));
+  const done = await republish();
+  assert.deepEqual([done.code, done.out], [code.ok, 'Revision 2 of retried already has this content.\n'], done.err);
+  assert.deepEqual([site.file('checks'), site.file('loaded')], ['1\n2\n2\n2\n', '12']);
+  await republish();
+  assert.equal((await publisher.api('GET', '/configs/retried')).attempt, 3, 'without a failure, nothing is written');
 });
 
 test('a running follower applies revisions, restores after a failed check, and outlives its node', async (t) => {
@@ -265,8 +393,6 @@ test('a running follower applies revisions, restores after a failed check, and o
   await site.reported({ state: 'applied', revision: 1 });
   assert.match((await site.once(code.failed)).err, /Another `firn follow` is running/);
 
-  const held = openSync(site.path, 'r');
-  t.after(() => closeSync(held));
   await site.publish({ a: '2', b: 'bad' });
   const { error } = await site.reported({ state: 'failed', revision: 1, failed_revision: 2 });
   assert.equal(error, '--check failed with exit code 1; the previous content was restored.\nconf.d/b:bad');
@@ -276,7 +402,6 @@ test('a running follower applies revisions, restores after a failed check, and o
   await site.publish({ a: '3', b: '3' });
   await site.reported({ state: 'applied', revision: 3, error: null });
   assert.deepEqual(contentOf(site.path), { a: '3', b: '3' });
-  assert.deepEqual(contentOf(`/proc/self/fd/${held}/`), { a: '1', b: '1' });
   assert.deepEqual([site.file('checks'), site.file('applied')], ['1\n2\n3\n', '13']);
   follower.kill('SIGTERM');
   assert.equal((await follower.done).code, code.ok);
@@ -369,15 +494,17 @@ test('a path or link that leaves the folder, or wrong content, is never applied'
   const file = (path) => ({ path, kind: 'file', hash, size: 4 });
   const link = (path, target) => ({ path, kind: 'link', target });
   const cwd = tempDir(t);
-  for (const [items, content, exit] of [
+  for (const [items, content, exit, ...args] of [
     [[file('../../../escaped')], 'good', code.failed],
     [[file(join(cwd, 'escaped'))], 'good', code.failed],
     [[link('up', '../../..')], 'good', code.failed],
     [[link('up', cwd), file('up/escaped')], 'good', code.failed],
+    [[link('up', cwd), file('up/escaped')], 'good', code.failed, '--links'],
+    [[link('up', cwd), link('up/escaped', '/')], 'good', code.failed, '--links'],
     [[file('a')], 'evil', code.mismatch],
   ]) {
     const fake = await serveEntries(t, items, content);
-    const got = await fake.cli(['follow', 'x', 'conf.d', '--once'], { cwd });
+    const got = await fake.cli(['follow', 'x', 'conf.d', '--once', ...args], { cwd });
     assert.equal(got.code, exit, got.err);
     assert.deepEqual(readdirSync(cwd), [], got.err);
   }

@@ -10,6 +10,7 @@ import {
 } from 'node:fs';
 import { join } from 'node:path';
 import { before, test } from 'node:test';
+import { gzipSync } from 'node:zlib';
 
 import { code, lines } from '../lib/cli.mjs';
 import { formCluster, keysOf, startCluster } from '../lib/cluster.mjs';
@@ -129,6 +130,28 @@ test('invalid requests publish nothing', async () => {
   await refused(400, 'invalid_request', 'reportFollower', `${path}/followers`, { json: { path: 'a\n' } });
   await refused(400, 'invalid_request', 'reportFollower', `${path}/followers`, { json: { path: '/a', once: 1 } });
   await refused(400, 'invalid_request', 'forgetFollower', `${path}/followers?node=x`);
+});
+
+test('with kind=file, a body that is not an archive is the file', async () => {
+  const path = `${CONFIGS}/plain?kind=file`;
+  const stored = async () => {
+    const { items: [file] } = await node.api('GET', '/configs/plain/content');
+    return Buffer.from(await (await fetch(node.url(`${CONFIGS}/plain/blobs/${file.hash}`))).arrayBuffer());
+  };
+  const text = Buffer.from('workers: 4\n');
+  for (const body of [text, gzipSync(text), Buffer.alloc(0), Buffer.alloc(2048), randomBytes(600_000).fill(1, 0, 8)]) {
+    const { kind, mode } = (await expect(201, 'publishConfiguration', path, { body })).body;
+    assert.deepEqual([kind, mode, await stored()], ['file', '0644', body]);
+  }
+  const curl = (input) => `${execFileSync('curl', ['-s', '-T', '-', node.url(path)], { input })}`;
+  assert.match(curl(''), /invalid_request/);
+  for (const input of [gzipSync(tarOf({ a: text }).body), text]) {
+    assert.match(curl(input), /"changed": ?true/);
+    assert.deepEqual(await stored(), text);
+  }
+  await refused(400, 'invalid_request', 'publishConfiguration', path,
+    { body: text, headers: { 'content-type': 'application/x-tar' } });
+  await node.api('DELETE', '/configs/plain');
 });
 
 test('concurrent publishers get distinct numbers, and ten revisions remain', async () => {
@@ -316,6 +339,11 @@ test('--status and --wait show what the followers report', async () => {
   assert.match(failed.out, /\tfailed\t1\t.*\t\/etc\/app\tline 3: {2}bad/);
   assert.match(failed.err, /Revision 2 of app failed on 1 follower[^]*`firn publish --rollback app 1`/);
   assert.equal(await c.metric('firn_config_failures_total'), 1);
+  const counts = (at) => Promise.all(['applied', 'failed', 'pending', 'pending_once']
+    .map((state) => at.metric(`firn_config_followers\\{state="${state}"\\}`)));
+  const untilCounts = (at, expected) => until(`the gauge is ${expected}`, async () => `${await counts(at)}` === expected);
+  await untilCounts(c, '0,1,0,0');
+  await untilCounts(b, '1,0,0,0');
   await until('doctor warns', async () =>
     /revision of app failed on 1/.test((await c.cli(['doctor'])).out));
 
@@ -323,10 +351,15 @@ test('--status and --wait show what the followers report', async () => {
   const states = (await expect(200, 'listFollowers', `${CONFIGS}/app/followers`)).body.items;
   assert.deepEqual(states.map((it) => it.state), ['pending', 'pending']);
   await report(b, 'app', { path: '/etc/app', revision: 3 });
+  await untilCounts(c, '0,0,1,0');
+  const later = { LD_PRELOAD: process.env.AHEAD_CLOCK, CLOCK_AHEAD: '120', ASAN_OPTIONS: `${process.env.ASAN_OPTIONS ?? ''}:verify_asan_link_order=0` };
+  await until('doctor names the follower that has stopped', async () =>
+    /revision of app has not reached 1 of its followers.*:\/etc\/app/.test((await node.cli(['doctor'], { env: later })).out));
   assert.equal((await node.cli(['publish', '--status', 'app', '--wait', '--timeout', '1'])).code, code.timeout);
   assert.equal((await node.cli(['publish', '--forget', 'app', c.id, '/other'])).code, code.notFound);
   await expect(204, 'forgetFollower', `${CONFIGS}/app/followers?node=${c.id}`);
   await node.succeed(['publish', '--status', 'app', '--wait']);
+  await untilCounts(c, '0,0,0,0');
   await node.succeed(['publish', '--forget', 'app', b.id]);
   assert.equal((await node.cli(['publish', '--status', 'app'])).out, '');
 });
