@@ -85,6 +85,14 @@ groups:
         annotations:
           summary: "A follower could not apply a revision of a configuration"
           description: "Run `firn publish --list` to find the configuration, and `firn publish --status NAME` to see the reason. Publish a correction, or use `firn publish --rollback NAME`."
+      - alert: FirnFollowerBehind
+        # The sum keeps one alert while a follower changes between the two states.
+        expr: sum without (state) (firn_config_followers{state=~"failed|pending"}) > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $value }} follower(s) on {{ $labels.instance }} have not applied the current revision"
+          description: "Run `firn publish --list` to find the configuration, and `firn publish --status NAME` to see the follower. Correct a failure, start a follower that has stopped, or remove it with `firn publish --forget NAME NODE`."
       - alert: FirnImportFailed
         expr: count by (job, cluster) (time() - (firn_import_failed_timestamp_seconds > 0) < 3600)
         labels: {severity: critical}

@@ -120,6 +120,23 @@ tests:
         exp_samples: [{labels: '{alertname="FirnConfigFailed"}', value: 1}]
       - {expr: 'ALERTS', eval_time: 25m}
 
+  - name: a follower that is pending, fails, and recovers; one that waits for cron
+    interval: 1m
+    input_series:
+      - {series: 'up{job="firn", instance="a"}', values: 1x70}
+      - {series: 'firn_config_followers{instance="a", state="pending"}', values: 1x5 0x64}
+      - {series: 'firn_config_followers{instance="a", state="failed"}', values: 0x5 1x54 0x9}
+      - {series: 'firn_config_followers{instance="a", state="pending_once"}', values: 1x70}
+    promql_expr_test:
+      - {expr: 'ALERTS{alertstate="firing"}', eval_time: 9m}
+      - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
+        eval_time: 11m
+        exp_samples: [{labels: '{alertname="FirnFollowerBehind", instance="a"}', value: 1}]
+      - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
+        eval_time: 59m
+        exp_samples: [{labels: '{alertname="FirnFollowerBehind", instance="a"}', value: 1}]
+      - {expr: 'ALERTS', eval_time: 65m}
+
   - name: a node that is the only one
     interval: 1m
     input_series:
