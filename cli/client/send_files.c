@@ -144,7 +144,8 @@ static enum err send_file(struct pool_worker *w, struct file_sender *s,
         e = put_file(s, &r, entry, em);
     infile_close(&r.file);
     s->sent->failures[entry] = r.file.is_unreadable ? e : ERR_OK;
-    if (r.file.is_unreadable && s->sent->skips_unreadable) {
+    if (r.file.is_unreadable &&
+        (s->sent->skips_unreadable || e == ERR_NOT_FOUND)) {
         err_set(em, "%s", "");
         return ERR_OK;
     }

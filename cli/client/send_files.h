@@ -14,7 +14,7 @@ struct tree_list;
 /* The caller allocates the arrays, with one element for each entry of `list`. */
 struct sent_files {
     const struct tree_list *list;
-    bool skips_unreadable;
+    bool skips_unreadable; /* a file that has vanished is always skipped */
     char (*hashes)[HASH_TEXT_SIZE];
     enum err *failures; /* the read error of a skipped file, or ERR_OK */
 };

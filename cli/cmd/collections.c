@@ -175,7 +175,9 @@ static enum err note_failures(struct cli *c, const struct sent_files *s,
     size_t left = 0;
 
     for (size_t i = 0; i < s->list->len; i++) {
-        if (s->failures[i] != ERR_OK)
+        if (s->failures[i] == ERR_NOT_FOUND)
+            note_path(c, s->list->sources[i], TREE_VANISHED);
+        else if (s->failures[i] != ERR_OK)
             note_path(c, s->list->sources[i], err_text(s->failures[i]));
         else
             left++;

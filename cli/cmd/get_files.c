@@ -687,13 +687,6 @@ static enum err print_written(const struct get_job *g)
         cli_note(g->c, "%s: %zu written%s", what, count[TREE_WRITTEN], from);
     else
         cli_note(g->c, "%s written%s", what, from);
-    if (count[TREE_WRITTEN] == 0 && g->src->is_named && !g->src->is_image &&
-        g->src->peers == NULL)
-        cli_note(g->c,
-                 "This is version %.12s, which this node has; other nodes were "
-                 "not asked.\n"
-                 "To get another version, use its ticket from `firn send`.",
-                 g->src->hash);
     /* Existing scripts read this line. */
     if (g->c->quiet || !term_is_tty(stdout))
         term_line(stdout, g->src->hash);
@@ -797,6 +790,22 @@ bool get_is_folder(const char *path)
     return stat(path, &st) == 0 && S_ISDIR(st.st_mode);
 }
 
+/* Is the output `to` the file of a list that has no other entry? A folder with one file stays a
+ * folder, unless the output is a stream. */
+static bool is_file_output(const struct file_list *l, const char *to)
+{
+    struct stat st;
+
+    if (l->len != 1 || l->files != 1 || get_is_folder(to))
+        return false;
+    if (strcmp(to, "-") == 0 || (stat(to, &st) == 0 && !S_ISREG(st.st_mode)))
+        return true;
+    if (resolve_name_len(to) < strlen(to))
+        return false;
+    return l->entries->fault != NULL ||
+           manifest_top(&l->entries->path).len == l->entries->path.len;
+}
+
 enum err get_files(struct cli *c, const struct opts *o,
                    const struct get_source *src, const char *to,
                    struct errmsg *em)
@@ -807,8 +816,7 @@ enum err get_files(struct cli *c, const struct opts *o,
 
     buf_init(&g.notes, SIZE_MAX / 2);
     e = src->is_collection ? load_list(&g, em) : make_list(&g, em);
-    if (e == ERR_OK && to != NULL && g.list.len == 1 && g.list.files == 1 &&
-        !get_is_folder(to)) {
+    if (e == ERR_OK && to != NULL && is_file_output(&g.list, to)) {
         struct get_file file = {.hash = g.list.blobs[0].hash,
                                 .entry = &g.list.entries[0],
                                 .is_held = g.list.blobs[0].is_held};

@@ -101,9 +101,10 @@ bool tree_is_excluded(const struct opts *o, const char *source, size_t name_at,
 
 static void note_unreadable(struct tree_scan *w, const char *source)
 {
-    const char *why = strerror(errno);
+    bool has_vanished = errno == ENOENT;
+    const char *why = has_vanished ? TREE_VANISHED : strerror(errno);
 
-    if (w->unreadable++ == 0)
+    if (!has_vanished && w->unreadable++ == 0)
         err_set(&w->first, "%.200s (%s)", source, why);
     w->config->note(w->config->arg, source, why);
 }
@@ -233,9 +234,7 @@ static enum err read_folder(struct tree_scan *w, size_t i)
                    0) {
             e = read_item(w, source, name_at, &st);
         } else {
-            /* ENOENT means that the entry was removed in the meantime. */
-            if (errno != ENOENT &&
-                !tree_is_excluded(w->config->opts, source, name_at,
+            if (!tree_is_excluded(w->config->opts, source, name_at,
                                   de->d_type == DT_DIR))
                 note_unreadable(w, source);
             free(source);

@@ -11,6 +11,9 @@
 #include "formats/file_tree.h"
 #include "formats/manifest.h"
 
+/* The note for an entry that was listed, but no longer exists when it is read. */
+#define TREE_VANISHED "was removed in the meantime"
+
 struct opts;
 
 struct tree_list {

@@ -3,9 +3,12 @@
 import assert from 'node:assert/strict';
 import { execFile, execFileSync, spawnSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
-import { chmodSync, copyFileSync, lstatSync, mkdirSync, readdirSync, readFileSync, symlinkSync,
-  truncateSync } from 'node:fs';
+import { once } from 'node:events';
+import { chmodSync, copyFileSync, lstatSync, mkdirSync, readdirSync, readFileSync, rmSync,
+  symlinkSync, truncateSync } from 'node:fs';
+import { connect, createServer } from 'node:net';
 import { dirname, join } from 'node:path';
+import { pipeline } from 'node:stream';
 import { test } from 'node:test';
 
 import { code, program } from '../lib/cli.mjs';
@@ -298,3 +301,39 @@ test('get checks the free space first', (t) => scoped(async (scope) => {
     execFileSync('diff', ['-r', join(from, 'set'), join(stick, 'set')]);
   });
 }));
+
+test('-o keeps a folder with one file a folder, and a single file a file', async (t) => {
+  const node = await Firnd.start(t);
+  const cwd = tempDir(t);
+  const read = (path) => readFileSync(join(cwd, path), 'utf8');
+  writeFiles(cwd, { 'reports/june': 'june', 'motd': 'hello', 'taken': 'mine' });
+  for (const name of ['reports', 'motd']) await node.succeed(['send', name], { cwd });
+  for (const [name, to] of [['reports', 'a'], ['reports', 'b/'], ['motd', 'c'], ['motd', 'd/']])
+    await node.succeed(['get', name, '-o', to], { cwd });
+  assert.deepEqual(['a/reports/june', 'b/reports/june', 'c', 'd/motd'].map(read),
+    ['june', 'june', 'hello', 'hello']);
+  assert.equal(await node.output(['get', 'reports', '-o', '-']), 'june');
+  assert.notEqual((await node.cli(['get', 'reports', '-o', 'taken'], { cwd })).code, code.ok);
+  assert.equal(read('taken'), 'mine');
+});
+
+test('a file that vanishes during firn send is skipped with a note', async (t) => {
+  const proxy = createServer();
+  await once(proxy.listen(0, '127.0.0.1'), 'listening');
+  t.after(() => proxy.close());
+  const host = `127.0.0.1:${proxy.address().port}`;
+  const node = await Firnd.start(t, { args: [`--http.allowed_hosts=${host}`] });
+  const cwd = tempDir(t);
+  writeFiles(cwd, { 'logs/kept': 'kept', 'logs/large': randomBytes(MiB), 'logs/small': 'small' });
+  // The client connects only after it has listed the folder.
+  const { hostname, port } = new URL(node.url(''));
+  proxy.on('connection', (client) => {
+    for (const name of ['large', 'small']) rmSync(join(cwd, 'logs', name), { force: true });
+    pipeline(client, connect(Number(port), hostname), client, () => {});
+  });
+  const { err } = await node.succeed(['send', 'logs'], { cwd, url: `http://${host}` });
+  assert.match(err, /not sent: logs\/large: was removed in the meantime/);
+  assert.match(err, /not sent: logs\/small: was removed in the meantime/);
+  await node.succeed(['get', 'logs', '-o', 'copy'], { cwd });
+  assert.deepEqual(listed(join(cwd, 'copy')), ['logs', 'logs/kept']);
+});

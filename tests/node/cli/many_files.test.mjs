@@ -141,8 +141,7 @@ test('verify and backup cover the files of a folder', async (t) => {
   }
   await node.succeed(['add', 'many'], { cwd });
   await node.succeed(['verify', 'many'], { cwd });
-  assert.match((await node.cli(['get', 'many'], { cwd })).err,
-    new RegExp(`version ${hash.slice(0, 12)}, which this node has`));
+  assert.match((await node.cli(['get', 'many'], { cwd })).err, /already up to date/);
 });
 
 test('the progress of a folder has the right total', async (t) => {
