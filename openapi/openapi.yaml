@@ -1818,7 +1818,12 @@ paths:
       security: [{token: ["blobs:read"]}]
       tags: [tags]
       summary: Download by tag
-      description: Redirects to `getBlob`, or to `getCollection` if the tag has the format `hash_seq`.
+      description: |
+        Redirects to `getBlob`, or to `getCollection` if the tag has the format `hash_seq`.
+
+        With `fetch=peers`, the name is a tag or a file name on any member, and means its newest
+        version, as in `resolve` with `newest=true`. A collection is downloaded before the
+        redirect. If it consists of one file and `format` is absent, the target is that file.
       parameters:
         - {name: download, in: query, description: Passed on to the target., schema: {type: string, maxLength: 255}}
         - {name: fetch, in: query, description: Passed on to the target., schema: {type: string, enum: [peers]}}
@@ -1839,7 +1844,7 @@ paths:
       security: [{token: ["blobs:read"]}]
       tags: [tags]
       summary: Download a file of a tagged collection
-      description: Redirects to `getCollectionFile`.
+      description: Redirects to `getCollectionFile`. With `fetch=peers`, the name is resolved as in `getTagContent`.
       parameters:
         - {name: download, in: query, description: Passed on to the target., schema: {type: string, maxLength: 255}}
         - {name: fetch, in: query, description: Passed on to the target., schema: {type: string, enum: [peers]}}
@@ -3995,6 +4000,11 @@ paths:
         match lists the `peers` that have the blob. For a full hash that is not on this node,
         the node queries the members for its name and format; the level remains `hash`.
         Members without a link are queried only if no linked member has a match.
+
+        With `newest=true`, the node queries all members even if it has a match. For a tag or
+        file name, the only match is then the content that was added last, and `newest`
+        describes that version. If there is no such content, as for a hash, the response is that
+        of `peers=true`.
       parameters:
         - name: what
           in: query
@@ -4004,6 +4014,10 @@ paths:
         - name: peers
           in: query
           description: Query the members of the cluster if nothing on this node matches.
+          schema: {type: boolean, default: false}
+        - name: newest
+          in: query
+          description: Choose the newest version in the cluster. Implies `peers`.
           schema: {type: boolean, default: false}
       responses:
         "200":
@@ -4020,6 +4034,7 @@ paths:
                   from_members: {type: boolean, description: "Present only for matches from other nodes. If false, this node has no cluster, so any node on the local network may have supplied the names and the content."}
                   matches: {type: array, maxItems: 20, items: {$ref: "#/components/schemas/Match"}}
                   missing: {$ref: "#/components/schemas/Missing"}
+                  newest: {$ref: "#/components/schemas/NameVersion"}
               example:
                 what: disk.qcow2
                 level: name
@@ -6393,6 +6408,8 @@ components:
       headers:
         X-Request-Id: {$ref: "#/components/headers/RequestId"}
         Location: {description: May be relative to the requested address., required: true, schema: {type: string}}
+        X-Firn-Name-State: {description: "For a tag with `fetch=peers`: the `state` of `NameVersion`.", schema: {type: string}}
+        X-Firn-Name-Age: {description: "For a tag with `fetch=peers`: the `age_s` of `NameVersion`.", schema: {type: string}}
         Cache-Control: {$ref: "#/components/headers/CacheControl"}
     Limits:
       description: The current limits.
@@ -7896,6 +7913,24 @@ components:
         bytes: {$ref: "#/components/schemas/Bytes"}
         allocated: {$ref: "#/components/schemas/Bytes", description: "The part of `bytes` that took disk space."}
         items: {type: array, maxItems: 100, description: "The first deleted blobs, in their state before deletion.", items: {$ref: "#/components/schemas/Blob"}}
+    NameVersion:
+      type: object
+      required: [state, owner, added, age_s, others]
+      properties:
+        state:
+          type: string
+          enum: [current, incomplete, owner_offline, removed]
+          description: "`incomplete`: a member in `missing` may have a newer version. `owner_offline`: so may the owner. `removed`: only copies are left."
+        owner: {description: The node that added this version; null if unknown., oneOf: [{$ref: "#/components/schemas/NameOwner"}, {type: "null"}]}
+        added: {description: "Without an owner, the time of a download.", oneOf: [{$ref: "#/components/schemas/Time"}, {type: "null"}]}
+        age_s: {type: [integer, "null"], minimum: 0, description: The seconds since `added`.}
+        others: {type: array, maxItems: 8, description: Nodes that have added other content under the name., items: {$ref: "#/components/schemas/NameOwner"}}
+    NameOwner:
+      type: object
+      required: [id, name]
+      properties:
+        id: {$ref: "#/components/schemas/NodeId"}
+        name: {type: string, description: Empty if unknown.}
     Match:
       type: object
       required: [hash, format, size, state, held_bytes, tags, names, added]

@@ -25,6 +25,19 @@ static bool is_collection(const json_t *match)
     return strcmp(api_str(match, "format"), "hash_seq") == 0;
 }
 
+static bool has_name(const json_t *match, const char *name)
+{
+    const json_t *v;
+    size_t i;
+
+    json_array_foreach(json_object_get(match, "names"), i, v)
+    {
+        if (json_is_string(v) && strcmp(json_string_value(v), name) == 0)
+            return true;
+    }
+    return false;
+}
+
 /* The newest file name, else the first tag, else "". */
 static const char *find_name(const json_t *match)
 {
@@ -250,27 +263,44 @@ static void merge_sent(struct cli *c, json_t *matches)
 /* At most this many members are named for each reason. */
 #define MISSING_NAMED 8
 
+static void put_member(struct buf *out, const json_t *member)
+{
+    const char *name = api_str(member, "name");
+
+    if (*name != '\0')
+        (void)!buf_printf(out, "%s", name);
+    else
+        (void)!buf_printf(out, "%.*s", DIGITS, api_str(member, "id"));
+}
+
+/* Appends the members that have this `reason`, or all for NULL. Returns their number. */
+static size_t put_members(struct buf *out, const json_t *members,
+                          const char *reason)
+{
+    const json_t *v;
+    size_t i, len = 0;
+
+    json_array_foreach(members, i, v)
+    {
+        if ((reason != NULL && strcmp(api_str(v, "reason"), reason) != 0) ||
+            ++len > MISSING_NAMED)
+            continue;
+        (void)!buf_printf(out, "%s", len > 1 ? ", " : "");
+        put_member(out, v);
+    }
+    if (len > MISSING_NAMED)
+        (void)!buf_printf(out, " and %zu more", len - MISSING_NAMED);
+    return len;
+}
+
 static void note_missing_for(struct cli *c, const json_t *missing,
                              const char *reason, const char *heading)
 {
     struct buf names;
-    const json_t *v;
-    size_t i, len = 0;
 
     buf_init(&names, SIZE_MAX / 2);
-    json_array_foreach(missing, i, v)
-    {
-        const char *name = api_str(v, "name");
-
-        if (strcmp(api_str(v, "reason"), reason) != 0 || ++len > MISSING_NAMED)
-            continue;
-        (void)!buf_printf(&names, "%s%.*s", len > 1 ? ", " : "",
-                          *name != '\0' ? (int)strlen(name) : DIGITS,
-                          *name != '\0' ? name : api_str(v, "id"));
-    }
-    if (len > MISSING_NAMED)
-        (void)!buf_printf(&names, " and %zu more", len - MISSING_NAMED);
-    if (len > 0 && buf_add_u8(&names, 0) == ERR_OK)
+    if (put_members(&names, missing, reason) > 0 &&
+        buf_add_u8(&names, 0) == ERR_OK)
         cli_note(c, "The search is incomplete. %s: %s.", heading,
                  (const char *)names.ptr);
     buf_clear(&names);
@@ -285,11 +315,82 @@ void resolve_note_missing(struct cli *c, const json_t *response)
     note_missing_for(c, missing, "not_asked", "These nodes were not asked");
 }
 
+/* "the version that atlas added 5 min ago" */
+static void put_version(struct buf *out, const json_t *newest)
+{
+    const json_t *owner = json_object_get(newest, "owner");
+    uint64_t age_s = api_u64(newest, "age_s", UINT64_MAX);
+    char age[HUMAN_SIZE];
+
+    if (age_s == UINT64_MAX) {
+        (void)!buf_printf(out, "a version of unknown age");
+        return;
+    }
+    human_age(age_s, age);
+    if (json_is_object(owner)) {
+        (void)!buf_printf(out, "the version that ");
+        put_member(out, owner);
+        (void)!buf_printf(out, " added %s ago", age);
+    } else {
+        (void)!buf_printf(out, "a copy that was downloaded %s ago", age);
+    }
+}
+
+/* Returns false if the state needs no warning. */
+static bool put_warning(struct buf *out, const json_t *response)
+{
+    const json_t *newest = json_object_get(response, "newest");
+    const char *state = api_str(newest, "state");
+    const char *name = api_str(response, "what");
+
+    if (newest == NULL || strcmp(state, "current") == 0)
+        return false;
+    (void)!buf_printf(out, "firn: warning: ");
+    if (strcmp(state, "incomplete") == 0) {
+        (void)put_members(out, json_object_get(response, "missing"), NULL);
+        (void)!buf_printf(out, " did not respond, and may have a newer %s.",
+                          name);
+        return true;
+    }
+    put_member(out, json_object_get(newest, "owner"));
+    if (strcmp(state, "removed") == 0)
+        (void)!buf_printf(out, " has removed %s; only copies are left.", name);
+    else
+        (void)!buf_printf(out, " is offline, and may have a newer %s.", name);
+    return true;
+}
+
+/* A warning is printed even with --quiet and --json, because scripts get stale files too. */
+static void note_version(struct cli *c, const json_t *response)
+{
+    const json_t *newest = json_object_get(response, "newest");
+    const json_t *others = json_object_get(newest, "others");
+    struct buf line;
+    bool is_warning;
+
+    buf_init(&line, SIZE_MAX / 2);
+    is_warning = put_warning(&line, response);
+    (void)!buf_printf(&line, "%sUsing ", is_warning ? " " : "");
+    put_version(&line, newest);
+    if (json_array_size(others) > 0) {
+        (void)!buf_printf(&line, ", not the %s of ", api_str(response, "what"));
+        (void)put_members(&line, others, NULL);
+    }
+    if (buf_add(&line, ".", sizeof ".") == ERR_OK) {
+        if (is_warning)
+            term_line(stderr, (const char *)line.ptr);
+        else if (json_array_size(others) > 0)
+            cli_note(c, "%s", (const char *)line.ptr);
+    }
+    buf_clear(&line);
+}
+
 static enum err choose_match(struct cli *c, const json_t *response,
                              struct resolved *out, struct errmsg *em)
 {
     const json_t *matches = json_object_get(response, "matches");
     const json_t *v = json_array_get(matches, 0);
+    const char *what = api_str(response, "what");
     size_t len = json_array_size(matches);
 
     if (len == 0) {
@@ -297,7 +398,7 @@ static enum err choose_match(struct cli *c, const json_t *response,
         err_set(em,
                 "No file or folder \"%s\" on this node. See `firn ls`, or "
                 "`firn images ls` for images.",
-                api_str(response, "what"));
+                what);
         return ERR_NOT_FOUND;
     }
     if (len > 1 && json_object_get(v, "peers") != NULL)
@@ -316,7 +417,9 @@ static enum err choose_match(struct cli *c, const json_t *response,
         .is_foreign = json_is_false(json_object_get(response, "from_members")),
     };
     snprintf(out->hash, sizeof out->hash, "%s", api_str(v, "hash"));
-    snprintf(out->name, sizeof out->name, "%s", find_name(v));
+    snprintf(out->name, sizeof out->name, "%s",
+             has_name(v, what) ? what : find_name(v));
+    note_version(c, response);
     return ERR_OK;
 }
 
@@ -330,7 +433,8 @@ enum err resolve_hash(struct cli *c, const char *word, struct resolved *out,
     return ERR_OK;
 }
 
-static enum err query_matches(struct cli *c, const char *word, bool ask_peers,
+/* `flag` is a parameter that is set to true, or NULL. */
+static enum err query_resolve(struct cli *c, const char *word, const char *flag,
                               json_t **out, struct errmsg *em)
 {
     struct path p;
@@ -338,9 +442,27 @@ static enum err query_matches(struct cli *c, const char *word, bool ask_peers,
 
     path_start(&p, "/api/v1/resolve");
     path_query(&p, "what", word);
-    path_query(&p, "peers", ask_peers ? "true" : NULL);
+    if (flag != NULL)
+        path_query(&p, flag, "true");
     e = api_call(c, "GET", path_text(&p), NULL, out, em);
     path_clear(&p);
+    return e;
+}
+
+/* An older node refuses `newest`, and prefers any version that it has. */
+static enum err query_matches(struct cli *c, const char *word, bool ask_peers,
+                              json_t **out, struct errmsg *em)
+{
+    enum err e = query_resolve(c, word, ask_peers ? "newest" : NULL, out, em);
+    const char *level;
+
+    if (e == ERR_OK || !ask_peers || strcmp(c->problem, "invalid_request") != 0)
+        return e;
+    err_set(em, "%s", "");
+    e = query_resolve(c, word, "peers", out, em);
+    level = e == ERR_OK ? api_str(*out, "level") : "";
+    if (strcmp(level, "name") == 0 || strcmp(level, "tag") == 0)
+        cli_note(c, "This node is too old to ask others for a newer %s.", word);
     return e;
 }
 
@@ -386,7 +508,7 @@ bool resolve_is_folder(struct cli *c, const char *word)
     bool is_folder = false;
     size_t i;
 
-    (void)!query_matches(c, word, true, &response, NULL);
+    (void)!query_resolve(c, word, "peers", &response, NULL);
     json_array_foreach(json_object_get(response, "matches"), i, v)
     {
         is_folder |= is_collection(v);

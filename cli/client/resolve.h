@@ -15,7 +15,7 @@ struct resolved {
     char hash[HASH_TEXT_SIZE];
     bool is_collection;
     char name[256];  /* file name, "" if none is known; not cleaned */
-    json_t *peers;   /* the nodes that have it if it is not local, or NULL */
+    json_t *peers;   /* other nodes that have it, or NULL */
     bool is_foreign; /* `peers` are not members of this node's cluster */
 };
 
@@ -27,8 +27,9 @@ ERR_RESULT enum err resolve_hash(struct cli *c, const char *word,
                                  struct resolved *out, struct errmsg *em);
 
 /* As resolve_hash(), but also looks up the metadata of a complete hash. With
- * `ask_peers`, other nodes are queried if nothing local matches. Only then
- * can `peers` be set, and the caller releases it. */
+ * `ask_peers`, a name means its newest content in the cluster, and a warning is
+ * printed if that may be outdated. Only then can `peers` be set, and the caller
+ * releases it. */
 ERR_RESULT enum err resolve_source(struct cli *c, const char *word,
                                    bool ask_peers, struct resolved *out,
                                    struct errmsg *em);

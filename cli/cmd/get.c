@@ -997,7 +997,9 @@ const struct cmd get_commands[] = {
      .help =
          "Write a file or folder into the current directory. WHAT is a ticket\n"
          "(printed by `firn send`), a tag, a file name, a hash, or an image\n"
-         "such as debian:12.4.\n"
+         "such as debian:12.4. A name means the content that any member added\n"
+         "last; a warning is printed if an offline member may have newer "
+         "content.\n"
          "\n"
          "Local files that are already identical are skipped. Without\n"
          "--force, a file that differs is not replaced, and existing files\n"

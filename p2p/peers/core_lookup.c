@@ -41,6 +41,8 @@
 /* Matches that are confirmed at a time. A name can have a different meaning on each member. */
 #define CONFIRM_HASHES 3
 #define CONFIRM_NAMES 8
+/* Of the members that have only a copy under a name, LOOKUP_ALL dials this many. */
+#define CONFIRM_COPIES 3
 
 enum lookup_stage { STAGE_LINKS, STAGE_HINTS, STAGE_TREE, STAGE_DIRECT };
 
@@ -75,7 +77,7 @@ struct core_lookup {
     enum lookup_stage stage;
     uint64_t begun_ms, stage_ms, tree_ms; /* tree_ms 0: no tree yet */
     uint64_t numbers[MAX_ROUNDS];         /* request numbers of the rounds */
-    unsigned rounds;
+    unsigned rounds, copies;
     bool is_found, is_over;
     struct topology *graph;
     size_t len;
@@ -474,7 +476,8 @@ static void take_result(struct core *c, struct core_lookup *l,
         report_holder(c, l, r, slot);
     else if (r->have.state == NODE_HAVE_WHOLE)
         set_likely(t);
-    else
+    else if (r->is_withheld || l->options.reach != LOOKUP_ALL ||
+             (!l->is_found && l->copies++ < CONFIRM_COPIES))
         t->state = TARGET_DIRECT;
 }
 

@@ -7,6 +7,8 @@
 #include <string.h>
 
 #include "base/array.h"
+#include "base/clock.h"
+#include "peers/newest.h"
 #include "peers/peers_int.h"
 #include "store/store.h"
 
@@ -24,8 +26,22 @@ struct name_question {
     struct question question;
     struct finding *at;
     size_t len, cap;
+    uint64_t asked_ms; /* wall clock */
+    peers_offer_fn *offer;
     peers_matches_fn *done;
 };
+
+static void report_offer(const struct name_question *q, const struct finding *f)
+{
+    struct name_offer offer = {.node = f->peer,
+                               .place = f->place,
+                               .hash = f->match.hash,
+                               .is_sequence = f->match.is_sequence,
+                               .size = f->match.size,
+                               .version = f->match.version};
+
+    q->offer(&offer, q->question.arg);
+}
 
 void find_heard(struct peers *p, const struct core_action *a)
 {
@@ -42,6 +58,9 @@ void find_heard(struct peers *p, const struct core_action *a)
         if (m->name.len > 0)
             memcpy(f->name, m->name.ptr, m->name.len);
         f->match.name = (struct slice){0};
+        if (m->version.origin != NAME_UNKNOWN)
+            f->match.version.added_ms = newest_convert_time(
+                m->version.added_ms, m->now_ms, q->asked_ms, clock_wall_ms());
     }
 }
 
@@ -90,6 +109,8 @@ static void notify_matches(struct question *question, bool is_over)
 
     if (!is_over)
         return;
+    for (size_t i = 0; q->offer != NULL && i < q->len; i++)
+        report_offer(q, &q->at[i]);
     out = calloc(NODE_MATCHES_MAX, sizeof *out);
     for (size_t place = 0; out != NULL && place < NODE_MATCHES_MAX; place++)
         for (size_t i = 0; i < q->len; i++)
@@ -119,6 +140,8 @@ void peers_search_name(struct peers *p, const char *name,
     if (q != NULL) {
         q->question.type = NODE_MSG_FIND;
         q->question.notify = notify_matches;
+        q->asked_ms = clock_wall_ms();
+        q->offer = search->offer;
         q->done = done;
         q->question.arg = arg;
     }
@@ -176,7 +199,9 @@ static size_t read_matches(const struct store_match *from, size_t from_len,
             continue;
         out[len] = (struct node_match){.hash = item->hash,
                                        .is_sequence = item->is_sequence,
-                                       .size = item->size};
+                                       .size = item->size,
+                                       .version = from[i].version,
+                                       .now_ms = clock_wall_ms()};
         if (item->names_len > 0)
             out[len].name = item->names[0];
         len++;

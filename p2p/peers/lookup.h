@@ -17,7 +17,8 @@ enum lookup_reach {
     /* The same, for a caller that repeats its query. The other members are skipped for up to
      * LOOKUP_CACHE_MAX_MS after they were last asked for this blob. */
     LOOKUP_MEMBERS_CACHED,
-    /* Every member, even if a link has the blob. Holders are reported without being dialled. */
+    /* Every member, even if a link has the blob. The holders of a hash are reported without being
+     * dialled. For a name, all owners are dialled, but only a few holders of copies. */
     LOOKUP_ALL
 };
 

@@ -57,9 +57,16 @@ static void on_resolved(enum err e, enum store_level level,
 
     if (m->peers == NULL || e != ERR_OK || level == STORE_LEVEL_DIGITS)
         len = 0;
-    for (size_t i = 0; i < len; i++)
+    for (size_t i = 0; i < len && m->have.state != NODE_HAVE_WHOLE; i++) {
+        enum name_origin origin = matches[i].version.origin;
+
         if (matches[i].is_here && matches[i].item.complete)
             add_item(m, &matches[i].item);
+        /* A copy is reported as partial, so that the origin dials the owners first. */
+        if (m->have.state == NODE_HAVE_WHOLE &&
+            (origin == NAME_COPY || origin == NAME_SEEN))
+            m->have = (struct node_have){.state = NODE_HAVE_PARTIAL, .held = 1};
+    }
     end_match(m);
 }
 

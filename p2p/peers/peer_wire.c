@@ -436,6 +436,32 @@ static bool take_match(struct cursor *c, struct node_match *out)
     return take_file_name(c, &out->name);
 }
 
+static bool take_version(struct cursor *c, struct node_match *out)
+{
+    struct name_version *v = &out->version;
+    uint64_t origin;
+
+    if (!field_number(c, NAME_SEEN, &origin) || origin == NAME_UNKNOWN)
+        return false;
+    *v = (struct name_version){.origin = (enum name_origin)origin};
+    return field_number(c, INT64_MAX, &v->added_ms) &&
+           field_number(c, INT64_MAX, &out->now_ms) &&
+           (origin != NAME_SEEN || cursor_bytes(c, &v->owner, NODE_ID_LEN));
+}
+
+/* The versions are an extension, so a FOUND without valid ones is not malformed. */
+static void take_versions(struct cursor *c, struct node_match *out, size_t len)
+{
+    bool is_valid = true;
+
+    for (size_t i = 0; i < len && is_valid; i++)
+        is_valid = take_version(c, &out[i]);
+    for (size_t i = 0; i < len && !is_valid; i++) {
+        out[i].version = (struct name_version){0};
+        out[i].now_ms = 0;
+    }
+}
+
 enum err node_read_find(const struct node_frame *f, uint64_t *request,
                         struct slice *name)
 {
@@ -462,6 +488,7 @@ enum err node_read_found(const struct node_frame *f, uint64_t *request,
     for (uint64_t i = 0; i < count; i++)
         if (!take_match(&c, &out[i]))
             return ERR_PROTO;
+    take_versions(&c, out, (size_t)count);
     *request = number;
     *len = (size_t)count;
     return ERR_OK;
@@ -790,6 +817,13 @@ enum err node_write_found(struct buf *b, uint64_t request,
         field_put_u8(&f, m[i].is_sequence);
         field_put_varint(&f, m[i].size);
         put_file_name(&f, &m[i].name);
+    }
+    for (size_t i = 0; i < len && m->version.origin != NAME_UNKNOWN; i++) {
+        field_put_varint(&f, m[i].version.origin);
+        field_put_varint(&f, m[i].version.added_ms);
+        field_put_varint(&f, m[i].now_ms);
+        if (m[i].version.origin == NAME_SEEN)
+            field_put_bytes(&f, &m[i].version.owner, NODE_ID_LEN);
     }
     return end_frame(&f);
 }

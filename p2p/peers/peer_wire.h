@@ -23,6 +23,7 @@
 #include "peers/peers_limits.h"
 #include "peers/record.h"
 #include "quic/framing.h"
+#include "store/name_version.h"
 
 #define NODE_ALPN "/firn/node/1"
 #define NODE_VERSION 1
@@ -114,6 +115,9 @@ struct node_match {
     bool is_sequence;
     uint64_t size;     /* of the blob; of a sequence: of the list of hashes */
     struct slice name; /* the newest file name; empty: it has none */
+    /* Either all matches of a FOUND have a version, or none has. */
+    struct name_version version;
+    uint64_t now_ms; /* with a version: the sender's wall clock */
 };
 
 /* A node of the tree in a QUERY, laid out as in the frame. Its descendants follow it. */

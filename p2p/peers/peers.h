@@ -192,9 +192,13 @@ void peers_reach(struct peers *p, const struct node_id *id);
  * less than LOOKUP_ALL, it also receives the members that were not asked. It may be NULL. */
 typedef void peers_missing_fn(const struct lookup_missing *at, size_t len,
                               void *arg);
+/* For a name: runs for each match of each peer, before `done` and with the same argument. */
+struct name_offer;
+typedef void peers_offer_fn(const struct name_offer *offer, void *arg);
 struct peers_search {
     struct lookup_options options;
     peers_missing_fn *missing;
+    peers_offer_fn *offer; /* may be NULL */
 };
 
 /* Ask every connected Firn peer which of these blobs it has. To a question about one, a

@@ -138,6 +138,18 @@ struct store;
     X(HELD_CLEAR, "DELETE FROM held")                                          \
     X(NAME_ADD, "REPLACE INTO names (hash, name, added_ms) "                   \
                 "VALUES (?1, ?2, ?3)")                                         \
+    X(NAME_ADD_COPY, "INSERT INTO names (hash, name, added_ms) "               \
+                     "VALUES (?1, ?2, ?3) ON CONFLICT DO UPDATE "              \
+                     "SET added_ms = ?3 WHERE added_ms < 0")                   \
+    X(NAME_BACKDATE, "UPDATE names SET added_ms = max(?2 - 1, 0) "             \
+                     "WHERE name = ?1 AND added_ms >= ?2")                     \
+    X(NAME_TIME, "SELECT added_ms FROM names WHERE hash = ?1 AND name = ?2")   \
+    X(SEEN_SET, "REPLACE INTO meta SELECT ?1, ?2 "                             \
+                "EXCEPT SELECT name, value FROM meta WHERE name = ?1")         \
+    X(SEEN_TRIM, "DELETE FROM meta WHERE name IN (SELECT name FROM meta "      \
+                 "WHERE name > ?1 AND name < 'seen;' ORDER BY name LIMIT 4) "  \
+                 "AND NOT EXISTS (SELECT 1 FROM blobs "                        \
+                 "WHERE hash = substr(meta.value, 1, 32))")                    \
     X(NAME_TRIM, "DELETE FROM names WHERE hash = ?1 AND name NOT IN "          \
                  "(SELECT name FROM names WHERE hash = ?1 "                    \
                  "ORDER BY added_ms DESC, name LIMIT ?2)")                     \

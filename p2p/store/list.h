@@ -139,7 +139,8 @@ ERR_RESULT enum err tag_rows_of(struct db *db, const struct hash *h,
  * not be unique. */
 #define NAMES_PER_BLOB 64
 
-/* Add a name, or renew the time of one that is there. */
+/* Add a name of this node's own, or renew its time. The blob becomes the newest one with that
+ * name, even if the clock was set back. */
 ERR_RESULT enum err name_row_add(struct db *db, const struct hash *h,
                                  const struct slice *name, uint64_t now_ms);
 

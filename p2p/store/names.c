@@ -21,6 +21,7 @@
 #include "store/list.h"
 #include "store/named/named_sql.h"
 #include "store/store_int.h"
+#include "store/versions.h"
 
 #define DIGITS_MIN 8 /* of a hash */
 #define PAGE_MAX 1000
@@ -39,15 +40,16 @@ bool store_name_is_valid(const void *name, size_t len)
 
 /* ---- rows ---------------------------------------------------------------*/
 
-enum err name_row_add(struct db *db, const struct hash *h,
-                      const struct slice *name, uint64_t now_ms)
+static enum err put_name(struct db *db, enum db_statement statement,
+                         const struct hash *h, const struct slice *name,
+                         int64_t added_ms)
 {
-    sqlite3_stmt *st = db_stmt(db, DB_NAME_ADD);
+    sqlite3_stmt *st = db_stmt(db, statement);
     enum err e;
 
     db_bind_hash(st, 1, h);
     sqlite3_bind_blob(st, 2, name->ptr, (int)name->len, SQLITE_STATIC);
-    db_bind_u64(st, 3, now_ms);
+    sqlite3_bind_int64(st, 3, added_ms);
     e = db_done(db, st);
     if (e != ERR_OK)
         return e;
@@ -55,6 +57,19 @@ enum err name_row_add(struct db *db, const struct hash *h,
     db_bind_hash(st, 1, h);
     sqlite3_bind_int(st, 2, NAMES_PER_BLOB);
     return db_done(db, st);
+}
+
+enum err name_row_add(struct db *db, const struct hash *h,
+                      const struct slice *name, uint64_t now_ms)
+{
+    sqlite3_stmt *st = db_stmt(db, DB_NAME_BACKDATE);
+    enum err e;
+
+    sqlite3_bind_blob(st, 1, name->ptr, (int)name->len, SQLITE_STATIC);
+    db_bind_u64(st, 2, now_ms);
+    e = db_done(db, st);
+    return e == ERR_OK ? put_name(db, DB_NAME_ADD, h, name, (int64_t)now_ms)
+                       : e;
 }
 
 enum err name_rows_of(struct db *db, const struct hash *h, struct slice **out,
@@ -119,7 +134,10 @@ static enum err add_names(struct db *db, void *arg)
         struct row row;
 
         e = row_get(db, &n->hash, &row);
-        if (e == ERR_OK)
+        if (e == ERR_OK && n->is_copy)
+            e = put_name(db, DB_NAME_ADD_COPY, &n->hash, &n->name,
+                         (int64_t)clock_wall_ms() - NAME_COPY_OFFSET);
+        else if (e == ERR_OK)
             e = name_row_add(db, &n->hash, &n->name, clock_wall_ms());
         if (e == ERR_NOT_FOUND)
             e = ERR_OK;
@@ -217,6 +235,7 @@ size_t name_fold(const void *name, size_t len, uint8_t *out)
 struct resolve_request {
     struct store *store;
     char text[STORE_NAME_MAX + 1];
+    bool adds_seen;
     store_resolved_fn *done;
     void *arg;
     struct store_match *matches; /* STORE_MATCHES_MAX; NULL: not begun */
@@ -269,7 +288,7 @@ static enum err find_tag(struct resolve_request *r, struct db *db)
         return e == ERR_NOT_FOUND ? ERR_OK : e;
     e = add_match(r, db, &tag.hash, STORE_LEVEL_TAG);
     r->matches[0].item.is_sequence |= tag.is_sequence;
-    return e;
+    return e == ERR_OK ? version_of_tag(db, r->text, r->matches) : e;
 }
 
 /* Add the blobs whose hashes a statement gives. */
@@ -292,13 +311,41 @@ static enum err add_matches(struct resolve_request *r, struct db *db,
     return e;
 }
 
+static enum err apply_seen(struct resolve_request *r, struct db *db)
+{
+    struct store_match *m = r->matches;
+    struct store_seen seen;
+    struct row row;
+    enum err e = version_get_seen(db, r->text, &seen);
+
+    if (e == ERR_OK)
+        e = row_get(db, &seen.hash, &row);
+    if (e != ERR_OK)
+        return e == ERR_NOT_FOUND ? ERR_OK : e;
+    while (m < r->matches + r->len && !hash_equal(&m->item.hash, &seen.hash))
+        m++;
+    if (m == r->matches + r->len) {
+        if (!r->adds_seen || r->len == STORE_MATCHES_MAX)
+            return ERR_OK;
+        e = add_match(r, db, &seen.hash, STORE_LEVEL_NAME);
+        m->item.is_sequence |= seen.is_sequence;
+    }
+    if (m->version.origin != NAME_OWN)
+        m->version = seen.version;
+    return e;
+}
+
 static enum err find_name(struct resolve_request *r, struct db *db)
 {
     sqlite3_stmt *st = db_stmt(db, DB_NAME_FIND);
+    enum err e;
 
     sqlite3_bind_blob(st, 1, r->text, (int)strlen(r->text), SQLITE_STATIC);
     sqlite3_bind_int(st, 2, STORE_MATCHES_MAX);
-    return add_matches(r, db, st, STORE_LEVEL_NAME);
+    e = add_matches(r, db, st, STORE_LEVEL_NAME);
+    for (size_t i = 0; i < r->len && e == ERR_OK; i++)
+        e = version_of_name(db, r->text, &r->matches[i]);
+    return e == ERR_OK ? apply_seen(r, db) : e;
 }
 
 /* The smallest and the largest hash that begin with the digits. */
@@ -349,15 +396,28 @@ static enum err resolve_text(struct db *db, void *arg)
     return e;
 }
 
-void store_resolve(struct store *s, const char *what, store_resolved_fn *done,
-                   void *arg)
+static void start_resolve(struct store *s, const char *what, bool adds_seen,
+                          store_resolved_fn *done, void *arg)
 {
-    struct resolve_request r = {.store = s, .done = done, .arg = arg};
+    struct resolve_request r = {
+        .store = s, .adds_seen = adds_seen, .done = done, .arg = arg};
 
     /* No name is longer, so nothing would fit. */
     if (strlen(what) < sizeof r.text)
         memcpy(r.text, what, strlen(what));
     store_step_copy(s, STORE_READ, resolve_text, answer_resolve, &r, sizeof r);
+}
+
+void store_resolve(struct store *s, const char *what, store_resolved_fn *done,
+                   void *arg)
+{
+    start_resolve(s, what, false, done, arg);
+}
+
+void store_resolve_seen(struct store *s, const char *what,
+                        store_resolved_fn *done, void *arg)
+{
+    start_resolve(s, what, true, done, arg);
 }
 
 /* ---- lists -----------------------------------------------------------------*/

@@ -29,6 +29,7 @@
 #include "base/list.h"
 #include "crypto/hash.h"
 #include "store/blob.h"
+#include "store/name_version.h"
 
 struct db;
 struct loop;
@@ -318,6 +319,7 @@ size_t name_fold(const void *name, size_t len, uint8_t *out);
 struct store_naming {
     struct hash hash;
     struct slice name;
+    bool is_copy; /* the name came with a download */
 };
 void store_add_names(struct store *s, const struct store_naming *at, size_t len,
                      store_done_fn *done, void *arg);
@@ -337,6 +339,7 @@ enum store_level {
 struct store_match {
     struct store_item item;
     bool is_here; /* false: `item` has nothing but the hash, and is_sequence */
+    struct name_version version; /* only at the levels TAG and NAME */
 };
 
 /* [loop] Matches are borrowed for the call. No match is no error. */
@@ -345,6 +348,22 @@ typedef void store_resolved_fn(enum err e, enum store_level level,
                                void *arg);
 void store_resolve(struct store *s, const char *what, store_resolved_fn *done,
                    void *arg);
+
+/* The latest version of a name that another node owns. */
+struct store_seen {
+    struct hash hash;
+    bool is_sequence;
+    struct name_version version; /* NAME_SEEN */
+};
+
+/* [loop] Save it in the background, in place of the previous one. The blob need not be local. */
+void store_set_seen(struct store *s, const char *name,
+                    const struct store_seen *seen);
+
+/* [loop] Like store_resolve(), but a local blob that was seen under the name matches even if it
+ * does not have that file name. */
+void store_resolve_seen(struct store *s, const char *what,
+                        store_resolved_fn *done, void *arg);
 
 /* [loop] One blob's row, tags included; len is 1 or e is ERR_NOT_FOUND. */
 void store_stat(struct store *s, const struct hash *h, store_list_fn *done,
@@ -464,6 +483,7 @@ struct store_tag {
     char name[STORE_TAG_MAX + 1];
     struct hash hash;
     bool is_sequence; /* names a hash sequence, not a raw blob */
+    uint64_t set_ms;  /* only for store_tag_set(): wall clock; 0: now */
 };
 typedef void store_tag_fn(enum err e, const struct store_tag *tags, size_t len,
                           bool more, void *arg);

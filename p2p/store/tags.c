@@ -8,6 +8,7 @@
 #include "store/doc_refs.h"
 #include "store/list.h"
 #include "store/store_int.h"
+#include "store/versions.h"
 
 #define PAGE_MAX 1000
 
@@ -132,6 +133,9 @@ static enum err put_tag(struct db *db, const struct store_tag *tag)
     db_bind_hash(st, 2, &tag->hash);
     sqlite3_bind_int(st, 3, tag->is_sequence);
     e = db_done(db, st);
+    if (e == ERR_OK)
+        e = version_set_tag(db, tag->name,
+                            tag->set_ms != 0 ? tag->set_ms : clock_wall_ms());
     if (e == ERR_OK && found == ERR_NOT_FOUND)
         db->tally.tags++;
     if (e == ERR_OK && found == ERR_OK && !hash_equal(&old.hash, &tag->hash))
@@ -170,6 +174,8 @@ enum err tag_row_delete(struct db *db, const char *name, struct store_tag *out,
     st = db_stmt(db, DB_TAG_DELETE);
     db_bind_text(st, 1, name);
     e = db_done(db, st);
+    if (e == ERR_OK)
+        e = version_delete_tag(db, name);
     if (e != ERR_OK)
         return e;
     db->tally.tags--;
@@ -306,6 +312,7 @@ void store_tag_set(struct store *s, const struct store_tag *tag,
 
     r.tag.hash = tag->hash;
     r.tag.is_sequence = tag->is_sequence;
+    r.tag.set_ms = tag->set_ms;
     start_request(&r, tag->name, STORE_WRITE, set_tag, answer_set);
 }
 

@@ -76,6 +76,7 @@ void transfer_find_name(struct transfer *t)
     n->transfer = t;
     n->store = t->transfers->cfg.store;
     n->blob.hash = t->hash;
+    n->blob.is_copy = true;
     n->is_asking = true;
     t->naming = n;
     store_stat(n->store, &t->hash, on_row, n);
@@ -98,6 +99,7 @@ void transfer_save_name(struct transfer *t)
     t->is_name_saved = true;
     n->store = t->transfers->cfg.store;
     n->blob.hash = t->hash;
+    n->blob.is_copy = t->import == NULL;
     memcpy(n->name, t->name, sizeof n->name);
     store_name(n);
 }

@@ -107,8 +107,9 @@ static void store_given_name(struct transfer *t)
         return;
     }
     memcpy(n->name, t->name, sizeof n->name);
-    n->naming = (struct store_naming){
-        t->hash, {(const uint8_t *)n->name, strlen(n->name)}};
+    n->naming = (struct store_naming){.hash = t->hash,
+                                      .name = slice_of_string(n->name),
+                                      .is_copy = t->import == NULL};
     n->put.transfer = t;
     t->tagging = &n->put;
     store_add_names(t->transfers->cfg.store, &n->naming, 1, on_name_stored, n);
@@ -117,7 +118,10 @@ static void store_given_name(struct transfer *t)
 /* All is held: store the name, set the tag, then end. */
 static void complete_transfer(struct transfer *t)
 {
-    struct store_tag tag = {.hash = t->hash, .is_sequence = t->is_sequence};
+    /* A slow download must not outdate a tag that another member has set meanwhile. */
+    struct store_tag tag = {.hash = t->hash,
+                            .is_sequence = t->is_sequence,
+                            .set_ms = t->created_ms};
     struct tag_put *put;
 
     if (t->is_name_due) {

@@ -174,8 +174,14 @@ static enum err add_root(struct buf *out, const struct call *c)
 
 void reply_redirect(struct call *c, const char *path)
 {
-    const struct redirect_job *r = c->job;
     const char *query = strchr(c->target, '?');
+
+    reply_redirect_with(c, path, query != NULL ? query + 1 : "");
+}
+
+void reply_redirect_with(struct call *c, const char *path, const char *query)
+{
+    const struct redirect_job *r = c->job;
     struct buf location;
     enum err e;
 
@@ -185,9 +191,9 @@ void reply_redirect(struct call *c, const char *path)
         e = buf_printf(&location, "%s", r->target);
     if (e == ERR_OK && path != NULL)
         e = add_encoded(&location, '/', path);
-    if (e == ERR_OK && query != NULL && query[1] != '\0')
+    if (e == ERR_OK && *query != '\0')
         e = add_encoded(&location, strchr(r->target, '?') != NULL ? '&' : '?',
-                        query + 1);
+                        query);
     if (e == ERR_OK)
         e = buf_add_u8(&location, '\0');
     if (e == ERR_OK) {

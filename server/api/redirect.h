@@ -40,6 +40,8 @@ void redirect_finish(struct redirect_job *r, const char *fmt, ...)
 /* [http] Reply with the redirect. The query of the request is kept, and so is `path`, which is not
  * decoded, is appended after a slash, and may be NULL. */
 void reply_redirect(struct call *c, const char *path);
+/* [http] The same with another query, which is encoded and may be "". */
+void reply_redirect_with(struct call *c, const char *path, const char *query);
 
 /* [loop] Free the downloads that began more than REDIRECT_MEMORY_MS ago, or all downloads. */
 void redirects_expire(struct daemon *d);

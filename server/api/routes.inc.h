@@ -108,7 +108,7 @@ ROUTE("GET", V1 "/shares", "listShares", "cursor limit", BODY_NONE,
 ROUTE("DELETE", V1 "/shares/{id}", "deleteShare", "", BODY_NONE,
       SCOPE_BLOBS_WRITE, handle_share_delete)
 
-ROUTE("GET", V1 "/resolve", "resolve", "what peers", BODY_NONE,
+ROUTE("GET", V1 "/resolve", "resolve", "what peers newest", BODY_NONE,
       SCOPE_BLOBS_READ, handle_resolve)
 ROUTE("GET", V1 "/collections", "listCollections", "cursor limit", BODY_NONE,
       SCOPE_BLOBS_READ, handle_collection_list)

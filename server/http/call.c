@@ -678,7 +678,8 @@ static void add_common_headers(struct call *c)
                  "Location, Link, ETag, X-Request-Id, X-Firn-State, "
                  "X-Firn-Author, Tus-Resumable, Tus-Version, Tus-Extension, "
                  "Tus-Max-Size, Upload-Length, Upload-Offset, Upload-Metadata, "
-                 "Upload-Expires, X-Firn-Service-Node");
+                 "Upload-Expires, X-Firn-Service-Node, "
+                 "X-Firn-Name-State, X-Firn-Name-Age");
 }
 
 static enum MHD_Result queue_response(struct call *c)

@@ -1,4 +1,4 @@
-/* Lists, state, deletion, verification and tickets of blobs, and GET /resolve.
+/* Lists, state, deletion, verification and tickets of blobs.
  * Their bytes go through blob_get.c and upload.c. */
 #include <stdio.h>
 #include <stdlib.h>
@@ -16,7 +16,6 @@
 #include "server/api/auth/login.h"
 #include "server/api/blobs/blobs.h"
 #include "server/api/blobs/collection_open.h"
-#include "server/api/blobs/missing.h"
 #include "server/api/routes.h"
 #include "server/api/share.h"
 #include "server/http/json.h"
@@ -24,9 +23,6 @@
 #include "server/http/server.h"
 #include "server/published/replicas.h"
 #include "store/store.h"
-
-/* How long the members of the cluster have to answer. */
-#define RESOLVE_PEERS_MS 2000
 
 /* ---- list items ---------------------------------------------------------*/
 
@@ -181,20 +177,6 @@ struct blob_ticket_job {
     bool opens;           /* a share is opened */
     struct ticket ticket; /* `node` and the label are results */
     struct share share;   /* a result */
-};
-
-struct resolve_job {
-    struct http_job job;
-    char what[STORE_NAME_MAX + 1];
-    bool asks_peers;
-    /* ---- */
-    enum store_level level;
-    struct store_match matches[STORE_MATCHES_MAX]; /* items are copies */
-    size_t len;
-    struct peers_match *found; /* on other nodes; NULL: not asked */
-    size_t found_len;
-    json_t *missing;
-    bool has_cluster; /* only members were asked */
 };
 
 /* ---- on the loop: list --------------------------------------------------*/
@@ -484,93 +466,6 @@ static void ticket_run(void *arg)
     store_stat(t->job.node->store, &t->ticket.hash, ticket_row, t);
 }
 
-/* ---- on the loop: resolve --------------------------------------------------*/
-
-static void peers_answered(const struct peers_match *at, size_t len, void *arg)
-{
-    struct resolve_job *r = arg;
-    enum err e = ERR_OK;
-
-    if (job_is_open(&r->job) && len > 0) {
-        r->has_cluster = node_has_cluster(r->job.node);
-        r->found = calloc(len, sizeof *r->found);
-        if (r->found != NULL) {
-            memcpy(r->found, at, len * sizeof *at);
-            r->found_len = len;
-        } else {
-            e = ERR_NOMEM;
-        }
-    }
-    job_finish(&r->job, e);
-}
-
-static void peers_missed(const struct lookup_missing *at, size_t len, void *arg)
-{
-    struct resolve_job *r = arg;
-
-    if (job_is_open(&r->job))
-        r->missing = json_missing(r->job.node, at, len);
-}
-
-static void ask_peers(struct resolve_job *r)
-{
-    struct peers_search search = {.options.reach = LOOKUP_MEMBERS,
-                                  .missing = peers_missed};
-
-    peers_search_name(r->job.node->peers, r->what, &search, RESOLVE_PEERS_MS,
-                      peers_answered, r);
-}
-
-static bool can_ask_peers(const struct resolve_job *r)
-{
-    return r->asks_peers && job_is_open(&r->job) && r->job.node->quic != NULL &&
-           store_name_is_valid(r->what, strlen(r->what));
-}
-
-/* Only members can say whether an absent blob is a collection. */
-static bool is_absent_hash(const struct resolve_job *r)
-{
-    return r->len == 1 && r->level == STORE_LEVEL_HASH &&
-           !r->matches[0].is_here;
-}
-
-static void resolved(enum err e, enum store_level level,
-                     const struct store_match *matches, size_t len, void *arg)
-{
-    struct resolve_job *r = arg;
-
-    if (!job_is_open(&r->job))
-        len = 0;
-    r->level = level;
-    for (; e == ERR_OK && r->len < len; r->len++) {
-        r->matches[r->len] = matches[r->len];
-        e = blob_item_copy(&r->matches[r->len].item, &matches[r->len].item);
-        if (e != ERR_OK)
-            break;
-    }
-    if (e == ERR_OK && (r->len == 0 || is_absent_hash(r)) && can_ask_peers(r))
-        ask_peers(r);
-    else
-        job_finish(&r->job, e);
-}
-
-static void resolve_run(void *arg)
-{
-    struct resolve_job *r = arg;
-
-    store_resolve(r->job.node->store, r->what, resolved, r);
-}
-
-static void resolve_release(void *arg)
-{
-    struct resolve_job *r = arg;
-
-    for (size_t i = 0; i < r->len; i++)
-        blob_item_clear(&r->matches[i].item);
-    free(r->found);
-    json_decref(r->missing);
-}
-
 /* ---- http: list ---------------------------------------------------------*/
 
 static void list_answered(struct call *c)
@@ -815,106 +710,4 @@ void handle_blob_ticket(struct call *c)
         reply_invalid(c, "?format", "the value must be blob or endpoint");
     if (c->response == NULL)
         call_run(c, SUBJECT_BLOB, ticket_answered);
-}
-
-/* ---- http: resolve ---------------------------------------------------------*/
-
-static json_t *json_match(const struct store_match *m)
-{
-    json_t *blob = json_blob(&m->item);
-
-    return m->is_here ? blob : json_put(blob, "state", json_string("absent"));
-}
-
-/* "id@address", or the id of a peer that is not connected any more. */
-static json_t *json_holders(const struct peers_match *m)
-{
-    json_t *list = json_array();
-
-    for (size_t i = 0; i < m->peers_len; i++) {
-        char text[NODE_ADDR_TEXT_SIZE];
-        struct node_addr node;
-
-        node_addr_init(&node, &m->peers[i].id);
-        if (addr_port(&m->peers[i].at) != 0)
-            (void)!node_addr_add(&node, &m->peers[i].at);
-        node_addr_format(&node, 0, text);
-        json_array_append_new(list, json_string(text));
-    }
-    return list;
-}
-
-static json_t *json_found(const struct peers_match *m)
-{
-    struct slice name = slice_of_string(m->name);
-    struct store_item item = {.hash = m->hash,
-                              .size = m->size,
-                              .complete = true, /* there: the size is known */
-                              .names = &name,
-                              .names_len = name.len > 0,
-                              .is_sequence = m->is_sequence};
-    json_t *blob = json_blob(&item);
-
-    blob = json_put(blob, "state", json_string("absent"));
-    return json_put(blob, "peers", json_holders(m));
-}
-
-static void resolve_answered(struct call *c)
-{
-    static const char *const levels[] = {
-        [STORE_LEVEL_HASH] = "hash",
-        [STORE_LEVEL_TAG] = "tag",
-        [STORE_LEVEL_NAME] = "name",
-        [STORE_LEVEL_DIGITS] = "prefix",
-    };
-    const struct resolve_job *r = c->job;
-
-    /* A member may answer with any hash, also when it was asked for one. */
-    for (size_t i = 0; r->len > 0 && i < r->found_len; i++) {
-        if (!hash_equal(&r->found[i].hash, &r->matches[0].item.hash))
-            continue;
-        reply_json(c, 200,
-                   json_pack("{s:s, s:s, s:b, s:[o]}", "what", r->what, "level",
-                             "hash", "from_members", (int)r->has_cluster,
-                             "matches", json_found(&r->found[i])));
-        return;
-    }
-    if (r->len == 0 && r->found_len > 0) {
-        reply_json(c, 200,
-                   json_pack("{s:s, s:s, s:b, s:o}", "what", r->what, "level",
-                             "peer", "from_members", (int)r->has_cluster,
-                             "matches",
-                             json_list(r->found, r->found_len, json_found)));
-        return;
-    }
-    reply_json(
-        c, 200,
-        json_put_missing(
-            json_pack("{s:s, s:o, s:o}", "what", r->what, "level",
-                      r->len > 0 ? json_string(levels[r->level]) : json_null(),
-                      "matches", json_list(r->matches, r->len, json_match)),
-            r->missing));
-}
-
-/* Which blob is meant by a hash, a tag, a file name or the first digits of a hash. If
- * nothing here fits, the members of the cluster are asked on request. */
-void handle_resolve(struct call *c)
-{
-    struct resolve_job *r =
-        call_job(c, sizeof *r, resolve_run, resolve_release);
-    const char *what = uri_param(&c->uri, "what");
-
-    if (r == NULL)
-        return;
-    if (what == NULL || *what == '\0' || strlen(what) > STORE_NAME_MAX) {
-        reply_invalid(c, "?what", "the value must be a string of 1 to %d bytes",
-                      STORE_NAME_MAX);
-        return;
-    }
-    if (!read_flag(c, "peers", &r->asks_peers))
-        return;
-    memcpy(r->what, what, strlen(what) + 1);
-    if (r->asks_peers && r->job.timeout_ms != 0)
-        r->job.timeout_ms += RESOLVE_PEERS_MS;
-    call_run(c, SUBJECT_NODE, resolve_answered);
 }

@@ -674,8 +674,8 @@ static enum err name_files(struct collection_add_job *add,
         if (!is_loose(e))
             continue;
         memcpy(text, e->path.ptr, e->path.len);
-        add->names[add->names_len++] =
-            (struct store_naming){add->children[child], {text, e->path.len}};
+        add->names[add->names_len++] = (struct store_naming){
+            .hash = add->children[child], .name = {text, e->path.len}};
         text += e->path.len;
     }
     return ERR_OK;

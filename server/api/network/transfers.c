@@ -22,6 +22,7 @@
 #include "server/api/status/history.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
+#include "server/node/name_search.h"
 #include "server/origin/origin.h"
 #include "store/store.h"
 #include "transfers/transfer_import.h"
@@ -162,6 +163,9 @@ static void start_now(struct transfer_start_job *start)
     /* It stays even if the documents that name it are deleted. */
     if (start->request.keep != TRANSFER_KEEP_CACHE)
         store_keep(n->store, &start->request.hash);
+    /* A ticket has the name, but not its owner or its time. */
+    if (start->request.name != NULL && start->request.name[0] != '\0')
+        name_search_start(n, start->request.name, NULL, NULL);
     e = transfer_start(n->transfers, &start->request, start_ready, start, &id);
     if (e != ERR_OK)
         job_finish(&start->job, e);

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { before, test } from 'node:test';
 
 import { code, program } from '../lib/cli.mjs';
-import { startNode } from '../lib/cluster.mjs';
+import { startNode, startNodes } from '../lib/cluster.mjs';
 import { noise } from '../lib/content.mjs';
 import { Firnd } from '../lib/firnd.mjs';
 import { fileScope, tempDir } from '../lib/scope.mjs';
@@ -155,34 +155,44 @@ test('firn get writes a folder of another node', async (t) => {
   assert.equal(readFileSync(join(cwd, 'music', '1.ogg'), 'utf8'), 'a song');
 });
 
-test('firn get lists different files with the same name, and their nodes', async (t) => {
+/** A node without a cluster, and its two neighbours. */
+async function startNeighbours(t) {
+  const [asker, left, right] = await startNodes(t, ['asker', 'left', 'right']);
+  for (const node of [left, right]) await asker.connect(node.peer);
+  return { asker, left, right };
+}
+
+test('without a cluster, firn get lists different files with the same name', async (t) => {
   const cwd = tempDir(t);
-  const one = await add(attic, 'first', 'name=both.txt');
-  const two = await add(cellar, 'second', 'name=both.txt');
-  const got = await here.fails(['get', 'both.txt'], code.usage,
-    new RegExp(`^${one}  5 B  attic \\(${attic.id.slice(0, 10)}\\)$`, 'm'), { cwd });
-  assert.match(got.err, new RegExp(`^${two}  6 B  cellar \\(${cellar.id.slice(0, 10)}\\)$`, 'm'));
+  const { asker, left, right } = await startNeighbours(t);
+  const one = await add(left, 'first', 'name=both.txt');
+  const two = await add(right, 'second', 'name=both.txt');
+  const got = await asker.fails(['get', 'both.txt'], code.usage,
+    new RegExp(`^${one}  5 B  left \\(${left.id.slice(0, 10)}\\)$`, 'm'), { cwd });
+  assert.match(got.err, new RegExp(`^${two}  6 B  right \\(${right.id.slice(0, 10)}\\)$`, 'm'));
   assert.deepEqual(readdirSync(cwd), []);
-  await here.succeed(['get', two, '-o', 'mine.txt'], { cwd });
+  await asker.succeed(['get', two, '-o', 'mine.txt'], { cwd });
   assert.equal(readFileSync(join(cwd, 'mine.txt'), 'utf8'), 'second');
 });
 
 test('firn get writes a folder with an ambiguous name when given its hash', async (t) => {
   const cwd = tempDir(t);
-  const env = { FIRN_URL: here.url('') };
-  const file = await add(attic, 'a page', 'keep=cache');
-  const { hash } = await attic.api('POST', '/collections?name=book',
+  const { asker, left, right } = await startNeighbours(t);
+  const env = { FIRN_URL: asker.url('') };
+  const file = await add(left, 'a page', 'keep=cache');
+  const { hash } = await left.api('POST', '/collections?name=book',
     { json: { entries: [{ path: 'book/1.txt', hash: file }] } });
-  await add(cellar, 'another book', 'name=book');
+  await add(right, 'another book', 'name=book');
   const list = await onTerminal([program, 'get', 'book'], { cwd, env });
   assert.equal(list.code, code.usage);
-  assert.match(list.screen, new RegExp(`${hash}  (file or )?folder  .*attic`));
+  assert.match(list.screen, new RegExp(`${hash}  (file or )?folder  .*left`));
   assert.match(list.screen, /firn get HASH\s/);
   for (const args of [[hash], ['--sequence', hash]]) {
     const dir = tempDir(t);
     const got = await onTerminal([program, 'get', ...args], { cwd: dir, env });
     assert.equal(got.code, code.ok, got.screen);
-    assert.equal(readFileSync(join(dir, 'book', '1.txt'), 'utf8'), 'a page');
+    const page = readdirSync(dir, { recursive: true }).find((path) => path.endsWith('book/1.txt'));
+    assert.equal(readFileSync(join(dir, page), 'utf8'), 'a page');
   }
 });
 

@@ -234,7 +234,7 @@ test('get shows the same size and name as ls', async (t) => {
   assert.match(await onBirch('ls'), / \d?\d% +\w{12} +big\s/);
 });
 
-test('two folders with one name are listed with size and age', async (t) => {
+test('rm lists two folders with one name, and get takes the newer one', async (t) => {
   const hashes = [];
   for (const text of ['one', 'three']) {
     const dir = tempDir(t);
@@ -243,8 +243,7 @@ test('two folders with one name are listed with size and age', async (t) => {
     hashes.push(await birch.output(['add', '-q', 'album'], { cwd: dir }));
   }
   assert.match(await screenOf(birch, ['rm', 'album']), /\w{12} +5 B +\d+ (s|min) ago +folder +album/);
-  assert.match(await screenOf(atlas, ['get', 'album']),
-    new RegExp(`${hashes[1]}  folder  5 B  added \\d+ (s|min) ago  birch[^]*: firn get HASH\\s`));
+  assert.equal(await atlas.output(['get', 'album'], { cwd: tempDir(t) }), hashes[1]);
   assert.match((await atlas.cli(['get', hashes[0].slice(0, 12)])).err, /A short hash works only on a node that has/);
 });
 

@@ -21,7 +21,8 @@ struct outcome {
 static struct {
     struct world *world;
     bool holds[MAX_NODES];
-    size_t guard; /* the node whose rule is a list */
+    bool is_copy[MAX_NODES]; /* it holds the name without owning it */
+    size_t guard;            /* the node whose rule is a list */
     bool is_listed[MAX_NODES];
     size_t reported; /* matches that `guard` has given to the tree */
     uint64_t requests;
@@ -105,7 +106,10 @@ static void on_action(struct world *w, size_t i, const struct core_action *a)
         CHECK(sim.matches_len < MAX_NODES);
         sim.matches[sim.matches_len].node = i;
         sim.matches[sim.matches_len].request = a->request;
-        sim.matches[sim.matches_len++].have = have_for(i, &a->id);
+        sim.matches[sim.matches_len++].have =
+            sim.is_copy[i]
+                ? (struct node_have){.state = NODE_HAVE_PARTIAL, .held = 1}
+                : have_for(i, &a->id);
         sim.reported += i == sim.guard && sim.holds[i] && admits(i, &a->id);
     } else if (a->kind == CORE_DO_HEARD) {
         outcome_of(a->request)->holders += a->haves->state == NODE_HAVE_WHOLE;
@@ -335,6 +339,23 @@ static void check_all_holders(struct world *w)
     CHECK_EQ_U64(cost(w).dials, 0);
 }
 
+/* All members have a copy, and one unlinked member owns the name. */
+static void check_owner_among_copies(struct world *w)
+{
+    size_t owner = place_far(w, 7);
+    const struct outcome *o;
+
+    memset(sim.holds, true, sizeof sim.holds);
+    memset(sim.is_copy, true, sizeof sim.is_copy);
+    sim.is_copy[owner] = false;
+    cost(w);
+    o = look(w, 7, true, LOOKUP_ALL);
+    CHECK_EQ_U64(cost(w).dials, 1);
+    CHECK(!o->is_missing[owner]);
+    CHECK_EQ_U64(world_state(w, 7, owner), PEER_CONNECTED);
+    memset(sim.is_copy, false, sizeof sim.is_copy);
+}
+
 static void check_access_rule(struct world *w)
 {
     /* The rule admits every member but the asker. */
@@ -369,6 +390,7 @@ TEST(lookup, a_settled_cluster)
     check_miss(w, false);
     check_miss(w, true);
     check_all_holders(w);
+    check_owner_among_copies(w);
     memset(sim.holds, 0, sizeof sim.holds);
     check_repeated_misses(w);
     check_hint(w);

@@ -1,0 +1,147 @@
+#include "store/versions.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "store/list.h"
+#include "store/store_int.h"
+
+#define KEY_SIZE (sizeof "tagged:" + STORE_NAME_MAX)
+/* hash, owner, u64 LE time, u8 is_sequence */
+#define SEEN_SIZE (HASH_SIZE + NODE_ID_LEN + 8 + 1)
+
+_Static_assert(STORE_TAG_MAX <= STORE_NAME_MAX, "a tag fits into a key");
+
+static const char *make_key(const char *kind, const char *name,
+                            char out[static KEY_SIZE])
+{
+    snprintf(out, KEY_SIZE, "%s:%s", kind, name);
+    return out;
+}
+
+/* ---- tags and file names --------------------------------------------------*/
+
+enum err version_set_tag(struct db *db, const char *name, uint64_t set_ms)
+{
+    char key[KEY_SIZE];
+
+    return db_meta_set(db, make_key("tagged", name, key), (int64_t)set_ms);
+}
+
+enum err version_delete_tag(struct db *db, const char *name)
+{
+    sqlite3_stmt *st = db_stmt(db, DB_META_DELETE);
+    char key[KEY_SIZE];
+
+    db_bind_text(st, 1, make_key("tagged", name, key));
+    return db_done(db, st);
+}
+
+enum err version_of_tag(struct db *db, const char *name, struct store_match *m)
+{
+    /* A tag from an older release has no time, and counts from the arrival of its blob. */
+    int64_t set_ms = (int64_t)m->item.added_ms;
+    char key[KEY_SIZE];
+    enum err e = db_meta_get(db, make_key("tagged", name, key), &set_ms);
+
+    m->version =
+        (struct name_version){.origin = NAME_OWN, .added_ms = (uint64_t)set_ms};
+    return e == ERR_NOT_FOUND ? ERR_OK : e;
+}
+
+enum err version_of_name(struct db *db, const char *name, struct store_match *m)
+{
+    sqlite3_stmt *st = db_stmt(db, DB_NAME_TIME);
+    struct row row;
+    int64_t ms;
+    enum err e;
+
+    db_bind_hash(st, 1, &m->item.hash);
+    sqlite3_bind_blob(st, 2, name, (int)strlen(name), SQLITE_STATIC);
+    e = db_named(db_find(db, st));
+    if (e != ERR_OK)
+        return e;
+    ms = sqlite3_column_int64(st, 0);
+    sqlite3_reset(st);
+    e = db_named(row_get(db, &m->item.hash, &row));
+    if (e != ERR_OK)
+        return e;
+    /* Older releases did not mark their copies, but kept most of them as cached files. */
+    m->version = (struct name_version){
+        .origin = ms < 0 || row.owner == ROW_CACHED ? NAME_COPY : NAME_OWN,
+        .added_ms = (uint64_t)(ms < 0 ? ms + NAME_COPY_OFFSET : ms)};
+    return ERR_OK;
+}
+
+/* ---- versions of other owners ---------------------------------------------*/
+
+enum err version_get_seen(struct db *db, const char *name,
+                          struct store_seen *out)
+{
+    sqlite3_stmt *st = db_stmt(db, DB_META_GET);
+    struct store_seen seen = {.version.origin = NAME_SEEN};
+    char key[KEY_SIZE];
+    struct cursor c;
+    bool is_valid;
+    enum err e;
+
+    db_bind_text(st, 1, make_key("seen", name, key));
+    e = db_find(db, st);
+    if (e != ERR_OK)
+        return e;
+    cursor_init(&c, sqlite3_column_blob(st, 0),
+                (size_t)sqlite3_column_bytes(st, 0));
+    is_valid = cursor_bytes(&c, &seen.hash, HASH_SIZE) &&
+               cursor_bytes(&c, &seen.version.owner, NODE_ID_LEN) &&
+               cursor_u64le(&c, &seen.version.added_ms) &&
+               cursor_bool(&c, &seen.is_sequence);
+    sqlite3_reset(st);
+    if (is_valid)
+        *out = seen;
+    return is_valid ? ERR_OK : ERR_NOT_FOUND;
+}
+
+struct seen_request {
+    char name[STORE_NAME_MAX + 1];
+    struct store_seen seen;
+};
+
+static enum err put_seen(struct db *db, void *arg)
+{
+    const struct seen_request *r = arg;
+    sqlite3_stmt *st = db_stmt(db, DB_SEEN_SET);
+    uint8_t value[SEEN_SIZE], *at = value;
+    char key[KEY_SIZE];
+    enum err e;
+
+    at = mempcpy(at, &r->seen.hash, HASH_SIZE);
+    at = mempcpy(at, &r->seen.version.owner, NODE_ID_LEN);
+    for (unsigned i = 0; i < 8; i++)
+        *at++ = (uint8_t)(r->seen.version.added_ms >> 8 * i);
+    *at = r->seen.is_sequence;
+    db_bind_text(st, 1, make_key("seen", r->name, key));
+    sqlite3_bind_blob(st, 2, value, sizeof value, SQLITE_STATIC);
+    e = db_done(db, st);
+    if (e != ERR_OK || sqlite3_changes(db->sql) == 0)
+        return e;
+    /* Each write checks its neighbours, and deletes the rows of deleted blobs. */
+    st = db_stmt(db, DB_SEEN_TRIM);
+    db_bind_text(st, 1, key);
+    return db_done(db, st);
+}
+
+/* After an error the copy counts as NAME_COPY, and the next search saves the row again. */
+static void on_seen_put(enum err e, void *arg)
+{
+    (void)e;
+    (void)arg;
+}
+
+void store_set_seen(struct store *s, const char *name,
+                    const struct store_seen *seen)
+{
+    struct seen_request r = {.seen = *seen};
+
+    snprintf(r.name, sizeof r.name, "%s", name);
+    store_step_copy(s, STORE_WRITE, put_seen, on_seen_put, &r, sizeof r);
+}

@@ -1,0 +1,307 @@
+/* GET /resolve: the blobs that a hash, a tag, a file name or a hash prefix refers to. */
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/clock.h"
+#include "base/minmax.h"
+#include "peers/peers.h"
+#include "server/api/blobs/blobs.h"
+#include "server/api/blobs/missing.h"
+#include "server/api/routes.h"
+#include "server/http/json.h"
+#include "server/http/reply.h"
+#include "server/node/name_search.h"
+#include "store/store.h"
+
+struct resolve_job {
+    struct http_job job;
+    char what[STORE_NAME_MAX + 1];
+    bool asks_peers, wants_newest;
+    /* ---- */
+    enum store_level level;
+    struct store_match matches[STORE_MATCHES_MAX]; /* items are copies */
+    size_t len;
+    struct peers_match *found; /* on other nodes; NULL: not asked */
+    size_t found_len;
+    json_t *missing;
+    bool has_cluster; /* only members were asked */
+    json_t *newest;   /* NULL: no version was chosen */
+};
+
+/* ---- on the loop --------------------------------------------------*/
+
+static enum err keep_found(struct resolve_job *r, const struct peers_match *at,
+                           size_t len)
+{
+    if (!job_is_open(&r->job) || len == 0)
+        return ERR_OK;
+    r->has_cluster = node_has_cluster(r->job.node);
+    r->found = calloc(len, sizeof *r->found);
+    if (r->found == NULL)
+        return ERR_NOMEM;
+    memcpy(r->found, at, len * sizeof *at);
+    r->found_len = len;
+    return ERR_OK;
+}
+
+static void peers_answered(const struct peers_match *at, size_t len, void *arg)
+{
+    struct resolve_job *r = arg;
+
+    job_finish(&r->job, keep_found(r, at, len));
+}
+
+static void peers_missed(const struct lookup_missing *at, size_t len, void *arg)
+{
+    struct resolve_job *r = arg;
+
+    if (!job_is_open(&r->job))
+        return;
+    json_decref(r->missing);
+    r->missing = json_missing(r->job.node, at, len);
+}
+
+static void ask_peers(struct resolve_job *r)
+{
+    struct peers_search search = {.options.reach = LOOKUP_MEMBERS,
+                                  .missing = peers_missed};
+
+    peers_search_name(r->job.node->peers, r->what, &search, NAME_SEARCH_MS,
+                      peers_answered, r);
+}
+
+static bool can_ask_peers(const struct resolve_job *r)
+{
+    return r->asks_peers && job_is_open(&r->job) && r->job.node->quic != NULL &&
+           store_name_is_valid(r->what, strlen(r->what));
+}
+
+/* Only members can say whether an absent blob is a collection. */
+static bool is_absent_hash(const struct resolve_job *r)
+{
+    return r->len == 1 && r->level == STORE_LEVEL_HASH &&
+           !r->matches[0].is_here;
+}
+
+static void resolved(enum err e, enum store_level level,
+                     const struct store_match *matches, size_t len, void *arg)
+{
+    struct resolve_job *r = arg;
+
+    if (!job_is_open(&r->job))
+        len = 0;
+    r->level = level;
+    for (; e == ERR_OK && r->len < len; r->len++) {
+        r->matches[r->len] = matches[r->len];
+        e = blob_item_copy(&r->matches[r->len].item, &matches[r->len].item);
+        if (e != ERR_OK)
+            break;
+    }
+    if (e == ERR_OK && (r->len == 0 || is_absent_hash(r)) && can_ask_peers(r))
+        ask_peers(r);
+    else
+        job_finish(&r->job, e);
+}
+
+static json_t *json_member(const struct node *n, const struct node_id *id)
+{
+    return json_pack("{s:o, s:s}", "id", json_node_id(id), "name",
+                     node_id_equal(id, &n->key.id) ? n->name
+                                                   : node_name_of(n, id));
+}
+
+static json_t *json_newest(const struct node *n, const struct newest_name *v)
+{
+    uint64_t age_s = sub_or_zero(clock_wall_ms(), v->added_ms) / 1000;
+    json_t *others = json_array();
+
+    for (size_t i = 0; i < v->rivals_len; i++)
+        others = json_push(others, json_member(n, &v->rivals[i]));
+    return json_pack(
+        "{s:s, s:o, s:o, s:o, s:o}", "state", name_state_text(v->state),
+        "owner", v->has_owner ? json_member(n, &v->owner) : json_null(),
+        "added", json_time(v->added_ms), "age_s",
+        v->added_ms != 0 ? json_u64(age_s) : json_null(), "others", others);
+}
+
+/* The store then describes the newest blob, or else resolves the text by itself. */
+static void on_searched(enum err e, const struct name_result *result, void *arg)
+{
+    struct resolve_job *r = arg;
+    const char *what = r->what;
+    char hash[HASH_TEXT_SIZE];
+
+    if (e != ERR_OK || !job_is_open(&r->job)) {
+        job_finish(&r->job, e);
+        return;
+    }
+    r->missing =
+        json_missing(r->job.node, result->missing, result->missing_len);
+    r->asks_peers = !result->has_asked && result->newest == NULL;
+    if (result->newest != NULL) {
+        hash_format(&result->newest->match.hash, hash);
+        what = hash;
+        r->newest = json_newest(r->job.node, result->newest);
+        e = r->newest != NULL ? keep_found(r, &result->newest->match, 1)
+                              : ERR_NOMEM;
+    } else {
+        e = keep_found(r, result->found, result->found_len);
+    }
+    if (e != ERR_OK || result->is_ambiguous)
+        job_finish(&r->job, e);
+    else
+        store_resolve(r->job.node->store, what, resolved, r);
+}
+
+static void resolve_run(void *arg)
+{
+    struct resolve_job *r = arg;
+
+    if (r->wants_newest && tag_family_of(r->what, NULL) == NULL)
+        name_search_start(r->job.node, r->what, on_searched, r);
+    else
+        store_resolve(r->job.node->store, r->what, resolved, r);
+}
+
+static void resolve_release(void *arg)
+{
+    struct resolve_job *r = arg;
+
+    for (size_t i = 0; i < r->len; i++)
+        blob_item_clear(&r->matches[i].item);
+    free(r->found);
+    json_decref(r->missing);
+    json_decref(r->newest);
+}
+
+/* ---- http ---------------------------------------------------------*/
+
+static json_t *json_match(const struct store_match *m)
+{
+    json_t *blob = json_blob(&m->item);
+
+    return m->is_here ? blob : json_put(blob, "state", json_string("absent"));
+}
+
+/* "id@address", or the id of a peer that is not connected any more. */
+static json_t *json_holders(const struct peers_match *m)
+{
+    json_t *list = json_array();
+
+    for (size_t i = 0; i < m->peers_len; i++) {
+        char text[NODE_ADDR_TEXT_SIZE];
+        struct node_addr node;
+
+        node_addr_init(&node, &m->peers[i].id);
+        if (addr_port(&m->peers[i].at) != 0)
+            (void)!node_addr_add(&node, &m->peers[i].at);
+        node_addr_format(&node, 0, text);
+        json_array_append_new(list, json_string(text));
+    }
+    return list;
+}
+
+static json_t *json_found(const struct peers_match *m)
+{
+    struct slice name = slice_of_string(m->name);
+    struct store_item item = {.hash = m->hash,
+                              .size = m->size,
+                              .complete = true, /* there: the size is known */
+                              .names = &name,
+                              .names_len = name.len > 0,
+                              .is_sequence = m->is_sequence};
+    json_t *blob = json_blob(&item);
+
+    blob = json_put(blob, "state", json_string("absent"));
+    return json_put(blob, "peers", json_holders(m));
+}
+
+static void reply_newest(struct call *c, const struct resolve_job *r)
+{
+    const struct store_match *local = r->matches;
+    bool is_remote = !local->is_here && r->found->peers_len > 0;
+    bool is_tag = false;
+    json_t *match = is_remote ? json_found(r->found) : json_match(local);
+
+    for (size_t i = 0; i < local->item.tags_len; i++)
+        is_tag |= strcmp(local->item.tags[i], r->what) == 0;
+    if (r->found->is_sequence)
+        match = json_put(match, "format", json_string("hash_seq"));
+    if (r->found->peers_len > 0)
+        match = json_put(match, "peers", json_holders(r->found));
+    reply_json(
+        c, 200,
+        json_put_missing(json_pack("{s:s, s:s, s:o*, s:[o], s:O}", "what",
+                                   r->what, "level",
+                                   is_remote                   ? "peer"
+                                   : is_tag || !local->is_here ? "tag"
+                                                               : "name",
+                                   "from_members",
+                                   r->found->peers_len > 0 ? json_true() : NULL,
+                                   "matches", match, "newest", r->newest),
+                         r->missing));
+}
+
+static void resolve_answered(struct call *c)
+{
+    static const char *const levels[] = {
+        [STORE_LEVEL_HASH] = "hash",
+        [STORE_LEVEL_TAG] = "tag",
+        [STORE_LEVEL_NAME] = "name",
+        [STORE_LEVEL_DIGITS] = "prefix",
+    };
+    const struct resolve_job *r = c->job;
+
+    if (r->newest != NULL) {
+        reply_newest(c, r);
+        return;
+    }
+    /* A member may answer with any hash, also when it was asked for one. */
+    for (size_t i = 0; r->len > 0 && i < r->found_len; i++) {
+        if (!hash_equal(&r->found[i].hash, &r->matches[0].item.hash))
+            continue;
+        reply_json(c, 200,
+                   json_pack("{s:s, s:s, s:b, s:[o]}", "what", r->what, "level",
+                             "hash", "from_members", (int)r->has_cluster,
+                             "matches", json_found(&r->found[i])));
+        return;
+    }
+    if (r->len == 0 && r->found_len > 0) {
+        reply_json(c, 200,
+                   json_pack("{s:s, s:s, s:b, s:o}", "what", r->what, "level",
+                             "peer", "from_members", (int)r->has_cluster,
+                             "matches",
+                             json_list(r->found, r->found_len, json_found)));
+        return;
+    }
+    reply_json(
+        c, 200,
+        json_put_missing(
+            json_pack("{s:s, s:o, s:o}", "what", r->what, "level",
+                      r->len > 0 ? json_string(levels[r->level]) : json_null(),
+                      "matches", json_list(r->matches, r->len, json_match)),
+            r->missing));
+}
+
+void handle_resolve(struct call *c)
+{
+    struct resolve_job *r =
+        call_job(c, sizeof *r, resolve_run, resolve_release);
+    const char *what = uri_param(&c->uri, "what");
+
+    if (r == NULL)
+        return;
+    if (what == NULL || *what == '\0' || strlen(what) > STORE_NAME_MAX) {
+        reply_invalid(c, "?what", "the value must be a string of 1 to %d bytes",
+                      STORE_NAME_MAX);
+        return;
+    }
+    if (!read_flag(c, "peers", &r->asks_peers) ||
+        !read_flag(c, "newest", &r->wants_newest))
+        return;
+    r->asks_peers |= r->wants_newest;
+    memcpy(r->what, what, strlen(what) + 1);
+    if (r->asks_peers && r->job.timeout_ms != 0)
+        r->job.timeout_ms += NAME_SEARCH_MS;
+    call_run(c, SUBJECT_NODE, resolve_answered);
+}

@@ -1,0 +1,231 @@
+#include "server/node/name_search.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/array.h"
+#include "base/clock.h"
+#include "base/minmax.h"
+#include "peers/newest.h"
+#include "server/node/membership.h"
+#include "server/node/node.h"
+#include "store/store.h"
+
+struct name_search {
+    struct node *node;
+    char name[STORE_NAME_MAX + 1];
+    struct name_offer *offers;
+    size_t len, cap;
+    struct lookup_missing *missing;
+    struct name_result result;
+    enum err err;
+    name_result_fn *done;
+    void *arg;
+};
+
+const char *name_state_text(enum name_state s)
+{
+    static const char *const texts[] = {
+#define NAME_STATE_TEXT(name, text) [NAME_STATE_##name] = (text),
+        NAME_STATES(NAME_STATE_TEXT)
+#undef NAME_STATE_TEXT
+    };
+
+    return texts[s];
+}
+
+/* ---- the result ---------------------------------------------------------*/
+
+static bool is_self(const struct name_search *s, const struct node_id *id)
+{
+    return node_id_equal(id, &s->node->key.id);
+}
+
+static bool is_offline(const struct name_search *s, const struct node_id *id)
+{
+    for (size_t i = 0; i < s->result.missing_len; i++)
+        if (node_id_equal(&s->missing[i].id, id))
+            return true;
+    return !is_self(s, id) &&
+           (s->node->quic == NULL || !node_is_online(s->node, id));
+}
+
+static void add_holder(const struct name_search *s, const struct node_id *id,
+                       struct peers_match *m)
+{
+    const struct peer *p;
+
+    if (is_self(s, id) || s->node->quic == NULL ||
+        m->peers_len == PEERS_MATCH_MAX_PEERS)
+        return;
+    for (size_t i = 0; i < m->peers_len; i++)
+        if (node_id_equal(&m->peers[i].id, id))
+            return;
+    p = peers_get(s->node->peers, id);
+    if (p != NULL && p->state == PEER_CONNECTED)
+        m->peers[m->peers_len].at = p->remote;
+    m->peers[m->peers_len++].id = *id;
+}
+
+static enum name_state find_state(const struct name_search *s,
+                                  const struct name_offer *o)
+{
+    if (o->version.origin == NAME_SEEN && o->is_owner_offline)
+        return NAME_STATE_OWNER_OFFLINE;
+    if (s->result.missing_len > 0)
+        return NAME_STATE_INCOMPLETE;
+    return o->version.origin == NAME_SEEN ? NAME_STATE_REMOVED
+                                          : NAME_STATE_CURRENT;
+}
+
+static void describe_newest(const struct name_search *s,
+                            const struct name_offer *o, struct newest_name *out)
+{
+    const struct name_version *v = &o->version;
+
+    *out = (struct newest_name){
+        .match = {.hash = o->hash,
+                  .is_sequence = o->is_sequence,
+                  .size = o->size},
+        .state = find_state(s, o),
+        .has_owner = v->origin == NAME_OWN || v->origin == NAME_SEEN,
+        .owner = v->origin == NAME_SEEN ? v->owner : o->node,
+        .added_ms = min_u64(v->added_ms, clock_wall_ms())};
+    snprintf(out->match.name, sizeof out->match.name, "%s", s->name);
+    add_holder(s, &o->node, &out->match);
+    for (size_t i = 0; i < s->len; i++) {
+        const struct name_offer *other = &s->offers[i];
+
+        if (hash_equal(&other->hash, &o->hash)) {
+            add_holder(s, &other->node, &out->match);
+            if (out->added_ms == 0)
+                out->added_ms = other->version.added_ms;
+        }
+        if (out->rivals_len < NAME_RIVALS_MAX &&
+            newest_is_rival(s->offers, s->len, i, o))
+            out->rivals[out->rivals_len++] = other->node;
+    }
+}
+
+static void save_newest(const struct name_search *s,
+                        const struct newest_name *newest)
+{
+    struct store_seen seen = {
+        .hash = newest->match.hash,
+        .is_sequence = newest->match.is_sequence,
+        .version = {NAME_SEEN, newest->added_ms, newest->owner}};
+
+    if (newest->has_owner && !is_self(s, &newest->owner) &&
+        s->node->quic != NULL)
+        store_set_seen(s->node->store, s->name, &seen);
+}
+
+static void end_search(struct name_search *s)
+{
+    const struct name_offer *chosen;
+    struct newest_name newest;
+    enum err e;
+
+    for (struct name_offer *o = s->offers; o != NULL && o < s->offers + s->len;
+         o++)
+        o->is_owner_offline =
+            o->version.origin == NAME_SEEN && is_offline(s, &o->version.owner);
+    e = s->err == ERR_OK ? newest_choose(s->offers, s->len, &chosen) : s->err;
+    s->result.is_ambiguous = e == ERR_CONFLICT;
+    if (e == ERR_OK) {
+        describe_newest(s, chosen, &newest);
+        save_newest(s, &newest);
+        s->result.newest = &newest;
+    }
+    if (s->done != NULL)
+        s->done(s->err, s->err == ERR_OK ? &s->result : NULL, s->arg);
+    free(s->offers);
+    free(s->missing);
+    free(s);
+}
+
+/* ---- the offers ---------------------------------------------------------*/
+
+static void add_offer(const struct name_offer *offer, void *arg)
+{
+    struct name_search *s = arg;
+
+    if (ARRAY_GROW(s->offers, s->len, s->cap) == ERR_OK)
+        s->offers[s->len++] = *offer;
+    else
+        s->err = ERR_NOMEM;
+}
+
+static void on_missing(const struct lookup_missing *at, size_t len, void *arg)
+{
+    struct name_search *s = arg;
+
+    if (len == 0)
+        return;
+    s->missing = calloc(len, sizeof *at);
+    if (s->missing == NULL) {
+        s->err = ERR_NOMEM;
+        return;
+    }
+    s->result.missing = memcpy(s->missing, at, len * sizeof *at);
+    s->result.missing_len = len;
+}
+
+static void on_found(const struct peers_match *at, size_t len, void *arg)
+{
+    struct name_search *s = arg;
+
+    s->result.has_asked = true;
+    s->result.found = at;
+    s->result.found_len = len;
+    end_search(s);
+}
+
+static void on_resolved(enum err e, enum store_level level,
+                        const struct store_match *matches, size_t len,
+                        void *arg)
+{
+    static const struct peers_search search = {
+        .options.reach = LOOKUP_ALL, .missing = on_missing, .offer = add_offer};
+    struct name_search *s = arg;
+    struct node *n = s->node;
+    bool is_name = level != STORE_LEVEL_HASH && level != STORE_LEVEL_DIGITS;
+
+    s->err = e;
+    for (size_t i = 0; is_name && i < len; i++) {
+        const struct store_item *item = &matches[i].item;
+
+        /* A tag may be set before its blob arrives. */
+        if (item->complete || level == STORE_LEVEL_TAG)
+            add_offer(&(struct name_offer){.node = n->key.id,
+                                           .place = i,
+                                           .hash = item->hash,
+                                           .is_sequence = item->is_sequence,
+                                           .size = item->size,
+                                           .version = matches[i].version},
+                      s);
+    }
+    /* Without a cluster, any node on the network could replace a local name. */
+    if (s->err == ERR_OK && is_name && n->quic != NULL && node_has_cluster(n) &&
+        store_name_is_valid(s->name, strlen(s->name)))
+        peers_search_name(n->peers, s->name, &search, NAME_SEARCH_MS, on_found,
+                          s);
+    else
+        end_search(s);
+}
+
+void name_search_start(struct node *n, const char *name, name_result_fn *done,
+                       void *arg)
+{
+    struct name_search *s = calloc(1, sizeof *s);
+
+    if (s == NULL) {
+        if (done != NULL)
+            done(ERR_NOMEM, NULL, arg);
+        return;
+    }
+    *s = (struct name_search){.node = n, .done = done, .arg = arg};
+    snprintf(s->name, sizeof s->name, "%s", name);
+    store_resolve_seen(n->store, name, on_resolved, s);
+}

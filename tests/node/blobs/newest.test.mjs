@@ -1,0 +1,157 @@
+// A name that is added again: every member gets the newest content, or a warning.
+
+import assert from 'node:assert/strict';
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { before, test } from 'node:test';
+
+import { formCluster, startNode, startWithSecret, untilLinked } from '../lib/cluster.mjs';
+import { writeFiles } from '../lib/content.mjs';
+import { releasedPrograms } from '../lib/released.mjs';
+import { fileScope, tempDir } from '../lib/scope.mjs';
+import { until } from '../lib/wait.mjs';
+
+const DAY_S = 86_400;
+const old = releasedPrograms('0.3.0');
+const scope = fileScope();
+const clock = join(tempDir(scope), 'ahead');
+let atlas; // its clock is a day ahead
+let birch;
+let cedar;
+
+before(async () => {
+  writeFileSync(clock, String(DAY_S));
+  const env = {
+    LD_PRELOAD: process.env.AHEAD_CLOCK,
+    CLOCK_AHEAD: clock,
+    ASAN_OPTIONS: `${process.env.ASAN_OPTIONS ?? ''}:verify_asan_link_order=0`,
+  };
+  [atlas, birch, cedar] =
+    await startWithSecret(scope, { name: 'atlas', env }, 'birch', 'cedar');
+  await Promise.all([birch.connect(atlas.peer), cedar.connect(atlas.peer)]);
+  await cedar.connect(birch.peer);
+  await untilLinked(atlas, birch, cedar);
+  await untilLinked(birch, cedar);
+});
+
+/** Store a file at `path` by running `command` on the first part of the path. */
+function put(node, path, text, command = ['add']) {
+  const cwd = tempDir(scope);
+  writeFiles(cwd, { [path]: text });
+  return node.output([...command, '-q', path.split('/')[0]], { cwd });
+}
+
+/** Get the first part of `path`. A loaded member can miss the time limit of a search, which the
+ * client reports; the search is then repeated, unless `mayWarn`. */
+const get = (node, path, { mayWarn = false } = {}) => until('all members respond', async () => {
+  const cwd = tempDir(scope);
+  const { code, err } = await node.cli(['get', path.split('/')[0]], { cwd });
+  if (!mayWarn && /did not respond|is offline|incomplete/.test(err)) return undefined;
+  assert.equal(code, 0, err);
+  return { text: readFileSync(join(cwd, path), 'utf8'), err };
+});
+const textAt = async (node, path) => (await get(node, path)).text;
+const download = (node, path, options) => node.call('GET', `/api/v1/tags/${path}`, options ?? {});
+
+test('every member gets the latest version, also if an earlier content returns', async () => {
+  for (const [path, command] of [['a.txt', 'add'], ['b.txt', 'send'], ['site/index', 'add']]) {
+    for (const text of ['one', 'two', 'one']) {
+      await put(atlas, path, `${path} ${text}`, [command]);
+      for (const node of [birch, atlas]) assert.equal(await textAt(node, path), `${path} ${text}`);
+    }
+  }
+});
+
+test('a later download of an old version does not become the newest', async () => {
+  const ticket = await put(birch, 'late.txt', 'old', ['send']);
+  await put(birch, 'late.txt', 'new', ['send']);
+  await cedar.succeed(['get', ticket], { cwd: tempDir(scope) });
+  for (const node of [cedar, atlas]) assert.equal(await textAt(node, 'late.txt'), 'new');
+});
+
+test('of two members the later one wins, although the clock of the other is ahead', async () => {
+  await put(atlas, 'both.txt', 'from atlas');
+  await until('the first version is older than any delay of a response', async () =>
+    (await atlas.api('GET', '/resolve?what=both.txt&newest=true')).newest.age_s >= 2);
+  await put(birch, 'both.txt', 'from birch');
+  for (const node of [atlas, birch, cedar]) {
+    const { text, err } = await get(node, 'both.txt');
+    assert.equal(text, 'from birch');
+    assert.match(err, /the version that birch added .* ago, not the both.txt of atlas/);
+  }
+});
+
+test('a version that is added after the clock was set back is the newest', async () => {
+  writeFileSync(clock, String(DAY_S + 10));
+  await put(atlas, 'clock.txt', 'before');
+  writeFileSync(clock, String(DAY_S));
+  await put(atlas, 'clock.txt', 'after');
+  assert.equal(await textAt(birch, 'clock.txt'), 'after');
+});
+
+test('removing a version restores the previous one; the last one survives in copies', async () => {
+  const first = await put(birch, 'gone.txt', 'first');
+  const second = await put(birch, 'gone.txt', 'second');
+  assert.equal(await textAt(cedar, 'gone.txt'), 'second');
+  await birch.remove(second);
+  assert.equal(await textAt(cedar, 'gone.txt'), 'first');
+  await birch.remove(first);
+  const { text, err } = await get(cedar, 'gone.txt');
+  assert.equal(text, 'first');
+  assert.match(err, /warning: birch has removed gone.txt/);
+});
+
+test('one request to any member downloads a tag, a sent file or a folder', async () => {
+  for (const text of ['1', '2']) {
+    await birch.addBytes(Buffer.from(`release ${text}`), { tag: 'release' });
+    await put(birch, 'sent.txt', `sent ${text}`, ['send']);
+    await put(birch, 'docs/page', `page ${text}`);
+    for (const [path, content] of [
+      ['release/content?', 'release'], ['sent.txt/content?', 'sent'],
+      ['docs/content?format=tar&timeout=60&', 'page'], ['docs/content/docs/page?', 'page'],
+    ]) {
+      const { status, body } = await download(cedar, `${path}fetch=peers`);
+      assert.equal(status, 200, `${path} ${JSON.stringify(body)}`);
+      assert.ok(body.includes(`${content} ${text}`), path);
+    }
+  }
+  assert.equal((await download(cedar, 'release/content')).status, 404);
+  assert.equal((await download(cedar, 'nothing/content?fetch=peers')).status, 404);
+});
+
+test('the versions of a released node are ordered, and it finds those of a new node',
+  { skip: old.skip }, async (t) => {
+    const [elder, young] = await startWithSecret(t, { name: 'elder', program: old.firnd }, 'young');
+    await young.connect(elder.peer);
+    await untilLinked(young, elder);
+    for (const text of ['one', 'two', 'one']) {
+      await put(elder, 'old.txt', text);
+      assert.equal(await textAt(young, 'old.txt'), text);
+    }
+    await put(young, 'new.txt', 'new');
+    assert.equal(await textAt(elder, 'new.txt'), 'new');
+  });
+
+test('a member that was sent a folder warns while the sender is offline', async (t) => {
+  const [sender, member] = await Promise.all(['sender', 'member'].map((name) => startNode(t, { name })));
+  await formCluster([sender, member]);
+  await untilLinked(sender, member);
+  const cwd = tempDir(t);
+  const env = { FIRN_TOKEN: await sender.newToken('operator', 'operator') };
+  for (const text of ['one', 'two']) {
+    writeFiles(cwd, { 'conf/app.yml': text, 'motd': text });
+    for (const name of ['conf', 'motd'])
+      await sender.succeed(['send', '--to', 'member', name], { cwd, env });
+    assert.equal(await textAt(member, 'conf/app.yml'), text);
+  }
+  await sender.kill9();
+  await member.stopAndRestart();
+  for (const path of ['conf/app.yml', 'motd']) {
+    const { text, err } = await get(member, path, { mayWarn: true });
+    assert.equal(text, 'two');
+    assert.match(err, /warning: sender is offline.* the version that sender added \d.* ago/);
+  }
+  const { headers } = await download(member, 'motd/content?fetch=peers', { redirect: 'manual' });
+  assert.equal(new Headers(headers).get('x-firn-name-state'), 'owner_offline');
+  assert.match(new Headers(headers).get('x-firn-name-age'), /^\d+$/);
+});
