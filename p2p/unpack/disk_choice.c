@@ -35,6 +35,14 @@ static bool has_extension(const char *name, const char *const *extensions)
            is_one_of(dot + 1, (size_t)(end - dot - 1), extensions);
 }
 
+bool disk_choice_is_disk_name(const char *name)
+{
+    static const char *const disks[] = {"raw",  "img", "qcow2", "qcow", "vmdk",
+                                        "vhdx", "vhd", "vdi",   "iso",  NULL};
+
+    return has_extension(name, disks);
+}
+
 static bool is_appliance(const char *name)
 {
     return has_extension(name, (const char *const[]){"ova", "box", NULL});
@@ -72,8 +80,6 @@ static bool has_bytes(struct slice head, size_t at, const char *bytes)
 
 static enum disk_rank rank_file(const struct archive_file *f)
 {
-    static const char *const disks[] = {"raw",  "img", "qcow2", "qcow", "vmdk",
-                                        "vhdx", "vhd", "vdi",   NULL};
     const char *name = path_last_part(f->path);
     bool has_disk_size = f->size >= DISK_MIN_BYTES && f->size % SECTOR == 0;
 
@@ -84,7 +90,7 @@ static enum disk_rank rank_file(const struct archive_file *f)
         return RANK_NONE;
     if (has_extension(name, (const char *const[]){"iso", NULL}))
         return RANK_ISO;
-    if (has_extension(name, disks) || is_appliance(name) ||
+    if (disk_choice_is_disk_name(name) || is_appliance(name) ||
         image_has_disk_magic(f->head.ptr, f->head.len))
         return RANK_DISK;
     /* A Linux kernel has the boot signature too. */

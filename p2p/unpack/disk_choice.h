@@ -14,6 +14,9 @@
 #include "base/buf.h"
 #include "base/err.h"
 
+/* Does the name have the extension of a disk format, possibly followed by those of compression? */
+bool disk_choice_is_disk_name(const char *name);
+
 struct archive_file {
     size_t index;     /* among all entries of the archive */
     const char *path; /* untrusted bytes */

@@ -36,7 +36,8 @@ enum err import_request_parse(const char *text, struct import_request *out)
     rq.unpacks = unpacks || converts;
     rq.converts = converts;
     rq.extracts =
-        rq.unpacks && (converts || *rq.image != '\0' || *rq.member != '\0');
+        rq.unpacks && (converts || *rq.image != '\0' || *rq.member != '\0' ||
+                       origin_names_disk(rq.url));
     rq.is_listed_only = is_listed_only;
     rq.may_read_blobs = may_read_blobs;
     *out = rq;
@@ -55,7 +56,9 @@ bool import_is_sums_url(const char *checksum)
  * therefore shares only the result of a request that it could have made itself: the same
  * URL, with its credentials and headers, under the same rule for hosts.
  *
- * Version 0.3.0 extracts nothing, so an import that does must not share its results. */
+ * An import that may extract a disk must not share the archive that a plain file or version
+ * 0.3.0 keeps. A file that is named like a disk needs no such distinction, because every
+ * import that unpacks it also extracts. */
 enum err import_key(const struct import_request *rq,
                     const struct store_import *known, const char *allowed_hosts,
                     const char *secret, char out[static HASH_TEXT_SIZE])
@@ -68,10 +71,12 @@ enum err import_key(const struct import_request *rq,
         (int)rq->converts, rq->may_read_blobs ? NULL : allowed_hosts,
         (int)(!rq->may_read_blobs && rq->is_listed_only));
     const char *headers = by_checksum ? "" : rq->headers;
+    bool is_distinct =
+        *rq->member != '\0' || (rq->extracts && !origin_names_disk(rq->url));
     char *text = NULL;
     struct hash key;
 
-    if ((!rq->extracts && *headers == '\0') ||
+    if ((!is_distinct && *headers == '\0') ||
         json_array_append_new(parts, json_pack("[b, s, s]", (int)rq->extracts,
                                                rq->member, headers)) == 0)
         text = json_dumps(parts, JSON_COMPACT);

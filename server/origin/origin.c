@@ -31,6 +31,7 @@
 #include "server/origin/url.h"
 #include "store/store.h"
 #include "unpack/convert.h"
+#include "unpack/disk_choice.h"
 #include "unpack/extract.h"
 #include "unpack/unpack.h"
 
@@ -593,6 +594,14 @@ void origin_close(struct origin *o)
 void origin_remove_spool(const char *spool)
 {
     spool_remove(spool);
+}
+
+bool origin_names_disk(const char *url)
+{
+    char path[URL_SIZE];
+
+    snprintf(path, sizeof path, "%.*s", (int)strcspn(url, "?#"), url);
+    return disk_choice_is_disk_name(path_last_part(path));
 }
 
 size_t origin_etag_len(const char *etag)

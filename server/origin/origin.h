@@ -42,6 +42,9 @@ ERR_RESULT enum err origin_check_url(const char *url,
                                      const struct host_policy *policy,
                                      struct origin_url *out, struct errmsg *em);
 
+/* [any] Does the path of this URL end in the name of a disk, such as "debian.raw.xz"? */
+bool origin_names_disk(const char *url);
+
 /* [any] Check a header for origin_config. `em` repeats no part of it.
  *   ERR_INVALID  it is malformed, or the node sets this header itself */
 ERR_RESULT enum err origin_check_header(const char *name, const char *value,

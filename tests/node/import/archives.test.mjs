@@ -11,7 +11,7 @@ import { code } from '../lib/cli.mjs';
 import { Contract } from '../lib/contract.mjs';
 import { MIB } from '../lib/disk_image.mjs';
 import { untilClean } from '../lib/imports.mjs';
-import { failure, file, imported, startImporter, startOrigin } from '../lib/origin.mjs';
+import { digest, failure, file, imported, startImporter, startOrigin } from '../lib/origin.mjs';
 import { fileScope, tempDir } from '../lib/scope.mjs';
 
 const scope = fileScope();
@@ -113,8 +113,9 @@ test('--member chooses among several disks', async () => {
 });
 
 test('a plain file stays an archive unless a member is named', async () => {
-  const url = urlOf('disk.zip');
-  assert.deepEqual(await imported(node, { url, unpack: true }), read('disk.zip'));
+  const [url, checksum] = [urlOf('disk.zip'), digest(read('disk.zip'))];
+  assert.deepEqual(await imported(node, { url, unpack: true, checksum }), read('disk.zip'));
+  await assertAdds(disk, url, '--checksum', checksum);
   for (const source of [url, 'disk.zip']) {
     const { out, err } = await node.cli(['add', source, '--member', 'README']);
     assert.equal(String(await node.getBytes(out.slice(0, 64))), 'text\n', err);
