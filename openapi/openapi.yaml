@@ -2599,8 +2599,12 @@ paths:
         `replicas: auto` places all versions of this name by usage, and removes the policy of this
         version. Each version without a policy of its own gets `minimum` replicas. In addition, a
         node keeps each version that its VMs use, and each later version that is `latest` or has
-        a channel.
+        a channel. `auto` also removes the policy for later versions.
       parameters:
+        - name: later
+          in: query
+          description: Also apply the policy to each version of this name that is added later.
+          schema: {type: boolean}
         - {$ref: "#/components/parameters/ReplicaWait"}
         - {$ref: "#/components/parameters/IfMatch"}
         - {$ref: "#/components/parameters/IfNoneMatch"}
@@ -2633,6 +2637,10 @@ paths:
         - name: auto
           in: query
           description: Also end placement by usage, for all versions of this name.
+          schema: {type: boolean}
+        - name: later
+          in: query
+          description: Also remove the policy for later versions of this name.
           schema: {type: boolean}
         - {$ref: "#/components/parameters/IfMatch"}
         - {$ref: "#/components/parameters/IfNoneMatch"}
@@ -8089,6 +8097,15 @@ components:
             unused_after_s: {type: integer}
             where: {type: object, additionalProperties: {type: string}}
             spread: {type: [string, "null"]}
+        later:
+          readOnly: true
+          type: [object, "null"]
+          description: The policy that a version of this name gets when it is added. `PUT` with `later=true` sets it.
+          required: [replicas, where, spread]
+          properties:
+            replicas: {type: [integer, string], description: "A number, or `all`."}
+            where: {type: object, additionalProperties: {type: string}}
+            spread: {type: [string, "null"]}
         where: {type: [object, "null"], additionalProperties: {type: string}}
         spread: {type: [string, "null"]}
         wanted: {type: integer, description: "`replicas` as a number; 1 without a policy.", readOnly: true}
@@ -8310,6 +8327,7 @@ components:
             online: {type: integer, description: As in `Placement`.}
             fetching: {type: integer, description: Online nodes that are assigned a replica and have a source for it.}
             short: {type: boolean, description: Too few replicas are online.}
+            unreadable: {type: boolean, description: "No replica is online. Without a policy, this can be true while `short` is false."}
         readers:
           readOnly: true
           type: array

@@ -200,6 +200,15 @@ static bool is_online(const struct node_id *id, void *arg)
     return node_is_online(((struct daemon *)arg)->node, id);
 }
 
+static bool is_full(const struct node_id *id, void *arg)
+{
+    const struct daemon *d = arg;
+
+    if (node_id_equal(id, &d->node->key.id))
+        return store_room(d->node->store) == 0;
+    return d->presence != NULL && presence_is_full(d->presence, id);
+}
+
 /* Without a member list, any node that can write to the catalogue counts as a member. */
 static bool get_member(const struct node_id *id, struct survey_member *out,
                        void *arg)
@@ -393,6 +402,7 @@ static enum err open_images(struct daemon *d)
                                    .self = d->node->key.id,
                                    .grace_ms = d->node->config->images_grace_ms,
                                    .cluster = {.is_online = is_online,
+                                               .is_full = is_full,
                                                .get_member = get_member,
                                                .count_members = count_members,
                                                .arg = d},

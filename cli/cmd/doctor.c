@@ -1595,6 +1595,30 @@ static void check_configs(struct doctor *d)
     json_decref(v);
 }
 
+/* ---- the space of the members ---- */
+
+static void check_full_members(struct doctor *d)
+{
+    json_t *v = NULL;
+    const json_t *node;
+    size_t i;
+
+    if (api_call(d->c, "GET", "/api/v1/nodes", NULL, &v, &(struct errmsg){0}) !=
+        ERR_OK)
+        return;
+    json_array_foreach(json_object_get(v, "items"), i, node)
+    {
+        if (strcmp(api_str(node, "state"), "online") == 0 &&
+            api_u64(node, "free_bytes", 1) == 0)
+            doctor_say(d, DOCTOR_WARN, "replicas",
+                       "Free disk space on that node, or raise its "
+                       "store.quota.",
+                       "%s has no free space, so it takes no new replicas",
+                       api_str(node, "name"));
+    }
+    json_decref(v);
+}
+
 /* ---- the command ---- */
 
 typedef void check_fn(struct doctor *d);
@@ -1608,7 +1632,7 @@ static check_fn *const of_node[] = {
     check_data,       check_files,
     check_tasks,      check_shared_settings,
     check_services,   check_logs,
-    check_configs,
+    check_configs,    check_full_members,
 };
 
 static check_fn *const of_machine[] = {

@@ -92,7 +92,7 @@ static void consider_node(struct chooser *c, size_t node)
     if (!is_expected(c, node) || ignores_policy(c, node))
         return;
     if (!has && is_full(c, node))
-        c->result.full++;
+        c->result.count.full++;
     else if (has || c->roster->status[node].is_online)
         choose_node(c, node);
 }
@@ -271,5 +271,5 @@ enum drain_state assignment_drain_state(const struct assignment *a)
         return DRAIN_COPYING;
     if (a->chosen > a->kept)
         return DRAIN_OFFLINE;
-    return a->full > 0 ? DRAIN_NO_SPACE : DRAIN_NO_NODE;
+    return a->count.full > 0 ? DRAIN_NO_SPACE : DRAIN_NO_NODE;
 }

@@ -50,12 +50,15 @@ struct copies_count {
     size_t online;     /* replicas on nodes that are online */
     size_t possible;   /* nodes that can hold a replica; at most `wanted` */
     size_t excluded;   /* replicas on nodes without the required labels */
+    size_t full;       /* nodes that were skipped for lack of space */
     size_t unreported; /* members that have no entry in the catalogue */
     bool has_policy;
     bool has_no_match; /* no node has the required labels */
     /* Too few replicas are online. If there is no policy, this flag is set only when no node has a
      * replica. */
     bool is_short;
+    /* No replica is online, with or without a policy or its labels. */
+    bool is_unreadable;
 };
 
 struct assignment_image {
@@ -82,12 +85,11 @@ enum drain_state {
 };
 
 struct assignment {
-    struct copies_count count; /* `unreported` is 0 */
+    struct copies_count count; /* without `unreported` and `is_unreadable` */
     size_t sources;  /* online holders, with or without the required labels */
     size_t chosen;   /* nodes that should hold a replica, demand aside */
     size_t kept;     /* chosen nodes that are online and have a replica */
     size_t fetching; /* nodes that are online and will fetch a replica */
-    size_t full;     /* nodes that were skipped for lack of space */
     /* The replicas that must be online on nodes that are not draining, and those that are. */
     size_t needed, safe;
 };

@@ -173,7 +173,8 @@ static enum err add_record(struct catalogue *c, const struct hash *id,
 
 static bool can_be_guarded(enum entry_kind kind)
 {
-    return kind != ENTRY_POLICY && kind != ENTRY_AUTO && kind != ENTRY_BOOT;
+    return kind != ENTRY_POLICY && kind != ENTRY_AUTO && kind != ENTRY_LATER &&
+           kind != ENTRY_BOOT;
 }
 
 /* Update the record of an entry that was read from the document. */
@@ -216,9 +217,10 @@ static enum err update_record(struct catalogue *c, const struct doc_item *item)
     c->has_missing |= r->is_missing;
     /* A node keeps its former value until the new one arrives. Otherwise, each refresh of a node's
      * entry would briefly move that node's replicas to other nodes. The same holds for
-     * the entries on which placement by usage depends, and a download must not seem to restart. */
+     * the policies for several versions and for leases, and a download must not seem to restart. */
     if (!r->is_missing || (r->kind != ENTRY_NODE && r->kind != ENTRY_LEASE &&
-                           r->kind != ENTRY_AUTO && r->kind != ENTRY_PROGRESS))
+                           r->kind != ENTRY_AUTO && r->kind != ENTRY_LATER &&
+                           r->kind != ENTRY_PROGRESS))
         r->is_read = entry_parse_value(r, &item->value);
     index_add(c, r);
     news_note_value(c, r);
@@ -898,13 +900,43 @@ const char *catalogue_node_labels(const struct catalogue *c,
     return r != NULL ? r->labels : "";
 }
 
-const struct catalogue_record *catalogue_policy(const struct catalogue *c,
-                                                const struct image *im)
+const struct catalogue_record *catalogue_later_policy(const struct catalogue *c,
+                                                      const char *name)
 {
     char key[CATALOGUE_KEY_MAX + 1];
 
-    snprintf(key, sizeof key, POLICY_KEY "%s/%s/", im->name, im->version);
+    snprintf(key, sizeof key, LATER_KEY "%s/", name);
     return find_key(c, key);
+}
+
+const struct catalogue_record *
+catalogue_inherited_policy(const struct catalogue *c, const struct image *im)
+{
+    const struct catalogue_record *r = catalogue_later_policy(c, im->name);
+
+    return r != NULL && strcmp(im->added, r->since) > 0 ? r : NULL;
+}
+
+/* Also finds an entry whose value is NO_POLICY or has not arrived. */
+static const struct catalogue_record *
+get_policy_record(const struct catalogue *c, const char *name,
+                  const char *version)
+{
+    char key[CATALOGUE_KEY_MAX + 1];
+
+    snprintf(key, sizeof key, POLICY_KEY "%s/%s/", name, version);
+    return get_record(&c->by_key, key);
+}
+
+const struct catalogue_record *catalogue_policy(const struct catalogue *c,
+                                                const struct image *im)
+{
+    const struct catalogue_record *r =
+        get_policy_record(c, im->name, im->version);
+
+    if (r == NULL)
+        return catalogue_inherited_policy(c, im);
+    return r->is_read ? r : NULL;
 }
 
 const struct catalogue_record *catalogue_auto_policy(const struct catalogue *c,
@@ -1085,6 +1117,7 @@ struct catalogue_change {
     bool has_hash, has_version;
     struct hash hash;
     char *json;
+    char *policy; /* PUT: the policy of a new version, as JSON */
     char key[CATALOGUE_KEY_MAX + 1]; /* ENTRY */
     struct node_id doc;              /* ENTRY: the document to write to */
     struct doc_write *writes;        /* their keys are in `keys` */
@@ -1106,6 +1139,7 @@ static void end_change(struct catalogue_change *x, enum err e)
     c->is_changing = false;
     x->done(e, x->arg);
     free(x->json);
+    free(x->policy);
     free(x->writes);
     free(x->keys);
     free(x);
@@ -1221,6 +1255,27 @@ static enum err make_metadata(struct catalogue_change *x,
     return strlen(text) <= IMAGE_JSON_MAX ? ERR_OK : ERR_TOO_LARGE;
 }
 
+/* Give a new version the policy for later versions, if its name has one. */
+static enum err add_later_policy(struct catalogue_change *x)
+{
+    const struct catalogue_record *r = catalogue_later_policy(x->c, x->name);
+    char key[CATALOGUE_KEY_MAX + 1];
+    struct placement_policy policy;
+    json_t *value;
+
+    if (r == NULL)
+        return ERR_OK;
+    policy = entry_policy(r);
+    value = entry_format_policy(&policy, &x->hash);
+    x->policy = json_dumps(value, JSON_COMPACT);
+    json_decref(value);
+    if (x->policy == NULL)
+        return ERR_NOMEM;
+    snprintf(key, sizeof key, POLICY_KEY "%s/%s/", x->name, x->version);
+    add_write(x, key, x->policy);
+    return ERR_OK;
+}
+
 static enum err prepare_put(struct catalogue_change *x)
 {
     const struct image *im = catalogue_version(x->c, x->name, x->version);
@@ -1243,7 +1298,9 @@ static enum err prepare_put(struct catalogue_change *x)
         catalogue_channel(x->c, x->name, x->version) != NULL)
         return ERR_CONFLICT;
     assert(im == NULL || hash_equal(&im->hash, &x->hash)); /* invariant 1 */
-    e = make_writes(x, 1);
+    e = make_writes(x, 2);
+    if (e == ERR_OK && im == NULL)
+        e = add_later_policy(x);
     hash_format(&x->hash, hash);
     snprintf(key, sizeof key, IMAGE_KEY "%s/%s/%s/", x->name, x->version, hash);
     if (e == ERR_OK)
@@ -1282,7 +1339,6 @@ static enum err prepare_delete(struct catalogue_change *x)
 {
     const struct catalogue_record *policy = NULL;
     struct catalogue *c = x->c;
-    struct image im;
     size_t images;
     enum err e;
 
@@ -1290,10 +1346,8 @@ static enum err prepare_delete(struct catalogue_change *x)
     images = count_deletions(x, c->images.at, c->images.len);
     if (images == 0)
         return ERR_NOT_FOUND;
-    snprintf(im.name, sizeof im.name, "%s", x->name);
-    snprintf(im.version, sizeof im.version, "%s", x->version);
     if (!x->has_hash)
-        policy = catalogue_policy(c, &im);
+        policy = get_policy_record(c, x->name, x->version);
     e = make_writes(
         x, images + count_deletions(x, c->channels, c->channels_len) + 1);
     if (e != ERR_OK)

@@ -133,6 +133,7 @@ static const struct {
                   [ENTRY_LEASE] = {LEASE_KEY, parse_lease_key},
                   [ENTRY_DRAIN] = {DRAIN_KEY, parse_node_key},
                   [ENTRY_AUTO] = {AUTO_KEY, parse_name_key},
+                  [ENTRY_LATER] = {LATER_KEY, parse_name_key},
                   [ENTRY_PROGRESS] = {PROGRESS_KEY, parse_node_key},
                   [ENTRY_OVERLAY] = {OVERLAY_KEY, parse_overlay_key},
                   [ENTRY_BOOT] = {BOOT_KEY, parse_boot_key}};
@@ -271,6 +272,37 @@ static bool parse_policy(struct catalogue_record *r, json_t *metadata)
            take_labels(r, json_object_get(metadata, "where"));
 }
 
+struct placement_policy entry_policy(const struct catalogue_record *r)
+{
+    return (struct placement_policy){
+        .replicas = r->replicas, .where = r->labels, .spread = r->spread};
+}
+
+json_t *entry_format_policy(const struct placement_policy *policy,
+                            const struct hash *hash)
+{
+    char text[HASH_TEXT_SIZE];
+
+    if (hash != NULL)
+        hash_format(hash, text);
+    return json_pack(
+        "{s:s*, s:o, s:s, s:o}", "hash", hash != NULL ? text : NULL, "replicas",
+        policy->replicas == PLACEMENT_ALL
+            ? json_string("all")
+            : json_integer((json_int_t)policy->replicas),
+        "spread", policy->spread, "where", labels_to_json(policy->where));
+}
+
+static bool parse_later(struct catalogue_record *r, json_t *metadata)
+{
+    const char *since = json_string_value(json_object_get(metadata, "since"));
+
+    if (since == NULL || strlen(since) >= sizeof r->since)
+        return false;
+    memcpy(r->since, since, strlen(since) + 1);
+    return parse_policy(r, metadata);
+}
+
 static bool parse_auto(struct catalogue_record *r, json_t *metadata)
 {
     json_int_t seconds =
@@ -366,12 +398,12 @@ bool entry_parse_value(struct catalogue_record *r, const struct slice *value)
 {
     static bool (*const parse[])(struct catalogue_record *r,
                                  json_t *metadata) = {
-        [ENTRY_IMAGE] = parse_image,    [ENTRY_CHANNEL] = parse_channel,
-        [ENTRY_NODE] = parse_node,      [ENTRY_POLICY] = parse_policy,
-        [ENTRY_COPY] = parse_copy,      [ENTRY_BOOT] = parse_boot,
-        [ENTRY_LEASE] = parse_lease,    [ENTRY_DRAIN] = parse_drain,
-        [ENTRY_AUTO] = parse_auto,      [ENTRY_PROGRESS] = parse_progress,
-        [ENTRY_OVERLAY] = parse_overlay};
+        [ENTRY_IMAGE] = parse_image,     [ENTRY_CHANNEL] = parse_channel,
+        [ENTRY_NODE] = parse_node,       [ENTRY_POLICY] = parse_policy,
+        [ENTRY_COPY] = parse_copy,       [ENTRY_BOOT] = parse_boot,
+        [ENTRY_LEASE] = parse_lease,     [ENTRY_DRAIN] = parse_drain,
+        [ENTRY_AUTO] = parse_auto,       [ENTRY_PROGRESS] = parse_progress,
+        [ENTRY_OVERLAY] = parse_overlay, [ENTRY_LATER] = parse_later};
     json_t *metadata = value->len > 0 && value->len <= IMAGE_JSON_MAX
                            ? json_loadb((const char *)value->ptr, value->len,
                                         JSON_REJECT_DUPLICATES, NULL)

@@ -3,6 +3,8 @@
  * Thread: the loop. */
 #pragma once
 
+#include <jansson.h>
+
 #include "base/buf.h"
 #include "base/clock.h"
 #include "base/list.h"
@@ -14,6 +16,7 @@
 #include "images/catalogue.h"
 #include "images/disk_use.h"
 #include "images/overlays.h"
+#include "images/placement.h"
 #include "images/progress.h"
 
 #define CATALOGUE_KEY_MAX 400 /* bytes */
@@ -27,8 +30,13 @@
 #define LEASE_KEY "lease/"
 #define DRAIN_KEY "drain/"
 #define AUTO_KEY "auto/"
+#define LATER_KEY "later/"
 #define PROGRESS_KEY "progress/"
 #define OVERLAY_KEY "overlay/"
+
+/* The value of a POLICY entry that exempts its version from the LATER entry. Older releases ignore
+ * the value as malformed. */
+#define NO_POLICY "{\"replicas\":null}"
 
 /* The values of "use" in the entry of a lease, by enum use_kind. */
 extern const char *const lease_use_names[USE_OPEN + 1];
@@ -43,6 +51,7 @@ enum entry_kind {
     ENTRY_LEASE,  /* a node served this content to a VM; see leases.h */
     ENTRY_DRAIN,  /* a node is taken out of placement; see drain.h */
     ENTRY_AUTO,   /* all versions of a name are placed by usage; see usage.h */
+    ENTRY_LATER,  /* the policy of the versions that are added to a name */
     ENTRY_PROGRESS, /* a node's downloads of replicas; see progress.h */
     ENTRY_OVERLAY,  /* an overlay is registered; see overlays.h */
     ENTRY_BOOT      /* the boot profile of an image */
@@ -70,12 +79,13 @@ struct catalogue_record {
     /* For NODE, COPY, LEASE, DRAIN and PROGRESS, the node named in the key. For IMAGE, the node that
      * added the image, or zero if unknown. */
     struct node_id node;
-    uint8_t weight;               /* NODE: see placement.h */
-    size_t replicas;              /* POLICY, AUTO: the number of replicas */
-    char spread[IMAGE_WORD_SIZE]; /* POLICY, AUTO */
-    uint64_t unused_after_ms;     /* AUTO */
-    bool follows_auto;            /* NODE: the node applies AUTO entries */
-    bool is_full;                 /* NODE: no space for more replicas */
+    uint8_t weight;  /* NODE: see placement.h */
+    size_t replicas; /* POLICY, AUTO, LATER: the number of replicas */
+    char spread[IMAGE_WORD_SIZE];   /* POLICY, AUTO, LATER */
+    char since[CLOCK_RFC3339_SIZE]; /* LATER: compared with image.added */
+    uint64_t unused_after_ms;       /* AUTO */
+    bool follows_auto;              /* NODE: the node applies AUTO entries */
+    bool is_full;                   /* NODE: no space for more replicas */
     uint64_t full_from; /* NODE: `is_full` applies from this size on; bytes */
     uint32_t epoch;     /* DRAIN: the membership that is drained */
     /* COPY: in the list of the version's replicas. LEASE: in the list of the name's leases. */
@@ -156,6 +166,12 @@ bool entry_parse_value(struct catalogue_record *r, const struct slice *value);
 /* Read the value of an overlay's entry. After false, `out` is unchanged. */
 bool entry_parse_overlay(const json_t *value, struct registered_overlay *out);
 void entry_free(struct catalogue_record *r);
+/* The policy in a POLICY, AUTO or LATER record, whose strings it borrows. */
+struct placement_policy entry_policy(const struct catalogue_record *r);
+/* The value of an entry with this policy, or NULL if memory runs out. `hash` is the content of the
+ * version, or NULL. */
+json_t *entry_format_policy(const struct placement_policy *policy,
+                            const struct hash *hash);
 
 /* Make space for one more record in each index, so that index_add() cannot fail. ERR_NOMEM */
 ERR_RESULT enum err index_reserve(struct catalogue *c);
@@ -191,7 +207,15 @@ catalogue_channel(struct catalogue *c, const char *name, const char *channel);
  * node? */
 bool catalogue_guards(const struct catalogue *c, const struct image *im);
 
-/* The placement policy of a version, or NULL if it has none. */
+/* The policy of the versions that are added to this name, or NULL. catalogue_put() copies it to
+ * the entry of a new version, where older releases see it too. */
+const struct catalogue_record *catalogue_later_policy(const struct catalogue *c,
+                                                      const char *name);
+/* That policy if the version was added after it, or else NULL. It applies while the version has
+ * no entry, because the node that added the version may not have known the policy. */
+const struct catalogue_record *
+catalogue_inherited_policy(const struct catalogue *c, const struct image *im);
+/* The own or inherited placement policy of a version, or NULL if it has none. */
 const struct catalogue_record *catalogue_policy(const struct catalogue *c,
                                                 const struct image *im);
 /* The policy that places all versions of this name by usage, or NULL. */

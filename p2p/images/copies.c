@@ -143,7 +143,7 @@ bool copies_get_policy(const struct copies *k, const struct image *im,
 void copies_describe(const struct image *im, const struct copies_count *count,
                      char out[static COPIES_TEXT_SIZE])
 {
-    char cause[80] = "", excluded[80] = "", unreported[112] = "";
+    char cause[80] = "", full[64] = "", excluded[80] = "", unreported[128] = "";
 
     if (count->has_no_match)
         snprintf(cause, sizeof cause, ", and no node has the required labels");
@@ -152,6 +152,9 @@ void copies_describe(const struct image *im, const struct copies_count *count,
     else if (count->possible < count->wanted)
         snprintf(cause, sizeof cause, ", and only %zu node%s can hold one",
                  count->possible, count->possible == 1 ? "" : "s");
+    if (count->full > 0 && count->possible < count->wanted)
+        snprintf(full, sizeof full, "; %zu %s no free space", count->full,
+                 count->full == 1 ? "node has" : "nodes have");
     if (count->excluded > 0)
         snprintf(excluded, sizeof excluded,
                  "; %zu node%s without the labels still %s the image",
@@ -159,17 +162,27 @@ void copies_describe(const struct image *im, const struct copies_count *count,
                  count->excluded == 1 ? "holds" : "hold");
     if (count->unreported > 0 && count->possible < count->wanted)
         snprintf(unreported, sizeof unreported,
-                 "; %zu %s not reported yet (older Firn versions "
-                 "report only after a restart)",
+                 "; %zu %s not reported yet (a report needs free space, "
+                 "and older Firn versions need a restart)",
                  count->unreported,
                  count->unreported == 1 ? "node has" : "nodes have");
     if (count->has_policy)
-        snprintf(out, COPIES_TEXT_SIZE, "%s:%s has %zu of %zu replica%s%s%s%s",
-                 im->name, im->version, count->online, count->wanted,
-                 count->wanted == 1 ? "" : "s", cause, excluded, unreported);
+        snprintf(
+            out, COPIES_TEXT_SIZE, "%s:%s has %zu of %zu replica%s%s%s%s%s",
+            im->name, im->version, count->online, count->wanted,
+            count->wanted == 1 ? "" : "s", cause, full, excluded, unreported);
     else
         snprintf(out, COPIES_TEXT_SIZE, "%s:%s has no replica", im->name,
                  im->version);
+}
+
+static void count_unreadable(struct copies_shortage *s, const struct image *im)
+{
+    size_t len = strlen(s->unreadable_names);
+
+    if (s->unreadable++ < COPIES_NAMED_MAX)
+        snprintf(s->unreadable_names + len, sizeof s->unreadable_names - len,
+                 "%s%s:%s", len > 0 ? ", " : "", im->name, im->version);
 }
 
 static void count_shortage(struct copies *k, const struct image *im,
@@ -181,6 +194,8 @@ static void count_shortage(struct copies *k, const struct image *im,
     /* An image without a replica counts as a shortage once it is no longer new. */
     if (count->online == 0 && survey_is_new(&k->survey, im))
         copies_schedule_soon(k);
+    if (count->is_unreadable)
+        count_unreadable(s, im);
     if (!count->is_short)
         return;
     if (s->underreplicated == 0 || count->online < s->worst_online) {
@@ -525,22 +540,52 @@ void copies_set_policy(struct copies *k, const struct image *im,
                        const struct placement_policy *policy,
                        catalogue_done_fn *done, void *arg)
 {
-    char key[CATALOGUE_KEY_MAX + 1], hash[HASH_TEXT_SIZE];
+    char key[CATALOGUE_KEY_MAX + 1];
 
     snprintf(key, sizeof key, POLICY_KEY "%s/%s/", im->name, im->version);
-    hash_format(&im->hash, hash);
-    if (policy == NULL)
-        catalogue_write(k->cfg.catalogue, key, NULL, done, arg);
+    if (policy != NULL)
+        copies_write_entry(k, key, entry_format_policy(policy, &im->hash), done,
+                           arg);
+    else if (catalogue_inherited_policy(k->cfg.catalogue, im) != NULL)
+        catalogue_write(k->cfg.catalogue, key, NO_POLICY, done, arg);
     else
-        copies_write_entry(
-            k, key,
-            json_pack("{s:s, s:o, s:s, s:o}", "hash", hash, "replicas",
-                      policy->replicas == PLACEMENT_ALL
-                          ? json_string("all")
-                          : json_integer((json_int_t)policy->replicas),
-                      "spread", policy->spread, "where",
-                      labels_to_json(policy->where)),
-            done, arg);
+        catalogue_write(k->cfg.catalogue, key, NULL, done, arg);
+}
+
+/* A replacement keeps `since`, so that no version loses the policy that it inherits. */
+void copies_set_later_policy(struct copies *k, const char *name,
+                             const struct placement_policy *policy,
+                             catalogue_done_fn *done, void *arg)
+{
+    const struct catalogue_record *old =
+        catalogue_later_policy(k->cfg.catalogue, name);
+    char key[CATALOGUE_KEY_MAX + 1], now[CLOCK_RFC3339_SIZE];
+    json_t *value;
+
+    snprintf(key, sizeof key, LATER_KEY "%s/", name);
+    if (policy == NULL) {
+        catalogue_write(k->cfg.catalogue, key, NULL, done, arg);
+        return;
+    }
+    clock_rfc3339(clock_wall_ms(), now);
+    value = entry_format_policy(policy, NULL);
+    if (json_object_set_new(value, "since",
+                            json_string(old != NULL ? old->since : now)) != 0) {
+        json_decref(value);
+        value = NULL;
+    }
+    copies_write_entry(k, key, value, done, arg);
+}
+
+bool copies_get_later_policy(const struct copies *k, const char *name,
+                             struct placement_policy *out)
+{
+    const struct catalogue_record *r =
+        catalogue_later_policy(k->cfg.catalogue, name);
+
+    if (r != NULL)
+        *out = entry_policy(r);
+    return r != NULL;
 }
 
 void copies_get_stats(const struct copies *k, struct copies_stats *out)

@@ -93,6 +93,16 @@ void copies_set_policy(struct copies *k, const struct image *im,
 bool copies_get_policy(const struct copies *k, const struct image *im,
                        struct placement_policy *out);
 
+/* Set the policy that the versions of `name` get when they are added from now on, or remove that
+ * policy if `policy` is NULL. The errors are those of catalogue_write(). */
+void copies_set_later_policy(struct copies *k, const char *name,
+                             const struct placement_policy *policy,
+                             catalogue_done_fn *done, void *arg);
+/* Returns false if there is no such policy. The strings in `out` are valid until the next loop
+ * iteration. */
+bool copies_get_later_policy(const struct copies *k, const char *name,
+                             struct placement_policy *out);
+
 struct copies_place {
     struct node_id node;
     const char *labels; /* valid until the next loop iteration */
@@ -118,12 +128,18 @@ void copies_count(struct copies *k, const struct image *im,
 
 /* Describe a shortage of replicas, as in "debian:12 has 2 of 3 replicas". `count->is_short`
  * must be set. If the policy cannot be met, the text also gives the cause. Thread: any. */
-#define COPIES_TEXT_SIZE (2 * IMAGE_NAME_SIZE + 320)
+#define COPIES_TEXT_SIZE (2 * IMAGE_NAME_SIZE + 400)
 void copies_describe(const struct image *im, const struct copies_count *count,
                      char out[static COPIES_TEXT_SIZE]);
 
+#define COPIES_NAMED_MAX 3
+
 /* Versions that have too few replicas. */
 struct copies_shortage {
+    /* Versions without an online replica, and the first COPIES_NAMED_MAX of them, as in
+     * "debian:12, debian:13". */
+    uint64_t unreadable;
+    char unreadable_names[COPIES_NAMED_MAX * (2 * IMAGE_NAME_SIZE + 2)];
     uint64_t underreplicated;
     /* Underreplicated versions for which too few nodes can hold a replica. */
     uint64_t unsatisfiable;

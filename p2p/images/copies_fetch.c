@@ -28,7 +28,7 @@ bool own_is_guest(const struct own_copy *o)
     im = own_image(o);
     policy = catalogue_policy(c, &im);
     /* Policies that older releases wrote do not name the content. */
-    return policy == NULL || !policy->is_own ||
+    return policy == NULL || policy->kind != ENTRY_POLICY || !policy->is_own ||
            !(hash_equal(&policy->image.hash, &o->hash) ||
              hash_equal(&policy->image.hash, &(struct hash){0}));
 }

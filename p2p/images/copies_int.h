@@ -118,8 +118,8 @@ void copies_write_entry(struct copies *k, const char *key, json_t *metadata,
 /* Record that an image of `size` bytes did not fit. The node still accepts smaller images, unless
  * it is nearly full. */
 void copies_note_full(struct copies *k, uint64_t size);
-/* Clear the full flag only when more than 5 % is free and the image would fit with its hash tree,
- * so that placement does not flap. */
+/* Set the full flag if no space is free. Clear it only when more than 5 % is free and the image
+ * would fit with its hash tree, so that placement does not flap. */
 void copies_check_full(struct copies *k);
 void copies_publish_node(struct copies *k);
 struct own_copy *own_find(const struct copies *k, const char *name,

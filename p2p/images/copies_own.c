@@ -110,6 +110,9 @@ void copies_note_full(struct copies *k, uint64_t size)
 
 void copies_check_full(struct copies *k)
 {
+    /* A full node starts no fetch that could fail, and older nodes read only its entry. */
+    if (store_room(k->cfg.store) == 0)
+        copies_note_full(k, 0);
     if (!k->is_full || is_nearly_full(k))
         return;
     k->is_full = store_room(k->cfg.store) / 21 * 20 <= k->unfit;

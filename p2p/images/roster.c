@@ -123,7 +123,8 @@ void roster_end(struct roster *r, uint64_t now_ms, uint64_t grace_ms)
         next[i] = s;
         memcpy(&id, s.id.b, sizeof id);
         r->fingerprint += id * (1 + 2 * (uint64_t)s.is_online +
-                                4 * (uint64_t)status->is_past_grace);
+                                4 * (uint64_t)status->is_past_grace +
+                                8 * (uint64_t)status->is_full);
     }
     r->spare = r->sightings;
     r->sightings = next;

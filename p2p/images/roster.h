@@ -42,8 +42,8 @@ struct roster {
     bool has_majority;
     /* A node that had been online earlier has returned. The owner clears this flag. */
     bool has_returned;
-    /* Changes when a node is added or removed, goes online or offline, or exceeds the grace
-     * period. */
+    /* Changes when a node is added or removed, goes online or offline, exceeds the grace
+     * period, or becomes or ceases to be full. */
     uint64_t fingerprint;
 
     /* The remaining fields are private. */

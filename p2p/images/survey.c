@@ -78,8 +78,12 @@ static void add_node(struct survey *s, size_t at, const char *oldest)
     struct survey_member member = {0};
     bool is_self = node_id_equal(&r->node, &s->self_id);
     bool is_member = cluster->get_member(&r->node, &member, cluster->arg);
+    bool is_online =
+        is_self || (is_member && cluster->is_online(&r->node, cluster->arg));
+    bool is_full = is_online && cluster->is_full(&r->node, cluster->arg);
 
-    if (!is_self && (!is_member || strcmp(r->day, oldest) < 0))
+    /* A full node cannot refresh its entry, but still serves its replicas. */
+    if (!is_self && (!is_member || (!is_full && strcmp(r->day, oldest) < 0)))
         return;
     if (is_self)
         s->self = s->roster.len;
@@ -94,10 +98,9 @@ static void add_node(struct survey *s, size_t at, const char *oldest)
                                      next != NULL &&
                                      node_id_equal(&next->node, &r->node) &&
                                      is_drained_by(s, next, &member)},
-        &(struct roster_status){
-            .is_online = is_self || cluster->is_online(&r->node, cluster->arg),
-            .is_full = r->is_full,
-            .full_from = r->full_from});
+        &(struct roster_status){.is_online = is_online,
+                                .is_full = is_full || r->is_full,
+                                .full_from = is_full ? 0 : r->full_from});
 }
 
 void survey_nodes(struct survey *s)
@@ -126,8 +129,7 @@ bool survey_policy(const struct survey *s, const struct image *im,
         r = catalogue_auto_policy(s->catalogue, im->name);
     if (r == NULL)
         return false;
-    *out = (struct placement_policy){
-        .replicas = r->replicas, .where = r->labels, .spread = r->spread};
+    *out = entry_policy(r);
     return true;
 }
 
@@ -175,5 +177,6 @@ struct assignment survey_image(struct survey *s, const struct image *im)
         a.count.unreported = s->unreported;
     else if (survey_is_new(s, im))
         a.count.is_short = false;
+    a.count.is_unreadable = a.sources == 0 && !survey_is_new(s, im);
     return a;
 }

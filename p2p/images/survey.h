@@ -23,6 +23,9 @@ struct survey_member {
 struct survey_cluster {
     /* Is `node` connected to this node, directly or through other nodes? */
     bool (*is_online)(const struct node_id *node, void *arg);
+    /* Does this online node, which may be the local one, have no free space at all? Such a node
+     * may be unable to write its entry, so the result must not come from the catalogue. */
+    bool (*is_full)(const struct node_id *node, void *arg);
     /* Returns false if `node` does not belong to the cluster. */
     bool (*get_member)(const struct node_id *node, struct survey_member *out,
                        void *arg);

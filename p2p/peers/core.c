@@ -329,7 +329,8 @@ static void on_own(struct core *c, const struct core_event *e)
 {
     uint64_t told = c->told_bytes;
 
-    if ((e->bytes > told ? e->bytes - told : told - e->bytes) >= NEWS_BYTES)
+    if ((e->bytes > told ? e->bytes - told : told - e->bytes) >= NEWS_BYTES ||
+        (e->room == 0) != (c->room == 0))
         core_links_changed(c);
     core_links_measured(c);
     c->blobs = e->blobs;

@@ -72,6 +72,14 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has found damaged files on its disk"
           description: "Check the disk. The node fetches the damaged parts from other nodes. If no node has a file that `firn logs` names, add that file again or remove it."
+      - alert: FirnImagesUnreadable
+        # An isolated node can read no replica of other nodes, so half of the members must agree.
+        expr: ceil(quantile by (job, cluster) (0.5, firn_images_unreadable)) > 0
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $value }} image version(s) have no replica online"
+          description: "Run `firn status` to see the versions, and `firn images copies NAME:VERSION` to see the nodes that have them. Start one of those nodes, or add the file again."
       - alert: FirnImagesUnderreplicated
         expr: max by (job, cluster) (firn_images_underreplicated) > 0
         for: 30m

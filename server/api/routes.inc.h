@@ -249,9 +249,9 @@ ROUTE("POST", V1 "/images/{name}/{version}/import", "importImage", "wait",
 ROUTE("GET", V1 "/images/{name}/{version}/placement", "getImagePlacement",
       "wait", BODY_NONE, SCOPE_IMAGES_READ, handle_placement_get)
 ROUTE_IF("PUT", V1 "/images/{name}/{version}/placement", "putImagePlacement",
-         "wait", BODY_JSON, SCOPE_IMAGES_WRITE, handle_placement_put)
+         "later wait", BODY_JSON, SCOPE_IMAGES_WRITE, handle_placement_put)
 ROUTE_IF("DELETE", V1 "/images/{name}/{version}/placement",
-         "deleteImagePlacement", "auto", BODY_NONE, SCOPE_IMAGES_WRITE,
+         "deleteImagePlacement", "auto later", BODY_NONE, SCOPE_IMAGES_WRITE,
          handle_placement_delete)
 
 ROUTE("GET", V1 "/overlays", "listOverlays", "name version path cursor limit",

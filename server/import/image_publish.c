@@ -126,12 +126,15 @@ static void remove_policy(enum err e, void *arg)
         finish(ERR_NOT_FOUND, p);
 }
 
-static void set_automatic(struct image_publish *p)
+static void set_automatic(enum err e, void *arg)
 {
+    struct image_publish *p = arg;
     struct usage_policy policy = {
         .minimum = {.replicas = USAGE_MINIMUM, .where = "", .spread = ""},
         .unused_after_ms = USAGE_UNUSED_AFTER_S * UINT64_C(1000)};
 
+    if (!may_continue(p, e))
+        return;
     (void)usage_get_policy(p->catalogue, p->request->image, &policy);
     usage_set_policy(p->catalogue, p->request->image, &policy, remove_policy,
                      p);
@@ -156,7 +159,7 @@ static void set_policy(enum err e, void *arg)
     }
     if (json_is_string(replicas) &&
         strcmp(json_string_value(replicas), "auto") == 0) {
-        set_automatic(p);
+        copies_set_later_policy(p->copies, im->name, NULL, set_automatic, p);
         return;
     }
     (void)copies_get_policy(p->copies, im, &policy);

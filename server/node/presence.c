@@ -271,6 +271,16 @@ void presence_get(struct presence *pr, const struct node_id *id,
     *out = s->entry;
 }
 
+bool presence_is_full(struct presence *pr, const struct node_id *id)
+{
+    struct presence_slot *s = find_or_add_slot(pr, id);
+
+    if (s == NULL || pr->node->peers == NULL)
+        return false;
+    read_link_record(s, pr->node, id);
+    return s->entry.has_free_bytes && s->entry.free_bytes == 0;
+}
+
 static void poll_members(struct presence *pr)
 {
     const struct node *n = pr->node;

@@ -38,6 +38,9 @@ void presence_free(struct presence *pr);
 /* Call this once a second. */
 void presence_tick(struct presence *pr);
 
+/* Does the latest link record of this other member report no free space? */
+bool presence_is_full(struct presence *pr, const struct node_id *id);
+
 /* Update the entry of a member other than this node, and copy the entry to `out`. */
 void presence_get(struct presence *pr, const struct node_id *id,
                   struct presence_entry *out);

@@ -21,7 +21,7 @@
 #define FETCHES_MAX 4
 #define RETRY_FIRST_MS 1000
 #define RETRY_MAX_MS 600000
-/* A drain or a full disk does not change the fingerprint of the roster. */
+/* A drain does not change the fingerprint of the roster. */
 #define PASS_EVERY_MS 10000
 
 struct replica_id {

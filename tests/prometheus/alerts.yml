@@ -96,6 +96,21 @@ tests:
           - {labels: '{alertname="FirnWrongDataReceived", instance="a"}', value: 1}
           - {labels: '{alertname="FirnTransfersFail", instance="a"}', value: 1}
 
+  - name: an unreadable image, which in the other cluster only an isolated member reports
+    interval: 1m
+    input_series:
+      - {series: 'up{job="firn", instance="a"}', values: 1x10}
+      - {series: 'firn_images_unreadable{instance="a"}', values: 1x10}
+      - {series: 'firn_images_unreadable{instance="b"}', values: 0x10}
+      - {series: 'firn_images_unreadable{instance="c", cluster="other"}', values: 7x10}
+      - {series: 'firn_images_unreadable{instance="d", cluster="other"}', values: 0x10}
+      - {series: 'firn_images_unreadable{instance="e", cluster="other"}', values: 0x10}
+    promql_expr_test:
+      - {expr: 'ALERTS{alertstate="firing"}', eval_time: 4m}
+      - expr: count by (alertname, instance, cluster) (ALERTS{alertstate="firing"})
+        eval_time: 6m
+        exp_samples: [{labels: '{alertname="FirnImagesUnreadable"}', value: 1}]
+
   - name: too few replicas, on b only while a new policy is carried out
     interval: 1m
     input_series:

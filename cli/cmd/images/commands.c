@@ -240,7 +240,7 @@ static const struct cmd images_subcommands[] = {
      .complete = OPT_IMAGES,
      .exec = cmd_images_promote},
     {.name = "images copies",
-     .synopsis = "NAME:VERSION [N|all|auto|none]",
+     .synopsis = "NAME[:VERSION] [N|all|auto|none]",
      .summary = "show or set the replicas of an image",
      .help =
          "Show which nodes have a replica and which are due to get one. If N\n"
@@ -255,6 +255,9 @@ static const struct cmd images_subcommands[] = {
          "rack\n"
          "\n"
          "The labels of a node are in its setting node.labels.\n"
+         "\n"
+         "Without a version, the policy applies to the latest version and to\n"
+         "each version that is added later.\n"
          "\n"
          "\"auto\" places all versions of NAME by usage. A node whose VMs use\n"
          "a version keeps a replica, and fetches the next version in advance.\n"

@@ -206,9 +206,33 @@ static enum err read_automatic(const struct opts *o, json_t *body,
     return ERR_OK;
 }
 
-static enum err set_copies(struct cli *c, const struct opts *o, struct path *p,
-                           const char *number, json_t **out, struct errmsg *em)
+static bool names_version(const struct opts *o)
 {
+    return strchr(opts_arg(o, 0), ':') != NULL;
+}
+
+/* A policy without a version also applies to later versions. An older node refuses the parameter,
+ * and its placements lack the field `later`. */
+static enum err add_later(struct cli *c, const struct opts *o, struct path *p,
+                          struct errmsg *em)
+{
+    json_t *placement = NULL;
+    enum err e;
+
+    if (names_version(o))
+        return ERR_OK;
+    e = api_call(c, "GET", path_text(p), NULL, &placement, em);
+    if (json_object_get(placement, "later") != NULL)
+        path_query(p, "later", "true");
+    json_decref(placement);
+    return e;
+}
+
+static enum err set_copies(struct cli *c, const struct opts *o,
+                           const struct path *p, const char *number,
+                           json_t **out, struct errmsg *em)
+{
+    struct path with_query;
     json_t *replicas = NULL, *where = json_object(), *body;
     const char *spread = opts_value(o, "spread");
     enum err e = read_number(number, &replicas, em);
@@ -219,8 +243,12 @@ static enum err set_copies(struct cli *c, const struct opts *o, struct path *p,
                      "spread", spread);
     if (e == ERR_OK)
         e = read_automatic(o, body, em);
+    path_copy(&with_query, p);
     if (e == ERR_OK)
-        e = api_call(c, "PUT", path_text(p), body, out, em);
+        e = add_later(c, o, &with_query, em);
+    if (e == ERR_OK)
+        e = api_call(c, "PUT", path_text(&with_query), body, out, em);
+    path_clear(&with_query);
     json_decref(body);
     return e;
 }
@@ -231,14 +259,16 @@ static enum err remove_policy(struct cli *c, const struct opts *o,
                               const struct path *p, const json_t *image,
                               struct errmsg *em)
 {
-    bool is_name = strchr(opts_arg(o, 0), ':') == NULL &&
-                   image_check_usage(image, NULL) == ERR_OK;
+    bool is_name =
+        !names_version(o) && image_check_usage(image, NULL) == ERR_OK;
     struct path with_query;
     enum err e;
 
     path_copy(&with_query, p);
+    e = add_later(c, o, &with_query, em);
     path_query(&with_query, "auto", is_name ? "true" : NULL);
-    e = api_call(c, "DELETE", path_text(&with_query), NULL, NULL, em);
+    if (e == ERR_OK)
+        e = api_call(c, "DELETE", path_text(&with_query), NULL, NULL, em);
     path_clear(&with_query);
     return e;
 }
@@ -266,6 +296,31 @@ static void note_automatic(const struct cli *c, const struct image_ref *ref,
              strcmp(api_str(placement, "replicas"), "auto") == 0
                  ? ""
                  : "\nThe policy of this version replaces the minimum.");
+}
+
+static void note_later(const struct cli *c, const struct opts *o,
+                       const struct image_ref *ref, const json_t *placement)
+{
+    const json_t *later = json_object_get(placement, "later");
+    uint64_t count = api_u64(later, "replicas", 0);
+    struct errmsg em = {0};
+
+    if (count > 0) {
+        cli_note(c, "Later versions of %s get %" PRIu64 " replica%s.",
+                 ref->name, count, count == 1 ? "" : "s");
+    } else if (json_is_object(later)) {
+        cli_note(c, "Later versions of %s get a replica on every node.",
+                 ref->name);
+    } else if (later == NULL && !names_version(o) && opts_arg(o, 1) != NULL &&
+               strcmp(opts_arg(o, 1), "none") != 0 &&
+               strcmp(opts_arg(o, 1), "auto") != 0) {
+        err_set(&em,
+                "warning: the node runs an older version of Firn, so the "
+                "policy applies only to %s:%s. Add later versions with "
+                "--copies, or upgrade the node.",
+                ref->name, ref->version);
+        cli_complain(ERR_OK, &em);
+    }
 }
 
 enum err cmd_images_copies(struct cli *c, const struct opts *o,
@@ -296,6 +351,7 @@ enum err cmd_images_copies(struct cli *c, const struct opts *o,
     if (e == ERR_OK) {
         warn_about_policy(placement, number != NULL);
         note_automatic(c, &ref, placement);
+        note_later(c, o, &ref, placement);
     }
     path_clear(&p);
     json_decref(image);

@@ -102,8 +102,9 @@ void image_print_rollout(const json_t *image, const json_t *placement)
 static enum err refuse_stalled(const json_t *image, void *arg)
 {
     const json_t *replicas = json_object_get(image, "replicas");
-    bool is_stalled = json_is_true(json_object_get(replicas, "short")) &&
-                      api_u64(replicas, "fetching", 0) == 0;
+    bool is_stalled = json_is_true(json_object_get(replicas, "unreadable")) ||
+                      (json_is_true(json_object_get(replicas, "short")) &&
+                       api_u64(replicas, "fetching", 0) == 0);
 
     return !json_is_object(replicas) || is_stalled ? ERR_CONFLICT : ERR_OK;
 }

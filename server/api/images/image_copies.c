@@ -23,6 +23,7 @@ struct placement_job {
     struct image_job image; /* the image named in the request URL */
     bool is_delete;
     bool is_auto; /* the request or the policy is that of placement by usage */
+    bool is_for_later; /* the request also applies to later versions */
     uint64_t unused_after_s;
     size_t replicas;
     struct buf where; /* as in struct placement_policy */
@@ -32,7 +33,7 @@ struct placement_job {
     /* ---- */
     enum err wait_err;
     bool has_policy;
-    json_t *items, *automatic;
+    json_t *items, *automatic, *later;
     struct copies_count count;
     char warning[COPIES_TEXT_SIZE]; /* "" if there are enough replicas */
 };
@@ -205,6 +206,23 @@ static json_t *json_automatic(const struct catalogue *c, const char *name)
         labels_to_json(u.minimum.where), "spread", json_text(u.minimum.spread));
 }
 
+static json_t *json_replica_count(size_t replicas)
+{
+    return replicas == PLACEMENT_ALL ? json_string("all") : json_u64(replicas);
+}
+
+static json_t *json_later(const struct copies *k, const char *name)
+{
+    struct placement_policy policy;
+
+    if (!copies_get_later_policy(k, name, &policy))
+        return json_null();
+    return json_pack("{s:o, s:o, s:o}", "replicas",
+                     json_replica_count(policy.replicas), "where",
+                     labels_to_json(policy.where), "spread",
+                     json_text(policy.spread));
+}
+
 /* The ETag covers the policies, but not the nodes. It includes the version, because a channel in
  * the path may move. */
 static enum err placement_etag(struct image_job *job, const struct image *im)
@@ -216,7 +234,8 @@ static enum err placement_etag(struct image_job *job, const struct image *im)
     if (copies_get_policy(d->copies, im, &own))
         policy = json_pack("[o, s, s, b]", json_u64(own.replicas), own.where,
                            own.spread, (int)usage_sets_minimum(d->images, im));
-    return etag_of_json(json_pack("[s, o, o]", im->version, policy,
+    return etag_of_json(json_pack("[s, o, o, o]", im->version, policy,
+                                  json_later(d->copies, im->name),
                                   json_automatic(d->images, im->name)),
                         job->etag);
 }
@@ -240,6 +259,7 @@ static enum err read_places(struct placement_job *p, const struct image *im)
     }
     p->is_auto = usage_sets_minimum(p->image.job.daemon->images, im);
     p->automatic = json_automatic(p->image.job.daemon->images, im->name);
+    p->later = json_later(k, im->name);
     copies_count(k, im, &p->count);
     if (p->count.is_short)
         copies_describe(im, &p->count, p->warning);
@@ -338,6 +358,30 @@ static void on_auto_written(enum err e, void *arg)
         job_finish(&job->job, e);
 }
 
+static struct placement_policy requested_policy(const struct placement_job *p)
+{
+    return (struct placement_policy){.replicas = p->replicas,
+                                     .where = (const char *)p->where.ptr,
+                                     .spread = p->spread};
+}
+
+static void write_policy(enum err e, void *arg)
+{
+    struct placement_job *p = arg;
+    struct image_job *job = &p->image;
+    struct placement_policy policy = requested_policy(p);
+    struct usage_policy automatic = {policy, p->unused_after_s * 1000};
+
+    if (e != ERR_OK || !job_is_open(&job->job))
+        job_finish(&job->job, e != ERR_OK ? e : ERR_CLOSED);
+    else if (p->is_auto)
+        usage_set_policy(job->job.daemon->images, job->image.name,
+                         p->is_delete ? NULL : &automatic, on_auto_written, p);
+    else
+        copies_set_policy(job->job.daemon->copies, &job->image,
+                          p->is_delete ? NULL : &policy, job_done, p);
+}
+
 /* A placement that is not set has an ETag for If-Match, but does not exist for "If-None-Match: *". */
 static bool check_placement(struct image_job *job, const struct image *im)
 {
@@ -354,10 +398,8 @@ static void put_synced(enum err e, void *arg)
 {
     struct placement_job *p = arg;
     struct image_job *job = &p->image;
-    struct placement_policy policy = {.replicas = p->replicas,
-                                      .where = (const char *)p->where.ptr,
-                                      .spread = p->spread};
-    struct usage_policy automatic = {policy, p->unused_after_s * 1000};
+    struct placement_policy policy = requested_policy(p);
+    bool sets_auto = p->is_auto && !p->is_delete;
     const struct image *im = NULL;
 
     if (e == ERR_OK)
@@ -373,12 +415,15 @@ static void put_synced(enum err e, void *arg)
         return;
     }
     job->image = *im;
-    if (p->is_auto)
-        usage_set_policy(job->job.daemon->images, im->name,
-                         p->is_delete ? NULL : &automatic, on_auto_written, p);
+    /* Placement by usage covers the later versions too, so it replaces their policy. */
+    if (p->is_for_later ||
+        (sets_auto && copies_get_later_policy(job->job.daemon->copies, im->name,
+                                              &(struct placement_policy){0})))
+        copies_set_later_policy(job->job.daemon->copies, im->name,
+                                p->is_delete || sets_auto ? NULL : &policy,
+                                write_policy, p);
     else
-        copies_set_policy(job->job.daemon->copies, im,
-                          p->is_delete ? NULL : &policy, job_done, p);
+        write_policy(ERR_OK, p);
 }
 
 static void put_run(void *arg)
@@ -395,6 +440,7 @@ static void release_job(void *arg)
     buf_clear(&p->where);
     json_decref(p->items);
     json_decref(p->automatic);
+    json_decref(p->later);
     image_job_release(p);
 }
 
@@ -427,19 +473,18 @@ static void reply_placement(struct call *c)
         return;
     }
     if (p->has_policy) {
-        replicas = p->is_auto                     ? json_string("auto")
-                   : p->replicas == PLACEMENT_ALL ? json_string("all")
-                                                  : json_u64(p->replicas);
+        replicas =
+            p->is_auto ? json_string("auto") : json_replica_count(p->replicas);
         where = labels_to_json((const char *)p->where.ptr);
     }
     p->items = NULL;
-    placement =
-        json_pack("{s:o, s:O, s:o, s:o, s:o, s:o, s:b, s:o, s:o}", "replicas",
-                  replicas, "auto", p->automatic, "where", where, "spread",
-                  json_text(p->spread), "wanted", json_u64(p->count.wanted),
-                  "online", json_u64(p->count.online), "satisfiable",
-                  (int)(p->count.possible >= p->count.wanted), "warning",
-                  json_text(p->warning), "items", items);
+    placement = json_pack(
+        "{s:o, s:O, s:O, s:o, s:o, s:o, s:o, s:b, s:o, s:o}", "replicas",
+        replicas, "auto", p->automatic, "later", p->later, "where", where,
+        "spread", json_text(p->spread), "wanted", json_u64(p->count.wanted),
+        "online", json_u64(p->count.online), "satisfiable",
+        (int)(p->count.possible >= p->count.wanted), "warning",
+        json_text(p->warning), "items", items);
     if (p->waits && !is_reached(&p->count)) {
         reply_problem_with(
             c, long_poll_problem(c), json_pack("{s:o}", "placement", placement),
@@ -567,7 +612,7 @@ void handle_placement_put(struct call *c)
     struct json_in in;
 
     if (p == NULL || !long_poll_read_wait(c, &(uint64_t){0}) ||
-        !json_in_open(&in, c))
+        !read_flag(c, "later", &p->is_for_later) || !json_in_open(&in, c))
         return;
     /* GET reports a version without a policy in this form. */
     p->is_delete = json_is_null(json_in_any(&in, "replicas"));
@@ -587,7 +632,8 @@ void handle_placement_delete(struct call *c)
 {
     struct placement_job *p = make_job(c, put_run);
 
-    if (p == NULL || !read_flag(c, "auto", &p->is_auto))
+    if (p == NULL || !read_flag(c, "auto", &p->is_auto) ||
+        !read_flag(c, "later", &p->is_for_later))
         return;
     p->is_delete = true;
     call_run_any(c, reply_policy_changed);

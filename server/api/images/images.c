@@ -252,12 +252,12 @@ static json_t *json_replicas(struct copies *k, const struct image *im)
 {
     struct assignment a = survey_image(copies_survey(k), im);
 
-    return json_pack("{s:o, s:o, s:o, s:b}", "wanted",
-                     a.count.has_policy ? json_u64(a.count.wanted)
-                                        : json_null(),
-                     "online", json_u64(a.count.online), "fetching",
-                     json_u64(a.sources > 0 ? a.fetching : 0), "short",
-                     (int)a.count.is_short);
+    return json_pack(
+        "{s:o, s:o, s:o, s:b, s:b}", "wanted",
+        a.count.has_policy ? json_u64(a.count.wanted) : json_null(), "online",
+        json_u64(a.count.online), "fetching",
+        json_u64(a.sources > 0 ? a.fetching : 0), "short",
+        (int)a.count.is_short, "unreadable", (int)a.count.is_unreadable);
 }
 
 static enum err add_item(struct image_list_job *list, const struct image *im)

@@ -523,6 +523,24 @@ static void report_join(struct health_report *r,
                    s->state != PROVISION_JOINED ? s->reason.text : NULL);
 }
 
+static void report_unreadable(struct health_report *r,
+                              const struct copies_shortage *s)
+{
+    char why[sizeof s->unreadable_names + 128], more[32] = "";
+    bool is_one = s->unreadable == 1;
+
+    if (s->unreadable > COPIES_NAMED_MAX)
+        snprintf(more, sizeof more, " and %" PRIu64 " more",
+                 s->unreadable - COPIES_NAMED_MAX);
+    snprintf(why, sizeof why, "%s%s %s no replica online, and %s unreadable",
+             s->unreadable_names, more, is_one ? "has" : "have",
+             is_one ? "is" : "are");
+    report_degraded(r, "images",
+                    caller_may_read(&r->call->caller, ACL_IMAGE)
+                        ? why
+                        : "some versions have no replica online");
+}
+
 static void report_images(struct health_report *r, const struct copies_stats *s)
 {
     uint64_t count = s->shortage.underreplicated;
@@ -573,11 +591,14 @@ static void ready_answered(struct call *c)
                e == ERR_TIMEOUT ? "the event loop is not responding"
                                 : loop_fault(c));
     if (e == ERR_OK) {
+        if (s->copies.shortage.unreadable > 0)
+            report_unreadable(&r, &s->copies.shortage);
         report_store(&r, &s->store);
         report_docs(&r, s);
         report_join(&r, &s->join);
         report_keys(&r, s);
-        report_images(&r, &s->copies);
+        if (s->copies.shortage.unreadable == 0)
+            report_images(&r, &s->copies);
         report_p2p(&r, s);
         report_clone(&r, s);
         for (int k = 0; k < DISCOVERY_KINDS && s->has_peers; k++)

@@ -399,6 +399,8 @@ test('a rollout is no problem, but replicas that no node fetches are one', () =>
   assert.deepEqual(troubles({ wanted: 3, online: 1, fetching: 2, short: true }), []);
   assert.deepEqual(troubles({ wanted: 3, online: 1, fetching: 0, short: true }),
     [['x:1 has 1 of 3 replicas.', '#/images/x/1']]);
+  assert.deepEqual(troubles({ wanted: null, online: 0, fetching: 0, short: false, unreadable: true }),
+    [['No replica of x:1 is online.', '#/images']]);
 });
 
 test('every component that is not ready has a remedy, with a link or a command', () => {

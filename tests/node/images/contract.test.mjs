@@ -112,7 +112,8 @@ test('images: disk and placement', async () => {
     { json: { replicas: 3, where: { site: 'berlin' }, spread: 'rack' } });
   assert.deepEqual([set.body.replicas, set.body.where, set.body.spread],
     [3, { site: 'berlin' }, 'rack']);
-  await expect(200, 'putImagePlacement', placement, { json: { replicas: 'all' } });
+  await expect(200, 'putImagePlacement', `${placement}?later=true`, { json: { replicas: 'all' } });
+  await refused(400, 'invalid_request', 'putImagePlacement', `${placement}?later=x`, { json: { replicas: 1 } });
   for (const json of [{}, { replicas: 0 }, { replicas: 'some' }, { replicas: 1, where: [] },
     { replicas: 1, where: { a: 1 } }, { replicas: 1, spread: 1 }, { replicas: 1, x: 1 }]) {
     await refused(400, 'invalid_request', 'putImagePlacement', placement, { json });
@@ -121,7 +122,7 @@ test('images: disk and placement', async () => {
   await refused(404, 'image_not_found', 'putImagePlacement', nowhere, { json: { replicas: 1 } });
   await refused(404, 'image_not_found', 'getImagePlacement', nowhere);
   await refused(400, 'invalid_request', 'getImagePlacement', `${placement}?x`);
-  await expect(204, 'deleteImagePlacement', placement);
+  await expect(204, 'deleteImagePlacement', `${placement}?later=true`);
   await refused(404, 'image_not_found', 'deleteImagePlacement', nowhere);
 });
 

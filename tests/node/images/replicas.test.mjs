@@ -7,13 +7,18 @@ import { rmSync } from 'node:fs';
 import { describe, test } from 'node:test';
 
 import { code } from '../lib/cli.mjs';
-import { admit, formCluster, startNode, startNodes } from '../lib/cluster.mjs';
+import { admit, formCluster, startNode, startNodes, untilVoters } from '../lib/cluster.mjs';
 import { fileOf, flipBit, hasFile, hasReplica, holdersOf, sql, stateOf }
   from '../lib/stored.mjs';
+import { LISTED, startImport, untilEnded } from '../lib/imports.mjs';
+import { file, startOrigin } from '../lib/origin.mjs';
 import { releasedPrograms } from '../lib/released.mjs';
+import { Scope } from '../lib/scope.mjs';
+import { SmallDisk } from '../lib/small_disk.mjs';
 import { until } from '../lib/wait.mjs';
 
 const old = releasedPrograms('0.2.0');
+const previous = releasedPrograms('0.3.0');
 
 const startNamed = (t, names, args) => startNodes(t, names, { discovery: ['exchange'], args });
 
@@ -44,6 +49,8 @@ const placement = (node, { ref }) =>
   node.api('GET', `/images/${ref.replace(':', '/')}/placement`);
 const counts = (node, image, online) => until(`${online} replicas are counted`,
   async () => (await placement(node, image)).online === online);
+const knowsLater = (node, image, replicas) => until('the policy for later versions has arrived',
+  async () => (await placement(node, image).catch(() => ({}))).later?.replicas === replicas);
 const table = async (node, { ref }) => (await node.succeed(['images', 'copies', ref])).out;
 const tagsOnDisk = async (node) => (await sql(node, 'SELECT name FROM tags')).flat();
 
@@ -138,11 +145,106 @@ describe('replicas', TOGETHER, () => {
     const image = await addImage(b, 'x:1');
     await until('the other node knows the replica', async () =>
       (await placement(a, image).catch(() => ({}))).online === 1);
+    await replicate([a, b], 'common:1');
     await b.stop();
     await counts(a, image, 0);
+    await until('the version is unreadable', async () => await a.metric('firn_images_unreadable') === 1);
+    assert.match((await a.succeed(['status'])).out, /^a is degraded: images: x:1 has no replica online/);
+    assert.match(/^(warn|fail) .*/m.exec((await a.cli(['doctor'])).out)[0], /images +x:1 has no replica online/);
+    assert.deepEqual((await a.api('GET', '/images')).items.map((it) => it.replicas.unreadable), [false, true]);
     assert.match(await table(a, image), /^b\toffline\tthis node is offline/m);
     await a.succeed(['images', 'copies', 'x:1', 'all']);
     assert.match(await table(a, image), /^a\tmissing\t.*no online node has a copy/m);
+    await b.restart({ samePort: true });
+    await until('the version is readable', async () => await a.metric('firn_images_unreadable') === 0);
+  });
+
+  test('a policy without a version holds for versions that any member adds later', async (t) => {
+    const nodes = await startLab(t, 'ab', [LISTED, '--node.labels=site=berlin']);
+    const [a, b] = nodes;
+    const policyOf = async (node, ref) => (await placement(node, { ref })).replicas;
+    await addImage(a, 'x:1');
+    const latest = await addImage(a, 'x:2');
+    const { err } = await a.succeed(['images', 'copies', 'x', '2', '--where', 'site=berlin']);
+    assert.match(err, /^Later versions of x get 2 replicas\.$/m);
+    await knowsLater(b, latest, 2);
+
+    const origin = await startOrigin(t);
+    origin.serve('/disk.raw', file(randomBytes(100_000)));
+    await untilEnded(b, await startImport(b, 'x/5', { url: `${origin.url}/disk.raw` }));
+    const added = [latest, await addImage(b, 'x:3'), await b.addImage('x:4', 300_000)];
+    for (const image of added) await allHave(nodes, image);
+    await counts(b, { ref: 'x:5' }, 2);
+    const shown = await placement(b, added[1]);
+    assert.deepEqual(shown.where, { site: 'berlin' });
+    await b.api('PUT', '/images/x/3/placement', { json: shown });
+    assert.equal(await policyOf(a, 'x:1'), null);
+
+    await b.succeed(['images', 'copies', 'x:3', 'none']);
+    await b.succeed(['images', 'add', 'x:3', '-'], { input: added[1].bytes });
+    assert.equal(await policyOf(b, 'x:3'), null);
+    await b.succeed(['images', 'rm', 'x:3']);
+    assert.equal(await policyOf(b, (await addImage(b, 'x:3')).ref), 2);
+    await b.succeed(['images', 'add', 'x:6', '-', '--copies', '1'], { input: latest.bytes });
+    assert.equal(await policyOf(b, 'x:6'), 1);
+
+    await b.succeed(['images', 'copies', 'x', 'none']);
+    assert.equal(await policyOf(b, (await addImage(b, 'x:7')).ref), null);
+    assert.equal(await policyOf(b, 'x:4'), 2);
+    await b.succeed(['images', 'copies', 'x', 'all']);
+    assert.equal(await policyOf(b, (await addImage(b, 'x:8')).ref), 'all');
+    await b.succeed(['images', 'copies', 'x', 'auto']);
+    assert.equal(await policyOf(b, (await addImage(b, 'x:9')).ref), 'auto');
+  });
+
+  test('a policy for later versions holds beside a node of 0.3.0', { skip: previous.skip }, async (t) => {
+    const [a] = await startNamed(t, 'a');
+    const released = await startNode(t, { name: 'old', program: previous.firnd, discovery: ['exchange'] });
+    await formCluster([a, released]);
+    await addImage(a, 'x:1');
+    await a.succeed(['images', 'copies', 'x', '2']);
+    await allHave([a, released], await addImage(a, 'x:2'));
+    await allHave([a, released], await addImage(released, 'x:3'));
+    assert.match((await released.succeed(['images', 'copies', 'x', '2'])).err,
+      /applies only to x:3\. Add later versions with --copies/);
+  });
+
+  test('replicas avoid a node with a full disk, also after its restart, until space is freed', async (t) => {
+    const scope = new Scope();
+    t.after(() => scope.close());
+    const disk = SmallDisk.create(scope, 128 * 2 ** 20);
+    if (!disk) {
+      t.skip('needs root, to mount a small disk');
+      return;
+    }
+    // The ranking treats all capacities up to 1 GiB as equal.
+    const args = ['--images.grace=2s', '--peers.retry_max=500ms'];
+    const [a, b] = await startNamed(t, 'ab', [...args, '--store.quota=1GiB']);
+    const full = await startNode(scope, { name: 'full', dir: `${disk.dir}/data`, discovery: ['exchange'], args });
+    await formCluster([a, b, full]);
+    await untilVoters([a, b, full], 3);
+    const first = await replicate([a, b, full], 'x:1');
+    await counts(a, first, 3);
+    disk.fill();
+
+    const images = [];
+    for (let i = 0; i < 8; i++) {
+      images.push(await a.addImage(`y:${i}`, 300_000));
+      await a.api('PUT', `/images/y/${i}/placement`, { json: { replicas: 2 } });
+    }
+    for (const image of images) await allHave([a, b], image);
+    await full.stop();
+    await full.restart({ samePort: true });
+    await counts(b, first, 3);
+    await b.succeed(['images', 'copies', 'y:0', '3']);
+    await until('the cause is named', async () =>
+      /2 of 3 replicas.*1 node has no free space/.test((await placement(b, images[0])).warning));
+    assert.match(await table(b, images[0]), /^full\tno\tthis node has no free space/m);
+    assert.match((await b.cli(['doctor'])).out, /^warn +replicas +full has no free space/m);
+
+    disk.clear();
+    await allHave([a, b, full], images[0]);
+    await counts(a, images[0], 3);
   });
 
   test('a node of the released version is shown as unreported, and confirms a replica', { skip: old.skip },

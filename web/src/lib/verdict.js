@@ -158,6 +158,11 @@ function ofImages({ parts, images }) {
   if (images && !images.some((it) => it.replicas))
     return (parts ?? []).filter(({ name, state }) => name === 'images' && state !== 'well').map((part) =>
       ({ tone: 'warn', text: `Images: ${visible(part.text)}.`, remedy, action: 'View images', href: '#/images' }));
+  const lost = (images ?? []).filter((it) => it.replicas?.unreadable);
+  if (lost.length) {
+    return [{ tone: 'bad', text: `No replica of ${listed(lost.map((it) => `${it.name}:${it.version}`))} is online.`,
+      remedy: 'Start the offline nodes, or add the files again.', action: 'View images', href: '#/images' }];
+  }
   const short = (images ?? []).filter(({ replicas: it }) => it?.short && !it.fetching);
   if (!short.length) return [];
   const [{ name, version, replicas }] = short;
