@@ -60,10 +60,6 @@
 
 #define CLONE_MIN ((uint64_t)1 << 20) /* bytes; fewer are copied */
 
-/* Zeros cost a client nothing, but each GiB of them takes 0.3 s to hash. ext4 has the same
- * limit for its files. */
-#define SPARSE_SIZE_MAX (UINT64_C(16) << 40)
-
 struct store_add {
     struct job job; /* from store_add_finish() on */
     struct store *store;
@@ -451,7 +447,7 @@ static enum err take_zeros(struct store_add *a, uint64_t len)
 
 enum err store_add_zeros(struct store_add *a, uint64_t len)
 {
-    if (grow_size(a, len, SPARSE_SIZE_MAX) == ERR_OK)
+    if (grow_size(a, len, STORE_SPARSE_MAX) == ERR_OK)
         a->failed = take_zeros(a, len);
     return a->failed;
 }
@@ -548,7 +544,7 @@ static enum err read_file(struct store_add *a, int fd, uint64_t offset,
 enum err store_add_read(struct store_add *a, int fd, uint64_t offset,
                         uint64_t len)
 {
-    if (grow_size(a, len, SPARSE_SIZE_MAX) == ERR_OK)
+    if (grow_size(a, len, STORE_SPARSE_MAX) == ERR_OK)
         a->failed = offset > INT64_MAX - len ? ERR_TRUNCATED
                                              : read_file(a, fd, offset, len);
     return a->failed;
@@ -701,6 +697,11 @@ static enum err end_hash(struct store_add *a)
         !hash_equal(&a->expected, &a->added.hash))
         return ERR_MISMATCH;
     return e;
+}
+
+void store_add_cancel_on(struct store_add *a, const atomic_bool *is_cancelled)
+{
+    a->values.is_cancelled = is_cancelled;
 }
 
 enum err store_add_name(struct store_add *a, const void *name, size_t len)

@@ -20,6 +20,7 @@
  * thread. */
 #pragma once
 
+#include <stdatomic.h>
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -161,7 +162,9 @@ ERR_RESULT enum err store_add_write(struct store_add *a, const void *bytes,
 
 /* [any] Append `len` zeros, which take no space. The call is short for any length, because
  * store_add_finish() hashes them. Errors as of store_add_write(); ERR_TOO_LARGE also if
- * the blob would exceed 16 TiB. */
+ * the blob would exceed STORE_SPARSE_MAX bytes. Zeros cost a client nothing, but each GiB of
+ * them takes 0.3 s to hash. ext4 has the same limit for its files. */
+#define STORE_SPARSE_MAX (UINT64_C(16) << 40)
 ERR_RESULT enum err store_add_zeros(struct store_add *a, uint64_t len);
 
 /* [any but the loop] Append `len` bytes from `offset` of a regular file, without reading
@@ -192,6 +195,10 @@ enum store_keep {
 };
 #define STORE_CACHE_SAFE_MS UINT64_C(3600000)
 void store_add_keep(struct store_add *a, enum store_keep keep);
+
+/* [any] Before store_add_finish(), which can take minutes to hash zeros: once `*is_cancelled` is
+ * true, that step ends with ERR_CANCELLED. The flag must exist until `done` runs. */
+void store_add_cancel_on(struct store_add *a, const atomic_bool *is_cancelled);
 
 /* [any] Instead of content: use the complete blob `h` that the store has already. If the store
  * has no such blob of `size` bytes, store_add_finish() reports ERR_NOT_FOUND. */

@@ -1,7 +1,5 @@
 #include "server/api/long_poll.h"
 
-#include <poll.h>
-
 #include "server/daemon.h"
 #include "server/http/job.h"
 #include "server/http/json.h"
@@ -25,9 +23,7 @@ bool long_poll_prepare(struct long_poll *p, struct call *c)
 
     job->timeout_ms = 0;
     p->has_client = true;
-    p->client_fd =
-        MHD_get_connection_info(c->conn, MHD_CONNECTION_INFO_CONNECTION_FD)
-            ->connect_fd;
+    p->client_fd = call_socket(c);
     return long_poll_read_wait(c, &p->wait_ms);
 }
 
@@ -96,12 +92,9 @@ void long_polls_notify(struct daemon *daemon, enum long_poll_source source)
     }
 }
 
-/* libmicrohttpd does not watch a suspended connection. */
 static bool has_lost_client(const struct long_poll *p)
 {
-    struct pollfd fd = {.fd = p->client_fd, .events = POLLRDHUP};
-
-    return p->has_client && poll(&fd, 1, 0) == 1;
+    return p->has_client && client_has_left(p->client_fd);
 }
 
 void long_polls_check(struct daemon *daemon, bool is_stopping)

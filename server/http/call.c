@@ -45,6 +45,14 @@ const char *call_header(const struct call *c, const char *name)
     return MHD_lookup_connection_value(c->conn, MHD_HEADER_KIND, name);
 }
 
+int call_socket(const struct call *c)
+{
+    const union MHD_ConnectionInfo *info =
+        MHD_get_connection_info(c->conn, MHD_CONNECTION_INFO_CONNECTION_FD);
+
+    return info != NULL ? info->connect_fd : -1;
+}
+
 bool call_has_login(const struct call *c)
 {
     return c->caller.kind != CALLER_HERE && c->caller.kind != CALLER_NOBODY;
@@ -64,6 +72,7 @@ void *call_job(struct call *c, size_t size, job_fn *run, job_fn *release)
         return NULL;
     }
     job->timeout_ms = c->config->http_request_timeout_ms;
+    job->client_fd = call_socket(c);
     job->caller = c->caller;
     c->job = job;
     return job;
@@ -565,14 +574,6 @@ static void begin(struct call *c, const char *method, const char *version)
  * response. A refusal during an upload is therefore written directly to the socket. The
  * rest of the body is then discarded until the client closes or a limit is reached. */
 
-static int socket_of(const struct call *c)
-{
-    const union MHD_ConnectionInfo *info =
-        MHD_get_connection_info(c->conn, MHD_CONNECTION_INFO_CONNECTION_FD);
-
-    return info != NULL ? info->connect_fd : -1;
-}
-
 static enum MHD_Result add_header(void *cls, enum MHD_ValueKind kind,
                                   const char *name, const char *value)
 {
@@ -604,7 +605,7 @@ static enum err make_head(struct call *c, struct buf *head)
  * directly, so its response follows the body. */
 static void linger_start(struct call *c)
 {
-    int fd = socket_of(c);
+    int fd = call_socket(c);
     struct buf head;
 
     hooks_of(c)->audit(c);
@@ -643,7 +644,7 @@ static void drain(int fd)
 /* Respond and close at once, because the end of the request is uncertain. */
 static void linger_close(struct call *c)
 {
-    int fd = socket_of(c);
+    int fd = call_socket(c);
 
     linger_start(c);
     if (fd >= 0)
@@ -740,9 +741,9 @@ static enum MHD_Result send_with_descriptor(struct call *c)
     buf_init(&out, HEAD_MAX);
     if (make_head(c, &out) == ERR_OK &&
         buf_add(&out, c->text, c->is_head ? 0 : c->text_len) == ERR_OK)
-        (void)fd_pass_send(socket_of(c), out.ptr, out.len, c->descriptor);
+        (void)fd_pass_send(call_socket(c), out.ptr, out.len, c->descriptor);
     buf_clear(&out);
-    shutdown(socket_of(c), SHUT_WR);
+    shutdown(call_socket(c), SHUT_WR);
     return MHD_NO;
 }
 

@@ -132,6 +132,9 @@ struct call {
 /* The value of a request header, NULL when absent. */
 const char *call_header(const struct call *c, const char *name);
 
+/* The socket of the connection, or -1. It stays open until the call ends. */
+int call_socket(const struct call *c);
+
 /* Did the caller present a login? If so, no shared cache may keep the response. */
 bool call_has_login(const struct call *c);
 

@@ -1,6 +1,7 @@
 #include "server/http/job.h"
 
 #include <assert.h>
+#include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -24,6 +25,7 @@ void *job_new(size_t size, job_fn *run, job_fn *release)
         return NULL;
     job->run = run;
     job->release = release;
+    job->client_fd = -1;
     atomic_init(&job->refs, 1);
     return job;
 }
@@ -78,6 +80,7 @@ static void complete_job(struct http_job *job, enum err e)
         return;
     job->is_complete = true;
     job->err = e;
+    atomic_store(&job->is_abandoned, true);
     list_remove(&job->open);
     job->done(job);
 }
@@ -85,6 +88,19 @@ static void complete_job(struct http_job *job, enum err e)
 void job_clear_timeout(struct http_job *job)
 {
     job->deadline_ms = UINT64_MAX;
+}
+
+const atomic_bool *job_watch_client(struct http_job *job)
+{
+    job->watches_client = true;
+    return &job->is_abandoned;
+}
+
+bool client_has_left(int fd)
+{
+    struct pollfd p = {.fd = fd, .events = POLLRDHUP};
+
+    return poll(&p, 1, 0) == 1;
 }
 
 void job_finish(struct http_job *job, enum err e)
@@ -152,8 +168,11 @@ void job_queue_expire(struct http_job_queue *q)
     LIST_FOREACH (it, tmp, &q->open) {
         struct http_job *job = LIST_ENTRY(it, struct http_job, open);
 
-        if (job->deadline_ms <= now)
+        job->has_expired = job->deadline_ms <= now;
+        if (job->has_expired)
             complete_job(job, ERR_TIMEOUT);
+        else if (job->watches_client && client_has_left(job->client_fd))
+            atomic_store(&job->is_abandoned, true);
     }
 }
 

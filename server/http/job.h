@@ -41,6 +41,8 @@ struct http_job {
     struct list open;
     uint64_t deadline_ms;
     atomic_int refs;
+    bool watches_client;
+    atomic_bool is_abandoned;
     bool is_complete;
 
     struct daemon *daemon; /* set before `run` */
@@ -50,6 +52,7 @@ struct http_job {
     job_fn *done; /* runs on the loop at completion; set before posting */
     void *owner;  /* for use by `done` */
     uint64_t timeout_ms;        /* 0: no timeout */
+    int client_fd;              /* for job_watch_client(); -1: none */
     struct caller caller;       /* for job_may() */
     struct condition condition; /* of a write, for job_check() */
 
@@ -58,6 +61,7 @@ struct http_job {
 
     struct decision denied; /* set by job_may() */
     enum err err;           /* the result */
+    bool has_expired;       /* ERR_TIMEOUT comes from `timeout_ms` */
     struct errmsg em;       /* details of the error, or "" */
 };
 
@@ -88,6 +92,14 @@ const struct condition *job_take_condition(struct http_job *job);
 /* [loop] Remove the timeout of a job whose next step has a timeout of its own. */
 void job_clear_timeout(struct http_job *job);
 
+/* [loop] For a long step: returns a flag that becomes true when nobody awaits the result any more,
+ * because the client has disconnected or the job has completed. The flag is part of the job. */
+const atomic_bool *job_watch_client(struct http_job *job);
+
+/* [any] Has the client closed this socket? libmicrohttpd does not watch a suspended connection,
+ * and keeps its socket open. */
+bool client_has_left(int fd);
+
 /* [loop] Complete the job, unless it has already completed, and release the loop's
  * reference. The caller must not use the job afterwards. */
 void job_finish(struct http_job *job, enum err e);
@@ -103,7 +115,8 @@ ERR_RESULT enum err job_queue_new(struct node *node, struct daemon *daemon,
 /* [any] Queue the job. The queue takes its own reference. */
 void job_post(struct http_job_queue *q, struct http_job *job);
 
-/* [loop] Complete overdue jobs with ERR_TIMEOUT. The owner calls this periodically. */
+/* [loop] Complete overdue jobs with ERR_TIMEOUT, and check the clients of job_watch_client(). The
+ * owner calls this periodically. */
 void job_queue_expire(struct http_job_queue *q);
 
 /* [loop] Complete all open and future jobs with ERR_CLOSED, so that no connection remains

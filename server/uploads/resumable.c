@@ -30,6 +30,10 @@
 /* An upload that continues after this time must read its content again at the end. */
 #define SLEEP_AFTER_MS (UINT64_C(10) * 60 * 1000)
 
+/* Hashing the holes of a complete upload outlasts its clients by this time, because a client that
+ * has lost its connection returns, and would have to start the hashing again. */
+#define RETURN_MS 15000
+
 struct resumables {
     struct store *store;
     struct loop *loop;
@@ -50,6 +54,9 @@ struct resumable {
     struct list queue; /* struct upload_request; the first one is running */
     struct upload_request upkeep; /* of the table itself */
     uint64_t used_ms;             /* monotonic clock */
+    uint64_t
+        awaited_ms; /* when a client last waited for a request; monotonic clock */
+    atomic_bool is_cancelled; /* see store_add_cancel_on() */
 
     pthread_mutex_t lock;
     atomic_uint_least64_t writer; /* changed under the lock; 0: none */
@@ -396,6 +403,9 @@ static void on_action_done(enum err e, void *arg)
     u->state = r->state;
     add = u->add;
     u->add = NULL;
+    u->awaited_ms = clock_mono_ms();
+    atomic_store(&u->is_cancelled, false);
+    store_add_cancel_on(add, &u->is_cancelled);
     upload_target_finish(&r->target, add, on_stored, r);
 }
 
@@ -536,11 +546,29 @@ enum err resumables_add(struct resumables *all, struct upload_spec *spec,
     return ERR_OK;
 }
 
+/* Stop hashing an upload that is to be deleted, or that nobody awaits. It stays resumable. */
+static void cancel_if_unwanted(struct resumable *u)
+{
+    bool is_deleted = false;
+
+    LIST_FOREACH (it, tmp, &u->queue) {
+        const struct upload_request *r =
+            LIST_ENTRY(it, struct upload_request, queued);
+
+        is_deleted |= r->action == UPLOAD_DELETE;
+        if (r->has_client_left != NULL && !atomic_load(r->has_client_left))
+            u->awaited_ms = clock_mono_ms();
+    }
+    if (is_deleted || clock_mono_ms() >= u->awaited_ms + RETURN_MS)
+        atomic_store(&u->is_cancelled, true);
+}
+
 void resumables_tick(struct resumables *all)
 {
     LIST_FOREACH (it, tmp, &all->all) {
         struct resumable *u = LIST_ENTRY(it, struct resumable, node);
 
+        cancel_if_unwanted(u);
         if (!is_idle(u))
             continue;
         if (atomic_load(&u->is_abandoned) ||

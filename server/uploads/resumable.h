@@ -8,6 +8,7 @@
  * Thread: the loop, unless a function is marked [any]. */
 #pragma once
 
+#include <stdatomic.h>
 #include <stdbool.h>
 #include <stdint.h>
 
@@ -93,6 +94,8 @@ struct upload_request {
     uint64_t writer, offset;
     struct upload_target target; /* for UPLOAD_END */
     char *result; /* allocated; set to NULL if the upload takes it over */
+    const atomic_bool
+        *has_client_left; /* borrowed until `done`; NULL: no client */
 
     /* Runs once, possibly before resumable_submit() returns. Errors are those of the store, and
      *   ERR_NOT_FOUND  the upload was deleted

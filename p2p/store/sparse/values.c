@@ -239,8 +239,10 @@ static void continue_helper(struct job *j)
     struct zeros_helper *h = LIST_ENTRY(j, struct zeros_helper, job);
     struct values *v = h->values;
     bool is_done = atomic_load(&v->next_subtree) >= v->subtrees_len;
+    bool is_closing = atomic_load(&j->store->is_closing);
+    bool is_cancelled = v->is_cancelled != NULL && atomic_load(v->is_cancelled);
 
-    if (!is_done && !atomic_load(&j->store->is_closing)) {
+    if (!is_done && !is_closing && !is_cancelled) {
         job_work(j, hash_subtrees, continue_helper);
         return;
     }
@@ -248,7 +250,9 @@ static void continue_helper(struct job *j)
     free(h);
     if (--v->helpers > 0)
         return;
-    v->waiting->err = is_done ? ERR_OK : ERR_CLOSED;
+    v->waiting->err = is_done      ? ERR_OK
+                      : is_closing ? ERR_CLOSED
+                                   : ERR_CANCELLED;
     job_later(v->waiting, v->then);
 }
 

@@ -41,6 +41,7 @@ struct values {
     size_t subtrees_len, subtrees_cap;
 
     /* values_hash_zeros() */
+    const atomic_bool *is_cancelled; /* borrowed; may be NULL */
     atomic_size_t next_subtree;
     struct job *waiting;
     job_fn *then;
@@ -63,8 +64,8 @@ void values_skip(struct values *v, uint64_t groups);
 ERR_RESULT enum err values_end(struct values *v);
 
 /* [loop] Hash the subtrees of zeros on several workers, in short steps. Then run
- * `next` on the loop, with j->err set: ERR_OK, ERR_CLOSED, ERR_NOMEM. This is
- * not needed if `subtrees_len` is 0. */
+ * `next` on the loop, with j->err set: ERR_OK, ERR_CLOSED, ERR_CANCELLED, ERR_NOMEM.
+ * This is not needed if `subtrees_len` is 0. */
 void values_hash_zeros(struct values *v, struct job *j, job_fn *next);
 
 /* Compute the root, and pass the parents that must be stored to `sink`, which may

@@ -156,6 +156,8 @@ void upload_take_keep(struct call *c, struct store_add *add);
 
 /* Check the number of bytes received so far against the limits. False: replied. */
 bool upload_fits(struct call *c, uint64_t size);
+/* The same for the limit of a file with holes. */
+bool upload_fits_sparse(struct call *c, uint64_t size);
 
 /* Check that the store has space for `bytes` more bytes. False: replied. */
 bool upload_has_space(struct call *c, uint64_t bytes);

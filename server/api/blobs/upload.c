@@ -55,6 +55,8 @@ static void explain_failure(enum err e, struct errmsg *em)
         err_set(em, "the operating system does not allow a file this large; "
                     "check the `ulimit -f` of firnd and the maximum file size "
                     "of the file system");
+    else if (e == ERR_CANCELLED)
+        err_set(em, "the client disconnected before the upload was stored");
 }
 
 void upload_reply_failed(struct call *c, enum err e)
@@ -101,6 +103,7 @@ static void add_run(void *arg)
     struct store_add *add = u->add;
 
     u->add = NULL;
+    store_add_cancel_on(add, job_watch_client(&u->job));
     upload_target_finish(&u->target, add, add_done, u);
 }
 
@@ -142,6 +145,16 @@ bool upload_fits(struct call *c, uint64_t size)
         return false;
     }
     return true;
+}
+
+bool upload_fits_sparse(struct call *c, uint64_t size)
+{
+    if (size <= STORE_SPARSE_MAX)
+        return true;
+    reply_problem(c, PROBLEM_TOO_LARGE,
+                  "a sparse file may have at most %" PRIu64 " TiB",
+                  STORE_SPARSE_MAX >> 40);
+    return false;
 }
 
 /* Better told before gigabytes are sent than after. */
@@ -260,7 +273,8 @@ static void add_zeros(struct call *c, uint64_t len)
     struct upload_job *u = c->job;
     enum err e;
 
-    if (!count_bytes(c, len, 0) || u->add == NULL)
+    if (!count_bytes(c, len, 0) || !upload_fits_sparse(c, u->size) ||
+        u->add == NULL)
         return;
     e = store_add_zeros(u->add, len);
     if (e != ERR_OK)

@@ -24,6 +24,7 @@ struct stored_file {
 struct tar_files {
     struct daemon *daemon;
     struct store *store;
+    int client_fd;
 
     struct store_add *add; /* of the current file, if it is large */
     struct store_added added;
@@ -77,6 +78,7 @@ static void add_run(void *arg)
 
     f->add = NULL;
     store_add_keep(add, STORE_KEEP_CACHE);
+    store_add_cancel_on(add, job_watch_client(arg));
     store_add_finish(add, NULL, NULL, file_added, arg);
 }
 
@@ -130,6 +132,7 @@ static bool post_job(struct tar_files *f, job_fn *run, job_fn *release)
     if (job == NULL)
         return false;
     job->files = f;
+    job->job.client_fd = f->client_fd;
     job->job.done = ignore_completion;
     daemon_post(f->daemon, &job->job);
     job_unref(&job->job);
@@ -274,13 +277,14 @@ void tar_files_keep(struct tar_files *f)
     buf_clear(&f->stored);
 }
 
-struct tar_files *tar_files_new(struct daemon *d)
+struct tar_files *tar_files_new(struct daemon *d, int client_fd)
 {
     struct tar_files *f = calloc(1, sizeof *f);
 
     if (f == NULL)
         return NULL;
     f->daemon = d;
+    f->client_fd = client_fd;
     f->store = d->node->store;
     buf_init(&f->batch, STORE_BATCH_BYTES);
     buf_init(&f->stored, SIZE_MAX);

@@ -13,8 +13,9 @@
 struct daemon;
 struct tar_files;
 
-/* [any] NULL: out of memory. */
-struct tar_files *tar_files_new(struct daemon *d);
+/* [any] When the client closes the socket `client_fd`, a long tar_files_end() ends with
+ * ERR_CANCELLED. NULL: out of memory. */
+struct tar_files *tar_files_new(struct daemon *d, int client_fd);
 
 /* One file, as the callbacks of struct tar_config deliver it. `size` is UINT64_MAX if unknown. */
 ERR_RESULT enum err tar_files_begin(struct tar_files *f, uint64_t size);

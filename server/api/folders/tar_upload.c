@@ -17,6 +17,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/clock.h"
 #include "server/api/blobs/blobs.h"
 #include "server/api/blobs/collection_add.h"
 #include "server/api/folders/tar_files.h"
@@ -31,6 +32,7 @@
 /* Each has a thread and a decoder. */
 #define UPLOADS_MAX 16
 #define INPUT_BYTES ((size_t)512 << 10)
+#define CLIENT_CHECK_MS 1000
 
 struct tar_upload {
     struct call *call;
@@ -39,6 +41,8 @@ struct tar_upload {
     struct upload_target target;
     struct tar_config config;
     struct tar_files *files;
+    int client_fd;
+    uint64_t client_check_ms; /* when the next check is due */
 
     pthread_t reader;
     bool has_reader;
@@ -88,11 +92,24 @@ static enum err read_input(void *arg, void *out, size_t max, size_t *got)
     return ERR_OK;
 }
 
-/* A little input may unpack to gigabytes, for which a stopping node does not wait. */
+static bool has_lost_client(struct tar_upload *u)
+{
+    uint64_t now = clock_mono_ms();
+
+    if (now < u->client_check_ms)
+        return false;
+    u->client_check_ms = now + CLIENT_CHECK_MS;
+    return client_has_left(u->client_fd);
+}
+
+/* A little input may unpack to gigabytes, so the work ends when the node stops or the client
+ * leaves. */
 static enum err note_result(struct tar_upload *u, enum err e)
 {
     if (e == ERR_OK && job_queue_is_closed(u->call->daemon->jobs))
         e = ERR_CLOSED;
+    if (e == ERR_OK && has_lost_client(u))
+        e = ERR_CANCELLED;
     u->is_store_error = e != ERR_OK;
     return e;
 }
@@ -190,7 +207,7 @@ static void pass_turn(struct call *c, struct tar_upload *u)
 static void reply_failure(struct call *c, const struct tar_upload *u)
 {
     if (u->is_store_error || u->err == ERR_NOMEM) {
-        if (upload_fits(c, u->file_size))
+        if (upload_fits(c, u->file_size) && upload_fits_sparse(c, u->file_size))
             upload_reply_failed(c, u->err);
     } else if (u->err == ERR_TOO_LARGE) {
         reply_problem(c, PROBLEM_TOO_LARGE, "%s", u->em.text);
@@ -308,7 +325,9 @@ static void start_reader(struct call *c, struct tar_upload *u)
     u->config.umask = u->consumer != NULL ? u->consumer->umask : 0;
     u->config.max_bytes = max != 0 ? max : UINT64_MAX;
     u->config.name = (struct slice){u->target.name, u->target.name_len};
-    u->files = tar_files_new(c->daemon);
+    u->client_fd = call_socket(c);
+    u->client_check_ms = clock_mono_ms() + CLIENT_CHECK_MS;
+    u->files = tar_files_new(c->daemon, u->client_fd);
     u->has_reader = u->files != NULL &&
                     buf_reserve(&u->input, INPUT_BYTES) == ERR_OK &&
                     pthread_create(&u->reader, NULL, run_reader, u) == 0;

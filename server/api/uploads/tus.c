@@ -112,6 +112,7 @@ static void request_run(void *arg)
 
     j->request.done = job_done;
     j->request.arg = j;
+    j->request.has_client_left = job_watch_client(&j->job);
     resumable_submit(&j->request);
 }
 

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { createHash, randomBytes } from 'node:crypto';
 import {
-  chmodSync, linkSync, mkdirSync, readFileSync, symlinkSync, truncateSync, writeFileSync,
+  chmodSync, linkSync, mkdirSync, readFileSync, readdirSync, symlinkSync, truncateSync, writeFileSync,
 } from 'node:fs';
 import { request } from 'node:http';
 import { join } from 'node:path';
@@ -178,4 +178,39 @@ test('folders with standard tools', async (t) => {
     await node.remove((await node.addBytes(Buffer.from('x'))).hash, { force: true });
     assert.equal((await node.call('GET', `${path}/d/`)).body.code, 'blob_partial');
   });
+});
+
+test('hashing the holes of an upload ends when the client leaves or the node stops', async (t) => {
+  const node = await Firnd.start(t, { args: ['--http.drain_timeout=0'] });
+  const cwd = tempDir(t);
+  const disk = join(cwd, 'disk.raw');
+  writeFileSync(disk, 'boot');
+  truncateSync(disk, 8 * 2 ** 40);
+  const { stdout: archive } = await promisify(execFile)('tar', ['--sparse', '-c', 'disk.raw'], { cwd, encoding: 'buffer' });
+  const sendArchive = () => request(node.url('/api/v1/collections'), { method: 'PUT' }).on('error', () => {}).end(archive);
+  const addsOpen = () => readdirSync(join(node.dir, 'blobs/tmp')).filter((name) => name.startsWith('add-')).length;
+  const cpuSeconds = () => node.metric('process_cpu_seconds_total');
+  const untilHashing = async () => {
+    const before = await cpuSeconds();
+    await until('the node hashes', async () => await cpuSeconds() > before + 0.5);
+  };
+
+  const req = sendArchive();
+  await untilHashing();
+  assert.ok(addsOpen() > 0);
+  req.destroy();
+  await until('the archive is dropped', () => addsOpen() === 0);
+
+  // A resumable upload is hashed a little longer, but its deletion does not wait for that.
+  const client = node.spawn(['add', disk]);
+  t.after(() => client.kill('SIGKILL'));
+  await untilHashing();
+  client.kill('SIGKILL');
+  const { items: [{ id }] } = await node.api('GET', '/uploads');
+  await node.api('DELETE', `/uploads/${id}`, { headers: { 'tus-resumable': '1.0.0' } });
+  assert.deepEqual((await node.api('GET', '/blobs')).items, []);
+
+  sendArchive();
+  await untilHashing();
+  assert.equal(await node.stop(), 0);
 });
