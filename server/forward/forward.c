@@ -17,7 +17,6 @@
 #include "server/forward/forward.h"
 
 #include <assert.h>
-#include <poll.h>
 #include <pthread.h>
 #include <stdatomic.h>
 #include <stdio.h>
@@ -44,6 +43,8 @@
 /* Until the response head. It exceeds the longest `wait`, and allows for slow requests such as
  * verifying a large blob. */
 #define ANSWER_MS 630000
+/* A client that leaves after waiting so long for a service has a shorter timeout of its own. */
+#define CLIENT_TIMEOUT_MS 1000
 #define UP_MAX (1u << 20)
 
 /* Each kind has limits of its own. */
@@ -112,6 +113,7 @@ struct forwards {
     struct list all;
     size_t len;
     bool is_closing;
+    struct forward_timeouts timeouts;
     atomic_ullong outcomes[SERVICE_OUTCOMES];
 };
 
@@ -214,6 +216,21 @@ static void end_call(struct forward *f, enum forward_end end, const char *why)
     unlock(f);
 }
 
+/* Let later calls prefer another instance, unless this one has responded. */
+static void note_timeout(struct forward *f)
+{
+    if (f->kind == KIND_SERVICE && !f->has_reply)
+        forward_note_timeout(&f->home->timeouts, f->service, &f->peer,
+                             loop_now_ms(f->home->node->loop));
+}
+
+static void end_late_call(struct forward *f, enum forward_end end,
+                          const char *why)
+{
+    note_timeout(f);
+    end_call(f, end, why);
+}
+
 /* Called after the http thread has released the call. */
 static void free_call(struct forward *f)
 {
@@ -305,6 +322,8 @@ static enum err buffer_response(struct forward *f, const uint8_t *bytes,
         return e == ERR_AGAIN ? ERR_OK : e;
     f->has_reply = true;
     count_outcome(f, SERVICE_DELIVERED);
+    if (f->kind == KIND_SERVICE)
+        forward_forget_timeout(&f->home->timeouts, f->service, &f->peer);
     return buf_add(&f->down, f->head.ptr + used, f->head.len - used);
 }
 
@@ -530,7 +549,7 @@ static void on_dialled(struct conn *c, enum err e, const struct errmsg *em,
                  "version");
     } else if ((e == ERR_TIMEOUT || e == ERR_CANCELLED) &&
                f->kind == KIND_SERVICE) {
-        end_call(f, FORWARD_UNREACHABLE, "the node does not respond");
+        end_late_call(f, FORWARD_UNREACHABLE, "the node does not respond");
     } else {
         end_call(f, FORWARD_UNREACHABLE,
                  em->text[0] != '\0' ? em->text : err_text(e));
@@ -653,9 +672,9 @@ static void begin_attempt(struct forward *f)
 static enum err choose_nearest(struct forward *f)
 {
     struct forward_attempts *a = &f->attempts;
-    enum err e =
-        forward_choose_instance(f->home->node, f->home->directory, f->service,
-                                f->progress_ms + f->timeout_ms, a);
+    enum err e = forward_choose_instance(f->home->node, f->home->directory,
+                                         &f->home->timeouts, f->service,
+                                         f->progress_ms + f->timeout_ms, a);
 
     if (e == ERR_OK)
         node_id_hex(&a->tried[a->len - 1], f->to);
@@ -720,12 +739,10 @@ static void on_mail(struct mail *m, void *arg)
 /* The descriptor remains valid while the connection is suspended. */
 static bool has_client(struct forward *f)
 {
-    struct pollfd fd = {.fd = f->client_fd, .events = POLLRDHUP};
     bool has_gone;
 
     lock(f);
-    has_gone = f->is_suspended && poll(&fd, 1, 0) == 1 &&
-               (fd.revents & (POLLRDHUP | POLLHUP | POLLERR)) != 0;
+    has_gone = f->is_suspended && client_has_left(f->client_fd);
     unlock(f);
     return !has_gone;
 }
@@ -751,10 +768,19 @@ static bool dials_offline_member(const struct forward *f, uint64_t now)
 /* A pending dial must end before the next one starts; on_dialled() then continues the call. */
 static void abandon_attempt(struct forward *f)
 {
+    note_timeout(f);
     if (f->dial != NULL)
         quic_dial_cancel(f->dial);
     else
         end_call(f, FORWARD_UNREACHABLE, "the node does not respond");
+}
+
+static void end_lost_call(struct forward *f)
+{
+    if ((f->is_request_sent || f->awaits_service) &&
+        loop_now_ms(f->home->node->loop) >= f->progress_ms + CLIENT_TIMEOUT_MS)
+        note_timeout(f);
+    end_call(f, FORWARD_CLOSED, "the client disconnected");
 }
 
 static void on_sweep(struct timer *t, void *arg)
@@ -768,9 +794,10 @@ static void on_sweep(struct timer *t, void *arg)
         if (f->end != FORWARD_RUNNING)
             continue;
         if (!has_client(f))
-            end_call(f, FORWARD_CLOSED, "the client disconnected");
+            end_lost_call(f);
         else if (f->link != NULL && conn_heard_ms(f->link) + SILENT_MS < now)
-            end_call(f, FORWARD_UNREACHABLE, "contact with the node was lost");
+            end_late_call(f, FORWARD_UNREACHABLE,
+                          "contact with the node was lost");
         else if (dials_offline_member(f, now))
             end_call(f, FORWARD_UNREACHABLE,
                      "the node is offline, so the request was not sent");
@@ -778,7 +805,7 @@ static void on_sweep(struct timer *t, void *arg)
                  f->attempts.end_ms <= now)
             abandon_attempt(f);
         else if (is_late(f, now))
-            end_call(
+            end_late_call(
                 f, FORWARD_LATE,
                 f->kind == KIND_SERVICE && !f->awaits_service
                     ? "the service did not read the request and respond in time"
@@ -864,9 +891,7 @@ enum err forward_new(struct forwards *fs, const struct call *c,
     }
     f->wants_nearest = to->node == NULL;
     f->timeout_ms = to->timeout_ms != 0 ? to->timeout_ms : ANSWER_MS;
-    f->client_fd =
-        MHD_get_connection_info(c->conn, MHD_CONNECTION_INFO_CONNECTION_FD)
-            ->connect_fd;
+    f->client_fd = call_socket(c);
     buf_init(&f->up, SIZE_MAX);
     buf_init(&f->head,
              fs->node->config->quic.max_stream_window + FORWARD_HEAD_MAX);

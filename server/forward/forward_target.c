@@ -1,14 +1,18 @@
 #include "server/forward/forward_target.h"
 
 #include <assert.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/loop.h"
+#include "base/rng.h"
 #include "peers/peers.h"
 
 #define PREFIX_MIN 8    /* digits of an id */
 #define ATTEMPT_MS 3000 /* to reach a service, if another node offers it too */
+#define AVOID_FIRST_MS 60000
+#define AVOID_MAX_MS 600000
 
 /* ---- a member by name ---------------------------------------------------*/
 
@@ -122,6 +126,69 @@ size_t forward_find_unproven(const struct node *n, const char *to,
     return len;
 }
 
+/* ---- instances that have timed out --------------------------------------*/
+
+/* Returns FORWARD_TIMEOUTS_MAX if the instance has no entry. */
+static size_t find_timeout(const struct forward_timeouts *t,
+                           const char *service, const struct node_id *node)
+{
+    size_t i = 0;
+
+    while (i < FORWARD_TIMEOUTS_MAX && (!node_id_equal(&t->at[i].node, node) ||
+                                        strcmp(t->at[i].service, service) != 0))
+        i++;
+    return i;
+}
+
+static struct forward_timeout *add_timeout(struct forward_timeouts *t,
+                                           const char *service,
+                                           const struct node_id *node)
+{
+    struct forward_timeout *oldest = t->at;
+
+    for (size_t i = 1; i < FORWARD_TIMEOUTS_MAX; i++)
+        if (t->at[i].at_ms < oldest->at_ms)
+            oldest = &t->at[i];
+    *oldest = (struct forward_timeout){.node = *node};
+    snprintf(oldest->service, sizeof oldest->service, "%s", service);
+    backoff_init(&oldest->backoff, AVOID_FIRST_MS, AVOID_MAX_MS);
+    return oldest;
+}
+
+void forward_note_timeout(struct forward_timeouts *t, const char *service,
+                          const struct node_id *node, uint64_t now_ms)
+{
+    size_t i = find_timeout(t, service, node);
+    struct forward_timeout *it =
+        i < FORWARD_TIMEOUTS_MAX ? &t->at[i] : add_timeout(t, service, node);
+
+    it->at_ms = now_ms;
+    /* Concurrent calls time out together, and count as one failure. */
+    if (now_ms >= it->until_ms)
+        it->until_ms = now_ms + backoff_fail(&it->backoff, rng_u64());
+}
+
+void forward_forget_timeout(struct forward_timeouts *t, const char *service,
+                            const struct node_id *node)
+{
+    size_t i = find_timeout(t, service, node);
+
+    if (i < FORWARD_TIMEOUTS_MAX)
+        t->at[i] = (struct forward_timeout){0};
+}
+
+/* The time of the instance's latest timeout; 0 if calls need not avoid the instance. */
+static uint64_t timed_out_at(const struct forward_timeouts *t,
+                             const char *service, const struct node_id *node,
+                             uint64_t now_ms)
+{
+    size_t i = find_timeout(t, service, node);
+
+    return i < FORWARD_TIMEOUTS_MAX && now_ms < t->at[i].until_ms
+               ? t->at[i].at_ms
+               : 0;
+}
+
 /* ---- the nearest instance of a service ----------------------------------*/
 
 /* The round-trip time in microseconds. A member without a link is farther than all others. */
@@ -162,10 +229,12 @@ static void limit_attempt(struct forward_attempts *a, size_t candidates,
 
 enum err forward_choose_instance(const struct node *n,
                                  struct directory *directory,
+                                 const struct forward_timeouts *timeouts,
                                  const char *service, uint64_t deadline_ms,
                                  struct forward_attempts *a)
 {
     struct service_offer *offers, *best = NULL;
+    uint64_t now = loop_now_ms(n->loop), best_timeout_ms = 0;
     size_t len, candidates = 0;
     enum err e = directory_list(directory, service, &offers, &len);
 
@@ -173,14 +242,21 @@ enum err forward_choose_instance(const struct node *n,
     if (e != ERR_OK)
         return e;
     for (size_t i = 0; i < len; i++) {
+        uint64_t timeout_ms =
+            timed_out_at(timeouts, service, &offers[i].node, now);
+
         if (!offers[i].is_online || was_tried(a, &offers[i].node))
             continue;
         candidates++;
-        if (best == NULL || distance_to(n, &offers[i]) < distance_to(n, best))
+        if (best == NULL || timeout_ms < best_timeout_ms ||
+            (timeout_ms == best_timeout_ms &&
+             distance_to(n, &offers[i]) < distance_to(n, best))) {
             best = &offers[i];
+            best_timeout_ms = timeout_ms;
+        }
     }
     if (best != NULL) {
-        limit_attempt(a, candidates, loop_now_ms(n->loop), deadline_ms);
+        limit_attempt(a, candidates, now, deadline_ms);
         a->tried[a->len++] = best->node;
     } else {
         e = len > 0 ? ERR_UNREACHABLE : ERR_NOT_FOUND;

@@ -4,6 +4,7 @@
  * Thread: the loop. */
 #pragma once
 
+#include "base/clock.h"
 #include "server/node/node.h"
 #include "server/services/directory.h"
 
@@ -46,14 +47,33 @@ struct forward_attempts {
         end_ms; /* of the latest attempt; 0: no other node is left to try */
 };
 
-/* Append the nearest online node that offers `service` and was not tried yet. `a` must not be
+/* The instances of services that have recently let a call time out. It starts zeroed. */
+#define FORWARD_TIMEOUTS_MAX 64
+struct forward_timeouts {
+    struct forward_timeout {
+        char service[SERVICE_NAME_SIZE];
+        struct node_id node;
+        struct backoff backoff;
+        uint64_t at_ms, until_ms; /* on the loop's clock */
+    } at[FORWARD_TIMEOUTS_MAX];
+};
+
+/* Prefer other instances to this one for a time, which grows while it keeps timing out. */
+void forward_note_timeout(struct forward_timeouts *t, const char *service,
+                          const struct node_id *node, uint64_t now_ms);
+/* The instance has responded. */
+void forward_forget_timeout(struct forward_timeouts *t, const char *service,
+                            const struct node_id *node);
+
+/* Append the nearest online node that offers `service` and was not tried yet. The instances in
+ * `timeouts` come last, and among them the one with the oldest timeout first. `a` must not be
  * full. `deadline_ms` is that of the call, on the loop's clock.
  * ERR_NOT_FOUND (no offer), ERR_UNREACHABLE (no such node), ERR_NOMEM */
-ERR_RESULT enum err forward_choose_instance(const struct node *n,
-                                            struct directory *directory,
-                                            const char *service,
-                                            uint64_t deadline_ms,
-                                            struct forward_attempts *a);
+ERR_RESULT enum err
+forward_choose_instance(const struct node *n, struct directory *directory,
+                        const struct forward_timeouts *timeouts,
+                        const char *service, uint64_t deadline_ms,
+                        struct forward_attempts *a);
 
 /* Write the message for ERR_NOT_FOUND of forward_choose_instance(). */
 void forward_explain_no_offer(struct node *n, const char *service,

@@ -368,6 +368,29 @@ test('the nearest node that can deliver a call is the only one to receive it', a
   assert.deepEqual([headers.get('x-firn-service-node'), body.sha256, received], [birch.id, sha256(bytes), ['/']]);
 });
 
+test('after a timeout, calls prefer another instance until the first one responds', async (t) => {
+  let hangs = true, hung = 0;
+  await register(alder, 'hung', await listen(t, createServer((req, res) => (hangs ? hung++ : res.end()))));
+  await register(birch, 'hung', address);
+  await untilOffered('hung', 2);
+  serve(describeRequest);
+  const responder = async (node) => (await call(node, 'GET', 'hung')).headers.get('x-firn-service-node');
+  const recover = async () => {
+    hangs = false;
+    assert.deepEqual([await responder('alder'), await responder(null)], [alder.id, alder.id]);
+    hangs = true;
+  };
+  assert.notEqual((await call(null, 'GET', 'hung', { headers: { 'x-firn-timeout': '100ms' } })).status, 200);
+  assert.deepEqual([await responder(null), await responder(null)], [birch.id, birch.id]);
+  await recover();
+
+  // The timeout of the client counts too.
+  await until('a client has given up', async () => (await fetch(alder.url(pathTo('hung')),
+    { headers: caller, signal: AbortSignal.timeout(1200) }).catch(() => {}))?.ok);
+  assert.ok(hung > 0);
+  await recover();
+});
+
 test('a node that does not respond leaves time for the next one', async (t) => {
   const [fir, gum] = await Promise.all(['fir', 'gum'].map((name) => startMember(t, name)));
   for (const node of [fir, gum]) await register(node, 'twice', address);
@@ -375,6 +398,8 @@ test('a node that does not respond leaves time for the next one', async (t) => {
   serve(describeRequest);
   // The nearest node can change, and load can use up the timeout, so the call may be repeated.
   await until('a call has waited for the nearest node', async () => {
+    // A response makes alder forget the timeout of an earlier round.
+    for (const name of ['fir', 'gum']) await call(name, 'GET', 'twice');
     const rtts = await Promise.all([fir, gum].map(async ({ id }) => (await alder.peerNamed(id)).rtt_ms));
     const [near, far] = rtts[0] <= rtts[1] ? [fir, gum] : [gum, fir];
     const began = performance.now();
