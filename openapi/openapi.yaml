@@ -248,7 +248,7 @@ paths:
         This node forwards `GET /metrics` to the member, or responds itself to its own id. A
         request for another member needs a login, also at a loopback address (`login_ends_here`).
       parameters:
-        - {name: id, in: path, required: true, description: Id of the member., schema: {type: string}, example: ae58ff8833241ac82d6ff7611046ed67b5072d142c588d0063e942d9a75502b6}
+        - {name: id, in: path, required: true, description: Name or id of the member., schema: {type: string}, example: ae58ff8833241ac82d6ff7611046ed67b5072d142c588d0063e942d9a75502b6}
       responses:
         "200":
           description: As `GET /metrics` on that member.
@@ -2995,7 +2995,7 @@ paths:
       tags: [configs]
       summary: Remove a follower that no longer runs from the list
       parameters:
-        - {name: node, in: query, required: true, schema: {$ref: "#/components/schemas/NodeId"}}
+        - {name: node, in: query, required: true, description: Name or id of the node., schema: {type: string, minLength: 1}}
         - {name: path, in: query, description: The default is all paths of the node., schema: {type: string}}
       responses:
         "204": {$ref: "#/components/responses/Done"}
@@ -3711,8 +3711,8 @@ paths:
           schema: {$ref: "#/components/schemas/TransferState"}
         - name: peer
           in: query
-          description: Only transfers with this peer as a source, given as an id or an id prefix.
-          schema: {type: string, pattern: "^[0-9a-f]{8,64}$"}
+          description: Only transfers with this peer as a source, given as a name, an id or an id prefix.
+          schema: {type: string, minLength: 1}
         - name: direction
           in: query
           description: |
@@ -4512,7 +4512,7 @@ paths:
               additionalProperties: false
               required: [peer]
               properties:
-                peer: {$ref: "#/components/schemas/NodeId"}
+                peer: {type: string, minLength: 1, description: Name or id of the node.}
             example: {peer: ae58ff8833241ac82d6ff7611046ed67b5072d142c588d0063e942d9a75502b6}
       responses:
         "200":
@@ -4895,7 +4895,7 @@ paths:
         The invitations that the node created always end with its membership.
       parameters:
         - {name: keep_invitations, in: query, description: Do not revoke the reusable invitations. Anyone who knows one can still join with a new key., schema: {type: boolean, default: false}}
-        - {name: id, in: path, required: true, description: Id of the node., schema: {type: string}, example: ae58ff8833241ac82d6ff7611046ed67b5072d142c588d0063e942d9a75502b6}
+        - {name: id, in: path, required: true, description: Name or id of the member., schema: {type: string}, example: ae58ff8833241ac82d6ff7611046ed67b5072d142c588d0063e942d9a75502b6}
       responses:
         "200":
           description: The member was removed.
@@ -4918,7 +4918,7 @@ paths:
         Reports the progress of a drain. For a member that is not draining, the response shows what
         a drain would have to copy. Check `at_risk` before a member leaves or is removed.
       parameters:
-        - {name: id, in: path, required: true, description: Id of the node., schema: {type: string}, example: ae58ff8833241ac82d6ff7611046ed67b5072d142c588d0063e942d9a75502b6}
+        - {name: id, in: path, required: true, description: Name or id of the member., schema: {type: string}, example: ae58ff8833241ac82d6ff7611046ed67b5072d142c588d0063e942d9a75502b6}
       responses:
         "200":
           description: The state of the drain.
@@ -4940,7 +4940,7 @@ paths:
         member or would fall below their number of replicas. The request returns at once, and any
         member accepts it. A cluster with a member list needs feature level 3.
       parameters:
-        - {name: id, in: path, required: true, description: Id of the node., schema: {type: string}, example: ae58ff8833241ac82d6ff7611046ed67b5072d142c588d0063e942d9a75502b6}
+        - {name: id, in: path, required: true, description: Name or id of the member., schema: {type: string}, example: ae58ff8833241ac82d6ff7611046ed67b5072d142c588d0063e942d9a75502b6}
         - {$ref: "#/components/parameters/IfMatch"}
         - {$ref: "#/components/parameters/IfNoneMatch"}
       responses:
@@ -4962,7 +4962,7 @@ paths:
       tags: [images]
       summary: Let a member take replicas again
       parameters:
-        - {name: id, in: path, required: true, description: Id of the node., schema: {type: string}, example: ae58ff8833241ac82d6ff7611046ed67b5072d142c588d0063e942d9a75502b6}
+        - {name: id, in: path, required: true, description: Name or id of the member., schema: {type: string}, example: ae58ff8833241ac82d6ff7611046ed67b5072d142c588d0063e942d9a75502b6}
         - {$ref: "#/components/parameters/IfMatch"}
         - {$ref: "#/components/parameters/IfNoneMatch"}
       responses:
@@ -6252,8 +6252,8 @@ components:
       name: id
       in: path
       required: true
-      description: Node id, 64 hex digits or 52 base32 letters; or at least the first 8 hex digits of a known one.
-      schema: {type: string, pattern: "^([0-9a-f]{8,64}|[a-zA-Z2-7]{52})$"}
+      description: Node id, 64 hex digits or 52 base32 letters; or the name of a known node, or at least the first 8 hex digits of its id.
+      schema: {type: string, minLength: 1}
       example: ae58ff88
     Holders:
       name: holders
@@ -6904,7 +6904,7 @@ components:
       format: date-time
       description: The end of the share if `readers` is `ticket`. A later call can extend it, but not shorten it.
     AccessPeers:
-      description: Members of the cluster, anyone who knows a hash or the id of a document, or the nodes with these ids.
+      description: Members of the cluster, anyone who knows a hash or the id of a document, or the nodes with these ids. A request may also list the names of members, which are stored as ids.
       oneOf:
         - {type: string, enum: [members, anyone]}
         - {type: array, maxItems: 1000, items: {type: string}}

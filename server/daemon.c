@@ -15,6 +15,7 @@
 #include "images/overlays.h"
 #include "server/api/auth/login.h"
 #include "server/api/blobs/collection_open.h"
+#include "server/api/cluster/node_names.h"
 #include "server/api/long_poll.h"
 #include "server/api/redirect.h"
 #include "server/api/routes.h"
@@ -537,6 +538,7 @@ static void record_call(struct call *c)
 
 static const struct api_hooks hooks = {
     .is_allowed = call_is_allowed,
+    .handle = node_names_handle,
     .audit = record_call,
     .login_is_valid = caller_is_valid,
     .add_options = tus_add_options,

@@ -855,7 +855,7 @@ static bool handle(struct call *c)
     if (route_streams(c->route))
         c->end(c);
     else
-        c->route->handle(c);
+        hooks_of(c)->handle(c);
     return true;
 }
 

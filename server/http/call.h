@@ -84,6 +84,8 @@ struct call {
     struct condition condition;
     bool is_checked; /* the handler has evaluated `condition` */
     const char *args[CALL_MAX_PATH_ARGS]; /* values of "{...}" in the path */
+    char node_arg
+        [NODE_ID_HEX_SIZE]; /* replaces the name of a node in the path or query */
 
     struct buf body;    /* JSON routes */
     call_take_fn *take; /* streamed bodies: set by the handler, as is `end` */

@@ -61,6 +61,8 @@ struct route_table;
 struct api_hooks {
     /* [http] Authenticate and authorize a call. On false, the hook has replied. */
     bool (*is_allowed)(struct call *c);
+    /* [http] Run the handler of a route whose body is not streamed. */
+    void (*handle)(struct call *c);
     /* [http] Runs before the response is sent, and again when the call ends. */
     void (*audit)(struct call *c);
     /* [any] See api_watch_login(). */

@@ -738,8 +738,12 @@ void handle_member_delete(struct call *c)
 {
     struct cluster_job *job = new_job(c, remove_run);
 
-    if (job != NULL && read_id(c, &job->id) &&
-        read_flag(c, "keep_invitations", &job->keeps_invitations))
+    if (job == NULL)
+        return;
+    if (node_id_parse(c->args[0], &job->id, NULL) != ERR_OK)
+        reply_problem(c, PROBLEM_CLUSTER_NOT_FOUND,
+                      "no member has the name or id %.100s", c->args[0]);
+    else if (read_flag(c, "keep_invitations", &job->keeps_invitations))
         call_run_any(c, remove_answered);
 }
 
@@ -836,7 +840,7 @@ void handle_access_set(struct call *c)
     if (!read_rule(json_in_any(&in, "peers"), job))
         json_in_refuse(&in, "peers",
                        "the value must be \"anyone\", \"members\", null, or a "
-                       "list of at most %d ids",
+                       "list of at most %d ids or names of members",
                        ACCESS_MAX_NODES);
     if (json_in_end(&in))
         call_run(c, SUBJECT_NODE, reply_access_set);

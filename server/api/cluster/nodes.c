@@ -72,8 +72,8 @@ static void write_scopes(unsigned scopes, char *out, size_t size)
 
 /* ---- errors -----------------------------------------------------------------*/
 
-static void reply_ambiguous(struct call *c, const char *to,
-                            const struct node_id *at, size_t len)
+void reply_ambiguous(struct call *c, const char *to, const struct node_id *at,
+                     size_t len)
 {
     json_t *list = json_list(at, len, json_node_id);
 

@@ -17,3 +17,7 @@ void forward_scrape(struct call *c);
 /* Forward the request of `c`, whose route ends with "{+path}", and reply with the
  * response. */
 void forward_client_request(struct call *c, const struct forward_to *to);
+
+/* [http] Reply that the `len` nodes in `at` all have the name `to`. */
+void reply_ambiguous(struct call *c, const char *to, const struct node_id *at,
+                     size_t len);

@@ -469,7 +469,8 @@ void handle_config_forget(struct call *c)
         return;
     if (node == NULL || !node_id_reread(node, &j->node))
         reply_invalid(c, "?node",
-                      "the value must be a node id of 64 hex digits");
+                      "the value must be the name of a member, or a node id of "
+                      "64 hex digits");
     else if (path != NULL && !copy_path(path, &j->report))
         reply_invalid(c, "?path", PATH_RULE);
     else

@@ -232,17 +232,16 @@ static void reply_drain(struct call *c)
 static void start_job(struct call *c, bool is_change, bool is_start)
 {
     struct drain_job *d = call_job(c, sizeof *d, run_drain, release_drain);
-    struct errmsg em = {0};
 
     if (d == NULL)
         return;
     d->is_change = is_change;
     d->is_start = is_start;
-    if (node_id_parse(c->args[0], &d->node, &em) == ERR_OK)
+    if (node_id_parse(c->args[0], &d->node, NULL) == ERR_OK)
         call_run_any(c, reply_drain);
     else
-        reply_problem(c, PROBLEM_CLUSTER_NOT_FOUND, "%.100s: %s", c->args[0],
-                      em.text);
+        reply_problem(c, PROBLEM_CLUSTER_NOT_FOUND,
+                      "no member has the name or id %.100s", c->args[0]);
 }
 
 void handle_drain_get(struct call *c)

@@ -132,7 +132,7 @@ void handle_connect_test(struct call *c)
         return;
     peer = json_in_text(&in, "peer");
     if (peer == NULL || node_id_parse(peer, &test->id, NULL) != ERR_OK)
-        json_in_refuse(&in, "peer", "the id of a node is required");
+        json_in_refuse(&in, "peer", "the name or id of a node is required");
     test->api = c->api;
     test->job.timeout_ms = 0; /* each step has its own timeout */
     if (json_in_end(&in))

@@ -445,7 +445,9 @@ static bool read_ref(struct call *c, struct peer_ref *out)
         out->prefix_len = len;
         return true;
     }
-    reply_problem(c, PROBLEM_INVALID_PEER_ID, "'%.80s': %s", text, em.text);
+    reply_problem(c, PROBLEM_INVALID_PEER_ID,
+                  "no peer has the name '%.80s', which is not an id either: %s",
+                  text, em.text);
     return false;
 }
 

@@ -877,7 +877,8 @@ static bool read_source(struct call *c, struct transfer_list_job *list)
     if (len < 8 || len >= sizeof list->peer ||
         strspn(text, "0123456789abcdef") != len) {
         reply_invalid(c, "?peer",
-                      "the value must be 8 to 64 hex digits of a peer's id");
+                      "the value must be the name of a peer, or 8 to 64 hex "
+                      "digits of its id");
         return false;
     }
     memcpy(list->peer, text, len + 1);

@@ -152,7 +152,7 @@ void handle_prometheus_metrics(struct call *c)
 
     if (node_id_parse(c->args[0], &id, NULL) != ERR_OK)
         reply_problem(c, PROBLEM_NODE_NOT_FOUND,
-                      "%.100s is not the id of a node", c->args[0]);
+                      "no member has the name or id %.100s", c->args[0]);
     else if (node_id_equal(&id, &c->daemon->node->key.id))
         handle_metrics(c);
     else

@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 
 import { code, fails, firn, lines, start } from '../lib/cli.mjs';
-import { admit } from '../lib/cluster.mjs';
+import { admit, formCluster, startNode, startNodes, untilLinked } from '../lib/cluster.mjs';
 import { pattern } from '../lib/content.mjs';
 import { Firnd } from '../lib/firnd.mjs';
 import { tempDir } from '../lib/scope.mjs';
@@ -210,6 +210,56 @@ test('a forwarded stream ends when the local login ends', async (t) => {
   const ended = body.pipeTo(new WritableStream()).then(() => 'whole', () => 'broken');
   await entry.api('DELETE', '/tokens/viewer');
   assert.equal(await ended, 'broken');
+});
+
+test('every route that takes a node takes its name', async (t) => {
+  const [alder, birch, outsider] = await startNodes(t, ['alder', 'birch', 'maple']);
+  await formCluster([alder, birch]);
+  await untilLinked(alder, birch);
+  const headers = { authorization: `Bearer ${alder.ownerToken()}` };
+  const api = (method, path, json) => alder.api(method, path, { json, headers });
+  const call = (method, path, json) => alder.call(method, `/api/v1${path}`, { json, headers });
+
+  assert.equal((await api('GET', '/peers/birch')).id, birch.id);
+  assert.equal((await api('POST', '/peers/birch/ping', { count: 1 })).peer, birch.id);
+  assert.equal((await api('POST', '/peers', { address: 'birch' })).id, birch.id);
+  assert.equal((await api('POST', '/diag/connect-test', { peer: 'birch' })).peer, birch.id);
+  for (const name of ['alder', 'birch']) {
+    assert.match(String((await alder.call('GET', `/prometheus/metrics/${name}`, { headers })).body), /^firn_/m);
+    await api('GET', `/cluster/members/${name}/drain`);
+  }
+  const { hash } = await birch.addBytes(pattern(5000));
+  assert.equal((await alder.fetch({ hash, peers: ['birch'] })).state, 'completed');
+  assert.deepEqual((await api('GET', '/transfers?peer=birch')).items, (await api('GET', `/transfers?peer=${birch.id}`)).items);
+  const doc = await api('POST', '/docs', {});
+  for (const [method, path, body] of [['POST', `/docs/${doc.id}/sync`, (peer) => ({ peer })],
+    ['DELETE', '/configs/app/followers?node=NODE'], ['PUT', '/cluster/members/NODE/drain'],
+    ['DELETE', '/cluster/members/NODE/drain'], ['POST', '/peers/NODE/unban']]) {
+    const outcomes = [];
+    for (const node of ['birch', birch.id]) {
+      const response = await call(method, path.replace('NODE', node), body?.(node));
+      outcomes.push([response.status, response.body?.code]);
+    }
+    assert.deepEqual(outcomes[0], outcomes[1], path);
+  }
+
+  // The name of a non-member grants nothing.
+  assert.equal((await call('PUT', '/access', { peers: [outsider.id, 'maple'] })).status, 400);
+  await api('PUT', '/access', { peers: ['birch', outsider.id] });
+  assert.deepEqual((await api('GET', '/access')).peers.toSorted(), [birch.id, outsider.id].sort());
+  await api('PUT', '/access', { peers: 'members' });
+
+  const twin = await startNode(t, { name: 'birch' });
+  await admit(alder, twin);
+  const { status, body } = await call('DELETE', '/cluster/members/birch');
+  assert.deepEqual([status, body.code, body.nodes.sort()], [409, 'node_ambiguous', [birch.id, twin.id].sort()]);
+  await api('DELETE', `/cluster/members/${twin.id.slice(0, 8)}`);
+  assert.equal((await api('GET', '/peers/birch')).id, birch.id);
+  assert.match((await call('DELETE', '/cluster/members/nobody')).body.detail, /no member has the name or id nobody/);
+
+  const env = { FIRN_DATA_DIR: alder.dir };
+  assert.match(await alder.output(['--node', 'birch', 'version'], { env }), /^firnd /m);
+  await alder.fails(['--node', 'nobody', 'version'], code.notFound, /not a member/, { env });
 });
 
 test('nodes with the same name are distinguished by id', async (t) => {
