@@ -575,8 +575,8 @@ static void log_addresses(const struct daemon *d)
     size_t len = api_bound(d->api, a, CONFIG_MAX_ADDRS);
 
     node_id_hex(&d->node->key.id, id);
-    log_info(LOG_NODE, "firnd %s: node %s, data in %s", FIRN_VERSION, id,
-             d->node->data_dir);
+    log_lifecycle(LOG_NODE, "firnd %s: node %s, data in %s", FIRN_VERSION, id,
+                  d->node->data_dir);
     for (size_t i = 0; i < len; i++) {
         addr_format(&a[i], text);
         log_info(LOG_HTTP, "serving on http%s://%s/",

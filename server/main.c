@@ -282,7 +282,7 @@ static void print_ready(const struct daemon *d)
 
 static void on_signal(int signum, void *arg)
 {
-    log_info(LOG_NODE, "stop: %s", strsignal(signum));
+    log_lifecycle(LOG_NODE, "stop: %s", strsignal(signum));
     (void)sd_notify(0, "STOPPING=1");
     daemon_stop(arg);
 }

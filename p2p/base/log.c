@@ -150,18 +150,20 @@ static bool is_diverted(enum log_level level, enum log_subject subject,
     return is_taken;
 }
 
-/* `is_kept`: also in memory. Lines that are diverted belong to the program around the
+enum line_kind { LINE_PLAIN, LINE_LIFECYCLE, LINE_SECRET };
+
+/* A secret is not kept in memory. Lines that are diverted belong to the program around the
  * node, which keeps what it wants. */
 static void write_message(enum log_level level, enum log_subject subject,
-                          const char *message, bool is_kept)
+                          const char *message, enum line_kind kind)
 {
     struct log_text line;
 
     atomic_fetch_add(&counts[level], 1);
     if (is_diverted(level, subject, message))
         return;
-    if (is_kept)
-        log_ring_add(level, subject, message);
+    if (kind != LINE_SECRET)
+        log_ring_add(level, subject, kind == LINE_LIFECYCLE, message);
     log_text_make(&line, line_format, level, subject, message);
     log_writer_add(&line);
 }
@@ -180,9 +182,23 @@ void log_line(enum log_level level, enum log_subject subject, const char *fmt,
         vsnprintf(message, sizeof message, fmt, ap);
         va_end(ap);
         redact(message, sizeof message);
-        write_message(level, subject, message, true);
+        write_message(level, subject, message, LINE_PLAIN);
     }
     errno = saved_errno;
+}
+
+void log_lifecycle(enum log_subject subject, const char *fmt, ...)
+{
+    char message[PIPE_BUF];
+    va_list ap;
+
+    if (!log_enabled(LOG_INFO))
+        return;
+    va_start(ap, fmt);
+    vsnprintf(message, sizeof message, fmt, ap);
+    va_end(ap);
+    redact(message, sizeof message);
+    write_message(LOG_INFO, subject, message, LINE_LIFECYCLE);
 }
 
 void log_secret(enum log_subject subject, const char *fmt, ...)
@@ -195,7 +211,7 @@ void log_secret(enum log_subject subject, const char *fmt, ...)
     va_start(ap, fmt);
     vsnprintf(message, sizeof message, fmt, ap);
     va_end(ap);
-    write_message(LOG_INFO, subject, message, false);
+    write_message(LOG_INFO, subject, message, LINE_SECRET);
 }
 
 #define TAIL_MAX 3 /* what ends a JSON line: a quote, a brace, a newline */

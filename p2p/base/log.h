@@ -92,6 +92,11 @@ unsigned long long log_dropped(void);
 void log_secret(enum log_subject subject, const char *fmt, ...)
     __attribute__((format(printf, 2, 3)));
 
+/* At LOG_INFO a line that reports the start or the stop of the node, or its entry into a cluster.
+ * Such lines are shipped to other members at every ship level. */
+void log_lifecycle(enum log_subject subject, const char *fmt, ...)
+    __attribute__((format(printf, 2, 3)));
+
 /* Behind the macros below. Bytes that could forge a line or steer a terminal
  * are escaped; a line is cut at 4096 bytes. Leaves errno alone. */
 void log_line(enum log_level level, enum log_subject subject, const char *fmt,

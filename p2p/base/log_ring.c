@@ -12,6 +12,7 @@ struct log_record {
     uint64_t index, wall_ms;
     enum log_level level;
     enum log_subject subject;
+    bool is_lifecycle;
     char text[]; /* not terminated */
 };
 
@@ -22,16 +23,25 @@ static struct replay lines = {
 static uint64_t added;
 static uint64_t newest_from[LOG_OFF + 1]; /* see log_ring_newest() */
 
+static void note_newest(uint64_t number, enum log_level level,
+                        bool is_lifecycle)
+{
+    for (size_t i = 0; i <= (is_lifecycle ? LOG_ERROR : level); i++)
+        newest_from[i] = number;
+}
+
 void log_ring_add(enum log_level level, enum log_subject subject,
-                  const char *text)
+                  bool is_lifecycle, const char *text)
 {
     size_t len = strnlen(text, PIPE_BUF - 1);
     uint64_t now_ms = clock_wall_ms();
     struct log_record *r = malloc(sizeof *r + len);
 
     if (r != NULL) {
-        *r = (struct log_record){
-            .wall_ms = now_ms, .level = level, .subject = subject};
+        *r = (struct log_record){.wall_ms = now_ms,
+                                 .level = level,
+                                 .subject = subject,
+                                 .is_lifecycle = is_lifecycle};
         memcpy(r->text, text, len);
     }
     pthread_mutex_lock(&lock);
@@ -40,8 +50,7 @@ void log_ring_add(enum log_level level, enum log_subject subject,
     added++;
     replay_add(&lines, now_ms > lines.newest ? now_ms : lines.newest + 1, r,
                len);
-    for (size_t i = 0; i <= level; i++)
-        newest_from[i] = lines.newest;
+    note_newest(lines.newest, level, is_lifecycle);
     pthread_mutex_unlock(&lock);
 }
 
@@ -58,6 +67,7 @@ static bool copy_line(const void *(*find)(const struct replay *, uint64_t),
         out->wall_ms = r->wall_ms;
         out->level = r->level;
         out->subject = r->subject;
+        out->is_lifecycle = r->is_lifecycle;
         memcpy(out->text, r->text, r->head.size);
         out->text[r->head.size] = '\0';
     }
@@ -104,8 +114,7 @@ void log_ring_continue(uint64_t number)
 
         number = r->head.number > number ? r->head.number : number + 1;
         r->head.number = number;
-        for (size_t level = 0; level <= r->level; level++)
-            newest_from[level] = number;
+        note_newest(number, r->level, r->is_lifecycle);
     }
     if (number > lines.newest)
         lines.newest = number;

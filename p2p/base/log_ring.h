@@ -24,12 +24,13 @@ struct log_entry {
     uint64_t wall_ms;
     enum log_level level;
     enum log_subject subject;
+    bool is_lifecycle;   /* see log_lifecycle() */
     char text[PIPE_BUF]; /* unescaped; may be invalid UTF-8 */
 };
 
 /* Copies `text`, truncated to PIPE_BUF - 1 bytes. */
 void log_ring_add(enum log_level level, enum log_subject subject,
-                  const char *text);
+                  bool is_lifecycle, const char *text);
 
 /* Get the oldest line with a number above `number`. Returns false if none
  * exists. */
@@ -42,7 +43,8 @@ bool log_ring_before(uint64_t number, struct log_entry *out);
 /* The number of the newest evicted line, or 0 if none was evicted. */
 uint64_t log_ring_lost(void);
 
-/* The number of the newest line of at least `level`, even if it was evicted; 0 if none exists. */
+/* The number of the newest line that has at least `level` or is a lifecycle line, even if it was
+ * evicted; 0 if none exists. */
 uint64_t log_ring_newest(enum log_level level);
 
 /* Renumber the lines if necessary, so that they and all later lines are above `number`, the last

@@ -514,7 +514,8 @@ const struct setting config_settings[] = {
          SHARED | LIVE),
     CHOICE("log.ship_level", log_ship_level, "warn", "info|warn|error|off",
            "lowest level of the log lines that are shipped to two other "
-           "members. Audit lines are shipped too, unless the value is off",
+           "members. Audit lines and the lines of a start, join or stop are "
+           "shipped too, unless the value is off",
            SHARED | LIVE),
     SIZE("log.held_max_bytes", log_held_max_bytes, "64MiB", 0, 64 * GIB,
          "maximum size of the lines that this node holds for other members, "

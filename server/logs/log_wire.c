@@ -12,10 +12,13 @@
 
 /* ---- a line -------------------------------------------------------------*/
 
+#define LIFECYCLE ",\"lifecycle\":true"
+
 size_t log_entry_encode(const struct log_entry *e,
                         char out[static LINE_FILE_LINE_MAX])
 {
-    static const char tail[3] = {'"', '}', '\n'};
+    struct slice tail =
+        slice_of_string(e->is_lifecycle ? "\"" LIFECYCLE "}\n" : "\"}\n");
     struct slice text = slice_of_string(e->text);
     char time[CLOCK_RFC3339_SIZE];
     size_t len;
@@ -28,9 +31,9 @@ size_t log_entry_encode(const struct log_entry *e,
                          e->number, time, log_level_name(e->level),
                          log_subject_name(e->subject));
     len += escape_text(ESCAPE_JSON, &text, out + len,
-                       LINE_FILE_LINE_MAX - sizeof tail - len);
-    memcpy(out + len, tail, sizeof tail);
-    return len + sizeof tail;
+                       LINE_FILE_LINE_MAX - tail.len - len);
+    memcpy(out + len, tail.ptr, tail.len);
+    return len + tail.len;
 }
 
 /* Undo the escape after a backslash, as escape_text() writes it. Returns 0 for any other. */
@@ -79,6 +82,7 @@ bool log_entry_decode(struct slice line, enum log_level min_level,
     char time[CLOCK_RFC3339_SIZE], level[8], subject[32];
     const uint8_t *comma;
     struct moment moment;
+    struct slice mark;
     struct cursor c;
 
     out->index = 0;
@@ -102,7 +106,11 @@ bool log_entry_decode(struct slice line, enum log_level min_level,
     while (out->subject < LOG_SUBJECT_COUNT &&
            strcmp(subject, log_subject_name(out->subject)) != 0)
         out->subject++;
-    return read_member(&c, ",\"text\":\"", out->text, sizeof out->text);
+    if (!read_member(&c, ",\"text\":\"", out->text, sizeof out->text))
+        return false;
+    out->is_lifecycle = cursor_slice(&c, strlen(LIFECYCLE), &mark) &&
+                        memcmp(mark.ptr, LIFECYCLE, mark.len) == 0;
+    return true;
 }
 
 /* ---- a message ----------------------------------------------------------*/

@@ -102,7 +102,8 @@ static bool prepend_entry(struct log_entry *e, void *arg)
     char line[LINE_FILE_LINE_MAX];
     size_t len;
 
-    if (e->level < b->level || e->subject == LOG_SUBJECT_COUNT)
+    if ((e->level < b->level && !e->is_lifecycle) ||
+        e->subject == LOG_SUBJECT_COUNT)
         return e->number > p->after;
     len = p->is_full ? 0 : log_entry_encode(e, line) - 1;
     return prepend_line(e->number, (struct slice){(uint8_t *)line, len}, p);
@@ -118,7 +119,7 @@ static void read_batch(struct work *w)
     if (log->last > log->after)
         log->read_error = own_log_walk(
             b->shipper->log, (struct line_range){.id = log->last + 1},
-            log->after == 0 ? b->level : LOG_DEBUG, prepend_entry, b);
+            log->after == 0 ? LOG_INFO : LOG_DEBUG, prepend_entry, b);
     if (audit->last > audit->after)
         audit->read_error = audit_walk(b->shipper->node->audit, audit->last + 1,
                                        prepend_line, audit);

@@ -366,6 +366,9 @@ static void on_documents(enum err e, const struct errmsg *em, void *arg)
                   err_text(e), em->text);
     n->cluster.now = x->next;
     n->cluster.is_superseded = false;
+    if (x->next != NULL)
+        log_lifecycle(LOG_NODE, "this node is now a member of the cluster %s",
+                      x->next->name);
     if (n->peers != NULL)
         peers_set_cluster(n->peers, node_cluster_secret(n),
                           x->next != NULL ? x->next->members : NULL);

@@ -246,8 +246,6 @@ static void on_entered(enum err e, const struct errmsg *em, void *arg)
     struct errmsg why;
 
     if (is_member(p->node)) {
-        log_info(LOG_NODE, "this node is now a member of the cluster %s",
-                 p->node->cluster.now->name);
         note_membership(p);
         timer_start(p->timer, POLL_MS);
         return;

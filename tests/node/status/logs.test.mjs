@@ -188,7 +188,7 @@ test('lines outlive their node', async (t) => {
     .every(({ items }) => items.filter(({ connected }) => connected).length === nodes.length));
   const members = () => nodes.filter((node) => node.isRunning && node !== grove);
 
-  await t.test('two holders receive warnings and audit lines, and nothing below the level', async () => {
+  await t.test('two holders receive warnings, audit lines and lifecycle lines, and nothing else', async () => {
     await failTransfer(grove, atlas);
     const begin = performance.now();
     // The wait reads only files, so no request can prompt the node to ship.
@@ -200,7 +200,7 @@ test('lines outlive their node', async (t) => {
       const held = stored(holder, grove.id);
       assert.match(held, WARNING);
       assert.match(held, /"action":"joinCluster"/);
-      assert.doesNotMatch(held, /"level":"info"/);
+      assert.deepEqual(held.match(/(?<="level":"info".*"text":")[a-z]+/g), ['firnd', 'this']);
     }
     assert.equal(await grove.metric('firn_log_holders'), 2);
   });
@@ -213,6 +213,9 @@ test('lines outlive their node', async (t) => {
   });
 
   await t.test('every member shows the lines of a node whose disk is gone, each once', async () => {
+    await grove.stopAndRestart({ samePort: true });
+    await until('two members have the second start', () =>
+      members().filter((node) => stored(node, grove.id).match(/"text":"firnd /g)?.length >= 2).length >= 2);
     await grove.kill9();
     rmSync(grove.dir, { recursive: true });
     for (const node of members()) {
@@ -223,6 +226,8 @@ test('lines outlive their node', async (t) => {
         return log.shipped.holders.length >= 2 && log;
       });
       assert.equal(items.filter(({ text }) => WARNING.test(text)).length, 1);
+      assert.match(items.filter(({ level }) => level === 'info').map(({ text }) => text).join('\n'),
+        /^firnd .*\nthis node is now a member of the cluster logs\nstop: Terminated\nfirnd .*$/);
       assert.deepEqual([shipped.id, shipped.name, shipped.last_line], [grove.id, 'grove', items.at(-1).time]);
     }
     const [node] = members();

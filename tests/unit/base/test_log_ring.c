@@ -29,8 +29,8 @@ TEST(log_ring, lines_have_rising_numbers_that_are_times)
     uint64_t before = newest(), now = clock_wall_ms();
     struct log_entry e;
 
-    log_ring_add(LOG_WARN, LOG_STORE, "one");
-    log_ring_add(LOG_INFO, LOG_HTTP, "two\n\xff");
+    log_ring_add(LOG_WARN, LOG_STORE, false, "one");
+    log_ring_add(LOG_INFO, LOG_HTTP, false, "two\n\xff");
     CHECK(log_ring_after(before, &e));
     CHECK_STR(e.text, "one");
     CHECK(e.level == LOG_WARN && e.subject == LOG_STORE);
@@ -51,7 +51,7 @@ TEST(log_ring, keeps_the_last_lines)
 
     for (int i = 0; i < 3 * LOG_RING_LINES; i++) {
         snprintf(text, sizeof text, "%d", i);
-        log_ring_add(LOG_INFO, LOG_BASE, text);
+        log_ring_add(LOG_INFO, LOG_BASE, false, text);
     }
     CHECK(lines_after(0) == LOG_RING_LINES);
     CHECK(log_ring_after(0, &e));
@@ -70,7 +70,7 @@ TEST(log_ring, long_lines_are_fewer_and_whole)
     for (int i = 0; i < 1000; i++) {
         memset(text, 'a' + i % 26, sizeof text);
         text[3001 + i] = '\0';
-        log_ring_add(LOG_INFO, LOG_BASE, text);
+        log_ring_add(LOG_INFO, LOG_BASE, false, text);
     }
     for (; log_ring_after(number, &e); number = e.number) {
         size_t size = strlen(e.text);
@@ -82,7 +82,7 @@ TEST(log_ring, long_lines_are_fewer_and_whole)
     /* What is too long is cut. */
     memset(text, 'x', sizeof text - 1);
     text[sizeof text - 1] = '\0';
-    log_ring_add(LOG_INFO, LOG_BASE, text);
+    log_ring_add(LOG_INFO, LOG_BASE, false, text);
     CHECK(log_ring_before(UINT64_MAX, &e));
     CHECK(strlen(e.text) == PIPE_BUF - 1);
 }

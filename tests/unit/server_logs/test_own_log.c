@@ -47,7 +47,7 @@ static void add_lines(long count)
 
     for (long i = 0; i < count; i++) {
         snprintf(text, sizeof text, "%ld \"quoted\"\n", next++);
-        log_ring_add(LOG_INFO, LOG_NODE, text);
+        log_ring_add(LOG_INFO, LOG_NODE, false, text);
     }
 }
 
