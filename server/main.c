@@ -152,7 +152,7 @@ static enum err read_shared(struct config *c, const char *dir,
                             struct config_warnings *warnings)
 {
     struct shared_settings *s = malloc(sizeof *s);
-    enum err e = s != NULL ? shared_read(dir, s) : ERR_NOMEM;
+    enum err e = s != NULL ? shared_read_usable(dir, c, s) : ERR_NOMEM;
 
     if (e == ERR_OK) {
         e = shared_apply(s, c);
@@ -217,12 +217,13 @@ static enum err read_settings(struct config *c, struct options *o, int argc,
         e = use_credentials(c, em);
     if (e == ERR_OK)
         e = node_data_dir(c, dir, em);
-    if (e == ERR_OK)
+    if (e == ERR_OK) {
+        c->has_tokens = access_has_tokens(dir) || users_exist(dir);
         e = read_shared(c, dir, warnings);
+    }
     if (e == ERR_OK) {
         config_warn_unexpanded(c, warnings);
         node_provision_warn(c, warnings);
-        c->has_tokens = access_has_tokens(dir) || users_exist(dir);
         e = config_check(c, em);
     }
     return e == ERR_OK ? imports_check_config(c, em) : e;

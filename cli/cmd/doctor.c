@@ -259,8 +259,7 @@ static void check_shared_settings(struct doctor *d)
         doctor_say(d, DOCTOR_WARN, "settings",
                    "`firn config ls --shared` lists them; correct them with "
                    "`firn config set` or `firn config rm`.",
-                   "changes to the shared settings are not applied: %s",
-                   d->settings_error);
+                   "a shared setting is not applied: %s", d->settings_error);
 }
 
 /* ---- version ---- */

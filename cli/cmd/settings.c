@@ -240,7 +240,7 @@ static void note_trouble(struct cli *c)
         *api_str(v, "trouble") != '\0')
         cli_note(c,
                  "warning: the change is stored, but this node cannot apply "
-                 "the shared settings: %s",
+                 "every shared setting: %s",
                  api_str(v, "trouble"));
     json_decref(v);
 }

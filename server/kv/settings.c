@@ -33,12 +33,13 @@ struct node_settings {
     struct shared_settings read;
     struct shared_settings next;
     struct kv_follow *keys;
-    struct timer *timer;   /* runs during a trial, and until a retry */
+    struct timer
+        *timer; /* runs during a trial, and until a retry or a report */
     uint64_t trial_end_ms; /* 0: no trial is running */
     uint64_t isolated_ms;  /* time without other members in this trial */
     uint64_t retry_ms;     /* when to retry; 0: no retry is due */
     struct backoff retry;
-    bool is_faulty; /* `read` cannot be used */
+    uint64_t report_ms; /* when to log a conflict; 0: none is due */
     char problem[ERRMSG_MAX];
 };
 
@@ -61,38 +62,25 @@ static void configure_modules(struct node_settings *s)
     node_limits_configure(n, &now->limits);
 }
 
-static bool is_same(const struct shared_setting *a,
-                    const struct shared_setting *b)
-{
-    return (a->rank == 0) == (b->rank == 0) &&
-           strcmp(a->value, b->value) == 0 && strcmp(a->label, b->label) == 0;
-}
-
 static bool are_same(const struct shared_settings *a,
                      const struct shared_settings *b)
 {
     for (size_t i = 0; i < config_settings_len; i++)
-        if (!is_same(&a->at[i], &b->at[i]))
+        if (!shared_is_same(&a->at[i], &b->at[i]))
             return false;
     return true;
 }
 
-/* Change `held` and `now` together, because `now` borrows from `held`. */
+/* Change `held` and `now` together, because `now` borrows from `held`. Errors are those of
+ * shared_select(). */
 static enum err apply_settings(struct node_settings *s,
                                const struct shared_settings *to,
                                struct errmsg *em)
 {
-    struct shared_settings before = s->held;
-    enum err e;
+    enum err e = shared_select(to, s->cfg.node->config, &s->held, em);
 
-    s->held = *to;
-    e = shared_update(&s->held, s->cfg.node->config, &s->now, em);
-    if (e == ERR_OK) {
+    if (shared_update(&s->held, s->cfg.node->config, &s->now, NULL) == ERR_OK)
         configure_modules(s);
-        return ERR_OK;
-    }
-    s->held = before;
-    (void)!shared_update(&s->held, s->cfg.node->config, &s->now, NULL);
     return e;
 }
 
@@ -103,7 +91,7 @@ static void save_settings(struct node_settings *s)
     struct shared_settings *file = &s->next;
     enum err e;
 
-    *file = s->read;
+    *file = s->held;
     for (size_t i = 0; i < config_settings_len; i++)
         if (s->trial_end_ms != 0 && setting_is_live(&config_settings[i]))
             file->at[i] = s->old.at[i];
@@ -132,18 +120,13 @@ static bool is_isolated(const struct node *n)
 }
 
 /* Two related settings arrive as separate writes, so they may conflict until the second write
- * arrives. The first failure is therefore retried without being logged. */
-static void reject_settings(struct node_settings *s, const struct errmsg *em)
+ * arrives. A conflict is therefore logged only if it lasts. "" ends the conflict. */
+static void note_conflict(struct node_settings *s, const char *text)
 {
-    snprintf(s->problem, sizeof s->problem, "%s", em->text);
-    if (s->is_faulty) {
-        log_error(LOG_NODE, "the shared settings cannot be applied: %s",
-                  em->text);
-        return;
-    }
-    s->is_faulty = true;
-    s->retry_ms = loop_now_ms(s->cfg.node->loop) + TICK_MS;
-    timer_start_repeat(s->timer, TICK_MS);
+    snprintf(s->problem, sizeof s->problem, "%s", text);
+    s->report_ms = *text != '\0' ? loop_now_ms(s->cfg.node->loop) + TICK_MS : 0;
+    if (s->report_ms != 0 && !timer_is_active(s->timer))
+        timer_start_repeat(s->timer, TICK_MS);
 }
 
 static void log_changes(const struct shared_settings *before,
@@ -153,7 +136,7 @@ static void log_changes(const struct shared_settings *before,
         const struct setting *it = &config_settings[i];
         bool is_set = now->at[i].rank > 0;
 
-        if (!is_same(&before->at[i], &now->at[i]))
+        if (!shared_is_same(&before->at[i], &now->at[i]))
             log_info(LOG_NODE, "shared setting %s is %s%s", it->name,
                      is_set ? now->at[i].value : it->initial,
                      setting_is_live(it) ? "" : " after the next restart");
@@ -166,12 +149,9 @@ static void begin_trial(struct node_settings *s)
     struct errmsg em = {0};
 
     s->retry_ms = 0;
-    if (apply_settings(s, &s->read, &em) != ERR_OK) {
-        reject_settings(s, &em);
+    note_conflict(s, apply_settings(s, &s->read, &em) != ERR_OK ? em.text : "");
+    if (are_same(&before, &s->held))
         return;
-    }
-    s->problem[0] = '\0';
-    s->is_faulty = false;
     log_changes(&before, &s->held);
     if (s->trial_end_ms == 0)
         s->old = before;
@@ -187,7 +167,7 @@ static void begin_trial(struct node_settings *s)
 
 static void roll_back(struct node_settings *s)
 {
-    s->trial_end_ms = 0;
+    s->trial_end_ms = s->report_ms = 0;
     (void)!apply_settings(s, &s->old, NULL);
     s->retry_ms =
         loop_now_ms(s->cfg.node->loop) + backoff_fail(&s->retry, rng_u64());
@@ -202,6 +182,11 @@ static void on_tick(struct timer *t, void *arg)
     struct node_settings *s = arg;
     uint64_t now_ms = loop_now_ms(s->cfg.node->loop);
 
+    if (s->report_ms != 0 && now_ms >= s->report_ms) {
+        s->report_ms = 0;
+        log_error(LOG_NODE, "a shared setting cannot be applied: %s",
+                  s->problem);
+    }
     if (s->trial_end_ms != 0) {
         s->isolated_ms += is_isolated(s->cfg.node) ? TICK_MS : 0;
         if (s->isolated_ms >= ISOLATED_MS) {
@@ -212,10 +197,10 @@ static void on_tick(struct timer *t, void *arg)
             save_settings(s);
         }
     } else if (s->retry_ms != 0 && now_ms >= s->retry_ms &&
-               (s->is_faulty || !is_isolated(s->cfg.node))) {
+               !is_isolated(s->cfg.node)) {
         begin_trial(s);
     }
-    if (s->trial_end_ms == 0 && s->retry_ms == 0)
+    if (s->trial_end_ms == 0 && s->retry_ms == 0 && s->report_ms == 0)
         timer_stop(t);
 }
 
@@ -244,14 +229,7 @@ static void end_read(void *arg)
     if (are_same(&s->next, &s->read))
         return;
     s->read = s->next;
-    if (!are_same(&s->read, &s->held)) {
-        begin_trial(s);
-        return;
-    }
-    /* The change that could not be applied has been withdrawn. */
-    s->problem[0] = '\0';
-    s->is_faulty = false;
-    s->retry_ms = 0;
+    begin_trial(s);
 }
 
 /* ---- creation and shutdown ------------------------------------------------*/
@@ -271,7 +249,8 @@ enum err node_settings_new(const struct node_settings_config *cfg,
     if (s != NULL)
         e = timer_new(cfg->node->loop, on_tick, s, &s->timer);
     if (e == ERR_OK)
-        e = shared_read(cfg->node->data_dir, &s->held);
+        e = shared_read_usable(cfg->node->data_dir, cfg->node->config,
+                               &s->held);
     if (e == ERR_PARSE)
         e = ERR_OK; /* already reported at startup */
     if (e == ERR_OK)
@@ -311,7 +290,7 @@ const char *node_settings_next(const struct node_settings *s, size_t at)
 
     if (setting_is_live(it) || !setting_is_shared(it) ||
         start->origin[at].source > CONFIG_CLUSTER ||
-        is_same(&s->read.at[at], &s->start.at[at]))
+        shared_is_same(&s->read.at[at], &s->start.at[at]))
         return NULL;
     return s->read.at[at].rank > 0 ? s->read.at[at].value : it->initial;
 }

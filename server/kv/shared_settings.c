@@ -207,6 +207,44 @@ enum err shared_update(const struct shared_settings *s,
     return e == ERR_OK ? config_check(now, em) : e;
 }
 
+bool shared_is_same(const struct shared_setting *a,
+                    const struct shared_setting *b)
+{
+    return (a->rank == 0) == (b->rank == 0) &&
+           strcmp(a->value, b->value) == 0 && strcmp(a->label, b->label) == 0;
+}
+
+/* A change that another change makes possible succeeds in the next round. */
+enum err shared_select(const struct shared_settings *wanted,
+                       const struct config *start, struct shared_settings *held,
+                       struct errmsg *em)
+{
+    struct config now;
+    enum err e = shared_update(wanted, start, &now, em);
+    bool has_changed = e != ERR_OK;
+
+    if (e == ERR_OK)
+        *held = *wanted;
+    while (has_changed) {
+        has_changed = false;
+        for (size_t i = 0; i < config_settings_len; i++) {
+            struct shared_setting before = held->at[i];
+
+            if (shared_is_same(&before, &wanted->at[i]))
+                continue;
+            held->at[i] = wanted->at[i];
+            if (shared_update(held, start, &now, em) == ERR_OK) {
+                has_changed = true;
+                continue;
+            }
+            held->at[i] = before;
+            err_wrap(em, "the change of %s causes a conflict",
+                     config_settings[i].name);
+        }
+    }
+    return e;
+}
+
 /* ---- the file -----------------------------------------------------------*/
 
 #define PATH_SIZE (PATH_MAX + 16)
@@ -247,6 +285,18 @@ enum err shared_read(const char *data_dir, struct shared_settings *out)
     if (e == ERR_CORRUPT || e == ERR_NEWER)
         return ERR_PARSE;
     return e == ERR_NOT_FOUND ? ERR_OK : e;
+}
+
+enum err shared_read_usable(const char *data_dir, const struct config *start,
+                            struct shared_settings *out)
+{
+    struct shared_settings saved;
+    enum err e = shared_read(data_dir, &saved);
+
+    memset(out, 0, sizeof *out);
+    if (e == ERR_OK && shared_select(&saved, start, out, NULL) == ERR_NOMEM)
+        e = ERR_NOMEM;
+    return e;
 }
 
 enum err shared_save(const struct shared_settings *s, const char *data_dir)

@@ -83,9 +83,24 @@ ERR_RESULT enum err shared_update(const struct shared_settings *s,
                                   const struct config *start,
                                   struct config *now, struct errmsg *em);
 
+/* Change `held` to `wanted`, except for the settings that conflict with others or with `start`.
+ * Those keep their values. If one does, returns the error of shared_update(), and `em` names it. */
+ERR_RESULT enum err shared_select(const struct shared_settings *wanted,
+                                  const struct config *start,
+                                  struct shared_settings *held,
+                                  struct errmsg *em);
+
+bool shared_is_same(const struct shared_setting *a,
+                    const struct shared_setting *b);
+
 /* A missing file counts as empty. Unknown settings are skipped. ERR_PARSE, ERR_IO, ERR_ACCESS */
 ERR_RESULT enum err shared_read(const char *data_dir,
                                 struct shared_settings *out);
+/* The same, without the settings that conflict with `start`, which may have changed since they
+ * were saved. */
+ERR_RESULT enum err shared_read_usable(const char *data_dir,
+                                       const struct config *start,
+                                       struct shared_settings *out);
 /* ERR_IO, ERR_NO_SPACE, ERR_NOMEM */
 ERR_RESULT enum err shared_save(const struct shared_settings *s,
                                 const char *data_dir);

@@ -1,7 +1,7 @@
 // The shared settings of a cluster.
 
 import assert from 'node:assert/strict';
-import { existsSync, readFileSync } from 'node:fs';
+import { appendFileSync, existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 
@@ -95,14 +95,25 @@ test('an invalid or per-node setting is rejected, and nothing is written', async
   assert.equal(status, 400, 'not past the checks either');
 });
 
-test('firn doctor reports conflicting shared settings until they are withdrawn', async (t) => {
+test('a conflicting shared setting is reported until it is withdrawn, and blocks no other', async (t) => {
   const [a] = await startCluster(t, 1);
   const trouble = async () => (await a.api('GET', '/config')).trouble;
   const findings = async () => (await a.cli(['doctor'])).out;
   await set(a, '--all', 'peers.ping_interval=1m');
   await until('the node finds the conflict', trouble);
   assert.match(await set(a, '--all', 'images.grace=5m'), /warning: .*peers\.dead_after/);
-  await a.succeed(['config', 'rm', '--all', 'images.grace']);
+  await holds([a], 'images.grace', '5m');
+  await holds([a], 'peers.ping_interval', '4s');
+  await untilLogged(a, 'a shared setting cannot be applied');
+  await untilSaved(a, 'images.grace 5m');
+  assert.doesNotMatch(readFileSync(join(a.dir, 'settings'), 'utf8'), /ping_interval/);
+
+  // The file also conflicts if the node's own settings have changed since it was saved.
+  await a.stop();
+  appendFileSync(join(a.dir, 'settings'), 'peers.ping_interval 1m\n');
+  await a.restart();
+  assert.equal((await setting(a, 'images.grace')).text, '5m');
+  await until('the node finds the conflict again', trouble);
   assert.match(await findings(), /^warn +settings .*peers\.dead_after/m);
   await a.succeed(['config', 'rm', '--all', 'peers.ping_interval']);
   await until('the conflict is gone', async () => await trouble() === null);
