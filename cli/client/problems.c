@@ -197,7 +197,7 @@ static const struct advice {
     {"doc_clock", SHOW,
      "Compare `date -u` on both machines and correct the wrong clock. `firn "
      "doctor` checks the clocks."},
-    {"too_many_docs", HIDE, "Remove a document with `firn docs rm --forget`."},
+    {"too_many_docs", SHOW, "Remove a document with `firn docs rm --forget`."},
     {"upload_not_found", HIDE,
      "Run the command again to upload the complete file."},
     {"upload_conflict", HIDE,
@@ -210,12 +210,15 @@ static const struct advice {
     {"precondition_failed", SHOW, "Read the current value, then try again."},
     {"too_large", SHOW,
      "`firnd --help-settings` lists the limits that can be raised."},
-    {"uri_too_long", HIDE, "Use a shorter name or key."},
+    {"uri_too_long", SHOW, "Use a shorter name or key."},
     {"unsupported_media_type", HIDE,
      "Check that no proxy changes the requests to the node."},
     {"range_not_satisfiable", SHOW, "`firn ls` shows the size of the file."},
     {"host_not_allowed", HIDE,
-     "Use localhost in --url, or add the name to http.allowed_hosts."},
+     "With a forwarded port (`ssh -L`), use the node's own port number at both "
+     "ends. "
+     "Otherwise add the name in --url, even localhost, to the node's "
+     "http.allowed_hosts, and restart the node."},
     {"digest_mismatch", HIDE,
      "Check that no proxy changes the requests to the node."},
     {"hash_mismatch", HIDE,
@@ -226,7 +229,7 @@ static const struct advice {
     {"doc_lines_failed", SHOW, "Correct those lines and import them again."},
     {"peer_refused", HIDE,
      "The peer may have banned this node or reached its peer limit."},
-    {"headers_too_large", HIDE,
+    {"headers_too_large", SHOW,
      "Check FIRN_TOKEN, and any proxy in front of the node."},
     {"blob_damaged", HIDE,
      "`firn verify` finds the damaged parts; then fetch the file again."},

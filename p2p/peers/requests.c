@@ -217,7 +217,8 @@ static void begin_add(struct add *a)
     peers_step(p, &e);
     peer = core_peer(p->core, &a->addr.id);
     if (peer == NULL)
-        end_add(a, ERR_LIMIT, "the limit on the number of peers is reached");
+        end_add(a, ERR_LIMIT,
+                "a node can know at most 1000 peers that are not connected");
     else if (peer->state == PEER_CONNECTED)
         on_connected(a, peer);
     else if (peer->is_inbound_only && p->discovery == NULL)
@@ -233,6 +234,8 @@ void adds_begin(struct peers *p)
             begin_add(a);
     }
 }
+
+_Static_assert(PEERS_MAX_KNOWN == 1000, "begin_add() names the limit");
 
 static void on_timer(struct timer *t, void *arg)
 {

@@ -593,6 +593,11 @@ static bool exceeds_limits(const struct forward *f, const struct node_id *id)
     return total > FORWARD_MAX || to_member >= FORWARD_MAX_PER_NODE;
 }
 
+#define TEXT_OF(number) #number
+#define LIMITS(per_node, total)                                                \
+    "this node has too many forwarded requests in progress; the limit "        \
+    "is " TEXT_OF(per_node) " for one node and " TEXT_OF(total) " in total"
+
 /* Returns FORWARD_RUNNING if the request can be sent, and the reason otherwise. */
 static enum forward_end choose_member(struct forward *f, const char **why)
 {
@@ -605,7 +610,9 @@ static enum forward_end choose_member(struct forward *f, const char **why)
     if (end != FORWARD_RUNNING &&
         (end != FORWARD_SELF || f->kind != KIND_SERVICE))
         return end;
-    *why = "this node has too many forwarded requests in progress";
+    *why = f->kind == KIND_SCRAPE
+               ? LIMITS(FORWARD_MAX_SCRAPES_PER_NODE, FORWARD_MAX_SCRAPES)
+               : LIMITS(FORWARD_MAX_PER_NODE, FORWARD_MAX);
     if (exceeds_limits(f, f->matches))
         return FORWARD_TOO_MANY;
     f->peer = f->matches[0];

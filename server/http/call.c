@@ -514,7 +514,8 @@ static bool check_capacity(struct call *c, bool has_capacity)
     if (has_capacity)
         return true;
     reply_problem(c, PROBLEM_TOO_BUSY,
-                  "the node has too many connections, and none is idle");
+                  "the node has reached http.max_connections or "
+                  "http.max_connections_per_ip, and no connection is idle");
     reply_header(c, "Connection", "close");
     return false;
 }

@@ -8,7 +8,9 @@
 #include "server/http/json.h"
 #include "server/http/problem.h"
 #include "server/http/reply.h"
+#include "server/http/server.h"
 #include "server/http/uri.h"
+#include "store/store.h"
 
 #define DETAIL_MAX 512
 
@@ -169,6 +171,13 @@ void reply_invalid(struct call *c, const char *pointer, const char *fmt, ...)
     va_end(args);
 }
 
+const char *reply_space_limit(const struct call *c)
+{
+    return store_is_limited_by_quota(api_context(c->api)->node->store)
+               ? "within store.quota"
+               : "on the disk, apart from store.min_free";
+}
+
 void reply_err(struct call *c, enum err e, enum subject s,
                const struct errmsg *em)
 {
@@ -179,6 +188,12 @@ void reply_err(struct call *c, enum err e, enum subject s,
         reply_denied(c, job->denied);
     else if (em != NULL && em->text[0] != '\0')
         reply_problem(c, p, "%s", em->text);
+    else if (e == ERR_NO_SPACE)
+        reply_problem(c, p, "not enough space is free %s",
+                      reply_space_limit(c));
+    else if (p == PROBLEM_TIMEOUT && job != NULL && job->has_expired &&
+             job->timeout_ms == c->config->http_request_timeout_ms)
+        reply_problem(c, p, "the request exceeded http.request_timeout");
     else if (c->args[0] != NULL)
         reply_problem(c, p, "%.255s: %s", c->args[0], err_text(e));
     else

@@ -63,3 +63,6 @@ void reply_headers(struct call *c, unsigned status, uint64_t size);
 /* 304 when the client has this version (a strong ETag in quotes), whose content
  * has `size` bytes; true when it was replied. */
 bool reply_not_modified(struct call *c, const char *etag, uint64_t size);
+
+/* The end of a sentence about free space, which names the limit that leaves the least. */
+const char *reply_space_limit(const struct call *c);

@@ -166,8 +166,8 @@ bool upload_has_space(struct call *c, uint64_t bytes)
         return true;
     reply_problem(c, PROBLEM_NO_SPACE,
                   "the upload needs %" PRIu64
-                  " bytes, but the free space is only %" PRIu64,
-                  bytes, left);
+                  " bytes, but the free space is only %" PRIu64 " %s",
+                  bytes, left, reply_space_limit(c));
     return false;
 }
 

@@ -263,8 +263,10 @@ void reply_kv_err(struct call *c, const struct http_job *job)
         reply_problem(c, PROBLEM_INTERNAL, "the command is malformed");
         break;
     case ERR_LIMIT:
-        reply_problem(c, PROBLEM_TOO_BUSY, "%s",
-                      "too many requests for keys are pending");
+        reply_problem(c, PROBLEM_TOO_BUSY,
+                      "too many requests for keys are pending; a node allows "
+                      "%d writes at once",
+                      KV_WINDOW - 1);
         break;
     default:
         reply_err(c, job->err, SUBJECT_NODE, &job->em);

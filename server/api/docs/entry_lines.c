@@ -686,7 +686,8 @@ static enum err end_part(struct lines *l, const char *text, size_t len,
         e = end_line(l, (const char *)l->partial.ptr, l->partial.len, left);
     if (l->is_too_long) {
         l->number++;
-        fail_line(l, PROBLEM_TOO_LARGE, "the line is too long");
+        fail_line(l, PROBLEM_TOO_LARGE,
+                  "the line is too long: a value may have at most 16384 bytes");
     }
     l->is_too_long = false;
     l->partial.len = 0;

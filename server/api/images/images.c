@@ -457,7 +457,10 @@ void image_reply_err(struct call *c, const struct http_job *job)
         if (job->em.text[0] != '\0')
             reply_kv_err(c, job);
         else
-            reply_problem(c, PROBLEM_TOO_LARGE, "the labels are too large");
+            reply_problem(c, PROBLEM_TOO_LARGE,
+                          "the labels and other metadata of an image may have "
+                          "at most %d bytes",
+                          (int)IMAGE_JSON_MAX);
         break;
     case ERR_UNREACHABLE:
     case ERR_TIMEOUT:

@@ -11,6 +11,7 @@
 
 #include "base/clock.h"
 #include "base/loop.h"
+#include "blobs/blobs_limits.h"
 #include "blobs/traffic.h"
 #include "crypto/ticket.h"
 #include "images/catalogue.h"
@@ -167,6 +168,9 @@ static void start_now(struct transfer_start_job *start)
     if (start->request.name != NULL && start->request.name[0] != '\0')
         name_search_start(n, start->request.name, NULL, NULL);
     e = transfer_start(n->transfers, &start->request, start_ready, start, &id);
+    if (e == ERR_LIMIT && job_is_open(&start->job))
+        err_set(&start->job.em, "at most %d transfers may wait",
+                TRANSFERS_MAX_QUEUED);
     if (e != ERR_OK)
         job_finish(&start->job, e);
 }

@@ -121,7 +121,10 @@ test('folders with standard tools', async (t) => {
       assert.deepEqual(await stored(), before);
     }
     const big = Array.from({ length: 20 }, (_, i) => member(`big${i}`, Buffer.alloc(1 << 20, i + 1)));
-    assert.equal((await put(gzipSync(tar(good, ...big), { level: 1 }))).body.code, 'no_space');
+    const { body: full } = await put(gzipSync(tar(good, ...big), { level: 1 }));
+    assert.equal(full.code, 'no_space');
+    assert.match(full.detail, /store\.quota/);
+    assert.match((await put(tar(...big))).body.detail, /needs \d+ bytes.*store\.quota/);
     assert.deepEqual(await stored(), before);
 
     const req = request(node.url('/api/v1/collections'), { method: 'PUT' }).on('error', () => {});
