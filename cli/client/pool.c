@@ -114,7 +114,7 @@ static void wait_for_all(struct pool *p, struct progress *bar)
         until.tv_nsec %= 1000000000;
         pthread_cond_timedwait(&p->ended, &p->lock, &until);
         if (p->config->poll != NULL)
-            p->config->poll(p->config->arg, bar);
+            p->config->poll(p->config->arg);
         progress_update(bar, atomic_load(&p->done), p->config->total,
                         clock_mono_ms());
     }

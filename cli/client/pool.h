@@ -27,8 +27,8 @@ typedef enum err pool_fn(struct pool_worker *w, void *arg, size_t i,
                          struct errmsg *em);
 
 /* Called on the main thread ten times per second to print finished results. It
- * must call progress_end() before it prints. */
-typedef void pool_poll_fn(void *arg, struct progress *bar);
+ * must call progress_erase() before it prints. */
+typedef void pool_poll_fn(void *arg);
 
 /* Called once on the main thread while the jobs run, before the progress bar
  * appears. `stop` is set when a job has failed; the function may then return

@@ -241,14 +241,14 @@ static void print_result(struct file_adder *a, size_t i)
     free(f->em);
 }
 
-static void print_ready(void *arg, struct progress *bar)
+static void print_ready(void *arg)
 {
     struct file_adder *a = arg;
 
-    if (a->printed < a->len && atomic_load(&a->files[a->printed].is_done))
-        progress_end(bar);
-    while (a->printed < a->len && atomic_load(&a->files[a->printed].is_done))
+    while (a->printed < a->len && atomic_load(&a->files[a->printed].is_done)) {
+        progress_erase();
         print_result(a, a->printed++);
+    }
 }
 
 /* Print the remaining results. Files without a result were interrupted. */

@@ -12,6 +12,7 @@
 #include "cli/util/cli.h"
 #include "cli/util/opts.h"
 #include "cli/util/output.h"
+#include "cli/util/progress.h"
 #include "cli/util/table.h"
 
 /* ---- output ---- */
@@ -49,6 +50,7 @@ void cli_note(const struct cli *c, const char *fmt, ...)
     vsnprintf(text, sizeof text, fmt, ap);
     va_end(ap);
     redact_logins(text, sizeof text);
+    progress_erase();
     while ((line = strsep(&rest, "\n")) != NULL)
         term_line(stderr, line);
 }
@@ -119,6 +121,7 @@ void cli_complain(enum err e, const struct errmsg *em)
     char *line, *rest = text;
 
     redact_urls(em->text[0] != '\0' ? em->text : err_text(e), text);
+    progress_erase();
     fputs("firn: ", stderr);
     while ((line = strsep(&rest, "\n")) != NULL) {
         term_put(stderr, line);

@@ -1,3 +1,4 @@
+#include <stdatomic.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -13,6 +14,9 @@ enum {
     BAR_MAX = 40,
     LABEL_MIN = 8,
 };
+
+/* The lines that a bar has on the screen. */
+static atomic_uint shown_lines;
 
 void progress_start(struct progress *p, bool enabled, const char *label,
                     uint64_t done, uint64_t total, uint64_t now_ms)
@@ -133,6 +137,7 @@ static void draw(struct progress *p, uint64_t now_ms)
         fprintf(stderr, "\n\r%.*s\033[K\033[A",
                 (int)term_fit(p->note, width > 1 ? width - 1 : 1), p->note);
     p->is_note_drawn = p->note[0] != '\0';
+    shown_lines = p->is_note_drawn ? 2 : 1;
     fflush(stderr);
     p->drawn = true;
     p->drawn_ms = now_ms;
@@ -174,9 +179,17 @@ void progress_note(struct progress *p, const char *text)
     memcpy(p->note, clean, sizeof clean);
 }
 
+void progress_erase(void)
+{
+    unsigned lines = atomic_exchange(&shown_lines, 0);
+
+    if (lines > 0)
+        fputs(lines > 1 ? "\r\033[J" : "\r\033[K", stderr);
+}
+
 void progress_end(struct progress *p)
 {
     if (p->drawn)
-        fputs(p->is_note_drawn ? "\r\033[J" : "\r\033[K", stderr);
-    p->drawn = p->is_note_drawn = false;
+        progress_erase();
+    p->enabled = p->drawn = p->is_note_drawn = false;
 }

@@ -49,6 +49,10 @@ void progress_skip(struct progress *p, uint64_t bytes);
 void progress_report(struct progress *p, uint64_t rate, uint64_t left_s);
 /* Show this text below the bar from the next update on; "" removes it. */
 void progress_note(struct progress *p, const char *text);
+/* [any] Remove the bar from the screen, so that a line can be printed. A later update draws it
+ * again. */
+void progress_erase(void);
+/* Remove the bar. Later updates draw nothing. */
 void progress_end(struct progress *p);
 
 /* The line for a terminal of `width` columns, at most `width` long. */

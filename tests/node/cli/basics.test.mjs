@@ -157,6 +157,17 @@ test('the client with real nodes', async (t) => {
     assert.match(got.screen, /big .*\d+%.*190 MiB/);
   });
 
+  await t.test('a result never follows a bar on its line', async () => {
+    const socket = `unix:${tempDir(t)}/api.sock`;
+    const local = await Firnd.start(t, { args: [`--http.listen=127.0.0.1:0,${socket}`] });
+    const path = writeRandom(join(dir, 'by-descriptor'), 4e7);
+    for (const url of [socket, local.cliUrl]) {
+      const { screen } = await local.terminal(['add', path], { url });
+      assert.match(screen, /\d+%/);
+      assert.doesNotMatch(screen, /\d+%[^\r]*\x1b\[K[^\r]/);
+    }
+  });
+
   await t.test('a gigabyte costs no memory', async () => {
     const path = writeRandom(join(dir, 'huge'), 1e9);
     const child = a.spawn(['add', '-q', path]);
