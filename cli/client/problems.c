@@ -389,6 +389,13 @@ static void write_message(const struct http_reply *r, const json_t *doc,
     char title[100], detail[256], hint[200];
     bool shows_detail;
 
+    /* The node has the same code for its own address and for that of its clone. */
+    if (strcmp(api_str(doc, "code"), "peer_is_self") == 0 &&
+        strstr(api_str(doc, "detail"), "the same key") != NULL) {
+        term_clean(api_str(doc, "detail"), detail, sizeof detail);
+        write_statement("The key of this node is not unique", detail, em);
+        return;
+    }
     if (is_node_too_old(doc)) {
         err_set(em, TOO_OLD);
         problem_add_details(em, api_str(doc, "detail"));

@@ -551,6 +551,10 @@ void cluster_new_prepared(struct node *n, const struct founder_secret *f,
 
 static void on_joined(const struct join_result *r, void *arg)
 {
+    static const struct errmsg is_clone = {
+        "The inviting node has the same key as this one. Stop this node, give "
+        "it a new identity with `firnd --new-identity`, and join with a new "
+        "invitation."};
     struct cluster_change *x = arg;
     const struct join_cluster *c = r->cluster;
     const struct errmsg *em = &r->em;
@@ -564,6 +568,12 @@ static void on_joined(const struct join_result *r, void *arg)
                 "Attempts: %.340s",
                 em->text[0] != '\0' ? em->text : err_text(e));
         em = &no_response;
+    }
+    /* This node has no cluster, so the response is from another process. */
+    if (e == ERR_OK && !is_in_cluster(x->node) &&
+        node_id_equal(&r->from->id, &x->node->key.id)) {
+        e = ERR_ACCESS;
+        em = &is_clone;
     }
     if (e == ERR_OK) {
         x->next = calloc(1, sizeof *x->next);

@@ -7,6 +7,7 @@ import { cpSync, readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 
+import { code } from '../lib/cli.mjs';
 import { startNode } from '../lib/cluster.mjs';
 import { pattern } from '../lib/content.mjs';
 import { Contract } from '../lib/contract.mjs';
@@ -57,6 +58,15 @@ test('two nodes with one key are noticed and named', async (t) => {
     const { hash } = await node.addBytes(pattern(5000 + i));
     await third.fetch({ hash, peers: [node.peer] });
   }
+});
+
+test('a clone that dials its original names the duplicate key', async (t) => {
+  const [original, copy] = await twins(t, '');
+  await copy.fails(['connect', original.peer], code.failed, /has the same key.*--new-identity/);
+  await original.succeed(['cluster', 'new']);
+  await copy.fails(['cluster', 'join', await original.quiet('cluster', 'invite')], code.failed,
+    /has the same key.*--new-identity/);
+  assert.notEqual((await copy.node()).cluster.state, 'member');
 });
 
 test('a new identity, all data stays', async (t) => {
