@@ -7187,6 +7187,7 @@ components:
             enabled: {type: boolean, description: The setting `p2p.enabled`.}
             state: {$ref: "#/components/schemas/P2pState"}
             error: {type: [string, "null"], description: Why p2p does not run although it is enabled.}
+            proxy_error: {type: string, description: "The latest failure of the proxy in `https_proxy` within ten minutes. Absent if there was none, or if a connection by HTTPS has succeeded since."}
             listening:
               type: array
               description: Addresses of the UDP sockets; empty if p2p is off.

@@ -9,8 +9,9 @@
 
 # http:
 #   listen: [127.0.0.1:8420, "[::1]:8420"]
-#   # Host names that clients use through a proxy or a forwarded port:
-#   allowed_hosts: [firn.example]
+#   # Host names that clients use through a proxy. A forwarded port with another
+#   # number (ssh -L 9000:127.0.0.1:8420) needs localhost:
+#   allowed_hosts: [firn.example, localhost]
 #   max_upload_bytes: 0
 
 # nbd:

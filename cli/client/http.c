@@ -56,7 +56,8 @@ struct http {
     enum err cb_err;
     bool has_size; /* on_size was called */
     struct curl_slist *headers;
-    bool is_unpinned; /* see http_must_repeat() */
+    bool is_unpinned;      /* see http_must_repeat() */
+    bool has_proxy_failed; /* in the latest request */
 };
 
 /* ---- the URL of the node ---- */
@@ -301,6 +302,11 @@ void http_note_remembered(struct http *h)
 bool http_is_remembered(const struct http *h)
 {
     return h->is_remembered;
+}
+
+bool http_has_proxy_failed(const struct http *h)
+{
+    return h->has_proxy_failed;
 }
 
 bool http_is_forwarded(const struct http *h)
@@ -677,7 +683,8 @@ static bool explain_proxy(struct http *h, CURLcode rc, struct errmsg *em)
 
 static enum err translate(struct http *h, CURLcode rc, struct errmsg *em)
 {
-    if (explain_proxy(h, rc, em))
+    h->has_proxy_failed = explain_proxy(h, rc, em);
+    if (h->has_proxy_failed)
         return ERR_UNREACHABLE;
     h->has_connected |= rc == CURLE_OK;
     switch (rc) {

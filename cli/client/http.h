@@ -142,6 +142,9 @@ bool http_is_remembered(const struct http *h);
 /* Has http_choose_node() chosen another node? */
 bool http_is_forwarded(const struct http *h);
 
+/* Did the latest request fail because of a proxy of the environment? */
+bool http_has_proxy_failed(const struct http *h);
+
 /* Repeat that choice now, for a command that runs longer than the node. Without an earlier
  * http_may_change(), the function does nothing. */
 void http_choose_again(struct http *h);

@@ -316,6 +316,13 @@ static bool is_generic(const char *detail)
     return *detail == '\0';
 }
 
+const char *problem_advice(const char *code)
+{
+    const struct advice *a = find_advice(code);
+
+    return a != NULL ? a->text : NULL;
+}
+
 /* A detail that is a sentence replaces the title; a clause follows it. */
 static void write_statement(const char *title, const char *detail,
                             struct errmsg *em)

@@ -31,3 +31,6 @@ void problem_read_code(const struct http_reply *r,
 
 /* With --verbose, append where the log has the request `id`, unless `id` is "". */
 void problem_add_request(struct errmsg *em, const char *id);
+
+/* The advice that follows the message of a problem code; NULL: the code is unknown. */
+const char *problem_advice(const char *code);

@@ -654,6 +654,18 @@ static void doctor_p2p(struct doctor *d)
                    "not running: %s", api_str(p2p, "error"));
 }
 
+static void check_proxy(struct doctor *d)
+{
+    const char *error = api_str(json_object_get(d->node, "p2p"), "proxy_error");
+
+    if (*error != '\0')
+        doctor_say(d, DOCTOR_WARN, "proxy",
+                   "Check the proxy in the environment of firnd, or list the "
+                   "other nodes in no_proxy.",
+                   "the node cannot connect to other nodes by HTTPS: %s",
+                   error);
+}
+
 /* `firn access` overrides the setting, but only an admin may read its rule. */
 static bool is_open_to_anyone(struct doctor *d)
 {
@@ -1632,6 +1644,7 @@ static check_fn *const of_node[] = {
     check_tasks,      check_shared_settings,
     check_services,   check_logs,
     check_configs,    check_full_members,
+    check_proxy,
 };
 
 static check_fn *const of_machine[] = {
@@ -1665,11 +1678,17 @@ static void say_node(struct doctor *d)
 
 static void say_no_node(struct doctor *d, const struct errmsg *why)
 {
+    if (http_has_proxy_failed(d->c->http)) {
+        doctor_say(d, DOCTOR_FAIL, "proxy", NULL, "%s", why->text);
+        return;
+    }
     if (d->answer != ERR_UNREACHABLE) {
         /* The message may bring advice of its own on a second line. */
         doctor_say(d, DOCTOR_FAIL, "node",
-                   "Check the URL in --url or FIRN_URL.", "%.*s",
-                   (int)strcspn(why->text, "\n"), why->text);
+                   strcmp(d->c->problem, "host_not_allowed") == 0
+                       ? problem_advice(d->c->problem)
+                       : "Check the URL in --url or FIRN_URL.",
+                   "%.*s", (int)strcspn(why->text, "\n"), why->text);
         return;
     }
     doctor_say(d, DOCTOR_FAIL, "node",

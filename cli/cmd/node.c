@@ -87,24 +87,28 @@ static enum err cmd_node(struct cli *c, const struct opts *o, struct errmsg *em)
 
 /* ---- firn version ---- */
 
-/* Returns the node's version, or NULL if no node responds. That is not an
- * error, because the client's version can still be printed. */
-static json_t *read_node_version(struct cli *c)
+/* `*out` stays NULL if no node responds. That is not an error, because the client's version can
+ * still be printed. It is an error if --node names a node that cannot be called. */
+static enum err read_node_version(struct cli *c, json_t **out,
+                                  struct errmsg *em)
 {
-    json_t *v = NULL;
+    enum err e = api_call(c, "GET", "/version", NULL, out, em);
 
-    if (api_call(c, "GET", "/version", NULL, &v, NULL) != ERR_OK)
-        return NULL;
-    return v;
+    return http_is_forwarded(c->http) && e != ERR_UNREACHABLE &&
+                   e != ERR_TIMEOUT
+               ? e
+               : ERR_OK;
 }
 
 static enum err cmd_version(struct cli *c, const struct opts *o,
                             struct errmsg *em)
 {
-    json_t *node = read_node_version(c), *both;
+    json_t *node = NULL, *both;
+    enum err e = read_node_version(c, &node, em);
     const char *version = api_str(node, "version");
-    enum err e = ERR_OK;
 
+    if (e != ERR_OK)
+        return e;
     if (c->json) {
         both = json_pack("{s:s, s:s?}", "firn", FIRN_VERSION, "firnd",
                          *version != '\0' ? version : NULL);

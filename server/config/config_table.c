@@ -134,7 +134,8 @@ const struct setting config_settings[] = {
              "progress"),
     TEXTS("http.allowed_hosts", http_allowed_hosts, "",
           "names accepted in the Host header, in addition to localhost and the "
-          "addresses of this machine"),
+          "addresses of this machine. For a forwarded port with another number "
+          "(ssh -L), list localhost"),
     TEXTS("http.allowed_origins", http_allowed_origins, "",
           "origins (https://host:port) of other websites that may send "
           "requests to this node"),

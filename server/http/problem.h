@@ -334,8 +334,9 @@
       "The Content-Range header contains the size.")                           \
     X(HOST_NOT_ALLOWED, "host_not_allowed", 421, false,                        \
       "The node does not accept this host name",                               \
-      "Use localhost with the node's port, or add the name to "                \
-      "http.allowed_hosts.")                                                   \
+      "With a forwarded port (ssh -L), use the node's own port number at "     \
+      "both ends. Otherwise add the name, even localhost, to "                 \
+      "http.allowed_hosts, and restart the node.")                             \
     X(HASH_MISMATCH, "hash_mismatch", 422, false,                              \
       "The content does not match its hash",                                   \
       "Nothing was stored. Send the content that matches the hash, or POST "   \

@@ -49,7 +49,9 @@ struct tunnels {
     bool is_listening;
     /* earliest time to warn again about paused listeners */
     uint64_t warn_pause_at_ms;
-    uint64_t warn_at_ms; /* earliest time to warn again about a proxy */
+    uint64_t warn_at_ms;       /* earliest time to warn again about a proxy */
+    struct errmsg proxy_error; /* the latest one since a tunnel was opened */
+    uint64_t proxy_error_ms;
     struct tcp_listener listeners[2 * CONFIG_MAX_ADDRS];
     size_t listeners_len;
     gnutls_certificate_credentials_t identity;
@@ -162,13 +164,26 @@ static void warn_of_proxy(struct tunnels *ts, const char *error)
 {
     uint64_t now_ms = loop_now_ms(ts->node->loop);
 
-    if (*error == '\0' || now_ms < ts->warn_at_ms)
+    if (*error == '\0')
+        return;
+    err_set(&ts->proxy_error, "%s", error);
+    ts->proxy_error_ms = now_ms;
+    if (now_ms < ts->warn_at_ms)
         return;
     ts->warn_at_ms = now_ms + WARNING_MS;
     log_warn(LOG_NODE,
              "cannot connect to a node by HTTPS: %s; check the proxy, or list "
              "the node in no_proxy",
              error);
+}
+
+static const char *get_proxy_error(void *arg)
+{
+    const struct tunnels *ts = arg;
+
+    return loop_now_ms(ts->node->loop) < ts->proxy_error_ms + WARNING_MS
+               ? ts->proxy_error.text
+               : "";
 }
 
 static void on_opened(struct mail *m, void *arg)
@@ -180,6 +195,8 @@ static void on_opened(struct mail *m, void *arg)
     warn_of_proxy(t->all, error);
     if (!t->is_open)
         close(t->relay);
+    else if (!is_accepted(t))
+        t->all->proxy_error.text[0] = '\0';
     if (!is_accepted(t)) {
         relay_tunnel_opened(r, t->id, t->is_open ? t->relay : -1, error);
     } else if (t->is_open) {
@@ -542,6 +559,7 @@ enum err tunnels_new(struct node *n, struct tunnels **out)
     n->tunnels = (struct node_tunnels){.has = has_tunnel,
                                        .open = open_tunnel,
                                        .changed = on_changed,
+                                       .proxy_error = get_proxy_error,
                                        .arg = ts};
     on_changed(ts);
     *out = ts;

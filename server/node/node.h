@@ -220,6 +220,9 @@ struct node_tunnels {
     bool (*open)(const uint8_t *id, const struct addr *addrs, size_t len,
                  void *arg);
     void (*changed)(void *arg); /* p2p is on, or off */
+    /* The latest failure of the proxy, without credentials. It is "" after ten minutes, and once
+     * this node has opened a tunnel. */
+    const char *(*proxy_error)(void *arg);
     void *arg;
 };
 

@@ -33,6 +33,7 @@ struct node_job {
     size_t bound_len;
     enum p2p_state p2p;
     char p2p_error[ERRMSG_MAX];
+    struct errmsg proxy_error;
     char not_bound[ERRMSG_MAX]; /* as quic_unbound() */
     struct addr observed[OBSERVED_MAX];
     size_t observed_len;
@@ -70,6 +71,9 @@ static void count_peers(const struct node *n, struct node_job *job)
         job->known += s.core.peers[i];
     job->observed_len = peers_observed(n->peers, job->observed, OBSERVED_MAX);
     job->has_clone = peers_clone(n->peers, &job->clone);
+    if (n->tunnels.proxy_error != NULL)
+        err_set(&job->proxy_error, "%s",
+                n->tunnels.proxy_error(n->tunnels.arg));
     (void)peers_describe_split(n->peers, &job->split);
 }
 
@@ -309,10 +313,12 @@ static json_t *split(const char *text)
 static json_t *p2p_info(const struct node_job *job)
 {
     return json_pack(
-        "{s:b, s:s, s:o, s:o, s:o}", "enabled", (int)(job->p2p != P2P_DISABLED),
-        "state", p2p_state_name(job->p2p), "error", json_text(job->p2p_error),
-        "listening", json_addresses(job->bound, job->bound_len), "not_bound",
-        split(job->not_bound));
+        "{s:b, s:s, s:o, s:o, s:o, s:s*}", "enabled",
+        (int)(job->p2p != P2P_DISABLED), "state", p2p_state_name(job->p2p),
+        "error", json_text(job->p2p_error), "listening",
+        json_addresses(job->bound, job->bound_len), "not_bound",
+        split(job->not_bound), "proxy_error",
+        *job->proxy_error.text != '\0' ? job->proxy_error.text : NULL);
 }
 
 static json_t *http_not_bound(const struct api *api)

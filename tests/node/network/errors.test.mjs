@@ -1,11 +1,11 @@
-// Network errors name their cause: a proxy of the environment, or an iroh relay.
+// Network errors name their cause: a proxy of the environment, a forwarded port, or an iroh relay.
 
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
-import { createServer } from 'node:net';
+import { connect, createServer } from 'node:net';
 import { test } from 'node:test';
 
-import { code, fails, firn } from '../lib/cli.mjs';
+import { code, fails, firn, succeed } from '../lib/cli.mjs';
 import { Firnd } from '../lib/firnd.mjs';
 import { silentPort } from '../lib/server.mjs';
 import { until } from '../lib/wait.mjs';
@@ -36,6 +36,32 @@ test('firn names a failing proxy, and not its password', async (t) => {
   }
 });
 
+test('firn doctor names a failing proxy of the client', async (t) => {
+  const { out } = await firn(['doctor'], { url: 'https://node.test:8420',
+    env: { ...NO_EXCEPTIONS, https_proxy: await startProxy(t, 407) } });
+  assert.match(out, /^fail +proxy .*the proxy in https_proxy .* needs a valid login/m);
+  assert.doesNotMatch(out, /secret|no node answers/);
+});
+
+test('the advice for a forwarded port works', async (t) => {
+  const forwardTo = async (node) => {
+    const server = createServer((socket) => {
+      const far = connect(Number(node.http.split(':')[1]), '127.0.0.1').on('error', () => socket.destroy());
+      socket.on('error', () => far.destroy()).pipe(far).pipe(socket);
+    });
+    await once(server.listen(0, '127.0.0.1'), 'listening');
+    t.after(() => server.close());
+    return { url: `http://localhost:${server.address().port}` };
+  };
+  const [plain, advised] = await Promise.all([[], ['--http.allowed_hosts=localhost']].map(async (args) =>
+    forwardTo(await Firnd.start(t, { args }))));
+  const advice = /ssh -L.*even localhost.*http\.allowed_hosts/;
+  await fails(['ls'], code.failed, advice, plain);
+  assert.match((await firn(['doctor'], plain)).out, advice);
+  const hash = (await succeed(['add', '-q', '-'], { ...advised, input: 'through the tunnel' })).out.trim();
+  assert.equal((await succeed(['get', hash, '-o', '-'], advised)).out, 'through the tunnel');
+});
+
 test('firn does not blame a proxy that no_proxy excludes', async (t) => {
   const { port } = new URL(await startProxy(t));
   // firn itself takes only names such as 127.0.0.1 for this machine.
@@ -51,7 +77,9 @@ test('a node names the proxy that refuses its HTTPS connection', async (t) => {
     { json: { address: `${other.id}@127.0.0.1:${await silentPort(t)}`, timeout_s: 40 } });
   assert.match(body.detail, /the proxy in https_proxy .* needs a valid login/);
   await until('the log names it', () => /the proxy in https_proxy/.test(node.log));
-  assert.doesNotMatch(node.log, /anna|:secret/);
+  const { out } = await node.cli(['doctor']);
+  assert.match(out, /^warn +proxy .*the proxy in https_proxy .* needs a valid login/m);
+  assert.doesNotMatch(node.log + out, /anna|:secret/);
 });
 
 /** A blob ticket of iroh 0.35 with a relay and without a direct address. */
