@@ -3,7 +3,8 @@
  *   1. check the options, the directory and the login
  *   2. mount, and notify systemd
  *   3. serve the kernel's requests until a signal arrives or the directory is unmounted
- *   4. fail the requests that still wait, unmount, and remove the marks of open files */
+ *   4. after a signal, detach the mount; if it is still in use, serve it in the background
+ *   5. fail the requests that still wait, and remove the marks of open files */
 #include <errno.h>
 #include <grp.h>
 #include <pwd.h>
@@ -28,8 +29,8 @@
 
 static void fs_init(void *arg, struct fuse_conn_info *conn)
 {
-    /* The kernel cannot interrupt a process that waits for asynchronous direct I/O. */
-    conn->want &= ~(unsigned)FUSE_CAP_ASYNC_DIO;
+    /* Otherwise io_submit() blocks until the read ends, and with it the main loop of qemu. */
+    conn->want |= conn->capable & FUSE_CAP_ASYNC_DIO;
     /* Read-ahead shares this limit among all files, so one file that waits could block the rest. */
     conn->max_background = conn->congestion_threshold = UINT16_MAX;
 }
@@ -136,10 +137,12 @@ static int watch_signals(void)
 
 /* ---- serving ---- */
 
-/* The protocol of sd_notify(). Linking libsystemd would slow the start of every command. */
+/* The protocol of sd_notify(). Linking libsystemd would slow the start of every command. The
+ * package's postinst script restarts only a mount that has reported this status. */
 static void notify_ready(void)
 {
-    static const char message[] = "READY=1";
+    static const char message[] =
+        "READY=1\nSTATUS=Open files survive a restart.";
     const char *path = getenv("NOTIFY_SOCKET");
     struct sockaddr_un un = {.sun_family = AF_UNIX};
     size_t len = path != NULL ? strlen(path) : 0;
@@ -171,20 +174,60 @@ static int receive_requests(struct fuse_session *session, struct fuse_buf *buf)
     return 0;
 }
 
-static enum err serve(struct fs *fs, struct fuse_session *session, int signals,
-                      struct errmsg *em)
+/* Serve until `signals` is readable or the session has exited. Returns an error number. */
+static int serve_requests(struct fs *fs, struct fuse_session *session,
+                          int signals, struct fuse_buf *buf)
 {
     const int fds[2] = {signals, fuse_session_fd(session)};
-    struct fuse_buf buf = {0};
     int errnum = 0;
 
     while (errnum == 0 && !fuse_session_exited(session) && !interrupt_seen() &&
            !requests_run(fs->requests, fds))
-        errnum = receive_requests(session, &buf);
+        errnum = receive_requests(session, buf);
+    return errnum;
+}
+
+/* The command ends, because a service manager starts the next mount only after that. A child
+ * process returns from this function, and the next SIGTERM kills it. If no process can be created,
+ * the command itself returns. */
+static void continue_in_background(struct cli *c, struct fs *fs)
+{
+    sigset_t set;
+    pid_t pid;
+
+    requests_suspend(fs->requests);
+    pid = fork();
+    if (pid > 0) {
+        cli_note(c,
+                 "The directory is unmounted. Process %d serves the files "
+                 "that are still in use, and then ends.",
+                 (int)pid);
+        /* The connections and the marks now belong to the child. */
+        _exit(EXIT_SUCCESS);
+    }
+    /* Ctrl-C and the end of the terminal must not reach the child. */
+    (void)setsid();
+    signal(SIGTERM, SIG_DFL);
+    sigemptyset(&set);
+    sigaddset(&set, SIGTERM);
+    if (pid == 0)
+        sigprocmask(SIG_UNBLOCK, &set, NULL);
+}
+
+static enum err serve(struct cli *c, struct fs *fs, struct mount_point *point,
+                      int signals, struct errmsg *em)
+{
+    struct fuse_session *session = point->session;
+    struct fuse_buf buf = {0};
+    int errnum = serve_requests(fs, session, signals, &buf);
+
+    if (errnum == 0 && mount_point_detach(point) && !interrupt_seen()) {
+        continue_in_background(c, fs);
+        errnum = serve_requests(fs, session, -1, &buf);
+    }
     free(buf.mem);
     requests_abort(fs->requests);
-    fuse_session_unmount(session);
-    fuse_session_destroy(session);
+    mount_point_close(point);
     fs_close_files(fs);
     while (requests_has_pending(fs->requests))
         (void)requests_run(fs->requests, (const int[]){-1, -1});
@@ -200,9 +243,8 @@ static enum err cmd_mount(struct cli *c, const struct opts *o,
 {
     bool is_shared = opts_has(o, "owner") || opts_has(o, "group") ||
                      opts_has(o, "allow-other");
-    struct fuse_session *session = NULL;
+    struct mount_point point;
     struct fs fs = {0};
-    char path[PATH_MAX];
     int signals = -1;
     enum err e = read_options(o, &fs, em);
 
@@ -210,7 +252,7 @@ static enum err cmd_mount(struct cli *c, const struct opts *o,
     list_init(&fs.dirs);
     list_init(&fs.files);
     if (e == ERR_OK)
-        e = mount_point_prepare(opts_arg(o, 0), path, em);
+        e = mount_point_prepare(opts_arg(o, 0), point.path, em);
     if (e == ERR_OK)
         e = probe_node(c, em);
     if (e == ERR_OK)
@@ -218,12 +260,12 @@ static enum err cmd_mount(struct cli *c, const struct opts *o,
     if (e == ERR_OK && (signals = watch_signals()) < 0)
         e = err_from_errno(errno);
     if (e == ERR_OK)
-        e = mount_point_attach(path, is_shared, &fs_ops, &fs, &session, em);
+        e = mount_point_attach(&point, is_shared, &fs_ops, &fs, em);
     if (e == ERR_OK) {
         cli_note(c, "The images are mounted at %s until this command ends.",
-                 path);
+                 point.path);
         notify_ready();
-        e = serve(&fs, session, signals, em);
+        e = serve(c, &fs, &point, signals, em);
     }
     fs_clear_names(&fs);
     requests_free(fs.requests);
@@ -258,9 +300,10 @@ const struct cmd mount_commands[] = {
          "restarts. A token needs only the scope images:read.\n"
          "\n"
          "By default, only the user who runs the command can read the files.\n"
-         "The command runs until Ctrl-C, SIGTERM or `umount DIR`. Files that "
+         "The command runs until Ctrl-C, SIGTERM or `umount DIR`. If files "
          "are\n"
-         "open when it ends become unreadable, so stop their VMs first.",
+         "still open, a background process serves them until they are closed,\n"
+         "so the command can be restarted while VMs run.",
      .options = mount_options,
      .min_args = 1,
      .max_args = 1,

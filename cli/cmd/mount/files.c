@@ -3,6 +3,7 @@
  * Each request names the content by its hash. The node leases that content from the moment the file
  * is opened, so the file stays readable if its version is removed or replaced. */
 #include <errno.h>
+#include <fcntl.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -30,6 +31,7 @@ struct fs_file {
     unsigned running;      /* see struct fs_request */
     /* The node has no marks or leases, and serves content by hash only as a blob. */
     bool is_node_older;
+    bool is_direct; /* opened with O_DIRECT */
 
     /* The verified zeros within `window`, as the node reported them at `zeros_ms`. */
     struct ranges zeros;
@@ -127,8 +129,12 @@ static void renew_mark(struct fs_request *mark, int errnum)
 static void on_opened(struct fs_request *mark, int errnum)
 {
     struct fs_file *f = LIST_ENTRY(mark, struct fs_file, mark);
-    const struct fuse_file_info fi = {
-        .fh = (uintptr_t)f, .keep_cache = 1, .noflush = 1};
+    /* Without `direct_io`, the kernel runs even a synchronous read with O_DIRECT in the
+     * background, where no signal can interrupt it. */
+    const struct fuse_file_info fi = {.fh = (uintptr_t)f,
+                                      .direct_io = f->is_direct,
+                                      .keep_cache = 1,
+                                      .noflush = 1};
 
     f->is_node_older = errnum == ENOSYS;
     if (errnum != 0 && !f->is_node_older) {
@@ -155,6 +161,7 @@ void fs_open(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
     }
     f->fs = fuse_req_userdata(req);
     f->inode = *fs_inode_get(req, ino);
+    f->is_direct = (fi->flags & O_DIRECT) != 0;
     /* The files of an inode share a mark, because the node keeps only a few for each image. After
      * the last one is closed, the id changes, so that a late DELETE cannot remove a new mark. */
     sibling = find_sibling(f);
@@ -301,15 +308,16 @@ static void on_zeros(struct fs_request *r, int errnum)
     struct fs_seek *s = LIST_ENTRY(r, struct fs_seek, request);
     struct fs_file *f = s->file;
     json_t *response = errnum == 0 ? request_parse(r) : NULL;
+    /* An older node reports no zeros. Reporting a hole as data is always correct. */
+    bool is_unknown = errnum == ENOSYS || errnum == EHOSTDOWN;
 
     ranges_clear(&f->zeros);
     f->zeros_ms = clock_mono_ms();
-    /* An older node reports no zeros. */
-    f->window = (struct range){0, errnum == ENOSYS ? INT64_MAX : 0};
+    f->window = (struct range){0, is_unknown ? INT64_MAX : 0};
     if (errnum == 0)
         errnum = read_window(s, response);
     json_decref(response);
-    if (errnum == 0 || errnum == ENOSYS) {
+    if (errnum == 0 || is_unknown) {
         continue_seek(s, true);
     } else {
         reply_read_error(r->req, errnum);
@@ -329,8 +337,10 @@ void fs_lseek(fuse_req_t req, fuse_ino_t ino, off_t offset, int whence,
         fuse_reply_err(req, is_inside ? ENOMEM : ENXIO);
         return;
     }
-    request_init(&s->request, f->fs->requests, req, f->fs->read_timeout_ms,
+    request_init(&s->request, f->fs->requests, req, fs_name_timeout_ms(f->fs),
                  on_zeros);
+    /* qemu seeks in its main loop. */
+    s->request.is_optional = true;
     s->file = f;
     s->at = (uint64_t)offset;
     s->wants_hole = whence == SEEK_HOLE;

@@ -3,11 +3,13 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <mntent.h>
+#include <poll.h>
 #include <spawn.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/mount.h>
 #include <sys/stat.h>
+#include <sys/sysmacros.h>
 #include <sys/vfs.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -47,6 +49,17 @@ static bool is_firn_mount(const char *path)
     if (f != NULL)
         endmntent(f);
     return is_firn;
+}
+
+/* Returns the device of the topmost mount at `path`, or 0. Unlike stat(), this sends no request
+ * to the file system, which this thread would have to serve. */
+static dev_t find_device(const char *path)
+{
+    struct statx st;
+
+    return statx(AT_FDCWD, path, AT_STATX_DONT_SYNC, 0, &st) == 0
+               ? makedev(st.stx_dev_major, st.stx_dev_minor)
+               : 0;
 }
 
 /* A user other than root needs the setuid helper of FUSE. */
@@ -115,10 +128,11 @@ enum err mount_point_prepare(const char *dir, char out[static PATH_MAX],
     return ERR_IO;
 }
 
-enum err mount_point_attach(const char *path, bool is_shared,
+enum err mount_point_attach(struct mount_point *point, bool is_shared,
                             const struct fuse_lowlevel_ops *ops, void *arg,
-                            struct fuse_session **out, struct errmsg *em)
+                            struct errmsg *em)
 {
+    const char *path = point->path;
     char program[] = "firn", own[] = OPTIONS, shared[] = OPTIONS ",allow_other";
     char *argv[] = {program, is_shared ? shared : own, NULL};
     struct fuse_args args = FUSE_ARGS_INIT(2, argv);
@@ -143,6 +157,35 @@ enum err mount_point_attach(const char *path, bool is_shared,
     }
     fd = fuse_session_fd(session);
     (void)fcntl(fd, F_SETFL, fcntl(fd, F_GETFL) | O_NONBLOCK);
-    *out = session;
+    point->session = session;
+    point->device = find_device(path);
     return ERR_OK;
+}
+
+/* The kernel ends the connection when nothing refers to the mount any more. */
+static bool is_connected(const struct mount_point *point)
+{
+    struct pollfd p = {.fd = fuse_session_fd(point->session)};
+
+    return poll(&p, 1, 0) == 0;
+}
+
+static bool is_attached(const struct mount_point *point)
+{
+    return find_device(point->path) == point->device;
+}
+
+bool mount_point_detach(struct mount_point *point)
+{
+    if (is_connected(point) && is_attached(point) && !detach_mount(point->path))
+        return false;
+    return is_connected(point);
+}
+
+void mount_point_close(struct mount_point *point)
+{
+    /* While it is connected, libfuse unmounts whatever is at the path. */
+    if (!is_connected(point) || is_attached(point))
+        fuse_session_unmount(point->session);
+    fuse_session_destroy(point->session);
 }

@@ -225,7 +225,9 @@ static void handle_result(struct fs_request *r, enum err e, struct errmsg *em)
             err_set(em, "%s", err_text(e));
         report(r, errnum != EAGAIN, em);
     }
-    if (errnum == EAGAIN)
+    if (e == ERR_UNREACHABLE && r->is_optional)
+        finish_request(r, EHOSTDOWN);
+    else if (errnum == EAGAIN)
         retry_later(r);
     else
         finish_request(r, errnum);
@@ -315,6 +317,16 @@ bool requests_run(struct requests *rs, const int fds[static 2])
 bool requests_has_pending(const struct requests *rs)
 {
     return !list_is_empty(&rs->pending);
+}
+
+void requests_suspend(struct requests *rs)
+{
+    LIST_FOREACH (it, tmp, &rs->pending) {
+        struct fs_request *r = LIST_ENTRY(it, struct fs_request, node);
+
+        if (r->http != NULL)
+            (void)!end_attempt(r, CURLE_ABORTED_BY_CALLBACK, NULL);
+    }
 }
 
 void requests_abort(struct requests *rs)

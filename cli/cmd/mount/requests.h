@@ -27,7 +27,7 @@ struct fs_request;
  *   ENOENT     the node does not know the image
  *   ENOSYS     the node does not know the route, because it runs an older version
  *   EACCES     the node refuses the login
- *   EHOSTDOWN  the deadline has passed
+ *   EHOSTDOWN  the deadline has passed, or the node is down and `is_optional` is set
  *   EINTR      the calling process has received a signal
  *   ENOTCONN   the mount is ending
  *   EIO, ENOMEM */
@@ -41,6 +41,7 @@ struct fs_request {
     size_t len;         /* of the byte range; 0: the request has no range */
     /* Counts the running requests of one open file, to limit them. May be NULL. */
     unsigned *running;
+    bool is_optional; /* the request does not wait for a node that is down */
     char
         subject[REQUEST_SUBJECT_SIZE]; /* for messages, as "debian:13"; or "" */
 
@@ -71,6 +72,10 @@ void requests_free(struct requests *rs);
 bool requests_run(struct requests *rs, const int fds[static 2]);
 
 bool requests_has_pending(const struct requests *rs);
+
+/* Cancel the running attempts, which requests_run() then repeats. Call this before fork(), because
+ * libcurl resolves host names in threads. */
+void requests_suspend(struct requests *rs);
 
 /* End all requests for which the kernel waits, with ENOTCONN. */
 void requests_abort(struct requests *rs);

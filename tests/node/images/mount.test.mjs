@@ -1,6 +1,7 @@
 // firn mount: images as files, read by ordinary programs while nodes and names change.
 import assert from 'node:assert/strict';
 import { randomBytes, randomUUID } from 'node:crypto';
+import { once } from 'node:events';
 import { constants, copyFileSync, existsSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { lstat, open, readdir, readFile, readlink, stat } from 'node:fs/promises';
 import { createServer } from 'node:http';
@@ -31,6 +32,15 @@ const put = (node, image, body) => node.api('PUT', `/images/${image}`, { body })
 const images = async (node, args) => assert.equal((await firn(['images', ...args], { url: node.apiUrl })).code, 0);
 const ended = (child) => within(STEP_MS, 'the process ends', child.done);
 const untilLogged = (child, pattern) => until(`the mount logs ${pattern}`, () => pattern.test(child.err));
+
+/** Ends a mount that is in use, and returns the id of its background process. `ended(mount)` then
+ * waits for that process, because it inherits the standard error. */
+async function detach(mount, signal = 'SIGTERM') {
+  mount.kill(signal);
+  assert.deepEqual(await within(STEP_MS, 'the command ends', once(mount, 'exit')), [code.ok, null], mount.err);
+  await untilLogged(mount, /Process \d+ serves/);
+  return Number(/Process (\d+) serves/.exec(mount.err)[1]);
+}
 
 async function succeed(point, ...command) {
   const { code: status, out, err } = await point.run(command);
@@ -188,8 +198,65 @@ test('an image is in use until its last descriptor is closed', { skip }, async (
   await brief.readFile().finally(() => brief.close());
   await untilUse(2, '');
   assert.deepEqual((await node.api('GET', '/images/os/1')).in_use.map((use) => use.open), [true]);
-  mount.kill('SIGTERM');
+  await detach(mount);
+  await untilUse(1, 'true');
+  await kept.close();
   await untilUse(1, '');
+});
+
+test('open files and bind mounts survive restarts of the mount', { skip }, async (t) => {
+  const node = await startNode(t);
+  const { bytes } = await addDisk(t, node);
+  const point = await MountPoint.create(t);
+  const first = await point.mount(node.apiUrl);
+  const disk = await open(point.path('disk/1'));
+  t.after(() => disk.close().catch(() => {}));
+  await node.stop();
+  const content = disk.readFile();
+  await untilLogged(first, /waiting: disk:1/);
+  await detach(first);
+  assert.equal(point.mounts, 0);
+  const second = await point.mount(node.apiUrl);
+  await node.restart();
+  assertBytes(await content, bytes);
+
+  const jailed = `${point.dir}.jailed`;
+  writeFileSync(jailed, '');
+  await succeed(point, 'mount', '--bind', join(point.dir, 'disk/1'), jailed);
+  await detach(second, 'SIGINT');
+  // The process of a mount that was detached by hand must not unmount its successor.
+  const third = await point.mount(node.apiUrl);
+  const root = await open(point.path());
+  t.after(() => root.close().catch(() => {}));
+  await succeed(point, 'umount', '-l', point.dir);
+  await point.mount(node.apiUrl);
+  await detach(third);
+  await succeed(point, 'cmp', jailed, join(point.dir, 'disk/1'));
+
+  await Promise.all([disk.close(), root.close(), succeed(point, 'umount', jailed)]);
+  await Promise.all([first, second, third].map(ended));
+  assert.deepEqual(await names(point.path()), ['disk']);
+});
+
+test('qemu responds while a read with aio=native waits for the node', { skip }, async (t) => {
+  const node = await startNode(t);
+  await put(node, 'os/1', Buffer.alloc(MIB, 7));
+  const point = await MountPoint.create(t);
+  const mount = await point.mount(node.apiUrl);
+  const qemu = point.start(['stdbuf', '-oL', 'qemu-io', '-r', '-f', 'raw', '--nocache', '--aio=native',
+    join(point.dir, 'os/1')], {}, 'pipe');
+  const run = (command, output) => {
+    qemu.stdin.write(`${command}\n`);
+    return until(`qemu responds to ${command}`, () => output.test(qemu.out));
+  };
+  await run('length', /1 MiB/);
+  await node.stop();
+  qemu.stdin.write('aio_read -P 7 512k 4k\n');
+  await untilLogged(mount, /waiting: os:1/);
+  await run('alloc 0 64k', /allocated at offset 0/); // calls lseek()
+  await node.restart();
+  await run('aio_flush', /read 4096\/4096 bytes/);
+  assert.doesNotMatch(qemu.out, /failed/);
 });
 
 test('reads wait for the node, and a signal interrupts them', { skip }, async (t) => {
@@ -269,9 +336,11 @@ os.read(fd, 1)`, join(point.dir, 'slow/1')]);
   await until('the mark of the closed file is removed', () => fake.marks.includes('DELETE'));
   assert.equal((await readdir(point.path())).length, 3000);
 
-  mount.kill('SIGTERM');
-  assert.equal((await ended(mount)).code, code.ok, mount.err);
+  const background = await detach(mount);
   assert.equal(point.mounts, 0);
+  await until('the background process repeats the reads', () => fake.waiting >= 64);
+  process.kill(background, 'SIGTERM');
+  await ended(mount);
   assert.notEqual((await ended(reader)).code, 0);
 });
 
@@ -310,6 +379,7 @@ test('the mount ends cleanly, and replaces the mount of a killed process', { ski
     assert.equal(await succeed(point, 'cat', join(point.dir, 'os/1')), 'a disk');
     await end(mount);
     assert.equal((await ended(mount)).code, code.ok, mount.err);
+    assert.doesNotMatch(mount.err, /serves the files/);
     assert.equal(point.mounts, 0);
   }
 });

@@ -52,9 +52,9 @@ export class MountPoint {
 
   /** Starts a program in the namespace. The child has `err`, the text of its standard error so
    * far, and `done`, which gives { code, signal, out, err }. */
-  start(command, env = {}) {
+  start(command, env = {}, stdin = 'ignore') {
     const child = guard(spawn('nsenter', ['-m', '-t', this.#holder.pid, ...command],
-      { env: { ...process.env, ...env }, stdio: ['ignore', 'pipe', 'pipe'] }));
+      { env: { ...process.env, ...env }, stdio: [stdin, 'pipe', 'pipe'] }));
     recordRun(command, child);
     this.#children.add(child);
     Object.assign(child, { out: '', err: '' });

@@ -75,6 +75,7 @@ test('the unit of the mount is valid, and creates no mount namespace that would 
     const text = readFileSync(new URL('../../../packaging/firn-mount.service', import.meta.url), 'utf8');
     assert.doesNotMatch(text, /^(Protect|Private|DynamicUser|ProcSubset|\w+Paths=)/m);
     assert.doesNotMatch(text, /^(Requires|PartOf|BindsTo)=/m, 'the mount must outlive a restart of firnd');
+    assert.match(text, /^KillMode=process$/m, 'the process that serves open files must outlive a restart');
     const copy = join(tempDir(t), 'firn-mount.service');
     writeFileSync(copy, text.replace(/^ExecStart=firn/m, `ExecStart=${process.env.FIRN}`));
     const verified = spawnSync('systemd-analyze', ['verify', copy], { encoding: 'utf8' });
