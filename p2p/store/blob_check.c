@@ -10,6 +10,7 @@
 #include "base/log.h"
 #include "crypto/bao_check.h"
 #include "crypto/tree.h"
+#include "store/blob_check.h"
 #include "store/blob_int.h"
 #include "store/pack/pack_file.h"
 #include "store/sparse/values.h"
@@ -413,6 +414,12 @@ static enum err compare_piece(struct job *j)
 
 static void piece_compared(struct job *j)
 {
+    const struct scan *sc = to_scan(j);
+
+    if (j->err == ERR_OK && sc->is_cancelled != NULL &&
+        atomic_load(sc->is_cancelled) && sc->bad_bytes == 0 &&
+        !blob_is_damaged(sc->blob))
+        j->err = ERR_CANCELLED;
     next_piece(j, compare_piece, piece_compared);
 }
 
@@ -573,12 +580,20 @@ static void verify_found(enum err e, struct blob *b, void *arg)
 void store_verify(struct store *s, const struct hash *h,
                   store_verified_fn *done, void *arg)
 {
+    store_verify_until(s, h, NULL, done, arg);
+}
+
+void store_verify_until(struct store *s, const struct hash *h,
+                        const atomic_bool *is_cancelled,
+                        store_verified_fn *done, void *arg)
+{
     struct verify_op *op = op_new(s, sizeof *op);
 
     if (op == NULL) {
         done(ERR_NOMEM, &(struct store_verified){0}, arg);
         return;
     }
+    op->scan.is_cancelled = is_cancelled;
     op->hash = *h;
     op->done = done;
     op->arg = arg;
@@ -627,10 +642,12 @@ static void probe_files_seen(struct job *j)
 {
     struct probe_op *op = to_probe(j);
 
-    if (j->err == ERR_OK)
+    if (j->err == ERR_OK) {
         answer_probe(j);
-    else
-        store_verify(j->store, &op->hash, probe_verified, op);
+        return;
+    }
+    job_leave(j);
+    store_verify(j->store, &op->hash, probe_verified, op);
 }
 
 static enum err probe_files(struct job *j)
@@ -667,6 +684,16 @@ static enum err probe_row(struct job *j, struct db *db)
     return row_get(db, &op->hash, &op->row);
 }
 
+/* A lookup that finds a file missing creates an empty one of the full length, and scans it. Until
+ * that lookup leaves the gate, both the row and the files look complete. */
+static void probe_entered(struct job *j)
+{
+    if (j->err == ERR_OK)
+        job_db_read(j, probe_row, probe_row_read);
+    else
+        job_later(j, answer_probe);
+}
+
 void store_probe(struct store *s, const struct hash *h, store_done_fn *done,
                  void *arg)
 {
@@ -682,7 +709,7 @@ void store_probe(struct store *s, const struct hash *h, store_done_fn *done,
     if (op->job.err != ERR_OK || hash_equal(h, &HASH_EMPTY))
         job_later(&op->job, answer_probe);
     else
-        job_db_read(&op->job, probe_row, probe_row_read);
+        job_enter(&op->job, h, probe_entered);
 }
 
 /* ---- a new tree -------------------------------------------------------------------*/

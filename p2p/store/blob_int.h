@@ -238,6 +238,7 @@ struct scan {
     struct ranges valid;
     struct ranges before; /* held when the piece was begun */
     uint64_t checked_bytes, bad_bytes;
+    const atomic_bool *is_cancelled; /* see store_verify_until(); may be NULL */
 };
 
 /* Find the valid groups of a handle that has no other user. They are in sc->valid,

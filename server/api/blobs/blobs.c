@@ -22,6 +22,7 @@
 #include "server/http/reply.h"
 #include "server/http/server.h"
 #include "server/published/replicas.h"
+#include "store/blob_check.h"
 #include "store/store.h"
 
 /* ---- list items ---------------------------------------------------------*/
@@ -327,7 +328,8 @@ static void verify_run(void *arg)
 {
     struct blob_verify_job *verify = arg;
 
-    store_verify(verify->job.node->store, &verify->hash, verify_done, verify);
+    store_verify_until(verify->job.node->store, &verify->hash,
+                       job_watch_client(&verify->job), verify_done, verify);
 }
 
 static void on_force_deleted(enum err e, const char *last_of, void *arg)

@@ -4,6 +4,8 @@
 #include <fcntl.h>
 #include <unistd.h>
 
+#include "store/blob_check.h"
+
 #define LEN 100000 /* seven groups */
 
 struct lost {
@@ -132,5 +134,51 @@ TEST(mend, verify_notices_files_that_are_gone)
     v = verify(&f, &h);
     CHECK(!v.is_whole);
     CHECK_EQ_U64(v.missing_bytes, LEN);
+    fixture_close(&f);
+}
+
+/* Another node deletes its replica if a probe succeeds. */
+TEST(mend, a_probe_fails_while_a_lookup_scans_the_replacement_of_a_lost_file)
+{
+    struct answer lookup = {0}, probe = {0};
+    struct fixture f;
+    struct hash h;
+    char path[700];
+
+    fixture_open(&f);
+    h = add_made(&f, 40 * LEN, 1);
+    fixture_reopen(&f);
+    remove_file(&f, &h, ".data");
+    blob_path(&f, &h, ".data", path);
+    store_get(f.store, &h, got_blob, &lookup);
+    WAIT_UNTIL(&f, access(path, F_OK) == 0);
+    store_probe(f.store, &h, got_done, &probe);
+    wait_for(&f, &probe);
+    wait_for(&f, &lookup);
+    blob_unref(lookup.blob);
+    CHECK_ERR(probe.e, ERR_NOT_FOUND);
+    fixture_close(&f);
+}
+
+TEST(mend, a_cancelled_check_stops_unless_the_blob_is_damaged)
+{
+    struct answer healthy = {0}, damaged = {0};
+    atomic_bool is_cancelled = true;
+    struct fixture f;
+    struct hash h;
+
+    fixture_open(&f);
+    h = add_made(&f, LEN, 1);
+    store_verify_until(f.store, &h, &is_cancelled, got_verified, &healthy);
+    wait_for(&f, &healthy);
+    CHECK_ERR(healthy.e, ERR_CANCELLED);
+    CHECK(healthy.verified.checked_bytes == 0 && healthy.verified.is_whole);
+
+    damage_file(&f, &h, ".data", 0);
+    CHECK(!verify(&f, &h).is_whole);
+    store_verify_until(f.store, &h, &is_cancelled, got_verified, &damaged);
+    wait_for(&f, &damaged);
+    CHECK_OK(damaged.e);
+    CHECK(damaged.verified.checked_bytes > 0);
     fixture_close(&f);
 }
