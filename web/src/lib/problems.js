@@ -20,7 +20,7 @@ const advice = {
   doc_value_missing: checkSources,
   fetch_failed: checkSources,
   fetch_timeout: checkSources,
-  host_not_allowed: 'Add the name to the setting http.allowed_hosts.',
+  host_not_allowed: 'With ssh -L, use the node’s own port number at both ends. Otherwise add the name, even localhost, to http.allowed_hosts, and restart the node.',
   internal: 'Search the node’s log for the request id under Details.',
   invalid_address: 'Use the form id@ip:port.',
   kv_no_majority: 'Nothing was changed. Start the offline nodes.',
