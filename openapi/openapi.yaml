@@ -805,7 +805,7 @@ paths:
       security: [{token: ["blobs:write"]}]
       tags: [blobs]
       summary: Read a blob from disk and check its hash
-      description: Damaged parts no longer count as stored. A damaged hash tree is computed again, and damaged content is fetched from peers that have it. The request takes as long as reading the blob.
+      description: Damaged parts no longer count as stored. A damaged hash tree is computed again, and damaged content is fetched from peers that have it. The request takes as long as reading the blob. If the client disconnects, the check stops, unless it has found damage.
       responses:
         "200":
           description: The result.
@@ -1970,6 +1970,7 @@ paths:
           headers:
             X-Request-Id: {$ref: "#/components/headers/RequestId"}
             Link: {$ref: "#/components/headers/Link"}
+            X-Firn-Stale: {$ref: "#/components/headers/Stale"}
           content:
             application/json:
               schema:
@@ -1991,7 +1992,8 @@ paths:
       description: |
         Deletes each version that is not among the `keep_last` highest, is not `latest`, has no
         channel, is not `in_use`, and has no `overlays`. If the current channels cannot be read,
-        nothing is deleted, and the response is `503`.
+        nothing is deleted, and the response is `503`. If a full disk has kept the node from storing
+        changes to images, the response is `507`.
       parameters:
         - name: keep_last
           in: query
@@ -2048,6 +2050,7 @@ paths:
         "400": {$ref: "#/components/responses/Problem"}
         "404": {$ref: "#/components/responses/Problem"}
         "503": {$ref: "#/components/responses/Problem"}
+        "507": {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
   /api/v1/images/{name}/{version}:
     parameters:
@@ -2060,11 +2063,12 @@ paths:
       summary: One version of an image
       description: |
         `version` is a version, a channel, or `latest`. `latest` is the highest version;
-        pre-releases (`-rc1`, `-beta`) count only if there is no other version.
+        pre-releases (`-rc1`, `-beta`) count only if there is no other version. A `404` can have
+        the header `X-Firn-Stale` too.
       responses:
         "200":
           description: The image.
-          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}, ETag: {$ref: "#/components/headers/Version"}}
+          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}, ETag: {$ref: "#/components/headers/Version"}, X-Firn-Stale: {$ref: "#/components/headers/Stale"}}
           content:
             application/json: {schema: {$ref: "#/components/schemas/Image"}}
         "400": {$ref: "#/components/responses/Problem"}
@@ -2285,7 +2289,9 @@ paths:
       summary: Download an image by version, channel or `latest`
       description: |
         Redirects to `getImageDisk` with the version and its hash. Give a VM the target of the
-        redirect, never this URL: a hypervisor may follow the redirect for each read.
+        redirect, never this URL: a hypervisor may follow the redirect for each read. If a full
+        disk has kept the node from storing changes to images, only the versions that the node
+        knows are redirected; other requests get `507`.
       parameters:
         - {name: download, in: query, description: Passed on to the target., schema: {type: string, maxLength: 255}}
         - {name: timeout, in: query, description: Passed on to the target., schema: {type: number, minimum: 0.1, maximum: 3600}}
@@ -2293,6 +2299,7 @@ paths:
         "307": {$ref: "#/components/responses/Redirect"}
         "400": {$ref: "#/components/responses/Problem"}
         "404": {$ref: "#/components/responses/Problem"}
+        "507": {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
   /api/v1/images/{name}/{version}/zeros:
     parameters:
@@ -2411,7 +2418,7 @@ paths:
       responses:
         "200":
           description: The overlays, by image.
-          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}, Link: {$ref: "#/components/headers/Link"}}
+          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}, Link: {$ref: "#/components/headers/Link"}, X-Firn-Stale: {$ref: "#/components/headers/Stale"}}
           content:
             application/json:
               schema:
@@ -6367,6 +6374,7 @@ components:
     Link: {description: 'The next page, `rel="next"` (RFC 8288), relative to the requested address.', schema: {type: string}}
     Location: {description: Path of the created resource., required: true, schema: {type: string}}
     State: {description: "`complete` or `partial`.", schema: {type: string, enum: [complete, partial]}}
+    Stale: {description: "Present while the node lacks changes to images that it could not store because its disk was full. The response may be out of date.", schema: {type: string, enum: [no_space]}}
     UploadOffset: {description: The offset at which the upload continues. The bytes before it are on disk., required: true, schema: {type: integer}}
     UploadExpires: {description: When the node deletes the upload unless it continues., required: true, schema: {type: string}}
   requestBodies:

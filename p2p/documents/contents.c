@@ -49,6 +49,7 @@ struct content_want {
     struct node_id silent;
     bool is_probe;     /* counts in contents.probing */
     bool is_doubted;   /* perhaps no entry names it any more */
+    bool is_overdue;   /* counts in contents.overdue */
     uint64_t transfer; /* its number; 0: none */
     struct transfer_watcher watch;
     struct list waits; /* struct content_wait */
@@ -89,6 +90,12 @@ void contents_clear(struct contents *c)
 
 /* ---- one missing content -----------------------------------------------*/
 
+static void mark_overdue(struct content_want *w)
+{
+    w->doc->contents.overdue += !w->is_overdue;
+    w->is_overdue = true;
+}
+
 /* Find or add. `is_urgent`: also above CONTENTS_MAX. NULL: no memory, or too
  * many. */
 static struct content_want *want_get(struct doc *doc, const struct hash *h,
@@ -117,6 +124,9 @@ static struct content_want *want_get(struct doc *doc, const struct hash *h,
     w->patience_ms = PATIENCE_FIRST_MS;
     list_init(&w->waits);
     doc->docs->stats.contents_missing++;
+    /* The document has caught up only when the values of the delayed entries have arrived too. */
+    if (doc->partners.lacks_entries)
+        mark_overdue(w);
     return w;
 }
 
@@ -128,6 +138,7 @@ static void want_drop(struct content_want *w)
     list_remove(&w->node);
     map_remove(&doc->contents.by_hash, &w->hash);
     doc->docs->stats.contents_missing--;
+    doc->contents.overdue -= w->is_overdue;
     free(w);
 }
 
@@ -437,6 +448,8 @@ static void want_ended(struct content_want *w, enum err e)
         want_go(w);
     } else {
         doc->docs->stats.contents_failed++;
+        if (e == ERR_NO_SPACE)
+            mark_overdue(w);
         want_go(w);
     }
     if (was_probe)

@@ -51,6 +51,7 @@ struct contents {
         probed; /* asked for some of the missing; if it has any, it is
                               asked for more */
     size_t probing, found;
+    size_t overdue;    /* contents that are missing because the disk was full */
     bool is_scanning;  /* the entries are searched */
     bool is_reviewing; /* missing contents are compared with the entries */
 };

@@ -670,6 +670,11 @@ void doc_get_info(const struct doc *doc, struct doc_info *out)
     }
 }
 
+bool doc_is_stale(const struct doc *doc)
+{
+    return doc->partners.lacks_entries || doc->contents.overdue > 0;
+}
+
 /* ---- sums --------------------------------------------------------------*/
 
 struct summing {

@@ -199,6 +199,9 @@ struct doc_info {
     uint64_t contents_missing; /* wanted, and not here yet */
 };
 void doc_get_info(const struct doc *doc, struct doc_info *out);
+/* Does this node lack entries or values that it could not store because its disk was full? The node
+ * keeps requesting them, so the state ends by itself after space is freed. */
+bool doc_is_stale(const struct doc *doc);
 /* Borrowed. */
 const struct node_id *doc_get_id(const struct doc *doc);
 

@@ -621,6 +621,8 @@ static void on_stored(enum err e, void *arg)
     for (size_t i = 0; i < b->len; i++) {
         if (e == ERR_OK && !doc->is_gone)
             finish_item(doc, b->at[i]);
+        else if (e == ERR_NO_SPACE && !doc->is_gone && is_good(b->at[i]))
+            partners_note_unstored(doc, &b->at[i]->from);
         free(b->at[i]);
     }
     /* The neighbours still have what could not be stored. */

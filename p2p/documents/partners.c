@@ -462,8 +462,38 @@ static void plan_pause(struct partner *p, const struct session_result *r)
         p->quiet_ms = now + backoff_fail(&p->pause, rng_u64());
 }
 
+static void note_unstored(struct partner *p)
+{
+    p->unstored_ms = loop_now_ms(p->doc->docs->cfg.loop);
+    p->doc->partners.lacks_entries = true;
+}
+
+/* One successful sync does not prove that this node has caught up. The partner may lack the same
+ * entries, or the sync may have begun before they arrived. */
+static void check_caught_up(struct partner *synced, uint64_t took_ms)
+{
+    struct doc *doc = synced->doc;
+    uint64_t now = loop_now_ms(doc->docs->cfg.loop);
+    struct partner *p;
+
+    if (synced->unstored_ms + took_ms < now)
+        synced->unstored_ms = 0;
+    doc->partners.lacks_entries = false;
+    for (size_t it = 0;
+         (p = map_next(&doc->partners.by_id, &it, NULL)) != NULL;) {
+        if (p->unstored_ms == 0 || (!p->is_neighbor && p != synced))
+            continue;
+        doc->partners.lacks_entries = true;
+        if (p->retry_ms == 0 || p->retry_ms > now + RETRY_FIRST_MS)
+            p->retry_ms = now + RETRY_FIRST_MS;
+        docs_wake(doc->docs);
+    }
+}
+
 static void finish_good_sync(struct partner *p, const struct session_result *r)
 {
+    if (p->doc->partners.lacks_entries)
+        check_caught_up(p, r->took_ms);
     backoff_reset(&p->backoff);
     plan_pause(p, r);
     save_partner(p);
@@ -496,10 +526,12 @@ void partner_ended(struct partner *p, const struct session_result *r)
         sync_wait_ended(&p->later, ERR_CLOSED, "the document was deleted");
         return;
     }
+    if (r->err == ERR_NO_SPACE)
+        note_unstored(p);
     if (r->err == ERR_OK)
         finish_good_sync(p, r);
     else
-        plan_retry(p, false);
+        plan_retry(p, r->err == ERR_NO_SPACE);
     if (r->err != ERR_OK && purge_is_removed(doc->docs, &p->id))
         purge_soon(doc->docs);
     notify_finished(p);
@@ -584,6 +616,18 @@ void partners_retry(struct doc *doc)
         plan_retry(p, false);
         return;
     }
+}
+
+void partners_note_unstored(struct doc *doc, const struct node_id *id)
+{
+    struct partner *p = partner_get(doc, id);
+
+    doc->partners.lacks_entries = true;
+    if (p == NULL)
+        return;
+    note_unstored(p);
+    if (p->retry_ms == 0)
+        plan_retry(p, true);
 }
 
 /* Does a caller still wait for it? */

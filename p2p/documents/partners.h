@@ -48,6 +48,9 @@ struct sync_wait;
 struct partners {
     struct map by_id; /* struct partner */
     uint64_t changes; /* entries that were stored here since the start */
+    /* The disk was full when entries arrived. True until a later sync has succeeded, and no
+     * neighbour has `unstored_ms`. */
+    bool lacks_entries;
 };
 
 void partners_init(struct partners *ps);
@@ -88,6 +91,8 @@ void partners_lag(struct doc *doc, const struct node_id *id, uint64_t lag_us);
 void partners_sync_neighbors(struct doc *doc);
 /* Sync with one neighbour soon, because an entry could not be stored. */
 void partners_retry(struct doc *doc);
+/* An entry that this node sent could not be stored, because the disk is full. */
+void partners_note_unstored(struct doc *doc, const struct node_id *id);
 /* Sync with one random neighbour, for changes that no message announced. */
 void partners_round(struct doc *doc);
 
@@ -143,6 +148,7 @@ struct partner {
     bool lacks_streams; /* it refused SYNC_STREAMS_ALPN */
     struct backoff backoff;
     uint64_t retry_ms;    /* loop's time; 0: not planned */
+    uint64_t unstored_ms; /* loop's time: its entries did not fit; 0: none */
     uint64_t begun_at;    /* partners.changes when the last sync began */
     unsigned idle_syncs;  /* in a row that brought nothing to either side */
     uint64_t idle_ms;     /* loop's time: the last of them */

@@ -19,10 +19,16 @@ static void on_synced(enum err e, void *arg)
     struct http_job *job = &get->redirect.job;
     const struct image *im = NULL;
     char hash[HASH_TEXT_SIZE];
+    bool is_fixed = false;
 
     if (e == ERR_OK && job_is_open(job))
         im = catalogue_find(job->daemon->images, get->name, get->word,
-                            &(bool){false});
+                            &is_fixed);
+    /* A client that follows the redirect would never see a warning. */
+    if (e == ERR_OK && !is_fixed && image_catalogue_is_stale(job)) {
+        job_finish(job, ERR_NO_SPACE);
+        return;
+    }
     if (im == NULL) {
         job_finish(job, e != ERR_OK ? e : ERR_NOT_FOUND);
         return;
@@ -45,6 +51,8 @@ static void reply_content(struct call *c)
 
     if (job->err == ERR_OK)
         reply_redirect(c, NULL);
+    else if (job->err == ERR_NO_SPACE)
+        image_refuse_stale(c, "the image cannot be looked up");
     else
         image_reply_err(c, job);
 }

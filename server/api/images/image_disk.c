@@ -21,6 +21,7 @@ struct disk_job {
     struct disk disk;
     bool is_head;
     bool is_leased; /* any error concerns the blob, not the address */
+    bool is_stale;  /* see image_catalogue_is_stale() */
 };
 
 /* ---- on the loop --------------------------------------------------------*/
@@ -51,6 +52,8 @@ static void on_resolved(enum err e, void *arg)
     struct blob_open_job *get = &job->get;
 
     if (e != ERR_OK) {
+        if (job_is_open(&get->job))
+            job->is_stale = image_catalogue_is_stale(&get->job);
         job_finish(&get->job, e);
         return;
     }
@@ -102,6 +105,7 @@ static void reply_disk(struct call *c)
                       c->args[1]);
     else
         image_reply_err(c, &job->get.job);
+    image_flag_stale(c, job->is_stale);
 }
 
 void handle_image_disk(struct call *c)

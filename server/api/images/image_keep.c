@@ -28,6 +28,7 @@ struct keep_job {
     /* ---- */
     char version[IMAGE_NAME_SIZE]; /* the one that was judged last, or "" */
     json_t *items, *unreported;
+    bool is_stale;
 };
 
 /* ---- on the loop --------------------------------------------------------*/
@@ -198,6 +199,10 @@ static void on_synced(enum err e, void *arg)
 
     if (e == ERR_OK && !job_is_open(&k->job))
         e = ERR_CLOSED;
+    if (e == ERR_OK && image_catalogue_is_stale(&k->job)) {
+        k->is_stale = true;
+        e = ERR_NO_SPACE;
+    }
     if (e == ERR_OK && !knows_enough(k))
         e = ERR_UNREACHABLE;
     if (e == ERR_OK && (k->unreported = list_unreported(k->job.daemon)) == NULL)
@@ -251,6 +256,8 @@ static void reply_kept(struct call *c)
         reply_json(c, 200,
                    json_pack("{s:b, s:O, s:O}", "dry_run", (int)k->is_dry_run,
                              "items", k->items, "unreported", k->unreported));
+    else if (k->is_stale)
+        image_refuse_stale(c, "no version was deleted");
     else if (k->job.err == ERR_NOT_FOUND)
         reply_problem(c, PROBLEM_IMAGE_NOT_FOUND, "there is no image %s",
                       k->name);

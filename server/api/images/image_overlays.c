@@ -21,6 +21,7 @@ struct overlay_job {
     void (*act)(struct overlay_job *j); /* runs when the catalogue is current */
     /* ---- */
     json_t *items;
+    bool is_stale;
 };
 
 /* ---- on the loop --------------------------------------------------------*/
@@ -140,10 +141,12 @@ static void on_synced(enum err e, void *arg)
 {
     struct overlay_job *j = arg;
 
-    if (e == ERR_OK && job_is_open(&j->job))
-        j->act(j);
-    else
+    if (e != ERR_OK || !job_is_open(&j->job)) {
         job_finish(&j->job, e);
+        return;
+    }
+    j->is_stale = image_catalogue_is_stale(&j->job);
+    j->act(j);
 }
 
 static void overlay_run(void *arg)
@@ -173,8 +176,10 @@ static struct overlay_job *new_job(struct call *c,
 
 static void reply_list(struct call *c)
 {
-    reply_items(c, json_incref(((struct overlay_job *)c->job)->items),
-                "name version node id");
+    const struct overlay_job *j = c->job;
+
+    reply_items(c, json_incref(j->items), "name version node id");
+    image_flag_stale(c, j->is_stale);
 }
 
 void handle_overlay_list(struct call *c)

@@ -6,6 +6,7 @@
 #include <strings.h>
 
 #include "base/text.h"
+#include "documents/documents.h"
 #include "images/copies.h"
 #include "images/leases.h"
 #include "images/overlays.h"
@@ -46,6 +47,7 @@ struct image_list_job {
     struct store_presence *presence;
     size_t len;
     char next[CURSOR_SIZE]; /* "" on the last page */
+    bool is_stale;
 };
 
 /* ---- on the loop: an image as JSON ----------------------------------------*/
@@ -160,6 +162,13 @@ static enum err add_presence(struct buf *out, const struct store_presence *p)
 
 /* ---- on the loop: one image ------------------------------------------------------*/
 
+bool image_catalogue_is_stale(const struct http_job *job)
+{
+    const struct doc *doc = docs_shared(job->node->docs, NODE_DOC_IMAGES);
+
+    return doc != NULL && doc_is_stale(doc);
+}
+
 static void describe_image(enum err e, void *arg)
 {
     struct image_job *get = arg;
@@ -174,6 +183,8 @@ static void describe_image(enum err e, void *arg)
         im = catalogue_find(c, get->name,
                             get->is_channel ? get->channel.version : get->word,
                             &get->is_fixed);
+    get->is_stale = (im == NULL || get->is_channel || !get->is_fixed) &&
+                    image_catalogue_is_stale(&get->job);
     if (im == NULL) {
         job_finish(&get->job, e == ERR_OK ? ERR_NOT_FOUND : e);
         return;
@@ -311,6 +322,7 @@ static void list_synced(enum err e, void *arg)
     if (e == ERR_OK && !job_is_open(&list->job))
         e = ERR_CLOSED;
     if (e == ERR_OK) {
+        list->is_stale = image_catalogue_is_stale(&list->job);
         list->ends = calloc(max, sizeof *list->ends);
         list->hashes = calloc(max, sizeof *list->hashes);
         list->presence = calloc(max, sizeof *list->presence);
@@ -434,6 +446,21 @@ struct image_job *image_job_new(struct call *c, job_fn *run)
     return image_job_open(c, sizeof(struct image_job), run, image_job_release);
 }
 
+void image_flag_stale(struct call *c, bool is_stale)
+{
+    if (is_stale)
+        reply_header(c, "X-Firn-Stale", "no_space");
+}
+
+void image_refuse_stale(struct call *c, const char *outcome)
+{
+    reply_problem(c, PROBLEM_NO_SPACE,
+                  "%s, because a full disk has kept this node from storing the "
+                  "latest changes to images; free space in its data_dir, or "
+                  "use another node",
+                  outcome);
+}
+
 void image_reply_err(struct call *c, const struct http_job *job)
 {
     const char *name = c->args[0], *word = c->args[1];
@@ -479,6 +506,7 @@ static void reply_image(struct call *c)
 
     if (get->job.err != ERR_OK) {
         image_reply_err(c, &get->job);
+        image_flag_stale(c, get->is_stale);
         return;
     }
     e = add_nbd_socket(&get->text, c->config);
@@ -493,6 +521,7 @@ static void reply_image(struct call *c)
     reply_text(c, get->is_new ? 201 : 200, "application/json",
                (const char *)get->text.ptr, get->text.len);
     reply_etag(c, get->etag, ETAG_PARTIAL);
+    image_flag_stale(c, get->is_stale);
     reply_header(c, "Cache-Control", "no-store");
 }
 
@@ -554,6 +583,7 @@ static void reply_image_list(struct call *c)
         reply_page_text(c, &out, list->next[0] != '\0' ? list->next : NULL);
     else
         reply_err(c, e, SUBJECT_NODE, NULL);
+    image_flag_stale(c, list->is_stale);
     buf_clear(&out);
 }
 

@@ -28,6 +28,7 @@ struct image_job {
     /* ---- */
     struct image image; /* get; its string pointers must not be used */
     bool is_fixed, is_new, is_channel;
+    bool is_stale;                /* see image_catalogue_is_stale() */
     struct channel_state channel; /* if is_channel */
     char etag[ETAG_MAX];
     struct buf text;
@@ -64,6 +65,13 @@ json_t *image_push_users(json_t *users, const struct http_job *job,
  * NULL, those of all its contents. */
 json_t *image_list_overlays(const struct http_job *job, const char *name,
                             const char *version, const struct hash *hash);
+/* [loop] Does the catalogue lack changes because the disk was full? Only a version that it lists
+ * is then certain. */
+bool image_catalogue_is_stale(const struct http_job *job);
+/* [http] If `is_stale`, add the header that says so to the reply. */
+void image_flag_stale(struct call *c, bool is_stale);
+/* [http] Refuse a request that needs a current catalogue. `outcome` begins the message. */
+void image_refuse_stale(struct call *c, const char *outcome);
 /* [http] Reply with the error of a failed job about an image. */
 void image_reply_err(struct call *c, const struct http_job *job);
 

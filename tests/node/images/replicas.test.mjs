@@ -3,7 +3,7 @@
 
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
-import { rmSync } from 'node:fs';
+import { rmSync, writeFileSync } from 'node:fs';
 import { describe, test } from 'node:test';
 
 import { code } from '../lib/cli.mjs';
@@ -13,7 +13,7 @@ import { fileOf, flipBit, hasFile, hasReplica, holdersOf, sql, stateOf }
 import { LISTED, startImport, untilEnded } from '../lib/imports.mjs';
 import { file, startOrigin } from '../lib/origin.mjs';
 import { releasedPrograms } from '../lib/released.mjs';
-import { Scope } from '../lib/scope.mjs';
+import { Scope, tempDir } from '../lib/scope.mjs';
 import { SmallDisk } from '../lib/small_disk.mjs';
 import { until } from '../lib/wait.mjs';
 
@@ -245,6 +245,79 @@ describe('replicas', TOGETHER, () => {
     disk.clear();
     await allHave([a, b, full], images[0]);
     await counts(a, images[0], 3);
+  });
+
+  test('a node that cannot store changes says so, also after its restart, and catches up', async (t) => {
+    const scope = new Scope();
+    t.after(() => scope.close());
+    const disk = SmallDisk.create(scope, 128 * 2 ** 20);
+    if (!disk) {
+      t.skip('needs root, to mount a small disk');
+      return;
+    }
+    const args = ['--peers.retry_max=500ms'];
+    const [a, b] = await startNamed(t, 'ab', args);
+    const full = await startNode(scope, { name: 'full', dir: `${disk.dir}/data`, discovery: ['exchange'], args });
+    await formCluster([a, b, full]);
+    await untilVoters([a, b, full], 3);
+    const first = await replicate([a, b, full], 'x:1');
+    await replicate([a, b, full], 'x:2');
+    const motd = `${tempDir(t)}/motd`;
+    const publish = (text) => {
+      writeFileSync(motd, text);
+      return a.succeed(['publish', 'motd', motd]);
+    };
+    await publish('first');
+    const WARNING = /warning: a full disk/;
+    const isStale = async () => WARNING.test((await full.cli(['images', 'ls'])).err);
+    assert.ok(!await isStale());
+
+    // The database has a reserve, which the first changes use up.
+    let added = 0;
+    await until('a change does not fit', async () => {
+      disk.fill();
+      await a.addImage(`filler:${added++}`, 1000);
+      return isStale();
+    });
+    await a.addImage('x:3');
+    await a.addImage('os:1');
+    await a.succeed(['images', 'promote', 'x:3', 'stable']);
+    await publish('second');
+
+    const assertReportsFullDisk = async () => {
+      for (const ref of ['os', 'x', 'x:stable']) {
+        assert.match((await full.cli(['images', 'ls', ref, '--json'])).err, WARNING, ref);
+      }
+      assert.equal((await full.call('GET', '/api/v1/images/x/latest/content')).status, 507);
+      const keep = await full.cli(['images', 'keep', 'x', '--last', '1']);
+      assert.notEqual(keep.code, 0);
+      assert.match(keep.err, /no version was deleted, because a full disk/i);
+      assert.doesNotMatch((await full.succeed(['images', 'url', 'x:1'])).err, WARNING);
+      const read = await fetch(full.url('/api/v1/images/x/1/content'));
+      assert.deepEqual(Buffer.from(await read.arrayBuffer()), first.bytes);
+      await until('the leader supplies the current revision', async () => {
+        const config = await full.api('GET', '/configs/motd').catch(() => ({}));
+        assert.ok(!config.confirmed || config.revision === 2);
+        return config.confirmed;
+      });
+    };
+    await assertReportsFullDisk();
+    await full.stop();
+    disk.fill();
+    await full.restart({ samePort: true });
+    await until('the node notices the full disk again', async () => {
+      disk.fill();
+      await a.addImage(`filler:${added++}`, 1000);
+      return isStale();
+    });
+    await assertReportsFullDisk();
+
+    disk.clear();
+    await until('the node has caught up', async () => !await isStale(), 120_000);
+    assert.equal((await full.api('GET', '/images/x/latest')).version, '3');
+    assert.equal((await full.api('GET', '/images/x/stable')).version, '3');
+    await full.succeed(['images', 'ls', 'os']);
+    await full.succeed(['images', 'keep', 'x', '--last', '1']);
   });
 
   test('a node of the released version is shown as unreported, and confirms a replica', { skip: old.skip },
