@@ -113,5 +113,6 @@
 #define SMALLS_MIN_PIECE 2048 /* share of limit_piece() for each request */
 #define SMALLS_MAX_TRIES 40   /* of one blob, while the peer is too busy */
 #define SMALLS_PAUSE_MS 250   /* between these */
-#define SMALLS_PATIENCE_MS 60000 /* for one answer */
-#define SMALLS_IDLE_TICKS 20     /* until it is freed */
+#define SMALLS_PATIENCE_MS 60000  /* for one answer */
+#define SMALLS_REDIAL_MAX_MS 8000 /* after dials that have timed out */
+#define SMALLS_IDLE_TICKS 20      /* until it is freed */

@@ -574,14 +574,18 @@ static void on_accept_streams(struct conn *c, void *arg)
 
 struct quic_protocol docs_protocol(struct docs *d)
 {
-    return (struct quic_protocol){
-        .alpn = SYNC_ALPN, .accept = on_accept, .arg = d};
+    return (struct quic_protocol){.alpn = SYNC_ALPN,
+                                  .accept = on_accept,
+                                  .arg = d,
+                                  .is_background = true};
 }
 
 struct quic_protocol docs_streams_protocol(struct docs *d)
 {
-    return (struct quic_protocol){
-        .alpn = SYNC_STREAMS_ALPN, .accept = on_accept_streams, .arg = d};
+    return (struct quic_protocol){.alpn = SYNC_STREAMS_ALPN,
+                                  .accept = on_accept_streams,
+                                  .arg = d,
+                                  .is_background = true};
 }
 
 void docs_attach(struct docs *d, struct quic *q)

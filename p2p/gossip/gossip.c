@@ -645,8 +645,14 @@ enum err gossip_new(const struct gossip_config *cfg, struct gossip **out)
 void gossip_protocols(struct gossip *g,
                       struct quic_protocol out[static GOSSIP_PROTOCOLS])
 {
-    out[0] = (struct quic_protocol){GOSSIP_ALPN_ZERO, gossip_accept_zero, g};
-    out[1] = (struct quic_protocol){GOSSIP_ALPN_ONE, gossip_accept_one, g};
+    out[0] = (struct quic_protocol){.alpn = GOSSIP_ALPN_ZERO,
+                                    .accept = gossip_accept_zero,
+                                    .arg = g,
+                                    .is_background = true};
+    out[1] = (struct quic_protocol){.alpn = GOSSIP_ALPN_ONE,
+                                    .accept = gossip_accept_one,
+                                    .arg = g,
+                                    .is_background = true};
 }
 
 static void detach_endpoint(struct gossip *g)

@@ -33,7 +33,7 @@
 #define FULL_MS 60000
 
 /* When all other nodes are full, no place can be filled. A node with ENOUGH
- * neighbours therefore waits longer after each refusal; otherwise it would dial
+ * neighbours therefore waits longer after each refusal or timeout; otherwise it would dial
  * the whole swarm each minute. */
 #define ENOUGH 3
 #define REFUSED_FIRST_MS 1000
@@ -543,17 +543,24 @@ static void reset_refusals(struct views *v)
     v->refill_ms = 0;
 }
 
+static void delay_refill(struct views_step *s)
+{
+    struct views *v = s->v;
+
+    if (v->refill_ms <= s->now_ms)
+        v->refill_ms =
+            s->now_ms + backoff_fail(&v->refused, random_below(v, 1 << 30));
+}
+
 /* The peer ended the neighbourhood, or refused it. */
 static void on_parted(struct views_step *s, struct member *m)
 {
-    struct views *v = s->v;
     bool is_refusal = m->state == MEMBER_ASKED;
 
-    if (!is_refusal)
-        reset_refusals(v);
-    else if (v->refill_ms <= s->now_ms)
-        v->refill_ms =
-            s->now_ms + backoff_fail(&v->refused, random_below(v, 1 << 30));
+    if (is_refusal)
+        delay_refill(s);
+    else
+        reset_refusals(s->v);
     move_to_passive(s, m, is_refusal);
 }
 
@@ -632,6 +639,8 @@ static void on_failed(struct views_step *s, struct member *m)
 
     if (m->state == MEMBER_ACTIVE)
         reset_refusals(s->v);
+    else if (m->state == MEMBER_ASKED)
+        delay_refill(s);
     m->at_ms = s->now_ms + backoff_fail(&m->retry, random_below(s->v, 1 << 30));
     m->is_full = false;
     if (m->is_given || (was_neighbor && m->retry.failures < MAX_FAILURES))

@@ -5,9 +5,11 @@
 
 #include "base/clock.h"
 #include "base/log.h"
+#include "base/minmax.h"
 #include "base/rng.h"
 #include "quic/conn.h"
 #include "quic/conn_int.h"
+#include "quic/overload.h"
 #include "quic/stream_int.h"
 
 /* The user's side of a connection. Nothing here writes: conn_flush() does. */
@@ -223,18 +225,32 @@ static uint64_t longest_silence_ms(const struct conn *c)
     return ms != 0 ? ms - ms / 4 : UINT64_MAX;
 }
 
-static void set_keep_alive(struct conn *c)
+uint64_t conn_rtt_ms(const struct conn *c)
 {
-    uint64_t ms = c->keep_alive_ms;
+    ngtcp2_conn_info info;
 
-    if (c->ng == NULL)
-        return;
-    if (ms > longest_silence_ms(c))
-        ms = longest_silence_ms(c);
-    if (c->probe_ms != 0 && (ms == 0 || c->probe_ms < ms))
-        ms = c->probe_ms;
+    ngtcp2_conn_get_conn_info(c->ng, &info);
+    return info.smoothed_rtt / CLOCK_NS_PER_MS;
+}
+
+void conn_update_keep_alive(struct conn *c)
+{
+    uint64_t now_ms = loop_now_ms(c->q->loop), heard_ms = conn_heard_ms(c);
+    uint64_t ms = min_u64(c->keep_alive_ms, longest_silence_ms(c));
+    uint64_t probe_ms = overload_probe_ms(
+        c->probe_ms, conn_rtt_ms(c), now_ms > heard_ms ? now_ms - heard_ms : 0);
+
+    if (probe_ms != 0 && (ms == 0 || probe_ms < ms))
+        ms = probe_ms;
     ngtcp2_conn_set_keep_alive_timeout(c->ng, ms != 0 ? ms * CLOCK_NS_PER_MS
                                                       : UINT64_MAX);
+}
+
+static void set_keep_alive(struct conn *c)
+{
+    if (c->ng == NULL)
+        return;
+    conn_update_keep_alive(c);
     conn_touch(c); /* the flush sets the deadline */
 }
 

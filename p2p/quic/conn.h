@@ -112,7 +112,7 @@ void conn_set_keep_alive(struct conn *c, uint64_t ms);
 
 /* Somebody waits for an answer on it: PING after `ms` without traffic as well,
  * if that is sooner, so that silence and death can be told apart; 0: nobody
- * any more. */
+ * any more. The interval grows while the peer is slow or silent. */
 void conn_set_probe(struct conn *c, uint64_t ms);
 
 /* When the last datagram of it came: base/clock.h, monotonic. */

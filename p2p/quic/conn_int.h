@@ -242,3 +242,8 @@ bool conn_watch_opened(struct conn *c);
 /* Packets with stream data that were declared lost. Others are not counted:
  * above all no path MTU probes, of which some are meant to get lost. */
 uint64_t conn_count_lost(const struct conn *c);
+
+/* The smoothed round-trip time. In these two functions, `c` must not have ended. */
+uint64_t conn_rtt_ms(const struct conn *c);
+/* Give ngtcp2 the current interval of PINGs. */
+void conn_update_keep_alive(struct conn *c);

@@ -335,6 +335,8 @@ void conn_flush(struct conn *c)
     }
     count_window_stall(c);
     run_actions(c);
+    if (c->probe_ms != 0)
+        conn_update_keep_alive(c);
     expiry_set(&c->q->expiries, &c->expiry,
                is_blocked(c) ? EXPIRY_NEVER : ngtcp2_conn_get_expiry(c->ng));
     if (c->may_have_moved && c->is_watched && c->q->cfg.watch.moved != NULL)

@@ -9,6 +9,7 @@
 #include "quic/conn_int.h"
 #include "quic/endpoint_int.h"
 #include "quic/gcm.h"
+#include "quic/overload.h"
 #include "quic/tls.h"
 
 /* The endpoint: opening, rounds, closing.
@@ -455,6 +456,21 @@ static void add_lost(struct conn *c, void *arg)
     *(uint64_t *)arg += conn_count_lost(c);
 }
 
+uint64_t quic_mean_rtt_ms(const struct quic *q)
+{
+    uint64_t sum_ms = 0, count = 0;
+
+    LIST_FOREACH (it, tmp, &q->conns) {
+        const struct conn *c = LIST_ENTRY(it, struct conn, node);
+
+        if (!conn_is_open(c))
+            continue;
+        sum_ms += conn_rtt_ms(c);
+        count++;
+    }
+    return count > 0 ? sum_ms / count : 0;
+}
+
 void quic_get_stats(const struct quic *q, struct quic_stats *out)
 {
     *out = q->stats;
@@ -659,10 +675,14 @@ static void dispatch_quic(struct quic *q, const struct quic_datagram *d)
         return;
     }
     c = find_conn(q, &vc);
-    if (c != NULL)
+    if (overload_drops(c, d->delay_ms)) {
+        q->stats.datagrams_dropped++;
+        quic_count_limit(q);
+    } else if (c != NULL) {
         quic_give_to(c, d);
-    else
+    } else {
         quic_stranger(q, d, &vc);
+    }
 }
 
 void quic_dispatch(struct quic *q, const struct quic_datagram *d)
@@ -684,6 +704,7 @@ void quic_received(struct udp *u, const struct udp_run *run, void *arg)
                               .local = run->local,
                               .remote = run->remote,
                               .ecn = run->ecn,
+                              .delay_ms = run->delay_ms,
                               .now_ns = clock_mono_ns()};
 
     if (quic_detour_id(&run->remote) != NULL)

@@ -43,6 +43,8 @@ struct quic_protocol {
      * this name too, and every dial for `alpn` offers it first. The connection counts as
      * one of `alpn` in either case; see conn_is_extended(). */
     const char *extended_alpn;
+    /* An overloaded endpoint drops the datagrams of this protocol first; see overload.h. */
+    bool is_background;
 };
 
 struct quic_way {
@@ -275,6 +277,10 @@ void quic_set_mapped(struct quic *q, const struct addr *mapped);
 /* Walk all established connections, in no order. */
 void quic_each_conn(struct quic *q, void (*fn)(struct conn *c, void *arg),
                     void *arg);
+
+/* The mean round-trip time of the established connections, or 0 if there are none. It estimates
+ * how slowly a peer without a connection will respond. */
+uint64_t quic_mean_rtt_ms(const struct quic *q);
 
 /* Counters since the start, for the metrics; all only rise but the gauges. */
 struct quic_stats {

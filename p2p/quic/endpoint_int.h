@@ -94,6 +94,7 @@ struct quic_datagram {
     struct addr remote;
     uint8_t ecn;
     uint64_t now_ns;
+    uint64_t delay_ms; /* as in struct udp_run */
 };
 void quic_dispatch(struct quic *q, const struct quic_datagram *d);
 

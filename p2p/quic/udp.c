@@ -14,6 +14,7 @@
 #include "base/log.h"
 #include "base/loop.h"
 #include "quic/endpoint_int.h"
+#include "quic/overload.h"
 #include "quic/udp.h"
 
 /* The inside of a socket, shared by its life (libuv) and the system calls. */
@@ -35,6 +36,8 @@ struct udp_io {
     struct addr bound;
     bool gso;    /* the kernel still takes UDP_SEGMENT */
     uint8_t *rx; /* QUIC_RX_MSGS * UDP_RUN_MAX */
+    uint64_t
+        behind_ms; /* since when the socket has not been empty; 0: it was */
     bool blocked;
     struct udp_pending pending;
 };
@@ -398,6 +401,7 @@ static enum err udp_io_open(struct udp_io *io, const struct addr *to,
     }
     /* An old kernel without it gives datagrams one by one. */
     (void)!set_int(io->fd, IPPROTO_UDP, UDP_GRO, 1);
+    (void)!set_int(io->fd, SOL_SOCKET, SO_TIMESTAMP, 1);
     ask_buffer(io->fd, SO_RCVBUFFORCE, SO_RCVBUF, "receive", buffer);
     ask_buffer(io->fd, SO_SNDBUFFORCE, SO_SNDBUF, "send", buffer);
     e = bind_it(io, to, em);
@@ -418,7 +422,19 @@ static void udp_io_clear(struct udp_io *io)
     io->pending.bytes = NULL;
 }
 
-static void read_control(struct msghdr *mh, struct udp_run *run)
+/* The kernel stamps datagrams with the wall clock. */
+static uint64_t read_delay_ms(const void *data)
+{
+    uint64_t now_ms = clock_wall_ms(), at_ms;
+    struct timeval at;
+
+    memcpy(&at, data, sizeof(at));
+    at_ms = (uint64_t)at.tv_sec * 1000 + (uint64_t)at.tv_usec / 1000;
+    return now_ms > at_ms ? now_ms - at_ms : 0;
+}
+
+static void read_control(struct msghdr *mh, bool has_backlog,
+                         struct udp_run *run)
 {
     for (struct cmsghdr *c = CMSG_FIRSTHDR(mh); c != NULL;
          c = CMSG_NXTHDR(mh, c)) {
@@ -451,6 +467,9 @@ static void read_control(struct msghdr *mh, struct udp_run *run)
 
             memcpy(&tclass, data, sizeof(tclass));
             run->ecn = (uint8_t)(tclass & ECN_MASK);
+        } else if (has_backlog && c->cmsg_level == SOL_SOCKET &&
+                   c->cmsg_type == SCM_TIMESTAMP) {
+            run->delay_ms = read_delay_ms(data);
         }
     }
 }
@@ -479,7 +498,7 @@ static void prepare(struct udp_io *io, struct rx_slot *slots,
 }
 
 static bool make_run(const struct udp_io *io, struct mmsghdr *m,
-                     struct udp_run *run)
+                     bool has_backlog, struct udp_run *run)
 {
     *run = (struct udp_run){.bytes = m->msg_hdr.msg_iov->iov_base,
                             .len = m->msg_len,
@@ -489,7 +508,7 @@ static bool make_run(const struct udp_io *io, struct mmsghdr *m,
         return false;
     if (addr_from_sockaddr(m->msg_hdr.msg_name, &run->remote) != ERR_OK)
         return false;
-    read_control(&m->msg_hdr, run);
+    read_control(&m->msg_hdr, has_backlog, run);
     return true;
 }
 
@@ -497,14 +516,21 @@ static bool udp_io_receive(struct udp_io *io, udp_run_fn *fn, void *arg)
 {
     struct rx_slot slots[QUIC_RX_MSGS];
     struct mmsghdr msgs[QUIC_RX_MSGS];
+    uint64_t now_ms = clock_mono_ms();
+    bool has_backlog =
+        io->behind_ms != 0 && now_ms - io->behind_ms >= OVERLOAD_BACKLOG_MS;
     int n;
 
     prepare(io, slots, msgs);
     n = recvmmsg(io->fd, msgs, QUIC_RX_MSGS, 0, NULL);
+    if (n < QUIC_RX_MSGS)
+        io->behind_ms = 0;
+    else if (io->behind_ms == 0)
+        io->behind_ms = now_ms;
     for (int i = 0; i < n; i++) {
         struct udp_run run;
 
-        if (make_run(io, &msgs[i], &run))
+        if (make_run(io, &msgs[i], has_backlog, &run))
             fn(&run, arg);
     }
     return n == QUIC_RX_MSGS;

@@ -27,6 +27,8 @@ struct udp_run {
     struct addr remote;
     struct addr local; /* the address it was sent to, with our port */
     uint8_t ecn;       /* the two ECN bits */
+    /* How long it has waited in the socket; 0 unless the socket has a backlog (overload.h). */
+    uint64_t delay_ms;
 };
 
 struct udp_events {

@@ -43,7 +43,9 @@
 #include "raft/consensus_int.h"
 
 #define REST_MS 1000 /* replaces RAFT_TICK_MS while nothing is pending */
-#define REQUEST_TIMEOUT_MS 2000
+#define REQUEST_TIMEOUT_MS                                                     \
+    2000 /* doubled after each timeout of a sent request */
+#define REQUEST_TIMEOUT_MAX_MS 8000
 #define LEAVE_MS 5000 /* doubled while a leader can still transfer the vote */
 #define CLOSE_MS 2000
 #define ELECTION_MS 500
@@ -55,6 +57,8 @@
 #define PROCESS_FD 3
 #define LOCAL_CALLS_MAX 4096
 #define RETRY_MS 20
+#define RESEND_MAX_MS                                                          \
+    250 /* between two requests of a call to the same member */
 
 #define MEMBER_FILE "member"
 #define STATE_FILE "state"
@@ -944,6 +948,7 @@ static struct voter_view view_of(const struct consensus *c,
         .offline_ms = status_absent_ms(c, s),
         .is_ephemeral = s->member.is_ephemeral,
         .is_leaving = s->is_leaving,
+        .is_new = loop_now_ms(c->cfg.loop) - s->known_ms < VOTERS_NEW_MS,
         .is_unfit = is_self ? c->state.lacks_snapshots
                             : status_has_flag(s, RAFT_FLAG_UNFIT)};
 }
@@ -1096,6 +1101,9 @@ struct local_call {
     struct process_call call;     /* to the process of this node */
     struct raft_request *request; /* to another member */
     struct node_id recipient;     /* the recipient of `request` */
+    uint64_t request_timeout_ms;
+    struct backoff resend;
+    uint64_t resend_ms; /* `recipient` gets no request before this time */
     enum raft_request_kind kind;
     bool is_local;   /* a read of this node's own copy */
     uint64_t number; /* a write's sequence number */
@@ -1228,6 +1236,10 @@ static void on_response(enum err e, const struct raft_response *a, void *arg)
     struct consensus *c = w->c;
 
     w->request = NULL;
+    w->resend_ms =
+        loop_now_ms(c->cfg.loop) + backoff_fail(&w->resend, rng_u64());
+    if (e == ERR_TIMEOUT && w->request_timeout_ms < REQUEST_TIMEOUT_MAX_MS)
+        w->request_timeout_ms *= 2;
     if (e != ERR_OK) {
         /* The leader may have received the request. */
         w->was_sent |= w->kind == RAFT_REQUEST_WRITE && e != ERR_UNREACHABLE;
@@ -1247,6 +1259,13 @@ static const struct node_id *leader_of(const struct consensus *c)
     if (c->frames != NULL && c->state.has_leader)
         return &c->state.leader;
     return c->has_hint ? &c->hint : NULL;
+}
+
+static bool may_send_call(const struct local_call *w, const struct node_id *to)
+{
+    return !node_id_equal(to, &w->c->cfg.self) &&
+           (!node_id_equal(to, &w->recipient) ||
+            loop_now_ms(w->c->cfg.loop) >= w->resend_ms);
 }
 
 static void try_call(struct local_call *w)
@@ -1270,9 +1289,9 @@ static void try_call(struct local_call *w)
     if ((w->is_local && c->failure == PROCESS_OK) ||
         (c->frames != NULL && c->state.is_leader))
         e = call_process(c, &w->call, w->kind, content, !w->is_local);
-    else if (leader != NULL && !node_id_equal(leader, &c->cfg.self)) {
+    else if (leader != NULL && may_send_call(w, leader)) {
         w->recipient = *leader;
-        e = links_request(c, leader, w->kind, content, REQUEST_TIMEOUT_MS,
+        e = links_request(c, leader, w->kind, content, w->request_timeout_ms,
                           on_response, w, &w->request);
     }
     if (e != ERR_OK)
@@ -1337,6 +1356,8 @@ static struct local_call *new_call(struct consensus *c,
     w->c = c;
     w->kind = kind;
     w->call.done = on_result;
+    w->request_timeout_ms = REQUEST_TIMEOUT_MS;
+    backoff_init(&w->resend, RETRY_MS, RESEND_MAX_MS);
     w->until_ms = loop_now_ms(c->cfg.loop) + timeout_ms;
     w->done = done;
     w->arg = arg;

@@ -49,6 +49,7 @@ struct member_status {
     struct consensus_member member;
     uint64_t server_id; /* its id in the server list; 0: it is not listed */
     enum consensus_role role;
+    uint64_t known_ms;     /* when this node learned of the member */
     bool is_online;        /* according to the graph of links */
     bool has_failed;       /* the last poll got no response */
     uint64_t id;           /* its Raft id; 0: unknown */

@@ -11,6 +11,7 @@
  * node that may have to create the log polls all members. */
 #include <string.h>
 
+#include "base/minmax.h"
 #include "base/rng.h"
 #include "raft/consensus_int.h"
 
@@ -19,6 +20,7 @@
 #define POLL_PER_MEMBER_MS 25 /* see slow_interval_ms() */
 #define POLL_TIMEOUT_MS 10000
 #define SWEEP_AFTER_MS 2000
+#define SWEEP_MAX_MS 15000
 
 /* ---- one request ----------------------------------------------------------*/
 
@@ -199,6 +201,10 @@ void polls_search(struct consensus *c, enum raft_request_kind kind,
     if (now < c->search.sweep_ms)
         return;
     c->search.sweep_ms = now + slow_ms;
+    /* Each round costs two handshakes, and many new members may be waiting for a busy leader. */
+    if (c->state.servers_len == 0)
+        c->search.sweep_ms +=
+            rng_below(min_u64(now - c->search.began_ms, SWEEP_MAX_MS) + 1);
     sweep(c, kind, slow_ms);
 }
 

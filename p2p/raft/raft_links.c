@@ -18,6 +18,7 @@
 #include "base/feature_level.h"
 #include "base/log.h"
 #include "base/loop.h"
+#include "base/minmax.h"
 #include "base/rng.h"
 #include "quic/conn.h"
 #include "quic/framing.h"
@@ -29,6 +30,8 @@
  * quickly. Other members wait longer, because new handshakes add to the load of a busy member. */
 #define VOTER_TIMEOUT_ELECTIONS 3
 #define TIMEOUT_MS 10000
+/* A dial gets more time after each failure, or a slow voter could never be connected. */
+#define DIAL_FACTOR_MAX 4
 #define DIAL_AGAIN_FIRST_MS 50
 #define DIAL_AGAIN_MAX_MS 1000
 /* After a member has refused this node. The first waits are short, because a member refuses a new
@@ -605,6 +608,14 @@ static uint64_t timeout_of(const struct raft_link *l)
                : TIMEOUT_MS;
 }
 
+static uint64_t dial_timeout_of(const struct raft_link *l)
+{
+    uint64_t factor =
+        min_u64(l->backoff.failures + UINT64_C(1), DIAL_FACTOR_MAX);
+
+    return min_u64(factor * timeout_of(l), max_u64(timeout_of(l), TIMEOUT_MS));
+}
+
 /* Has the member failed to acknowledge a packet for this long? */
 static bool is_silent(const struct raft_link *l, uint64_t for_ms)
 {
@@ -650,7 +661,7 @@ static bool has_conn(struct raft_link *l)
     node_addr_init(&at, &l->node);
     m->find(&at, m->arg);
     if (quic_dial(m->quic(m->arg), &l->node, at.addrs, at.len,
-                  alpns[l->c->level - FEATURE_LEVEL_BASE], timeout_of(l),
+                  alpns[l->c->level - FEATURE_LEVEL_BASE], dial_timeout_of(l),
                   on_dialled, l, &l->dial) != ERR_OK)
         l->dial_ms = now + DIAL_AGAIN_MAX_MS;
     return false;

@@ -35,6 +35,7 @@ struct member_status *consensus_member_status(struct consensus *c,
     }
     s->node = *id;
     s->member = member;
+    s->known_ms = loop_now_ms(c->cfg.loop);
     return s;
 }
 

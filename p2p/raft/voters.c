@@ -4,6 +4,8 @@
 
 #include "raft/raft_message.h"
 
+#define FEW_JOINING 4
+
 struct voters {
     const struct voters_config *cfg;
     const struct node_id *self;
@@ -213,6 +215,21 @@ static bool hand_over(const struct voters *v, struct server_change *out)
     return false;
 }
 
+/* Each new server takes two changes, which are committed one after another. A sole voter commits
+ * them without a round trip, so it adds a crowd of new members before it shares the vote. */
+static bool awaits_new_members(const struct voters *v)
+{
+    size_t joining = 0;
+
+    if (count_voters(v) > 1 || is_leaving(v, v->self) ||
+        find_member(v, v->self)->is_unfit)
+        return false;
+    for (size_t i = 0; i < v->members_len; i++)
+        joining += v->members[i].is_new && !v->members[i].is_leaving &&
+                   find_server(v, &v->members[i].node) == NULL;
+    return joining > FEW_JOINING;
+}
+
 /* Promote a new voter before demoting an old one, so that the cluster is never a vote short. */
 static bool balance_voters(const struct voters *v, struct server_change *out)
 {
@@ -242,5 +259,5 @@ bool voters_next(const struct voters_config *cfg, const struct node_id *self,
     struct voters v = {cfg, self, members, members_len, servers, servers_len};
 
     return correct_list(&v, out) || start_followers(&v, out) ||
-           balance_voters(&v, out);
+           (!awaits_new_members(&v) && balance_voters(&v, out));
 }

@@ -17,12 +17,16 @@
 #include "crypto/id.h"
 #include "raft/process.h"
 
+/* A sole voter waits at most this long for a new member before it promotes others. */
+#define VOTERS_NEW_MS 90000
+
 /* A member of the cluster, as its leader sees it. */
 struct voter_view {
     struct node_id node;
     uint64_t id;         /* the Raft id that it reported; 0: none */
     uint64_t offline_ms; /* how long it has been absent from Raft; 0: present */
     uint32_t site;       /* equal for nodes at one site; 0: unknown */
+    bool is_new; /* the leader has known it for less than VOTERS_NEW_MS */
     bool is_leaving;
     bool is_ephemeral; /* never becomes a voter */
     /* The member is a voter only while no other member can replace it. */

@@ -877,8 +877,10 @@ void relay_attach(struct relay *r, struct quic *q)
 
 struct quic_protocol relay_protocol(struct relay *r)
 {
-    return (struct quic_protocol){
-        .alpn = RELAY_ALPN, .accept = transit_accept, .arg = r};
+    return (struct quic_protocol){.alpn = RELAY_ALPN,
+                                  .accept = transit_accept,
+                                  .arg = r,
+                                  .is_background = true};
 }
 
 size_t relay_hops(const struct relay *r, const struct addr *remote,

@@ -11,6 +11,7 @@
 #include <stdbool.h>
 
 #include "base/buf.h"
+#include "base/clock.h"
 #include "base/list.h"
 #include "base/loop.h"
 #include "base/map.h"
@@ -28,6 +29,7 @@ struct smalls_peer {
     struct node_addr from;
     struct conn *conn; /* own reference; NULL: not connected */
     bool is_dialling;
+    struct backoff redial; /* sets `paused_ms` after a dial has timed out */
     struct list queue;     /* struct small_fetch, in order */
     struct list running;   /* those that were asked, the oldest first */
     size_t asked;          /* streams */

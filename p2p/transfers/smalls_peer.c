@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "base/log.h"
+#include "base/rng.h"
 #include "blobs/answer.h"
 #include "blobs/blobs_limits.h"
 #include "blobs/provider.h"
@@ -18,6 +19,7 @@
 #include "transfers/transfer_int.h"
 
 #define HEADER sizeof(uint64_t) /* of an answer: the size */
+#define DIAL_RTTS 4 /* a ping, a handshake and a request, with a margin */
 
 static uint64_t now_ms(const struct smalls_peer *p)
 {
@@ -346,9 +348,12 @@ static void on_dialled(struct conn *c, enum err e, const struct errmsg *em,
     struct smalls_peer *p = arg;
 
     p->is_dialling = false;
+    if (e == ERR_TIMEOUT)
+        p->paused_ms = now_ms(p) + backoff_fail(&p->redial, rng_u64());
     if (e == ERR_OK)
         e = take_conn(p, c);
     if (e == ERR_OK) {
+        backoff_reset(&p->redial);
         smalls_peer_go_on(p);
         return;
     }
@@ -472,6 +477,7 @@ static struct smalls_peer *new_peer(struct smalls *all,
     list_push_back(&all->peer_list, &p->node);
     list_init(&p->queue);
     list_init(&p->running);
+    backoff_init(&p->redial, SMALLS_PAUSE_MS, SMALLS_REDIAL_MAX_MS);
     p->room.fn = on_room;
     p->wake.fn = on_wake;
     return p;
@@ -514,14 +520,19 @@ static void free_peer(struct smalls_peer *p)
 /* How long the peer has let us wait, apart from the round trip. */
 static uint64_t silence_ms(const struct smalls_peer *p, uint64_t now)
 {
+    const struct quic *q = p->all->transfers->quic;
+    bool awaits_redial = p->conn == NULL && p->paused_ms > now;
     struct conn_stats st = {0};
     uint64_t rtt_ms;
 
-    if (!p->is_dialling && !is_expected(p))
+    if (!p->is_dialling && !awaits_redial && !is_expected(p))
         return 0;
     if (p->conn != NULL)
         conn_get_stats(p->conn, &st);
     rtt_ms = st.rtt_ns / 1000000;
+    /* If all peers are slow, trying the next one would only add a handshake. */
+    if (p->is_dialling && q != NULL)
+        rtt_ms = DIAL_RTTS * quic_mean_rtt_ms(q);
     return now > p->moved_ms + rtt_ms ? now - p->moved_ms - rtt_ms : 0;
 }
 

@@ -853,7 +853,8 @@ struct quic_protocol transfers_protocol(struct transfers *ts)
     return (struct quic_protocol){.alpn = BLOBS_ALPN,
                                   .extended_alpn = ENCODED_ALPN,
                                   .accept = on_accept,
-                                  .arg = ts};
+                                  .arg = ts,
+                                  .is_background = true};
 }
 
 static void on_accept_trees(struct conn *c, void *arg)
@@ -865,8 +866,10 @@ static void on_accept_trees(struct conn *c, void *arg)
 
 struct quic_protocol transfers_trees_protocol(struct transfers *ts)
 {
-    return (struct quic_protocol){
-        .alpn = TREES_ALPN, .accept = on_accept_trees, .arg = ts};
+    return (struct quic_protocol){.alpn = TREES_ALPN,
+                                  .accept = on_accept_trees,
+                                  .arg = ts,
+                                  .is_background = true};
 }
 
 void transfers_attach(struct transfers *ts, struct quic *q)

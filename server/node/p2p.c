@@ -100,7 +100,10 @@ static enum err open_endpoint(struct node *n, struct errmsg *em)
         relay_protocol(n->relays.relay),
         {.alpn = NODE_SERVICES_ALPN, .accept = accept_call, .arg = &n->calls},
         {.alpn = NODE_CALLS_ALPN, .accept = accept_call, .arg = &n->calls},
-        {.alpn = NODE_LOGS_ALPN, .accept = accept_call, .arg = &n->logs}};
+        {.alpn = NODE_LOGS_ALPN,
+         .accept = accept_call,
+         .arg = &n->logs,
+         .is_background = true}};
     struct quic_config cfg = n->config->quic;
     enum err e;
 

@@ -9,6 +9,7 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "base/loop.h"
+#include "base/minmax.h"
 #include "base/rng.h"
 #include "base/text.h"
 #include "server/node/join_targets.h"
@@ -17,7 +18,10 @@
 #define POLL_MS 1000 /* of the membership and of cluster.join_file */
 #define RETRY_FIRST_MS 500
 #define RETRY_MAX_MS 15000
+/* The timeout grows with each round, because the members may be busy admitting other nodes. */
 #define DIAL_MS 4000
+#define DIAL_MAX_MS 10000
+#define DIAL_STEP_MS UINT64_C(2000)
 /* Many waiting nodes may have discovered each other, so a round tries only this many of the
  * addresses that are not in the invitation. A founder tries all of them. */
 #define ROUND_OTHERS 32
@@ -366,6 +370,15 @@ static void on_response(const struct join_result *r, void *arg)
     dial_next(p);
 }
 
+/* A founder expects no response, and would only create the cluster later. */
+static uint64_t dial_timeout_ms(const struct provision *p)
+{
+    return is_new_founder(p)
+               ? DIAL_MS
+               : min_u64(DIAL_MS + DIAL_STEP_MS * p->backoff.failures,
+                         DIAL_MAX_MS);
+}
+
 /* The addresses of the invitation are dialled before the others, and not together with them. */
 static void dial_next(void *arg)
 {
@@ -386,7 +399,7 @@ static void dial_next(void *arg)
     }
     p->tried = end - first < JOIN_DIAL_ADDRS ? end : first + JOIN_DIAL_ADDRS;
     join_start(n->cluster.join, n->quic, &p->code, t->at + first,
-               p->tried - first, n->name, DIAL_MS, on_response, p);
+               p->tried - first, n->name, dial_timeout_ms(p), on_response, p);
 }
 
 /* Returns true if the node should try to join. */

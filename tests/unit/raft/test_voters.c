@@ -6,7 +6,7 @@
 #include "raft/voters.h"
 #include "test.h"
 
-#define MOST 8
+#define MOST 9
 
 static const struct voters_config cfg = {.max = 3, .replace_after_ms = 1000};
 static struct voter_view members[MOST];
@@ -208,4 +208,33 @@ TEST(voters, an_ephemeral_member_neither_votes_nor_leads)
     CHECK_EQ_U64(servers_len, 3);
     member('a')->is_leaving = true;
     CHECK_STR(settle(), "A");
+}
+
+/* Begin with six new members that have not reported a Raft id yet. */
+static void begin_crowd(void)
+{
+    begin("abcdefghi");
+    for (const char *n = "defghi"; *n != '\0'; n++)
+        *member(*n) = (struct voter_view){.node = node(*n), .is_new = true};
+}
+
+TEST(voters, a_sole_voter_adds_a_crowd_of_new_members_first)
+{
+    begin_crowd();
+    CHECK_STR(settle(), "A");
+    CHECK_EQ_U64(servers_len, 3);
+    member('d')->id = 'd';
+    member('e')->id = 'e';
+    CHECK_STR(settle(), "Abc");
+}
+
+TEST(voters, a_crowd_delays_neither_for_long_nor_a_leader_that_leaves)
+{
+    begin_crowd();
+    for (size_t i = 0; i < members_len; i++)
+        members[i].is_new = false;
+    CHECK_STR(settle(), "Abc");
+    begin_crowd();
+    member('a')->is_leaving = true;
+    CHECK_STR(settle(), "B");
 }

@@ -333,6 +333,35 @@ TEST(smalls, who_is_not_there_ends_all_that_wait_for_it)
     close_nodes();
 }
 
+static void tune_short_dials(struct transfers_config *bc,
+                             struct quic_config *qc)
+{
+    bc->connect_timeout_ms = 10;
+}
+
+TEST(smalls, a_peer_whose_dial_has_timed_out_is_dialled_with_backoff)
+{
+    struct node_addr nowhere;
+    struct addr at;
+    struct hash h;
+    uint64_t start_ms;
+
+    open_nodes(tune_short_dials);
+    node_addr_init(&nowhere, &c.key.id);
+    CHECK_OK(addr_parse("127.0.0.1:1", &at, NULL));
+    CHECK_OK(node_addr_add(&nowhere, &at));
+    hash_bytes("missing", 7, &h);
+    start_ms = clock_mono_ms();
+    for (int i = 0; i < 4; i++) {
+        want(&h, &nowhere);
+        await_all();
+    }
+    CHECK_EQ_U64(tally.ended[ERR_TIMEOUT], 4);
+    /* Jitter shortens each of the three pauses by at most a half. */
+    CHECK(clock_mono_ms() - start_ms >= (1 + 2 + 4) * SMALLS_PAUSE_MS / 2);
+    close_nodes();
+}
+
 TEST(smalls, what_others_may_have_does_not_wait_for_a_silent_peer)
 {
     struct evil evil = {.mode = EVIL_SILENT};

@@ -1,0 +1,131 @@
+/* An endpoint that cannot keep up, and the probes for a peer that cannot. */
+#include "quic/conn_int.h"
+#include "quic/endpoint_int.h"
+#include "quic/overload.h"
+#include "quic/udp.h"
+#include "quic_pair.h"
+
+#define SENT                                                                   \
+    101 /* the last receive call is not full, and so finds the socket empty */
+
+/* Give `to` an undecryptable datagram that has waited `delay_ms`. It belongs to the connection of
+ * `to` if `is_known`. Returns whether the endpoint has dropped it because of that delay. */
+static bool is_shed(struct peer *to, bool is_known, uint64_t delay_ms)
+{
+    uint8_t bytes[100] = {0x40};
+    struct quic_stats before, after;
+    struct udp_run run = {.bytes = bytes,
+                          .len = sizeof bytes,
+                          .segment = sizeof bytes,
+                          .local = to->addr,
+                          .delay_ms = delay_ms};
+
+    conn_remote(to->c, &run.remote);
+    if (is_known)
+        memcpy(bytes + 1, to->c->cids[to->c->cids_len - 1].data, QUIC_CID_LEN);
+    quic_get_stats(to->q, &before);
+    quic_received(to->q->sockets[0], &run, to->q);
+    quic_get_stats(to->q, &after);
+    return after.limits_hit > before.limits_hit;
+}
+
+TEST(overload, background_traffic_is_dropped_first_and_control_traffic_never)
+{
+    struct pair *p = pair_new();
+
+    CHECK(!is_shed(&p->a, true, 60000));
+    p->a.q->protocols[0].is_background = true;
+    CHECK(!is_shed(&p->a, true, OVERLOAD_BACKGROUND_MS));
+    CHECK(is_shed(&p->a, true, OVERLOAD_BACKGROUND_MS + 1));
+    CHECK(!is_shed(&p->a, false, OVERLOAD_HANDSHAKE_MS));
+    CHECK(is_shed(&p->a, false, OVERLOAD_HANDSHAKE_MS + 1));
+    CHECK(conn_is_open(p->a.c));
+    pair_free(p);
+}
+
+/* The clocks of the endpoint run ahead of the kernel's by this much. */
+static uint64_t skipped_ms;
+
+__typeof__(clock_mono_ms) __wrap_clock_mono_ms, __real_clock_mono_ms;
+__typeof__(clock_wall_ms) __wrap_clock_wall_ms, __real_clock_wall_ms;
+
+uint64_t __wrap_clock_mono_ms(void)
+{
+    return __real_clock_mono_ms() + skipped_ms;
+}
+
+uint64_t __wrap_clock_wall_ms(void)
+{
+    return __real_clock_wall_ms() + skipped_ms;
+}
+
+struct slow_reader {
+    unsigned received;
+    uint64_t first_ms, last_ms; /* the delays of the datagrams */
+    bool is_slow, is_closed;
+};
+
+static void on_received(struct udp *u, const struct udp_run *run, void *arg)
+{
+    struct slow_reader *r = arg;
+
+    if (r->received++ == 0)
+        r->first_ms = run->delay_ms;
+    r->last_ms = run->delay_ms;
+    if (r->is_slow)
+        skipped_ms += OVERLOAD_BACKLOG_MS;
+    r->is_slow = false;
+}
+
+static void ignore_event(struct udp *u, void *arg)
+{
+}
+
+static void send_to_self(struct udp *u, unsigned count)
+{
+    const struct udp_out o = {
+        .bytes = pattern(), .len = 1, .segment = 1, .remote = udp_bound(u)};
+
+    for (unsigned i = 0; i < count; i++)
+        CHECK_OK(udp_send(u, &o));
+}
+
+TEST(overload, only_a_lasting_backlog_counts_as_delay)
+{
+    struct slow_reader r = {.is_slow = true};
+    const struct udp_events ev = {.received = on_received,
+                                  .drained = ignore_event,
+                                  .writable = ignore_event,
+                                  .arg = &r};
+    struct addr at;
+    struct loop *l;
+    struct udp *u;
+
+    CHECK_OK(loop_new(&l));
+    CHECK_OK(addr_parse("127.0.0.1:0", &at, NULL));
+    CHECK_OK(udp_open(l, &at, 1 << 20, &ev, &u, NULL));
+    send_to_self(u, SENT);
+    skipped_ms = 5000; /* the process is paused */
+    RUN_UNTIL(l, r.received == SENT);
+    CHECK_EQ_U64(r.first_ms, 0);
+    CHECK(r.last_ms >= skipped_ms);
+    send_to_self(u, 1);
+    RUN_UNTIL(l, r.received == SENT + 1);
+    CHECK_EQ_U64(r.last_ms, 0);
+    skipped_ms = 0;
+    udp_close(u, peer_on_gone, &r.is_closed);
+    RUN_UNTIL(l, r.is_closed);
+    loop_free(l);
+}
+
+TEST(overload, probes_back_off_while_the_peer_is_silent_or_slow)
+{
+    unsigned probes = 0;
+
+    for (uint64_t ms = 0; ms < 30000; ms += overload_probe_ms(250, 1, ms))
+        probes++;
+    CHECK(probes >= 15 && probes <= 25); /* of 120 at a fixed interval */
+    CHECK_EQ_U64(overload_probe_ms(250, 300, 300), 250);
+    CHECK_EQ_U64(overload_probe_ms(250, 3000, 0), 1500);
+    CHECK_EQ_U64(overload_probe_ms(0, 3000, 3000), 0);
+}
