@@ -3,15 +3,16 @@
 //
 //   fleet.mjs NAME [NODES] [TIMES]
 
-import { execFileSync } from 'node:child_process';
-import { readFileSync } from 'node:fs';
+import { execFileSync, spawn } from 'node:child_process';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 
 import { median, MiB, note, table } from '../bench/runs.mjs';
-import { cpuOf, Fleet, watchIdle } from '../node/lib/fleet.mjs';
-import { scoped } from '../node/lib/scope.mjs';
+import { cpuOf, Fleet, mapLimited, watchIdle } from '../node/lib/fleet.mjs';
+import { guard, scoped, tempDir } from '../node/lib/scope.mjs';
 
 const BATCH = 15;
+const JOIN_LIMIT_S = 90;
 const SETTLE_MS = 90_000; // unused connections are closed after a minute
 // Each document is synced every five minutes. A shorter watch would include that traffic only by chance.
 const WATCH_MS = 300_000;
@@ -40,7 +41,7 @@ const joinAtOnce = (size) => scoped(async (scope) => {
   const fleet = await createFleet(scope);
   const start = performance.now();
   await fleet.grow(size - 1);
-  report(`${size} nodes join at once, s`, (performance.now() - start) / 1000, 90);
+  report(`${size} nodes join at once, s`, (performance.now() - start) / 1000, JOIN_LIMIT_S);
   await sleep(10_000);
   const cpu = fleet.nodes.reduce((sum, node) => sum + cpuOf(node), 0) / size;
   report(`CPU time of each of ${size} nodes, s`, cpu);
@@ -51,6 +52,48 @@ async function join(size = 64) {
   const small = await joinAtOnce(16);
   report(`CPU time of a node at ${size} / at 16`, await joinAtOnce(size) / small, 5);
 }
+
+/** Half of the nodes join through the API, which makes one attempt. The others find the invitation
+ * in cluster.join_file. A node that is not ready within the limit counts as missing. */
+const overload = (size = 45, loops = 45) => scoped(async (scope) => {
+  const fleet = await createFleet(scope);
+  const file = `${tempDir(scope)}/invitation`;
+  const joiners = await mapLimited(Array.from({ length: size - 1 }), BATCH,
+    (_, i) => fleet.startNode(i % 2 ? { FIRN_CLUSTER_JOIN_FILE: file } : {}));
+  const nodes = [fleet.founder, ...joiners];
+  // The loops wait for their input, because this process would start them slowly beside each other.
+  const busy = Array.from({ length: loops },
+    () => guard(spawn('sh', ['-c', 'read -r go; while :; do :; done'], { stdio: ['pipe', 'ignore', 'ignore'] })));
+  await fleet.founder.api('POST', '/cluster/invitations', { json: {} }); // loads fetch()
+  for (const loop of busy) loop.stdin.end();
+  const start = performance.now();
+  const seconds = () => (performance.now() - start) / 1000;
+  let left = nodes;
+  let refused = 0;
+
+  writeFileSync(file, fleet.invitation);
+  const joins = joiners.filter((_, i) => i % 2 === 0).map((node) =>
+    node.api('POST', '/cluster/join', { json: { code: fleet.invitation } }).catch(() => refused++));
+  while (left.length > 0 && seconds() < JOIN_LIMIT_S) {
+    await sleep(2000);
+    const states = await Promise.all(left.map((node) => node.api('GET', '/cluster').catch(() => ({}))));
+    left = left.filter((_, i) => states[i].members?.length !== size || states[i].keys.state !== 'ready');
+    note(`${size - left.length} nodes are ready after ${seconds().toFixed(0)} s`);
+  }
+  report(`${size} nodes join beside ${loops} busy loops, s`, seconds(), JOIN_LIMIT_S);
+  report('% of a core that a busy loop got', 100 * cpuOf(busy[0]) / seconds());
+  report('CPU time of the founder, s', cpuOf(fleet.founder));
+  report('CPU time of the median node, s', median(nodes.map(cpuOf)));
+  for (const loop of busy) loop.kill('SIGKILL');
+  await Promise.all(joins);
+  report('nodes that are not ready', left.length, 0);
+  report('failed joins through the API', refused, 0);
+  for (const result of ['ok', 'failed']) {
+    const counts = await mapLimited(nodes, 4,
+      (node) => node.metric(`firn_quic_handshakes_total{result="${result}"}`));
+    report(`handshakes of all nodes, ${result}`, counts.reduce((a, b) => a + b));
+  }
+});
 
 const rollout = (size = 64, times = 5) => scoped(async (scope) => {
   const fleet = await createFleet(scope);
@@ -130,5 +173,5 @@ execFileSync('ip', ['addr', 'add', '10.77.0.1/16', 'dev', 'lo']);
 process.env.FIRN_TMP ??= '/dev/shm';
 
 const [name, ...numbers] = process.argv.slice(2);
-await { join, rollout, idle, churn }[name](...numbers.map((n) => Number(n) || undefined));
+await { join, overload, rollout, idle, churn }[name](...numbers.map((n) => Number(n) || undefined));
 console.log(`${table(name, ['', 'measured', 'limit'], rows)}\n`);

@@ -97,13 +97,14 @@ export class Fleet {
    * `ms`: the time limit of each step. */
   static async create(scope, { args = [], address = () => '127.0.0.1', ms = STEP_MS } = {}) {
     const fleet = Object.assign(new Fleet(), { scope, args, address, ms });
-    fleet.founder = await fleet.#start();
+    fleet.founder = await fleet.startNode();
     fleet.nodes.push(fleet.founder);
     fleet.invitation = await fleet.founder.quiet('cluster', 'new', 'fleet', '--reusable');
     return fleet;
   }
 
-  async #start(env) {
+  /** Starts a node that is not a member yet. */
+  async startNode(env) {
     const number = ++this.#started;
     const name = `n${number}`;
     const node = await Firnd.start(this.scope, {
@@ -115,7 +116,7 @@ export class Fleet {
 
   #startJoining(count, invitation) {
     return Promise.all(Array.from({ length: count }, async () => {
-      const node = await this.#start({ FIRN_CLUSTER_JOIN: invitation });
+      const node = await this.startNode({ FIRN_CLUSTER_JOIN: invitation });
       // The node must join before it receives any request.
       await until(`${node.name} has joined`, () => /is now a member/.test(node.log), this.ms);
       return node;
