@@ -257,6 +257,11 @@ void core_configure(struct core *c, const struct core_config *cfg)
     c->cfg.is_reconnect_on = cfg->is_reconnect_on;
 }
 
+void core_set_dial_ms(struct core *c, uint64_t ms)
+{
+    c->cfg.dial_ms = ms;
+}
+
 void core_free(struct core *c)
 {
     if (c == NULL)

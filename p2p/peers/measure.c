@@ -445,6 +445,7 @@ void peers_measure(struct peers *p)
     peers_task_ran(p, PEERS_TASK_SWEEP, ERR_OK, NULL);
     if (!p->is_online)
         return;
+    core_set_dial_ms(p->core, p->cfg.dial_ms + quic_dial_slack_ms(p->quic));
     measure_links(p, now_ms);
     check_links(p, now_ms);
     if (now_ms >= p->own_ms) {

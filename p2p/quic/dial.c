@@ -339,7 +339,8 @@ static enum err dial(struct quic *q, const struct wish *w, quic_dial_fn *done,
     d->done = done;
     d->arg = arg;
     d->defer.fn = on_deferred;
-    d->deadline_ms = loop_now_ms(q->loop) + w->timeout_ms;
+    d->deadline_ms =
+        loop_now_ms(q->loop) + w->timeout_ms + quic_dial_slack_ms(q);
     if (!w->is_fresh)
         c = find_conn(q, w->peer, w->alpn);
     if (c != NULL) {
@@ -799,7 +800,8 @@ static void add_detours(struct attempt *a, const struct addr *addrs,
                         size_t addrs_len)
 {
     const struct quic_detour *d = &a->q->detour;
-    uint64_t soon_ms = loop_now_ms(a->q->loop) + NEXT_ADDRESS_MS;
+    uint64_t soon_ms =
+        loop_now_ms(a->q->loop) + NEXT_ADDRESS_MS + quic_dial_slack_ms(a->q);
     struct quic_way ways[QUIC_WAYS_MAX];
     size_t len = d->find != NULL ? d->find(a->is_blind ? NULL : &a->peer, addrs,
                                            addrs_len, ways, d->arg)
@@ -833,7 +835,7 @@ static uint64_t detour_wait_ms(const struct quic *q)
         ms = DETOUR_RTTS * (info.smoothed_rtt + info.rttvar) / CLOCK_NS_PER_MS;
         more_ms = ms > more_ms ? ms : more_ms;
     }
-    return DETOUR_WAIT_MS +
+    return DETOUR_WAIT_MS + quic_dial_slack_ms(q) +
            (more_ms < DETOUR_SLOW_MAX_MS ? more_ms : DETOUR_SLOW_MAX_MS);
 }
 

@@ -471,6 +471,11 @@ uint64_t quic_mean_rtt_ms(const struct quic *q)
     return count > 0 ? sum_ms / count : 0;
 }
 
+uint64_t quic_dial_slack_ms(const struct quic *q)
+{
+    return overload_slack_ms(quic_mean_rtt_ms(q));
+}
+
 void quic_get_stats(const struct quic *q, struct quic_stats *out)
 {
     *out = q->stats;

@@ -282,6 +282,10 @@ void quic_each_conn(struct quic *q, void (*fn)(struct conn *c, void *arg),
  * how slowly a peer without a connection will respond. */
 uint64_t quic_mean_rtt_ms(const struct quic *q);
 
+/* The time that a dial adds to its timeout, and waits before it tries a relay circuit. It is 0
+ * unless all peers are slow, when an abandoned handshake would only add to their load. */
+uint64_t quic_dial_slack_ms(const struct quic *q);
+
 /* Counters since the start, for the metrics; all only rise but the gauges. */
 struct quic_stats {
     uint64_t conns_open;    /* gauge */

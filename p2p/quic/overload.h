@@ -17,7 +17,7 @@ struct conn;
  * catches up sooner, and drops nothing. */
 #define OVERLOAD_BACKLOG_MS 1000
 #define OVERLOAD_BACKGROUND_MS 500
-#define OVERLOAD_HANDSHAKE_MS 2000
+#define OVERLOAD_HANDSHAKE_MS 4000 /* most dials have been abandoned by then */
 
 /* Should a datagram be dropped that has waited `delay_ms` in a backlog? `c` is its connection, or
  * NULL if it has none. */
@@ -27,3 +27,6 @@ bool overload_drops(const struct conn *c, uint64_t delay_ms);
  * peer is slow or silent, because many nodes may be waiting for the same peer. */
 uint64_t overload_probe_ms(uint64_t probe_ms, uint64_t rtt_ms,
                            uint64_t silent_ms);
+
+/* See quic_dial_slack_ms(). */
+uint64_t overload_slack_ms(uint64_t mean_rtt_ms);

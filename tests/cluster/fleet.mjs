@@ -82,9 +82,9 @@ const overload = (size = 45, loops = 45) => scoped(async (scope) => {
   }
   report(`${size} nodes join beside ${loops} busy loops, s`, seconds(), JOIN_LIMIT_S);
   report('% of a core that a busy loop got', 100 * cpuOf(busy[0]) / seconds());
+  for (const loop of busy) loop.kill('SIGKILL');
   report('CPU time of the founder, s', cpuOf(fleet.founder));
   report('CPU time of the median node, s', median(nodes.map(cpuOf)));
-  for (const loop of busy) loop.kill('SIGKILL');
   await Promise.all(joins);
   report('nodes that are not ready', left.length, 0);
   report('failed joins through the API', refused, 0);

@@ -490,6 +490,8 @@ struct quic_protocol join_protocol(struct join *j)
 
 /* After a refusal, the invitation's remaining addresses are dialled with this timeout. */
 #define OTHER_ADDRESSES_MS 2000
+/* Added to the timeout of the dial. The member may be admitting many other nodes. */
+#define RESPONSE_MS 15000
 
 /* The state of one join_start(), which passes from each attempt to the next. */
 struct join_search {
@@ -790,7 +792,7 @@ static void start_attempt(const struct join_search *s, uint64_t timeout_ms)
                             timeout_ms, on_dialled, a, NULL);
     }
     if (e == ERR_OK) {
-        timer_start(a->timer, timeout_ms + 5000);
+        timer_start(a->timer, timeout_ms + RESPONSE_MS);
         return;
     }
     s->done(&(struct join_result){.err = e}, s->arg);

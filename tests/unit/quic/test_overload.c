@@ -129,3 +129,10 @@ TEST(overload, probes_back_off_while_the_peer_is_silent_or_slow)
     CHECK_EQ_U64(overload_probe_ms(250, 3000, 0), 1500);
     CHECK_EQ_U64(overload_probe_ms(0, 3000, 3000), 0);
 }
+
+TEST(overload, dials_get_more_time_only_while_all_peers_are_slow)
+{
+    CHECK_EQ_U64(overload_slack_ms(300), 0);
+    CHECK_EQ_U64(overload_slack_ms(700), 2000);
+    CHECK_EQ_U64(overload_slack_ms(60000), 5000);
+}
