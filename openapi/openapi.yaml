@@ -8416,6 +8416,7 @@ components:
             applied: {type: integer, minimum: 0}
             failed: {type: integer, minimum: 0}
             pending: {type: integer, minimum: 0}
+            pending_once: {type: integer, minimum: 0, description: "Of the pending followers, those that exit after each run."}
             offline: {type: integer, minimum: 0}
     Follower:
       type: object

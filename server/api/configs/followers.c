@@ -141,12 +141,21 @@ void handle_config_followers(struct call *c)
 
 /* ---- GET /configs: the result maps each name to its item --------------------*/
 
+static void increment(json_t *counts, const char *name)
+{
+    json_t *count = json_object_get(counts, name);
+
+    if (count != NULL)
+        json_integer_set(count, json_integer_value(count) + 1);
+}
+
 static bool count_follower(struct kv_walk *w, const struct kv_entry *entry)
 {
     struct followers_job *j = job_of(w);
     struct config_key key;
     struct config_report r;
-    json_t *item, *count;
+    json_t *item, *counts;
+    const char *state;
     json_int_t current, attempt;
 
     if (!read_report(j, entry, &key, &r))
@@ -154,12 +163,12 @@ static bool count_follower(struct kv_walk *w, const struct kv_entry *entry)
     item = json_object_get(j->config.result, key.name);
     current = json_integer_value(json_object_get(item, "revision"));
     attempt = json_integer_value(json_object_get(item, "attempt"));
-    count = json_object_get(
-        json_object_get(item, "followers"),
-        state_of(&r, (uint64_t)current, (uint64_t)attempt,
-                 config_node_is_online(j->config.job.node, &key.node)));
-    if (count != NULL)
-        json_integer_set(count, json_integer_value(count) + 1);
+    counts = json_object_get(item, "followers");
+    state = state_of(&r, (uint64_t)current, (uint64_t)attempt,
+                     config_node_is_online(j->config.job.node, &key.node));
+    increment(counts, state);
+    if (r.is_once && strcmp(state, "pending") == 0)
+        increment(counts, "pending_once");
     return true;
 }
 
@@ -175,8 +184,9 @@ static void list_copy(struct followers_job *j)
             j->config.result = json_put(
                 j->config.result, c->name,
                 json_put(json_configuration(d, c), "followers",
-                         json_pack("{s:i, s:i, s:i, s:i}", "applied", 0,
-                                   "failed", 0, "pending", 0, "offline", 0)));
+                         json_pack("{s:i, s:i, s:i, s:i, s:i}", "applied", 0,
+                                   "failed", 0, "pending", 0, "pending_once", 0,
+                                   "offline", 0)));
     j->walk = (struct kv_walk){.visit = count_follower, .done = finish_walk};
     if (json_object_size(j->config.result) > 0)
         start_walk(j, NULL, NULL);

@@ -393,6 +393,13 @@ test('the first line names an image with too few replicas, and leads to the imag
     .map(({ text, href }) => [text, href]), [['Images: x:1 has 1 of 2 replicas.', '#/images']]);
 });
 
+test('a follower that is pending for over a minute is a problem, unless it runs with --once', () => {
+  const links = (ageMs, once) => issuesOf({ ...well, configs: [{ name: 'web',
+    published: new Date(well.now - ageMs).toISOString(), followers: { pending: 1, pending_once: once } }] })
+    .map(({ href }) => href);
+  assert.deepEqual([links(61_000, 0), links(59_000, 0), links(61_000, 1)], [['#/configurations/web'], [], []]);
+});
+
 test('a rollout is no problem, but replicas that no node fetches are one', () => {
   const troubles = (replicas) => issuesOf({ ...well, images: [{ name: 'x', version: '1', replicas }],
     parts: parseReadyz('[!]images degraded: x:1 has 1 of 3 replicas') }).map(({ text, href }) => [text, href]);

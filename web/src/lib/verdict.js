@@ -191,6 +191,19 @@ function ofConfigs({ configs }) {
   }];
 }
 
+const followerLateMs = 60_000; // as in `firn doctor`
+
+/** A follower with --once is pending until its next run. @type {(known: Known) => Issue[]} */
+function ofLateFollowers({ configs, now }) {
+  const late = (configs ?? []).filter(({ followers: it, published }) =>
+    it && it.pending > (it.pending_once ?? it.pending) && now - Date.parse(published) > followerLateMs);
+  return late.length ? [{
+    tone: 'warn', action: 'View configurations', href: `#/configurations${late[1] ? '' : `/${late[0].name}`}`,
+    text: `Some followers have not applied ${listed(late.map((it) => it.name))}.`,
+    remedy: 'Start each pending follower, or forget it.',
+  }] : [];
+}
+
 /** @type {(known: Known) => Issue[]} */
 const ofStorage = ({ storage }) => (storage && storageUsage(storage).isFull ? [{
   tone: 'warn', text: `Storage is almost full: ${size(storage.free)} free.`,
@@ -254,7 +267,8 @@ function ofTransfers(known) {
 
 /** The most severe first. @type {(known: Known) => Issue[]} */
 export const issuesOf = (known) => [
-  ofP2p, ofAccess, ofCluster, ofParts, ofStorage, ofOffline, ofFullNodes, ofImages, ofConfigs, ofTransfers,
+  ofP2p, ofAccess, ofCluster, ofParts, ofStorage, ofOffline, ofFullNodes, ofImages, ofConfigs, ofLateFollowers,
+  ofTransfers,
 ].flatMap((find) => find(known)).sort((a, b) => Number(b.tone === 'bad') - Number(a.tone === 'bad'));
 
 /**
