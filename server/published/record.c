@@ -130,7 +130,9 @@ bool config_revision_same_content(const struct config_revision *a,
                                   const struct config_revision *b)
 {
     return a->is_file == b->is_file && a->mode == b->mode &&
-           hash_equal(&a->hash, &b->hash);
+           (hash_equal(&a->hash, &b->hash) ||
+            (a->has_file_hash && b->has_file_hash &&
+             hash_equal(&a->file_hash, &b->file_hash)));
 }
 
 static bool parse_revision(const json_t *v, struct config_revision *out)
@@ -143,6 +145,8 @@ static bool parse_revision(const json_t *v, struct config_revision *out)
         .bytes = get_number(v, "bytes"),
         .published_ms = get_number(v, "time"),
         .rollback_of = get_number(v, "rollback_of")};
+    out->has_file_hash = out->is_file && hash_parse(get_string(v, "file_hash"),
+                                                    &out->file_hash) == ERR_OK;
     copy_line(v, "by", out->by, sizeof out->by);
     copy_line(v, "message", out->message, sizeof out->message);
     return out->number > 0 &&
@@ -175,17 +179,20 @@ enum err config_record_parse(struct slice value, struct config_record *out)
 
 static json_t *format_revision(const struct config_revision *r)
 {
-    char hash[HASH_TEXT_SIZE], node[NODE_ID_HEX_SIZE];
+    char hash[HASH_TEXT_SIZE], file_hash[HASH_TEXT_SIZE],
+        node[NODE_ID_HEX_SIZE];
 
     hash_format(&r->hash, hash);
+    hash_format(&r->file_hash, file_hash);
     node_id_hex(&r->node, node);
-    return json_pack("{s:I, s:s, s:b, s:i, s:I, s:I, s:I, s:s, s:I, s:s, s:s}",
-                     "revision", (json_int_t)r->number, "hash", hash, "file",
-                     (int)r->is_file, "mode", (int)r->mode, "files",
-                     (json_int_t)r->files, "bytes", (json_int_t)r->bytes,
-                     "time", (json_int_t)r->published_ms, "node", node,
-                     "rollback_of", (json_int_t)r->rollback_of, "by", r->by,
-                     "message", r->message);
+    return json_pack(
+        "{s:I, s:s, s:b, s:i, s:I, s:I, s:I, s:s, s:I, s:s, s:s, s:s*}",
+        "revision", (json_int_t)r->number, "hash", hash, "file",
+        (int)r->is_file, "mode", (int)r->mode, "files", (json_int_t)r->files,
+        "bytes", (json_int_t)r->bytes, "time", (json_int_t)r->published_ms,
+        "node", node, "rollback_of", (json_int_t)r->rollback_of, "by", r->by,
+        "message", r->message, "file_hash",
+        r->has_file_hash ? file_hash : NULL);
 }
 
 char *config_record_format(const struct config_record *r)

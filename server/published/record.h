@@ -60,6 +60,9 @@ struct config_revision {
     uint64_t number;
     struct hash hash; /* of the collection */
     bool is_file;
+    bool has_file_hash; /* only with `is_file`; 0.3.0 omits it */
+    struct hash
+        file_hash; /* unlike `hash`, it is independent of the file's name */
     unsigned mode; /* of the folder, or of the single file */
     uint64_t files, bytes;
     uint64_t published_ms; /* wall clock */

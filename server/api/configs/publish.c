@@ -27,6 +27,8 @@
 #include "server/published/replicas.h"
 
 #define DEFAULT_WAIT_MS 30000
+/* By then, the holders of a new revision have reported it. */
+#define REPORTED_MS 10000
 #define MESSAGE_RULE "the message must be one line of at most 200 bytes"
 _Static_assert(CONFIG_MESSAGE_MAX == 200, "see MESSAGE_RULE");
 
@@ -63,6 +65,22 @@ static enum err check_condition(struct revision_job *j,
                : ERR_MISMATCH;
 }
 
+/* The same file under another name is another collection. It cannot restore the lost replicas of
+ * `current`, and must replace that revision. */
+static bool replaces_lost(const struct revision_job *j,
+                          const struct config_revision *current)
+{
+    struct daemon *d = j->config.job.daemon;
+    const struct configuration *c = configs_find(d->configs, j->config.name);
+
+    if (c == NULL || hash_equal(&current->hash, &j->revision.hash) ||
+        clock_wall_ms() < current->published_ms + REPORTED_MS)
+        return false;
+    config_replicas_survey(d->config_replicas);
+    return config_replicas_count(d->config_replicas, c, &current->hash)
+               .online == 0;
+}
+
 static enum err add_revision(struct config_change *x,
                              struct config_record *record)
 {
@@ -71,8 +89,10 @@ static enum err add_revision(struct config_change *x,
 
     if (e != ERR_OK)
         return e;
-    j->is_changed = record->len == 0 ||
-                    !config_revision_same_content(&record->at[0], &j->revision);
+    j->is_changed =
+        record->len == 0 ||
+        !config_revision_same_content(&record->at[0], &j->revision) ||
+        replaces_lost(j, &record->at[0]);
     j->revision.node = j->config.job.node->key.id;
     j->revision.published_ms = clock_wall_ms();
     if (j->is_changed)
@@ -120,6 +140,8 @@ static enum err roll_back(struct config_change *x, struct config_record *record)
         return ERR_NOT_FOUND;
     j->revision.hash = old->hash;
     j->revision.is_file = old->is_file;
+    j->revision.has_file_hash = old->has_file_hash;
+    j->revision.file_hash = old->file_hash;
     j->revision.mode = old->mode;
     j->revision.files = old->files;
     j->revision.bytes = old->bytes;
@@ -152,7 +174,8 @@ static bool is_settled(struct long_poll *p)
         config_record_find(&c->record, j->change.record.last) == NULL)
         return true;
     config_replicas_survey(d->config_replicas);
-    count = config_replicas_count(d->config_replicas, c, &j->revision.hash);
+    count = config_replicas_count(d->config_replicas, c,
+                                  &j->change.record.at[0].hash);
     return count.is_elsewhere || !count.has_candidate;
 }
 
@@ -176,7 +199,7 @@ static void take_result(struct long_poll *p)
     j->config.result =
         json_put(json_configuration(d, &own), "replicated",
                  json_boolean(config_replicas_count(d->config_replicas, &own,
-                                                    &j->revision.hash)
+                                                    &own.record.at[0].hash)
                                   .is_elsewhere));
 }
 
@@ -425,6 +448,8 @@ static void publish_collection(struct call *c, const struct tar_list *l,
                read_hash(c, hash, &j->revision.hash)) {
         j->revision.mode =
             j->revision.is_file ? l->entries[0].mode : l->top_mode;
+        j->revision.has_file_hash = j->revision.is_file;
+        j->revision.file_hash = l->first_file;
         j->revision.files = get_count(collection, "files");
         j->revision.bytes = get_count(collection, "bytes");
         call_run_any(c, change_answered);

@@ -253,6 +253,8 @@ static void make_entries(struct tar_list *l, struct tar_item *const *sorted)
         if (e.kind == MANIFEST_FILE)
             l->children[l->children_len++] = m->hash;
     }
+    if (l->children_len > 1)
+        l->first_file = l->children[1];
 }
 
 static enum err check_entries(struct tar_list *l, struct errmsg *em)

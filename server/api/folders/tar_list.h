@@ -31,6 +31,8 @@ struct tar_list {
     size_t len;
     struct hash *children; /* one unused element, then those of the files */
     size_t children_len;
+    struct hash
+        first_file; /* children[1], which remains if `children` is taken over */
     struct manifest_entry skipped[TAR_SKIPPED_MAX]; /* the first ones */
     size_t skipped_count;
     unsigned top_mode; /* of the folder ".", if that has no name */

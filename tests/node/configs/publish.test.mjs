@@ -145,13 +145,38 @@ test('with kind=file, a body that is not an archive is the file', async () => {
   }
   const curl = (input) => `${execFileSync('curl', ['-s', '-T', '-', node.url(path)], { input })}`;
   assert.match(curl(''), /invalid_request/);
-  for (const input of [gzipSync(tarOf({ a: text }).body), text]) {
+  const other = Buffer.from('workers: 8\n');
+  for (const [input, file] of [[gzipSync(tarOf({ a: text }).body), text], [other, other]]) {
     assert.match(curl(input), /"changed": ?true/);
-    assert.deepEqual(await stored(), text);
+    assert.deepEqual(await stored(), file);
   }
   await refused(400, 'invalid_request', 'publishConfiguration', path,
     { body: text, headers: { 'content-type': 'application/x-tar' } });
   await node.api('DELETE', '/configs/plain');
+});
+
+test('the name of a single file makes no revision, but its mode does', async () => {
+  const path = `${CONFIGS}/one?kind=file`;
+  const dir = folderOf({ 'old.txt': 'old', 'new.txt': 'new' });
+  for (const name of ['old.txt', 'new.txt']) {
+    chmodSync(join(dir, name), 0o644);
+    await node.succeed(['publish', 'one', join(dir, name)]);
+  }
+  const publish = async (status, text) =>
+    (await expect(status, 'publishConfiguration', path, { body: Buffer.from(text) })).body;
+  const same = await publish(200, 'new');
+  assert.deepEqual([same.revision, same.changed, same.replicated], [2, false, true]);
+  assert.equal((await node.api('POST', '/configs/one/rollback')).rollback_of, 1);
+  assert.equal((await publish(200, 'old')).revision, 3);
+  const input = await node.api('GET', '/configs/one/content?format=tar');
+  assert.equal(`${execFileSync('tar', ['xO'], { input })}`, 'old');
+  chmodSync(join(dir, 'old.txt'), 0o600);
+  assert.equal(await node.output(['publish', '-q', 'one', join(dir, 'old.txt')]), '4');
+
+  for (const once of [true, false]) await report(node, 'one', { path: `/${once}`, revision: 3, once });
+  assert.deepEqual((await node.api('GET', '/configs')).items.find((it) => it.name === 'one').followers,
+    { applied: 0, failed: 0, pending: 2, pending_once: 1, offline: 0 });
+  await node.api('DELETE', '/configs/one');
 });
 
 test('concurrent publishers get distinct numbers, and ten revisions remain', async () => {
