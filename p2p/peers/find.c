@@ -2,7 +2,7 @@
  *
  * The core sends queries only to members and accepts them only from members. A
  * complete blob is found by its hash, a tag or a file name, as in
- * store_resolve(). */
+ * store_resolve_seen(). */
 #include <stdlib.h>
 #include <string.h>
 
@@ -51,6 +51,9 @@ void find_heard(struct peers *p, const struct core_action *a)
         const struct node_match *m = &a->matches[i];
         struct finding *f;
 
+        /* Without the versions, an outdated alias would look like a rival. */
+        if (m->is_alias && q->offer == NULL)
+            continue;
         if (ARRAY_GROW(q->at, q->len, q->cap) != ERR_OK)
             return;
         f = &q->at[q->len++];
@@ -187,8 +190,19 @@ static void send_answer(const struct find_answer *an,
     buf_clear(&frame);
 }
 
+static bool has_name(const struct store_item *item, const char *name)
+{
+    size_t len = strlen(name);
+
+    for (size_t i = 0; i < item->names_len; i++)
+        if (item->names[i].len == len &&
+            memcmp(item->names[i].ptr, name, len) == 0)
+            return true;
+    return false;
+}
+
 static size_t read_matches(const struct store_match *from, size_t from_len,
-                           struct node_match *out)
+                           const char *name, struct node_match *out)
 {
     size_t len = 0;
 
@@ -204,6 +218,10 @@ static size_t read_matches(const struct store_match *from, size_t from_len,
                                        .now_ms = clock_wall_ms()};
         if (item->names_len > 0)
             out[len].name = item->names[0];
+        /* The store appends the one match that lacks the name. */
+        out[len].is_alias = i + 1 == from_len &&
+                            from[i].version.origin == NAME_SEEN &&
+                            !has_name(item, name);
         len++;
     }
     return len;
@@ -240,7 +258,8 @@ static void on_resolved(enum err e, enum store_level level,
     bool is_known = level == STORE_LEVEL_HASH || level == STORE_LEVEL_TAG ||
                     level == STORE_LEVEL_NAME;
 
-    len = e == ERR_OK && is_known ? read_matches(matches, len, out) : 0;
+    len =
+        e == ERR_OK && is_known ? read_matches(matches, len, an->name, out) : 0;
     if (an->peers == NULL || len == 0 || level != STORE_LEVEL_TAG) {
         end_answer(an, out, len);
         return;
@@ -274,7 +293,7 @@ void find_asked(struct peers *p, const struct core_action *a)
     p->find.answers_len++;
     if (a->file_name.len > 0)
         memcpy(an->name, a->file_name.ptr, a->file_name.len);
-    store_resolve(p->cfg.store, an->name, on_resolved, an);
+    store_resolve_seen(p->cfg.store, an->name, on_resolved, an);
 }
 
 void find_close(struct peers *p)

@@ -86,7 +86,7 @@ void match_start(struct peers *p, const struct core_action *a)
         return;
     }
     memcpy(m->name, a->file_name.ptr, a->file_name.len);
-    store_resolve(p->cfg.store, m->name, on_resolved, m);
+    store_resolve_seen(p->cfg.store, m->name, on_resolved, m);
 }
 
 void matches_notify(struct peers *p)

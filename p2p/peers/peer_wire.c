@@ -433,6 +433,7 @@ static bool take_match(struct cursor *c, struct node_match *out)
         !cursor_u8(c, &format) || format > 1 || !cursor_varint(c, &out->size))
         return false;
     out->is_sequence = format == 1;
+    out->is_alias = false;
     return take_file_name(c, &out->name);
 }
 
@@ -450,7 +451,7 @@ static bool take_version(struct cursor *c, struct node_match *out)
 }
 
 /* The versions are an extension, so a FOUND without valid ones is not malformed. */
-static void take_versions(struct cursor *c, struct node_match *out, size_t len)
+static bool take_versions(struct cursor *c, struct node_match *out, size_t len)
 {
     bool is_valid = true;
 
@@ -460,6 +461,23 @@ static void take_versions(struct cursor *c, struct node_match *out, size_t len)
         out[i].version = (struct name_version){0};
         out[i].now_ms = 0;
     }
+    return is_valid;
+}
+
+/* The aliases are an extension too. Returns their number, or 0 if one is invalid. */
+static size_t take_aliases(struct cursor *c, struct node_match *out, size_t max)
+{
+    uint64_t count;
+
+    if (!field_number(c, max, &count))
+        return 0;
+    for (struct node_match *m = out; m < out + count; m++) {
+        if (!take_match(c, m) || !take_version(c, m) ||
+            m->version.origin != NAME_SEEN)
+            return 0;
+        m->is_alias = true;
+    }
+    return (size_t)count;
 }
 
 enum err node_read_find(const struct node_frame *f, uint64_t *request,
@@ -488,7 +506,9 @@ enum err node_read_found(const struct node_frame *f, uint64_t *request,
     for (uint64_t i = 0; i < count; i++)
         if (!take_match(&c, &out[i]))
             return ERR_PROTO;
-    take_versions(&c, out, (size_t)count);
+    if (take_versions(&c, out, (size_t)count))
+        count +=
+            take_aliases(&c, out + count, NODE_MATCHES_MAX - (size_t)count);
     *request = number;
     *len = (size_t)count;
     return ERR_OK;
@@ -803,27 +823,45 @@ enum err node_write_find(struct buf *b, uint64_t request,
     return end_frame(&f);
 }
 
+static void put_match(struct field_writer *f, const struct node_match *m)
+{
+    field_put_bytes(f, m->hash.b, sizeof m->hash.b);
+    field_put_u8(f, m->is_sequence);
+    field_put_varint(f, m->size);
+    put_file_name(f, &m->name);
+}
+
+static void put_version(struct field_writer *f, const struct node_match *m)
+{
+    field_put_varint(f, m->version.origin);
+    field_put_varint(f, m->version.added_ms);
+    field_put_varint(f, m->now_ms);
+    if (m->version.origin == NAME_SEEN)
+        field_put_bytes(f, &m->version.owner, NODE_ID_LEN);
+}
+
 enum err node_write_found(struct buf *b, uint64_t request,
                           const struct node_match *m, size_t len)
 {
     struct field_writer f;
+    size_t named = 0;
 
     assert(len <= NODE_MATCHES_MAX);
+    while (named < len && !m[named].is_alias)
+        named++;
     begin_frame(&f, b, NODE_MSG_FOUND);
     field_put_varint(&f, request);
-    field_put_varint(&f, len);
-    for (size_t i = 0; i < len; i++) {
-        field_put_bytes(&f, m[i].hash.b, sizeof m[i].hash.b);
-        field_put_u8(&f, m[i].is_sequence);
-        field_put_varint(&f, m[i].size);
-        put_file_name(&f, &m[i].name);
-    }
-    for (size_t i = 0; i < len && m->version.origin != NAME_UNKNOWN; i++) {
-        field_put_varint(&f, m[i].version.origin);
-        field_put_varint(&f, m[i].version.added_ms);
-        field_put_varint(&f, m[i].now_ms);
-        if (m[i].version.origin == NAME_SEEN)
-            field_put_bytes(&f, &m[i].version.owner, NODE_ID_LEN);
+    field_put_varint(&f, named);
+    for (size_t i = 0; i < named; i++)
+        put_match(&f, &m[i]);
+    for (size_t i = 0; i < named && m->version.origin != NAME_UNKNOWN; i++)
+        put_version(&f, &m[i]);
+    if (named < len)
+        field_put_varint(&f, len - named);
+    for (size_t i = named; i < len; i++) {
+        assert(m[i].is_alias && m[i].version.origin == NAME_SEEN);
+        put_match(&f, &m[i]);
+        put_version(&f, &m[i]);
     }
     return end_frame(&f);
 }

@@ -118,6 +118,9 @@ struct node_match {
     /* Either all matches of a FOUND have a version, or none has. */
     struct name_version version;
     uint64_t now_ms; /* with a version: the sender's wall clock */
+    /* The node has the blob under the name only because a search has led it there, as with the tag
+     * of another node. Its origin is NAME_SEEN. Aliases follow all other matches. */
+    bool is_alias;
 };
 
 /* A node of the tree in a QUERY, laid out as in the frame. Its descendants follow it. */

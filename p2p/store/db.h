@@ -148,6 +148,7 @@ struct store;
                 "EXCEPT SELECT name, value FROM meta WHERE name = ?1")         \
     X(SEEN_TRIM, "DELETE FROM meta WHERE name IN (SELECT name FROM meta "      \
                  "WHERE name > ?1 AND name < 'seen;' ORDER BY name LIMIT 4) "  \
+                 "AND substr(value, 74) < ?2 "                                 \
                  "AND NOT EXISTS (SELECT 1 FROM blobs "                        \
                  "WHERE hash = substr(meta.value, 1, 32))")                    \
     X(NAME_TRIM, "DELETE FROM names WHERE hash = ?1 AND name NOT IN "          \

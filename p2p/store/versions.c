@@ -3,13 +3,17 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/clock.h"
 #include "store/list.h"
 #include "store/store_int.h"
 
 #define KEY_SIZE (sizeof "tagged:" + STORE_NAME_MAX)
-/* hash, owner, u64 LE time, u8 is_sequence */
-#define SEEN_SIZE (HASH_SIZE + NODE_ID_LEN + 8 + 1)
+/* hash, owner, u64 LE time, u8 is_sequence, u32 BE day of the search */
+#define DAY_SIZE 4
+#define SEEN_SIZE (HASH_SIZE + NODE_ID_LEN + 8 + 1 + DAY_SIZE)
+#define DAY_MS (24 * 3600 * UINT64_C(1000))
 
+_Static_assert(SEEN_SIZE - DAY_SIZE + 1 == 74, "see DB_SEEN_TRIM");
 _Static_assert(STORE_TAG_MAX <= STORE_NAME_MAX, "a tag fits into a key");
 
 static const char *make_key(const char *kind, const char *name,
@@ -106,11 +110,19 @@ struct seen_request {
     struct store_seen seen;
 };
 
+/* Big-endian, because SQLite compares the bytes. */
+static void put_day(uint64_t ms, uint8_t out[static DAY_SIZE])
+{
+    for (unsigned i = 0; i < DAY_SIZE; i++)
+        out[i] = (uint8_t)(ms / DAY_MS >> 8 * (DAY_SIZE - 1 - i));
+}
+
 static enum err put_seen(struct db *db, void *arg)
 {
     const struct seen_request *r = arg;
     sqlite3_stmt *st = db_stmt(db, DB_SEEN_SET);
-    uint8_t value[SEEN_SIZE], *at = value;
+    uint8_t value[SEEN_SIZE], *at = value, yesterday[DAY_SIZE];
+    uint64_t now_ms = clock_wall_ms();
     char key[KEY_SIZE];
     enum err e;
 
@@ -118,15 +130,19 @@ static enum err put_seen(struct db *db, void *arg)
     at = mempcpy(at, &r->seen.version.owner, NODE_ID_LEN);
     for (unsigned i = 0; i < 8; i++)
         *at++ = (uint8_t)(r->seen.version.added_ms >> 8 * i);
-    *at = r->seen.is_sequence;
+    *at++ = r->seen.is_sequence;
+    put_day(now_ms, at);
     db_bind_text(st, 1, make_key("seen", r->name, key));
     sqlite3_bind_blob(st, 2, value, sizeof value, SQLITE_STATIC);
     e = db_done(db, st);
     if (e != ERR_OK || sqlite3_changes(db->sql) == 0)
         return e;
-    /* Each write checks its neighbours, and deletes the rows of deleted blobs. */
+    /* Each write checks its neighbours, and deletes the rows of deleted blobs. A recent row
+     * stays, because its download may not have begun. */
+    put_day(now_ms - DAY_MS, yesterday);
     st = db_stmt(db, DB_SEEN_TRIM);
     db_bind_text(st, 1, key);
+    sqlite3_bind_blob(st, 2, yesterday, DAY_SIZE, SQLITE_STATIC);
     return db_done(db, st);
 }
 

@@ -22,7 +22,12 @@ struct name_search {
     enum err err;
     name_result_fn *done;
     void *arg;
+    /* The search only learns the version of `content`, which was found under another name. */
+    bool is_follow_up;
+    struct hash content;
 };
+
+static bool start_search(const struct name_search *config, const char *name);
 
 const char *name_state_text(enum name_state s)
 {
@@ -121,12 +126,51 @@ static void save_newest(const struct name_search *s,
         store_set_seen(s->node->store, s->name, &seen);
 }
 
+/* Content that is fetched by a tag also arrives with its file name. Without a version under that
+ * name, the copy would lose against older ones as soon as its owner is offline. */
+static void follow_file_name(const struct name_search *s,
+                             const struct newest_name *newest)
+{
+    const struct name_search config = {
+        .node = s->node, .is_follow_up = true, .content = newest->match.hash};
+
+    if (s->is_follow_up || s->node->quic == NULL)
+        return;
+    for (size_t i = 0; i < s->result.found_len; i++) {
+        const struct peers_match *m = &s->result.found[i];
+
+        if (hash_equal(&m->hash, &config.content) && m->name[0] != '\0' &&
+            strcmp(m->name, s->name) != 0)
+            (void)start_search(&config, m->name);
+    }
+}
+
+/* A follow-up chooses between its content and the version that this node has saved before. The
+ * owner may have a newer one, but this node is not about to fetch it. */
+static void drop_other_content(struct name_search *s)
+{
+    struct hash saved = s->content;
+    size_t len = 0;
+
+    for (size_t i = 0; i < s->len; i++)
+        if (is_self(s, &s->offers[i].node) &&
+            s->offers[i].version.origin == NAME_SEEN)
+            saved = s->offers[i].hash;
+    for (size_t i = 0; i < s->len; i++)
+        if (hash_equal(&s->offers[i].hash, &s->content) ||
+            hash_equal(&s->offers[i].hash, &saved))
+            s->offers[len++] = s->offers[i];
+    s->len = len;
+}
+
 static void end_search(struct name_search *s)
 {
     const struct name_offer *chosen;
     struct newest_name newest;
     enum err e;
 
+    if (s->is_follow_up)
+        drop_other_content(s);
     for (struct name_offer *o = s->offers; o != NULL && o < s->offers + s->len;
          o++)
         o->is_owner_offline =
@@ -136,6 +180,7 @@ static void end_search(struct name_search *s)
     if (e == ERR_OK) {
         describe_newest(s, chosen, &newest);
         save_newest(s, &newest);
+        follow_file_name(s, &newest);
         s->result.newest = &newest;
     }
     if (s->done != NULL)
@@ -215,17 +260,24 @@ static void on_resolved(enum err e, enum store_level level,
         end_search(s);
 }
 
+/* False: out of memory. */
+static bool start_search(const struct name_search *config, const char *name)
+{
+    struct name_search *s = malloc(sizeof *s);
+
+    if (s == NULL)
+        return false;
+    *s = *config;
+    snprintf(s->name, sizeof s->name, "%s", name);
+    store_resolve_seen(s->node->store, name, on_resolved, s);
+    return true;
+}
+
 void name_search_start(struct node *n, const char *name, name_result_fn *done,
                        void *arg)
 {
-    struct name_search *s = calloc(1, sizeof *s);
+    const struct name_search config = {.node = n, .done = done, .arg = arg};
 
-    if (s == NULL) {
-        if (done != NULL)
-            done(ERR_NOMEM, NULL, arg);
-        return;
-    }
-    *s = (struct name_search){.node = n, .done = done, .arg = arg};
-    snprintf(s->name, sizeof s->name, "%s", name);
-    store_resolve_seen(n->store, name, on_resolved, s);
+    if (!start_search(&config, name) && done != NULL)
+        done(ERR_NOMEM, NULL, arg);
 }

@@ -19,11 +19,13 @@
 #include "server/api/routes.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
+#include "server/node/membership.h"
 #include "server/node/name_search.h"
 #include "store/named/named.h"
 #include "transfers/transfer.h"
 
 #define FETCH_WAIT_MAX_S 3600
+#define MISSING_NAMED 3
 
 struct tag_content_job {
     struct redirect_job redirect;
@@ -130,12 +132,34 @@ static void describe_collection(void *arg)
 
 /* ---- on the loop: the name ------------------------------------------------*/
 
+static void describe_missing(struct tag_content_job *get,
+                             const struct name_result *r)
+{
+    struct http_job *job = &get->redirect.job;
+
+    err_set(&job->em,
+            "%s was not found, but these members did not respond:", get->name);
+    for (size_t i = 0; i < r->missing_len && i < MISSING_NAMED; i++) {
+        const char *name = node_name_of(job->node, &r->missing[i].id);
+        char id[NODE_ID_HEX_SIZE];
+
+        node_id_hex(&r->missing[i].id, id);
+        err_append(&job->em, "%s %s", i > 0 ? "," : "",
+                   *name != '\0' ? name : id);
+    }
+    if (r->missing_len > MISSING_NAMED)
+        err_append(&job->em, " and %zu more", r->missing_len - MISSING_NAMED);
+}
+
 static void on_searched(enum err e, const struct name_result *r, void *arg)
 {
     struct tag_content_job *get = arg;
 
-    if (e == ERR_OK && r->newest == NULL)
+    if (e == ERR_OK && r->newest == NULL) {
         e = r->is_ambiguous ? ERR_CONFLICT : ERR_NOT_FOUND;
+        if (r->missing_len > 0 && job_is_open(&get->redirect.job))
+            describe_missing(get, r);
+    }
     if (e != ERR_OK || !job_is_open(&get->redirect.job)) {
         job_finish(&get->redirect.job, e);
         return;

@@ -1,7 +1,7 @@
 // A name that is added again: every member gets the newest content, or a warning.
 
 import assert from 'node:assert/strict';
-import { readFileSync, writeFileSync } from 'node:fs';
+import { readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { before, test } from 'node:test';
 
@@ -121,16 +121,75 @@ test('one request to any member downloads a tag, a sent file or a folder', async
 
 test('the versions of a released node are ordered, and it finds those of a new node',
   { skip: old.skip }, async (t) => {
-    const [elder, young] = await startWithSecret(t, { name: 'elder', program: old.firnd }, 'young');
-    await young.connect(elder.peer);
-    await untilLinked(young, elder);
+    const [elder, young, reader] =
+      await startWithSecret(t, { name: 'elder', program: old.firnd }, 'young', 'reader');
+    await Promise.all([young.connect(elder.peer), reader.connect(elder.peer)]);
+    await reader.connect(young.peer);
+    await untilLinked(young, elder, reader);
+    await untilLinked(reader, elder);
     for (const text of ['one', 'two', 'one']) {
       await put(elder, 'old.txt', text);
       assert.equal(await textAt(young, 'old.txt'), text);
     }
     await put(young, 'new.txt', 'new');
     assert.equal(await textAt(elder, 'new.txt'), 'new');
+
+    // The released node cannot order versions, so it must not see the reader's outdated copy.
+    await young.addBytes(Buffer.from('1'), { tag: 'moved' });
+    await until('the reader has a copy', async () =>
+      (await download(reader, 'moved/content?fetch=peers')).status === 200);
+    await young.addBytes(Buffer.from('22'), { tag: 'moved' });
+    const { matches } = await until('the tag is found', async () => {
+      const body = await elder.api('GET', '/resolve?what=moved&peers=true');
+      return body.matches.length > 0 && body;
+    });
+    assert.deepEqual(matches.map(({ size }) => size), [2]);
   });
+
+test('a single file keeps its mode with send and with add --times', async () => {
+  for (const command of [['send'], ['add', '--times']]) {
+    const [from, to] = [tempDir(scope), tempDir(scope)];
+    const name = `${command[0]}.key`;
+    writeFileSync(join(from, name), name, { mode: 0o600 });
+    await birch.succeed([...command, name], { cwd: from });
+    await until('the file is found', async () => (await cedar.cli(['get', name], { cwd: to })).code === 0);
+    assert.equal(statSync(join(to, name)).mode & 0o777, 0o600);
+  }
+});
+
+test('a copy that was fetched by a tag is found while the owner is offline', async (t) => {
+  const nodes = await Promise.all(['elm', 'fir', 'oak'].map((name) => startNode(t, { name })));
+  const [elm, fir, oak] = nodes;
+  await formCluster(nodes);
+  await untilLinked(elm, fir, oak);
+  await untilLinked(fir, oak);
+  const getBy = async (node, name) => {
+    const cwd = tempDir(t);
+    const { code, err } = await node.cli(['get', name], { cwd });
+    return code === 0 && { text: readFileSync(join(cwd, 'web/index'), 'utf8'), err };
+  };
+  await put(elm, 'web/index', 'w1', ['add', '-t', 'prod']);
+  assert.equal(await textAt(fir, 'web/index'), 'w1');
+  await put(elm, 'web/index', 'w2', ['add', '-t', 'prod']);
+  await put(elm, 'web/index', 'w3'); // no member fetches it
+  await elm.addBytes(Buffer.from('bytes'), { tag: 'single' });
+  await until('oak has the folder', () => getBy(oak, 'prod'));
+  await until('oak has the file', async () => (await download(oak, 'single/content?fetch=peers')).status === 200);
+  const { matches } = await fir.api('GET', '/resolve?what=prod&peers=true');
+  assert.ok(matches.every(({ peers }) => peers.length === 1), 'a search without versions finds only the owner');
+  await elm.stop();
+
+  for (const [node, name] of [[oak, 'web'], [fir, 'prod'], [fir, 'web']]) {
+    const { text, err } = await until(`${name} is found`, () => getBy(node, name));
+    assert.equal(text, 'w2', name);
+    assert.match(err, /warning: elm is offline/);
+  }
+  assert.equal(`${(await download(fir, 'single/content?fetch=peers')).body}`, 'bytes');
+  const { status, body } = await download(fir, 'nothing/content?fetch=peers');
+  assert.equal(status, 404);
+  assert.match(body.detail, /did not respond:.* elm/);
+  assert.match((await fir.cli(['get', 'nothing'], { cwd: tempDir(t) })).err, /search is incomplete.*elm/);
+});
 
 test('a member that was sent a folder warns while the sender is offline', async (t) => {
   const [sender, member] = await Promise.all(['sender', 'member'].map((name) => startNode(t, { name })));

@@ -73,6 +73,33 @@ TEST(newest, only_a_proven_clock_difference_is_corrected)
     CHECK_EQ_U64(newest_convert_time(1, INT64_MAX, 1000, 1050), 0);
 }
 
+TEST(newest, aliases_follow_the_matches_that_older_nodes_read)
+{
+    struct node_match in[] = {
+        {.version = {NAME_OWN, 7}},
+        {.size = 3, .version = {NAME_SEEN, 5, {{4}}}, .is_alias = true}};
+    struct node_match out[NODE_MATCHES_MAX];
+
+    for (size_t named = 0; named <= 1; named++) {
+        struct node_frame f;
+        uint64_t request;
+        size_t len;
+        struct buf b;
+
+        buf_init(&b, NODE_FRAME_MAX);
+        CHECK_OK(node_write_found(&b, 1, in + 1 - named, named + 1));
+        CHECK_OK(node_frame_read(b.ptr, b.len, &f, &len));
+        CHECK_OK(node_read_found(&f, &request, out, &len));
+        CHECK_EQ_U64(len, named + 1);
+        CHECK(out[named].is_alias && out[named].size == 3);
+        CHECK_EQ_U64(out[named].version.added_ms, 5);
+        f.len--;
+        CHECK_OK(node_read_found(&f, &request, out, &len));
+        CHECK_EQ_U64(len, named);
+        buf_clear(&b);
+    }
+}
+
 TEST(newest, found_carries_versions_and_tolerates_their_absence)
 {
     struct node_match in[] = {{.version = {NAME_OWN, 7}, .now_ms = 9},
