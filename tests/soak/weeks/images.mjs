@@ -96,6 +96,12 @@ export class Images {
       assert.deepEqual(listed.filter((v) => !needed.has(v) && !this.#everUsed.has(v)), [], `${what} after keep`);
   }
 
+  /** The full node may be unable to store the new version, but must then say so. */
+  async #checkFullNode() {
+    const { out, err } = await this.site.full.cli(['images', 'ls', 'os']);
+    if (!out.includes(`os:${this.#latest}\t`)) assert.match(err, /warning: .*full disk/, out);
+  }
+
   /** Each needed version has its replicas, although one node can take none. */
   async #checkReplicas() {
     const tags = await Promise.all(this.site.hosts.map((node) => node.api('GET', '/tags?limit=1000')));
@@ -112,6 +118,7 @@ export class Images {
     await site.eventually(() => this.#checkList(keeper, true));
     await site.run(keeper, 'images', 'keep', 'os', '--last', `${LAST}`);
     for (const node of site.hosts) await site.eventually(() => this.#checkList(node, false));
+    await site.eventually(() => this.#checkFullNode());
     await site.eventually(() => this.#checkReplicas());
     for (const [name, version] of [['os', this.#latest], ['os:stable', this.#stable]]) {
       const file = join(site.folder(), 'disk');
