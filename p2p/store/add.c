@@ -1049,10 +1049,29 @@ static void begin_fill(struct store_add *a)
     job_sync(&a->job, fill_blob, blob_filled);
 }
 
+/* fill_files() creates the files, because the handle has no size yet. */
+static void loss_recorded(struct job *j)
+{
+    struct store_add *a = to_add(j);
+
+    a->blob->lost_size = 0;
+    if (j->err != ERR_OK)
+        blob_filled(j);
+    else
+        begin_fill(a);
+}
+
+static enum err record_loss(struct job *j, struct db *db)
+{
+    return blob_record_loss(to_add(j)->blob, db);
+}
+
 static void blob_opened(struct job *j)
 {
     if (j->err != ERR_OK)
         answer_add(j);
+    else if (to_add(j)->blob->lost_size > 0)
+        job_db_write(j, record_loss, loss_recorded);
     else
         begin_fill(to_add(j));
 }

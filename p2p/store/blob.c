@@ -26,7 +26,7 @@
  *
  * If a row says "whole" but files are missing or cut short, the blob is scanned.
  * If that does not find all groups, maybe only the tree is lost: then a new one is
- * made (heal_start()). */
+ * made (heal_start()). Lost data is recorded in the row before the files are replaced. */
 
 /* ---- state ----------------------------------------------------------------*/
 
@@ -438,9 +438,36 @@ static enum err open_whole(struct blob *b, uint64_t size)
     return db_named(e);
 }
 
+/* The handle stays without files until the loss is recorded. */
+static enum err open_lost(struct blob *b, const struct row *row)
+{
+    b->is_unsure = true;
+    b->lost_size = row->size;
+    b->size = 0;
+    b->row_held = 0;
+    b->row_holes = 0;
+    return ERR_OK;
+}
+
+enum err blob_record_loss(const struct blob *b, struct db *db)
+{
+    struct row old, new;
+    enum err e = row_get(db, &b->hash, &old);
+
+    if (e != ERR_OK)
+        return e;
+    new = old;
+    new.state = ROW_PARTIAL;
+    new.held_bytes = 0;
+    new.hole_bytes = 0;
+    e = row_put(db, &b->hash, &old, &new);
+    return e == ERR_OK ? row_forget_held(db, &b->hash) : e;
+}
+
 static enum err open_complete(struct blob *b, const struct row *row)
 {
     char name[HASH_SHORT_SIZE];
+    uint64_t len;
     enum err e = open_whole(b, row->size);
 
     if (e == ERR_OK) {
@@ -456,6 +483,9 @@ static enum err open_complete(struct blob *b, const struct row *row)
     b->is_proven = row->is_proven;
     b->is_unsure = true;
     b->was_whole = true;
+    if (files_len(&b->store->files, &b->hash, FILE_DATA, &len) != ERR_OK ||
+        len != row->size)
+        return open_lost(b, row);
     return blob_shape(b, row->size);
 }
 
@@ -526,6 +556,8 @@ static enum err open_partial(struct blob *b, struct db *db,
     b->is_proven = row->is_proven;
     if (row->size == 0)
         return ERR_OK;
+    if (!is_there && row->size > STORE_INLINE_MAX && row->held_bytes > 0)
+        return open_lost(b, row);
     e = blob_shape(b, row->size);
     if (e != ERR_OK || blob_is_small(b))
         return e;
@@ -724,6 +756,30 @@ static void lookup_scanned(struct scan *sc)
         settle_scan(op);
 }
 
+static void lookup_opened(struct job *j);
+
+static enum err replace_files(struct job *j)
+{
+    struct blob *b = to_lookup(j)->blob;
+    uint64_t size = b->lost_size;
+
+    b->lost_size = 0;
+    return blob_shape(b, size);
+}
+
+static void loss_recorded(struct job *j)
+{
+    if (j->err != ERR_OK)
+        lookup_opened(j);
+    else
+        job_sync(j, replace_files, lookup_opened);
+}
+
+static enum err record_loss(struct job *j, struct db *db)
+{
+    return blob_record_loss(to_lookup(j)->blob, db);
+}
+
 static void lookup_opened(struct job *j)
 {
     struct blob_lookup *op = to_lookup(j);
@@ -732,6 +788,8 @@ static void lookup_opened(struct job *j)
         /* The commit may have failed after the handle was made. */
         blob_free(op->blob);
         answer_lookup(j);
+    } else if (op->blob->lost_size > 0) {
+        job_db_write(j, record_loss, loss_recorded);
     } else if (op->blob->is_unsure) {
         scan_find(&op->scan, j->store, op->blob, lookup_scanned);
     } else {

@@ -685,7 +685,7 @@ static enum err probe_row(struct job *j, struct db *db)
 }
 
 /* A lookup that finds a file missing creates an empty one of the full length, and scans it. Until
- * that lookup leaves the gate, both the row and the files look complete. */
+ * that lookup leaves the gate, the row and the files may not describe the same state. */
 static void probe_entered(struct job *j)
 {
     if (j->err == ERR_OK)

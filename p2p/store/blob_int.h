@@ -78,6 +78,7 @@ struct blob {
     bool was_whole;  /* by its row, until it was opened and found unsure */
     bool is_damaged; /* was whole, and has not become so again */
     bool is_flushed;
+    uint64_t lost_size;    /* not 0: see blob_open(); the size in the row */
     unsigned news;         /* enum blob_news */
     unsigned row_version;  /* counts changes of size, is_proven, complete */
     unsigned held_version; /* counts changes of held */
@@ -133,11 +134,16 @@ enum blob_create {
 };
 
 /* Open the files of a row, on the store thread. When they do not fit the row, the
- * handle is unsure.
+ * handle is unsure. If the row lists content that the files have lost, the handle has
+ * `lost_size` set, and no size or files: the caller must commit blob_record_loss()
+ * before blob_shape(), or the empty files would pass for that content after a restart.
  * ERR_NOT_FOUND, ERR_LIMIT, ERR_IO, ERR_NOMEM, ... */
 ERR_RESULT enum err blob_open(struct store *s, struct db *db,
                               const struct hash *h, enum blob_create create,
                               struct blob **out);
+
+/* Mark the row as partial with no known groups. On the store thread, in a transaction. */
+ERR_RESULT enum err blob_record_loss(const struct blob *b, struct db *db);
 
 /* A handle on files that were just added, all of it checked. */
 ERR_RESULT enum err blob_open_added(struct store *s, const struct hash *h,

@@ -2,6 +2,8 @@
 #include "fixture.h"
 
 #include <fcntl.h>
+#include <sys/stat.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
 #include "store/blob_check.h"
@@ -157,6 +159,135 @@ TEST(mend, a_probe_fails_while_a_lookup_scans_the_replacement_of_a_lost_file)
     wait_for(&f, &lookup);
     blob_unref(lookup.blob);
     CHECK_ERR(probe.e, ERR_NOT_FOUND);
+    fixture_close(&f);
+}
+
+static bool has_len(const char *path, off_t len)
+{
+    struct stat st;
+
+    return stat(path, &st) == 0 && st.st_size == len;
+}
+
+/* Opens the closed store in a process that dies once the data file has its full length again. */
+static void die_during_scan(const char *dir, const struct hash *h, off_t len)
+{
+    struct answer lookup = {0};
+    struct fixture f;
+    char path[700];
+    int status;
+    pid_t pid;
+
+    fflush(stdout);
+    pid = fork();
+    CHECK(pid >= 0);
+    if (pid == 0) {
+        fixture_open_at(&f, dir);
+        blob_path(&f, h, ".data", path);
+        store_get(f.store, h, got_blob, &lookup);
+        WAIT_UNTIL(&f, has_len(path, len));
+        _exit(0);
+    }
+    CHECK(waitpid(pid, &status, 0) == pid && status == 0);
+}
+
+/* `kept`: bytes that remain of the data file, in full groups; 0 removes the file. */
+static void check_crash_during_scan(off_t kept)
+{
+    struct answer probe = {0};
+    struct lost lost = {0};
+    struct store_stats st;
+    struct fixture f;
+    struct hash h;
+    char path[700];
+
+    fixture_open(&f);
+    h = add_made(&f, 40 * LEN, 1);
+    blob_path(&f, &h, ".data", path);
+    fixture_close(&f);
+    CHECK((kept > 0 ? truncate(path, kept) : unlink(path)) == 0);
+    die_during_scan(f.dir, &h, 40 * LEN);
+
+    fixture_open(&f);
+    store_on_lost(f.store, note_lost, &lost);
+    store_probe(f.store, &h, got_done, &probe);
+    wait_for(&f, &probe);
+    CHECK_ERR(probe.e, ERR_NOT_FOUND);
+    WAIT_UNTIL(&f, lost.len > 0);
+    CHECK(hash_equal(&lost.last, &h));
+    CHECK_EQ_U64(verify(&f, &h).missing_bytes, (uint64_t)(40 * LEN - kept));
+    store_get_stats(f.store, &st);
+    CHECK(st.blobs_complete == 0 && st.blobs_partial == 1);
+    CHECK_EQ_U64(st.bytes_partial, (uint64_t)kept);
+    CHECK_EQ_U64(st.damaged_blobs, 1);
+
+    add_made(&f, 40 * LEN, 1);
+    check_made(&f, &h, 40 * LEN, 1);
+    store_get_stats(f.store, &st);
+    CHECK(st.blobs_complete == 1 && st.blobs_partial == 0);
+    CHECK(st.bytes_partial == 0 && st.damaged_blobs == 0);
+    fixture_close(&f);
+}
+
+TEST(mend, a_removed_file_is_still_damage_after_a_crash_during_its_scan)
+{
+    check_crash_during_scan(0);
+}
+
+TEST(mend, a_truncated_file_is_still_damage_after_a_crash_during_its_scan)
+{
+    check_crash_during_scan(3 * 16384);
+}
+
+static void release_found(enum err e, struct blob *b, void *arg)
+{
+    (void)e;
+    (void)arg;
+    blob_unref(b);
+}
+
+/* A clean shutdown makes the store trust the saved set of held groups. */
+TEST(mend,
+     a_partial_blob_forgets_lost_groups_if_the_store_closes_during_the_scan)
+{
+    struct fixture f;
+    struct blob *b;
+    struct hash h;
+    char path[700];
+
+    fixture_open(&f);
+    h = add_made(&f, 400 * LEN, 1);
+    blob_path(&f, &h, ".data", path);
+    CHECK(truncate(path, 3 * 16384) == 0);
+    CHECK_EQ_U64(verify(&f, &h).missing_bytes, 400 * LEN - 3 * 16384);
+    fixture_reopen(&f);
+    remove_file(&f, &h, ".data");
+    store_get(f.store, &h, release_found, NULL);
+    WAIT_UNTIL(&f, has_len(path, 400 * LEN));
+    fixture_reopen(&f);
+    CHECK_OK(get_blob(&f, &h, &b));
+    CHECK_EQ_U64(blob_held_bytes(b), 0);
+    blob_unref(b);
+    fixture_close(&f);
+}
+
+TEST(mend, adding_the_content_again_repairs_a_removed_file)
+{
+    struct store_stats st;
+    struct fixture f;
+    struct hash h;
+
+    fixture_open(&f);
+    h = add_made(&f, LEN, 1);
+    fixture_reopen(&f);
+    remove_file(&f, &h, ".data");
+    add_made(&f, LEN, 1);
+    check_made(&f, &h, LEN, 1);
+    fixture_reopen(&f);
+    CHECK(verify(&f, &h).is_whole);
+    store_get_stats(f.store, &st);
+    CHECK(st.blobs_complete == 1 && st.bytes_complete == LEN);
+    CHECK(st.bytes_partial == 0 && st.damaged_blobs == 0);
     fixture_close(&f);
 }
 
