@@ -386,7 +386,9 @@ static void on_resolved(enum err e, const struct origin_result *r,
     if (!import_end_step(im))
         return;
     if (e != ERR_OK) {
-        fail(im, e, message);
+        /* A version outlives the origin that it was imported from. */
+        if (!check_catalogue(im))
+            fail(im, e, message);
         return;
     }
     checksum_format(&r->checksum, known(im)->checksum);
@@ -416,11 +418,9 @@ static void on_synced(enum err e, void *arg)
     if (e != ERR_OK) {
         err_set(&em, "the catalogue of images cannot be read: %s", err_text(e));
         fail(im, e, em.text);
-    } else if (check_catalogue(im)) {
-        return;
     } else if (has_checksum(im) && known(im)->checksum[0] == '\0') {
         resolve_checksum(im);
-    } else {
+    } else if (!check_catalogue(im)) {
         /* check_catalogue() may have copied the checksum of a version. */
         if (!has_checksum(im))
             known(im)->checksum[0] = '\0';

@@ -51,6 +51,10 @@ test('images add publishes a URL with its origin, and a repetition needs no orig
   const shown = (await node.cli(['images', 'show', 'debian:13'])).out;
   assert.ok(shown.includes(`origin\t${url}\netag\t${image.origin.etag}\nchecksum\t${checksum}\n`), shown);
 
+  await node.succeed(args);
+  nginx.put('SHA512SUMS', `${sum('other', 'sha512').slice(7)}  debian.raw.xz\n`);
+  await node.fails(args, code.failed, /debian:13 already exists with different content/);
+
   for (const name of ['debian.raw.xz', 'SHA512SUMS']) rmSync(join(nginx.root, name));
   for (const again of [args, args.slice(0, 4), args.with(5, checksum)]) {
     const { code: status, out, err } = await node.cli(again);
