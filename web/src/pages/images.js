@@ -20,7 +20,7 @@ const notableOf = (versions) => versions.findLast((im) => im.replicas?.fetching)
 
 /** @param {Row} row */
 function replicasOf({ latest, versions }) {
-  const im = versions.findLast(missingOf) ?? notableOf(versions) ?? latest;
+  const im = versions.findLast((it) => it.replicas?.unreadable) ?? versions.findLast(missingOf) ?? notableOf(versions) ?? latest;
   return html`${replicaBadge(im)}${im !== latest && html` <a href=${hrefOf('images', im.name, im.version)}>${im.version}</a>`}`;
 }
 

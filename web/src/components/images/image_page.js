@@ -24,6 +24,7 @@ const scope = 'images:write';
 export function replicaBadge(im) {
   if (!im.replicas) return 'unknown';
   const { wanted, online, fetching } = im.replicas;
+  if (im.replicas.unreadable) return html`<${Badge} tone="bad">unreadable<//>`;
   const missing = missingOf(im);
   return html`<${Badge} tone=${missing ? 'bad' : fetching ? 'busy' : wanted ? 'good' : ''}>${[
     wanted == null ? `${online}` : online > wanted ? `${online} (${wanted} wanted)` : `${online} of ${wanted}`,

@@ -64,6 +64,7 @@ export function Rollout({ im, of }) {
       <${Button} scope="images:write" onClick=${() => changePlacement(im, of)}>Change placement<//>`}>
       <p><strong>${count(complete, 'replica')} present${fetching > 0 && `, ${fetching} being fetched`}.</strong>
         ${' '}<span class="muted">${policyText(of)}</span></p>
+      ${im.replicas?.unreadable && html`<p class="problem">This version is unreadable, because no replica is online.</p>`}
       <${Missing} of=${of} cells=${cells} />
       <ul class=${`image-grid ${shown.length > fewNodes ? 'dense' : ''}`} aria-label="Replica on each node"
         style=${{ '--name': `${nameLength + 2}ch` }}>
