@@ -291,6 +291,31 @@ static bool is_told_here(const char *line)
     return strncmp(line, "[-]", 3) == 0 && strncmp(line + 3, "p2p", 3) != 0;
 }
 
+struct unreadable_list {
+    struct doctor *doctor;
+    size_t len;
+};
+
+static enum err say_if_unreadable(const json_t *image, void *arg)
+{
+    enum { LISTED_MAX = 100 };
+    struct unreadable_list *list = arg;
+
+    if (!json_is_true(
+            json_object_get(json_object_get(image, "replicas"), "unreadable")))
+        return ERR_OK;
+    if (list->len++ == LISTED_MAX) {
+        doctor_say(
+            list->doctor, DOCTOR_WARN, "images",
+            "`firn images ls --json` marks each one with replicas.unreadable.",
+            "more versions are unreadable");
+        return ERR_LIMIT;
+    }
+    doctor_say(list->doctor, DOCTOR_WARN, "images", NULL, "%s:%s is unreadable",
+               api_str(image, "name"), api_str(image, "version"));
+    return ERR_OK;
+}
+
 static void check_health(struct doctor *d)
 {
     static const char images[] = "[!]images degraded: ";
@@ -312,6 +337,11 @@ static void check_health(struct doctor *d)
                        "`firn images copies NAME:VERSION` shows which nodes "
                        "have a replica, and why the others have none.",
                        "%s", line + strlen(images));
+            /* The node names only the first few. */
+            if (strstr(line, " more have no replica online") != NULL)
+                (void)!pages_walk_all(d->c, "/api/v1/images", say_if_unreadable,
+                                      &(struct unreadable_list){.doctor = d},
+                                      &(struct errmsg){0});
         }
         if (!is_told_here(line))
             continue;
@@ -548,12 +578,16 @@ static void check_tasks(struct doctor *d)
         if (!fails_now(d, task))
             continue;
         failing++;
-        doctor_say(d, DOCTOR_WARN, "tasks",
-                   "The node retries the task automatically; `firn diag` lists "
-                   "the latest errors.",
-                   "%s failed recently (%" PRIu64 " of %" PRIu64 " times): %s",
-                   api_str(task, "name"), api_u64(task, "errors", 0),
-                   api_u64(task, "runs", 0), api_str(task, "last_error"));
+        doctor_say(
+            d, DOCTOR_WARN, "tasks",
+            strcmp(api_str(task, "name"), "transfers") == 0
+                ? "The node retries only replicas; start a failed import or "
+                  "download again. `firn diag` lists the latest errors."
+                : "The node retries the task automatically; `firn diag` lists "
+                  "the latest errors.",
+            "%s failed recently (%" PRIu64 " of %" PRIu64 " times): %s",
+            api_str(task, "name"), api_u64(task, "errors", 0),
+            api_u64(task, "runs", 0), api_str(task, "last_error"));
     }
     if (failing == 0)
         doctor_say(d, DOCTOR_OK, "tasks", NULL,
