@@ -1,13 +1,16 @@
 /* The registrations of overlays: `images overlay --register` and `--unregister`, and `images ls
  * --overlays`. */
+#include <ctype.h>
 #include <endian.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
+#include <linux/magic.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <sys/vfs.h>
 #include <unistd.h>
 
 #include "base/text.h"
@@ -16,6 +19,7 @@
 #include "cli/util/table.h"
 
 #define OVERLAYS_PATH "/api/v1/overlays"
+#define BACKING_SIZE 1024
 #define HASH_DIGITS (HASH_TEXT_SIZE - 1)
 
 /* How a registration names a file. */
@@ -116,9 +120,8 @@ void image_note_if_hidden(const struct cli *c, const json_t *overlay)
                     "also run `firn images overlay --unregister FILE`.");
 }
 
-/* Find the hash in the backing file name of a qcow2 file, as in the addresses of `firn images
- * url`. Returns false for any other file. */
-static bool read_backing_hash(const char *file, char out[static HASH_TEXT_SIZE])
+/* Read the backing file name of a qcow2 file. `name` is "" for any other file. */
+static void read_backing_name(const char *file, char name[static BACKING_SIZE])
 {
     struct {
         char magic[4];
@@ -126,17 +129,22 @@ static bool read_backing_hash(const char *file, char out[static HASH_TEXT_SIZE])
         uint64_t name_at;
         uint32_t name_len;
     } head;
-    char name[1024] = "";
     int fd = open(file, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
 
+    memset(name, 0, BACKING_SIZE);
     if (fd < 0)
-        return false;
+        return;
     if (read(fd, &head, sizeof head) == (ssize_t)sizeof head &&
         memcmp(head.magic, "QFI\xfb", 4) == 0 &&
-        be32toh(head.name_len) < sizeof name)
+        be32toh(head.name_len) < BACKING_SIZE)
         (void)!pread(fd, name, be32toh(head.name_len),
                      (off_t)be64toh(head.name_at));
     close(fd);
+}
+
+/* Find the hash in a backing file name, as in the addresses of `firn images url`. */
+static bool find_hash(const char *name, char out[static HASH_TEXT_SIZE])
+{
     for (const char *at = name; (at = strpbrk(at, "@=/\"")) != NULL;) {
         if (strspn(++at, "0123456789abcdef") == HASH_DIGITS &&
             at[HASH_DIGITS] != '@') { /* not a token */
@@ -147,11 +155,88 @@ static bool read_backing_hash(const char *file, char out[static HASH_TEXT_SIZE])
     return false;
 }
 
+static enum err refuse_base(const struct image_ref *base, const char *file,
+                            struct errmsg *em)
+{
+    err_set(
+        em,
+        "The base of %s is not %s:%s. `qemu-img info` shows its backing file.",
+        file, base->name, base->version);
+    return ERR_NOT_FOUND;
+}
+
+/* Remove the last part of `path`, and copy it if it can be a name or a version. */
+static bool take_last_word(char *path, char *out, size_t size)
+{
+    char *slash = strrchr(path, '/');
+    const char *word = slash != NULL ? slash + 1 : path;
+    bool is_word = strlen(word) < size && isalnum((unsigned char)*word);
+
+    for (const char *p = word; *p != '\0'; p++)
+        is_word &= isalnum((unsigned char)*p) || strchr("._-+~", *p) != NULL;
+
+    snprintf(out, size, "%s", word);
+    *(slash != NULL ? slash : path) = '\0';
+    return is_word;
+}
+
+/* Replace a channel or "latest" with its version. Returns false if the node lists no such image. */
+static bool resolve_version(struct cli *c, struct image_ref *ref)
+{
+    char path[sizeof *ref + 32];
+    json_t *image = NULL;
+
+    snprintf(path, sizeof path, "/api/v1/images/%s/%s", ref->name,
+             ref->version);
+    if (api_call(c, "GET", path, NULL, &image, NULL) != ERR_OK)
+        return false;
+    snprintf(ref->version, sizeof ref->version, "%s",
+             api_str(image, "version"));
+    json_decref(image);
+    return true;
+}
+
+/* Check a backing file name that ends in NAME/VERSION, as a path in the mount does. The mount may
+ * be absent, so the name counts if the node knows such an image. A removed version is known only to
+ * the mount, whose files are on FUSE. */
+static enum err check_backing_path(struct cli *c, const struct image_ref *base,
+                                   const char *file, const char *backing,
+                                   struct errmsg *em)
+{
+    struct image_ref named = {0}, actual, wanted = *base;
+    char rest[BACKING_SIZE];
+    struct statfs fs;
+
+    snprintf(rest, sizeof rest, "%s", backing);
+    if (!take_last_word(rest, named.version, sizeof named.version) ||
+        !take_last_word(rest, named.name, sizeof named.name))
+        return ERR_OK;
+    actual = named;
+    if (!resolve_version(c, &actual) &&
+        (strcmp(named.name, base->name) != 0 || statfs(backing, &fs) != 0 ||
+         fs.f_type != FUSE_SUPER_MAGIC))
+        return ERR_OK;
+    if (strcmp(actual.version, named.version) != 0) {
+        err_set(em,
+                "The backing file of %s is the link %s/%s, which can move to "
+                "other content.\n"
+                "Use `qemu-img rebase -u` to name the version that the overlay "
+                "was created from.",
+                file, named.name, named.version);
+        return ERR_INVALID;
+    }
+    (void)resolve_version(c, &wanted);
+    return strcmp(actual.name, wanted.name) == 0 &&
+                   strcmp(actual.version, wanted.version) == 0
+               ? ERR_OK
+               : refuse_base(base, file, em);
+}
+
 enum err image_register_existing(struct cli *c, const struct image_ref *base,
                                  const char *file, struct errmsg *em)
 {
-    char hash[HASH_TEXT_SIZE];
-    bool has_hash = read_backing_hash(file, hash);
+    char hash[HASH_TEXT_SIZE], backing[BACKING_SIZE];
+    bool has_hash;
     json_t *overlay = NULL;
     enum err e;
 
@@ -160,13 +245,15 @@ enum err image_register_existing(struct cli *c, const struct image_ref *base,
                 file, base->name);
         return ERR_INVALID;
     }
+    read_backing_name(file, backing);
+    has_hash = find_hash(backing, hash);
+    if (!has_hash &&
+        (e = check_backing_path(c, base, file, backing, em)) != ERR_OK)
+        return e;
     e = image_register_overlay(c, base, has_hash ? hash : NULL, file, &overlay,
                                em);
     if (e != ERR_OK && has_hash && strcmp(c->problem, "image_not_found") == 0)
-        err_set(em,
-                "The base of %s is not %s:%s. `qemu-img info` shows its "
-                "backing file.",
-                file, base->name, base->version);
+        return refuse_base(base, file, em);
     if (e != ERR_OK)
         return e;
     cli_note(c, "Registered %s as an overlay of %s:%s.", file,
