@@ -8152,6 +8152,7 @@ components:
                   | `none` | the node has no replica, but may be assigned one if other nodes go offline |
               connected: {type: boolean, description: "`false`: the node is offline, and `state` is the last one known."}
               full: {type: boolean, description: The node has no space for more replicas.}
+              pinned: {type: boolean, description: "The node has a complete pinned copy, which does not count as a replica."}
               usage:
                 type: [string, "null"]
                 description: "Under placement by usage, `used`: VMs on the node use this version; `next`: they use an earlier one."
@@ -8336,7 +8337,7 @@ components:
             online: {type: integer, description: As in `Placement`.}
             fetching: {type: integer, description: Online nodes that are assigned a replica and have a source for it.}
             short: {type: boolean, description: Too few replicas are online.}
-            unreadable: {type: boolean, description: "No replica is online. Without a policy, this can be true while `short` is false."}
+            unreadable: {type: boolean, description: "No replica or pinned copy is online. Without a policy, this can be true while `short` is false."}
         readers:
           readOnly: true
           type: array

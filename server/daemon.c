@@ -381,6 +381,7 @@ static enum err open_disks(struct daemon *d)
                                                .store = d->node->store,
                                                .catalogue = d->images,
                                                .overlays = d->overlays,
+                                               .transfers = d->node->transfers,
                                                .data_dir = d->node->data_dir,
                                                .self = d->node->key.id},
                        &d->leases);

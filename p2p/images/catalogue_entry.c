@@ -16,6 +16,11 @@
 const char *const lease_use_names[] = {
     [USE_NONE] = "none", [USE_RECENT] = "recent", [USE_OPEN] = "open"};
 
+const char *const overlay_base_names[] = {[BASE_PENDING] = "pending",
+                                          [BASE_COMPLETE] = "complete",
+                                          [BASE_STALLED] = "stalled",
+                                          [BASE_UNAVAILABLE] = "unavailable"};
+
 void entry_free(struct catalogue_record *r)
 {
     free(r->json);
@@ -136,6 +141,7 @@ static const struct {
                   [ENTRY_LATER] = {LATER_KEY, parse_name_key},
                   [ENTRY_PROGRESS] = {PROGRESS_KEY, parse_node_key},
                   [ENTRY_OVERLAY] = {OVERLAY_KEY, parse_overlay_key},
+                  [ENTRY_PIN] = {PIN_KEY, parse_lease_key},
                   [ENTRY_BOOT] = {BOOT_KEY, parse_boot_key}};
 
 void entry_parse_key(struct catalogue_record *r)
@@ -351,6 +357,7 @@ bool entry_parse_overlay(const json_t *value, struct registered_overlay *out)
 {
     const char *host = json_string_value(json_object_get(value, "host"));
     const char *path = json_string_value(json_object_get(value, "path"));
+    const char *base = json_string_value(json_object_get(value, "base"));
     json_int_t size = json_integer_value(json_object_get(value, "size"));
     json_int_t registered_ms =
         json_integer_value(json_object_get(value, "registered_ms"));
@@ -364,12 +371,23 @@ bool entry_parse_overlay(const json_t *value, struct registered_overlay *out)
     out->is_by_name = json_is_true(json_object_get(value, "by_name"));
     out->is_visible = json_is_true(json_object_get(value, "visible"));
     out->is_ended = json_is_true(json_object_get(value, "unregistered"));
+    out->base = BASE_PENDING;
+    for (enum base_state s = BASE_COMPLETE;
+         s <= BASE_UNAVAILABLE && base != NULL; s++)
+        if (strcmp(base, overlay_base_names[s]) == 0)
+            out->base = s;
     return true;
 }
 
 static bool parse_overlay(struct catalogue_record *r, json_t *metadata)
 {
     return entry_parse_overlay(metadata, r->overlay);
+}
+
+/* The key says everything. */
+static bool parse_pin(struct catalogue_record *r, json_t *metadata)
+{
+    return true;
 }
 
 /* The "groups" array consists of pairs: the number of groups that the VM skipped, followed by
@@ -403,7 +421,8 @@ bool entry_parse_value(struct catalogue_record *r, const struct slice *value)
         [ENTRY_COPY] = parse_copy,       [ENTRY_BOOT] = parse_boot,
         [ENTRY_LEASE] = parse_lease,     [ENTRY_DRAIN] = parse_drain,
         [ENTRY_AUTO] = parse_auto,       [ENTRY_PROGRESS] = parse_progress,
-        [ENTRY_OVERLAY] = parse_overlay, [ENTRY_LATER] = parse_later};
+        [ENTRY_OVERLAY] = parse_overlay, [ENTRY_LATER] = parse_later,
+        [ENTRY_PIN] = parse_pin};
     json_t *metadata = value->len > 0 && value->len <= IMAGE_JSON_MAX
                            ? json_loadb((const char *)value->ptr, value->len,
                                         JSON_REJECT_DUPLICATES, NULL)

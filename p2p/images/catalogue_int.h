@@ -33,6 +33,7 @@
 #define LATER_KEY "later/"
 #define PROGRESS_KEY "progress/"
 #define OVERLAY_KEY "overlay/"
+#define PIN_KEY "pin/"
 
 /* The value of a POLICY entry that exempts its version from the LATER entry. Older releases ignore
  * the value as malformed. */
@@ -40,6 +41,9 @@
 
 /* The values of "use" in the entry of a lease, by enum use_kind. */
 extern const char *const lease_use_names[USE_OPEN + 1];
+
+/* The values of "base" in the entry of an overlay, by enum base_state. */
+extern const char *const overlay_base_names[BASE_UNAVAILABLE + 1];
 
 enum entry_kind {
     ENTRY_OTHER,
@@ -54,6 +58,7 @@ enum entry_kind {
     ENTRY_LATER,  /* the policy of the versions that are added to a name */
     ENTRY_PROGRESS, /* a node's downloads of replicas; see progress.h */
     ENTRY_OVERLAY,  /* an overlay is registered; see overlays.h */
+    ENTRY_PIN,      /* a node has a pinned copy; see pins.h */
     ENTRY_BOOT      /* the boot profile of an image */
 };
 

@@ -123,6 +123,12 @@ static void on_store_change(enum store_change change, const struct hash *h,
 {
     struct copies *k = arg;
 
+    if (change == STORE_TAGGED || change == STORE_UNTAGGED
+            ? tag != NULL && strncmp(tag, PIN_TAG, strlen(PIN_TAG)) == 0
+            : catalogue_find_hash(k->cfg.catalogue, h) != NULL) {
+        k->pins.is_published = false;
+        copies_schedule_tick(k, loop_now_ms(k->cfg.loop) + TICK_MS);
+    }
     if (change == STORE_UNTAGGED)
         note_untagged(k, h, tag);
     else if (change == STORE_DAMAGED)
@@ -176,13 +182,28 @@ void copies_describe(const struct image *im, const struct copies_count *count,
                  im->version);
 }
 
-static void count_unreadable(struct copies_shortage *s, const struct image *im)
+static void count_unreadable(struct copies_shortage *s, const char *name,
+                             const char *version)
 {
     size_t len = strlen(s->unreadable_names);
 
     if (s->unreadable++ < COPIES_NAMED_MAX)
         snprintf(s->unreadable_names + len, sizeof s->unreadable_names - len,
-                 "%s%s:%s", len > 0 ? ", " : "", im->name, im->version);
+                 "%s%s:%s", len > 0 ? ", " : "", name, version);
+}
+
+static void count_unreadable_bases(struct copies *k)
+{
+    const struct registered_overlay *r, *counted = NULL;
+
+    for (size_t it = 0;
+         (r = survey_next_removed_base(&k->survey, &it)) != NULL;) {
+        if (r->base != BASE_UNAVAILABLE ||
+            (counted != NULL && hash_equal(&r->hash, &counted->hash)))
+            continue;
+        counted = r;
+        count_unreadable(&k->counted, r->name, r->version);
+    }
 }
 
 static void count_shortage(struct copies *k, const struct image *im,
@@ -195,7 +216,7 @@ static void count_shortage(struct copies *k, const struct image *im,
     if (count->online == 0 && survey_is_new(&k->survey, im))
         copies_schedule_soon(k);
     if (count->is_unreadable)
-        count_unreadable(s, im);
+        count_unreadable(s, im->name, im->version);
     if (!count->is_short)
         return;
     if (s->underreplicated == 0 || count->online < s->worst_online) {
@@ -373,6 +394,7 @@ static void note_cluster(struct copies *k)
     k->joined_ms = loop_now_ms(k->cfg.loop);
     roster_clear(&k->survey.roster);
     progress_clear(&k->progress);
+    k->pins.is_published = false;
     for (size_t it = 0; (o = map_next(&k->own, &it, NULL)) != NULL;) {
         o->was_listed = o->is_wanted = o->is_inherited = false;
         o->surplus_ms = o->retry_ms = 0;
@@ -446,10 +468,12 @@ static void continue_pass(struct copies *k)
         if (im == NULL) {
             k->position = 0;
             k->is_due = false;
+            count_unreadable_bases(k);
             k->shortage = k->counted;
             reconcile_replicas(k);
             copies_publish_node(k);
             copies_publish_progress(k);
+            pins_publish(&k->pins);
             schedule_poll(k);
             return;
         }
@@ -531,6 +555,7 @@ static void on_tick(struct timer *t, void *arg)
         copies_reconcile(k);
     copies_publish_node(k);
     copies_publish_progress(k);
+    pins_publish(&k->pins);
     schedule_poll(k);
 }
 
@@ -662,20 +687,21 @@ static struct copies_place make_place(const struct copies *k,
         state = COPY_KEPT;
     else if (is_refused)
         state = COPY_NONE;
-    p = (struct copies_place){.node = n->id,
-                              .labels = n->labels,
-                              .state = is_damaged ? COPY_WANTED : state,
-                              .is_online = status->is_online,
-                              .is_full = status->is_full &&
-                                         im->allocated >= status->full_from,
-                              .is_origin = survey_is_origin(im, &n->id),
-                              .is_ephemeral = n->is_ephemeral,
-                              .is_draining = n->is_draining,
-                              .ignores_auto = n->ignores_auto,
-                              .demand = k->survey.demand[node],
-                              .is_damaged = is_damaged,
-                              .is_guarded = stays,
-                              .is_refused = is_refused};
+    p = (struct copies_place){
+        .node = n->id,
+        .labels = n->labels,
+        .state = is_damaged ? COPY_WANTED : state,
+        .is_online = status->is_online,
+        .is_full = status->is_full && im->allocated >= status->full_from,
+        .is_origin = survey_is_origin(im, &n->id),
+        .is_pinned = pins_has_copy(k->cfg.catalogue, im, &n->id),
+        .is_ephemeral = n->is_ephemeral,
+        .is_draining = n->is_draining,
+        .ignores_auto = n->ignores_auto,
+        .demand = k->survey.demand[node],
+        .is_damaged = is_damaged,
+        .is_guarded = stays,
+        .is_refused = is_refused};
     p.has_progress = find_progress(k, im, is_known ? o : NULL, &p);
     return p;
 }
@@ -810,6 +836,8 @@ enum err copies_new(const struct copies_config *cfg, struct copies **out)
                                 .grace_ms = cfg->grace_ms};
     k->progress = (struct progress_reporter){.catalogue = cfg->catalogue,
                                              .self = cfg->self};
+    k->pins = (struct pins){
+        .catalogue = cfg->catalogue, .store = cfg->store, .self = cfg->self};
     e = timer_new(cfg->loop, on_tick, k, &k->timer);
     if (e != ERR_OK) {
         free(k);
@@ -840,7 +868,7 @@ void copies_free(struct copies *k)
     for (size_t it = 0; (o = map_next(&k->own, &it, NULL)) != NULL;)
         transfer_unwatch(&o->watch);
     timer_free(k->timer);
-    while (k->alive > 0)
+    while (k->alive > 0 || k->pins.calls > 0)
         loop_run_once(k->cfg.loop, 100);
     loop_defer_cancel(&k->defer);
     for (size_t it = 0; (at = map_next(&k->own, &it, NULL)) != NULL;)

@@ -111,6 +111,7 @@ struct copies_place {
     bool is_full;     /* the node has no free space, so placement skips it */
     bool is_origin;   /* the image was added on this node */
     bool is_excluded; /* the node lacks the labels that the policy requires */
+    bool is_pinned;   /* the node has a pinned copy (pins.h) */
     bool is_ephemeral, is_draining, ignores_auto;
     enum demand demand;
     /* The download of a replica that the node wants or holds, as the node last reported it. */

@@ -10,6 +10,7 @@
 #include "base/clock.h"
 #include "images/catalogue_int.h"
 #include "images/copies.h"
+#include "images/pins.h"
 #include "store/store.h"
 #include "transfers/transfer.h"
 
@@ -93,6 +94,7 @@ struct copies {
     struct copies_shortage shortage; /* result of the last complete pass */
     struct copies_shortage counted;  /* accumulated by the running pass */
     struct progress_reporter progress;
+    struct pins pins;
     bool is_full, is_publishing, is_reporting;
     /* In allocated bytes: the smallest image that did not fit, and the smallest that the node
      * refuses. */

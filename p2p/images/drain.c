@@ -2,6 +2,7 @@
 
 #include <inttypes.h>
 #include <stdio.h>
+#include <string.h>
 
 #include "images/catalogue_int.h"
 
@@ -46,6 +47,39 @@ static struct drain_item make_item(struct survey *s, const struct image *im,
     return item;
 }
 
+static enum drain_state state_of_base(const struct survey *s,
+                                      const struct registered_overlay *r)
+{
+    if (!s->roster.status[roster_find(&s->roster, &r->node)].is_online)
+        return DRAIN_OFFLINE;
+    if (r->base == BASE_PENDING)
+        return DRAIN_COPYING;
+    return r->base == BASE_STALLED ? DRAIN_NO_SPACE : DRAIN_NO_SOURCE;
+}
+
+static void list_removed_bases(const struct survey *s,
+                               const struct node_id *node, drain_item_fn *fn,
+                               void *arg)
+{
+    const struct registered_overlay *r;
+    struct image im = {0};
+
+    for (size_t it = 0; (r = survey_next_removed_base(s, &it)) != NULL;) {
+        if (r->base == BASE_COMPLETE || node_id_equal(&r->node, node) ||
+            hash_equal(&r->hash, &im.hash))
+            continue;
+        im = (struct image){
+            .hash = r->hash, .size = r->size, .allocated = r->size};
+        memcpy(im.name, r->name, sizeof im.name);
+        memcpy(im.version, r->version, sizeof im.version);
+        fn(&(struct drain_item){.image = &im,
+                                .state = state_of_base(s, r),
+                                .needed = 1,
+                                .is_removed_base = true},
+           arg);
+    }
+}
+
 void drain_list(struct survey *s, const struct node_id *node, drain_item_fn *fn,
                 void *arg)
 {
@@ -67,4 +101,5 @@ void drain_list(struct survey *s, const struct node_id *node, drain_item_fn *fn,
             item.state = DRAIN_COPYING;
         fn(&item, arg);
     }
+    list_removed_bases(s, node, fn, arg);
 }

@@ -24,6 +24,7 @@
 #include "base/statefile.h"
 #include "base/workers.h"
 #include "images/catalogue_int.h"
+#include "images/removed_bases.h"
 #include "store/store.h"
 
 /* A lease's timestamp is updated at most once per RENEW_MS, so that reads seldom cause writes.
@@ -58,6 +59,7 @@ struct leases {
     struct leases_config cfg;
     char path[PATH_MAX + 16];
     struct map own; /* address_id() -> struct lease */
+    struct removed_bases bases;
 
     uint64_t changes; /* counter of changes to `own` */
     uint64_t saving;  /* value of `changes` when `text` was built */
@@ -687,6 +689,8 @@ static void continue_pass(enum err e, void *arg)
     }
     store_tag_list(l->cfg.store, LEASE_TAG, TAGS_MAX, update_tags, l);
     publish_leases(l);
+    if (l->cfg.overlays != NULL && !l->is_closing)
+        removed_bases_update(&l->bases);
 }
 
 static void start_pass(struct defer *d)
@@ -704,6 +708,11 @@ void leases_reconcile(struct leases *l)
 {
     if (!l->is_closing)
         loop_defer(l->cfg.loop, &l->defer);
+}
+
+static void on_bases_changed(void *arg)
+{
+    leases_reconcile(arg);
 }
 
 static void ignore_result(enum err e, void *arg)
@@ -916,6 +925,14 @@ enum err leases_new(const struct leases_config *cfg, struct leases **out)
     snprintf(l->path, sizeof l->path, "%s/disk-leases", cfg->data_dir);
     map_init(&l->own, HASH_SIZE, SIZE_MAX);
     list_init(&l->waiters);
+    l->bases = (struct removed_bases){.loop = cfg->loop,
+                                      .store = cfg->store,
+                                      .transfers = cfg->transfers,
+                                      .catalogue = cfg->catalogue,
+                                      .overlays = cfg->overlays,
+                                      .changed = on_bases_changed,
+                                      .arg = l};
+    list_init(&l->bases.bases);
     buf_init(&l->text, SIZE_MAX);
     l->save = (struct work){.run = write_file, .done = finish_save};
     l->defer.fn = start_pass;
@@ -953,6 +970,7 @@ void leases_free(struct leases *l)
     timer_free(l->timer);
     timer_free(l->use_timer);
     loop_defer_cancel(&l->defer);
+    removed_bases_clear(&l->bases);
     while (l->calls > 0 || l->saving != l->attempted)
         loop_run_once(l->cfg.loop, 100);
     while ((lease = map_next(&l->own, &it, NULL)) != NULL)

@@ -40,6 +40,7 @@ struct leases;
 struct loop;
 struct overlays;
 struct store;
+struct transfers;
 struct workers;
 
 struct leases_config {
@@ -48,7 +49,8 @@ struct leases_config {
     struct workers *workers;
     struct store *store;
     struct catalogue *catalogue;
-    const struct overlays *overlays; /* may be NULL */
+    struct overlays *overlays;   /* may be NULL */
+    struct transfers *transfers; /* required with `overlays` */
     const char *data_dir;
     struct node_id self;
 };

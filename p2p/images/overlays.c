@@ -44,6 +44,8 @@ struct own_overlay {
     struct overlay_file file;
     uint64_t missing_ms; /* since when, by the loop's clock; 0: not missing */
     bool is_checked;
+    bool was_renamed;    /* according to the latest check */
+    bool is_overwritten; /* another overlay was renamed to this path */
 };
 
 /* One check of all files. A file system can block for ever, so the check has a detached thread,
@@ -169,11 +171,12 @@ static void format_key(const struct registered_overlay *r,
 static char *format_value(const struct registered_overlay *r,
                           const struct overlay_file *f)
 {
-    json_t *v = json_pack("{s:s, s:s, s:I, s:I, s:b, s:b, s:b}", "host",
-                          r->host, "path", r->path, "size", (json_int_t)r->size,
-                          "registered_ms", (json_int_t)r->registered_ms,
-                          "by_name", (int)r->is_by_name, "visible",
-                          (int)r->is_visible, "unregistered", (int)r->is_ended);
+    json_t *v =
+        json_pack("{s:s, s:s, s:I, s:I, s:b, s:b, s:b, s:s}", "host", r->host,
+                  "path", r->path, "size", (json_int_t)r->size, "registered_ms",
+                  (json_int_t)r->registered_ms, "by_name", (int)r->is_by_name,
+                  "visible", (int)r->is_visible, "unregistered",
+                  (int)r->is_ended, "base", overlay_base_names[r->base]);
     json_t *dirs = f != NULL ? json_array() : NULL;
     int failed = v == NULL;
     char *text;
@@ -356,6 +359,10 @@ static void apply_result(struct overlays *o, struct own_overlay *v,
     bool is_visible = f->presence != OVERLAY_HIDDEN;
 
     v->is_checked = true;
+    v->was_renamed = strcmp(f->path, v->r.path) != 0;
+    if (v->is_overwritten && !v->was_renamed && f->presence == OVERLAY_PRESENT)
+        end_own(o, v, "another overlay has replaced the file");
+    v->is_overwritten = false;
     if (f->presence != OVERLAY_DELETED)
         v->missing_ms = 0;
     else if (v->missing_ms == 0)
@@ -371,6 +378,16 @@ static void apply_result(struct overlays *o, struct own_overlay *v,
     note_change(o);
 }
 
+/* The next check ends these registrations, unless it finds that their files were renamed too. */
+static void mark_overwritten(struct overlays *o, const struct own_overlay *by)
+{
+    for (struct own_overlay *v = o->own; v < o->own + o->len; v++)
+        v->is_overwritten |= strcmp(v->r.path, by->r.path) == 0 &&
+                             strcmp(v->r.host, by->r.host) == 0 &&
+                             strcmp(v->file.id, by->file.id) != 0 &&
+                             v->is_checked && !v->was_renamed;
+}
+
 static void apply_check(struct overlays *o)
 {
     struct overlay_check *check = o->check;
@@ -381,6 +398,9 @@ static void apply_check(struct overlays *o)
     for (size_t i = 0, k = 0; i < check->len && k < o->len; i++)
         if (strcmp(check->files[i].id, o->own[k].r.id) == 0)
             apply_result(o, &o->own[k++], &check->files[i], check->started_ms);
+    for (size_t i = 0; i < o->len; i++)
+        if (o->own[i].was_renamed)
+            mark_overwritten(o, &o->own[i]);
     o->check = NULL;
     release_check(check);
 }
@@ -441,6 +461,7 @@ static bool publish_own(struct overlays *o, struct own_overlay *v)
         if (!is_saved(o))
             return true;
     } else if ((entry != NULL && entry->is_visible == v->r.is_visible &&
+                entry->base == v->r.base &&
                 strcmp(entry->path, v->r.path) == 0) ||
                (value = format_value(&v->r, NULL)) == NULL) {
         return true;
@@ -584,6 +605,15 @@ const struct registered_overlay *overlays_next(const struct overlays *o,
             return r->overlay;
     }
     return NULL;
+}
+
+void overlays_set_base(struct overlays *o, const struct registered_overlay *r,
+                       enum base_state state)
+{
+    if (r->base == state)
+        return;
+    find_own(o, r->id)->r.base = state;
+    note_change(o);
 }
 
 void overlays_register(struct overlays *o, struct registered_overlay *r,

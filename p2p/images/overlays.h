@@ -32,6 +32,14 @@
 struct overlays;
 struct workers;
 
+/* Whether the node of an overlay has the base of a removed version (removed_bases.h). */
+enum base_state {
+    BASE_PENDING, /* the version is not removed, or the node is fetching it */
+    BASE_COMPLETE,
+    BASE_STALLED,    /* the node has no space, or the transfer was cancelled */
+    BASE_UNAVAILABLE /* no online node has supplied it */
+};
+
 struct registered_overlay {
     char id[OVERLAY_ID_SIZE]; /* random hex digits */
     struct node_id node;
@@ -41,6 +49,7 @@ struct registered_overlay {
     uint64_t size; /* bytes */
     /* The overlay's address of its base has no hash, so the version must not get other content. */
     bool is_by_name;
+    enum base_state base;
     /* The file. Both strings are "" until the value of another node's entry has arrived. */
     char host[OVERLAY_HOST_SIZE], path[OVERLAY_PATH_SIZE];
     uint64_t registered_ms; /* wall clock */
@@ -84,6 +93,10 @@ struct overlay_filter {
 const struct registered_overlay *overlays_next(const struct overlays *o,
                                                const struct overlay_filter *f,
                                                size_t *it);
+
+/* `r` must be a registration of this node, from overlays_next(). The iteration may continue. */
+void overlays_set_base(struct overlays *o, const struct registered_overlay *r,
+                       enum base_state state);
 
 /* Register the overlay that `r` describes from `name` to `path`, and set `r->id`. `file_id` is as
  * in overlay_file.h, or "". The call ends this node's earlier registrations of the same host, path

@@ -6,6 +6,7 @@
 
 #include "base/clock.h"
 #include "images/catalogue_int.h"
+#include "images/pins.h"
 #include "images/usage.h"
 
 /* A node that has not refreshed its entry for this long is ignored. */
@@ -148,6 +149,32 @@ bool survey_is_origin(const struct image *im, const struct node_id *node)
     return node_id_equal(&record_of(im)->node, node);
 }
 
+const struct registered_overlay *
+survey_next_removed_base(const struct survey *s, size_t *it)
+{
+    struct catalogue *c = s->catalogue;
+
+    while (*it < c->overlays.len) {
+        const struct catalogue_record *entry = c->overlays.at[(*it)++];
+        const struct registered_overlay *r = entry->overlay;
+
+        if (!r->is_ended && (entry->is_own || !c->is_guarded) &&
+            roster_find(&s->roster, &r->node) != ROSTER_NONE &&
+            catalogue_content(c, r->name, r->version, &r->hash) == NULL)
+            return r;
+    }
+    return NULL;
+}
+
+static bool has_online_pin(const struct survey *s, const struct image *im)
+{
+    for (size_t i = 0; i < s->roster.len; i++)
+        if (s->roster.status[i].is_online &&
+            pins_has_copy(s->catalogue, im, &s->roster.nodes[i].id))
+            return true;
+    return false;
+}
+
 struct assignment survey_image(struct survey *s, const struct image *im)
 {
     const struct catalogue_record *r = NULL;
@@ -177,6 +204,7 @@ struct assignment survey_image(struct survey *s, const struct image *im)
         a.count.unreported = s->unreported;
     else if (survey_is_new(s, im))
         a.count.is_short = false;
-    a.count.is_unreadable = a.sources == 0 && !survey_is_new(s, im);
+    a.count.is_unreadable =
+        a.sources == 0 && !survey_is_new(s, im) && !has_online_pin(s, im);
     return a;
 }

@@ -76,6 +76,11 @@ bool survey_is_new(const struct survey *s, const struct image *im);
 /* Was the image added on this node? */
 bool survey_is_origin(const struct image *im, const struct node_id *node);
 
+/* Iterate over the overlays of the roster's nodes whose base is not in the catalogue. Overlays with
+ * the same base are adjacent. Start with *it = 0. Returns NULL at the end. */
+const struct registered_overlay *
+survey_next_removed_base(const struct survey *s, size_t *it);
+
 /* Is this member taken out of placement? Needs no call to survey_nodes(). */
 bool survey_is_draining(const struct survey *s, const struct node_id *node);
 

@@ -168,7 +168,7 @@ complete -c firn -n '__firn_in images prefetch' -l all -s a -d 'fetch to all nod
 complete -c firn -n '__firn_in images prefetch' -l priority -x -d 'low (default), normal, high or critical'
 complete -c firn -n '__firn_in images prefetch' -l deadline -x -d 'stop unfinished transfers after this time'
 complete -c firn -n '__firn_in images prefetch' -a '(__firn_ask images)'
-complete -c firn -n '__firn_at images ' -a pin -d 'keep a replica on this node'
+complete -c firn -n '__firn_at images ' -a pin -d 'keep a copy on this node'
 complete -c firn -n '__firn_in images pin' -a '(__firn_ask images)'
 complete -c firn -n '__firn_at images ' -a unpin -d 'undo `firn images pin`'
 complete -c firn -n '__firn_in images unpin' -a '(__firn_ask images)'

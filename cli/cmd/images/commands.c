@@ -286,11 +286,13 @@ static const struct cmd images_subcommands[] = {
      .exec = cmd_images_prefetch},
     {.name = "images pin",
      .synopsis = "NAME:VERSION",
-     .summary = "keep a replica on this node",
+     .summary = "keep a copy on this node",
      .help =
          "Fetch the image to this node and keep it until you run\n"
-         "`firn images unpin`, regardless of the replica count. To pin the\n"
-         "image on another node, use --node.",
+         "`firn images unpin`, regardless of the policy. The copy keeps the\n"
+         "image readable, but does not count as a replica. To pin the image "
+         "on\n"
+         "another node, use --node.",
      .min_args = 1,
      .max_args = 1,
      .complete = OPT_IMAGES,
@@ -299,7 +301,7 @@ static const struct cmd images_subcommands[] = {
      .synopsis = "NAME:VERSION",
      .summary = "undo `firn images pin`",
      .help =
-         "Turn the pinned replica on this node into a cached file. The node\n"
+         "Turn the pinned copy on this node into a cached file. The node\n"
          "still keeps the file if `firn images copies` placed a replica here.",
      .min_args = 1,
      .max_args = 1,

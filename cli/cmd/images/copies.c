@@ -16,6 +16,11 @@ static bool is_online(const json_t *place)
     return json_is_true(json_object_get(place, "connected"));
 }
 
+static bool is_pinned(const json_t *place)
+{
+    return json_is_true(json_object_get(place, "pinned"));
+}
+
 bool image_has_source(const json_t *placement)
 {
     const json_t *place;
@@ -26,7 +31,8 @@ bool image_has_source(const json_t *placement)
         const char *state = api_str(place, "state");
 
         if (is_online(place) &&
-            (strcmp(state, "kept") == 0 || strcmp(state, "surplus") == 0))
+            (strcmp(state, "kept") == 0 || strcmp(state, "surplus") == 0 ||
+             is_pinned(place)))
             return true;
     }
     return false;
@@ -37,7 +43,7 @@ static const char *replica_text(const json_t *place, const json_t *placement)
     const char *state = api_str(place, "state");
 
     if (strcmp(state, "none") == 0)
-        return "no";
+        return is_pinned(place) && is_online(place) ? "pinned" : "no";
     if (!is_online(place))
         return "offline";
     if (strcmp(state, "wanted") == 0)

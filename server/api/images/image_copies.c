@@ -92,6 +92,9 @@ static const char *reason_of(const struct copies_place *p, bool has_policy,
         return has_source ? "this node was selected and is fetching a replica"
                           : "this node was selected to hold a replica, but no "
                             "online node has a copy";
+    if (p->is_pinned)
+        return "this node has a pinned copy, which keeps the image readable "
+               "but is not a replica";
     if (p->is_draining)
         return "this node is draining";
     if (!has_policy)
@@ -127,7 +130,8 @@ static const char *reason_of_usage(const struct copies_place *p, bool is_auto,
                                    bool has_source)
 {
     if (!p->is_online || p->is_damaged || p->is_refused || p->is_draining ||
-        p->is_excluded || p->is_guarded)
+        p->is_excluded || p->is_guarded ||
+        (p->is_pinned && p->state == COPY_NONE))
         return NULL;
     if (is_auto && p->ignores_auto)
         return is_holder(p) ? "this node runs an older version of Firn, which "
@@ -185,13 +189,13 @@ static json_t *json_place(const struct placement_job *job,
 
     if (reason == NULL)
         reason = reason_of(p, job->has_policy, has_source);
-    return json_pack("{s:o, s:o, s:o, s:s, s:b, s:b, s:o, s:s, s:o}", "node",
-                     json_node_id(&p->node), "name",
-                     json_text(image_node_name(n, &p->node)), "labels",
-                     labels_to_json(p->labels), "state", states[p->state],
-                     "connected", (int)p->is_online, "full", (int)p->is_full,
-                     "usage", json_text(demands[p->demand]), "reason", reason,
-                     "progress", json_progress(p));
+    return json_pack(
+        "{s:o, s:o, s:o, s:s, s:b, s:b, s:b, s:o, s:s, s:o}", "node",
+        json_node_id(&p->node), "name", json_text(image_node_name(n, &p->node)),
+        "labels", labels_to_json(p->labels), "state", states[p->state],
+        "connected", (int)p->is_online, "full", (int)p->is_full, "pinned",
+        (int)p->is_pinned, "usage", json_text(demands[p->demand]), "reason",
+        reason, "progress", json_progress(p));
 }
 
 static json_t *json_automatic(const struct catalogue *c, const char *name)
@@ -265,7 +269,7 @@ static enum err read_places(struct placement_job *p, const struct image *im)
         copies_describe(im, &p->count, p->warning);
     len = copies_places(k, im, at, PLACES_MAX);
     for (size_t i = 0; i < len && i < PLACES_MAX; i++)
-        has_source |= is_holder(&at[i]) && at[i].is_online;
+        has_source |= (is_holder(&at[i]) || at[i].is_pinned) && at[i].is_online;
     p->items = json_array();
     for (size_t i = 0; i < len && i < PLACES_MAX; i++)
         p->items = json_push(p->items, json_place(p, &at[i], has_source));

@@ -34,6 +34,12 @@ struct drain_job {
 
 static json_t *json_reason(const struct drain_item *item)
 {
+    if (item->is_removed_base)
+        return json_sprintf("this removed version is the base of an overlay, "
+                            "whose node %s (see `firn images ls --overlays`)",
+                            item->state == DRAIN_COPYING   ? "is fetching it"
+                            : item->state == DRAIN_OFFLINE ? "is offline"
+                                                           : "cannot fetch it");
     switch (item->state) {
     case DRAIN_NO_SOURCE:
         return json_string("no node that has a replica is online");

@@ -84,14 +84,34 @@ static json_t *list_users(const struct keep_job *k, const struct image *im,
     return users;
 }
 
+/* An overlay of a removed content does not keep the version that now has its name. */
+static json_t *list_overlays(const struct keep_job *k, const struct image *im,
+                             size_t it)
+{
+    json_t *all = json_array();
+    const struct image *side;
+
+    while (is_same_version(im,
+                           side = catalogue_next(k->job.daemon->images, &it))) {
+        json_t *some = image_list_overlays(&k->job, side->name, side->version,
+                                           &side->hash);
+
+        if (json_array_extend(all, some) != 0) {
+            json_decref(all);
+            all = NULL;
+        }
+        json_decref(some);
+    }
+    return all;
+}
+
 /* Returns NULL if memory runs out. The version is to be deleted if "reasons" is empty. */
 static json_t *judge(const struct keep_job *k, const struct image *im,
                      size_t it)
 {
     struct catalogue *c = k->job.daemon->images;
     json_t *users = list_users(k, im, it);
-    json_t *overlays =
-        image_list_overlays(&k->job, im->name, im->version, NULL);
+    json_t *overlays = list_overlays(k, im, it);
     json_t *channels = json_array(), *reasons = json_array();
     const char *channel;
 

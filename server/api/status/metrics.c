@@ -405,7 +405,8 @@ static void add_limits(struct metrics *m, const struct limits_stats *l)
 static void add_shortage(struct metrics *m, const struct copies_shortage *s)
 {
     metrics_gauge(m, "firn_images_unreadable",
-                  "Image versions of which no online node has a replica.",
+                  "Image versions of which no online node has a replica or a "
+                  "pinned copy.",
                   s->unreadable);
     metrics_gauge(m, "firn_images_underreplicated",
                   "Image versions that have fewer online replicas than their "

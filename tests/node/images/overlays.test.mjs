@@ -111,6 +111,54 @@ describe('registered overlays', { concurrency: 4 }, () => {
     await a.api('PUT', '/images/base/1', { body: randomBytes(10) });
   });
 
+  test('the node of an overlay fetches a removed base, and a drain waits for that', async (t) => {
+    const { nodes: [a, b, c], hash } = await startLab(t, 'abc');
+    const file = join(folder(t), 'by-hand');
+    writeFileSync(file, 'an overlay of another hypervisor');
+    await b.succeed(['images', 'overlay', '--register', 'base:1', file]);
+    await sees(a, [file]);
+    await b.stop();
+    for (const ref of ['base:1', 'base:2']) await a.succeed(['images', 'rm', ref]);
+    assert.equal((await a.api('GET', `/cluster/members/${a.id}/drain`)).at_risk, 1);
+    await a.fails(['cluster', 'drain', 'a'], code.failed, /base:1 .*base of an overlay, whose node is offline/);
+
+    await until('c knows of the removal', async () => (await c.api('GET', '/images')).items.length === 0);
+    await a.stop();
+    await b.restart({ samePort: true });
+    await until('the base is unreadable', async () => await c.metric('firn_images_unreadable') === 1);
+    await a.restart({ samePort: true });
+    await until('the drain is done', async () => (await a.api('GET', `/cluster/members/${a.id}/drain`)).state === 'done');
+    await a.stop();
+    assert.ok(BASE.equals(await b.api('GET', `/blobs/${hash}`)));
+    await until('the base is readable', async () => await c.metric('firn_images_unreadable') === 0);
+  });
+
+  test('an overlay keeps only its own base', async (t) => {
+    const { nodes: [node] } = await startLab(t, 'a');
+    const dir = folder(t);
+    const [one, two] = [join(dir, 'one'), join(dir, 'two')];
+    await node.succeed(['images', 'overlay', 'base:1', one]);
+    await node.succeed(['images', 'rm', 'base:1']);
+    await node.addImage('base:1', 20);
+    assert.match((await node.succeed(['images', 'keep', 'base', '--last', '1', '--dry-run'])).out, /^base:1\t(?!kept)/);
+    await node.succeed(['images', 'overlay', 'base:2', two]);
+    renameSync(two, one);
+    await sees(node, [one]);
+    assert.equal((await overlaysOf(node))[0].version, '2');
+  });
+
+  test('--register checks a backing file in the mount', { skip: noQemu }, async (t) => {
+    const { nodes: [node] } = await startLab(t, 'a');
+    const file = join(folder(t), 'vm.qcow2');
+    const register = (ref) => ['images', 'overlay', '--register', ref, file];
+    const create = (path) => qemuImg('create', '-f', 'qcow2', '-u', '-F', 'raw', '-b', `/mnt/firn/${path}`, file, '1M');
+    await create('base/latest');
+    await node.fails(register('base:2'), code.usage, /link base\/latest, which can move/);
+    await create('base/1');
+    await node.fails(register('base:2'), code.notFound, /is not base:2/);
+    await node.succeed(register('base:1'));
+  });
+
   test('a registration survives the loss of its file and a change of cluster', async (t) => {
     const { nodes: [node] } = await startLab(t, 'a');
     const file = join(folder(t), 'vm.qcow2');

@@ -159,6 +159,22 @@ describe('replicas', TOGETHER, () => {
     await until('the version is readable', async () => await a.metric('firn_images_unreadable') === 0);
   });
 
+  test('a pinned copy keeps a version readable, and doctor names all unreadable ones', async (t) => {
+    const [a, b] = await startLab(t, 'ab');
+    const refs = ['p:1', 'p:2', 'p:3', 'p:4', 'p:5'];
+    const image = await addImage(b, refs[0]);
+    for (const ref of refs.slice(1)) await addImage(b, ref);
+    await until('the versions are known', async () => (await a.api('GET', '/images')).items.length === refs.length);
+    await a.succeed(['images', 'pin', 'p:1']);
+    await until('the pin is reported', async () => /^a\t.*pinned/m.test(await table(b, image)));
+    await b.stop();
+    const unreadable = (n) => until(`${n} are unreadable`, async () => await a.metric('firn_images_unreadable') === n);
+    await unreadable(4);
+    assert.deepEqual((await a.cli(['doctor'])).out.match(/p:\d(?= is unreadable)/g), refs.slice(1));
+    await a.succeed(['images', 'unpin', 'p:1']);
+    await unreadable(5);
+  });
+
   test('a policy without a version holds for versions that any member adds later', async (t) => {
     const nodes = await startLab(t, 'ab', [LISTED, '--node.labels=site=berlin']);
     const [a, b] = nodes;

@@ -1,0 +1,28 @@
+/* Fetches the complete base of each overlay of this node whose version was removed. Such a base has
+ * no replicas, so its former holders may leave the cluster. The registrations report the progress
+ * (enum base_state), and leases.h keeps the fetched blob.
+ *
+ * Thread: the loop. */
+#pragma once
+
+#include <stddef.h>
+
+#include "base/list.h"
+
+struct removed_bases {
+    /* Set by the owner. Borrowed; must outlive the module. */
+    struct loop *loop;
+    struct store *store;
+    struct transfers *transfers;
+    struct catalogue *catalogue;
+    struct overlays *overlays;
+    void (*changed)(void *arg); /* removed_bases_update() is due */
+    void *arg;
+    struct list bases; /* initialized by the owner */
+    size_t calls;      /* running calls to the store */
+};
+
+/* Call this periodically and after changes, while the catalogue is current. */
+void removed_bases_update(struct removed_bases *all);
+/* Waits for running calls. Transfers continue. */
+void removed_bases_clear(struct removed_bases *all);
