@@ -3002,7 +3002,7 @@ paths:
       tags: [configs]
       summary: Remove a follower that no longer runs from the list
       parameters:
-        - {name: node, in: query, required: true, description: Name or id of the node., schema: {type: string, minLength: 1}}
+        - {name: node, in: query, required: true, description: Name or id of the node., schema: {type: string}}
         - {name: path, in: query, description: The default is all paths of the node., schema: {type: string}}
       responses:
         "204": {$ref: "#/components/responses/Done"}
@@ -3719,7 +3719,7 @@ paths:
         - name: peer
           in: query
           description: Only transfers with this peer as a source, given as a name, an id or an id prefix.
-          schema: {type: string, minLength: 1}
+          schema: {type: string}
         - name: direction
           in: query
           description: |
@@ -4519,7 +4519,7 @@ paths:
               additionalProperties: false
               required: [peer]
               properties:
-                peer: {type: string, minLength: 1, description: Name or id of the node.}
+                peer: {type: string, description: Name or id of the node.}
             example: {peer: ae58ff8833241ac82d6ff7611046ed67b5072d142c588d0063e942d9a75502b6}
       responses:
         "200":
@@ -6260,7 +6260,7 @@ components:
       in: path
       required: true
       description: Node id, 64 hex digits or 52 base32 letters; or the name of a known node, or at least the first 8 hex digits of its id.
-      schema: {type: string, minLength: 1}
+      schema: {type: string}
       example: ae58ff88
     Holders:
       name: holders
