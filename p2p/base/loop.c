@@ -20,10 +20,11 @@ struct loop {
     uv_loop_t uv;
     uv_prepare_t prepare;
     uv_check_t check;
-    uv_idle_t idle;     /* active while `defers` is not empty */
-    uv_timer_t wait;    /* bounds loop_run_once() */
-    struct list defers; /* struct defer */
-    uint64_t now_ns;    /* 0: to be read when next asked for */
+    uv_idle_t idle;             /* active while `defers` is not empty */
+    uv_timer_t wait;            /* bounds loop_run_once() */
+    struct list defers;         /* struct defer */
+    uint64_t now_ns;            /* 0: to be read when next asked for */
+    const struct timer *firing; /* whose callback is running, or NULL */
     _Atomic(pthread_t) thread;
 };
 
@@ -227,8 +228,11 @@ void *loop_uv(struct loop *l)
 static void on_timer(uv_timer_t *h)
 {
     struct timer *t = h->data;
+    struct loop *l = t->loop;
 
+    l->firing = t;
     t->fn(t, t->arg);
+    l->firing = NULL;
 }
 
 enum err timer_new(struct loop *l, timer_fn *fn, void *arg, struct timer **out)
@@ -273,7 +277,13 @@ static uint64_t uv_delay(struct loop *l, uint64_t after_ms)
 
 void timer_start(struct timer *t, uint64_t after_ms)
 {
-    uv_timer_start(&t->uv, on_timer, uv_delay(t->loop, after_ms), 0);
+    uint64_t delay_ms = uv_delay(t->loop, after_ms);
+
+    /* libuv before 1.45 would run this timer again in the same round. A callback that keeps
+     * restarting it would then stop the loop's clock and all I/O permanently. */
+    if (delay_ms == 0 && t == t->loop->firing)
+        delay_ms = 1;
+    uv_timer_start(&t->uv, on_timer, delay_ms, 0);
 }
 
 void timer_start_repeat(struct timer *t, uint64_t every_ms)

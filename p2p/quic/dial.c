@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/clock.h"
+#include "base/minmax.h"
 #include "base/rng.h"
 #include "quic/conn_int.h"
 #include "quic/disco.h"
@@ -423,6 +424,8 @@ void dial_close_all(struct quic *q)
 #define PONG_WAIT_ONE_MS 25 /* with one address there is nothing to choose */
 #define NEXT_ADDRESS_MS 250
 #define FIRST_PING_AGAIN_MS 300
+/* Each dial that joins the attempt doubles the interval too, so the interval could overflow. */
+#define PING_AGAIN_MAX_MS 30000
 #define REFUSED_WAIT_MS 250
 #define DETOUR_WAIT_MS 1500
 /* Added after a pong. The peer is then probably busy, but the path may also drop
@@ -633,7 +636,7 @@ static void send_pings(struct attempt *a, uint64_t now_ms)
     for (size_t i = 0; i < a->len; i++)
         ping(a, &a->candidates[i]);
     a->ping_at_ms = now_ms + a->ping_every_ms;
-    a->ping_every_ms *= 2;
+    a->ping_every_ms = min_u64(2 * a->ping_every_ms, PING_AGAIN_MAX_MS);
 }
 
 static void start_next(struct attempt *a, uint64_t now_ms)

@@ -56,6 +56,27 @@ TEST(loop, making_and_freeing_leaves_nothing)
     loop_free(NULL);
 }
 
+static void restart_at_once(struct timer *t, void *arg)
+{
+    timer_start(t, 0);
+}
+
+TEST(loop, a_timer_that_keeps_restarting_itself_does_not_block_others)
+{
+    struct loop *l = fresh_loop();
+    struct timer *busy = fresh_timer(l, restart_at_once, NULL);
+    struct timer *other = fresh_timer(l, note_arg, "a");
+
+    timer_start(busy, 0);
+    timer_start(other, 5);
+    while (trace[0] == '\0')
+        loop_run_once(l, 100);
+    CHECK_STR(trace, "a");
+    timer_free(busy);
+    timer_free(other);
+    loop_free(l);
+}
+
 TEST(loop, timers_fire_in_order_of_time_and_then_of_start)
 {
     struct loop *l = fresh_loop();

@@ -69,6 +69,36 @@ TEST(dial, two_at_once_share_one_handshake)
     pair_free(p);
 }
 
+static size_t drain_socket(int fd)
+{
+    size_t count = 0;
+    char byte;
+
+    while (recv(fd, &byte, 1, MSG_DONTWAIT) >= 0)
+        count++;
+    return count;
+}
+
+TEST(dial, many_dials_of_a_silent_peer_cause_no_flood_of_pings)
+{
+    struct pair *p = pair_new();
+    struct addr silent;
+    int fd = mute_socket(&silent);
+
+    for (int i = 0; i < 100; i++) {
+        CHECK_OK(quic_dial(p->a.q, &p->b.key.id, &silent, 1, "other", 600000,
+                           peer_on_dialled, &p->a, NULL));
+        loop_run_once(p->loop, 0);
+        (void)drain_socket(fd);
+    }
+    for (int i = 0; i < 100; i++)
+        loop_run_once(p->loop, 1);
+    /* The handshake is retransmitted a few times. */
+    CHECK(drain_socket(fd) < 20);
+    pair_free(p);
+    close(fd);
+}
+
 static void dial_fresh(struct pair *p)
 {
     CHECK_OK(quic_dial_fresh(p->a.q, &p->b.key.id, &p->b.addr, 1, PAIR_ALPN,
