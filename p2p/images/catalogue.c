@@ -559,9 +559,12 @@ static void queue_changed_key(struct catalogue *c, struct slice key)
 {
     struct changed_key *k = NULL;
 
+    /* No read would follow, so catalogue_sync() would wait forever for such a change. */
+    if (key.len > CATALOGUE_KEY_MAX)
+        return;
     c->changes++;
     schedule_read(c);
-    if (c->is_due || key.len > CATALOGUE_KEY_MAX)
+    if (c->is_due)
         return;
     if (c->queue_len < QUEUE_MAX)
         k = malloc(sizeof *k);

@@ -7,7 +7,7 @@ import { test } from 'node:test';
 import { startWithSecret } from '../lib/cluster.mjs';
 import { pattern } from '../lib/content.mjs';
 import { hasReplica, holdersOf, sql } from '../lib/stored.mjs';
-import { until } from '../lib/wait.mjs';
+import { STEP_MS, until, within } from '../lib/wait.mjs';
 
 const API = '/api/v1/images';
 
@@ -151,4 +151,12 @@ test('the boot profile of the first VM is fetched first for the next VM', async 
     return holds(now) && now;
   });
   assert.ok(status.held_bytes < size * 0.6, `${status.held_bytes}`);
+});
+
+test('a catalogue entry with a key that is too long blocks no request', async (t) => {
+  const [a] = await openCluster(t, ['a']);
+  await a.addImage('x:1');
+  await a.api('PUT', `/docs/image-catalogue/entries/${'k'.repeat(500)}`, { body: '{}' });
+  await within(STEP_MS, 'an image is added', a.addImage('x:2'));
+  assert.equal((await listed(a)).length, 2);
 });
