@@ -358,13 +358,20 @@ static bool is_by_detour(const struct conn *c)
     return quic_detour_id(&remote) != NULL;
 }
 
-static bool has_detours(const struct quic *q)
+/* Returns false if no connection uses a detour. */
+static bool close_by_detours(struct quic *q)
 {
+    bool has_any = false;
+
     LIST_FOREACH (it, tmp, &q->conns) {
-        if (is_by_detour(LIST_ENTRY(it, struct conn, node)))
-            return true;
+        struct conn *c = LIST_ENTRY(it, struct conn, node);
+
+        if (!is_by_detour(c))
+            continue;
+        conn_close(c, 0, "");
+        has_any = true;
     }
-    return false;
+    return has_any;
 }
 
 static void drop_detours(struct quic *q)
@@ -392,7 +399,7 @@ static void finish_closing(struct quic *q)
     if (q->closing_step != CLOSING_ALL) {
         if (q->closing_step == CLOSING_CARRIERS)
             close_all(q);
-        else if (!has_detours(q))
+        else if (!close_by_detours(q)) /* one may have migrated meanwhile */
             q->closing_step = CLOSING_CARRIERS;
         quic_wake(q);
         return;
@@ -411,14 +418,8 @@ void quic_close(struct quic *q, quic_closed_fn *done, void *arg)
     q->closing = true;
     q->closed = done;
     q->closed_arg = arg;
-    LIST_FOREACH (it, tmp, &q->conns) {
-        struct conn *c = LIST_ENTRY(it, struct conn, node);
-
-        if (is_by_detour(c))
-            conn_close(c, 0, "");
-    }
     dial_close_all(q);
-    if (!has_detours(q))
+    if (!close_by_detours(q))
         close_all(q);
     quic_wake(q);
 }

@@ -421,6 +421,12 @@ static bool may_ask(struct smalls_peer *p)
 
 void smalls_peer_go_on(struct smalls_peer *p)
 {
+    /* The stop of the node waits for these fetches, so they must not wait for a backoff or for a
+     * bandwidth limit. */
+    if (p->all->transfers->quic == NULL && !list_is_empty(&p->queue)) {
+        fail_peer(p, ERR_CLOSED);
+        return;
+    }
     while (!list_is_empty(&p->queue) && may_ask(p)) {
         struct small_fetch *s =
             LIST_ENTRY(p->queue.next, struct small_fetch, node);

@@ -237,6 +237,29 @@ TEST(smalls, all_hear_when_p2p_goes)
     world_close(&world);
 }
 
+TEST(smalls, a_bandwidth_limit_does_not_delay_the_end_of_p2p)
+{
+    struct limits_config lc = {.total[LIMIT_DOWN] = 10};
+    static struct hash h[50];
+
+    open_nodes(NULL);
+    add_many(&a, h, 50, 16000);
+    limits_set(transfers_limits(b.transfers), &lc);
+    for (size_t i = 0; i < 50; i++)
+        want(&h[i], &a.at);
+    RUN_UNTIL(world.loop, tally.ended[ERR_OK] > 0);
+    transfers_attach(b.transfers, NULL);
+    quic_close(b.quic, node_on_gone, &b.gone);
+    await_all();
+    CHECK(tally.ended[ERR_CLOSED] > 0);
+    CHECK_EQ_U64(tally.ended[ERR_OK] + tally.ended[ERR_CLOSED], 50);
+    transfers_free(b.transfers);
+    store_close(b.store);
+    node_close(&a);
+    node_close(&c);
+    world_close(&world);
+}
+
 TEST(smalls, those_that_are_in_the_stores_hands_hear_as_well)
 {
     static struct hash h[500];
