@@ -206,7 +206,8 @@ static bool is_full(const struct node_id *id, void *arg)
     const struct daemon *d = arg;
 
     if (node_id_equal(id, &d->node->key.id))
-        return store_room(d->node->store) == 0;
+        return store_room(d->node->store) == 0 ||
+               store_get_space(d->node->store).disk == 0;
     return d->presence != NULL && presence_is_full(d->presence, id);
 }
 

@@ -415,7 +415,10 @@ void peers_tell_own(struct peers *p, enum core_event_kind kind)
     store_get_stats(p->cfg.store, &st);
     e.blobs = st.blobs_complete;
     e.bytes = st.bytes_complete;
-    e.room = store_room(p->cfg.store);
+    /* store_room() counts cached files that are in use. If only they are left, the node cannot
+     * even store catalogue entries, so placement must skip it. */
+    if (store_get_space(p->cfg.store).disk > 0)
+        e.room = store_room(p->cfg.store);
     e.used = store_used(p->cfg.store);
     e.addrs_len = quic_addresses(p->quic, addrs, RECORD_MAX_ADDRS);
     if (p->discovery != NULL)

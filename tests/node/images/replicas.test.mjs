@@ -263,6 +263,34 @@ describe('replicas', TOGETHER, () => {
     await counts(a, images[0], 3);
   });
 
+  test('a node whose only reclaimable space is the base of an overlay counts as full', async (t) => {
+    const scope = new Scope();
+    t.after(() => scope.close());
+    const disk = SmallDisk.create(scope, 128 * 2 ** 20);
+    if (!disk) {
+      t.skip('needs root, to mount a small disk');
+      return;
+    }
+    const [a] = await startNamed(t, 'a');
+    const full = await startNode(scope, { name: 'full', dir: `${disk.dir}/data`, discovery: ['exchange'] });
+    await formCluster([a, full]);
+    await a.addImage('base:1', 12 << 20);
+    await until('the node has cached the base', async () =>
+      (await full.call('GET', '/api/v1/images/base/1/content')).status === 200);
+    await full.succeed(['images', 'overlay', 'base:1', `${tempDir(t)}/vm.qcow2`]);
+    disk.fill();
+
+    const image = await a.addImage('y:1', 300_000);
+    await a.api('PUT', '/images/y/1/placement', { json: { replicas: 2 } });
+    // For one second after a failed eviction, the store reports no free space in any case.
+    let since;
+    await until('the cause is named continuously', async () => {
+      const { warning } = await placement(a, image);
+      since = /1 of 2 replicas.*1 node has no free space/.test(warning) ? since ?? performance.now() : undefined;
+      return performance.now() - since > 6000;
+    });
+  });
+
   test('a node that cannot store changes says so, also after its restart, and catches up', async (t) => {
     const scope = new Scope();
     t.after(() => scope.close());
