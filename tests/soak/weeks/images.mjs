@@ -102,13 +102,18 @@ export class Images {
     if (!out.includes(`os:${this.#latest}\t`)) assert.match(err, /warning: .*full disk/, out);
   }
 
-  /** Each needed version has its replicas, although one node can take none. */
+  /** Each needed version has its replicas. The full node counts too: it can take a replica if it
+   * frees space before the disk is filled again, and another node then releases one. */
   async #checkReplicas() {
-    const tags = await Promise.all(this.site.hosts.map((node) => node.api('GET', '/tags?limit=1000')));
-    const names = tags.flatMap(({ items }) => items.map((tag) => tag.name));
+    const { nodes, hosts } = this.site;
+    const tags = await Promise.all(nodes.map((node) => node.api('GET', '/tags?limit=1000')));
     for (const version of this.#needed()) {
-      const count = names.filter((name) => name === `image:os:${version}`).length;
-      assert.ok(count >= REPLICAS, `os:${version} has ${count} replicas`);
+      const ref = `os:${version}`;
+      const holders = nodes.filter((_, i) => tags[i].items.some((tag) => tag.name === `image:${ref}`));
+      if (holders.length >= REPLICAS) continue;
+      const { out, err } = await hosts[0].cli(['images', 'copies', ref]);
+      assert.fail(`${ref} has replicas only on [${holders.map((node) => node.name)}]; ` +
+        `the placement on ${hosts[0].name} is\n${out}${err}`);
     }
   }
 
