@@ -39,6 +39,7 @@
 #include "server/nat/tunnels.h"
 #include "server/nbd/nbd.h"
 #include "server/node/presence.h"
+#include "server/node/stop_stage.h"
 #include "server/published/cleanup.h"
 #include "server/published/fetches.h"
 #include "server/published/followers.h"
@@ -641,6 +642,7 @@ void daemon_announce(const struct daemon *d)
 
 void daemon_stop(struct daemon *d)
 {
+    stop_stage_set("HTTP requests");
     api_stop(d->api);
 }
 
@@ -672,19 +674,25 @@ void daemon_free(struct daemon *d)
     if (d == NULL)
         return;
     timer_free(d->tick);
+    stop_stage_set("log shipping");
     shipper_flush(d->shipper);
+    stop_stage_set("forwarded requests");
     forward_server_free(d->forward_server);
     forwards_free(d->forwards);
     api_free(d->api);
     if (d->events != NULL)
         daemon_close(d);
+    stop_stage_set("uploads");
     resumables_close(d->uploads);
+    stop_stage_set("log exchanges");
     log_exchanges_close(d->log_exchanges);
     shipper_free(d->shipper);
     log_exchanges_free(d->log_exchanges);
 
+    stop_stage_set("NBD connections");
     nbd_free(d->nbd);
     d->nbd = NULL;
+    stop_stage_set("configurations and imports");
     config_replicas_close(d->config_replicas);
     config_fetches_close(&d->config_fetches);
     config_followers_free(d->config_followers);
@@ -694,13 +702,16 @@ void daemon_free(struct daemon *d)
     member_expiry_free(d->expiry);
     node_channels_free(d->channels);
     node_settings_free(d->settings);
+    stop_stage_set("the Raft process");
     node_kv_free(d->kv);
+    stop_stage_set("images");
     close_images(d);
     free(d->labels);
 
     /* Deliver the last messages that the HTTP threads posted. */
     if (d->node != NULL)
         loop_run_once(d->node->loop, 0);
+    stop_stage_set("state files");
     collection_cache_free(d->collections);
     directory_free(d->directory);
     registry_free(d->registry);
@@ -712,6 +723,7 @@ void daemon_free(struct daemon *d)
     events_free(d->events);
     diag_free(d->diag);
     job_queue_free(d->jobs);
+    stop_stage_set("port mapping and tunnels");
     nat_free(d->nat);
     tunnels_free(d->tunnels);
     own_log_close(d->log);

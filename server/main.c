@@ -11,6 +11,7 @@
 
 #include "base/log.h"
 #include "base/loop.h"
+#include "base/minmax.h"
 #include "base/redact.h"
 #include "raft/process.h"
 #include "server/auth/tokens.h"
@@ -24,6 +25,9 @@
 #include "server/node/node.h"
 #include "server/signals.h"
 #include "store/store.h"
+
+#define STOP_MS 58000
+#define STOP_AFTER_DRAIN_MS 48000
 
 enum exit_code { EXIT_OK = 0, EXIT_RUNTIME = 1, EXIT_USAGE = 2 };
 
@@ -288,6 +292,13 @@ static void on_signal(int signum, void *arg)
     daemon_stop(arg);
 }
 
+/* Just below TimeoutStopSec of packaging/firnd.service, so that a slow disk gets all the time that
+ * systemd allows. A longer http.drain_timeout than the default extends the timeout. */
+static uint64_t stop_timeout_ms(const struct config *c)
+{
+    return max_u64(STOP_MS, c->http_drain_timeout_ms + STOP_AFTER_DRAIN_MS);
+}
+
 static enum exit_code run(const struct config *c, const struct options *o)
 {
     struct daemon *d = NULL;
@@ -302,7 +313,8 @@ static enum exit_code run(const struct config *c, const struct options *o)
     if (e == ERR_OK)
         e = daemon_serve(d, &em);
     if (e == ERR_OK)
-        e = signals_start(d->node->loop, on_signal, d, &signals);
+        e = signals_start(d->node->loop, stop_timeout_ms(c), on_signal, d,
+                          &signals);
     if (e == ERR_OK) {
         daemon_announce(d);
         if (o->print_ready)
@@ -313,8 +325,8 @@ static enum exit_code run(const struct config *c, const struct options *o)
         log_error(LOG_NODE, "cannot start: %s",
                   em.text[0] != '\0' ? em.text : err_text(e));
     }
-    signals_stop(signals);
     daemon_free(d);
+    signals_stop(signals);
     if (e == ERR_OK)
         log_info(LOG_NODE, "stopped");
     log_stop();

@@ -1,5 +1,7 @@
 #include "server/signals.h"
 
+#include <assert.h>
+#include <inttypes.h>
 #include <pthread.h>
 #include <signal.h>
 #include <stdlib.h>
@@ -8,6 +10,7 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "base/mailbox.h"
+#include "server/node/stop_stage.h"
 
 /* timeout(1) and some supervisors signal the process and then its group, so the
  * same request arrives twice. */
@@ -15,7 +18,8 @@
 
 struct signals {
     struct mail mail;
-    struct mailbox *mailbox;
+    struct mailbox *mailbox; /* NULL after the delivery */
+    uint64_t timeout_ms;
     pthread_t thread;
     int signum;
     signals_fn *fn;
@@ -60,43 +64,85 @@ static int wait_for_signal(void)
     return signum;
 }
 
+/* Returns 0 at the deadline. The thread can be cancelled only here, where it holds no lock. */
+static int wait_for_signal_until(uint64_t deadline_ms)
+{
+    sigset_t set;
+    uint64_t now_ms;
+    int signum = 0;
+
+    stopping_signals(&set);
+    pthread_setcancelstate(PTHREAD_CANCEL_ENABLE, NULL);
+    while (signum <= 0 && (now_ms = clock_mono_ms()) < deadline_ms) {
+        uint64_t ms = deadline_ms - now_ms;
+        struct timespec left = {.tv_sec = (time_t)(ms / 1000),
+                                .tv_nsec = (long)(ms % 1000) * 1000000};
+
+        signum = sigtimedwait(&set, NULL, &left);
+    }
+    pthread_setcancelstate(PTHREAD_CANCEL_DISABLE, NULL);
+    return signum > 0 ? signum : 0;
+}
+
+/* All acknowledged data is already on disk. */
+static _Noreturn void exit_at_once(int code)
+{
+    log_drain(LOG_CRASH_MS);
+    _exit(code);
+}
+
+/* Wait until `ms` after the first request. A second request ends the process. */
+static void wait_for_stop(uint64_t first_ms, uint64_t ms)
+{
+    int signum;
+
+    /* A closing terminal, and systemd with SendSIGHUP=, send several signals for one
+     * graceful stop. */
+    while ((signum = wait_for_signal_until(first_ms + ms)) != 0)
+        if ((signum == SIGTERM || signum == SIGINT) &&
+            clock_mono_ms() - first_ms >= SAME_REQUEST_MS)
+            exit_at_once(128 + signum);
+}
+
 static void *wait_for_signals(void *arg)
 {
     struct signals *s = arg;
     uint64_t first_ms;
-    int signum;
 
+    pthread_setcancelstate(PTHREAD_CANCEL_DISABLE, NULL);
     s->signum = wait_for_signal();
     first_ms = clock_mono_ms();
     mailbox_post(s->mailbox, &s->mail);
 
-    /* A closing terminal, and systemd with SendSIGHUP=, send several signals for one
-     * graceful stop. */
-    do
-        signum = wait_for_signal();
-    while ((signum != SIGTERM && signum != SIGINT) ||
-           clock_mono_ms() - first_ms < SAME_REQUEST_MS);
-    /* A second request ends the process at once. All acknowledged data is already on
-     * disk. */
-    log_drain(LOG_CRASH_MS);
-    _exit(128 + signum);
+    wait_for_stop(first_ms, s->timeout_ms / 2);
+    log_warn(LOG_NODE, "stop: still waiting for %s", stop_stage_get());
+    wait_for_stop(first_ms, s->timeout_ms);
+    log_error(LOG_NODE,
+              "stop: timed out after %" PRIu64 " ms while waiting for %s; "
+              "the process exits now, and acknowledged data is on disk",
+              s->timeout_ms, stop_stage_get());
+    exit_at_once(EXIT_FAILURE);
 }
 
 static void on_mail(struct mail *m, void *arg)
 {
     struct signals *s = arg;
 
+    /* The thread outlives the loop, but the mailbox must not. */
+    mailbox_free(s->mailbox);
+    s->mailbox = NULL;
     s->fn(s->signum, s->arg);
 }
 
-enum err signals_start(struct loop *loop, signals_fn *fn, void *arg,
-                       struct signals **out)
+enum err signals_start(struct loop *loop, uint64_t timeout_ms, signals_fn *fn,
+                       void *arg, struct signals **out)
 {
     struct signals *s = calloc(1, sizeof *s);
     enum err e;
 
     if (s == NULL)
         return ERR_NOMEM;
+    s->timeout_ms = timeout_ms;
     s->fn = fn;
     s->arg = arg;
     e = mailbox_new_loop(loop, on_mail, s, &s->mailbox);
@@ -116,9 +162,8 @@ void signals_stop(struct signals *s)
 {
     if (s == NULL)
         return;
-    /* The thread waits in sigwait(), which is a cancellation point. */
+    assert(s->mailbox == NULL);
     pthread_cancel(s->thread);
     pthread_join(s->thread, NULL);
-    mailbox_free(s->mailbox);
     free(s);
 }

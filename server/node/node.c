@@ -23,6 +23,7 @@
 #include "server/node/acl.h"
 #include "server/node/audit.h"
 #include "server/node/level.h"
+#include "server/node/stop_stage.h"
 #include "store/store.h"
 #include "transfers/transfers.h"
 
@@ -219,16 +220,22 @@ void node_close(struct node *n)
     node_compaction_close(n);
     node_repair_close(n);
     node_report_close(n);
+    stop_stage_set("QUIC connections");
     node_p2p_close(n);
+    stop_stage_set("documents");
     node_docs_close(n);
+    stop_stage_set("transfers");
     node_limits_close(n);
     transfers_free(n->transfers);
+    stop_stage_set("peers");
     node_relay_close(n);
     node_peers_close(n);
     node_provision_close(n);
     node_cluster_close(n);
+    stop_stage_set("the store");
     store_close(n->store);
     node_access_close(n);
+    stop_stage_set("worker threads");
     workers_free(n->workers);
     loop_free(n->loop);
     audit_close(n->audit);

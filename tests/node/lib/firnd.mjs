@@ -233,7 +233,9 @@ export class Firnd extends Client {
     if (!this.isRunning) return this.#process.exitCode;
     const ended = once(this.#process, 'exit');
     this.#process.kill(by);
-    const [code, signal] = await within(ms, `firnd ends on ${by}`, ended);
+    const [code, signal] = await within(ms, `firnd ends on ${by}`, ended).catch((error) => {
+      throw new Error(`${error.message}\n${this.log}`, { cause: error });
+    });
     if (signal) throw new Error(`firnd ended by ${signal}\n${this.log}`);
     return code;
   }

@@ -1,0 +1,10 @@
+/* What the stop of the node is waiting for, so that a stop that takes too long can name it.
+ *
+ * The process has one stage, because only firnd reads it, and firnd runs one node.
+ *
+ * Thread: any. */
+#pragma once
+
+/* `what` is a string literal that completes "waiting for", such as "the store". */
+void stop_stage_set(const char *what);
+const char *stop_stage_get(void);
