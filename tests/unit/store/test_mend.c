@@ -169,6 +169,15 @@ static bool has_len(const char *path, off_t len)
     return stat(path, &st) == 0 && st.st_size == len;
 }
 
+/* The counters follow the handle's last write of its row, which can come after the add. */
+static bool counts_no_damage(const struct fixture *f)
+{
+    struct store_stats st;
+
+    store_get_stats(f->store, &st);
+    return st.bytes_partial == 0 && st.damaged_blobs == 0;
+}
+
 /* Opens the closed store in a process that dies once the data file has its full length again. */
 static void die_during_scan(const char *dir, const struct hash *h, off_t len)
 {
@@ -225,7 +234,7 @@ static void check_crash_during_scan(off_t kept)
     check_made(&f, &h, 40 * LEN, 1);
     store_get_stats(f.store, &st);
     CHECK(st.blobs_complete == 1 && st.blobs_partial == 0);
-    CHECK(st.bytes_partial == 0 && st.damaged_blobs == 0);
+    WAIT_UNTIL(&f, counts_no_damage(&f));
     fixture_close(&f);
 }
 
@@ -287,7 +296,7 @@ TEST(mend, adding_the_content_again_repairs_a_removed_file)
     CHECK(verify(&f, &h).is_whole);
     store_get_stats(f.store, &st);
     CHECK(st.blobs_complete == 1 && st.bytes_complete == LEN);
-    CHECK(st.bytes_partial == 0 && st.damaged_blobs == 0);
+    WAIT_UNTIL(&f, counts_no_damage(&f));
     fixture_close(&f);
 }
 
