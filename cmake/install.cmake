@@ -20,11 +20,13 @@ install(FILES ${completion}/firn.fish
 
 # Manual pages, from what the programs print. Optional, because scripts/run builds
 # the programs only.
-if(TARGET firnd AND TARGET firn AND NOT CMAKE_CROSSCOMPILING AND NOT FIRN_SANITIZE)
+if(TARGET firnd AND TARGET firn AND NOT FIRN_SANITIZE
+    AND (CMAKE_CROSSCOMPILING_EMULATOR OR NOT CMAKE_CROSSCOMPILING))
   set(man ${PROJECT_BINARY_DIR}/man)
   set(writer ${PROJECT_SOURCE_DIR}/packaging/man)
   add_custom_command(OUTPUT ${man}/firn.1 ${man}/firnd.8 ${man}/firn.yaml.5
-    COMMAND ${writer} $<TARGET_FILE:firn> $<TARGET_FILE:firnd> ${PROJECT_VERSION} ${man}
+    COMMAND ${CMAKE_COMMAND} -E env "EMULATOR=${CMAKE_CROSSCOMPILING_EMULATOR}"
+      ${writer} $<TARGET_FILE:firn> $<TARGET_FILE:firnd> ${PROJECT_VERSION} ${man}
     DEPENDS ${writer} firn firnd VERBATIM)
   add_custom_target(man ALL DEPENDS ${man}/firn.1)
   install(FILES ${man}/firn.1 DESTINATION ${CMAKE_INSTALL_MANDIR}/man1 OPTIONAL)
