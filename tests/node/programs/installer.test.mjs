@@ -1,0 +1,182 @@
+// The installer of the bundle, with stand-ins for the programs and for systemd: as root in a
+// chroot that has only BusyBox, and as an ordinary user with the tools of this machine.
+import assert from 'node:assert/strict';
+import { execFileSync, spawnSync } from 'node:child_process';
+import * as fs from 'node:fs';
+import { dirname, join } from 'node:path';
+import { test } from 'node:test';
+
+import { tempDir } from '../lib/scope.mjs';
+
+const INSTALLER = fs.readFileSync(new URL('../../../packaging/bundle/install', import.meta.url));
+const NOBODY = 65534;
+const isRoot = process.getuid() === 0;
+const asRoot = { skip: !isRoot && 'chroot needs root' };
+
+// The files `enabled`, `active` and `status` in $STATE are the state of the units.
+const SYSTEMCTL = `#!/bin/sh
+case $* in
+*is-enabled*) test -e "$STATE/enabled" ;;
+*is-active*) for unit; do :; done; grep -qsx "$unit" "$STATE/active" ;;
+*StatusText*) cat "$STATE/status" ;;
+*show-environment*) ;;
+*" enable "*) touch "$STATE/enabled"; echo "$*" >>"$STATE/calls" ;;
+*) echo "$*" >>"$STATE/calls" ;;
+esac
+`;
+const RECORDER = '#!/bin/sh\necho "${0##*/} $*" >>"$STATE/calls"\n';
+
+/** Writes `files` below `dir`, private to their owner. Scripts and buffers are executable. */
+function write(dir, files) {
+  for (const [name, content] of Object.entries(files)) {
+    const mode = Buffer.isBuffer(content) || content.startsWith('#!') ? 0o700 : 0o600;
+    fs.mkdirSync(dirname(join(dir, name)), { recursive: true });
+    fs.writeFileSync(join(dir, name), content, { mode });
+  }
+}
+
+function writeBundle(dir, version, more = {}) {
+  write(dir, {
+    install: INSTALLER,
+    'bin/firnd': `#!/bin/sh\necho firnd ${version}\n`,
+    [`lib/firn/libraft.so.${version}`]: version,
+    'lib/systemd/system/firnd.service': version,
+    'lib/firewalld/services/firn.xml': version,
+    'share/doc/firn/a page.md': version,
+    'share/zsh/vendor-completions/_firn': version,
+    ...more,
+  });
+  fs.symlinkSync(`libraft.so.${version}`, join(dir, 'lib/firn/libraft.so'));
+}
+
+/** A directory with the bundles `1` and `2`, in which `spawn` runs a shell command. */
+function host(dir, spawn) {
+  for (const version of ['1', '2']) writeBundle(join(dir, version), version);
+  write(dir, { invitation: 'secret\n', 'state/calls': '' });
+  const read = (path) => fs.readFileSync(join(dir, path), 'utf8');
+  const run = (command, status = 0) => {
+    fs.writeFileSync(join(dir, 'state/calls'), '');
+    const got = spawn(`umask 077; ${command}`);
+    assert.equal(got.status, status, got.stdout + got.stderr);
+    return got.stdout + got.stderr;
+  };
+  return {
+    dir, read, run,
+    mode: (path) => fs.statSync(join(dir, path)).mode & 0o777,
+    list: (path) => fs.readdirSync(join(dir, path), { recursive: true }).sort(),
+    calls: () => read('state/calls').replaceAll(' --quiet', '').split('\n').slice(0, -1),
+  };
+}
+
+function busyboxRoot(t, { systemd = true } = {}) {
+  const dir = tempDir(t);
+  const busybox = execFileSync('sh', ['-c', 'command -v busybox'], { encoding: 'utf8' }).trim();
+  const libraries = spawnSync('ldd', [busybox], { encoding: 'utf8' }).stdout.match(/\/\S+/g) ?? [];
+  for (const path of libraries) write(dir, { [path]: fs.readFileSync(path) });
+  write(dir, { 'bin/busybox': fs.readFileSync(busybox), 'dev/null': '', 'usr/local/bin/other': '' });
+  for (const name of execFileSync(busybox, ['--list'], { encoding: 'utf8' }).match(/.+/g)) {
+    if (name !== 'busybox') fs.symlinkSync('busybox', join(dir, 'bin', name));
+  }
+  if (systemd) {
+    write(dir, { 'bin/systemctl': SYSTEMCTL, 'bin/systemd-sysusers': RECORDER, 'bin/systemd-tmpfiles': RECORDER });
+    fs.mkdirSync(join(dir, 'run/systemd/system'), { recursive: true });
+  }
+  return host(dir, (command) => spawnSync('chroot', [dir, '/bin/sh', '-c', `PATH=/bin; ${command}`],
+    { env: { PATH: process.env.PATH, STATE: '/state' }, encoding: 'utf8' }));
+}
+
+test('root installs, upgrades and uninstalls, and data and settings remain', asRoot, (t) => {
+  const root = busyboxRoot(t);
+  write(root.dir, { 'var/lib/firn/key': 'key', 'etc/firewalld/services/other.xml': '' });
+  const before = root.list('usr/local');
+
+  assert.match(root.run('/1/install --join invitation'), /Installed Firn 1 in \/usr\/local.*node is running/s);
+  assert.deepEqual(root.calls(), [
+    'systemd-sysusers /usr/local/lib/sysusers.d/firn.conf',
+    'systemd-tmpfiles --create /usr/local/lib/tmpfiles.d/firn.conf',
+    '--system daemon-reload', '--system enable firnd.service', '--system restart firnd.service']);
+  assert.deepEqual([root.read('etc/firn/join'), root.mode('etc/firn/join')], ['secret\n', 0o600]);
+  assert.deepEqual(['bin/firnd', 'lib/firn', 'share/zsh/site-functions/_firn']
+    .map((path) => root.mode(`usr/local/${path}`)), [0o755, 0o755, 0o644]);
+
+  write(root.dir, { 'state/active': 'firn-mount.service\n', 'state/status': 'serving' });
+  const running = fs.openSync(join(root.dir, 'usr/local/bin/firnd'));
+  t.after(() => fs.closeSync(running));
+  root.run('/2/install');
+  assert.deepEqual(root.calls().slice(2),
+    ['--system daemon-reload', '--system restart firnd.service', '--system try-restart firn-mount.service']);
+  assert.match(fs.readFileSync(running, 'utf8'), /firnd 1/);
+  assert.equal(root.run('/usr/local/bin/firnd'), 'firnd 2\n');
+  assert.deepEqual(root.list('usr/local/lib/firn'), ['libraft.so', 'libraft.so.2', 'uninstall']);
+  assert.equal(fs.readlinkSync(join(root.dir, 'usr/local/lib/firn/libraft.so')), 'libraft.so.2');
+
+  root.run('/usr/local/lib/firn/uninstall');
+  assert.ok(root.calls().includes('--system stop firnd.service'));
+  assert.deepEqual(root.list('usr/local'), before);
+  assert.deepEqual(['var/lib/firn/key', 'etc/firn/join', 'etc/firewalld/services/firn.xml'].map(root.read),
+    ['key', 'secret\n', '1']);
+  assert.match(root.run('/2/install --uninstall', 1), /not installed in \/usr\/local/);
+});
+
+test('an upgrade restarts neither a disabled service nor the mount of 0.3.0', asRoot, (t) => {
+  const root = busyboxRoot(t);
+  root.run('/1/install --no-start');
+  assert.equal(root.calls().at(-1), '--system enable firnd.service');
+  write(root.dir, { 'state/active': 'firn-mount.service\n', 'state/status': '' });
+  assert.match(root.run('rm /state/enabled; /2/install'), /is disabled.*firn-mount still runs an old version/s);
+  assert.equal(root.calls().at(-1), '--system daemon-reload');
+});
+
+test('a refused or failed upgrade leaves the installed version intact', asRoot, (t) => {
+  const root = busyboxRoot(t, { systemd: false });
+  assert.match(root.run('/1/install --join=invitation'), /bin\/firnd --cluster.join_file=\/etc\/firn\/join/);
+  const before = root.list('usr/local');
+  const foreign = Buffer.alloc(64);
+  foreign[18] = process.arch === 'x64' ? 0xb7 : 0x3e;
+  const bundles = {
+    foreign: [{ 'bin/firnd': foreign }, /bundle is for \S+, but this machine is/],
+    old: [{ 'bin/firnd': '#!/bin/sh\necho "version GLIBC_2.34 not found" >&2; exit 1' }, /needs glibc 2.34/],
+    musl: [{ 'bin/firnd': '#!/lib64/missing-loader\n' }, /has no glibc/],
+    large: [{ 'bin/large': 'x'.repeat(1 << 20) }, /No file was replaced/],
+  };
+  for (const [name, [files, message]] of Object.entries(bundles)) {
+    writeBundle(join(root.dir, name), '3', files);
+    assert.match(root.run(`ulimit -f 100; /${name}/install`, 1), message);
+  }
+  assert.match(root.run('/2/install --join missing', 1), /Cannot read the invitation/);
+  assert.match(root.run('/2/install --prefix /usr/', 1), /belongs to the package manager/);
+  assert.match(root.run('/2/install --prefix /2', 1), /into another directory/);
+  assert.match(root.run('/2/install --prefix', 2), /needs a value/);
+  write(root.dir, { 'usr/bin/firnd': '' });
+  assert.match(root.run('/2/install', 1), /A package has installed \/usr\/bin\/firnd/);
+  assert.deepEqual(root.list('usr/local'), before);
+  assert.equal(root.run('/usr/local/bin/firnd'), 'firnd 1\n');
+});
+
+test('an ordinary user installs into the home directory, or into another prefix',
+  { skip: fs.existsSync('/usr/bin/firnd') && 'the package is installed' }, (t) => {
+    const dir = tempDir(t);
+    const env = { HOME: `${dir}/my home`, STATE: `${dir}/state`, PATH: `${dir}/tools:/usr/bin:/bin` };
+    const ids = isRoot ? { uid: NOBODY, gid: NOBODY } : {};
+    const user = host(dir, (command) => spawnSync('sh', ['-c', command], { cwd: dir, env, encoding: 'utf8', ...ids }));
+    write(dir, { 'tools/systemctl': SYSTEMCTL, 'my home/.local/share/firn/key': 'key' });
+    if (isRoot) execFileSync('chown', ['-hR', `${NOBODY}`, dir]);
+    const before = user.list('my home/.local');
+
+    assert.match(user.run('1/install --join invitation'), /\.local\/bin is not in PATH/);
+    assert.deepEqual(user.calls(),
+      ['--user daemon-reload', '--user enable firnd.service', '--user restart firnd.service']);
+    assert.match(user.read('my home/.local/share/systemd/user/firnd.service'), /firn.join:%h\/.config\/firn\/join/);
+    assert.equal(user.read('my home/.config/firn/join'), 'secret\n');
+    assert.match(user.run('2/install >/dev/null; ~/.local/bin/firnd'), /^firnd 2/);
+    assert.deepEqual(user.list('my home/.local/lib'),
+      ['firn', 'firn/libraft.so', 'firn/libraft.so.2', 'firn/uninstall']);
+    user.run('~/.local/lib/firn/uninstall');
+    assert.deepEqual(user.list('my home/.local'), before);
+
+    assert.match(user.run('1/install --prefix opt/firn'), /No service was started/);
+    user.run('cp -a opt/firn copy; 2/install --prefix copy');
+    assert.equal(user.run('opt/firn/bin/firnd'), 'firnd 1\n', 'a copy does not own the original');
+    user.run('opt/firn/lib/firn/uninstall');
+    assert.deepEqual([user.calls(), fs.existsSync(join(dir, 'opt'))], [[], false]);
+  });
