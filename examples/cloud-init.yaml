@@ -1,6 +1,7 @@
 #cloud-config
-# A Debian machine that joins a cluster at its first boot; see docs/clusters.md.
-# Replace INVITATION, the host name of the members, and the address of the package.
+# A machine that installs the bundle and joins a cluster at its first boot; see docs/install.md.
+# Replace INVITATION, the host name of the members, BUNDLE_URL (the tarball, on a server of
+# yours) and BUNDLE_SHA256 (its checksum, from SHA256SUMS).
 #
 # On most clouds, every process on a machine can read its user data. Therefore use
 # the ephemeral invitation here, and never the founder secret.
@@ -15,7 +16,15 @@ write_files:
       discovery:
         static: ["firn.example.org:8421"]
 runcmd:
-  - [curl, -fsSL, -o, /var/tmp/firn.deb, "https://packages.example.org/firn.deb"]
-  - [apt-get, update]
-  # The package starts the service. The option keeps the settings file from above.
-  - [apt-get, install, -y, -o, "Dpkg::Options::=--force-confold", /var/tmp/firn.deb]
+  # Not in /tmp, which hardened systems mount with noexec.
+  - |
+    (
+      set -e
+      dir=$(mktemp -d /usr/local/firn.XXXXXX)
+      trap 'rm -rf "$dir"' EXIT
+      cd "$dir"
+      curl -fsSL --retry 5 -o firn.tar.gz "BUNDLE_URL"
+      echo "BUNDLE_SHA256  firn.tar.gz" | sha256sum -c
+      tar -xzf firn.tar.gz --strip-components=1
+      ./install
+    )
