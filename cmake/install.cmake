@@ -42,6 +42,10 @@ install(FILES ${PROJECT_SOURCE_DIR}/packaging/sysusers.conf RENAME firn.conf
   DESTINATION lib/sysusers.d)
 install(FILES ${PROJECT_SOURCE_DIR}/packaging/tmpfiles.conf RENAME firn.conf
   DESTINATION lib/tmpfiles.d)
+set(firewall ${PROJECT_SOURCE_DIR}/packaging/firewall)
+install(FILES ${firewall}/firn.xml ${firewall}/firn-api.xml DESTINATION lib/firewalld/services)
+# ufw reads only /etc/ufw/applications.d, which is outside the prefix.
+install(FILES ${firewall}/firn.ufw RENAME firn DESTINATION ${CMAKE_INSTALL_DATADIR}/firn/ufw)
 install(FILES ${PROJECT_SOURCE_DIR}/packaging/prometheus/firn.rules.yml
   ${PROJECT_SOURCE_DIR}/packaging/grafana/firn.json
   DESTINATION ${CMAKE_INSTALL_DATADIR}/firn)

@@ -15,6 +15,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "base/ca_store.h"
 #include "base/clock.h"
 #include "base/proxy_env.h"
 #include "base/redact.h"
@@ -36,6 +37,7 @@
 
 struct http {
     CURL *curl;
+    struct ca_store authorities;
     char *base;         /* without a slash at the end */
     const char *socket; /* in `base`: path of the Unix socket; NULL: none */
     char *node;         /* path of another node behind `base`; NULL: none */
@@ -231,6 +233,22 @@ static char *copy_url(const char *base)
     return lacks_scheme(base) ? choose_scheme(url) : url;
 }
 
+/* NULL: unset or empty. */
+static const char *get_variable(const char *name)
+{
+    const char *value = getenv(name);
+
+    return value != NULL && *value != '\0' ? value : NULL;
+}
+
+/* The program curl reads these variables, but libcurl does not. */
+static const char *authorities_file(void)
+{
+    const char *file = get_variable("SSL_CERT_FILE");
+
+    return file != NULL ? file : get_variable("CURL_CA_BUNDLE");
+}
+
 enum err http_new(const char *base, struct http **out, struct errmsg *em)
 {
     struct http *h = calloc(1, sizeof *h);
@@ -242,6 +260,7 @@ enum err http_new(const char *base, struct http **out, struct errmsg *em)
         goto fail;
     h->base = copy_url(base);
     h->curl = curl_easy_init();
+    h->authorities = ca_store_find(authorities_file(), getenv("SSL_CERT_DIR"));
     if (h->base == NULL || h->curl == NULL)
         goto fail;
     e = check_url(h, h->base, em);
@@ -544,34 +563,12 @@ static enum err set_headers(struct http *h, struct curl_slist **list)
     return ERR_OK;
 }
 
-/* NULL: unset or empty. */
-static const char *get_variable(const char *name)
-{
-    const char *value = getenv(name);
-
-    return value != NULL && *value != '\0' ? value : NULL;
-}
-
-/* The program curl reads these variables, but libcurl does not. */
-static const char *authorities_file(void)
-{
-    const char *file = get_variable("SSL_CERT_FILE");
-
-    return file != NULL ? file : get_variable("CURL_CA_BUNDLE");
-}
-
 static void set_trust(struct http *h)
 {
-    const char *file = authorities_file(), *dir = get_variable("SSL_CERT_DIR");
-
-    if (file != NULL) {
-        curl_easy_setopt(h->curl, CURLOPT_CAINFO, file);
-        curl_easy_setopt(h->curl, CURLOPT_PROXY_CAINFO, file);
-    }
-    if (dir != NULL) {
-        curl_easy_setopt(h->curl, CURLOPT_CAPATH, dir);
-        curl_easy_setopt(h->curl, CURLOPT_PROXY_CAPATH, dir);
-    }
+    curl_easy_setopt(h->curl, CURLOPT_CAINFO, h->authorities.file);
+    curl_easy_setopt(h->curl, CURLOPT_CAPATH, h->authorities.dir);
+    curl_easy_setopt(h->curl, CURLOPT_PROXY_CAINFO, h->authorities.file);
+    curl_easy_setopt(h->curl, CURLOPT_PROXY_CAPATH, h->authorities.dir);
     if (h->login.pin[0] == '\0')
         return;
     if (strcmp(h->login.pin, LOGIN_ANY_PIN) != 0)
@@ -725,10 +722,14 @@ static enum err translate(struct http *h, CURLcode rc, struct errmsg *em)
                                            : "the system's certificate store");
         return ERR_IO;
     case CURLE_PEER_FAILED_VERIFICATION:
-        err_set(em,
-                "the certificate of %s is not known; run `firn login %s`, or "
-                "set SSL_CERT_FILE to the certificate of its authority",
-                h->base, h->base);
+        err_set(
+            em,
+            "the certificate of %s is not known; run `firn login %s`, or %s",
+            h->base, h->base,
+            ca_store_is_empty(h->authorities)
+                ? "install the package ca-certificates: this machine has no CA "
+                  "certificates"
+                : "set SSL_CERT_FILE to the certificate of its authority");
         return ERR_AUTH;
     case CURLE_WEIRD_SERVER_REPLY:
     case CURLE_UNSUPPORTED_PROTOCOL:

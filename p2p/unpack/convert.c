@@ -37,7 +37,8 @@ static enum err find_qemu_img(char out[static PATH_MAX], struct errmsg *em)
         dirs += len + (dirs[len] == ':');
     }
     err_set(em, "the conversion needs qemu-img; install the package "
-                "qemu-utils");
+                "qemu-utils (Debian, Ubuntu), qemu-img (RHEL, Fedora) or "
+                "qemu-tools (SUSE)");
     return ERR_UNSUPPORTED;
 }
 

@@ -11,6 +11,7 @@
 #include <strings.h>
 #include <sys/socket.h>
 
+#include "base/ca_store.h"
 #include "base/clock.h"
 #include "base/proxy_env.h"
 #include "crypto/cert.h"
@@ -275,10 +276,16 @@ static uint16_t port_of_url(const char *url)
     return port;
 }
 
+/* Only the certificate of an HTTPS proxy is verified. */
+static struct ca_store find_authorities(void)
+{
+    return ca_store_find(getenv("SSL_CERT_FILE"), NULL);
+}
+
 /* libcurl uses the proxy in the environment variable https_proxy. */
 static void start_dial(CURLM *multi, const char *url, struct tunnel_dial *d)
 {
-    const char *authorities = getenv("SSL_CERT_FILE");
+    struct ca_store authorities = find_authorities();
     CURL *curl = curl_easy_init();
 
     *d = (struct tunnel_dial){
@@ -298,8 +305,8 @@ static void start_dial(CURLM *multi, const char *url, struct tunnel_dial *d)
     curl_easy_setopt(curl, CURLOPT_TCP_KEEPALIVE, 1L);
     curl_easy_setopt(curl, CURLOPT_OPENSOCKETFUNCTION, on_open_socket);
     curl_easy_setopt(curl, CURLOPT_OPENSOCKETDATA, &d->proxy);
-    if (authorities != NULL && *authorities != '\0')
-        curl_easy_setopt(curl, CURLOPT_PROXY_CAINFO, authorities);
+    curl_easy_setopt(curl, CURLOPT_PROXY_CAINFO, authorities.file);
+    curl_easy_setopt(curl, CURLOPT_PROXY_CAPATH, authorities.dir);
     if (curl_multi_add_handle(multi, curl) == CURLM_OK)
         d->curl = curl;
     else
@@ -324,7 +331,10 @@ static void finish_dial(struct tunnel_io *t, struct tunnel_dial *d, CURLcode rc,
 
     if (rc != CURLE_OK) {
         d->proxy.is_unresolved = rc == CURLE_COULDNT_RESOLVE_PROXY;
-        d->proxy.error = curl_easy_strerror(rc);
+        d->proxy.error = rc == CURLE_PEER_FAILED_VERIFICATION &&
+                                 ca_store_is_empty(find_authorities())
+                             ? CA_STORE_MISSING
+                             : curl_easy_strerror(rc);
         curl_easy_getinfo(d->curl, CURLINFO_HTTP_CONNECTCODE, &d->proxy.status);
         (void)proxy_env_explain(&d->proxy, t->proxy_error,
                                 sizeof t->proxy_error);

@@ -11,6 +11,7 @@
 #include <strings.h>
 #include <time.h>
 
+#include "base/ca_store.h"
 #include "base/clock.h"
 #include "base/minmax.h"
 #include "base/proxy_env.h"
@@ -293,11 +294,16 @@ static size_t take_body(char *bytes, size_t one, size_t len, void *arg)
     return h->failure == ERR_OK && !h->skips_body ? len : CURL_WRITEFUNC_ERROR;
 }
 
+static struct ca_store find_authorities(void)
+{
+    return ca_store_find(getenv("SSL_CERT_FILE"), NULL);
+}
+
 static void set_options(struct request_hop *h)
 {
     const struct url *login =
         h->is_trusted && !h->url->has_login ? h->request->url : h->url;
-    const char *authorities = getenv("SSL_CERT_FILE");
+    struct ca_store authorities = find_authorities();
     CURL *curl = h->curl;
 
     curl_easy_setopt(curl, CURLOPT_URL, h->url->text);
@@ -316,10 +322,10 @@ static void set_options(struct request_hop *h)
     curl_easy_setopt(curl, CURLOPT_OPENSOCKETDATA, h);
     curl_easy_setopt(curl, CURLOPT_WRITEFUNCTION, take_body);
     curl_easy_setopt(curl, CURLOPT_WRITEDATA, h);
-    if (authorities != NULL && *authorities != '\0') {
-        curl_easy_setopt(curl, CURLOPT_CAINFO, authorities);
-        curl_easy_setopt(curl, CURLOPT_PROXY_CAINFO, authorities);
-    }
+    curl_easy_setopt(curl, CURLOPT_CAINFO, authorities.file);
+    curl_easy_setopt(curl, CURLOPT_CAPATH, authorities.dir);
+    curl_easy_setopt(curl, CURLOPT_PROXY_CAINFO, authorities.file);
+    curl_easy_setopt(curl, CURLOPT_PROXY_CAPATH, authorities.dir);
     if (login->has_login) {
         curl_easy_setopt(curl, CURLOPT_USERNAME, login->user);
         curl_easy_setopt(curl, CURLOPT_PASSWORD, login->password);
@@ -408,6 +414,14 @@ static enum err explain_curl(const struct request_hop *h, CURLcode rc)
     if (h->refusal != ERR_OK && !h->has_socket) {
         err_set(h->em, "%s", h->reason.text);
         return h->refusal;
+    }
+    if (rc == CURLE_PEER_FAILED_VERIFICATION &&
+        ca_store_is_empty(find_authorities())) {
+        err_set(
+            h->em,
+            "the TLS certificate of %s cannot be verified: " CA_STORE_MISSING,
+            host);
+        return ERR_REFUSED;
     }
     if (rc == CURLE_PEER_FAILED_VERIFICATION ||
         rc == CURLE_SSL_CACERT_BADFILE) {

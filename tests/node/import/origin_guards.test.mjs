@@ -1,10 +1,11 @@
 // Which hosts an import may contact, and where its credentials go. Every URL leads to a server
 // of this test. tests/unit/server_origin/test_host_rule.c covers the other addresses.
 import assert from 'node:assert/strict';
-import { execFileSync, spawnSync } from 'node:child_process';
-import { readFileSync, writeFileSync } from 'node:fs';
+import { execFile, execFileSync, spawnSync } from 'node:child_process';
+import { cpSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { promisify } from 'node:util';
 
 import { HOST, noHost, setPassword } from '../lib/login.mjs';
 import { digest, failure, file, imported, redirect, startImporter, startOrigin } from '../lib/origin.mjs';
@@ -112,17 +113,19 @@ test('only http and https are used, and redirects end', async (t) => {
   assert.match(await failure(node, { url: origin.serve('/loop', redirect('loop')) }), /more than 10 times/);
 });
 
+/** Writes a self-signed certificate to `dir`/`name`, and returns the options of startOrigin(). */
+function certificate(dir, name) {
+  const [key, cert] = [join(dir, `${name}.key`), join(dir, name)];
+  execFileSync('openssl', ['req', '-x509', '-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:P-256', '-nodes',
+    '-subj', `/CN=${name}`, '-addext', 'subjectAltName=IP:127.0.0.1', '-keyout', key, '-out', cert],
+  { stdio: 'pipe' });
+  return { tls: { key: readFileSync(key), cert: readFileSync(cert) } };
+}
+
 test('https needs a trusted certificate, and a step down to http needs a checksum', async (t) => {
   const dir = tempDir(t);
-  const certificate = (name) => {
-    const [key, cert] = [join(dir, `${name}.key`), join(dir, name)];
-    execFileSync('openssl', ['req', '-x509', '-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:P-256', '-nodes',
-      '-subj', `/CN=${name}`, '-addext', 'subjectAltName=IP:127.0.0.1', '-keyout', key, '-out', cert],
-    { stdio: 'pipe' });
-    return { tls: { key: readFileSync(key), cert: readFileSync(cert) } };
-  };
-  const trusted = await startOrigin(t, certificate('trusted'));
-  const unknown = await startOrigin(t, certificate('unknown'));
+  const trusted = await startOrigin(t, certificate(dir, 'trusted'));
+  const unknown = await startOrigin(t, certificate(dir, 'unknown'));
   const plain = await startOrigin(t);
   const node = await startImporter(t, '127.0.0.1', { env: { SSL_CERT_FILE: join(dir, 'trusted') } });
   const url = trusted.serve('/down', redirect(plain.serve('/a', file(content))));
@@ -133,6 +136,30 @@ test('https needs a trusted certificate, and a step down to http needs a checksu
   assert.deepEqual(await imported(node, { url, checksum: digest(content) }), content);
   assert.deepEqual(await imported(node, { url: trusted.serve('/a', file(content)) }), content);
 });
+
+test('the node and the client find the CA certificates of each distribution',
+  { skip: spawnSync('unshare', ['-m', 'true']).status !== 0 && 'mount namespaces need root' }, async (t) => {
+    const [dir, etc] = [tempDir(t), tempDir(t)];
+    const origin = await startOrigin(t, certificate(dir, 'ca'));
+    const url = origin.serve('/a', file(content));
+    origin.serve('/api/v1/node', file(Buffer.from('{}')));
+    const shell = `exec unshare -m sh -c 'mount --bind ${etc} /etc && exec "$0" "$@"' "$0" "$@"`;
+    const env = { SSL_CERT_FILE: '', SSL_CERT_DIR: '', CURL_CA_BUNDLE: '' };
+    const node = await startImporter(t, '127.0.0.1', { shell, env });
+    const client = () => promisify(execFile)('sh', ['-c', shell, process.env.FIRN, `--url=${origin.url}`, 'node', '--json'],
+      { env: { ...process.env, ...env, HOME: dir, no_proxy: '*' } });
+
+    assert.match(await failure(node, { url }), /no CA certificates; install the package ca-certificates/);
+    mkdirSync(join(etc, 'ssl/certs'), { recursive: true });
+    await assert.rejects(client(), /install the package ca-certificates: this machine has no CA certificates/);
+    for (const path of ['ssl/certs/ca-certificates.crt', 'pki/ca-trust/extracted/pem/tls-ca-bundle.pem',
+      'pki/tls/certs/ca-bundle.crt', 'ssl/ca-bundle.pem', 'ssl/cert.pem']) {
+      cpSync(join(dir, 'ca'), join(etc, path));
+      assert.deepEqual(await imported(node, { url }), content, path);
+      await client();
+      rmSync(join(etc, path.split('/')[0]), { recursive: true });
+    }
+  });
 
 test('credentials go only to their own host, and appear in no message', async (t) => {
   const [origin, mirror] = [await startOrigin(t), await startOrigin(t, { host: '127.0.0.2' })];
