@@ -27,6 +27,7 @@
 #include "cli/cmd/cmd.h"
 #include "cli/cmd/images/images.h"
 #include "cli/cmd/nodes.h"
+#include "cli/util/firewall.h"
 #include "cli/util/human.h"
 #include "cli/util/metrics.h"
 #include "cli/util/table.h"
@@ -1054,7 +1055,8 @@ static void say_census(struct doctor *d, const struct census *n)
     else if (n->connected == 0)
         doctor_say(d, DOCTOR_WARN, "peers",
                    "Check that the peers are running, and that no firewall "
-                   "blocks UDP in either direction.",
+                   "blocks UDP in either direction. `sudo firn doctor` checks "
+                   "the firewall of the machine on which it runs.",
                    "none of %zu known peers is connected", n->known);
     else
         doctor_say(d, DOCTOR_OK, "peers", NULL,
@@ -1188,6 +1190,111 @@ static void doctor_buffers(struct doctor *d)
         "the kernel limits UDP socket buffers to %s for receiving and %s for "
         "sending, less than p2p.socket_buffer; fast transfers lose packets",
         rtext, wtext);
+}
+
+/* ---- firewall -----------------------------------------------------------*/
+
+/* The interface at which other machines reach `ip`. NULL: the address is not on this machine, or
+ * it belongs to loopback or to a bridge of containers or VMs. */
+static const char *find_outer_interface(const struct ifaddrs *all,
+                                        struct addr ip)
+{
+    static const char *const bridges[] = {"docker", "br-", "virbr", "podman"};
+
+    addr_set_port(&ip, 0);
+    for (const struct ifaddrs *i = all; i != NULL; i = i->ifa_next) {
+        struct addr a;
+
+        if (i->ifa_addr == NULL ||
+            addr_from_sockaddr(i->ifa_addr, &a) != ERR_OK ||
+            !addr_equal(&a, &ip))
+            continue;
+        for (size_t k = 0; k < sizeof bridges / sizeof *bridges; k++)
+            if (strncmp(i->ifa_name, bridges[k], strlen(bridges[k])) == 0)
+                return NULL;
+        return addr_is_loopback(&a) ? NULL : i->ifa_name;
+    }
+    return NULL;
+}
+
+/* Warns if the listener is blocked at all of the node's addresses. A port that is open on only
+ * one network is the administrator's choice. */
+static void check_listener(struct doctor *d, const struct firewall *f,
+                           const struct ifaddrs *all,
+                           const struct addr *listener, bool is_http)
+{
+    struct firewall_packet p = {.is_tcp = is_http, .port = addr_port(listener)};
+    char advice[FIREWALL_ADVICE_SIZE], later_advice[FIREWALL_ADVICE_SIZE];
+    const char *name = NULL;
+    const json_t *v;
+    size_t i;
+
+    json_array_foreach(json_object_get(d->node, "addresses"), i, v)
+    {
+        const char *blocker;
+        struct addr a;
+
+        if (!json_is_string(v) ||
+            addr_parse(json_string_value(v), &a, NULL) != ERR_OK)
+            continue;
+        addr_set_port(&a, p.port);
+        p.is_v6 = addr_is_v6(&a);
+        p.interface = find_outer_interface(all, a);
+        if (p.interface == NULL || p.is_v6 != addr_is_v6(listener) ||
+            !(addr_is_wildcard(listener) || addr_equal(&a, listener)))
+            continue;
+        blocker =
+            firewall_find_block(f, &p, name == NULL ? advice : later_advice);
+        if (blocker == NULL)
+            return;
+        name = name != NULL ? name : blocker;
+    }
+    if (name != NULL)
+        doctor_say(
+            d, DOCTOR_WARN, "firewall", advice, "%s blocks %s port %u, so %s",
+            name, is_http ? "TCP" : "UDP", p.port,
+            is_http
+                ? "other machines cannot use the API or the dashboard"
+                : "other nodes cannot open a direct connection to this node");
+}
+
+/* Only the first listener that other machines could reach is checked: the others usually have
+ * the same port, and many sites close IPv6 on purpose. */
+static void check_listeners(struct doctor *d, const struct firewall *f,
+                            const struct ifaddrs *all, const json_t *listeners,
+                            bool is_http)
+{
+    const json_t *v;
+    struct addr a;
+    size_t i;
+
+    json_array_foreach(listeners, i, v)
+    {
+        if (json_is_string(v) &&
+            addr_parse(json_string_value(v), &a, NULL) == ERR_OK &&
+            !addr_is_loopback(&a)) {
+            check_listener(d, f, all, &a, is_http);
+            return;
+        }
+    }
+}
+
+static void doctor_firewall(struct doctor *d)
+{
+    struct ifaddrs *all;
+    struct firewall f;
+
+    if (!is_running(d) || http_is_forwarded(d->c->http) ||
+        getifaddrs(&all) != 0)
+        return;
+    firewall_read(&f);
+    check_listeners(
+        d, &f, all,
+        json_object_get(json_object_get(d->node, "p2p"), "listening"), false);
+    check_listeners(d, &f, all, json_object_get(d->node, "http_listening"),
+                    true);
+    firewall_clear(&f);
+    freeifaddrs(all);
 }
 
 /* ---- multicast ----------------------------------------------------------*/
@@ -1682,10 +1789,8 @@ static check_fn *const of_node[] = {
 };
 
 static check_fn *const of_machine[] = {
-    doctor_space,
-    doctor_buffers,
-    doctor_multicast,
-    doctor_time,
+    doctor_space,     doctor_buffers, doctor_firewall,
+    doctor_multicast, doctor_time,
 };
 
 static check_fn *const without_node[] = {
@@ -1808,7 +1913,9 @@ const struct cmd doctor_commands[] = {
          "Check the node and its machine. Each check prints ok, warn or fail,\n"
          "and suggests a fix for a problem. The checks cover versions, access\n"
          "to the HTTP interface, UDP sockets, addresses and NAT, discovery,\n"
-         "peers, clock, disk, limits and background tasks.\n"
+         "peers, clock, disk, limits and background tasks. As root, the\n"
+         "command also checks whether firewalld, ufw or nftables blocks a "
+         "port.\n"
          "\n"
          "If the node requires a login that you lack, the command checks only\n"
          "whether the node is ready.\n"
