@@ -42,6 +42,8 @@ install(FILES ${PROJECT_SOURCE_DIR}/packaging/sysusers.conf RENAME firn.conf
   DESTINATION lib/sysusers.d)
 install(FILES ${PROJECT_SOURCE_DIR}/packaging/tmpfiles.conf RENAME firn.conf
   DESTINATION lib/tmpfiles.d)
+install(FILES ${PROJECT_SOURCE_DIR}/packaging/sysctl/00-firn.conf DESTINATION lib/sysctl.d)
+install(PROGRAMS ${PROJECT_SOURCE_DIR}/packaging/sysctl/raise-buffer-limits DESTINATION share/firn)
 set(firewall ${PROJECT_SOURCE_DIR}/packaging/firewall)
 install(FILES ${firewall}/firn.xml ${firewall}/firn-api.xml DESTINATION lib/firewalld/services)
 # ufw reads only /etc/ufw/applications.d, which is outside the prefix.

@@ -7,6 +7,7 @@ import { parseArgs } from 'node:util';
 
 import { scoped, tempDir } from '../node/lib/scope.mjs';
 import { writeRandom } from '../node/lib/content.mjs';
+import { compareBuffers } from './buffers.mjs';
 import { compareDisks } from './disks.mjs';
 import { compareDocs } from './docs.mjs';
 import { measureEngine } from './engine.mjs';
@@ -47,6 +48,7 @@ const PARTS = {
   hash: compareHashes,
   upload: compareUploads,
   paths: comparePaths,
+  buffers: compareBuffers,
   images: placeImages,
   get: compareGets,
   gets: compareSmallGets,
@@ -56,7 +58,7 @@ const PARTS = {
 };
 
 // Network namespaces and sshd need root.
-const USUAL = Object.keys(PARTS).filter((name) => !/^(paths|images|import|files|disks|nbd)/.test(name));
+const USUAL = Object.keys(PARTS).filter((name) => !/^(paths|buffers|images|import|files|disks|nbd)/.test(name));
 
 const NEED_FILE = ['transfer', 'sources', 'hash', 'upload', 'get'];
 

@@ -21,7 +21,7 @@ const PORT = 8420;
 const SIZE = 700e6; // more than any run brings
 
 // `delay` is that of one direction. BBR of TCP needs a queue of one round trip.
-const PATHS = {
+export const PATHS = {
   '50 ms, 250 Mbit/s': { delay: 25, rate: 250 },
   '50 ms, 250 Mbit/s, 1 % loss': { delay: 25, rate: 250, loss: 1 },
   '200 ms, 250 Mbit/s, 0.1 % loss':
@@ -53,10 +53,10 @@ async function download(b, url, seconds) {
   return Number(Buffer.concat(await said).toString()) * 8 / 1e6;
 }
 
-/** Mbit/s of a transfer. */
-async function transfer(receiver, ticket, seconds) {
+/** Mbit/s of a transfer. `source` is the body of POST /transfers. */
+export async function transfer(receiver, source, seconds) {
   const start = performance.now();
-  const { id } = await receiver.api('POST', '/transfers', { json: { ticket } });
+  const { id } = await receiver.api('POST', '/transfers', { json: source });
   await Promise.race([
     receiver.ended(id, seconds * 1000).catch(() => {}),
     new Promise((done) => { setTimeout(done, seconds * 1000); }),
@@ -88,10 +88,10 @@ const kinds = {
   Firn: async (scope, { a, b }, file) => {
     const { node, ticket } = await serve(scope, a, file);
     const receiver = await Firnd.start(scope, { ns: b });
-    const first = await transfer(receiver, ticket, SECONDS);
+    const first = await transfer(receiver, { ticket }, SECONDS);
     const { hash } = await node.addFile(`${file}2`);
     return [first,
-      await transfer(receiver, await node.ticket(hash), SECONDS)];
+      await transfer(receiver, { ticket: await node.ticket(hash) }, SECONDS)];
   },
   iroh: async (scope, { a, b }, file) => {
     const provider = await Iroh035.start(scope, { ns: a, persistent: true });
@@ -125,7 +125,7 @@ function share(file) {
     const { ticket, url } = await serve(scope, a, file);
     const receiver = await Firnd.start(scope, { ns: b });
     const both = await Promise.all([
-      transfer(receiver, ticket, SHARED_SECONDS), download(b, url, SHARED_SECONDS)]);
+      transfer(receiver, { ticket }, SHARED_SECONDS), download(b, url, SHARED_SECONDS)]);
     note(`one link: Firn ${both[0].toFixed(0)}, TCP ${both[1].toFixed(0)}`);
     return both;
   });

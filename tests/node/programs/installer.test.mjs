@@ -43,6 +43,7 @@ function writeBundle(dir, version, more = {}) {
     'lib/systemd/system/firnd.service': version,
     'lib/firewalld/services/firn.xml': version,
     'share/doc/firn/a page.md': version,
+    'share/firn/raise-buffer-limits': '#!/bin/sh\necho buffers raised\n',
     'share/zsh/vendor-completions/_firn': version,
     ...more,
   });
@@ -90,7 +91,8 @@ test('root installs, upgrades and uninstalls, and data and settings remain', asR
   write(root.dir, { 'var/lib/firn/key': 'key', 'etc/firewalld/services/other.xml': '' });
   const before = root.list('usr/local');
 
-  assert.match(root.run('/1/install --join invitation'), /Installed Firn 1 in \/usr\/local.*node is running/s);
+  assert.match(root.run('/1/install --join invitation'),
+    /buffers raised.*Installed Firn 1 in \/usr\/local.*node is running/s);
   assert.deepEqual(root.calls(), [
     'systemd-sysusers /usr/local/lib/sysusers.d/firn.conf',
     'systemd-tmpfiles --create /usr/local/lib/tmpfiles.d/firn.conf',

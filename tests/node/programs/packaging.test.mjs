@@ -1,7 +1,7 @@
 // packaging/firnd.service without systemd: the test itself does what the unit says.
 import assert from 'node:assert/strict';
 import { execFileSync, spawnSync } from 'node:child_process';
-import { readFileSync, writeFileSync } from 'node:fs';
+import { cpSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
@@ -80,4 +80,26 @@ test('the unit of the mount is valid, and creates no mount namespace that would 
     writeFileSync(copy, text.replace(/^ExecStart=firn/m, `ExecStart=${process.env.FIRN}`));
     const verified = spawnSync('systemd-analyze', ['verify', copy], { encoding: 'utf8' });
     assert.deepEqual([verified.status, verified.stderr], [0, '']);
+  });
+
+test('the installation raises the limits of socket buffers, but neither lowers nor overrides one',
+  { skip: spawnSync('unshare', ['-mn', 'true']).status !== 0 && 'mount namespaces need root' }, (t) => {
+    const dir = tempDir(t);
+    const [script, names] = [join(dir, 'share/firn/raise-buffer-limits'), ['rmem_max', 'wmem_max']];
+    const source = (name) => fileURLToPath(new URL(`../../../packaging/sysctl/${name}`, import.meta.url));
+    cpSync(source('raise-buffer-limits'), script);
+    cpSync(source('00-firn.conf'), join(dir, 'lib/sysctl.d/00-firn.conf'));
+    for (const path of ['net/core', 'etc/sysctl.d']) mkdirSync(join(dir, path), { recursive: true });
+    const raise = (...limits) => {
+      names.forEach((name, i) => writeFileSync(join(dir, 'net/core', name), `${limits[i]}\n`));
+      execFileSync('unshare',
+        ['-mn', 'sh', '-ec', 'mount --bind net /proc/sys/net; mount --bind etc /etc; "$0"', script], { cwd: dir });
+      return names.map((name) => Number(readFileSync(join(dir, 'net/core', name), 'utf8')));
+    };
+
+    assert.deepEqual(raise(212992, 33554432), [8388608, 33554432]);
+    writeFileSync(join(dir, 'etc/sysctl.d/60-own.conf'), 'net.core.rmem_max = 1000000\n#net.core.wmem_max = 1\n');
+    assert.deepEqual(raise(1000000, 212992), [1000000, 8388608]);
+    writeFileSync(join(dir, 'etc/sysctl.d/00-firn.conf'), '');
+    assert.deepEqual(raise(212992, 212992), [212992, 212992]);
   });
