@@ -4,6 +4,7 @@
 #include <inttypes.h>
 #include <pthread.h>
 #include <signal.h>
+#include <stdatomic.h>
 #include <stdlib.h>
 #include <unistd.h>
 
@@ -21,6 +22,7 @@ struct signals {
     struct mailbox *mailbox; /* NULL after the delivery */
     uint64_t timeout_ms;
     pthread_t thread;
+    atomic_bool is_stopped; /* the node has stopped, so the thread must end */
     int signum;
     signals_fn *fn;
     void *arg;
@@ -64,7 +66,7 @@ static int wait_for_signal(void)
     return signum;
 }
 
-/* Returns 0 at the deadline. The thread can be cancelled only here, where it holds no lock. */
+/* Returns 0 at the deadline. */
 static int wait_for_signal_until(uint64_t deadline_ms)
 {
     sigset_t set;
@@ -72,7 +74,6 @@ static int wait_for_signal_until(uint64_t deadline_ms)
     int signum = 0;
 
     stopping_signals(&set);
-    pthread_setcancelstate(PTHREAD_CANCEL_ENABLE, NULL);
     while (signum <= 0 && (now_ms = clock_mono_ms()) < deadline_ms) {
         uint64_t ms = deadline_ms - now_ms;
         struct timespec left = {.tv_sec = (time_t)(ms / 1000),
@@ -80,7 +81,6 @@ static int wait_for_signal_until(uint64_t deadline_ms)
 
         signum = sigtimedwait(&set, NULL, &left);
     }
-    pthread_setcancelstate(PTHREAD_CANCEL_DISABLE, NULL);
     return signum > 0 ? signum : 0;
 }
 
@@ -91,17 +91,20 @@ static _Noreturn void exit_at_once(int code)
     _exit(code);
 }
 
-/* Wait until `ms` after the first request. A second request ends the process. */
-static void wait_for_stop(uint64_t first_ms, uint64_t ms)
+/* Wait until the node has stopped (true), or until `ms` after the first request. A second
+ * request ends the process. */
+static bool wait_for_stop(struct signals *s, uint64_t first_ms, uint64_t ms)
 {
     int signum;
 
     /* A closing terminal, and systemd with SendSIGHUP=, send several signals for one
      * graceful stop. */
-    while ((signum = wait_for_signal_until(first_ms + ms)) != 0)
+    while (!atomic_load(&s->is_stopped) &&
+           (signum = wait_for_signal_until(first_ms + ms)) != 0)
         if ((signum == SIGTERM || signum == SIGINT) &&
             clock_mono_ms() - first_ms >= SAME_REQUEST_MS)
             exit_at_once(128 + signum);
+    return atomic_load(&s->is_stopped);
 }
 
 static void *wait_for_signals(void *arg)
@@ -109,14 +112,15 @@ static void *wait_for_signals(void *arg)
     struct signals *s = arg;
     uint64_t first_ms;
 
-    pthread_setcancelstate(PTHREAD_CANCEL_DISABLE, NULL);
     s->signum = wait_for_signal();
     first_ms = clock_mono_ms();
     mailbox_post(s->mailbox, &s->mail);
 
-    wait_for_stop(first_ms, s->timeout_ms / 2);
+    if (wait_for_stop(s, first_ms, s->timeout_ms / 2))
+        return NULL;
     log_warn(LOG_NODE, "stop: still waiting for %s", stop_stage_get());
-    wait_for_stop(first_ms, s->timeout_ms);
+    if (wait_for_stop(s, first_ms, s->timeout_ms))
+        return NULL;
     log_error(LOG_NODE,
               "stop: timed out after %" PRIu64 " ms while waiting for %s; "
               "the process exits now, and acknowledged data is on disk",
@@ -163,7 +167,10 @@ void signals_stop(struct signals *s)
     if (s == NULL)
         return;
     assert(s->mailbox == NULL);
-    pthread_cancel(s->thread);
+    /* Not pthread_cancel(), which aborts on a host without libgcc_s. The thread waits for
+     * SIGXCPU, and does not count it as a second request. */
+    atomic_store(&s->is_stopped, true);
+    pthread_kill(s->thread, SIGXCPU);
     pthread_join(s->thread, NULL);
     free(s);
 }

@@ -55,8 +55,8 @@ static void log_text_make(struct log_text *line, enum log_format format,
  *   ERR_LIMIT  no thread */
 static enum err log_writer_start(enum log_format format);
 
-/* Wait at most so long for the queue, then end the thread. No other thread may
- * log any more. */
+/* Wait at most so long for the queue, then end the thread, unless it is still
+ * blocked. No other thread may log any more. */
 static void log_writer_stop(unsigned max_ms);
 
 static void log_writer_add(const struct log_text *line);
@@ -315,32 +315,24 @@ static void call_hook(void)
 
 static _Thread_local bool is_writer;
 
-/* The thread can be cancelled only here and in write_some(), so it never leaves a lock behind. */
 static bool is_stalled(void)
 {
     struct pollfd fd = {.fd = STDERR_FILENO, .events = POLLOUT};
-    int state, ready;
 
-    pthread_setcancelstate(PTHREAD_CANCEL_ENABLE, &state);
-    ready = poll(&fd, 1, STALL_MS);
-    pthread_setcancelstate(state, NULL);
-    return ready == 0;
+    return poll(&fd, 1, STALL_MS) == 0;
 }
 
 static ssize_t write_some(const char *bytes, size_t len)
 {
     struct pollfd fd = {.fd = STDERR_FILENO, .events = POLLOUT};
-    int state;
     ssize_t n;
 
     while (is_writer && is_stalled())
         call_hook();
-    pthread_setcancelstate(PTHREAD_CANCEL_ENABLE, &state);
     n = write(STDERR_FILENO, bytes, len);
     /* Somebody who shares the file made it non-blocking. */
     if (n < 0 && errno == EAGAIN && poll(&fd, 1, -1) >= 0)
         n = 0;
-    pthread_setcancelstate(state, NULL);
     return n;
 }
 
@@ -427,7 +419,6 @@ static void *write_batches(void *arg)
     struct log_batch *b;
 
     is_writer = true;
-    pthread_setcancelstate(PTHREAD_CANCEL_DISABLE, NULL);
     while ((b = take_batch()) != NULL)
         write_batch(b);
     return NULL;
@@ -456,17 +447,16 @@ static void log_writer_stop(unsigned max_ms)
     if (!is_running)
         return;
     log_writer_drain(max_ms);
+    /* A blocked thread ends with the process, because pthread_cancel() aborts on a host
+     * without libgcc_s. */
+    if (atomic_load(&unwritten) > 0)
+        return;
     pthread_mutex_lock(&lock);
     is_ending = true;
     pthread_cond_signal(&changed);
     pthread_mutex_unlock(&lock);
-    if (atomic_load(&unwritten) > 0)
-        pthread_cancel(writer);
     pthread_join(writer, NULL);
     is_running = false;
-    for (size_t i = 0; i < 2; i++)
-        batches[i].len = batches[i].gap = 0;
-    atomic_store(&unwritten, 0);
 }
 
 /* ---- any thread ---------------------------------------------------------*/

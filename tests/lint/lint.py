@@ -128,6 +128,8 @@ BANNED = {
     "localtime": "localtime_r", "gmtime": "gmtime_r",
     "ctime": "base/clock.h", "asctime": "base/clock.h",
     "vfork": "posix_spawn",
+    # glibc loads libgcc_s for these, and a host of the bundle may lack it.
+    "pthread_cancel": "a flag", "pthread_exit": "return",
 }
 SLEEPS = {"sleep", "usleep", "nanosleep", "clock_nanosleep", "uv_sleep"}
 

@@ -246,14 +246,17 @@ TEST(log, a_reader_that_stands_still_costs_lines_and_nobody_s_time)
 
 TEST(log, a_reader_that_stays_away_does_not_hold_up_the_end)
 {
-    int fd = capture_pipe();
+    FILE *f = fdopen(capture_pipe(), "r");
 
     CHECK_OK(log_start());
     for (int i = 0; i < MANY; i++)
         log_info(LOG_STORE, "line %d", i);
     log_stop();
+    /* The thread is still blocked, and the next test needs it to end. */
+    CHECK(read_numbers(f) > 0);
+    log_stop();
     release_stderr();
-    close(fd);
+    fclose(f);
 }
 
 TEST(log, lines_right_before_the_end_are_written)
