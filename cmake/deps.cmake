@@ -69,3 +69,13 @@ if(FIRN_STATIC_RAFT AND FIRN_PROGRAMS)
   set_target_properties(PkgConfig::raft PROPERTIES
     INTERFACE_LINK_LIBRARIES "${raft_archive};${lz4_library}")
 endif()
+
+# The shared libarchive needs glibc 2.36, libxml2, ICU and libstdc++, but only for formats
+# that Firn does not use (xar, and writing zip or WARC). --gc-sections omits those.
+option(FIRN_STATIC_ARCHIVE "link libarchive statically" OFF)
+if(FIRN_STATIC_ARCHIVE AND FIRN_PROGRAMS)
+  find_library(archive_archive libarchive.a REQUIRED)
+  set_target_properties(PkgConfig::archive PROPERTIES
+    INTERFACE_LINK_LIBRARIES "${archive_archive};nettle;lz4;zstd;lzma;bz2;z"
+    INTERFACE_LINK_OPTIONS -Wl,--gc-sections)
+endif()
