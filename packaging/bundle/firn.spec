@@ -49,6 +49,7 @@ if [ "$1" -eq 1 ] && command -v systemctl >/dev/null; then
     systemctl --quiet --no-reload enable firnd.service || :
 fi
 if [ -d /run/systemd/system ]; then
+    /usr/share/firn/raise-buffer-limits || :
     systemctl daemon-reload || :
     if systemctl --quiet is-enabled firnd.service; then
         systemctl restart firnd.service || :
