@@ -170,11 +170,14 @@ test('an ordinary user installs into the home directory, or into another prefix'
       ['--user daemon-reload', '--user enable firnd.service', '--user restart firnd.service']);
     assert.match(user.read('my home/.local/share/systemd/user/firnd.service'), /firn.join:%h\/.config\/firn\/join/);
     assert.equal(user.read('my home/.config/firn/join'), 'secret\n');
+    assert.match(user.read('my home/.config/firn/firn.yaml'), /^#/);
+    write(dir, { 'my home/.config/firn/firn.yaml': 'edited' });
     assert.match(user.run('2/install >/dev/null; ~/.local/bin/firnd'), /^firnd 2/);
     assert.deepEqual(user.list('my home/.local/lib'),
       ['firn', 'firn/libraft.so', 'firn/libraft.so.2', 'firn/uninstall']);
     user.run('~/.local/lib/firn/uninstall');
     assert.deepEqual(user.list('my home/.local'), before);
+    assert.equal(user.read('my home/.config/firn/firn.yaml'), 'edited');
 
     assert.match(user.run('1/install --prefix opt/firn'), /No service was started/);
     user.run('cp -a opt/firn copy; 2/install --prefix copy');
