@@ -24,6 +24,8 @@ static const struct kernel sets[BLAKE3_ISA_COUNT][4] = {
     [BLAKE3_AVX512] = {{16, blake3_kernel_avx512},
                        {8, blake3_kernel_avx2},
                        {4, blake3_kernel_sse41}},
+#elif defined(BLAKE3_WITH_NEON)
+    [BLAKE3_NEON] = {{4, blake3_kernel_neon}},
 #endif
 };
 
@@ -46,6 +48,8 @@ bool blake3_has(enum blake3_isa isa)
     default:
         return false;
     }
+#elif defined(BLAKE3_WITH_NEON)
+    return isa == BLAKE3_PORTABLE || isa == BLAKE3_NEON;
 #else
     return isa == BLAKE3_PORTABLE;
 #endif
@@ -72,7 +76,8 @@ void blake3_force(enum blake3_isa isa)
 
 const char *blake3_isa_name(enum blake3_isa isa)
 {
-    static const char *const names[] = {"portable", "sse41", "avx2", "avx512"};
+    static const char *const names[] = {"portable", "sse41", "avx2", "avx512",
+                                        "neon"};
 
     return isa < BLAKE3_ISA_COUNT ? names[isa] : "?";
 }

@@ -23,6 +23,7 @@ enum blake3_isa {
     BLAKE3_SSE41,
     BLAKE3_AVX2,
     BLAKE3_AVX512,
+    BLAKE3_NEON,
     BLAKE3_ISA_COUNT
 };
 

@@ -70,4 +70,7 @@ blake3_kernel_fn blake3_kernel_portable; /* 4 lanes */
 blake3_kernel_fn blake3_kernel_sse41;  /* 4 lanes */
 blake3_kernel_fn blake3_kernel_avx2;   /* 8 lanes */
 blake3_kernel_fn blake3_kernel_avx512; /* 16 lanes */
+#elif defined(__aarch64__) && __BYTE_ORDER__ == __ORDER_LITTLE_ENDIAN__
+#define BLAKE3_WITH_NEON /* every arm64 processor that runs Linux has it */
+blake3_kernel_fn blake3_kernel_neon; /* 4 lanes */
 #endif
