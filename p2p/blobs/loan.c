@@ -2,8 +2,8 @@
 
 #include <assert.h>
 #include <stdlib.h>
-#include <sys/mman.h>
 
+#include "base/pages.h"
 #include "store/blob.h"
 
 struct loan *loan_blob(struct blob *b)
@@ -43,8 +43,7 @@ void loan_unref(void *loan)
     assert(l->refs > 0);
     if (--l->refs > 0)
         return;
-    if (l->pages_len > 0)
-        (void)madvise(l->pages, l->pages_len, MADV_DONTNEED);
+    pages_release(l->pages, l->pages_len);
     blob_unref(l->blob);
     free(l->bytes);
     free(l);

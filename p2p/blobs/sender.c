@@ -18,10 +18,10 @@
 #include <stddef.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/mman.h>
 
 #include "base/err.h"
 #include "base/holes.h"
+#include "base/pages.h"
 #include "blobs/blobs_limits.h"
 #include "blobs/loan.h"
 #include "blobs/sender.h"
@@ -375,9 +375,7 @@ static uint64_t pages_end(const struct sender *s)
 /* Pages that were sent; what is still queued of them is mapped again. */
 static void give_back_pages(const struct sender *s, uint64_t end)
 {
-    uint8_t *base = (uint8_t *)(uintptr_t)s->enc.source.data;
-
-    (void)madvise(base + s->mapped_from, end - s->mapped_from, MADV_DONTNEED);
+    pages_release(s->enc.source.data + s->mapped_from, end - s->mapped_from);
 }
 
 static void end_blob(struct sender *s)

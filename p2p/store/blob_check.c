@@ -2,12 +2,12 @@
 #include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/mman.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/holes.h"
 #include "base/log.h"
+#include "base/pages.h"
 #include "crypto/bao_check.h"
 #include "crypto/tree.h"
 #include "store/blob_check.h"
@@ -973,8 +973,7 @@ static void forget_pages(const struct blob *b, uint64_t begin, uint64_t end)
     uint64_t from = begin / TREE_GROUP * TREE_GROUP;
 
     if (data != NULL && blob_fd(b) >= 0)
-        (void)madvise((void *)(uintptr_t)(data + from), end - from,
-                      MADV_DONTNEED);
+        pages_release(data + from, end - from);
 }
 
 enum err blob_check_ahead(struct blob *b, uint64_t begin, uint64_t end,
