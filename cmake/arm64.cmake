@@ -28,5 +28,6 @@ unset(ENV{PKG_CONFIG_PATH})
 # The linker finds the libraries of libraries here, instead of in the compiler's own libc.
 set(CMAKE_EXE_LINKER_FLAGS_INIT -Wl,-rpath-link,${CMAKE_SYSROOT}/usr/lib/aarch64-linux-gnu)
 
-# The build runs its generators, and the programs for their manual pages.
-set(CMAKE_CROSSCOMPILING_EMULATOR qemu-aarch64 -L ${CMAKE_SYSROOT})
+# The build runs its generators, and the programs for their manual pages. The default
+# processor has pointer authentication, whose emulation makes every call many times slower.
+set(CMAKE_CROSSCOMPILING_EMULATOR qemu-aarch64 -cpu cortex-a72 -L ${CMAKE_SYSROOT})

@@ -126,8 +126,9 @@ function(firn_test kind folder file)
   endif()
   # As for the daemon (daemon.cmake): a thread that is cancelled, as the log's may
   # be, ends with a false report of the address sanitizer otherwise.
-  firn_add_test(${name} COMMAND ${isolated} $<TARGET_FILE:${target}> NEEDS ${target}
-    LABELS ${labels} ${place}
+  firn_add_test(${name}
+    COMMAND ${isolated} ${CMAKE_CROSSCOMPILING_EMULATOR} $<TARGET_FILE:${target}>
+    NEEDS ${target} LABELS ${labels} ${place}
     PROPERTIES PROCESSORS ${quarters}
       ENVIRONMENT "ASAN_OPTIONS=use_sigaltstack=0:quarantine_size_mb=32;${options}")
   # Long ones first, or one processor has nothing to do at the end.
