@@ -9,6 +9,7 @@ import { test } from 'node:test';
 import { tempDir } from '../lib/scope.mjs';
 
 const INSTALLER = fs.readFileSync(new URL('../../../packaging/bundle/install', import.meta.url));
+const INVITATION = `join${'a'.repeat(100)}\n`;
 const NOBODY = 65534;
 const isRoot = process.getuid() === 0;
 const asRoot = { skip: !isRoot && 'chroot needs root' };
@@ -53,7 +54,7 @@ function writeBundle(dir, version, more = {}) {
 /** A directory with the bundles `1` and `2`, in which `spawn` runs a shell command. */
 function host(dir, spawn) {
   for (const version of ['1', '2']) writeBundle(join(dir, version), version);
-  write(dir, { invitation: 'secret\n', 'state/calls': '' });
+  write(dir, { invitation: INVITATION, 'state/calls': '' });
   const read = (path) => fs.readFileSync(join(dir, path), 'utf8');
   const run = (command, status = 0) => {
     fs.writeFileSync(join(dir, 'state/calls'), '');
@@ -97,7 +98,7 @@ test('root installs, upgrades and uninstalls, and data and settings remain', asR
     'systemd-sysusers /usr/local/lib/sysusers.d/firn.conf',
     'systemd-tmpfiles --create /usr/local/lib/tmpfiles.d/firn.conf',
     '--system daemon-reload', '--system enable firnd.service', '--system restart firnd.service']);
-  assert.deepEqual([root.read('etc/firn/join'), root.mode('etc/firn/join')], ['secret\n', 0o600]);
+  assert.deepEqual([root.read('etc/firn/join'), root.mode('etc/firn/join')], [INVITATION, 0o600]);
   assert.deepEqual(['bin/firnd', 'lib/firn', 'share/zsh/site-functions/_firn']
     .map((path) => root.mode(`usr/local/${path}`)), [0o755, 0o755, 0o644]);
 
@@ -116,7 +117,7 @@ test('root installs, upgrades and uninstalls, and data and settings remain', asR
   assert.ok(root.calls().includes('--system stop firnd.service'));
   assert.deepEqual(root.list('usr/local'), before);
   assert.deepEqual(['var/lib/firn/key', 'etc/firn/join', 'etc/firewalld/services/firn.xml'].map(root.read),
-    ['key', 'secret\n', '1']);
+    ['key', INVITATION, '1']);
   assert.match(root.run('/2/install --uninstall', 1), /not installed in \/usr\/local/);
 });
 
@@ -146,6 +147,8 @@ test('a refused or failed upgrade leaves the installed version intact', asRoot, 
     assert.match(root.run(`ulimit -f 100; /${name}/install`, 1), message);
   }
   assert.match(root.run('/2/install --join missing', 1), /Cannot read the invitation/);
+  assert.match(root.run('/2/install --join /2/install', 1), /contains no invitation/);
+  assert.equal(root.read('etc/firn/join'), INVITATION);
   assert.match(root.run('/2/install --prefix /usr/', 1), /belongs to the package manager/);
   assert.match(root.run('/2/install --prefix /2', 1), /into another directory/);
   assert.match(root.run('/2/install --prefix', 2), /needs a value/);
@@ -169,13 +172,14 @@ test('an ordinary user installs into the home directory, or into another prefix'
     assert.deepEqual(user.calls(),
       ['--user daemon-reload', '--user enable firnd.service', '--user restart firnd.service']);
     assert.match(user.read('my home/.local/share/systemd/user/firnd.service'), /firn.join:%h\/.config\/firn\/join/);
-    assert.equal(user.read('my home/.config/firn/join'), 'secret\n');
+    assert.equal(user.read('my home/.config/firn/join'), INVITATION);
     assert.match(user.read('my home/.config/firn/firn.yaml'), /^#/);
     write(dir, { 'my home/.config/firn/firn.yaml': 'edited' });
     assert.match(user.run('2/install >/dev/null; ~/.local/bin/firnd'), /^firnd 2/);
     assert.deepEqual(user.list('my home/.local/lib'),
       ['firn', 'firn/libraft.so', 'firn/libraft.so.2', 'firn/uninstall']);
-    user.run('~/.local/lib/firn/uninstall');
+    assert.deepEqual(user.list('my home/.local/share/firn'), ['key']);
+    user.run(user.run('2/install').match(/\.local\. (.*) removes it/)[1]);
     assert.deepEqual(user.list('my home/.local'), before);
     assert.equal(user.read('my home/.config/firn/firn.yaml'), 'edited');
 
