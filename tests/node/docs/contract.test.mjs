@@ -7,6 +7,7 @@ import { before, test } from 'node:test';
 import { Contract } from '../lib/contract.mjs';
 import { Firnd } from '../lib/firnd.mjs';
 import { fileScope } from '../lib/scope.mjs';
+import { until } from '../lib/wait.mjs';
 
 const API = '/api/v1';
 const DOC = `${API}/docs/contract`;
@@ -207,9 +208,10 @@ test('events of a document', async () => {
     (await expect(200, 'getDocEvents', `${DOC}/events?${query}`)).body;
   const { next } = await poll('wait=0');
   await expect(201, 'putDocValue', `${DOC}/entries/ev`, { body: 'x' });
-  const seen = await poll(`since=${next}&wait=20`);
-  assert.equal(seen.events[0].type, 'insert_local');
-  contract.checkData('DocEvent', seen.events[0].data);
+  // The other node has joined the document, so the events of a sync can come first.
+  const inserted = await until('the write has an event', async () =>
+    (await poll(`since=${next}&wait=20`)).events.find(({ type }) => type === 'insert_local'));
+  contract.checkData('DocEvent', inserted.data);
   await refused(400, 'invalid_request', 'getDocEvents',
     `${DOC}/events?wait=601`);
   for (const query of ['?wait=0', '']) {
