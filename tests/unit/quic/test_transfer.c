@@ -193,11 +193,11 @@ TEST(transfer, a_receiver_that_does_not_consume_stops_the_sender)
 
     p->b.next = (struct flow){.hold = true};
     flow_open(&p->a, &f, 20000000, true);
+    RUN_UNTIL(p->loop, p->b.flows_len == 1 && p->b.flows[0].got >= 1u << 20);
     until = clock_mono_ms() + 300;
     while (clock_mono_ms() < until)
         loop_run_once(p->loop, 10);
     CHECK(p->b.flows[0].got <= 2u << 20);
-    CHECK(p->b.flows[0].got >= 1u << 20);
     CHECK(stream_unsent(f.s) > 0);
     p->b.flows[0].hold = false;
     stream_consume(p->b.flows[0].s, (size_t)p->b.flows[0].held);
