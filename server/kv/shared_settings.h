@@ -84,7 +84,8 @@ ERR_RESULT enum err shared_update(const struct shared_settings *s,
                                   struct config *now, struct errmsg *em);
 
 /* Change `held` to `wanted`, except for the settings that conflict with others or with `start`.
- * Those keep their values. If one does, returns the error of shared_update(), and `em` names it. */
+ * A conflicting setting keeps its value; the result is then the error of shared_update(), and
+ * `em` names the setting. */
 ERR_RESULT enum err shared_select(const struct shared_settings *wanted,
                                   const struct config *start,
                                   struct shared_settings *held,

@@ -1,4 +1,4 @@
-/* What the stop of the node is waiting for, so that a stop that takes too long can name it.
+/* The current stage of the node's shutdown. The log names the stage if the shutdown is slow.
  *
  * The process has one stage, because only firnd reads it, and firnd runs one node.
  *

@@ -15,7 +15,7 @@ struct hook {
 
 /* Run the command in a process group of its own, without standard input. The group is ended if
  * this process dies meanwhile. `output` receives the end of what the command has printed, as UTF-8
- * without credentials. What a background process prints after the end of the shell is discarded.
+ * without credentials. Later output of a background process is discarded once the shell has ended.
  *   ERR_CONFLICT   the command has failed or timed out
  *   ERR_CANCELLED  interrupt_seen(); the process group has been ended
  *   ERR_IO         the shell cannot be started */
