@@ -71,8 +71,12 @@ async function fake(t, routes = {}) {
 const links = (page) => page.locator('.links-table tbody tr');
 const row = (page, n) => page.locator(`tr[data-id="${nodeId(n)}"]`);
 
-const openTab = (page, name) =>
-  page.getByRole('navigation', { name: 'Tables' }).getByRole('link', { name }).click();
+/** The page changes on "hashchange", which follows the click. */
+async function openTab(page, name) {
+  const tab = page.getByRole('navigation', { name: 'Tables' }).getByRole('link', { name });
+  await tab.click();
+  await tab.and(page.locator('[aria-current]')).waitFor();
+}
 
 /** Makes the fake a member of a cluster of `size` nodes in four sites. Node 2 is offline. */
 function asCluster(it, size) {
@@ -115,7 +119,9 @@ test('the network on the page', { skip: missing }, async (t) => {
   await t.test('nodes: all of them in a picture, their links also as a table', async (tt) => {
     const page = await open(tt, await fake(tt), 'Nodes');
     await page.getByRole('figure', { name: '5 nodes, 10 links; 0 offline' }).waitFor();
-    assert.match(await row(page, 0).innerText(), /attic-0\s+This node[^]*3\.72 GiB/);
+    // The row combines the responses of several requests.
+    await until('the row is complete', async () =>
+      /attic-0\s+This node[^]*3\.72 GiB/.test(await row(page, 0).innerText()));
     await openTab(page, 'Links 10');
     assert.equal(await links(page).count(), 10);
     assert.match(await page.locator('.links-table tbody').innerText(), /130 ms/);

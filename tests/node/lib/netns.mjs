@@ -223,6 +223,9 @@ export class Netns {
     // IPv6 addresses can be used at once, without duplicate address detection.
     await ns.#sysctl('net/ipv6/conf/default/accept_dad', 0);
     await ns.#sysctl('net/ipv6/conf/all/accept_dad', 0);
+    // reach() needs a port that the system chose outside to be free inside as well. The system
+    // therefore chooses the ports inside from below its default range, which starts at 32768.
+    await ns.#sysctl('net/ipv4/ip_local_port_range', '16384 32767');
     return ns;
   }
 
