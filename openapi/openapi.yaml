@@ -4994,7 +4994,7 @@ paths:
           content:
             application/json:
               schema: {type: object, required: [items, next], properties: {items: {type: array, items: {$ref: "#/components/schemas/Invitation"}}, next: {$ref: "#/components/schemas/Next"}}}
-              example: {items: [{id: ae58ff8833241ac82d6ff7611046ed67b5072d142c588d0063e942d9a75502b6, made_by: ae58ff8833241ac82d6ff7611046ed67b5072d142c588d0063e942d9a75502b6, created: "2026-11-20T10:11:12.345Z", expires: "2026-11-20T10:11:12.345Z", reusable: false, ephemeral: false, used_by: null}], next: null}
+              example: {items: [{id: ae58ff8833241ac82d6ff7611046ed67b5072d142c588d0063e942d9a75502b6, made_by: ae58ff8833241ac82d6ff7611046ed67b5072d142c588d0063e942d9a75502b6, created: "2026-11-20T10:11:12.345Z", expires: "2026-11-20T10:11:12.345Z", reusable: false, ephemeral: false, consumer: false, used_by: null}], next: null}
         "400": {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
     post:
@@ -5020,8 +5020,8 @@ paths:
           headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}}
           content:
             application/json:
-              schema: {type: object, required: [id, code, expires, reusable, ephemeral], properties: {id: {type: string}, code: {type: string}, expires: {type: string, format: date-time}, reusable: {type: boolean}, ephemeral: {type: boolean}}}
-              example: {id: ae58ff8833241ac82d6ff7611046ed67b5072d142c588d0063e942d9a75502b6, code: joinafcxd..., expires: "2026-11-20T10:11:12.345Z", reusable: false, ephemeral: false}
+              schema: {type: object, required: [id, code, expires, reusable, ephemeral], properties: {id: {type: string}, code: {type: string}, expires: {type: string, format: date-time}, reusable: {type: boolean}, ephemeral: {type: boolean}, consumer: {type: boolean}}}
+              example: {id: ae58ff8833241ac82d6ff7611046ed67b5072d142c588d0063e942d9a75502b6, code: joinafcxd..., expires: "2026-11-20T10:11:12.345Z", reusable: false, ephemeral: false, consumer: false}
         "400": {$ref: "#/components/responses/Problem"}
         "403": {$ref: "#/components/responses/Problem"}
         "404": {$ref: "#/components/responses/Problem"}
@@ -6820,6 +6820,7 @@ components:
         state: {$ref: "#/components/schemas/MemberState"}
         last_seen: {$ref: "#/components/schemas/MemberLastSeen"}
         role: {$ref: "#/components/schemas/MemberRole"}
+        consumer: {$ref: "#/components/schemas/MemberConsumer"}
     MemberState:
       type: string
       enum: [online, draining, offline]
@@ -6830,6 +6831,9 @@ components:
       type: [string, "null"]
       format: date-time
       description: When an offline member was last known to be running; up to `peers.dead_after` earlier for a member without a link to this node. Null if the member is online or was never seen.
+    MemberConsumer:
+      type: boolean
+      description: True if the member cannot change the cluster. The role of a consumer is `member` or `ephemeral`.
     MemberRole:
       type: string
       enum: [leader, voter, member, ephemeral]
@@ -6860,6 +6864,7 @@ components:
         expires: {type: string, format: date-time}
         reusable: {type: boolean}
         ephemeral: {type: boolean}
+        consumer: {type: boolean}
         used_by: {type: [string, "null"]}
     InvitationAdd:
       type: object
@@ -6873,6 +6878,12 @@ components:
           description: |
             Admit ephemeral members. They are removed after `cluster.expire_after` offline, and
             they neither vote, invite, admit nor remove other nodes. Needs feature level 3.
+        consumer:
+          type: boolean
+          default: false
+          description: |
+            Admit consumers. They download, cache and serve files, follow configurations and report
+            their own status, and change nothing else. Needs feature level 4.
         addresses:
           type: array
           maxItems: 3
@@ -7023,6 +7034,7 @@ components:
         state: {$ref: "#/components/schemas/MemberState"}
         last_seen: {$ref: "#/components/schemas/MemberLastSeen"}
         role: {$ref: "#/components/schemas/MemberRole"}
+        consumer: {$ref: "#/components/schemas/MemberConsumer"}
     Token:
       type: object
       required: [name, scopes, created, expires, used]

@@ -160,9 +160,12 @@ static enum err read_invitation(const struct opts *o, json_t **out,
 
     *out = json_pack("{s:I, s:b}", "expires_s", (json_int_t)seconds, "reusable",
                      (int)opts_has(o, "reusable"));
-    /* Older nodes refuse the field, even if it is false. */
+    /* Older nodes refuse these fields, even if they are false. */
     if (opts_has(o, "ephemeral") &&
         json_object_set_new(*out, "ephemeral", json_true()) != 0)
+        return ERR_NOMEM;
+    if (opts_has(o, "consumer") &&
+        json_object_set_new(*out, "consumer", json_true()) != 0)
         return ERR_NOMEM;
     return e == ERR_OK ? add_addresses(o, *out, em) : e;
 }
@@ -800,6 +803,8 @@ static const struct opt code_options[] = {
      "admit any number of nodes, through any member"},
     {"ephemeral", 0, NULL, OPT_NOTHING,
      "admit nodes that expire when they stay offline"},
+    {"consumer", 0, NULL, OPT_NOTHING,
+     "admit nodes that cannot change the cluster"},
     {"expires", 0, "TIME", OPT_NOTHING,
      "lifetime of the invitation (default 1h)"},
     {"address", 0, "HOST[:PORT]", OPT_NOTHING,
@@ -886,7 +891,11 @@ static const struct cmd cluster_subcommands[] = {
          "\n"
          "With --ephemeral, the cluster removes each admitted node once that\n"
          "node has been offline for cluster.expire_after. Ephemeral members\n"
-         "neither vote, invite, admit nor remove other nodes.",
+         "neither vote, invite, admit nor remove other nodes.\n"
+         "\n"
+         "With --consumer, each admitted node downloads, caches and serves\n"
+         "files and follows configurations, but cannot publish or change\n"
+         "anything in the cluster. Use both options for workers.",
      .options = code_options,
      .exec = cmd_cluster_invite},
     {.name = "cluster prepare",

@@ -105,9 +105,9 @@ _firn()
         config\ set) kind=nothing; options=" --all --label --url --node --json --quiet --verbose --help " ;;
         config\ rm) kind=nothing; options=" --all --label --url --node --json --quiet --verbose --help " ;;
         cluster) kind=cluster-commands; options=" --url --node --json --quiet --verbose --help " ;;
-        cluster\ new) kind=nothing; options=" --reusable --ephemeral --expires --address --url --node --json --quiet --verbose --help " ;;
+        cluster\ new) kind=nothing; options=" --reusable --ephemeral --consumer --expires --address --url --node --json --quiet --verbose --help " ;;
         cluster\ join) kind=nothing; options=" --address --code-file --url --node --json --quiet --verbose --help " ;;
-        cluster\ invite) kind=nothing; options=" --reusable --ephemeral --expires --address --url --node --json --quiet --verbose --help " ;;
+        cluster\ invite) kind=nothing; options=" --reusable --ephemeral --consumer --expires --address --url --node --json --quiet --verbose --help " ;;
         cluster\ prepare) kind=files; options=" --name --address --expires --ephemeral --url --node --json --quiet --verbose --help " ;;
         cluster\ ls) kind=nothing; options=" --url --node --json --quiet --verbose --help " ;;
         cluster\ drain) kind=nothing; options=" --no-wait --status --undo --url --node --json --quiet --verbose --help " ;;

@@ -413,7 +413,9 @@ struct acl_peer node_acl_peer(const struct node *n, const struct node_id *id)
     if (node_has_cluster(n))
         peer.cluster =
             n->cluster.now != NULL ? ACL_CLUSTER_LIST : ACL_CLUSTER_SECRET;
-    if (node_is_member(n, id))
+    if (node_is_consumer(n, id))
+        peer.standing = ACL_CONSUMER;
+    else if (node_is_member(n, id))
         peer.standing =
             peer.cluster == ACL_CLUSTER_NONE ? ACL_NEIGHBOUR : ACL_MEMBER;
     else if (n->cluster.now != NULL &&

@@ -8,7 +8,26 @@
 /* A node without a cluster treats the nodes linked to it as if they were members. */
 static bool is_inside(const struct acl_peer *peer)
 {
-    return peer->standing == ACL_MEMBER || peer->standing == ACL_NEIGHBOUR;
+    return peer->standing == ACL_MEMBER || peer->standing == ACL_CONSUMER ||
+           peer->standing == ACL_NEIGHBOUR;
+}
+
+/* Everything that is not listed here is denied to a consumer. It may send document entries,
+ * because it relays those of other members; each entry is then authorized by its author. */
+static bool is_open_to_consumer(enum acl_action action, enum acl_kind kind)
+{
+    switch (kind) {
+    case ACL_BLOB:
+    case ACL_IMAGE:
+        return action == ACL_READ;
+    case ACL_DOCUMENT:
+    case ACL_SYSTEM_DOCUMENT:
+        return action == ACL_READ || action == ACL_WRITE;
+    case ACL_CLUSTER:
+        return action == ACL_READ || action == ACL_LINK || action == ACL_JOIN;
+    default:
+        return false;
+    }
 }
 
 static bool is_admitted_by_rule(const struct acl_peer *peer)
@@ -31,6 +50,9 @@ static enum acl_verdict check_peer(const struct acl_peer *peer,
     if (peer->standing == ACL_REMOVED &&
         !(action == ACL_JOIN && object->is_newer_than_removal))
         return ACL_DENIED_REMOVED;
+    if (peer->standing == ACL_CONSUMER &&
+        !is_open_to_consumer(action, object->kind))
+        return ACL_DENIED_CONSUMER;
     if (action == ACL_JOIN ||
         (action == ACL_LINK && peer->cluster != ACL_CLUSTER_LIST))
         return ACL_ALLOWED;
@@ -45,7 +67,8 @@ static enum acl_verdict check_peer(const struct acl_peer *peer,
         object->kind == ACL_URL)
         return is_inside(peer) ? ACL_ALLOWED : ACL_DENIED_NON_MEMBER;
     if (object->kind == ACL_SYSTEM_DOCUMENT && action != ACL_READ &&
-        peer->cluster != ACL_CLUSTER_NONE && peer->standing != ACL_MEMBER)
+        peer->cluster != ACL_CLUSTER_NONE && peer->standing != ACL_MEMBER &&
+        peer->standing != ACL_CONSUMER)
         return ACL_DENIED_NON_MEMBER;
     if (object->kind == ACL_IMAGE && action != ACL_READ &&
         peer->standing != ACL_MEMBER)
@@ -133,6 +156,8 @@ enum acl_verdict acl_check(const struct acl_who *who, enum acl_action action,
 
         if (verdict != ACL_ALLOWED || !who->is_caller)
             return verdict;
+        if (who->peer->standing == ACL_CONSUMER)
+            return ACL_DENIED_CONSUMER;
         if (!can_be_forwarded(action, object))
             return ACL_DENIED_FORWARDED;
     }

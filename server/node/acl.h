@@ -31,6 +31,7 @@ enum acl_standing {
     ACL_NON_MEMBER,
     ACL_NEIGHBOUR, /* linked to this node, and neither of them has a cluster */
     ACL_MEMBER,
+    ACL_CONSUMER, /* a member that reads, and reports only its own state */
     ACL_REMOVED
 };
 
@@ -93,6 +94,7 @@ enum acl_verdict {
     ACL_ALLOWED,
     ACL_DENIED_REMOVED,    /* the peer was removed from the cluster */
     ACL_DENIED_NON_MEMBER, /* only members may do this */
+    ACL_DENIED_CONSUMER,   /* the peer is a consumer */
     ACL_DENIED_RULE, /* access.peers excludes the peer, and no ticket applies */
     ACL_DENIED_SCOPE,    /* the caller lacks acl_scope() */
     ACL_DENIED_FORWARDED /* only a direct caller may do this */

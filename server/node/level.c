@@ -106,7 +106,7 @@ static void check_level(struct timer *t, void *arg)
     /* Only one member signs, so that each level needs only one record. */
     do
         first = members_next(n->cluster.now->members, &it);
-    while (first != NULL && first->is_ephemeral);
+    while (first != NULL && !member_can_sign(first));
     if (first == NULL || !node_id_equal(&first->id, &n->key.id))
         return;
     current = members_level(n->cluster.now->members);

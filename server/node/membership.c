@@ -953,8 +953,30 @@ static void choose_invite_addrs(const struct node *n, struct join_code *c,
         add_addr(c, &own[i]);
 }
 
-enum err cluster_invite(struct node *n, uint64_t expires_ms, bool is_reusable,
-                        bool is_ephemeral, const struct join_addrs *chosen,
+static enum err announce_code(struct node *n, const struct node_id *code,
+                              const struct invitation_terms *t,
+                              struct errmsg *em)
+{
+    struct members *m = n->cluster.now->members;
+    enum err e;
+
+    if (t->is_consumer)
+        e = members_invite_consumer(m, &n->key, code, t->expires_ms,
+                                    t->is_reusable, t->is_ephemeral,
+                                    clock_wall_ms());
+    else
+        e = (t->is_ephemeral ? members_invite_ephemeral : members_invite)(
+            m, &n->key, code, t->expires_ms, t->is_reusable, clock_wall_ms());
+    if (e == ERR_UNSUPPORTED)
+        err_set(em, "%s need feature level %u, but the cluster uses level %u.",
+                t->is_consumer ? "Consumers" : "Ephemeral members",
+                t->is_consumer ? FEATURE_LEVEL_CONSUMERS : FEATURE_LEVEL_FLEET,
+                members_level(m));
+    return e;
+}
+
+enum err cluster_invite(struct node *n, const struct invitation_terms *terms,
+                        const struct join_addrs *chosen,
                         char out[static JOIN_CODE_SIZE], struct errmsg *em)
 {
     struct join_code c = {0};
@@ -969,17 +991,10 @@ enum err cluster_invite(struct node *n, uint64_t expires_ms, bool is_reusable,
         return e;
     c.founder = *members_founder(n->cluster.now->members);
     rng_bytes(c.seed, sizeof c.seed);
-    choose_invite_addrs(n, &c, chosen, is_reusable);
+    choose_invite_addrs(n, &c, chosen, terms->is_reusable);
     join_code_key(&c, &key);
     members_forget_codes(n->cluster.now->members, clock_wall_ms());
-    e = (is_ephemeral ? members_invite_ephemeral : members_invite)(
-        n->cluster.now->members, &n->key, &key.id, expires_ms, is_reusable,
-        clock_wall_ms());
-    if (e == ERR_UNSUPPORTED)
-        err_set(em,
-                "Ephemeral members need feature level %u, but the cluster "
-                "uses level %u.",
-                FEATURE_LEVEL_FLEET, members_level(n->cluster.now->members));
+    e = announce_code(n, &key.id, terms, em);
     if (e == ERR_OK)
         e = cluster_publish(n);
     if (e == ERR_OK)

@@ -16,6 +16,7 @@
 #include "server/node/acl.h"
 #include "server/node/cluster_file.h"
 #include "server/node/compaction.h"
+#include "server/node/consumers.h"
 
 struct doc_access;
 struct node;
@@ -38,6 +39,7 @@ struct node_cluster {
     struct cluster_change *waiting;
     struct cluster_file file;
     struct node_compaction compaction;
+    struct node_consumers consumers;
     struct timer *level_timer; /* used by level.c */
 };
 
@@ -102,14 +104,19 @@ void cluster_join(struct node *n, const char *code,
  * cluster_remove(). */
 void cluster_leave(struct node *n, cluster_done_fn *done, void *arg);
 
+struct invitation_terms {
+    uint64_t expires_ms; /* wall clock */
+    bool is_reusable, is_ephemeral, is_consumer;
+};
+
 /* Create an invitation. It contains the `chosen` addresses or, if there are none, this node's
  * best addresses.
  *   ERR_NOT_FOUND  the node has no member list
  *   ERR_ACCESS     the node was removed
  *   ERR_CLOSED     p2p is off
- *   ERR_UNSUPPORTED  `is_ephemeral` is set, and the feature level is too low */
-ERR_RESULT enum err cluster_invite(struct node *n, uint64_t expires_ms,
-                                   bool is_reusable, bool is_ephemeral,
+ *   ERR_UNSUPPORTED  the feature level is too low for `terms` */
+ERR_RESULT enum err cluster_invite(struct node *n,
+                                   const struct invitation_terms *terms,
                                    const struct join_addrs *chosen,
                                    char out[static JOIN_CODE_SIZE],
                                    struct errmsg *em);

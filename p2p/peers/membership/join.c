@@ -277,6 +277,10 @@ static bool check_guest(struct guest *g, const struct join_cluster *c)
         refuse_guest(g, JOIN_OTHER_CLUSTER,
                      "The node at the invitation's address belongs to another "
                      "cluster.");
+    else if (self->is_consumer)
+        refuse_guest(g, JOIN_CANNOT_ADMIT,
+                     "The node at the invitation's address is a consumer, "
+                     "which cannot admit nodes.");
     else if (self->is_ephemeral)
         refuse_guest(g, JOIN_CANNOT_ADMIT,
                      "The node at the invitation's address is an ephemeral "

@@ -90,7 +90,7 @@ enum join_refusal {
     JOIN_OTHER_CLUSTER, /* its cluster has another founder */
     JOIN_UNEXPLAINED,   /* a released version, which sends no reason */
     /* The following reasons come from members of the invitation's cluster. */
-    JOIN_CANNOT_ADMIT, /* the member is ephemeral */
+    JOIN_CANNOT_ADMIT, /* the member is ephemeral or a consumer */
     JOIN_REFUSED,      /* the invitation or the request is not acceptable */
     JOIN_EXPELLED      /* the joining node was removed by an operator */
 };

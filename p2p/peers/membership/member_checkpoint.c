@@ -121,13 +121,20 @@ static bool describe_ended(const struct members *m, const struct node_id *id,
     const struct member_record *r;
 
     if (!is_known)
-        *out = (struct member_ended){
-            .id = *id, .epoch = epoch, .is_ephemeral = true};
+        *out = (struct member_ended){.id = *id,
+                                     .epoch = epoch,
+                                     .is_ephemeral = true,
+                                     .is_consumer = true};
     while ((r = member_scan_next(&s)) != NULL) {
         if (r->is_marked)
             return false;
         is_known |= r->was_admitted;
-        out->is_ephemeral &= !r->was_admitted || r->is_ephemeral;
+        if (r->was_admitted &&
+            member_rank(r->is_consumer, r->is_ephemeral) <
+                member_rank(out->is_consumer, out->is_ephemeral)) {
+            out->is_consumer = r->is_consumer;
+            out->is_ephemeral = r->is_ephemeral;
+        }
     }
     s = member_scan_epoch(m, MEMBER_REMOVE, id, epoch);
     while ((r = member_scan_next(&s)) != NULL) {
@@ -152,7 +159,8 @@ static bool is_confirmed(const struct members *m,
         if (!describe_ended(m, &e.id, e.epoch, &own) || e.how > own.how ||
             e.at_ms > own.at_ms ||
             (e.how == MEMBER_EXPELLED && e.at_ms != own.at_ms) ||
-            e.is_ephemeral != own.is_ephemeral)
+            e.is_ephemeral != own.is_ephemeral ||
+            e.is_consumer != own.is_consumer)
             return false;
     }
     return true;

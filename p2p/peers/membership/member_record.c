@@ -15,6 +15,9 @@ static const char domain[] = "firn member 1";
 #define ENDED_EPOCH_AT NODE_ID_LEN
 #define ENDED_FLAGS_AT (ENDED_EPOCH_AT + 4)
 #define ENDED_TIME_AT (ENDED_FLAGS_AT + 1)
+/* The flag byte has `how` between these two bits. */
+#define ENDED_IS_EPHEMERAL 1
+#define ENDED_IS_CONSUMER 8
 
 _Static_assert(NODE_ID_LEN == HASH_SIZE,
                "ids and hashes are items of one size");
@@ -40,8 +43,10 @@ member_ended_read(const uint8_t entry[static MEMBER_ENDED_LEN])
     struct member_ended e = {
         .epoch = (uint32_t)read_big_endian(entry + ENDED_EPOCH_AT,
                                            entry + ENDED_FLAGS_AT),
-        .how = (enum member_ending)(entry[ENDED_FLAGS_AT] >> 1),
-        .is_ephemeral = (entry[ENDED_FLAGS_AT] & 1) != 0,
+        .how = (enum member_ending)(
+            (entry[ENDED_FLAGS_AT] & ~ENDED_IS_CONSUMER) >> 1),
+        .is_ephemeral = (entry[ENDED_FLAGS_AT] & ENDED_IS_EPHEMERAL) != 0,
+        .is_consumer = (entry[ENDED_FLAGS_AT] & ENDED_IS_CONSUMER) != 0,
         .at_ms =
             read_big_endian(entry + ENDED_TIME_AT, entry + MEMBER_ENDED_LEN)};
 
@@ -54,7 +59,9 @@ void member_ended_write(const struct member_ended *e,
 {
     memcpy(out, e->id.b, NODE_ID_LEN);
     write_big_endian(out + ENDED_EPOCH_AT, out + ENDED_FLAGS_AT, e->epoch);
-    out[ENDED_FLAGS_AT] = (uint8_t)(2 * e->how + e->is_ephemeral);
+    out[ENDED_FLAGS_AT] =
+        (uint8_t)(2 * e->how + (e->is_ephemeral ? ENDED_IS_EPHEMERAL : 0) +
+                  (e->is_consumer ? ENDED_IS_CONSUMER : 0));
     write_big_endian(out + ENDED_TIME_AT, out + MEMBER_ENDED_LEN, e->at_ms);
 }
 
@@ -75,14 +82,15 @@ static bool read_u32(struct cursor *c, uint32_t max, uint32_t *out)
     return true;
 }
 
-static bool read_flags(struct cursor *c, bool *first, bool *is_ephemeral)
+static bool read_flags(struct cursor *c, bool *first, struct member_record *r)
 {
     uint8_t v;
 
-    if (!cursor_u8(c, &v) || v > (1 | MEMBER_IS_EPHEMERAL))
+    if (!cursor_u8(c, &v) || v > (1 | MEMBER_IS_EPHEMERAL | MEMBER_IS_CONSUMER))
         return false;
     *first = (v & 1) != 0;
-    *is_ephemeral = (v & MEMBER_IS_EPHEMERAL) != 0;
+    r->is_ephemeral = (v & MEMBER_IS_EPHEMERAL) != 0;
+    r->is_consumer = (v & MEMBER_IS_CONSUMER) != 0;
     return true;
 }
 
@@ -91,7 +99,7 @@ static bool read_add(struct cursor *c, struct member_record *r)
     uint64_t len;
 
     return read_u32(c, EPOCH_MAX, &r->epoch) && r->epoch > 0 &&
-           read_flags(c, &r->has_code, &r->is_ephemeral) &&
+           read_flags(c, &r->has_code, r) &&
            (!r->has_code || read_id(c, &r->code)) &&
            field_number(c, NODE_NAME_MAX, &len) &&
            cursor_slice(c, len, &r->name) &&
@@ -135,7 +143,7 @@ static bool read_checkpoint(struct cursor *c, struct member_record *r)
         const uint8_t *entry = r->items + i * MEMBER_ENDED_LEN;
         struct member_ended e;
 
-        if (entry[ENDED_FLAGS_AT] >> 1 > MEMBER_EXPELLED)
+        if ((entry[ENDED_FLAGS_AT] & ~ENDED_IS_CONSUMER) >> 1 > MEMBER_EXPELLED)
             return false;
         e = member_ended_read(entry);
         if (e.epoch == 0 || e.epoch > EPOCH_MAX || e.at_ms > MEMBER_TIME_MAX)
@@ -169,7 +177,7 @@ static bool read_body(struct cursor *c, struct member_record *r)
         return read_own_items(c, MEMBERS_MAX_CHECKPOINTS, HASH_SIZE, r);
     case MEMBER_INVITE:
         return field_number(c, MEMBER_TIME_MAX, &r->expires_ms) &&
-               read_flags(c, &r->is_reusable, &r->is_ephemeral);
+               read_flags(c, &r->is_reusable, r);
     case MEMBER_WITHDRAW:
         return true;
     case MEMBER_LEVEL:

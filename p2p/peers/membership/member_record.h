@@ -38,7 +38,7 @@ struct member_ended {
     struct node_id id; /* not checked to be a valid key */
     uint32_t epoch;
     enum member_ending how;
-    bool is_ephemeral;
+    bool is_ephemeral, is_consumer; /* as admitted */
     uint64_t at_ms;
 };
 #define MEMBER_ENDED_LEN 44
@@ -47,6 +47,7 @@ struct member_ended {
 #define MEMBER_HAS_CODE 1     /* ADD */
 #define MEMBER_IS_REUSABLE 1  /* INVITE */
 #define MEMBER_IS_EPHEMERAL 2 /* requires FEATURE_LEVEL_FLEET */
+#define MEMBER_IS_CONSUMER 4  /* requires FEATURE_LEVEL_CONSUMERS */
 
 /* If only some kinds of record use a field, the field's comment names those kinds. */
 struct member_record {
@@ -69,6 +70,7 @@ struct member_record {
     uint64_t expires_ms;    /* INVITE */
     bool is_reusable;       /* INVITE */
     bool is_ephemeral;      /* ADD, INVITE */
+    bool is_consumer;       /* ADD, INVITE */
     enum member_ending how; /* REMOVE */
     uint32_t level;         /* LEVEL */
 

@@ -219,18 +219,27 @@ static bool is_founding(const struct members *m,
            node_id_equal(&add->by, &m->founder);
 }
 
+static int rank_of(const struct member_record *add)
+{
+    return member_rank(add->is_consumer, add->is_ephemeral);
+}
+
+static bool could_sign(const struct member_ended *e)
+{
+    return member_rank(e->is_consumer, e->is_ephemeral) == 0;
+}
+
 static bool was_admitted(const struct members *m, const struct node_id *id,
-                         uint32_t epoch, bool may_be_ephemeral)
+                         uint32_t epoch, bool in_any_rank)
 {
     struct member_scan s = member_scan_epoch(m, MEMBER_ADD, id, epoch);
     const struct member_record *r;
     struct member_ended e;
 
     while ((r = member_scan_next(&s)) != NULL)
-        if (r->was_admitted && (may_be_ephemeral || !r->is_ephemeral))
+        if (r->was_admitted && (in_any_rank || rank_of(r) == 0))
             return true;
-    return find_entry(m, id, epoch, &e) &&
-           (may_be_ephemeral || !e.is_ephemeral);
+    return find_entry(m, id, epoch, &e) && (in_any_rank || could_sign(&e));
 }
 
 /* True if this ADD was cancelled because the node that signed it was removed. */
@@ -261,7 +270,7 @@ static void follow_chain(struct members *m, uint32_t first, bool with_removals)
     while (len > 0) {
         const struct member_record *by = &m->at[m->queue[--len]];
 
-        if (by->is_ephemeral)
+        if (rank_of(by) > 0)
             continue;
         for (size_t it = find_first(m, true, &by->subject, by->epoch);
              it < m->signed_by_len; it++) {
@@ -292,7 +301,7 @@ static void follow_chains(struct members *m, bool with_removals)
         if (r->kind == MEMBER_ADD && !*mark_of(r, with_removals) &&
             (is_founding(m, r) ||
              (!with_removals && find_entry(m, &r->by, r->by_epoch, &e) &&
-              !e.is_ephemeral)))
+              could_sign(&e))))
             follow_chain(m, i, with_removals);
     }
 }
@@ -329,14 +338,14 @@ static bool signature_counts(const struct members *m,
     return was_admitted(m, &r->by, r->by_epoch, is_departure);
 }
 
-/* If a membership has several ADDs, all nodes show the one with the lowest hash. An ADD that is
- * not ephemeral comes first, because it lets the member sign. */
+/* If a membership has several ADDs, all nodes show the one with the lowest rank, and among
+ * those the one with the lowest hash. */
 static bool is_better_add(const struct member_record *r,
                           const struct member_record *best)
 {
     return r->kind == MEMBER_ADD && r->counts &&
            (best == NULL || r->epoch > best->epoch ||
-            (best->is_ephemeral && !r->is_ephemeral));
+            rank_of(r) < rank_of(best));
 }
 
 static void list_member(struct members *m, const struct member_record *add)
@@ -349,7 +358,8 @@ static void list_member(struct members *m, const struct member_record *add)
                                    .epoch = add->epoch,
                                    .by = add->by,
                                    .since_ms = add->at_ms,
-                                   .is_ephemeral = add->is_ephemeral};
+                                   .is_ephemeral = add->is_ephemeral,
+                                   .is_consumer = add->is_consumer};
     memcpy(one->name, add->name.ptr, add->name.len);
     m->list_len++;
 }
@@ -723,8 +733,7 @@ find_add(const struct members *m, const struct node_id *id, uint32_t epoch)
     const struct member_record *r, *found = NULL;
 
     while ((r = member_scan_next(&s)) != NULL)
-        if (r->counts &&
-            (found == NULL || (found->is_ephemeral && !r->is_ephemeral)))
+        if (r->counts && (found == NULL || rank_of(r) < rank_of(found)))
             found = r;
     return found;
 }
@@ -778,7 +787,7 @@ static bool follow_proof(const struct members *m, const struct node_id *id,
         const struct cluster_member *by;
 
         if (!find_proof(records, &subject, r.by_epoch, &r) || r.by_epoch == 0 ||
-            (steps > 0 && r.is_ephemeral) ||
+            (steps > 0 && rank_of(&r) > 0) ||
             r.epoch <= last_ending(m, &subject).epoch ||
             (verifies && member_record_verify(&r, &m->cluster) != ERR_OK))
             return false;
@@ -863,6 +872,29 @@ static uint32_t admitted_epoch(const struct members *m,
     return epoch;
 }
 
+bool members_is_consumer(const struct members *m, const struct node_id *id)
+{
+    const struct cluster_member *one = members_get(m, id);
+    const struct member_record *r;
+    struct member_scan s;
+    struct member_ended e;
+    uint32_t epoch;
+
+    if (one != NULL)
+        return one->is_consumer;
+    epoch = admitted_epoch(m, id);
+    s = member_scan_epoch(m, MEMBER_ADD, id, epoch);
+    while ((r = member_scan_next(&s)) != NULL)
+        if (r->was_admitted && r->is_consumer)
+            return true;
+    return find_entry(m, id, epoch, &e) && e.is_consumer;
+}
+
+bool member_can_sign(const struct cluster_member *one)
+{
+    return member_rank(one->is_consumer, one->is_ephemeral) == 0;
+}
+
 bool members_was_removed(const struct members *m, const struct node_id *id)
 {
     return !members_has(m, id) && admitted_epoch(m, id) > 0;
@@ -940,14 +972,15 @@ static bool read_code(const struct members *m, const struct member_record *r,
     const struct cluster_member *by = members_get(m, &r->by);
 
     if (r->kind != MEMBER_INVITE || by == NULL || by->epoch != r->by_epoch ||
-        by->is_ephemeral || is_revoked(m, &r->subject))
+        !member_can_sign(by) || is_revoked(m, &r->subject))
         return false;
     *out = (struct members_code){.id = r->subject,
                                  .by = r->by,
                                  .made_ms = r->at_ms,
                                  .expires_ms = r->expires_ms,
                                  .is_reusable = r->is_reusable,
-                                 .is_ephemeral = r->is_ephemeral};
+                                 .is_ephemeral = r->is_ephemeral,
+                                 .is_consumer = r->is_consumer};
     find_use(m, out);
     return true;
 }
@@ -984,7 +1017,7 @@ const struct cluster_member *members_get_signer(const struct members *m,
 {
     const struct cluster_member *by = members_get(m, id);
 
-    return by != NULL && !by->is_ephemeral ? by : NULL;
+    return by != NULL && member_can_sign(by) ? by : NULL;
 }
 
 enum err members_end_record(struct members *m, const struct key *key,
@@ -1028,8 +1061,7 @@ enum err members_add(struct members *m, const struct key *key,
     const struct cluster_member *by =
         is_first ? &founder : members_get_signer(m, &key->id);
     struct members_code known;
-    bool is_ephemeral =
-        code != NULL && members_code(m, code, &known) && known.is_ephemeral;
+    bool is_known = code != NULL && members_code(m, code, &known);
     struct field_writer w;
     struct buf b;
 
@@ -1041,8 +1073,10 @@ enum err members_add(struct members *m, const struct key *key,
         return ERR_LIMIT;
     w = member_record_begin(&b, MEMBER_ADD, id, &by->id, by->epoch, now_ms);
     field_put_varint(&w, next_epoch(m, id));
-    field_put_u8(&w, (code != NULL ? MEMBER_HAS_CODE : 0) |
-                         (is_ephemeral ? MEMBER_IS_EPHEMERAL : 0));
+    field_put_u8(
+        &w, (code != NULL ? MEMBER_HAS_CODE : 0) |
+                (is_known && known.is_ephemeral ? MEMBER_IS_EPHEMERAL : 0) |
+                (is_known && known.is_consumer ? MEMBER_IS_CONSUMER : 0));
     if (code != NULL)
         field_put_bytes(&w, code->b, NODE_ID_LEN);
     field_put_text(&w, name, strlen(name));
@@ -1081,7 +1115,7 @@ enum err members_remove(struct members *m, const struct key *key,
     size_t vouched = 0;
     struct buf b;
 
-    if (by == NULL || (by->is_ephemeral && by != one))
+    if (by == NULL || (!member_can_sign(by) && by != one))
         return ERR_ACCESS;
     if (one == NULL)
         return ERR_NOT_FOUND;
@@ -1155,6 +1189,20 @@ enum err members_invite_ephemeral(struct members *m, const struct key *key,
         return ERR_UNSUPPORTED;
     return invite(m, key, code, expires_ms,
                   MEMBER_IS_EPHEMERAL | (is_reusable ? MEMBER_IS_REUSABLE : 0),
+                  now_ms);
+}
+
+enum err members_invite_consumer(struct members *m, const struct key *key,
+                                 const struct node_id *code,
+                                 uint64_t expires_ms, bool is_reusable,
+                                 bool is_ephemeral, uint64_t now_ms)
+{
+    if (m->level < FEATURE_LEVEL_CONSUMERS)
+        return ERR_UNSUPPORTED;
+    return invite(m, key, code, expires_ms,
+                  MEMBER_IS_CONSUMER |
+                      (is_ephemeral ? MEMBER_IS_EPHEMERAL : 0) |
+                      (is_reusable ? MEMBER_IS_REUSABLE : 0),
                   now_ms);
 }
 

@@ -22,7 +22,7 @@
  *     the REMOVE lists as still admitted (it "vouches" for them). Without this rule, a stolen
  *     node could admit a new key through a member that has not yet received the removal.
  *   - A LEVEL counts if its signer was ever admitted, so the feature level never decreases.
- *   - The only record of an ephemeral member that counts is the REMOVE of itself.
+ *   - The only record of an ephemeral member or a consumer that counts is the REMOVE of itself.
  *
  * docs/protocol.md, "Clusters", describes the encoding.
  *
@@ -48,6 +48,9 @@ struct cluster_member {
     struct node_id by; /* the admitting node; for the founder, itself */
     uint64_t since_ms; /* time of admission, by the wall clock of `by` */
     bool is_ephemeral; /* admitted with an ephemeral invitation */
+    bool is_consumer;  /* admitted with a consumer invitation, or demoted */
+    uint64_t
+        demoted_ms; /* by the demoting node's wall clock; 0 if not demoted */
     char name[NODE_NAME_MAX + 1]; /* name at admission; "" if unknown */
 };
 
@@ -57,6 +60,7 @@ struct members_code {
     uint64_t made_ms, expires_ms;
     bool is_reusable;  /* any member accepts it, from any number of nodes */
     bool is_ephemeral; /* the nodes that it admits are ephemeral members */
+    bool is_consumer;  /* the nodes that it admits are consumers */
     bool is_used;
     struct node_id used_by; /* the first node that used it */
 };
@@ -79,6 +83,10 @@ const struct cluster_member *members_get(const struct members *m,
 /* Iterate in the order of ids. Start with *it = 0; returns NULL at the end. */
 const struct cluster_member *members_next(const struct members *m, size_t *it);
 size_t members_len(const struct members *m);
+/* True if `id` is a consumer, or was one when its latest membership ended. */
+bool members_is_consumer(const struct members *m, const struct node_id *id);
+/* True if the member may change the list: it is neither ephemeral nor a consumer. */
+bool member_can_sign(const struct cluster_member *one);
 /* True if `id` was a member and no longer is. */
 bool members_was_removed(const struct members *m, const struct node_id *id);
 /* As members_was_removed(), but false for a node that left voluntarily or expired. */
@@ -111,13 +119,14 @@ const struct hash *members_fingerprint(const struct members *m);
 
 /* Each function signs a record with a member's key and adds it. `now_ms` is the
  * wall clock.
- *   ERR_ACCESS     `key` does not belong to a member, or belongs to an ephemeral member
- *                  that does anything but remove itself
+ *   ERR_ACCESS     `key` does not belong to a member, or belongs to an ephemeral member or a
+ *                  consumer that does anything but remove itself
  *   ERR_LIMIT      there are too many members or records
  *   ERR_NOMEM */
 
 /* Returns ERR_EXISTS if `id` is already a member. `code` may be NULL and `name`
- * may be "". The founder adds itself first. The new member is ephemeral if `code` is. */
+ * may be "". The founder adds itself first. The new member is ephemeral or a consumer if `code`
+ * says so. */
 ERR_RESULT enum err members_add(struct members *m, const struct key *key,
                                 const struct node_id *id,
                                 const struct node_id *code, const char *name,
@@ -144,6 +153,12 @@ ERR_RESULT enum err members_invite_ephemeral(struct members *m,
                                              const struct node_id *code,
                                              uint64_t expires_ms,
                                              bool is_reusable, uint64_t now_ms);
+/* As members_invite(), for consumers. Returns ERR_UNSUPPORTED if the cluster is below
+ * FEATURE_LEVEL_CONSUMERS. */
+ERR_RESULT enum err
+members_invite_consumer(struct members *m, const struct key *key,
+                        const struct node_id *code, uint64_t expires_ms,
+                        bool is_reusable, bool is_ephemeral, uint64_t now_ms);
 /* Revoke an invitation. Returns ERR_NOT_FOUND if members_code() does not find it. */
 ERR_RESULT enum err members_revoke(struct members *m, const struct key *key,
                                    const struct node_id *code, uint64_t now_ms);

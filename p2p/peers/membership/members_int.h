@@ -38,6 +38,13 @@ struct members {
     uint32_t level;
 };
 
+/* Orders the admissions of one membership: the one with the lowest rank applies. Only a member
+ * of rank 0 may change the list. */
+static inline int member_rank(bool is_consumer, bool is_ephemeral)
+{
+    return 2 * is_consumer + is_ephemeral;
+}
+
 /* Returns NULL unless `id` is a member that may change the list. */
 const struct cluster_member *members_get_signer(const struct members *m,
                                                 const struct node_id *id);

@@ -28,8 +28,7 @@ struct cluster_job {
     char name[CLUSTER_NAME_MAX + 1];
     /* The result of invite, or the input of join: a code that may be part of a command. */
     char code[2 * JOIN_CODE_SIZE];
-    uint64_t expires_ms;
-    bool is_reusable, is_ephemeral;
+    struct invitation_terms terms;
     bool keeps_invitations;  /* input of remove */
     bool stays_closed;       /* input of leave */
     struct join_addrs addrs; /* for join and invite */
@@ -157,9 +156,8 @@ static void invite_run(void *arg)
 
     if (require_permanent(job, "create invitations"))
         job_finish(&job->job,
-                   cluster_invite(job->job.node, job->expires_ms,
-                                  job->is_reusable, job->is_ephemeral,
-                                  &job->addrs, job->code, &job->job.em));
+                   cluster_invite(job->job.node, &job->terms, &job->addrs,
+                                  job->code, &job->job.em));
 }
 
 static void withdraw_run(void *arg)
@@ -624,10 +622,11 @@ void handle_cluster_leave(struct call *c)
 static json_t *json_code(const struct members_code *code)
 {
     return json_pack(
-        "{s:o, s:o, s:o, s:o, s:b, s:b, s:o}", "id", json_node_id(&code->id),
-        "made_by", json_node_id(&code->by), "created", json_time(code->made_ms),
-        "expires", json_time(code->expires_ms), "reusable",
-        (int)code->is_reusable, "ephemeral", (int)code->is_ephemeral, "used_by",
+        "{s:o, s:o, s:o, s:o, s:b, s:b, s:b, s:o}", "id",
+        json_node_id(&code->id), "made_by", json_node_id(&code->by), "created",
+        json_time(code->made_ms), "expires", json_time(code->expires_ms),
+        "reusable", (int)code->is_reusable, "ephemeral",
+        (int)code->is_ephemeral, "consumer", (int)code->is_consumer, "used_by",
         code->is_used ? json_node_id(&code->used_by) : json_null());
 }
 
@@ -665,11 +664,12 @@ static void invite_answered(struct call *c)
     }
     join_code_key(&code, &key);
     reply_json(c, 201,
-               json_pack("{s:o, s:s, s:o, s:b, s:b}", "id",
+               json_pack("{s:o, s:s, s:o, s:b, s:b, s:b}", "id",
                          json_node_id(&key.id), "code", job->code, "expires",
-                         json_time(job->expires_ms), "reusable",
-                         (int)job->is_reusable, "ephemeral",
-                         (int)job->is_ephemeral));
+                         json_time(job->terms.expires_ms), "reusable",
+                         (int)job->terms.is_reusable, "ephemeral",
+                         (int)job->terms.is_ephemeral, "consumer",
+                         (int)job->terms.is_consumer));
     key_wipe(&key);
     explicit_bzero(&code, sizeof code);
 }
@@ -692,10 +692,11 @@ void handle_invitation_add(struct call *c)
     if (job == NULL || !json_in_open(&in, c))
         return;
     json_in_integer(&in, "expires_s", 1, 365 * DAY_S, &seconds);
-    job->is_reusable = read_boolean(&in, "reusable");
-    job->is_ephemeral = read_boolean(&in, "ephemeral");
+    job->terms.is_reusable = read_boolean(&in, "reusable");
+    job->terms.is_ephemeral = read_boolean(&in, "ephemeral");
+    job->terms.is_consumer = read_boolean(&in, "consumer");
     read_addresses(&in, &job->addrs);
-    job->expires_ms = clock_wall_ms() + seconds * 1000;
+    job->terms.expires_ms = clock_wall_ms() + seconds * 1000;
     if (json_in_end(&in))
         call_run_any(c, invite_answered);
 }

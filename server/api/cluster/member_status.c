@@ -67,6 +67,7 @@ void member_describe(struct daemon *d, const struct node_id *id,
         .id = *id,
         .is_self = node_id_equal(id, &n->key.id),
         .is_linked = p != NULL && p->state == PEER_CONNECTED,
+        .is_consumer = m != NULL && m->is_consumer,
         .role = m != NULL && m->is_ephemeral ? MEMBER_ROLE_EPHEMERAL
                                              : find_role(d, id)};
     if (out->is_self)
@@ -161,10 +162,10 @@ json_t *json_member_state(const struct member_report *m)
                                         [MEMBER_ROLE_MEMBER] = "member",
                                         [MEMBER_ROLE_EPHEMERAL] = "ephemeral"};
 
-    return json_pack("{s:s, s:o, s:s}", "state", member_state_name(m->state),
-                     "last_seen",
+    return json_pack("{s:s, s:o, s:s, s:b}", "state",
+                     member_state_name(m->state), "last_seen",
                      json_time(m->known.is_online ? 0 : m->known.last_seen_ms),
-                     "role", roles[m->role]);
+                     "role", roles[m->role], "consumer", (int)m->is_consumer);
 }
 
 static json_t *json_node(const struct node *n, const struct member_report *m)

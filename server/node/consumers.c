@@ -1,0 +1,42 @@
+#include "server/node/consumers.h"
+
+#include "server/node/audit.h"
+#include "server/node/node.h"
+
+bool node_is_consumer(const struct node *n, const struct node_id *id)
+{
+    const struct cluster_member *m =
+        n->cluster.now != NULL ? members_get(n->cluster.now->members, id)
+                               : NULL;
+
+    return m != NULL && m->is_consumer;
+}
+
+const char *consumer_protocol_name(enum consumer_protocol protocol)
+{
+    static const char *const names[CONSUMER_PROTOCOLS] = {
+        [CONSUMER_MEMBERS] = "members",     [CONSUMER_RAFT] = "raft",
+        [CONSUMER_DOCUMENTS] = "documents", [CONSUMER_CALLS] = "calls",
+        [CONSUMER_SERVICES] = "services",   [CONSUMER_LOGS] = "logs",
+        [CONSUMER_PEERS] = "peers"};
+
+    return names[protocol];
+}
+
+void node_refuse_consumer(struct node *n, const struct node_id *id,
+                          enum consumer_protocol protocol, const char *what)
+{
+    char name[NODE_ID_HEX_SIZE];
+
+    n->cluster.consumers.refusals[protocol]++;
+    node_id_hex(id, name);
+    audit_add(n->audit,
+              &(struct audit_entry){.by = "peer",
+                                    .name = name,
+                                    .action = "refuseConsumer",
+                                    .target = consumer_protocol_name(protocol),
+                                    .object = node_name_of(n, id),
+                                    .reason = what,
+                                    .status = 403,
+                                    .is_refused = true});
+}
