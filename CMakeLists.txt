@@ -19,6 +19,7 @@ firn_folder(p2p/base PkgConfig::uv Threads::Threads)
 firn_folder(p2p/formats firn_base)
 firn_folder(p2p/crypto firn_base PkgConfig::sodium Decaf::decaf PkgConfig::gnutls)
 firn_folder(p2p/limits firn_crypto)
+firn_folder(p2p/trust firn_crypto)
 firn_folder(p2p/store firn_crypto PkgConfig::sqlite)
 firn_folder(p2p/quic firn_crypto PkgConfig::uv PkgConfig::ngtcp2 PkgConfig::gnutls
   IpsecMb::ipsec_mb)
@@ -33,7 +34,8 @@ firn_folder(p2p/relay firn_quic firn_limits)
 firn_folder(p2p/documents firn_transfers firn_gossip)
 
 # The node, for firnd and libfirn.
-firn_folder(server/config firn_peers firn_documents firn_relay EXCEPT config_yaml.c)
+firn_folder(server/config firn_peers firn_documents firn_relay firn_trust
+  EXCEPT config_yaml.c)
 firn_folder(server/auth firn_crypto)
 firn_folder(server/node firn_server_config firn_server_auth)
 include(cmake/library.cmake)
@@ -43,7 +45,7 @@ if(FIRN_PROGRAMS)
   target_sources(firn_server_config PRIVATE server/config/config_yaml.c)
   target_link_libraries(firn_server_config PUBLIC PkgConfig::yaml)
   include(cmake/embed.cmake)
-  firn_folder(p2p/images firn_documents PkgConfig::jansson)
+  firn_folder(p2p/images firn_documents firn_trust PkgConfig::jansson)
   firn_folder(p2p/unpack firn_images PkgConfig::zlib PkgConfig::lzma PkgConfig::zstd BZip2::BZip2
     PkgConfig::archive)
   firn_folder(server/origin firn_unpack firn_store firn_limits PkgConfig::curl PkgConfig::gnutls)
@@ -63,7 +65,7 @@ if(FIRN_PROGRAMS)
     firn_server_logs firn_server_import firn_server_nbd PkgConfig::archive)
   add_library(firn_daemon STATIC server/check.c server/daemon.c server/signals.c)
   target_link_libraries(firn_daemon PUBLIC firn_server_api firn_server_nat PkgConfig::systemd)
-  firn_folder(cli firn_formats firn_store firn_unpack PkgConfig::fuse PkgConfig::curl
+  firn_folder(cli firn_formats firn_store firn_trust firn_unpack PkgConfig::fuse PkgConfig::curl
     PkgConfig::jansson EXCEPT main.c)
 
   firn_program(firnd server/main.c firn_daemon)

@@ -21,7 +21,7 @@ set(header_dirs $<BUILD_INTERFACE:${header_dir}>
 set(modules uv sodium decaf gnutls sqlite ngtcp2 ipsec_mb avahi cares zstd xxhash)
 set(requires libuv libsodium gnutls sqlite3 libngtcp2 libngtcp2_crypto_gnutls avahi-client
   libcares libzstd libxxhash)
-set(parts base formats crypto limits store quic dht discovery blobs peers gossip transfers
+set(parts base formats crypto trust limits store quic dht discovery blobs peers gossip transfers
   documents relay server_config server_auth server_node)
 list(TRANSFORM parts REPLACE "(.+)" "$<TARGET_FILE:firn_\\1>")
 if(FIRN_STATIC_NGTCP2)

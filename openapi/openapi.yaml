@@ -2402,6 +2402,37 @@ paths:
         "204": {$ref: "#/components/responses/Done"}
         "400": {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
+  /api/v1/trust:
+    get:
+      operationId: getTrust
+      security: [{token: ["node:read"]}]
+      tags: [node]
+      summary: Trusted publishers, and what this node has refused
+      description: |
+        `cluster` is the id that a signed statement must name. `publishers` is the setting
+        `trust.publishers`, which no request can change. The manual page "Signing" specifies the
+        statements.
+      responses:
+        "200":
+          description: The state of this node.
+          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}}
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/Trust"}
+              example:
+                cluster: 9f2c4e0b7a1d3c5e8f6a4b2d0c9e7f5a3b1d8c6e4f2a0b9d7c5e3f1a8b6d4c2e
+                publishers:
+                  - label: ci
+                    key: RWQeQtSxTKv/RZZfE/PMG6EAACoBb9NuMwpDIJnTRB9QQHUuvLhxvXfJ
+                    key_id: 45FFAB4CB1D4421E
+                    patterns: ["debian*", "config:web"]
+                refused: 1
+                refusals:
+                  - {kind: image, name: debian, version: "13", reason: it is not signed, since: "2026-11-20T10:11:12.345Z"}
+                truncated: false
+                counters_error: null
+        "400": {$ref: "#/components/responses/Problem"}
+        default: {$ref: "#/components/responses/Problem"}
   /api/v1/overlays:
     get:
       operationId: listOverlays
@@ -7896,6 +7927,49 @@ components:
         stored: {$ref: "#/components/schemas/HistorySeries", description: Bytes of all blobs at the end of the period.}
         peers: {$ref: "#/components/schemas/HistorySeries", description: Peers connected at the end of the period.}
     HistorySeries: {type: array, maxItems: 8784, items: {type: [integer, "null"], minimum: 0}}
+    SignatureText:
+      type: string
+      maxLength: 1023
+      description: The complete text of a minisign signature file.
+    Signatures:
+      type: array
+      items:
+        type: object
+        required: [key_id, publisher, trusted, signature]
+        properties:
+          key_id: {type: [string, "null"], description: "Only a claim, unless `trusted` is true. Null if the signature is malformed."}
+          publisher: {type: [string, "null"], description: "The label in this node's `trust.publishers`, if `trusted` is true."}
+          trusted: {type: boolean, description: This node has verified the signature.}
+          signature: {$ref: "#/components/schemas/SignatureText"}
+    Refusal:
+      type: object
+      required: [kind, name, reason, since]
+      properties:
+        kind: {type: string, enum: [image, channel, config]}
+        name: {type: string}
+        version: {type: string, description: For an image.}
+        channel: {type: string, description: For a channel.}
+        reason: {type: string}
+        since: {$ref: "#/components/schemas/Time"}
+    Trust:
+      type: object
+      required: [cluster, publishers, refused, refusals, truncated, counters_error]
+      properties:
+        cluster: {$ref: "#/components/schemas/Hash"}
+        publishers:
+          type: array
+          items:
+            type: object
+            required: [label, key, key_id, patterns]
+            properties:
+              label: {type: string}
+              key: {type: string, description: A minisign public key.}
+              key_id: {type: string}
+              patterns: {type: array, items: {type: string}}
+        refused: {type: integer, minimum: 0, maximum: 10000, description: The number of objects that the node ignores now.}
+        refusals: {type: array, maxItems: 1000, description: Newest first., items: {$ref: "#/components/schemas/Refusal"}}
+        truncated: {type: boolean, description: "`refusals` may be incomplete."}
+        counters_error: {type: [string, "null"], description: Why the node cannot save the accepted counters.}
     Storage:
       type: object
       required: [used, free, quota, min_free, disk, blobs, by]
@@ -8900,6 +8974,7 @@ components:
         transfer: {$ref: "#/components/schemas/Transfer", description: The transfer that the request waited for.}
         placement: {$ref: "#/components/schemas/Placement", description: The placement that the request waited for.}
         configuration: {$ref: "#/components/schemas/Configuration", description: "The published revision, for `config_unreplicated`."}
+        statement: {type: string, description: "The text that the node expected to be signed, for `signature_rejected`."}
         nodes: {type: array, maxItems: 16, description: "Ids, for `node_ambiguous`.", items: {$ref: "#/components/schemas/NodeId"}}
         hash: {$ref: "#/components/schemas/Hash", description: "Hash of the file, for `file_missing`."}
         lines: {type: integer, minimum: 0, description: This member and the following ones report the progress of a bulk write.}
@@ -8976,6 +9051,7 @@ components:
         - last_replica
         - image_refused
         - import_refused
+        - signature_rejected
         - blob_tagged
         - blob_partial
         - file_missing

@@ -67,6 +67,8 @@ static const struct advice {
      "`firn images ls --overlays` lists the overlays."},
     {"too_many_overlays", SHOW,
      "Unregister deleted overlays with `firn images overlay --unregister`."},
+    {"signature_rejected", SHOW,
+     "Sign with --sign KEYFILE. `firn publisher ls` lists the trusted keys."},
     {"import_refused", SHOW,
      "An administrator can add the host to the node's import.allowed_hosts."},
     {"image_word_taken", HIDE, "Choose another name."},

@@ -4,6 +4,7 @@
 #include <stdbool.h>
 #include <stdio.h>
 #include <string.h>
+#include <termios.h>
 #include <unistd.h>
 
 #include "base/text.h"
@@ -63,4 +64,37 @@ enum err secret_from_arg(const char *arg, const char *what,
         return ERR_OK;
     err_set(em, "The argument is too long to be a %s.", what);
     return ERR_INVALID;
+}
+
+enum err secret_read_password(const char *prompt,
+                              char out[static PASSWORD_SIZE], struct errmsg *em)
+{
+    struct termios before, silent;
+    bool is_tty = tcgetattr(STDIN_FILENO, &before) == 0;
+    const char *got;
+
+    if (is_tty) {
+        silent = before;
+        silent.c_lflag &= ~(tcflag_t)ECHO;
+        tcsetattr(STDIN_FILENO, TCSAFLUSH, &silent);
+        fputs(prompt, stderr);
+        fflush(stderr);
+    }
+    got = fgets(out, PASSWORD_SIZE, stdin);
+    if (is_tty) {
+        tcsetattr(STDIN_FILENO, TCSAFLUSH, &before);
+        fputc('\n', stderr);
+    }
+    if (interrupt_seen())
+        return ERR_CANCELLED;
+    if (got == NULL || *out == '\n' || strchr(out, '\n') == NULL) {
+        err_set(
+            em,
+            got == NULL || *out == '\n'
+                ? "no password was given"
+                : "the password is too long, or does not end with a newline");
+        return ERR_INVALID;
+    }
+    out[strcspn(out, "\r\n")] = '\0';
+    return ERR_OK;
 }

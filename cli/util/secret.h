@@ -20,3 +20,11 @@ ERR_RESULT enum err secret_from_file(const char *path, const char *what,
 ERR_RESULT enum err secret_from_arg(const char *arg, const char *what,
                                     char out[static SECRET_SIZE],
                                     struct errmsg *em);
+
+#define PASSWORD_SIZE 258 /* a password of 256 bytes, its line end, the NUL */
+
+/* Reads a line of standard input. A terminal shows `prompt`, and does not echo. The errors are
+ * those of secret_from_file(). */
+ERR_RESULT enum err secret_read_password(const char *prompt,
+                                         char out[static PASSWORD_SIZE],
+                                         struct errmsg *em);

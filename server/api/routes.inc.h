@@ -254,6 +254,9 @@ ROUTE_IF("DELETE", V1 "/images/{name}/{version}/placement",
          "deleteImagePlacement", "auto later", BODY_NONE, SCOPE_IMAGES_WRITE,
          handle_placement_delete)
 
+ROUTE("GET", V1 "/trust", "getTrust", "", BODY_NONE, SCOPE_NODE_READ,
+      handle_trust)
+
 ROUTE("GET", V1 "/overlays", "listOverlays", "name version path cursor limit",
       BODY_NONE, SCOPE_IMAGES_READ, handle_overlay_list)
 ROUTE("POST", V1 "/overlays", "registerOverlay", "", BODY_JSON,

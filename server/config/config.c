@@ -14,6 +14,7 @@
 #include "base/units.h"
 #include "crypto/id.h"
 #include "crypto/invitation.h"
+#include "trust/publishers.h"
 
 #define ENV_PREFIX "FIRN_"
 
@@ -692,6 +693,7 @@ enum err config_read_env(struct config *c, const char *const *env,
         if (strncmp(*env, ENV_PREFIX, strlen(ENV_PREFIX)) != 0 ||
             strncmp(*env, "FIRN_URL=", 9) == 0 ||
             strncmp(*env, "FIRN_TOKEN_FILE=", 16) == 0 ||
+            strncmp(*env, "FIRN_SIGNING_KEY=", 17) == 0 ||
             strncmp(*env, "FIRN_TOKEN=", 11) == 0 || (*env)[len] == '\0')
             continue;
         snprintf(var, sizeof var, "%.*s", (int)len, *env);
@@ -966,6 +968,30 @@ static enum err check_nbd(const struct config *c, struct errmsg *em)
     return ERR_INVALID;
 }
 
+enum err config_publishers(const struct config *c, struct publishers *out,
+                           struct errmsg *em)
+{
+    for (size_t i = 0; i < c->trust_publishers.len; i++) {
+        enum err e = publishers_add(out, c->trust_publishers.at[i], em);
+
+        if (e != ERR_OK) {
+            err_wrap(em, "trust.publishers, entry %zu", i + 1);
+            publishers_clear(out);
+            return e;
+        }
+    }
+    return ERR_OK;
+}
+
+static enum err check_publishers(const struct config *c, struct errmsg *em)
+{
+    struct publishers list = {0};
+    enum err e = config_publishers(c, &list, em);
+
+    publishers_clear(&list);
+    return e;
+}
+
 enum err config_check(const struct config *c, struct errmsg *em)
 {
     enum err e = check_exposure(c, em);
@@ -982,6 +1008,8 @@ enum err config_check(const struct config *c, struct errmsg *em)
         e = check_access_peers(&c->access_peers, em);
     if (e == ERR_OK)
         e = check_provisioning(c, em);
+    if (e == ERR_OK)
+        e = check_publishers(c, em);
     if (e == ERR_OK)
         e = check_order("p2p.stream_window", c->quic.stream_window,
                         "p2p.max_stream_window", c->quic.max_stream_window, em);

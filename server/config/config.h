@@ -145,6 +145,8 @@ struct config {
 
     uint64_t blobs_max_size;
 
+    struct config_texts trust_publishers; /* see config_publishers() */
+
     struct config_texts import_allowed_hosts;
     uint64_t import_max_bytes, import_lease_ms;
 
@@ -240,7 +242,7 @@ struct config_warnings {
 };
 
 /* All FIRN_* variables of an environment ("NAME=value" strings). FIRN_URL and
- * FIRN_TOKEN are the client's and skipped. An empty value counts as not set where the setting
+ * FIRN_TOKEN and FIRN_SIGNING_KEY are the client's and skipped. An empty value counts as not set where the setting
  * takes no empty one. Unknown variables are added to `warnings`. */
 ERR_RESULT enum err config_read_env(struct config *c, const char *const *env,
                                     struct config_warnings *warnings,
@@ -277,3 +279,10 @@ void config_env_name(const struct setting *s, char out[static CONFIG_ENV_SIZE]);
 void config_help(FILE *out);
 /* The whole page. */
 void config_help_markdown(FILE *out);
+
+struct publishers;
+/* Parse trust.publishers into the empty list `out`, which stays empty after a failure.
+ * ERR_INVALID, ERR_NOMEM */
+ERR_RESULT enum err config_publishers(const struct config *c,
+                                      struct publishers *out,
+                                      struct errmsg *em);

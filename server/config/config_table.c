@@ -393,6 +393,12 @@ const struct setting config_settings[] = {
         "other nodes. Surplus replicas are also kept for this long",
         SHARED | LIVE),
 
+    TEXTS("trust.publishers", trust_publishers, "",
+          "keys that must sign images, channels and configurations. Each "
+          "entry is LABEL KEY PATTERN..., such as ci RW... debian* config:web. "
+          "If a pattern matches a name, this node ignores what no matching "
+          "key has signed"),
+
     TEXTS("import.allowed_hosts", import_allowed_hosts, "",
           "hosts from which operators and forwarded calls may import: names, "
           "*.DOMAIN, addresses or networks, with an optional port. Nobody "

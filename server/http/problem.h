@@ -100,6 +100,10 @@
     X(IMAGE_REFUSED, "image_refused", 422, false,                              \
       "The file cannot be used as an image",                                   \
       "Correct the problem that `detail` describes, then add the file again.") \
+    X(SIGNATURE_REJECTED, "signature_rejected", 403, false,                    \
+      "The name requires a valid signature of a trusted publisher",            \
+      "Sign the text in `statement` with a key that GET /api/v1/trust lists "  \
+      "for this name.")                                                        \
     X(IMPORT_REFUSED, "import_refused", 403, false,                            \
       "The node may not import from this host",                                \
       "Add the host to import.allowed_hosts in the node's configuration.")     \

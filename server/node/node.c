@@ -178,6 +178,8 @@ enum err node_open(const struct config *config, struct node **out,
     if (e == ERR_OK)
         e = open_store(n, em);
     if (e == ERR_OK)
+        e = node_trust_open(n, em);
+    if (e == ERR_OK)
         e = audit_open(n->data_dir, config->audit_max_bytes, &n->audit);
     if (e == ERR_OK)
         e = node_access_open(n, em);
@@ -231,6 +233,7 @@ void node_close(struct node *n)
     node_relay_close(n);
     node_peers_close(n);
     node_provision_close(n);
+    node_trust_close(n);
     node_cluster_close(n);
     stop_stage_set("the store");
     store_close(n->store);

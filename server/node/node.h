@@ -16,6 +16,7 @@
 #include "server/node/membership.h"
 #include "server/node/p2p.h"
 #include "server/node/provision.h"
+#include "server/node/trust.h"
 
 struct hash;
 struct holders_inquiry;
@@ -180,6 +181,7 @@ struct node_watch {
     /* A peer may not read a blob or a document; at most once a minute for both. */
     void (*refused)(const struct node_id *peer, const struct hash *id,
                     bool is_doc, void *arg);
+    void (*untrusted)(const struct trust_refusal *r, void *arg); /* trust.h */
     void *arg;
 };
 
@@ -261,6 +263,7 @@ struct node {
     struct node_limits limits;
     struct node_cluster cluster;
     struct node_access access;
+    struct node_trust trust;
     struct node_report report;
     struct node_repair repair;
     struct node_relays relays;

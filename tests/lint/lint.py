@@ -15,13 +15,14 @@ import sys
 LOW = {"base", "crypto"}
 P2P = {*LOW, "formats", "limits", "store", "quic", "discovery", "blobs",
        "gossip", "transfers", "peers/wire", "peers/membership", "peers",
-       "documents", "relay"}
+       "documents", "relay", "trust"}
 NODE = {*P2P, "server/config", "server/auth", "server/node"}
-CLI = {*LOW, "formats", "store", "unpack"}  # store/backup.h needs no node
+CLI = {*LOW, "formats", "store", "trust", "unpack"}  # these need no node
 ARROWS: dict[str, set[str]] = {
     "base": set(),
     "formats": {"base"},
     "crypto": {"base"},
+    "trust": LOW,
     "limits": LOW,
     "store": LOW,
     "quic": LOW,
@@ -35,7 +36,7 @@ ARROWS: dict[str, set[str]] = {
     "peers": {*LOW, "store", "quic", "discovery", "peers/wire",
               "peers/membership"},
     "documents": {*LOW, "store", "quic", "gossip", "blobs", "transfers"},
-    "images": {*LOW, "store", "blobs", "transfers", "documents"},
+    "images": {*LOW, "store", "blobs", "transfers", "documents", "trust"},
     "unpack": {"base", "images"},
     "raft": {*LOW, "quic"},
     "relay": {*LOW, "limits", "quic"},
@@ -78,7 +79,7 @@ LONG_LINES = 1500  # of a .c file: a longer one may have a second subject
 FOREIGN = [
     ("uv.h", r"p2p/base/|p2p/quic/udp|p2p/discovery/"),
     ("raft", r"p2p/raft/"),
-    ("sodium", r"p2p/(crypto|quic)/"),
+    ("sodium", r"p2p/(crypto|quic|trust)/"),
     ("decaf", r"p2p/crypto/"),
     ("gnutls/", r"(p2p/(crypto|quic)|server/(http|api|nat|origin))/"),
     ("ngtcp2/", r"p2p/quic/"),

@@ -2,65 +2,31 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <termios.h>
 #include <unistd.h>
 
 #include "base/addr.h"
 #include "cli/client/logins.h"
 #include "cli/cmd/access/login.h"
+#include "cli/util/secret.h"
 #include "cli/util/table.h"
 
 #define SESSION_PATH "/api/v1/session"
 #define USERS_PATH "/api/v1/users"
-#define TEXT_SIZE 258 /* a password of 256 bytes, its line end, the NUL */
 
 /* ---- passwords ----------------------------------------------------------*/
 
-/* Reads a line of standard input, without echo on a terminal. */
-static enum err read_secret(const char *prompt, char out[static TEXT_SIZE],
-                            struct errmsg *em)
-{
-    struct termios before, silent;
-    bool is_tty = tcgetattr(STDIN_FILENO, &before) == 0;
-    const char *got;
-
-    if (is_tty) {
-        silent = before;
-        silent.c_lflag &= ~(tcflag_t)ECHO;
-        tcsetattr(STDIN_FILENO, TCSAFLUSH, &silent);
-        fputs(prompt, stderr);
-        fflush(stderr);
-    }
-    got = fgets(out, TEXT_SIZE, stdin);
-    if (is_tty) {
-        tcsetattr(STDIN_FILENO, TCSAFLUSH, &before);
-        fputc('\n', stderr);
-    }
-    if (interrupt_seen())
-        return ERR_CANCELLED;
-    if (got == NULL || *out == '\n' || strchr(out, '\n') == NULL) {
-        err_set(
-            em,
-            got == NULL || *out == '\n'
-                ? "no password was given"
-                : "the password is too long, or does not end with a newline");
-        return ERR_INVALID;
-    }
-    out[strcspn(out, "\r\n")] = '\0';
-    return ERR_OK;
-}
-
-static enum err read_new_password(const char *user, char out[static TEXT_SIZE],
+static enum err read_new_password(const char *user,
+                                  char out[static PASSWORD_SIZE],
                                   struct errmsg *em)
 {
-    char again[TEXT_SIZE], prompt[80];
+    char again[PASSWORD_SIZE], prompt[80];
     enum err e;
 
     snprintf(prompt, sizeof prompt, "New password for %.40s: ", user);
-    e = read_secret(prompt, out, em);
+    e = secret_read_password(prompt, out, em);
     if (e != ERR_OK || !isatty(STDIN_FILENO))
         return e;
-    e = read_secret("Repeat the password: ", again, em);
+    e = secret_read_password("Repeat the password: ", again, em);
     if (e == ERR_OK && strcmp(out, again) != 0) {
         err_set(em, "the passwords differ; nothing was changed");
         e = ERR_INVALID;
@@ -106,7 +72,7 @@ enum err password_set(struct cli *c, const char *user, const char *role,
                       struct errmsg *em)
 {
     struct thing t = {.method = "PUT", .prefix = USERS_PATH "/", .name = user};
-    char password[TEXT_SIZE];
+    char password[PASSWORD_SIZE];
     json_t *body;
     enum err e = read_new_password(user, password, em);
 
@@ -212,14 +178,14 @@ static enum err send_password(struct cli *c, const struct opts *o, json_t **out,
                               struct errmsg *em)
 {
     const char *user = opts_value(o, "user");
-    char password[TEXT_SIZE], machine[LOGIN_MACHINE_SIZE], prompt[80];
+    char password[PASSWORD_SIZE], machine[LOGIN_MACHINE_SIZE], prompt[80];
     json_t *body;
     enum err e;
 
     if (user == NULL)
         user = "admin";
     snprintf(prompt, sizeof prompt, "Password for %.40s: ", user);
-    e = read_secret(prompt, password, em);
+    e = secret_read_password(prompt, password, em);
     if (e != ERR_OK)
         return e;
     logins_name_machine(http_base(c->http), machine);

@@ -209,6 +209,11 @@ test('storage', async () => {
     await refused(400, 'invalid_request', 'pruneStorage', prune, { json });
 });
 
+test('trust', async () => {
+  assert.deepEqual((await expect(200, 'getTrust', `${API}/trust`)).body.publishers, []);
+  await refused(400, 'invalid_request', 'getTrust', `${API}/trust?x`);
+});
+
 test('tags', async () => {
   const name = encodeURIComponent('a/b ü ☃');
   const tag = `${API}/tags/${name}`;

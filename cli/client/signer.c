@@ -1,0 +1,289 @@
+#include "cli/client/signer.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "base/clock.h"
+#include "base/minmax.h"
+#include "base/text.h"
+#include "cli/util/secret.h"
+
+#define KEY_FILE_SIZE 2048
+#define COMMENT "untrusted comment:"
+#define KEY_LINE_LEN 212 /* the base64 line of a secret key */
+
+struct signer {
+    struct minisign_secret key;
+    struct hash cluster;
+    unsigned lifetime_s; /* --expires; 0: none */
+};
+
+/* ---- the key ---- */
+
+/* A path, or the text of a key. NULL if there is neither. */
+static const char *key_source(const struct opts *o)
+{
+    const char *env = getenv(SIGNER_ENV);
+
+    if (opts_value(o, "sign") != NULL)
+        return opts_value(o, "sign");
+    return env != NULL && *env != '\0' ? env : NULL;
+}
+
+bool signer_is_requested(const struct opts *o)
+{
+    return key_source(o) != NULL;
+}
+
+/* Also true for a damaged key, which a message must not quote as a path. */
+static bool looks_like_key(const char *source)
+{
+    return strstr(source, COMMENT) != NULL || strchr(source, '\n') != NULL ||
+           strstr(source, "RWQAAEIy") != NULL ||
+           strstr(source, "RWRTY0Iy") != NULL;
+}
+
+static enum err read_key_file(const char *path, char out[static KEY_FILE_SIZE],
+                              struct errmsg *em)
+{
+    FILE *f = fopen(path, "re");
+    int failure = errno;
+
+    if (f != NULL) {
+        out[fread(out, 1, KEY_FILE_SIZE - 1, f)] = '\0';
+        failure = ferror(f) ? errno : 0;
+        fclose(f);
+    }
+    if (failure == 0)
+        return ERR_OK;
+    /* An unrecognized secret may have been given in place of a path. */
+    err_set(em, "Cannot read the publisher key %s: %s.",
+            strlen(path) < KEY_LINE_LEN / 2 ? path : "file", strerror(failure));
+    return ERR_INVALID;
+}
+
+/* The last word of the text, because CI systems turn line breaks into spaces. */
+static const char *key_line(char *text)
+{
+    size_t end = strlen(text);
+
+    while (end > 0 && strchr(" \t\r\n", text[end - 1]) != NULL)
+        end--;
+    text[end] = '\0';
+    while (end > 0 && strchr(" \t\r\n", text[end - 1]) == NULL)
+        end--;
+    return text + end;
+}
+
+static enum err decrypt_key(const char *line, struct minisign_secret *out,
+                            struct errmsg *em)
+{
+    char password[PASSWORD_SIZE];
+    enum err e =
+        secret_read_password("Password of the publisher key: ", password, em);
+
+    if (e == ERR_INVALID)
+        err_wrap(em, "The publisher key is encrypted");
+    if (e == ERR_OK)
+        e = minisign_secret_parse(line, password, out);
+    explicit_bzero(password, sizeof password);
+    if (e != ERR_AUTH)
+        return e;
+    err_set(em, "Wrong password for the publisher key.");
+    return ERR_INVALID;
+}
+
+static enum err parse_key(char *text, const char *where,
+                          struct minisign_secret *out, struct errmsg *em)
+{
+    const char *line = key_line(text);
+    enum err e = minisign_secret_parse(line, NULL, out);
+
+    if (e == ERR_ACCESS)
+        return decrypt_key(line, out, em);
+    if (e != ERR_PARSE)
+        return e;
+    if (minisign_public_parse(line, &out->public) == ERR_OK)
+        err_set(em, "%s contains a public key. Signing needs the secret key.",
+                where);
+    else
+        err_set(em,
+                "%s does not contain a publisher key. `firn publisher new "
+                "FILE` creates one.",
+                where);
+    return ERR_INVALID;
+}
+
+enum err signer_load_key(const char *source, struct minisign_secret *out,
+                         struct errmsg *em)
+{
+    char text[KEY_FILE_SIZE];
+    bool is_text = looks_like_key(source);
+    enum err e = ERR_OK;
+
+    if (is_text)
+        snprintf(text, sizeof text, "%s", source);
+    else
+        e = read_key_file(source, text, em);
+    if (e == ERR_OK)
+        e = parse_key(text, is_text ? "The given text" : source, out, em);
+    explicit_bzero(text, sizeof text);
+    return e;
+}
+
+static enum err fetch_cluster(struct cli *c, struct hash *out,
+                              struct errmsg *em)
+{
+    json_t *trust = NULL;
+    enum err e = api_call(c, "GET", "/api/v1/trust", NULL, &trust, em);
+
+    if (strcmp(c->problem, "route_not_found") == 0) {
+        err_set(em, "The node is too old to store signatures. Upgrade it to "
+                    "0.4.0 or later.");
+        e = ERR_UNSUPPORTED;
+    } else if (e == ERR_OK &&
+               hash_parse(api_str(trust, "cluster"), out) != ERR_OK) {
+        err_set(em, "The node did not report the id of its cluster.");
+        e = ERR_PROTO;
+    }
+    json_decref(trust);
+    return e;
+}
+
+enum err signer_open(struct cli *c, const struct opts *o, struct signer **out,
+                     struct errmsg *em)
+{
+    const char *source = key_source(o);
+    struct signer *s;
+    enum err e;
+
+    *out = NULL;
+    if (source == NULL && opts_has(o, "expires")) {
+        err_set(em, "--expires needs --sign or " SIGNER_ENV ".");
+        return ERR_INVALID;
+    }
+    if (source == NULL)
+        return ERR_OK;
+    s = calloc(1, sizeof *s);
+    if (s == NULL)
+        return ERR_NOMEM;
+    e = opts_seconds(o, "expires", &s->lifetime_s, em);
+    if (e == ERR_OK)
+        e = signer_load_key(source, &s->key, em);
+    if (e == ERR_OK)
+        e = fetch_cluster(c, &s->cluster, em);
+    if (e == ERR_OK)
+        *out = s;
+    else
+        signer_close(s);
+    return e;
+}
+
+void signer_close(struct signer *s)
+{
+    if (s != NULL)
+        minisign_secret_wipe(&s->key);
+    free(s);
+}
+
+/* ---- statements ---- */
+
+bool signer_recognizes(const struct signer *s,
+                       const struct statement *statement, const json_t *object)
+{
+    const json_t *items = json_object_get(object, "signatures");
+    struct statement own = *statement;
+    char text[STATEMENT_TEXT_SIZE];
+
+    own.cluster = s->cluster;
+    if (statement_format(&own, text) != ERR_OK)
+        return false;
+    for (size_t i = 0; i < json_array_size(items); i++) {
+        const json_t *item = json_array_get(items, i);
+
+        if (json_is_true(json_object_get(item, "trusted")) ||
+            minisign_verify(&s->key.public, slice_of_string(text),
+                            api_str(item, "signature")) == ERR_OK)
+            return true;
+    }
+    return false;
+}
+
+void signer_read_counter(const json_t *object, struct statement *out)
+{
+    out->counter = api_u64(object, "counter", 0);
+    if (!statement_parse_expiry(api_str(object, "expires"), &out->expires_s))
+        out->expires_s = 0;
+}
+
+uint64_t signer_next_counter(const struct signer *s,
+                             const struct statement *previous,
+                             const json_t *object)
+{
+    uint64_t now_ms = max_u64(clock_wall_ms(), 1);
+
+    if (previous != NULL && previous->counter >= now_ms &&
+        signer_recognizes(s, previous, object))
+        return previous->counter + 1;
+    return now_ms;
+}
+
+enum err signer_sign(const struct signer *s, struct statement *statement,
+                     char out[static MINISIGN_SIGNATURE_SIZE],
+                     struct errmsg *em)
+{
+    char text[STATEMENT_TEXT_SIZE];
+
+    statement->cluster = s->cluster;
+    statement->expires_s =
+        s->lifetime_s > 0 ? clock_wall_ms() / 1000 + s->lifetime_s : 0;
+    if (statement_format(statement, text) != ERR_OK) {
+        err_set(em, "Cannot sign: a name, the format or the counter is not "
+                    "valid.");
+        return ERR_INVALID;
+    }
+    minisign_sign(&s->key, slice_of_string(text), out);
+    return ERR_OK;
+}
+
+enum err signer_sign_request(const struct signer *s,
+                             struct statement *statement, json_t *body,
+                             struct errmsg *em)
+{
+    char signature[MINISIGN_SIGNATURE_SIZE], expires[STATEMENT_EXPIRY_SIZE];
+    enum err e = signer_sign(s, statement, signature, em);
+    json_t *fields;
+
+    if (e != ERR_OK)
+        return e;
+    statement_format_expiry(statement->expires_s, expires);
+    if (statement->kind == STATEMENT_IMAGE)
+        fields = json_pack("{s:s}", "signature", signature);
+    else
+        fields = json_pack("{s:s, s:I, s:s*}", "signature", signature,
+                           "counter", (json_int_t)statement->counter, "expires",
+                           statement->expires_s != 0 ? expires : NULL);
+    return json_object_update_new(body, fields) == 0 ? ERR_OK : ERR_NOMEM;
+}
+
+void signers_describe(const json_t *object, char out[static SIGNERS_TEXT_SIZE])
+{
+    const json_t *items = json_object_get(object, "signatures");
+    struct errmsg text = {0};
+
+    for (size_t i = 0; i < json_array_size(items); i++) {
+        const json_t *item = json_array_get(items, i);
+        const char *id = api_str(item, "key_id");
+
+        if (i > 0)
+            err_append(&text, ", ");
+        if (json_is_true(json_object_get(item, "trusted")))
+            err_append(&text, "%s", api_str(item, "publisher"));
+        else
+            err_append(&text, "%s (unverified)", *id != '\0' ? id : "?");
+    }
+    utf8_copy_text(out, SIGNERS_TEXT_SIZE, text.text, strlen(text.text));
+}

@@ -1,0 +1,179 @@
+#include "server/api/trust.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/minmax.h"
+#include "server/api/routes.h"
+#include "server/http/reply.h"
+
+/* ---- responses ---- */
+
+static json_t *json_key_id(uint64_t id)
+{
+    char text[MINISIGN_ID_SIZE];
+
+    minisign_id_format(id, text);
+    return json_string(text);
+}
+
+json_t *json_signature(const char *signature,
+                       const struct publisher *verified_by)
+{
+    uint64_t id;
+    /* A member can store any bytes in place of a signature. */
+    bool is_wellformed = minisign_signature_id(signature, &id) == ERR_OK;
+
+    return json_pack("{s:o, s:s?, s:b, s:s}", "key_id",
+                     is_wellformed ? json_key_id(id) : json_null(), "publisher",
+                     verified_by != NULL ? verified_by->label : NULL, "trusted",
+                     verified_by != NULL, "signature",
+                     is_wellformed ? signature : "");
+}
+
+json_t *json_expiry(uint64_t expires_s)
+{
+    char text[STATEMENT_EXPIRY_SIZE];
+
+    if (expires_s == 0)
+        return json_null();
+    statement_format_expiry(min_u64(expires_s, STATEMENT_EXPIRY_MAX_S), text);
+    return json_string(text);
+}
+
+json_t *json_refusal(const struct trust_refusal *r)
+{
+    return json_pack("{s:s, s:s, s:s*, s:s*, s:s, s:o}", "kind",
+                     statement_kind_name(r->kind), "name", r->name, "version",
+                     r->kind == STATEMENT_IMAGE ? r->part : NULL, "channel",
+                     r->kind == STATEMENT_CHANNEL ? r->part : NULL, "reason",
+                     r->reason, "since", json_time(r->since_ms));
+}
+
+void reply_signature_rejected(struct call *c, const struct statement *s,
+                              const char *reason)
+{
+    const char *part = s->kind == STATEMENT_IMAGE     ? s->version
+                       : s->kind == STATEMENT_CHANNEL ? s->channel
+                                                      : "";
+    char text[STATEMENT_TEXT_SIZE];
+    bool is_valid = statement_format(s, text) == ERR_OK;
+
+    reply_problem_with(c, PROBLEM_SIGNATURE_REJECTED,
+                       json_pack("{s:s*}", "statement", is_valid ? text : NULL),
+                       "This node refuses %s%s%s, because %s.", s->name,
+                       *part != '\0' ? ":" : "", part, reason);
+}
+
+/* ---- requests ---- */
+
+void json_in_signature(struct json_in *in,
+                       char out[static MINISIGN_SIGNATURE_SIZE])
+{
+    const char *text = json_in_text(in, "signature");
+    uint64_t id;
+
+    *out = '\0';
+    if (text == NULL)
+        return;
+    if (minisign_signature_id(text, &id) == ERR_OK)
+        memcpy(out, text, strlen(text) + 1);
+    else
+        json_in_refuse(in, "signature",
+                       "the value must be the four lines of a minisign "
+                       "signature file, with at most %d bytes",
+                       MINISIGN_SIGNATURE_SIZE - 1);
+}
+
+void json_in_counter(struct json_in *in, bool is_signed, uint64_t *counter,
+                     uint64_t *expires_s)
+{
+    const char *expires = json_in_text(in, "expires");
+
+    *counter = *expires_s = 0;
+    json_in_integer(in, "counter", 1, STATEMENT_COUNTER_MAX, counter);
+    if (expires != NULL && !statement_parse_expiry(expires, expires_s))
+        json_in_refuse(in, "expires",
+                       "the value must be never, or a time in the form "
+                       "2027-01-31T12:00:00Z");
+    else if (is_signed && *counter == 0)
+        json_in_refuse(in, "counter", "a signature needs its counter");
+    else if (!is_signed && (*counter != 0 || expires != NULL))
+        json_in_refuse(in, "signature",
+                       "a counter or an expiry needs a signature");
+}
+
+/* ---- GET /trust ---- */
+
+#define LISTED_REFUSALS 1000
+
+struct trust_job {
+    struct http_job job;
+    /* ---- */
+    struct hash cluster;
+    const struct publishers *publishers; /* constant */
+    struct trust_refusal *refusals;
+    size_t len, refused;
+    bool has_unlisted;
+    enum err save_error;
+};
+
+static void trust_run(void *arg)
+{
+    struct trust_job *job = arg;
+    struct node *n = job->job.node;
+    const struct list *all = node_trust_refusals(n, &job->refused);
+    size_t max = min_u64(job->refused, LISTED_REFUSALS);
+
+    node_trust_cluster(n, &job->cluster);
+    job->publishers = &n->trust.publishers;
+    job->has_unlisted = n->trust.has_unlisted || max < job->refused;
+    job->save_error = n->trust.save_error;
+    job->refusals = calloc(max + 1, sizeof *job->refusals);
+    for (const struct list *it = all->next;
+         job->refusals != NULL && job->len < max; it = it->next)
+        job->refusals[job->len++] = *LIST_ENTRY(it, struct trust_refusal, link);
+    job_finish(&job->job, job->refusals != NULL ? ERR_OK : ERR_NOMEM);
+}
+
+static void trust_release(void *arg)
+{
+    free(((struct trust_job *)arg)->refusals);
+}
+
+static json_t *json_pattern(char *const *pattern)
+{
+    return json_string(*pattern);
+}
+
+static json_t *json_publisher(const struct publisher *p)
+{
+    char key[MINISIGN_PUBLIC_SIZE];
+
+    minisign_public_format(&p->key, key);
+    return json_pack("{s:s, s:s, s:o, s:o}", "label", p->label, "key", key,
+                     "key_id", json_key_id(p->key.id), "patterns",
+                     json_list(p->patterns, p->patterns_len, json_pattern));
+}
+
+static void trust_answered(struct call *c)
+{
+    const struct trust_job *job = c->job;
+
+    reply_json(c, 200,
+               json_pack("{s:o, s:o, s:o, s:o, s:b, s:s?}", "cluster",
+                         json_hash(&job->cluster), "publishers",
+                         json_list(job->publishers->at, job->publishers->len,
+                                   json_publisher),
+                         "refused", json_u64(job->refused), "refusals",
+                         json_list(job->refusals, job->len, json_refusal),
+                         "truncated", job->has_unlisted, "counters_error",
+                         job->save_error != ERR_OK ? err_text(job->save_error)
+                                                   : NULL));
+}
+
+void handle_trust(struct call *c)
+{
+    if (call_job(c, sizeof(struct trust_job), trust_run, trust_release) != NULL)
+        call_run(c, SUBJECT_NODE, trust_answered);
+}
