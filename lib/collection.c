@@ -4,8 +4,8 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "blobs/collection.h"
 #include "crypto/tree.h"
+#include "formats/collection.h"
 #include "formats/file_tree.h"
 #include "lib/firn_int.h"
 #include "store/store.h"

@@ -2,7 +2,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "blobs/collection.h"
+#include "formats/collection.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t len);
 

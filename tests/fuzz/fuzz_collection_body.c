@@ -3,7 +3,7 @@
  * accepts only what jansson reads as one document, with the same entries and safe paths. */
 #include <jansson.h>
 
-#include "blobs/collection.h"
+#include "formats/collection.h"
 #include "real_node.inc.h"
 
 static struct slice body;

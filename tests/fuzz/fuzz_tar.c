@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "blobs/collection.h"
+#include "formats/collection.h"
 #include "fuzz.h"
 #include "server/api/folders/tar_reader.h"
 

@@ -15,8 +15,8 @@
 #include <stdint.h>
 
 #include "base/err.h"
-#include "blobs/collection.h"
 #include "crypto/hash.h"
+#include "formats/collection.h"
 #include "server/http/call.h"
 #include "store/blob.h"
 #include "store/store.h"

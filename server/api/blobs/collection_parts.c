@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "blobs/blobs_limits.h"
-#include "blobs/collection.h"
+#include "formats/collection.h"
 
 struct collection_part {
     struct slice name; /* borrowed until collection_parts_new() returns */

@@ -11,8 +11,8 @@
 #include <string.h>
 
 #include "blobs/blobs_limits.h"
-#include "blobs/collection.h"
 #include "crypto/tree.h"
+#include "formats/collection.h"
 #include "store/named/named.h"
 
 #define BATCH 256

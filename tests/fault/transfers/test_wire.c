@@ -2,8 +2,8 @@
 #include <stdlib.h>
 
 #include "blobs/blob_wire.h"
-#include "blobs/collection.h"
 #include "fault.h"
+#include "formats/collection.h"
 #include "test.h"
 #include "transfers/scheduler.h"
 

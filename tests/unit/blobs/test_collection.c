@@ -1,6 +1,6 @@
 #include <string.h>
 
-#include "blobs/collection.h"
+#include "formats/collection.h"
 #include "test.h"
 
 static struct slice text(const char *s)

@@ -1,7 +1,7 @@
 /* Hash sequences: a root and its children. */
 #include "blobs/blobs_limits.h"
-#include "blobs/collection.h"
 #include "crypto/tree.h"
+#include "formats/collection.h"
 #include "limits/limits.h"
 #include "nodes.h"
 

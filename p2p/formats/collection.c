@@ -1,4 +1,4 @@
-#include "blobs/collection.h"
+#include "formats/collection.h"
 
 #include <assert.h>
 #include <stdbool.h>
