@@ -9,8 +9,10 @@
 #include "base/clock.h"
 #include "base/minmax.h"
 #include "base/text.h"
+#include "base/units.h"
 #include "cli/util/secret.h"
 
+#define LIFETIME_MAX_DAYS 36500
 #define KEY_FILE_SIZE 2048
 #define COMMENT "untrusted comment:"
 #define KEY_LINE_LEN 212 /* the base64 line of a secret key */
@@ -18,7 +20,7 @@
 struct signer {
     struct minisign_secret key;
     struct hash cluster;
-    unsigned lifetime_s; /* --expires; 0: none */
+    uint64_t lifetime_s; /* --expires; 0: none */
 };
 
 /* ---- the key ---- */
@@ -134,6 +136,19 @@ enum err signer_load_key(const char *source, struct minisign_secret *out,
     return e;
 }
 
+static enum err read_lifetime(const struct opts *o, uint64_t *out_s,
+                              struct errmsg *em)
+{
+    const char *text = opts_value(o, "expires");
+
+    if (text == NULL || (units_parse_seconds(text, out_s) &&
+                         *out_s <= LIFETIME_MAX_DAYS * UINT64_C(86400)))
+        return ERR_OK;
+    err_set(em, "--expires must be a duration from 1s to %dd, such as 30d.",
+            LIFETIME_MAX_DAYS);
+    return ERR_INVALID;
+}
+
 static enum err fetch_cluster(struct cli *c, struct hash *out,
                               struct errmsg *em)
 {
@@ -143,6 +158,7 @@ static enum err fetch_cluster(struct cli *c, struct hash *out,
     if (strcmp(c->problem, "route_not_found") == 0) {
         err_set(em, "The node is too old to store signatures. Upgrade it to "
                     "0.4.0 or later.");
+        c->problem[0] = '\0'; /* the caller's own route may exist */
         e = ERR_UNSUPPORTED;
     } else if (e == ERR_OK &&
                hash_parse(api_str(trust, "cluster"), out) != ERR_OK) {
@@ -170,7 +186,7 @@ enum err signer_open(struct cli *c, const struct opts *o, struct signer **out,
     s = calloc(1, sizeof *s);
     if (s == NULL)
         return ERR_NOMEM;
-    e = opts_seconds(o, "expires", &s->lifetime_s, em);
+    e = read_lifetime(o, &s->lifetime_s, em);
     if (e == ERR_OK)
         e = signer_load_key(source, &s->key, em);
     if (e == ERR_OK)
