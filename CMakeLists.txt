@@ -66,7 +66,7 @@ if(FIRN_PROGRAMS)
   add_library(firn_daemon STATIC server/check.c server/daemon.c server/signals.c)
   target_link_libraries(firn_daemon PUBLIC firn_server_api firn_server_nat PkgConfig::systemd)
   firn_folder(cli firn_formats firn_store firn_trust firn_unpack PkgConfig::fuse PkgConfig::curl
-    PkgConfig::jansson EXCEPT main.c)
+    PkgConfig::jansson PkgConfig::yaml EXCEPT main.c)
 
   firn_program(firnd server/main.c firn_daemon)
   firn_program(firn cli/main.c firn_cli)

@@ -2733,9 +2733,13 @@ paths:
         than `after`, or a recovery of the cluster has undone its revision. When the time is over, the
         response is the unchanged revision, or `404`. If the node lacks the name, the response is
         `no_cluster` outside a cluster, and `kv_no_majority` without a leader.
+
+        If `trust.publishers` protects the name, all routes omit the revisions that the node refuses.
+        If it refuses all of them, the response is `404`, and the problem has the member `refused`.
       parameters:
         - {name: after, in: query, description: The revision that the client already has., schema: {type: integer, minimum: 0, default: 0}, example: 6}
         - {name: attempt, in: query, description: "The `attempt` of that revision. Unless it is 0, another attempt also ends the wait.", schema: {type: integer, minimum: 0, default: 0}, example: 1}
+        - {name: refused, in: query, description: "The refused revision that the client knows, or 0. The wait also ends if the node refuses another one, or none. The default is the one at the start of the request.", schema: {type: integer, minimum: 0}, example: 0}
         - {name: wait, in: query, description: Seconds to wait for a later revision., schema: {type: number, minimum: 0, maximum: 600, default: 0}, example: 30}
         - {$ref: "#/components/parameters/IfNoneMatch"}
       responses:
@@ -2762,10 +2766,19 @@ paths:
         In the second case, followers that have failed try again.
         It is sent once another permanent member has the content, or at once if none is online.
         The `ETag` is the number of the revision. Of several publishers with one `If-Match`, one wins.
+
+        A signature for the content of the current revision replaces that revision's signature. If it
+        has none, the request makes a new revision. For a name in `trust.publishers`, the node responds
+        with `signature_rejected` unless it accepts the signature.
       parameters:
         - {name: kind, in: query, description: "With `file`, the body is one file or an archive of one file, which followers write under a name of their own.", schema: {type: string, enum: [folder, file], default: folder}}
         - {name: links, in: query, description: "Allow symbolic links that leave the folder. Followers need `--links`, and an archive of the revision omits such links.", schema: {type: boolean, default: false}}
         - {name: message, in: query, description: One line of at most 200 bytes for the history., schema: {type: string, maxLength: 200}, example: Raise the timeout}
+        - {name: signature_b64, in: query, description: "A minisign signature file for the revision's statement, in base64. Requires `counter`.", schema: {type: string, maxLength: 1368}}
+        - {name: counter, in: query, description: "The counter of the statement, such as the time in milliseconds.", schema: {type: integer, minimum: 1}}
+        - {name: expires, in: query, description: "The expiry of the statement: `never`, or UTC in whole seconds.", schema: {type: string, default: never}}
+        - {name: statement, in: query, description: "Publish nothing, and respond with the statement to sign. Requires `counter`.", schema: {type: boolean, default: false}}
+        - {name: hash, in: query, description: "If the collection has another hash, refuse it with `422`.", schema: {$ref: "#/components/schemas/Hash"}}
         - {$ref: "#/components/parameters/ConfigWait"}
         - {$ref: "#/components/parameters/IfMatch"}
         - {$ref: "#/components/parameters/IfNoneMatch"}
@@ -2776,7 +2789,14 @@ paths:
           application/x-tar: {schema: {type: string, format: binary}}
           application/octet-stream: {schema: {type: string, format: binary}}
       responses:
-        "200": {$ref: "#/components/responses/Configuration"}
+        "200":
+          description: The unchanged configuration, or the statement.
+          headers:
+            X-Request-Id: {$ref: "#/components/headers/RequestId"}
+            ETag: {description: "Pass this value as `If-Match` in a change. Absent for a statement.", schema: {type: string}}
+          content:
+            application/json: {schema: {$ref: "#/components/schemas/Configuration"}}
+            text/plain: {schema: {type: string}}
         "201": {$ref: "#/components/responses/Configuration"}
         "400": {$ref: "#/components/responses/Problem"}
         "409": {$ref: "#/components/responses/Problem"}
@@ -2814,7 +2834,7 @@ paths:
       tags: [configs]
       summary: Publish the content of an earlier revision again
       description: |
-        The content gets a new number. Conditions and responses are those of `publishConfiguration`.
+        The content gets a new number, and needs a new signature if it is to be signed. Conditions and responses are those of `publishConfiguration`.
       parameters:
         - {$ref: "#/components/parameters/ConfigWait"}
         - {$ref: "#/components/parameters/IfMatch"}
@@ -2830,6 +2850,9 @@ paths:
               properties:
                 revision: {type: [integer, "null"], minimum: 1, description: "The default is the latest revision with other content. If the current revision is a rollback, the default precedes the restored revision."}
                 message: {type: [string, "null"], maxLength: 200}
+                signature: {type: [string, "null"], description: "A minisign signature file. Requires `revision` and `counter`."}
+                counter: {type: [integer, "null"], minimum: 1}
+                expires: {type: [string, "null"], description: "`never`, or UTC in whole seconds."}
             example: {revision: 5}
       responses:
         "200": {$ref: "#/components/responses/Configuration"}
@@ -8462,6 +8485,10 @@ components:
         node_name: {type: [string, "null"]}
         message: {type: [string, "null"]}
         rollback_of: {type: [integer, "null"], description: The revision whose content was restored.}
+        signatures: {$ref: "#/components/schemas/Signatures", description: "Absent if the revision is not signed, as are the next three."}
+        counter: {type: integer, minimum: 0}
+        expires: {type: [string, "null"], format: date-time}
+        cluster: {$ref: "#/components/schemas/Hash", description: The id of the cluster in the statement.}
     Configuration:
       type: object
       description: A name with its current revision.
@@ -8480,7 +8507,18 @@ components:
         node_name: {type: [string, "null"]}
         message: {type: [string, "null"]}
         rollback_of: {type: [integer, "null"], description: The revision whose content was restored.}
-        attempt: {type: integer, minimum: 1, description: "Increases when this content is published again after a follower has failed."}
+        signatures: {$ref: "#/components/schemas/Signatures", description: "Absent if the revision is not signed, as are the next three."}
+        counter: {type: integer, minimum: 0}
+        expires: {type: [string, "null"], format: date-time}
+        cluster: {$ref: "#/components/schemas/Hash", description: The id of the cluster in the statement.}
+        attempt: {type: integer, minimum: 1, description: "Increases when this content is published again after a follower has failed, or is signed again."}
+        refused:
+          type: [object, "null"]
+          description: The newest revision of the cluster, if this node refuses it because of `trust.publishers`.
+          required: [revision, reason]
+          properties:
+            revision: {type: integer, minimum: 1}
+            reason: {type: string}
         replicas: {type: integer, minimum: 0, description: Online members that keep this revision.}
         replicas_wanted: {type: integer, minimum: 0}
         holders:

@@ -89,6 +89,7 @@ static void on_tick(struct timer *t, void *arg)
     presence_tick(d->presence);
     directory_update(d->directory);
     if (d->config_replicas != NULL) {
+        configs_tick(d->configs);
         config_replicas_tick(d->config_replicas);
         config_cleanup_tick(d->config_cleanup);
     }
@@ -456,9 +457,10 @@ static void on_config_news(enum config_news news, const char *name,
 static enum err open_configs(struct daemon *d)
 {
     struct consensus *consensus = node_kv_consensus(d->kv);
-    enum err e = configs_new(
-        &(struct configs_config){d->kv, on_configs_changed, on_config_news, d},
-        &d->configs);
+    enum err e =
+        configs_new(&(struct configs_config){d->node, d->kv, on_configs_changed,
+                                             on_config_news, d},
+                    &d->configs);
 
     if (e == ERR_OK)
         e = config_cleanup_new(d->node, consensus, d->configs,

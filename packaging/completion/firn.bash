@@ -98,8 +98,8 @@ _firn()
         kv\ ls) kind=nothing; options=" --local --url --node --json --quiet --verbose --help " ;;
         kv\ watch) kind=nothing; options=" --url --node --json --quiet --verbose --help " ;;
         kv\ lock) kind=nothing; options=" --ttl --timeout --url --node --json --quiet --verbose --help " ;;
-        publish) kind=files; options=" --message --exclude --links --if-revision --wait --timeout --status --history --rollback --list --delete --forget --url --node --json --quiet --verbose --help " ;;
-        follow) kind=files; options=" --check --exec --timeout --once --in-place --links --force --url --node --json --quiet --verbose --help " ;;
+        publish) kind=files; options=" --message --exclude --links --sign --expires --if-revision --wait --timeout --status --history --rollback --list --delete --forget --url --node --json --quiet --verbose --help " ;;
+        follow) kind=files; options=" --check --exec --timeout --once --in-place --links --publisher --force --url --node --json --quiet --verbose --help " ;;
         config) kind=config-commands; options=" --url --node --json --quiet --verbose --help " ;;
         config\ ls) kind=nothing; options=" --defaults --shared --url --node --json --quiet --verbose --help " ;;
         config\ set) kind=nothing; options=" --all --label --url --node --json --quiet --verbose --help " ;;
@@ -252,11 +252,14 @@ _firn()
         kv\ lock:--timeout) kind=nothing ;;
         publish:--message|publish:-m) kind=nothing ;;
         publish:--exclude) kind=files ;;
+        publish:--sign) kind=files ;;
+        publish:--expires) kind=nothing ;;
         publish:--if-revision) kind=nothing ;;
         publish:--timeout) kind=nothing ;;
         follow:--check) kind=nothing ;;
         follow:--exec) kind=nothing ;;
         follow:--timeout) kind=nothing ;;
+        follow:--publisher) kind=nothing ;;
         config\ set:--label) kind=nothing ;;
         config\ rm:--label) kind=nothing ;;
         cluster\ new:--expires) kind=nothing ;;

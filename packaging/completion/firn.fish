@@ -325,6 +325,8 @@ complete -c firn -n '__firn_at ' -a publish -d 'publish configuration files for 
 complete -c firn -n '__firn_in publish' -l message -s m -x -d 'describe the revision in the history'
 complete -c firn -n '__firn_in publish' -l exclude -r -F -d 'skip matching paths; can be repeated'
 complete -c firn -n '__firn_in publish' -l links -d 'allow symbolic links that leave the folder'
+complete -c firn -n '__firn_in publish' -l sign -r -F -d 'sign with this key (default $FIRN_SIGNING_KEY)'
+complete -c firn -n '__firn_in publish' -l expires -x -d 'let the signature expire, e.g. after 30d'
 complete -c firn -n '__firn_in publish' -l if-revision -x -d 'fail unless N is the current revision; 0: a new name'
 complete -c firn -n '__firn_in publish' -l wait -d 'wait until the followers have applied it'
 complete -c firn -n '__firn_in publish' -l timeout -x -d 'wait so long for a replica and for followers (60s)'
@@ -342,6 +344,7 @@ complete -c firn -n '__firn_in follow' -l timeout -x -d 'end a command that has 
 complete -c firn -n '__firn_in follow' -l once -d 'apply the current revision and exit'
 complete -c firn -n '__firn_in follow' -l in-place -d 'keep the folder, and rename each file into it'
 complete -c firn -n '__firn_in follow' -l links -d 'allow symbolic links that leave the folder'
+complete -c firn -n '__firn_in follow' -l publisher -x -d 'require a signature by this key; can be repeated'
 complete -c firn -n '__firn_in follow' -l force -s f -d 'also replace files that the follower did not write'
 complete -c firn -n '__firn_in follow' -F
 complete -c firn -n '__firn_at ' -a config -d 'show or change the settings of one node or all nodes'

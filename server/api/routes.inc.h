@@ -266,11 +266,12 @@ ROUTE("DELETE", V1 "/overlays/{id}", "unregisterOverlay", "", BODY_NONE,
 
 ROUTE("GET", V1 "/configs", "listConfigurations", "allow_stale cursor limit",
       BODY_NONE, SCOPE_CONFIGS_READ, handle_config_list)
-ROUTE("GET", V1 "/configs/{name}", "getConfiguration", "after attempt wait",
-      BODY_NONE, SCOPE_CONFIGS_READ, handle_config_get)
+ROUTE("GET", V1 "/configs/{name}", "getConfiguration",
+      "after attempt refused wait", BODY_NONE, SCOPE_CONFIGS_READ,
+      handle_config_get)
 ROUTE_IF("PUT", V1 "/configs/{name}", "publishConfiguration",
-         "kind links message wait", BODY_STREAM, SCOPE_CONFIGS_PUBLISH,
-         handle_config_put)
+         "kind links message wait hash signature_b64 counter expires statement",
+         BODY_STREAM, SCOPE_CONFIGS_PUBLISH, handle_config_put)
 ROUTE_IF("DELETE", V1 "/configs/{name}", "deleteConfiguration", "", BODY_NONE,
          SCOPE_CONFIGS_PUBLISH, handle_config_delete)
 ROUTE_IF("POST", V1 "/configs/{name}/rollback", "rollBackConfiguration", "wait",

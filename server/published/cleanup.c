@@ -30,7 +30,9 @@ static bool is_needed(struct kv_walk *w, const struct kv_entry *entry)
         return true;
     of = configs_find(c->configs, key.name);
     return node_is_member(c->node, &key.node) &&
-           (of == NULL || of->record.len > 0);
+           (key.kind == CONFIG_KEY_REPORT ||
+            !node_is_consumer(c->node, &key.node)) &&
+           (of == NULL || of->stored.len > 0);
 }
 
 static void walk_prefix(struct config_cleanup *c, const char *prefix)
@@ -60,10 +62,10 @@ static uint64_t fingerprint(const struct config_cleanup *c, uint64_t term)
     for (size_t it = 0;
          (m = members_next(c->node->cluster.now->members, &it)) != NULL;) {
         memcpy(&part, &m->id, sizeof part);
-        sum += part;
+        sum += part + m->is_consumer;
     }
     for (size_t it = 0; (of = configs_next(c->configs, &it)) != NULL;)
-        sum += of->record.len == 0 ? of->key_revision : 0;
+        sum += of->stored.len == 0 ? of->key_revision : 0;
     return sum;
 }
 

@@ -1,5 +1,5 @@
-/* On the Raft leader, deletes the holdings and reports of former members, and the reports about
- * deleted configurations. Their owners cannot do that.
+/* On the Raft leader, deletes the holdings and reports of former members, the holdings of consumers,
+ * and the reports about deleted configurations. Their owners cannot do that.
  *
  * Thread: the loop. */
 #pragma once

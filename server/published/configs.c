@@ -4,10 +4,12 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/clock.h"
 #include "base/map.h"
 #include "server/kv/follow.h"
 #include "server/kv/kv.h"
 #include "server/kv/walk.h"
+#include "server/published/verify.h"
 
 /* Each round has a winner, so this many publishers can compete. */
 #define ATTEMPTS_MAX 200
@@ -80,6 +82,22 @@ void configs_note_holding(struct configs *k, const char *name,
         *h = (struct config_holder){*node, *holding, k->pass};
 }
 
+/* A protected name has news when the node accepts a revision, not when a member stores one. */
+static void update_served(struct configs *k, struct configuration *c)
+{
+    uint64_t number = c->record.last;
+    struct hash hash = c->record.at[0].hash;
+    const struct config_revision *now;
+
+    config_verify(k->cfg.node, c);
+    now = config_record_find(&c->record, 0);
+    if (now != NULL && k->is_loaded &&
+        config_is_protected(k->cfg.node, c->name) &&
+        (now->number != number || !hash_equal(&now->hash, &hash)))
+        k->cfg.news(CONFIG_PUBLISHED, c->name, now->number, &now->node,
+                    k->cfg.arg);
+}
+
 /* A record that cannot be parsed counts as deleted, so that a publisher can replace it. */
 static enum err take_record(struct configs *k, const char *name,
                             const struct kv_entry *e, bool may_be_older)
@@ -91,7 +109,8 @@ static enum err take_record(struct configs *k, const char *name,
     c->pass = k->pass;
     if (e->revision > c->key_revision || may_be_older) {
         c->key_revision = e->revision;
-        (void)!config_record_parse(e->value, &c->record);
+        (void)!config_record_parse(e->value, &c->stored);
+        update_served(k, c);
     }
     return ERR_OK;
 }
@@ -143,13 +162,27 @@ static void end_keys(void *arg)
     for (size_t it = 0; (c = map_next(&k->by_name, &it, NULL)) != NULL;) {
         drop_stale_holders(k, c);
         if (c->pass != k->pass && was_reset(k)) {
-            c->record = (struct config_record){0};
+            memset(&c->stored, 0, sizeof c->stored);
             c->key_revision = 0;
+            update_served(k, c);
         }
     }
     k->resets = node_kv_resets(k->cfg.kv);
     k->is_loaded = true;
     k->cfg.changed(k->cfg.arg);
+}
+
+void configs_tick(struct configs *k)
+{
+    uint64_t wall_ms = clock_wall_ms();
+    struct configuration *c;
+
+    for (size_t it = 0; (c = map_next(&k->by_name, &it, NULL)) != NULL;) {
+        if (config_needs_verify(c, wall_ms)) {
+            update_served(k, c);
+            k->cfg.changed(k->cfg.arg);
+        }
+    }
 }
 
 bool configs_is_loaded(const struct configs *k)
@@ -200,7 +233,8 @@ static void report_change(const struct configs *k, const struct kv_change *x)
         return;
     if (key.kind == CONFIG_KEY_RECORD &&
         config_record_parse(value, &record) == ERR_OK &&
-        (record.len == 0 || record.attempt == 1))
+        (record.len == 0 ||
+         (record.attempt == 1 && !config_is_protected(k->cfg.node, key.name))))
         k->cfg.news(record.len > 0 ? CONFIG_PUBLISHED : CONFIG_DELETED,
                     key.name, record.last,
                     record.len > 0 ? &record.at[0].node : NULL, k->cfg.arg);
@@ -291,7 +325,8 @@ static void on_written(enum err e, const struct consensus_result *r,
     }
     if (c != NULL && r->key_revision > c->key_revision) {
         c->key_revision = r->key_revision;
-        c->record = x->record;
+        c->stored = x->record;
+        update_served(k, c);
         k->cfg.changed(k->cfg.arg);
     }
     x->done(x, e == ERR_CONFLICT ? ERR_BUSY : e);
@@ -303,7 +338,7 @@ static size_t count_configurations(const struct configs *k)
     size_t len = 0;
 
     for (size_t it = 0; (c = configs_next(k, &it)) != NULL;)
-        len += c->record.len > 0;
+        len += c->stored.len > 0;
     return len;
 }
 
@@ -316,15 +351,15 @@ static void write_record(enum err e, void *arg)
 
     if (c == NULL)
         c = &absent;
-    x->record = c->record;
+    x->record = c->stored;
     if (e == ERR_OK)
         e = x->edit(x, &x->record);
-    if (e == ERR_OK && c->record.len == 0 &&
+    if (e == ERR_OK && c->stored.len == 0 &&
         count_configurations(x->configs) >= CONFIGS_MAX)
         e = ERR_REFUSED;
     if (e == ERR_OK &&
-        (x->record.last != c->record.last || x->record.len != c->record.len ||
-         x->record.attempt != c->record.attempt) &&
+        (x->record.last != c->stored.last || x->record.len != c->stored.len ||
+         x->record.attempt != c->stored.attempt) &&
         (value = config_record_format(&x->record)) == NULL)
         e = ERR_NOMEM;
     if (value == NULL) {

@@ -15,12 +15,14 @@
 #include <stdint.h>
 
 #include "base/err.h"
+#include "server/node/trust.h"
 #include "server/published/record.h"
 
 #define CONFIGS_MAX 500      /* that are not deleted */
 #define CONFIGS_KEY_MS 10000 /* the timeout of a read or write of a key */
 
 struct configs;
+struct node;
 struct node_kv;
 
 struct config_holder {
@@ -29,9 +31,19 @@ struct config_holder {
     uint64_t pass; /* private: the latest read of all keys that found it */
 };
 
+/* The newest stored revision, if this node does not serve it. */
+struct config_refusal {
+    uint64_t revision;              /* 0: none */
+    char reason[TRUST_REASON_SIZE]; /* a clause */
+};
+
 struct configuration {
     char name[IMAGE_NAME_SIZE];
-    struct config_record record;
+    struct config_record stored; /* the value of the key */
+    struct config_record
+        record; /* the revisions that this node serves; see verify.h */
+    struct config_refusal refusal;
+    uint64_t verified_ms, valid_until_ms; /* private to verify.c */
     struct config_holder *holders;
     size_t holders_len;
     uint64_t key_revision; /* of the record; 0: it has no key */
@@ -46,7 +58,8 @@ enum config_news {
 };
 
 struct configs_config {
-    struct node_kv *kv; /* borrowed */
+    struct node *node; /* borrowed, as is the next */
+    struct node_kv *kv;
     /* A record or a holding may have changed. */
     void (*changed)(void *arg);
     /* Called for each change of a key. `node` is NULL for CONFIG_DELETED. */
@@ -61,6 +74,9 @@ ERR_RESULT enum err configs_new(const struct configs_config *cfg,
 /* No callback of `cfg` runs afterwards. Both functions accept NULL. */
 void configs_close(struct configs *k);
 void configs_free(struct configs *k);
+
+/* Call this once a second. It notices expired signatures. */
+void configs_tick(struct configs *k);
 
 /* Has the copy been read since the start? */
 bool configs_is_loaded(const struct configs *k);
@@ -98,7 +114,7 @@ void configs_refresh(struct configs *k, const char *name, bool may_be_stale,
 /* In the caller's memory, until `done` runs. */
 struct config_change {
     char name[IMAGE_NAME_SIZE];
-    /* Edit the current record, which is zeroed for a new name. The function runs again if another
+    /* Edit the stored record, which is zeroed for a new name. The function runs again if another
      * writer was faster. An error, or a record that stays as it is, ends the change. */
     enum err (*edit)(struct config_change *x, struct config_record *record);
     /* The errors are those of `edit` and consensus_write(), and

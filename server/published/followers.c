@@ -74,10 +74,11 @@ config_followers_count(const struct config_followers *f)
         const struct configuration *c = configs_find(f->configs, own->name);
         enum config_follower_state state;
 
-        if (c == NULL || c->record.len == 0)
+        if (c == NULL || c->stored.len == 0)
             continue;
-        state = config_report_state(&own->report, c->record.last,
-                                    c->record.attempt);
+        state = config_report_state(
+            &own->report, c->record.len > 0 ? c->record.last : c->stored.last,
+            c->stored.attempt);
         if (state == CONFIG_FOLLOWER_APPLIED)
             counts.applied++;
         else if (state == CONFIG_FOLLOWER_FAILED)

@@ -135,6 +135,17 @@ bool config_revision_same_content(const struct config_revision *a,
              hash_equal(&a->file_hash, &b->file_hash)));
 }
 
+static void parse_signature(const json_t *v, struct config_signature *out)
+{
+    const char *text = get_string(v, "signature");
+
+    if (minisign_signature_id(text, &(uint64_t){0}) != ERR_OK)
+        return;
+    memcpy(out->text, text, strlen(text) + 1);
+    out->counter = get_number(v, "counter");
+    out->expires_s = min_u64(get_number(v, "expires"), STATEMENT_EXPIRY_MAX_S);
+}
+
 static bool parse_revision(const json_t *v, struct config_revision *out)
 {
     *out = (struct config_revision){
@@ -149,6 +160,7 @@ static bool parse_revision(const json_t *v, struct config_revision *out)
                                                     &out->file_hash) == ERR_OK;
     copy_line(v, "by", out->by, sizeof out->by);
     copy_line(v, "message", out->message, sizeof out->message);
+    parse_signature(v, &out->signature);
     return out->number > 0 &&
            hash_parse(get_string(v, "hash"), &out->hash) == ERR_OK &&
            node_id_reread(get_string(v, "node"), &out->node);
@@ -181,11 +193,13 @@ static json_t *format_revision(const struct config_revision *r)
 {
     char hash[HASH_TEXT_SIZE], file_hash[HASH_TEXT_SIZE],
         node[NODE_ID_HEX_SIZE];
+    const struct config_signature *s = &r->signature;
+    json_t *v;
 
     hash_format(&r->hash, hash);
     hash_format(&r->file_hash, file_hash);
     node_id_hex(&r->node, node);
-    return json_pack(
+    v = json_pack(
         "{s:I, s:s, s:b, s:i, s:I, s:I, s:I, s:s, s:I, s:s, s:s, s:s*}",
         "revision", (json_int_t)r->number, "hash", hash, "file",
         (int)r->is_file, "mode", (int)r->mode, "files", (json_int_t)r->files,
@@ -193,6 +207,14 @@ static json_t *format_revision(const struct config_revision *r)
         "node", node, "rollback_of", (json_int_t)r->rollback_of, "by", r->by,
         "message", r->message, "file_hash",
         r->has_file_hash ? file_hash : NULL);
+    if (*s->text == '\0' ||
+        json_object_update_new(v, json_pack("{s:s, s:I, s:I}", "signature",
+                                            s->text, "counter",
+                                            (json_int_t)s->counter, "expires",
+                                            (json_int_t)s->expires_s)) == 0)
+        return v;
+    json_decref(v);
+    return NULL;
 }
 
 char *config_record_format(const struct config_record *r)
@@ -210,22 +232,32 @@ char *config_record_format(const struct config_record *r)
                           list));
 }
 
-void config_record_add(struct config_record *r,
-                       const struct config_revision *revision)
+void config_record_push(struct config_record *r,
+                        const struct config_revision *revision)
 {
     r->len += r->len < CONFIG_HISTORY;
     memmove(r->at + 1, r->at, (r->len - 1) * sizeof *r->at);
     r->at[0] = *revision;
-    r->at[0].number = ++r->last;
+    r->last = revision->number;
+}
+
+void config_record_add(struct config_record *r,
+                       const struct config_revision *revision)
+{
+    uint64_t number = r->last + 1;
+
+    config_record_push(r, revision);
+    r->last = r->at[0].number = number;
     r->attempt = 1;
 }
 
 const struct config_revision *config_record_find(const struct config_record *r,
                                                  uint64_t number)
 {
-    uint64_t age = number != 0 ? r->last - number : 0;
-
-    return age < r->len ? &r->at[age] : NULL;
+    for (size_t i = 0; i < r->len; i++)
+        if (number == 0 || r->at[i].number == number)
+            return &r->at[i];
+    return NULL;
 }
 
 /* ---- holdings -------------------------------------------------------------*/

@@ -20,6 +20,7 @@
 #include "crypto/id.h"
 #include "images/image_name.h"
 #include "raft/kv.h"
+#include "trust/publishers.h"
 
 #define CONFIG_KEY_PREFIX KV_OWN_PREFIX "configs/"
 #define CONFIG_FOLLOWER_PREFIX KV_OWN_PREFIX "followers/"
@@ -56,6 +57,14 @@ struct slice config_report_key(const char *name, const struct node_id *node,
 /* A key of fixed size for maps and for placement. */
 struct hash config_name_hash(const char *name);
 
+/* Zeroed if the revision is not signed. */
+struct config_signature {
+    char text[MINISIGN_SIGNATURE_SIZE]; /* well-formed, but only a claim */
+    uint64_t counter, expires_s;        /* as in struct statement */
+    /* Not stored. NULL unless this node has verified the signature. */
+    const struct publisher *signer;
+};
+
 struct config_revision {
     uint64_t number;
     struct hash hash; /* of the collection */
@@ -70,6 +79,7 @@ struct config_revision {
     uint64_t rollback_of;  /* 0: not a rollback */
     char by[72]; /* the publisher's user or token; "": a local caller */
     char message[CONFIG_MESSAGE_MAX + 1];
+    struct config_signature signature;
 };
 
 /* Would a follower write the same for both? */
@@ -80,7 +90,7 @@ bool config_revision_same_content(const struct config_revision *a,
 struct config_record {
     uint64_t last;
     /* 1 for a new revision. A publication of the same content increases it if a follower has failed,
-     * which makes that follower try again. */
+     * which makes that follower try again. So does a new signature. */
     uint64_t attempt;
     size_t len;                                /* 0: deleted */
     struct config_revision at[CONFIG_HISTORY]; /* newest first */
@@ -91,7 +101,11 @@ ERR_RESULT enum err config_record_parse(struct slice value,
                                         struct config_record *out);
 /* The caller frees the result. NULL: out of memory. */
 char *config_record_format(const struct config_record *r);
-/* Add a revision under the next number, and drop the oldest one if necessary. */
+/* Make a revision the current one, and drop the oldest one if necessary. Only a record whose
+ * numbers have no gaps can be stored. */
+void config_record_push(struct config_record *r,
+                        const struct config_revision *revision);
+/* The same under the next number, as the first attempt. */
 void config_record_add(struct config_record *r,
                        const struct config_revision *revision);
 /* Number 0 selects the current revision. Returns NULL if there is no such revision. */

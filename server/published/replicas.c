@@ -333,8 +333,10 @@ struct chosen {
     size_t others_len;
 };
 
-static struct chosen choose(struct survey *s, const struct configuration *c)
+static struct chosen choose(const struct config_replicas *k,
+                            const struct configuration *c)
 {
+    struct survey *s = k->cfg.survey;
     struct placement_pool *pool = roster_pool(&s->roster, &policy);
     struct chosen out = {0};
     struct hash of_name = config_name_hash(c->name);
@@ -348,6 +350,7 @@ static struct chosen choose(struct survey *s, const struct configuration *c)
             configuration_holding(c, &s->roster.nodes[node].id);
 
         if (!s->roster.status[node].is_online || !can_hold(&s->roster, node) ||
+            node_is_consumer(k->cfg.node, &s->roster.nodes[node].id) ||
             !(has_space(&s->roster, node, c->record.at[0].bytes) ||
               config_holding_has(holding, &c->record.at[0].hash)))
             continue;
@@ -399,6 +402,8 @@ struct config_replica_count config_replicas_count(struct config_replicas *k,
         bool holds = is_online &&
                      config_holding_has(configuration_holding(c, &m->id), hash);
 
+        if (m->is_consumer)
+            continue;
         out.online += holds;
         out.wanted += is_able && out.wanted < CONFIG_REPLICAS;
         if (!is_self && !m->is_ephemeral) {
@@ -458,13 +463,36 @@ static void report(struct config_replicas *k, const struct configuration *c,
 
 /* ---- a pass ---------------------------------------------------------------*/
 
+/* The node fetches no revision that it refuses, but keeps one that it already has. Otherwise a
+ * mistake in trust.publishers would release all replicas. */
+static void keep_refused(struct config_replicas *k,
+                         const struct configuration *c,
+                         struct config_holding *held)
+{
+    for (size_t i = 0; i < c->stored.len; i++) {
+        const struct config_revision *revision = &c->stored.at[i];
+        struct replica_id id;
+        struct replica *r;
+
+        if (config_record_find(&c->record, revision->number) != NULL)
+            continue;
+        id = make_id(c->name, &revision->hash);
+        r = map_get(&k->by_id, &id);
+        if (r == NULL || !r->is_held)
+            continue;
+        r->is_wanted = true;
+        if (held->len < CONFIG_HISTORY && !config_holding_has(held, &id.hash))
+            held->hashes[held->len++] = id.hash;
+    }
+}
+
 /* A node that reaches neither a majority of the voters nor one of the members may be cut off, and
  * would choose itself for everything. */
 static void reconcile_one(struct config_replicas *k,
                           const struct configuration *c, bool can_write)
 {
     struct chosen chosen =
-        c->record.len > 0 ? choose(k->cfg.survey, c) : (struct chosen){0};
+        c->record.len > 0 ? choose(k, c) : (struct chosen){0};
     bool is_chosen =
         chosen.has_self && (can_write || k->cfg.survey->roster.has_majority);
     struct config_holding held = {0};
@@ -495,7 +523,8 @@ static void reconcile_one(struct config_replicas *k,
             fetch(r, c, revision);
         is_fetching |= r->calls > 0;
     }
-    if (can_write)
+    keep_refused(k, c, &held);
+    if (can_write && !node_is_consumer(k->cfg.node, &k->cfg.node->key.id))
         report(k, c, &held);
 }
 

@@ -4,6 +4,7 @@
  * CONFIG_REPLICAS members that are online keep all its revisions, each under the tag
  * "config:NAME:HASH", and report them as their holding. Any other node, such as the publisher,
  * keeps a revision until those members have reported it. The revision then becomes a cached file.
+ * A consumer is never chosen, and its holding never counts.
  *
  *     config_replicas_new -> config_replicas_close, before copies_free() and node_kv_free()
  *                         -> config_replicas_free, after node_close()

@@ -44,6 +44,9 @@ static void try_record(struct slice input)
     REQUIRE(text != NULL && strlen(text) <= KV_VALUE_MAX);
     REQUIRE(config_record_parse(slice_of(text), &again) == ERR_OK);
     REQUIRE(again.last == record.last && again.len == record.len);
+    for (size_t i = 0; i < record.len; i++)
+        REQUIRE(strcmp(again.at[i].signature.text,
+                       record.at[i].signature.text) == 0);
     free(text);
 }
 

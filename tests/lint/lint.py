@@ -92,7 +92,7 @@ FOREIGN = [
     ("xxhash.h", r"p2p/blobs/"),
     ("avahi-", r"p2p/discovery/"),
     ("ares", r"p2p/discovery/"),
-    ("yaml.h", r"server/config"),
+    ("yaml.h", r"server/config|cli/cmd/configs/follow_settings"),
     ("systemd/", r"server/[^/]*$"),
     ("microhttpd.h", r"server/(http|forward|api)/"),
     ("archive", r"server/api/|p2p/unpack/"),

@@ -2,7 +2,7 @@
  *
  *   1. finish what an earlier process has left: an unchecked revision, a pending --exec
  *   2. wait for a revision
- *   3. refuse it if the path has files that the follower did not write
+ *   3. refuse it if it lacks a required signature, or if the path has files that the follower did not write
  *   4. stage it, and swap it in
  *   5. run --check; then delete the previous content and run --exec, or restore that content
  *   6. report the outcome to the node, and continue with 2
@@ -23,6 +23,7 @@
 #include "cli/cmd/configs/follow_node.h"
 #include "cli/cmd/configs/follow_stage.h"
 #include "cli/cmd/configs/follow_target.h"
+#include "cli/cmd/configs/follow_trust.h"
 #include "cli/util/output.h"
 #include "cli/util/table.h"
 
@@ -45,6 +46,8 @@ struct follower {
     struct hook check, exec;
     char cwd[PATH_MAX];
     struct target target;
+    struct follow_trust trust;
+    struct node_refusal refusal; /* in the latest response */
     struct backoff exec_backoff;
     uint64_t
         exec_due_ms; /* of the next retry while target.needs_exec; clock_mono_ms() */
@@ -58,6 +61,7 @@ struct follower {
     char output[HOOK_OUTPUT_SIZE];
     bool is_reported;
     bool is_unsuitable; /* the path was refused before anything was written */
+    bool is_untrusted;  /* follow_trust_check() has failed */
     unsigned retries;   /* of that revision or of its report */
 
     bool is_admitted; /* the node has accepted a request */
@@ -226,9 +230,9 @@ static enum err swap_staged(struct follower *f, const struct revision *r,
         bool keeps_folder = f->is_in_place && is_folder && !r->is_file;
 
         record = json_pack(
-            "{s:s, s:I, s:s, s:i, s:i, s:b, s:O}", "name", f->name, "revision",
-            r->number, "hash", r->hash, "mode", (int)r->mode, "local_mode",
-            (int)r->local_mode, "was_file",
+            "{s:s, s:b, s:I, s:s, s:i, s:i, s:b, s:O}", "name", f->name,
+            "signed", (int)r->is_signed, "revision", r->number, "hash", r->hash,
+            "mode", (int)r->mode, "local_mode", (int)r->local_mode, "was_file",
             (int)(!r->is_file && (is_file || was_file(f))), "files", r->files);
         deletable =
             f->is_forced ? json_true() : json_pack("[O,O]", present, r->files);
@@ -270,13 +274,16 @@ static enum err replace_path(struct follower *f, struct revision *r,
     return f->target.unchecked != NULL ? finish_swap(f, em) : e;
 }
 
-/* Returns whether the follower has written the content of `r`, and the path still has it. */
+/* Returns whether the follower has written the content of `r`, and the path still has it. Without a
+ * signature, the hash in the record was only the node's claim. */
 static bool has_content(const struct follower *f, const struct revision *r)
 {
     json_t *files = json_object_get(own_record(f), "files");
     json_t *known = json_pack("[O?]", files), *present = NULL;
     bool has =
         strcmp(api_str(own_record(f), "hash"), r->hash) == 0 &&
+        (!r->is_signed ||
+         json_is_true(json_object_get(own_record(f), "signed"))) &&
         inventory_is_folder(files) != r->is_file &&
         (r->is_file || api_u64(own_record(f), "mode", 0) == r->mode) &&
         inventory_scan(f->target.path, known, &present, NULL) == ERR_OK &&
@@ -412,18 +419,23 @@ static bool needs_retry(const struct follower *f)
 
 static void report_outcome(struct follower *f)
 {
-    const struct follow_report report = {
-        .name = f->name,
-        .path = f->target.path,
-        .is_once = f->is_once,
-        .applied = revision_of(own_record(f)),
-        .failed = f->result != ERR_OK ? f->revision : 0,
-        .attempt = f->attempt,
-        .reason = f->reason.text,
-        .output = f->output};
+    struct follow_report report = {.name = f->name,
+                                   .path = f->target.path,
+                                   .is_once = f->is_once,
+                                   .applied = revision_of(own_record(f)),
+                                   .failed =
+                                       f->result != ERR_OK ? f->revision : 0,
+                                   .attempt = f->attempt,
+                                   .reason = f->reason.text,
+                                   .output = f->output};
     struct errmsg em = {0};
     enum err e;
 
+    if (f->refusal.revision > 0) {
+        report.failed = f->refusal.revision;
+        report.reason = f->refusal.reason.text;
+        report.output = "";
+    }
     /* A mistyped path must not stay in the status. */
     if (f->is_once && f->is_unsuitable && own_record(f) == NULL)
         return;
@@ -490,14 +502,65 @@ static bool is_stale(const struct follower *f, const struct revision *r)
            (r->number < f->revision || r->number < revision_of(own_record(f)));
 }
 
+/* The node does not serve a revision that it refuses, so no attempt announces it. */
+static void announce_refusal(struct follower *f,
+                             const struct node_refusal *before)
+{
+    const struct node_refusal *now = &f->refusal;
+    struct errmsg em = {0};
+
+    if (now->revision == before->revision &&
+        (now->revision == 0 ||
+         strcmp(now->reason.text, before->reason.text) == 0))
+        return;
+    f->is_reported = false;
+    if (now->revision == 0)
+        return;
+    err_set(&em, "%s: %s", f->name, now->reason.text);
+    cli_complain(ERR_CONFLICT, &em);
+}
+
+/* The signature is checked each time, because it can be renewed or expire, and the keys can change. */
+static void attempt_revision(struct follower *f, struct revision *r,
+                             bool is_republished)
+{
+    struct errmsg why = {0};
+    enum err e = follow_trust_check(&f->trust, r, &why);
+
+    if (e != ERR_OK) {
+        f->is_reported &= strcmp(why.text, f->reason.text) == 0;
+        begin_attempt(f, r->number, r->hash);
+        f->reason = why;
+        end_attempt(f, e);
+    } else if (!is_attempted(f, r->number, r->hash) || needs_retry(f) ||
+               is_republished || f->is_untrusted) {
+        f->is_reported &= !f->is_untrusted;
+        begin_attempt(f, r->number, r->hash);
+        end_attempt(f, apply_revision(f, r, &f->reason));
+    }
+    f->is_untrusted = e != ERR_OK;
+}
+
 /* Wait for a revision, apply it, and report the outcome. Returns the error of the first step. */
 static enum err follow_step(struct follower *f, struct errmsg *em)
 {
     struct revision r = {.origin.config = f->name};
     unsigned wait_s = choose_wait(f);
-    enum err e = revision_read(f->c, &r, f->revision, f->attempt, wait_s, em);
+    const struct node_refusal before = f->refusal;
+    enum err e = revision_read(f->c, &r, f->revision, f->attempt, wait_s,
+                               &f->refusal, em);
     bool is_republished;
 
+    announce_refusal(f, &before);
+    if (e == ERR_NOT_FOUND && f->refusal.revision > 0) {
+        /* The node serves no revision, so the next request waits for any. */
+        begin_attempt(f, 0, "");
+        f->result = ERR_OK;
+        f->attempt = 0;
+        f->is_in_step = true;
+        report_outcome(f);
+        return ERR_OK;
+    }
     f->is_in_step = e == ERR_OK && !is_stale(f, &r);
     /* After a long poll, the next request asks the leader. */
     if (e != ERR_OK || (!f->is_in_step && wait_s > 0))
@@ -512,16 +575,13 @@ static enum err follow_step(struct follower *f, struct errmsg *em)
     f->retries += wait_s > 0;
     is_republished =
         f->result != ERR_OK && f->attempt != 0 && r.attempt != f->attempt;
+    f->is_reported &= f->refusal.revision == 0 || r.attempt == f->attempt;
     f->attempt = r.attempt;
     if (is_republished) {
         f->is_reported = false;
         backoff_reset(&f->exec_backoff);
     }
-    if (!is_attempted(f, r.number, r.hash) || needs_retry(f) ||
-        is_republished) {
-        begin_attempt(f, r.number, r.hash);
-        end_attempt(f, apply_revision(f, &r, &f->reason));
-    }
+    attempt_revision(f, &r, is_republished);
     revision_clear(&r);
     if (!interrupt_seen())
         report_outcome(f);
@@ -594,6 +654,8 @@ static enum err follow_once(struct follower *f, struct errmsg *em)
 
     if (e != ERR_OK)
         return e;
+    if (f->result == ERR_OK && f->refusal.revision > 0)
+        return ERR_CONFLICT;
     /* end_attempt() has printed the reason. ERR_INVALID would blame the command line. */
     return f->result == ERR_INVALID ? ERR_REFUSED : f->result;
 }
@@ -629,6 +691,8 @@ static enum err cmd_follow(struct cli *c, const struct opts *o,
     if (getcwd(f.cwd, sizeof f.cwd) == NULL)
         memcpy(f.cwd, "/", sizeof "/");
     e = target_open(&f.target, opts_arg(o, 1), em);
+    if (e == ERR_OK)
+        e = follow_trust_open(&f.trust, &f.target, f.name, o, em);
     if (e == ERR_OK) {
         target_prune(&f.target, c);
         resume_swap(&f);
@@ -639,6 +703,7 @@ static enum err cmd_follow(struct cli *c, const struct opts *o,
             target_prune(&f.target, c);
         }
     }
+    follow_trust_close(&f.trust);
     target_close(&f.target);
     return e;
 }
@@ -654,6 +719,8 @@ static const struct opt follow_options[] = {
      "keep the folder, and rename each file into it"},
     {"links", 0, NULL, OPT_NOTHING,
      "allow symbolic links that leave the folder"},
+    {"publisher", 0, "KEY", OPT_NOTHING,
+     "require a signature by this key; can be repeated"},
     {"force", 'f', NULL, OPT_NOTHING,
      "also replace files that the follower did not write"},
     {0},
@@ -681,6 +748,12 @@ const struct cmd follow_commands[] = {
          "A failed --exec is retried with backoff. Use --in-place if a "
          "program\n"
          "watches the folder with inotify, or if a container mounts it.\n"
+         "\n"
+         "The follower verifies signatures with the keys of --publisher, or "
+         "else\n"
+         "with trust.publishers in this host's settings file. It remembers "
+         "the\n"
+         "keys for PATH. `--publisher none` forgets them.\n"
          "\n"
          "With --once, the exit code is 0 if PATH has the current revision and "
          "the\n"

@@ -7,6 +7,7 @@
 
 #include "base/text.h"
 #include "cli/client/get_copy.h"
+#include "cli/cmd/configs/content_hash.h"
 #include "cli/cmd/configs/follow_inventory.h"
 #include "cli/cmd/configs/publish_status.h"
 #include "cli/util/opts.h"
@@ -25,8 +26,50 @@ static enum err fail_response(struct errmsg *em)
     return ERR_PROTO;
 }
 
+/* `v` is a configuration, a problem, or NULL. */
+static void read_refusal(const json_t *v, struct node_refusal *out)
+{
+    const json_t *refused = json_object_get(v, "refused");
+
+    out->is_supported = refused != NULL;
+    out->revision = (json_int_t)api_u64(refused, "revision", 0);
+    err_set(&out->reason,
+            "The node refuses revision %" JSON_INTEGER_FORMAT ", because %s.",
+            out->revision, api_str(refused, "reason"));
+}
+
+/* As api_call(), but also reads the refusal from a problem. */
+static enum err get_configuration(struct cli *c, const char *path, json_t **out,
+                                  struct node_refusal *refusal,
+                                  struct errmsg *em)
+{
+    const struct http_request rq = {
+        .method = "GET", .path = path, .stall_s = API_STALL_S};
+    struct http_reply reply = {0};
+    json_t *problem = NULL;
+    enum err e = http_send(c->http, &rq, &reply, em);
+
+    if (e == ERR_OK)
+        e = api_check_reply(c, &reply, em);
+    else
+        problem_read_code(&reply, c->problem);
+    if (e == ERR_OK)
+        e = api_parse(&reply, out, em);
+    if (e == ERR_OK)
+        read_refusal(*out, refusal);
+    else if (e == ERR_NOT_FOUND &&
+             api_parse(&reply, &problem, &(struct errmsg){0}) == ERR_OK)
+        read_refusal(problem, refusal);
+    else
+        refusal->is_supported = false; /* an older node may respond next */
+    json_decref(problem);
+    http_reply_clear(&reply);
+    return e;
+}
+
 enum err revision_read(struct cli *c, struct revision *r, json_int_t after,
-                       json_int_t attempt, unsigned wait_s, struct errmsg *em)
+                       json_int_t attempt, unsigned wait_s,
+                       struct node_refusal *refusal, struct errmsg *em)
 {
     char number[NUMBER_SIZE];
     const char *mode;
@@ -43,8 +86,11 @@ enum err revision_read(struct cli *c, struct revision *r, json_int_t after,
         path_query(&p, "wait", number);
         snprintf(number, sizeof number, "%" JSON_INTEGER_FORMAT, attempt);
         path_query(&p, "attempt", attempt > 0 ? number : NULL);
+        snprintf(number, sizeof number, "%" JSON_INTEGER_FORMAT,
+                 refusal->revision);
+        path_query(&p, "refused", refusal->is_supported ? number : NULL);
     }
-    e = api_call(c, "GET", path_text(&p), NULL, &v, em);
+    e = get_configuration(c, path_text(&p), &v, refusal, em);
     path_clear(&p);
     if (e != ERR_OK && strcmp(c->problem, "scope_missing") == 0)
         err_set(em,
@@ -64,8 +110,26 @@ enum err revision_read(struct cli *c, struct revision *r, json_int_t after,
     snprintf(r->hash, sizeof r->hash, "%s", api_str(v, "hash"));
     snprintf(r->origin.revision, sizeof r->origin.revision,
              "%" JSON_INTEGER_FORMAT, r->number);
+    r->statement = revision_statement(r->origin.config, v);
+    snprintf(r->signature, sizeof r->signature, "%s",
+             api_str(json_array_get(json_object_get(v, "signatures"), 0),
+                     "signature"));
     json_decref(v);
     return r->number > 0 && text_is_hash(r->hash) ? ERR_OK : fail_response(em);
+}
+
+/* stage_revision() then verifies the written files against the list. */
+static enum err verify_list(const struct revision *r, struct errmsg *em)
+{
+    struct hash hash;
+    enum err e = content_hash(&r->list, &hash);
+
+    if (e == ERR_NOMEM ||
+        (e == ERR_OK && hash_equal(&hash, &r->statement.hash)))
+        return e;
+    err_set(em, "The follower refuses it, because the node's list of files "
+                "does not have the signed hash.");
+    return ERR_MISMATCH;
 }
 
 enum err revision_list(struct cli *c, struct revision *r, struct errmsg *em)
@@ -81,6 +145,8 @@ enum err revision_list(struct cli *c, struct revision *r, struct errmsg *em)
         return e != ERR_OK ? translate(e) : ERR_CANCELLED;
     if (r->is_file && (r->list.len != 1 || r->list.files != 1))
         return fail_response(em);
+    if (r->is_signed && (e = verify_list(r, em)) != ERR_OK)
+        return e;
     /* The node has fetched all files before it listed them. */
     for (size_t i = 0; i < r->list.len; i++)
         r->list.blobs[i].is_held = true;

@@ -12,6 +12,8 @@
 #include "base/err.h"
 #include "cli/client/download.h"
 #include "cli/client/get_list.h"
+#include "trust/minisign.h"
+#include "trust/statement.h"
 
 struct tree_writer;
 
@@ -30,17 +32,30 @@ struct revision {
     unsigned mode;     /* of the folder; stage_revision() sets that of a file */
     unsigned local_mode; /* from stage_revision(): the path's own mode, or 0 */
     struct file_list list;
-    json_t *files; /* the inventory of `list` */
+    json_t *files;                           /* the inventory of `list` */
+    struct statement statement;              /* rebuilt from the same fields */
+    char signature[MINISIGN_SIGNATURE_SIZE]; /* "": none */
+    bool is_signed;                          /* set by follow_trust_check() */
+};
+
+/* The newest revision of the cluster, if the node does not serve it. */
+struct node_refusal {
+    bool is_supported;   /* by the node */
+    json_int_t revision; /* 0: none */
+    struct errmsg reason;
 };
 
 /* Read the number, hash, kind and mode of the current revision. Unless `wait_s` is 0, the node first
  * waits that long for a revision above `after` or for another `attempt` (unless that is 0), and
- * reads only its own copy of the keys. */
+ * reads only its own copy of the keys. A change of `refusal` also ends the wait. `refusal` is updated
+ * even if the node serves no revision. */
 ERR_RESULT enum err revision_read(struct cli *c, struct revision *r,
                                   json_int_t after, json_int_t attempt,
-                                  unsigned wait_s, struct errmsg *em);
+                                  unsigned wait_s, struct node_refusal *refusal,
+                                  struct errmsg *em);
 
-/* Make the node fetch the revision, and fill `list` and `files`. */
+/* Make the node fetch the revision, and fill `list` and `files`.
+ *   ERR_MISMATCH  `r->is_signed`, and the list does not have the signed hash */
 ERR_RESULT enum err revision_list(struct cli *c, struct revision *r,
                                   struct errmsg *em);
 

@@ -35,9 +35,8 @@ static const char *locate(const struct target *t, const char *name,
 
 /* ---- records ---- */
 
-/* A missing file gives NULL. */
-static enum err load_json(const struct target *t, const char *name,
-                          json_t **out, struct errmsg *em)
+enum err target_load(const struct target *t, const char *name, json_t **out,
+                     struct errmsg *em)
 {
     char path[PATH_MAX];
     FILE *f = fopen(locate(t, name, path), "re");
@@ -55,8 +54,8 @@ static enum err load_json(const struct target *t, const char *name,
     return ERR_CORRUPT;
 }
 
-static enum err save_json(const struct target *t, const char *name,
-                          const json_t *v, struct errmsg *em)
+enum err target_save(const struct target *t, const char *name, const json_t *v,
+                     struct errmsg *em)
 {
     char path[PATH_MAX];
     char *text = json_dumps(v, JSON_COMPACT | JSON_ENCODE_ANY);
@@ -82,13 +81,13 @@ static bool has_inode(const struct target *t, const json_t *record)
 
 static enum err load_state(struct target *t, struct errmsg *em)
 {
-    enum err e = load_json(t, "accepted", &t->record, em);
+    enum err e = target_load(t, "accepted", &t->record, em);
 
     t->needs_exec = t->record != NULL;
     if (e == ERR_OK && t->record == NULL)
-        e = load_json(t, "current", &t->record, em);
+        e = target_load(t, "current", &t->record, em);
     if (e == ERR_OK)
-        e = load_json(t, "next/record", &t->unchecked, em);
+        e = target_load(t, "next/record", &t->unchecked, em);
     if (!has_inode(t, t->unchecked)) {
         json_decref(t->unchecked);
         t->unchecked = NULL;
@@ -146,7 +145,7 @@ static enum err undo_moves(const struct target *t, struct errmsg *em)
     /* After a power failure, next/record must not reappear beside undone moves. */
     e = flush_folder(t, "next", em);
     if (e == ERR_OK)
-        e = load_json(t, "next/moves", &plan, em);
+        e = target_load(t, "next/moves", &plan, em);
     if (e == ERR_OK && !moves_undo(t->path, t->content, plan))
         e = fail_rename(t, em);
     json_decref(plan);
@@ -162,11 +161,11 @@ static enum err make_moves(const struct target *t, json_t *record,
     json_t *plan = json_array();
     enum err e = moves_plan(t->path, present, t->content,
                             json_object_get(record, "files"), plan)
-                     ? save_json(t, "next/moves", plan, em)
+                     ? target_save(t, "next/moves", plan, em)
                      : follow_fail_errno(t->path, em);
 
     if (e == ERR_OK)
-        e = save_json(t, "next/moving", record, em);
+        e = target_save(t, "next/moving", record, em);
     if (e == ERR_OK && !moves_apply(t->path, t->content, plan))
         e = fail_rename(t, em);
     if (e == ERR_OK &&
@@ -293,7 +292,7 @@ static enum err delete_old(const struct target *t, const char *old,
     enum err e;
 
     snprintf(name, sizeof name, "%.32s/deletable", old);
-    e = load_json(t, name, &deletable, em);
+    e = target_load(t, name, &deletable, em);
     snprintf(name, sizeof name, "%.32s/content", old);
     if (e == ERR_OK)
         e = inventory_remove(locate(t, name, path), deletable, em);
@@ -388,7 +387,7 @@ static enum err flush_exchange(const struct target *t, struct errmsg *em)
 static enum err exchange_staged(const struct target *t, const json_t *record,
                                 struct errmsg *em)
 {
-    enum err e = save_json(t, "next/record", record, em);
+    enum err e = target_save(t, "next/record", record, em);
 
     return e == ERR_OK ? exchange(t, t->content, t->path, em) : e;
 }
@@ -407,7 +406,7 @@ enum err target_swap_in(struct target *t, json_t *record,
     if (json_object_set_new(record, "inode",
                             json_integer((json_int_t)st.st_ino)) != 0)
         return ERR_NOMEM;
-    e = save_json(t, "next/deletable", deletable, em);
+    e = target_save(t, "next/deletable", deletable, em);
     if (e == ERR_OK)
         e = present != NULL ? make_moves(t, record, present, em)
                             : exchange_staged(t, record, em);
@@ -471,5 +470,6 @@ enum err target_renumber(struct target *t, json_int_t revision,
 {
     if (json_object_set_new(t->record, "revision", json_integer(revision)) != 0)
         return ERR_NOMEM;
-    return save_json(t, t->needs_exec ? "accepted" : "current", t->record, em);
+    return target_save(t, t->needs_exec ? "accepted" : "current", t->record,
+                       em);
 }

@@ -9,10 +9,12 @@
  *     next/moving     the name of next/record while that plan is being carried out or undone
  *     old.MS/         a former `next`, which is to be deleted
  *     kept.MS/        an old folder with files that the follower did not write
+ *     trust, counters see follow_trust.h
  *
  * A record is a JSON object with `name`, `revision`, `hash`, `mode`, `local_mode`, `was_file`,
- * `inode` and the inventory `files`. All files are flushed before the swap, and each later step only
- * renames. Thus, a crash leaves one of these states, and a full disk does not prevent a restore:
+ * `signed`, `inode` and the inventory `files`. All files are flushed before the swap, and each later
+ * step only renames. Thus, a crash leaves one of these states, and a full disk does not prevent a
+ * restore:
  *
  *     SETTLED --target_swap_in()--> UNCHECKED --target_accept()--> ACCEPTED
  *     UNCHECKED --target_restore()--> the state before the swap
@@ -55,6 +57,13 @@ bool target_is_work_name(const char *name);
 ERR_RESULT enum err target_open(struct target *t, const char *path,
                                 struct errmsg *em);
 void target_close(struct target *t);
+
+/* Read a JSON file of the private folder. A missing file gives NULL. ERR_CORRUPT */
+ERR_RESULT enum err target_load(const struct target *t, const char *name,
+                                json_t **out, struct errmsg *em);
+/* Replace such a file atomically, and flush it. */
+ERR_RESULT enum err target_save(const struct target *t, const char *name,
+                                const json_t *v, struct errmsg *em);
 
 /* Prepare for staging at `t->content`, which does not exist afterwards. Not in the state
  * UNCHECKED. */

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "cli/cmd/cmd.h"
+#include "cli/cmd/configs/publish_sign.h"
 #include "cli/cmd/configs/publish_status.h"
 #include "cli/cmd/configs/publish_tar.h"
 #include "cli/cmd/configs/publish_tree.h"
@@ -62,7 +63,8 @@ static void start_path(struct path *p, const struct opts *o, const char *suffix)
     path_fixed(p, suffix);
 }
 
-static enum err print_revision(const struct cli *c, const json_t *v)
+static enum err print_revision(const struct cli *c, const json_t *v,
+                               bool is_signed)
 {
     uint64_t revision = api_u64(v, "revision", 0),
              files = api_u64(v, "files", 0);
@@ -75,8 +77,8 @@ static enum err print_revision(const struct cli *c, const json_t *v)
     if (c->quiet)
         printf("%" PRIu64 "\n", revision);
     else if (!json_is_true(json_object_get(v, "changed")))
-        printf("Revision %" PRIu64 " of %s already has this content.\n",
-               revision, name);
+        printf("Revision %" PRIu64 " of %s already has this content%s.\n",
+               revision, name, is_signed ? ", and was signed again" : "");
     else if (api_u64(v, "rollback_of", 0) != 0)
         printf("Published revision %" PRIu64 " of %s with the content of "
                "revision %" PRIu64 ".\n",
@@ -104,7 +106,7 @@ static enum err make_revision(struct cli *c, const struct opts *o,
     if (e == ERR_OK)
         e = send_change(c, o, rq, &v, em);
     if (e == ERR_OK)
-        e = print_revision(c, v);
+        e = print_revision(c, v, signer_is_requested(o));
     fflush(stdout);
     if (e == ERR_OK && json_is_false(json_object_get(v, "replicated")))
         cli_note(c, "Warning: no other member has a replica yet. If this node "
@@ -115,25 +117,29 @@ static enum err make_revision(struct cli *c, const struct opts *o,
 }
 
 static enum err upload_tree(struct cli *c, const struct opts *o,
+                            const struct signer *signer,
                             const struct tree_list *list, struct errmsg *em)
 {
     struct tar_source tar;
     struct path p;
-    enum err e;
+    enum err e = ERR_OK;
 
     tar_source_init(&tar, list, em);
     start_path(&p, o, "");
     path_query(&p, "kind", tar.is_file ? "file" : NULL);
     path_query(&p, "links", opts_has(o, "links") ? "true" : NULL);
     path_query(&p, "message", opts_value(o, "message"));
-    e = make_revision(c, o, &p,
-                      (struct http_request){.method = "PUT",
-                                            .read = tar_source_read,
-                                            .arg = &tar,
-                                            .size = HTTP_SIZE_UNKNOWN,
-                                            .type = "application/x-tar",
-                                            .awaits_consent = true},
-                      em);
+    if (signer != NULL)
+        e = publish_sign_tree(c, signer, opts_arg(o, 0), list, &p, em);
+    if (e == ERR_OK)
+        e = make_revision(c, o, &p,
+                          (struct http_request){.method = "PUT",
+                                                .read = tar_source_read,
+                                                .arg = &tar,
+                                                .size = HTTP_SIZE_UNKNOWN,
+                                                .type = "application/x-tar",
+                                                .awaits_consent = true},
+                          em);
     path_clear(&p);
     tar_source_clear(&tar);
     return e;
@@ -143,11 +149,42 @@ static enum err publish_path(struct cli *c, const struct opts *o,
                              struct errmsg *em)
 {
     struct tree_list list = {0};
+    struct signer *signer = NULL;
     enum err e = publish_tree_read(opts_arg(o, 1), o, &list, em);
 
     if (e == ERR_OK)
-        e = upload_tree(c, o, &list, em);
+        e = signer_open(c, o, &signer, em);
+    if (e == ERR_OK)
+        e = upload_tree(c, o, signer, &list, em);
+    signer_close(signer);
     tree_list_clear(&list);
+    return e;
+}
+
+/* Revision 0 selects the default. The caller frees `*out`. */
+static enum err format_rollback(struct cli *c, const struct opts *o,
+                                uint64_t revision, char **out,
+                                struct errmsg *em)
+{
+    json_t *body = json_pack("{s:o, s:s?}", "revision",
+                             revision != 0 ? json_integer((json_int_t)revision)
+                                           : json_null(),
+                             "message", opts_value(o, "message"));
+    struct signer *signer;
+    enum err e;
+
+    if (body == NULL) {
+        err_set(em, "the message must be UTF-8");
+        return ERR_INVALID;
+    }
+    e = signer_open(c, o, &signer, em);
+    if (e == ERR_OK && signer != NULL)
+        e = publish_sign_rollback(c, signer, opts_arg(o, 0), revision, body,
+                                  em);
+    if (e == ERR_OK && (*out = json_dumps(body, JSON_COMPACT)) == NULL)
+        e = ERR_NOMEM;
+    signer_close(signer);
+    json_decref(body);
     return e;
 }
 
@@ -156,9 +193,8 @@ static enum err publish_rollback(struct cli *c, const struct opts *o,
 {
     const char *target = opts_arg(o, 1);
     uint64_t revision = 0;
-    json_t *body;
     struct path p;
-    char *text;
+    char *text = NULL;
     enum err e;
 
     if (target != NULL &&
@@ -169,16 +205,9 @@ static enum err publish_rollback(struct cli *c, const struct opts *o,
                 opts_arg(o, 0));
         return ERR_INVALID;
     }
-    body = json_pack("{s:o, s:s?}", "revision",
-                     revision != 0 ? json_integer((json_int_t)revision)
-                                   : json_null(),
-                     "message", opts_value(o, "message"));
-    text = body != NULL ? json_dumps(body, JSON_COMPACT) : NULL;
-    json_decref(body);
-    if (text == NULL) {
-        err_set(em, "the message must be UTF-8");
-        return ERR_INVALID;
-    }
+    e = format_rollback(c, o, revision, &text, em);
+    if (e != ERR_OK)
+        return e;
     start_path(&p, o, "/rollback");
     e = make_revision(
         c, o, &p, (struct http_request){.method = "POST", .json = text}, em);
@@ -213,6 +242,8 @@ static const struct opt publish_options[] = {
      "skip matching paths; can be repeated"},
     {"links", 0, NULL, OPT_NOTHING,
      "allow symbolic links that leave the folder"},
+    SIGNER_OPT_SIGN,
+    SIGNER_OPT_EXPIRES,
     {"if-revision", 0, "N", OPT_NOTHING,
      "fail unless N is the current revision; 0: a new name"},
     {"wait", 0, NULL, OPT_NOTHING, "wait until the followers have applied it"},
@@ -237,11 +268,12 @@ static const struct publish_action {
     {"status", "--status NAME", 1, 1, "wait timeout", publish_status},
     {"history", "--history NAME", 1, 1, "", publish_history},
     {"rollback", "--rollback NAME [REVISION]", 1, 2,
-     "message if-revision wait timeout", publish_rollback},
+     "message sign expires if-revision wait timeout", publish_rollback},
     {"list", "--list", 0, 0, "", publish_list},
     {"delete", "--delete NAME", 1, 1, "if-revision", publish_delete},
     {"forget", "--forget NAME NODE [PATH]", 2, 3, "", publish_forget},
-    {NULL, "NAME PATH", 2, 2, "message exclude links if-revision wait timeout",
+    {NULL, "NAME PATH", 2, 2,
+     "message exclude links sign expires if-revision wait timeout",
      publish_path},
 };
 
@@ -297,6 +329,9 @@ const struct cmd publish_commands[] = {
          "publishes that content under a new number. --forget takes NAME, a "
          "node and\n"
          "optionally the path of a follower that no longer runs.\n"
+         "\n"
+         "With --sign, unchanged content gets a new signature, and --rollback\n"
+         "accepts only a revision that has a trusted signature.\n"
          "\n"
          "Publishing needs a cluster, and the scope configs:publish.",
      .options = publish_options,

@@ -6,6 +6,7 @@
 #include <time.h>
 
 #include "base/clock.h"
+#include "cli/client/signer.h"
 #include "cli/util/human.h"
 #include "cli/util/table.h"
 #include "cli/util/when.h"
@@ -70,6 +71,28 @@ static void put_time(struct table *t, const char *time)
     table_cellf(t, "%s ago", text);
 }
 
+/* The last column, SIGNED BY, appears only if an item has a signature. */
+static size_t count_columns(const struct cli *c, const json_t *list, size_t len)
+{
+    const json_t *item;
+    bool is_signed = false;
+    size_t i;
+
+    json_array_foreach(json_object_get(list, "items"), i, item)
+    {
+        is_signed |= json_object_get(item, "signatures") != NULL;
+    }
+    return c->quiet ? 1 : is_signed ? len : len - 1;
+}
+
+static void put_signers(struct table *t, const json_t *item)
+{
+    char text[SIGNERS_TEXT_SIZE];
+
+    signers_describe(item, text);
+    table_cell(t, *text != '\0' ? text : "-");
+}
+
 static const char *node_label(const json_t *item)
 {
     return api_str(item,
@@ -103,6 +126,8 @@ static void put_configuration(struct table *t, const json_t *item)
                 api_u64(item, "replicas_wanted", 0));
     for (size_t i = 0; i < sizeof states / sizeof *states; i++)
         put_number(t, json_object_get(item, "followers"), states[i]);
+    if (t->columns_len == 9)
+        put_signers(t, item);
 }
 
 enum err publish_list(struct cli *c, const struct opts *o, struct errmsg *em)
@@ -115,12 +140,14 @@ enum err publish_list(struct cli *c, const struct opts *o, struct errmsg *em)
         {"APPLIED", true},
         {"FAILED", true},
         {"PENDING", true},
-        {"OFFLINE", true}};
+        {"OFFLINE", true},
+        {"SIGNED BY"}};
     json_t *list = NULL;
     enum err e = api_call(c, "GET", CONFIGS_PATH, NULL, &list, em);
 
     if (e == ERR_OK)
-        e = print_list(c, list, columns, c->quiet ? 1 : 8, put_configuration);
+        e = print_list(c, list, columns, count_columns(c, list, 9),
+                       put_configuration);
     if (e == ERR_OK && json_array_size(json_object_get(list, "items")) == 0)
         cli_note(c, "No configurations. On a member of a cluster, run `firn "
                     "publish NAME PATH`.");
@@ -144,20 +171,21 @@ static void put_revision(struct table *t, const json_t *item)
                     *message != '\0' ? ": " : "", message);
     else
         table_cell(t, message);
+    if (t->columns_len == 6)
+        put_signers(t, item);
 }
 
 enum err publish_history(struct cli *c, const struct opts *o, struct errmsg *em)
 {
-    static const struct table_column columns[] = {{"REVISION", true},
-                                                  {"PUBLISHED"},
-                                                  {"BY"},
-                                                  {"FILES", true},
-                                                  {"MESSAGE"}};
+    static const struct table_column columns[] = {
+        {"REVISION", true}, {"PUBLISHED"}, {"BY"},
+        {"FILES", true},    {"MESSAGE"},   {"SIGNED BY"}};
     json_t *list = NULL;
     enum err e = get_list(c, opts_arg(o, 0), "/revisions", &list, em);
 
     if (e == ERR_OK)
-        e = print_list(c, list, columns, c->quiet ? 1 : 5, put_revision);
+        e = print_list(c, list, columns, count_columns(c, list, 6),
+                       put_revision);
     json_decref(list);
     return e;
 }

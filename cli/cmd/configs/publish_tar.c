@@ -121,8 +121,10 @@ static enum err open_file(struct tar_source *s, uint64_t size)
 }
 
 /* The list omits the top folder if that has the default mode. */
-static unsigned top_mode(const struct manifest_entry *first)
+unsigned tar_top_mode(const struct tree_list *list)
 {
+    const struct manifest_entry *first = &list->entries[0];
+
     return manifest_top(&first->path).len == first->path.len
                ? first->mode
                : MANIFEST_FOLDER_MODE;
@@ -142,7 +144,7 @@ static enum err advance(struct tar_source *s)
     }
     /* Without the entry "./", the node could strip the parents of the first folder. */
     if (e == ERR_OK && s->next == 0 && !s->is_file)
-        e = add_header(&s->pending, '5', top_mode(m), 0,
+        e = add_header(&s->pending, '5', tar_top_mode(s->list), 0,
                        (struct slice){(const uint8_t *)"./", 2}, no_target);
     if (e != ERR_OK)
         return e;
@@ -182,17 +184,19 @@ enum err tar_source_read(void *arg, void *out, size_t cap, size_t *len_out)
     return e;
 }
 
-void tar_source_init(struct tar_source *s, const struct tree_list *list,
-                     struct errmsg *em)
+bool tar_is_single_file(const struct tree_list *list)
 {
     const struct manifest_entry *first = &list->entries[0];
 
-    *s = (struct tar_source){.list = list,
-                             .is_file = first->kind == MANIFEST_FILE &&
-                                        manifest_top(&first->path).len ==
-                                            first->path.len,
-                             .em = em,
-                             .fd = -1};
+    return first->kind == MANIFEST_FILE &&
+           manifest_top(&first->path).len == first->path.len;
+}
+
+void tar_source_init(struct tar_source *s, const struct tree_list *list,
+                     struct errmsg *em)
+{
+    *s = (struct tar_source){
+        .list = list, .is_file = tar_is_single_file(list), .em = em, .fd = -1};
     buf_init(&s->pending, SIZE_MAX);
 }
 

@@ -23,6 +23,11 @@ struct tar_source {
     uint64_t left;       /* bytes of that file */
 };
 
+/* Is `list` one file, rather than a folder? */
+bool tar_is_single_file(const struct tree_list *list);
+/* The mode of that file or folder. */
+unsigned tar_top_mode(const struct tree_list *list);
+
 /* `list` comes from tree_read() of one path, and is borrowed like `em`. The top folder is named
  * "." in the stream. */
 void tar_source_init(struct tar_source *s, const struct tree_list *list,

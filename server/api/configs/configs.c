@@ -7,6 +7,7 @@
 #include "server/api/cluster/kv.h"
 #include "server/api/long_poll.h"
 #include "server/api/routes.h"
+#include "server/api/trust.h"
 #include "server/daemon.h"
 #include "server/http/items.h"
 #include "server/http/json.h"
@@ -54,6 +55,14 @@ enum err config_copy_fault(const struct daemon *d)
                                         : ERR_UNREACHABLE;
 }
 
+static struct config_refusal find_refusal(const struct configuration_job *j)
+{
+    const struct configuration *c =
+        configs_find(j->job.daemon->configs, j->name);
+
+    return c != NULL ? c->refusal : (struct config_refusal){0};
+}
+
 /* Only the leader can say that a revision does not exist. If this node's copy lacks the revision and
  * the leader has not confirmed that, ask again with more time, and return true. `done` then runs. */
 static bool confirm_absence(struct configuration_job *j, enum err e,
@@ -62,6 +71,7 @@ static bool confirm_absence(struct configuration_job *j, enum err e,
     struct daemon *d = j->job.daemon;
 
     if (e != ERR_AGAIN || !job_is_open(&j->job) ||
+        (j->revision == 0 && find_refusal(j).revision != 0) ||
         configs_find_revision(d->configs, j->name, j->revision) != NULL)
         return false;
     /* A node that has just joined or started has no leader yet, so the read waits for one. */
@@ -81,8 +91,12 @@ static void on_refreshed(enum err e, void *arg)
                                           j->revision)
                   : NULL;
 
+    if (is_usable)
+        j->refusal = find_refusal(j);
     if (r != NULL)
         j->found(j, r);
+    else if (is_usable && j->accepts_refused && j->refusal.revision != 0)
+        j->found(j, &(struct config_revision){.number = j->refusal.revision});
     else if (!confirm_absence(j, e, on_refreshed))
         config_job_finish(j, is_usable ? ERR_NOT_FOUND : e);
 }
@@ -100,6 +114,20 @@ void config_job_find(struct configuration_job *j, config_found_fn *then)
         configs_refresh(k, j->name, true, on_refreshed, j);
 }
 
+void config_job_find_status(struct configuration_job *j, config_found_fn *then)
+{
+    j->accepts_refused = true;
+    config_job_find(j, then);
+}
+
+static json_t *json_config_refusal(const struct config_refusal *r)
+{
+    return r->revision != 0
+               ? json_pack("{s:o, s:s}", "revision", json_u64(r->revision),
+                           "reason", r->reason)
+               : json_null();
+}
+
 bool config_job_succeeded(struct call *c)
 {
     const struct configuration_job *j = c->job;
@@ -108,6 +136,13 @@ bool config_job_succeeded(struct call *c)
         return true;
     if (j->job.err == ERR_NOT_FOUND && j->job.em.text[0] != '\0')
         reply_problem(c, PROBLEM_CONFIG_NOT_FOUND, "%s", j->job.em.text);
+    else if (j->job.err == ERR_NOT_FOUND && j->refusal.revision != 0 &&
+             (j->revision == 0 || j->revision == j->refusal.revision))
+        reply_problem_with(
+            c, PROBLEM_CONFIG_NOT_FOUND,
+            json_pack("{s:o}", "refused", json_config_refusal(&j->refusal)),
+            "This node refuses revision %" PRIu64 " of %s, because %s.",
+            j->refusal.revision, j->name, j->refusal.reason);
     else if (j->job.err == ERR_NOT_FOUND && j->revision != 0)
         reply_problem(c, PROBLEM_CONFIG_NOT_FOUND,
                       "The configuration %s has no revision %" PRIu64
@@ -141,13 +176,30 @@ json_t *json_revision_number(uint64_t number)
     return number != 0 ? json_u64(number) : json_null();
 }
 
+/* With `cluster`, a follower can rebuild the statement. */
+static json_t *put_signature(json_t *object, const struct node *n,
+                             const struct config_signature *s)
+{
+    struct hash cluster;
+
+    if (*s->text == '\0')
+        return object;
+    node_trust_cluster(n, &cluster);
+    return json_merge(object, json_pack("{s:[o], s:o, s:o, s:o}", "signatures",
+                                        json_signature(s->text, s->signer),
+                                        "counter", json_u64(s->counter),
+                                        "expires", json_expiry(s->expires_s),
+                                        "cluster", json_hash(&cluster)));
+}
+
 static json_t *json_revision(const struct node *n,
                              const struct config_revision *r)
 {
     char mode[8];
+    json_t *object;
 
     snprintf(mode, sizeof mode, "%04o", r->mode & 0777);
-    return json_pack(
+    object = json_pack(
         "{s:o, s:o, s:s, s:s, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o}",
         "revision", json_u64(r->number), "hash", json_hash(&r->hash), "kind",
         r->is_file ? "file" : "folder", "mode", mode, "files",
@@ -157,6 +209,7 @@ static json_t *json_revision(const struct node *n,
         json_text(config_node_name(n, &r->node)), "message",
         json_text(r->message), "rollback_of",
         json_revision_number(r->rollback_of));
+    return put_signature(object, n, &r->signature);
 }
 
 const char *config_node_name(const struct node *n, const struct node_id *id)
@@ -176,7 +229,7 @@ static json_t *json_holders(struct node *n, const struct configuration *c)
     for (size_t i = 0; i < c->holders_len; i++) {
         const struct config_holder *h = &c->holders[i];
 
-        if (node_is_member(n, &h->node) &&
+        if (node_is_member(n, &h->node) && !node_is_consumer(n, &h->node) &&
             config_holding_has(&h->holding, &c->record.at[0].hash))
             list = json_push(
                 list,
@@ -192,12 +245,13 @@ json_t *json_configuration(struct daemon *d, const struct configuration *c)
     struct config_replica_count count =
         config_replicas_count(d->config_replicas, c, &r->hash);
 
-    return json_merge(json_pack("{s:s, s:o, s:o, s:o, s:o}", "name", c->name,
-                                "attempt", json_u64(c->record.attempt),
-                                "replicas", json_u64(count.online),
-                                "replicas_wanted", json_u64(count.wanted),
-                                "holders", json_holders(d->node, c)),
-                      json_revision(d->node, r));
+    return json_merge(
+        json_pack("{s:s, s:o, s:o, s:o, s:o, s:o}", "name", c->name, "refused",
+                  json_config_refusal(&c->refusal), "attempt",
+                  json_u64(c->record.attempt), "replicas",
+                  json_u64(count.online), "replicas_wanted",
+                  json_u64(count.wanted), "holders", json_holders(d->node, c)),
+        json_revision(d->node, r));
 }
 
 /* ---- GET /configs/{name} --------------------------------------------------*/
@@ -208,6 +262,9 @@ struct current_job {
     uint64_t after;
     uint64_t
         attempt; /* of the revision `after`, as the client knows it; 0: any */
+    /* The refused revision that the client knows; by default, the one at the start of the poll. */
+    uint64_t refused;
+    bool knows_refused;
     /* The latest revision that the poll has seen; number 0: none. */
     uint64_t seen_number;
     struct hash seen_hash;
@@ -225,6 +282,8 @@ static bool has_news(struct long_poll *p)
     const struct config_revision *r = configs_find_revision(
         get->config.job.daemon->configs, get->config.name, 0);
 
+    if (find_refusal(&get->config).revision != get->refused)
+        return true;
     if (r == NULL)
         return config_copy_fault(get->config.job.daemon) == ERR_UNSUPPORTED;
     if (r->number > get->after || r->number < get->seen_number ||
@@ -250,7 +309,10 @@ static void take_current(struct long_poll *p)
     if (!job_is_open(&get->config.job))
         return;
     if (c == NULL || c->record.len == 0) {
-        get->absence = get->is_confirmed ? ERR_OK : config_copy_fault(d);
+        get->config.refusal = find_refusal(&get->config);
+        get->absence = get->is_confirmed || get->config.refusal.revision != 0
+                           ? ERR_OK
+                           : config_copy_fault(d);
         kv_describe_err(&get->config.job, get->absence, true);
         return;
     }
@@ -279,6 +341,8 @@ static void get_run(void *arg)
 {
     struct current_job *get = arg;
 
+    if (!get->knows_refused)
+        get->refused = find_refusal(&get->config).revision;
     if (get->poll.wait_ms > 0)
         start_poll(ERR_AGAIN, get);
     else
@@ -309,7 +373,9 @@ void handle_config_get(struct call *c)
     get->poll = (struct long_poll){.source = LONG_POLL_CONFIGS,
                                    .is_ready = has_news,
                                    .detach = take_current};
+    get->knows_refused = uri_param(&c->uri, "refused") != NULL;
     if (read_line_number(c, "after", &get->after) &&
+        read_line_number(c, "refused", &get->refused) &&
         read_line_number(c, "attempt", &get->attempt) &&
         long_poll_prepare(&get->poll, c))
         call_run_any(c, get_answered);

@@ -20,7 +20,9 @@ struct configuration_job {
     uint64_t revision; /* that the request names; 0: none */
     /* ---- */
     json_t *result;
-    config_found_fn *found; /* private */
+    struct config_refusal refusal; /* explains ERR_NOT_FOUND */
+    config_found_fn *found;        /* private, as is the next */
+    bool accepts_refused;
 };
 
 /* [http] Create the job for the name in the path. `size` is that of a struct that begins with a
@@ -30,6 +32,10 @@ void *config_job_new(struct call *c, size_t size, job_fn *run);
 /* [loop] Run `then` with the job's revision, or with the current one if the request names none.
  * The job fails with ERR_NOT_FOUND if there is no such revision. */
 void config_job_find(struct configuration_job *j, config_found_fn *then);
+
+/* [loop] Like config_job_find() for the current revision, but if the node serves none, `then` gets
+ * the refused one. It must use only the number. */
+void config_job_find_status(struct configuration_job *j, config_found_fn *then);
 
 /* [loop] Why the absence of a name from this node's copy proves nothing, or ERR_OK.
  *   ERR_UNSUPPORTED  the node is in no cluster

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/clock.h"
+#include "base/minmax.h"
 #include "base/text.h"
 #include "server/api/configs/configs.h"
 #include "server/api/routes.h"
@@ -109,7 +110,7 @@ static void list_followers(struct configuration_job *job,
 
     j->current = current->number;
     j->attempt =
-        configs_find(job->job.daemon->configs, job->name)->record.attempt;
+        configs_find(job->job.daemon->configs, job->name)->stored.attempt;
     job->result = json_array();
     j->walk = (struct kv_walk){
         .source = KV_WALK_FRESHEST, .visit = add_follower, .done = finish_walk};
@@ -118,7 +119,7 @@ static void list_followers(struct configuration_job *job,
 
 static void followers_run(void *arg)
 {
-    config_job_find(arg, list_followers);
+    config_job_find_status(arg, list_followers);
 }
 
 static void followers_answered(struct call *c)
@@ -366,10 +367,11 @@ static void check_report(struct configuration_job *job,
                          const struct config_revision *current)
 {
     struct followers_job *j = (struct followers_job *)job;
+    uint64_t last = max_u64(current->number, job->refusal.revision);
 
-    if (j->report.applied > current->number)
+    if (j->report.applied > last)
         j->report.applied = 0;
-    if (j->report.failed > current->number) {
+    if (j->report.failed > last) {
         job->revision = j->report.failed;
         job_finish(&job->job, ERR_NOT_FOUND);
         return;
@@ -384,7 +386,7 @@ static void check_report(struct configuration_job *job,
 
 static void report_run(void *arg)
 {
-    config_job_find(arg, check_report);
+    config_job_find_status(arg, check_report);
 }
 
 static void write_answered(struct call *c)

@@ -2,7 +2,7 @@
  *
  *     http  PUT only: store the tar stream or the plain file as a cached collection
  *     loop  PUT only: keep the collection
- *           -> change the record
+ *           -> check the signature if the name is protected, and change the record
  *           -> if the content is unchanged and a follower has failed, request another attempt
  *           -> wait until another member has the content
  *
@@ -12,6 +12,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/base64.h"
 #include "base/clock.h"
 #include "base/text.h"
 #include "server/api/auth/login.h"
@@ -19,12 +20,14 @@
 #include "server/api/folders/tar_upload.h"
 #include "server/api/long_poll.h"
 #include "server/api/routes.h"
+#include "server/api/trust.h"
 #include "server/daemon.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
 #include "server/kv/kv.h"
 #include "server/kv/walk.h"
 #include "server/published/replicas.h"
+#include "server/published/verify.h"
 
 #define DEFAULT_WAIT_MS 30000
 /* By then, the holders of a new revision have reported it. */
@@ -38,7 +41,10 @@ struct revision_job {
     struct long_poll poll;
     /* Receives the number, and for a rollback the content. */
     struct config_revision revision;
+    bool wants_statement; /* and no change */
     /* ---- */
+    struct statement statement;
+    struct errmsg rejection; /* of the signature; "": none */
     struct kv_walk reports;
     bool has_failed_follower;
     bool is_changed;
@@ -52,13 +58,29 @@ static struct revision_job *job_of(struct config_change *x)
 
 /* ---- editing the record ---------------------------------------------------*/
 
-static enum err check_condition(struct revision_job *j,
-                                const struct config_record *record)
+static bool is_signed(const struct config_revision *r)
 {
+    return *r->signature.text != '\0';
+}
+
+/* Conditions and rollbacks refer to the revisions that the client can see on this node. */
+static const struct configuration *find_served(const struct revision_job *j)
+{
+    static const struct configuration absent;
+    const struct configuration *c =
+        configs_find(j->config.job.daemon->configs, j->config.name);
+
+    return c != NULL ? c : &absent;
+}
+
+static enum err check_condition(struct revision_job *j)
+{
+    const struct config_record *record;
     char etag[ETAG_MAX];
 
     if (!job_is_open(&j->config.job))
         return ERR_CLOSED;
+    record = &find_served(j)->record;
     return job_check(&j->config.job,
                      revision_etag(record->len > 0 ? record->last : 0, etag))
                ? ERR_OK
@@ -81,22 +103,51 @@ static bool replaces_lost(const struct revision_job *j,
                .online == 0;
 }
 
+/* The node stores nothing that it would refuse to serve. */
+static enum err check_signature(struct revision_job *j)
+{
+    const struct node *n = j->config.job.node;
+    struct config_signature *s = &j->revision.signature;
+
+    j->statement = config_statement(n, j->config.name, &j->revision);
+    if (!config_is_protected(n, j->config.name) ||
+        node_trust_check(n, &j->statement, s->text, &s->signer,
+                         &j->rejection) == ERR_OK)
+        return ERR_OK;
+    return ERR_AUTH;
+}
+
+/* A renewal replaces only the signature, so that it does not displace the history. */
+static bool is_renewal(const struct revision_job *j,
+                       const struct config_revision *current)
+{
+    return is_signed(current) && find_served(j)->refusal.revision == 0 &&
+           hash_equal(&current->hash, &j->revision.hash);
+}
+
 static enum err add_revision(struct config_change *x,
                              struct config_record *record)
 {
     struct revision_job *j = job_of(x);
-    enum err e = check_condition(j, record);
+    enum err e = check_condition(j);
 
+    if (e == ERR_OK)
+        e = check_signature(j);
     if (e != ERR_OK)
         return e;
     j->is_changed =
         record->len == 0 ||
         !config_revision_same_content(&record->at[0], &j->revision) ||
-        replaces_lost(j, &record->at[0]);
+        (is_signed(&j->revision) ? !is_renewal(j, &record->at[0])
+                                 : replaces_lost(j, &record->at[0]));
     j->revision.node = j->config.job.node->key.id;
     j->revision.published_ms = clock_wall_ms();
-    if (j->is_changed)
+    if (j->is_changed) {
         config_record_add(record, &j->revision);
+    } else if (is_signed(&j->revision)) {
+        record->at[0].signature = j->revision.signature;
+        record->attempt++;
+    }
     return ERR_OK;
 }
 
@@ -118,16 +169,19 @@ static uint64_t find_previous(const struct config_record *record)
 static enum err roll_back(struct config_change *x, struct config_record *record)
 {
     struct revision_job *j = job_of(x);
+    const struct config_record *served;
     const struct config_revision *old;
 
     if (!job_is_open(&j->config.job))
         return ERR_CLOSED;
-    if (record->len == 0) {
+    served = &find_served(j)->record;
+    j->config.refusal = find_served(j)->refusal;
+    if (served->len == 0) {
         j->config.revision = 0;
         return ERR_NOT_FOUND;
     }
     if (j->config.revision == 0)
-        j->config.revision = find_previous(record);
+        j->config.revision = find_previous(served);
     if (j->config.revision == 0) {
         err_set(&j->config.job.em,
                 "The configuration %s has no earlier revision. See `firn "
@@ -135,7 +189,7 @@ static enum err roll_back(struct config_change *x, struct config_record *record)
                 x->name, x->name);
         return ERR_NOT_FOUND;
     }
-    old = config_record_find(record, j->config.revision);
+    old = config_record_find(served, j->config.revision);
     if (old == NULL)
         return ERR_NOT_FOUND;
     j->revision.hash = old->hash;
@@ -152,7 +206,7 @@ static enum err roll_back(struct config_change *x, struct config_record *record)
 static enum err clear_revisions(struct config_change *x,
                                 struct config_record *record)
 {
-    enum err e = check_condition(job_of(x), record);
+    enum err e = check_condition(job_of(x));
 
     if (e == ERR_OK && record->len == 0)
         e = ERR_NOT_FOUND;
@@ -270,8 +324,8 @@ static void on_changed(struct config_change *x, enum err e)
 {
     struct revision_job *j = job_of(x);
 
-    if (e != ERR_OK || j->is_changed || x->record.len == 0 ||
-        !job_is_open(&j->config.job)) {
+    if (e != ERR_OK || j->is_changed || is_signed(&j->revision) ||
+        x->record.len == 0 || !job_is_open(&j->config.job)) {
         await_replica(j, e);
         return;
     }
@@ -308,11 +362,31 @@ static void put_run(void *arg)
 {
     struct revision_job *j = arg;
 
+    if (j->wants_statement) {
+        j->statement =
+            config_statement(j->config.job.node, j->config.name, &j->revision);
+        job_finish(&j->config.job, ERR_OK);
+        return;
+    }
     config_replicas_keep(j->config.job.daemon->config_replicas, j->config.name,
                          &j->revision.hash, on_kept, j);
 }
 
 /* ---- http -----------------------------------------------------------------*/
+
+static void statement_answered(struct call *c)
+{
+    const struct revision_job *j = c->job;
+    char text[STATEMENT_TEXT_SIZE];
+
+    c->is_change = false;
+    if (!config_job_succeeded(c))
+        return;
+    if (statement_format(&j->statement, text) == ERR_OK)
+        reply_text(c, 200, "text/plain; charset=utf-8", text, strlen(text));
+    else
+        reply_err(c, ERR_INTERNAL, SUBJECT_NODE, NULL);
+}
 
 static void change_answered(struct call *c)
 {
@@ -321,6 +395,10 @@ static void change_answered(struct call *c)
     char etag[ETAG_MAX];
     json_t *result;
 
+    if (j->config.job.err == ERR_AUTH && *j->rejection.text != '\0') {
+        reply_signature_rejected(c, &j->statement, j->rejection.text);
+        return;
+    }
     if (!config_job_succeeded(c))
         return;
     if (j->change.record.len == 0) {
@@ -375,6 +453,72 @@ static bool copy_message(const char *text, struct config_revision *out)
     return true;
 }
 
+/* A query cannot contain line breaks, so the signature file is in base64. */
+static bool decode_signature(const char *text,
+                             char out[static MINISIGN_SIGNATURE_SIZE])
+{
+    char bytes[BASE64_SIZE(MINISIGN_SIGNATURE_SIZE) + 3];
+    size_t len = strlen(text);
+
+    if (len >= sizeof bytes ||
+        base64_parse(text, len, (uint8_t *)bytes, &len) != ERR_OK)
+        return false;
+    bytes[len] = '\0';
+    if (strlen(bytes) != len ||
+        minisign_signature_id(bytes, &(uint64_t){0}) != ERR_OK)
+        return false;
+    memcpy(out, bytes, len + 1);
+    return true;
+}
+
+/* False: replied. */
+static bool read_signature_params(struct call *c, struct config_signature *out)
+{
+    const char *text = uri_param(&c->uri, "signature_b64");
+    const char *expires = uri_param(&c->uri, "expires");
+    bool wants_statement = false;
+
+    if (!read_flag(c, "statement", &wants_statement) ||
+        !read_line_number(c, "counter", &out->counter))
+        return false;
+    if (text != NULL && !decode_signature(text, out->text))
+        reply_invalid(c, "?signature_b64",
+                      "the value must be a minisign signature file in base64");
+    else if (expires != NULL &&
+             !statement_parse_expiry(expires, &out->expires_s))
+        reply_invalid(c, "?expires",
+                      "the value must be never, or a time in the form "
+                      "2027-01-31T12:00:00Z");
+    else if (text == NULL && !wants_statement &&
+             (out->counter != 0 || expires != NULL))
+        reply_invalid(c, "?signature_b64",
+                      "a counter or an expiry needs a signature");
+    else if ((text != NULL || wants_statement) &&
+             (out->counter == 0 || out->counter > STATEMENT_COUNTER_MAX))
+        reply_invalid(c, "?counter",
+                      "a statement needs a counter from 1 to 2^53");
+    return c->response == NULL;
+}
+
+/* A node that does not trust the key cannot notice that a signature is for other content.
+ * False: replied. */
+static bool has_expected_hash(struct call *c, const struct hash *hash)
+{
+    const char *text = uri_param(&c->uri, "hash");
+    char actual[HASH_TEXT_SIZE];
+    struct hash expected;
+
+    if (text == NULL)
+        return true;
+    hash_format(hash, actual);
+    if (hash_parse(text, &expected) != ERR_OK)
+        reply_invalid(c, "?hash", "the value must be a hash");
+    else if (!hash_equal(&expected, hash))
+        reply_problem(c, PROBLEM_HASH_MISMATCH, "the content has the hash %s",
+                      actual);
+    return c->response == NULL;
+}
+
 /* False: replied. */
 static bool read_put_params(struct call *c, struct config_revision *out)
 {
@@ -387,6 +531,7 @@ static bool read_put_params(struct call *c, struct config_revision *out)
         reply_invalid(c, "?message", MESSAGE_RULE);
     else if (read_enum(c, "kind", kinds, 2, &kind) &&
              read_flag(c, "links", &(bool){false}) &&
+             read_signature_params(c, &out->signature) &&
              long_poll_read_wait(c, &(uint64_t){0}))
         out->is_file = kind == 1;
     return c->response == NULL;
@@ -445,14 +590,17 @@ static void publish_collection(struct call *c, const struct tar_list *l,
     if (hash == NULL) {
         reply_err(c, ERR_NOMEM, SUBJECT_NODE, NULL);
     } else if (j != NULL && read_put_params(c, &j->revision) &&
-               read_hash(c, hash, &j->revision.hash)) {
+               read_hash(c, hash, &j->revision.hash) &&
+               has_expected_hash(c, &j->revision.hash) &&
+               read_flag(c, "statement", &j->wants_statement)) {
         j->revision.mode =
             j->revision.is_file ? l->entries[0].mode : l->top_mode;
         j->revision.has_file_hash = j->revision.is_file;
         j->revision.file_hash = l->first_file;
         j->revision.files = get_count(collection, "files");
         j->revision.bytes = get_count(collection, "bytes");
-        call_run_any(c, change_answered);
+        call_run_any(c,
+                     j->wants_statement ? statement_answered : change_answered);
     }
     json_decref(collection);
 }
@@ -481,6 +629,13 @@ void handle_config_rollback(struct call *c)
                     &j->config.revision);
     if (!copy_message(json_in_text(&in, "message"), &j->revision))
         json_in_refuse(&in, "message", MESSAGE_RULE);
+    json_in_signature(&in, j->revision.signature.text);
+    json_in_counter(&in, is_signed(&j->revision),
+                    &j->revision.signature.counter,
+                    &j->revision.signature.expires_s);
+    if (is_signed(&j->revision) && j->config.revision == 0)
+        json_in_refuse(&in, "revision",
+                       "a signed rollback must name its revision");
     if (json_in_end(&in))
         call_run_any(c, change_answered);
 }

@@ -29,8 +29,15 @@ export function progressBadge(counts) {
 /** @param {Rest.Revision} it */
 export const contentText = (it) => `${count(it.files, 'file')}, ${size(it.bytes)}`;
 
+/** @param {Rest.Revision} it */
+export const signerLine = ({ signatures: [it] = [] }) => it && html`
+  <span class="sub muted">signed by ${it.trusted ? it.publisher : `${it.key_id} (unverified)`}</span>`;
+
 /** @type {(a: Rest.Revision, b: Rest.Revision) => boolean} */
 const isSame = (a, b) => a.hash === b.hash && a.kind === b.kind && a.mode === b.mode;
+
+/** @param {Rest.Revision[]} revisions */
+const needsKey = (...revisions) => (revisions.some((it) => it.signatures) ? 'Run firn publish --rollback with --sign.' : '');
 
 // ---- actions ----------------------------------------------------------------
 
@@ -118,10 +125,10 @@ function Revisions({ name, revisions }) {
       visible(it.message)].filter(Boolean).join(': ') || '–' },
     { title: 'Content', cell: (it) => html`<a download=${`${name}-${it.revision}.tar`} title="Download as a tar archive"
       href=${routes.configContent(name, { revision: it.revision, format: 'tar' })}>${contentText(it)}</a>` },
-    { title: 'Publisher', cell: (it) => `${it.by ? `${visible(it.by)} on ` : ''}${nodeNameOf(it)}` },
+    { title: 'Publisher', cell: (it) => html`${it.by && `${visible(it.by)} on `}${nodeNameOf(it)}${signerLine(it)}` },
     { title: 'Published', cell: (it) => html`<${When} time=${it.published} />` },
     { cell: (it) => it !== current && html`<${Button} kind="small" scope=${scope}
-      why=${isSame(it, current) ? 'The current revision has the same content.' : ''}
+      why=${isSame(it, current) ? 'The current revision has the same content.' : needsKey(it, current)}
       aria-label=${`Roll back to revision ${it.revision}`} onClick=${() => rollBack(name, it, current)}>Roll back<//>` },
   ];
   return html`
@@ -145,7 +152,8 @@ export function ConfigPage({ name }) {
       about=${current && `Revision ${current.revision} is current: ${contentText(current)}.`}
       actions=${current && html`
         <${Button} icon="trash" scope=${scope} onClick=${() => deleteConfig(name, current)}>Delete<//>
-        ${previous && html`<${Button} scope=${scope} onClick=${() => rollBack(name, previous, current)}>Roll back<//>`}`}>
+        ${previous && html`<${Button} scope=${scope} why=${needsKey(previous, current)}
+          onClick=${() => rollBack(name, previous, current)}>Roll back<//>`}`}>
       ${isAbsent ? html`<${Card}><${Empty} icon="configurations" title="No configuration has this name.">
           It may have been deleted.<//><//>`
         : (!loaded.data || loaded.problem) && html`<${Pending} of=${loaded} what="the configuration" />`}

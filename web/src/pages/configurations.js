@@ -6,7 +6,7 @@ import { callAll } from '../api/client.js';
 import { curl, routes } from '../api/routes.js';
 import { useLoad } from '../state/loading.js';
 import { hrefOf, route } from '../state/page.js';
-import { configEvents, ConfigPage, contentText, progressBadge } from '../components/config_page.js';
+import { configEvents, ConfigPage, contentText, progressBadge, signerLine } from '../components/config_page.js';
 import { Badge, Command, CopyButton, withText } from '../components/controls.js';
 import { When } from '../components/lists.js';
 import { Card, Empty, Page, Pending, Table, useFocusAfterLink } from '../components/page.js';
@@ -16,7 +16,8 @@ import { Card, Empty, Page, Pending, Table, useFocusAfterLink } from '../compone
 const columns = [
   { title: 'Configuration', cell: (it) => html`<a href=${hrefOf('configurations', it.name)}>${it.name}</a>
     <span class="sub muted">${visible(it.message)}</span>` },
-  { title: 'Revision', cell: (it) => it.revision },
+  { title: 'Revision', cell: (it) => html`${it.revision}${it.refused && html`
+    ${' '}<${Badge} tone="bad">${it.refused.revision} refused<//>`}${signerLine(it)}` },
   { title: 'Followers', cell: (it) => it.followers && progressBadge(it.followers) },
   { title: 'Content', cell: contentText },
   { title: 'Replicas', cell: ({ replicas, replicas_wanted: wanted }) => html`
