@@ -1050,6 +1050,10 @@ paths:
         - {name: arch, in: query, schema: {type: string, maxLength: 64}}
         - {name: description, in: query, schema: {type: string, maxLength: 1000}}
         - {name: labels, in: query, description: "`KEY=VALUE` pairs, separated by commas.", schema: {type: string}}
+        - name: signature_b64
+          in: query
+          description: The signature of the version, as a minisign signature file in base64.
+          schema: {type: string}
         - {$ref: "#/components/parameters/UploadHash"}
         - {$ref: "#/components/parameters/UploadAllocated"}
       responses:
@@ -1962,6 +1966,10 @@ paths:
           description: "`KEY` or `KEY=VALUE`."
           schema: {type: string, maxLength: 255}
           example: site=berlin
+        - name: refused
+          in: query
+          description: List the versions that lack a signature that `trust.publishers` requires, instead of the others.
+          schema: {type: boolean}
         - {$ref: "#/components/parameters/Cursor"}
         - {$ref: "#/components/parameters/Limit"}
       responses:
@@ -2102,6 +2110,9 @@ paths:
         JSON needs `Content-Type: application/json`. A body that is sent as a form (`curl -d`)
         and is a JSON object with `hash` or `version` is refused with `415`.
 
+        If `trust.publishers` protects the name, a version without a valid signature is rejected
+        with `403` (`signature_rejected`).
+
         The node that adds an image keeps the file as long as the image exists.
       parameters:
         - name: format
@@ -2125,6 +2136,10 @@ paths:
           description: "`KEY=VALUE` pairs, separated by commas."
           schema: {type: string}
           example: site=berlin,tier=test
+        - name: signature_b64
+          in: query
+          description: The signature of the version, as a minisign signature file in base64.
+          schema: {type: string}
         - {$ref: "#/components/parameters/IfMatch"}
         - {$ref: "#/components/parameters/IfNoneMatch"}
         - {$ref: "#/components/parameters/ContentDigest"}
@@ -2162,7 +2177,8 @@ paths:
       summary: Change the metadata of a version
       description: |
         Fields that are absent from the body are unchanged. `null` deletes a field or an
-        individual label.
+        individual label. `signature` adds a signature, even to a version that this node refuses.
+        If the version has several contents, `hash` selects the one that is signed.
       parameters:
         - {$ref: "#/components/parameters/IfMatch"}
         - {$ref: "#/components/parameters/IfNoneMatch"}
@@ -2352,6 +2368,44 @@ paths:
               example: {zeros: [{begin: 16384, end: 1048576}], end: 1073741824}
         "400": {$ref: "#/components/responses/Problem"}
         "404": {$ref: "#/components/responses/Problem"}
+        default: {$ref: "#/components/responses/Problem"}
+  /api/v1/images/{name}/{version}/statement:
+    parameters:
+      - {$ref: "#/components/parameters/ImageName"}
+      - {$ref: "#/components/parameters/ImageVersion"}
+    get:
+      operationId: getImageStatement
+      security: [{token: ["images:write"]}]
+      tags: [images]
+      summary: Get the statement that a publisher signs for a version
+      description: |
+        The version need not exist yet. If the blob is complete on this node, the size and the
+        format are read from it, and otherwise from the version. The request also needs
+        `blobs:read`, unless the blob is already an image or the result of this version's latest
+        import.
+      parameters:
+        - name: hash
+          in: query
+          required: true
+          description: The content of the version.
+          schema: {$ref: "#/components/schemas/Hash"}
+      responses:
+        "200":
+          description: The statement and its fields.
+          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}}
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [hash, size, format, statement]
+                properties:
+                  hash: {$ref: "#/components/schemas/Hash"}
+                  size: {type: integer, description: Bytes of the file.}
+                  format: {$ref: "#/components/schemas/ImageFormat"}
+                  statement: {type: string, description: The exact text to sign.}
+        "400": {$ref: "#/components/responses/Problem"}
+        "404": {$ref: "#/components/responses/Problem"}
+        "422": {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
   /api/v1/images/{name}/{version}/open:
     parameters:
@@ -7958,7 +8012,7 @@ components:
       type: array
       items:
         type: object
-        required: [key_id, publisher, trusted, signature]
+        required: [key_id, publisher, trusted]
         properties:
           key_id: {type: [string, "null"], description: "Only a claim, unless `trusted` is true. Null if the signature is malformed."}
           publisher: {type: [string, "null"], description: "The label in this node's `trust.publishers`, if `trusted` is true."}
@@ -8355,6 +8409,8 @@ components:
     ImageFacts:
       type: object
       properties:
+        signature: {type: string, writeOnly: true, description: A minisign signature file for the statement of the version.}
+        hash: {$ref: "#/components/schemas/Hash"}
         os: {type: [string, "null"], maxLength: 64}
         arch: {type: [string, "null"], maxLength: 64}
         description: {type: [string, "null"], maxLength: 1000}
@@ -8409,6 +8465,11 @@ components:
         labels: {type: object, additionalProperties: {type: string}}
         added: {type: string, format: date-time, readOnly: true}
         node: {type: string, description: Id of the node that added it., readOnly: true}
+        signatures:
+          $ref: "#/components/schemas/Signatures"
+          readOnly: true
+          description: Absent if the version is unsigned. Lists of images omit the field `signature`.
+        refused: {type: string, readOnly: true, description: "Why this node refuses the version. Present only with `refused=true`."}
         conflict:
           readOnly: true
           type: boolean
@@ -8822,6 +8883,9 @@ components:
         max_bps: {type: integer, minimum: 0, description: "Speed limit in bytes per second; 0: none."}
         deadline_s: {type: number, minimum: 0.001, maximum: 31622400, description: The import fails if it is not complete after this time.}
         format: {type: string, enum: [raw, qcow2, vmdk, vhdx, iso], description: The import fails if the result has another format.}
+        publish: {type: boolean, default: true, description: "`false`: only download and validate the file, so that the caller can sign the `hash` of the transfer. The node trusts no other member's download."}
+        hash: {$ref: "#/components/schemas/Hash", description: The import fails if the result has another hash. An earlier download with `publish` set to `false` is reused.}
+        signature: {type: string, description: A minisign signature file for the statement of the version. Requires `hash`.}
         replicas: {oneOf: [{type: integer, minimum: 1, maximum: 1000}, {type: string, enum: [all, auto]}], description: As in `putImagePlacement`.}
         os: {type: [string, "null"], maxLength: 64}
         arch: {type: [string, "null"], maxLength: 64}

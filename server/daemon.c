@@ -257,6 +257,22 @@ static bool trusts_writers(void *arg)
     return node_trusts_image_writers(((struct daemon *)arg)->node);
 }
 
+static void get_cluster(struct hash *out, void *arg)
+{
+    node_trust_cluster(((struct daemon *)arg)->node, out);
+}
+
+static void on_version_refused(const char *name, const char *version,
+                               const char *reason, void *arg)
+{
+    struct node *n = ((struct daemon *)arg)->node;
+
+    if (reason != NULL)
+        node_trust_refuse(n, STATEMENT_IMAGE, name, version, reason);
+    else
+        node_trust_withdraw(n, STATEMENT_IMAGE, name, version);
+}
+
 static size_t count_members(bool with_ephemeral, void *arg)
 {
     const struct node *n = ((struct daemon *)arg)->node;
@@ -400,6 +416,9 @@ static enum err open_images(struct daemon *d)
                                    .news = on_image_news,
                                    .trusts_writers = trusts_writers,
                                    .is_reserved = is_version_reserved,
+                                   .publishers = &d->node->trust.publishers,
+                                   .get_cluster = get_cluster,
+                                   .refused = on_version_refused,
                                    .arg = d};
     struct copies_config copies = {.loop = d->node->loop,
                                    .store = d->node->store,

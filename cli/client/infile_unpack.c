@@ -146,6 +146,32 @@ static enum err unpack_file(const struct cli *c, struct local_unpack *u,
     return ERR_OK;
 }
 
+enum err infile_make_regular(const struct cli *c, struct infile *f,
+                             struct errmsg *em)
+{
+    struct local_unpack u = {f, -1, em};
+    uint8_t piece[65536];
+    size_t len;
+    enum err e;
+
+    if (f->size != HTTP_SIZE_UNKNOWN && lseek(f->fd, 0, SEEK_CUR) == 0)
+        return ERR_OK;
+    e = open_temp(&u);
+    if (e != ERR_OK)
+        return e;
+    f->em = em;
+    progress_start(&f->bar, cli_shows_progress(c), f->name, 0, f->size,
+                   clock_mono_ms());
+    while (e == ERR_OK &&
+           (e = infile_read(f, piece, sizeof piece, &len)) == ERR_OK && len > 0)
+        e = write_temp(&u, piece, len, f->done - len);
+    progress_end(&f->bar);
+    if (e == ERR_OK && ftruncate(u.out, (off_t)f->done) != 0)
+        e = fail_temp(err_from_errno(errno), em);
+    take_temp(&u);
+    return e;
+}
+
 static enum err extract_file(struct local_unpack *u, const struct opts *o,
                              bool is_image, char name[static PATH_MAX])
 {

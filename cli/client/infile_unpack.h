@@ -17,6 +17,11 @@ struct opts;
 /* Is one of these options given? */
 bool infile_unpack_is_wanted(const struct opts *o);
 
+/* Unless `f` is a regular file at its first byte, copy the rest to a temporary file, which `f` then
+ * reads. Errors are those of infile_read(), ERR_NO_SPACE and ERR_IO. */
+ERR_RESULT enum err infile_make_regular(const struct cli *c, struct infile *f,
+                                        struct errmsg *em);
+
 /* Apply the options to a file that was just opened. If they change its content, `f` reads the
  * result afterwards, and its name is `name`: "disk.qcow2.xz" becomes "disk.qcow2", or
  * "disk.raw" after a conversion. The disk of an archive is extracted for an image, and with

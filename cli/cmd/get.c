@@ -706,7 +706,10 @@ static enum err find_image(struct cli *c, const char *word,
         image_nearest(c, ref.name, nearest);
     /* If no image has a similar name, the user probably did not mean an
      * image. */
-    if ((e == ERR_NOT_FOUND && *nearest == '\0') || e == ERR_INVALID) {
+    if ((e == ERR_NOT_FOUND && *nearest == '\0' &&
+         image_find_content(c, &ref, "", (char[HASH_TEXT_SIZE]){0}, NULL) ==
+             ERR_NOT_FOUND) ||
+        e == ERR_INVALID) {
         explain_word(word, em);
         e = ERR_NOT_FOUND;
     }

@@ -143,6 +143,7 @@ static void drop_record(struct catalogue *c, struct catalogue_record *r)
     hash_bytes(r->key, strlen(r->key), &id);
     map_remove(&c->by_key, &id);
     news_note_dropped(c, r);
+    trust_report_version(c, r);
     if (r->copies_head != NULL)
         unlink_copy(c, r);
     mark_unsorted(c, r->kind);
@@ -222,8 +223,11 @@ static enum err update_record(struct catalogue *c, const struct doc_item *item)
                            r->kind != ENTRY_AUTO && r->kind != ENTRY_LATER &&
                            r->kind != ENTRY_PROGRESS))
         r->is_read = entry_parse_value(r, &item->value);
+    if (r->kind == ENTRY_IMAGE)
+        trust_verify_record(c, r);
     index_add(c, r);
     news_note_value(c, r);
+    trust_report_version(c, r);
     return ERR_OK;
 }
 
@@ -332,6 +336,8 @@ static void drop_all(struct catalogue *c)
     for (size_t it = 0; (head = map_next(&c->copies, &it, NULL)) != NULL;)
         free(head);
     map_clear(&c->copies);
+    if (!c->is_closing)
+        trust_withdraw_all(c);
     clear_records(&c->by_key);
     index_clear(c);
     c->channels_len = c->nodes_len = 0;
@@ -505,18 +511,23 @@ static void read_key(struct catalogue *c, struct doc *doc)
         LIST_ENTRY(list_pop_front(&c->queue), struct changed_key, list));
 }
 
-/* Return the cluster's document. If the cluster's document has a different id than at the last
+/* Return the cluster's document. If the document or the cluster has a different id than at the last
  * call, drop all records and schedule a full read. */
 static struct doc *find_document(struct catalogue *c)
 {
     struct doc *doc = docs_shared(c->cfg.docs, c->cfg.document);
+    struct hash cluster = {0};
     struct doc_info info;
 
     if (doc == NULL)
         return NULL;
     doc_get_info(doc, &info);
-    if (!c->has_doc || !node_id_equal(&info.id, &c->doc)) {
+    if (c->cfg.publishers != NULL)
+        c->cfg.get_cluster(&cluster, c->cfg.arg);
+    if (!c->has_doc || !node_id_equal(&info.id, &c->doc) ||
+        !hash_equal(&cluster, &c->cluster)) {
         c->has_doc = true;
+        c->cluster = cluster;
         c->doc = info.id;
         c->is_due = true;
         c->is_full_read = false;
@@ -670,21 +681,7 @@ const struct image *catalogue_next(struct catalogue *c, size_t *it)
 size_t catalogue_after(struct catalogue *c, const char *name,
                        const char *version)
 {
-    size_t low = 0, high = c->images.len;
-
-    while (low < high) {
-        size_t mid = (low + high) / 2;
-        const struct image *im = &c->images.at[mid]->image;
-        int order = strcmp(im->name, name);
-
-        if (order == 0 && version != NULL)
-            order = image_version_compare(im->version, version);
-        if (order <= 0)
-            low = mid + 1;
-        else
-            high = mid;
-    }
-    return low;
+    return index_after(&c->images, name, version);
 }
 
 const struct image *catalogue_version(struct catalogue *c, const char *name,
@@ -1022,9 +1019,9 @@ catalogue_next_lease(const struct catalogue *c, const char *name,
                : NULL;
 }
 
-const struct image *catalogue_content(struct catalogue *c, const char *name,
-                                      const char *version,
-                                      const struct hash *hash)
+const struct image *catalogue_entry(const struct catalogue *c, const char *name,
+                                    const char *version,
+                                    const struct hash *hash)
 {
     char key[CATALOGUE_KEY_MAX + 1], text[HASH_TEXT_SIZE];
     const struct catalogue_record *r;
@@ -1033,6 +1030,15 @@ const struct image *catalogue_content(struct catalogue *c, const char *name,
     snprintf(key, sizeof key, IMAGE_KEY "%s/%s/%s/", name, version, text);
     r = find_key(c, key);
     return r != NULL ? &r->image : NULL;
+}
+
+const struct image *catalogue_content(struct catalogue *c, const char *name,
+                                      const char *version,
+                                      const struct hash *hash)
+{
+    const struct image *im = catalogue_entry(c, name, version, hash);
+
+    return im != NULL && im->refusal == NULL ? im : NULL; /* invariant 8 */
 }
 
 const struct ranges *catalogue_boot(const struct catalogue *c,
@@ -1235,21 +1241,23 @@ static int merge_patch(json_t *to, const json_t *patch)
 
 /* Merge the patch into the version's metadata. The fields "added" and "node" keep their
  * original values. */
-static enum err make_metadata(struct catalogue_change *x,
+static enum err make_metadata(struct catalogue_change *x, json_t *patch,
                               const struct image *im)
 {
     static const char *const fixed[] = {"added", "node", "name", "version",
                                         "hash"};
-    json_t *patch = json_loads(x->json != NULL ? x->json : "", 0, NULL);
     json_t *all = im != NULL ? json_loads(im->json, 0, NULL) : json_object();
+    bool has_signatures = trust_write_signatures(
+        all, im, json_string_value(json_object_get(patch, "signature")));
     char *text = NULL;
 
+    (void)json_object_del(patch, "signature");
     /* The name, version and hash are stored in the key, not in the value. */
     for (size_t i = 0; i < 5 && im != NULL; i++)
         (void)json_object_del(i < 2 ? patch : all, fixed[i]);
-    if (patch != NULL && all != NULL && merge_patch(all, patch) == 0)
+    if (patch != NULL && all != NULL && has_signatures &&
+        merge_patch(all, patch) == 0)
         text = json_dumps(all, JSON_COMPACT);
-    json_decref(patch);
     json_decref(all);
     free(x->json);
     x->json = text;
@@ -1279,22 +1287,41 @@ static enum err add_later_policy(struct catalogue_change *x)
     return ERR_OK;
 }
 
-static enum err prepare_put(struct catalogue_change *x)
+/* Find the entry that a write changes; `*out` is NULL for a new entry. */
+static enum err find_written(struct catalogue_change *x, bool is_signed,
+                             const struct image **out)
 {
     const struct image *im = catalogue_version(x->c, x->name, x->version);
-    char key[CATALOGUE_KEY_MAX + 1], hash[HASH_TEXT_SIZE];
-    enum err e;
 
     if (im == NULL && !x->has_hash)
         return ERR_NOT_FOUND;
-    if (im != NULL && !x->has_hash)
+    if (!x->has_hash)
         x->hash = im->hash;
-    if (im != NULL && !hash_equal(&im->hash, &x->hash))
+    *out = im != NULL && hash_equal(&im->hash, &x->hash)
+               ? im
+               : catalogue_entry(x->c, x->name, x->version, &x->hash);
+    /* Invariant 1. A signature for the loser of a conflict changes no content here, unless this
+     * node verifies it. */
+    if (im != NULL && *out != im &&
+        (*out == NULL || !is_signed || im->signer != NULL))
         return ERR_EXISTS;
     if (im == NULL && x->c->cfg.is_reserved != NULL &&
         x->c->cfg.is_reserved(x->name, x->version, &x->hash, x->c->cfg.arg))
         return ERR_EXISTS;
-    e = make_metadata(x, im);
+    return ERR_OK;
+}
+
+static enum err prepare_put(struct catalogue_change *x)
+{
+    json_t *patch = json_loads(x->json != NULL ? x->json : "", 0, NULL);
+    char key[CATALOGUE_KEY_MAX + 1], hash[HASH_TEXT_SIZE];
+    const struct image *im = NULL;
+    enum err e =
+        find_written(x, json_object_get(patch, "signature") != NULL, &im);
+
+    if (e == ERR_OK)
+        e = make_metadata(x, patch, im);
+    json_decref(patch);
     if (e != ERR_OK)
         return e;
     if (strcmp(x->version, IMAGE_LATEST) == 0 ||
@@ -1346,7 +1373,8 @@ static enum err prepare_delete(struct catalogue_change *x)
     enum err e;
 
     catalogue_sort_channels(c);
-    images = count_deletions(x, c->images.at, c->images.len);
+    images = count_deletions(x, c->images.at, c->images.len) +
+             count_deletions(x, c->refused.at, c->refused.len);
     if (images == 0)
         return ERR_NOT_FOUND;
     if (!x->has_hash)
@@ -1356,6 +1384,7 @@ static enum err prepare_delete(struct catalogue_change *x)
     if (e != ERR_OK)
         return e;
     add_deletions(x, c->images.at, c->images.len);
+    add_deletions(x, c->refused.at, c->refused.len);
     add_deletions(x, c->channels, c->channels_len);
     if (policy != NULL)
         add_write(x, policy->key, NULL);

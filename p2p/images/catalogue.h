@@ -17,6 +17,10 @@
  * because the document stores each author's entries separately. Policies and boot profiles are not
  * guarded.
  *
+ * If a name is protected (trust/publishers.h), an entry without a valid signature is "refused". Only
+ * the functions that say so find a refused entry; for all others it does not exist. Unsigned
+ * metadata must not decide between signed entries, so in their conflicts the lower hash wins.
+ *
  * This module keeps all entries in memory, sorted. When the node founds, joins or
  * leaves a cluster, the module reads the document of the new cluster.
  *
@@ -35,6 +39,7 @@
 #include "images/image_format.h"
 #include "images/image_name.h"
 #include "images/image_news.h"
+#include "trust/publishers.h"
 
 struct catalogue;
 struct docs;
@@ -43,6 +48,13 @@ struct store;
 
 #define IMAGE_JSON_MAX 8192 /* bytes of an image's metadata */
 #define IMAGE_WORD_SIZE 65
+#define IMAGE_SIGNATURES_MAX 4
+
+struct image_signature {
+    char *text;
+    char key_id[MINISIGN_ID_SIZE];
+    const struct publisher *verified_by; /* NULL: `key_id` is only a claim */
+};
 
 struct image {
     char name[IMAGE_NAME_SIZE], version[IMAGE_NAME_SIZE];
@@ -61,6 +73,12 @@ struct image {
     bool is_conflict;
     /* A JSON object with all metadata, including the fields above except is_conflict. */
     const char *json;
+    const struct image_signature *signatures; /* the oldest first */
+    size_t signatures_len;
+    /* Under a protected name, exactly one of these is set: the publisher of the newest verified
+     * signature, or a clause such as "it is not signed". */
+    const struct publisher *signer;
+    const char *refusal;
 };
 
 struct catalogue_config {
@@ -79,6 +97,13 @@ struct catalogue_config {
      * NULL. */
     bool (*is_reserved)(const char *name, const char *version,
                         const struct hash *hash, void *arg);
+    /* Borrowed and constant. If it is NULL, so may be the next two callbacks. */
+    const struct publishers *publishers;
+    void (*get_cluster)(struct hash *out, void *arg); /* for statements */
+    /* Reports that a version has a refused entry, or with `reason` NULL that it has none. A report
+     * may be repeated. The callback must not call the catalogue. */
+    void (*refused)(const char *name, const char *version, const char *reason,
+                    void *arg);
     void *arg;
 };
 
@@ -119,7 +144,12 @@ const struct image *catalogue_content(struct catalogue *c, const char *name,
                                       const char *version,
                                       const struct hash *hash);
 
-/* Is there an entry with this name, version and hash? Unlike catalogue_content(), this function
+/* Like catalogue_content(), but also finds a refused entry. */
+const struct image *catalogue_entry(const struct catalogue *c, const char *name,
+                                    const char *version,
+                                    const struct hash *hash);
+
+/* Is there an entry with this name, version and hash? Unlike catalogue_entry(), this function
  * also finds an entry whose value has not arrived yet. That can happen just after an edit on
  * another node. */
 bool catalogue_has_entry(const struct catalogue *c, const struct image *im);
@@ -155,6 +185,31 @@ const char *catalogue_next_channel(struct catalogue *c, size_t *it,
  * stored in Raft either? */
 bool catalogue_lacks_channel(const struct catalogue *c, const char *name);
 
+/* ---- signatures ---------------------------------------------------------*/
+
+/* Do the versions of this name need a signature? */
+bool catalogue_protects(const struct catalogue *c, const char *name);
+
+/* Like catalogue_next() and catalogue_after(), for the refused entries. */
+const struct image *catalogue_next_refused(const struct catalogue *c,
+                                           size_t *it);
+size_t catalogue_refused_after(const struct catalogue *c, const char *name,
+                               const char *version);
+/* A refused entry of this version, or of the highest version if `version` is NULL; or NULL. */
+const struct image *catalogue_find_refused(const struct catalogue *c,
+                                           const char *name,
+                                           const char *version);
+
+/* The next two functions read only the name, version, hash, size and format of `im`. */
+void catalogue_statement(const struct catalogue *c, const struct image *im,
+                         struct statement *out);
+/* Would this node accept the version after a write with this signature, which may be ""?
+ *   ERR_AUTH  it would not; `em` has a clause with the reason */
+ERR_RESULT enum err catalogue_check_signature(struct catalogue *c,
+                                              const struct image *im,
+                                              const char *signature,
+                                              struct errmsg *em);
+
 /* ---- writing: `done` runs when the change is on disk and in memory --------*/
 
 /* Like catalogue_sync(), but also waits for all earlier writes. A write that `done` starts is
@@ -165,6 +220,10 @@ void catalogue_take_turn(struct catalogue *c, catalogue_done_fn *done,
 /* Add a version, or change its metadata. `json` is a merge patch (RFC 7396): its members
  * replace the existing ones, and null removes a member. The function copies `json`. If `hash`
  * is NULL, the version must already exist.
+ *
+ * The member "signature" of the patch is added to the version's signatures, without verification.
+ * It replaces one by the same key or else, if the list is full, the oldest unverified one or the
+ * oldest one. With `hash`, a refused entry or the loser of a conflict can be signed too.
  *   ERR_NOT_FOUND  there is no such version
  *   ERR_EXISTS     the version already exists, or is reserved, with different content
  *   ERR_CONFLICT   a channel has the same name as the version
@@ -175,7 +234,7 @@ void catalogue_put(struct catalogue *c, const char *name, const char *version,
                    catalogue_done_fn *done, void *arg);
 
 /* Delete the version with this content. If `hash` is NULL, delete all entries of the version,
- * including conflicting ones, as well as its policy and the channels that point to it. Returns
+ * including conflicting and refused ones, its policy and the channels that point to it. Returns
  * ERR_NOT_FOUND or an error of doc_write(). */
 void catalogue_delete(struct catalogue *c, const char *name,
                       const char *version, const struct hash *hash,

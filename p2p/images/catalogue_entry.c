@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/minmax.h"
 #include "base/text.h"
 #include "crypto/tree.h"
 #include "images/labels.h"
@@ -21,8 +22,19 @@ const char *const overlay_base_names[] = {[BASE_PENDING] = "pending",
                                           [BASE_STALLED] = "stalled",
                                           [BASE_UNAVAILABLE] = "unavailable"};
 
+static void clear_signatures(struct catalogue_record *r)
+{
+    for (size_t i = 0; i < r->image.signatures_len; i++)
+        free(r->signatures[i].text);
+    free(r->signatures);
+    r->image.signatures = r->signatures = NULL;
+    r->image.signatures_len = 0;
+}
+
 void entry_free(struct catalogue_record *r)
 {
+    clear_signatures(r);
+    free(r->refusal);
     free(r->json);
     free(r->description);
     free(r->labels);
@@ -194,6 +206,48 @@ static bool copy_strings(struct catalogue_record *r, json_t *metadata)
     return r->json != NULL && r->description != NULL && r->labels != NULL;
 }
 
+/* Malformed signatures are skipped, like those beyond the limit. */
+static bool copy_signatures(struct catalogue_record *r, const json_t *all)
+{
+    size_t len = (size_t)min_u64(json_array_size(all), IMAGE_SIGNATURES_MAX);
+
+    clear_signatures(r);
+    if (len == 0)
+        return true;
+    r->image.signatures = r->signatures = calloc(len, sizeof *r->signatures);
+    for (size_t i = 0; i < len && r->signatures != NULL; i++) {
+        struct image_signature *s = &r->signatures[r->image.signatures_len];
+        const char *text = json_string_value(
+            json_object_get(json_array_get(all, i), "signature"));
+        uint64_t id;
+
+        if (text == NULL || minisign_signature_id(text, &id) != ERR_OK)
+            continue;
+        minisign_id_format(id, s->key_id);
+        s->text = strdup(text);
+        if (s->text == NULL)
+            return false;
+        r->image.signatures_len++;
+    }
+    return r->signatures != NULL;
+}
+
+/* A client believes that its own node has computed these fields of a response. */
+static void drop_local_fields(const struct image *im, json_t *metadata)
+{
+    static const char *const fields[] = {"signatures", "refused",  "nbd_socket",
+                                         "state",      "conflict", "channels",
+                                         "in_use",     "overlays", "readers",
+                                         "replicas",   "counter",  "expires"};
+
+    for (size_t i = 0; i < sizeof fields / sizeof *fields; i++)
+        (void)json_object_del(metadata, fields[i]);
+    /* A signature covers only the size. */
+    if (im->format == IMAGE_RAW || im->format == IMAGE_ISO)
+        (void)json_object_set_new(metadata, "virtual_size",
+                                  json_integer((json_int_t)im->size));
+}
+
 static bool parse_image(struct catalogue_record *r, json_t *metadata)
 {
     struct image *im = &r->image;
@@ -219,6 +273,9 @@ static bool parse_image(struct catalogue_record *r, json_t *metadata)
         r->node = (struct node_id){0};
     copy_word(metadata, "os", im->os);
     copy_word(metadata, "arch", im->arch);
+    if (!copy_signatures(r, json_object_get(metadata, "signatures")))
+        return false;
+    drop_local_fields(im, metadata);
     return copy_strings(r, metadata);
 }
 

@@ -27,9 +27,9 @@ static int order_by_version(const struct catalogue_record *a,
 
     if (order == 0)
         order = image_version_compare(x->version, y->version);
-    if (order == 0)
+    if (order == 0 && !a->is_protected)
         order = b->is_guarded - a->is_guarded;
-    if (order == 0)
+    if (order == 0 && !a->is_protected)
         order = strcmp(x->added, y->added);
     if (order == 0)
         order = memcmp(x->hash.b, y->hash.b, HASH_SIZE);
@@ -123,6 +123,9 @@ static void edit_indexes(struct catalogue *c, struct catalogue_record *r,
         return;
     if (r->kind == ENTRY_LEASE) {
         (void)edit(&c->leases, order_by_key, r);
+    } else if (r->kind == ENTRY_IMAGE && r->refusal != NULL) { /* invariant 8 */
+        r->image.is_conflict = false;
+        (void)edit(&c->refused, order_by_version, r);
     } else if (r->kind == ENTRY_IMAGE) {
         (void)edit(&c->by_hash, order_by_hash, r);
         mark_conflicts(&c->images, edit(&c->images, order_by_version, r));
@@ -147,7 +150,8 @@ static bool reserve(struct record_index *x)
 enum err index_reserve(struct catalogue *c)
 {
     return reserve(&c->images) && reserve(&c->by_hash) && reserve(&c->leases) &&
-                   reserve(&c->overlays) && reserve(&c->missing)
+                   reserve(&c->refused) && reserve(&c->overlays) &&
+                   reserve(&c->missing)
                ? ERR_OK
                : ERR_NOMEM;
 }
@@ -156,11 +160,32 @@ void index_clear(struct catalogue *c)
 {
     free(c->images.at);
     free(c->by_hash.at);
+    free(c->refused.at);
     free(c->leases.at);
     free(c->overlays.at);
     free(c->missing.at);
-    c->images = c->by_hash = c->leases = c->overlays = c->missing =
+    c->images = c->by_hash = c->refused = c->leases = c->overlays = c->missing =
         (struct record_index){0};
+}
+
+size_t index_after(const struct record_index *x, const char *name,
+                   const char *version)
+{
+    size_t low = 0, high = x->len;
+
+    while (low < high) {
+        size_t mid = (low + high) / 2;
+        const struct image *im = &x->at[mid]->image;
+        int order = strcmp(im->name, name);
+
+        if (order == 0 && version != NULL)
+            order = image_version_compare(im->version, version);
+        if (order <= 0)
+            low = mid + 1;
+        else
+            high = mid;
+    }
+    return low;
 }
 
 size_t index_find_missing(const struct catalogue *c, const struct hash *value)

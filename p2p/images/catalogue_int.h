@@ -78,7 +78,9 @@ struct catalogue_record {
     bool is_inherited;         /* COPY: the replica is from a former cluster */
     /* POLICY: `image.hash` is the content that the policy was set for, or zero if unknown. */
     struct image image;
-    char *json, *description; /* owned; `image` points to them */
+    char *json, *description, *refusal; /* owned; `image` points to them */
+    struct image_signature *signatures; /* likewise */
+    bool is_protected;                  /* IMAGE: see catalogue_protects() */
     /* Labels of an image or a node, or those that a policy requires. */
     char *labels;
     /* For NODE, COPY, LEASE, DRAIN and PROGRESS, the node named in the key. For IMAGE, the node that
@@ -116,6 +118,7 @@ struct catalogue {
     struct docs_listener listener;
     struct node_id doc; /* the document that the records are from */
     bool has_doc;
+    struct hash cluster;   /* for which the records were verified */
     bool is_guarded;       /* see catalogue.h; set by each full read */
     struct node_id author; /* the author of this node's entries */
     struct map by_key;     /* the hash of a key -> struct catalogue_record */
@@ -126,6 +129,7 @@ struct catalogue {
     unsigned agreeing;            /* number of calls to catalogue_agreed() */
     struct record_index images;   /* in the order of catalogue_next() */
     struct record_index by_hash;  /* the same records, by content */
+    struct record_index refused;  /* ordered like `images`, but absent there */
     struct record_index leases;   /* by key */
     struct record_index overlays; /* by key, with or without a value */
     struct record_index missing;  /* records whose value has not arrived */
@@ -184,6 +188,9 @@ ERR_RESULT enum err index_reserve(struct catalogue *c);
 void index_add(struct catalogue *c, struct catalogue_record *r);
 void index_remove(struct catalogue *c, struct catalogue_record *r);
 void index_clear(struct catalogue *c);
+/* catalogue_after() for `images` or `refused`. */
+size_t index_after(const struct record_index *x, const char *name,
+                   const char *version);
 /* The position in `missing` of the first record that waits for this value, or for a later one. */
 size_t index_find_missing(const struct catalogue *c, const struct hash *value);
 /* The position in `leases` of the first lease on this version, or on a later one. */
@@ -191,6 +198,17 @@ size_t index_find_leases(const struct catalogue *c, const char *name,
                          const char *version);
 /* The position in `overlays` of the first key that begins with `prefix`, or of a later one. */
 size_t index_find_overlays(const struct catalogue *c, const char *prefix);
+
+/* Verify the value that was just parsed for an IMAGE record, before index_add(). */
+void trust_verify_record(const struct catalogue *c, struct catalogue_record *r);
+/* Report whether the version of a record is refused, after a change of the indexes. */
+void trust_report_version(const struct catalogue *c,
+                          const struct catalogue_record *r);
+void trust_withdraw_all(const struct catalogue *c);
+/* Store the signatures of `im` and `added` in the value of an entry. Both may be NULL. Returns
+ * false if memory runs out. */
+bool trust_write_signatures(json_t *metadata, const struct image *im,
+                            const char *added);
 
 /* Rebuild and sort the list of channels if one of its records has changed. */
 void catalogue_sort_channels(struct catalogue *c);

@@ -247,7 +247,8 @@ static void fetch_or_keep(struct copies *k, struct own_copy *o)
 static bool can_change_content(const struct own_copy *o)
 {
     return (o->state == OWN_NONE || o->state == OWN_KEPT) &&
-           !own_is_listed(o) && !own_is_deleted(o);
+           (own_lacks_signature(o) ||
+            (!own_is_listed(o) && !own_is_deleted(o)));
 }
 
 /* Must this node have a replica of the image that was surveyed last? Without a policy, a holder
@@ -335,7 +336,8 @@ static void reconcile_replica(struct copies *k, struct own_copy *o)
         own_drop(k, o);
     } else if (o->surplus_ms == 0 && !o->is_publishing &&
                (is_kept || o->state == OWN_FETCHING ||
-                (is_idle && o->has_tag && !own_is_listed(o)))) {
+                (is_idle && o->has_tag &&
+                 (!own_is_listed(o) || own_lacks_signature(o))))) {
         return;
     } else if (waits_until(o) > loop_now_ms(k->cfg.loop) + TICK_MS) {
         copies_schedule_pass(k, waits_until(o));
@@ -354,6 +356,11 @@ static void reconcile_replicas(struct copies *k)
          * image as listed here. */
         if (k->cfg.catalogue->is_guarded && own_is_listed(o))
             own_note_listed(o);
+        if (own_lacks_signature(o)) {
+            own_note_listed(o);
+            o->is_wanted = false;
+            o->surplus_ms = 0;
+        }
         reconcile_replica(k, o);
     }
 }

@@ -134,6 +134,8 @@ void own_retry_later(struct own_copy *o);
 struct image own_image(const struct own_copy *o);
 /* Is the version in the catalogue, with the content that this node has? */
 bool own_is_listed(const struct own_copy *o);
+/* Is it listed, but refused? The node then keeps the replica, but neither fetches nor releases it. */
+bool own_lacks_signature(const struct own_copy *o);
 /* The entry that reports this node's replica. Returns NULL if there is no such entry, or if a
  * non-member wrote it. */
 const struct catalogue_record *own_find_report(const struct copies *k,
@@ -153,7 +155,7 @@ void own_note_listed(struct own_copy *o);
  * before the image's entry. */
 bool own_is_deleted(const struct own_copy *o);
 /* Switch the version to different content. The version's tag will move to the new content. If
- * the old content is from a former cluster, it is kept as an ordinary file, because this node
+ * the old content is refused or from a former cluster, it is kept as an ordinary file, because this node
  * may have its only copy. */
 void own_change_content(struct own_copy *o, const struct hash *hash);
 void own_make_tag(const struct own_copy *o, struct store_tag *out);

@@ -209,6 +209,16 @@ bool own_is_listed(const struct own_copy *o)
     return catalogue_has_entry(o->copies->cfg.catalogue, &im);
 }
 
+bool own_lacks_signature(const struct own_copy *o)
+{
+    const struct catalogue *c = o->copies->cfg.catalogue;
+    const struct image *im =
+        c->refused.len > 0 ? catalogue_entry(c, o->name, o->version, &o->hash)
+                           : NULL;
+
+    return im != NULL && im->refusal != NULL;
+}
+
 const struct catalogue_record *own_find_report(const struct copies *k,
                                                const struct image *im)
 {
@@ -269,7 +279,8 @@ void own_change_content(struct own_copy *o, const struct hash *hash)
 {
     if (hash_equal(&o->hash, hash))
         return;
-    if (o->has_tag && !own_is_listed(o) && !own_is_deleted(o))
+    if (o->has_tag &&
+        (own_lacks_signature(o) || (!own_is_listed(o) && !own_is_deleted(o))))
         store_keep(o->copies->cfg.store, &o->hash);
     o->hash = *hash;
     o->state = OWN_NONE;

@@ -80,6 +80,26 @@ static void list_removed_bases(const struct survey *s,
     }
 }
 
+/* The node may have the last replica of a version that is yet to be signed. No node that refuses the
+ * version fetches it. */
+static void list_refused(struct survey *s, const struct node_id *node,
+                         size_t index, drain_item_fn *fn, void *arg)
+{
+    const struct image *im;
+
+    for (size_t it = 0;
+         (im = catalogue_next_refused(s->catalogue, &it)) != NULL;) {
+        struct drain_item item;
+
+        if (catalogue_copy(s->catalogue, im, node) == NULL)
+            continue;
+        item = make_item(s, im, index);
+        if (item.state == DRAIN_COPYING)
+            item.state = DRAIN_NO_NODE;
+        fn(&item, arg);
+    }
+}
+
 void drain_list(struct survey *s, const struct node_id *node, drain_item_fn *fn,
                 void *arg)
 {
@@ -101,5 +121,6 @@ void drain_list(struct survey *s, const struct node_id *node, drain_item_fn *fn,
             item.state = DRAIN_COPYING;
         fn(&item, arg);
     }
+    list_refused(s, node, index, fn, arg);
     list_removed_bases(s, node, fn, arg);
 }

@@ -89,6 +89,11 @@ void news_note_value(struct catalogue *c, struct catalogue_record *r)
         note_channel(c, r);
     if (r->kind != ENTRY_IMAGE || !r->is_read)
         return;
+    if (r->refusal != NULL) {
+        news_note_dropped(c, r);
+        r->news.is_reported = false;
+        return;
+    }
     report_image(c, r->news.is_reported ? NEWS_IMAGE_CHANGED : NEWS_IMAGE_ADDED,
                  &r->image, NULL);
     if (!r->news.is_reported)

@@ -2,7 +2,8 @@
  *
  *     NAME VERSION HASH ADDRESS [USE] READ_MS
  *
- * ADDRESS is "hash" or "name". USE stands for the five numbers of struct use_saved.
+ * ADDRESS is "hash" or "name". USE stands for the five numbers of struct use_saved. The file also
+ * has the lines of signed_disks.h.
  *
  * One idempotent pass derives all other state from these leases and from the catalogue. The
  * pass runs after each change and every RECONCILE_MS:
@@ -25,6 +26,7 @@
 #include "base/workers.h"
 #include "images/catalogue_int.h"
 #include "images/removed_bases.h"
+#include "images/signed_disks.h"
 #include "store/store.h"
 
 /* A lease's timestamp is updated at most once per RENEW_MS, so that reads seldom cause writes.
@@ -60,6 +62,7 @@ struct leases {
     char path[PATH_MAX + 16];
     struct map own; /* address_id() -> struct lease */
     struct removed_bases bases;
+    struct signed_disks signed_disks;
 
     uint64_t changes; /* counter of changes to `own` */
     uint64_t saving;  /* value of `changes` when `text` was built */
@@ -179,6 +182,9 @@ static enum err load_lease(char *line, void *arg)
     struct lease *lease;
     uint64_t read_ms;
 
+    if (strncmp(line, SIGNED_DISK_LINE, strlen(SIGNED_DISK_LINE)) == 0)
+        return signed_disks_parse(&l->signed_disks,
+                                  line + strlen(SIGNED_DISK_LINE));
     if (!parse_address(&line, &a) || !parse_numbers(line, &use, &read_ms))
         return ERR_CORRUPT;
     if (find_lease(l, &a) != NULL)
@@ -227,7 +233,7 @@ static enum err format_leases(const struct leases *l, struct buf *out)
                        u->connections, u->has_handles, u->lost, u->lost_ms,
                        u->read_ms, lease->read_ms);
     }
-    return e;
+    return e == ERR_OK ? signed_disks_format(&l->signed_disks, out) : e;
 }
 
 /* Runs on a worker thread, because flushing the file can take seconds while the node is
@@ -616,7 +622,7 @@ static void publish_leases(struct leases *l)
 static bool has_removed_base(const struct leases *l,
                              const struct registered_overlay *r)
 {
-    return catalogue_content(l->cfg.catalogue, r->name, r->version, &r->hash) ==
+    return catalogue_entry(l->cfg.catalogue, r->name, r->version, &r->hash) ==
            NULL;
 }
 
@@ -633,8 +639,8 @@ static enum err find_removed(struct leases *l, struct map *out)
     while (e == ERR_OK && (r = next_entry(l, &it)) != NULL)
         if (is_current(r->read_ms) &&
             (r->is_own || !l->cfg.catalogue->is_guarded) &&
-            catalogue_content(l->cfg.catalogue, r->image.name, r->image.version,
-                              &r->image.hash) == NULL)
+            catalogue_entry(l->cfg.catalogue, r->image.name, r->image.version,
+                            &r->image.hash) == NULL)
             e = map_set(out, &r->image.hash, l);
     for (it = 0;
          e == ERR_OK &&
@@ -677,6 +683,63 @@ static void update_tags(enum err e, const struct store_tag *tags, size_t len,
     end_call(e, l);
 }
 
+/* ---- signatures ---------------------------------------------------------- */
+
+static struct disk_address make_address(const char *name, const char *version,
+                                        const struct hash *hash)
+{
+    struct disk_address a = {.has_hash = true, .hash = *hash};
+
+    snprintf(a.name, sizeof a.name, "%s", name);
+    snprintf(a.version, sizeof a.version, "%s", version);
+    return a;
+}
+
+bool leases_allow(const struct leases *l, const char *name, const char *version,
+                  const struct hash *hash)
+{
+    struct disk_address a = make_address(name, version, hash);
+
+    return signed_disks_allow(&l->signed_disks, &a);
+}
+
+static void note_signers(struct leases *l)
+{
+    const struct overlay_filter own = {.is_own = true};
+    const struct registered_overlay *r;
+    const struct lease *lease;
+
+    for (size_t it = 0; (lease = map_next(&l->own, &it, NULL)) != NULL;)
+        l->changes += signed_disks_note(&l->signed_disks, &lease->address);
+    for (size_t it = 0; (r = next_overlay(l, own, &it)) != NULL;) {
+        struct disk_address a = make_address(r->name, r->version, &r->hash);
+
+        l->changes += signed_disks_note(&l->signed_disks, &a);
+    }
+    start_save(l);
+}
+
+static bool needs_signer(const struct disk_address *a, void *arg)
+{
+    const struct leases *l = arg;
+    struct disk_address leased = *a;
+
+    for (int has_hash = 0; has_hash <= 1; has_hash++) {
+        const struct lease *lease;
+
+        leased.has_hash = has_hash;
+        lease = find_lease(l, &leased);
+        if (lease != NULL && hash_equal(&lease->address.hash, &a->hash))
+            return true;
+    }
+    return next_overlay(l,
+                        (struct overlay_filter){.name = a->name,
+                                                .version = a->version,
+                                                .hash = &a->hash,
+                                                .is_own = true},
+                        &(size_t){0}) != NULL;
+}
+
 /* ---- the pass ------------------------------------------------------------ */
 
 static void continue_pass(enum err e, void *arg)
@@ -689,6 +752,7 @@ static void continue_pass(enum err e, void *arg)
     }
     store_tag_list(l->cfg.store, LEASE_TAG, TAGS_MAX, update_tags, l);
     publish_leases(l);
+    note_signers(l);
     if (l->cfg.overlays != NULL && !l->is_closing)
         removed_bases_update(&l->bases);
 }
@@ -726,10 +790,8 @@ static void lease_removed_bases(struct leases *l)
     const struct registered_overlay *r;
 
     for (size_t it = 0; (r = next_overlay(l, own, &it)) != NULL;) {
-        struct disk_address a = {.has_hash = true, .hash = r->hash};
+        struct disk_address a = make_address(r->name, r->version, &r->hash);
 
-        memcpy(a.name, r->name, sizeof a.name);
-        memcpy(a.version, r->version, sizeof a.version);
         if (has_removed_base(l, r))
             (void)!leases_acquire(l, &a, ignore_result, NULL);
     }
@@ -748,6 +810,7 @@ static void expire_leases(struct timer *t, void *arg)
     while ((lease = map_next(&l->own, &it, NULL)) != NULL)
         if (has_expired(lease))
             drop_lease(l, lease);
+    l->changes += signed_disks_prune(&l->signed_disks, needs_signer, l);
     if (l->saving == l->attempted && l->save_err != ERR_OK)
         l->changes++;
     start_save(l);
@@ -779,6 +842,8 @@ static enum err resolve_removed_name(struct leases *l, struct disk_address *a)
     enum err e = ERR_NOT_FOUND;
 
     for (size_t it = 0; (r = next_overlay(l, f, &it)) != NULL;) {
+        if (!leases_allow(l, r->name, r->version, &r->hash))
+            continue;
         if (e != ERR_OK || r->is_by_name)
             a->hash = r->hash;
         e = ERR_OK;
@@ -812,6 +877,8 @@ static enum err resolve_hash(struct leases *l, struct disk_address *a)
 
     if (catalogue_content(c, a->name, a->version, &a->hash) != NULL)
         return ERR_OK;
+    if (catalogue_protects(c, a->name))
+        return signed_disks_allow(&l->signed_disks, a) ? ERR_OK : ERR_NOT_FOUND;
     while (leases_next_reader(l, a->name, a->version, &it, &reader))
         if (hash_equal(&reader.hash, &a->hash))
             return ERR_OK;
@@ -847,6 +914,8 @@ static enum err start_lease(struct leases *l, struct disk_address *a,
 
     if (e != ERR_OK)
         return e;
+    if (!signed_disks_allow(&l->signed_disks, a))
+        return ERR_NOT_FOUND;
     *out = find_lease(l, a);
     if (*out != NULL)
         return ERR_OK;
@@ -887,13 +956,16 @@ enum err leases_acquire(struct leases *l, struct disk_address *a,
         drop_lease(l, lease);
         lease = NULL;
     }
+    if (lease != NULL && !signed_disks_allow(&l->signed_disks, &lease->address))
+        return ERR_NOT_FOUND;
     if (lease == NULL && (e = start_lease(l, a, &lease)) != ERR_OK)
         return e;
     /* Invariant 2. */
     assert(!a->has_hash || hash_equal(&a->hash, &lease->address.hash));
     a->hash = lease->address.hash;
     warn_if_replaced(l, lease);
-    if (now >= lease->read_ms + RENEW_MS || !is_current(lease->read_ms)) {
+    if (signed_disks_note(&l->signed_disks, &lease->address) ||
+        now >= lease->read_ms + RENEW_MS || !is_current(lease->read_ms)) {
         lease->read_ms = now;
         l->changes++;
         start_save(l);
@@ -924,6 +996,7 @@ enum err leases_new(const struct leases_config *cfg, struct leases **out)
     l->cfg = *cfg;
     snprintf(l->path, sizeof l->path, "%s/disk-leases", cfg->data_dir);
     map_init(&l->own, HASH_SIZE, SIZE_MAX);
+    signed_disks_init(&l->signed_disks, cfg->catalogue);
     list_init(&l->waiters);
     l->bases = (struct removed_bases){.loop = cfg->loop,
                                       .store = cfg->store,
@@ -976,5 +1049,6 @@ void leases_free(struct leases *l)
     while ((lease = map_next(&l->own, &it, NULL)) != NULL)
         free(lease);
     map_clear(&l->own);
+    signed_disks_clear(&l->signed_disks);
     free(l);
 }

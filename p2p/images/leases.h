@@ -20,6 +20,8 @@
  * The base of a registered overlay (overlays.h) is kept in the same ways without a read, for as
  * long as the registration counts.
  *
+ * Under a protected name, these guarantees apply only to content that signed_disks.h allows.
+ *
  * Thread: the loop. */
 #pragma once
 
@@ -79,11 +81,15 @@ struct disk_address {
  * served, possibly inside this call. A new lease is saved before `done` runs. If saving fails,
  * the node logs the error, tries again later, and still serves the disk. If the result is one
  * of these errors, `done` does not run:
- *   ERR_NOT_FOUND  neither the catalogue, a lease nor an overlay has this content
+ *   ERR_NOT_FOUND  neither the catalogue, a lease nor an overlay has this content, or it is refused
  *   ERR_CONFLICT   the address has no hash and names a channel or "latest"
  *   ERR_NOMEM */
 ERR_RESULT enum err leases_acquire(struct leases *l, struct disk_address *a,
                                    catalogue_done_fn *done, void *arg);
+
+/* May this content be served under this name and version, as far as signatures are concerned? */
+bool leases_allow(const struct leases *l, const char *name, const char *version,
+                  const struct hash *hash);
 
 /* The next five functions report the use of a disk. `a` must be the result of a successful
  * leases_acquire(); only leases_release() also accepts any other address. */

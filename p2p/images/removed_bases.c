@@ -162,7 +162,7 @@ void removed_bases_update(struct removed_bases *all)
          (r = overlays_next(all->overlays, &own, &it)) != NULL;) {
         struct removed_base *b = NULL;
 
-        if (catalogue_content(all->catalogue, r->name, r->version, &r->hash) ==
+        if (catalogue_entry(all->catalogue, r->name, r->version, &r->hash) ==
             NULL)
             b = find_or_add(all, &r->hash);
         if (b != NULL)

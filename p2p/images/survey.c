@@ -160,7 +160,7 @@ survey_next_removed_base(const struct survey *s, size_t *it)
 
         if (!r->is_ended && (entry->is_own || !c->is_guarded) &&
             roster_find(&s->roster, &r->node) != ROSTER_NONE &&
-            catalogue_content(c, r->name, r->version, &r->hash) == NULL)
+            catalogue_entry(c, r->name, r->version, &r->hash) == NULL)
             return r;
     }
     return NULL;

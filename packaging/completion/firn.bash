@@ -38,13 +38,14 @@ _firn()
         uploads\ ls) kind=nothing; options=" --url --node --json --quiet --verbose --help " ;;
         uploads\ rm) kind=nothing; options=" --url --node --json --quiet --verbose --help " ;;
         images) kind=images-commands; options=" --url --node --json --quiet --verbose --help " ;;
-        images\ add) kind=files; options=" --os --arch --description --label --copies --checksum --header --unpack --member --convert --detach --priority --max-rate --no-unpack --url --node --json --quiet --verbose --help " ;;
-        images\ ls) kind=images; options=" --os --arch --label --format --in-use --overlays --url --node --json --quiet --verbose --help " ;;
+        images\ add) kind=files; options=" --os --arch --description --label --copies --sign --checksum --header --unpack --member --convert --detach --priority --max-rate --no-unpack --url --node --json --quiet --verbose --help " ;;
+        images\ ls) kind=images; options=" --os --arch --label --format --in-use --overlays --refused --url --node --json --quiet --verbose --help " ;;
         images\ show) kind=images; options=" --url --node --json --quiet --verbose --help " ;;
         images\ get) kind=images; options=" --output --force --keep --detach --peer --priority --max-rate --timeout --url --node --json --quiet --verbose --help " ;;
         images\ url) kind=images; options=" --nbd --url --node --json --quiet --verbose --help " ;;
         images\ overlay) kind=images; options=" --nbd --http --token --token-file --register --unregister --url --node --json --quiet --verbose --help " ;;
         images\ promote) kind=images; options=" --from --url --node --json --quiet --verbose --help " ;;
+        images\ sign) kind=images; options=" --sign --hash --url --node --json --quiet --verbose --help " ;;
         images\ copies) kind=images; options=" --where --spread --min --unused-after --url --node --json --quiet --verbose --help " ;;
         images\ prefetch) kind=images; options=" --on --all --priority --deadline --url --node --json --quiet --verbose --help " ;;
         images\ pin) kind=images; options=" --url --node --json --quiet --verbose --help " ;;
@@ -175,6 +176,7 @@ _firn()
         images\ add:--description) kind=nothing ;;
         images\ add:--label|images\ add:-l) kind=nothing ;;
         images\ add:--copies) kind=nothing ;;
+        images\ add:--sign) kind=files ;;
         images\ add:--checksum) kind=nothing ;;
         images\ add:--header) kind=nothing ;;
         images\ add:--member) kind=nothing ;;
@@ -193,6 +195,8 @@ _firn()
         images\ overlay:--token) kind=nothing ;;
         images\ overlay:--token-file) kind=files ;;
         images\ promote:--from) kind=nothing ;;
+        images\ sign:--sign) kind=files ;;
+        images\ sign:--hash) kind=nothing ;;
         images\ copies:--where) kind=nothing ;;
         images\ copies:--spread) kind=nothing ;;
         images\ copies:--min) kind=nothing ;;

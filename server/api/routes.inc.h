@@ -75,7 +75,8 @@ ROUTE("DELETE", V1 "/uploads/{id}", "deleteUpload", "", BODY_NONE,
 ROUTE("GET", V1 "/image-uploads", "listImageUploads", "cursor limit", BODY_NONE,
       SCOPE_IMAGES_WRITE, handle_tus_list)
 ROUTE("POST", V1 "/image-uploads", "createImageUpload",
-      "image version format os arch description labels hash allocated",
+      "image version format os arch description labels hash allocated "
+      "signature_b64",
       BODY_NONE, SCOPE_IMAGES_WRITE, handle_tus_create)
 ROUTE("GET", V1 "/image-uploads/{id}", "getImageUpload", "", BODY_NONE,
       SCOPE_IMAGES_WRITE, handle_tus_get)
@@ -219,15 +220,15 @@ ROUTE_IF("DELETE", V1 "/tags/{*name}", "deleteTag", "", BODY_NONE,
          SCOPE_BLOBS_WRITE, handle_tag_delete)
 
 ROUTE("GET", V1 "/images", "listImages",
-      "name q os arch format label cursor limit", BODY_NONE, SCOPE_IMAGES_READ,
-      handle_image_list)
+      "name q os arch format label refused cursor limit", BODY_NONE,
+      SCOPE_IMAGES_READ, handle_image_list)
 ROUTE("DELETE", V1 "/images/{name}", "deleteOldImages", "keep_last dry_run",
       BODY_NONE, SCOPE_IMAGES_WRITE, handle_image_keep)
 ROUTE("GET", V1 "/images/{name}/{version}", "getImage", "", BODY_NONE,
       SCOPE_IMAGES_READ, handle_image_get)
 ROUTE_IF("PUT", V1 "/images/{name}/{version}", "putImage",
-         "format os arch description labels", BODY_UPLOAD, SCOPE_IMAGES_WRITE,
-         handle_image_put)
+         "format os arch description labels signature_b64", BODY_UPLOAD,
+         SCOPE_IMAGES_WRITE, handle_image_put)
 ROUTE_IF("PATCH", V1 "/images/{name}/{version}", "patchImage", "", BODY_JSON,
          SCOPE_IMAGES_WRITE, handle_image_patch)
 ROUTE_IF("DELETE", V1 "/images/{name}/{version}", "deleteImage", "hash force",
@@ -238,6 +239,8 @@ ROUTE("GET", V1 "/images/{name}/{version}/content", "getImageContent",
       "download timeout", BODY_NONE, SCOPE_IMAGES_READ, handle_image_content)
 ROUTE("GET", V1 "/images/{name}/{version}/zeros", "getImageZeros",
       "hash offset", BODY_NONE, SCOPE_IMAGES_READ, handle_image_zeros)
+ROUTE("GET", V1 "/images/{name}/{version}/statement", "getImageStatement",
+      "hash", BODY_NONE, SCOPE_IMAGES_WRITE, handle_image_statement)
 ROUTE("PUT", V1 "/images/{name}/{version}/open", "openImage", "hash client",
       BODY_NONE, SCOPE_IMAGES_READ, handle_image_open)
 ROUTE("DELETE", V1 "/images/{name}/{version}/open", "closeImage", "hash client",

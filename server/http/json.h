@@ -31,7 +31,7 @@
  * functions do nothing.
  *
  * Thread: the HTTP thread of the call. */
-#define JSON_IN_MAX_FIELDS 16
+#define JSON_IN_MAX_FIELDS 24
 
 struct json_in {
     struct call *call;

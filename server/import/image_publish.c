@@ -1,6 +1,7 @@
 #include "server/import/image_publish.h"
 
 #include <ctype.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -189,12 +190,31 @@ static bool has_origin(const struct image *im)
     return has;
 }
 
+static enum err check_signature(struct image_publish *p)
+{
+    const char *signature =
+        json_string_value(json_object_get(p->metadata, "signature"));
+    struct image im = {.hash = p->hash,
+                       .size = (uint64_t)json_integer_value(
+                           json_object_get(p->metadata, "size")),
+                       .format = image_format_parse(json_string_value(
+                           json_object_get(p->metadata, "format")))};
+    enum err e;
+
+    snprintf(im.name, sizeof im.name, "%s", p->request->image);
+    snprintf(im.version, sizeof im.version, "%s", p->request->version);
+    e = catalogue_check_signature(p->catalogue, &im, signature, &p->em);
+    if (e != ERR_OK)
+        err_wrap(&p->em, "this node refuses the version");
+    return e;
+}
+
 static void put_version(enum err e, void *arg)
 {
     struct image_publish *p = arg;
     char *text = NULL;
 
-    if (!may_continue(p, e))
+    if (!may_continue(p, e) || !may_continue(p, check_signature(p)))
         return;
     if (has_origin(find_version(p)) ||
         json_object_set(p->metadata, "origin", p->origin) == 0)
@@ -249,7 +269,11 @@ static void on_described(struct work *w)
 
     blob_unref(p->blob);
     --*p->works;
-    if (may_continue(p, p->err))
+    if (!may_continue(p, p->err))
+        return;
+    if (p->request->is_unpublished)
+        finish(ERR_OK, p);
+    else
         catalogue_sync(p->catalogue, put_version, p);
 }
 
@@ -259,6 +283,12 @@ static void on_opened(enum err e, struct blob *b, void *arg)
 
     if (e == ERR_OK && p->metadata == NULL)
         e = ERR_NOMEM;
+    if (e == ERR_OK && !p->is_closed && p->request->has_hash &&
+        !hash_equal(&p->request->hash, &p->hash)) {
+        err_set(&p->em, "the downloaded file does not have the requested hash; "
+                        "the origin may have replaced the file");
+        e = ERR_MISMATCH;
+    }
     if (!may_continue(p, e)) {
         blob_unref(b);
         return;

@@ -5,6 +5,8 @@
  *     on_lock()          another member downloads it, or has done so
  *     download()         the origin
  *
+ * A first-hand import uses only this node's own downloads.
+ *
  * The transfer then fetches what is missing from peers, and import_publish() follows. */
 #include <stdio.h>
 #include <stdlib.h>
@@ -245,7 +247,8 @@ static bool check_catalogue(struct import *im)
     if (image == NULL)
         return false;
     /* Without a cluster, any neighbour can claim that content has a checksum. */
-    if (node_trusts_image_writers(im->all->cfg.node))
+    if (node_trusts_image_writers(im->all->cfg.node) &&
+        !im->request.is_first_hand)
         match = import_compare(&im->request, image, known(im));
     if (!is_version || match == IMPORT_DIFFERENT) {
         enum err e = is_version ? ERR_EXISTS : ERR_CONFLICT;
@@ -311,6 +314,14 @@ static void take_lock(struct import *im)
         fail(im, e, "");
 }
 
+static void take_lock_or_download(struct import *im)
+{
+    if (im->request.is_first_hand)
+        download(im);
+    else
+        take_lock(im);
+}
+
 static void on_probed(enum err e, void *arg)
 {
     struct import *im = arg;
@@ -321,11 +332,11 @@ static void on_probed(enum err e, void *arg)
     if (e == ERR_OK && !im->is_conditional)
         use_earlier(im, FROM_HISTORY);
     else
-        take_lock(im);
+        take_lock_or_download(im);
 }
 
-/* Without a checksum, an earlier result is valid if it is the version, or if its import ended
- * after this one was requested. Otherwise the origin must confirm its ETag. */
+/* Without a checksum, an earlier result is valid if it is the version or has the requested hash, or
+ * if its import ended after this one was requested. Otherwise the origin must confirm its ETag. */
 static void check_history(struct import *im)
 {
     bool is_version;
@@ -335,13 +346,15 @@ static void check_history(struct import *im)
     const struct store_import *earlier = transfers_find_import(
         im->all->cfg.node->transfers, known(im)->key, &im->hash, &ended_ms);
 
-    if (earlier == NULL) {
-        take_lock(im);
+    if (earlier == NULL ||
+        (im->request.has_hash && !hash_equal(&im->request.hash, &im->hash))) {
+        take_lock_or_download(im);
         return;
     }
     im->earlier = *earlier;
     im->is_conditional =
-        !has_checksum(im) && ended_ms <= im->importer.created_ms &&
+        !has_checksum(im) && !im->request.has_hash &&
+        ended_ms <= im->importer.created_ms &&
         (image == NULL || !hash_equal(&image->hash, &im->hash));
     im->is_busy = true;
     store_probe(im->all->cfg.node->store, &im->hash, on_probed, im);

@@ -19,6 +19,7 @@ enum err import_request_parse(const char *text, struct import_request *out)
                                 .version = "",
                                 .format = ""};
     int unpacks, converts, is_listed_only, may_read_blobs;
+    const char *hash;
 
     if (json_unpack(rq.root,
                     "{s:s, s?s, s?s, s?s, s:b, s:b, s:b, s:b, s?s, s?s, s?s, "
@@ -40,6 +41,10 @@ enum err import_request_parse(const char *text, struct import_request *out)
                        origin_names_disk(rq.url));
     rq.is_listed_only = is_listed_only;
     rq.may_read_blobs = may_read_blobs;
+    hash = json_string_value(json_object_get(rq.root, "hash"));
+    rq.has_hash = hash != NULL && hash_parse(hash, &rq.hash) == ERR_OK;
+    rq.is_unpublished = json_is_false(json_object_get(rq.root, "publish"));
+    rq.is_first_hand = rq.has_hash || rq.is_unpublished;
     *out = rq;
     return ERR_OK;
 }
@@ -58,7 +63,10 @@ bool import_is_sums_url(const char *checksum)
  *
  * An import that may extract a disk must not share the archive that a plain file or version
  * 0.3.0 keeps. A file that is named like a disk needs no such distinction, because every
- * import that unpacks it also extracts. */
+ * import that unpacks it also extracts.
+ *
+ * The history of a node includes results that it took from other members. First-hand imports
+ * therefore have keys of their own. */
 enum err import_key(const struct import_request *rq,
                     const struct store_import *known, const char *allowed_hosts,
                     const char *secret, char out[static HASH_TEXT_SIZE])
@@ -83,7 +91,8 @@ enum err import_key(const struct import_request *rq,
     json_decref(parts);
     if (text == NULL)
         return ERR_NOMEM;
-    cluster_key(secret, "import", text, &key);
+    cluster_key(secret, rq->is_first_hand ? "first-hand import" : "import",
+                text, &key);
     hash_format(&key, out);
     free(text);
     return ERR_OK;

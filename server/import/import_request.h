@@ -31,6 +31,12 @@ struct import_request {
     const char *format; /* that the file must have; "": any */
     json_t *metadata;   /* a patch for catalogue_put(); may be NULL */
     json_t *replicas;   /* as in a placement; NULL: keep the policy */
+    bool has_hash;
+    struct hash hash; /* that the result must have */
+    /* The result is only downloaded, so that it can be signed. */
+    bool is_unpublished;
+    /* The result is or will be signed. No other node may then say which content the URL has. */
+    bool is_first_hand;
 };
 
 /* Parse a request. On success, the caller releases `out->root`. ERR_PARSE, ERR_NOMEM */

@@ -102,9 +102,14 @@ static enum err refuse_export(struct nbd_conn *c, uint32_t option)
     const struct disk *d = &c->export.disk;
     const struct disk_address *a = &d->address;
     enum err e = c->export.err;
+    const struct image *refused = catalogue_find_refused(
+        c->server->modules.catalogue, a->name, a->version);
     struct errmsg em;
 
-    if (e == ERR_CONFLICT)
+    if (e == ERR_NOT_FOUND && refused != NULL)
+        err_set(&em, "This node refuses %s:%s, because %s.", a->name,
+                a->version, refused->refusal);
+    else if (e == ERR_CONFLICT)
         err_set(&em,
                 "%s:%s is not a version, so its content can change. It "
                 "currently points to %s:%s.",

@@ -20,6 +20,7 @@ import { compareImports } from './import.mjs';
 import { checkKeyLimits, compareKeys } from './kv.mjs';
 import { machine } from './machine.mjs';
 import { compareNbd } from './nbd.mjs';
+import { compareSignedLists } from './signed.mjs';
 import { compareSmall } from './small.mjs';
 import { compareSources } from './sources.mjs';
 import { compareSwarms } from './swarm.mjs';
@@ -50,6 +51,7 @@ const PARTS = {
   paths: comparePaths,
   buffers: compareBuffers,
   images: placeImages,
+  signed: compareSignedLists,
   get: compareGets,
   gets: compareSmallGets,
   page: measurePage,

@@ -26,7 +26,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t len)
             r->kind == ENTRY_IMAGE) {
             json_t *all = json_loads(r->image.json, 0, NULL);
 
-            if (!json_is_object(all) || !image_name_is_valid(r->image.name))
+            if (!json_is_object(all) || !image_name_is_valid(r->image.name) ||
+                json_object_get(all, "signatures") != NULL ||
+                r->image.signatures_len > IMAGE_SIGNATURES_MAX)
                 abort();
             json_decref(all);
         }

@@ -3,7 +3,10 @@
  * check_version() first ensures that the version is new or has the same
  * content. A local file is then uploaded. Any other argument is resolved as in
  * `firn get`, fetched to the node if necessary, and added by its hash. A URL is
- * imported by the node. */
+ * imported by the node.
+ *
+ * A signature is sent with the request that publishes the version, so no node sees the version
+ * unsigned. It never covers a hash that another node has named. */
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
@@ -11,11 +14,13 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/base64.h"
 #include "base/text.h"
 #include "cli/client/download.h"
 #include "cli/client/infile.h"
 #include "cli/client/infile_unpack.h"
 #include "cli/client/resolve.h"
+#include "cli/client/signer.h"
 #include "cli/client/upload.h"
 #include "cli/cmd/get.h"
 #include "cli/cmd/images/images.h"
@@ -37,7 +42,8 @@ struct add_request {
     char labels[4096];        /* "KEY=VALUE,KEY=VALUE" */
     const char *url;          /* or NULL; `file` is then `public_url` */
     char public_url[IMPORT_URL_SIZE];
-    json_t *replicas; /* of --copies, or NULL */
+    json_t *replicas;      /* of --copies, or NULL */
+    struct signer *signer; /* or NULL */
 };
 
 /* Accepts "KEY=VALUE", or several such pairs separated by commas. */
@@ -250,7 +256,8 @@ static enum err send_file(struct cli *c, const struct opts *o,
                           struct errmsg *em)
 {
     static const char *const metadata[] = {"os", "arch", "description"};
-    char new_name[PATH_MAX];
+    char new_name[PATH_MAX], signature[BASE64_SIZE(MINISIGN_SIGNATURE_SIZE)];
+    struct image_signed made = {0};
     struct http_reply reply;
     struct infile f;
     struct path p;
@@ -258,6 +265,8 @@ static enum err send_file(struct cli *c, const struct opts *o,
 
     if (e == ERR_OK)
         e = infile_unpack(c, o, true, &f, new_name, em);
+    if (e == ERR_OK && w->signer != NULL)
+        e = image_sign_file(c, w->signer, &w->ref, &f, &made, em);
     if (e != ERR_OK) {
         infile_close(&f);
         return e;
@@ -268,11 +277,19 @@ static enum err send_file(struct cli *c, const struct opts *o,
     for (size_t i = 0; i < sizeof metadata / sizeof *metadata; i++)
         path_query(&p, metadata[i], opts_value(o, metadata[i]));
     path_query(&p, "labels", w->labels[0] != '\0' ? w->labels : NULL);
+    (void)base64_format(made.signature, strlen(made.signature), signature);
+    path_query(&p, "signature_b64", w->signer != NULL ? signature : NULL);
     e = upload_blob(c, &f, path_text(&p), &reply, em);
     if (e == ERR_OK)
         e = api_problem(&reply, em);
     if (e == ERR_OK)
         e = api_parse(&reply, out, em);
+    if (e == ERR_OK && w->signer != NULL &&
+        strcmp(api_str(*out, "hash"), made.hash) != 0) {
+        err_set(em, "the file changed after it was signed, so the signature is "
+                    "invalid; remove the version, and add it again");
+        e = ERR_MISMATCH;
+    }
     http_reply_clear(&reply);
     path_clear(&p);
     infile_close(&f);
@@ -286,6 +303,14 @@ static enum err find_blob(struct cli *c, struct add_request *w,
 {
     enum err e = ERR_NOT_FOUND;
 
+    if (!text_is_hash(w->file) && w->signer != NULL) {
+        err_set(
+            em,
+            "there is no local file %s; to sign a file of the cluster, give "
+            "its complete hash, because any member can set a name",
+            w->file);
+        return ERR_NOT_FOUND;
+    }
     if (!text_is_hash(w->file))
         e = resolve_source(c, w->file, true, &w->resolved, em);
     else
@@ -348,13 +373,22 @@ static enum err put_hash(struct cli *c, const struct opts *o,
                          struct errmsg *em)
 {
     const char *format = format_from_name(w->file);
-    json_t *body = json_pack(
-        "{s:s, s:s*, s:s*, s:s*, s:o}", "hash", w->resolved.hash, "os",
-        opts_value(o, "os"), "arch", opts_value(o, "arch"), "description",
-        opts_value(o, "description"), "labels", labels_json(w->labels));
+    struct image_signed made;
+    json_t *body;
     struct path p;
-    enum err e = ERR_INVALID;
+    enum err e = w->signer != NULL
+                     ? image_sign_hash(c, w->signer, &w->ref, w->resolved.hash,
+                                       &made, em)
+                     : ERR_OK;
 
+    if (e != ERR_OK)
+        return e;
+    e = ERR_INVALID;
+    body = json_pack(
+        "{s:s, s:s*, s:s*, s:s*, s:o, s:s*}", "hash", w->resolved.hash, "os",
+        opts_value(o, "os"), "arch", opts_value(o, "arch"), "description",
+        opts_value(o, "description"), "labels", labels_json(w->labels),
+        "signature", w->signer != NULL ? made.signature : NULL);
     image_path(&p, w->ref.name, w->ref.version, "");
     path_query(&p, "format", format);
     if (body == NULL)
@@ -368,12 +402,42 @@ static enum err put_hash(struct cli *c, const struct opts *o,
 
 /* ---- importing a URL ---- */
 
+/* Let the node download the URL without publishing it, and add the signature of the result to
+ * `body`. The import with that body then finds the download in the node's history. */
+static enum err sign_import(struct cli *c, const struct opts *o,
+                            const struct add_request *w, const char *path,
+                            json_t *body, struct errmsg *em)
+{
+    json_t *first = json_copy(body), *transfer = NULL;
+    struct image_signed made;
+    enum err e;
+
+    if (json_object_set_new(first, "publish", json_false()) != 0) {
+        json_decref(first);
+        first = NULL;
+    }
+    e = import_run(c, o, path, w->url, first, &transfer, em);
+    if (e == ERR_CANCELLED)
+        err_set(em, "The node continues the download. Run the command again to "
+                    "sign and publish the version.");
+    if (e == ERR_OK)
+        e = image_sign_hash(c, w->signer, &w->ref, api_str(transfer, "hash"),
+                            &made, em);
+    json_decref(transfer);
+    if (e == ERR_OK && json_object_update_new(
+                           body, json_pack("{s:s, s:s}", "hash", made.hash,
+                                           "signature", made.signature)) != 0)
+        e = ERR_NOMEM;
+    return e;
+}
+
 /* With --detach, `*out` is the transfer instead of the image. */
 static enum err import_url(struct cli *c, const struct opts *o,
                            const struct add_request *w, json_t **out,
                            struct errmsg *em)
 {
     bool keeps = opts_has(o, "no-unpack");
+    json_t *body;
     struct path p;
     enum err e;
 
@@ -382,16 +446,23 @@ static enum err import_url(struct cli *c, const struct opts *o,
                     "--convert");
         return ERR_INVALID;
     }
+    if (w->signer != NULL && opts_has(o, "detach")) {
+        err_set(em, "--detach cannot be combined with signing, because firn "
+                    "signs the result of the download");
+        return ERR_INVALID;
+    }
     image_path(&p, w->ref.name, w->ref.version, "/import");
-    e = import_run(
-        c, o, path_text(&p), w->url,
-        json_pack("{s:b, s:s*, s:s*, s:s*, s:s*, s:o, s:O*}", "unpack", !keeps,
-                  "format",
-                  opts_has(o, "convert") ? NULL : format_from_name(w->file),
-                  "os", opts_value(o, "os"), "arch", opts_value(o, "arch"),
-                  "description", opts_value(o, "description"), "labels",
-                  labels_json(w->labels), "replicas", w->replicas),
-        out, em);
+    body = json_pack("{s:b, s:s*, s:s*, s:s*, s:s*, s:o, s:O*}", "unpack",
+                     !keeps, "format",
+                     opts_has(o, "convert") ? NULL : format_from_name(w->file),
+                     "os", opts_value(o, "os"), "arch", opts_value(o, "arch"),
+                     "description", opts_value(o, "description"), "labels",
+                     labels_json(w->labels), "replicas", w->replicas);
+    e = w->signer != NULL ? sign_import(c, o, w, path_text(&p), body, em)
+                          : ERR_OK;
+    if (e == ERR_OK)
+        e = import_run(c, o, path_text(&p), w->url, json_incref(body), out, em);
+    json_decref(body);
     path_clear(&p);
     if (e != ERR_OK || opts_has(o, "detach"))
         return e;
@@ -533,7 +604,10 @@ enum err cmd_images_add(struct cli *c, const struct opts *o, struct errmsg *em)
     if (e == ERR_OK)
         e = read_copies(o, &w, em);
     if (e == ERR_OK)
+        e = signer_open(c, o, &w.signer, em);
+    if (e == ERR_OK)
         e = add_image(c, o, &w, &image, em);
+    signer_close(w.signer);
     if (e == ERR_OK && w.replicas != NULL && w.url == NULL)
         e = set_copies(c, &w, em);
     if (e == ERR_OK)

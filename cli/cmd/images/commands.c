@@ -1,5 +1,6 @@
 /* The options and help of `firn images`. */
 
+#include "cli/client/signer.h"
 #include "cli/cmd/cmd.h"
 #include "cli/cmd/images/images.h"
 #include "cli/cmd/import.h"
@@ -11,6 +12,7 @@ static const struct opt add_options[] = {
     {"label", 'l', "KEY=VALUE", OPT_NOTHING,
      "additional metadata; can be repeated"},
     {"copies", 0, "N", OPT_NOTHING, "number of replicas, all or auto"},
+    SIGNER_OPT_SIGN,
     IMPORT_OPTIONS,
     {"no-unpack", 0, NULL, OPT_NOTHING,
      "keep a compressed file or an archive as it is"},
@@ -27,6 +29,8 @@ static const struct opt ls_options[] = {
      "list only raw, qcow2, vmdk, vhdx or iso"},
     {"in-use", 0, NULL, OPT_NOTHING, "list only images that VMs use"},
     {"overlays", 0, NULL, OPT_NOTHING, "list the registered overlays instead"},
+    {"refused", 0, NULL, OPT_NOTHING,
+     "list versions without a trusted signature instead"},
     {0},
 };
 
@@ -51,6 +55,12 @@ static const struct opt get_options[] = {
 static const struct opt promote_options[] = {
     {"from", 0, "VERSION", OPT_NOTHING,
      "fail unless the channel now points at VERSION"},
+    {0},
+};
+
+static const struct opt sign_options[] = {
+    SIGNER_OPT_SIGN,
+    {"hash", 0, "HASH", OPT_NOTHING, "sign only the content with this hash"},
     {0},
 };
 
@@ -150,7 +160,8 @@ static const struct cmd images_subcommands[] = {
          "size and disk size in bytes, os, arch, channels (joined by commas),\n"
          "state, time, hash, and \"conflict\" or nothing. --in-use adds the\n"
          "nodes that use the version, joined by commas. --overlays prints\n"
-         "id, image, node, host, whether the node sees the file, and path.",
+         "id, image, node, host, whether the node sees the file, and path.\n"
+         "--refused prints NAME:VERSION, hash and reason.",
      .options = ls_options,
      .max_args = 2,
      .complete = OPT_IMAGES,
@@ -239,6 +250,20 @@ static const struct cmd images_subcommands[] = {
      .max_args = 3,
      .complete = OPT_IMAGES,
      .exec = cmd_images_promote},
+    {.name = "images sign",
+     .synopsis = "NAME:VERSION",
+     .summary = "sign an existing version",
+     .help =
+         "Add a signature to a version, even if the node refuses the version.\n"
+         "A version keeps the signatures of up to four keys. Any member can\n"
+         "replace an unsigned version, so give --hash if you know the hash.\n"
+         "\n"
+         "See also docs/signing.md.",
+     .options = sign_options,
+     .min_args = 1,
+     .max_args = 1,
+     .complete = OPT_IMAGES,
+     .exec = cmd_images_sign},
     {.name = "images copies",
      .synopsis = "NAME[:VERSION] [N|all|auto|none]",
      .summary = "show or set the replicas of an image",

@@ -136,15 +136,100 @@ void image_nearest(struct cli *c, const char *name,
     (void)!pages_walk_all(c, "/api/v1/images", compare_name, &s, NULL);
 }
 
-/* The message names the most similar image that exists. */
+struct content_search {
+    const char *version, *digits; /* the criteria; "" matches all */
+    size_t len;                   /* of the different hashes, at least */
+    /* The last match. */
+    char hash[HASH_TEXT_SIZE], found[IMAGE_REF_SIZE], refusal[IMAGE_REF_SIZE];
+};
+
+static enum err compare_content(const json_t *image, void *arg)
+{
+    struct content_search *s = arg;
+    const char *hash = api_str(image, "hash");
+    const char *version = api_str(image, "version");
+
+    if ((*s->version != '\0' && strcmp(version, s->version) != 0) ||
+        strncasecmp(hash, s->digits, strlen(s->digits)) != 0)
+        return ERR_OK;
+    s->len += strcmp(s->hash, hash) != 0;
+    snprintf(s->hash, sizeof s->hash, "%s", hash);
+    snprintf(s->found, sizeof s->found, "%s", version);
+    snprintf(s->refusal, sizeof s->refusal, "%s", api_str(image, "refused"));
+    return ERR_OK;
+}
+
+static enum err search_content(struct cli *c, const char *name, bool is_refused,
+                               struct content_search *s, struct errmsg *em)
+{
+    struct path p;
+    enum err e;
+
+    path_start(&p, "/api/v1/images");
+    path_query(&p, "name", name);
+    path_query(&p, "refused", is_refused ? "true" : NULL);
+    e = pages_walk(c, &p, compare_content, s, em);
+    path_clear(&p);
+    return e;
+}
+
+/* An older node rejects the request, and refuses no version. */
+static void search_refused(const struct cli *c, const char *name,
+                           struct content_search *s)
+{
+    struct cli quiet = *c;
+
+    (void)!search_content(&quiet, name, true, s, NULL);
+}
+
+enum err image_find_content(struct cli *c, const struct image_ref *ref,
+                            const char *digits, char out[static HASH_TEXT_SIZE],
+                            struct errmsg *em)
+{
+    struct content_search s = {.version = ref->version, .digits = digits};
+    enum err e = search_content(c, ref->name, false, &s, em);
+
+    if (e != ERR_OK)
+        return e;
+    search_refused(c, ref->name, &s);
+    memcpy(out, s.hash, sizeof s.hash);
+    if (s.len == 1)
+        return ERR_OK;
+    if (s.len > 1 && *digits != '\0')
+        err_set(em, "more than one hash begins with %s; give more digits",
+                digits);
+    else if (s.len > 1)
+        err_set(em,
+                "this version has several contents; choose one with --hash");
+    else if (*digits != '\0')
+        err_set(
+            em,
+            "this version has no content with the hash %s; `firn images ls %s` "
+            "shows the hashes",
+            digits, ref->name);
+    else
+        err_set(em, "%s has no version \"%s\"", ref->name, ref->version);
+    return s.len > 1 ? ERR_CONFLICT : ERR_NOT_FOUND;
+}
+
+/* The message names a refusal, or else the most similar image that exists. */
 static void explain_missing(struct cli *c, const struct image_ref *ref,
                             const char *nearest, struct errmsg *em)
 {
+    struct content_search refused = {
+        .version = strcmp(ref->version, IMAGE_LATEST) != 0 ? ref->version : "",
+        .digits = ""};
     struct image_ref newest = {0};
     json_t *image = NULL;
 
     snprintf(newest.name, sizeof newest.name, "%s", ref->name);
-    if (*nearest != '\0' && strcmp(nearest, ref->name) != 0)
+    search_refused(c, ref->name, &refused);
+    if (refused.len > 0)
+        err_set(em,
+                "the node refuses %s:%s, because %s\n"
+                "`firn images ls --refused` lists the refused versions.",
+                ref->name, refused.found, refused.refusal);
+    else if (*nearest != '\0' && strcmp(nearest, ref->name) != 0)
         err_set(em, "there is no image \"%s\"; did you mean \"%s\"?", ref->name,
                 nearest);
     else if (image_query(c, &newest, &image, NULL) == ERR_OK)

@@ -7,8 +7,12 @@
 
 #include "base/err.h"
 #include "cli/cmd/cmd.h"
+#include "crypto/hash.h"
+#include "trust/minisign.h"
 
 struct get_source;
+struct infile;
+struct signer;
 
 #define IMAGES_PATH "/api/v1/images/"
 #define IMAGE_LATEST "latest"
@@ -44,6 +48,33 @@ ERR_RESULT enum err image_query(struct cli *c, const struct image_ref *ref,
  *   ERR_NOT_FOUND  `em` suggests a similar image */
 ERR_RESULT enum err image_find(struct cli *c, struct image_ref *ref,
                                json_t **out, struct errmsg *em);
+
+/* Find the only content of a version whose hash begins with `digits`, including content that the
+ * node refuses. Errors are those of api_call(), ERR_NOT_FOUND, and ERR_CONFLICT if several match. */
+ERR_RESULT enum err image_find_content(struct cli *c,
+                                       const struct image_ref *ref,
+                                       const char *digits,
+                                       char out[static HASH_TEXT_SIZE],
+                                       struct errmsg *em);
+
+struct image_signed {
+    char hash[HASH_TEXT_SIZE];
+    char signature[MINISIGN_SIGNATURE_SIZE];
+};
+
+/* Sign a file that was just opened; it can be uploaded afterwards. Errors are those of
+ * infile_make_regular() and signer_sign(), and ERR_PARSE if the file cannot be an image. */
+ERR_RESULT enum err image_sign_file(const struct cli *c,
+                                    const struct signer *signer,
+                                    const struct image_ref *ref,
+                                    struct infile *f, struct image_signed *out,
+                                    struct errmsg *em);
+/* Sign a blob that the node has, or the content of an existing version. Errors are those of
+ * api_call() and signer_sign(). */
+ERR_RESULT enum err image_sign_hash(struct cli *c, const struct signer *signer,
+                                    const struct image_ref *ref,
+                                    const char *hash, struct image_signed *out,
+                                    struct errmsg *em);
 
 /* Find the image in the first argument, and store its exact version in
  * `ref`. */
@@ -170,5 +201,6 @@ cmd_fn cmd_images_prefetch;
 cmd_fn cmd_images_promote;
 cmd_fn cmd_images_rm;
 cmd_fn cmd_images_show;
+cmd_fn cmd_images_sign;
 cmd_fn cmd_images_unpin;
 cmd_fn cmd_images_url;

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "cli/client/signer.h"
 #include "cli/cmd/images/images.h"
 #include "cli/util/human.h"
 #include "cli/util/table.h"
@@ -18,6 +19,7 @@ static const struct table_column columns[] = {
     {"DISK", true, 3},
     {"OS/ARCH", false, 4},
     {"CHANNELS", false, 2},
+    {"SIGNED BY", false, 2},
     {"HERE"},
     {"IN USE", false, 1},
     {"ADDED", true},
@@ -75,6 +77,7 @@ static void put_row(struct image_listing *l, const json_t *image,
     uint64_t disk = api_u64(image, "virtual_size", size);
     uint64_t allocated = api_u64(image, "allocated_size", size);
     char text[HUMAN_SIZE], channels[300], users[USERS_SHOWN];
+    char signers[SIGNERS_TEXT_SIZE];
     struct table *t = &l->table;
 
     table_cell(t, name);
@@ -89,6 +92,8 @@ static void put_row(struct image_listing *l, const json_t *image,
     table_cellf(t, "%s%s%s", os, *os != '\0' && *arch != '\0' ? "/" : "", arch);
     image_channels(image, channels, sizeof channels);
     table_cell(t, channels);
+    signers_describe(image, signers);
+    table_cell(t, signers);
     table_cell(t, local_state_text(image));
     (void)image_users(image, IMAGE_IN_USE_OR_OVERLAY, users, sizeof users);
     table_cell(t, users);
@@ -236,6 +241,53 @@ static enum err list_overlays(struct cli *c, const struct opts *o,
     return e == ERR_OK ? image_print_overlays(c, &base, em) : e;
 }
 
+static enum err put_refused(const json_t *image, void *arg)
+{
+    struct image_listing *l = arg;
+    const char *version = api_str(image, "version");
+    char name[2 * IMAGE_REF_SIZE];
+
+    if (*l->wanted.version != '\0' && strcmp(version, l->wanted.version) != 0)
+        return ERR_OK;
+    if (l->c->json)
+        return cli_print_json(image);
+    snprintf(name, sizeof name, "%s:%s", api_str(image, "name"), version);
+    if (l->c->quiet) {
+        term_line(stdout, name);
+        return ERR_OK;
+    }
+    table_cell(&l->table, name);
+    table_cellf(&l->table, "%.*s", l->table.is_tty ? DIGITS : HASH_TEXT_SIZE,
+                api_str(image, "hash"));
+    table_cell(&l->table, api_str(image, "refused"));
+    return ERR_OK;
+}
+
+static enum err list_refused(struct image_listing *l, const struct opts *o,
+                             struct errmsg *em)
+{
+    static const struct table_column head[] = {{"IMAGE"}, {"HASH"}, {"REASON"}};
+    struct path p;
+    enum err e =
+        opts_args(o) > 0
+            ? image_ref_read(opts_arg(o, 0), opts_arg(o, 1), &l->wanted, em)
+            : ERR_OK;
+
+    if (e != ERR_OK)
+        return e;
+    path_start(&p, "/api/v1/images");
+    path_query(&p, "refused", "true");
+    path_query(&p, "name", *l->wanted.name != '\0' ? l->wanted.name : NULL);
+    table_init(&l->table, head, sizeof head / sizeof *head, term_is_tty(stdout),
+               stdout);
+    e = pages_walk(l->c, &p, put_refused, l, em);
+    if (e == ERR_OK)
+        e = table_print(&l->table);
+    table_clear(&l->table);
+    path_clear(&p);
+    return e;
+}
+
 enum err cmd_images_ls(struct cli *c, const struct opts *o, struct errmsg *em)
 {
     struct image_listing l = {
@@ -244,6 +296,8 @@ enum err cmd_images_ls(struct cli *c, const struct opts *o, struct errmsg *em)
 
     if (opts_has(o, "overlays"))
         return cli_result(list_overlays(c, o, em), em, "images ls");
+    if (opts_has(o, "refused"))
+        return cli_result(list_refused(&l, o, em), em, "images ls");
     if (opts_nth(o, "label", 1) != NULL)
         err_set(em, "--label can be given only once");
     else

@@ -1,53 +1,9 @@
 /* firn images rm. */
 #include <stdio.h>
 #include <string.h>
-#include <strings.h>
 
 #include "cli/client/resolve.h"
 #include "cli/cmd/images/images.h"
-
-struct image_side {
-    const char *version, *digits; /* the search criteria */
-    char hash[HASH_TEXT_SIZE];    /* the result, or "" */
-};
-
-static enum err compare_side(const json_t *image, void *arg)
-{
-    struct image_side *side = arg;
-    const char *hash = api_str(image, "hash");
-
-    if (strcmp(api_str(image, "version"), side->version) != 0 ||
-        strncasecmp(hash, side->digits, strlen(side->digits)) != 0)
-        return ERR_OK;
-    if (side->hash[0] != '\0')
-        return ERR_CONFLICT;
-    snprintf(side->hash, sizeof side->hash, "%s", hash);
-    return ERR_OK;
-}
-
-/* Expand a hash prefix to the complete hash of one side of a conflict. */
-static enum err find_side(struct cli *c, const struct image_ref *ref,
-                          struct image_side *side, struct errmsg *em)
-{
-    struct path p;
-    enum err e;
-
-    path_start(&p, "/api/v1/images");
-    path_query(&p, "name", ref->name);
-    side->version = ref->version;
-    e = pages_walk(c, &p, compare_side, side, em);
-    path_clear(&p);
-    if (e == ERR_CONFLICT)
-        err_set(em, "more than one hash begins with %s; give more digits",
-                side->digits);
-    if (e != ERR_OK || side->hash[0] != '\0')
-        return e;
-    err_set(em,
-            "this version has no content with the hash %s; `firn images ls %s` "
-            "shows the hashes",
-            side->digits, ref->name);
-    return ERR_NOT_FOUND;
-}
 
 /* The names of the nodes that use a version, and its overlays. */
 struct version_use {
@@ -153,8 +109,9 @@ static enum err delete_image(struct cli *c, const struct image_ref *ref,
 static enum err remove_ref(struct cli *c, const struct opts *o,
                            struct image_ref *ref, struct errmsg *em)
 {
-    struct image_side side = {.digits = opts_value(o, "hash")};
-    const char *hash = side.digits != NULL ? side.hash : NULL;
+    const char *digits = opts_value(o, "hash");
+    char side[HASH_TEXT_SIZE];
+    const char *hash = digits != NULL ? side : NULL;
     json_t *image = NULL;
     struct version_use use = {0};
     bool is_forced = opts_has(o, "force");
@@ -162,8 +119,13 @@ static enum err remove_ref(struct cli *c, const struct opts *o,
 
     if (e == ERR_OK)
         e = image_find(c, ref, &image, em);
+    /* The version may exist although the node refuses it. */
+    if (e == ERR_NOT_FOUND && *ref->version != '\0') {
+        e = image_find_content(c, ref, "", side, NULL);
+        e = e == ERR_CONFLICT ? ERR_OK : e;
+    }
     /* A second, forced removal ends the overlays that the first one kept. */
-    if (e == ERR_NOT_FOUND && is_forced && side.digits == NULL &&
+    if (e == ERR_NOT_FOUND && is_forced && digits == NULL &&
         *ref->version != '\0' &&
         find_overlays(c, ref, NULL, &use, NULL) == ERR_OK &&
         json_array_size(use.overlays) > 0)
@@ -175,8 +137,8 @@ static enum err remove_ref(struct cli *c, const struct opts *o,
             ref->name);
         e = ERR_INVALID;
     }
-    if (e == ERR_OK && side.digits != NULL)
-        e = find_side(c, ref, &side, em);
+    if (e == ERR_OK && digits != NULL)
+        e = image_find_content(c, ref, digits, side, em);
     /* Removing only a channel does not affect a VM. */
     if (e == ERR_OK && strcmp(api_str(image, "version"), ref->version) == 0)
         find_use(image, hash, &use);

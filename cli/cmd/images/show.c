@@ -1,6 +1,7 @@
 /* firn images show. */
 #include <stdio.h>
 
+#include "cli/client/signer.h"
 #include "cli/cmd/images/images.h"
 #include "cli/util/human.h"
 #include "cli/util/table.h"
@@ -67,6 +68,8 @@ static void print_image(const json_t *image, const char *ref)
     image_print_field("member", api_str(origin, "member"));
     image_print_field("etag", api_str(origin, "etag"));
     image_print_field("checksum", api_str(origin, "checksum"));
+    signers_describe(image, text);
+    image_print_field("signed by", text);
     image_channels(image, text, sizeof text);
     image_print_field("channels", text);
     image_print_field("here", api_str(image, "state"));

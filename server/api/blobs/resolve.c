@@ -7,6 +7,7 @@
 #include "peers/peers.h"
 #include "server/api/blobs/blobs.h"
 #include "server/api/blobs/missing.h"
+#include "server/api/images/images.h"
 #include "server/api/routes.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
@@ -91,11 +92,12 @@ static void resolved(enum err e, enum store_level level,
     if (!job_is_open(&r->job))
         len = 0;
     r->level = level;
-    for (; e == ERR_OK && r->len < len; r->len++) {
-        r->matches[r->len] = matches[r->len];
-        e = blob_item_copy(&r->matches[r->len].item, &matches[r->len].item);
-        if (e != ERR_OK)
-            break;
+    for (size_t i = 0; e == ERR_OK && i < len; i++) {
+        if (image_hides_blob(&r->job, r->what, &matches[i].item.hash))
+            continue;
+        r->matches[r->len] = matches[i];
+        e = blob_item_copy(&r->matches[r->len].item, &matches[i].item);
+        r->len += e == ERR_OK;
     }
     if (e == ERR_OK && (r->len == 0 || is_absent_hash(r)) && can_ask_peers(r))
         ask_peers(r);
@@ -157,6 +159,8 @@ static void resolve_run(void *arg)
 {
     struct resolve_job *r = arg;
 
+    if (image_protects_word(&r->job, r->what))
+        r->asks_peers = r->wants_newest = false;
     if (r->wants_newest && tag_family_of(r->what, NULL) == NULL)
         name_search_start(r->job.node, r->what, on_searched, r);
     else

@@ -14,6 +14,7 @@
 #include "base/minmax.h"
 #include "server/api/blobs/blobs.h"
 #include "server/api/files/summarize.h"
+#include "server/api/images/images.h"
 #include "server/api/long_poll.h"
 #include "server/api/redirect.h"
 #include "server/api/routes.h"
@@ -177,6 +178,9 @@ static void on_tag(enum err e, const struct store_tag *tags, size_t len,
 {
     struct tag_content_job *get = arg;
 
+    if (e == ERR_OK && job_is_open(&get->redirect.job) &&
+        image_hides_blob(&get->redirect.job, get->name, &tags->hash))
+        e = ERR_NOT_FOUND;
     if (e == ERR_OK)
         finish_with(get, &tags->hash, tags->is_sequence);
     else
@@ -188,7 +192,7 @@ static void get_run(void *arg)
     struct tag_content_job *get = arg;
     struct node *n = get->redirect.job.node;
 
-    if (get->asks_peers)
+    if (get->asks_peers && !image_protects_word(&get->redirect.job, get->name))
         name_search_start(n, get->name, on_searched, get);
     else
         store_tag_get(n->store, get->name, on_tag, get);

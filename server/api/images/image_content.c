@@ -30,6 +30,8 @@ static void on_synced(enum err e, void *arg)
         return;
     }
     if (im == NULL) {
+        if (e == ERR_OK && job_is_open(job))
+            image_explain_refusal(job, get->name, get->word);
         job_finish(job, e != ERR_OK ? e : ERR_NOT_FOUND);
         return;
     }

@@ -52,8 +52,12 @@ static void on_resolved(enum err e, void *arg)
     struct blob_open_job *get = &job->get;
 
     if (e != ERR_OK) {
-        if (job_is_open(&get->job))
+        if (job_is_open(&get->job)) {
             job->is_stale = image_catalogue_is_stale(&get->job);
+            if (e == ERR_NOT_FOUND)
+                image_explain_refusal(&get->job, job->disk.address.name,
+                                      job->disk.address.version);
+        }
         job_finish(&get->job, e);
         return;
     }
@@ -99,7 +103,8 @@ static void reply_disk(struct call *c)
         reply_problem(c, PROBLEM_IMAGE_CHANGES,
                       "%s currently points to version %s", c->args[1],
                       job->disk.image.version);
-    else if (e == ERR_NOT_FOUND && job->disk.address.has_hash)
+    else if (e == ERR_NOT_FOUND && job->disk.address.has_hash &&
+             job->get.job.em.text[0] == '\0')
         reply_problem(c, PROBLEM_IMAGE_NOT_FOUND,
                       "%s:%s has no content with this hash.", c->args[0],
                       c->args[1]);

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/text.h"
+#include "images/leases.h"
 #include "images/overlay_file.h"
 #include "images/overlays.h"
 #include "server/api/auth/login.h"
@@ -106,6 +107,9 @@ static bool find_base(const struct daemon *d, struct registered_overlay *r)
                                  .is_trusted = true},
         &(size_t){0});
 
+    if (other != NULL &&
+        !leases_allow(d->leases, other->name, other->version, &other->hash))
+        other = NULL;
     if (im != NULL) {
         memcpy(r->version, im->version, sizeof r->version);
         r->hash = im->hash;

@@ -5,7 +5,7 @@
  *     put_blob()          detects the format, writes the catalogue, keeps a replica
  *     PUT of a version    points a channel to that version
  *     PUT of an Image     a channel as above; an existing version like PATCH
- *     PATCH               changes the metadata in the catalogue */
+ *     PATCH               changes the metadata in the catalogue, or adds a signature */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -16,6 +16,7 @@
 #include "server/api/blobs/blobs.h"
 #include "server/api/images/images.h"
 #include "server/api/routes.h"
+#include "server/api/trust.h"
 #include "server/http/body.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
@@ -51,7 +52,8 @@ static void put_synced(enum err e, void *arg)
         catalogue_find(c, put->name, put->word, &put->is_fixed) == NULL;
     if (put->is_channel)
         image_set_channel(put);
-    else if (image_check_version(put))
+    else if (image_check_version(put) &&
+             image_check_signature(put, &put->image))
         catalogue_put(c, put->name, put->word, &put->hash, put->json, put_done,
                       put);
 }
@@ -81,11 +83,34 @@ static void patch_synced(enum err e, void *arg)
                       patch->json, job_done, patch);
 }
 
+/* With a hash, a signature can also be for a refused entry or the loser of a conflict. */
+static void sign_synced(enum err e, void *arg)
+{
+    struct image_job *patch = arg;
+    struct catalogue *c = patch->job.daemon->images;
+    const struct image *im =
+        patch->has_hash
+            ? catalogue_entry(c, patch->name, patch->word, &patch->hash)
+            : catalogue_find(c, patch->name, patch->word, &patch->is_fixed);
+
+    if (im == NULL && !patch->has_hash)
+        im = catalogue_find_refused(c, patch->name, patch->word);
+    if (e == ERR_OK && (im == NULL || strcmp(im->version, patch->word) != 0))
+        e = ERR_NOT_FOUND;
+    if (e != ERR_OK)
+        job_finish(&patch->job, e);
+    else if (image_check_version(patch) && image_check_signature(patch, im))
+        catalogue_put(c, patch->name, patch->word, &im->hash, patch->json,
+                      job_done, patch);
+}
+
 static void patch_run(void *arg)
 {
     struct image_job *patch = arg;
 
-    catalogue_take_turn(patch->job.daemon->images, patch_synced, patch);
+    catalogue_take_turn(patch->job.daemon->images,
+                        *patch->signature != '\0' ? sign_synced : patch_synced,
+                        patch);
 }
 
 /* ---- http: metadata -------------------------------------------------------*/
@@ -153,6 +178,26 @@ static bool read_query_labels(struct call *c, json_t *metadata)
     return json_object_set_new(metadata, "labels", labels) == 0;
 }
 
+static const char *signature_of(const json_t *metadata)
+{
+    const char *text =
+        json_string_value(json_object_get(metadata, "signature"));
+
+    return text != NULL ? text : "";
+}
+
+static bool read_query_signature(struct call *c, json_t *metadata)
+{
+    char signature[MINISIGN_SIGNATURE_SIZE];
+
+    if (!image_read_signature_param(c, signature) ||
+        !image_check_signer(c, signature))
+        return false;
+    if (*signature != '\0')
+        put_word(metadata, "signature", signature);
+    return true;
+}
+
 static json_t *metadata_of_query(struct call *c)
 {
     json_t *metadata = json_object();
@@ -160,7 +205,7 @@ static json_t *metadata_of_query(struct call *c)
     if (read_query_word(c, metadata, "os", IMAGE_WORD_SIZE - 1) &&
         read_query_word(c, metadata, "arch", IMAGE_WORD_SIZE - 1) &&
         read_query_word(c, metadata, "description", TEXT_MAX) &&
-        read_query_labels(c, metadata))
+        read_query_labels(c, metadata) && read_query_signature(c, metadata))
         return metadata;
     json_decref(metadata);
     return NULL;
@@ -221,16 +266,30 @@ json_t *image_metadata_of_body(struct json_in *in)
     return metadata;
 }
 
+json_t *image_signed_metadata_of_body(struct json_in *in)
+{
+    json_t *metadata = image_metadata_of_body(in);
+    char signature[MINISIGN_SIGNATURE_SIZE];
+
+    json_in_signature(in, signature);
+    if (*signature != '\0')
+        put_word(metadata, "signature", signature);
+    return metadata;
+}
+
 /* Create the job that writes the metadata in `in`, and end `in`. NULL: replied. */
 static struct image_job *read_patch(struct json_in *in)
 {
-    json_t *metadata = image_metadata_of_body(in);
+    json_t *metadata = image_signed_metadata_of_body(in);
     char *json = json_dumps(metadata, JSON_COMPACT);
     struct image_job *patch = NULL;
 
-    json_decref(metadata);
     if (json_in_end(in))
         patch = image_job_new(in->call, patch_run);
+    if (patch != NULL)
+        snprintf(patch->signature, sizeof patch->signature, "%s",
+                 signature_of(metadata));
+    json_decref(metadata);
     if (patch == NULL) {
         free(json);
         return NULL;
@@ -261,16 +320,27 @@ static void on_patched(struct call *c)
 
 void handle_image_patch(struct call *c)
 {
+    struct image_job *patch;
+    struct hash hash = {0};
+    const char *hash_text;
     struct json_in in;
 
     if (!json_in_open(&in, c))
         return;
+    hash_text =
+        *signature_of(in.root) != '\0' ? json_in_text(&in, "hash") : NULL;
+    if (hash_text != NULL && hash_parse(hash_text, &hash) != ERR_OK)
+        json_in_refuse(&in, "hash", "the value must be a hash");
     /* The client would conclude from a success that it has replaced the disk. */
     if (json_object_size(in.root) == 1 &&
         json_object_get(in.root, "hash") != NULL)
         json_in_refuse(&in, "hash", "the disk of a version cannot be changed");
-    if (read_patch(&in) != NULL)
-        call_run_any(c, on_patched);
+    patch = read_patch(&in);
+    if (patch == NULL)
+        return;
+    patch->has_hash = !hash_equal(&hash, &(struct hash){0});
+    patch->hash = hash;
+    call_run_any(c, on_patched);
 }
 
 /* ---- http: adding a local file --------------------------------------------*/
@@ -304,11 +374,15 @@ static bool read_file(struct call *c, struct blob *b,
 static void put_blob(struct call *c, struct blob *b, enum image_format declared,
                      json_t *metadata)
 {
-    struct hash hash = *blob_hash(b);
+    struct image im = {.hash = *blob_hash(b), .size = blob_size(b, NULL)};
+    char signature[MINISIGN_SIGNATURE_SIZE];
     struct image_job *put;
     char *json = NULL;
 
+    snprintf(signature, sizeof signature, "%s", signature_of(metadata));
     if (read_file(c, b, declared, metadata)) {
+        im.format = image_format_parse(
+            json_string_value(json_object_get(metadata, "format")));
         json = json_dumps(metadata, JSON_COMPACT);
         if (json == NULL)
             reply_err(c, ERR_NOMEM, SUBJECT_NODE, NULL);
@@ -323,7 +397,11 @@ static void put_blob(struct call *c, struct blob *b, enum image_format declared,
     }
     put->json = json;
     put->has_hash = true;
-    put->hash = hash;
+    put->hash = im.hash;
+    memcpy(im.name, put->name, sizeof im.name);
+    memcpy(im.version, put->word, sizeof im.version);
+    put->image = im;
+    memcpy(put->signature, signature, sizeof signature);
     call_run_any(c, image_changed);
 }
 
@@ -347,15 +425,19 @@ static void file_opened(enum err e, struct blob *b, void *arg)
 
 /* Adding an image makes its blob readable. The caller must therefore already be able to read that
  * content, either as a blob or as another image. */
+bool image_may_add(struct http_job *job, const struct hash *hash)
+{
+    return (caller_may_read(&job->caller, ACL_IMAGE) &&
+            catalogue_find_hash(job->daemon->images, hash) != NULL) ||
+           job_may(job, ACL_READ, ACL_BLOB);
+}
+
 static void open_if_allowed(enum err e, void *arg)
 {
     struct image_file_job *file = arg;
     struct http_job *job = &file->up.job;
 
-    if (e == ERR_OK &&
-        !(caller_may_read(&job->caller, ACL_IMAGE) &&
-          catalogue_find_hash(job->daemon->images, &file->hash) != NULL) &&
-        !job_may(job, ACL_READ, ACL_BLOB))
+    if (e == ERR_OK && !image_may_add(job, &file->hash))
         e = ERR_ACCESS;
     if (e == ERR_OK)
         store_get(job->node->store, &file->hash, file_opened, file);
@@ -474,7 +556,7 @@ static void on_hash_opened(struct call *c)
                       "the file must be complete on this node");
     } else if (image_read_format(c, &declared) && json_in_open(&in, c)) {
         /* json_arrived() has already validated the body. */
-        metadata = image_metadata_of_body(&in);
+        metadata = image_signed_metadata_of_body(&in);
         json_decref(in.root);
         take_blob(file);
         put_blob(c, b, declared, metadata);
@@ -562,7 +644,7 @@ static void json_arrived(struct call *c)
     else if (is_hash && hash_parse(hash_text, &hash) != ERR_OK)
         json_in_refuse(&in, "hash", "the value must be a hash");
     else if (is_hash)
-        json_decref(image_metadata_of_body(&in));
+        json_decref(image_signed_metadata_of_body(&in));
     else if (!is_image)
         refuse_metadata(&in);
     if (!is_hash && !in.failed)

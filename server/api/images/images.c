@@ -16,6 +16,7 @@
 #include "server/api/cluster/kv.h"
 #include "server/api/images/images.h"
 #include "server/api/routes.h"
+#include "server/api/trust.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
 #include "server/kv/channels.h"
@@ -40,6 +41,7 @@ struct image_list_job {
     struct image_filter filter;
     char after[CURSOR_SIZE]; /* "NAME:VERSION" */
     size_t limit;
+    bool lists_refused; /* instead of the accepted versions */
     /* ---- */
     struct buf text; /* all items, without their local state */
     size_t *ends;    /* the end of each item in `text` */
@@ -119,7 +121,7 @@ static enum err add_image(struct buf *out, const struct http_job *job,
     if (e == ERR_OK)
         e = buf_printf(out, ",\"conflict\":%s,\"channels\":[",
                        im->is_conflict ? "true" : "false");
-    while (e == ERR_OK &&
+    while (e == ERR_OK && im->refusal == NULL &&
            (channel = catalogue_next_channel(c, &it, im)) != NULL)
         e = buf_printf(out, "%s\"%s\"", n++ > 0 ? "," : "", channel);
     return e == ERR_OK ? buf_printf(out, "]") : e;
@@ -186,6 +188,8 @@ static void describe_image(enum err e, void *arg)
     get->is_stale = (im == NULL || get->is_channel || !get->is_fixed) &&
                     image_catalogue_is_stale(&get->job);
     if (im == NULL) {
+        if (e == ERR_OK)
+            image_explain_refusal(&get->job, get->name, get->word);
         job_finish(&get->job, e == ERR_OK ? ERR_NOT_FOUND : e);
         return;
     }
@@ -198,6 +202,8 @@ static void describe_image(enum err e, void *arg)
     e = add_image(&get->text, &get->job, im);
     if (e == ERR_OK)
         e = add_readers(&get->text, &get->job, im);
+    if (e == ERR_OK && im->signatures_len > 0)
+        e = add_member(&get->text, "signatures", image_json_signatures(im));
     if (e == ERR_OK)
         store_look_up(get->job.node->store, &get->image.hash, 1, &get->presence,
                       job_done, get);
@@ -278,6 +284,10 @@ static enum err add_item(struct image_list_job *list, const struct image *im)
     if (e == ERR_OK)
         e = add_member(&list->text, "replicas",
                        json_replicas(list->job.daemon->copies, im));
+    if (e == ERR_OK && im->signatures_len > 0)
+        e = image_add_signers(&list->text, im);
+    if (e == ERR_OK && im->refusal != NULL)
+        e = add_member(&list->text, "refused", json_text(im->refusal));
     list->hashes[list->len] = im->hash;
     list->ends[list->len++] = list->text.len;
     return e;
@@ -293,8 +303,11 @@ static enum err add_items(struct image_list_job *list)
 
     survey_nodes(copies_survey(list->job.daemon->copies));
     if (list->after[0] != '\0' && image_name_split(list->after, name, version))
-        it = catalogue_after(c, name, version);
-    while (e == ERR_OK && (im = catalogue_next(c, &it)) != NULL) {
+        it = list->lists_refused ? catalogue_refused_after(c, name, version)
+                                 : catalogue_after(c, name, version);
+    while (e == ERR_OK &&
+           (im = list->lists_refused ? catalogue_next_refused(c, &it)
+                                     : catalogue_next(c, &it)) != NULL) {
         if (!matches_filter(&list->filter, im))
             continue;
         /* Conflicting entries of a version must be on the same page, because the cursor skips
@@ -467,8 +480,11 @@ void image_reply_err(struct call *c, const struct http_job *job)
 
     switch (job->err) {
     case ERR_NOT_FOUND:
-        reply_problem(c, PROBLEM_IMAGE_NOT_FOUND,
-                      "%s has no version or channel %s", name, word);
+        if (job->em.text[0] != '\0')
+            reply_problem(c, PROBLEM_IMAGE_NOT_FOUND, "%s", job->em.text);
+        else
+            reply_problem(c, PROBLEM_IMAGE_NOT_FOUND,
+                          "%s has no version or channel %s", name, word);
         break;
     case ERR_EXISTS:
         reply_problem(c, PROBLEM_IMAGE_EXISTS,
@@ -551,6 +567,8 @@ void image_changed(struct call *c)
 
     if (job->job.err == ERR_OK)
         show_image(c, job);
+    else if (job->is_signature_rejected)
+        reply_signature_rejected(c, &job->expected, job->job.em.text);
     else
         image_reply_err(c, &job->job);
 }
@@ -624,6 +642,7 @@ void handle_image_list(struct call *c)
         return;
     buf_init(&list->text, PAGE_BYTES);
     if (!read_limit(c, &list->limit) || !read_filter(c, &list->filter) ||
+        !read_flag(c, "refused", &list->lists_refused) ||
         !read_text_param(c, "cursor", list->after, sizeof list->after))
         return;
     if (list->after[0] != '\0' && !image_name_split(list->after, name, version))

@@ -25,8 +25,12 @@ struct image_job {
     bool is_forced;                /* delete */
     char version[IMAGE_NAME_SIZE]; /* put: the channel's target */
     char *json;                    /* put, patch */
+    /* put, patch: the signature of a version, or "" */
+    char signature[MINISIGN_SIGNATURE_SIZE];
     /* ---- */
-    struct image image; /* get; its string pointers must not be used */
+    bool is_signature_rejected; /* job.em has the reason */
+    struct statement expected;
+    struct image image; /* get, put; its string pointers must not be used */
     bool is_fixed, is_new, is_channel;
     bool is_stale;                /* see image_catalogue_is_stale() */
     struct channel_state channel; /* if is_channel */
@@ -90,6 +94,32 @@ bool image_check_query(struct call *c);
 void image_check_first_bytes(struct call *c, const char *bytes, size_t len);
 void image_put_stored(struct call *c, const struct hash *h);
 
+/* [loop] May the caller make this blob an image? A refusal is recorded in the job. */
+bool image_may_add(struct http_job *job, const struct hash *hash);
+
+/* [http] Read the parameter `signature_b64`; `out` is "" if it is absent. False: replied. */
+bool image_read_signature_param(struct call *c,
+                                char out[static MINISIGN_SIGNATURE_SIZE]);
+/* [http] Before any content is received: does the signature, which may be "", claim a key that may
+ * sign the image c->args[0]? False: replied. */
+bool image_check_signer(struct call *c, const char *signature);
+/* [loop] catalogue_check_signature() for job->signature. Returns false after finishing the job. */
+bool image_check_signature(struct image_job *job, const struct image *im);
+/* [loop] The value of `signatures`. */
+json_t *image_json_signatures(const struct image *im);
+/* [loop] Append that member for a list, which omits the signature files. ERR_NOMEM, ERR_LIMIT */
+ERR_RESULT enum err image_add_signers(struct buf *out, const struct image *im);
+/* [loop] If the image was not found because it is refused, say so in job->em. */
+void image_explain_refusal(struct http_job *job, const char *name,
+                           const char *word);
+/* [loop] Is the tag or file name "NAME:VERSION" or "image:NAME:VERSION", with a protected name?
+ * Other nodes must then not be asked for it. */
+bool image_protects_word(const struct http_job *job, const char *word);
+/* [loop] Would this local blob, if it were found by that word, pass for a signed image that has other
+ * content? */
+bool image_hides_blob(const struct http_job *job, const char *word,
+                      const struct hash *hash);
+
 /* [http] Validate a name, version or channel. Returns false if an error response has already
  * been sent. */
 bool image_check_name(struct call *c, const char *pointer, const char *text);
@@ -97,6 +127,8 @@ bool image_check_name(struct call *c, const char *pointer, const char *text);
 /* [http] Read the fields os, arch, description and labels as a patch for catalogue_put(). Returns
  * a new reference. */
 json_t *image_metadata_of_body(struct json_in *in);
+/* [http] The same with the field `signature`. */
+json_t *image_signed_metadata_of_body(struct json_in *in);
 /* [http] Read the field `replicas` of a placement. Returns true if it is "auto"; `*out` is then
  * unchanged. */
 bool image_read_replicas(struct json_in *in, size_t *out);

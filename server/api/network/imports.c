@@ -327,11 +327,37 @@ void handle_import(struct call *c)
 
 /* ---- http: an image ---------------------------------------------------------*/
 
+/* Returns the members of the request that concern signing, or NULL after an error. */
+static json_t *read_signing(struct json_in *in, const json_t *metadata)
+{
+    const char *signature =
+        json_string_value(json_object_get(metadata, "signature"));
+    const json_t *publish = json_in_any(in, "publish");
+    const char *hash = json_in_text(in, "hash");
+    struct hash parsed = {0};
+
+    if (publish != NULL && !json_is_boolean(publish))
+        json_in_refuse(in, "publish", "the value must be true or false");
+    if (hash != NULL && hash_parse(hash, &parsed) != ERR_OK)
+        json_in_refuse(in, "hash", "the value must be a hash");
+    if (signature != NULL && hash == NULL)
+        json_in_refuse(in, "hash", "a signature needs the hash that it covers");
+    if (!in->failed && !json_is_false(publish))
+        in->failed =
+            !image_check_signer(in->call, signature != NULL ? signature : "");
+    if (in->failed)
+        return NULL;
+    return json_pack("{s:o*, s:o*}", "hash",
+                     hash != NULL ? json_hash(&parsed) : NULL, "publish",
+                     json_is_false(publish) ? json_false() : NULL);
+}
+
 static json_t *read_image(struct json_in *in, json_t *request, const char *file,
                           struct import_call_job *start)
 {
     const char *format = json_in_text(in, "format");
     json_t *replicas = json_object_get(in->root, "replicas");
+    json_t *metadata = image_signed_metadata_of_body(in);
     size_t count;
 
     if (format != NULL && image_format_parse(format) == IMAGE_FORMAT_COUNT)
@@ -339,11 +365,12 @@ static json_t *read_image(struct json_in *in, json_t *request, const char *file,
                        "the value must be raw, qcow2, vmdk, vhdx or iso");
     if (replicas != NULL)
         (void)image_read_replicas(in, &count);
-    return json_merge(request, json_pack("{s:s, s:s, s:s*, s:o, s:O*}", "image",
-                                         in->call->args[0], "version",
-                                         in->call->args[1], "format", format,
-                                         "metadata", image_metadata_of_body(in),
-                                         "replicas", replicas));
+    request = json_merge(request, read_signing(in, metadata));
+    return json_merge(request,
+                      json_pack("{s:s, s:s, s:s*, s:o, s:O*}", "image",
+                                in->call->args[0], "version", in->call->args[1],
+                                "format", format, "metadata", metadata,
+                                "replicas", replicas));
 }
 
 void handle_image_import(struct call *c)

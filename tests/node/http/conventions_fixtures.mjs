@@ -308,6 +308,7 @@ export const requests = {
   },
   'putImage with a disk': (world, { params }) => ({ params: { ...params, version: '2' }, body: bytes() }),
   patchImage: () => ({ json: { description: unique() } }),
+  getImageStatement: (world, { hash }) => ({ query: { hash } }),
   getImageZeros: (world, { hash }) => ({ query: { hash } }),
   openImage: withHash,
   closeImage: withHash,

@@ -96,6 +96,10 @@ test('images: disk and placement', async () => {
   await refused(400, 'invalid_hash', 'getImageDisk', `${IMAGE}/disk?hash=x`);
   await expect(307, 'getImageContent', `${IMAGE}/content`, { redirect: 'manual' });
   await refused(404, 'image_not_found', 'getImageContent', `${IMAGE}-none/content`);
+  const { body: signed } = await expect(200, 'getImageStatement', `${IMAGE}/statement?hash=${hash}`);
+  assert.ok(signed.statement.endsWith(`hash: ${hash}\nsize: ${signed.size}\nformat: ${signed.format}\n`));
+  await refused(400, 'invalid_hash', 'getImageStatement', `${IMAGE}/statement`);
+  await refused(404, 'blob_not_found', 'getImageStatement', `${IMAGE}/statement?hash=${NOWHERE}`);
   const zeros = await expect(200, 'getImageZeros', `${IMAGE}/zeros?hash=${hash}&offset=5`);
   assert.deepEqual(zeros.body, { zeros: [], end: 2 ** 30 });
   await expect(200, 'getImageZeros', `${IMAGE}/zeros?hash=${hash}&offset=999999999999999`);

@@ -61,6 +61,7 @@ function Versions({ versions, shown }) {
     { title: 'Version', cell: (im) => html`<span class="image-tags">
       <a href=${hrefOf('images', im.name, im.version)} aria-current=${im === shown ? 'true' : undefined}>${im.version}</a>
       ${[...im === latest ? ['latest'] : [], ...im.channels].map((name) => html` <span class="tag">${name}</span>`)}
+      ${im.signatures?.some((it) => it.trusted) && html` <${Badge} tone="good">signed<//>`}
       ${im.conflict && html` <${Badge} tone="bad">conflict<//>`}</span>` },
     { title: 'Size', cell: (im) => size(im.size) },
     { title: 'Replicas', cell: replicaBadge },
@@ -124,6 +125,7 @@ const Boot = ({ im }) => html`
       ${Object.entries({
         Size: size(im.size) + onDisk(im.size, im.allocated_size), Format: im.archive ?? im.format,
         System: [im.os, im.arch].join(' ').trim(), Labels: pairsOf(im.labels ?? null).join(', '),
+        'Signed by': im.signatures?.map((it) => it.trusted ? it.publisher : `${it.key_id} (unverified)`).join(', '),
         'Imported from': im.origin?.url, Checksum: im.origin?.checksum,
       }).map(([name, text]) => text && html`<${Fact} name=${name}>${visible(text)}<//>`)}
       <${Fact} name="Hash"><${Copied} text=${im.hash} what="Hash" /><//>
