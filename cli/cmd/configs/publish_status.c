@@ -6,6 +6,7 @@
 #include <time.h>
 
 #include "base/clock.h"
+#include "base/minmax.h"
 #include "cli/client/signer.h"
 #include "cli/util/human.h"
 #include "cli/util/table.h"
@@ -367,6 +368,20 @@ static uint64_t find_fallback(struct cli *c, const char *name,
     return kept > 0 ? best : 0;
 }
 
+/* A node that refuses the newest revision reports an earlier one as current. */
+static uint64_t find_failed(const json_t *list)
+{
+    uint64_t revision = api_u64(list, "revision", 0);
+    const json_t *item;
+    size_t i;
+
+    json_array_foreach(json_object_get(list, "items"), i, item)
+    {
+        revision = max_u64(revision, api_u64(item, "failed_revision", 0));
+    }
+    return revision;
+}
+
 static enum err judge(struct cli *c, const char *name, const json_t *list,
                       struct errmsg *em)
 {
@@ -377,7 +392,7 @@ static enum err judge(struct cli *c, const char *name, const json_t *list,
         uint64_t fallback = find_fallback(c, name, list);
 
         err_set(em, "Revision %" PRIu64 " of %s failed on %zu %s.",
-                api_u64(list, "revision", 0), name, failed,
+                find_failed(list), name, failed,
                 failed == 1 ? "follower" : "followers");
         if (fallback != 0)
             err_set(em,

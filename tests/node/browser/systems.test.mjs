@@ -12,6 +12,7 @@ import { addMember, startCluster, startWithSecret } from '../lib/cluster.mjs';
 import { PAGE, PASSWORD, setPassword } from '../lib/login.mjs';
 import { releasedPrograms } from '../lib/released.mjs';
 import { tempDir } from '../lib/scope.mjs';
+import { newPublisher } from '../lib/signing.mjs';
 import { until } from '../lib/wait.mjs';
 
 const evil = '<img src=x onerror=alert(1)>';
@@ -90,6 +91,20 @@ test('configurations, services, shipped logs and the DHT', { skip: missing }, as
     await confirm('Roll back');
     await page.getByText('Someone else changed it first').waitFor();
     assert.equal((await atlas.api('GET', '/configs/nginx', { headers })).revision, 4);
+  });
+
+  await t.test('a signed revision shows its key, and needs that key for a rollback', async () => {
+    const ci = newPublisher(t);
+    const options = { env: { FIRN_TOKEN: admin, FIRN_SIGNING_KEY: ci.file } };
+    for (const text of ['1', '2']) {
+      writeFileSync(join(dir, 'site.conf'), text);
+      await atlas.succeed(['publish', 'signed', dir], options);
+    }
+    await goTo(page, 'Configurations');
+    await row('Configurations', `signed by ${ci.id} (unverified)`).getByRole('link', { name: 'signed' }).click();
+    await row('Revisions', /^2 current .* signed by/).waitFor();
+    assert.match(await button('Roll back to revision 1').getAttribute('aria-description'), /--sign/);
+    await atlas.succeed(['publish', '--delete', 'signed'], options);
   });
 
   await t.test('a service is registered, and those of other nodes are listed', async () => {

@@ -1,7 +1,7 @@
 // Signed configurations: a member that trusts no key, a host with trust.publishers, and a consumer.
 
 import assert from 'node:assert/strict';
-import { chmodSync, existsSync, mkdirSync, readFileSync, readlinkSync, rmSync, statSync, symlinkSync } from 'node:fs';
+import { chmodSync, existsSync, mkdirSync, readFileSync, readlinkSync, rmSync, statSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { before, test } from 'node:test';
 
@@ -79,6 +79,7 @@ test('a host applies and serves neither an unsigned nor a replayed revision, als
   assert.match((await untilReported('app', { failed_revision: 3, revision: 2, state: 'failed' })).error, /not signed/);
   await replay('app', old);
   assert.match((await untilReported('app', { failed_revision: 4 })).error, /counter \d+ is not above/);
+  await host.fails(['publish', '--status', 'app', '--wait'], code.failed, /Revision 4 of app failed on 1 follower/);
   follower.kill();
   assert.match((await follower.done).err, /app: .* refuses revision 3, .*not signed[^]*refuses revision 4, .*counter/);
 
@@ -124,7 +125,8 @@ test('a deleted configuration keeps its counter, and does not come back', async 
 });
 
 test('a signature covers modes, links and empty folders, and a single file', async (t) => {
-  const dir = folderOf({ 'a': '1', 'bin/run': '2', 'shared/b': '3', 'z.conf': '4' });
+  const dir = folderOf({ 'a': '1', 'bin/run': '2', 'bin.d/é': '5', 'shared/b': '3', 'z.conf': '4' });
+  writeFileSync(Buffer.from(`${dir}/latin-\xe9`, 'latin1'), '6');
   mkdirSync(join(dir, 'empty'));
   symlinkSync('a', join(dir, 'link'));
   for (const [path, mode] of [['bin/run', 0o775], ['bin', 0o750], ['shared', 0o775], ['.', 0o770]]) chmodSync(join(dir, path), mode);
