@@ -9076,6 +9076,7 @@ components:
         transfer: {$ref: "#/components/schemas/Transfer", description: The transfer that the request waited for.}
         placement: {$ref: "#/components/schemas/Placement", description: The placement that the request waited for.}
         configuration: {$ref: "#/components/schemas/Configuration", description: "The published revision, for `config_unreplicated`."}
+        refused: {type: object, description: "As in `Configuration`, for `config_not_found`.", properties: {revision: {type: integer}, reason: {type: string}}}
         statement: {type: string, description: "The text that the node expected to be signed, for `signature_rejected`."}
         nodes: {type: array, maxItems: 16, description: "Ids, for `node_ambiguous`.", items: {$ref: "#/components/schemas/NodeId"}}
         hash: {$ref: "#/components/schemas/Hash", description: "Hash of the file, for `file_missing`."}
