@@ -71,6 +71,7 @@ static const struct {
     {owner_commands, NULL},
     {login_commands, NULL},
     {tokens_commands, NULL},
+    {publisher_commands, NULL},
     {node_commands, "This node"},
     {nodes_commands, NULL},
     {doctor_commands, NULL},

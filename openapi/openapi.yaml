@@ -399,6 +399,7 @@ paths:
         | `member` | `{"news","id","name"}`; `news` is `joined`, `left`, `removed`, `offline` or `online`. When this node joins or leaves, the event has its own id |
         | `service` | `{"news","name","node","node_name"}`; `news` is `added` or `removed` |
         | `config` | `{"news","name","revision","node","node_name"}`; `news` is `published` or `deleted`, or `applied` or `failed` for a follower. The event requires `blobs:read` |
+        | `refusal` | `{"kind","name","reason","since"}`, and `version` or `channel`: this node ignores the object because of `trust.publishers`. At most 20 are reported in a minute |
         | `request_failed` | `{"news","request_id","operation","method","route","status","code","forwarded_by"}` with `news` `failed`; the log has the details under `request_id`. `code` is null if another node sent the error |
         | `reset` | `{"reason"}`: events between the last one received and the next were lost; read the lists again |
 
@@ -2459,13 +2460,16 @@ paths:
   /api/v1/trust:
     get:
       operationId: getTrust
-      security: [{token: ["node:read"]}]
+      security: [{token: ["trust:read"]}]
       tags: [node]
       summary: Trusted publishers, and what this node has refused
       description: |
         `cluster` is the id that a signed statement must name. `publishers` is the setting
         `trust.publishers`, which no request can change. The manual page "Signing" specifies the
         statements.
+
+        `node:read` and every scope for images or configurations include `trust:read`. `refusals`
+        omits the objects that the caller may not read.
       responses:
         "200":
           description: The state of this node.
@@ -7098,7 +7102,7 @@ components:
         role: {$ref: "#/components/schemas/Role"}
     Scope:
       type: string
-      enum: ["metrics:read", "node:read", "node:write", "blobs:read", "blobs:write", "docs:read", "docs:write", "images:read", "images:write", "admin", "import", "configs:read", "configs:follow", "configs:publish", "services:call"]
+      enum: ["metrics:read", "node:read", "node:write", "blobs:read", "blobs:write", "docs:read", "docs:write", "images:read", "images:write", "admin", "import", "configs:read", "configs:follow", "configs:publish", "services:call", "trust:read"]
     ServiceName: {type: string, pattern: "^[a-z0-9][a-z0-9._-]{0,62}$"}
     ServiceOffer:
       type: object

@@ -1747,6 +1747,35 @@ static void check_configs(struct doctor *d)
     json_decref(v);
 }
 
+/* ---- signing ---- */
+
+static void check_trust(struct doctor *d)
+{
+    json_t *v = NULL;
+    size_t publishers;
+
+    if (api_call(d->c, "GET", "/api/v1/trust", NULL, &v, NULL) != ERR_OK)
+        return;
+    publishers = json_array_size(json_object_get(v, "publishers"));
+    if (*api_str(v, "counters_error") != '\0')
+        doctor_say(d, DOCTOR_FAIL, "signing",
+                   "Free space on the disk of the data directory before you "
+                   "restart the node.",
+                   "the counters of signed statements cannot be saved: %s",
+                   api_str(v, "counters_error"));
+    if (api_u64(v, "refused", 0) > 0)
+        doctor_say(d, DOCTOR_WARN, "signing",
+                   "`firn publisher refusals` shows the reasons.",
+                   "the node refuses versions, channels or configurations "
+                   "(%" PRIu64 ")",
+                   api_u64(v, "refused", 0));
+    else if (publishers > 0)
+        doctor_say(d, DOCTOR_OK, "signing", NULL,
+                   "the node trusts publishers (%zu), and refuses nothing",
+                   publishers);
+    json_decref(v);
+}
+
 /* ---- the space of the members ---- */
 
 static void check_full_members(struct doctor *d)
@@ -1785,7 +1814,7 @@ static check_fn *const of_node[] = {
     check_tasks,      check_shared_settings,
     check_services,   check_logs,
     check_configs,    check_full_members,
-    check_proxy,
+    check_proxy,      check_trust,
 };
 
 static check_fn *const of_machine[] = {

@@ -234,6 +234,7 @@ const struct cmd tokens_commands[] = {
          "  import        with a write scope, import from a URL on any host\n"
          "  configs:read  configs:follow  configs:publish\n"
          "                read, follow or publish configurations\n"
+         "  trust:read    read the trusted publishers\n"
          "  services:call call the services of members",
      .min_args = 1,
      .max_args = CMD_MANY,

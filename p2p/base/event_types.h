@@ -21,6 +21,7 @@
     X(MEMBER, "member")                                                        \
     X(SERVICE, "service")                                                      \
     X(CONFIG, "config")                                                        \
+    X(REFUSAL, "refusal")                                                      \
     X(REQUEST_FAILED, "request_failed")
 
 enum event_type {

@@ -36,7 +36,7 @@ struct write_job {
     struct defer refusal; /* `done` must not run inside the call */
 };
 
-struct signer {
+struct entry_signer {
     struct work work;
     struct write_batch *batch;
     size_t begin, end;
@@ -48,7 +48,7 @@ struct write_batch {
     uint64_t number;
     struct write_job *job;
     struct write_step step;
-    struct signer signers[SIGNERS];
+    struct entry_signer signers[SIGNERS];
     size_t signing;
 };
 
@@ -262,7 +262,7 @@ static void on_stored(enum err e, void *arg)
 
 static void run_signer(struct work *w)
 {
-    struct signer *s = LIST_ENTRY(w, struct signer, work);
+    struct entry_signer *s = LIST_ENTRY(w, struct entry_signer, work);
 
     write_step_sign(&s->batch->step, s->begin, s->end);
 }
@@ -270,7 +270,7 @@ static void run_signer(struct work *w)
 /* Batches become ready in their order, whichever was signed first. */
 static void on_signed(struct work *work)
 {
-    struct write_batch *b = LIST_ENTRY(work, struct signer, work)->batch;
+    struct write_batch *b = LIST_ENTRY(work, struct entry_signer, work)->batch;
     struct doc *doc = b->job->doc;
     struct writer *w = &doc->writer;
 
@@ -294,12 +294,13 @@ static void sign_batch(struct write_batch *b)
     n = n > SIGNERS ? SIGNERS : n;
     b->signing = n;
     for (size_t i = 0; i < n; i++) {
-        struct signer *s = &b->signers[i];
+        struct entry_signer *s = &b->signers[i];
 
-        *s = (struct signer){.work = {.run = run_signer, .done = on_signed},
-                             .batch = b,
-                             .begin = len * i / n,
-                             .end = len * (i + 1) / n};
+        *s = (struct entry_signer){
+            .work = {.run = run_signer, .done = on_signed},
+            .batch = b,
+            .begin = len * i / n,
+            .end = len * (i + 1) / n};
         workers_submit(b->job->doc->docs->cfg.workers, &s->work);
     }
 }

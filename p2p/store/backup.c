@@ -277,8 +277,8 @@ static enum err make_dir(struct backup_work *w, int at, const char *name)
 static bool is_setting(const char *name)
 {
     static const char *const names[] = {
-        "limits",   "overlays", "key",    "tokens", "http.key",
-        "http.crt", "cluster",  "access", "users",  "services"};
+        "limits",  "overlays", "key",   "tokens",   "http.key", "http.crt",
+        "cluster", "access",   "users", "services", "counters"};
 
     for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
         if (strcmp(name, names[i]) == 0)

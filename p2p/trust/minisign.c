@@ -84,6 +84,10 @@ static bool decode_line(struct slice line, void *out, size_t size)
 {
     size_t len;
 
+    /* libsodium 1.0.18 decodes bytes above 127 as if they were letters. */
+    for (size_t i = 0; i < line.len; i++)
+        if (line.ptr[i] > 127)
+            return false;
     return sodium_base642bin(out, size, (const char *)line.ptr, line.len, NULL,
                              &len, NULL, BASE64) == 0 &&
            len == size;

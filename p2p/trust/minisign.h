@@ -55,6 +55,7 @@ struct minisign_secret {
     struct key key;
 };
 
+/* A new key and key id, from the kernel's random numbers. */
 void minisign_secret_generate(struct minisign_secret *out);
 void minisign_secret_wipe(struct minisign_secret *key);
 

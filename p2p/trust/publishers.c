@@ -35,6 +35,13 @@ static bool is_pattern(const char *word)
            strspn(glob, ALPHANUMERIC "*._-+~") == len;
 }
 
+bool publisher_label_is_valid(const char *label)
+{
+    size_t len = strspn(label, ALPHANUMERIC "._-@");
+
+    return len > 0 && len < PUBLISHER_LABEL_SIZE && label[len] == '\0';
+}
+
 static enum err parse_identity(const char *label, const char *key,
                                struct publisher *out, struct errmsg *em)
 {
@@ -43,8 +50,7 @@ static enum err parse_identity(const char *label, const char *key,
         return ERR_INVALID;
     }
     STATEMENT_SET(out->label, label);
-    if (*out->label == '\0' ||
-        label[strspn(label, ALPHANUMERIC "._-@")] != '\0') {
+    if (!publisher_label_is_valid(out->label)) {
         err_set(em, ENTRY_FORM ", and a label must have at most 64 of the "
                                "characters a-z A-Z 0-9 . _ - @");
         return ERR_INVALID;

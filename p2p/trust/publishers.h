@@ -30,6 +30,9 @@ struct publishers {
     size_t len, cap;
 };
 
+/* A label has 1 to 64 of the characters a-z A-Z 0-9 . _ - @ */
+bool publisher_label_is_valid(const char *label);
+
 /* Add one entry. After a failure the list is unchanged.
  *   ERR_INVALID  `em` says what is wrong; it never quotes a word that may be a secret key
  *   ERR_NOMEM */

@@ -1,7 +1,7 @@
 # bash completion for firn; made by `firn completion bash`
 _firn()
 {
-    local groups=' uploads images services docs kv config cluster remote user token '
+    local groups=' uploads images services docs kv config cluster remote user token publisher '
     # By blanks only: bash's own words end at the colons of a URL.
     local line=${COMP_LINE:0:COMP_POINT} cmd='' kind=commands i
     local cur prev options=' --url --node --json --quiet --help --version '
@@ -134,6 +134,10 @@ _firn()
         token\ new) kind=nothing; options=" --scope --days --url --node --json --quiet --verbose --help " ;;
         token\ ls) kind=nothing; options=" --url --node --json --quiet --verbose --help " ;;
         token\ rm) kind=nothing; options=" --url --node --json --quiet --verbose --help " ;;
+        publisher) kind=publisher-commands; options=" --url --node --json --quiet --verbose --help " ;;
+        publisher\ new) kind=files; options=" --url --node --json --quiet --verbose --help " ;;
+        publisher\ ls) kind=nothing; options=" --url --node --json --quiet --verbose --help " ;;
+        publisher\ refusals) kind=nothing; options=" --url --node --json --quiet --verbose --help " ;;
         node) kind=nothing; options=" --url --node --json --quiet --verbose --help " ;;
         version) kind=nothing; options=" --url --node --json --quiet --verbose --help " ;;
         nodes) kind=nothing; options=" --url --node --json --quiet --verbose --help " ;;
@@ -306,7 +310,7 @@ _firn()
         files)
             compopt -o filenames 2> /dev/null
             mapfile -t COMPREPLY < <(compgen -f -- "$cur") ;;
-        commands) line='send get add ls rm tag tags untag ticket verify providers prune shares uploads images mount transfers watch cancel pause resume priority limits schedule status peers peer connect disconnect ban unban ping discovery topology services docs kv publish follow config cluster access dashboard remote login logout use passwd user token node version nodes doctor diag logs events audit backup demo help completion'
+        commands) line='send get add ls rm tag tags untag ticket verify providers prune shares uploads images mount transfers watch cancel pause resume priority limits schedule status peers peer connect disconnect ban unban ping discovery topology services docs kv publish follow config cluster access dashboard remote login logout use passwd user token publisher node version nodes doctor diag logs events audit backup demo help completion'
             mapfile -t COMPREPLY < <(compgen -W "$line" -- "$cur") ;;
         shells)
             mapfile -t COMPREPLY < <(compgen -W 'bash zsh fish' -- "$cur") ;;

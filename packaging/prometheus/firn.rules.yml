@@ -193,6 +193,19 @@ groups:
         annotations:
           summary: "A peer of {{ $labels.instance }} sent data that does not match its hash"
           description: "The corrupt data was discarded. The log names the peer; check its disk and memory."
+      - alert: FirnSignatureRefused
+        expr: firn_trust_refused > 0 or increase(firn_trust_refusals_total[15m]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} refuses an image, channel or configuration because of its signature"
+          description: "Run `firn publisher refusals` on the node. If no publisher has made a mistake, a member may be compromised."
+      - alert: FirnCountersNotSaved
+        expr: firn_trust_counters_unsaved == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} cannot save the counters of signed statements"
+          description: "After a restart, the node would accept older statements again. Free space on the disk of its data directory."
       - alert: FirnCertificateExpires
         expr: firn_http_certificate_expires_timestamp_seconds - time() < 7 * 86400
         labels: {severity: warning}

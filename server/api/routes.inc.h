@@ -257,7 +257,7 @@ ROUTE_IF("DELETE", V1 "/images/{name}/{version}/placement",
          "deleteImagePlacement", "auto later", BODY_NONE, SCOPE_IMAGES_WRITE,
          handle_placement_delete)
 
-ROUTE("GET", V1 "/trust", "getTrust", "", BODY_NONE, SCOPE_NODE_READ,
+ROUTE("GET", V1 "/trust", "getTrust", "", BODY_NONE, SCOPE_TRUST_READ,
       handle_trust)
 
 ROUTE("GET", V1 "/overlays", "listOverlays", "name version path cursor limit",

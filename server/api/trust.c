@@ -127,7 +127,7 @@ static void trust_run(void *arg)
 
     node_trust_cluster(n, &job->cluster);
     job->publishers = &n->trust.publishers;
-    job->has_unlisted = n->trust.has_unlisted || max < job->refused;
+    job->has_unlisted = n->trust.has_unlisted;
     job->save_error = n->trust.save_error;
     job->refusals = calloc(max + 1, sizeof *job->refusals);
     for (const struct list *it = all->next;
@@ -156,9 +156,27 @@ static json_t *json_publisher(const struct publisher *p)
                      json_list(p->patterns, p->patterns_len, json_pattern));
 }
 
+static json_t *json_readable_refusals(const struct call *c,
+                                      const struct trust_job *job)
+{
+    json_t *items = json_array();
+
+    for (size_t i = 0; i < job->len; i++) {
+        const struct trust_refusal *r = &job->refusals[i];
+
+        if (caller_may_read(&c->caller,
+                            r->kind == STATEMENT_CONFIG ? ACL_BLOB : ACL_IMAGE))
+            items = json_push(items, json_refusal(r));
+    }
+    return items;
+}
+
 static void trust_answered(struct call *c)
 {
     const struct trust_job *job = c->job;
+    json_t *refusals = json_readable_refusals(c, job);
+    bool is_truncated =
+        job->has_unlisted || json_array_size(refusals) < job->refused;
 
     reply_json(c, 200,
                json_pack("{s:o, s:o, s:o, s:o, s:b, s:s?}", "cluster",
@@ -166,8 +184,7 @@ static void trust_answered(struct call *c)
                          json_list(job->publishers->at, job->publishers->len,
                                    json_publisher),
                          "refused", json_u64(job->refused), "refusals",
-                         json_list(job->refusals, job->len, json_refusal),
-                         "truncated", job->has_unlisted, "counters_error",
+                         refusals, "truncated", is_truncated, "counters_error",
                          job->save_error != ERR_OK ? err_text(job->save_error)
                                                    : NULL));
 }

@@ -16,6 +16,7 @@ json_t *json_signature(const char *signature,
 /* The field `expires`: a time in whole seconds, or null for never. */
 json_t *json_expiry(uint64_t expires_s);
 
+/* An item of `refusals`, and the data of the event `refusal`. */
 json_t *json_refusal(const struct trust_refusal *r);
 
 /* Read the optional field `signature`, and check its form. `out` is "" if the field is absent. */

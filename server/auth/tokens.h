@@ -30,7 +30,8 @@
     X(CONFIGS_READ, "configs:read", "read configurations and their status")    \
     X(CONFIGS_FOLLOW, "configs:follow", "follow configurations")               \
     X(CONFIGS_PUBLISH, "configs:publish", "publish and delete configurations") \
-    X(SERVICES_CALL, "services:call", "call the services of all members")
+    X(SERVICES_CALL, "services:call", "call the services of all members")      \
+    X(TRUST_READ, "trust:read", "read the cluster id and trusted publishers")
 
 enum scope_number {
 #define SCOPE_ENUM(name, text, help) SCOPE_NUMBER_##name,
@@ -45,8 +46,9 @@ enum scope {
     SCOPE_LIST(SCOPE_ENUM)
 #undef SCOPE_ENUM
     /* No role contains these scopes: acl_check() derives them from the others. */
-    SCOPE_DERIVED = SCOPE_IMPORT | SCOPE_CONFIGS_READ | SCOPE_CONFIGS_FOLLOW |
-                    SCOPE_CONFIGS_PUBLISH | SCOPE_SERVICES_CALL,
+    SCOPE_DERIVED =
+        SCOPE_IMPORT | SCOPE_CONFIGS_READ | SCOPE_CONFIGS_FOLLOW |
+        SCOPE_CONFIGS_PUBLISH | SCOPE_SERVICES_CALL | SCOPE_TRUST_READ,
     /* The roles. */
     SCOPE_ALL = ((1 << SCOPES) - 1) & ~SCOPE_DERIVED,
     SCOPE_OPERATOR = SCOPE_ALL & ~SCOPE_ADMIN

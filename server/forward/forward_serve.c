@@ -791,9 +791,10 @@ void forward_find_caller(struct call *c)
     snprintf(who->node, sizeof who->node, "%s", node != NULL ? node : "");
     /* Never grant the admin scope, because some handlers reveal secrets to it. */
     who->scopes = read_scopes(call_header(c, CALLER_SCOPES)) &
-                  (SCOPE_CONFIGS_READ | (c->config->access_calls == CALLS_VIEWER
-                                             ? scope_parse("viewer")
-                                             : SCOPE_OPERATOR | SCOPE_IMPORT));
+                  (SCOPE_CONFIGS_READ | SCOPE_TRUST_READ |
+                   (c->config->access_calls == CALLS_VIEWER
+                        ? scope_parse("viewer")
+                        : SCOPE_OPERATOR | SCOPE_IMPORT));
 }
 
 /* ---- start and stop -----------------------------------------------------*/

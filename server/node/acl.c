@@ -142,6 +142,9 @@ static unsigned effective_scopes(unsigned scopes,
     if ((scopes & (SCOPE_BLOBS_READ | SCOPE_CONFIGS_FOLLOW |
                    SCOPE_CONFIGS_PUBLISH)) != 0)
         scopes |= SCOPE_CONFIGS_READ;
+    if ((scopes & (SCOPE_NODE_READ | SCOPE_IMAGES_READ | SCOPE_IMAGES_WRITE |
+                   SCOPE_CONFIGS_READ)) != 0)
+        scopes |= SCOPE_TRUST_READ;
     return scopes;
 }
 

@@ -312,3 +312,23 @@ tests:
         exp_samples:
           - {labels: '{alertname="FirnKeysNearCountLimit", owner="user"}', value: 1}
           - {labels: '{alertname="FirnKeysNearSizeLimit", owner="user"}', value: 1}
+
+  - name: a lasting refusal, a short one, and unsaved counters
+    interval: 1m
+    input_series:
+      - {series: 'up{job="firn", instance="a"}', values: 1x29}
+      - {series: 'firn_trust_refused{instance="a"}', values: 1x29}
+      - {series: 'firn_trust_refused{instance="b"}', values: 0x29}
+      - {series: 'firn_trust_refusals_total{instance="b"}', values: 0 1x28}
+      - {series: 'firn_trust_counters_unsaved{instance="c"}', values: 1x9 0x19}
+    promql_expr_test:
+      - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
+        eval_time: 5m
+        exp_samples:
+          - {labels: '{alertname="FirnSignatureRefused", instance="a"}', value: 1}
+          - {labels: '{alertname="FirnSignatureRefused", instance="b"}', value: 1}
+          - {labels: '{alertname="FirnCountersNotSaved", instance="c"}', value: 1}
+      - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
+        eval_time: 20m
+        exp_samples:
+          - {labels: '{alertname="FirnSignatureRefused", instance="a"}', value: 1}

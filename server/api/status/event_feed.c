@@ -9,6 +9,7 @@
 #include "server/api/network/peers.h"
 #include "server/api/network/transfers.h"
 #include "server/api/status/health.h"
+#include "server/api/trust.h"
 #include "server/http/json.h"
 #include "store/store.h"
 #include "transfers/transfer.h"
@@ -62,6 +63,7 @@ static json_t *json_event(const struct event_facts *f, const char *tag)
     case EVENT_CONFIG:
     case EVENT_MEMBER:
     case EVENT_SERVICE:
+    case EVENT_REFUSAL:
     case EVENT_REQUEST_FAILED:
         return json_incref(f->data);
     case EVENT_BLOB_ADDED: /* format_blob_event() */
@@ -376,6 +378,13 @@ static void on_refused(const struct node_id *peer, const struct hash *id,
                                          .name = is_doc ? "document" : "blob"});
 }
 
+static void on_untrusted(const struct trust_refusal *r, void *arg)
+{
+    struct event_feed *f = arg;
+
+    events_publish_json(f->daemon->events, EVENT_REFUSAL, json_refusal(r));
+}
+
 static void on_p2p(void *arg)
 {
     struct event_feed *f = arg;
@@ -455,6 +464,7 @@ void event_feed_start(struct event_feed *f, struct daemon *daemon,
     n->watch = (struct node_watch){.p2p = on_p2p,
                                    .discovery = on_discovery,
                                    .refused = on_refused,
+                                   .untrusted = on_untrusted,
                                    .arg = f};
 }
 

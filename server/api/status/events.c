@@ -272,6 +272,11 @@ static enum acl_kind kind_of(const struct event_facts *facts)
     case EVENT_CHANNEL:
     case EVENT_REPLICAS:
         return ACL_IMAGE;
+    case EVENT_REFUSAL:
+        return json_object_get(facts->data, "version") != NULL ||
+                       json_object_get(facts->data, "channel") != NULL
+                   ? ACL_IMAGE
+                   : ACL_BLOB;
     case EVENT_MEMBER:
     case EVENT_SERVICE:
     case EVENT_REQUEST_FAILED:

@@ -51,6 +51,8 @@ struct metrics_job {
     uint64_t configs, short_configs, config_failures;
     struct config_follower_counts followers;
     uint64_t own_services, online_services, offline_services;
+    uint64_t publishers, refused, refusals_total;
+    bool has_unsaved_counters;
 };
 
 struct metrics {
@@ -1166,6 +1168,34 @@ static void count_configs(struct metrics_job *job)
     }
 }
 
+static void count_refusals(struct metrics_job *job, struct node *n)
+{
+    size_t listed;
+
+    (void)node_trust_refusals(n, &listed);
+    job->publishers = n->trust.publishers.len;
+    /* Refusals beyond the limit of the list count as one, so that the alert continues. */
+    job->refused = listed + n->trust.has_unlisted;
+    job->refusals_total = n->trust.refusals_total;
+    job->has_unsaved_counters = n->trust.save_error != ERR_OK;
+}
+
+static void add_trust(struct metrics *m, const struct metrics_job *job)
+{
+    metrics_gauge(m, "firn_trust_publishers", "Entries of trust.publishers.",
+                  job->publishers);
+    metrics_gauge(m, "firn_trust_refused",
+                  "Versions, channels and configurations that this node "
+                  "ignores because of their signature.",
+                  job->refused);
+    metrics_counter(m, "firn_trust_refusals_total",
+                    "Refusals of a version, channel or configuration.",
+                    job->refusals_total);
+    metrics_gauge(m, "firn_trust_counters_unsaved",
+                  "1 if the counters of signed statements cannot be saved.",
+                  job->has_unsaved_counters);
+}
+
 static void add_configs(struct metrics *m, const struct metrics_job *job)
 {
     metrics_gauge(m, "firn_configs", "Configurations of the cluster.",
@@ -1194,6 +1224,7 @@ static void metrics_run(void *arg)
     enum err e = list_offline(job);
 
     count_configs(job);
+    count_refusals(job, job->stats.job.node);
     if (e == ERR_OK)
         e = count_services(job);
     if (e != ERR_OK) {
@@ -1232,6 +1263,7 @@ static void answered(struct call *c)
     metrics_keys(&m, s);
     add_services(&m, job);
     add_configs(&m, job);
+    add_trust(&m, job);
     add_service_calls(&m, c->daemon);
     metrics_gauge(&m, "firn_http_sse_clients", "Open event streams.",
                   s->event_clients);

@@ -68,5 +68,6 @@ export async function openNode(t, { args = [], before = setPassword } = {}) {
 }
 
 /** The scopes that a token with one scope has. For `admin`, the result is incomplete. */
-export const impliedBy = (scope) =>
-  (['blobs:read', 'configs:publish', 'configs:follow'].includes(scope) ? [scope, 'configs:read'] : [scope]);
+export const impliedBy = (scope) => [scope,
+  ...(['blobs:read', 'configs:publish', 'configs:follow'].includes(scope) ? ['configs:read'] : []),
+  ...(/^(node:read|blobs:read|images:|configs:)/.test(scope) ? ['trust:read'] : [])];

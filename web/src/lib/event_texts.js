@@ -41,6 +41,7 @@ export const eventTexts = {
   config: (d, peerName) => (d.news === 'deleted' ? `${d.name} deleted`
     : `${d.name}: revision ${d.revision} ${d.news}${d.node ? ` on ${d.node_name || peerName(d.node)}` : ''}`),
   service: (d, peerName) => `${d.name} ${d.news} on ${d.node_name || peerName(d.node)}`,
+  refusal: (d) => `${[d.name, d.version ?? d.channel].filter(Boolean).join(':')} refused: ${d.reason}`,
   request_failed: (d) => `The request ${d.request_id} failed with status ${d.status}`,
   reset: (d) => `events were lost${d.reason ? `: ${d.reason}` : ''}`,
 };

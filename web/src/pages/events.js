@@ -24,7 +24,7 @@ const textOf = ({ type, data }) =>
 
 /** @type {(e: LoggedEvent) => boolean} */
 const isBad = (e) =>
-  ['reset', 'task_error'].includes(e.type) || e.data.state === 'failed' ||
+  ['reset', 'task_error', 'refusal'].includes(e.type) || e.data.state === 'failed' ||
   ['failed', 'too_few', 'offline'].includes(e.data.news);
 
 /** @param {{ e: LoggedEvent }} props */

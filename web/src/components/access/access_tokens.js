@@ -17,7 +17,7 @@ import { Card, Empty, Pending, Table } from '../page.js';
 
 const reading = ['metrics', 'node', 'blobs', 'docs', 'images'].map((it) => `${it}:read`);
 const writing = ['node', 'blobs', 'docs', 'images'].map((it) => `${it}:write`);
-const special = ['import', 'configs:read', 'configs:follow', 'configs:publish', 'services:call'];
+const special = ['import', 'configs:read', 'configs:follow', 'configs:publish', 'services:call', 'trust:read'];
 
 /** The role that has exactly these scopes, otherwise the scopes. @param {string[]} scopes */
 function accessOf(scopes) {
