@@ -2468,8 +2468,8 @@ paths:
         `trust.publishers`, which no request can change. The manual page "Signing" specifies the
         statements.
 
-        `node:read` and every scope for images or configurations include `trust:read`. `refusals`
-        omits the objects that the caller may not read.
+        `node:read` and every scope for images or configurations include `trust:read`, and a name rule
+        for them admits this request too. `refusals` omits the objects that the caller may not read.
       responses:
         "200":
           description: The state of this node.
@@ -4885,6 +4885,7 @@ paths:
                 properties:
                   name: {type: string}
                   scopes: {type: array, items: {$ref: "#/components/schemas/Scope"}}
+                  rules: {$ref: "#/components/schemas/NameRules"}
                   token:
                     type: string
                     description: |
@@ -5999,6 +6000,7 @@ paths:
                 properties:
                   name: {type: string}
                   scopes: {type: array, items: {$ref: "#/components/schemas/Scope"}}
+                  rules: {$ref: "#/components/schemas/NameRules"}
                   token: {type: string}
               example: {name: admin@laptop, scopes: [admin], token: firn_vZ0Z3p9WqJx7c1kq2mB8rYt5uQ4sD6fG0hJ2kL4mN6p}
         "400": {$ref: "#/components/responses/Problem"}
@@ -6349,7 +6351,8 @@ components:
       in: query
       description: |
         Respond when the transfer has ended, or after this many seconds. The status is `200` if the
-        transfer has completed, `424` (`transfer_failed`), `409` (`transfer_cancelled`), or `504`
+        transfer has completed, `403` (`peer_denied`) if a peer has refused it,
+        `424` (`transfer_failed`), `409` (`transfer_cancelled`), or `504`
         (`wait_timeout`) if it has not ended. Each of these problems has the member `transfer`. The
         transfer continues after a timeout, and if the client disconnects.
       schema: {type: number, minimum: 0, maximum: 600}
@@ -7058,6 +7061,7 @@ components:
           description: "`local`: this address needs no login."
         name: {type: [string, "null"], description: Name of the token or the user.}
         scopes: {type: array, items: {$ref: "#/components/schemas/Scope"}}
+        rules: {$ref: "#/components/schemas/NameRules"}
         login:
           type: [string, "null"]
           enum: [password, code, null]
@@ -7093,13 +7097,24 @@ components:
       properties:
         name: {type: string, readOnly: true}
         role: {$ref: "#/components/schemas/Role"}
+        rules: {$ref: "#/components/schemas/NameRules"}
         changed: {$ref: "#/components/schemas/Time", readOnly: true}
-    Role: {type: string, enum: [viewer, operator, admin]}
+    Role: {type: string, enum: [limited, viewer, operator, admin], description: "`limited` has only `node:read`, and is meant for users with `rules`."}
+    NameRules:
+      type: array
+      description: |
+        Each rule, `SCOPE=PATTERN`, gives a scope for some names only, and includes reading them. The
+        scopes of images and configurations apply to their names; `docs:read` and `docs:write` apply to
+        consistent keys. A pattern is a name, or a prefix followed by `*`. The rules have at most 511
+        bytes, counting one separator between them. A rule is refused if the role or the scopes already
+        reach all of its names. Rules do not apply to forwarded requests.
+      items: {type: string, pattern: "^[a-z]+:[a-z]+=[^, ]+$"}
     UserPut:
       type: object
       properties:
         password: {type: string, minLength: 8, maxLength: 256, description: Required for a new user.}
         role: {$ref: "#/components/schemas/Role"}
+        rules: {$ref: "#/components/schemas/NameRules", description: "If absent, the rules stay unless the role changes. A new user with rules has the default role `limited`."}
     Scope:
       type: string
       enum: ["metrics:read", "node:read", "node:write", "blobs:read", "blobs:write", "docs:read", "docs:write", "images:read", "images:write", "admin", "import", "configs:read", "configs:follow", "configs:publish", "services:call", "trust:read"]
@@ -7153,6 +7168,7 @@ components:
       properties:
         name: {type: string}
         scopes: {type: array, items: {$ref: "#/components/schemas/Scope"}}
+        rules: {$ref: "#/components/schemas/NameRules"}
         created: {$ref: "#/components/schemas/Time"}
         expires: {type: [string, "null"], format: date-time}
         used: {type: [string, "null"], format: date-time, description: When it was last used.}
@@ -7162,9 +7178,10 @@ components:
       additionalProperties: false
       properties:
         name: {type: string, minLength: 1, maxLength: 64, description: A name that identifies the holder.}
+        rules: {$ref: "#/components/schemas/NameRules"}
         scopes:
           type: array
-          minItems: 1
+          description: The scopes for all names. The list may be empty only if the token has rules.
           items:
             anyOf:
               - {$ref: "#/components/schemas/Scope"}
@@ -7190,7 +7207,7 @@ components:
         action: {type: string, description: "`operationId` of the request, or a similar name."}
         target: {type: string, description: "The request path, as the client sent it."}
         object: {type: string, description: "Name of the token, user, file or member, if `target` does not contain it. The filter `target` also searches this field."}
-        change: {type: string, description: "What the request sets, separated by spaces. For a channel: `version=VERSION`. For a user: `new`, `password` and `role=ROLE`."}
+        change: {type: string, description: "What the request sets, separated by spaces. For a channel: `version=VERSION`. For a user: `new`, `password`, `role=ROLE` and `rules=RULES`."}
         request: {type: string, description: "`X-Request-Id` of the response."}
         reason: {type: string}
         count: {type: integer, description: "Number of requests that this line represents, since the previous line about the same caller."}
@@ -9128,6 +9145,7 @@ components:
         - kv_has_majority
         - only_here
         - peer_banned
+        - peer_denied
         - doc_read_only
         - origin_not_allowed
         - host_not_allowed

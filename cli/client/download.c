@@ -334,7 +334,10 @@ static enum err request(struct cli *c, struct download_attempt *r)
     struct path p;
     enum err e;
 
-    blob_origin_path(&p, d->origin, "/blobs/", d->hash);
+    if (d->path != NULL)
+        path_start(&p, d->path);
+    else
+        blob_origin_path(&p, d->origin, "/blobs/", d->hash);
     path_query(&p, "fetch", d->fetches ? "peers" : NULL);
     if (r->follows) {
         path_query(&p, "follow", "true");
@@ -398,19 +401,19 @@ static enum err attempt(struct cli *c, const struct download *d,
                         struct download_state *s, struct errmsg *em)
 {
     struct addr here;
-    struct download_attempt r = {.d = d,
-                                 .em = em,
-                                 .follows = s->follows,
-                                 .done = s->piped,
-                                 .skip = s->piped,
-                                 .asks_for_source =
-                                     d->is_new_file && d->origin == NULL &&
-                                     !atomic_load(&avoids_source) &&
-                                     http_is_here(c->http, &here),
-                                 .size = HTTP_SIZE_UNKNOWN,
-                                 .bulk = {.fd = d->fd},
-                                 .origin = find_origin(d),
-                                 .source = -1};
+    struct download_attempt r = {
+        .d = d,
+        .em = em,
+        .follows = s->follows,
+        .done = s->piped,
+        .skip = s->piped,
+        .asks_for_source = d->is_new_file && d->origin == NULL &&
+                           d->path == NULL && !atomic_load(&avoids_source) &&
+                           http_is_here(c->http, &here),
+        .size = HTTP_SIZE_UNKNOWN,
+        .bulk = {.fd = d->fd},
+        .origin = find_origin(d),
+        .source = -1};
     enum err e = request(c, &r);
 
     http_reply_clear(&r.reply);

@@ -28,6 +28,7 @@ void blob_origin_path(struct path *p, const struct blob_origin *origin,
 
 struct download {
     const struct blob_origin *origin; /* may be NULL */
+    const char *path; /* NULL, or the route that serves the blob instead */
     const char *hash;
     int fd;
     const char *name; /* of the output, for messages; NULL: none */

@@ -185,6 +185,8 @@ static const struct advice {
     {"transfer_ended", HIDE,
      "`firn transfers` shows the result of the transfer."},
     {"transfer_cancelled", HIDE, "Run the command again to resume."},
+    {"peer_denied", SHOW,
+     "Run `firn access` on that node to see which nodes can download."},
     {"transfer_failed", SHOW,
      "`firn transfers` shows the result of the transfer."},
     {"wait_timeout", SHOW,
@@ -352,7 +354,7 @@ static void write_advice(const struct http_reply *r, const struct advice *a,
 
     if (r->status == 429 && r->retry_after_s > 0)
         err_append(em, "\nTry again in %u s.", r->retry_after_s);
-    else if (lacks_scope)
+    else if (lacks_scope && strstr(detail, "has the rules") == NULL)
         err_append(em, "\nThe role %s has this scope. %s",
                    role_with_scope(detail), a->text);
     else if (strstr(em->text, "`firn ") == NULL) /* else the node has advised */

@@ -417,6 +417,14 @@ static enum err get_print_held(const struct cli *c, const char *hash)
     return e;
 }
 
+enum err get_print_file(const struct cli *c, const char *hash)
+{
+    if (c->json)
+        return get_print_held(c, hash);
+    term_line(stdout, hash);
+    return ERR_OK;
+}
+
 enum err get_single(struct cli *c, const struct opts *o,
                     const struct get_source *src, const struct get_file *file,
                     const char *to, struct errmsg *em)
@@ -442,6 +450,7 @@ enum err get_single(struct cli *c, const struct opts *o,
         e = output_open(&out, c, file->hash, to, em);
     if (e != ERR_OK)
         return e;
+    out.download.path = file->path;
     e = file->is_held ? output_fill(&out, c, em)
                       : fetch_start(c, o, &f, &transfer, em);
     if (e == ERR_OK && !file->is_held)
@@ -451,10 +460,7 @@ enum err get_single(struct cli *c, const struct opts *o,
     if (e != ERR_OK || strcmp(to, "-") == 0)
         return e;
     tree_set_time(to, &file->entry->mtime);
-    if (c->json)
-        return get_print_held(c, src->hash);
-    term_line(stdout, src->hash);
-    return ERR_OK;
+    return get_print_file(c, src->hash);
 }
 
 /* ---- a blob without a name ---- */

@@ -42,6 +42,7 @@ struct get_file {
     const char *hash;
     const struct manifest_entry *entry; /* its size may be TREE_SIZE_UNKNOWN */
     bool is_held;                       /* the node has the complete blob */
+    const char *path; /* see struct download; requires `is_held` */
 };
 
 /* Fetch `file`, write it under the name `to`, and print the result. */
@@ -49,6 +50,9 @@ ERR_RESULT enum err get_single(struct cli *c, const struct opts *o,
                                const struct get_source *src,
                                const struct get_file *file, const char *to,
                                struct errmsg *em);
+
+/* Print the result of get_single(). */
+ERR_RESULT enum err get_print_file(const struct cli *c, const char *hash);
 
 /* ---- transfers to the node ---- */
 

@@ -1,4 +1,5 @@
 #include "cli/cmd/import.h"
+#include "cli/cmd/access/login.h"
 
 #include <ctype.h>
 #include <errno.h>
@@ -167,12 +168,15 @@ static enum err follow(struct cli *c, const char *route, json_t **transfer,
     enum err e;
 
     transfer_read(*transfer, &t);
-    e = follow_transfer(c,
-                        &(struct follow){.id = t.id,
-                                         .label = *image != '\0'
-                                                      ? image
-                                                      : api_str(import, "url")},
-                        &last, em);
+    if (*image != '\0' && login_lacks_blobs(c))
+        e = ERR_REFUSED;
+    else
+        e = follow_transfer(
+            c,
+            &(struct follow){.id = t.id,
+                             .label = *image != '\0' ? image
+                                                     : api_str(import, "url")},
+            &last, em);
     if (e == ERR_REFUSED && *image != '\0')
         e = poll_import(c, route, t.id, &last, em);
     if (e == ERR_CANCELLED)

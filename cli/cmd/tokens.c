@@ -3,6 +3,8 @@
 #include <string.h>
 
 #include "base/base64.h"
+#include "base/text.h"
+#include "cli/cmd/access/login.h"
 #include "cli/cmd/cmd.h"
 #include "cli/util/table.h"
 
@@ -53,23 +55,75 @@ enum err login_read(const char *text, bool is_private, struct http_login *out,
     return ERR_OK;
 }
 
+bool login_lacks_blobs(struct cli *c)
+{
+    json_t *session = NULL;
+    const json_t *scope;
+    bool lacks =
+        api_call(c, "GET", "/api/v1/session", NULL, &session, NULL) == ERR_OK;
+    size_t i;
+
+    json_array_foreach(json_object_get(session, "scopes"), i, scope)
+    {
+        if (json_is_string(scope) &&
+            strcmp(json_string_value(scope), "blobs:read") == 0)
+            lacks = false;
+    }
+    json_decref(session);
+    return lacks;
+}
+
 /* ---- commands -----------------------------------------------------------*/
+
+static json_t *split_list(const char *list)
+{
+    json_t *items = json_array();
+
+    while (*list != '\0') {
+        size_t len = strcspn(list, ",");
+
+        json_array_append_new(items, json_stringn(list, len));
+        list += len;
+        list += *list == ',';
+    }
+    return items;
+}
 
 static json_t *scopes_of(const struct opts *o)
 {
     const char *list = opts_value(o, "scope");
-    json_t *scopes = json_array();
 
     if (list == NULL)
-        list = "operator";
-    while (*list != '\0') {
-        size_t len = strcspn(list, ",");
+        list = opts_has(o, "rule") ? "" : "operator";
+    return split_list(list);
+}
 
-        json_array_append_new(scopes, json_stringn(list, len));
-        list += len;
-        list += *list == ',';
+static enum err check_node_has_rules(struct cli *c, struct errmsg *em)
+{
+    json_t *session = NULL;
+    enum err e = api_call(c, "GET", "/api/v1/session", NULL, &session, em);
+
+    if (e == ERR_OK && json_object_get(session, "rules") == NULL) {
+        err_set(em, "The node is too old for name rules. Upgrade it to 0.4.0 "
+                    "or later.");
+        e = ERR_UNSUPPORTED;
     }
-    return scopes;
+    json_decref(session);
+    return e;
+}
+
+enum err login_add_rules(struct cli *c, json_t *body, const char *list,
+                         struct errmsg *em)
+{
+    if (list == NULL)
+        return ERR_OK;
+    if (!utf8_is_text(list, strlen(list))) {
+        err_set(em, "--rule: a rule must be UTF-8 text");
+        return ERR_INVALID;
+    }
+    return json_object_set_new(body, "rules", split_list(list)) == 0
+               ? check_node_has_rules(c, em)
+               : ERR_NOMEM;
 }
 
 static enum err cmd_token_new(struct cli *c, const struct opts *o,
@@ -86,7 +140,9 @@ static enum err cmd_token_new(struct cli *c, const struct opts *o,
     if (days > 0)
         json_object_set_new(body, "expires_s",
                             json_integer((json_int_t)days * DAY_S));
-    e = api_call(c, "POST", TOKENS_PATH, body, &token, em);
+    e = login_add_rules(c, body, opts_value(o, "rule"), em);
+    if (e == ERR_OK)
+        e = api_call(c, "POST", TOKENS_PATH, body, &token, em);
     json_decref(body);
     if (e == ERR_OK && c->json) {
         e = cli_print_json(token);
@@ -102,19 +158,30 @@ static enum err cmd_token_new(struct cli *c, const struct opts *o,
     return e;
 }
 
-static void put_scopes(struct table *t, const json_t *token)
+#define RIGHTS_SIZE 1024
+
+static void append_words(char text[static RIGHTS_SIZE], const json_t *words)
 {
-    const json_t *scopes = json_object_get(token, "scopes"), *one;
-    char text[256] = "";
-    size_t i, len = 0;
+    const json_t *one;
+    size_t i;
 
-    json_array_foreach(scopes, i, one)
+    json_array_foreach(words, i, one)
     {
-        int n = snprintf(text + len, sizeof text - len, "%s%s",
-                         i > 0 ? "," : "", json_string_value(one));
+        size_t len = strlen(text);
 
-        len += n > 0 && (size_t)n < sizeof text - len ? (size_t)n : 0;
+        if (json_is_string(one))
+            snprintf(text + len, RIGHTS_SIZE - len, "%s%s", len > 0 ? "," : "",
+                     json_string_value(one));
     }
+}
+
+void login_put_rights(struct table *t, const json_t *holder)
+{
+    char text[RIGHTS_SIZE];
+
+    snprintf(text, sizeof text, "%s", api_str(holder, "role"));
+    append_words(text, json_object_get(holder, "scopes"));
+    append_words(text, json_object_get(holder, "rules"));
     table_cell(t, text);
 }
 
@@ -136,7 +203,7 @@ static enum err print_tokens(const json_t *items)
         table_cell(&t, api_str(token, "name"));
         table_cell(&t, *expires != '\0' ? expires : "never");
         table_cell(&t, *used != '\0' ? used : "never");
-        put_scopes(&t, token);
+        login_put_rights(&t, token);
     }
     e = table_print(&t);
     table_clear(&t);
@@ -177,6 +244,8 @@ static enum err cmd_token_rm(struct cli *c, const struct opts *o,
 static const struct opt new_options[] = {
     {"scope", 0, "SCOPE,...", OPT_NOTHING,
      "see `firn help token` (default operator)", .is_list = true},
+    {"rule", 0, "RULE,...", OPT_NOTHING,
+     "allow only these names, as in 'images:write=ci-*'", .is_list = true},
     {"days", 0, "N", OPT_NOTHING, "expire after N days"},
     {0},
 };
@@ -187,7 +256,8 @@ static const struct cmd token_subcommands[] = {
      .summary = "create a token and print it",
      .help =
          "Create a token and print it. NAME identifies its holder. The token\n"
-         "is shown only once.",
+         "is shown only once. With --rule, the token has no other scopes than\n"
+         "those of --scope.",
      .options = new_options,
      .min_args = 1,
      .max_args = 1,
@@ -235,7 +305,12 @@ const struct cmd tokens_commands[] = {
          "  configs:read  configs:follow  configs:publish\n"
          "                read, follow or publish configurations\n"
          "  trust:read    read the trusted publishers\n"
-         "  services:call call the services of members",
+         "  services:call call the services of members\n"
+         "\n"
+         "A rule, SCOPE=PATTERN, gives a scope only for some images,\n"
+         "configurations or keys. A pattern is a name, or a prefix and *:\n"
+         "\n"
+         "  firn token new builds --rule 'images:write=ci-*,docs:write=ci/*'",
      .min_args = 1,
      .max_args = CMD_MANY,
      .group = token_subcommands},

@@ -384,6 +384,11 @@ void leases_renew(struct leases *l, const struct disk_address *a,
 }
 
 /* The handle may be under another version with this content; see resolve_hash(). */
+static bool may_select(const struct disk_address *a, const char *name)
+{
+    return !a->keeps_name || strcmp(a->name, name) == 0;
+}
+
 void leases_release(struct leases *l, const struct disk_address *a,
                     const char *client)
 {
@@ -391,7 +396,8 @@ void leases_release(struct leases *l, const struct disk_address *a,
 
     for (size_t it = 0; (lease = map_next(&l->own, &it, NULL)) != NULL;) {
         if (own != NULL ? lease != own
-                        : !hash_equal(&lease->address.hash, &a->hash))
+                        : !hash_equal(&lease->address.hash, &a->hash) ||
+                              !may_select(a, lease->address.name))
             continue;
         disk_use_release(&lease->use, client_number(client), clock_wall_ms());
         update_use(l, lease);
@@ -883,7 +889,7 @@ static enum err resolve_hash(struct leases *l, struct disk_address *a)
         if (hash_equal(&reader.hash, &a->hash))
             return ERR_OK;
     im = catalogue_find_hash(c, &a->hash);
-    if (im != NULL) {
+    if (im != NULL && may_select(a, im->name)) {
         memcpy(a->name, im->name, sizeof a->name);
         memcpy(a->version, im->version, sizeof a->version);
         return ERR_OK;

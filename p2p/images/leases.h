@@ -72,6 +72,7 @@ struct disk_address {
     char name[IMAGE_NAME_SIZE], version[IMAGE_NAME_SIZE];
     bool has_hash;
     struct hash hash;
+    bool keeps_name; /* the hash must not select an image of another name */
 };
 
 /* Resolves the address for a read, and starts or renews its lease. The caller must first wait

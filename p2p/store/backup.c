@@ -278,7 +278,7 @@ static bool is_setting(const char *name)
 {
     static const char *const names[] = {
         "limits",  "overlays", "key",   "tokens",   "http.key", "http.crt",
-        "cluster", "access",   "users", "services", "counters"};
+        "cluster", "access",   "users", "services", "counters", "token-rules"};
 
     for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
         if (strcmp(name, names[i]) == 0)

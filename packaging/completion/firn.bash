@@ -126,12 +126,12 @@ _firn()
         login) kind=nothing; options=" --user --fingerprint --default --url --node --json --quiet --verbose --help " ;;
         logout) kind=nothing; options=" --url --node --json --quiet --verbose --help " ;;
         use) kind=nothing; options=" --url --node --json --quiet --verbose --help " ;;
-        passwd) kind=nothing; options=" --role --url --node --json --quiet --verbose --help " ;;
+        passwd) kind=nothing; options=" --role --rule --url --node --json --quiet --verbose --help " ;;
         user) kind=user-commands; options=" --url --node --json --quiet --verbose --help " ;;
         user\ ls) kind=nothing; options=" --url --node --json --quiet --verbose --help " ;;
         user\ rm) kind=nothing; options=" --url --node --json --quiet --verbose --help " ;;
         token) kind=token-commands; options=" --url --node --json --quiet --verbose --help " ;;
-        token\ new) kind=nothing; options=" --scope --days --url --node --json --quiet --verbose --help " ;;
+        token\ new) kind=nothing; options=" --scope --rule --days --url --node --json --quiet --verbose --help " ;;
         token\ ls) kind=nothing; options=" --url --node --json --quiet --verbose --help " ;;
         token\ rm) kind=nothing; options=" --url --node --json --quiet --verbose --help " ;;
         publisher) kind=publisher-commands; options=" --url --node --json --quiet --verbose --help " ;;
@@ -284,7 +284,9 @@ _firn()
         login:--user|login:-u) kind=nothing ;;
         login:--fingerprint) kind=nothing ;;
         passwd:--role) kind=nothing ;;
+        passwd:--rule) kind=nothing ;;
         token\ new:--scope) kind=nothing ;;
+        token\ new:--rule) kind=nothing ;;
         token\ new:--days) kind=nothing ;;
         doctor:--data-dir) kind=files ;;
         logs:--level|logs:-l) kind=nothing ;;

@@ -131,8 +131,16 @@ static void trust_run(void *arg)
     job->save_error = n->trust.save_error;
     job->refusals = calloc(max + 1, sizeof *job->refusals);
     for (const struct list *it = all->next;
-         job->refusals != NULL && job->len < max; it = it->next)
-        job->refusals[job->len++] = *LIST_ENTRY(it, struct trust_refusal, link);
+         job->refusals != NULL && it != all && job->len < max; it = it->next) {
+        const struct trust_refusal *r =
+            LIST_ENTRY(it, struct trust_refusal, link);
+
+        if (caller_may_name(&job->job.caller,
+                            r->kind == STATEMENT_CONFIG ? SCOPE_CONFIGS_READ
+                                                        : SCOPE_IMAGES_READ,
+                            r->name))
+            job->refusals[job->len++] = *r;
+    }
     job_finish(&job->job, job->refusals != NULL ? ERR_OK : ERR_NOMEM);
 }
 

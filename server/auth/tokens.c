@@ -27,7 +27,14 @@
  *     HASH SCOPES CREATED EXPIRES USED NAME
  *
  * Times are in milliseconds, and scopes are separated by commas. A login token has
- * "login" among its scopes. */
+ * "login" among its scopes.
+ *
+ * The name rules are in the file "token-rules", which an older version neither reads nor rewrites:
+ *
+ *     firn-token-rules 1
+ *     HASH RULES
+ *
+ * That file is saved first, when a token with rules is added. Lines without a token are ignored. */
 #define FILE_MAX (1u << 20)
 #define LOGIN "login"
 #define PREFIX "firn_"
@@ -44,7 +51,7 @@ struct entry {
 
 struct access {
     char dir[PATH_MAX];
-    char path[PATH_MAX + 16];
+    char path[PATH_MAX + 16], rules_path[PATH_MAX + 16];
     struct users *users;
     struct attempts attempts;
     pthread_mutex_t lock; /* protects the fields below */
@@ -76,6 +83,8 @@ unsigned scope_parse(const char *word)
                            SCOPE_BLOBS_READ | SCOPE_DOCS_READ |
                            SCOPE_IMAGES_READ;
 
+    if (strcmp(word, USERS_LIMITED) == 0)
+        return SCOPE_NODE_READ;
     if (strcmp(word, "viewer") == 0)
         return reads;
     if (strcmp(word, "operator") == 0)
@@ -146,6 +155,7 @@ static bool parse_entry(char *line, struct entry *out)
         strlen(line + at) >= sizeof t->name)
         return false;
     snprintf(t->name, sizeof t->name, "%s", line + at);
+    t->rules = (struct rules){0};
     parse_scopes(scopes, t);
     return hash_parse(hash, &out->hash) == ERR_OK;
 }
@@ -196,6 +206,56 @@ static enum err save_tokens(struct access *a)
     return e;
 }
 
+static enum err parse_token_rules(char *line, void *arg)
+{
+    struct access *a = arg;
+    const char *hash_text = strsep(&line, " ");
+    struct rules rules;
+    struct hash hash;
+
+    if (line == NULL || hash_parse(hash_text, &hash) != ERR_OK ||
+        rules_parse(line, &rules) != ERR_OK)
+        return ERR_CORRUPT;
+    for (size_t i = 0; i < a->len; i++)
+        if (hash_equal(&a->at[i].hash, &hash))
+            a->at[i].token.rules = rules;
+    return ERR_OK;
+}
+
+/* A truncated pattern would match other names. */
+static const struct statefile rules_file = {
+    .magic = "firn-token-rules",
+    .version = 1,
+    .parse_line = parse_token_rules,
+    .needs_final_newline = true,
+};
+
+static enum err put_rules(struct buf *out, const struct entry *e)
+{
+    char hash[HASH_TEXT_SIZE];
+
+    if (!rules_any(&e->token.rules))
+        return ERR_OK;
+    hash_format(&e->hash, hash);
+    return buf_printf(out, "%s %s\n", hash, e->token.rules.text);
+}
+
+/* [lock] Save the rules of all tokens, and those of `new`, which is not yet among them. */
+static enum err save_rules(const struct access *a, const struct entry *new)
+{
+    struct buf text;
+    enum err e;
+
+    buf_init(&text, FILE_MAX);
+    e = statefile_header(&rules_file, &text);
+    for (size_t i = 0; i <= a->len && e == ERR_OK; i++)
+        e = put_rules(&text, i < a->len ? &a->at[i] : new);
+    if (e == ERR_OK)
+        e = buf_save(&text, a->rules_path);
+    buf_clear(&text);
+    return e;
+}
+
 bool access_has_tokens(const char *data_dir)
 {
     char path[PATH_MAX + 16];
@@ -218,7 +278,10 @@ enum err access_open(const char *data_dir, struct access **out,
     rng_bytes(&a->owner, sizeof a->owner); /* matches no token */
     snprintf(a->dir, sizeof a->dir, "%s", data_dir);
     path_of(data_dir, a->path);
+    snprintf(a->rules_path, sizeof a->rules_path, "%s/token-rules", data_dir);
     e = statefile_read(&tokens_file, a->path, a, em);
+    if (e == ERR_OK)
+        e = statefile_read(&rules_file, a->rules_path, a, em);
     if (e == ERR_OK || e == ERR_NOT_FOUND)
         e = users_open(data_dir, &a->users, em);
     if (e != ERR_OK) {
@@ -335,7 +398,9 @@ enum err access_add(struct access *a, const struct access_token *t,
     new.token.created_ms = clock_wall_ms();
     new.token.used_ms = 0;
     pthread_mutex_lock(&a->lock);
-    e = add_entry(a, &new);
+    e = rules_any(&t->rules) ? save_rules(a, &new) : ERR_OK;
+    if (e == ERR_OK)
+        e = add_entry(a, &new);
     pthread_mutex_unlock(&a->lock);
     return e;
 }
@@ -460,20 +525,15 @@ static bool has_expired(const struct access_token *t)
 }
 
 /* [lock] */
-static unsigned record_use(struct access *a, struct entry *e)
+static void record_use(struct access *a, struct entry *e)
 {
-    uint64_t now = clock_wall_ms();
-
-    if (e == NULL || has_expired(&e->token))
-        return 0;
-    e->token.used_ms = now;
+    e->token.used_ms = clock_wall_ms();
     if (clock_mono_ms() - a->saved_ms > SAVE_USE_MS) {
         /* Update saved_ms even if saving fails, so that a full disk does not cause a write
          * attempt on every request. */
         a->saved_ms = clock_mono_ms();
         (void)!save_tokens(a);
     }
-    return e->token.scopes;
 }
 
 bool access_token_id(const char *authorization, struct hash *out)
@@ -490,18 +550,23 @@ bool access_token_id(const char *authorization, struct hash *out)
 }
 
 unsigned access_check(struct access *a, const char *authorization,
-                      char name[static ACCESS_NAME_SIZE])
+                      char name[static ACCESS_NAME_SIZE], struct rules *rules)
 {
     struct hash h;
     struct entry *found;
-    unsigned scopes;
+    unsigned scopes = 0;
 
     name[0] = '\0';
+    *rules = (struct rules){0};
     if (!access_token_id(authorization, &h))
         return 0;
     pthread_mutex_lock(&a->lock);
     found = find_hash(a, &h);
-    scopes = record_use(a, found);
+    if (found != NULL && !has_expired(&found->token)) {
+        record_use(a, found);
+        scopes = found->token.scopes;
+        *rules = found->token.rules;
+    }
     if (found != NULL)
         memcpy(name, found->token.name, ACCESS_NAME_SIZE);
     pthread_mutex_unlock(&a->lock);

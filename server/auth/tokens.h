@@ -1,7 +1,7 @@
 /* API tokens and their scopes.
  *
  * A token is a random string that a client sends with each request. It has a name,
- * scopes and an optional expiry time. The file "tokens" in the data directory stores
+ * scopes, name rules and an optional expiry time. The file "tokens" in the data directory stores
  * only the hash of each token, so a token can be displayed only when it is created.
  *
  * Thread: any. */
@@ -12,6 +12,7 @@
 #include <stdint.h>
 
 #include "base/err.h"
+#include "server/auth/rules.h"
 
 /* X(NAME, name in the API, what the scope allows). Each scope is one bit. */
 #define SCOPE_LIST(X)                                                          \
@@ -58,7 +59,8 @@ enum scope {
 const char *scope_text(enum scope one);
 
 /* Convert the name of a scope or role to a bit mask of scopes. Returns 0 for an unknown name.
- * The role "viewer" may read, "operator" may also write, and "admin" may do everything. */
+ * The role "viewer" may read, "operator" may also write, and "admin" may do everything.
+ * The role "limited" has only node:read, which the dashboard needs; it is meant for name rules. */
 unsigned scope_parse(const char *word);
 
 #define ACCESS_NAME_SIZE 65
@@ -66,10 +68,11 @@ unsigned scope_parse(const char *word);
 struct access_token {
     char name[ACCESS_NAME_SIZE]; /* 1 to 64 bytes, no control characters */
     unsigned scopes;             /* enum scope */
-    uint64_t created_ms;         /* wall clock */
-    uint64_t expires_ms;         /* 0: never */
-    uint64_t used_ms;            /* 0: never used; saved lazily */
-    bool is_login; /* created by `firn login`; named USER@MACHINE */
+    struct rules rules;
+    uint64_t created_ms; /* wall clock */
+    uint64_t expires_ms; /* 0: never */
+    uint64_t used_ms;    /* 0: never used; saved lazily */
+    bool is_login;       /* created by `firn login`; named USER@MACHINE */
 };
 
 struct access;
@@ -96,7 +99,7 @@ struct attempts *access_attempts(struct access *a);
 /* A secret consists of "firn_" and 43 characters. */
 #define ACCESS_SECRET_SIZE 49
 
-/* Create a token with the name, scopes and expiry time in `t`, and save it.
+/* Create a token with the name, scopes, rules and expiry time in `t`, and save it.
  *   ERR_EXISTS   the name is in use (but a login token replaces an earlier one)
  *   ERR_LIMIT    the node already has ACCESS_MAX_TOKENS
  *   ERR_INVALID  the name is invalid
@@ -117,11 +120,11 @@ ERR_RESULT enum err access_end_logins(struct access *a, const char *user,
  * array. */
 struct access_token *access_list(struct access *a, size_t *len);
 
-/* Returns the scopes that an Authorization header grants, or 0 if the header is NULL or has
- * no valid token. The header is either "Bearer TOKEN", or "Basic" with any user name and the
+/* Returns the scopes and the rules that an Authorization header grants: none if the header is NULL or
+ * has no valid token. The header is either "Bearer TOKEN", or "Basic" with any user name and the
  * token as the password. `name` receives the token's name, even if the token has expired. */
 unsigned access_check(struct access *a, const char *authorization,
-                      char name[static ACCESS_NAME_SIZE]);
+                      char name[static ACCESS_NAME_SIZE], struct rules *rules);
 
 /* The id of the token in an Authorization header. Unlike a name, an id is never reused.
  * Returns false if `authorization` is NULL or too long. */

@@ -19,10 +19,13 @@
 /* The file has a version line, then one line for each user:
  *
  *     firn-users 1
- *     NAME ROLE CHANGED HASH
+ *     NAME ROLE CHANGED HASH [RULES]
+ *     NAME viewer CHANGED limited HASH [RULES]
  *
- * CHANGED is a time in milliseconds. */
-#define FILE_MAX (64u << 10)
+ * CHANGED is a time in milliseconds. Version 0.3.0 ignores what follows the fourth field. The second
+ * form is for the role "limited", which that version lacks: it finds a user whose password hash is
+ * invalid, so it still requires a login, but refuses that user. */
+#define FILE_MAX (128u << 10)
 
 #define CHECKS_MAX 4
 #define SESSIONS_MAX 1000
@@ -80,21 +83,31 @@ static bool is_user_name(const char *name)
            strspn(name, "abcdefghijklmnopqrstuvwxyz0123456789._-") == len;
 }
 
-static bool is_role(const char *role)
+bool users_is_role(const char *role)
 {
     return strcmp(role, "viewer") == 0 || strcmp(role, "operator") == 0 ||
-           strcmp(role, "admin") == 0;
+           strcmp(role, "admin") == 0 || strcmp(role, USERS_LIMITED) == 0;
 }
 
 static enum err parse_user(char *line, void *arg)
 {
     struct users *u = arg;
     struct user_record *p = &u->at[u->len];
+    int at = 0;
 
     if (u->len == USERS_MAX ||
-        sscanf(line, "%32s %11s %" SCNu64 " %127s", p->user.name, p->user.role,
-               &p->user.changed_ms, p->hash) != 4 ||
-        !is_user_name(p->user.name) || !is_role(p->user.role))
+        sscanf(line, "%32s %11s %" SCNu64 " %127s %n", p->user.name,
+               p->user.role, &p->user.changed_ms, p->hash, &at) != 4 ||
+        !is_user_name(p->user.name) || !users_is_role(p->user.role))
+        return ERR_CORRUPT;
+    if (strcmp(p->hash, USERS_LIMITED) == 0) {
+        snprintf(p->user.role, sizeof p->user.role, USERS_LIMITED);
+        line += at;
+        at = 0;
+        /* If version 0.3.0 has rewritten the file, the user has no valid hash. */
+        (void)sscanf(line, "%127s %n", p->hash, &at);
+    }
+    if (rules_parse(line + at, &p->user.rules) != ERR_OK)
         return ERR_CORRUPT;
     u->len++;
     return ERR_OK;
@@ -113,9 +126,13 @@ static enum err save_users(struct users *u)
     e = statefile_header(&users_file, &text);
     for (size_t i = 0; i < u->len && e == ERR_OK; i++) {
         const struct user_record *p = &u->at[i];
+        bool is_limited = strcmp(p->user.role, USERS_LIMITED) == 0;
 
-        e = buf_printf(&text, "%s %s %" PRIu64 " %s\n", p->user.name,
-                       p->user.role, p->user.changed_ms, p->hash);
+        e = buf_printf(&text, "%s %s %" PRIu64 " %s%s%s%s\n", p->user.name,
+                       is_limited ? "viewer" : p->user.role, p->user.changed_ms,
+                       is_limited ? USERS_LIMITED " " : "", p->hash,
+                       rules_any(&p->user.rules) ? " " : "",
+                       p->user.rules.text);
     }
     if (e == ERR_OK)
         e = buf_save(&text, u->path);
@@ -216,12 +233,13 @@ static enum err set_record(struct users *u, const struct user_record *new)
 }
 
 enum err users_set(struct users *u, const char *name, const char *role,
-                   const char *password_hash)
+                   const struct rules *rules, const char *password_hash)
 {
-    struct user_record new = {.user.changed_ms = clock_wall_ms()};
+    struct user_record new = {
+        .user = {.changed_ms = clock_wall_ms(), .rules = *rules}};
     enum err e;
 
-    if (!is_user_name(name) || !is_role(role))
+    if (!is_user_name(name) || !users_is_role(role))
         return ERR_INVALID;
     snprintf(new.user.name, sizeof new.user.name, "%s", name);
     snprintf(new.user.role, sizeof new.user.role, "%s", role);

@@ -1,6 +1,6 @@
 /* Users, who log in with a name and a password, and their browser sessions.
  *
- * The file "users" in the data directory stores the name, role and password hash of each
+ * The file "users" in the data directory stores the name, role, rules and password hash of each
  * user. Sessions are kept in memory, so a restart ends them.
  *
  * Thread: any. */
@@ -12,17 +12,21 @@
 
 #include "base/err.h"
 #include "crypto/password.h"
+#include "server/auth/rules.h"
 
 #define USER_NAME_SIZE 33
 #define USERS_MAX 100
 #define USERS_FIRST "admin" /* the default user name */
 /* The name of the node's owner in sessions and forwarded calls. No user can have it. */
 #define USERS_OWNER "(owner)"
+/* The role of a user who may use only what name rules allow. */
+#define USERS_LIMITED "limited"
 
 struct user {
     char name[USER_NAME_SIZE]; /* a-z, 0-9, ".", "_" and "-" */
     char role[12];             /* see scope_parse() */
-    uint64_t changed_ms;       /* wall clock; last change of password or role */
+    uint64_t changed_ms;       /* wall clock; of the latest change */
+    struct rules rules;
 };
 
 struct users;
@@ -38,13 +42,16 @@ void users_free(struct users *u); /* may be NULL */
 /* Does any user exist? Takes no lock. */
 bool users_any(const struct users *u);
 
-/* Add a user, or change a user's password and role, and save the file. A change ends all
+bool users_is_role(const char *role);
+
+/* Add a user, or change a user's password, role and rules, and save the file. A change ends all
  * sessions of that user.
  *   ERR_INVALID  the name or the role is invalid
  *   ERR_LIMIT    the node already has USERS_MAX users
  *   ERR_IO, ERR_NO_SPACE, ERR_NOMEM */
 ERR_RESULT enum err users_set(struct users *u, const char *name,
-                              const char *role, const char *password_hash);
+                              const char *role, const struct rules *rules,
+                              const char *password_hash);
 
 /* Remove a user and the user's sessions. ERR_NOT_FOUND, ERR_IO, ERR_NO_SPACE, ERR_NOMEM */
 ERR_RESULT enum err users_remove(struct users *u, const char *name);

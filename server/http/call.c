@@ -865,7 +865,7 @@ static enum MHD_Result proceed(struct call *c)
 {
     if (c->is_answered_raw)
         return MHD_NO;
-    if (c->caller.scopes == 0)
+    if (!caller_has_rights(&c->caller))
         api_call_owes_body(c->api, c->conn, false);
     if (c->is_waiting)
         resume_after_job(c);
@@ -939,7 +939,7 @@ enum MHD_Result call_on_request(void *cls, struct MHD_Connection *conn,
         return MHD_NO;
     if (!c->has_begun) {
         begin(c, method, version);
-        if (c->caller.scopes == 0)
+        if (!caller_has_rights(&c->caller))
             api_call_owes_body(c->api, c->conn, true);
         return leave_headers(c);
     }

@@ -6,6 +6,11 @@
 #include "server/http/reply.h"
 #include "server/http/server.h"
 
+bool caller_has_rights(const struct caller *who)
+{
+    return who->scopes != 0 || rules_any(&who->rules);
+}
+
 bool caller_is_owner(const struct caller *who)
 {
     return who->kind == CALLER_OWNER ||
@@ -38,16 +43,46 @@ bool caller_may_read(const struct caller *who, enum acl_kind kind)
     return caller_decide(who, ACL_READ, kind).verdict == ACL_ALLOWED;
 }
 
+bool caller_may_name(const struct caller *who, enum scope scope,
+                     const char *name)
+{
+    const struct acl_object any = {.kind = ACL_ROUTE, .scope = scope};
+
+    return caller_decide_object(who, ACL_CALL, &any).verdict == ACL_ALLOWED ||
+           rules_allow(&who->rules, scope, slice_of_string(name));
+}
+
+void reply_lacks_scope(struct call *c, enum scope scope, const char *name)
+{
+    const struct rules *rules = &c->caller.rules;
+
+    atomic_fetch_add(&api_stats(c->api)->refused, 1);
+    if (!rules_any(rules))
+        reply_problem(c, PROBLEM_SCOPE_MISSING,
+                      "the request needs the scope %s", scope_text(scope));
+    else if (name != NULL)
+        reply_problem(c, PROBLEM_SCOPE_MISSING,
+                      "the request needs the scope %s for \"%s\", but the "
+                      "login has the rules %s",
+                      scope_text(scope), name, rules->text);
+    else
+        reply_problem(c, PROBLEM_SCOPE_MISSING,
+                      "the request needs the scope %s without a limit, but the "
+                      "login has the rules %s",
+                      scope_text(scope), rules->text);
+}
+
 void reply_denied(struct call *c, struct decision d)
 {
     const char *name = api_context(c->api)->node->name;
 
     assert(d.verdict != ACL_ALLOWED);
+    if (d.verdict == ACL_DENIED_SCOPE) {
+        reply_lacks_scope(c, d.scope, NULL);
+        return;
+    }
     atomic_fetch_add(&api_stats(c->api)->refused, 1);
-    if (d.verdict == ACL_DENIED_SCOPE)
-        reply_problem(c, PROBLEM_SCOPE_MISSING,
-                      "the request needs the scope %s", scope_text(d.scope));
-    else if (d.verdict == ACL_DENIED_FORWARDED)
+    if (d.verdict == ACL_DENIED_FORWARDED)
         reply_problem(c, PROBLEM_ONLY_HERE,
                       "%s does not accept this request through another node.",
                       name);

@@ -27,12 +27,16 @@ struct caller {
         CALLER_NOBODY   /* no valid login */
     } kind;
     char name[ACCESS_NAME_SIZE];   /* "" for HERE, OWNER and NOBODY */
-    unsigned scopes;               /* enum scope */
+    unsigned scopes;               /* enum scope; for all names */
+    struct rules rules;            /* TOKEN and SESSION; never forwarded */
     struct hash token;             /* TOKEN: see access_token_id() */
     char session[SESSION_ID_SIZE]; /* SESSION */
     char node[NODE_ID_HEX_SIZE];   /* MEMBER: the id of the forwarding node */
     struct acl_peer peer;          /* MEMBER: that node, when the call began */
 };
+
+/* Does the caller have any scope or rule? */
+bool caller_has_rights(const struct caller *who);
 
 /* Is the caller the node's owner, directly or in a browser session from a login link? */
 bool caller_is_owner(const struct caller *who);
@@ -54,6 +58,14 @@ struct decision caller_decide_object(const struct caller *who,
 
 /* For lists and streams, which omit what their caller may not read. */
 bool caller_may_read(const struct caller *who, enum acl_kind kind);
+
+/* Does the caller have `scope` for the image or configuration `name`, in general or by a rule? */
+bool caller_may_name(const struct caller *who, enum scope scope,
+                     const char *name);
+
+/* [http] Reply with status 403, naming the scope and the caller's rules. `name` is that of the
+ * refused object, or NULL. */
+void reply_lacks_scope(struct call *c, enum scope scope, const char *name);
 
 /* [http] Reply with status 403. `d` must be a refusal. */
 void reply_denied(struct call *c, struct decision d);

@@ -50,6 +50,10 @@
       "An empty value marks a deleted key. To delete the key, send DELETE.")   \
     X(PEER_BANNED, "peer_banned", 403, false, "The peer is banned",            \
       "Lift the ban with POST /api/v1/peers/{id}/unban.")                      \
+    X(PEER_DENIED, "peer_denied", 403, false,                                  \
+      "Another node does not allow this node to download the file",            \
+      "Change the access rule of the node that `detail` names, or share the "  \
+      "file there.")                                                           \
     X(DOC_READ_ONLY, "doc_read_only", 403, false,                              \
       "The document is read-only on this node",                                \
       "Join the document again with a write ticket (POST /api/v1/docs/join).") \

@@ -92,8 +92,9 @@ static void choose_name(struct node *n)
 
 static enum err open_key(struct node *n, struct errmsg *em)
 {
-    static const char *const secrets[] = {"http.key", "tokens", "users",
-                                          "cluster",  "access", "settings"};
+    static const char *const secrets[] = {"http.key",    "tokens",  "users",
+                                          "token-rules", "cluster", "access",
+                                          "settings"};
     char path[PATH_MAX + 16];
 
     for (size_t i = 0; i < sizeof secrets / sizeof *secrets; i++) {

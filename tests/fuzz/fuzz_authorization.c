@@ -72,7 +72,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
 
     if (tokens == NULL)
         tokens = open_tokens();
-    scopes = access_check(tokens, header, name);
+    scopes = access_check(tokens, header, name, &(struct rules){0});
     REQUIRE(scopes == (has_token(header, VALID) ? SCOPE_NODE_READ : 0));
     REQUIRE(strcmp(name, has_token(header, VALID)     ? VALID
                          : has_token(header, EXPIRED) ? EXPIRED

@@ -56,6 +56,7 @@ static void check_tokens(const char *path)
     for (size_t i = 0; i < len; i++)
         REQUIRE(strcmp(list[i].name, again[i].name) == 0 &&
                 list[i].scopes == again[i].scopes &&
+                strcmp(list[i].rules.text, again[i].rules.text) == 0 &&
                 list[i].expires_ms == again[i].expires_ms &&
                 list[i].is_login == again[i].is_login);
     free(list);
@@ -70,7 +71,7 @@ static void check_users(const char *path)
 
     if (users_open(fuzz_dir(), &u, NULL) != ERR_OK)
         return;
-    (void)!users_set(u, "fuzz", "viewer", "hash");
+    (void)!users_set(u, "fuzz", "viewer", &(struct rules){0}, "hash");
     list = users_list(u, &len);
     users_free(u);
     REQUIRE_OK(users_open(fuzz_dir(), &u, NULL));

@@ -69,7 +69,7 @@ static enum err check_may_set_password(struct cli *c, struct errmsg *em)
 }
 
 enum err password_set(struct cli *c, const char *user, const char *role,
-                      struct errmsg *em)
+                      const char *rules, struct errmsg *em)
 {
     struct thing t = {.method = "PUT", .prefix = USERS_PATH "/", .name = user};
     char password[PASSWORD_SIZE];
@@ -86,7 +86,9 @@ enum err password_set(struct cli *c, const char *user, const char *role,
     }
     if (role != NULL)
         json_object_set_new(body, "role", json_string(role));
-    e = thing_call(c, &t, body, NULL, em);
+    e = login_add_rules(c, body, rules, em);
+    if (e == ERR_OK)
+        e = thing_call(c, &t, body, NULL, em);
     json_decref(body);
     return e;
 }
@@ -100,7 +102,8 @@ static enum err cmd_passwd(struct cli *c, const struct opts *o,
     http_prefer_socket(c->http);
     e = check_may_set_password(c, em);
     if (e == ERR_OK)
-        e = password_set(c, user, opts_value(o, "role"), em);
+        e = password_set(c, user, opts_value(o, "role"), opts_value(o, "rule"),
+                         em);
     if (e == ERR_OK)
         cli_note(c, "This node now requires a login. Log in with a browser or "
                     "with\n`firn login URL`. Tokens stay valid; "
@@ -334,7 +337,7 @@ static enum err cmd_user_ls(struct cli *c, const struct opts *o,
         json_array_foreach(items, i, user)
         {
             table_cell(&t, api_str(user, "name"));
-            table_cell(&t, api_str(user, "role"));
+            login_put_rights(&t, user);
             table_cell(&t, api_str(user, "changed"));
         }
         e = table_print(&t);
@@ -370,7 +373,9 @@ static const struct opt login_options[] = {
 };
 
 static const struct opt passwd_options[] = {
-    {"role", 0, "ROLE", OPT_NOTHING, "viewer, operator or admin"},
+    {"role", 0, "ROLE", OPT_NOTHING, "limited, viewer, operator or admin"},
+    {"rule", 0, "RULE,...", OPT_NOTHING,
+     "also allow these names; see `firn help token`", .is_list = true},
     {0},
 };
 
@@ -378,7 +383,7 @@ static const struct cmd user_subcommands[] = {
     {.name = "user ls",
      .synopsis = "",
      .summary = "list users",
-     .help = "List the users who have a password, and their roles.",
+     .help = "List the users who have a password, with their roles and rules.",
      .exec = cmd_user_ls},
     {.name = "user rm",
      .synopsis = "NAME...",
@@ -436,7 +441,9 @@ const struct cmd login_commands[] = {
          "Set the password of USER (default admin) for the dashboard and\n"
          "`firn login`. The command prompts for the password or reads it from\n"
          "standard input. Logins that used the old password are revoked.\n"
-         "Users other than admin are viewers unless --role is given.\n"
+         "Users other than admin are viewers unless --role is given. With\n"
+         "--rule, a new user has the role limited, and can use only those "
+         "names.\n"
          "\n"
          "Until the first password is set, every user of this machine has\n"
          "full access without a login. Setting the first password requires\n"

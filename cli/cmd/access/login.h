@@ -5,9 +5,24 @@
 
 #include "cli/cmd/cmd.h"
 
-/* Read a new password from the terminal or standard input, and set it for `user`. A NULL `role`
- * keeps the role. ERR_INVALID: no valid password was given. Other errors as for api_call(). */
+struct table;
+
+/* Read a new password from the terminal or standard input, and set it for `user`. `role` and
+ * `rules` may be NULL. ERR_INVALID: no valid password was given. Other errors as for api_call(). */
 ERR_RESULT enum err password_set(struct cli *c, const char *user,
-                                 const char *role, struct errmsg *em);
+                                 const char *role, const char *rules,
+                                 struct errmsg *em);
+
+/* Set the field "rules" to the comma-separated `list`. NULL adds no field, because an older node
+ * refuses it. ERR_INVALID, ERR_UNSUPPORTED (such a node), and the errors of api_call(). */
+ERR_RESULT enum err login_add_rules(struct cli *c, json_t *body,
+                                    const char *list, struct errmsg *em);
+
+/* Does the node report that the login lacks blobs:read? Asking first keeps a refusal out of the
+ * audit log. */
+bool login_lacks_blobs(struct cli *c);
+
+/* Add a cell with the role or the scopes of a user or token, followed by its rules. */
+void login_put_rights(struct table *t, const json_t *holder);
 
 cmd_fn cmd_use;

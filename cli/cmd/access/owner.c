@@ -204,7 +204,7 @@ static enum err cmd_remote_enable(struct cli *c, const struct opts *o,
     if (e == ERR_OK)
         e = api_call(c, "GET", REMOTE_PATH, NULL, NULL, em);
     if (e == ERR_OK && !has_password)
-        e = password_set(c, "admin", NULL, em);
+        e = password_set(c, "admin", NULL, NULL, em);
     if (e == ERR_OK) {
         cli_note(c, has_password ? "The existing passwords stay valid."
                                  : "The password of admin is set. Local users "

@@ -1,10 +1,18 @@
 /* firn images get, and an image as a source for `firn get`. */
+#include <fcntl.h>
+#include <limits.h>
 #include <stdio.h>
 #include <string.h>
+#include <unistd.h>
 
+#include "base/text.h"
+#include "cli/client/get_list.h"
 #include "cli/client/resolve.h"
+#include "cli/cmd/access/login.h"
 #include "cli/cmd/get.h"
+#include "cli/cmd/get_files.h"
 #include "cli/cmd/images/images.h"
+#include "formats/file_tree.h"
 
 /* ---- an image as a source for `firn get` ---- */
 
@@ -49,25 +57,108 @@ static void find_base(struct cli *c, const json_t *image,
     path_clear(&p);
 }
 
-enum err image_source(struct cli *c, struct image_ref *ref,
-                      struct get_source *out, struct errmsg *em)
+static void read_source(const json_t *image, struct get_source *out)
 {
-    json_t *image = NULL;
-    const char *format;
-    enum err e = image_find(c, ref, &image, em);
+    const char *format = api_str(image, "format");
 
-    if (e != ERR_OK)
-        return e;
-    format = api_str(image, "format");
     snprintf(out->hash, sizeof out->hash, "%s", api_str(image, "hash"));
     snprintf(out->name, sizeof out->name, "%.100s-%.100s.%.10s",
              api_str(image, "name"), api_str(image, "version"),
              strcmp(format, "raw") == 0 ? "img" : format);
     out->is_named = out->is_image = true;
+}
+
+enum err image_source(struct cli *c, struct image_ref *ref,
+                      struct get_source *out, struct errmsg *em)
+{
+    json_t *image = NULL;
+    enum err e = image_find(c, ref, &image, em);
+
+    if (e != ERR_OK)
+        return e;
+    read_source(image, out);
     if (strcmp(api_str(image, "state"), "complete") != 0)
         find_base(c, image, out->base);
     json_decref(image);
     return ERR_OK;
+}
+
+/* ---- a login that cannot read blobs ---- */
+
+/* Returns ERR_EXISTS if the file has the content `hash`, and ERR_CONFLICT if it has another. */
+static enum err check_existing(const char *file, const char *hash,
+                               struct errmsg *em)
+{
+    int fd = open(file, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+    char found[HASH_TEXT_SIZE] = "";
+    uint64_t size;
+
+    if (fd < 0 && access(file, F_OK) != 0)
+        return ERR_OK;
+    if (fd >= 0) {
+        (void)!file_hash(fd, -1, found, &size);
+        close(fd);
+    }
+    if (strcmp(found, hash) == 0)
+        return ERR_EXISTS;
+    err_set(em, "%s differs; --force replaces it", file);
+    return ERR_CONFLICT;
+}
+
+/* Download the disk by the image's name. The node fetches missing parts during the response. */
+static enum err get_disk(struct cli *c, const struct opts *o,
+                         const json_t *image, struct errmsg *em)
+{
+    struct manifest_entry entry = {.size = api_u64(image, "size", 0)};
+    struct get_source src = {0};
+    struct get_file file = {.hash = src.hash, .entry = &entry, .is_held = true};
+    const char *to = opts_value(o, "output");
+    char named[PATH_MAX];
+    struct path p;
+    enum err e = ERR_OK;
+
+    read_source(image, &src);
+    if (to == NULL || (strcmp(to, "-") != 0 && get_is_folder(to))) {
+        snprintf(named, sizeof named, "%s/%s", to != NULL ? to : ".",
+                 path_last_part(src.name));
+        to = named;
+        e = opts_has(o, "force") ? ERR_OK : check_existing(to, src.hash, em);
+    }
+    if (e == ERR_EXISTS)
+        return get_print_file(c, src.hash);
+    image_path(&p, api_str(image, "name"), api_str(image, "version"), "/disk");
+    path_query(&p, "hash", src.hash);
+    path_query(&p, "timeout", opts_value(o, "timeout"));
+    file.path = path_text(&p);
+    if (e == ERR_OK)
+        e = file.path != NULL ? get_single(c, o, &src, &file, to, em)
+                              : ERR_NOMEM;
+    path_clear(&p);
+    return e;
+}
+
+static enum err get_by_name(struct cli *c, const struct opts *o,
+                            struct image_ref *ref, struct errmsg *em)
+{
+    json_t *image = NULL;
+    enum err e = image_find(c, ref, &image, em);
+
+    if (e == ERR_OK)
+        e = get_disk(c, o, image, em);
+    json_decref(image);
+    return e;
+}
+
+/* These options need a transfer, and therefore the scopes of blobs. */
+static bool needs_transfer(const struct opts *o)
+{
+    static const char *const names[] = {"keep", "detach", "peer", "priority",
+                                        "max-rate"};
+
+    for (size_t i = 0; i < sizeof names / sizeof *names; i++)
+        if (opts_has(o, names[i]))
+            return true;
+    return false;
 }
 
 /* ---- firn images get ---- */
@@ -112,6 +203,9 @@ enum err cmd_images_get(struct cli *c, const struct opts *o, struct errmsg *em)
         return ERR_INVALID;
     }
     e = image_ref_read(opts_arg(o, 0), opts_arg(o, 1), &ref, em);
+    if (e == ERR_OK && !needs_transfer(o) && login_lacks_blobs(c))
+        return cli_result(get_by_name(c, o, &ref, em), em, "images get %s",
+                          opts_arg(o, 0));
     if (e == ERR_OK)
         e = image_source(c, &ref, &src, em);
     if (e == ERR_OK) {

@@ -78,7 +78,7 @@ static void decode_target(const struct call *c, bool has_params,
  * caller. */
 static const char *caller_kind_name(const struct caller *who)
 {
-    if (who->scopes == 0)
+    if (!caller_has_rights(who))
         return NULL;
     switch (who->kind) {
     case CALLER_HERE:
@@ -121,7 +121,7 @@ void call_audit(struct call *c)
         r != NULL &&
         (c->is_change || (route_is_write(r) && r->scope != SCOPE_IMAGES_READ &&
                           r->scope != SCOPE_CONFIGS_FOLLOW)) &&
-        (who->scopes != 0 || c->status < 400);
+        (caller_has_rights(who) || c->status < 400);
     char address[CALL_CLIENT_SIZE] = "unix", target[TARGET_SIZE];
     char name[ACCESS_NAME_SIZE];
 

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/clock.h"
+#include "server/api/auth/name_rules.h"
 #include "server/api/routes.h"
 #include "server/auth/throttle.h"
 #include "server/auth/tokens.h"
@@ -95,6 +96,7 @@ static bool find_session_caller(struct call *c)
         return false;
     who->kind = CALLER_SESSION;
     who->scopes = scope_parse(user.role);
+    who->rules = user.rules;
     snprintf(who->name, sizeof who->name, "%s", user.name);
     snprintf(who->session, sizeof who->session, "%s", id);
     return true;
@@ -107,8 +109,9 @@ static void call_find_login(struct call *c)
     struct caller *who = &c->caller;
 
     *who = (struct caller){.kind = CALLER_TOKEN};
-    who->scopes = access_check(api_access(c->api), given, who->name);
-    if (who->scopes != 0)
+    who->scopes =
+        access_check(api_access(c->api), given, who->name, &who->rules);
+    if (caller_has_rights(who))
         (void)access_token_id(given, &who->token);
     else if (!find_session_caller(c))
         who->kind = CALLER_NOBODY;
@@ -266,12 +269,27 @@ struct decision caller_decide_route(const struct caller *who,
     return d;
 }
 
+/* A rule lends its scope only to this decision, so that the other conditions of the route still
+ * apply. The handler sees the caller without that scope. */
+static struct decision decide_call(const struct call *c)
+{
+    struct caller who = c->caller;
+
+    who.scopes |= call_scope_by_rule(c);
+    return caller_decide_route(&who, c->route);
+}
+
 bool call_check_route(struct call *c)
 {
-    struct decision d = caller_decide_route(&c->caller, c->route);
+    struct decision d = decide_call(c);
 
     if (d.verdict == ACL_ALLOWED && passes_csrf_check(c))
         return true;
+    if (d.verdict == ACL_DENIED_SCOPE && rules_any(&c->caller.rules) &&
+        route_rule_use(c->route) == RULE_BY_PATH) {
+        reply_lacks_scope(c, d.scope, c->args[0]);
+        return false;
+    }
     if (d.verdict != ACL_ALLOWED && c->caller.kind != CALLER_NOBODY) {
         reply_denied(c, d);
         return false;

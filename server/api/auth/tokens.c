@@ -6,6 +6,7 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "server/api/auth/login.h"
+#include "server/api/auth/name_rules.h"
 #include "server/api/routes.h"
 #include "server/auth/tokens.h"
 #include "server/http/items.h"
@@ -27,10 +28,11 @@ json_t *json_scopes(unsigned scopes)
 
 static json_t *json_token(const struct access_token *t)
 {
-    return json_pack("{s:s, s:o, s:o, s:o, s:o}", "name", t->name, "scopes",
-                     json_scopes(t->scopes), "created",
-                     json_time(t->created_ms), "expires",
-                     json_time(t->expires_ms), "used", json_time(t->used_ms));
+    return json_pack("{s:s, s:o, s:o, s:o, s:o, s:o}", "name", t->name,
+                     "scopes", json_scopes(t->scopes), "rules",
+                     json_rules(&t->rules), "created", json_time(t->created_ms),
+                     "expires", json_time(t->expires_ms), "used",
+                     json_time(t->used_ms));
 }
 
 void handle_token_list(struct call *c)
@@ -45,7 +47,7 @@ void handle_token_list(struct call *c)
     free(list);
 }
 
-static bool read_scopes(struct json_in *in, unsigned *out)
+static void read_rights(struct json_in *in, struct access_token *t)
 {
     const json_t *list = json_in_array(in, "scopes"), *word;
     size_t i;
@@ -60,11 +62,12 @@ static bool read_scopes(struct json_in *in, unsigned *out)
                 in, "scopes",
                 "each item must be viewer, operator, admin, or a scope such as "
                 "blobs:read");
-        *out |= scopes;
+        t->scopes |= scopes;
     }
-    if (*out == 0)
+    (void)json_in_rules(in, &t->rules);
+    json_in_check_rules(in, &t->rules, t->scopes);
+    if (t->scopes == 0 && !rules_any(&t->rules))
         json_in_refuse(in, "scopes", "at least one scope is required");
-    return !in->failed;
 }
 
 static void reply_failure(struct call *c, enum err e,
@@ -113,8 +116,9 @@ static void add_token(struct call *c, const struct access_token *t)
     log_info(LOG_HTTP, "token \"%s\" was created", t->name);
     snprintf(text, sizeof text, "%s%s%s", secret, *pin != '\0' ? "." : "", pin);
     reply_json(c, 201,
-               json_pack("{s:s, s:o, s:s}", "name", t->name, "scopes",
-                         json_scopes(t->scopes), "token", text));
+               json_pack("{s:s, s:o, s:o, s:s}", "name", t->name, "scopes",
+                         json_scopes(t->scopes), "rules", json_rules(&t->rules),
+                         "token", text));
     explicit_bzero(secret, sizeof secret);
     explicit_bzero(text, sizeof text);
 }
@@ -134,8 +138,7 @@ void handle_token_add(struct call *c)
     else
         snprintf(t.name, sizeof t.name, "%s", name);
     json_in_integer(&in, "expires_s", 1, 36500 * DAY_S, &seconds);
-    if (!read_scopes(&in, &t.scopes) && !in.failed)
-        return;
+    read_rights(&in, &t);
     if (seconds > 0)
         t.expires_ms = clock_wall_ms() + seconds * 1000;
     if (json_in_end(&in))

@@ -16,6 +16,7 @@
 #include "base/log.h"
 #include "base/workers.h"
 #include "server/api/auth/login.h"
+#include "server/api/auth/name_rules.h"
 #include "server/api/routes.h"
 #include "server/auth/throttle.h"
 #include "server/auth/tokens.h"
@@ -32,8 +33,10 @@ struct password_job {
     struct work work;
     struct users *users; /* for users_end_check() */
     char name[USER_NAME_SIZE];
-    char role[12];   /* "" keeps the current role */
-    bool is_checked; /* check `password` against `hash` */
+    char role[12];
+    struct rules rules;
+    uint64_t changed_ms; /* of the user, when the login began */
+    bool is_checked;     /* check `password` against `hash` */
     char password[PASSWORD_MAX + 1];
     char hash[PASSWORD_HASH_SIZE];
     char new_password[PASSWORD_MAX + 1]; /* "" if none was given */
@@ -291,9 +294,10 @@ static void reply_caller(struct call *c)
         api_tls_pin(c->api, &pin, NULL) != ERR_OK)
         pin = "";
     reply_json(c, 200,
-               json_pack("{s:s, s:o, s:o, s:o, s:o, s:b, s:b}", "kind",
+               json_pack("{s:s, s:o, s:o, s:o, s:o, s:o, s:b, s:b}", "kind",
                          kinds[who->kind], "name", json_text(who->name),
-                         "scopes", json_scopes(who->scopes), "login",
+                         "scopes", json_scopes(who->scopes), "rules",
+                         json_rules(&who->rules), "login",
                          json_text(login_method(c)), "fingerprint",
                          json_text(pin), "may_forward", forwards,
                          "may_set_passwords", may_set_passwords(c)));
@@ -336,6 +340,7 @@ static void reply_token(struct call *c, const struct password_job *p,
                         const struct user *user)
 {
     struct access_token t = {.scopes = scope_parse(user->role),
+                             .rules = user->rules,
                              .is_login = true};
     char secret[ACCESS_SECRET_SIZE];
     enum err e;
@@ -351,8 +356,9 @@ static void reply_token(struct call *c, const struct password_job *p,
         reply_err(c, e, SUBJECT_NODE, NULL);
     else
         reply_json(c, 201,
-                   json_pack("{s:s, s:o, s:s}", "name", t.name, "scopes",
-                             json_scopes(t.scopes), "token", secret));
+                   json_pack("{s:s, s:o, s:o, s:s}", "name", t.name, "scopes",
+                             json_scopes(t.scopes), "rules",
+                             json_rules(&t.rules), "token", secret));
     explicit_bzero(secret, sizeof secret);
 }
 
@@ -367,7 +373,8 @@ static void reply_session(struct call *c, const struct password_job *p,
         return;
     }
     c->caller = (struct caller){.kind = CALLER_SESSION,
-                                .scopes = scope_parse(user->role)};
+                                .scopes = scope_parse(user->role),
+                                .rules = user->rules};
     snprintf(c->caller.name, sizeof c->caller.name, "%s", user->name);
     reply_caller(c);
     set_cookie(c, id);
@@ -378,7 +385,7 @@ static void reply_session(struct call *c, const struct password_job *p,
 static enum err save_password(struct call *c, const struct password_job *p)
 {
     struct access *access = api_access(c->api);
-    enum err e = users_set(p->users, p->name, p->role, p->hash);
+    enum err e = users_set(p->users, p->name, p->role, &p->rules, p->hash);
 
     if (e == ERR_OK)
         e = access_end_logins(access, p->name, NULL);
@@ -387,7 +394,21 @@ static enum err save_password(struct call *c, const struct password_job *p)
     return e;
 }
 
-static void login_finished(struct call *c)
+/* Makes a check of a user and the change that depends on it one step among the HTTP threads. */
+static pthread_mutex_t change_lock = PTHREAD_MUTEX_INITIALIZER;
+
+/* Saving a new password also saves the role and rules from before the password check. It must not
+ * undo what an administrator has changed in the meantime. */
+static bool was_changed(const struct password_job *p)
+{
+    char hash[PASSWORD_HASH_SIZE];
+    struct user now;
+
+    return p->is_checked && (!users_find(p->users, p->name, &now, hash) ||
+                             now.changed_ms != p->changed_ms);
+}
+
+static void finish_login(struct call *c)
 {
     const struct password_job *p = c->job;
     char client[CALL_CLIENT_SIZE], hash[PASSWORD_HASH_SIZE];
@@ -408,6 +429,11 @@ static void login_finished(struct call *c)
         return;
     }
     forgive_attempts(c, p->name);
+    if (was_changed(p)) {
+        reply_problem(c, PROBLEM_LOGIN_FAILED,
+                      "the user was changed during the login");
+        return;
+    }
     if (p->new_password[0] != '\0')
         e = save_password(c, p);
     if (e != ERR_OK) {
@@ -424,6 +450,13 @@ static void login_finished(struct call *c)
         reply_token(c, p, &user);
     else
         reply_session(c, p, &user);
+}
+
+static void login_finished(struct call *c)
+{
+    pthread_mutex_lock(&change_lock);
+    finish_login(c);
+    pthread_mutex_unlock(&change_lock);
 }
 
 /* Copy a string field to `out`, which holds `max` + 1 bytes. */
@@ -465,8 +498,10 @@ static bool find_user(struct call *c, struct password_job *p)
         return false;
     }
     p->is_checked = true;
-    if (users_find(p->users, p->name, &user, p->hash))
-        memcpy(p->role, user.role, sizeof p->role);
+    (void)users_find(p->users, p->name, &user, p->hash);
+    memcpy(p->role, user.role, sizeof p->role);
+    p->rules = user.rules;
+    p->changed_ms = user.changed_ms;
     return true;
 }
 
@@ -566,8 +601,9 @@ void handle_link_redeem(struct call *c)
 
 static json_t *json_user(const struct user *u)
 {
-    return json_pack("{s:s, s:s, s:o}", "name", u->name, "role", u->role,
-                     "changed", json_time(u->changed_ms));
+    return json_pack("{s:s, s:s, s:o, s:o}", "name", u->name, "role", u->role,
+                     "rules", json_rules(&u->rules), "changed",
+                     json_time(u->changed_ms));
 }
 
 void handle_user_list(struct call *c)
@@ -581,9 +617,6 @@ void handle_user_list(struct call *c)
         reply_items(c, json_list(list, len, json_user), "name");
     free(list);
 }
-
-/* Makes the check of a condition and the change one step among the HTTP threads. */
-static pthread_mutex_t change_lock = PTHREAD_MUTEX_INITIALIZER;
 
 /* Find the user that the path names. Returns `etag`, or NULL if there is no such user. */
 static const char *find_user_etag(struct call *c, struct user *u,
@@ -668,12 +701,28 @@ static void read_role(struct json_in *in, struct password_job *p)
 
     if (role == NULL)
         return;
-    if (strcmp(role, "viewer") != 0 && strcmp(role, "operator") != 0 &&
-        strcmp(role, "admin") != 0)
+    if (!users_is_role(role))
         json_in_refuse(in, "role",
-                       "the role must be viewer, operator or admin");
+                       "the role must be limited, viewer, operator or admin");
     else
         snprintf(p->role, sizeof p->role, "%s", role);
+}
+
+/* Read the role and the rules. `old` is zeroed for a new user. A new role discards the old rules. */
+static void read_rights(struct json_in *in, struct password_job *p,
+                        const struct user *old)
+{
+    bool has_rules = json_in_rules(in, &p->rules);
+    const char *role = strcmp(p->name, USERS_FIRST) == 0 ? "admin"
+                       : rules_any(&p->rules)            ? USERS_LIMITED
+                                                         : "viewer";
+
+    snprintf(p->role, sizeof p->role, "%s",
+             old->role[0] != '\0' ? old->role : role);
+    read_role(in, p);
+    if (!has_rules && strcmp(p->role, old->role) == 0)
+        p->rules = old->rules;
+    json_in_check_rules(in, &p->rules, scope_parse(p->role));
 }
 
 void handle_user_put(struct call *c)
@@ -692,23 +741,19 @@ void handle_user_put(struct call *c)
     is_known = strlen(c->args[0]) < sizeof p->name &&
                users_find(p->users, p->name, &old, p->hash);
     read_text(&in, "password", PASSWORD_MIN, PASSWORD_MAX, p->new_password);
-    read_role(&in, p);
+    read_rights(&in, p, &old);
     if (!is_known && p->new_password[0] == '\0')
         json_in_refuse(&in, "password", "a new user needs a password");
     if (!json_in_end(&in))
         return;
-    if (p->role[0] == '\0')
-        snprintf(p->role, sizeof p->role, "%s",
-                 is_known                            ? old.role
-                 : strcmp(p->name, USERS_FIRST) == 0 ? "admin"
-                                                     : "viewer");
     if (is_known && strcmp(p->role, old.role) == 0 &&
+        strcmp(p->rules.text, old.rules.text) == 0 &&
         p->new_password[0] != '\0')
         call_name_change(c, "password");
     else
-        call_name_change(c, "%s%srole=%s", is_known ? "" : "new ",
-                         p->new_password[0] != '\0' ? "password " : "",
-                         p->role);
+        call_name_change(c, "%s%srole=%s%s%s", is_known ? "" : "new ",
+                         p->new_password[0] != '\0' ? "password " : "", p->role,
+                         rules_any(&p->rules) ? " rules=" : "", p->rules.text);
     if (strlen(c->args[0]) >= sizeof p->name)
         reply_invalid(c, "?name", "the name is too long");
     else

@@ -262,6 +262,9 @@ static void reply_not_pulled(struct call *c, enum err e,
     case ERR_TIMEOUT:
         reply_problem(c, PROBLEM_FETCH_TIMEOUT, "%s", why);
         break;
+    case ERR_REFUSED:
+        reply_problem(c, PROBLEM_PEER_DENIED, "%s", why);
+        break;
     case ERR_NOMEM:
     case ERR_LIMIT:
     case ERR_NO_SPACE:

@@ -12,6 +12,7 @@
 #include "base/loop.h"
 #include "base/text.h"
 #include "raft/kv_txn.h"
+#include "server/api/auth/name_rules.h"
 #include "server/api/long_poll.h"
 #include "server/api/routes.h"
 #include "server/api/status/events.h"
@@ -24,6 +25,7 @@
 #include "server/published/record.h"
 
 #define TTL_MAX_S ((double)KV_TTL_MAX_MS / 1000)
+#define SCAN_KEYS 1000 /* read at once for a list that rules filter */
 
 /* ---- on the loop: keys --------------------------------------------------*/
 
@@ -34,6 +36,7 @@ struct kv_job {
     struct consensus_query read;
     char key[KV_KEY_MAX + 1]; /* or the prefix of a list */
     char after[KV_KEY_MAX + 1];
+    size_t limit; /* of a list; `read` may ask for more */
     uint8_t *value;
     size_t value_len;
     /* ---- */
@@ -50,6 +53,12 @@ static bool is_hidden(const uint8_t *key, size_t len)
     return slice_has_prefix(all, slice_of_string(IMPORT_KEY_PREFIX)) ||
            slice_has_prefix(all, slice_of_string(CONFIG_KEY_PREFIX)) ||
            slice_has_prefix(all, slice_of_string(CONFIG_FOLLOWER_PREFIX));
+}
+
+static bool is_shown(const struct caller *who, struct slice key)
+{
+    return !is_hidden(key.ptr, key.len) &&
+           caller_may_key(who, SCOPE_DOCS_READ, key, false);
 }
 
 void kv_describe_missing(const struct daemon *daemon, struct errmsg *em)
@@ -475,6 +484,16 @@ void handle_kv_get(struct call *c)
         call_run_any(c, reply_value);
 }
 
+static void list_keys(struct call *c, struct slice after);
+
+/* Is the caller limited to the keys of its rules? */
+static bool is_limited(const struct call *c)
+{
+    return (c->caller.scopes & SCOPE_DOCS_READ) == 0;
+}
+
+/* A cursor is a key. A caller with rules therefore gets only a cursor that it may read, and a page
+ * without such a key is skipped. */
 static void reply_list(struct call *c)
 {
     const struct kv_job *job = c->job;
@@ -482,36 +501,63 @@ static void reply_list(struct call *c)
     json_t *items = json_array();
     char next[KV_KEY_MAX + 1] = "";
     struct kv_entry e = {0};
+    struct slice last = {0};
+    bool has_more;
 
     if (job->job.err != ERR_OK) {
         json_decref(items);
         reply_kv_err(c, &job->job);
         return;
     }
-    while (consensus_next_entry(&entries, &e))
-        if (!is_hidden(e.key.ptr, e.key.len))
-            items = json_push(items, json_entry(&e));
-    if (job->result.has_more && e.key.len > 0)
-        snprintf(next, sizeof next, "%.*s", (int)e.key.len,
-                 (const char *)e.key.ptr);
+    has_more = job->result.has_more;
+    while (consensus_next_entry(&entries, &e)) {
+        if (!is_shown(&c->caller, e.key))
+            continue;
+        if (json_array_size(items) == job->limit) {
+            has_more = true;
+            break;
+        }
+        items = json_push(items, json_entry(&e));
+        last = e.key;
+    }
+    if (!is_limited(c))
+        last = e.key;
+    if (has_more && last.len == 0 && e.key.len > 0) {
+        json_decref(items);
+        list_keys(c, e.key);
+        return;
+    }
+    if (has_more && last.len > 0)
+        snprintf(next, sizeof next, "%.*s", (int)last.len,
+                 (const char *)last.ptr);
     reply_page_object(c,
                       json_pack("{s:o, s:o}", "items", items, "revision",
                                 json_u64(job->result.revision)),
                       next[0] != '\0' ? next : NULL);
 }
 
-void handle_kv_list(struct call *c)
+/* `after` replaces the cursor of the request, unless it is empty. */
+static void list_keys(struct call *c, struct slice after)
 {
     struct kv_job *job = call_job(c, sizeof *job, kv_run, kv_release);
 
-    if (job == NULL || !read_limit(c, &job->read.limit) ||
+    if (job == NULL || !read_limit(c, &job->limit) ||
         !read_strength(c, &job->read) ||
         !read_key_text(c, "?prefix", uri_param(&c->uri, "prefix"), job->key) ||
         !read_key_text(c, "?cursor", uri_param(&c->uri, "cursor"), job->after))
         return;
     job->job.timeout_ms = 2 * KV_WRITE_MS;
     job->read.is_list = true;
+    job->read.limit = is_limited(c) ? SCAN_KEYS : job->limit;
+    if (after.len > 0)
+        snprintf(job->after, sizeof job->after, "%.*s", (int)after.len,
+                 (const char *)after.ptr);
     call_run_any(c, reply_list);
+}
+
+void handle_kv_list(struct call *c)
+{
+    list_keys(c, (struct slice){0});
 }
 
 /* ---- recovery -----------------------------------------------------------*/
@@ -573,12 +619,13 @@ static bool has_cluster(const struct daemon *daemon)
     return info.state != CONSENSUS_NONE;
 }
 
-static bool is_selected(const struct kv_change *c, const char *prefix)
+static bool is_selected(const struct kv_change *c, const char *prefix,
+                        const struct caller *who)
 {
     size_t len = strlen(prefix);
 
     return c->key_len >= len && memcmp(c->bytes, prefix, len) == 0 &&
-           !is_hidden(c->bytes, c->key_len);
+           is_shown(who, (struct slice){c->bytes, c->key_len});
 }
 
 /* ---- on the loop: long poll -----------------------------------------------*/
@@ -610,7 +657,7 @@ static bool gather_changes(struct kv_changes_job *job)
         if (job->has_more)
             break;
         job->next = c->revision;
-        if (!is_selected(c, job->prefix))
+        if (!is_selected(c, job->prefix, &job->job.caller))
             continue;
         bytes += CHANGE_BYTES + c->key_len + c->value_len;
         job->items = json_push(job->items, json_change(c));
@@ -669,6 +716,7 @@ static void changes_release(void *arg)
 
 struct key_stream {
     struct daemon *daemon;
+    struct caller caller;
     struct event_sink *sink;
     struct kv_watcher watcher;
     struct timer *timer; /* continues a paused stream */
@@ -713,7 +761,7 @@ static void send_changes(struct kv_watcher *w)
                          json_pack("{s:s}", "reason",
                                    "changes were lost; read the keys again"));
     for (; c != NULL; c = node_kv_next(kv, c)) {
-        if (!is_selected(c, s->prefix)) {
+        if (!is_selected(c, s->prefix, &s->caller)) {
             s->since = c->revision;
         } else if (sent++ == STREAM_PORTION || sse_is_congested(s->sink)) {
             if (!timer_is_active(s->timer))
@@ -791,6 +839,7 @@ static void stream_changes(struct call *c, const char *prefix)
         return;
     }
     s->daemon = c->daemon;
+    s->caller = c->caller;
     snprintf(s->prefix, sizeof s->prefix, "%s", prefix);
     call_listen(c,
                 &(struct event_sink){.source = &keys_source, .source_arg = s});

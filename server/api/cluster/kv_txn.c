@@ -9,6 +9,7 @@
 #include "base/text.h"
 #include "raft/kv_txn.h"
 #include "server/api/auth/login.h"
+#include "server/api/auth/name_rules.h"
 #include "server/api/cluster/kv.h"
 #include "server/api/routes.h"
 #include "server/http/json.h"
@@ -62,11 +63,7 @@ static void txn_run(void *arg)
     struct consensus_info info;
 
     consensus_get_info(c, &info);
-    /* The outcome of a comparison reveals the value. */
-    if (count_ops(&job->txn, KV_OP_IF_VALUE) > 0 &&
-        !job_may(&job->job, ACL_READ, ACL_DOCUMENT)) {
-        job_finish(&job->job, ERR_ACCESS);
-    } else if (info.state == CONSENSUS_NONE) {
+    if (info.state == CONSENSUS_NONE) {
         job_finish(&job->job, ERR_UNSUPPORTED);
     } else if (!info.has_reserve) {
         job->lacks_level = true;
@@ -170,6 +167,22 @@ static void audit_txn(struct call *c, const struct kv_txn *txn)
                      count_ops(txn, KV_OP_PUT));
 }
 
+/* False: a refusal was replied. */
+static bool check_op(struct call *c, const struct kv_op *op)
+{
+    bool is_prefix = op->kind == KV_OP_DELETE_PREFIX;
+    enum scope needed =
+        op->kind >= KV_OP_DELETE ? SCOPE_DOCS_WRITE : SCOPE_DOCS_READ;
+
+    /* A writer learns the revision of a key anyway, but a comparison would reveal its value. */
+    if (caller_may_key(&c->caller, needed, op->key, is_prefix) ||
+        (op->kind != KV_OP_IF_VALUE &&
+         caller_may_key(&c->caller, SCOPE_DOCS_WRITE, op->key, is_prefix)))
+        return true;
+    call_refuse_name(c, needed, op->key);
+    return false;
+}
+
 /* Copy the transaction into the job of the call. NULL: an error was replied. */
 static struct txn_job *new_txn_job(struct call *c, const struct kv_txn *txn)
 {
@@ -179,6 +192,9 @@ static struct txn_job *new_txn_job(struct call *c, const struct kv_txn *txn)
     if (job == NULL)
         return NULL;
     job->job.timeout_ms = 2 * KV_WRITE_MS;
+    for (size_t i = 0; i < txn->len; i++)
+        if (!check_op(c, &txn->ops[i]))
+            return NULL;
     audit_txn(c, txn);
     buf_init(&job->encoded, KV_TXN_ENCODED_MAX);
     e = kv_txn_encode(txn, &job->encoded);

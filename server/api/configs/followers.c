@@ -252,7 +252,8 @@ static void list_answered(struct call *c)
     items = j->result != NULL ? json_array() : NULL;
     json_object_foreach(j->result, name, item)
     {
-        items = json_push(items, json_incref(item));
+        if (caller_may_name(&c->caller, SCOPE_CONFIGS_READ, name))
+            items = json_push(items, json_incref(item));
     }
     reply_items(c, items, "name");
 }

@@ -126,6 +126,7 @@ void handle_image_disk(struct call *c)
         return;
     job->is_head = c->is_head;
     job->disk.address.has_hash = hash != NULL;
+    job->disk.address.keeps_name = !caller_may_read(&c->caller, ACL_IMAGE);
     snprintf(job->disk.address.name, IMAGE_NAME_SIZE, "%s", c->args[0]);
     snprintf(job->disk.address.version, IMAGE_NAME_SIZE, "%s", c->args[1]);
     call_run_any(c, reply_disk);

@@ -87,6 +87,7 @@ static void start_job(struct call *c, job_fn *run)
         return;
     }
     o->address.has_hash = true;
+    o->address.keeps_name = !caller_may_read(&c->caller, ACL_IMAGE);
     snprintf(o->address.name, IMAGE_NAME_SIZE, "%s", c->args[0]);
     snprintf(o->address.version, IMAGE_NAME_SIZE, "%s", c->args[1]);
     snprintf(o->client, sizeof o->client, "%s", client);

@@ -7,6 +7,7 @@
 #include "images/overlay_file.h"
 #include "images/overlays.h"
 #include "server/api/auth/login.h"
+#include "server/api/auth/name_rules.h"
 #include "server/api/blobs/blobs.h"
 #include "server/api/images/images.h"
 #include "server/api/routes.h"
@@ -44,6 +45,13 @@ static json_t *json_overlay(const struct node *n,
         json_time(r->registered_ms));
 }
 
+/* Without rules, the route has decided: even a caller that may only write sees its image. */
+static bool may_see(const struct caller *who, const char *name)
+{
+    return !rules_any(&who->rules) ||
+           caller_may_name(who, SCOPE_IMAGES_READ, name);
+}
+
 static json_t *list_overlays(const struct http_job *job,
                              const struct overlay_filter *f)
 {
@@ -52,7 +60,8 @@ static json_t *list_overlays(const struct http_job *job,
 
     for (size_t it = 0;
          (r = overlays_next(job->daemon->overlays, f, &it)) != NULL;)
-        items = json_push(items, json_overlay(job->node, r));
+        if (may_see(&job->caller, r->name))
+            items = json_push(items, json_overlay(job->node, r));
     return items;
 }
 
@@ -137,8 +146,18 @@ static void register_overlay(struct overlay_job *j)
 
 static void unregister_overlay(struct overlay_job *j)
 {
-    overlays_unregister(j->job.daemon->overlays,
-                        &(struct overlay_filter){.id = j->r.id}, job_done, j);
+    const struct overlay_filter f = {.id = j->r.id};
+    const struct registered_overlay *r;
+
+    for (size_t it = 0;
+         (r = overlays_next(j->job.daemon->overlays, &f, &it)) != NULL;) {
+        if (!caller_may_name(&j->job.caller, SCOPE_IMAGES_WRITE, r->name) &&
+            !job_may(&j->job, ACL_WRITE, ACL_IMAGE)) {
+            job_finish(&j->job, ERR_ACCESS);
+            return;
+        }
+    }
+    overlays_unregister(j->job.daemon->overlays, &f, job_done, j);
 }
 
 static void on_synced(enum err e, void *arg)
@@ -254,6 +273,7 @@ void handle_overlay_register(struct call *c)
     call_name_object(c, j->r.path);
     if (json_in_end(&in) && image_check_name(c, "/name", j->r.name) &&
         image_check_name(c, "/version", j->r.version) &&
+        call_check_name(c, SCOPE_IMAGES_READ, j->r.name) &&
         (j->r.is_by_name || read_hash(c, hash, &j->r.hash)))
         call_run_any(c, reply_registered);
 }

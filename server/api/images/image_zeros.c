@@ -163,6 +163,7 @@ void handle_image_zeros(struct call *c)
         !read_hash(c, hash != NULL ? hash : "", &z->disk.address.hash))
         return;
     z->disk.address.has_hash = true;
+    z->disk.address.keeps_name = !caller_may_read(&c->caller, ACL_IMAGE);
     snprintf(z->disk.address.name, IMAGE_NAME_SIZE, "%s", c->args[0]);
     snprintf(z->disk.address.version, IMAGE_NAME_SIZE, "%s", c->args[1]);
     call_run_any(c, reply_zeros);

@@ -308,7 +308,8 @@ static enum err add_items(struct image_list_job *list)
     while (e == ERR_OK &&
            (im = list->lists_refused ? catalogue_next_refused(c, &it)
                                      : catalogue_next(c, &it)) != NULL) {
-        if (!matches_filter(&list->filter, im))
+        if (!matches_filter(&list->filter, im) ||
+            !caller_may_name(&list->job.caller, SCOPE_IMAGES_READ, im->name))
             continue;
         /* Conflicting entries of a version must be on the same page, because the cursor skips
          * the entire version. */

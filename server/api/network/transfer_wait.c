@@ -17,6 +17,7 @@ struct transfer_wait_job {
     /* ---- */
     enum err err; /* of the latest look-up */
     enum transfer_state state;
+    bool is_denied; /* a peer has refused the transfer */
     json_t *transfer;
     char etag[ETAG_MAX];
 };
@@ -29,8 +30,11 @@ static void look_up(struct transfer_wait_job *w, bool describes)
 
     w->err = info != NULL ? transfer_get(w->job.node->transfers, w->id, info)
                           : ERR_NOMEM;
-    if (w->err == ERR_OK)
+    if (w->err == ERR_OK) {
         w->state = info->state;
+        w->is_denied = info->state == TRANSFER_FAILED &&
+                       info->err == ERR_REFUSED && info->import == NULL;
+    }
     if (w->err == ERR_OK && describes) {
         w->transfer = json_transfer(info, daemon_transfer_tag(w->job.daemon));
         transfer_etag(info, w->etag);
@@ -86,10 +90,14 @@ static void reply_unsuccessful(struct call *c,
         json_object_get(json_object_get(w->transfer, "error"), "detail"));
     json_t *more = json_pack("{s:O}", "transfer", w->transfer);
 
+    /* The audit log has the start of the transfer, and gets the refusal too. */
+    if (w->is_denied)
+        c->is_audited = false;
     if (w->state == TRANSFER_FAILED)
-        reply_problem_with(c, PROBLEM_TRANSFER_FAILED, more,
-                           "The transfer %s failed: %s", id,
-                           error != NULL ? error : "the cause is unknown");
+        reply_problem_with(
+            c, w->is_denied ? PROBLEM_PEER_DENIED : PROBLEM_TRANSFER_FAILED,
+            more, "The transfer %s failed: %s", id,
+            error != NULL ? error : "the cause is unknown");
     else if (w->state == TRANSFER_CANCELLED)
         reply_problem_with(c, PROBLEM_TRANSFER_CANCELLED, more,
                            "The transfer %s was cancelled.", id);

@@ -65,7 +65,7 @@ static bool is_routine(const struct call *c, const char *code)
 {
     /* /readyz reports a state with 503, and a prober repeats it every few seconds. */
     if (c->route == NULL || c->route->scope == SCOPE_NONE ||
-        c->caller.scopes == 0)
+        !caller_has_rights(&c->caller))
         return c->status != 500 && c->status != 507;
     return (c->status == 404 && is_read(c)) ||
            (code != NULL &&

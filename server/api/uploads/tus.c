@@ -19,6 +19,7 @@
 
 #include "base/clock.h"
 #include "base/rng.h"
+#include "server/api/auth/name_rules.h"
 #include "server/api/blobs/blobs.h"
 #include "server/api/images/images.h"
 #include "server/api/routes.h"
@@ -465,6 +466,7 @@ static bool use_query(struct call *c, const char *query,
     target->is_cached = true;
     return image_check_name(c, "?image", c->args[0] ? c->args[0] : "") &&
            image_check_name(c, "?version", c->args[1] ? c->args[1] : "") &&
+           call_check_name(c, SCOPE_IMAGES_WRITE, c->args[0]) &&
            image_check_query(c);
 }
 

@@ -17,6 +17,8 @@ static struct users *open_users(void)
     return u;
 }
 
+static const struct rules no_rules;
+
 TEST(users, a_user_survives_a_restart)
 {
     struct users *u = open_users();
@@ -25,9 +27,9 @@ TEST(users, a_user_survives_a_restart)
 
     CHECK(!users_any(u) && !users_exist(test_dir()));
     CHECK_OK(password_hash("correct horse", hash));
-    CHECK_ERR(users_set(u, "a b", "admin", hash), ERR_INVALID);
-    CHECK_ERR(users_set(u, "anna", "king", hash), ERR_INVALID);
-    CHECK_OK(users_set(u, "anna", "viewer", hash));
+    CHECK_ERR(users_set(u, "a b", "admin", &no_rules, hash), ERR_INVALID);
+    CHECK_ERR(users_set(u, "anna", "king", &no_rules, hash), ERR_INVALID);
+    CHECK_OK(users_set(u, "anna", "viewer", &no_rules, hash));
     users_free(u);
 
     u = open_users();
@@ -65,14 +67,14 @@ TEST(users, a_new_password_ends_the_sessions)
     char one[SESSION_ID_SIZE], two[SESSION_ID_SIZE];
     struct user user;
 
-    CHECK_OK(users_set(u, "anna", "viewer", "x"));
-    CHECK_OK(users_set(u, "bert", "admin", "y"));
+    CHECK_OK(users_set(u, "anna", "viewer", &no_rules, "x"));
+    CHECK_OK(users_set(u, "bert", "admin", &no_rules, "y"));
     CHECK_ERR(session_new(u, "anna", "old", one), ERR_AUTH);
     CHECK_OK(session_new(u, "anna", "x", one));
     CHECK_OK(session_new(u, "bert", "y", two));
     CHECK(session_find(u, one, HOUR, true, &user));
     CHECK_STR(user.name, "anna");
-    CHECK_OK(users_set(u, "anna", "viewer", "z"));
+    CHECK_OK(users_set(u, "anna", "viewer", &no_rules, "z"));
     CHECK(!session_find(u, one, HOUR, true, &user));
     CHECK(session_find(u, two, HOUR, true, &user));
     session_end(u, two);
@@ -91,7 +93,7 @@ TEST(users, the_setup_code_is_valid_until_a_password_is_set)
     CHECK_EQ_U64(strlen(code), USERS_CODE_SIZE - 1);
     CHECK(users_code_matches(u, code));
     CHECK(!users_code_matches(u, ""));
-    CHECK_OK(users_set(u, "admin", "admin", "x"));
+    CHECK_OK(users_set(u, "admin", "admin", &no_rules, "x"));
     CHECK(!users_code_matches(u, code) && !users_has_code(u));
     users_free(u);
 }
@@ -110,6 +112,6 @@ TEST(users, a_login_link_works_once_and_expires)
     CHECK(session_find(u, id, HOUR, true, &user));
     CHECK_STR(user.name, USERS_OWNER);
     CHECK(!login_link_redeem(u, late, LINK_VALID_MS, id));
-    CHECK_ERR(users_set(u, USERS_OWNER, "viewer", "x"), ERR_INVALID);
+    CHECK_ERR(users_set(u, USERS_OWNER, "viewer", &no_rules, "x"), ERR_INVALID);
     users_free(u);
 }

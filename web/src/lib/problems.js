@@ -35,6 +35,7 @@ const advice = {
   p2p_disabled: 'Set p2p.enabled=true and restart the node.',
   p2p_stopped: 'Start it under “This node”.',
   peer_banned: 'Unban it under Nodes.',
+  peer_denied: 'Change the access rule of the node that has the file.',
   peer_timeout: checkNode,
   peer_unreachable: checkNode,
   route_not_found: 'The node may run an older version.',

@@ -96,6 +96,8 @@ export function whyNot(scope, isLocal = adminScopes.includes(scope)) {
   if (machine && isLocal) return 'This is possible only in the node’s own dashboard.';
   const scopes = session.value?.scopes;
   if (!scopes || scopes.some((held) => implies(held, scope))) return '';
+  // A rule includes reading. The node decides about each name.
+  if (session.value?.rules?.some((rule) => rule.startsWith(scope.replace(/read$/, '')))) return '';
   if (adminScopes.includes(scope) || scope === 'import') return 'This needs the admin role.';
   return `This needs the ${scope.endsWith('read') ? 'viewer' : 'operator'} role${
     machine && ', and a node that accepts such requests from other nodes'}.`;

@@ -9,7 +9,7 @@ import { useLoad } from '../../state/loading.js';
 import { session } from '../../state/login.js';
 import { now } from '../../state/node.js';
 import { say } from '../../state/page.js';
-import { roles } from './access_users.js';
+import { roles, RulesField, splitRules } from './access_users.js';
 import { ask, Badge, Button, Command, confirmLoss, Field, withText } from '../controls.js';
 import { Choices, lifetimes, When } from '../lists.js';
 import { Card, Empty, Pending, Table } from '../page.js';
@@ -37,6 +37,7 @@ function TokenFields() {
       choices=${[...reading, ...writing, ...special].sort().map((value) => ({ value, text: value }))} />
       <p class="hint">The holder of configs:publish writes files on every follower, and the holder of
         services:call uses the services of all nodes. Of the roles, only admin includes these two.</p>`}
+    <${RulesField} />
     <${Field} label="Expires after" name="expires" options=${[...lifetimes, ['', 'Never']]}
       defaultValue="2592000" />`;
 }
@@ -55,14 +56,14 @@ function exampleOf(token, scopes) {
 /** @param {Rest.Token[]} tokens */
 const createToken = (tokens) => ask({
   title: 'Create a token', confirm: 'Create token', body: html`<${TokenFields} />`,
-  async run({ name, role, expires }, form) {
+  async run({ name, role, rules, expires }, form) {
     const wanted = role ? [role] : form.getAll('scope');
-    if (!wanted.length) throw new Error('Select at least one scope.');
+    if (!wanted.length && !rules) throw new Error('Select at least one scope.');
     // Browsers resolve these names in a path, so the page could not revoke such a token.
     if (/^\.\.?$/.test(name)) throw new Error('Choose a name that is not only dots.');
     if (tokens.some((it) => it.name === name)) throw new Error(`A token named ${name} already exists.`);
     const { token, scopes } = await edit(call('POST', routes.tokens(),
-      { name, scopes: wanted, expires_s: Number(expires) || undefined }));
+      { name, scopes: wanted, rules: splitRules(rules), expires_s: Number(expires) || undefined }));
     ask({
       title: `The token ${visible(name)} was created`, isWide: true,
       body: html`
@@ -88,7 +89,7 @@ const revokeToken = ({ name }) => confirmLoss({
 /** @type {Columns<Rest.Token>} */
 const columns = [
   { title: 'Name', cell: (t) => visible(t.name) },
-  { title: 'Access', cell: (t) => accessOf(t.scopes) },
+  { title: 'Access', cell: (t) => visible([accessOf(t.scopes), ...t.rules ?? []].filter(Boolean).join(', ')) },
   { title: 'Created', className: 'extra', cell: (t) => html`<${When} time=${t.created} />` },
   { title: 'Last used', cell: (t) => html`<${When} time=${t.used} />` },
   { title: 'Expires', cell: (t) => (Date.parse(t.expires ?? '') < now.value

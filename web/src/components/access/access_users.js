@@ -1,5 +1,6 @@
 // The users of this node.
 import { html } from 'htm/preact';
+import { visible } from '../../lib/format.js';
 import { call } from '../../api/client.js';
 import { routes } from '../../api/routes.js';
 import { edit } from '../../state/lists.js';
@@ -14,6 +15,16 @@ import { Card, Empty, Pending, Table } from '../page.js';
 export const roles = [['viewer', 'Viewer: can read'], ['operator', 'Operator: can read and write'],
   ['admin', 'Admin: can also manage access and the cluster']];
 
+const userRoles = [...roles, ['limited', 'Limited: node status, and the names of the rules']];
+
+/** @param {{ rules?: string[] }} props */
+export const RulesField = ({ rules = [] }) => html`
+  <${Field} label="Rules" name="rules" defaultValue=${rules.join(' ')} autocapitalize="none"
+    hint="Optional. Each rule adds a scope for some names, as in images:write=ci-* docs:read=ci/*" />`;
+
+/** @type {(text: string) => string[]} */
+export const splitRules = (text) => text.match(/[^\s,]+/g) ?? [];
+
 /** @type {(name: string) => boolean} */
 const isMe = (name) => session.value?.kind === 'session' && session.value.name === name;
 
@@ -27,9 +38,10 @@ async function change(method, name, done, fields) {
 /** @type {(name: string) => string} */
 const loginsEnd = (name) => (isMe(name) ? 'You will be logged out.' : `All logins of ${name} will end.`);
 
-/** @param {{ role: string }} props */
-const RoleField = ({ role }) => html`
-  <${Field} label="Role" name="role" options=${roles} defaultValue=${role} />`;
+/** @param {{ role: string, rules?: string[] }} props */
+const RoleField = ({ role, rules }) => html`
+  <${Field} label="Role" name="role" options=${userRoles} defaultValue=${role} />
+  <${RulesField} rules=${rules} />`;
 
 const PasswordField = () => html`
   <${Field} label="New password" name="password" type="password" autocomplete="new-password" required
@@ -47,19 +59,20 @@ const addUser = (users) => ask({
       throw new Error('The name may contain only lowercase letters, digits, dots, hyphens and underscores.');
     // The same request would replace the password of an existing user.
     if (users.some((user) => user.name === name)) throw new Error(`The user ${name} already exists.`);
-    return change('PUT', name, `${name} was added`, fields);
+    return change('PUT', name, `${name} was added`, { ...fields, rules: splitRules(fields.rules) });
   },
 });
 
 /** @type {(user: Rest.User, users: Rest.User[], why: string) => unknown} */
-function menuOf({ name, role }, users, why) {
+function menuOf({ name, role, rules }, users, why) {
   const whyLast = why || (role === 'admin' && users.filter((it) => it.role === role).length === 1
     ? 'This is the only admin. Add another admin first.' : '');
   return html`<${Menu} label=${`More for ${name}`} items=${[
     { label: 'Change role…', why: whyLast, run: () => ask({
       title: `Change the role of ${name}`, confirm: 'Change role',
-      body: html`<${RoleField} role=${role} /><p>${loginsEnd(name)}</p>`,
-      run: (fields) => change('PUT', name, `${name} now has the role ${fields.role}`, fields),
+      body: html`<${RoleField} role=${role} rules=${rules} /><p>${loginsEnd(name)}</p>`,
+      run: (fields) => change('PUT', name, `${name} now has the role ${fields.role}`,
+        { ...fields, rules: splitRules(fields.rules) }),
     }) },
     { label: 'Set password…', why, run: () => ask({
       title: `Set the password of ${name}`, confirm: 'Set password',
@@ -92,7 +105,8 @@ export function Users() {
         <${Table} label="Users" rows=${users} keyOf=${(/** @type {Rest.User} */ u) => u.name}
         columns=${/** @type {Columns<Rest.User>} */ ([
           { title: 'Name', cell: (u) => html`${u.name} ${isMe(u.name) && html`<${Badge}>you<//>`}` },
-          { title: 'Role', cell: (u) => roles.find(([role]) => role === u.role)?.[1] },
+          { title: 'Role', cell: (u) => visible([userRoles.find(([role]) => role === u.role)?.[1],
+            ...u.rules ?? []].join(', ')) },
           { title: 'Changed', cell: (u) => html`<${When} time=${u.changed} />` },
           { cell: (u) => menuOf(u, users, whyNoPasswords()) },
         ])} />` : html`

@@ -1,0 +1,185 @@
+#include "server/api/auth/name_rules.h"
+
+#include <string.h>
+
+#include "base/text.h"
+#include "images/image_name.h"
+#include "raft/kv.h"
+#include "server/api/auth/login.h"
+#include "server/http/json.h"
+#include "server/http/routes.h"
+
+/* ---- routes ---------------------------------------------------------------*/
+
+/* List a route only if it neither shows nor changes anything but the objects of the checked names.
+ * tests/unit/server_api/test_name_rules.c requires a decision for each route. */
+static const struct {
+    const char *operation;
+    enum rule_use use;
+} uses[] = {
+    {"closeImage", RULE_BY_PATH},
+    {"deleteImage", RULE_BY_PATH},
+    {"deleteImagePlacement", RULE_BY_PATH},
+    {"deleteOldImages", RULE_BY_PATH},
+    {"getImage", RULE_BY_PATH},
+    {"getImageContent", RULE_BY_PATH},
+    {"getImageDisk", RULE_BY_PATH},
+    {"getImageImport", RULE_BY_PATH},
+    {"getImagePlacement", RULE_BY_PATH},
+    {"getImageStatement", RULE_BY_PATH},
+    {"getImageZeros", RULE_BY_PATH},
+    {"importImage", RULE_BY_PATH},
+    {"openImage", RULE_BY_PATH},
+    {"patchImage", RULE_BY_PATH},
+    {"putImage", RULE_BY_PATH},
+    {"putImagePlacement", RULE_BY_PATH},
+    {"listImages", RULE_BY_HANDLER},
+    {"listOverlays", RULE_BY_HANDLER},
+    {"registerOverlay", RULE_BY_HANDLER},
+    {"unregisterOverlay", RULE_BY_HANDLER},
+    {"createImageUpload", RULE_BY_HANDLER},
+    {"continueImageUpload", RULE_BY_HANDLER},
+    /* These reach only the caller's own uploads, or no object at all. */
+    {"deleteImageUpload", RULE_BY_HANDLER},
+    {"getImageUpload", RULE_BY_HANDLER},
+    {"listImageUploads", RULE_BY_HANDLER},
+    {"getUploadOptions", RULE_BY_HANDLER},
+
+    {"deleteConfiguration", RULE_BY_PATH},
+    {"forgetFollower", RULE_BY_PATH},
+    {"getConfiguration", RULE_BY_PATH},
+    {"getRevisionBatch", RULE_BY_PATH},
+    {"getRevisionBlob", RULE_BY_PATH},
+    {"getRevisionContent", RULE_BY_PATH},
+    {"listFollowers", RULE_BY_PATH},
+    {"listRevisions", RULE_BY_PATH},
+    {"publishConfiguration", RULE_BY_PATH},
+    {"reportFollower", RULE_BY_PATH},
+    {"rollBackConfiguration", RULE_BY_PATH},
+    {"listConfigurations", RULE_BY_HANDLER},
+
+    {"deleteKey", RULE_BY_PATH},
+    {"getKey", RULE_BY_PATH},
+    {"putKey", RULE_BY_PATH},
+    {"renewKey", RULE_BY_PATH},
+    {"deleteKeys", RULE_BY_HANDLER},
+    {"getKeyChanges", RULE_BY_HANDLER},
+    {"listKeys", RULE_BY_HANDLER},
+    {"transactKeys", RULE_BY_HANDLER},
+
+    {"getTrust", RULE_BY_HANDLER},
+};
+
+enum rule_use route_rule_use(const struct route *r)
+{
+    for (size_t i = 0; i < sizeof uses / sizeof *uses; i++)
+        if (strcmp(uses[i].operation, r->id) == 0)
+            return uses[i].use;
+    return RULE_NEVER;
+}
+
+/* The scopes whose rules admit the route. A client reads the upload options before it sends a disk,
+ * and the cluster's id before it makes or checks a signature. */
+static unsigned admitting_scopes(const struct route *r)
+{
+    if (strcmp(r->id, "getUploadOptions") == 0)
+        return SCOPE_IMAGES_WRITE;
+    if (strcmp(r->id, "getTrust") == 0)
+        return SCOPE_IMAGES_READ | SCOPE_CONFIGS_READ;
+    return r->scope;
+}
+
+/* The handler uses the same decoded string, and neither keys nor names are resolved as paths. */
+static bool allows_path(const struct call *c, enum scope scope)
+{
+    struct slice name = slice_of_string(c->args[0]);
+
+    if (scope == SCOPE_DOCS_READ || scope == SCOPE_DOCS_WRITE)
+        return caller_may_key(&c->caller, scope, name, false);
+    return image_name_is_valid(c->args[0]) &&
+           rules_allow(&c->caller.rules, scope, name);
+}
+
+unsigned call_scope_by_rule(const struct call *c)
+{
+    enum scope scope = c->route->scope;
+    enum rule_use use;
+
+    if ((rules_scopes(&c->caller.rules) & admitting_scopes(c->route)) == 0)
+        return 0;
+    use = route_rule_use(c->route);
+    if (use == RULE_NEVER || (use == RULE_BY_PATH && !allows_path(c, scope)))
+        return 0;
+    return scope;
+}
+
+/* ---- names ----------------------------------------------------------------*/
+
+bool caller_may_key(const struct caller *who, enum scope scope,
+                    struct slice key, bool is_prefix)
+{
+    if ((who->scopes & scope) != 0)
+        return true;
+    if (kv_is_own(key))
+        return false;
+    return is_prefix ? rules_allow_prefix(&who->rules, scope, key)
+                     : rules_allow(&who->rules, scope, key);
+}
+
+void call_refuse_name(struct call *c, enum scope scope, struct slice name)
+{
+    char text[sizeof c->audit_object];
+
+    utf8_copy_text(text, sizeof text, name.ptr, name.len);
+    call_name_object(c, text);
+    reply_lacks_scope(c, scope, text);
+}
+
+bool call_check_name(struct call *c, enum scope scope, const char *name)
+{
+    if (caller_may_name(&c->caller, scope, name))
+        return true;
+    call_refuse_name(c, scope, slice_of_string(name));
+    return false;
+}
+
+/* ---- JSON -----------------------------------------------------------------*/
+
+json_t *json_rules(const struct rules *r)
+{
+    json_t *list = json_array();
+    struct slice rule;
+
+    for (size_t it = 0; rules_next(r, &it, &rule);)
+        list = json_push(list, json_stringn((const char *)rule.ptr, rule.len));
+    return list;
+}
+
+bool json_in_rules(struct json_in *in, struct rules *out)
+{
+    const json_t *list = json_in_array(in, "rules"), *item;
+    struct errmsg em = {0};
+    size_t i;
+
+    if (list == NULL)
+        return false;
+    *out = (struct rules){0};
+    json_array_foreach(list, i, item)
+    {
+        struct slice rule = {(const uint8_t *)json_string_value(item),
+                             json_string_length(item)};
+
+        if (rules_add(out, rule, &em) != ERR_OK)
+            json_in_refuse(in, "rules", "%s", em.text);
+    }
+    return true;
+}
+
+void json_in_check_rules(struct json_in *in, const struct rules *r,
+                         unsigned scopes)
+{
+    struct errmsg em = {0};
+
+    if (rules_check_effect(r, scopes, &em) != ERR_OK)
+        json_in_refuse(in, "rules", "%s", em.text);
+}

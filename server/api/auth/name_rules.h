@@ -1,0 +1,46 @@
+/* Which requests a name rule (server/auth/rules.h) can allow.
+ *
+ * Thread: any, unless a function says otherwise. */
+#pragma once
+
+#include <jansson.h>
+#include <stdbool.h>
+
+#include "server/http/call.h"
+
+struct json_in;
+
+enum rule_use {
+    RULE_NEVER,   /* the route needs its scope without a limit */
+    RULE_BY_PATH, /* the first argument of the path is the name */
+    /* Any rule for the scope admits the call. The handler then checks each name with
+     * call_check_name(), or omits what caller_may_name() denies. */
+    RULE_BY_HANDLER
+};
+
+/* RULE_NEVER, unless the table in name_rules.c lists the route. */
+enum rule_use route_rule_use(const struct route *r);
+
+/* Returns the scope of the call's route if the caller's rules admit the call; otherwise 0. */
+unsigned call_scope_by_rule(const struct call *c);
+
+/* caller_may_name() for a consistent key, or for all keys with a prefix. No rule applies to the
+ * node's own keys, which hold channels, configurations and settings. */
+bool caller_may_key(const struct caller *who, enum scope scope,
+                    struct slice key, bool is_prefix);
+
+/* [http] Reply with status 403 that the caller lacks `scope` for `name`. */
+void call_refuse_name(struct call *c, enum scope scope, struct slice name);
+
+/* [http] Like caller_may_name(), but replies before it returns false. */
+bool call_check_name(struct call *c, enum scope scope, const char *name);
+
+/* The rules as an array of strings. */
+json_t *json_rules(const struct rules *r);
+
+/* Replace `out` by the field "rules". Returns false if the field is absent. */
+bool json_in_rules(struct json_in *in, struct rules *out);
+
+/* Refuse the field "rules" unless rules_check_effect() accepts the rules beside `scopes`. */
+void json_in_check_rules(struct json_in *in, const struct rules *r,
+                         unsigned scopes);
