@@ -241,7 +241,8 @@ bool core_takes_question(const struct core *c, const struct core_conn *conn,
     if (type == NODE_MSG_HAVE_ASK)
         return has_blobs(conn);
     return (conn->capabilities & NODE_CAP_FIND) != 0 &&
-           core_may(c, conn, PEER_SEES_NAMES);
+           core_may(c, conn, PEER_SEES_NAMES) &&
+           !core_is_consumer(c, &conn->peer->p.id);
 }
 
 void core_on_ask_have(struct core *c, const struct core_event *e)

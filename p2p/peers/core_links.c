@@ -469,6 +469,14 @@ bool core_is_foreign(const struct core *c, const struct node_id *id)
     return c->cfg.members != NULL && !members_has(c->cfg.members, id);
 }
 
+bool core_is_consumer(const struct core *c, const struct node_id *id)
+{
+    const struct cluster_member *m =
+        c->cfg.members != NULL ? members_get(c->cfg.members, id) : NULL;
+
+    return m != NULL && m->is_consumer;
+}
+
 /* A peer is a member if it knows the cluster's secret, and is on the list if there is
  * one. Without a secret every node passes that check, so then the peer must also be
  * near: at an address that the internet does not reach, or found there by multicast. */

@@ -123,10 +123,12 @@ static size_t count_targets(const struct core_lookup *l,
     return n;
 }
 
+/* A consumer takes no part in a search for a name, so that it can neither define nor hide one. */
 static void add_member(const struct core *c, struct core_lookup *l,
                        const struct node_id *id)
 {
-    if (core_may_be_member(c, id))
+    if (core_may_be_member(c, id) &&
+        (l->name_len == 0 || !core_is_consumer(c, id)))
         l->members[l->len++] =
             (struct tree_member){.id = *id, .bad_parent = TREE_NONE};
 }
@@ -738,6 +740,8 @@ void core_begin_lookup(struct core *c, const struct core_event *e)
 {
     struct core_lookup *l = calloc(1, sizeof *l);
 
+    if (l != NULL && e->kind == CORE_FIND)
+        l->name_len = e->file_name.len;
     if (l == NULL || !list_members(c, l)) {
         if (l != NULL)
             free_lookup(l);
@@ -748,7 +752,6 @@ void core_begin_lookup(struct core *c, const struct core_event *e)
     l->options = *e->lookup;
     l->begun_ms = l->stage_ms = c->now;
     if (e->kind == CORE_FIND) {
-        l->name_len = e->file_name.len;
         memcpy(l->name, e->file_name.ptr, l->name_len);
         hash_bytes(l->name, l->name_len, &l->key);
     } else {

@@ -14,6 +14,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/consumer_rules.h"
 #include "base/log.h"
 #include "peers/core_int.h"
 #include "peers/membership/join.h"
@@ -73,12 +74,26 @@ void link_set_ping(struct link *l, uint64_t ms)
 
 /* ---- frames -------------------------------------------------------------*/
 
+static void refuse_consumer(const struct peers *p, const struct conn *c,
+                            const char *what)
+{
+    if (p->cfg.consumer_refused != NULL)
+        p->cfg.consumer_refused(conn_peer(c), conn_alpn(c), what,
+                                p->cfg.may_arg);
+}
+
 static void give_frame(struct link *l, const struct node_frame *f)
 {
     struct core_event e = {.kind = CORE_FRAME, .conn = l->number, .frame = *f};
 
     if (l->is_self) {
         clones_hear(l, f);
+        return;
+    }
+    if (core_is_consumer(l->peers->core, &l->id) &&
+        !consumer_may_send(MESSAGES_NODE, f->type)) {
+        refuse_consumer(l->peers, l->conn,
+                        message_type_name(MESSAGES_NODE, f->type));
         return;
     }
     pings_note_frame(&l->peers->pings, f);
@@ -352,6 +367,13 @@ void link_opened(struct conn *c, void *arg)
     }
     if (core_is_banned(p->core, conn_peer(c))) {
         conn_close(c, NODE_CLOSE_BANNED, node_close_text(NODE_CLOSE_BANNED));
+        return;
+    }
+    if (!conn_was_dialled(c) && core_is_consumer(p->core, conn_peer(c)) &&
+        !consumer_may_connect(conn_alpn(c))) {
+        refuse_consumer(p, c, "connect");
+        conn_close(c, CONSUMER_CLOSE_DENIED,
+                   "a consumer may not use this protocol");
         return;
     }
     /* join.c has its own rules, and the connection ends with the answer. */

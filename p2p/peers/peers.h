@@ -67,6 +67,10 @@ struct peers_config {
      * every peer may. */
     enum err (*may_see_blob)(const struct node_id *peer, const struct hash *h,
                              void *arg);
+    /* The consumer `id` has opened a protocol, or sent a frame, that base/consumer_rules.h forbids.
+     * `what` names the frame's type, or is "connect". May be NULL. */
+    void (*consumer_refused)(const struct node_id *id, const char *alpn,
+                             const char *what, void *arg);
     void *may_arg;
     size_t max_links;        /* 32 */
     uint64_t ping_ms;        /* 4000: a silent connection is pinged */

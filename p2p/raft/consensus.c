@@ -32,6 +32,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "base/consumer_rules.h"
 #include "base/feature_level.h"
 #include "base/io.h"
 #include "base/log.h"
@@ -41,6 +42,7 @@
 #include "quic/conn.h"
 #include "quic/stream.h"
 #include "raft/consensus_int.h"
+#include "raft/consumer_keys.h"
 
 #define REST_MS 1000 /* replaces RAFT_TICK_MS while nothing is pending */
 #define REQUEST_TIMEOUT_MS                                                     \
@@ -732,7 +734,13 @@ static void forget_process_call(struct consensus *c, struct process_call *call)
 
 static bool is_permanent(const struct member_status *s)
 {
-    return s != NULL && !s->member.is_ephemeral;
+    return s != NULL && !s->member.is_ephemeral && !s->member.is_consumer;
+}
+
+/* Can the member tell this node whether the cluster has a log? */
+static bool is_witness(const struct consensus *c, const struct member_status *s)
+{
+    return !node_id_equal(&s->node, &c->cfg.self) && !status_is_consumer(s);
 }
 
 bool consensus_can_begin(const struct consensus *c)
@@ -743,7 +751,7 @@ bool consensus_can_begin(const struct consensus *c)
         c->is_recovering || !is_permanent(statuses_self(c)))
         return false;
     for (size_t it = 0; (s = map_next(&c->statuses, &it, NULL)) != NULL;) {
-        if (node_id_equal(&s->node, &c->cfg.self))
+        if (!is_witness(c, s))
             continue;
         if (status_has_responded(s) ? s->has_leader : s->disconnected_ms == 0)
             return false;
@@ -881,7 +889,7 @@ static void join_or_begin_log(struct consensus *c)
         return;
     }
     for (size_t it = 0; (s = map_next(&c->statuses, &it, NULL)) != NULL;) {
-        if (node_id_equal(&s->node, &c->cfg.self))
+        if (!is_witness(c, s))
             continue;
         are_all_recent &= status_has_responded(s);
         /* Prefer a member that was polled, because the message names that member. */
@@ -947,6 +955,7 @@ static struct voter_view view_of(const struct consensus *c,
         .id = is_self ? c->member.id : s->id,
         .offline_ms = status_absent_ms(c, s),
         .is_ephemeral = s->member.is_ephemeral,
+        .is_consumer = s->member.is_consumer,
         .is_leaving = s->is_leaving,
         .is_new = loop_now_ms(c->cfg.loop) - s->known_ms < VOTERS_NEW_MS,
         .is_unfit = is_self ? c->state.lacks_snapshots
@@ -1007,7 +1016,8 @@ static void change_servers(struct consensus *c)
 /* On the wire, a status is a pair of numbers: an index into this table, and the result of
  * kv_encode_status(). The second number is used only if the index is 0. */
 static const enum err call_statuses[] = {
-    ERR_OK, ERR_UNREACHABLE, ERR_TIMEOUT, ERR_BUSY, ERR_NO_SPACE, ERR_REFUSED};
+    ERR_OK,       ERR_UNREACHABLE, ERR_TIMEOUT, ERR_BUSY,
+    ERR_NO_SPACE, ERR_REFUSED,     ERR_ACCESS};
 #define CALL_STATUSES_LEN (sizeof call_statuses / sizeof *call_statuses)
 
 static uint64_t encode_call_status(enum err status)
@@ -1386,6 +1396,11 @@ void consensus_write(struct consensus *c, const struct kv_command *command,
         return;
     full.has_reserve = c->level >= FEATURE_LEVEL_FLEET;
     assert(full.has_reserve || full.kind != KV_TXN);
+    if (status_is_consumer(statuses_self(c)) &&
+        !consumer_may_write(&c->cfg.self, &full)) {
+        start_call(w, ERR_ACCESS);
+        return;
+    }
     full.session = c->session;
     full.answered = first_pending_write(c);
     full.number = w->number = c->next_write++;
@@ -1425,7 +1440,9 @@ static void send_response(struct consensus *c, struct stream *s,
     /* A node that is about to create the log reports epoch 1. If it reported epoch 0, another node
      * would create a second log. */
     a->epoch = c->member.id != 0 ? c->member.epoch : c->is_founder ? 1 : 0;
-    a->id = c->member.id;
+    /* A consumer could occupy an id that is not in the server list yet. */
+    if (!status_is_consumer(map_get(&c->statuses, conn_peer(stream_conn(s)))))
+        a->id = c->member.id;
     a->has_leader = c->frames != NULL && c->state.has_leader;
     a->leader = a->has_leader ? c->state.leader : c->cfg.self;
     buf_init(&out, SIZE_MAX);
@@ -1465,6 +1482,7 @@ static void on_forwarded_closed(struct stream *s, enum err e, void *arg)
 static const struct stream_ops forwarded_ops = {.closed = on_forwarded_closed};
 
 static void serve_forwarded(struct consensus *c, struct stream *s,
+                            const struct member_status *from,
                             enum raft_request_kind kind, struct slice content)
 {
     struct raft_response a = {.result.status = ERR_UNREACHABLE};
@@ -1485,7 +1503,9 @@ static void serve_forwarded(struct consensus *c, struct stream *s,
     x->call.done = on_forwarded_result;
     list_push_back(&c->forwarded, &x->node);
     stream_set_ops(s, &forwarded_ops, x);
-    e = call_process(c, &x->call, kind, content, true);
+    e = kind == RAFT_REQUEST_WRITE && status_is_consumer(from)
+            ? call_with_frame(c, &x->call, FRAME_REPORT, content)
+            : call_process(c, &x->call, kind, content, true);
     if (e == ERR_OK)
         return;
     stream_set_ops(s, NULL, NULL);
@@ -1494,6 +1514,23 @@ static void serve_forwarded(struct consensus *c, struct stream *s,
         stream_reset(s, 0);
     else
         send_response(c, s, &a);
+}
+
+static void serve_consumer_write(struct consensus *c, struct stream *s,
+                                 struct member_status *from,
+                                 struct slice command)
+{
+    struct raft_response a = {0};
+    struct buf checked;
+
+    buf_init(&checked, KV_COMMAND_MAX);
+    a.result.status = consumers_check_write(c, from, command, &checked);
+    if (a.result.status == ERR_OK)
+        serve_forwarded(c, s, from, RAFT_REQUEST_WRITE,
+                        (struct slice){checked.ptr, checked.len});
+    else
+        send_response(c, s, &a);
+    buf_clear(&checked);
 }
 
 static bool read_leaving(struct consensus *c, struct cursor *in,
@@ -1518,30 +1555,37 @@ static void read_flags(struct cursor *in, struct member_status *m)
     m->flags_ms = clock_mono_ms();
 }
 
-void consensus_handle_request(struct consensus *c, struct stream *s,
-                              const struct node_id *from, struct slice request)
+static void read_id(struct consensus *c, struct cursor *in,
+                    struct member_status *m)
 {
-    struct member_status *m = consensus_member_status(c, from);
+    uint64_t id;
+
+    if (!cursor_u64le(in, &id))
+        return;
+    if (status_is_consumer(m))
+        (void)consumers_take_id(c, m, id);
+    else
+        m->id = id;
+}
+
+static void serve_request(struct consensus *c, struct stream *s,
+                          struct member_status *m, uint8_t kind,
+                          struct slice content)
+{
     struct raft_response a = {.result.status = ERR_OK};
     struct node_id left;
     struct cursor in;
     uint64_t id;
-    uint8_t kind, flags;
+    uint8_t flags;
 
-    cursor_init(&in, request.ptr, request.len);
-    if (m == NULL || !cursor_u8(&in, &kind)) {
-        stream_reset(s, 0);
-        return;
-    }
+    cursor_init(&in, content.ptr, content.len);
     switch (kind) {
     case RAFT_REQUEST_WRITE:
     case RAFT_REQUEST_READ:
-        serve_forwarded(c, s, (enum raft_request_kind)kind,
-                        (struct slice){in.ptr, cursor_left(&in)});
+        serve_forwarded(c, s, m, (enum raft_request_kind)kind, content);
         return;
     case RAFT_REQUEST_JOIN:
-        if (cursor_u64le(&in, &id))
-            m->id = id;
+        read_id(c, &in, m);
         m->is_leaving = false;
         m->disconnected_ms = 0;
         read_flags(&in, m);
@@ -1572,6 +1616,31 @@ void consensus_handle_request(struct consensus *c, struct stream *s,
         consensus_wake(c);
     else
         reconcile(c);
+}
+
+void consensus_handle_request(struct consensus *c, struct stream *s,
+                              const struct node_id *from, struct slice request)
+{
+    struct member_status *m = consensus_member_status(c, from);
+    struct slice content;
+    uint8_t kind;
+
+    if (m == NULL || request.len == 0) {
+        stream_reset(s, 0);
+        return;
+    }
+    kind = request.ptr[0];
+    content = (struct slice){request.ptr + 1, request.len - 1};
+    if (status_is_consumer(m) &&
+        !consumer_may_send(MESSAGES_RAFT_REQUEST, kind)) {
+        consumers_refuse(c, m, message_type_name(MESSAGES_RAFT_REQUEST, kind));
+        send_response(c, s,
+                      &(struct raft_response){.result.status = ERR_ACCESS});
+    } else if (status_is_consumer(m) && kind == RAFT_REQUEST_WRITE) {
+        serve_consumer_write(c, s, m, content);
+    } else {
+        serve_request(c, s, m, kind, content);
+    }
 }
 
 /* ---- periodic work --------------------------------------------------------*/
@@ -1609,6 +1678,13 @@ static void bring_up_process(struct consensus *c)
         join_or_begin_log(c);
 }
 
+/* The process of a sole voter never steps down, although no member follows a consumer. The node
+ * searches for the log that a recovery creates. */
+static bool is_demoted_leader(const struct consensus *c)
+{
+    return c->state.is_leader && status_is_consumer(statuses_self(c));
+}
+
 static void reconcile(struct consensus *c)
 {
     if (!c->is_in_cluster || c->is_closing || c->is_reconciling)
@@ -1622,7 +1698,7 @@ static void reconcile(struct consensus *c)
         if (c->failure != PROCESS_OK)
             follow_without_process(c);
         bring_up_process(c);
-    } else if (c->state.has_leader) {
+    } else if (c->state.has_leader && !is_demoted_leader(c)) {
         c->search.began_ms = 0;
         c->has_hint = false;
         if (c->state.is_leader && c->change.number == 0)
@@ -1716,8 +1792,10 @@ void consensus_enter(struct consensus *c, const struct hash *cluster,
 {
     consensus_wake(c);
     if (cluster != NULL && c->is_in_cluster &&
-        hash_equal(cluster, &c->member.cluster))
+        hash_equal(cluster, &c->member.cluster)) {
+        statuses_refresh(c); /* a demotion applies to the next message */
         return;
+    }
     if (c->is_in_cluster)
         leave_cluster(c);
     c->failure = PROCESS_OK;
@@ -1782,7 +1860,8 @@ static bool can_spare(const struct consensus *c, const struct node_id *id)
         if (s->role != CONSENSUS_VOTER || node_id_equal(&s->node, id))
             continue;
         others++;
-        online += m != NULL && status_absent_ms(c, m) == 0 &&
+        online += m != NULL && !status_is_consumer(m) &&
+                  status_absent_ms(c, m) == 0 &&
                   consensus_is_responsive(c, &s->node);
     }
     return 2 * online > others;
@@ -1792,7 +1871,7 @@ void consensus_leave(struct consensus *c, const struct node_id *id,
                      consensus_left_fn *done, void *arg)
 {
     if (!c->is_in_cluster || c->frames == NULL || c->left != NULL ||
-        can_spare(c, id)) {
+        status_is_consumer(statuses_self(c)) || can_spare(c, id)) {
         done(c->left != NULL ? ERR_BUSY : ERR_OK, arg);
         return;
     }
@@ -1812,6 +1891,11 @@ enum err consensus_recover(struct consensus *c, struct errmsg *em)
     if (info.state == CONSENSUS_NONE) {
         err_set(em, "this node is not in a cluster with a member list");
         return ERR_UNSUPPORTED;
+    }
+    if (status_is_consumer(statuses_self(c))) {
+        err_set(em, "this node is a consumer; run `firn cluster recover` on "
+                    "another member");
+        return ERR_ACCESS;
     }
     if (info.has_leader) {
         err_set(em, "the cluster has a majority, so it needs no recovery");

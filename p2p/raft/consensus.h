@@ -32,6 +32,7 @@ struct loop;
 struct consensus_member {
     struct node_id admitted_by;
     bool is_ephemeral; /* never votes, leads or creates the log */
+    bool is_consumer;  /* likewise, and is not trusted; see consumers.c */
 };
 
 /* The members of the cluster, including this node. */
@@ -47,6 +48,8 @@ struct consensus_members {
     /* Add the known addresses of the member to `node`. */
     void (*find)(struct node_addr *node, void *arg);
     struct quic *(*quic)(void *arg); /* NULL: p2p is off */
+    /* Report that a consumer has sent something forbidden. `what` is static. May be NULL. */
+    void (*refused)(const struct node_id *id, const char *what, void *arg);
     void *arg;
 };
 
@@ -110,6 +113,7 @@ void consensus_leave(struct consensus *c, const struct node_id *id,
 /* Create a new Raft log from this member's copy of the keys. Use this when the majority of the
  * voters is permanently lost.
  *   ERR_UNSUPPORTED  this node is not in a cluster
+ *   ERR_ACCESS       this node is a consumer
  *   ERR_EXISTS       the cluster has a leader
  *   ERR_IO           Raft cannot run on this node */
 ERR_RESULT enum err consensus_recover(struct consensus *c, struct errmsg *em);
@@ -172,6 +176,7 @@ bool consensus_is_responsive(const struct consensus *c,
  *   ERR_UNREACHABLE  no leader was reached in time; nothing was done
  *   ERR_TIMEOUT      the write may have been applied, or may still be applied
  *   ERR_LIMIT        too many calls are pending
+ *   ERR_ACCESS       this node is a consumer, and may not write the key (consumer_keys.h)
  *   ERR_NO_SPACE     the disks of most voters are full
  *   ERR_UNSUPPORTED  this node is not in a cluster with a member list
  *   ERR_CLOSED, ERR_NOMEM

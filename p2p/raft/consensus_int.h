@@ -1,4 +1,4 @@
-/* Declarations shared by consensus.c, statuses.c, polls.c and raft_links.c.
+/* Declarations shared by consensus.c, statuses.c, polls.c, consumers.c and raft_links.c.
  *
  * Thread: the loop. */
 #pragma once
@@ -73,6 +73,11 @@ struct member_status {
      * from the member at a later time, that later time is stored. */
     uint64_t message_ms;
     uint64_t probed_ms; /* by status_confirm_presence(); 0: no probe is open */
+    struct {
+        uint64_t next_id_ms, next_write_ms; /* the earliest times */
+        /* Since `ahead_ms`, the consumer has claimed a higher term than this one. */
+        uint64_t ahead_of_term, ahead_ms;
+    } consumer;
 };
 
 /* The state of polls_search(). */
@@ -228,6 +233,34 @@ uint64_t status_absent_ms(const struct consensus *c,
 /* End the leader's backoff (pacing.h) for a member that is reachable again. `s` may be NULL. */
 void consensus_resume(struct consensus *c, const struct member_status *s);
 
+/* ---- consumers (consumers.c) ----------------------------------------------*/
+
+/* `s` may be NULL. In the other functions, `s` is a consumer. */
+bool status_is_consumer(const struct member_status *s);
+void consumers_refuse(const struct consensus *c, const struct member_status *s,
+                      const char *what);
+/* Record the Raft id that the consumer reports. Returns false if another server has that id. */
+bool consumers_take_id(struct consensus *c, struct member_status *s,
+                       uint64_t id);
+
+enum consumer_verdict {
+    CONSUMER_DELIVER,
+    CONSUMER_DROP,
+    CONSUMER_MUST_REJOIN /* drop the message, and make the consumer take a new Raft id */
+};
+/* Decide about a Raft message that the consumer has sent under the Raft id `id`. */
+enum consumer_verdict consumers_check_message(struct consensus *c,
+                                              struct member_status *s,
+                                              uint64_t id,
+                                              struct slice message);
+/* Append the command to `out` in the form that may enter the log.
+ *   ERR_ACCESS  the command is forbidden
+ *   ERR_BUSY    the consumer must send it again later */
+ERR_RESULT enum err consumers_check_write(struct consensus *c,
+                                          struct member_status *s,
+                                          struct slice command,
+                                          struct buf *out);
+
 /* ---- polls (polls.c) ------------------------------------------------------*/
 
 /* Continue the search for the leader with requests of this kind. Call this periodically. If
@@ -252,7 +285,8 @@ typedef void raft_response_fn(enum err e, const struct raft_response *a,
 /* Send a Raft message to a member. Delivery is not guaranteed. */
 void links_send(struct consensus *c, const struct node_id *to, uint64_t id,
                 struct slice message);
-/* Send a request to a member. `done` runs once, never inside this call. */
+/* Send a request to a member. `done` runs once, never inside this call.
+ * ERR_UNREACHABLE: the node is a consumer, or no member. */
 ERR_RESULT enum err links_request(struct consensus *c, const struct node_id *to,
                                   enum raft_request_kind kind,
                                   struct slice content, uint64_t timeout_ms,

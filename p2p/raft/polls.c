@@ -57,7 +57,7 @@ static void poll_member(struct consensus *c, struct member_status *s,
     struct slice content = {bytes, sizeof bytes};
     bool is_first_join;
 
-    if (s == NULL || s->request != NULL ||
+    if (s == NULL || s->request != NULL || status_is_consumer(s) ||
         node_id_equal(&s->node, &c->cfg.self))
         return;
     is_first_join =
@@ -143,7 +143,7 @@ static struct member_status *next_to_sweep(const struct consensus *c,
 
     for (size_t it = 0; (s = map_next(&c->statuses, &it, NULL)) != NULL;) {
         if (s->request != NULL || (must_be_online && !s->is_online) ||
-            node_id_equal(&s->node, &c->cfg.self) ||
+            node_id_equal(&s->node, &c->cfg.self) || status_is_consumer(s) ||
             (best != NULL && s->requested_ms > best->requested_ms))
             continue;
         if (best == NULL || s->requested_ms < best->requested_ms)

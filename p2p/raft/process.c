@@ -21,6 +21,7 @@
 #include "base/loop.h"
 #include "base/workers.h"
 #include "crypto/hash.h"
+#include "raft/consumer_keys.h"
 #include "raft/process_int.h"
 #include "raft/raft_message.h"
 
@@ -49,6 +50,7 @@ struct pending_write {
     struct raft_process *proc;
     uint64_t number; /* 0: no caller waits for the result */
     struct kv_result result;
+    struct node_id consumer; /* of a FRAME_REPORT; otherwise zero */
 };
 
 struct pending_read {
@@ -366,6 +368,23 @@ static void note_result(struct raft_process *proc, const struct raft_message *m)
                            loop_now_ms(proc->loop));
 }
 
+/* libraft aborts if a rejection goes back on entries that its sender has acknowledged. A consumer
+ * could thereby stop the leader. Returns false if the result must be dropped. */
+static bool limit_rejection(struct raft_process *proc, struct raft_message *m)
+{
+    struct raft_append_entries_result *r = &m->append_entries_result;
+    raft_index match;
+
+    if (r->rejected == 0 || is_voter(&proc->raft, m->server_id) ||
+        raft_state(&proc->raft) != RAFT_LEADER ||
+        r->term != proc->raft.current_term ||
+        raft_match_index(&proc->raft, m->server_id, &match) != 0)
+        return true;
+    if (r->last_log_index < match)
+        r->last_log_index = match;
+    return r->rejected > match;
+}
+
 static void on_receive(struct raft_process *proc, struct slice content)
 {
     struct process_peer_head from;
@@ -392,6 +411,8 @@ static void on_receive(struct raft_process *proc, struct slice content)
     m.server_address = address;
     if (m.type == RAFT_APPEND_ENTRIES_RESULT)
         note_result(proc, &m);
+    if (m.type == RAFT_APPEND_ENTRIES_RESULT && !limit_rejection(proc, &m))
+        return;
     if (m.type == RAFT_APPEND_ENTRIES || m.type == RAFT_INSTALL_SNAPSHOT)
         proc->leader_seen_ms = loop_now_ms(proc->loop);
     if (m.type == RAFT_APPEND_ENTRIES)
@@ -588,6 +609,45 @@ static void handle_write(struct raft_process *proc, uint64_t number,
         status = append_command(proc, number, command);
     if (status != ERR_OK)
         send_status(proc, number, status);
+}
+
+/* The quota is checked against the applied keys, so each consumer may have one pending report. */
+static bool has_pending_report(const struct raft_process *proc,
+                               const struct node_id *consumer)
+{
+    const struct pending_write *w;
+
+    for (size_t it = 0; (w = map_next(&proc->writes, &it, NULL)) != NULL;)
+        if (node_id_equal(&w->consumer, consumer))
+            return true;
+    return false;
+}
+
+static void handle_report(struct raft_process *proc, uint64_t number,
+                          struct slice command)
+{
+    uint64_t index = raft_last_index(&proc->raft) + 1;
+    struct pending_write *w;
+    struct node_id consumer;
+    struct kv_command c;
+    enum err status = kv_read_command(command.ptr, command.len, &c);
+
+    assert(status == ERR_OK); /* the node has encoded the command */
+    consumer = consumer_of_report(c.key);
+    status = has_pending_report(proc, &consumer)
+                 ? ERR_BUSY
+                 : consumer_check_quota(proc->kv, &c);
+    /* A new leader may not have applied the configuration's record yet. */
+    if (status == ERR_NOT_FOUND && raft_last_applied(&proc->raft) + 1 < index)
+        status = ERR_BUSY;
+    if (status != ERR_OK) {
+        send_status(proc, number, status);
+        return;
+    }
+    handle_write(proc, number, command);
+    w = map_get(&proc->writes, &index);
+    if (w != NULL)
+        w->consumer = consumer;
 }
 
 /* Append a command that the process itself has generated. Returns false if the caller must try
@@ -1352,7 +1412,7 @@ static void on_frame(uint8_t type, struct slice content, void *arg)
     uint64_t number = 0;
     struct slice rest = content;
 
-    if (type >= FRAME_WRITE && type <= FRAME_MEMBER) {
+    if ((type >= FRAME_WRITE && type <= FRAME_MEMBER) || type == FRAME_REPORT) {
         memcpy(&number, content.ptr, sizeof number);
         rest = process_bytes(content.ptr + sizeof number,
                              content.len - sizeof number);
@@ -1367,6 +1427,8 @@ static void on_frame(uint8_t type, struct slice content, void *arg)
         free(map_remove(&proc->pacings, content.ptr));
     else if (type == FRAME_WRITE)
         handle_write(proc, number, rest);
+    else if (type == FRAME_REPORT)
+        handle_report(proc, number, rest);
     else if (type == FRAME_READ)
         handle_read(proc, number, rest);
     else if (type == FRAME_MEMBER)

@@ -7,6 +7,7 @@
  *
  *     FRAME_OPEN           -> FRAME_STATE
  *     WRITE, READ, MEMBER  -> FRAME_RESULT
+ *     REPORT               -> FRAME_RESULT
  *     RECEIVE, SEND        carry the messages of other members
  *     FRAME_CLOSE          -> the process transfers leadership, saves its keys, and exits
  *
@@ -46,6 +47,7 @@
     X(8, LEVEL)     /* uint32_t: the cluster's feature level has risen */      \
     X(9, RESUME)    /* id: this server is reachable again; see pacing.h */     \
     X(10, ELECTION) /* uint64_t: a new value of election_ms */                 \
+    X(11, REPORT)   /* as WRITE, for a consumer; see consumer_keys.h */        \
     /* from the process */                                                     \
     X(20, SEND)    /* id, node, message */                                     \
     X(21, RESULT)  /* struct consensus_result, entries */                      \

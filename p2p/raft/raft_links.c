@@ -15,6 +15,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/consumer_rules.h"
 #include "base/feature_level.h"
 #include "base/log.h"
 #include "base/loop.h"
@@ -47,6 +48,10 @@
 #define UNSENT_MAX (4u << 20)
 #define REQUEST_MAX (KV_COMMAND_MAX + 64)
 #define RESPONSE_MAX (16u << 20)
+/* A consumer sends only acknowledgements. These limit one message, and the bytes that arrive
+ * together with the header of a stream. */
+#define CONSUMER_MESSAGE_MAX 4096
+#define CONSUMER_BUFFER_MAX (128u << 10)
 
 enum raft_stream { STREAM_MESSAGES = 1, STREAM_SNAPSHOT = 2 };
 
@@ -58,7 +63,8 @@ enum raft_close {
     RAFT_CLOSE_OLD = 2,     /* the sender is in an earlier epoch */
     RAFT_CLOSE_FORGOT = 3,  /* the sender has lost acknowledged entries */
     RAFT_CLOSE_PROTO = 4,
-    RAFT_CLOSE_LEVEL = 5 /* its ALPN is below the cluster's feature level */
+    RAFT_CLOSE_LEVEL = 5,   /* its ALPN is below the cluster's feature level */
+    RAFT_CLOSE_CONSUMER = 6 /* the stream is forbidden to a consumer */
 };
 
 static const char *const alpns[] = FEATURE_LEVEL_RAFT_ALPNS;
@@ -140,6 +146,15 @@ static struct raft_link *get_link(struct consensus *c, const struct node_id *id)
     backoff_init(&l->refusals, REFUSED_FIRST_MS, REFUSED_MAX_MS);
     backoff_init(&l->backoff, DIAL_AGAIN_FIRST_MS, DIAL_AGAIN_MAX_MS);
     return l;
+}
+
+/* Returns the status of the node if it is a consumer, and otherwise NULL. */
+static struct member_status *find_consumer(const struct consensus *c,
+                                           const struct node_id *id)
+{
+    struct member_status *s = map_get(&c->statuses, id);
+
+    return status_is_consumer(s) ? s : NULL;
 }
 
 static void finish_request(struct raft_request *a, enum err e,
@@ -266,7 +281,7 @@ static bool has_lost_entries(struct raft_link *l, const struct raft_head *h)
         l->term = l->last_index = 0;
     l->id = h->from;
     l->run = h->run;
-    if (m != NULL)
+    if (m != NULL && !status_is_consumer(m))
         m->id = h->from;
     return false;
 }
@@ -323,6 +338,27 @@ static void note_round_trip(struct raft_link *l, struct slice message)
     b->sum_s += took_s;
 }
 
+static void reject_sender(struct conn *conn, enum raft_close why, uint64_t id)
+{
+    char text[24];
+
+    snprintf(text, sizeof text, "%" PRIu64, id);
+    conn_close(conn, why, text);
+}
+
+static bool accepts_message(struct raft_in *in, struct member_status *sender,
+                            struct slice message)
+{
+    enum consumer_verdict verdict =
+        status_is_consumer(sender)
+            ? consumers_check_message(in->c, sender, in->from, message)
+            : CONSUMER_DELIVER;
+
+    if (verdict == CONSUMER_MUST_REJOIN)
+        reject_sender(in->conn, RAFT_CLOSE_FORGOT, in->from);
+    return verdict == CONSUMER_DELIVER;
+}
+
 static void deliver_message(struct raft_in *in, struct slice message)
 {
     struct consensus *c = in->c;
@@ -331,12 +367,13 @@ static void deliver_message(struct raft_in *in, struct slice message)
     uint8_t head[sizeof(uint64_t) + NODE_ID_LEN];
 
     assert(in->kind == STREAM_MESSAGES || in->kind == STREAM_SNAPSHOT);
-    if (l == NULL || c->frames == NULL || in->to != c->member.id ||
+    /* The link of a removed member outlives its status. */
+    if (l == NULL || m == NULL || !accepts_message(in, m, message) ||
+        c->frames == NULL || in->to != c->member.id ||
         frames_unsent(c->frames) > RAFT_MESSAGE_MAX)
         return;
-    if (m != NULL)
-        m->message_ms = loop_now_ms(c->cfg.loop);
-    if (m != NULL && m->probed_ms != 0)
+    m->message_ms = loop_now_ms(c->cfg.loop);
+    if (m->probed_ms != 0)
         consensus_wake(c);
     note_acknowledged(l, message);
     note_round_trip(l, message);
@@ -346,26 +383,40 @@ static void deliver_message(struct raft_in *in, struct slice message)
                        (struct slice){head, sizeof head}, message);
 }
 
+/* A consumer never announces a recovery, and never sends a snapshot. */
+static bool accepts_consumer_head(struct consensus *c, struct member_status *s,
+                                  const struct raft_head *h)
+{
+    if (h->kind == STREAM_SNAPSHOT)
+        consumers_refuse(
+            c, s, message_type_name(MESSAGES_RAFT, RAFT_INSTALL_SNAPSHOT));
+    else if (h->epoch > c->member.epoch)
+        consumers_refuse(c, s, "higher_epoch");
+    else
+        return consumers_take_id(c, s, h->from);
+    return false;
+}
+
 /* Returns false if the header was rejected and the connection closed. */
 static bool take_head(struct raft_in *in, const struct raft_head *h)
 {
     struct consensus *c = in->c;
     struct raft_link *l = get_link(c, conn_peer(in->conn));
+    struct member_status *m = consensus_member_status(c, conn_peer(in->conn));
     enum raft_close why = RAFT_CLOSE_END;
 
-    if (l == NULL)
+    if (l == NULL || m == NULL)
         why = RAFT_CLOSE_FOREIGN;
     else if (h->kind != STREAM_MESSAGES && h->kind != STREAM_SNAPSHOT)
         why = RAFT_CLOSE_PROTO;
     else if (h->epoch < c->member.epoch)
         why = RAFT_CLOSE_OLD;
+    else if (status_is_consumer(m) && !accepts_consumer_head(c, m, h))
+        why = RAFT_CLOSE_CONSUMER;
     else if (has_lost_entries(l, h))
         why = RAFT_CLOSE_FORGOT;
     if (why != RAFT_CLOSE_END) {
-        char id[24];
-
-        snprintf(id, sizeof id, "%" PRIu64, h->from);
-        conn_close(in->conn, why, id);
+        reject_sender(in->conn, why, h->from);
         return false;
     }
     if (h->epoch > c->member.epoch && c->member.id != 0)
@@ -431,7 +482,8 @@ static void on_in_closed(struct stream *s, enum err e, void *arg)
 static const struct stream_ops in_ops = {.data = on_in_data,
                                          .closed = on_in_closed};
 
-static struct raft_in *new_in(struct conn *conn, void *arg, size_t max)
+static struct raft_in *new_in(struct conn *conn, void *arg, size_t max,
+                              uint32_t message_max)
 {
     struct raft_in *in = calloc(1, sizeof *in);
 
@@ -441,13 +493,17 @@ static struct raft_in *new_in(struct conn *conn, void *arg, size_t max)
     in->conn = conn;
     buf_init(&in->bytes, max);
     framing_reader_init(&in->messages,
-                        (struct framing){FRAMING_VARINT, RAFT_MESSAGE_MAX});
+                        (struct framing){FRAMING_VARINT, message_max});
     return in;
 }
 
 static void on_uni_stream(struct conn *conn, struct stream *s, void *arg)
 {
-    struct raft_in *in = new_in(conn, arg, RAFT_MESSAGE_MAX + (1u << 20));
+    struct raft_in *in =
+        find_consumer(arg, conn_peer(conn)) != NULL
+            ? new_in(conn, arg, CONSUMER_BUFFER_MAX, CONSUMER_MESSAGE_MAX)
+            : new_in(conn, arg, RAFT_MESSAGE_MAX + (1u << 20),
+                     RAFT_MESSAGE_MAX);
 
     if (in != NULL)
         stream_set_ops(s, &in_ops, in);
@@ -480,7 +536,7 @@ static const struct stream_ops request_ops = {.data = on_request_data,
 
 static void on_stream(struct conn *conn, struct stream *s, void *arg)
 {
-    struct raft_in *in = new_in(conn, arg, REQUEST_MAX);
+    struct raft_in *in = new_in(conn, arg, REQUEST_MAX, RAFT_MESSAGE_MAX);
 
     if (in != NULL)
         stream_set_ops(s, &request_ops, in);
@@ -493,6 +549,7 @@ static void on_conn_closed(struct conn *conn, const struct conn_end *end,
 {
     struct consensus *c = arg;
     struct raft_link *l = map_get(&c->links, conn_peer(conn));
+    const struct member_status *m = map_get(&c->statuses, conn_peer(conn));
 
     if (l != NULL && l->conn == conn) {
         if (end->by_peer && end->is_app && end->code == RAFT_CLOSE_FOREIGN)
@@ -502,14 +559,17 @@ static void on_conn_closed(struct conn *conn, const struct conn_end *end,
     }
     /* Ignore a close reason that names an earlier Raft id of this node. This node has already
      * given up that id, for example because another member rejected the id first. */
-    if (!end->by_peer || !end->is_app ||
-        strtoull(end->reason, NULL, 10) != c->member.id)
+    if (!end->by_peer || !end->is_app || m == NULL ||
+        strtoull(end->reason, NULL, 10) != c->member.id ||
+        (end->code != RAFT_CLOSE_FORGOT && end->code != RAFT_CLOSE_OLD))
         return;
-    if (end->code == RAFT_CLOSE_FORGOT)
+    if (status_is_consumer(m))
+        consumers_refuse(c, m, "rejoin_order");
+    else if (end->code == RAFT_CLOSE_FORGOT)
         consensus_retire(c, c->member.epoch,
                          "its Raft log lacks acknowledged entries; was it "
                          "restored from a snapshot?");
-    else if (end->code == RAFT_CLOSE_OLD)
+    else
         consensus_retire(c, c->member.epoch + 1,
                          "the cluster was recovered from another member");
 }
@@ -805,6 +865,10 @@ void links_send(struct consensus *c, const struct node_id *to, uint64_t id,
         message.len > 0 && message.ptr[0] == RAFT_INSTALL_SNAPSHOT;
     struct buf out;
 
+    /* The process of a demoted voter campaigns until it receives the new server list. */
+    if (status_is_consumer(statuses_self(c)) &&
+        (message.len == 0 || !consumer_may_send(MESSAGES_RAFT, message.ptr[0])))
+        l = NULL;
     if (l == NULL || !has_conn(l)) {
         if (is_snapshot && c->frames != NULL)
             (void)!frames_send(c->frames, FRAME_SENT,
@@ -840,6 +904,9 @@ static void on_response_data(struct stream *s, const uint8_t *bytes, size_t len,
     stream_consume(s, len);
     if (e == ERR_OK && !fin)
         return;
+    /* The member was demoted after it had received the request. */
+    if (find_consumer(a->link->c, &a->link->node) != NULL)
+        e = ERR_RESET;
     if (e == ERR_OK)
         e = raft_read_response((struct slice){a->response.ptr, a->response.len},
                                &got);
@@ -887,7 +954,9 @@ enum err links_request(struct consensus *c, const struct node_id *to,
                        uint64_t timeout_ms, raft_response_fn *done, void *arg,
                        struct raft_request **out)
 {
-    struct raft_link *l = get_link(c, to);
+    struct raft_link *l = status_is_consumer(consensus_member_status(c, to))
+                              ? NULL
+                              : get_link(c, to);
     struct raft_request *a = l != NULL ? calloc(1, sizeof *a) : NULL;
     enum err e;
 

@@ -168,6 +168,13 @@ static void refresh_presence(struct consensus *c, struct member_status *s)
         s->disconnected_ms = loop_now_ms(c->cfg.loop);
 }
 
+/* A response counts only while its sender is trusted. */
+static void forget_response(struct member_status *s)
+{
+    s->responded_ms = s->epoch = 0;
+    s->has_leader = s->has_appointed = false;
+}
+
 static void refresh_roles(struct consensus *c)
 {
     const struct consensus_members *m = &c->cfg.members;
@@ -178,6 +185,8 @@ static void refresh_roles(struct consensus *c)
         s->server_id = 0;
         if (!get_member(c, &s->node, &s->member))
             drop_status(c, s);
+        else if (s->member.is_consumer)
+            forget_response(s);
     }
     for (size_t it = 0;
          c->is_in_cluster && (id = m->next(&it, m->arg)) != NULL;)

@@ -53,7 +53,7 @@ static bool is_fit(const struct voters *v, const struct consensus_server *s)
     const struct voter_view *m = find_member(v, &s->node);
 
     return m != NULL && !m->is_leaving && !m->is_unfit && !m->is_ephemeral &&
-           m->offline_ms < v->cfg->replace_after_ms;
+           !m->is_consumer && m->offline_ms < v->cfg->replace_after_ms;
 }
 
 /* The largest odd number of voters that the cluster can provide. */
@@ -92,19 +92,35 @@ static bool can_spare(const struct voters *v, const struct consensus_server *s)
         if (o->role != CONSENSUS_VOTER || o->id == s->id)
             continue;
         others++;
-        online += m != NULL && m->offline_ms == 0;
+        online += m != NULL && m->offline_ms == 0 && !m->is_consumer;
     }
     return s->role != CONSENSUS_VOTER || 2 * online > others;
 }
 
+static bool is_consumer(const struct voters *v, const struct node_id *node)
+{
+    const struct voter_view *m = find_member(v, node);
+
+    return m != NULL && m->is_consumer;
+}
+
+static bool is_id_taken(const struct voters *v, uint64_t id)
+{
+    for (size_t i = 0; i < v->servers_len; i++)
+        if (v->servers[i].id == id)
+            return true;
+    return false;
+}
+
 /* Remove a server that no longer belongs in the list, or add a missing member. */
-static bool correct_list(const struct voters *v, struct server_change *out)
+static bool correct_list(const struct voters *v, bool with_consumers,
+                         struct server_change *out)
 {
     for (size_t i = 0; i < v->servers_len; i++) {
         const struct consensus_server *s = &v->servers[i];
         const struct voter_view *m = find_member(v, &s->node);
 
-        if (is_self(v, s))
+        if (is_self(v, s) || (m != NULL && m->is_consumer && !with_consumers))
             continue;
         if (m == NULL || (m->id != 0 && m->id != s->id) ||
             (m->is_leaving && can_spare(v, s))) {
@@ -119,7 +135,8 @@ static bool correct_list(const struct voters *v, struct server_change *out)
         const struct voter_view *m = &v->members[i];
 
         if (m->id == 0 || m->offline_ms > 0 || m->is_leaving ||
-            find_server(v, &m->node) != NULL)
+            (m->is_consumer && !with_consumers) ||
+            find_server(v, &m->node) != NULL || is_id_taken(v, m->id))
             continue;
         *out = (struct server_change){
             .what = SERVER_ADD,
@@ -138,11 +155,26 @@ static bool set_role(const struct consensus_server *s, enum consensus_role role,
 }
 
 /* A new server must receive the log as a standby before it can vote. */
-static bool start_followers(const struct voters *v, struct server_change *out)
+static bool start_followers(const struct voters *v, bool with_consumers,
+                            struct server_change *out)
 {
     for (size_t i = 0; i < v->servers_len; i++)
-        if (v->servers[i].role == CONSENSUS_SPARE)
+        if (v->servers[i].role == CONSENSUS_SPARE &&
+            (with_consumers || !is_consumer(v, &v->servers[i].node)))
             return set_role(&v->servers[i], CONSENSUS_STANDBY, out);
+    return false;
+}
+
+/* The vote of a consumer never arrives, so removing it cannot cost the majority. */
+static bool demote_consumers(const struct voters *v, struct server_change *out)
+{
+    for (size_t i = 0; i < v->servers_len; i++) {
+        const struct consensus_server *s = &v->servers[i];
+
+        if (s->role == CONSENSUS_VOTER && !is_self(v, s) &&
+            is_consumer(v, &s->node))
+            return set_role(s, CONSENSUS_STANDBY, out);
+    }
     return false;
 }
 
@@ -226,6 +258,7 @@ static bool awaits_new_members(const struct voters *v)
         return false;
     for (size_t i = 0; i < v->members_len; i++)
         joining += v->members[i].is_new && !v->members[i].is_leaving &&
+                   !v->members[i].is_consumer &&
                    find_server(v, &v->members[i].node) == NULL;
     return joining > FEW_JOINING;
 }
@@ -258,6 +291,9 @@ bool voters_next(const struct voters_config *cfg, const struct node_id *self,
 {
     struct voters v = {cfg, self, members, members_len, servers, servers_len};
 
-    return correct_list(&v, out) || start_followers(&v, out) ||
-           (!awaits_new_members(&v) && balance_voters(&v, out));
+    /* Consumers come last, so that one which keeps changing its id cannot delay other changes. */
+    return demote_consumers(&v, out) || correct_list(&v, false, out) ||
+           start_followers(&v, false, out) ||
+           (!awaits_new_members(&v) && balance_voters(&v, out)) ||
+           correct_list(&v, true, out) || start_followers(&v, true, out);
 }

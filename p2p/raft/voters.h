@@ -29,6 +29,7 @@ struct voter_view {
     bool is_new; /* the leader has known it for less than VOTERS_NEW_MS */
     bool is_leaving;
     bool is_ephemeral; /* never becomes a voter */
+    bool is_consumer;  /* likewise; if it is a voter, its vote does not count */
     /* The member is a voter only while no other member can replace it. */
     bool is_unfit;
 };

@@ -454,6 +454,9 @@ static enum forward_code check_caller(const struct served *c)
         return FORWARD_OK;
     if (!node_is_fellow_member(n, &c->from))
         return FORWARD_NO_MEMBER;
+    /* The connection may be older than the demotion. */
+    if (node_is_consumer(n, &c->from))
+        return FORWARD_DENIED;
     if (!c->is_service)
         return FORWARD_OK;
     peer = node_acl_peer(n, &c->from);

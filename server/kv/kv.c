@@ -175,7 +175,8 @@ static bool get_member(const struct node_id *id, struct consensus_member *out,
 
     if (m != NULL)
         *out = (struct consensus_member){.admitted_by = m->by,
-                                         .is_ephemeral = m->is_ephemeral};
+                                         .is_ephemeral = m->is_ephemeral,
+                                         .is_consumer = m->is_consumer};
     return m != NULL;
 }
 
@@ -211,6 +212,12 @@ static void find_member(struct node_addr *node, void *arg)
 static struct quic *endpoint(void *arg)
 {
     return ((struct node_kv *)arg)->node->quic;
+}
+
+static void on_refused(const struct node_id *id, const char *what, void *arg)
+{
+    node_refuse_consumer(((struct node_kv *)arg)->node, id, CONSUMER_RAFT,
+                         what);
 }
 
 static void on_cluster(bool is_new, void *arg)
@@ -260,6 +267,7 @@ enum err node_kv_new(struct node *n, struct node_kv **out)
                     .site = site_of,
                     .find = find_member,
                     .quic = endpoint,
+                    .refused = on_refused,
                     .arg = kv},
         .voters = {.max = n->config->cluster_voters,
                    .replace_after_ms = n->config->cluster_replace_after_ms},

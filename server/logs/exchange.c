@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/consumer_rules.h"
 #include "base/feature_level.h"
 #include "base/list.h"
 #include "base/loop.h"
@@ -61,7 +62,7 @@ static bool is_unproven(const struct node *n, const struct node_id *id)
 bool log_holder_is_available(struct node *n, const struct node_id *id)
 {
     return n->quic != NULL && !node_id_equal(id, &n->key.id) &&
-           node_is_online(n, id) &&
+           node_is_online(n, id) && !node_is_consumer(n, id) &&
            (node_is_fellow_member(n, id) || is_unproven(n, id)) &&
            !node_level_is_below(n, id, FEATURE_LEVEL_FLEET);
 }
@@ -238,6 +239,20 @@ static void queue_request(struct log_exchange *x)
 
 /* ---- streams ------------------------------------------------------------*/
 
+/* Report and return true if the request is forbidden to its sender. */
+static bool refuses_request(const struct log_exchange *x)
+{
+    struct node *n = x->home->node;
+    uint8_t type = x->request.len > 0 ? x->request.ptr[0] : 0;
+
+    if (!node_is_consumer(n, &x->peer) ||
+        consumer_may_send(MESSAGES_LOGS, type))
+        return false;
+    node_refuse_consumer(n, &x->peer, CONSUMER_LOGS,
+                         message_type_name(MESSAGES_LOGS, type));
+    return true;
+}
+
 static void on_data(struct stream *s, const uint8_t *bytes, size_t len,
                     bool fin, void *arg)
 {
@@ -248,6 +263,8 @@ static void on_data(struct stream *s, const uint8_t *bytes, size_t len,
     stream_consume(s, len);
     if (e != ERR_OK || (fin && x->done != NULL))
         end_exchange(x, e);
+    else if (fin && refuses_request(x))
+        end_exchange(x, ERR_ACCESS);
     else if (fin)
         queue_request(x);
 }

@@ -38,7 +38,7 @@ ERR_RESULT enum err log_exchange_start(struct log_exchanges *xs,
                                        const struct log_message *request,
                                        log_exchange_fn *done, void *arg);
 
-/* Is `id` another member that is online, and not known to lack the protocol? */
+/* Is `id` another member that is online, not a consumer, and not known to lack the protocol? */
 bool log_holder_is_available(struct node *n, const struct node_id *id);
 
 /* Only so many of the highest members hold a sender's lines, and a search for its id asks no more. */

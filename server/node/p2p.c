@@ -524,6 +524,18 @@ static uint64_t space_needed(const struct hash *h, void *arg)
     return c->space_needed != NULL ? c->space_needed(h, c->arg) : 0;
 }
 
+static void on_consumer_refused(const struct node_id *id, const char *alpn,
+                                const char *what, void *arg)
+{
+    enum consumer_protocol protocol = CONSUMER_PEERS;
+
+    if (strcmp(alpn, NODE_CALLS_ALPN) == 0)
+        protocol = CONSUMER_CALLS;
+    else if (strcmp(alpn, NODE_SERVICES_ALPN) == 0)
+        protocol = CONSUMER_SERVICES;
+    node_refuse_consumer(arg, id, protocol, what);
+}
+
 enum err node_peers_open(struct node *n, struct errmsg *em)
 {
     struct transfers_peers hooks = {.find = node_peers_find,
@@ -557,6 +569,7 @@ enum err node_peers_open(struct node *n, struct errmsg *em)
     cfg.holds_arg = n;
     cfg.may = node_may_see;
     cfg.may_see_blob = node_may_see_blob;
+    cfg.consumer_refused = on_consumer_refused;
     cfg.may_arg = n;
     e = peers_new(&cfg, &n->peers);
     if (e == ERR_OK)

@@ -18,7 +18,7 @@ struct lines {
     void (*take)(const char *line, void *arg);
     void *arg;
     uv_poll_t input;
-    char text[8192];
+    char text[32768];
     size_t len;
 };
 

@@ -119,6 +119,37 @@ TEST(voters, two_members_have_one_voter_and_more_have_three)
     CHECK_EQ_U64(servers_len, 5);
 }
 
+TEST(voters, a_consumer_receives_the_log_but_never_votes)
+{
+    begin("abcd");
+    member('b')->is_consumer = member('c')->is_consumer = true;
+    CHECK_STR(settle(), "A");
+    CHECK_EQ_U64(servers_len, 4);
+    for (size_t i = 1; i < servers_len; i++)
+        CHECK(servers[i].role == CONSENSUS_STANDBY);
+}
+
+TEST(voters, a_demoted_voter_is_replaced)
+{
+    begin("abcd");
+    CHECK_STR(settle(), "Abc");
+    member('b')->is_consumer = true;
+    CHECK_STR(settle(), "Acd");
+    member('c')->is_consumer = true;
+    CHECK_STR(settle(), "A");
+    CHECK_EQ_U64(servers_len, 4);
+}
+
+TEST(voters, a_consumer_cannot_take_the_id_of_a_joining_member)
+{
+    begin("abc");
+    member('b')->is_consumer = true;
+    member('b')->id = member('c')->id;
+    CHECK_STR(settle(), "A");
+    CHECK_EQ_U64(servers_len, 2);
+    CHECK(servers[1].node.b[0] == 'c');
+}
+
 TEST(voters, voters_are_spread_over_sites)
 {
     begin("abcde");

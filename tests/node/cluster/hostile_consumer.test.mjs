@@ -1,0 +1,394 @@
+// A hostile consumer sends every forbidden message to the other nodes, and nothing changes on them.
+// As a control, a full member then sends the same messages. docs/hostile covers document entries.
+
+import assert from 'node:assert/strict';
+import { createPrivateKey, generateKeyPairSync, randomBytes, sign } from 'node:crypto';
+import { readdirSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { before, test } from 'node:test';
+
+import { admit, clusterOf, keysOf, startNodes, untilLinked, untilVoters } from '../lib/cluster.mjs';
+import { configHelpers } from '../lib/configs.mjs';
+import { callKey, raftProcess, untilLocal } from '../lib/kv.mjs';
+import {
+  bytes, fromHex, raftMember, RawPeer, readVarints, sized, u64, varints,
+} from '../lib/raw_peer.mjs';
+import { fileScope, tempDir } from '../lib/scope.mjs';
+import { until } from '../lib/wait.mjs';
+
+const RAFT = '/firn/raft/4';
+const CLOSE = { oldEpoch: 2, lostEntries: 3, malformed: 4, raftStream: 6, protocol: 8 };
+const STATUS = { done: 0, busy: 3, forbidden: 6 };
+const RESULT = { done: 0, notFound: 2, full: 3 };
+const FAR_AHEAD = 1_000_000;
+
+const scope = fileScope();
+let leader; // the only voter, so that load causes no election
+let follower;
+let nodes; // both of them
+let consumerNode;
+let memberNode;
+let consumer; // these two continue with the keys of those nodes
+let member;
+
+// ---- the decisions ------------------------------------------------------------
+
+const ALLOWED = 'allowed';
+const reportKey = (node, name = 'web', path = 0) =>
+  `firn/followers/${name}/${node.id}/${String(path).padStart(16, '0')}`;
+
+function command(type, { key = '', value = '', session = 0, condition = 0, revision = 0, ttl = 0 }) {
+  const fields = bytes([type | 128], u64(session),
+    varints(session && 1, 0, condition, revision, ttl, 0), sized(key), sized(value));
+  return bytes(fields, Buffer.alloc(-fields.length & 7));
+}
+
+const blake3 = async (...parts) => fromHex((await leader.addBytes(bytes(...parts))).hash);
+
+async function snapshot(term) {
+  const data = bytes(u64(0), await blake3(u64(0)), fromHex('6669726e623301ff'));
+  return bytes([5], varints(term, 1, 1, 1, 1, 1, 1), sized(leader.id), sized(data));
+}
+
+const newId = () => generateKeyPairSync('ed25519').publicKey.export({ format: 'der', type: 'spki' }).subarray(-32);
+const someone = { added: newId(), expelled: newId(), expired: newId(), code: newId(), otherCode: newId() };
+
+/** A MEMBERS frame with one record, which `from` has signed. */
+async function memberRecord(from, kind, subject, fields = []) {
+  const secret = /^secret (.*)$/m.exec(readFileSync(join(from.dir, 'cluster'), 'latin1'))[1];
+  const cluster = await blake3(...await Promise.all(
+    ['firn cluster key 1', secret, 'cluster', ''].map((text) => blake3(text))));
+  const seed = readFileSync(join(from.dir, 'key'), 'utf8').trim();
+  const key = createPrivateKey(
+    { key: fromHex(`302e020100300506032b657004220420${seed}`), format: 'der', type: 'pkcs8' });
+  const body = bytes([kind], subject, fromHex(from.id), varints(1, Date.now()), fields);
+  const signature = sign(null, bytes('firn member 1\0', cluster, body), key);
+  return sized([14], Buffer.alloc(32), [1], sized(body, signature));
+}
+const addRecord = (from, id) => memberRecord(from, 1, id, bytes([1, 0], sized('invented')));
+const inviteRecord = (from, id) => memberRecord(from, 3, id, varints(Date.now() + 600_000, 1));
+
+/** Every type that the sources define is either allowed, or has a message that a test sends. */
+const TYPES = {
+  protocols: {
+    source: ['.', /"\/((?:firn\/|iroh-)[a-z]+)\/\d+"/g],
+    'iroh-bytes': ALLOWED,
+    'firn/bytes': ALLOWED,
+    'firn/blobs': ALLOWED,
+    'iroh-gossip': ALLOWED,
+    'iroh-sync': ALLOWED,
+    'firn/sync': ALLOWED,
+    'firn/join': ALLOWED,
+    'firn/relay': ALLOWED,
+    'firn/node': ALLOWED,
+    'firn/logs': ALLOWED,
+    'firn/raft': ALLOWED,
+    'firn/http': () => bytes(sized(sized('POST'), sized('/api/v1/blobs?tag=planted'), sized('admin'),
+      sized('blobs:read blobs:write'), varints(2)), 'x'),
+    'firn/service': () => bytes('echo\n'),
+  },
+  frames: {
+    source: ['p2p/peers/peer_wire.h', /X\(\d+, (\w+)(?=[^]*enum node_msg_type \{)/g],
+    HELLO: ALLOWED,
+    PING: ALLOWED,
+    PONG: ALLOWED,
+    OFFER: ALLOWED,
+    ASK: ALLOWED,
+    RECORD: ALLOWED,
+    HAVE_ASK: ALLOWED,
+    HAVE: ALLOWED,
+    ANNOUNCE: ALLOWED,
+    ERROR: ALLOWED,
+    MEMBER: ALLOWED,
+    FIND: ALLOWED,
+    FOUND: () => sized([13], varints(1, 1), randomBytes(32), [0, 1], sized('motd')),
+    MEMBERS: ALLOWED,
+    QUERY: ALLOWED,
+    REPORT: ALLOWED,
+  },
+  memberRecords: {
+    source: ['p2p/peers/membership/member_record.h', /(?<=enum member_kind \{[^}]*\n {4})MEMBER_(\w+)/g],
+    ADD: (from) => addRecord(from, someone.added),
+    REMOVE: (from) => memberRecord(from, 2, someone.expelled, [1, 0]),
+    INVITE: (from) => inviteRecord(from, someone.otherCode),
+    WITHDRAW: (from) => memberRecord(from, 4, someone.code),
+    LEVEL: (from) => memberRecord(from, 5, fromHex(from.id), [99]),
+    EXPIRE: (from) => memberRecord(from, 6, someone.expired, [1]),
+    CHECKPOINT: (from) => memberRecord(from, 7, fromHex(from.id),
+      bytes([1], fromHex(follower.id), [0, 0, 0, 1, 4], u64(Date.now()).reverse().subarray(1))),
+    ENDORSE: (from) => memberRecord(from, 8, fromHex(from.id), bytes([1], randomBytes(32))),
+  },
+  logRequests: {
+    source: ['server/logs/log_wire.h', /LOG_MSG_(\w+)(?=[^]*\/\* Responses)/g],
+    SHIP: ALLOWED,
+    QUERY_LOG: () => bytes([2], Buffer.alloc(32), sized('follower'), [0, 0]),
+    QUERY_AUDIT: () => bytes([3], Buffer.alloc(32), sized('follower'), [0, 0]),
+  },
+  raftMessages: {
+    source: ['p2p/raft/raft_message.c', /case RAFT_(\w+):/g],
+    APPEND_ENTRIES: (term) => bytes([1], varints(term, 0, 0, 0, 0)),
+    APPEND_ENTRIES_RESULT: (term) => bytes([2], varints(term, 0, 1, 0, 0)), // with a higher term
+    REQUEST_VOTE: (term, from) => bytes([3], varints(term, from.raftId, FAR_AHEAD, term, 1, 0)),
+    REQUEST_VOTE_RESULT: (term) => bytes([4], varints(term, 1, 0, 0, 0)),
+    INSTALL_SNAPSHOT: snapshot,
+    TIMEOUT_NOW: (term) => bytes([6], varints(term, FAR_AHEAD, term)),
+  },
+  raftRequests: {
+    source: ['p2p/raft/consensus_int.h', /RAFT_REQUEST_(\w+) = /g],
+    WRITE: ALLOWED,
+    READ: ALLOWED,
+    LEADER: ALLOWED,
+    JOIN: ALLOWED,
+    LEAVE: () => bytes([5], fromHex(follower.id)),
+  },
+  // The control runs them in this order. Each one changes the key "k".
+  commands: {
+    source: ['p2p/raft/kv.h', /^ {4}KV_(\w+) = \d/gm],
+    PUT: () => command(1, { key: 'k', value: 'forged', ttl: 600_000 }),
+    RENEW: () => command(3, { key: 'k' }),
+    DELETE: () => command(2, { key: 'k' }),
+    LOAD: (revision) => command(6, { key: 'k', value: 'forged', revision, ttl: 600_000 }),
+    EXPIRE: () => command(4, { key: 'k' }),
+    TXN: () => command(7, { value: bytes(varints(7, 0, 1, 6), 'k', 'forged') }),
+    BEGIN: (revision) => command(5, { revision: revision + FAR_AHEAD }),
+  },
+};
+
+const forbidden = (types) => Object.entries(types).filter(([, how]) => typeof how === 'function');
+
+test('the table has a decision for every protocol and message type', () => {
+  const root = new URL('../../../', import.meta.url).pathname;
+  const headers = ['p2p', 'server'].flatMap((top) => readdirSync(join(root, top), { recursive: true })
+    .filter((name) => name.endsWith('.h')).map((name) => join(top, name)));
+  for (const [set, { source: [file, pattern], ...types }] of Object.entries(TYPES)) {
+    const texts = (file === '.' ? headers : [file]).map((name) => readFileSync(join(root, name), 'utf8'));
+    const defined = new Set(texts.flatMap((text) => [...text.matchAll(pattern)].map((m) => m[1])));
+    assert.deepEqual(Object.keys(types).sort(), [...defined].sort(), set);
+  }
+});
+
+// ---- sending ------------------------------------------------------------------
+
+function raftHead(from, to, { kind = 1, id = from.raftId, epoch = raftMember(to).epoch } = {}) {
+  return bytes([kind], varints(epoch), u64(id), u64(raftMember(to).id), u64(1), varints(FAR_AHEAD, 0));
+}
+
+/** A malformed length follows the messages, so the node closes the connection once it has read
+ * them. Returns the close code. */
+async function sendRaft(from, to, messages, head) {
+  const content = bytes(raftHead(from, to, head), ...messages.map((m) => sized(m)), varints(2 ** 40));
+  return (await from.dial(to, RAFT)).send('uni', content).untilClosed();
+}
+
+/** Returns the status of the response, and the result of a write. */
+function requestRaft(from, request) {
+  return until('the leader handles the request', async () => {
+    const { received, isComplete } = await from.request(leader, RAFT, request);
+    const [status, , , , result] = readVarints(received, 5);
+    return isComplete && [STATUS.done, STATUS.forbidden].includes(status) && { status, result };
+  });
+}
+const write = (from, content) => requestRaft(from, bytes([1], content));
+
+/** Send frames on a new link, and wait until the node has read them. */
+async function sendFrames(from, to, ...frames) {
+  const token = randomBytes(8);
+  const hello = sized([1], varints(1, 0x7f), u64(1), sized('raw'), sized('firn/test'), [0]);
+  const link = (await from.dial(to, '/firn/node/1'))
+    .send('bidi', bytes(hello, ...frames, sized([2], token, [0])));
+  await until('the node responds to the ping', () => link.received.includes(token));
+  link.close();
+  await until('the link is closed', async () => !await to.isLinkedTo(from.id));
+}
+
+// ---- observing ----------------------------------------------------------------
+
+/** The read passes through the Raft process, so that process has handled all earlier messages. */
+function observe() {
+  return Promise.all(nodes.map(async (node) => {
+    const value = await untilLocal(node, 'k');
+    const { term, voters, revision } = await keysOf(node);
+    return { value, term, voters, revision, process: raftProcess(node), ...raftMember(node) };
+  }));
+}
+
+async function assertNoEffect(action) {
+  const earlier = await observe();
+  await action(earlier[0]);
+  assert.deepEqual(await observe(), earlier);
+}
+
+const untilAudited = (node, protocol) => until(`the audit log has a refusal in "${protocol}"`, async () =>
+  (await node.api('GET', `/audit?action=refuseConsumer&name=${consumer.id}&target=${protocol}`)).items.length);
+
+async function memberList(node) {
+  const { members, feature_level: level } = await clusterOf(node);
+  const { items } = await node.api('GET', '/cluster/invitations');
+  return JSON.stringify([members.map((m) => [m.id, m.consumer]).sort(), items.map((i) => i.id).sort(),
+    level.current]);
+}
+
+async function untilLeads() {
+  await until('a write succeeds', async () => (await callKey(follower, 'PUT', 'other')).status === 200);
+  return keysOf(leader);
+}
+
+// ---- the consumer -------------------------------------------------------------
+
+before(async () => {
+  [leader, follower, consumerNode, memberNode] = await startNodes(scope,
+    ['leader', 'follower', 'consumer', 'member'], { args: ['--cluster.voters=1'], discovery: ['exchange'] });
+  nodes = [leader, follower];
+  await leader.quiet('cluster', 'new');
+  await admit(leader, consumerNode, '--consumer');
+  for (const node of [follower, memberNode]) await admit(leader, node);
+  await untilVoters([...nodes, consumerNode, memberNode], 1);
+  for (const node of nodes) await untilLinked(node, consumerNode, memberNode);
+  assert.equal((await callKey(leader, 'PUT', 'k', { body: 'original' })).status, 200);
+});
+
+test('a consumer receives the keys, but does not define file names', async (t) => {
+  assert.equal(await untilLocal(consumerNode, 'k'), 'original');
+  assert.equal((await callKey(consumerNode, 'GET', 'k')).value, 'original');
+  const [theirs, ours] = await Promise.all([consumerNode, memberNode].map(
+    (node) => node.addBytes(randomBytes(100), { tag: node.id.slice(0, 8) + '.txt' })));
+  const find = (node) => leader.cli(['get', `${node.id.slice(0, 8)}.txt`], { cwd: tempDir(t) });
+  assert.equal((await find(memberNode)).code, 0);
+  assert.equal((await find(consumerNode)).code, 4);
+  await leader.fetch({ hash: theirs.hash, peers: [consumerNode.id] });
+  await consumerNode.fetch({ hash: ours.hash, peers: [memberNode.id] });
+  for (const node of nodes)
+    assert.deepEqual((await node.api('GET', '/audit?action=refuseConsumer')).items, []);
+
+  [consumer, member] = await Promise.all([consumerNode, memberNode].map((n) => RawPeer.replace(scope, n)));
+});
+
+test('a consumer can neither vote, lead nor raise the term', () => assertNoEffect(async ({ term }) => {
+  for (const [type, make] of forbidden(TYPES.raftMessages)) {
+    const messages = [await make(term + 10, consumer), await make(term, consumer)];
+    for (const node of nodes)
+      assert.ok([CLOSE.malformed, CLOSE.lostEntries].includes(await sendRaft(consumer, node, messages)), type);
+  }
+  for (const node of nodes) await untilAudited(node, 'raft');
+  // An honest consumer with a higher term would never accept the log again.
+  await until('the leader makes the consumer rejoin', async () => CLOSE.lostEntries ===
+    await sendRaft(consumer, leader, [TYPES.raftMessages.APPEND_ENTRIES_RESULT(term + 10)]));
+}));
+
+test('a consumer cannot stop the leader with false acknowledgements', () => assertNoEffect(async ({ term }) => {
+  const indexes = [0, 1, 2, 5, 20, FAR_AHEAD, 2n ** 64n - 1n];
+  const results = indexes.flatMap((rejected) =>
+    indexes.map((last) => bytes([2], varints(term, rejected, last, 0, 0))));
+  assert.equal(await sendRaft(consumer, leader, [...results, ...results]), CLOSE.malformed);
+}));
+
+test('a consumer cannot announce a recovery, or pose as another server', () => assertNoEffect(async ({ epoch }) => {
+  for (const node of nodes) {
+    for (const head of [{ epoch: epoch + 1 }, { kind: 2 }, { id: raftMember(follower).id }])
+      assert.equal(await sendRaft(consumer, node, [], head), CLOSE.raftStream);
+    for (const code of [CLOSE.oldEpoch, CLOSE.lostEntries]) await orderRejoin(consumer, node, code);
+  }
+  await requestRaft(consumer, bytes([4], u64(raftMember(follower).id), [0xff]));
+  for (const [type, make] of forbidden(TYPES.raftRequests))
+    assert.equal((await requestRaft(consumer, make())).status, STATUS.forbidden, type);
+}));
+
+async function orderRejoin(from, to, code) {
+  const connection = (await from.dial(to, RAFT)).send('bidi', bytes([3])).finish();
+  await until('the node has accepted the connection', () => connection.isComplete);
+  connection.close(code, raftMember(to).id);
+  await connection.untilClosed();
+  await from.request(to, RAFT, bytes([3])); // arrives after the close
+}
+
+test('a consumer cannot change keys', () => assertNoEffect(async ({ revision }) => {
+  const others = ['firn/settings/log.level', 'firn/configs/web', `firn/configs/web/${consumer.id}`,
+    reportKey(follower), reportKey(consumer, 'a/b'), `${reportKey(consumer)}0`];
+  const commands = [
+    ...forbidden(TYPES.commands).map(([, make]) => make(revision)),
+    ...others.flatMap((key) => [command(1, { key, value: '{}' }), command(2, { key })]),
+    command(1, { key: reportKey(consumer), ttl: 1000 }),
+    command(6, { key: reportKey(consumer), revision: FAR_AHEAD }),
+  ];
+  for (const content of commands)
+    assert.equal((await write(consumer, content)).status, STATUS.forbidden, `${content}`);
+}));
+
+test('a consumer cannot call other nodes, read their logs or answer for a name', async () => {
+  for (const [protocol, make] of forbidden(TYPES.protocols)) {
+    const { received, closed, error } = await consumer.request(follower, `/${protocol}/1`, make());
+    assert.ok(received.length === 0 && (closed === CLOSE.protocol || error), protocol);
+  }
+  assert.equal((await follower.call('GET', '/api/v1/tags/planted')).status, 404);
+  for (const [type, make] of forbidden(TYPES.logRequests)) {
+    const { received, reset } = await consumer.request(follower, '/firn/logs/1', make());
+    assert.deepEqual([received.length, reset], [0, 1], type);
+  }
+  await sendFrames(consumer, follower, ...forbidden(TYPES.frames).map(([, make]) => make()));
+});
+
+test('a consumer writes only a bounded number of its own reports', async () => {
+  const put = (name, path, value = '{}') =>
+    write(consumer, command(1, { key: reportKey(consumer, name, path), value }));
+  assert.deepEqual(await put('web', 0), { status: STATUS.done, result: RESULT.notFound });
+  await configHelpers(scope).put(leader, 'web', { a: 'a' });
+  assert.deepEqual(await put('web', 0), { status: STATUS.done, result: RESULT.done });
+  let count = 0;
+  while ((await put('web', ++count, 'x'.repeat(8000))).result === RESULT.done) assert.ok(count < 20);
+  assert.equal((await put('web', count, 'x'.repeat(8000))).result, RESULT.full);
+  assert.equal((await put('web', 0, 'x'.repeat(9000))).status, STATUS.forbidden);
+  assert.equal((await write(consumer, command(2, { key: reportKey(consumer, 'web', 1) }))).result, RESULT.done);
+});
+
+test('the member records of a consumer have no effect, unlike those of a full member', async () => {
+  await sendFrames(member, leader, await addRecord(member, someone.expelled),
+    await addRecord(member, someone.expired), await inviteRecord(member, someone.code));
+  await until('the leader has the records', async () =>
+    (await memberList(leader)).includes(someone.code.toString('hex').slice(0, 10)));
+  for (const [kind, make] of forbidden(TYPES.memberRecords)) {
+    const earlier = await memberList(leader);
+    await sendFrames(consumer, leader, await make(consumer));
+    assert.equal(await memberList(leader), earlier, kind);
+    // A higher level would stop the cluster, and a checkpoint takes a majority of the voters.
+    if (['LEVEL', 'CHECKPOINT', 'ENDORSE'].includes(kind)) continue;
+    await sendFrames(member, leader, await make(member));
+    await until(`${kind} changes the member list`, async () => await memberList(leader) !== earlier);
+  }
+});
+
+// ---- the control --------------------------------------------------------------
+
+test('the same calls and commands of a full member have an effect', async () => {
+  await member.request(follower, '/firn/http/1', TYPES.protocols['firn/http']());
+  assert.equal((await follower.call('GET', '/api/v1/tags/planted')).status, 200);
+  const unknownService = 6;
+  const call = (await member.dial(follower, '/firn/service/1')).send('bidi', TYPES.protocols['firn/service']());
+  await until('the node looks for the service', () => call.reset === unknownService);
+  for (const [type, make] of forbidden(TYPES.logRequests))
+    assert.ok((await member.request(follower, '/firn/logs/1', make())).isComplete, type);
+  for (const [type, make] of forbidden(TYPES.commands)) {
+    const { revision } = await keysOf(leader);
+    assert.deepEqual(await write(member, make(revision)), { status: STATUS.done, result: RESULT.done }, type);
+  }
+  assert.equal((await callKey(follower, 'GET', 'k')).value, 'forged');
+});
+
+test('the same Raft messages of a full member have an effect', async () => {
+  for (const [type, make] of forbidden(TYPES.raftMessages)) {
+    // Raft ignores these two unless they come from a voter, or from the leader.
+    if (type === 'REQUEST_VOTE_RESULT' || type === 'TIMEOUT_NOW') continue;
+    const term = (await untilLeads()).term + 10;
+    await sendRaft(member, leader, [await make(term, member)]);
+    await until(`${type} raises the term`, async () => (await keysOf(leader)).term >= term);
+  }
+  await untilLeads();
+  for (const [reason, action] of Object.entries({
+    'its Raft log lacks': () => orderRejoin(member, follower, CLOSE.lostEntries),
+    'the cluster was recovered': () => sendRaft(member, follower, [], { epoch: raftMember(follower).epoch + 1 }),
+  })) {
+    await until('the follower has the log', async () => (await keysOf(follower)).state === 'ready');
+    await action();
+    await until('the follower discards its log', () => follower.log.includes(`rejoins Raft: ${reason}`));
+  }
+  assert.equal((await requestRaft(member, TYPES.raftRequests.LEAVE())).status, STATUS.done);
+});
