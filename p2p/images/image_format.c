@@ -19,6 +19,7 @@ struct image_file {
     void *arg;
     uint64_t size;
     uint64_t table_bytes; /* bytes read by table_next() so far */
+    bool skips_tables;
     struct errmsg *em;
 };
 
@@ -289,6 +290,8 @@ static enum err read_qcow2(struct image_file *f, uint64_t *virtual_size)
         get_be(h + 36, 4) * 8 > f->size - l1_end)
         return refuse_damaged(f);
     *virtual_size = get_be(h + 24, 8);
+    if (f->skips_tables)
+        return ERR_OK;
     if (version == 2)
         return check_clusters(f, h, 8);
     e = read_required(f, 72, h + 72, sizeof h - 72);
@@ -486,7 +489,7 @@ static enum err read_vmdk(struct image_file *f, uint64_t *virtual_size)
         e = check_descriptor(f, h);
     if (e == ERR_OK && get_le(h + 56, 8) == VMDK_TABLES_AT_END)
         e = read_footer(f, h);
-    if (e == ERR_OK)
+    if (e == ERR_OK && !f->skips_tables)
         e = check_grains(f, h);
     if (e == ERR_OK)
         *virtual_size = get_le(h + 12, 8) * SECTOR;
@@ -639,7 +642,7 @@ static enum err read_vhdx(struct image_file *f, uint64_t *virtual_size)
     e = read_item(f, at, vhdx_disk_size, 8, virtual_size);
     if (e == ERR_OK)
         e = read_item(f, at, vhdx_sector_size, 4, &sector);
-    if (e != ERR_OK)
+    if (e != ERR_OK || f->skips_tables)
         return e;
     return check_vhdx_blocks(
         f, (struct block_layout){*virtual_size, parameters & UINT32_MAX},
@@ -842,32 +845,48 @@ static enum err read_other(const struct image_file *f, const char *head,
     return e;
 }
 
-enum err image_format_read(image_read_fn *read, void *arg, uint64_t size,
-                           struct image_format_info *out, struct errmsg *em)
+static enum err read_format(struct image_file *f, struct image_format_info *out)
 {
-    struct image_file f = {.read = read, .arg = arg, .size = size, .em = em};
     char head[IMAGE_MAGIC_BYTES + 1] = "";
-    enum err e = read_padded(&f, 0, head, IMAGE_MAGIC_BYTES);
+    enum err e = read_padded(f, 0, head, IMAGE_MAGIC_BYTES);
 
-    *out =
-        (struct image_format_info){.format = IMAGE_RAW, .virtual_size = size};
+    *out = (struct image_format_info){.format = IMAGE_RAW,
+                                      .virtual_size = f->size};
     if (e != ERR_OK)
         return e;
     if (begins_with(head, "QFI\xfb")) {
         out->format = IMAGE_QCOW2;
-        e = read_qcow2(&f, &out->virtual_size);
+        e = read_qcow2(f, &out->virtual_size);
     } else if (begins_with(head, "KDMV")) {
         out->format = IMAGE_VMDK;
-        e = read_vmdk(&f, &out->virtual_size);
+        e = read_vmdk(f, &out->virtual_size);
     } else if (begins_with(head, "vhdxfile")) {
         out->format = IMAGE_VHDX;
-        e = read_vhdx(&f, &out->virtual_size);
+        e = read_vhdx(f, &out->virtual_size);
     } else {
-        e = read_other(&f, head, out);
+        e = read_other(f, head, out);
     }
     if (e == ERR_OK && out->virtual_size > INT64_MAX)
         e = refuse(
-            &f,
+            f,
             "the file is damaged: the disk size that it states is too large");
     return e;
+}
+
+enum err image_format_read(image_read_fn *read, void *arg, uint64_t size,
+                           struct image_format_info *out, struct errmsg *em)
+{
+    struct image_file f = {.read = read, .arg = arg, .size = size, .em = em};
+
+    return read_format(&f, out);
+}
+
+enum err image_format_read_headers(image_read_fn *read, void *arg,
+                                   uint64_t size, struct image_format_info *out,
+                                   struct errmsg *em)
+{
+    struct image_file f = {
+        .read = read, .arg = arg, .size = size, .skips_tables = true, .em = em};
+
+    return read_format(&f, out);
 }

@@ -65,6 +65,12 @@ ERR_RESULT enum err image_format_read(image_read_fn *read, void *arg,
                                       struct image_format_info *out,
                                       struct errmsg *em);
 
+/* The same without the allocation tables, for a file that was validated earlier. */
+ERR_RESULT enum err image_format_read_headers(image_read_fn *read, void *arg,
+                                              uint64_t size,
+                                              struct image_format_info *out,
+                                              struct errmsg *em);
+
 /* Validate a VHD, which can only be converted. Errors are those of image_format_read(). */
 ERR_RESULT enum err image_format_read_vhd(image_read_fn *read, void *arg,
                                           uint64_t size, uint64_t *virtual_size,

@@ -7,6 +7,7 @@
  *     L1 table, all zeros: every read goes to the backing file */
 #include <errno.h>
 #include <fcntl.h>
+#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -14,6 +15,7 @@
 
 #include "cli/cmd/images/images.h"
 #include "cli/util/secret.h"
+#include "images/image_format.h"
 
 #define CLUSTER_BITS 16
 #define CLUSTER ((size_t)1 << CLUSTER_BITS)
@@ -33,6 +35,8 @@
 /* Seconds for which a starting VM waits for the NBD server. qemu also retries after a permanent
  * error, such as a missing permission, and reports the error only after this time. */
 #define OPEN_TIMEOUT_S 120
+/* Seconds for which the node waits for the header of a signed image. */
+#define HEADER_TIMEOUT_S "30"
 
 struct overlay {
     const char *file;
@@ -292,9 +296,76 @@ static enum err write_overlay(const struct overlay *v, struct errmsg *em)
     return err_from_errno(failure);
 }
 
+/* ---- the size of the disk ---- */
+
+struct remote_disk {
+    struct cli *c;
+    struct path path;
+    struct errmsg *em;
+};
+
+static enum err read_remote(void *arg, uint64_t at, void *out, size_t len)
+{
+    struct remote_disk *d = arg;
+    struct http_reply reply = {0};
+    char range[64];
+    enum err e;
+
+    if (len == 0)
+        return ERR_OK;
+    snprintf(range, sizeof range, "bytes=%" PRIu64 "-%" PRIu64, at,
+             at + len - 1);
+    e = http_send(d->c->http,
+                  &(struct http_request){.method = "GET",
+                                         .path = path_text(&d->path),
+                                         .range = range,
+                                         .stall_s = API_STALL_S},
+                  &reply, d->em);
+    if (e == ERR_OK)
+        e = api_problem(&reply, d->em);
+    if (e == ERR_OK && reply.body.len != len)
+        e = ERR_PROTO;
+    if (e == ERR_OK)
+        memcpy(out, reply.body.ptr, len);
+    http_reply_clear(&reply);
+    return e;
+}
+
+static bool is_verified(const json_t *image)
+{
+    const json_t *all = json_object_get(image, "signatures");
+
+    for (size_t i = 0; i < json_array_size(all); i++)
+        if (json_is_true(json_object_get(json_array_get(all, i), "trusted")))
+            return true;
+    return false;
+}
+
+/* No signature covers `virtual_size`. Any member could change it, and thereby truncate the VM's
+ * disk. For a signed version, the size is therefore read from the content. */
+static enum err read_size(struct cli *c, const json_t *image, bool is_raw,
+                          uint64_t *out, struct errmsg *em)
+{
+    uint64_t file_size = api_u64(image, "size", 0);
+    struct remote_disk d = {.c = c, .em = em};
+    struct image_format_info info;
+    enum err e;
+
+    *out = api_u64(image, "virtual_size", file_size);
+    if (is_raw || !is_verified(image))
+        return ERR_OK;
+    image_disk_url(&d.path, "", image, HEADER_TIMEOUT_S);
+    e = image_format_read_headers(read_remote, &d, file_size, &info, em);
+    path_clear(&d.path);
+    *out = info.virtual_size;
+    if (e != ERR_OK)
+        err_wrap(em, "Cannot read the disk size from the signed image");
+    return e == ERR_INVALID ? ERR_PARSE : e; /* the command line is valid */
+}
+
 /* ---- the command ---- */
 
-static enum err read_disk(struct overlay *v, const json_t *image,
+static enum err read_disk(struct cli *c, struct overlay *v, const json_t *image,
                           struct errmsg *em)
 {
     /* qemu has no driver "iso": such an image is a raw disk. */
@@ -303,11 +374,16 @@ static enum err read_disk(struct overlay *v, const json_t *image,
                                              {"qcow2", "qcow2"},
                                              {"vmdk", "vmdk"},
                                              {"vhdx", "vhdx"}};
-    uint64_t size = api_u64(image, "virtual_size", api_u64(image, "size", 0));
+    uint64_t size = 0;
+    enum err e = ERR_OK;
 
     for (size_t i = 0; i < sizeof drivers / sizeof *drivers; i++)
         if (strcmp(api_str(image, "format"), drivers[i][0]) == 0)
             v->driver = drivers[i][1];
+    if (v->driver != NULL)
+        e = read_size(c, image, strcmp(v->driver, "raw") == 0, &size, em);
+    if (e != ERR_OK)
+        return e;
     if (v->driver == NULL || size > DISK_MAX) {
         err_set(em, "The %s of this image is not supported for an overlay.",
                 v->driver == NULL ? "format" : "size");
@@ -421,7 +497,7 @@ static enum err create_overlay(struct cli *c, const struct opts *o,
     if (e == ERR_OK)
         e = image_find(c, ref, &image, em);
     if (e == ERR_OK)
-        e = read_disk(&v, image, em);
+        e = read_disk(c, &v, image, em);
     if (e == ERR_OK)
         e = choose_backing(c, o, &v, image, em);
     if (e == ERR_OK)

@@ -1,14 +1,17 @@
 // Signed versions: publishing them, and what a host with trust.publishers serves.
 
 import assert from 'node:assert/strict';
+import { execFileSync, spawnSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { readFileSync, writeFileSync } from 'node:fs';
+import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, test } from 'node:test';
 
 import { code, lines } from '../lib/cli.mjs';
 import { startWithSecret } from '../lib/cluster.mjs';
 import { Firnd } from '../lib/firnd.mjs';
+import { cannotMount, MountPoint } from '../lib/mount.mjs';
 import { NbdClient, REP, startWithNbd } from '../lib/nbd.mjs';
 import { digest, file, startImporter, startOrigin } from '../lib/origin.mjs';
 import { releasedPrograms } from '../lib/released.mjs';
@@ -18,6 +21,7 @@ import { hasReplica, untilValuesStored } from '../lib/stored.mjs';
 import { until } from '../lib/wait.mjs';
 
 const old = releasedPrograms('0.3.0');
+const noQemu = spawnSync('qemu-img', ['--version']).status !== 0 && 'qemu-utils is not installed';
 const EARLIER = '2001-01-01T00:00:00.000Z';
 
 const trusting = (...entries) => entries.map((entry) => `--trust.publishers=${entry}`);
@@ -95,6 +99,7 @@ describe('signed versions', { concurrency: 3 }, () => {
 
       await host.fails(['images', 'overlay', 'debian:3', join(tempDir(t), 'vm.qcow2')], code.notFound,
         /refuses debian:3, because/);
+      await host.fails(['images', 'prefetch', 'debian:3'], code.notFound, /refuses debian:3, because/);
       assert.match(await host.output(['images', 'ls', '--refused']),
         new RegExp(`^debian:2\t${forged.hash}\tit is not signed\ndebian:3\t`));
     };
@@ -176,6 +181,39 @@ describe('signed versions', { concurrency: 3 }, () => {
     }
     await lists(node, ['debian:1', 'debian:1']);
     assert.equal((await node.api('GET', '/images/debian/1')).hash, low);
+  });
+
+  test('an altered disk size does not change a new overlay', { skip: noQemu }, async (t) => {
+    const ci = newPublisher(t);
+    const node = await Firnd.start(t, { args: trusting(ci.entry()) });
+    const dir = tempDir(t);
+    for (const format of ['qcow2', 'vmdk', 'vhdx']) {
+      const [base, overlay] = [join(dir, `base.${format}`), join(dir, `${format}-vm.qcow2`)];
+      execFileSync('qemu-img', ['create', '-f', format, base, '64M']);
+      await node.succeed(['images', 'add', `${format}:1`, base, '--sign', ci.file]);
+      const { hash, size, signatures } = await node.api('GET', `/images/${format}/1`);
+      await writeEntry(node, `image/${format}/1/${hash}`, { size, format, virtual_size: 512, signatures });
+      await until('the entry is altered', async () => (await listed(node, `&name=${format}`))[0]?.virtual_size === 512);
+      await node.succeed(['images', 'overlay', `${format}:1`, overlay]);
+      assert.equal(readFileSync(overlay).readBigUInt64BE(24), 64n << 20n, format);
+    }
+  });
+
+  test('the mount shows only signed versions', { skip: cannotMount }, async (t) => {
+    const ci = newPublisher(t);
+    const url = `unix:${join(tempDir(t, '/tmp'), 'api.sock')}`;
+    const node = await Firnd.start(t, { args: [`--http.listen=127.0.0.1:0,${url}`, ...trusting(ci.entry())] });
+    const signed = await addSigned(t, node, 'debian:1', ci);
+    const { hash } = await node.addBytes(randomBytes(1000));
+    for (const version of [1, 2])
+      await writeEntry(node, `image/debian/${version}/${hash}`, { size: 1000, format: 'raw', added: EARLIER });
+    await refuses(node, ['debian:1', 'debian:2']);
+
+    const point = await MountPoint.create(t);
+    await point.mount(url);
+    assert.deepEqual((await readdir(point.path('debian'))).sort(), ['1', 'latest']);
+    for (const name of ['1', 'latest']) assert.deepEqual(await readFile(point.path(`debian/${name}`)), signed.bytes);
+    for (const name of ['2', `1@${hash}`]) await assert.rejects(readFile(point.path(`debian/${name}`)), { code: 'ENOENT' });
   });
 
   test('a pipe, a hash and a resumable upload can be signed', async (t) => {
