@@ -2,8 +2,10 @@
 
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
+import { readFileSync } from 'node:fs';
 
 import { Firnd } from '../node/lib/firnd.mjs';
+import { cpuOf } from '../node/lib/fleet.mjs';
 import { scoped } from '../node/lib/scope.mjs';
 import { clusterId, newPublisher } from '../node/lib/signing.mjs';
 import { inTurn, median, spread, table } from './runs.mjs';
@@ -37,23 +39,33 @@ async function countByApi(node) {
   return count;
 }
 
-const countByClient = async (node) => (await node.output(['images', 'ls'])).split('\n').length;
+const countByClient = async (node) =>
+  (await node.output(['images', 'ls'], { client: process.env.FIRN })).split('\n').length;
+
+/** CPU seconds of the node and of all clients that have exited (cutime and cstime in proc(5)). */
+function cpuSeconds(node) {
+  const [user, system] = readFileSync('/proc/self/stat', 'utf8').split(') ')[1].split(' ').slice(13);
+  return cpuOf(node) + (Number(user) + Number(system)) / 100;
+}
 
 async function compare(o, title, count, nodes) {
   const timed = (node) => async () => {
-    const start = performance.now();
+    const [start, cpu] = [performance.now(), cpuSeconds(node)];
     assert.equal(await count(node), VERSIONS);
-    return (performance.now() - start) / 1000;
+    return { seconds: (performance.now() - start) / 1000, cpu: cpuSeconds(node) - cpu };
   };
   const runs = { signed: timed(nodes.signed), unsigned: timed(nodes.unsigned) };
   await inTurn(1, runs, { writes: false });
-  const { signed, unsigned } = await inTurn(o.pairs, runs, { writes: false });
-  return [title, spread(signed), spread(unsigned), (median(signed) / median(unsigned)).toFixed(2)];
+  const results = Object.values(await inTurn(o.pairs, runs, { writes: false }));
+  const seconds = results.map((all) => all.map((run) => run.seconds));
+  const cpu = results.map((all) => all.reduce((sum, run) => sum + run.cpu, 0));
+  const ratio = ([signed, unsigned]) => (signed / unsigned).toFixed(2);
+  return [title, ...seconds.map((all) => spread(all)), ratio(seconds.map(median)), ratio(cpu)];
 }
 
 export const compareSignedLists = (o) => scoped(async (scope) => {
   const nodes = { signed: await startWithVersions(scope, newPublisher(scope)), unsigned: await startWithVersions(scope) };
-  return table(`Listing ${VERSIONS} versions`, ['', 'signed, s', 'unsigned, s', 'ratio'], [
+  return table(`Listing ${VERSIONS} versions`, ['', 'signed, s', 'unsigned, s', 'ratio', 'ratio of CPU time'], [
     await compare(o, '`GET /images`', countByApi, nodes),
     await compare(o, '`firn images ls`', countByClient, nodes)]);
 });
