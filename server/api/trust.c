@@ -164,25 +164,10 @@ static json_t *json_publisher(const struct publisher *p)
                      json_list(p->patterns, p->patterns_len, json_pattern));
 }
 
-static json_t *json_readable_refusals(const struct call *c,
-                                      const struct trust_job *job)
-{
-    json_t *items = json_array();
-
-    for (size_t i = 0; i < job->len; i++) {
-        const struct trust_refusal *r = &job->refusals[i];
-
-        if (caller_may_read(&c->caller,
-                            r->kind == STATEMENT_CONFIG ? ACL_BLOB : ACL_IMAGE))
-            items = json_push(items, json_refusal(r));
-    }
-    return items;
-}
-
 static void trust_answered(struct call *c)
 {
     const struct trust_job *job = c->job;
-    json_t *refusals = json_readable_refusals(c, job);
+    json_t *refusals = json_list(job->refusals, job->len, json_refusal);
     bool is_truncated =
         job->has_unlisted || json_array_size(refusals) < job->refused;
 
