@@ -226,6 +226,7 @@ static bool get_member(const struct node_id *id, struct survey_member *out,
     if (m == NULL)
         return false;
     out->epoch = m->epoch;
+    out->is_consumer = m->is_consumer;
     out->is_ephemeral =
         m->is_ephemeral &&
         members_level(n->cluster.now->members) >= FEATURE_LEVEL_FLEET;
@@ -281,7 +282,7 @@ static size_t count_members(bool with_ephemeral, void *arg)
 
     while (n->cluster.now != NULL &&
            (m = members_next(n->cluster.now->members, &it)) != NULL)
-        len += with_ephemeral || !m->is_ephemeral;
+        len += !m->is_consumer && (with_ephemeral || !m->is_ephemeral);
     return len;
 }
 
@@ -297,11 +298,10 @@ static void on_members_changed(void *arg)
 
 static void on_tag_found(const struct peers_match *at, size_t len, void *arg)
 {
-    struct hash found[NODE_MATCHES_MAX];
-
-    for (size_t i = 0; i < len; i++)
-        found[i] = at[i].hash;
-    copies_end_query(arg, found, len);
+    for (const struct peers_match *m = at; m < at + len; m++)
+        for (size_t i = 0; i < m->peers_len; i++)
+            copies_note_response(arg, &m->peers[i].id, &m->hash);
+    copies_end_query(arg);
 }
 
 static bool is_other(const struct node_id *id, void *arg)
@@ -354,7 +354,7 @@ static void find_tag(const char *tag, struct copies_query *q, void *arg)
         peers_search_name(d->node->peers, tag, &search, COPIES_CONFIRM_MS,
                           on_tag_found, q);
     else
-        copies_end_query(q, NULL, 0);
+        copies_end_query(q);
 }
 
 /* A node that is stopping confirms no replica. */

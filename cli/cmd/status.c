@@ -566,7 +566,11 @@ static enum err on_entry(const json_t *entry, void *arg)
     if (e == ERR_UNREACHABLE || e == ERR_CANCELLED)
         return e;
     e = ERR_OK;
-    if (json_is_object(v) && add_state(m, v))
+    /* The key identifies the node; a consumer could name another one in the value. */
+    if (json_is_object(v) &&
+        json_object_set_new(v, "id",
+                            json_stringn(key, (size_t)(slash - key))) == 0 &&
+        add_state(m, v))
         e = print_machine(m, v);
     json_decref(v);
     return e;

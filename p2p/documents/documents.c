@@ -64,6 +64,10 @@ void docs_unlisten(struct docs_listener *l)
 
 void docs_notify(struct docs *d, const struct doc_event *e)
 {
+    struct doc *doc = e->entry != NULL ? doc_table_get(d, e->doc) : NULL;
+
+    if (doc != NULL)
+        authors_note(doc, &e->entry->author, e->entry->key);
     LIST_FOREACH (it, tmp, &d->listeners) {
         struct docs_listener *l = LIST_ENTRY(it, struct docs_listener, list);
 
@@ -298,6 +302,7 @@ static void on_alarm(struct timer *t, void *arg)
         is_more |= partners_look(doc);
         is_more |= contents_look(doc);
         is_more |= resync_look(doc);
+        is_more |= authors_poll(doc);
         doc_drop(doc);
     }
     if (is_more)
@@ -317,6 +322,7 @@ static void on_round_time(struct timer *t, void *arg)
     (void)t;
     for (size_t i = 0; i < d->len; i++) {
         partners_round(d->at[i]);
+        authors_sync(d->at[i]);
         value_index_drop(&d->at[i]->values);
     }
     members_round(d);
@@ -334,6 +340,7 @@ static void on_purge_time(struct timer *t, void *arg)
     struct docs *d = arg;
 
     (void)t;
+    authors_update(d);
     for (size_t i = 0; i < d->len; i++)
         purge_start(d->at[i]);
 }
@@ -391,7 +398,7 @@ bool docs_compare_clock(struct docs *d, const struct node_id *author,
     enum clock_sign sign;
     char id[NODE_ID_HEX_SIZE], fault[80];
 
-    if (docs_has_author(d, author))
+    if (docs_has_author(d, author) || docs_is_consumer(d, author))
         return false;
     sign = clock_watch_compare(&d->clock, docs_now_us(d),
                                read_us(CLOCK_BOOTTIME), date_us);
@@ -503,6 +510,7 @@ enum err docs_new(const struct docs_config *cfg, struct docs **out,
     map_init(&d->by_id, sizeof(struct node_id), SIZE_MAX);
     map_init(&d->members, sizeof(struct node_id), 4096);
     map_init(&d->member_authors, sizeof(struct node_id), VALUES_MAX_AUTHORS);
+    map_init(&d->bindings, sizeof(struct node_id), VALUES_MAX_AUTHORS);
     list_init(&d->waiting);
     list_init(&d->listeners);
     entry_proofs_init(&d->proofs);
@@ -554,6 +562,7 @@ void docs_free(struct docs *d)
         loop_run_once(d->cfg.loop, 100);
     assert(d->syncing == 0 && list_is_empty(&d->waiting));
     members_clear(d);
+    authors_clear(d);
     map_clear(&d->member_authors);
     keyring_close(&d->keys);
     entry_proofs_clear(&d->proofs);

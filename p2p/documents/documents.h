@@ -27,6 +27,7 @@
 #include "crypto/id.h"
 #include "crypto/node_addr.h"
 #include "documents/contents.h"
+#include "documents/entry.h"
 #include "quic/endpoint.h"
 #include "store/doc.h"
 
@@ -39,6 +40,13 @@ struct transfers;
 struct workers;
 
 #define DOCS_MAX_SHARED 4
+
+/* A kind of entry that a consumer may write about itself. */
+struct docs_consumer_key {
+    const char
+        *pattern; /* the whole key, in the syntax of docs_shared.node_keys */
+    uint64_t max_bytes; /* of the value */
+};
 
 /* A document of the cluster. */
 struct docs_shared {
@@ -55,6 +63,29 @@ struct docs_shared {
      * cluster (purge.h). Each pattern is the beginning of a key; in it `@` stands for the node's
      * id in hex, and `*` for any text without a slash. Ends with NULL; NULL: no patterns. */
     const char *const *node_keys;
+    /* The only entries that a consumer may write (authors.h); `node_keys` must cover them. Ends
+     * with a NULL pattern. NULL: a consumer may write nothing. */
+    const struct docs_consumer_key *consumer_keys;
+    /* The full members bind their authors in this document. `node_keys` must contain "@/". */
+    bool has_bindings;
+};
+
+enum doc_role {
+    DOC_ROLE_NONE, /* the node is not on the member list, or there is no list */
+    DOC_ROLE_FULL,
+    DOC_ROLE_CONSUMER
+};
+
+/* The member list, as far as authors.h needs it. The functions get docs_config.access_arg, and must
+ * not call back. */
+struct docs_roles {
+    enum doc_role (*get)(const struct node_id *id, void *arg);
+    bool (*has_consumers)(void *arg);
+    /* Choose another full member that is online, at random. Returns false if there is none. */
+    bool (*choose_full_member)(struct node_id *out, void *arg);
+    /* This consumer has sent an entry that it may not write. */
+    void (*refused)(const struct node_id *consumer, enum entry_fault why,
+                    void *arg);
 };
 
 /* A peer is about to read a document whose id it knows, or to write it. */
@@ -92,6 +123,9 @@ struct docs_config {
     bool (*has_rejoined)(const struct node_id *id, void *arg);
     /* doc_find_value() can now give a result that it had to delay. May be NULL. */
     void (*values_indexed)(void *arg);
+    /* Both are borrowed. NULL: the cluster never has consumers. */
+    const struct docs_roles *roles;
+    const struct key *node_key; /* of `self` */
     void *access_arg;
     /* Are the other writers of the present shared documents trusted? Called with
      * `access_arg`. NULL: they are. */
@@ -143,6 +177,9 @@ bool docs_is_changing(const struct docs *d);
 /* Call `may_access` again for running syncs and gossip neighbours, and close the connections
  * that are no longer allowed. Soon afterwards, forget the nodes for which `is_removed` is true. */
 void docs_check_access(struct docs *d);
+
+/* Is this node a consumer? NULL stands for the local node. */
+bool docs_is_consumer(const struct docs *d, const struct node_id *id);
 
 /* ---- documents ---------------------------------------------------------*/
 

@@ -15,6 +15,7 @@
 #include "base/list.h"
 #include "base/loop.h"
 #include "base/map.h"
+#include "documents/authors.h"
 #include "documents/contents.h"
 #include "documents/documents.h"
 #include "documents/entry.h"
@@ -45,6 +46,7 @@ struct doc {
     struct contents contents;
     struct resync resync;
     struct purge purge;
+    struct catch_up catch_up;
     struct value_index values;
 };
 
@@ -59,6 +61,8 @@ struct docs {
     struct map members; /* node id -> struct node_addr: connected now */
     struct map
         member_authors; /* value_index.c: authors in the cluster's documents */
+    struct map
+        bindings; /* authors.c: author -> struct node_id of a full member */
     /* The cluster's documents of nodes without a secret. Their ids are known to
      * everybody, also when this node belongs to another cluster now. */
     struct node_id public_ids[DOCS_MAX_SHARED];
@@ -163,6 +167,9 @@ bool deleting_is(const struct doc_row *row);
  * another cluster secret keeps everything but its name. Runs the loop. Errors
  * of the store. */
 ERR_RESULT enum err members_make_docs(struct docs *d, struct errmsg *em);
+
+/* The configuration of a document of the cluster. NULL: `doc` is another document. */
+const struct docs_shared *members_get_shared(const struct doc *doc);
 
 /* Fill in public_ids. */
 void members_find_public(struct docs *d);

@@ -109,6 +109,9 @@ const char *entry_fault_text(enum entry_fault f)
         [ENTRY_LONG] = "the entry's key is too long",
         [ENTRY_DENIED] = "the peer may not write this document",
         [ENTRY_OBSOLETE] = "the entry describes a removed node",
+        [ENTRY_UNBOUND] = "the entry's author is not bound to a member",
+        [ENTRY_FORBIDDEN] = "a consumer may not write this entry",
+        [ENTRY_EXCESS] = "a consumer has too many entries",
     };
 
     return texts[f];

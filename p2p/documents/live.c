@@ -262,8 +262,28 @@ static bool may_publish(const struct node_id *peer, void *arg)
     return members_may_write(arg, peer);
 }
 
+/* Gossip forwards a message before its entry is stored, and the next node trusts what a full member
+ * forwards. The author must therefore be checked here. */
+static bool may_send(const struct node_id *peer, struct slice content,
+                     void *arg)
+{
+    struct doc *doc = arg;
+    struct live_msg m;
+    enum entry_fault fault;
+
+    /* on_check() refuses a malformed message. */
+    if (doc->shared == NULL ||
+        live_msg_read(content.ptr, content.len, &m) != ERR_OK ||
+        m.kind != LIVE_PUT)
+        return true;
+    fault = authors_check(doc, &m.entry, peer);
+    doc->docs->stats.refused += fault == ENTRY_FORBIDDEN;
+    return fault == ENTRY_GOOD;
+}
+
 static const struct gossip_ops topic_ops = {.is_welcome = is_welcome,
                                             .may_publish = may_publish,
+                                            .may_send = may_send,
                                             .is_good = on_check,
                                             .received = on_received,
                                             .neighbor = on_neighbor};
@@ -458,6 +478,8 @@ struct intake_item {
     struct doc_entry entry; /* its key follows this struct, */
     struct slice content; /* and the content the key; empty: it did not come */
     struct node_id from;
+    /* The author is a consumer. Whoever forwarded the entry has not checked the quota. */
+    bool has_quota;
     enum entry_fault fault;
     enum err err;
     struct doc_put put;
@@ -563,17 +585,21 @@ static enum err clear_displaced(struct db *db, struct intake_batch *b)
 static enum err store_items(struct db *db, void *arg)
 {
     struct intake_batch *b = arg;
-    const struct db_set at = {
+    struct db_set at = {
         .db = db,
         .doc = b->number,
         .latest_us = b->latest_us,
     };
+    const struct recon_set set = db_set_ops(&at);
+    struct author_count count = {0};
     enum err e = clear_displaced(db, b);
 
     for (size_t i = 0; i < b->len && b->cleared == b->len && e == ERR_OK; i++) {
         struct intake_item *it = b->at[i];
 
-        if (!is_good(it))
+        if (is_good(it) && it->has_quota)
+            e = authors_check_quota(&set, &count, &it->entry, &it->fault);
+        if (e != ERR_OK || !is_good(it))
             continue;
         e = store_content(db, it, b->is_system);
         if (e == ERR_OK)
@@ -704,7 +730,10 @@ void intake_add(struct doc *doc, const struct live_msg *m,
         partners_sync(doc, from);
         return;
     }
-    *it = (struct intake_item){.entry = m->entry, .from = *from};
+    *it = (struct intake_item){.entry = m->entry,
+                               .from = *from,
+                               .has_quota =
+                                   authors_is_consumer(doc, &m->entry.author)};
     copy_key_and_content(it, m, content_len);
     list_push_back(&in->waiting, &it->node);
     in->len++;

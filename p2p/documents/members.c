@@ -116,13 +116,34 @@ bool members_may_read(const struct doc *doc, const struct node_id *peer,
                                                .is_chosen = is_chosen});
 }
 
+/* Did the document belong to a cluster that this node has left? See free_name(). */
+static bool is_of_former_cluster(const struct doc *doc)
+{
+    const struct docs *d = doc->docs;
+    char name[DOC_NAME_MAX + 1], id[NODE_ID_SHORT_SIZE];
+
+    node_id_short(&doc->row.id, id);
+    for (size_t i = 0; i < d->cfg.shared_len; i++) {
+        int len =
+            snprintf(name, sizeof name, "%s-%s", d->cfg.shared[i].name, id);
+
+        if (strncmp(doc->row.name, name, (size_t)len) == 0)
+            return !is_public(d, &doc->row.id);
+    }
+    return false;
+}
+
 bool members_may_write(const struct doc *doc, const struct node_id *peer)
 {
     struct partner *p = map_get(&doc->partners.by_id, peer);
-    /* A peer that got this far may read, so only the cluster's documents need the check. */
+    /* A peer that got this far may read, so only the cluster's documents need the check. A node
+     * cannot tell who may write in a cluster that it has left. If it joins again, the members
+     * trust all its entries (authors.h). */
     bool is_allowed =
-        doc->shared == NULL ||
-        may_access(doc, (struct doc_access){.peer = peer, .is_write = true});
+        doc->shared != NULL
+            ? may_access(doc,
+                         (struct doc_access){.peer = peer, .is_write = true})
+            : !is_of_former_cluster(doc) || partners_is_origin(doc, peer);
 
     if (!is_allowed && p != NULL)
         p->was_denied = true;
@@ -214,6 +235,16 @@ struct doc *docs_shared(const struct docs *d, const char *name)
     for (size_t i = 0; i < d->len; i++)
         if (d->at[i]->shared != NULL && strcmp(d->at[i]->shared, name) == 0)
             return d->at[i];
+    return NULL;
+}
+
+const struct docs_shared *members_get_shared(const struct doc *doc)
+{
+    const struct docs_config *cfg = &doc->docs->cfg;
+
+    for (size_t i = 0; doc->shared != NULL && i < cfg->shared_len; i++)
+        if (strcmp(cfg->shared[i].name, doc->shared) == 0)
+            return &cfg->shared[i];
     return NULL;
 }
 

@@ -8,7 +8,6 @@
 
 #define DELAY_MS 2000
 #define STEP_ENTRIES 256 /* read in one step of the store */
-#define NODE_KEY_MAX 512 /* bytes; a longer key describes no node */
 
 /* ---- obsolete keys -----------------------------------------------------*/
 
@@ -18,19 +17,20 @@ bool purge_is_removed(const struct docs *d, const struct node_id *id)
            d->cfg.is_removed(id, d->cfg.access_arg);
 }
 
-/* See docs_shared.node_keys. */
-static bool match_node_key(const char *pattern, struct slice key,
-                           struct node_id *out)
+size_t purge_match_key(const char *pattern, struct slice key,
+                       struct node_id *node)
 {
     char hex[NODE_ID_HEX_SIZE] = "";
     size_t at = 0;
 
+    if (key.len > NODE_KEY_MAX)
+        return 0;
     for (; *pattern != '\0'; pattern++) {
         size_t begin = at;
 
         if (*pattern != '*' && *pattern != '@') {
             if (at == key.len || key.ptr[at++] != (uint8_t)*pattern)
-                return false;
+                return 0;
             continue;
         }
         while (at < key.len && key.ptr[at] != '/')
@@ -38,18 +38,15 @@ static bool match_node_key(const char *pattern, struct slice key,
         if (*pattern == '@' && at - begin == sizeof hex - 1)
             memcpy(hex, key.ptr + begin, sizeof hex - 1);
     }
-    return strlen(hex) == sizeof hex - 1 && node_id_reread(hex, out);
+    return strlen(hex) == sizeof hex - 1 && node_id_reread(hex, node) ? at : 0;
 }
 
 /* NULL: the document has no keys that describe nodes. */
 static const char *const *find_node_keys(const struct doc *doc)
 {
-    const struct docs_config *cfg = &doc->docs->cfg;
+    const struct docs_shared *shared = members_get_shared(doc);
 
-    for (size_t i = 0; doc->shared != NULL && i < cfg->shared_len; i++)
-        if (strcmp(cfg->shared[i].name, doc->shared) == 0)
-            return cfg->shared[i].node_keys;
-    return NULL;
+    return shared != NULL ? shared->node_keys : NULL;
 }
 
 /* False: the key describes no node. */
@@ -58,10 +55,10 @@ static bool find_subject(const struct doc *doc, struct slice key,
 {
     const char *const *pattern = find_node_keys(doc);
 
-    if (pattern == NULL || key.len > NODE_KEY_MAX)
+    if (pattern == NULL)
         return false;
     for (; *pattern != NULL; pattern++)
-        if (match_node_key(*pattern, key, out))
+        if (purge_match_key(*pattern, key, out) > 0)
             return true;
     return false;
 }
@@ -94,6 +91,7 @@ bool purge_ignores(struct doc *doc, struct slice key)
 /* ---- removing entries --------------------------------------------------*/
 
 struct purge_key {
+    uint64_t size; /* of the value */
     struct node_id author;
     size_t len;
     uint8_t bytes[NODE_KEY_MAX];
@@ -131,6 +129,7 @@ static enum err collect_key(const struct doc_entry *e, void *arg)
         struct purge_key *k = &s->keys[s->len++];
 
         k->author = e->author;
+        k->size = e->size;
         k->len = e->key.len;
         memcpy(k->bytes, e->key.ptr, k->len);
     }
@@ -218,15 +217,28 @@ static void on_keys_read(enum err e, void *arg)
     struct purge_scan *s = arg;
     size_t len = 0;
 
-    for (size_t i = 0; i < s->len && e == ERR_OK && !s->doc->is_gone; i++)
-        if (is_obsolete(s->doc, key_of(&s->keys[i])))
-            memmove(&s->keys[len++], &s->keys[i], sizeof s->keys[i]);
+    for (size_t i = 0; i < s->len && e == ERR_OK && !s->doc->is_gone; i++) {
+        const struct purge_key *k = &s->keys[i];
+
+        /* This scan follows the start and each change of the member list, which is also when the
+         * bindings must be read. */
+        authors_note(s->doc, &k->author, key_of(k));
+        if (is_obsolete(s->doc, key_of(k)) ||
+            authors_is_forbidden(s->doc, &k->author, key_of(k), k->size))
+            memmove(&s->keys[len++], k, sizeof *k);
+    }
     s->len = len;
     if (len == 0)
         on_keys_removed(e, s);
     else
         store_step(s->doc->docs->cfg.store, STORE_WRITE, remove_keys_step,
                    on_keys_removed, s);
+}
+
+static bool needs_scan(const struct doc *doc)
+{
+    return find_node_keys(doc) != NULL ||
+           (doc->shared != NULL && authors_has_consumers(doc->docs));
 }
 
 void purge_start(struct doc *doc)
@@ -239,7 +251,7 @@ void purge_start(struct doc *doc)
         partners_round(doc);
     doc->purge.has_ignored = false;
     doc->purge.is_due = doc->purge.is_running;
-    if (doc->purge.is_running || find_node_keys(doc) == NULL)
+    if (doc->purge.is_running || !needs_scan(doc))
         return;
     s = calloc(1, sizeof *s);
     if (s == NULL)

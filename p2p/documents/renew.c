@@ -187,12 +187,16 @@ static void finish_renewal(struct renewal *r, enum err e)
 static bool next_author(struct renewal *r)
 {
     const struct keyring *k = &r->doc->docs->keys;
+    const struct key *node_key =
+        r->doc->shared != NULL ? r->doc->docs->cfg.node_key : NULL;
 
     while (r->at < k->len && k->is_doc[r->at])
         r->at++;
-    if (r->at >= k->len || r->doc->is_gone)
+    if (r->at >= k->len + (node_key != NULL) || r->doc->is_gone)
         return false;
-    r->author = k->at[r->at++];
+    /* The node key comes last; see authors.h. */
+    r->author = r->at < k->len ? k->at[r->at] : *node_key;
+    r->at++;
     r->head = (struct doc_head){.author = r->author.id};
     r->is_ahead = r->is_over = false;
     r->from.len = 0;

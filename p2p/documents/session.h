@@ -91,8 +91,10 @@ struct session_ops {
     bool (*yields)(void *arg);
     /* May the entries that the peer has just sent be stored? NULL: yes. */
     bool (*may_store)(void *arg);
-    /* Is a received entry with this key dropped without an error? NULL: none is. */
-    bool (*ignores)(struct slice key, void *arg);
+    /* Returns why a received entry is dropped, or ENTRY_GOOD; its signatures are not checked yet.
+     * May set *has_quota, to which authors_check_quota() then applies. NULL: none is dropped. */
+    enum entry_fault (*screen)(const struct doc_entry *e, bool *has_quota,
+                               void *arg);
 };
 
 struct session_config {

@@ -156,6 +156,7 @@ static enum err new_result(struct entry_batch *b)
 {
     struct batch_result *r = &b->result;
 
+    r->count = (struct author_count){0};
     if (b->values == 0)
         return ERR_OK;
     r->entries = calloc(b->values, sizeof *r->entries);
@@ -166,7 +167,7 @@ static enum err new_result(struct entry_batch *b)
                : ERR_NOMEM;
 }
 
-static enum err take_value(struct entry_batch *b, const struct batch_part *p,
+static enum err take_value(struct entry_batch *b, struct batch_part *p,
                            struct recon *r, const struct recon_set *set)
 {
     struct batch_result *to = &b->result;
@@ -177,6 +178,11 @@ static enum err take_value(struct entry_batch *b, const struct batch_part *p,
     if (p->fault != ENTRY_GOOD)
         return ERR_OK;
     batch_entry(b, p, entry);
+    if (p->flag) {
+        e = authors_check_quota(set, &to->count, entry, &p->fault);
+        if (e != ERR_OK || p->fault != ENTRY_GOOD)
+            return e;
+    }
     e = recon_value(r, set, entry, put);
     if (e != ERR_OK)
         return e;
@@ -186,7 +192,7 @@ static enum err take_value(struct entry_batch *b, const struct batch_part *p,
     return ERR_OK;
 }
 
-static enum err take_part(struct entry_batch *b, const struct batch_part *p,
+static enum err take_part(struct entry_batch *b, struct batch_part *p,
                           struct recon *r, const struct recon_set *set)
 {
     const uint8_t *at = b->bytes.ptr + p->at;
@@ -367,7 +373,7 @@ static uint64_t now_us(const struct session *s)
 }
 
 /* Runs before the signatures are checked, which would be wasted work. */
-static void mark_obsolete(const struct session *s, struct entry_batch *b)
+static void screen_entries(const struct session *s, struct entry_batch *b)
 {
     struct doc_entry entry;
 
@@ -377,8 +383,7 @@ static void mark_obsolete(const struct session *s, struct entry_batch *b)
         if (p->kind != PART_VALUE || p->fault != ENTRY_GOOD)
             continue;
         read_entry(b, p, &entry);
-        if (s->cfg.ops->ignores(entry.key, s->cfg.arg))
-            p->fault = ENTRY_OBSOLETE;
+        p->fault = s->cfg.ops->screen(&entry, &p->flag, s->cfg.arg);
     }
 }
 
@@ -400,8 +405,8 @@ void session_submit(struct session *s, bool must)
     if (ops->may_store != NULL && !ops->may_store(s->cfg.arg))
         for (size_t i = 0; i < p->batch.len; i++)
             p->batch.parts[i].fault = ENTRY_DENIED;
-    if (ops->ignores != NULL)
-        mark_obsolete(s, &p->batch);
+    if (ops->screen != NULL)
+        screen_entries(s, &p->batch);
     p->state = PARCEL_CHECKING;
     p->rules = (struct entry_rules){.doc = s->doc_id,
                                     .now_us = now_us(s),
@@ -425,7 +430,8 @@ static void count_faults(struct session *s, const struct entry_batch *b)
     for (size_t i = 0; i < b->len; i++) {
         const struct batch_part *p = &b->parts[i];
 
-        if (p->kind != PART_VALUE || p->fault == ENTRY_OBSOLETE)
+        if (p->kind != PART_VALUE || p->fault == ENTRY_OBSOLETE ||
+            p->fault == ENTRY_UNBOUND)
             continue;
         if (p->fault == ENTRY_GOOD) {
             batch_entry(b, p, &entry);

@@ -8,6 +8,7 @@
 
 #include "base/buf.h"
 #include "base/err.h"
+#include "documents/authors.h"
 #include "documents/document_wire.h"
 #include "documents/entry.h"
 #include "documents/recon.h"
@@ -33,10 +34,11 @@ struct batch_part {
     enum part_kind kind;
     enum entry_fault fault;     /* VALUE */
     enum content_status status; /* VALUE */
-    bool flag;                  /* ITEM: has_values; ITEM_END: have_local */
-    size_t at, len;             /* VALUE: the entry; else both bounds, */
-    size_t x_len;               /* of which the first has so many bytes */
-    struct hash hash;           /* FINGERPRINT: sum; VALUE: mark */
+    /* ITEM: has_values; ITEM_END: have_local; VALUE: has_quota of session_ops.screen */
+    bool flag;
+    size_t at, len;   /* VALUE: the entry; else both bounds, */
+    size_t x_len;     /* of which the first has so many bytes */
+    struct hash hash; /* FINGERPRINT: sum; VALUE: mark */
 };
 
 struct batch_result {
@@ -45,6 +47,7 @@ struct batch_result {
     enum content_status *status;
     size_t stored;
     size_t governed;
+    struct author_count count;
 };
 
 struct entry_batch {

@@ -163,7 +163,12 @@ static void on_stored(struct session *s, const struct doc_entry *entries,
 static void on_ended(struct session *s, const struct session_result *r,
                      void *arg)
 {
-    (void)s;
+    const struct sync_run *run = arg;
+    const struct docs_config *cfg = &run->docs->cfg;
+
+    if (r->refused_for[ENTRY_EXCESS] > 0 &&
+        docs_is_consumer(run->docs, session_peer(s)))
+        cfg->roles->refused(session_peer(s), ENTRY_EXCESS, cfg->access_arg);
     end_run(arg, r);
 }
 
@@ -184,9 +189,18 @@ static bool on_may_store(void *arg)
     return members_may_write(p->doc, &p->id);
 }
 
-static bool on_ignores(struct slice key, void *arg)
+/* A full member's entries have no quota. Otherwise, two members that have accepted different
+ * entries of one consumer would never converge. */
+static enum entry_fault on_screen(const struct doc_entry *e, bool *has_quota,
+                                  void *arg)
 {
-    return purge_ignores(((const struct sync_run *)arg)->partner->doc, key);
+    const struct partner *p = ((const struct sync_run *)arg)->partner;
+
+    if (purge_ignores(p->doc, e->key))
+        return ENTRY_OBSOLETE;
+    *has_quota = authors_is_consumer(p->doc, &p->id) &&
+                 authors_is_consumer(p->doc, &e->author);
+    return authors_check(p->doc, e, &p->id);
 }
 
 static const struct session_ops run_ops = {.asked = on_asked,
@@ -195,7 +209,7 @@ static const struct session_ops run_ops = {.asked = on_asked,
                                            .now_us = on_clock,
                                            .yields = on_yields,
                                            .may_store = on_may_store,
-                                           .ignores = on_ignores};
+                                           .screen = on_screen};
 
 static void configure(struct sync_run *run, struct session_config *cfg)
 {

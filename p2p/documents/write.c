@@ -28,6 +28,7 @@ struct write_job {
     struct list node;
     struct doc *doc;
     struct node_id author;
+    bool is_by_node; /* the author is the node key, which the keyring lacks */
     struct doc_write *writes;
     size_t len, taken, ended;
     enum err e;
@@ -318,7 +319,9 @@ static struct write_batch *new_batch(struct write_job *j)
     if (e == ERR_OK)
         e = write_step_init(
             &b->step, doc->row.number, &doc->key,
-            keyring_get(&doc->docs->keys, KEYRING_AUTHOR, &j->author),
+            j->is_by_node
+                ? doc->docs->cfg.node_key
+                : keyring_get(&doc->docs->keys, KEYRING_AUTHOR, &j->author),
             j->writes + j->taken, len);
     if (e != ERR_OK) {
         free(b);
@@ -465,21 +468,27 @@ static void on_refusal(struct defer *d)
     finish_writes(j, 0, j->len, j->e);
 }
 
-static enum err check_access(const struct doc *doc,
-                             const struct node_id *author)
+static enum err check_access(const struct write_job *j)
 {
+    const struct doc *doc = j->doc;
+
     if (doc->is_gone)
         return ERR_CLOSED;
     if (!doc->may_write)
         return ERR_ACCESS;
-    if (keyring_get(&doc->docs->keys, KEYRING_AUTHOR, author) == NULL)
+    if (authors_is_consumer(doc, &doc->docs->cfg.self) &&
+        !(j->is_by_node && authors_allows_writes(doc, j->writes, j->len)))
+        return ERR_ACCESS;
+    if (!j->is_by_node &&
+        keyring_get(&doc->docs->keys, KEYRING_AUTHOR, &j->author) == NULL)
         return ERR_NOT_FOUND;
     return ERR_OK;
 }
 
-void doc_write(struct doc *doc, const struct node_id *author,
-               struct doc_write *writes, size_t len, doc_write_fn *done,
-               void *arg)
+/* `author` NULL: the node key. */
+static void start_job(struct doc *doc, const struct node_id *author,
+                      struct doc_write *writes, size_t len, doc_write_fn *done,
+                      void *arg)
 {
     struct write_job *j = calloc(1, sizeof *j);
 
@@ -491,17 +500,17 @@ void doc_write(struct doc *doc, const struct node_id *author,
         done(ERR_NOMEM, arg);
         return;
     }
-    *j = (struct write_job){
-        .doc = doc,
-        .author =
-            author != NULL ? *author : keyring_default(&doc->docs->keys)->id,
-        .writes = writes,
-        .len = len,
-        .done = done,
-        .arg = arg,
-        .refusal = {.fn = on_refusal}};
+    *j = (struct write_job){.doc = doc,
+                            .author =
+                                author != NULL ? *author : doc->docs->cfg.self,
+                            .is_by_node = author == NULL,
+                            .writes = writes,
+                            .len = len,
+                            .done = done,
+                            .arg = arg,
+                            .refusal = {.fn = on_refusal}};
     doc_hold(doc);
-    j->e = check_access(doc, &j->author);
+    j->e = check_access(j);
     if (j->e != ERR_OK) {
         loop_defer(doc->docs->cfg.loop, &j->refusal);
         return;
@@ -509,6 +518,21 @@ void doc_write(struct doc *doc, const struct node_id *author,
     list_push_back(&doc->writer.jobs, &j->node);
     docs_check_clock(doc->docs);
     start_batches(doc);
+}
+
+void doc_write(struct doc *doc, const struct node_id *author,
+               struct doc_write *writes, size_t len, doc_write_fn *done,
+               void *arg)
+{
+    if (author == NULL && !authors_is_consumer(doc, &doc->docs->cfg.self))
+        author = &keyring_default(&doc->docs->keys)->id;
+    start_job(doc, author, writes, len, done, arg);
+}
+
+void writer_write_as_node(struct doc *doc, struct doc_write *write,
+                          doc_write_fn *done, void *arg)
+{
+    start_job(doc, NULL, write, 1, done, arg);
 }
 
 /* ---- dates -------------------------------------------------------------*/

@@ -87,9 +87,10 @@ struct doc_write {
 /* Write all that can be written, each with its own result. The writes take
  * effect in order, and before later calls. `writes` and what they point to are
  * borrowed until `done`; each `err` is set in any case. `author` NULL: the
- * default one.
+ * default one, or the node key if a consumer writes to a document of the cluster.
  *   ERR_OK         each write has its own result
- *   ERR_ACCESS     this node may only read the document; nothing was written
+ *   ERR_ACCESS     this node may only read the document, or is a consumer that may not
+ *                  write one of the keys; nothing was written
  *   ERR_NOT_FOUND  this node does not have the author; nothing was written
  *   ERR_NO_SPACE, ERR_IO, ERR_CLOSED, ERR_NOMEM: of the last that failed */
 typedef void doc_write_fn(enum err e, void *arg);
@@ -125,6 +126,10 @@ struct writer {
     struct list behind;                 /* struct write_batch, in order */
     const struct write_batch *gate; /* = long_one, for the store thread alone */
 };
+
+/* Like doc_write() with one write, but the author is docs_config.node_key. */
+void writer_write_as_node(struct doc *doc, struct doc_write *write,
+                          doc_write_fn *done, void *arg);
 
 void writer_init(struct writer *w);
 /* Nothing may be at the workers or the store. */

@@ -311,6 +311,9 @@ enum err topic_receive(struct gossip_topic *t, const struct node_id *from,
     if ((m.kind == MSG_GOSSIP || m.kind == MSG_IHAVE) &&
         t->ops->may_publish != NULL && !t->ops->may_publish(from, t->arg))
         return ERR_OK;
+    if (m.kind == MSG_GOSSIP && t->ops->may_send != NULL &&
+        !t->ops->may_send(from, m.content, t->arg))
+        return ERR_OK;
     if (m.kind == MSG_GOSSIP)
         weigh_content(t, &e);
     topic_step(t, &e);

@@ -82,6 +82,10 @@ struct gossip_ops {
     /* May this peer publish messages, or forward those of others? If not, it only
      * receives. Must not call gossip functions. NULL: all peers may. */
     bool (*may_publish)(const struct node_id *peer, void *arg);
+    /* May this peer publish or forward this message? If not, the message is neither delivered nor
+     * forwarded. Must not call gossip functions. NULL: it may. */
+    bool (*may_send)(const struct node_id *peer, struct slice content,
+                     void *arg);
     /* Is this a valid message of the topic? If not, it is neither delivered nor
      * passed on, and the neighbour is dismissed. Must not call gossip
      * functions. NULL: all are valid. */

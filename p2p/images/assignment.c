@@ -174,7 +174,8 @@ static void assign_without_policy(struct chooser *c)
 {
     struct copies_count *count = &c->result.count;
 
-    if (has_draining_holder(c) && count_lasting(c) == 0)
+    if ((has_draining_holder(c) || c->image->is_on_consumer) &&
+        count_lasting(c) == 0)
         choose_ranked(c, roster_pool(c->roster, c->policy));
     else
         choose_holders(c);

@@ -68,6 +68,9 @@ struct assignment_image {
     /* The nodes that report a replica, as distinct indexes into the roster. */
     const size_t *holders;
     size_t holders_len;
+    /* A consumer reports a copy, as after its demotion. The copy is no replica, but a version that
+     * has neither a policy nor a lasting holder gets a replica from it. */
+    bool is_on_consumer;
     bool is_auto; /* `policy` is the minimum of placement by usage */
     /* One enum demand for each node of the roster, or NULL. Requires a policy. */
     const uint8_t *demand;

@@ -125,7 +125,8 @@ static void publish_profile(struct boot_profiles *b,
     buf_init(&text, IMAGE_JSON_MAX);
     hash_format(&w->hash, hash);
     snprintf(key, sizeof key, BOOT_KEY "%s/", hash);
-    if (w->recorder.count > 0 && encode_profile(w, &text) == ERR_OK) {
+    if (w->recorder.count > 0 && !catalogue_is_consumer(b->cfg.catalogue) &&
+        encode_profile(w, &text) == ERR_OK) {
         b->alive++;
         catalogue_write(b->cfg.catalogue, key, (const char *)text.ptr,
                         on_published, b);

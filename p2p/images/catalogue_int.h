@@ -272,6 +272,12 @@ catalogue_next_lease(const struct catalogue *c, const char *name,
 const struct ranges *catalogue_boot(const struct catalogue *c,
                                     const struct hash *image);
 
+/* Is this node a consumer, which may write only its NODE, COPY, LEASE and PROGRESS entries? */
+static inline bool catalogue_is_consumer(const struct catalogue *c)
+{
+    return docs_is_consumer(c->cfg.docs, NULL);
+}
+
 /* Write an entry, or delete it if `json` is NULL. The result is ERR_CANCELLED if the node has
  * changed clusters since the call. Other errors are those of doc_write(). */
 void catalogue_write(struct catalogue *c, const char *key, const char *json,

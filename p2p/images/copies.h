@@ -54,7 +54,8 @@ struct copies_config {
     const char *labels;
     struct survey_cluster cluster;
     /* Query the other members for the blobs that they have under this tag. The callback
-     * must call copies_end_query() exactly once, within COPIES_CONFIRM_MS. */
+     * must call copies_note_response() for each match, and then copies_end_query() exactly once,
+     * within COPIES_CONFIRM_MS. */
     void (*find_tag)(const char *tag, struct copies_query *q, void *arg);
     void *arg;
 };
@@ -167,11 +168,13 @@ typedef void copies_deleted_fn(enum err e, const char *last_of, void *arg);
 void copies_delete_blob(struct copies *k, const struct hash *hash,
                         copies_deleted_fn *done, void *arg);
 
-/* Deliver the result of copies_config.find_tag(). Frees `q`. */
-void copies_end_query(struct copies_query *q, const struct hash *found,
-                      size_t len);
+/* For copies_config.find_tag(): `node` has responded that it has the blob `found` under the tag. */
+void copies_note_response(struct copies_query *q, const struct node_id *node,
+                          const struct hash *found);
+/* All responses have been noted. Frees `q`. */
+void copies_end_query(struct copies_query *q);
 /* When a member queries this tag, may the node confirm that it has the blob? Returns false for
- * a replica that is damaged or about to be released. */
+ * a replica that is damaged or about to be released, and for the copy of a consumer. */
 bool copies_offers_tag(const struct copies *k, const char *tag);
 
 /* Does this tag have the form "image:NAME:VERSION"? A node keeps each replica under a tag of this

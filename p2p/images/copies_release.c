@@ -74,6 +74,7 @@ typedef void confirmed_fn(bool is_confirmed, const char *ref, void *arg);
 struct copies_query {
     struct copies *copies;
     struct store_tag tag;
+    bool is_confirmed;
     confirmed_fn *done;
     void *arg;
 };
@@ -86,7 +87,8 @@ bool copies_offers_tag(const struct copies *k, const char *tag)
     if (!copies_parse_tag(tag, name, version))
         return true;
     o = own_find(k, name, version);
-    if (o == NULL || o->state != OWN_KEPT || o->is_leaving)
+    if (o == NULL || o->state != OWN_KEPT || o->is_leaving ||
+        survey_is_consumer(&k->survey, &k->cfg.self))
         return false;
     LIST_FOREACH (it, tmp, &k->removals) {
         if (hash_equal(&LIST_ENTRY(it, struct removal, node)->hash, &o->hash))
@@ -95,14 +97,17 @@ bool copies_offers_tag(const struct copies *k, const char *tag)
     return true;
 }
 
-void copies_end_query(struct copies_query *q, const struct hash *found,
-                      size_t len)
+void copies_note_response(struct copies_query *q, const struct node_id *node,
+                          const struct hash *found)
 {
-    bool is_confirmed = false;
+    q->is_confirmed |=
+        hash_equal(found, &q->tag.hash) &&
+        !survey_is_consumer(&q->copies->survey, node); /* invariant 9 */
+}
 
-    for (size_t i = 0; i < len; i++)
-        is_confirmed |= hash_equal(&found[i], &q->tag.hash);
-    q->done(copies_end_call(q->copies) && is_confirmed,
+void copies_end_query(struct copies_query *q)
+{
+    q->done(copies_end_call(q->copies) && q->is_confirmed,
             q->tag.name + strlen(TAG), q->arg);
     free(q);
 }

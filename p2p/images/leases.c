@@ -789,16 +789,18 @@ static void ignore_result(enum err e, void *arg)
 {
 }
 
-/* A holder that runs 0.3.0 knows no overlays, and keeps removed content only for a lease. */
-static void lease_removed_bases(struct leases *l)
+/* A holder that runs 0.3.0 knows no overlays, and keeps removed content only for a lease. No holder
+ * knows the overlays of a consumer, which therefore leases their bases before they are removed. */
+static void lease_bases(struct leases *l)
 {
+    bool is_consumer = catalogue_is_consumer(l->cfg.catalogue);
     const struct overlay_filter own = {.is_own = true};
     const struct registered_overlay *r;
 
     for (size_t it = 0; (r = next_overlay(l, own, &it)) != NULL;) {
         struct disk_address a = make_address(r->name, r->version, &r->hash);
 
-        if (has_removed_base(l, r))
+        if (is_consumer || has_removed_base(l, r))
             (void)!leases_acquire(l, &a, ignore_result, NULL);
     }
 }
@@ -812,7 +814,7 @@ static void expire_leases(struct timer *t, void *arg)
     if (l->is_stopping)
         return;
     update_uses(t, l);
-    lease_removed_bases(l);
+    lease_bases(l);
     while ((lease = map_next(&l->own, &it, NULL)) != NULL)
         if (has_expired(lease))
             drop_lease(l, lease);
@@ -885,8 +887,11 @@ static enum err resolve_hash(struct leases *l, struct disk_address *a)
         return ERR_OK;
     if (catalogue_protects(c, a->name))
         return signed_disks_allow(&l->signed_disks, a) ? ERR_OK : ERR_NOT_FOUND;
+    /* A consumer could lease any hash under any name. */
     while (leases_next_reader(l, a->name, a->version, &it, &reader))
-        if (hash_equal(&reader.hash, &a->hash))
+        if (hash_equal(&reader.hash, &a->hash) &&
+            (node_id_equal(&reader.node, &l->cfg.self) ||
+             !docs_is_consumer(c->cfg.docs, &reader.node)))
             return ERR_OK;
     im = catalogue_find_hash(c, &a->hash);
     if (im != NULL && may_select(a, im->name)) {

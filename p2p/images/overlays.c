@@ -454,6 +454,10 @@ static bool publish_own(struct overlays *o, struct own_overlay *v)
     entry = find_entry(o, key);
     if (entry != NULL && entry->is_ended)
         end_own(o, v, "it was unregistered");
+    /* A consumer may not write the entry, so leases.c protects the base with a lease. An ended
+     * registration stays as long as its entry, which adopt_entries() would otherwise restore. */
+    if (catalogue_is_consumer(o->cfg.catalogue))
+        return !v->r.is_ended || entry != NULL;
     if (v->r.is_ended) {
         if (entry == NULL)
             return false;
@@ -682,6 +686,7 @@ void overlays_unregister(struct overlays *o, const struct overlay_filter *f,
     for (size_t it = 0; (r = overlays_next(o, f, &it)) != NULL;) {
         struct registered_overlay ended = *r;
         char key[CATALOGUE_KEY_MAX + 1], *value;
+        bool is_own = node_id_equal(&r->node, &o->cfg.self);
 
         ended.is_ended = true;
         format_key(&ended, key);
@@ -689,10 +694,12 @@ void overlays_unregister(struct overlays *o, const struct overlay_filter *f,
         e = value != NULL ? ERR_OK : ERR_NOMEM;
         if (e != ERR_OK)
             break;
-        if (node_id_equal(&r->node, &o->cfg.self))
+        if (is_own)
             end_own(o, find_own(o, r->id), "it was unregistered");
-        u->pending++;
-        catalogue_write(o->cfg.catalogue, key, value, on_unregistered, u);
+        if (!is_own || !catalogue_is_consumer(o->cfg.catalogue)) {
+            u->pending++;
+            catalogue_write(o->cfg.catalogue, key, value, on_unregistered, u);
+        }
         free(value);
     }
     on_unregistered(e, u);

@@ -120,7 +120,8 @@ void pins_publish(struct pins *p)
 {
     struct pin_scan *s;
 
-    if (p->is_published || p->calls > 0 || (s = malloc(sizeof *s)) == NULL)
+    if (p->is_published || p->calls > 0 ||
+        catalogue_is_consumer(p->catalogue) || (s = malloc(sizeof *s)) == NULL)
         return;
     s->pins = p;
     s->len = 0;

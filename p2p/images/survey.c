@@ -83,6 +83,8 @@ static void add_node(struct survey *s, size_t at, const char *oldest)
         is_self || (is_member && cluster->is_online(&r->node, cluster->arg));
     bool is_full = is_online && cluster->is_full(&r->node, cluster->arg);
 
+    if (member.is_consumer)
+        return;
     /* A full node cannot refresh its entry, but still serves its replicas. */
     if (!is_self && (!is_member || (!is_full && strcmp(r->day, oldest) < 0)))
         return;
@@ -175,11 +177,20 @@ static bool has_online_pin(const struct survey *s, const struct image *im)
     return false;
 }
 
+bool survey_is_consumer(const struct survey *s, const struct node_id *node)
+{
+    struct survey_member member = {0};
+
+    return s->cluster.get_member(node, &member, s->cluster.arg) &&
+           member.is_consumer;
+}
+
 struct assignment survey_image(struct survey *s, const struct image *im)
 {
     const struct catalogue_record *r = NULL;
     struct placement_policy policy;
     bool follows_usage = usage_survey(s, im);
+    bool is_on_consumer = false;
     struct assignment a;
 
     s->holders_len = 0;
@@ -188,6 +199,8 @@ struct assignment survey_image(struct survey *s, const struct image *im)
 
         if (node != ROSTER_NONE)
             s->holders[s->holders_len++] = node;
+        else
+            is_on_consumer |= survey_is_consumer(s, &r->node);
     }
     a = assignment_make(
         &s->roster,
@@ -197,6 +210,7 @@ struct assignment survey_image(struct survey *s, const struct image *im)
             .policy = survey_policy(s, im, &policy) ? &policy : NULL,
             .holders = s->holders,
             .holders_len = s->holders_len,
+            .is_on_consumer = is_on_consumer,
             .is_auto = follows_usage && usage_sets_minimum(s->catalogue, im),
             .demand = follows_usage ? s->demand : NULL},
         s->states);

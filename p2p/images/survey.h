@@ -17,6 +17,7 @@
 struct survey_member {
     uint32_t epoch; /* rises when a node rejoins; 0 without a member list */
     bool is_ephemeral;
+    bool is_consumer; /* such a member is never in the roster */
 };
 
 /* The cluster, as the node's other modules know it. */
@@ -29,7 +30,7 @@ struct survey_cluster {
     /* Returns false if `node` does not belong to the cluster. */
     bool (*get_member)(const struct node_id *node, struct survey_member *out,
                        void *arg);
-    /* Returns the number of members including this node, or 0 if there is no member list. */
+    /* Returns the number of members that are not consumers, or 0 if there is no member list. */
     size_t (*count_members)(bool with_ephemeral, void *arg);
     void *arg;
 };
@@ -81,6 +82,8 @@ bool survey_is_origin(const struct image *im, const struct node_id *node);
 const struct registered_overlay *
 survey_next_removed_base(const struct survey *s, size_t *it);
 
+/* Needs no call to survey_nodes(). */
+bool survey_is_consumer(const struct survey *s, const struct node_id *node);
 /* Is this member taken out of placement? Needs no call to survey_nodes(). */
 bool survey_is_draining(const struct survey *s, const struct node_id *node);
 

@@ -22,6 +22,7 @@
 #include "gossip/gossip.h"
 #include "server/node/acl.h"
 #include "server/node/audit.h"
+#include "server/node/doc_roles.h"
 #include "server/node/level.h"
 #include "server/node/stop_stage.h"
 #include "store/store.h"
@@ -258,16 +259,32 @@ static const char *const image_node_keys[] = {"node/@/",        "drain/@/",
                                               "progress/@/",    "copy/*/*/@/",
                                               "lease/*/*/*/@/", NULL};
 
+/* What a consumer may report about itself. It may write nothing else in these documents. */
+#define REPORT_MAX 8192 /* bytes */
+#define NOTE_MAX 256    /* bytes; a node has one such entry for each version */
+static const struct docs_consumer_key state_consumer_keys[] = {
+    {"@/state", REPORT_MAX}, {0}};
+static const struct docs_consumer_key image_consumer_keys[] = {
+    {"node/@/", REPORT_MAX},
+    {"progress/@/", REPORT_MAX},
+    {"copy/*/*/@/", NOTE_MAX},
+    {"lease/*/*/*/@/", NOTE_MAX},
+    {0}};
+
 /* The entry of a replica without that of its image would read as a deletion. The node
  * reports its replicas again. */
 static const struct docs_shared shared[] = {
     {.name = NODE_DOC_METADATA},
-    {.name = NODE_DOC_STATE, .node_keys = state_node_keys},
+    {.name = NODE_DOC_STATE,
+     .node_keys = state_node_keys,
+     .consumer_keys = state_consumer_keys,
+     .has_bindings = true},
     {.name = NODE_DOC_CONFIG},
     {.name = NODE_DOC_IMAGES,
      .gives_way = true,
      .guarded_except = "copy/",
-     .node_keys = image_node_keys}};
+     .node_keys = image_node_keys,
+     .consumer_keys = image_consumer_keys}};
 
 bool node_trusts_image_writers(const struct node *n)
 {
@@ -345,6 +362,8 @@ enum err node_docs_open(struct node *n, struct errmsg *em)
     cfg.values_indexed = node_access_resume;
     cfg.is_removed = is_removed;
     cfg.has_rejoined = has_rejoined;
+    cfg.roles = &node_doc_roles;
+    cfg.node_key = &n->key;
     cfg.access_arg = n;
     cfg.trusts_writers = trusts_writers;
     cfg.shared = shared;

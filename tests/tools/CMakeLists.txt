@@ -26,7 +26,7 @@ target_link_libraries(raw_peer PRIVATE firn_quic PkgConfig::jansson)
 add_executable(check_docs check_docs.c)
 target_link_libraries(check_docs PRIVATE firn_documents)
 
-add_executable(evil_doc_peer evil_doc_peer.c)
+add_executable(evil_doc_peer evil_doc_peer.c evil_doc_member.c)
 target_link_libraries(evil_doc_peer PRIVATE firn_documents)
 
 # The daemon itself, with functions replaced.

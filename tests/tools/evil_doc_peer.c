@@ -6,7 +6,9 @@
  * The ticket, for writing, says which document, with which node, and has the
  * secret to sign with. Does one bad thing, waits until the node has ended it,
  * and prints one JSON line: {"id","received","leaked"}, its own id, how many bytes
- * the node sent, and whether the word "confidential" was among them. */
+ * the node sent, and whether the word "confidential" was among them.
+ *
+ * evil_doc_member.h describes a second form, which acts as a member of a cluster. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -18,6 +20,7 @@
 #include "documents/document_wire.h"
 #include "documents/entry.h"
 #include "documents/ticket.h"
+#include "evil_doc_member.h"
 #include "quic/conn.h"
 #include "quic/endpoint.h"
 #include "quic/stream.h"
@@ -348,6 +351,8 @@ int main(int argc, char **argv)
     char id[NODE_ID_HEX_SIZE];
     uint64_t until = clock_mono_ms() + WAIT_MS;
 
+    if (argc > 1 && strcmp(argv[1], "member") == 0)
+        return evil_member_main(argc - 2, argv + 2);
     if (!parse(argc, argv, &p, &em))
         return usage();
     log_setup(LOG_WARN, LOG_TEXT);

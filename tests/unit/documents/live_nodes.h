@@ -29,6 +29,8 @@ struct world {
     struct node_addr at[WORLD_NODES]; /* where everybody is, as peers know it */
     size_t len;
     struct node_id removed, rejoined; /* as in the member list; zeros: none */
+    const struct docs_roles
+        *roles; /* may be NULL; the functions get the world */
 };
 
 static UNUSED bool world_is_removed(const struct node_id *id, void *arg)
@@ -142,10 +144,15 @@ static UNUSED void live_node_listen(struct live_node *n)
 
 static UNUSED void live_node_open_docs(struct live_node *n)
 {
-    static const char *const node_keys[] = {"copy/*/@/", NULL};
-    static const struct docs_shared shared[] = {
-        {.name = "metadata"},
-        {.name = "catalogue", .gives_way = true, .node_keys = node_keys}};
+    static const char *const node_keys[] = {"copy/*/@/", "@/", NULL};
+    static const struct docs_consumer_key consumer_keys[] = {{"copy/*/@/", 100},
+                                                             {0}};
+    static const struct docs_shared shared[] = {{.name = "metadata"},
+                                                {.name = "catalogue",
+                                                 .gives_way = true,
+                                                 .node_keys = node_keys,
+                                                 .consumer_keys = consumer_keys,
+                                                 .has_bindings = true}};
     struct gossip_config gc;
     struct docs_config dc;
     struct errmsg em = {0};
@@ -167,6 +174,8 @@ static UNUSED void live_node_open_docs(struct live_node *n)
     dc.find_arg = n->world;
     dc.is_removed = world_is_removed;
     dc.has_rejoined = world_has_rejoined;
+    dc.roles = n->world->roles;
+    dc.node_key = &n->key;
     dc.access_arg = n->world;
     dc.now_us = live_clock;
     dc.now_arg = n;

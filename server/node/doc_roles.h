@@ -1,0 +1,9 @@
+/* Gives the documents module the roles of the members; see documents/authors.h.
+ *
+ * Thread: the loop. */
+#pragma once
+
+#include "documents/documents.h"
+
+/* For docs_config.roles. The argument of each function is the struct node. */
+extern const struct docs_roles node_doc_roles;

@@ -1,0 +1,233 @@
+// What a consumer can write to the cluster's documents. The hostile consumer is
+// tests/tools/evil_doc_peer ($EVIL_DOC), with the data directory of a stopped node.
+
+import assert from 'node:assert/strict';
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { before, test } from 'node:test';
+import { isDeepStrictEqual } from 'node:util';
+
+import { code } from '../lib/cli.mjs';
+import { admit, clusterOf, formCluster, startNodes, untilLinked } from '../lib/cluster.mjs';
+import { FirnDoc } from '../lib/docs.mjs';
+import { fileScope } from '../lib/scope.mjs';
+import { hasReplica, sql, untilValueStored } from '../lib/stored.mjs';
+import { until } from '../lib/wait.mjs';
+
+const CATALOGUE = 'image-catalogue';
+const DOCUMENTS = [CATALOGUE, 'node-state', 'cluster-config', 'metadata'];
+const QUOTA = 8192;
+const MARKED = '{"version":"1","replicas":1}'; // the value of the forbidden entries
+const TOO_LARGE = 'x'.repeat(257);
+const SYNC_REFUSED = 3; // an exit code of the tool
+
+const scope = fileScope();
+let a, b; // full members
+let honest; // a consumer
+let hostile; // a stopped consumer
+let former; // a stopped full member, whose keys the tool uses to relay and for the controls
+let image;
+let authorOfA;
+let forbiddenHashes;
+
+/** The entries of a document, including tombstones, as "AUTHOR KEY HASH". */
+const entriesOf = async (node, doc) => (await sql(node,
+  `SELECT lower(hex(e.author)) || ' ' || cast(e.key AS text) || ' ' || lower(hex(e.hash))
+   FROM doc_entries e JOIN docs d USING (doc) WHERE d.name = ? ORDER BY 1`, doc)).flat();
+const hasKey = async (node, doc, key) =>
+  (await entriesOf(node, doc)).some((entry) => entry.split(' ')[1] === key);
+const untilKey = (node, doc, key) => until(`${key} has arrived`, () => hasKey(node, doc, key));
+
+/** Wait until the running nodes have the same entries, and return them. */
+const untilConverged = (doc) => until(`all nodes have the same ${doc}`, async () => {
+  const [first, ...others] = await Promise.all([a, b, honest].map((node) => entriesOf(node, doc)));
+  return others.every((entries) => isDeepStrictEqual(entries, first)) && first;
+});
+
+/** Send `entries`, each [author, key, value], to the node `to`. Returns once the condition
+ * `done` holds. */
+async function send(entries, { by = 'sync', doc, to, from = hostile, authors = from, done }) {
+  const start = () => {
+    const child = spawn(process.env.EVIL_DOC, ['member', by, doc, to.peer, from.dir, authors.dir],
+      { stdio: ['pipe', 'inherit', 'inherit'] });
+    child.stdin.end(entries.map((entry) => `${entry.join('\t')}\n`).join(''));
+    return { child, exit: once(child, 'exit') };
+  };
+  if (by === 'sync') {
+    // The protocol allows one sync between two nodes, and `to` may be dialling the stopped node.
+    await until('the node accepts a sync', async () => {
+      const [status] = await start().exit;
+      assert.ok(status === 0 || status === SYNC_REFUSED);
+      return status === 0;
+    });
+    if (done) await until('the entries are processed', done);
+    return;
+  }
+  const { child, exit } = start();
+  try {
+    await until('the entries are processed', done);
+  } finally {
+    child.kill();
+    await exit;
+  }
+}
+
+before(async () => {
+  [a, b, former, honest, hostile] = await startNodes(scope,
+    ['a', 'b', 'former', 'honest', 'hostile'], { discovery: ['exchange'] });
+  await formCluster([a]);
+  await until('the feature level has risen',
+    async () => (await clusterOf(a)).feature_level.current >= 4);
+  for (const node of [b, former]) await admit(a, node);
+  for (const node of [honest, hostile]) await admit(a, node, '--consumer');
+  image = await a.addImage('base:1');
+  forbiddenHashes = await Promise.all([MARKED, TOO_LARGE]
+    .map(async (value) => (await a.addBytes(Buffer.from(value))).hash));
+  await new FirnDoc(a, 'cluster-config').put('dns', '1');
+  authorOfA = (await a.api('GET', '/authors')).items.find((author) => author.default).id;
+  for (const node of [a, b, honest]) {
+    await untilKey(node, 'node-state', `${a.id}/author/${authorOfA}`);
+    for (const { id } of [a, b, former, honest, hostile]) await untilKey(node, CATALOGUE, `node/${id}/`);
+  }
+  await Promise.all([former.stop(), hostile.stop()]);
+});
+
+/** Every kind of entry that a consumer may not write, as [key, value], by document. */
+function forbiddenEntries() {
+  const { hash } = image;
+  const own = hostile.id;
+  const keys = {
+    [CATALOGUE]: [`image/evil/1/${hash}/`, `image/base/1/${hash}/`, 'channel/base/stable/',
+      'replicas/base/1/', 'later/base/', 'auto/base/', `boot/${hash}/`, `drain/${a.id}/`,
+      `drain/${own}/`, `pin/base/1/${hash}/${own}/`,
+      `overlay/base/1/${hash}/${own}/0123456789abcdef/`, `node/${a.id}/`, `progress/${a.id}/`,
+      `copy/base/1/${b.id}/`, `lease/base/1/${hash}/${a.id}/`, `copy/base/${own}/${a.id}/`,
+      `node/${own}/more/`, `${own}/author/${authorOfA}`, 'unknown/'],
+    'node-state': [`${a.id}/state`, `${own}/other`, `${a.id}/author/${own}`],
+    'cluster-config': ['dns', `node/${own}/`],
+    metadata: ['key', `${own}/state`],
+  };
+  const tombstones = {
+    [CATALOGUE]: ['', 'image/', `image/base/1/${hash}/`, 'copy/', `copy/base/1/${a.id}/`, 'node/',
+      `node/${own}`],
+    'node-state': ['', `${own}/`, `${a.id}/state`, `${a.id}/author/${authorOfA}`],
+    'cluster-config': ['', 'd', 'dns'],
+    metadata: [''],
+  };
+  return Object.fromEntries(DOCUMENTS.map((doc) => [doc, [
+    ...keys[doc].map((key) => [key, MARKED]), ...tombstones[doc].map((key) => [key, '']),
+    ...doc === CATALOGUE ? [[`copy/large/1/${own}/`, TOO_LARGE]] : []]]));
+}
+
+/** No node has stored a forbidden value or any tombstone, or has lost an entry. */
+async function assertUnchanged() {
+  for (const doc of DOCUMENTS) await untilConverged(doc);
+  for (const node of [a, b, honest]) {
+    assert.deepEqual(await sql(node, `SELECT cast(e.key AS text) FROM doc_entries e
+      JOIN docs d USING (doc) WHERE d.name IN ('${DOCUMENTS.join("', '")}')
+      AND (e.size = 0 OR lower(hex(e.hash)) IN (?, ?))`, ...forbiddenHashes), []);
+    await untilValueStored(node, 'cluster-config', 'dns', '1');
+    assert.equal(await hasKey(node, CATALOGUE, `image/base/1/${image.hash}/`), true);
+  }
+}
+
+test('an honest consumer reads images and reports its state without a refusal', async () => {
+  await until('the consumer serves the disk', async () =>
+    (await honest.call('GET', '/api/v1/images/base/1/disk')).status === 200);
+  await honest.succeed(['images', 'get', '--keep', 'base:1']);
+  await untilKey(a, CATALOGUE, `lease/base/1/${image.hash}/${honest.id}/`);
+  await untilKey(a, 'node-state', `${honest.id}/state`);
+  await assertUnchanged();
+  for (const node of [a, b, honest]) assert.equal(await node.metric('firn_docs_refused_total'), 0);
+  assert.doesNotMatch(honest.log, /\b(WARN|ERROR)\b.*(docs|catalogue|state of this node)/i);
+});
+
+test('no forbidden entry is stored or relayed', async () => {
+  for (const by of ['sync', 'gossip']) {
+    for (const to of [a, honest]) {
+      for (const [doc, rows] of Object.entries(forbiddenEntries())) {
+        const entries = ['default', 'new', authorOfA, 'node']
+          .flatMap((author) => rows.map((row) => [author, ...row]));
+        const refused = await to.metric('firn_docs_refused_total');
+        // The control, which is sent last, is an entry that the consumer may write.
+        const control = doc === CATALOGUE && `lease/${by}/${to.id}/${image.hash}/${hostile.id}/`;
+        const done = async () => await to.metric('firn_docs_refused_total') >= refused + rows.length &&
+          (!control || hasKey(b, doc, control));
+        await send([...entries, ...control ? [['node', control, '{}']] : []], { by, doc, to, done });
+      }
+      await assertUnchanged();
+    }
+  }
+});
+
+test('a full member that relays the forbidden entries of a consumer is refused too', async () => {
+  for (const [doc, rows] of Object.entries(forbiddenEntries())) {
+    await send(rows.map((row) => ['node', ...row]), { doc, to: a, from: former, authors: hostile });
+  }
+  await assertUnchanged();
+});
+
+test('a consumer is never a holder, and its response releases no replica', async () => {
+  await a.succeed(['images', 'copies', 'base:1', 'all']);
+  await until('the other full member has a replica', () => hasReplica(b, image));
+  assert.equal(await hasReplica(honest, image), false);
+
+  // A file name is a match for the query that confirms a replica.
+  const only = await a.addImage('only:1');
+  writeFileSync(join(honest.dir, 'image:only:1'), only.bytes);
+  await honest.succeed(['add', join(honest.dir, 'image:only:1')]);
+  const claim = `copy/only/1/${hostile.id}/`;
+  await send([['node', claim, JSON.stringify({ hash: only.hash })]],
+    { by: 'gossip', doc: CATALOGUE, to: a, done: () => hasKey(a, CATALOGUE, claim) });
+  await untilLinked(a, honest);
+  await a.fails(['rm', '--force', only.hash], code.failed, /no other node/);
+  assert.ok(await hasReplica(a, only));
+  const { out } = await until('the holder is listed', async () => {
+    const result = await a.succeed(['images', 'copies', 'only:1']);
+    return /^a\t/m.test(result.out) && result;
+  });
+  assert.doesNotMatch(out, /hostile|honest/);
+});
+
+test('the refusals are in the audit log', () => until('the audit log names the consumer', async () =>
+  (await a.api('GET', '/audit')).items.some(({ action }) => action === 'refuseConsumer')));
+
+test('the same entries are accepted from a full member, and stay after its removal', async () => {
+  const values = (rows) => rows.filter(([, value]) => value === MARKED);
+  const sent = Object.entries(forbiddenEntries()).map(([doc, rows]) => [doc, values(rows)]);
+  for (const [doc, rows] of sent) {
+    await send(rows.map((row) => ['default', ...row]), { doc, to: a, from: former });
+  }
+  await a.succeed(['cluster', 'remove', 'former']);
+  const [late] = await startNodes(scope, ['late'], { discovery: ['exchange'] });
+  await admit(b, late, '--consumer');
+  for (const [doc, rows] of sent) {
+    for (const [key] of rows) for (const node of [b, honest, late]) await untilKey(node, doc, key);
+  }
+  await late.succeed(['cluster', 'leave']);
+});
+
+test('the lease of a consumer keeps a removed version', async () => {
+  const used = await a.addImage('used:1');
+  await until('the consumer serves the disk', async () =>
+    (await honest.call('GET', '/api/v1/images/used/1/disk')).status === 200);
+  await untilKey(a, CATALOGUE, `lease/used/1/${used.hash}/${honest.id}/`);
+  await a.api('DELETE', '/images/used/1?force=true');
+  await until('the holder keeps the content', async () =>
+    (await sql(a, 'SELECT 1 FROM tags WHERE name = ?', `image-lease:${used.hash}`)).length);
+});
+
+test('a consumer has a limited number of entries, and can still update them', async () => {
+  const key = (i) => `copy/many/${i}/${hostile.id}/`;
+  const count = async () => (await entriesOf(a, CATALOGUE))
+    .filter((entry) => entry.startsWith(hostile.id)).length;
+  await Promise.all([b.stop(), honest.stop()]);
+  await send([...Array(QUOTA + 10).keys()].map((i) => ['node', key(i), '']), { doc: CATALOGUE, to: a });
+  await until('the quota is reached', async () => await count() === QUOTA);
+  await send([['node', key('more'), '{}'], ['node', key(0), '{}']], { doc: CATALOGUE, to: a });
+  await until('the update is stored', async () =>
+    (await sql(a, 'SELECT 1 FROM doc_entries WHERE cast(key AS text) = ? AND size = 2', key(0))).length);
+  assert.equal(await count(), QUOTA);
+});
