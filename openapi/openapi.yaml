@@ -8466,7 +8466,7 @@ components:
         origin:
           readOnly: true
           type: object
-          description: The download from which the version was first imported.
+          description: The download from which the version was first imported, or the latest one with a keyring.
           required: [url]
           properties:
             url: {type: string, description: Without credentials and query.}
@@ -8474,6 +8474,7 @@ components:
             etag: {type: string}
             checksum: {type: string, description: "Of the file as it was downloaded; computed if the request had none."}
             checksum_url: {type: string, description: "The sums file, unless its URL had credentials or a query."}
+            signed_by: {type: string, description: "The fingerprint of the OpenPGP primary key that signed the sums file, as the importing node has verified."}
             unpack: {type: boolean}
             convert: {type: string}
             member: {type: string, description: The path in the archive that the request named.}
@@ -8880,6 +8881,7 @@ components:
       properties:
         url: {type: string, maxLength: 8191, description: "An http or https URL. Its credentials and query are used only for the download."}
         checksum: {type: string, description: "Of the file as it is downloaded: `sha256:HEX`, `sha512:HEX`, or the URL of a sums file."}
+        keyring: {type: string, writeOnly: true, description: "Binary OpenPGP public keys in base64. `checksum` must be the URL of a sums file that these keys have signed."}
         unpack: {type: boolean, default: false, description: "Decompress the file."}
         convert: {type: string, enum: [raw], description: "Unpack the file, extract its disk, and convert that with `qemu-img`."}
         member: {type: string, minLength: 1, maxLength: 1023, description: "Unpack the file, and extract this path from the archive."}
@@ -8896,6 +8898,7 @@ components:
       properties:
         url: {type: string, maxLength: 8191, description: "An http or https URL. Its credentials and query are used only for the download."}
         checksum: {type: string, description: "Of the file as it is downloaded: `sha256:HEX`, `sha512:HEX`, or the URL of a sums file."}
+        keyring: {type: string, writeOnly: true, description: "Binary OpenPGP public keys in base64. `checksum` must be the URL of a sums file that these keys have signed."}
         unpack: {type: boolean, default: true, description: "Decompress the file, and extract the only disk of an archive."}
         convert: {type: string, enum: [raw], description: "Unpack the file, extract its disk, and convert that with `qemu-img`."}
         member: {type: string, minLength: 1, maxLength: 1023, description: "Unpack the file, and extract this path from the archive."}

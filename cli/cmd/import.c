@@ -12,6 +12,7 @@
 #include "base/text.h"
 #include "cli/cmd/get.h"
 #include "cli/cmd/transfers.h"
+#include "cli/util/keyring.h"
 #include "cli/util/opts.h"
 #include "cli/util/table.h"
 
@@ -28,8 +29,8 @@ bool import_is_url(const char *arg)
 
 enum err import_refuse_options(const struct opts *o, struct errmsg *em)
 {
-    static const char *const names[] = {"checksum", "header", "detach",
-                                        "priority", "max-rate"};
+    static const char *const names[] = {"checksum", "keyring",  "header",
+                                        "detach",   "priority", "max-rate"};
 
     for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
         if (opts_has(o, names[i])) {
@@ -102,6 +103,31 @@ static enum err add_headers(const struct opts *o, json_t *body,
     return e;
 }
 
+static enum err add_keyring(const struct opts *o, json_t *body,
+                            struct errmsg *em)
+{
+    const char *checksum = opts_value(o, "checksum");
+    json_t *keys;
+    enum err e;
+
+    if (!opts_has(o, "keyring"))
+        return ERR_OK;
+    if (checksum == NULL || strstr(checksum, "://") == NULL) {
+        err_set(
+            em,
+            "--keyring needs --checksum with the URL of a signed sums file");
+        return ERR_INVALID;
+    }
+    if (opts_nth(o, "keyring", 1) != NULL) {
+        err_set(em, "--keyring may occur once; put all keys into one file");
+        return ERR_INVALID;
+    }
+    e = keyring_read(opts_value(o, "keyring"), &keys, em);
+    if (e == ERR_OK && json_object_set_new(body, "keyring", keys) != 0)
+        e = ERR_NOMEM;
+    return e;
+}
+
 static enum err start(struct cli *c, const struct opts *o, const char *path,
                       const char *url, json_t *body, json_t **transfer,
                       struct errmsg *em)
@@ -123,6 +149,8 @@ static enum err start(struct cli *c, const struct opts *o, const char *path,
         return ERR_INVALID;
     }
     e = add_headers(o, body, em);
+    if (e == ERR_OK)
+        e = add_keyring(o, body, em);
     if (e == ERR_OK)
         e = fetch_add_scheduling(o, body, em);
     if (e == ERR_OK)

@@ -14,6 +14,8 @@
 #define IMPORT_OPTIONS                                                         \
     {"checksum", 0, "SUM", OPT_NOTHING,                                        \
      "SHA-256 or SHA-512 of a URL, or its sums file"},                         \
+    {"keyring", 0, "FILE", OPT_FILES,                                          \
+     "OpenPGP keys that must have signed the sums file"},                      \
     {"header", 0, "HEADER", OPT_NOTHING,                                       \
      "for a URL: 'NAME: VALUE' or @FILE; can be repeated"},                    \
     {"unpack", 0, NULL, OPT_NOTHING,                                           \

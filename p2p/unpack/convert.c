@@ -1,41 +1,20 @@
 #include "unpack/convert.h"
 
 #include <errno.h>
-#include <fcntl.h>
-#include <limits.h>
-#include <poll.h>
-#include <signal.h>
 #include <stdbool.h>
-#include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
-#include <sys/prctl.h>
-#include <sys/resource.h>
 #include <sys/stat.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
+#include "base/subprocess.h"
 #include "base/text.h"
 #include "base/units.h"
 #include "images/image_format.h"
 
-#define POLL_MS 100
-/* Bytes of heap and stacks. The stacks of qemu's 64 I/O threads alone count 512 MiB. */
-#define CHILD_DATA_MAX ((rlim_t)2 << 30)
-#define COMPLAINT_SIZE 1024
-
 static enum err find_qemu_img(char out[static PATH_MAX], struct errmsg *em)
 {
-    const char *dirs = getenv("PATH");
-
-    for (dirs = dirs != NULL ? dirs : "/usr/bin"; *dirs != '\0';) {
-        size_t len = strcspn(dirs, ":");
-
-        snprintf(out, PATH_MAX, "%.*s/qemu-img", (int)len, dirs);
-        if (len > 0 && access(out, X_OK) == 0)
-            return ERR_OK;
-        dirs += len + (dirs[len] == ':');
-    }
+    if (subprocess_find("qemu-img", out))
+        return ERR_OK;
     err_set(em, "the conversion needs qemu-img; install the package "
                 "qemu-utils (Debian, Ubuntu), qemu-img (RHEL, Fedora) or "
                 "qemu-tools (SUSE)");
@@ -92,58 +71,11 @@ static enum err check_input(const struct convert_config *cfg,
 
 /* ---- qemu-img -----------------------------------------------------------------*/
 
-/* Runs between fork() and exec, so every call is async-signal-safe. `fds` become the
- * descriptors 0 to 2. */
-static _Noreturn void exec_child(const char *const argv[], int fds[static 3],
-                                 pid_t parent)
-{
-    static char *const no_environment[] = {NULL};
-    sigset_t none;
-
-    /* posix_spawn() cannot request this signal. */
-    if (prctl(PR_SET_PDEATHSIG, SIGKILL) != 0 || getppid() != parent)
-        _exit(127);
-    for (int i = 0; i < 3; i++)
-        fds[i] = fcntl(fds[i], F_DUPFD, 3);
-    for (int i = 0; i < 3; i++) {
-        if (dup2(fds[i], i) < 0)
-            _exit(127);
-    }
-    closefrom(3);
-    setrlimit(RLIMIT_DATA, &(struct rlimit){CHILD_DATA_MAX, CHILD_DATA_MAX});
-    sigemptyset(&none);
-    sigprocmask(SIG_SETMASK, &none, NULL);
-    execve(argv[0], (char *const *)argv, no_environment);
-    _exit(127);
-}
-
-/* Keep the beginning of the child's standard error until the child closes it. */
-static enum err watch_child(const struct convert_config *cfg, int errors,
-                            char complaint[static COMPLAINT_SIZE])
-{
-    size_t len = 0;
-    enum err e;
-
-    while ((e = cfg->poll(cfg->arg)) == ERR_OK) {
-        char bytes[COMPLAINT_SIZE];
-        ssize_t n;
-
-        if (poll(&(struct pollfd){errors, POLLIN, 0}, 1, POLL_MS) <= 0)
-            continue;
-        n = read(errors, bytes, sizeof bytes);
-        if (n == 0)
-            break;
-        for (ssize_t i = 0; i < n && len < COMPLAINT_SIZE - 1; i++)
-            complaint[len++] = bytes[i];
-    }
-    return e;
-}
-
 static enum err explain_failure(const char *complaint, struct errmsg *em)
 {
     /* Under a system call filter, warnings of libnuma come first. */
     const char *line = strstr(complaint, "qemu-img: ");
-    char text[COMPLAINT_SIZE];
+    char text[sizeof em->text];
 
     if (strstr(complaint, "No space left") != NULL ||
         strstr(complaint, "quota exceeded") != NULL)
@@ -159,30 +91,21 @@ static enum err explain_failure(const char *complaint, struct errmsg *em)
 static enum err run_qemu_img(const struct convert_config *cfg,
                              const char *format, struct errmsg *em)
 {
-    char program[PATH_MAX], complaint[COMPLAINT_SIZE] = "";
+    char program[PATH_MAX];
     /* The files may have no names. */
     const char *const argv[] = {
         program,           "convert",         "-q", "-f", format, "-O", "raw",
         "/proc/self/fd/0", "/proc/self/fd/1", NULL};
+    struct subprocess p = {.argv = argv,
+                           .fds = {cfg->in, cfg->out},
+                           .fds_len = 3,
+                           .poll = cfg->poll,
+                           .arg = cfg->arg};
     enum err e = find_qemu_img(program, em);
-    pid_t parent = getpid(), child;
-    int errors[2], status = -1;
 
-    if (e != ERR_OK)
-        return e;
-    if (pipe2(errors, O_CLOEXEC) != 0)
-        return err_from_errno(errno);
-    child = fork();
-    if (child == 0)
-        exec_child(argv, (int[]){cfg->in, cfg->out, errors[1]}, parent);
-    close(errors[1]);
-    e = child > 0 ? watch_child(cfg, errors[0], complaint) : ERR_LIMIT;
-    if (child > 0 && e != ERR_OK)
-        kill(child, SIGKILL);
-    while (child > 0 && waitpid(child, &status, 0) < 0 && errno == EINTR)
-        continue;
-    close(errors[0]);
-    return e == ERR_OK && status != 0 ? explain_failure(complaint, em) : e;
+    if (e == ERR_OK)
+        e = subprocess_run(&p);
+    return e == ERR_OK && p.status != 0 ? explain_failure(p.errors, em) : e;
 }
 
 enum err convert_to_raw(const struct convert_config *cfg, const char **from,

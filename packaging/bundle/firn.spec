@@ -16,7 +16,7 @@ License: Apache-2.0, and others: see /usr/share/doc/firn/licenses
 # The private libraries must not satisfy the requirements of other packages.
 AutoReqProv: no
 Requires: glibc >= 2.34
-Recommends: ca-certificates
+Recommends: ca-certificates, gnupg2
 Suggests: avahi, fuse3, qemu-img
 
 %description

@@ -23,7 +23,7 @@ _firn()
     case $cmd in
         send) kind=files; options=" --to --tag --exclude --skip-unreadable --times --url --node --json --quiet --verbose --help " ;;
         get) kind=sources; options=" --output --peer --base --tag --sequence --timeout --priority --max-rate --deadline --detach --force --keep --url --node --json --quiet --verbose --help " ;;
-        add) kind=files; options=" --tag --exclude --skip-unreadable --times --checksum --header --unpack --member --convert --detach --priority --max-rate --url --node --json --quiet --verbose --help " ;;
+        add) kind=files; options=" --tag --exclude --skip-unreadable --times --checksum --keyring --header --unpack --member --convert --detach --priority --max-rate --url --node --json --quiet --verbose --help " ;;
         ls) kind=things; options=" --state --tag --long --url --node --json --quiet --verbose --help " ;;
         rm) kind=things; options=" --force --url --node --json --quiet --verbose --help " ;;
         tag) kind=things; options=" --url --node --json --quiet --verbose --help " ;;
@@ -38,7 +38,7 @@ _firn()
         uploads\ ls) kind=nothing; options=" --url --node --json --quiet --verbose --help " ;;
         uploads\ rm) kind=nothing; options=" --url --node --json --quiet --verbose --help " ;;
         images) kind=images-commands; options=" --url --node --json --quiet --verbose --help " ;;
-        images\ add) kind=files; options=" --os --arch --description --label --copies --sign --checksum --header --unpack --member --convert --detach --priority --max-rate --no-unpack --url --node --json --quiet --verbose --help " ;;
+        images\ add) kind=files; options=" --os --arch --description --label --copies --sign --checksum --keyring --header --unpack --member --convert --detach --priority --max-rate --no-unpack --url --node --json --quiet --verbose --help " ;;
         images\ ls) kind=images; options=" --os --arch --label --format --in-use --overlays --refused --url --node --json --quiet --verbose --help " ;;
         images\ show) kind=images; options=" --url --node --json --quiet --verbose --help " ;;
         images\ get) kind=images; options=" --output --force --keep --detach --peer --priority --max-rate --timeout --url --node --json --quiet --verbose --help " ;;
@@ -166,6 +166,7 @@ _firn()
         add:--tag|add:-t) kind=tags ;;
         add:--exclude) kind=files ;;
         add:--checksum) kind=nothing ;;
+        add:--keyring) kind=files ;;
         add:--header) kind=nothing ;;
         add:--member) kind=nothing ;;
         add:--convert) kind=nothing ;;
@@ -182,6 +183,7 @@ _firn()
         images\ add:--copies) kind=nothing ;;
         images\ add:--sign) kind=files ;;
         images\ add:--checksum) kind=nothing ;;
+        images\ add:--keyring) kind=files ;;
         images\ add:--header) kind=nothing ;;
         images\ add:--member) kind=nothing ;;
         images\ add:--convert) kind=nothing ;;

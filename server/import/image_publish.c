@@ -181,13 +181,15 @@ static void keep_replica(enum err e, void *arg)
                     set_policy, p);
 }
 
-static bool has_origin(const struct image *im)
+/* The first origin stays, unless the new one has a signed checksum. */
+static bool keeps_origin(const struct image *im, const json_t *fresh)
 {
     json_t *metadata = im != NULL ? json_loads(im->json, 0, NULL) : NULL;
-    bool has = json_object_get(metadata, "origin") != NULL;
+    const json_t *old = json_object_get(metadata, "origin");
+    bool keeps = old != NULL && json_object_get(fresh, "signed_by") == NULL;
 
     json_decref(metadata);
-    return has;
+    return keeps;
 }
 
 static enum err check_signature(struct image_publish *p)
@@ -216,7 +218,7 @@ static void put_version(enum err e, void *arg)
 
     if (!may_continue(p, e) || !may_continue(p, check_signature(p)))
         return;
-    if (has_origin(find_version(p)) ||
+    if (keeps_origin(find_version(p), p->origin) ||
         json_object_set(p->metadata, "origin", p->origin) == 0)
         text = json_dumps(p->metadata, JSON_COMPACT);
     if (text == NULL)

@@ -42,7 +42,8 @@ struct image_publish {
     const struct import_request *request;
     size_t *works; /* counts the steps that hold a blob of the store */
     struct hash hash;
-    json_t *origin; /* taken over; recorded unless the version has an origin */
+    json_t
+        *origin; /* taken over; replaces an origin only if it has `signed_by` */
     /* ERR_EXISTS and ERR_CONFLICT as for catalogue_put(), or an error of image_describe().
      * `em` explains every error. */
     void (*done)(struct image_publish *p, enum err e);

@@ -41,6 +41,11 @@ static bool has_checksum(const struct import *im)
     return *im->request.checksum != '\0';
 }
 
+static bool has_keyring(const struct import *im)
+{
+    return *im->request.keyring != '\0';
+}
+
 static const struct image *find_image(const struct import *im, const char *word,
                                       bool *is_version)
 {
@@ -400,10 +405,11 @@ static void on_resolved(enum err e, const struct origin_result *r,
         return;
     if (e != ERR_OK) {
         /* A version outlives the origin that it was imported from. */
-        if (!check_catalogue(im))
+        if (has_keyring(im) || !check_catalogue(im))
             fail(im, e, message);
         return;
     }
+    memcpy(im->signer, r->signer, sizeof im->signer);
     checksum_format(&r->checksum, known(im)->checksum);
     if (!check_catalogue(im))
         take_turn(im);
@@ -413,8 +419,10 @@ static void resolve_checksum(struct import *im)
 {
     struct origin_config cfg = configure(im, on_resolved);
     struct errmsg em = {0};
-    enum err e = origin_resolve(&cfg, im->request.checksum, &im->origin, &em);
+    enum err e;
 
+    cfg.keyring = has_keyring(im) ? im->request.keyring : NULL;
+    e = origin_resolve(&cfg, im->request.checksum, &im->origin, &em);
     if (e == ERR_OK)
         im->is_busy = im->is_resolving = true;
     else
@@ -431,7 +439,9 @@ static void on_synced(enum err e, void *arg)
     if (e != ERR_OK) {
         err_set(&em, "the catalogue of images cannot be read: %s", err_text(e));
         fail(im, e, em.text);
-    } else if (has_checksum(im) && known(im)->checksum[0] == '\0') {
+    } else if (has_keyring(im)
+                   ? *im->signer == '\0'
+                   : has_checksum(im) && known(im)->checksum[0] == '\0') {
         resolve_checksum(im);
     } else if (!check_catalogue(im)) {
         /* check_catalogue() may have copied the checksum of a version. */
@@ -494,7 +504,7 @@ void import_publish(struct transfer_importer *i)
         .request = &im->request,
         .works = &im->all->works,
         .hash = im->hash,
-        .origin = import_origin_json(&im->request, known(im)),
+        .origin = import_origin_json(&im->request, known(im), im->signer),
         .done = on_published};
     im->is_busy = true;
     image_publish_start(&im->publish);

@@ -13,6 +13,7 @@
 #include "server/import/import_request.h"
 #include "server/import/imports.h"
 #include "server/node/node.h"
+#include "server/origin/gpgv.h"
 #include "transfers/transfer_import.h"
 
 struct imports {
@@ -66,6 +67,8 @@ struct import {
         missing_ms; /* since when peers fail to supply the result; 0: they do not */
     bool skips_catalogue; /* peers cannot supply the version */
     uint64_t rejected_revision;
+    /* The key that has signed the checksum. It is not saved, so a restart verifies again. */
+    char signer[GPGV_FINGERPRINT_SIZE];
 
     /* Of starting and ending: */
     struct work work;

@@ -12,6 +12,7 @@ enum err import_request_parse(const char *text, struct import_request *out)
 {
     struct import_request rq = {.root = json_loads(text, 0, NULL),
                                 .checksum = "",
+                                .keyring = "",
                                 .headers = "",
                                 .member = "",
                                 .name = "",
@@ -23,14 +24,14 @@ enum err import_request_parse(const char *text, struct import_request *out)
 
     if (json_unpack(rq.root,
                     "{s:s, s?s, s?s, s?s, s:b, s:b, s:b, s:b, s?s, s?s, s?s, "
-                    "s?s, s?o, s?o}",
+                    "s?s, s?o, s?o, s?s}",
                     "url", &rq.url, "headers", &rq.headers, "member",
                     &rq.member, "checksum", &rq.checksum, "unpack", &unpacks,
                     "convert", &converts, "listed_only", &is_listed_only,
                     "may_read_blobs", &may_read_blobs, "name", &rq.name,
                     "image", &rq.image, "version", &rq.version, "format",
                     &rq.format, "metadata", &rq.metadata, "replicas",
-                    &rq.replicas) != 0) {
+                    &rq.replicas, "keyring", &rq.keyring) != 0) {
         json_decref(rq.root);
         return ERR_PARSE;
     }
@@ -44,7 +45,7 @@ enum err import_request_parse(const char *text, struct import_request *out)
     hash = json_string_value(json_object_get(rq.root, "hash"));
     rq.has_hash = hash != NULL && hash_parse(hash, &rq.hash) == ERR_OK;
     rq.is_unpublished = json_is_false(json_object_get(rq.root, "publish"));
-    rq.is_first_hand = rq.has_hash || rq.is_unpublished;
+    rq.is_first_hand = rq.has_hash || rq.is_unpublished || *rq.keyring != '\0';
     *out = rq;
     return ERR_OK;
 }
@@ -126,18 +127,20 @@ static const char *public_sums_url(const struct import_request *rq)
 }
 
 json_t *import_origin_json(const struct import_request *rq,
-                           const struct store_import *result)
+                           const struct store_import *result,
+                           const char *signer)
 {
     char etag[sizeof result->etag];
 
     snprintf(etag, sizeof etag, "%.*s", (int)origin_etag_len(result->etag),
              result->etag);
-    return json_pack("{s:s, s:b, s:s*, s:s*, s:s*, s:b, s:s*, s:s*}", "url",
-                     result->url, "redacted", (int)is_redacted(rq), "etag",
-                     or_null(etag), "checksum", or_null(result->checksum),
-                     "checksum_url", public_sums_url(rq), "unpack",
-                     (int)rq->unpacks, "convert", rq->converts ? "raw" : NULL,
-                     "member", or_null(rq->member));
+    return json_pack("{s:s, s:b, s:s*, s:s*, s:s*, s:b, s:s*, s:s*, s:s*}",
+                     "url", result->url, "redacted", (int)is_redacted(rq),
+                     "etag", or_null(etag), "checksum",
+                     or_null(result->checksum), "checksum_url",
+                     public_sums_url(rq), "unpack", (int)rq->unpacks, "convert",
+                     rq->converts ? "raw" : NULL, "member", or_null(rq->member),
+                     "signed_by", or_null(signer));
 }
 
 void import_adopt(struct store_import *to, const char *url,

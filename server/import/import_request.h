@@ -19,8 +19,10 @@ struct import_request {
     json_t *root;
     const char *url;
     const char *checksum; /* a value, the URL of a sums file, or "" */
-    const char *headers;  /* lines "NAME: VALUE\n", which are secret; or "" */
-    const char *member;   /* of an archive, or "" */
+    const char *
+        keyring; /* in base64; its keys must have signed the sums file; or "" */
+    const char *headers; /* lines "NAME: VALUE\n", which are secret; or "" */
+    const char *member;  /* of an archive, or "" */
     bool unpacks, converts;
     bool extracts;       /* the disk of an archive */
     bool is_listed_only; /* see struct host_policy */
@@ -35,7 +37,8 @@ struct import_request {
     struct hash hash; /* that the result must have */
     /* The result is only downloaded, so that it can be signed. */
     bool is_unpublished;
-    /* The result is or will be signed. No other node may then say which content the URL has. */
+    /* A publisher or a vendor vouches for the result. No other node may then say which content the
+     * URL has. */
     bool is_first_hand;
 };
 
@@ -55,9 +58,11 @@ ERR_RESULT enum err import_key(const struct import_request *rq,
                                const char *allowed_hosts, const char *secret,
                                char out[static HASH_TEXT_SIZE]);
 
-/* The member `origin` of a version's metadata, or NULL if out of memory. */
+/* The member `origin` of a version's metadata, or NULL if out of memory. `signer` is the
+ * fingerprint of the key that has signed the sums file, or "". */
 json_t *import_origin_json(const struct import_request *rq,
-                           const struct store_import *result);
+                           const struct store_import *result,
+                           const char *signer);
 
 enum import_match {
     IMPORT_UNKNOWN, /* only a download can show whether the content is the same */

@@ -40,7 +40,7 @@ void checksum_format(const struct checksum *c,
  * Lines below a comment that names another algorithm, such as "# BLAKE2B HASH", are skipped.
  * If all entries have the same name, they apply to any file. Otherwise the entry that matches
  * the longest end of `path` wins. SHA-512 is preferred to SHA-256. A PGP signature
- * around the lines is not verified. The time is proportional to `len`.
+ * around the lines is ignored. The time is proportional to `len`.
  *   ERR_NOT_FOUND  no entry has this name
  *   ERR_CONFLICT   the best entries differ
  *   ERR_PARSE      there is no entry at all */

@@ -661,38 +661,115 @@ static enum err decode_sums(struct buf *text, struct errmsg *em)
     return e;
 }
 
-enum err download_checksum(const struct download_config *cfg,
-                           const struct url *sums, struct checksum *out,
-                           struct errmsg *em)
+/* Read a sums file or its signature. */
+static enum err read_text(const struct download_config *cfg,
+                          const struct url *url, struct buf *text,
+                          struct errmsg *em)
 {
-    struct buf text;
     struct origin_request r = {
-        .url = sums,
+        .url = url,
         .policy = cfg->policy,
         .must_stop = cfg->must_stop,
-        .headers = url_shares_login(cfg->url, sums) ? cfg->headers : NULL,
+        .headers = url_shares_login(cfg->url, url) ? cfg->headers : NULL,
         .on_body = on_sums_body,
-        .arg = &text};
+        .arg = text};
     struct download_retry retry;
     enum err e;
 
-    buf_init(&text, SUMS_MAX);
     reset_retry(&retry);
     do {
-        text.len = 0;
+        text->len = 0;
         e = request_run(&r, em);
     } while (wait_to_retry(&retry, &r, &e, false, em));
     if (e == ERR_OK)
-        e = decode_sums(&text, em);
-    if (e == ERR_OK && is_html(text.ptr, text.len, false))
-        e = refuse_html(sums, em);
+        e = decode_sums(text, em);
+    if (e == ERR_OK && is_html(text->ptr, text->len, false))
+        e = refuse_html(url, em);
+    return e;
+}
+
+/* The URL of `sums` with `suffix` after its path, and the same credentials. */
+static bool add_suffix(const struct url *sums, const char *suffix,
+                       struct url *out)
+{
+    int len = (int)strcspn(sums->text, "?");
+
+    *out = *sums;
+    return snprintf(out->text, sizeof out->text, "%.*s%s%s", len, sums->text,
+                    suffix, sums->text + len) < (int)sizeof out->text;
+}
+
+/* Servers report a missing file with 404, with 403, or with an HTML page. */
+static enum err read_signature(const struct download_config *cfg,
+                               const struct url *sums, struct buf *out,
+                               struct errmsg *em)
+{
+    static const char *const suffixes[] = {".gpg", ".sign", ".asc", ".sig"};
+    struct url url;
+
+    for (size_t i = 0; i < sizeof suffixes / sizeof *suffixes; i++) {
+        enum err e = add_suffix(sums, suffixes[i], &url)
+                         ? read_text(cfg, &url, out, em)
+                         : ERR_NOT_FOUND;
+
+        if (e == ERR_OK && out->len > 0)
+            return e;
+        if (e != ERR_OK && e != ERR_NOT_FOUND && e != ERR_REFUSED &&
+            e != ERR_PARSE)
+            return e;
+        err_set(em, "%s", "");
+    }
+    err_set(em, "it is not clear-signed, and the server has no signature with "
+                "the same name and the suffix .gpg, .sign, .asc or .sig");
+    return ERR_MISMATCH;
+}
+
+/* Replace `text` with its signed part. */
+static enum err verify_sums(const struct download_config *cfg,
+                            const struct url *sums, struct buf *text,
+                            char signer[static GPGV_FINGERPRINT_SIZE],
+                            struct errmsg *em)
+{
+    static const char header[] = "-----BEGIN PGP SIGNED MESSAGE-----";
+    struct gpgv_config gpgv = {.keyring = cfg->keyring,
+                               .must_stop = cfg->must_stop};
+    struct buf signature;
+    enum err e = ERR_OK;
+
+    buf_init(&signature, SUMS_MAX);
+    if (text->len == 0 ||
+        memmem(text->ptr, text->len, header, strlen(header)) == NULL)
+        e = read_signature(cfg, sums, &signature, em);
+    gpgv.signature = (struct slice){signature.ptr, signature.len};
+    if (e == ERR_OK)
+        e = gpgv_verify(&gpgv, text, signer, em);
+    if (e != ERR_OK && *em->text == '\0')
+        err_set(em, "%s", err_text(e));
+    if (e != ERR_OK)
+        err_wrap(em, "the sums file is not verified");
+    buf_clear(&signature);
+    return e;
+}
+
+enum err download_checksum(const struct download_config *cfg,
+                           const struct url *sums, struct checksum *out,
+                           char signer[static GPGV_FINGERPRINT_SIZE],
+                           struct errmsg *em)
+{
+    struct buf text;
+    enum err e;
+
+    buf_init(&text, SUMS_MAX);
+    e = read_text(cfg, sums, &text, em);
+    if (e == ERR_TOO_LARGE)
+        err_set(em, "the sums file is larger than %u MiB", SUMS_MAX >> 20);
+    else if (e != ERR_OK && e != ERR_CANCELLED && e != ERR_NOMEM)
+        err_wrap(em, "the sums file cannot be read");
+    if (e == ERR_OK && cfg->keyring.len > 0)
+        e = verify_sums(cfg, sums, &text, signer, em);
     if (e == ERR_OK)
         e = checksum_find(text.len > 0 ? (const char *)text.ptr : "", text.len,
                           cfg->url->path, out, em);
-    else if (e == ERR_TOO_LARGE)
-        err_set(em, "the sums file is larger than %u MiB", SUMS_MAX >> 20);
-    else if (e != ERR_CANCELLED && e != ERR_NOMEM)
-        err_wrap(em, "the sums file cannot be read");
     buf_clear(&text);
     return e;
 }

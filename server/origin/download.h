@@ -10,6 +10,7 @@
 #include "base/addr.h"
 #include "base/err.h"
 #include "server/origin/checksum.h"
+#include "server/origin/gpgv.h"
 #include "server/origin/host_rule.h"
 #include "server/origin/spool.h"
 
@@ -20,6 +21,8 @@ struct download_config {
     const struct host_policy *policy;
     const atomic_bool *must_stop;
     const char *headers; /* as in struct origin_config; may be NULL */
+
+    struct slice keyring; /* only for download_checksum(); may be empty */
 
     /* Only for download_run(): */
     struct spool *spool;
@@ -50,7 +53,10 @@ ERR_RESULT enum err download_run(const struct download_config *cfg,
                                  struct download_result *out,
                                  struct errmsg *em);
 
-/* Read a sums file, and find the checksum of `cfg->url` in it. Errors as above. */
+/* Read a sums file, and find the checksum of `cfg->url` in it. With a keyring, the file must be
+ * signed, and `signer` receives the fingerprint of the key. Errors as above. */
 ERR_RESULT enum err download_checksum(const struct download_config *cfg,
                                       const struct url *sums,
-                                      struct checksum *out, struct errmsg *em);
+                                      struct checksum *out,
+                                      char signer[static GPGV_FINGERPRINT_SIZE],
+                                      struct errmsg *em);

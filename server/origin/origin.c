@@ -20,6 +20,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/base64.h"
 #include "base/holes.h"
 #include "base/loop.h"
 #include "base/mailbox.h"
@@ -48,6 +49,7 @@ struct origin {
     struct origin_config cfg; /* its strings are those below */
     char *allowed_hosts, *spool_path, *if_none_match, *headers, *member;
     struct url url, sums;
+    struct buf keyring;
     pthread_t thread;
     atomic_bool must_stop;
 
@@ -149,6 +151,7 @@ static struct download_config configure_download(struct origin *o)
                                     .policy = &o->cfg.policy,
                                     .must_stop = &o->must_stop,
                                     .headers = o->headers,
+                                    .keyring = {o->keyring.ptr, o->keyring.len},
                                     .spool = &o->spool,
                                     .expected = o->cfg.checksum,
                                     .if_none_match = o->if_none_match,
@@ -382,7 +385,8 @@ static void *run_resolve(void *arg)
     struct origin *o = arg;
     struct download_config cfg = configure_download(o);
 
-    o->err = download_checksum(&cfg, &o->sums, &o->result.checksum, &o->em);
+    o->err = download_checksum(&cfg, &o->sums, &o->result.checksum,
+                               o->result.signer, &o->em);
     mailbox_post(o->mailbox, &o->end_mail);
     return NULL;
 }
@@ -422,6 +426,7 @@ static void free_origin(struct origin *o)
     free(o->if_none_match);
     free(o->headers);
     free(o->member);
+    buf_clear(&o->keyring);
     free(o);
 }
 
@@ -500,6 +505,28 @@ static bool copy_string(const char *text, char **out)
     return text == NULL || *out != NULL;
 }
 
+/* The caller clears `out`, also after a failure. */
+static enum err decode_keyring(const char *text, struct buf *out)
+{
+    size_t len = strlen(text);
+    enum err e;
+
+    buf_init(out, ORIGIN_KEYRING_MAX + 3);
+    e = len > 0 ? buf_reserve(out, len / 4 * 3 + 3) : ERR_PARSE;
+    if (e == ERR_OK)
+        e = base64_parse(text, len, out->ptr, &out->len);
+    return e == ERR_OK && out->len == 0 ? ERR_PARSE : e;
+}
+
+enum err origin_check_keyring(const char *keyring)
+{
+    struct buf keys;
+    enum err e = decode_keyring(keyring, &keys);
+
+    buf_clear(&keys);
+    return e;
+}
+
 static enum err start_thread(const struct origin_config *cfg,
                              const char *sums_url, struct origin **out,
                              struct errmsg *em)
@@ -517,6 +544,8 @@ static enum err start_thread(const struct origin_config *cfg,
     e = parse_checked(cfg->url, &cfg->policy, &o->url, em);
     if (e == ERR_OK && sums_url != NULL)
         e = parse_checked(sums_url, &cfg->policy, &o->sums, em);
+    if (e == ERR_OK && cfg->keyring != NULL)
+        e = decode_keyring(cfg->keyring, &o->keyring);
     if (e == ERR_OK &&
         (!copy_string(cfg->policy.allowed_hosts, &o->allowed_hosts) ||
          !copy_string(cfg->if_none_match, &o->if_none_match) ||
@@ -528,6 +557,7 @@ static enum err start_thread(const struct origin_config *cfg,
     o->cfg.if_none_match = o->if_none_match;
     o->cfg.headers = o->headers;
     o->cfg.member = o->member;
+    o->cfg.keyring = NULL;
     o->cfg.unpacks |= cfg->converts;
     o->cfg.url = o->url.text;
     o->cfg.spool = o->spool_path;

@@ -16,6 +16,7 @@
 #include "base/err.h"
 #include "limits/limits.h"
 #include "server/origin/checksum.h"
+#include "server/origin/gpgv.h"
 #include "server/origin/host_rule.h"
 
 struct loop;
@@ -50,6 +51,12 @@ bool origin_names_disk(const char *url);
 ERR_RESULT enum err origin_check_header(const char *name, const char *value,
                                         struct errmsg *em);
 
+/* [any] Check the form of a keyring for origin_config.
+ *   ERR_PARSE  it is empty, or not base64
+ *   ERR_TOO_LARGE, ERR_NOMEM */
+#define ORIGIN_KEYRING_MAX (256u << 10) /* bytes after decoding */
+ERR_RESULT enum err origin_check_keyring(const char *keyring);
+
 /* [any] The length of the origin's own ETag at the beginning of a result's `etag`. */
 size_t origin_etag_len(const char *etag);
 
@@ -59,6 +66,8 @@ struct origin_result {
     struct store_add *add;
     /* Of the bytes as downloaded: the expected checksum, or else their SHA-256. */
     struct checksum checksum;
+    /* The key that has signed the sums file; "" without a keyring. */
+    char signer[GPGV_FINGERPRINT_SIZE];
     /* The ETag, followed after a redirect by an id of the final URL. Printable ASCII; "": none */
     char etag[ORIGIN_ETAG_SIZE];
     const char *compression;    /* as of unpack_run() */
@@ -77,12 +86,12 @@ struct origin_result {
  *   ERR_ACCESS       the policy refuses a host or a redirect
  *   ERR_NOT_FOUND    404 or 410, or the sums file does not list the file
  *   ERR_REFUSED      another status, too many redirects, or an invalid certificate
- *   ERR_MISMATCH     the checksum is wrong
+ *   ERR_MISMATCH     the checksum is wrong, or the keyring does not verify the sums file
  *   ERR_CONFLICT     the file changed at the origin during the download
  *   ERR_TRUNCATED    the response or the compressed stream ends early
  *   ERR_PARSE        an HTML page, a damaged stream, an invalid sums file
  *   ERR_INVALID      the image cannot be converted, or no member can be chosen
- *   ERR_UNSUPPORTED  qemu-img is not installed
+ *   ERR_UNSUPPORTED  qemu-img or gpgv is not installed
  *   ERR_TOO_LARGE, ERR_NO_SPACE, ERR_IO, ERR_NOMEM */
 typedef void origin_done_fn(enum err e, const struct origin_result *result,
                             const char *message, void *arg);
@@ -97,6 +106,9 @@ struct origin_config {
     const char *headers;
     origin_done_fn *done;
     void *arg;
+
+    /* Only for origin_resolve(): OpenPGP public keys in base64; may be NULL. */
+    const char *keyring;
 
     /* Only for origin_start(): */
     struct store *store;
@@ -121,7 +133,8 @@ ERR_RESULT enum err origin_start(const struct origin_config *cfg,
                                  struct origin **out, struct errmsg *em);
 
 /* Only look up the checksum of `cfg->url` in the sums file at `sums_url`. The result has
- * nothing but `checksum`. Errors as of origin_start(). */
+ * nothing but `checksum` and `signer`. Errors as of origin_start(), and those of
+ * origin_check_keyring(). */
 ERR_RESULT enum err origin_resolve(const struct origin_config *cfg,
                                    const char *sums_url, struct origin **out,
                                    struct errmsg *em);

@@ -68,6 +68,7 @@ static void print_image(const json_t *image, const char *ref)
     image_print_field("member", api_str(origin, "member"));
     image_print_field("etag", api_str(origin, "etag"));
     image_print_field("checksum", api_str(origin, "checksum"));
+    image_print_field("sums key", api_str(origin, "signed_by"));
     signers_describe(image, text);
     image_print_field("signed by", text);
     image_channels(image, text, sizeof text);

@@ -175,6 +175,21 @@ static const char *read_member(struct json_in *in, const json_t *unpack)
     return member;
 }
 
+static const char *read_keyring(struct json_in *in, const char *checksum)
+{
+    const char *keyring = json_in_text(in, "keyring");
+
+    if (keyring != NULL && origin_check_keyring(keyring) != ERR_OK)
+        json_in_refuse(in, "keyring",
+                       "the value must be at most %u KiB of binary OpenPGP "
+                       "public keys, in base64",
+                       ORIGIN_KEYRING_MAX >> 10);
+    if (keyring != NULL && (checksum == NULL || !import_is_sums_url(checksum)))
+        json_in_refuse(in, "checksum",
+                       "a keyring needs the URL of a signed sums file");
+    return keyring;
+}
+
 /* Read the fields of both routes. Returns the request, or NULL after an error. */
 static json_t *read_request(struct json_in *in, bool unpacks,
                             struct origin_url *parts)
@@ -188,6 +203,7 @@ static json_t *read_request(struct json_in *in, bool unpacks,
     const char *convert = json_in_text(in, "convert");
     const json_t *unpack = json_in_any(in, "unpack");
     const char *member = read_member(in, unpack);
+    const char *keyring = read_keyring(in, checksum);
     json_t *headers = read_headers(in);
 
     if (url == NULL)
@@ -213,11 +229,12 @@ static json_t *read_request(struct json_in *in, bool unpacks,
         return NULL;
     }
     return json_pack(
-        "{s:s, s:o*, s:s*, s:s*, s:b, s:b, s:b, s:b}", "url", url, "headers",
-        headers, "member", member, "checksum", checksum, "unpack",
+        "{s:s, s:o*, s:s*, s:s*, s:b, s:b, s:b, s:b, s:s*}", "url", url,
+        "headers", headers, "member", member, "checksum", checksum, "unpack",
         (int)(unpacks || convert != NULL || member != NULL), "convert",
         (int)(convert != NULL), "listed_only", (int)policy.is_listed_only,
-        "may_read_blobs", (int)caller_may_read(&c->caller, ACL_BLOB));
+        "may_read_blobs", (int)caller_may_read(&c->caller, ACL_BLOB), "keyring",
+        keyring);
 }
 
 static void start_answered(struct call *c)

@@ -127,6 +127,7 @@ const Boot = ({ im }) => html`
         System: [im.os, im.arch].join(' ').trim(), Labels: pairsOf(im.labels ?? null).join(', '),
         'Signed by': im.signatures?.map((it) => it.trusted ? it.publisher : `${it.key_id} (unverified)`).join(', '),
         'Imported from': im.origin?.url, Checksum: im.origin?.checksum,
+        'Checksum signed by': im.origin?.signed_by,
       }).map(([name, text]) => text && html`<${Fact} name=${name}>${visible(text)}<//>`)}
       <${Fact} name="Hash"><${Copied} text=${im.hash} what="Hash" /><//>
     </dl></details>
