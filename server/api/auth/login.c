@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/clock.h"
+#include "server/api/auth/member_writes.h"
 #include "server/api/auth/name_rules.h"
 #include "server/api/routes.h"
 #include "server/auth/throttle.h"
@@ -318,5 +319,5 @@ bool call_is_allowed(struct call *c)
         forward_find_caller(c);
     else if (c->route->scope != SCOPE_NONE)
         call_find_caller(c);
-    return call_check_route(c);
+    return call_check_route(c) && call_check_member_write(c);
 }

@@ -433,3 +433,21 @@ TEST(config, only_these_settings_are_shared)
         "log.format log.max_bytes log.ship_level log.held_max_bytes ");
     check_settings_with(SETTING_LIVE, "");
 }
+
+/* A node with trust.publishers applies shared settings too. */
+TEST(config, no_shared_setting_names_a_path_or_an_address_or_grants_access)
+{
+    static const char *const local[] = {"trust.", "access.", "http."};
+
+    for (size_t i = 0; i < config_settings_len; i++) {
+        const struct setting *s = &config_settings[i];
+        bool must_be_local = s->type == SETTING_TEXT ||
+                             s->type == SETTING_TEXTS ||
+                             s->type == SETTING_ADDRS;
+
+        for (size_t k = 0; k < sizeof local / sizeof *local; k++)
+            must_be_local |= strncmp(s->name, local[k], strlen(local[k])) == 0;
+        if (must_be_local)
+            CHECK_STR(s->flags & SETTING_SHARED ? s->name : "", "");
+    }
+}
