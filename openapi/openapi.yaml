@@ -2111,7 +2111,7 @@ paths:
         JSON needs `Content-Type: application/json`. A body that is sent as a form (`curl -d`)
         and is a JSON object with `hash` or `version` is refused with `415`.
 
-        If `trust.publishers` protects the name, a version without a valid signature is rejected
+        If `trust.publishers` protects the name, a version or channel without a valid signature is rejected
         with `403` (`signature_rejected`).
 
         The node that adds an image keeps the file as long as the image exists.
@@ -8442,12 +8442,16 @@ components:
     ImagePut:
       type: object
       description: |
-        Either `version` alone, or `hash` with any fields other than `version`. An `Image` from GET
+        For a version: `hash`, with metadata and `signature`. For a channel: `version`, and if it is
+        signed, `signature`, `counter` and optionally `expires` and the version's `hash`. An `Image` from GET
         is accepted too: it sets the metadata if its `version` is the one in the path, and
         otherwise points the channel in the path to that version.
       properties:
         hash: {$ref: "#/components/schemas/Hash"}
         version: {$ref: "#/components/schemas/ImageWord"}
+        signature: {$ref: "#/components/schemas/SignatureText"}
+        counter: {type: integer, minimum: 1, description: "The counter in the channel's statement, such as the time in milliseconds."}
+        expires: {type: string, description: "The expiry in the channel's statement: `never`, or a time in the form `2027-01-31T12:00:00Z`."}
         os: {type: [string, "null"], maxLength: 64}
         arch: {type: [string, "null"], maxLength: 64}
         description: {type: [string, "null"], maxLength: 1000}
@@ -8501,6 +8505,19 @@ components:
           type: array
           items: {$ref: "#/components/schemas/ImageWord"}
           description: The channels that point to this version.
+        signed_channels:
+          readOnly: true
+          type: array
+          description: Those of `channels` that have a signature. Absent if there is none.
+          items:
+            type: object
+            required: [channel, signatures, counter, expires]
+            properties:
+              channel: {$ref: "#/components/schemas/ImageWord"}
+              signatures: {$ref: "#/components/schemas/Signatures"}
+              counter: {type: integer, minimum: 1}
+              expires: {type: [string, "null"], format: date-time}
+        channel_refused: {type: string, readOnly: true, description: "Why this node refuses the latest move of the channel in the path. The response is then the version that the node accepted last."}
         archive:
           readOnly: true
           type: string

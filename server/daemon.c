@@ -263,15 +263,23 @@ static void get_cluster(struct hash *out, void *arg)
     node_trust_cluster(((struct daemon *)arg)->node, out);
 }
 
-static void on_version_refused(const char *name, const char *version,
-                               const char *reason, void *arg)
+static enum err accept_statement(const struct statement *s,
+                                 const char *signature, const char *note,
+                                 struct errmsg *em, void *arg)
+{
+    return node_trust_accept(((struct daemon *)arg)->node, s, signature, note,
+                             NULL, em);
+}
+
+static void on_image_refused(enum statement_kind kind, const char *name,
+                             const char *word, const char *reason, void *arg)
 {
     struct node *n = ((struct daemon *)arg)->node;
 
     if (reason != NULL)
-        node_trust_refuse(n, STATEMENT_IMAGE, name, version, reason);
+        node_trust_refuse(n, kind, name, word, reason);
     else
-        node_trust_withdraw(n, STATEMENT_IMAGE, name, version);
+        node_trust_withdraw(n, kind, name, word);
 }
 
 static size_t count_members(bool with_ephemeral, void *arg)
@@ -417,8 +425,10 @@ static enum err open_images(struct daemon *d)
                                    .trusts_writers = trusts_writers,
                                    .is_reserved = is_version_reserved,
                                    .publishers = &d->node->trust.publishers,
+                                   .counters = d->node->trust.counters,
                                    .get_cluster = get_cluster,
-                                   .refused = on_version_refused,
+                                   .accept = accept_statement,
+                                   .refused = on_image_refused,
                                    .arg = d};
     struct copies_config copies = {.loop = d->node->loop,
                                    .store = d->node->store,

@@ -12,7 +12,8 @@
  * that add the same version on this node therefore cannot create a conflict.
  *
  * Channels that are stored in Raft are records in a separate map. In catalogue_sort_channels(), those
- * records take precedence over the document's records. */
+ * records take precedence over the document's records. For the channels of protected names, see
+ * catalogue_verified.c. */
 #include "base/array.h"
 #include "images/catalogue_int.h"
 
@@ -142,6 +143,7 @@ static void drop_record(struct catalogue *c, struct catalogue_record *r)
     index_remove(c, r);
     hash_bytes(r->key, strlen(r->key), &id);
     map_remove(&c->by_key, &id);
+    verified_update(c, r);
     news_note_dropped(c, r);
     trust_report_version(c, r);
     if (r->copies_head != NULL)
@@ -226,6 +228,7 @@ static enum err update_record(struct catalogue *c, const struct doc_item *item)
     if (r->kind == ENTRY_IMAGE)
         trust_verify_record(c, r);
     index_add(c, r);
+    verified_update(c, r);
     news_note_value(c, r);
     trust_report_version(c, r);
     return ERR_OK;
@@ -272,14 +275,18 @@ void catalogue_sort_channels(struct catalogue *c)
     c->channels_len = 0;
     while (e == ERR_OK && (r = map_next(&c->by_key, &it, NULL)) != NULL) {
         if (r->kind == ENTRY_CHANNEL && r->is_read &&
-            get_record(&c->agreed, r->key) == NULL)
+            get_record(&c->agreed, r->key) == NULL &&
+            !catalogue_protects(c, r->image.name))
             e = push_record(&c->channels, &c->channels_len, &c->channels_cap,
                             r);
     }
     for (it = 0; e == ERR_OK && (r = map_next(&c->agreed, &it, NULL)) != NULL;)
-        if (*r->image.version != '\0')
+        if (*r->image.version != '\0' && !catalogue_protects(c, r->image.name))
             e = push_record(&c->channels, &c->channels_len, &c->channels_cap,
                             r);
+    for (it = 0;
+         e == ERR_OK && (r = map_next(&c->verified, &it, NULL)) != NULL;)
+        e = push_record(&c->channels, &c->channels_len, &c->channels_cap, r);
     if (e != ERR_OK)
         log_warn(LOG_DOCS, "some channels are missing from the catalogue: %s",
                  err_text(e));
@@ -338,6 +345,7 @@ static void drop_all(struct catalogue *c)
     map_clear(&c->copies);
     if (!c->is_closing)
         trust_withdraw_all(c);
+    verified_clear(c);
     clear_records(&c->by_key);
     index_clear(c);
     c->channels_len = c->nodes_len = 0;
@@ -375,10 +383,12 @@ static void end_reading(struct catalogue *c, enum err e)
         finish_waits(c, e);
         return;
     }
-    if (c->is_full_read)
+    if (c->is_full_read) {
         c->known = c->changes_at_start;
-    else if (!c->is_due)
+        verified_restore(c);
+    } else if (!c->is_due) {
         c->known = c->changes;
+    }
     c->is_full_read = false;
     /* Retry later: if a value arrives while its entry is being read, the event that announces
      * the value is missed. */
@@ -643,6 +653,12 @@ static void on_retry_timer(struct timer *t, void *arg)
     queue_missing(arg, NULL);
 }
 
+static void on_expiry_timer(struct timer *t, void *arg)
+{
+    verified_check_expiry(arg);
+    notify_changed(arg);
+}
+
 void catalogue_sync(struct catalogue *c, catalogue_done_fn *done, void *arg)
 {
     struct catalogue_wait *w;
@@ -745,8 +761,8 @@ static const struct catalogue_record *next_channel(struct catalogue *c,
                : NULL;
 }
 
-const struct catalogue_record *
-catalogue_channel(struct catalogue *c, const char *name, const char *channel)
+static const struct catalogue_record *
+find_channel(struct catalogue *c, const char *name, const char *channel)
 {
     const struct catalogue_record *r;
 
@@ -754,6 +770,31 @@ catalogue_channel(struct catalogue *c, const char *name, const char *channel)
         if (strcmp(r->channel, channel) == 0)
             break;
     return r;
+}
+
+const struct image_channel *catalogue_get_channel(struct catalogue *c,
+                                                  const char *name,
+                                                  const char *channel)
+{
+    const struct catalogue_record *r = find_channel(c, name, channel);
+
+    return r != NULL ? r->state : NULL;
+}
+
+/* A verified channel names only the content that was signed. The expiry timer may be late. */
+static const struct image *resolve_channel(struct catalogue *c,
+                                           const struct catalogue_record *r)
+{
+    const struct image *im =
+        catalogue_version(c, r->image.name, r->image.version);
+    const struct channel_target *t = &r->state->target;
+
+    if (im == NULL || r->state->signer == NULL)
+        return im;
+    return hash_equal(&im->hash, &t->hash) &&
+                   (t->expires_s == 0 || clock_wall_ms() / 1000 < t->expires_s)
+               ? im
+               : NULL;
 }
 
 const struct image *catalogue_find(struct catalogue *c, const char *name,
@@ -767,9 +808,8 @@ const struct image *catalogue_find(struct catalogue *c, const char *name,
         return im;
     if (strcmp(word, IMAGE_LATEST) == 0)
         return find_latest(c, name);
-    channel = catalogue_channel(c, name, word);
-    return channel != NULL ? catalogue_version(c, name, channel->image.version)
-                           : NULL;
+    channel = find_channel(c, name, word);
+    return channel != NULL ? resolve_channel(c, channel) : NULL;
 }
 
 #define BASE_CANDIDATES 8
@@ -842,7 +882,21 @@ const char *catalogue_next_channel(struct catalogue *c, size_t *it,
     const struct catalogue_record *r;
 
     while ((r = next_channel(c, image->name, it)) != NULL)
-        if (strcmp(r->image.version, image->version) == 0)
+        if (strcmp(r->image.version, image->version) == 0 &&
+            (r->state->signer == NULL || resolve_channel(c, r) != NULL))
+            return r->channel;
+    return NULL;
+}
+
+const char *catalogue_next_needing_channel(struct catalogue *c, size_t *it,
+                                           const struct image *image)
+{
+    const struct catalogue_record *r;
+
+    while ((r = next_channel(c, image->name, it)) != NULL)
+        if (strcmp(r->image.version, image->version) == 0 ||
+            strcmp(r->state->stored, image->version) == 0 ||
+            strcmp(r->state->accepted, image->version) == 0)
             return r->channel;
     return NULL;
 }
@@ -1056,35 +1110,39 @@ const struct ranges *catalogue_boot(const struct catalogue *c,
 /* ---- channels in Raft ---------------------------------------------------*/
 
 enum err catalogue_agree(struct catalogue *c, const char *name,
-                         const char *channel, const char *version)
+                         const char *channel,
+                         const struct channel_target *target)
 {
     char key[CATALOGUE_KEY_MAX + 1];
     struct catalogue_record *r;
-    struct hash id;
 
     if (!image_name_is_valid(name) || !image_name_is_valid(channel) ||
-        (*version != '\0' && !image_name_is_valid(version)))
+        (*target->version != '\0' && !image_name_is_valid(target->version)))
         return ERR_INVALID;
     snprintf(key, sizeof key, CHANNEL_KEY "%s/%s/", name, channel);
-    hash_bytes(key, strlen(key), &id);
-    r = map_get(&c->agreed, &id);
-    if (r == NULL) {
-        r = calloc(1, sizeof *r);
-        if (r == NULL)
-            return ERR_NOMEM;
-        memcpy(r->key, key, sizeof key);
-        entry_parse_key(r);
-        if (map_set(&c->agreed, &id, r) != ERR_OK) {
-            entry_free(r);
-            return ERR_NOMEM;
-        }
-    }
-    r->is_read = true;
+    r = entry_ensure_channel(&c->agreed, key);
+    if (r == NULL)
+        return ERR_NOMEM;
     r->seen = c->agreeing;
-    snprintf(r->image.version, sizeof r->image.version, "%s", version);
+    if (!channel_target_equal(&r->state->target, target)) {
+        r->state->target = *target;
+        memcpy(r->image.version, target->version, sizeof r->image.version);
+        verified_update(c, r);
+    }
     news_note_value(c, r);
     c->is_sorted = false;
     return ERR_OK;
+}
+
+uint64_t catalogue_agreed_revision(const struct catalogue *c, const char *name,
+                                   const char *channel)
+{
+    char key[CATALOGUE_KEY_MAX + 1];
+    const struct catalogue_record *r;
+
+    snprintf(key, sizeof key, CHANNEL_KEY "%s/%s/", name, channel);
+    r = get_record(&c->agreed, key);
+    return r != NULL ? r->state->target.revision : 0;
 }
 
 void catalogue_agreed(struct catalogue *c)
@@ -1099,6 +1157,7 @@ void catalogue_agreed(struct catalogue *c)
             continue;
         hash_bytes(r->key, strlen(r->key), &id);
         map_remove(&c->agreed, &id);
+        verified_update(c, r);
         news_note_dropped(c, r);
         entry_free(r);
         c->is_sorted = false;
@@ -1132,7 +1191,6 @@ struct catalogue_change {
     struct doc_write *writes;        /* their keys are in `keys` */
     char (*keys)[CATALOGUE_KEY_MAX + 1];
     size_t len;
-    char text[IMAGE_NAME_SIZE + 16];
     enum err e;
     catalogue_done_fn *done;
     void *arg;
@@ -1315,6 +1373,8 @@ static enum err prepare_put(struct catalogue_change *x)
 {
     json_t *patch = json_loads(x->json != NULL ? x->json : "", 0, NULL);
     char key[CATALOGUE_KEY_MAX + 1], hash[HASH_TEXT_SIZE];
+    const struct image_channel *channel =
+        catalogue_get_channel(x->c, x->name, x->version);
     const struct image *im = NULL;
     enum err e =
         find_written(x, json_object_get(patch, "signature") != NULL, &im);
@@ -1325,7 +1385,7 @@ static enum err prepare_put(struct catalogue_change *x)
     if (e != ERR_OK)
         return e;
     if (strcmp(x->version, IMAGE_LATEST) == 0 ||
-        catalogue_channel(x->c, x->name, x->version) != NULL)
+        (channel != NULL && *channel->target.version != '\0'))
         return ERR_CONFLICT;
     assert(im == NULL || hash_equal(&im->hash, &x->hash)); /* invariant 1 */
     e = make_writes(x, 2);
@@ -1400,7 +1460,7 @@ enum err catalogue_check_channel(struct catalogue *c, const char *name,
     if (version != NULL)
         return catalogue_version(c, name, version) != NULL ? ERR_OK
                                                            : ERR_NOT_FOUND;
-    return catalogue_channel(c, name, channel) != NULL ? ERR_OK : ERR_NOT_FOUND;
+    return find_channel(c, name, channel) != NULL ? ERR_OK : ERR_NOT_FOUND;
 }
 
 static enum err prepare_channel(struct catalogue_change *x)
@@ -1410,11 +1470,10 @@ static enum err prepare_channel(struct catalogue_change *x)
                                          x->has_version ? x->version : NULL);
 
     if (e == ERR_OK)
-        e = make_writes(x, 1);
+        e = x->json != NULL ? make_writes(x, 1) : ERR_NOMEM;
     snprintf(key, sizeof key, CHANNEL_KEY "%s/%s/", x->name, x->channel);
-    snprintf(x->text, sizeof x->text, "{\"version\":\"%s\"}", x->version);
     if (e == ERR_OK)
-        add_write(x, key, x->has_version ? x->text : NULL);
+        add_write(x, key, x->has_version ? x->json : NULL);
     return e;
 }
 
@@ -1544,7 +1603,8 @@ void catalogue_delete(struct catalogue *c, const char *name,
 }
 
 void catalogue_set_channel(struct catalogue *c, const char *name,
-                           const char *channel, const char *version,
+                           const char *channel,
+                           const struct channel_target *target,
                            catalogue_done_fn *done, void *arg)
 {
     struct catalogue_change *x = new_change(c, name, done, arg);
@@ -1553,9 +1613,9 @@ void catalogue_set_channel(struct catalogue *c, const char *name,
         return;
     x->what = CHANGE_CHANNEL;
     snprintf(x->channel, sizeof x->channel, "%s", channel);
-    x->has_version = version != NULL;
-    if (version != NULL)
-        snprintf(x->version, sizeof x->version, "%s", version);
+    x->has_version = *target->version != '\0';
+    memcpy(x->version, target->version, sizeof x->version);
+    x->json = channel_target_format(target);
     run_change(c);
 }
 
@@ -1584,7 +1644,10 @@ enum err catalogue_new(const struct catalogue_config *cfg,
     if (c == NULL)
         return ERR_NOMEM;
     e = timer_new(cfg->loop, on_retry_timer, c, &c->timer);
+    if (e == ERR_OK)
+        e = timer_new(cfg->loop, on_expiry_timer, c, &c->expiry_timer);
     if (e != ERR_OK) {
+        timer_free(c->timer);
         free(c);
         return e;
     }
@@ -1594,6 +1657,7 @@ enum err catalogue_new(const struct catalogue_config *cfg,
     map_init(&c->by_key, HASH_SIZE, SIZE_MAX);
     map_init(&c->copies, HASH_SIZE, SIZE_MAX);
     map_init(&c->agreed, HASH_SIZE, SIZE_MAX);
+    map_init(&c->verified, HASH_SIZE, SIZE_MAX);
     news_init(c);
     list_init(&c->queue);
     list_init(&c->waits);
@@ -1623,6 +1687,7 @@ void catalogue_free(struct catalogue *c)
                    ERR_CLOSED);
     loop_defer_cancel(&c->defer);
     timer_free(c->timer);
+    timer_free(c->expiry_timer);
     clear_queue(c);
     drop_all(c);
     clear_records(&c->agreed);

@@ -5,7 +5,7 @@
  * To prevent this removal, all catalogue keys end with "/", which cannot occur in a name:
  *
  *     image/NAME/VERSION/HASH/    JSON: size, format, os ...
- *     channel/NAME/CHANNEL/       JSON: version
+ *     channel/NAME/CHANNEL/       JSON: see channel_target.h
  *
  * The hash is part of the key. If two nodes concurrently add the same version with different
  * content, the result is two entries, which are shown as a conflict. The entry that was added
@@ -19,7 +19,8 @@
  *
  * If a name is protected (trust/publishers.h), an entry without a valid signature is "refused". Only
  * the functions that say so find a refused entry; for all others it does not exist. Unsigned
- * metadata must not decide between signed entries, so in their conflicts the lower hash wins.
+ * metadata must not decide between signed entries, so in their conflicts the lower hash wins. A
+ * refused channel keeps the target that this node accepted last.
  *
  * This module keeps all entries in memory, sorted. When the node founds, joins or
  * leaves a cluster, the module reads the document of the new cluster.
@@ -36,9 +37,11 @@
 #include "base/err.h"
 #include "crypto/hash.h"
 #include "crypto/id.h"
+#include "images/channel_target.h"
 #include "images/image_format.h"
 #include "images/image_name.h"
 #include "images/image_news.h"
+#include "trust/counters.h"
 #include "trust/publishers.h"
 
 struct catalogue;
@@ -81,6 +84,17 @@ struct image {
     const char *refusal;
 };
 
+struct image_channel {
+    /* Under a protected name, what the node serves, without a revision; it may be empty. */
+    struct channel_target target;
+    /* The other fields are set only under a protected name. */
+    const struct publisher *signer; /* of `target` */
+    char refusal[160]; /* why the stored target is refused, or "" */
+    /* The versions that the members have stored and that this node accepted last, or "". */
+    char stored[IMAGE_NAME_SIZE], accepted[IMAGE_NAME_SIZE];
+    bool can_expire;
+};
+
 struct catalogue_config {
     struct loop *loop; /* borrowed, as are `docs` and `document` */
     struct docs *docs;
@@ -97,13 +111,17 @@ struct catalogue_config {
      * NULL. */
     bool (*is_reserved)(const char *name, const char *version,
                         const struct hash *hash, void *arg);
-    /* Borrowed and constant. If it is NULL, so may be the next two callbacks. */
+    /* Borrowed and constant. If it is NULL, so may be the fields up to `refused`. */
     const struct publishers *publishers;
+    const struct counters *counters;                  /* borrowed */
     void (*get_cluster)(struct hash *out, void *arg); /* for statements */
-    /* Reports that a version has a refused entry, or with `reason` NULL that it has none. A report
-     * may be repeated. The callback must not call the catalogue. */
-    void (*refused)(const char *name, const char *version, const char *reason,
-                    void *arg);
+    /* Check the statement of a channel as counters_check() does, and record it in `counters`. */
+    enum err (*accept)(const struct statement *s, const char *signature,
+                       const char *note, struct errmsg *em, void *arg);
+    /* Reports that a version has a refused entry or that a channel is refused, or with `reason`
+     * NULL the opposite. A report may be repeated. The callback must not call the catalogue. */
+    void (*refused)(enum statement_kind kind, const char *name,
+                    const char *word, const char *reason, void *arg);
     void *arg;
 };
 
@@ -181,6 +199,16 @@ void catalogue_find_base(struct catalogue *c, struct store *store,
 const char *catalogue_next_channel(struct catalogue *c, size_t *it,
                                    const struct image *image);
 
+/* The same, but also over the refused and expired channels that name this version, and those that
+ * fall back to it. */
+const char *catalogue_next_needing_channel(struct catalogue *c, size_t *it,
+                                           const struct image *image);
+/* Find a channel, even if it is refused or its version does not exist; or NULL. Valid until the
+ * next change of the catalogue. */
+const struct image_channel *catalogue_get_channel(struct catalogue *c,
+                                                  const char *name,
+                                                  const char *channel);
+
 /* Is there a channel of this image whose entry has arrived without its value, and that is not
  * stored in Raft either? */
 bool catalogue_lacks_channel(const struct catalogue *c, const char *name);
@@ -242,11 +270,15 @@ void catalogue_delete(struct catalogue *c, const char *name,
 
 /* Report a channel that is stored in Raft; it overrides the document's entry. The caller must
  * report every Raft channel before it calls catalogue_agreed(). That function drops the Raft
- * channels that were not reported again. An empty `version` means that the channel was deleted. May
+ * channels that were not reported again. An empty version means that the channel was deleted. May
  * fail with ERR_INVALID or ERR_NOMEM. */
 ERR_RESULT enum err catalogue_agree(struct catalogue *c, const char *name,
-                                    const char *channel, const char *version);
+                                    const char *channel,
+                                    const struct channel_target *target);
 void catalogue_agreed(struct catalogue *c);
+/* The revision that was last reported for the channel, or 0. */
+uint64_t catalogue_agreed_revision(const struct catalogue *c, const char *name,
+                                   const char *channel);
 
 /* Check whether the channel can point to this version. The errors are those of
  * catalogue_set_channel(). */
@@ -254,10 +286,11 @@ ERR_RESULT enum err catalogue_check_channel(struct catalogue *c,
                                             const char *name,
                                             const char *channel,
                                             const char *version);
-/* Point the channel to this version, or delete the channel if `version` is NULL.
+/* Store the target, without verification, or delete the channel if its version is "".
  *   ERR_NOT_FOUND  there is no such version, or no such channel
  *   ERR_CONFLICT   the channel has the same name as a version, or is named "latest"
  * Other errors are those of doc_write(). */
 void catalogue_set_channel(struct catalogue *c, const char *name,
-                           const char *channel, const char *version,
+                           const char *channel,
+                           const struct channel_target *target,
                            catalogue_done_fn *done, void *arg);

@@ -40,6 +40,7 @@ void entry_free(struct catalogue_record *r)
     free(r->labels);
     free(r->progress);
     free(r->overlay);
+    free(r->state);
     ranges_clear(&r->boot);
     free(r);
 }
@@ -168,6 +169,26 @@ void entry_parse_key(struct catalogue_record *r)
     }
 }
 
+struct catalogue_record *entry_ensure_channel(struct map *records,
+                                              const char *key)
+{
+    struct catalogue_record *r;
+    struct hash id;
+
+    hash_bytes(key, strlen(key), &id);
+    r = map_get(records, &id);
+    if (r != NULL || (r = calloc(1, sizeof *r)) == NULL)
+        return r;
+    snprintf(r->key, sizeof r->key, "%s", key);
+    entry_parse_key(r);
+    r->is_read = true;
+    r->state = calloc(1, sizeof *r->state);
+    if (r->state != NULL && map_set(records, &id, r) == ERR_OK)
+        return r;
+    entry_free(r);
+    return NULL;
+}
+
 /* Serialize the metadata again, so that clients never receive another node's raw JSON. */
 static char *make_json(const struct image *im, json_t *metadata)
 {
@@ -235,10 +256,11 @@ static bool copy_signatures(struct catalogue_record *r, const json_t *all)
 /* A client believes that its own node has computed these fields of a response. */
 static void drop_local_fields(const struct image *im, json_t *metadata)
 {
-    static const char *const fields[] = {"signatures", "refused",  "nbd_socket",
-                                         "state",      "conflict", "channels",
-                                         "in_use",     "overlays", "readers",
-                                         "replicas",   "counter",  "expires"};
+    static const char *const fields[] = {
+        "signatures",      "refused",        "nbd_socket", "state",
+        "conflict",        "channels",       "in_use",     "overlays",
+        "readers",         "replicas",       "counter",    "expires",
+        "signed_channels", "channel_refused"};
 
     for (size_t i = 0; i < sizeof fields / sizeof *fields; i++)
         (void)json_object_del(metadata, fields[i]);
@@ -281,12 +303,11 @@ static bool parse_image(struct catalogue_record *r, json_t *metadata)
 
 static bool parse_channel(struct catalogue_record *r, json_t *metadata)
 {
-    const char *version =
-        json_string_value(json_object_get(metadata, "version"));
-
-    if (version == NULL || !image_name_is_valid(version))
+    if (r->state == NULL)
+        r->state = calloc(1, sizeof *r->state);
+    if (r->state == NULL || !channel_target_parse(metadata, &r->state->target))
         return false;
-    snprintf(r->image.version, sizeof r->image.version, "%s", version);
+    memcpy(r->image.version, r->state->target.version, sizeof r->image.version);
     return true;
 }
 

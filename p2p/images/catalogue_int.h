@@ -105,6 +105,7 @@ struct catalogue_record {
     struct progress_list *progress; /* PROGRESS; owned */
     struct registered_overlay *overlay; /* OVERLAY; owned */
     char channel[IMAGE_NAME_SIZE];      /* CHANNEL: points to image.version */
+    struct image_channel *state;        /* CHANNEL, if is_read; owned */
 };
 
 /* Records in a sorted array; see catalogue_index.c. */
@@ -123,6 +124,9 @@ struct catalogue {
     struct node_id author; /* the author of this node's entries */
     struct map by_key;     /* the hash of a key -> struct catalogue_record */
     struct map agreed;     /* like `by_key`, for the channels in Raft */
+    struct map verified;   /* likewise; see catalogue_verified.c */
+    struct timer *expiry_timer;
+    uint64_t expiry_due_ms; /* by the loop's clock */
     /* catalogue_version_id() -> struct list of COPY records; with the version "", of LEASE
      * records */
     struct map copies;
@@ -175,6 +179,10 @@ bool entry_parse_value(struct catalogue_record *r, const struct slice *value);
 /* Read the value of an overlay's entry. After false, `out` is unchanged. */
 bool entry_parse_overlay(const json_t *value, struct registered_overlay *out);
 void entry_free(struct catalogue_record *r);
+/* Find or add the record with the valid key of a channel in `agreed` or `verified`. Returns NULL if
+ * memory runs out. */
+struct catalogue_record *entry_ensure_channel(struct map *records,
+                                              const char *key);
 /* The policy in a POLICY, AUTO or LATER record, whose strings it borrows. */
 struct placement_policy entry_policy(const struct catalogue_record *r);
 /* The value of an entry with this policy, or NULL if memory runs out. `hash` is the content of the
@@ -210,6 +218,15 @@ void trust_withdraw_all(const struct catalogue *c);
 bool trust_write_signatures(json_t *metadata, const struct image *im,
                             const char *added);
 
+/* If `r` is a channel of a protected name, decide again what the node serves. Call this after a
+ * stored record has changed or was removed from its map, and before the news. */
+void verified_update(struct catalogue *c, const struct catalogue_record *r);
+void verified_clear(struct catalogue *c);
+/* Update the channels in Raft, which outlast verified_clear(). */
+void verified_restore(struct catalogue *c);
+/* For `expiry_timer`. */
+void verified_check_expiry(struct catalogue *c);
+
 /* Rebuild and sort the list of channels if one of its records has changed. */
 void catalogue_sort_channels(struct catalogue *c);
 /* The same for the list of nodes. */
@@ -223,8 +240,6 @@ void catalogue_version_id(const char *name, const char *version,
  * version does not exist. */
 const struct image *catalogue_version(struct catalogue *c, const char *name,
                                       const char *version);
-const struct catalogue_record *
-catalogue_channel(struct catalogue *c, const char *name, const char *channel);
 
 /* Is the catalogue guarded (see catalogue.h), and was this version added or edited on this
  * node? */

@@ -30,11 +30,14 @@ static void report_image(const struct catalogue *c, enum image_news_kind kind,
 /* ---- channels -----------------------------------------------------------*/
 
 /* The target of a channel: "" if it has none, or NULL if its value has not arrived. */
-static const char *find_target(const struct catalogue *c, const struct hash *id)
+static const char *find_target(const struct catalogue *c, const char *name,
+                               const struct hash *id)
 {
     const struct catalogue_record *r = map_get(&c->agreed, id);
 
-    if (r == NULL)
+    if (catalogue_protects(c, name))
+        r = map_get(&c->verified, id);
+    else if (r == NULL)
         r = map_get(&c->by_key, id);
     if (r != NULL && r->is_missing)
         return NULL;
@@ -44,7 +47,7 @@ static const char *find_target(const struct catalogue *c, const struct hash *id)
 static void update_channel(struct catalogue *c, const struct hash *id,
                            struct reported_channel *ch)
 {
-    const char *target = find_target(c, id);
+    const char *target = find_target(c, ch->name, id);
 
     if (target != NULL && strcmp(target, ch->version) != 0) {
         report(c, &(struct image_news){

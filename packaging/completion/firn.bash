@@ -44,7 +44,7 @@ _firn()
         images\ get) kind=images; options=" --output --force --keep --detach --peer --priority --max-rate --timeout --url --node --json --quiet --verbose --help " ;;
         images\ url) kind=images; options=" --nbd --url --node --json --quiet --verbose --help " ;;
         images\ overlay) kind=images; options=" --nbd --http --token --token-file --register --unregister --url --node --json --quiet --verbose --help " ;;
-        images\ promote) kind=images; options=" --from --url --node --json --quiet --verbose --help " ;;
+        images\ promote) kind=images; options=" --from --sign --expires --url --node --json --quiet --verbose --help " ;;
         images\ sign) kind=images; options=" --sign --hash --url --node --json --quiet --verbose --help " ;;
         images\ copies) kind=images; options=" --where --spread --min --unused-after --url --node --json --quiet --verbose --help " ;;
         images\ prefetch) kind=images; options=" --on --all --priority --deadline --url --node --json --quiet --verbose --help " ;;
@@ -201,6 +201,8 @@ _firn()
         images\ overlay:--token) kind=nothing ;;
         images\ overlay:--token-file) kind=files ;;
         images\ promote:--from) kind=nothing ;;
+        images\ promote:--sign) kind=files ;;
+        images\ promote:--expires) kind=nothing ;;
         images\ sign:--sign) kind=files ;;
         images\ sign:--hash) kind=nothing ;;
         images\ copies:--where) kind=nothing ;;

@@ -159,6 +159,8 @@ complete -c firn -n '__firn_in images overlay' -l unregister -d 'end the registr
 complete -c firn -n '__firn_in images overlay' -a '(__firn_ask images)'
 complete -c firn -n '__firn_at images ' -a promote -d 'point a channel at a version'
 complete -c firn -n '__firn_in images promote' -l from -x -d 'fail unless the channel now points at VERSION'
+complete -c firn -n '__firn_in images promote' -l sign -r -F -d 'sign with this key (default $FIRN_SIGNING_KEY)'
+complete -c firn -n '__firn_in images promote' -l expires -x -d 'let the signature expire, e.g. after 30d'
 complete -c firn -n '__firn_in images promote' -a '(__firn_ask images)'
 complete -c firn -n '__firn_at images ' -a sign -d 'sign an existing version'
 complete -c firn -n '__firn_in images sign' -l sign -r -F -d 'sign with this key (default $FIRN_SIGNING_KEY)'

@@ -1,5 +1,6 @@
 #include "server/kv/channels.h"
 
+#include <assert.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -9,7 +10,8 @@
 #include "server/kv/walk.h"
 
 #define PREFIX "firn/channels/"
-#define KEY_SIZE (sizeof PREFIX + 2 * IMAGE_NAME_SIZE)
+#define SIGNATURE_MARK "+"
+#define KEY_SIZE (sizeof PREFIX SIGNATURE_MARK + 3 * IMAGE_NAME_SIZE)
 #define WRITE_MS 10000
 #define READ_MS 5000
 
@@ -17,37 +19,82 @@ struct node_channels {
     struct node_kv *kv;
     struct catalogue *catalogue;
     struct kv_follow *keys;
+    json_t *signatures; /* see read_key() */
 };
 
 /* ---- from the keys into the catalogue -------------------------------------*/
 
-static enum err agree(struct catalogue *c, const struct kv_entry *e)
-{
-    char key[KEY_SIZE], version[IMAGE_NAME_SIZE], *name, *channel;
+struct stored_channel {
+    char key[KEY_SIZE];
+    const char *name, *channel; /* in `key` */
+    struct channel_target target;
+};
 
-    if (e->key.len >= sizeof key || e->value.len >= sizeof version)
-        return ERR_INVALID;
-    snprintf(key, sizeof key, "%.*s", (int)e->key.len,
+static void signature_key(const char *name, const char *channel,
+                          const char *version, char out[static KEY_SIZE])
+{
+    snprintf(out, KEY_SIZE, PREFIX "%s/" SIGNATURE_MARK "%s/%s", name, channel,
+             version);
+}
+
+/* Read one key of a walk. The object `signatures` collects the values of the signature keys, which
+ * precede their channels. Returns true if the key is that of a channel. A version that is too long
+ * becomes an invalid one. */
+static bool read_key(json_t *signatures, const struct kv_entry *e,
+                     struct stored_channel *out)
+{
+    const char *value = e->value.len > 0 ? (const char *)e->value.ptr : "";
+    char version[IMAGE_NAME_SIZE] = "?", key[KEY_SIZE], *slash;
+
+    if (e->key.len >= sizeof out->key)
+        return false;
+    snprintf(out->key, sizeof out->key, "%.*s", (int)e->key.len,
              (const char *)e->key.ptr);
-    snprintf(version, sizeof version, "%.*s", (int)e->value.len,
-             e->value.len > 0 ? (const char *)e->value.ptr : "");
-    name = key + strlen(PREFIX);
-    channel = strchr(name, '/');
-    if (channel == NULL)
-        return ERR_INVALID;
-    *channel++ = '\0';
-    return catalogue_agree(c, name, channel, version);
+    out->name = out->key + strlen(PREFIX);
+    slash = strchr(out->key + strlen(PREFIX), '/');
+    if (slash == NULL)
+        return false;
+    if (slash[1] == *SIGNATURE_MARK) {
+        if (e->value.len <= IMAGE_JSON_MAX)
+            (void)json_object_set_new(
+                signatures, out->key,
+                json_loadb(value, e->value.len, JSON_REJECT_DUPLICATES, NULL));
+        return false;
+    }
+    *slash = '\0';
+    out->channel = slash + 1;
+    if (e->value.len < sizeof version)
+        snprintf(version, sizeof version, "%.*s", (int)e->value.len, value);
+    signature_key(out->name, out->channel, version, key);
+    if (!channel_target_parse(json_object_get(signatures, key), &out->target) ||
+        strcmp(out->target.version, version) != 0)
+        out->target = (struct channel_target){0};
+    memcpy(out->target.version, version, sizeof version);
+    out->target.revision = e->revision;
+    return true;
+}
+
+static void begin_keys(void *arg)
+{
+    (void)json_object_clear(((struct node_channels *)arg)->signatures);
 }
 
 /* If memory runs out, the catalogue's own entry for the channel stays in effect. */
 static void take_key(const struct kv_entry *e, void *arg)
 {
-    (void)!agree(((struct node_channels *)arg)->catalogue, e);
+    struct node_channels *ch = arg;
+    struct stored_channel s;
+
+    if (read_key(ch->signatures, e, &s))
+        (void)!catalogue_agree(ch->catalogue, s.name, s.channel, &s.target);
 }
 
 static void end_keys(void *arg)
 {
-    catalogue_agreed(((struct node_channels *)arg)->catalogue);
+    struct node_channels *ch = arg;
+
+    (void)json_object_clear(ch->signatures);
+    catalogue_agreed(ch->catalogue);
 }
 
 enum err node_channels_new(struct node_kv *kv, struct catalogue *c,
@@ -56,17 +103,20 @@ enum err node_channels_new(struct node_kv *kv, struct catalogue *c,
     struct node_channels *ch = calloc(1, sizeof *ch);
     struct kv_follow_config keys = {.kv = kv,
                                     .prefix = PREFIX,
+                                    .begin = begin_keys,
                                     .take = take_key,
                                     .end = end_keys,
                                     .arg = ch};
     enum err e = ERR_NOMEM;
 
     if (ch != NULL) {
-        *ch = (struct node_channels){.kv = kv, .catalogue = c};
-        e = kv_follow_new(&keys, &ch->keys);
+        *ch = (struct node_channels){
+            .kv = kv, .catalogue = c, .signatures = json_object()};
+        if (ch->signatures != NULL)
+            e = kv_follow_new(&keys, &ch->keys);
     }
     if (e != ERR_OK) {
-        free(ch);
+        node_channels_free(ch);
         return e;
     }
     *out = ch;
@@ -78,6 +128,7 @@ void node_channels_free(struct node_channels *ch)
     if (ch == NULL)
         return;
     kv_follow_free(ch->keys);
+    json_decref(ch->signatures);
     free(ch);
 }
 
@@ -86,172 +137,145 @@ void node_channels_free(struct node_channels *ch)
 struct channel_read {
     struct kv_walk walk;
     struct catalogue *catalogue;
+    json_t *signatures;
     enum err err;
-    catalogue_done_fn *done;
-    void *arg;
-};
-
-static bool refresh_channel(struct kv_walk *w, const struct kv_entry *entry)
-{
-    struct channel_read *x = LIST_ENTRY(w, struct channel_read, walk);
-
-    if (agree(x->catalogue, entry) == ERR_NOMEM)
-        x->err = ERR_NOMEM;
-    return true;
-}
-
-static void end_refresh(struct kv_walk *w, enum err e)
-{
-    struct channel_read *x = LIST_ENTRY(w, struct channel_read, walk);
-
-    x->done(e != ERR_OK ? e : x->err, x->arg);
-    free(x);
-}
-
-void node_channels_refresh(struct node_channels *ch, const char *name,
-                           catalogue_done_fn *done, void *arg)
-{
-    struct consensus_info info;
-    struct channel_read *x = NULL;
-
-    consensus_get_info(node_kv_consensus(ch->kv), &info);
-    if (info.state != CONSENSUS_NONE)
-        x = malloc(sizeof *x);
-    if (x == NULL) {
-        done(info.state == CONSENSUS_NONE ? ERR_OK : ERR_NOMEM, arg);
-        return;
-    }
-    *x = (struct channel_read){.walk = {.source = KV_WALK_LEADER,
-                                        .timeout_ms = READ_MS,
-                                        .visit = refresh_channel,
-                                        .done = end_refresh},
-                               .catalogue = ch->catalogue,
-                               .done = done,
-                               .arg = arg};
-    snprintf(x->walk.prefix, sizeof x->walk.prefix, PREFIX "%s/", name);
-    kv_walk_start(&x->walk, node_kv_consensus(ch->kv));
-}
-
-struct channel_get {
-    struct node_kv *kv;
-    struct catalogue *catalogue;
+    /* The next fields are for node_channels_get(). Otherwise `out` is NULL. */
     char name[IMAGE_NAME_SIZE], channel[IMAGE_NAME_SIZE];
     bool may_be_stale;
-    struct channel_state *out;
+    struct channel_target *out;
     catalogue_done_fn *done;
     void *arg;
 };
 
 static void get_local(struct catalogue *c, const char *name,
-                      const char *channel, struct channel_state *out)
+                      const char *channel, struct channel_target *out)
 {
     bool is_fixed;
     const struct image *im = catalogue_find(c, name, channel, &is_fixed);
 
-    out->revision = 0;
     snprintf(out->version, sizeof out->version, "%s",
              im != NULL && !is_fixed ? im->version : "");
 }
 
-static void take_state(const struct channel_get *x, const struct kv_entry *e,
-                       uint64_t read_revision)
+static bool visit_read(struct kv_walk *w, const struct kv_entry *entry)
 {
-    struct channel_state now = {.revision = e->revision};
+    struct channel_read *x = LIST_ENTRY(w, struct channel_read, walk);
+    struct stored_channel s;
 
-    if (e->value.len > 0 && e->value.len < sizeof now.version)
-        memcpy(now.version, e->value.ptr, e->value.len);
-    if (!image_name_is_valid(now.version))
-        now.version[0] = '\0';
+    if (!read_key(x->signatures, entry, &s) ||
+        (x->out != NULL && strcmp(s.channel, x->channel) != 0))
+        return true;
     /* Later requests to this node must not see an older version than this one did. */
-    if (strcmp(now.version, x->out->version) != 0 &&
-        read_revision >= node_kv_revision(x->kv))
-        (void)!agree(x->catalogue, e);
-    *x->out = now;
+    if (entry->revision >
+            catalogue_agreed_revision(x->catalogue, s.name, s.channel) &&
+        catalogue_agree(x->catalogue, s.name, s.channel, &s.target) ==
+            ERR_NOMEM)
+        x->err = ERR_NOMEM;
+    if (x->out == NULL)
+        return true;
+    x->out->revision = entry->revision;
+    if (image_name_is_valid(s.target.version))
+        memcpy(x->out->version, s.target.version, sizeof x->out->version);
+    return true;
 }
 
-static void on_channel(enum err e, const struct consensus_result *r,
-                       struct slice entries, void *arg)
+static void end_read(struct kv_walk *w, enum err e)
 {
-    struct channel_get *x = arg;
-    struct kv_entry entry;
+    struct channel_read *x = LIST_ENTRY(w, struct channel_read, walk);
 
-    if (e != ERR_CLOSED && (e == ERR_OK || x->may_be_stale)) {
-        get_local(x->catalogue, x->name, x->channel, x->out);
-        if (e == ERR_OK && consensus_next_entry(&entries, &entry))
-            take_state(x, &entry, r->revision);
+    if (e == ERR_OK)
+        e = x->err;
+    if (e != ERR_CLOSED && x->may_be_stale)
         e = ERR_OK;
-    }
+    if (e == ERR_OK && x->out != NULL &&
+        (x->out->revision == 0 || catalogue_protects(x->catalogue, x->name)))
+        get_local(x->catalogue, x->name, x->channel, x->out);
     x->done(e, x->arg);
+    json_decref(x->signatures);
     free(x);
 }
 
-static struct slice channel_key(const char *name, const char *channel,
-                                char key[static KEY_SIZE])
+/* `request` has the fields from `name` on. */
+static void start_read(const struct node_channels *ch,
+                       const struct channel_read *request)
 {
-    int len = snprintf(key, KEY_SIZE, PREFIX "%s/%s", name, channel);
+    struct channel_read *x = malloc(sizeof *x);
+    json_t *signatures = json_object();
 
-    return (struct slice){(const uint8_t *)key, (size_t)len};
+    if (x == NULL || signatures == NULL) {
+        free(x);
+        json_decref(signatures);
+        request->done(ERR_NOMEM, request->arg);
+        return;
+    }
+    *x = *request;
+    x->walk = (struct kv_walk){.source = KV_WALK_LEADER,
+                               .timeout_ms = x->may_be_stale ? KV_STALE_AFTER_MS
+                                                             : READ_MS,
+                               .visit = visit_read,
+                               .done = end_read};
+    x->catalogue = ch->catalogue;
+    x->signatures = signatures;
+    snprintf(x->walk.prefix, sizeof x->walk.prefix, PREFIX "%s/",
+             request->name);
+    kv_walk_start(&x->walk, node_kv_consensus(ch->kv));
+}
+
+void node_channels_refresh(struct node_channels *ch, const char *name,
+                           catalogue_done_fn *done, void *arg)
+{
+    struct channel_read x = {.done = done, .arg = arg};
+    struct consensus_info info;
+
+    consensus_get_info(node_kv_consensus(ch->kv), &info);
+    snprintf(x.name, sizeof x.name, "%s", name);
+    if (info.state == CONSENSUS_NONE)
+        done(ERR_OK, arg);
+    else
+        start_read(ch, &x);
 }
 
 void node_channels_get(struct node_channels *ch, const char *name,
                        const char *channel, bool may_be_stale,
-                       struct channel_state *out, catalogue_done_fn *done,
+                       struct channel_target *out, catalogue_done_fn *done,
                        void *arg)
 {
-    const struct consensus_query q = {.is_strong = true};
+    struct channel_read x = {
+        .may_be_stale = may_be_stale, .out = out, .done = done, .arg = arg};
     struct consensus_info info;
-    struct channel_get *x;
-    char key[KEY_SIZE];
 
+    *out = (struct channel_target){0};
     consensus_get_info(node_kv_consensus(ch->kv), &info);
     if (info.state == CONSENSUS_NONE || (may_be_stale && !info.has_leader)) {
         get_local(ch->catalogue, name, channel, out);
         done(ERR_OK, arg);
         return;
     }
-    x = malloc(sizeof *x);
-    if (x == NULL) {
-        done(ERR_NOMEM, arg);
-        return;
-    }
-    *x = (struct channel_get){.kv = ch->kv,
-                              .catalogue = ch->catalogue,
-                              .may_be_stale = may_be_stale,
-                              .out = out,
-                              .done = done,
-                              .arg = arg};
-    snprintf(x->name, sizeof x->name, "%s", name);
-    snprintf(x->channel, sizeof x->channel, "%s", channel);
-    consensus_read(node_kv_consensus(ch->kv), &q,
-                   channel_key(name, channel, key), slice_of_string(""),
-                   may_be_stale ? KV_STALE_AFTER_MS : READ_MS, on_channel, x);
+    snprintf(x.name, sizeof x.name, "%s", name);
+    snprintf(x.channel, sizeof x.channel, "%s", channel);
+    start_read(ch, &x);
 }
 
-/* ---- changes --------------------------------------------------------------*/
+/* ---- changes --------------------------------------------------------------
+ *
+ *     the signature, if any -> the channel -> the catalogue entry
+ *
+ * The older signatures are deleted in the background. */
 
 struct channel_change {
+    struct consensus *consensus;
     struct catalogue *catalogue;
     char name[IMAGE_NAME_SIZE], channel[IMAGE_NAME_SIZE];
-    char version[IMAGE_NAME_SIZE]; /* "": delete the channel */
-    struct channel_state *state;
+    bool is_conditional;
+    struct channel_target target;
+    /* These are NULL for node_channels_drop(), whose caller updates the catalogue. */
+    uint64_t *revision;
     catalogue_done_fn *done;
     void *arg;
 };
 
-/* The key is already committed, so a failure to write the catalogue entry is not an error. */
-static void on_entry(enum err e, void *arg)
+static void end_change(struct channel_change *x, enum err e)
 {
-    struct channel_change *x = arg;
-
-    x->done(e == ERR_CLOSED ? e : ERR_OK, x->arg);
-    free(x);
-}
-
-static void on_agreed(enum err e, const struct consensus_result *r,
-                      struct slice entries, void *arg)
-{
-    struct channel_change *x = arg;
-
     /* Translate the error, because the caller expects the catalogue's error codes. */
     if (e == ERR_RANGE || e == ERR_PARSE)
         e = ERR_TIMEOUT;
@@ -259,71 +283,166 @@ static void on_agreed(enum err e, const struct consensus_result *r,
         e = ERR_NOT_FOUND;
     else if (e == ERR_CONFLICT)
         e = ERR_MISMATCH;
-    if (e != ERR_OK) {
+    if (x->done != NULL)
         x->done(e, x->arg);
+    free(x);
+}
+
+/* The key is already committed, so a failure to write the catalogue entry is not an error. */
+static void on_entry(enum err e, void *arg)
+{
+    end_change(arg, e == ERR_CLOSED ? e : ERR_OK);
+}
+
+struct signature_cleanup {
+    struct kv_walk walk;
+    uint64_t revision;     /* of the move */
+    char in_use[KEY_SIZE]; /* the key of its signature, or "" */
+};
+
+static bool is_signature_needed(struct kv_walk *w, const struct kv_entry *entry)
+{
+    const struct signature_cleanup *s =
+        LIST_ENTRY(w, struct signature_cleanup, walk);
+
+    return entry->revision > s->revision ||
+           slice_equal(entry->key, slice_of_string(s->in_use));
+}
+
+static void end_cleanup(struct kv_walk *w, enum err e)
+{
+    free(LIST_ENTRY(w, struct signature_cleanup, walk));
+}
+
+/* After an error, the next move deletes the remaining signatures. */
+static void delete_older_signatures(const struct channel_change *x)
+{
+    struct signature_cleanup *s = malloc(sizeof *s);
+
+    if (s == NULL)
+        return;
+    *s = (struct signature_cleanup){.walk = {.source = KV_WALK_LEADER,
+                                             .visit = is_signature_needed,
+                                             .done = end_cleanup},
+                                    .revision = x->target.revision};
+    signature_key(x->name, x->channel, "", s->walk.prefix);
+    if (*x->target.signature != '\0')
+        signature_key(x->name, x->channel, x->target.version, s->in_use);
+    kv_walk_start(&s->walk, x->consensus);
+}
+
+static void on_agreed(enum err e, const struct consensus_result *r,
+                      struct slice entries, void *arg)
+{
+    struct channel_change *x = arg;
+
+    if (e != ERR_OK) {
+        end_change(x, e);
+        return;
+    }
+    x->target.revision = r->key_revision;
+    delete_older_signatures(x);
+    if (x->done == NULL) {
         free(x);
         return;
     }
-    x->state->revision = r->key_revision;
-    if (*x->version != '\0')
-        (void)!catalogue_agree(x->catalogue, x->name, x->channel, x->version);
-    catalogue_set_channel(x->catalogue, x->name, x->channel,
-                          *x->version != '\0' ? x->version : NULL, on_entry, x);
+    *x->revision = x->target.revision;
+    if (*x->target.version != '\0' &&
+        x->target.revision >
+            catalogue_agreed_revision(x->catalogue, x->name, x->channel))
+        (void)!catalogue_agree(x->catalogue, x->name, x->channel, &x->target);
+    catalogue_set_channel(x->catalogue, x->name, x->channel, &x->target,
+                          on_entry, x);
 }
 
-/* `revision` is that which the key must have; NULL: any. */
-static void write_key(const struct node_channels *ch, const char *name,
-                      const char *channel, const char *version,
-                      const uint64_t *revision, consensus_done_fn *done,
-                      void *arg)
+static void write_channel(struct channel_change *x)
 {
     char key[KEY_SIZE];
     struct kv_command command = {.kind = KV_PUT,
-                                 .key = channel_key(name, channel, key),
-                                 .value = slice_of_string(version)};
+                                 .value = slice_of_string(x->target.version)};
 
-    if (revision != NULL) {
-        command.condition = *revision != 0 ? KV_REVISION : KV_ABSENT;
-        command.revision = *revision;
+    snprintf(key, sizeof key, PREFIX "%s/%s", x->name, x->channel);
+    command.key = slice_of_string(key);
+    if (x->is_conditional) {
+        command.condition = x->target.revision != 0 ? KV_REVISION : KV_ABSENT;
+        command.revision = x->target.revision;
     }
-    consensus_write(node_kv_consensus(ch->kv), &command, WRITE_MS, done, arg);
+    consensus_write(x->consensus, &command, WRITE_MS, on_agreed, x);
+}
+
+static void on_signature_written(enum err e, const struct consensus_result *r,
+                                 struct slice entries, void *arg)
+{
+    if (e == ERR_OK)
+        write_channel(arg);
+    else
+        end_change(arg, e);
+}
+
+static void write_signature(struct channel_change *x)
+{
+    char key[KEY_SIZE], *value = channel_target_format(&x->target);
+
+    assert(x->is_conditional);
+    if (value == NULL) {
+        end_change(x, ERR_NOMEM);
+        return;
+    }
+    signature_key(x->name, x->channel, x->target.version, key);
+    consensus_write(x->consensus,
+                    &(struct kv_command){.kind = KV_PUT,
+                                         .key = slice_of_string(key),
+                                         .value = slice_of_string(value)},
+                    WRITE_MS, on_signature_written, x);
+    free(value);
+}
+
+/* A change that deletes the channel, or NULL. */
+static struct channel_change *new_change(const struct node_channels *ch,
+                                         const char *name, const char *channel)
+{
+    struct channel_change *x = calloc(1, sizeof *x);
+
+    if (x == NULL)
+        return NULL;
+    x->consensus = node_kv_consensus(ch->kv);
+    x->catalogue = ch->catalogue;
+    snprintf(x->name, sizeof x->name, "%s", name);
+    snprintf(x->channel, sizeof x->channel, "%s", channel);
+    return x;
 }
 
 void node_channels_set(struct node_channels *ch, const char *name,
-                       const char *channel, const char *version,
-                       bool is_conditional, struct channel_state *state,
-                       catalogue_done_fn *done, void *arg)
+                       const char *channel, bool is_conditional,
+                       struct channel_target *target, catalogue_done_fn *done,
+                       void *arg)
 {
     struct consensus_info info;
     struct channel_change *x;
     enum err e;
 
-    snprintf(state->version, sizeof state->version, "%s",
-             version != NULL ? version : "");
     consensus_get_info(node_kv_consensus(ch->kv), &info);
     if (info.state == CONSENSUS_NONE) {
-        catalogue_set_channel(ch->catalogue, name, channel, version, done, arg);
+        catalogue_set_channel(ch->catalogue, name, channel, target, done, arg);
         return;
     }
-    e = catalogue_check_channel(ch->catalogue, name, channel, version);
-    x = e == ERR_OK ? calloc(1, sizeof *x) : NULL;
+    e = catalogue_check_channel(ch->catalogue, name, channel,
+                                *target->version != '\0' ? target->version
+                                                         : NULL);
+    x = e == ERR_OK ? new_change(ch, name, channel) : NULL;
     if (x == NULL) {
         done(e == ERR_OK ? ERR_NOMEM : e, arg);
         return;
     }
-    *x = (struct channel_change){
-        .catalogue = ch->catalogue, .state = state, .done = done, .arg = arg};
-    snprintf(x->name, sizeof x->name, "%s", name);
-    snprintf(x->channel, sizeof x->channel, "%s", channel);
-    snprintf(x->version, sizeof x->version, "%s",
-             version != NULL ? version : "");
-    write_key(ch, x->name, x->channel, x->version,
-              is_conditional ? &state->revision : NULL, on_agreed, x);
-}
-
-static void on_dropped(enum err e, const struct consensus_result *r,
-                       struct slice entries, void *arg)
-{
+    x->is_conditional = is_conditional;
+    x->target = *target;
+    x->revision = &target->revision;
+    x->done = done;
+    x->arg = arg;
+    if (*target->signature != '\0')
+        write_signature(x);
+    else
+        write_channel(x);
 }
 
 void node_channels_drop(struct node_channels *ch, const char *name,
@@ -335,6 +454,11 @@ void node_channels_drop(struct node_channels *ch, const char *name,
 
     snprintf(im.name, sizeof im.name, "%s", name);
     snprintf(im.version, sizeof im.version, "%s", version);
-    while ((channel = catalogue_next_channel(ch->catalogue, &it, &im)) != NULL)
-        write_key(ch, name, channel, "", NULL, on_dropped, NULL);
+    while ((channel = catalogue_next_channel(ch->catalogue, &it, &im)) !=
+           NULL) {
+        struct channel_change *x = new_change(ch, name, channel);
+
+        if (x != NULL)
+            write_channel(x);
+    }
 }

@@ -4,6 +4,12 @@
  * A channel is a consistent key (raft/kv.h):
  *
  *     firn/channels/NAME/CHANNEL = VERSION        "" if the channel was deleted
+ *     firn/channels/NAME/+CHANNEL/VERSION         the signed target (images/channel_target.h)
+ *
+ * Version 0.3.0 accepts only a version as the value of the first key, and ignores the second key.
+ * The "+" sorts a signature before its channel. A signed move first writes the signature, and then
+ * moves the channel with a compare-and-set, so no reader sees the move unsigned. After any move,
+ * the older signatures are deleted: each move that could still use one will fail its compare-and-set.
  *
  * Each channel is also stored as an entry in the image catalogue, for members that cannot read
  * these keys. A node without a cluster has only the catalogue entries.
@@ -24,30 +30,27 @@ ERR_RESULT enum err node_channels_new(struct node_kv *kv, struct catalogue *c,
  * may be NULL. */
 void node_channels_free(struct node_channels *ch);
 
-struct channel_state {
-    char version[IMAGE_NAME_SIZE]; /* "": there is no such channel */
-    uint64_t revision;             /* of its key; 0: it has none */
-};
-
 /* Read one channel from the leader into `*out`, which is borrowed until `done`. If the channel has
- * no key, the result is the catalogue's entry. Without a member list, `done` runs inside the call.
+ * no key, the result is the catalogue's entry. Under a protected name, the version is the one that
+ * this node serves. The result has no signature. Without a member list, `done` runs inside the call.
  * If `may_be_stale`, the catalogue's entry also replaces a read that fails or is slow; otherwise
  * the errors are those of consensus_read(). */
 void node_channels_get(struct node_channels *ch, const char *name,
                        const char *channel, bool may_be_stale,
-                       struct channel_state *out, catalogue_done_fn *done,
+                       struct channel_target *out, catalogue_done_fn *done,
                        void *arg);
 
-/* Like catalogue_set_channel(). `*state` is borrowed until `done`, and receives the new state. If
- * `is_conditional`, the channel's key must still have state->revision. Additional errors:
+/* Like catalogue_set_channel(). `*target` is borrowed until `done`, and receives the new revision.
+ * If `is_conditional`, which a signed target requires, the channel's key must still have
+ * target->revision. Additional errors:
  *   ERR_MISMATCH     the key has another revision; nothing has changed
  *   ERR_TOO_LARGE    the key store is full; nothing has changed
  *   ERR_UNREACHABLE  a majority of the voters is offline; nothing has changed
  *   ERR_TIMEOUT      the change may have been applied, or may still be applied */
 void node_channels_set(struct node_channels *ch, const char *name,
-                       const char *channel, const char *version,
-                       bool is_conditional, struct channel_state *state,
-                       catalogue_done_fn *done, void *arg);
+                       const char *channel, bool is_conditional,
+                       struct channel_target *target, catalogue_done_fn *done,
+                       void *arg);
 /* Read the channels of one image from the leader into the catalogue. Without a member list, `done`
  * runs at once with ERR_OK. The errors are those of consensus_read(). */
 void node_channels_refresh(struct node_channels *ch, const char *name,

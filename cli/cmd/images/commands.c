@@ -55,6 +55,8 @@ static const struct opt get_options[] = {
 static const struct opt promote_options[] = {
     {"from", 0, "VERSION", OPT_NOTHING,
      "fail unless the channel now points at VERSION"},
+    SIGNER_OPT_SIGN,
+    SIGNER_OPT_EXPIRES,
     {0},
 };
 

@@ -212,6 +212,31 @@ enum err image_find_content(struct cli *c, const struct image_ref *ref,
     return s.len > 1 ? ERR_CONFLICT : ERR_NOT_FOUND;
 }
 
+bool image_channel_is_refused(const struct cli *c, const struct image_ref *ref,
+                              struct errmsg *em)
+{
+    struct cli quiet = *c;
+    json_t *trust = NULL;
+    const json_t *item;
+    bool is_refused = false;
+    size_t i;
+
+    /* An older node lacks the route, and refuses no channel. */
+    (void)!api_call(&quiet, "GET", "/api/v1/trust", NULL, &trust, NULL);
+    json_array_foreach(json_object_get(trust, "refusals"), i, item)
+    {
+        if (*ref->version == '\0' ||
+            strcmp(api_str(item, "name"), ref->name) != 0 ||
+            strcmp(api_str(item, "channel"), ref->version) != 0)
+            continue;
+        err_set(em, "the node refuses %s:%s, because %s", ref->name,
+                ref->version, api_str(item, "reason"));
+        is_refused = true;
+    }
+    json_decref(trust);
+    return is_refused;
+}
+
 /* The message names a refusal, or else the most similar image that exists. */
 static void explain_missing(struct cli *c, const struct image_ref *ref,
                             const char *nearest, struct errmsg *em)
@@ -259,7 +284,7 @@ enum err image_find(struct cli *c, struct image_ref *ref, json_t **out,
         memcpy(ref->name, nearest, sizeof ref->name);
         e = image_query(c, ref, out, em);
     }
-    if (e == ERR_NOT_FOUND)
+    if (e == ERR_NOT_FOUND && !image_channel_is_refused(c, ref, em))
         explain_missing(c, ref, nearest, em);
     return e;
 }
@@ -294,6 +319,19 @@ void image_channels(const json_t *image, char *out, size_t size)
             break;
         len += (size_t)n;
     }
+}
+
+const json_t *image_signed_channel(const json_t *image, const char *channel)
+{
+    const json_t *item;
+    size_t i;
+
+    json_array_foreach(json_object_get(image, "signed_channels"), i, item)
+    {
+        if (strcmp(api_str(item, "channel"), channel) == 0)
+            return item;
+    }
+    return NULL;
 }
 
 enum err image_check_usage(const json_t *image, struct errmsg *em)

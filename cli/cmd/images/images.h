@@ -49,6 +49,10 @@ ERR_RESULT enum err image_query(struct cli *c, const struct image_ref *ref,
 ERR_RESULT enum err image_find(struct cli *c, struct image_ref *ref,
                                json_t **out, struct errmsg *em);
 
+/* Does the node refuse this channel? If so, `em` says why; it may be NULL. */
+bool image_channel_is_refused(const struct cli *c, const struct image_ref *ref,
+                              struct errmsg *em);
+
 /* Find the only content of a version whose hash begins with `digits`, including content that the
  * node refuses. Errors are those of api_call(), ERR_NOT_FOUND, and ERR_CONFLICT if several match. */
 ERR_RESULT enum err image_find_content(struct cli *c,
@@ -174,6 +178,9 @@ ERR_RESULT enum err image_unregister_overlay(struct cli *c,
 ERR_RESULT enum err image_print_overlays(struct cli *c,
                                          const struct image_ref *base,
                                          struct errmsg *em);
+
+/* The item of `signed_channels` for this channel, or NULL. `image` may be NULL. */
+const json_t *image_signed_channel(const json_t *image, const char *channel);
 
 /* The format for people: that of the disk, or the type of an archive, which the API reports
  * as raw. */

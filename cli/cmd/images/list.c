@@ -69,6 +69,26 @@ static void put_conflict(struct image_listing *l, const json_t *image,
     snprintf(l->unused, sizeof l->unused, "%s", hash);
 }
 
+/* As in "stable by ci,testing". */
+static void put_channels(struct table *t, const json_t *image)
+{
+    char signers[SIGNERS_TEXT_SIZE];
+    struct errmsg text = {0};
+    const json_t *item;
+    size_t i;
+
+    json_array_foreach(json_object_get(image, "channels"), i, item)
+    {
+        const char *name = json_is_string(item) ? json_string_value(item) : "";
+
+        signers_describe(image_signed_channel(image, name), signers);
+        err_append(&text, "%s%s", i > 0 ? "," : "", name);
+        if (*signers != '\0')
+            err_append(&text, " by %s", signers);
+    }
+    table_cell(t, text.text);
+}
+
 static void put_row(struct image_listing *l, const json_t *image,
                     const char *name)
 {
@@ -76,7 +96,7 @@ static void put_row(struct image_listing *l, const json_t *image,
     uint64_t size = api_u64(image, "size", 0);
     uint64_t disk = api_u64(image, "virtual_size", size);
     uint64_t allocated = api_u64(image, "allocated_size", size);
-    char text[HUMAN_SIZE], channels[300], users[USERS_SHOWN];
+    char text[HUMAN_SIZE], users[USERS_SHOWN];
     char signers[SIGNERS_TEXT_SIZE];
     struct table *t = &l->table;
 
@@ -90,8 +110,7 @@ static void put_row(struct image_listing *l, const json_t *image,
     human_size(disk, text);
     table_cell(t, disk != size ? text : "");
     table_cellf(t, "%s%s%s", os, *os != '\0' && *arch != '\0' ? "/" : "", arch);
-    image_channels(image, channels, sizeof channels);
-    table_cell(t, channels);
+    put_channels(t, image);
     signers_describe(image, signers);
     table_cell(t, signers);
     table_cell(t, local_state_text(image));

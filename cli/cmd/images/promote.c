@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "cli/client/signer.h"
 #include "cli/cmd/images/images.h"
 
 /* Get the ETag of the channel at `path`, provided that it points to the version `from`. */
@@ -30,20 +31,87 @@ static enum err check_channel(struct cli *c, const char *path,
     return e;
 }
 
-/* `from` is the version that the channel must point to; NULL: any. */
-static enum err set_channel(struct cli *c, const struct image_ref *ref,
-                            const json_t *image, const char *channel,
-                            const char *from, struct errmsg *em)
+/* The statement of a channel that points at `image`. `item` is from `signed_channels`, or NULL. */
+static struct statement channel_statement(const struct image_ref *ref,
+                                          const char *channel,
+                                          const json_t *image,
+                                          const json_t *item)
+{
+    struct statement s = {.kind = STATEMENT_CHANNEL};
+
+    STATEMENT_SET(s.name, ref->name);
+    STATEMENT_SET(s.channel, channel);
+    if (hash_parse(api_str(image, "hash"), &s.hash) == ERR_OK)
+        STATEMENT_SET(s.version, api_str(image, "version"));
+    signer_read_counter(item, &s);
+    return s;
+}
+
+/* Any member can choose the version behind `latest` or an unverified channel. */
+static enum err check_source(const struct signer *signer,
+                             const struct image_ref *ref, const json_t *image,
+                             struct errmsg *em)
 {
     const char *version = api_str(image, "version");
-    json_t *body = json_pack("{s:s}", "version", version), *now = NULL;
+    const json_t *item = image_signed_channel(image, ref->version);
+    struct statement source = channel_statement(ref, ref->version, image, item);
+
+    if (strcmp(version, ref->version) != 0 &&
+        !signer_recognizes(signer, &source, item))
+        err_set(
+            em,
+            "%s:%s has no trusted signature, so any member may have chosen its "
+            "version. To sign the channel, name the version, as in %s:%s.",
+            ref->name, ref->version, ref->name, version);
+    else if (json_array_size(json_object_get(image, "signatures")) == 0)
+        err_set(em,
+                "%s:%s is not signed, so hosts could not serve the channel. "
+                "Run `firn images sign %s:%s` first.",
+                ref->name, version, ref->name, version);
+    else
+        return ERR_OK;
+    return ERR_REFUSED;
+}
+
+/* Add the signature to `body`. `path` is that of the channel. */
+static enum err sign_channel(struct cli *c, const struct signer *signer,
+                             const char *path, struct statement *s,
+                             const struct image_ref *ref, json_t *body,
+                             struct errmsg *em)
+{
+    json_t *now = NULL;
+    enum err e = api_call(c, "GET", path, NULL, &now, em);
+    const json_t *item = image_signed_channel(now, s->channel);
+    struct statement previous = channel_statement(ref, s->channel, now, item);
+
+    s->counter = signer_next_counter(signer, &previous, item);
+    json_decref(now);
+    if (e != ERR_OK && e != ERR_NOT_FOUND)
+        return e;
+    *em = (struct errmsg){0};
+    return signer_sign_request(signer, s, body, em);
+}
+
+/* `signer` may be NULL. `from` is the version that the channel must point to; NULL: any. */
+static enum err set_channel(struct cli *c, const struct signer *signer,
+                            const struct image_ref *ref, const json_t *image,
+                            const char *channel, const char *from,
+                            struct errmsg *em)
+{
+    const char *version = api_str(image, "version");
+    json_t *body = json_pack("{s:s, s:s*}", "version", version, "hash",
+                             signer != NULL ? api_str(image, "hash") : NULL),
+           *now = NULL;
+    struct statement s = channel_statement(ref, channel, image, NULL);
     char etag[HTTP_ETAG_SIZE] = "";
     struct path p;
-    enum err e = ERR_OK;
+    enum err e = signer != NULL ? check_source(signer, ref, image, em) : ERR_OK;
 
     image_path(&p, ref->name, channel, "");
-    if (from != NULL)
+    if (e == ERR_OK && from != NULL)
         e = check_channel(c, path_text(&p), channel, from, etag, em);
+    if (e == ERR_OK && signer != NULL)
+        e = sign_channel(c, signer, path_text(&p), &s, ref, body, em);
     if (e == ERR_OK)
         e = api_replace(c, path_text(&p), etag, body, &now, em);
     path_clear(&p);
@@ -63,6 +131,7 @@ enum err cmd_images_promote(struct cli *c, const struct opts *o,
     size_t last = opts_args(o) - 1;
     struct image_ref ref, typed = {0};
     const char *channel = typed.name;
+    struct signer *signer = NULL;
     json_t *image = NULL;
     enum err e = image_ref_read(opts_arg(o, 0),
                                 last > 1 ? opts_arg(o, 1) : NULL, &ref, em);
@@ -74,6 +143,8 @@ enum err cmd_images_promote(struct cli *c, const struct opts *o,
     if (e == ERR_OK)
         e = image_ref_check(channel, em);
     if (e == ERR_OK)
+        e = signer_open(c, o, &signer, em);
+    if (e == ERR_OK)
         e = image_find(c, &ref, &image, em);
     if (e == ERR_OK && *ref.version == '\0') {
         err_set(em,
@@ -84,7 +155,9 @@ enum err cmd_images_promote(struct cli *c, const struct opts *o,
         e = ERR_INVALID;
     }
     if (e == ERR_OK)
-        e = set_channel(c, &ref, image, channel, opts_value(o, "from"), em);
+        e = set_channel(c, signer, &ref, image, channel, opts_value(o, "from"),
+                        em);
+    signer_close(signer);
     json_decref(image);
     return cli_result(e, em, "images promote %s", opts_arg(o, 0));
 }

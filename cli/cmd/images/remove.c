@@ -119,6 +119,8 @@ static enum err remove_ref(struct cli *c, const struct opts *o,
 
     if (e == ERR_OK)
         e = image_find(c, ref, &image, em);
+    if (e == ERR_NOT_FOUND && image_channel_is_refused(c, ref, NULL))
+        e = ERR_OK;
     /* The version may exist although the node refuses it. */
     if (e == ERR_NOT_FOUND && *ref->version != '\0') {
         e = image_find_content(c, ref, "", side, NULL);

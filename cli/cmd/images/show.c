@@ -43,6 +43,25 @@ static void print_users(const json_t *image)
     }
 }
 
+static void print_signed_channels(const json_t *image)
+{
+    char signers[SIGNERS_TEXT_SIZE], text[1024];
+    const json_t *item;
+    size_t i;
+
+    json_array_foreach(json_object_get(image, "signed_channels"), i, item)
+    {
+        const char *expires = api_str(item, "expires");
+
+        signers_describe(item, signers);
+        snprintf(text, sizeof text, "%s, signed by %s%s%s",
+                 api_str(item, "channel"), signers,
+                 *expires != '\0' ? ", expires " : "", expires);
+        image_print_field("channel", text);
+    }
+    image_print_field("refused", api_str(image, "channel_refused"));
+}
+
 static void print_image(const json_t *image, const char *ref)
 {
     static const char *const fields[] = {"os", "arch", "description", "added"};
@@ -73,6 +92,7 @@ static void print_image(const json_t *image, const char *ref)
     image_print_field("signed by", text);
     image_channels(image, text, sizeof text);
     image_print_field("channels", text);
+    print_signed_channels(image);
     image_print_field("here", api_str(image, "state"));
     print_users(image);
 }

@@ -17,7 +17,7 @@ void image_version_etag(const struct image *im, char out[static ETAG_MAX])
 }
 
 /* With the revision, a promotion changes the ETag even if the version stays the same. */
-void image_channel_etag(const struct channel_state *s,
+void image_channel_etag(const struct channel_target *s,
                         char out[static ETAG_MAX])
 {
     snprintf(out, ETAG_MAX, "\"%s@%" PRIu64 "\"", s->version, s->revision);
@@ -41,7 +41,14 @@ bool image_check_version(struct image_job *job)
 
 static const char *new_version(const struct image_job *job)
 {
-    return job->version[0] != '\0' ? job->version : NULL;
+    return job->wanted.version[0] != '\0' ? job->wanted.version : NULL;
+}
+
+/* A signed move is always a compare-and-set: see server/kv/channels.h. */
+static bool is_conditional(const struct image_job *job)
+{
+    return condition_is_set(&job->job.condition) ||
+           job->wanted.signature[0] != '\0';
 }
 
 static void on_channel_set(enum err e, void *arg)
@@ -60,9 +67,12 @@ static void on_channel_set(enum err e, void *arg)
 
 static void write_channel(struct image_job *job)
 {
+    if (new_version(job) != NULL && !image_check_channel_signature(job))
+        return;
+    job->wanted.revision = job->channel.revision;
+    job->channel = job->wanted;
     node_channels_set(job->job.daemon->channels, job->name, job->word,
-                      new_version(job), condition_is_set(&job->job.condition),
-                      &job->channel, on_channel_set, job);
+                      is_conditional(job), &job->channel, on_channel_set, job);
 }
 
 static void on_channel_read(enum err e, void *arg)
@@ -90,7 +100,7 @@ void image_set_channel(struct image_job *job)
 
     if (e != ERR_OK)
         job_finish(&job->job, e);
-    else if (condition_is_set(&job->job.condition))
+    else if (is_conditional(job))
         node_channels_get(d->channels, job->name, job->word, false,
                           &job->channel, on_channel_read, job);
     else

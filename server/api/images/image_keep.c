@@ -115,7 +115,8 @@ static json_t *judge(const struct keep_job *k, const struct image *im,
     json_t *channels = json_array(), *reasons = json_array();
     const char *channel;
 
-    for (size_t i = 0; (channel = catalogue_next_channel(c, &i, im)) != NULL;)
+    for (size_t i = 0;
+         (channel = catalogue_next_needing_channel(c, &i, im)) != NULL;)
         channels = json_push(channels, json_string(channel));
     if (is_among_last(k, im, it))
         reasons = json_push(reasons, json_string("last"));

@@ -575,16 +575,23 @@ static void run_hash(struct call *c, const struct hash *h)
     call_run_any(c, on_hash_opened);
 }
 
-static void run_channel(struct call *c, const char *version)
+/* `hash` is the content that the version must have, or NULL. */
+static void run_channel(struct call *c, const char *version,
+                        const struct channel_target *signed_part,
+                        const struct hash *hash)
 {
     struct image_job *put = image_job_new(c, put_run);
 
     if (put == NULL || !image_check_name(c, "/version", version))
         return;
     put->is_channel = true;
-    snprintf(put->version, sizeof put->version, "%.*s", IMAGE_NAME_MAX,
-             version);
-    call_name_change(c, "version=%s", put->version);
+    put->wanted = *signed_part;
+    snprintf(put->wanted.version, sizeof put->wanted.version, "%.*s",
+             IMAGE_NAME_MAX, version);
+    put->has_hash = hash != NULL;
+    if (hash != NULL)
+        put->hash = *hash;
+    call_name_change(c, "version=%s", put->wanted.version);
     call_run_any(c, image_changed);
 }
 
@@ -621,13 +628,27 @@ static void run_existing(struct json_in *in, const struct hash *h)
     call_run_any(in->call, on_version_patched);
 }
 
+/* `hash` is as for run_channel(). Ends `in`. */
+static void read_channel(struct json_in *in, const char *version_text,
+                         const struct hash *hash)
+{
+    char version[IMAGE_NAME_SIZE + 1];
+    struct channel_target t = {0};
+
+    snprintf(version, sizeof version, "%s", version_text);
+    json_in_signature(in, t.signature);
+    json_in_counter(in, t.signature[0] != '\0', &t.counter, &t.expires_s);
+    if (json_in_end(in))
+        run_channel(in->call, version, &t,
+                    t.signature[0] != '\0' ? hash : NULL);
+}
+
 static void json_arrived(struct call *c)
 {
-    char version[IMAGE_NAME_SIZE + 1] = "";
     const char *hash_text, *version_text;
     struct hash hash = {0};
     struct json_in in;
-    bool is_hash, is_image;
+    bool is_hash, is_image, is_signed_channel;
 
     if (!json_in_open(&in, c))
         return;
@@ -636,29 +657,26 @@ static void json_arrived(struct call *c)
     /* A response to GET has both. It describes a channel if it names another version. */
     is_image = hash_text != NULL && version_text != NULL &&
                json_object_get(in.root, "name") != NULL;
-    is_hash =
-        is_image ? strcmp(version_text, c->args[1]) == 0 : hash_text != NULL;
+    is_signed_channel =
+        !is_image && version_text != NULL && *signature_of(in.root) != '\0';
+    is_hash = is_image ? strcmp(version_text, c->args[1]) == 0
+                       : hash_text != NULL && !is_signed_channel;
     if (!is_image && is_hash == (version_text != NULL))
         json_in_refuse(&in, "",
                        "the body must have either `hash` or `version`");
-    else if (is_hash && hash_parse(hash_text, &hash) != ERR_OK)
+    else if (hash_text != NULL && hash_parse(hash_text, &hash) != ERR_OK &&
+             (is_hash || is_signed_channel))
         json_in_refuse(&in, "hash", "the value must be a hash");
     else if (is_hash)
         json_decref(image_signed_metadata_of_body(&in));
     else if (!is_image)
         refuse_metadata(&in);
     if (!is_hash && !in.failed)
-        snprintf(version, sizeof version, "%s", version_text);
-    if (is_image && is_hash) {
+        read_channel(&in, version_text, hash_text != NULL ? &hash : NULL);
+    else if (is_image && is_hash)
         run_existing(&in, &hash);
-        return;
-    }
-    if (!json_in_end(&in))
-        return;
-    if (is_hash)
+    else if (json_in_end(&in))
         run_hash(c, &hash);
-    else
-        run_channel(c, version);
 }
 
 /* The first bytes of an upload, as input for image_format_read(). */

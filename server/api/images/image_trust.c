@@ -1,5 +1,5 @@
-/* Signed versions in requests and responses, and the route that describes a version to be signed.
- * The catalogue decides which versions are refused. */
+/* Signed versions and channels in requests and responses, and the route that describes a version to be signed.
+ * The catalogue decides what is refused. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -22,8 +22,18 @@ void image_explain_refusal(struct http_job *job, const char *name,
     const struct image *im =
         catalogue_find_refused(job->daemon->images, name,
                                strcmp(word, IMAGE_LATEST) != 0 ? word : NULL);
+    const struct image_channel *ch =
+        catalogue_get_channel(job->daemon->images, name, word);
 
-    if (im != NULL)
+    if (ch != NULL && ch->refusal[0] != '\0')
+        err_set(&job->em, "this node refuses %s:%s, because %s", name, word,
+                ch->refusal);
+    else if (ch != NULL && ch->signer != NULL)
+        err_set(&job->em,
+                "this node refuses %s:%s, because it has no trusted version %s "
+                "with the content that the channel names",
+                name, word, ch->target.version);
+    else if (im != NULL)
         err_set(&job->em, "this node refuses %s:%s, because %s", im->name,
                 im->version, im->refusal);
 }
@@ -77,6 +87,57 @@ bool image_check_signature(struct image_job *job, const struct image *im)
     job->is_signature_rejected = true;
     job_finish(&job->job, ERR_AUTH);
     return false;
+}
+
+bool image_check_channel_signature(struct image_job *job)
+{
+    struct catalogue *c = job->job.daemon->images;
+    struct channel_target *t = &job->wanted;
+    const struct image *im =
+        catalogue_find(c, job->name, t->version, &(bool){false});
+
+    if (im == NULL || (job->has_hash && !hash_equal(&im->hash, &job->hash))) {
+        err_set(&job->job.em, "%s has no version %s%s", job->name, t->version,
+                im != NULL ? " with this hash" : "");
+        job_finish(&job->job, ERR_NOT_FOUND);
+        return false;
+    }
+    if (t->signature[0] != '\0')
+        t->hash = im->hash;
+    if (!catalogue_protects(c, job->name))
+        return true;
+    job->expected = channel_target_statement(job->name, job->word, t);
+    node_trust_cluster(job->job.node, &job->expected.cluster);
+    if (t->signature[0] == '\0')
+        err_set(&job->job.em, "it is not signed");
+    else if (node_trust_check(job->job.node, &job->expected, t->signature, NULL,
+                              &job->job.em) == ERR_OK)
+        return true;
+    job->is_signature_rejected = true;
+    job_finish(&job->job, ERR_AUTH);
+    return false;
+}
+
+json_t *image_json_signed_channels(struct catalogue *c, const struct image *im)
+{
+    json_t *all = NULL;
+    const char *name;
+
+    for (size_t it = 0; (name = catalogue_next_channel(c, &it, im)) != NULL;) {
+        const struct image_channel *ch =
+            catalogue_get_channel(c, im->name, name);
+        const struct channel_target *t = &ch->target;
+
+        if (t->signature[0] == '\0' || !hash_equal(&t->hash, &im->hash))
+            continue;
+        all = json_push(all != NULL ? all : json_array(),
+                        json_pack("{s:s, s:[o], s:o, s:o}", "channel", name,
+                                  "signatures",
+                                  json_signature(t->signature, ch->signer),
+                                  "counter", json_u64(t->counter), "expires",
+                                  json_expiry(t->expires_s)));
+    }
+    return all;
 }
 
 json_t *image_json_signatures(const struct image *im)

@@ -109,6 +109,7 @@ static enum err add_image(struct buf *out, const struct http_job *job,
     struct catalogue *c = job->daemon->images;
     const char *channel;
     size_t it = 0, n = 0;
+    json_t *signed_channels;
     enum err e = buf_add(out, im->json, strlen(im->json) - 1);
 
     if (e == ERR_OK)
@@ -124,7 +125,12 @@ static enum err add_image(struct buf *out, const struct http_job *job,
     while (e == ERR_OK && im->refusal == NULL &&
            (channel = catalogue_next_channel(c, &it, im)) != NULL)
         e = buf_printf(out, "%s\"%s\"", n++ > 0 ? "," : "", channel);
-    return e == ERR_OK ? buf_printf(out, "]") : e;
+    if (e == ERR_OK)
+        e = buf_printf(out, "]");
+    if (e == ERR_OK && n > 0 &&
+        (signed_channels = image_json_signed_channels(c, im)) != NULL)
+        e = add_member(out, "signed_channels", signed_channels);
+    return e;
 }
 
 static json_t *json_reader(const struct node *n, const struct lease_reader *r)
@@ -152,6 +158,16 @@ static enum err add_readers(struct buf *out, const struct http_job *job,
         leases_next_reader(job->daemon->leases, im->name, im->version, &it, &r))
         readers = json_push(readers, json_reader(job->node, &r));
     return add_member(out, "readers", readers);
+}
+
+static enum err add_channel_refusal(struct image_job *get)
+{
+    const struct image_channel *ch =
+        catalogue_get_channel(get->job.daemon->images, get->name, get->word);
+
+    if (ch == NULL || ch->refusal[0] == '\0')
+        return ERR_OK;
+    return add_member(&get->text, "channel_refused", json_text(ch->refusal));
 }
 
 static enum err add_presence(struct buf *out, const struct store_presence *p)
@@ -204,6 +220,8 @@ static void describe_image(enum err e, void *arg)
         e = add_readers(&get->text, &get->job, im);
     if (e == ERR_OK && im->signatures_len > 0)
         e = add_member(&get->text, "signatures", image_json_signatures(im));
+    if (e == ERR_OK && get->is_channel)
+        e = add_channel_refusal(get);
     if (e == ERR_OK)
         store_look_up(get->job.node->store, &get->image.hash, 1, &get->presence,
                       job_done, get);
@@ -405,6 +423,10 @@ static void delete_synced(enum err e, void *arg)
     del->is_channel =
         catalogue_find(c, del->name, del->word, &del->is_fixed) != NULL &&
         !del->is_fixed;
+    /* A refused channel may resolve to nothing. */
+    del->is_channel |=
+        !del->has_hash && catalogue_protects(c, del->name) &&
+        catalogue_check_channel(c, del->name, del->word, NULL) == ERR_OK;
     if (del->is_channel) {
         image_set_channel(del);
         return;

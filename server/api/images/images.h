@@ -23,7 +23,8 @@ struct image_job {
     bool has_hash; /* delete, put */
     struct hash hash;
     bool is_forced;                /* delete */
-    char version[IMAGE_NAME_SIZE]; /* put: the channel's target */
+    char version[IMAGE_NAME_SIZE]; /* patch: the channel's target */
+    struct channel_target wanted;  /* put, delete: of a channel */
     char *json;                    /* put, patch */
     /* put, patch: the signature of a version, or "" */
     char signature[MINISIGN_SIGNATURE_SIZE];
@@ -32,8 +33,8 @@ struct image_job {
     struct statement expected;
     struct image image; /* get, put; its string pointers must not be used */
     bool is_fixed, is_new, is_channel;
-    bool is_stale;                /* see image_catalogue_is_stale() */
-    struct channel_state channel; /* if is_channel */
+    bool is_stale;                 /* see image_catalogue_is_stale() */
+    struct channel_target channel; /* if is_channel */
     char etag[ETAG_MAX];
     struct buf text;
     struct store_presence presence;
@@ -51,11 +52,11 @@ job_fn image_job_release;
 /* [any] The ETag of a version covers its content and metadata. That of a channel covers the version
  * that it points to. */
 void image_version_etag(const struct image *im, char out[static ETAG_MAX]);
-void image_channel_etag(const struct channel_state *s,
+void image_channel_etag(const struct channel_target *s,
                         char out[static ETAG_MAX]);
 /* [loop] Call these two from catalogue_take_turn(). The first checks the request's condition before
  * a write of a version, and returns false after finishing the job. The second points the channel to
- * job->version, or deletes it if that is "", provided that the condition holds; it finishes the job. */
+ * job->wanted, or deletes it if that is empty, provided that the condition holds; it finishes the job. */
 bool image_check_version(struct image_job *job);
 void image_set_channel(struct image_job *job);
 
@@ -105,6 +106,11 @@ bool image_read_signature_param(struct call *c,
 bool image_check_signer(struct call *c, const char *signature);
 /* [loop] catalogue_check_signature() for job->signature. Returns false after finishing the job. */
 bool image_check_signature(struct image_job *job, const struct image *im);
+/* [loop] Complete job->wanted with the version's hash, and check it if the name is protected.
+ * Returns false after finishing the job. */
+bool image_check_channel_signature(struct image_job *job);
+/* [loop] The value of `signed_channels`, or NULL if it would be empty. */
+json_t *image_json_signed_channels(struct catalogue *c, const struct image *im);
 /* [loop] The value of `signatures`. */
 json_t *image_json_signatures(const struct image *im);
 /* [loop] Append that member for a list, which omits the signature files. ERR_NOMEM, ERR_LIMIT */

@@ -102,9 +102,11 @@ function Channels({ versions }) {
       ${[...channels.keys()].sort().map((channel) => {
         const im = /** @type {Rest.Image} */ (channels.get(channel));
         const lower = versions.slice(0, versions.findIndex((it) => it.version === im.version));
+        const signer = im.signed_channels?.find((it) => it.channel === channel)?.signatures[0];
         return html`
           <div class="image-channel" key=${channel}>
-            <span class="spring wrap"><strong>${channel}</strong> → ${im.version}</span>
+            <span class="spring wrap"><strong>${channel}</strong> → ${im.version}${signer &&
+              `, signed by ${signer.publisher ?? `${signer.key_id} (unverified)`}`}</span>
             <${Button} kind="small" scope=${scope} why=${lower.length ? '' : 'No earlier version exists.'}
               aria-label=${`Roll back ${channel}`} onClick=${() => rollBack(im, channel, lower)}>Roll back<//>
             <${Button} kind="bare" icon="trash" scope=${scope} aria-label=${`Delete the channel ${channel}`}

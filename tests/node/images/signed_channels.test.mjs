@@ -1,0 +1,203 @@
+// Signed channels, and the requests that members may forward to a host with trust.publishers.
+
+import assert from 'node:assert/strict';
+import { randomBytes } from 'node:crypto';
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { describe, test } from 'node:test';
+
+import { code } from '../lib/cli.mjs';
+import { addMember, startCluster, untilNodes } from '../lib/cluster.mjs';
+import { Firnd } from '../lib/firnd.mjs';
+import { asOwner, releasedPrograms } from '../lib/released.mjs';
+import { tempDir } from '../lib/scope.mjs';
+import { clusterId, newPublisher, statement } from '../lib/signing.mjs';
+import { until } from '../lib/wait.mjs';
+
+const old = releasedPrograms('0.3.0');
+
+const trusting = (publisher) => [`--trust.publishers=${publisher.entry('debian')}`];
+const ask = (node, method, path, json) => node.call(method, `/api/v1${path}`, { json });
+const promote = (node, version, ...flags) => node.succeed(['images', 'promote', `debian:${version}`, 'stable', ...flags]);
+const channelsOf = async (node) => (await node.api('GET', '/images?name=debian')).items
+  .flatMap((im) => im.channels.map((channel) => `${channel}=${im.version}`)).join(' ');
+const serves = (node, channels) => until(`the node lists the channels "${channels}"`, async () =>
+  await channelsOf(node) === channels);
+const reasonsOf = async (node) => (await node.api('GET', '/trust')).refusals
+  .map((it) => `${it.channel}: ${it.reason}`).sort().join('\n');
+const refuses = (node, pattern) => until(`the refusals match ${pattern}`, async () => pattern.test(await reasonsOf(node)));
+
+/** Add the signed versions 1 to `count` of debian, wait for them on `nodes`, and return their disks. */
+async function addVersions(t, nodes, publisher, count) {
+  const disks = {};
+  for (let version = 1; version <= count; version++) {
+    const path = join(tempDir(t), 'disk.img');
+    writeFileSync(path, disks[version] = randomBytes(20_000));
+    await nodes[0].succeed(['images', 'add', `debian:${version}`, path, '--sign', publisher.file]);
+  }
+  for (const node of nodes)
+    await until('the versions have arrived', async () => (await node.api('GET', '/images')).items.length === count);
+  return disks;
+}
+
+/** The request that sets the channel as it is now, as any member can record it. */
+async function recordChannel(node) {
+  const { version, signed_channels: [{ signatures, counter }] } = await node.api('GET', '/images/debian/stable');
+  return { version, counter, signature: signatures[0].signature };
+}
+
+async function checkReplay(t, ci, member, host) {
+  const disks = await addVersions(t, [member, host], ci, 3);
+  await promote(member, 1, '--sign', ci.file);
+  const replay = await recordChannel(member);
+  await promote(member, 2, '--sign', ci.file, '--expires', '30d', '--from', '1');
+  await serves(host, 'stable=2');
+  assert.equal((await host.api('GET', '/trust')).refused, 0);
+  assert.match(await host.output(['images', 'show', 'debian:stable']), /^channel\tstable, signed by ci, expires 2\d+-/m);
+  assert.match((await host.terminal(['images', 'ls'])).screen, /debian:2 .* stable by ci /);
+  assert.match(await member.output(['images', 'show', 'debian:2']), new RegExp(`stable, signed by ${ci.id} \\(unverified`));
+
+  const rejected = await ask(host, 'PUT', '/images/debian/stable', replay);
+  assert.deepEqual([rejected.status, rejected.body.code], [403, 'signature_rejected']);
+  await member.api('PUT', '/images/debian/stable', { json: replay });
+  await member.api('PUT', '/images/debian/4', { json: { version: '1' } });
+  const check = async () => {
+    await refuses(host, /^4: it is not signed\nstable: its counter \d+ is not above \d+, which this host has already accepted$/);
+    await serves(host, 'stable=2');
+    assert.deepEqual(await host.api('GET', '/images/debian/stable/content'), disks[2]);
+    assert.match(await host.output(['images', 'show', 'debian:stable']), /^refused\tits counter/m);
+    await host.fails(['images', 'show', 'debian:4'], code.notFound, /refuses debian:4, because it is not signed/);
+  };
+  await check();
+  await host.stopAndRestart({ samePort: true });
+  await check();
+
+  await host.succeed(['images', 'rm', 'debian:4']);
+  await refuses(host, /^stable: /);
+  const kept = await until('the host can read the channels', async () => {
+    const response = await ask(host, 'DELETE', '/images/debian?keep_last=1');
+    return response.status === 200 && response.body;
+  });
+  assert.deepEqual(kept.items.map((it) => [it.deleted, ...it.channels]), [[false, 'stable'], [false, 'stable'], [false]]);
+
+  // A rollback is a new signature.
+  await promote(member, 1, '--sign', ci.file);
+  await serves(host, 'stable=1');
+  await refuses(host, /^$/);
+
+  await promote(member, 3);
+  await refuses(host, /^stable: it is not signed$/);
+  assert.equal(await channelsOf(host), 'stable=1');
+
+  // The counter survives a deletion, but the target does not.
+  await member.succeed(['images', 'rm', 'debian:stable']);
+  await serves(host, '');
+  await member.api('PUT', '/images/debian/stable', { json: replay });
+  await refuses(host, /^stable: its counter/);
+  assert.equal((await ask(host, 'GET', '/images/debian/stable/content')).status, 404);
+}
+
+describe('signed channels', { concurrency: 3 }, () => {
+  test('a host refuses a replayed channel, also after a restart, and says why', async (t) => {
+    const ci = newPublisher(t);
+    const [member] = await startCluster(t, 1);
+    await checkReplay(t, ci, member, await addMember(t, member, { args: trusting(ci) }));
+    await until('only the channels and one signature remain', async () =>
+      /^firn_keys_stored\{owner="firn"\} 3$/m.test((await member.call('GET', '/metrics')).body));
+  });
+
+  test('a host refuses a replayed channel in a cluster without a member list', async (t) => {
+    const ci = newPublisher(t);
+    const member = await Firnd.start(t, { cluster: 'lab' });
+    const host = await Firnd.start(t, { cluster: 'lab', args: trusting(ci) });
+    await host.connect(member.peer);
+    await checkReplay(t, ci, member, host);
+  });
+
+  test('a node checks the statement of a request, and a channel expires by itself', async (t) => {
+    const [ci, other] = [newPublisher(t), newPublisher(t, 'other')];
+    const host = await Firnd.start(t, { args: trusting(ci) });
+    await addVersions(t, [host], ci, 2);
+    const { hash } = await host.api('GET', '/images/debian/1');
+    const fields = { cluster: await clusterId(host), kind: 'channel', name: 'debian', channel: 'stable', version: '1', hash };
+    const signed = (more, publisher = ci) => ({ version: '1', ...more, signature: publisher.sign({ ...fields, ...more }) });
+    const put = (json, channel = 'stable') => ask(host, 'PUT', `/images/debian/${channel}`, json);
+
+    await host.fails(['images', 'promote', 'debian:1', 'stable'], code.failed, /not signed/);
+    await host.fails(['images', 'promote', 'debian:latest', 'stable', '--sign', ci.file], code.failed, /name the version/);
+    assert.equal((await put(signed({ counter: 1 }, other))).body.statement, statement({ ...fields, counter: 1 }));
+    for (const [status, body, channel] of [
+      [403, { ...signed({ counter: 1 }), version: '2' }], [403, signed({ counter: 1 }), 'testing'],
+      [403, signed({ counter: 1, expires: '2001-01-01T00:00:00Z' })], [400, signed({})], [400, { version: '1', counter: 1 }],
+      [404, { ...signed({ counter: 1 }), hash: '0'.repeat(64) }], [409, signed({ counter: 1 }), 'latest'],
+    ]) assert.equal((await put(body, channel)).status, status, JSON.stringify(body));
+
+    // The client continues a counter that is ahead of its clock.
+    const counter = 2 ** 50;
+    assert.equal((await put(signed({ counter }))).status, 201);
+    assert.equal((await put(signed({ counter }))).status, 200);
+    await promote(host, 2, '--sign', ci.file);
+    assert.equal((await recordChannel(host)).counter, counter + 1);
+    await host.succeed(['images', 'promote', 'debian:stable', 'testing', '--sign', ci.file]);
+    await host.succeed(['images', 'rm', 'debian:testing']);
+
+    // Under load, a statement may expire before it arrives.
+    let next = counter + 2;
+    await until('the node has accepted a short expiry', async () => {
+      const expires = new Date(Date.now() + 2000).toISOString().replace(/\.\d+/, '');
+      return (await put(signed({ counter: next++, expires }))).body.signed_channels?.[0].expires;
+    });
+    await refuses(host, /^stable: its signature expired at /);
+    assert.equal(await channelsOf(host), '');
+    assert.match((await ask(host, 'GET', '/images/debian/stable/content')).body.detail, /expired/);
+    const { items } = await host.api('DELETE', '/images/debian?keep_last=1');
+    assert.deepEqual(items[0].reasons, ['channel']);
+  });
+
+  test('an unsigned channel hides neither a version nor latest', async (t) => {
+    const ci = newPublisher(t);
+    const host = await Firnd.start(t, { args: trusting(ci) });
+    await addVersions(t, [host], ci, 2);
+    for (const channel of ['2', '3', 'latest'])
+      await host.api('PUT', `/docs/image-catalogue/entries/channel/debian/${channel}/`, { body: '{"version":"1"}' });
+    await refuses(host, /^2: .*\n3: .*\nlatest: it is not signed$/);
+    const path = join(tempDir(t), 'disk.img');
+    writeFileSync(path, randomBytes(20_000));
+    await host.succeed(['images', 'add', 'debian:3', path, '--sign', ci.file]);
+    for (const [word, version] of [['2', '2'], ['3', '3'], ['latest', '3']])
+      assert.equal((await host.api('GET', `/images/debian/${word}`)).version, version);
+    assert.equal(await channelsOf(host), '');
+  });
+
+  test('a released member reads a signed channel, and its moves count as unsigned', { skip: old.skip }, async (t) => {
+    const ci = newPublisher(t);
+    const [released] = await startCluster(t, 1, { options: { program: old.firnd } });
+    const host = await addMember(t, released, { args: trusting(ci) });
+    await addVersions(t, [host, released], ci, 2);
+    await promote(host, 1, '--sign', ci.file);
+    await serves(released, 'stable=1');
+    assert.equal((await released.api('GET', '/images/debian/stable')).version, '1');
+    await released.api('PUT', '/images/debian/stable', { json: { version: '2' } });
+    await refuses(host, /^stable: it is not signed$/);
+    assert.equal((await host.api('GET', '/images/debian/stable')).version, '1');
+  });
+
+  test('a member cannot make a host import a file or examine a path', async (t) => {
+    const member = await Firnd.start(t, { cluster: 'lab' });
+    const host = await Firnd.start(t, { cluster: 'lab', args: [...trusting(newPublisher(t)), '--import.allowed_hosts=127.0.0.1'] });
+    const plain = await Firnd.start(t, { cluster: 'lab' });
+    await Promise.all([host, plain].map((node) => member.connect(node.peer)));
+    await untilNodes(member, 3);
+    const forward = (node, method, path) =>
+      member.call(method, `/api/v1/nodes/${node.id}/api/v1${path}`, { ...asOwner(member), json: {} });
+
+    for (const path of ['/imports', '/images/other/1/import', '/overlays']) {
+      const { status, body } = await forward(host, 'POST', path);
+      assert.equal(status, 403, path);
+      assert.match(body.detail, /has trust\.publishers/);
+      assert.equal((await ask(host, 'POST', path, {})).status, 400, path);
+    }
+    assert.equal((await forward(plain, 'POST', '/overlays')).status, 400);
+    assert.equal((await forward(host, 'POST', '/storage/prune')).status, 200);
+  });
+});
