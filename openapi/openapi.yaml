@@ -5028,6 +5028,30 @@ paths:
         "404": {$ref: "#/components/responses/Problem"}
         "409": {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
+  /api/v1/cluster/members/{id}/demote:
+    post:
+      operationId: demoteMember
+      security: [{token: ["admin"]}]
+      tags: [cluster]
+      summary: Turn a member into a consumer
+      description: |
+        The member stays a consumer until its membership ends. The reusable invitations that admit
+        more than consumers are revoked, as are those that the member created or used. Demoting a
+        consumer changes nothing. A node cannot demote itself. Needs feature level 4.
+      parameters:
+        - {name: id, in: path, required: true, description: Name or id of the member., schema: {type: string}, example: ae58ff8833241ac82d6ff7611046ed67b5072d142c588d0063e942d9a75502b6}
+      responses:
+        "200":
+          description: The member is a consumer.
+          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}}
+          content:
+            application/json:
+              schema: {type: object, required: [revoked_invitations], properties: {revoked_invitations: {type: array, description: The invitations that were usable before the demotion and no longer are., items: {$ref: "#/components/schemas/Invitation"}}}}
+              example: {revoked_invitations: []}
+        "403": {$ref: "#/components/responses/Problem"}
+        "404": {$ref: "#/components/responses/Problem"}
+        "409": {$ref: "#/components/responses/Problem"}
+        default: {$ref: "#/components/responses/Problem"}
   /api/v1/cluster/members/{id}/drain:
     get:
       operationId: getDrain
@@ -7364,6 +7388,7 @@ components:
           properties:
             state: {type: string, enum: [none, secret, member, removed]}
             name: {type: [string, "null"]}
+            consumer: {$ref: "#/components/schemas/MemberConsumer"}
             feature_level: {$ref: "#/components/schemas/FeatureLevel"}
             join: {$ref: "#/components/schemas/ClusterJoinState"}
             split: {type: [string, "null"], description: A warning that names a member which keeps refusing this node as a non-member.}
@@ -9149,6 +9174,7 @@ components:
         - scope_missing
         - cluster_refused
         - cluster_ephemeral
+        - cluster_consumer
         - cluster_level
         - login_ends_here
         - cannot_listen

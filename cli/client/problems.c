@@ -130,6 +130,9 @@ static const struct advice {
      "To create a new invitation, run `firn cluster invite` on a member."},
     {"cluster_ephemeral", SHOW,
      "Run the command on a permanent member. `firn nodes` shows the roles."},
+    {"cluster_consumer", SHOW,
+     "Run the command on a member that is not a consumer. `firn nodes` shows "
+     "the roles."},
     {"cluster_level", SHOW,
      "`firn status` names the members that hold the level back."},
     {"ticket_not_found", SHOW, "`firn shares` lists the shares."},

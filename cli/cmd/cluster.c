@@ -237,6 +237,15 @@ static enum err cmd_cluster_new(struct cli *c, const struct opts *o,
     return e;
 }
 
+static const char *format_limits(const json_t *invitation)
+{
+    bool is_ephemeral = json_is_true(json_object_get(invitation, "ephemeral"));
+
+    if (json_is_true(json_object_get(invitation, "consumer")))
+        return is_ephemeral ? ", ephemeral, consumer" : ", consumer";
+    return is_ephemeral ? ", ephemeral" : "";
+}
+
 static enum err print_codes(const json_t *items)
 {
     static const struct table_column columns[] = {
@@ -256,9 +265,7 @@ static enum err print_codes(const json_t *items)
         table_cell(&t, api_str(code, "id"));
         table_cell(&t, api_str(code, "expires"));
         table_cellf(&t, "%s%s", is_reusable ? "any number" : "one machine",
-                    is_tty && json_is_true(json_object_get(code, "ephemeral"))
-                        ? ", ephemeral"
-                        : "");
+                    is_tty ? format_limits(code) : "");
         /* The member list records only the first node that used an invitation. */
         if (is_tty && is_reusable && *used != '\0')
             table_cellf(&t, "%.10s, maybe more", used);
@@ -470,7 +477,7 @@ static void put_member(struct table *t, const json_t *m)
     if (t->is_tty) {
         nodes_format_state(m, state);
         table_cellf(t, "%s%s", state, is_self ? " (this node)" : "");
-        table_cell(t, api_str(m, "role"));
+        table_cell(t, nodes_role(m));
     } else {
         table_cell(t, json_is_true(json_object_get(m, "connected"))
                           ? "connected"
@@ -582,13 +589,19 @@ static void report_removal(const struct cli *c, const char *name,
         "  the tokens and logins that were stored on it; see `firn token ls`");
 }
 
+static void note_invitation(const struct cli *c, const json_t *invitation)
+{
+    cli_note(c, "  %.10s, created %.10s%s", api_str(invitation, "id"),
+             api_str(invitation, "created"), format_limits(invitation));
+}
+
 static void report_revoked(const struct cli *c, const char *name,
                            const json_t *response)
 {
     const json_t *revoked = json_object_get(response, "revoked_invitations");
     uint64_t reusable = api_u64(response, "withdrawn_codes", 0);
     const json_t *one;
-    size_t i, ephemeral = 0;
+    size_t i, ephemeral = 0, consumer = 0;
 
     if (reusable == 0 && json_array_size(revoked) == 0)
         return;
@@ -604,11 +617,9 @@ static void report_revoked(const struct cli *c, const char *name,
                  json_array_size(revoked) == reusable ? "reusable " : "", name);
     json_array_foreach(revoked, i, one)
     {
-        bool is_ephemeral = json_is_true(json_object_get(one, "ephemeral"));
-
-        ephemeral += is_ephemeral;
-        cli_note(c, "  %.10s, created %.10s%s", api_str(one, "id"),
-                 api_str(one, "created"), is_ephemeral ? ", ephemeral" : "");
+        ephemeral += json_is_true(json_object_get(one, "ephemeral"));
+        consumer += json_is_true(json_object_get(one, "consumer"));
+        note_invitation(c, one);
     }
     if (ephemeral == 0 || ephemeral < json_array_size(revoked))
         cli_note(c, "`firn cluster invite --reusable` creates a new one%s.",
@@ -617,6 +628,8 @@ static void report_revoked(const struct cli *c, const char *name,
         cli_note(c,
                  "`firn cluster invite --reusable --ephemeral` creates a new "
                  "one for ephemeral members.");
+    if (consumer > 0)
+        cli_note(c, "Add --consumer to replace an invitation for consumers.");
     if (reusable > 0)
         cli_note(c, "`firn cluster remove --keep-invitations` removes a node "
                     "without revoking them.");
@@ -653,6 +666,51 @@ static enum err cmd_cluster_remove(struct cli *c, const struct opts *o,
                                    struct errmsg *em)
 {
     return cli_each(c, o, 0, "cluster remove", remove_one);
+}
+
+static void report_demotion(const struct cli *c, const char *name,
+                            const json_t *response)
+{
+    const json_t *revoked = json_object_get(response, "revoked_invitations");
+    const json_t *one;
+    size_t i;
+
+    cli_note(c, "%s is a consumer.", name);
+    if (json_array_size(revoked) > 0)
+        cli_note(c, "These invitations were revoked, because %s may know them:",
+                 name);
+    json_array_foreach(revoked, i, one) note_invitation(c, one);
+}
+
+static enum err demote_one(struct cli *c, const struct opts *o,
+                           const char *name, struct errmsg *em)
+{
+    struct thing t = {.method = "POST",
+                      .prefix = CLUSTER_PATH "/members/",
+                      .suffix = "/demote"};
+    json_t *cluster = NULL, *response = NULL;
+    enum err e = api_call(c, "GET", CLUSTER_PATH, NULL, &cluster, em);
+
+    if (e == ERR_OK)
+        e = cluster_find_member(json_object_get(cluster, "members"), name,
+                                &t.name, em);
+    if (e == ERR_OK)
+        e = drain_confirm_loss(c, o, t.name, em);
+    if (e == ERR_OK)
+        e = thing_call(c, &t, NULL, &response, em);
+    if (e == ERR_OK && c->json)
+        e = cli_print_json(response);
+    else if (e == ERR_OK)
+        report_demotion(c, name, response);
+    json_decref(response);
+    json_decref(cluster);
+    return e;
+}
+
+static enum err cmd_cluster_demote(struct cli *c, const struct opts *o,
+                                   struct errmsg *em)
+{
+    return cli_each(c, o, 0, "cluster demote", demote_one);
 }
 
 /* ---- after the loss of a majority ---------------------------------------*/
@@ -837,7 +895,7 @@ static const struct opt remove_options[] = {
     {0},
 };
 
-static const struct opt recover_options[] = {
+static const struct opt confirm_options[] = {
     {"yes", 'y', NULL, OPT_NOTHING, "do not ask for confirmation"},
     {0},
 };
@@ -958,6 +1016,21 @@ static const struct cmd cluster_subcommands[] = {
      .min_args = 1,
      .max_args = CMD_MANY,
      .exec = cmd_cluster_remove},
+    {.name = "cluster demote",
+     .synopsis = "NAME...",
+     .summary = "turn members into consumers",
+     .help =
+         "Turn members into consumers, by name or id. A consumer downloads,\n"
+         "caches and serves files and follows configurations, but cannot\n"
+         "change the cluster. The reusable invitations that admit more than\n"
+         "consumers are revoked, because the node may know them. To undo a\n"
+         "demotion, remove the node and invite it again.\n"
+         "\n"
+         "A consumer holds no replicas, so run `firn cluster drain` first.",
+     .options = confirm_options,
+     .min_args = 1,
+     .max_args = CMD_MANY,
+     .exec = cmd_cluster_demote},
     {.name = "cluster codes",
      .synopsis = "",
      .summary = "list valid invitations",
@@ -983,7 +1056,7 @@ static const struct cmd cluster_subcommands[] = {
          "Run this command on one node only, and never for a temporary\n"
          "outage. Otherwise both parts of the cluster accept writes, and the\n"
          "changes of one part are discarded later.",
-     .options = recover_options,
+     .options = confirm_options,
      .exec = cmd_cluster_recover},
     {.name = "cluster leave",
      .synopsis = "",

@@ -27,6 +27,15 @@ bool nodes_is_offline(const json_t *member)
            !json_is_true(json_object_get(member, "self"));
 }
 
+const char *nodes_role(const json_t *member)
+{
+    const char *role = api_str(member, "role");
+
+    if (!json_is_true(json_object_get(member, "consumer")))
+        return role;
+    return strcmp(role, "ephemeral") == 0 ? "ephemeral consumer" : "consumer";
+}
+
 void nodes_format_state(const json_t *member, char out[static NODES_STATE_SIZE])
 {
     const char *state = api_str(member, "state");
@@ -141,7 +150,7 @@ static void put_node(struct table *t, const json_t *node, const json_t *items)
         human_size(api_u64(node, "free_bytes", 0), free_bytes);
     put_name(t, node, items);
     table_cell(t, state);
-    table_cell(t, api_str(node, "role"));
+    table_cell(t, nodes_role(node));
     table_cell(t, api_str(node, "address"));
     table_cell(t, api_str(node, "version"));
     table_cell(t, free_bytes);

@@ -16,6 +16,9 @@ bool nodes_is_offline(const json_t *member);
 void nodes_format_state(const json_t *member,
                         char out[static NODES_STATE_SIZE]);
 
+/* The role of a member as a terminal shows it, such as "ephemeral consumer". */
+const char *nodes_role(const json_t *member);
+
 /* Write a list such as "atlas, birch and 3 more" for the items of GET /nodes. Returns the number of
  * offline members. */
 #define NODES_NAMES_SIZE 320

@@ -328,6 +328,9 @@ static void print_cluster(const json_t *cluster)
     } else if (strcmp(state, "member") == 0) {
         fputs("cluster    ", stdout);
         term_line(stdout, api_str(cluster, "name"));
+        if (json_is_true(json_object_get(cluster, "consumer")))
+            puts("           this node is a consumer, so it cannot change the "
+                 "cluster");
         if (*api_str(cluster, "split") != '\0') {
             fputs("           warning: ", stdout);
             term_line(stdout, api_str(cluster, "split"));

@@ -222,12 +222,17 @@ static void apply_new_records(struct peers *p)
     send_soon(p, p->cluster.forward_ms);
     for (size_t i = members_find_serial(m, p->cluster.first_new);
          i < members_records(m); i++) {
-        if (!members_removal(m, i, &id, &by))
+        bool is_demotion = members_demotion(m, i, &id, &by);
+
+        if (!is_demotion && !members_removal(m, i, &id, &by))
             continue;
-        /* A removal does not wait for other records. */
+        /* A removal or demotion does not wait for other records. */
         send_soon(p, peers_now(p));
-        if (p->cfg.member_removed != NULL &&
-            !node_id_equal(&by, &p->cfg.key->id))
+        if (node_id_equal(&by, &p->cfg.key->id))
+            continue;
+        if (is_demotion && p->cfg.member_demoted != NULL)
+            p->cfg.member_demoted(&id, &by, p->cfg.members_arg);
+        if (!is_demotion && p->cfg.member_removed != NULL)
             p->cfg.member_removed(&id, &by, p->cfg.members_arg);
     }
     /* This forgets the removed peers, whose names `member_removed` needs. */
@@ -254,8 +259,11 @@ void cluster_hear(struct link *l, const struct node_frame *f)
         node_read_members(f, &sum, &part, &records) != ERR_OK)
         return;
     first = members_serial(m);
+    l->sync.is_screened = members_is_consumer(m, &l->id);
     e = member_sync_receive(&l->sync, m, f, has_summaries, peers_now(p),
                             clock_wall_ms());
+    if (l->sync.refused > 0 && p->cfg.records_refused != NULL)
+        p->cfg.records_refused(&l->id, p->cfg.members_arg);
     if (e == ERR_PROTO)
         log_debug(
             LOG_PEERS,
@@ -315,6 +323,7 @@ static void check_applicant(struct link *l, const struct node_frame *f)
     struct slice records;
     struct hash sum;
     enum node_members_part part;
+    size_t refused;
 
     if (node_read_members(f, &sum, &part, &records) != ERR_OK ||
         part == NODE_MEMBERS_SUMMARY ||
@@ -323,7 +332,8 @@ static void check_applicant(struct link *l, const struct node_frame *f)
         refuse_applicant(l);
         return;
     }
-    if (members_put(m, records, 0) != ERR_OK)
+    /* The applicant may be a consumer. cluster_hear() reads the frame again. */
+    if (members_put_screened(m, records, 0, &refused) != ERR_OK)
         log_debug(
             LOG_PEERS,
             "some member records of a connecting node could not be added");

@@ -47,6 +47,11 @@ struct peers_config {
     /* Called before it, for each removal among the new records. May be NULL. */
     void (*member_removed)(const struct node_id *id, const struct node_id *by,
                            void *arg);
+    /* As `member_removed`, for a member that has become a consumer. */
+    void (*member_demoted)(const struct node_id *id, const struct node_id *by,
+                           void *arg);
+    /* The consumer `from` has sent member records that were refused. May be NULL. */
+    void (*records_refused)(const struct node_id *from, void *arg);
     void *members_arg;
     /* A peer has become a member of the cluster (connected, and it knows the
      * secret), or is none; may repeat. A temporary link is not reported. Runs from the loop. May be NULL. */

@@ -956,7 +956,8 @@ static struct voter_view view_of(const struct consensus *c,
         .offline_ms = status_absent_ms(c, s),
         .is_ephemeral = s->member.is_ephemeral,
         .is_consumer = s->member.is_consumer,
-        .is_leaving = s->is_leaving,
+        /* A demoted member hands over its vote as if it left, but still needs the log. */
+        .is_leaving = s->is_leaving && !s->member.is_consumer,
         .is_new = loop_now_ms(c->cfg.loop) - s->known_ms < VOTERS_NEW_MS,
         .is_unfit = is_self ? c->state.lacks_snapshots
                             : status_has_flag(s, RAFT_FLAG_UNFIT)};

@@ -113,6 +113,7 @@ _firn()
         cluster\ ls) kind=nothing; options=" --url --node --json --quiet --verbose --help " ;;
         cluster\ drain) kind=nothing; options=" --no-wait --status --undo --url --node --json --quiet --verbose --help " ;;
         cluster\ remove) kind=nothing; options=" --keep-invitations --yes --url --node --json --quiet --verbose --help " ;;
+        cluster\ demote) kind=nothing; options=" --yes --url --node --json --quiet --verbose --help " ;;
         cluster\ codes) kind=nothing; options=" --url --node --json --quiet --verbose --help " ;;
         cluster\ withdraw) kind=nothing; options=" --url --node --json --quiet --verbose --help " ;;
         cluster\ recover) kind=nothing; options=" --yes --url --node --json --quiet --verbose --help " ;;

@@ -397,6 +397,8 @@ complete -c firn -n '__firn_in cluster drain' -l undo -d 'let the node take repl
 complete -c firn -n '__firn_at cluster ' -a remove -d 'remove nodes from the cluster'
 complete -c firn -n '__firn_in cluster remove' -l keep-invitations -d 'do not revoke the reusable invitations'
 complete -c firn -n '__firn_in cluster remove' -l yes -s y -d 'do not ask for confirmation'
+complete -c firn -n '__firn_at cluster ' -a demote -d 'turn members into consumers'
+complete -c firn -n '__firn_in cluster demote' -l yes -s y -d 'do not ask for confirmation'
 complete -c firn -n '__firn_at cluster ' -a codes -d 'list valid invitations'
 complete -c firn -n '__firn_at cluster ' -a withdraw -d 'revoke invitations'
 complete -c firn -n '__firn_at cluster ' -a recover -d 'recover after the permanent loss of most nodes'

@@ -373,6 +373,8 @@ ROUTE("POST", V1 "/cluster/join", "joinCluster", "", BODY_JSON, SCOPE_ADMIN,
       handle_cluster_join)
 ROUTE("DELETE", V1 "/cluster/members/{id}", "removeMember", "keep_invitations",
       BODY_NONE, SCOPE_ADMIN, handle_member_delete)
+ROUTE("POST", V1 "/cluster/members/{id}/demote", "demoteMember", "", BODY_NONE,
+      SCOPE_ADMIN, handle_member_demote)
 ROUTE("GET", V1 "/cluster/members/{id}/drain", "getDrain", "", BODY_NONE,
       SCOPE_IMAGES_READ, handle_drain_get)
 ROUTE_IF("PUT", V1 "/cluster/members/{id}/drain", "startDrain", "", BODY_NONE,

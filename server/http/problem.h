@@ -183,6 +183,10 @@
       "An ephemeral member cannot change the cluster",                         \
       "Send the request to a permanent member. GET /api/v1/nodes shows the "   \
       "role of each member.")                                                  \
+    X(CLUSTER_CONSUMER, "cluster_consumer", 403, false,                        \
+      "A consumer cannot change the cluster",                                  \
+      "Send the request to a member that is not a consumer. GET "              \
+      "/api/v1/nodes shows which members are consumers.")                      \
     X(CLUSTER_LEVEL, "cluster_level", 409, false,                              \
       "The feature level of the cluster is too low",                           \
       "`feature_level` of GET /api/v1/cluster names the members that hold "    \

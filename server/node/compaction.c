@@ -44,7 +44,7 @@ static enum err sign_as_voter(struct node *n,
     uint64_t now_ms = clock_wall_ms();
     enum err e = ERR_OK, endorsed;
 
-    if (rank == SIZE_MAX)
+    if (rank == SIZE_MAX || node_is_consumer(n, &n->key.id))
         return ERR_OK;
     /* The ADD of a single-use invitation is needed until the invitation is dropped. */
     if (checkpoint_count_pending(m) > 0)

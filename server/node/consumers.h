@@ -4,6 +4,7 @@
  * Thread: the loop. */
 #pragma once
 
+#include <stdatomic.h>
 #include <stdbool.h>
 #include <stdint.h>
 
@@ -24,6 +25,7 @@ enum consumer_protocol {
 
 struct node_consumers {
     uint64_t refusals[CONSUMER_PROTOCOLS];
+    atomic_bool includes_self; /* [any] this node is a consumer */
 };
 
 /* True if `id`, which may be this node, is a current member and a consumer. */

@@ -52,6 +52,13 @@ static void free_cluster(struct join_cluster *c)
     free(c);
 }
 
+/* The HTTP threads cannot read the member list. */
+static void update_own_standing(struct node *n)
+{
+    atomic_store(&n->cluster.consumers.includes_self,
+                 node_is_consumer(n, &n->key.id));
+}
+
 static enum err load_cluster(struct node *n, struct errmsg *em)
 {
     struct join_cluster *c = calloc(1, sizeof *c);
@@ -139,17 +146,17 @@ static void on_members_changed(void *arg)
     else if (!members_has(n->cluster.now->members, &n->key.id))
         log_warn(LOG_NODE, "this node was removed from the cluster %s",
                  n->cluster.now->name);
+    update_own_standing(n);
     node_access_check(n);
     notify_raft(n, false);
 }
 
 /* Every member writes a removal to its own audit log. The log of the removing node may be
  * unavailable, for example if that node was stolen. */
-void cluster_audit_removal(struct node *n, const struct node_id *id,
-                           const struct node_id *by, bool is_expiry)
+static void audit_record(struct node *n, const char *action,
+                         const struct node_id *id, const struct node_id *by)
 {
     char name[NODE_ID_HEX_SIZE], target[NODE_ID_HEX_SIZE];
-    const char *action = is_expiry ? "expireMember" : "removeMember";
 
     node_id_hex(by, name);
     node_id_hex(id, target);
@@ -158,6 +165,23 @@ void cluster_audit_removal(struct node *n, const struct node_id *id,
                                               .action = action,
                                               .target = target,
                                               .object = node_name_of(n, id)});
+}
+
+void cluster_audit_removal(struct node *n, const struct node_id *id,
+                           const struct node_id *by, bool is_expiry)
+{
+    audit_record(n, is_expiry ? "expireMember" : "removeMember", id, by);
+}
+
+static void on_member_demoted(const struct node_id *id,
+                              const struct node_id *by, void *arg)
+{
+    audit_record(arg, "demoteMember", id, by);
+}
+
+static void on_records_refused(const struct node_id *from, void *arg)
+{
+    node_refuse_consumer(arg, from, CONSUMER_MEMBERS, "member record");
 }
 
 static void on_member_removed(const struct node_id *id,
@@ -176,6 +200,8 @@ void node_cluster_configure(struct node *n, struct peers_config *cfg)
     cfg->level_limit = node_level_limit(n);
     cfg->members_changed = on_members_changed;
     cfg->member_removed = on_member_removed;
+    cfg->member_demoted = on_member_demoted;
+    cfg->records_refused = on_records_refused;
     cfg->members_arg = n;
 }
 
@@ -279,6 +305,7 @@ enum err node_cluster_open(struct node *n, struct errmsg *em)
         free_cluster(n->cluster.now);
         n->cluster.now = NULL;
     }
+    update_own_standing(n);
     return e;
 }
 
@@ -366,6 +393,7 @@ static void on_documents(enum err e, const struct errmsg *em, void *arg)
                   err_text(e), em->text);
     n->cluster.now = x->next;
     n->cluster.is_superseded = false;
+    update_own_standing(n);
     if (x->next != NULL)
         log_lifecycle(LOG_NODE, "this node is now a member of the cluster %s",
                       x->next->name);
@@ -657,7 +685,9 @@ static void on_member_response(const struct join_result *r, void *arg)
     bool is_other = c != NULL && strcmp(c->secret, n->cluster.now->secret) != 0;
     const struct peer *peer;
 
-    if (c != NULL && !is_other)
+    /* A demoted member can present a list that omits its demotion. */
+    if (c != NULL && !is_other &&
+        !members_is_consumer(n->cluster.now->members, &from->id))
         merge_members(n, c->members);
     if (c != NULL)
         members_free(c->members);
@@ -928,6 +958,7 @@ static void add_others(const struct node *n, struct join_code *c)
 
     while ((peer = peers_next(n->peers, &it)) != NULL)
         if (peer->is_member && peer->state == PEER_CONNECTED &&
+            !node_is_consumer(n, &peer->id) &&
             quic_detour_id(&peer->remote) == NULL)
             add_addr(c, &peer->remote);
 }
@@ -953,6 +984,14 @@ static void choose_invite_addrs(const struct node *n, struct join_code *c,
         add_addr(c, &own[i]);
 }
 
+static enum err refuse_level(const struct members *m, const char *feature,
+                             uint32_t level, struct errmsg *em)
+{
+    err_set(em, "%s need feature level %u, but the cluster uses level %u.",
+            feature, level, members_level(m));
+    return ERR_UNSUPPORTED;
+}
+
 static enum err announce_code(struct node *n, const struct node_id *code,
                               const struct invitation_terms *t,
                               struct errmsg *em)
@@ -967,12 +1006,11 @@ static enum err announce_code(struct node *n, const struct node_id *code,
     else
         e = (t->is_ephemeral ? members_invite_ephemeral : members_invite)(
             m, &n->key, code, t->expires_ms, t->is_reusable, clock_wall_ms());
-    if (e == ERR_UNSUPPORTED)
-        err_set(em, "%s need feature level %u, but the cluster uses level %u.",
-                t->is_consumer ? "Consumers" : "Ephemeral members",
-                t->is_consumer ? FEATURE_LEVEL_CONSUMERS : FEATURE_LEVEL_FLEET,
-                members_level(m));
-    return e;
+    if (e != ERR_UNSUPPORTED)
+        return e;
+    return t->is_consumer
+               ? refuse_level(m, "Consumers", FEATURE_LEVEL_CONSUMERS, em)
+               : refuse_level(m, "Ephemeral members", FEATURE_LEVEL_FLEET, em);
 }
 
 enum err cluster_invite(struct node *n, const struct invitation_terms *terms,
@@ -1047,6 +1085,67 @@ enum err cluster_remove(struct node *n, const struct node_id *id,
     *revoked =
         is_in_cluster(n) && !keeps_invitations ? revoke_reusable_codes(n) : 0;
     return cluster_publish(n);
+}
+
+enum err cluster_check_demotion(const struct node *n, const struct node_id *id,
+                                struct errmsg *em)
+{
+    enum err e = check_cluster(n, em);
+
+    if (e != ERR_OK)
+        return e;
+    if (!node_is_member(n, id)) {
+        err_set(em, "No member has that id.");
+        return ERR_NOT_FOUND;
+    }
+    if (members_level(n->cluster.now->members) < FEATURE_LEVEL_CONSUMERS)
+        return refuse_level(n->cluster.now->members, "Consumers",
+                            FEATURE_LEVEL_CONSUMERS, em);
+    if (!node_id_equal(id, &n->key.id))
+        return ERR_OK;
+    err_set(em, "A node cannot demote itself. Run the command on another "
+                "permanent member.");
+    return ERR_ACCESS;
+}
+
+/* With such an invitation, the consumer `id` could leave or expire, and then join with more
+ * rights. */
+static enum err revoke_stronger_codes(struct node *n, const struct node_id *id)
+{
+    struct members *m = n->cluster.now->members;
+    uint64_t now_ms = clock_wall_ms();
+    struct members_code code;
+    enum err e = ERR_OK;
+    size_t it = 0;
+
+    while (e == ERR_OK && members_next_code(m, now_ms, &it, &code))
+        if (!code.is_consumer &&
+            (code.is_reusable ||
+             (code.is_used && node_id_equal(&code.used_by, id))))
+            e = members_revoke(m, &n->key, &code.id, now_ms);
+    return e;
+}
+
+enum err cluster_demote(struct node *n, const struct node_id *id,
+                        struct errmsg *em)
+{
+    enum err e = cluster_check_demotion(n, id, em), saved;
+
+    if (e != ERR_OK || node_is_consumer(n, id))
+        return e;
+    e = members_demote(n->cluster.now->members, &n->key, id, clock_wall_ms());
+    if (e == ERR_CONFLICT) {
+        err_set(em,
+                "The node has admitted more than %d of the current members. "
+                "Remove some of them first.",
+                MEMBERS_MAX);
+        return ERR_ACCESS;
+    }
+    if (e != ERR_OK)
+        return e;
+    e = revoke_stronger_codes(n, id);
+    saved = cluster_publish(n);
+    return e != ERR_OK ? e : saved;
 }
 
 static enum err expire_member(struct node *n, const struct node_id *id)

@@ -130,6 +130,17 @@ ERR_RESULT enum err cluster_revoke(struct node *n, const struct node_id *code,
 ERR_RESULT enum err cluster_remove(struct node *n, const struct node_id *id,
                                    bool keeps_invitations, size_t *revoked,
                                    struct errmsg *em);
+/* Returns the error with which cluster_demote() would refuse `id`, or ERR_OK. */
+ERR_RESULT enum err cluster_check_demotion(const struct node *n,
+                                           const struct node_id *id,
+                                           struct errmsg *em);
+/* Make a member a consumer, unless it is one, and revoke the invitations with which it could return
+ * with more rights.
+ *   ERR_NOT_FOUND    `id` is not a member
+ *   ERR_ACCESS       `id` is this node, or has admitted too many members
+ *   ERR_UNSUPPORTED  the feature level is too low */
+ERR_RESULT enum err cluster_demote(struct node *n, const struct node_id *id,
+                                   struct errmsg *em);
 /* Remove ephemeral members without revoking any invitation. Fails if members_expire() fails or
  * the member list cannot be saved. The members before the failed one are still removed. */
 ERR_RESULT enum err cluster_expire(struct node *n, const struct node_id *ids,

@@ -86,7 +86,7 @@ test('a full key store gains the reserve with the upgrade', { skip: old.skip }, 
   // The refused commands are in the log, and must stay refused when it is replayed.
   cedar = await upgrade(cedar, 'cedar');
   await until('the level rises', async () =>
-    (await birch.api('GET', '/cluster')).feature_level.current === 3);
+    (await birch.api('GET', '/cluster')).feature_level.current >= 3);
   const nodes = [atlas, birch, cedar];
   await agree(nodes);
   assert.deepEqual((await birch.api('GET', '/cluster/settings')).items, []);

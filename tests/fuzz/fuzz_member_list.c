@@ -3,7 +3,8 @@
  * only voter, and compacts its list after each frame.
  *
  * Invariants: a checkpoint that the voter has confirmed changes no membership, and a newcomer
- * computes the same members from the compacted list.
+ * computes the same members from the compacted list. A consumer cannot deliver a record of a
+ * non-member.
  *
  * Input: frames. Signatures are not checked. */
 #include "base/feature_level.h"
@@ -67,6 +68,20 @@ static void compact(struct members *m)
     members_free(after);
 }
 
+/* The receiver is the only member of this list, so records without its id must be refused. */
+static void check_screening(struct slice records)
+{
+    const struct key *self = fuzz_key(FUZZ_SELF);
+    struct members *m = new_list();
+    size_t refused;
+
+    REQUIRE_OK(members_add(m, self, &self->id, NULL, "", 0));
+    (void)!members_put_screened(m, records, 0, &refused);
+    REQUIRE(members_records(m) == 1 ||
+            memmem(records.ptr, records.len, self->id.b, NODE_ID_LEN) != NULL);
+    members_free(m);
+}
+
 /* Only the receiver can endorse in its own name. */
 static bool has_own_endorsement(struct slice frame)
 {
@@ -98,9 +113,12 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
         if (f.type != NODE_MSG_MEMBERS ||
             has_own_endorsement((struct slice){data + at, used}))
             continue;
-        if (node_read_members(&f, &sum, &part, &records) == ERR_OK)
+        if (node_read_members(&f, &sum, &part, &records) == ERR_OK) {
             (void)members_would_have(m, &fuzz_key(FUZZ_OTHER)->id, records.ptr,
                                      records.len);
+            check_screening(records);
+        }
+        sync.is_screened = members_is_consumer(m, &fuzz_key(FUZZ_OTHER)->id);
         (void)!member_sync_receive(&sync, m, &f, true, at * 1000, 0);
         compact(m);
         while (member_sync_has_more(&sync, m, at * 1000))

@@ -610,8 +610,8 @@ static bool read_cluster(struct cursor *c, struct join_cluster *out)
            utf8_is_text(out->secret, len) && strlen(out->secret) == len;
 }
 
-/* Returns ERR_AUTH if the responding node is not a member. `hints` is NULL if the response has
- * none. */
+/* Returns ERR_AUTH if the responding node is not a member, or is a consumer. `hints` is NULL if the
+ * response has none. */
 static enum err accept_cluster(const struct join_attempt *a, struct cursor *c,
                                struct join_cluster *out,
                                struct join_hints *hints)
@@ -630,6 +630,7 @@ static enum err accept_cluster(const struct join_attempt *a, struct cursor *c,
         e = checkpoint_accept_all(out->members);
     if (e == ERR_OK &&
         (!members_has(out->members, conn_peer(a->conn)) ||
+         members_is_consumer(out->members, conn_peer(a->conn)) ||
          !members_has(out->members, &a->search.join->cfg.key->id)))
         e = ERR_AUTH;
     return e;

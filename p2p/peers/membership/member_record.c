@@ -156,7 +156,7 @@ static bool read_body(struct cursor *c, struct member_record *r)
 {
     uint8_t kind;
 
-    if (!cursor_u8(c, &kind) || kind < MEMBER_ADD || kind > MEMBER_ENDORSE ||
+    if (!cursor_u8(c, &kind) || kind < MEMBER_ADD || kind > MEMBER_DEMOTE ||
         !read_id(c, &r->subject) || !read_id(c, &r->by) ||
         !read_u32(c, EPOCH_MAX, &r->by_epoch) ||
         !field_number(c, MEMBER_TIME_MAX, &r->at_ms))
@@ -175,6 +175,9 @@ static bool read_body(struct cursor *c, struct member_record *r)
         return read_checkpoint(c, r);
     case MEMBER_ENDORSE:
         return read_own_items(c, MEMBERS_MAX_CHECKPOINTS, HASH_SIZE, r);
+    case MEMBER_DEMOTE:
+        return read_u32(c, EPOCH_MAX, &r->epoch) && r->epoch > 0 &&
+               read_items(c, MEMBERS_MAX, HASH_SIZE, r);
     case MEMBER_INVITE:
         return field_number(c, MEMBER_TIME_MAX, &r->expires_ms) &&
                read_flags(c, &r->is_reusable, r);
@@ -197,6 +200,14 @@ bool member_record_parse(uint8_t *bytes, size_t len, struct member_record *out)
     cursor_init(&c, bytes, len - KEY_SIG_LEN);
     hash_bytes(bytes, len, &out->hash);
     return read_body(&c, out) && !c.failed && cursor_left(&c) == 0;
+}
+
+bool member_record_next(struct cursor *c, struct slice *out)
+{
+    uint64_t size;
+
+    return field_number(c, MEMBERS_RECORD_MAX, &size) &&
+           cursor_slice(c, size, out);
 }
 
 bool member_record_is_permanent(const struct member_record *r)

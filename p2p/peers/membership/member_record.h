@@ -27,7 +27,8 @@ enum member_kind {
     /* The following kinds require FEATURE_LEVEL_FLEET. */
     MEMBER_EXPIRE, /* parsed as a REMOVE with MEMBER_EXPIRED */
     MEMBER_CHECKPOINT,
-    MEMBER_ENDORSE
+    MEMBER_ENDORSE,
+    MEMBER_DEMOTE /* requires FEATURE_LEVEL_CONSUMERS */
 };
 
 /* How a membership ended. If several removals are concurrent, the highest value applies. */
@@ -59,12 +60,13 @@ struct member_record {
     struct node_id by;
     uint32_t by_epoch; /* the epoch of `by` when it signed */
     uint64_t at_ms;
-    uint32_t epoch; /* ADD, REMOVE; for CHECKPOINT and ENDORSE, `by_epoch` */
-    bool has_code;  /* ADD */
+    /* ADD, REMOVE, DEMOTE; for CHECKPOINT and ENDORSE, `by_epoch` */
+    uint32_t epoch;
+    bool has_code;       /* ADD */
     struct node_id code; /* ADD */
     struct slice name;   /* ADD; points into `bytes` */
     /* Points into `bytes`. REMOVE: ids of nodes that stay admitted. CHECKPOINT: entries.
-     * ENDORSE: hashes of checkpoints. */
+     * ENDORSE: hashes of checkpoints. DEMOTE: hashes of the ADDs that stay valid. */
     const uint8_t *items;
     size_t items_len;       /* the number of items */
     uint64_t expires_ms;    /* INVITE */
@@ -85,6 +87,8 @@ struct member_record {
 /* Returns false if the record is malformed. `out` borrows the bytes. The
  * expensive checks are left to member_record_verify(). */
 bool member_record_parse(uint8_t *bytes, size_t len, struct member_record *out);
+/* Read the next of a sequence of length-prefixed records. Returns false if there is none. */
+bool member_record_next(struct cursor *c, struct slice *out);
 /* Returns ERR_AUTH if an id is not a valid key, or if the signature is invalid or was made for
  * another cluster. May also return ERR_NOMEM. */
 ERR_RESULT enum err member_record_verify(const struct member_record *r,
@@ -93,7 +97,7 @@ ERR_RESULT enum err member_record_verify(const struct member_record *r,
 /* INVITE and WITHDRAW records are not permanent: they are dropped after their invitation has
  * expired, and are not part of the fingerprint. */
 bool member_record_is_permanent(const struct member_record *r);
-/* True if a REMOVE lists this id, or an ENDORSE lists this hash. */
+/* True if a REMOVE lists this id, or an ENDORSE or a DEMOTE lists this hash. */
 bool member_record_lists(const struct member_record *r,
                          const uint8_t item[static HASH_SIZE]);
 

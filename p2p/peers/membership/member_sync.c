@@ -171,8 +171,13 @@ enum err member_sync_receive(struct member_sync *s, struct members *m,
     if (e != ERR_OK)
         return e;
     s->has_summaries = has_summaries;
-    e = part == NODE_MEMBERS_SUMMARY ? read_summary(s, m, body, wall_ms)
-                                     : members_put(m, body, s->source);
+    s->refused = 0;
+    if (part == NODE_MEMBERS_SUMMARY)
+        e = read_summary(s, m, body, wall_ms);
+    else if (s->is_screened)
+        e = members_put_screened(m, body, s->source, &s->refused);
+    else
+        e = members_put(m, body, s->source);
     if (part == NODE_MEMBERS_MORE)
         return e;
     members_evaluate(m);

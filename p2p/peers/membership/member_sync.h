@@ -15,6 +15,8 @@
 
 /* All fields are private. A zeroed struct is closed: it sends nothing. */
 struct member_sync {
+    bool is_screened; /* set by the caller: the peer is a consumer */
+    size_t refused; /* records of the latest frame that failed the screening */
     bool is_open;
     bool has_summaries; /* the peer reads them */
     uint64_t source;

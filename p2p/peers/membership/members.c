@@ -242,7 +242,39 @@ static bool was_admitted(const struct members *m, const struct node_id *id,
     return find_entry(m, id, epoch, &e) && (in_any_rank || could_sign(&e));
 }
 
-/* True if this ADD was cancelled because the node that signed it was removed. */
+const struct member_record *members_find_demotion(const struct members *m,
+                                                  const struct node_id *id,
+                                                  uint32_t epoch)
+{
+    struct member_scan s = member_scan_epoch(m, MEMBER_DEMOTE, id, epoch);
+    const struct member_record *r, *first = NULL;
+
+    while ((r = member_scan_next(&s)) != NULL)
+        if (r->counts && (first == NULL || r->at_ms < first->at_ms))
+            first = r;
+    return first;
+}
+
+static bool was_consumer(const struct members *m, const struct node_id *id,
+                         uint32_t epoch)
+{
+    struct member_scan s = member_scan_epoch(m, MEMBER_ADD, id, epoch);
+    const struct member_record *r;
+    struct member_ended e;
+    bool is_consumer = false;
+
+    if (members_find_demotion(m, id, epoch) != NULL)
+        return true;
+    while ((r = member_scan_next(&s)) != NULL) {
+        if (r->was_admitted && !r->is_consumer)
+            return false;
+        is_consumer |= r->was_admitted;
+    }
+    return is_consumer || (find_entry(m, id, epoch, &e) && e.is_consumer);
+}
+
+/* True if this ADD was cancelled because the node that signed it was removed or demoted. A
+ * consumer that leaves cancels nothing; it could otherwise expel the nodes that it once admitted. */
 static bool is_cancelled(const struct members *m,
                          const struct member_record *add)
 {
@@ -250,7 +282,12 @@ static bool is_cancelled(const struct members *m,
     const struct member_record *r;
 
     while ((r = member_scan_next(&s)) != NULL)
-        if (r->counts && !member_record_lists(r, add->subject.b))
+        if (r->counts && !member_record_lists(r, add->subject.b) &&
+            !(r->how == MEMBER_LEFT && was_consumer(m, &r->by, r->by_epoch)))
+            return true;
+    s = scan_from(m, MEMBER_DEMOTE, &add->by, add->by_epoch);
+    while ((r = member_scan_next(&s)) != NULL)
+        if (r->counts && !member_record_lists(r, add->hash.b))
             return true;
     return false;
 }
@@ -351,6 +388,7 @@ static bool is_better_add(const struct member_record *r,
 static void list_member(struct members *m, const struct member_record *add)
 {
     struct cluster_member *one = &m->list[m->list_len];
+    const struct member_record *demotion;
 
     if (add == NULL || add->epoch <= last_ending(m, &add->subject).epoch)
         return;
@@ -361,6 +399,11 @@ static void list_member(struct members *m, const struct member_record *add)
                                    .is_ephemeral = add->is_ephemeral,
                                    .is_consumer = add->is_consumer};
     memcpy(one->name, add->name.ptr, add->name.len);
+    demotion = members_find_demotion(m, &add->subject, add->epoch);
+    if (demotion != NULL) {
+        one->is_consumer = true;
+        one->demoted_ms = demotion->at_ms;
+    }
     m->list_len++;
 }
 
@@ -495,6 +538,12 @@ static enum err store_record(struct members *m, struct member_record *r)
     return ERR_OK;
 }
 
+bool members_knows_record(const struct members *m,
+                          const struct member_record *r)
+{
+    return map_get(&m->by_hash, &r->hash) != NULL || is_covered(m, r);
+}
+
 /* Skips a record that is known, or that a checkpoint has replaced. */
 static enum err read_record(struct members *m, struct slice bytes,
                             bool is_verified, uint64_t source)
@@ -507,8 +556,7 @@ static enum err read_record(struct members *m, struct slice bytes,
         return ERR_NOMEM;
     memcpy(own, bytes.ptr, bytes.len);
     e = member_record_parse(own, bytes.len, &r) ? ERR_OK : ERR_PROTO;
-    if (e == ERR_OK &&
-        (map_get(&m->by_hash, &r.hash) != NULL || is_covered(m, &r))) {
+    if (e == ERR_OK && members_knows_record(m, &r)) {
         free(own);
         return ERR_OK;
     }
@@ -522,12 +570,10 @@ static enum err read_record(struct members *m, struct slice bytes,
     return e == ERR_AUTH ? ERR_PROTO : e;
 }
 
-static bool next_record(struct cursor *c, struct slice *out)
+enum err members_put_record(struct members *m, struct slice record,
+                            uint64_t source)
 {
-    uint64_t size;
-
-    return field_number(c, MEMBERS_RECORD_MAX, &size) &&
-           cursor_slice(c, size, out);
+    return read_record(m, record, false, source);
 }
 
 enum err members_put(struct members *m, struct slice records, uint64_t source)
@@ -538,8 +584,8 @@ enum err members_put(struct members *m, struct slice records, uint64_t source)
 
     cursor_init(&c, records.ptr, records.len);
     while (e == ERR_OK && cursor_left(&c) > 0)
-        e = next_record(&c, &one) ? read_record(m, one, false, source)
-                                  : ERR_PROTO;
+        e = member_record_next(&c, &one) ? members_put_record(m, one, source)
+                                         : ERR_PROTO;
     return e;
 }
 
@@ -766,7 +812,7 @@ static bool find_proof(struct slice records, const struct node_id *id,
     struct cursor c;
 
     cursor_init(&c, records.ptr, records.len);
-    while (next_record(&c, &one))
+    while (member_record_next(&c, &one))
         if (one.len > NODE_ID_LEN && one.ptr[0] == MEMBER_ADD &&
             memcmp(one.ptr + 1, id->b, NODE_ID_LEN) == 0 &&
             member_record_parse((uint8_t *)(uintptr_t)one.ptr, one.len, out) &&
@@ -875,19 +921,9 @@ static uint32_t admitted_epoch(const struct members *m,
 bool members_is_consumer(const struct members *m, const struct node_id *id)
 {
     const struct cluster_member *one = members_get(m, id);
-    const struct member_record *r;
-    struct member_scan s;
-    struct member_ended e;
-    uint32_t epoch;
 
-    if (one != NULL)
-        return one->is_consumer;
-    epoch = admitted_epoch(m, id);
-    s = member_scan_epoch(m, MEMBER_ADD, id, epoch);
-    while ((r = member_scan_next(&s)) != NULL)
-        if (r->was_admitted && r->is_consumer)
-            return true;
-    return find_entry(m, id, epoch, &e) && e.is_consumer;
+    return one != NULL ? one->is_consumer
+                       : was_consumer(m, id, admitted_epoch(m, id));
 }
 
 bool member_can_sign(const struct cluster_member *one)
@@ -935,6 +971,16 @@ bool members_removal(const struct members *m, size_t number, struct node_id *id,
     *id = r->subject;
     *by = r->by;
     return r->kind == MEMBER_REMOVE && r->counts;
+}
+
+bool members_demotion(const struct members *m, size_t number,
+                      struct node_id *id, struct node_id *by)
+{
+    const struct member_record *r = &m->at[number];
+
+    *id = r->subject;
+    *by = r->by;
+    return r->kind == MEMBER_DEMOTE && r->counts;
 }
 
 /* ---- codes --------------------------------------------------------------*/
@@ -1083,7 +1129,8 @@ enum err members_add(struct members *m, const struct key *key,
     return members_end_record(m, key, &b, &w);
 }
 
-/* Mark every ADD on a chain from the founder to a member other than `leaving`. */
+/* Mark every ADD on a chain from the founder to a member other than `leaving`, which may be
+ * NULL. */
 static void mark_needed(struct members *m, const struct node_id *leaving)
 {
     for (size_t i = 0; i < m->len; i++) {
@@ -1093,17 +1140,47 @@ static void mark_needed(struct members *m, const struct node_id *leaving)
                                                : NULL;
 
         r->is_marked = one != NULL && one->epoch == r->epoch &&
-                       !node_id_equal(&one->id, leaving);
+                       (leaving == NULL || !node_id_equal(&one->id, leaving));
     }
     members_mark_chains(m, true);
 }
 
-/* True if `id` signed this ADD and a current member depends on the ADD. In that case, a REMOVE of
- * `id` must list the ADD's node, so that the ADD stays valid. */
+/* True if `id` signed this ADD and a current member depends on the ADD. In that case, a REMOVE or
+ * DEMOTE of `id` must list the ADD, so that the ADD stays valid. */
 static bool needs_vouching(const struct member_record *r,
                            const struct node_id *id)
 {
     return r->is_marked && node_id_equal(&r->by, id);
+}
+
+/* Sign a REMOVE or a DEMOTE of `one`. A DEMOTE lists hashes instead of nodes, so that the demoted
+ * member cannot admit a listed node again with more rights. */
+static enum err sign_vouching(struct members *m, const struct key *key,
+                              enum member_kind kind,
+                              const struct cluster_member *one, uint64_t now_ms)
+{
+    const struct cluster_member *by = members_get(m, &key->id);
+    struct field_writer w;
+    size_t vouched = 0;
+    struct buf b;
+
+    mark_needed(m, kind == MEMBER_REMOVE ? &one->id : NULL);
+    for (size_t i = 0; i < m->len; i++)
+        vouched += needs_vouching(&m->at[i], &one->id);
+    if (vouched > MEMBERS_MAX)
+        return ERR_CONFLICT;
+    w = member_record_begin(&b, kind, &one->id, &by->id, by->epoch, now_ms);
+    field_put_varint(&w, one->epoch);
+    field_put_varint(&w, vouched);
+    for (size_t i = 0; i < m->len; i++) {
+        const struct member_record *r = &m->at[i];
+
+        if (needs_vouching(r, &one->id))
+            field_put_bytes(&w,
+                            kind == MEMBER_DEMOTE ? r->hash.b : r->subject.b,
+                            HASH_SIZE);
+    }
+    return members_end_record(m, key, &b, &w);
 }
 
 enum err members_remove(struct members *m, const struct key *key,
@@ -1111,26 +1188,31 @@ enum err members_remove(struct members *m, const struct key *key,
 {
     const struct cluster_member *by = members_get(m, &key->id);
     const struct cluster_member *one = members_get(m, id);
-    struct field_writer w;
-    size_t vouched = 0;
-    struct buf b;
 
     if (by == NULL || (!member_can_sign(by) && by != one))
         return ERR_ACCESS;
     if (one == NULL)
         return ERR_NOT_FOUND;
-    mark_needed(m, id);
-    for (size_t i = 0; i < m->len; i++)
-        vouched += needs_vouching(&m->at[i], id);
-    if (vouched > MEMBERS_MAX)
-        return ERR_CONFLICT;
-    w = member_record_begin(&b, MEMBER_REMOVE, id, &by->id, by->epoch, now_ms);
-    field_put_varint(&w, one->epoch);
-    field_put_varint(&w, vouched);
-    for (size_t i = 0; i < m->len; i++)
-        if (needs_vouching(&m->at[i], id))
-            field_put_bytes(&w, m->at[i].subject.b, NODE_ID_LEN);
-    return members_end_record(m, key, &b, &w);
+    return sign_vouching(m, key, MEMBER_REMOVE, one, now_ms);
+}
+
+enum err members_demote(struct members *m, const struct key *key,
+                        const struct node_id *id, uint64_t now_ms)
+{
+    const struct cluster_member *by = members_get_signer(m, &key->id);
+    const struct cluster_member *one = members_get(m, id);
+
+    if (by == NULL)
+        return ERR_ACCESS;
+    if (m->level < FEATURE_LEVEL_CONSUMERS)
+        return ERR_UNSUPPORTED;
+    if (one == NULL)
+        return ERR_NOT_FOUND;
+    if (one->is_consumer)
+        return ERR_EXISTS;
+    if (one == by)
+        return ERR_INVALID;
+    return sign_vouching(m, key, MEMBER_DEMOTE, one, now_ms);
 }
 
 enum err members_expire(struct members *m, const struct key *key,

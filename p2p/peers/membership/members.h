@@ -4,6 +4,7 @@
  *     ADD      admits a node. Each new membership of a node has a higher number, its epoch
  *     REMOVE   ends one membership of a node, and all its earlier memberships
  *     EXPIRE   a REMOVE of an ephemeral member that does not expel it
+ *     DEMOTE   makes a member a consumer for the rest of its membership
  *     INVITE   announces an invitation ("code") by its public key
  *     WITHDRAW revokes an invitation
  *     LEVEL    raises the feature level (base/feature_level.h)
@@ -22,7 +23,13 @@
  *     the REMOVE lists as still admitted (it "vouches" for them). Without this rule, a stolen
  *     node could admit a new key through a member that has not yet received the removal.
  *   - A LEVEL counts if its signer was ever admitted, so the feature level never decreases.
+ *   - A DEMOTE counts like a REMOVE, and likewise cancels the ADDs that it does not list.
  *   - The only record of an ephemeral member or a consumer that counts is the REMOVE of itself.
+ *     A consumer's REMOVE cancels no ADD.
+ *
+ * No rule can tell whether a record was signed before or after its signer was removed or demoted.
+ * A removed node cannot deliver records, because it has no links. A consumer has links, so its
+ * records must be added with members_put_screened().
  *
  * docs/protocol.md, "Clusters", describes the encoding.
  *
@@ -49,8 +56,8 @@ struct cluster_member {
     uint64_t since_ms; /* time of admission, by the wall clock of `by` */
     bool is_ephemeral; /* admitted with an ephemeral invitation */
     bool is_consumer;  /* admitted with a consumer invitation, or demoted */
-    uint64_t
-        demoted_ms; /* by the demoting node's wall clock; 0 if not demoted */
+    /* By the demoting node's wall clock; 0 if the member was not demoted. */
+    uint64_t demoted_ms;
     char name[NODE_NAME_MAX + 1]; /* name at admission; "" if unknown */
 };
 
@@ -101,6 +108,10 @@ uint64_t members_removed_ms(const struct members *m, const struct node_id *id);
 bool members_removal(const struct members *m, size_t number, struct node_id *id,
                      struct node_id *by);
 
+/* As members_removal(), for a DEMOTE. */
+bool members_demotion(const struct members *m, size_t number,
+                      struct node_id *id, struct node_id *by);
+
 /* Find the invitation with this id. Returns false if the invitation is unknown, was revoked, or was
  * created by a node that has since been removed. Expiry is not checked. */
 bool members_code(const struct members *m, const struct node_id *id,
@@ -136,6 +147,14 @@ ERR_RESULT enum err members_add(struct members *m, const struct key *key,
  *   ERR_CONFLICT   one record cannot list all the nodes that `id` admitted and that must
  *                  stay admitted */
 ERR_RESULT enum err members_remove(struct members *m, const struct key *key,
+                                   const struct node_id *id, uint64_t now_ms);
+/* Makes the member `id` a consumer. The nodes that it has admitted stay members.
+ *   ERR_UNSUPPORTED  the cluster is below FEATURE_LEVEL_CONSUMERS
+ *   ERR_NOT_FOUND    `id` is not a member
+ *   ERR_EXISTS       `id` is already a consumer
+ *   ERR_INVALID      `id` is the signer, which could be the last member that may sign
+ *   ERR_CONFLICT     as for members_remove() */
+ERR_RESULT enum err members_demote(struct members *m, const struct key *key,
                                    const struct node_id *id, uint64_t now_ms);
 /* Ends the membership of an ephemeral member, which may then rejoin with its invitation.
  *   ERR_NOT_FOUND  `id` is not a member
@@ -182,6 +201,12 @@ ERR_RESULT enum err members_read(struct members *m, const uint8_t *bytes,
  * `source` identifies the link on which they arrived. */
 ERR_RESULT enum err members_put(struct members *m, struct slice records,
                                 uint64_t source);
+/* As members_put(), for records from a node that is or may be a consumer. Adds only the records
+ * whose signers may sign them now, and the ADDs that a DEMOTE lists. `*refused` receives the number
+ * of other new records. May evaluate the list. */
+ERR_RESULT enum err members_put_screened(struct members *m,
+                                         struct slice records, uint64_t source,
+                                         size_t *refused);
 /* Compute the membership if records were added, and drop the records that others replace. */
 void members_evaluate(struct members *m);
 

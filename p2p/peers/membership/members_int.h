@@ -48,6 +48,16 @@ static inline int member_rank(bool is_consumer, bool is_ephemeral)
 /* Returns NULL unless `id` is a member that may change the list. */
 const struct cluster_member *members_get_signer(const struct members *m,
                                                 const struct node_id *id);
+/* Returns the earliest DEMOTE of this membership that counts, or NULL. */
+const struct member_record *members_find_demotion(const struct members *m,
+                                                  const struct node_id *id,
+                                                  uint32_t epoch);
+/* True if the list has this record, or a checkpoint has replaced it. */
+bool members_knows_record(const struct members *m,
+                          const struct member_record *r);
+/* Verify and add one record without a length. The errors are those of members_put(). */
+ERR_RESULT enum err members_put_record(struct members *m, struct slice record,
+                                       uint64_t source);
 /* Sign and add the record, evaluate the list, and free `b`. ERR_LIMIT, ERR_NOMEM */
 ERR_RESULT enum err members_end_record(struct members *m, const struct key *key,
                                        struct buf *b, struct field_writer *w);

@@ -1,4 +1,5 @@
 #include "server/api/auth/login.h"
+#include "server/api/auth/consumer_routes.h"
 
 #include <arpa/inet.h>
 #include <stdio.h>
@@ -319,5 +320,6 @@ bool call_is_allowed(struct call *c)
         forward_find_caller(c);
     else if (c->route->scope != SCOPE_NONE)
         call_find_caller(c);
-    return call_check_route(c) && call_check_member_write(c);
+    return call_check_route(c) && call_check_member_write(c) &&
+           call_check_consumer(c);
 }

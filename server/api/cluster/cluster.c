@@ -35,9 +35,9 @@ struct cluster_job {
     struct node_id id;       /* of a member or an invitation */
     /* ---- */
     bool needs_permanent; /* refused, because this node is ephemeral */
-    char removed[NODE_NAME_MAX + 1]; /* the name of that member */
+    char member_name[NODE_NAME_MAX + 1];
     size_t revoked;
-    struct members_code *ended; /* the invitations that a removal has ended */
+    struct members_code *ended; /* the invitations that the change has ended */
     size_t ended_len;
     json_t *documents; /* names of documents that the removed node synced */
 };
@@ -217,12 +217,43 @@ static void remove_run(void *arg)
 {
     struct cluster_job *job = arg;
 
-    snprintf(job->removed, sizeof job->removed, "%s",
+    snprintf(job->member_name, sizeof job->member_name, "%s",
              node_name_of(job->job.node, &job->id));
     if (node_id_equal(&job->id, &job->job.node->key.id) ||
         require_permanent(job, "remove other members"))
         consensus_leave(node_kv_consensus(job->job.daemon->kv), &job->id,
                         remove_now, job);
+}
+
+static void demote_now(enum err e, void *arg)
+{
+    struct cluster_job *job = arg;
+
+    e = list_usable_codes(job);
+    if (e == ERR_OK)
+        e = cluster_demote(job->job.node, &job->id, &job->job.em);
+    if (e == ERR_OK)
+        drop_valid_codes(job);
+    job_finish(&job->job, e);
+}
+
+/* The member first hands over its vote, which stops counting with the demotion. */
+static void demote_run(void *arg)
+{
+    struct cluster_job *job = arg;
+    struct node *n = job->job.node;
+    enum err e;
+
+    snprintf(job->member_name, sizeof job->member_name, "%s",
+             node_name_of(n, &job->id));
+    if (!require_permanent(job, "demote members"))
+        return;
+    e = cluster_check_demotion(n, &job->id, &job->job.em);
+    if (e != ERR_OK || node_is_consumer(n, &job->id))
+        job_finish(&job->job, e);
+    else
+        consensus_leave(node_kv_consensus(job->job.daemon->kv), &job->id,
+                        demote_now, job);
 }
 
 static void cluster_release(void *arg)
@@ -511,6 +542,9 @@ static void reply_cluster_err(struct call *c)
                                               : PROBLEM_CLUSTER_REFUSED,
                       "%s", text);
         break;
+    case ERR_UNSUPPORTED:
+        reply_problem(c, PROBLEM_CLUSTER_LEVEL, "%s", text);
+        break;
     case ERR_PARSE:
         reply_invalid(c, "/code", "%s", text);
         break;
@@ -650,10 +684,6 @@ static void invite_answered(struct call *c)
     struct join_code code;
     struct key key;
 
-    if (job->job.err == ERR_UNSUPPORTED) {
-        reply_problem(c, PROBLEM_CLUSTER_LEVEL, "%s", job->job.em.text);
-        return;
-    }
     if (job->job.err != ERR_OK) {
         reply_cluster_err(c);
         return;
@@ -724,7 +754,7 @@ static void remove_answered(struct call *c)
 {
     const struct cluster_job *job = c->job;
 
-    call_name_object(c, job->removed);
+    call_name_object(c, job->member_name);
     if (job->job.err == ERR_OK)
         reply_json(c, 200,
                    json_pack("{s:o, s:o, s:O?}", "withdrawn_codes",
@@ -735,17 +765,43 @@ static void remove_answered(struct call *c)
         reply_cluster_err(c);
 }
 
+static bool read_member(struct call *c, struct node_id *out)
+{
+    if (node_id_parse(c->args[0], out, NULL) == ERR_OK)
+        return true;
+    reply_problem(c, PROBLEM_CLUSTER_NOT_FOUND,
+                  "no member has the name or id %.100s", c->args[0]);
+    return false;
+}
+
 void handle_member_delete(struct call *c)
 {
     struct cluster_job *job = new_job(c, remove_run);
 
-    if (job == NULL)
-        return;
-    if (node_id_parse(c->args[0], &job->id, NULL) != ERR_OK)
-        reply_problem(c, PROBLEM_CLUSTER_NOT_FOUND,
-                      "no member has the name or id %.100s", c->args[0]);
-    else if (read_flag(c, "keep_invitations", &job->keeps_invitations))
+    if (job != NULL && read_member(c, &job->id) &&
+        read_flag(c, "keep_invitations", &job->keeps_invitations))
         call_run_any(c, remove_answered);
+}
+
+static void reply_demoted(struct call *c)
+{
+    const struct cluster_job *job = c->job;
+
+    call_name_object(c, job->member_name);
+    if (job->job.err == ERR_OK)
+        reply_json(c, 200,
+                   json_pack("{s:o}", "revoked_invitations",
+                             json_list(job->ended, job->ended_len, json_code)));
+    else
+        reply_cluster_err(c);
+}
+
+void handle_member_demote(struct call *c)
+{
+    struct cluster_job *job = new_job(c, demote_run);
+
+    if (job != NULL && read_member(c, &job->id))
+        call_run_any(c, reply_demoted);
 }
 
 /* ---- http: access -------------------------------------------------------*/

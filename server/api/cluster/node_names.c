@@ -27,6 +27,7 @@ static const struct node_param {
     {"addPeer", "address", IN_BODY, PEERS},
     {"banPeer", NULL, IN_PATH, PEERS},
     {"deletePeer", NULL, IN_PATH, PEERS},
+    {"demoteMember", NULL, IN_PATH, MEMBERS},
     {"endDrain", NULL, IN_PATH, MEMBERS},
     {"forgetFollower", "node", IN_QUERY, MEMBERS},
     {"getDrain", NULL, IN_PATH, MEMBERS},

@@ -47,6 +47,7 @@ struct metrics_job {
     /* The first offline members in order of id, so that all nodes name the same members. */
     char offline[OFFLINE_MAX][PROMETHEUS_INSTANCE_SIZE];
     size_t offline_len;
+    uint64_t consumer_refusals[CONSUMER_PROTOCOLS];
     uint64_t failed_import_ms;
     uint64_t configs, short_configs, config_failures;
     struct config_follower_counts followers;
@@ -967,6 +968,18 @@ static void add_offline(struct metrics *m, const struct metrics_job *job)
                     escape_label(job->offline[i], member));
 }
 
+static void add_consumer_refusals(struct metrics *m,
+                                  const struct metrics_job *job)
+{
+    metrics_family(
+        m, "firn_consumer_refusals_total", "counter",
+        "Messages of consumers that this node has refused, by protocol.");
+    for (int i = 0; i < CONSUMER_PROTOCOLS; i++)
+        metrics_add(m, "{protocol=\"%s\"} %" PRIu64,
+                    consumer_protocol_name((enum consumer_protocol)i),
+                    job->consumer_refusals[i]);
+}
+
 static void metrics_peers(struct metrics *m, const struct stats_job *s)
 {
     metrics_family(m, "firn_p2p_running", "gauge",
@@ -1225,6 +1238,9 @@ static void metrics_run(void *arg)
 
     count_configs(job);
     count_refusals(job, job->stats.job.node);
+    memcpy(job->consumer_refusals,
+           job->stats.job.node->cluster.consumers.refusals,
+           sizeof job->consumer_refusals);
     if (e == ERR_OK)
         e = count_services(job);
     if (e != ERR_OK) {
@@ -1260,6 +1276,7 @@ static void answered(struct call *c)
     metrics_peers(&m, s);
     metrics_members(&m, &s->members);
     add_offline(&m, job);
+    add_consumer_refusals(&m, job);
     metrics_keys(&m, s);
     add_services(&m, job);
     add_configs(&m, job);

@@ -353,14 +353,17 @@ static json_t *network_info(const struct call *c, const struct node_job *job)
 
     http_len += api_remote(c->api, &http[http_len], NULL);
     return json_pack(
-        "{s:{s:s, s:o, s:O, s:o, s:o}, s:o, s:o, s:o, s:o, s:s, s:{s:o, s:o}, "
+        "{s:{s:s, s:b, s:o, s:O, s:o, s:o}, s:o, s:o, s:o, s:o, s:s, s:{s:o, "
+        "s:o}, "
         "s:o, "
         "s:o, "
         "s:o, "
         "s:o, s:b, s:o, s:o, s:o}",
-        "cluster", "state", job->cluster, "name", json_text(job->cluster_name),
-        "feature_level", job->feature_level, "join", json_provision(&job->join),
-        "split", json_text(job->split.text), "addresses",
+        "cluster", "state", job->cluster, "consumer",
+        (int)atomic_load(&c->daemon->node->cluster.consumers.includes_self),
+        "name", json_text(job->cluster_name), "feature_level",
+        job->feature_level, "join", json_provision(&job->join), "split",
+        json_text(job->split.text), "addresses",
         json_addresses(job->node.addrs, job->node.len), "observed_addresses",
         json_addresses(job->observed, job->observed_len), "clones",
         json_addresses(&job->clone, job->has_clone), "p2p", p2p_info(job),

@@ -117,6 +117,7 @@ const TYPES = {
     CHECKPOINT: (from) => memberRecord(from, 7, fromHex(from.id),
       bytes([1], fromHex(follower.id), [0, 0, 0, 1, 4], u64(Date.now()).reverse().subarray(1))),
     ENDORSE: (from) => memberRecord(from, 8, fromHex(from.id), bytes([1], randomBytes(32))),
+    DEMOTE: (from) => memberRecord(from, 9, someone.added, [1, 0]),
   },
   logRequests: {
     source: ['server/logs/log_wire.h', /LOG_MSG_(\w+)(?=[^]*\/\* Responses)/g],

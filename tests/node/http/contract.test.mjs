@@ -929,6 +929,8 @@ test('clusters and access', async () => {
   await bad(400, 'invalid_request', 'listInvitations', `${codes}?x`);
   await good(204, 'deleteInvitation', `${codes}/${id}`);
   await bad(404, 'cluster_not_found', 'deleteInvitation', `${codes}/${id}`);
+  await bad(403, 'cluster_refused', 'demoteMember', `${path}/members/${first.id}/demote`);
+  await good(200, 'demoteMember', `${path}/members/${second.id}/demote`);
   const out = await good(200, 'removeMember', `${path}/members/${second.id}`);
   assert.ok(out.body.documents.includes('metadata'));
   await bad(400, 'invalid_request', 'removeMember',

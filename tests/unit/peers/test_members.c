@@ -367,24 +367,31 @@ TEST(members, an_expired_member_is_not_expelled_and_rejoins)
     members_free(b);
 }
 
-/* Sign a record as a modified program would, without any check. */
-static void forge(struct members *m, int by, enum member_kind kind, int subject,
-                  const char *fields, size_t len)
+/* Sign a record of epoch 1 as a modified program would, without any check, and append it. */
+static void append_forged(struct buf *out, int by, enum member_kind kind,
+                          int subject, const char *fields, size_t len)
 {
-    struct buf b, framed;
+    struct buf b;
     struct field_writer w =
         member_record_begin(&b, kind, &key[subject].id, &key[by].id, 1, 2000);
-    size_t added;
 
     field_put_bytes(&w, fields, len);
     CHECK_OK(field_end(&w));
     CHECK_OK(member_record_sign(&b, &key[by], &cluster));
+    CHECK_OK(member_record_append(out, (struct slice){b.ptr, b.len}));
+    buf_clear(&b);
+}
+
+static void forge(struct members *m, int by, enum member_kind kind, int subject,
+                  const char *fields, size_t len)
+{
+    struct buf framed;
+    size_t added;
+
     buf_init(&framed, 1000);
-    CHECK_OK(buf_add_varint(&framed, b.len));
-    CHECK_OK(buf_add(&framed, b.ptr, b.len));
+    append_forged(&framed, by, kind, subject, fields, len);
     CHECK_OK(members_read(m, framed.ptr, framed.len, &added));
     buf_clear(&framed);
-    buf_clear(&b);
 }
 
 TEST(members, an_ephemeral_member_can_only_leave)
@@ -412,6 +419,168 @@ TEST(members, an_ephemeral_member_can_only_leave)
     check_members(m, "013");
     CHECK(!members_was_expelled(m, &key[2].id));
     members_free(m);
+}
+
+/* ---- consumers ----------------------------------------------------------*/
+
+/* Nodes 0 and 1 are permanent members. Node 2 is a consumer, admitted with the invitation 7. */
+static struct members *create_with_consumer(void)
+{
+    struct members *m = create_cluster(1);
+
+    CHECK_ERR(members_demote(m, &key[0], &key[1].id, 1000), ERR_UNSUPPORTED);
+    CHECK_OK(members_raise_level(m, &key[0], FEATURE_LEVEL_CONSUMERS, 1000));
+    CHECK_OK(members_invite_consumer(m, &key[1], &key[7].id, 9000, true, false,
+                                     1000));
+    CHECK_OK(members_add(m, &key[0], &key[2].id, &key[7].id, "", 1000));
+    return m;
+}
+
+/* Returns the number of refused records, and frees `records`. */
+static size_t put_screened(struct members *m, struct buf *records)
+{
+    size_t refused;
+
+    CHECK_OK(members_put_screened(m, (struct slice){records->ptr, records->len},
+                                  0, &refused));
+    members_evaluate(m);
+    buf_clear(records);
+    return refused;
+}
+
+/* Sign a record of every kind, with a new node 4 and a new invitation 6. Returns their number. */
+static size_t forge_every_kind(int by, struct buf *out)
+{
+    uint8_t ended[1 + MEMBER_ENDED_LEN] = {1};
+    const char hashes[1 + HASH_SIZE] = {1};
+
+    member_ended_write(&(struct member_ended){.id = key[1].id, .epoch = 1},
+                       ended + 1);
+    buf_init(out, 10000);
+    append_forged(out, by, MEMBER_ADD, 4, "\1\0\0", 3);
+    append_forged(out, by, MEMBER_REMOVE, 1, "\1\0", 2);
+    append_forged(out, by, MEMBER_INVITE, 6, "\x7f\1", 2);
+    append_forged(out, by, MEMBER_WITHDRAW, 7, "", 0);
+    append_forged(out, by, MEMBER_LEVEL, by, "\2", 1);
+    append_forged(out, by, MEMBER_EXPIRE, 1, "\1", 1);
+    append_forged(out, by, MEMBER_CHECKPOINT, by, (const char *)ended,
+                  sizeof ended);
+    append_forged(out, by, MEMBER_ENDORSE, by, hashes, sizeof hashes);
+    append_forged(out, by, MEMBER_DEMOTE, 1, "\1\0", 2);
+    return MEMBER_DEMOTE;
+}
+
+static void check_all_refused(struct members *m, int by)
+{
+    size_t records = members_records(m);
+    struct buf b;
+    size_t len = forge_every_kind(by, &b);
+
+    CHECK_EQ_U64(put_screened(m, &b), len);
+    CHECK_EQ_U64(members_records(m), records);
+}
+
+TEST(members, no_record_of_a_consumer_counts_even_if_a_member_relays_it)
+{
+    struct members *m = create_with_consumer();
+    struct members_code code;
+    struct buf b;
+    size_t added, len = forge_every_kind(2, &b);
+
+    CHECK_OK(members_read(m, b.ptr, b.len, &added));
+    CHECK_EQ_U64(added, len);
+    forge(m, 2, MEMBER_ADD, 2, "\1\0\0", 3);
+    forge(m, 2, MEMBER_ADD, 2, "\2\0\0", 3);
+    check_members(m, "012");
+    CHECK(members_is_consumer(m, &key[2].id));
+    CHECK(!members_is_consumer(m, &key[1].id));
+    CHECK(!members_code(m, &key[6].id, &code));
+    CHECK(members_code(m, &key[7].id, &code) && code.is_consumer);
+    buf_clear(&b);
+    members_free(m);
+}
+
+TEST(members, a_consumer_cannot_fill_the_list)
+{
+    struct members *m = create_with_consumer();
+    struct buf b;
+
+    check_all_refused(m, 2);
+    check_all_refused(m, 5);
+    buf_init(&b, 1000);
+    append_forged(&b, 2, MEMBER_REMOVE, 2, "\1\0", 2);
+    append_forged(&b, 2, MEMBER_REMOVE, 2,
+                  "\1\1"
+                  "0123456789abcdef0123456789abcdef",
+                  2 + NODE_ID_LEN);
+    CHECK_EQ_U64(put_screened(m, &b), 1);
+    check_members(m, "01");
+    members_free(m);
+}
+
+TEST(members, a_demoted_member_cannot_backdate_records)
+{
+    struct members *m = create_with_consumer(), *other;
+
+    CHECK_ERR(members_demote(m, &key[1], &key[1].id, 3000), ERR_INVALID);
+    CHECK_ERR(members_demote(m, &key[1], &key[2].id, 3000), ERR_EXISTS);
+    CHECK_ERR(members_demote(m, &key[2], &key[1].id, 3000), ERR_ACCESS);
+    CHECK_OK(members_demote(m, &key[1], &key[0].id, 3000));
+    CHECK_ERR(add(m, 0, 4), ERR_ACCESS);
+    check_all_refused(m, 0);
+
+    /* These arrive through a member that has not received the demotion. */
+    forge(m, 0, MEMBER_ADD, 4, "\1\0\0", 3);
+    forge(m, 0, MEMBER_ADD, 0, "\2\0\0", 3);
+    forge(m, 0, MEMBER_ADD, 2, "\1\0\0", 3);
+    other = copy(m);
+    check_members(other, "012");
+    CHECK(members_is_consumer(other, &key[0].id));
+    CHECK(members_is_consumer(other, &key[2].id));
+    CHECK_EQ_U64(members_get(other, &key[0].id)->demoted_ms, 3000);
+    members_free(other);
+    members_free(m);
+}
+
+TEST(members, a_demoted_member_leaves_without_the_nodes_it_admitted)
+{
+    struct members *m = create_with_consumer();
+
+    CHECK_OK(members_demote(m, &key[1], &key[0].id, 3000));
+    forge(m, 0, MEMBER_REMOVE, 0, "\1\0", 2);
+    check_members(m, "12");
+    CHECK(members_is_consumer(m, &key[0].id));
+    members_free(m);
+}
+
+TEST(members, a_consumer_cannot_sign_for_its_earlier_membership)
+{
+    struct members *m = create_with_consumer();
+
+    CHECK_OK(members_remove(m, &key[1], &key[0].id, 1500));
+    CHECK_OK(members_add(m, &key[1], &key[0].id, &key[7].id, "", 1600));
+    check_all_refused(m, 0);
+    check_members(m, "012");
+    members_free(m);
+}
+
+TEST(members, a_consumer_relays_the_records_of_members_in_any_order)
+{
+    struct members *a = create_with_consumer(), *b = copy(a);
+    struct buf records;
+
+    CHECK_OK(add(a, 1, 3));
+    CHECK_OK(add(a, 3, 4));
+    CHECK_OK(add(a, 4, 5));
+    CHECK_OK(members_demote(a, &key[1], &key[3].id, 3000));
+    buf_init(&records, 10000);
+    for (size_t i = members_records(a); i-- > 0;)
+        CHECK_OK(member_record_append(&records, members_record(a, i)));
+    CHECK_EQ_U64(put_screened(b, &records), 0);
+    check_members(b, "012345");
+    CHECK(hash_equal(members_fingerprint(a), members_fingerprint(b)));
+    members_free(a);
+    members_free(b);
 }
 
 /* ---- random histories ---------------------------------------------------*/

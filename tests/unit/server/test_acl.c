@@ -31,13 +31,15 @@ static const struct {
      {.kind = ACL_ROUTE, .scope = SCOPE_NODE_WRITE, .is_local_only = true}},
 };
 
-/* "+": allowed. Denied: "x" removed, "n" non-member, "r" rule, "s" scope, "f" forwarded. */
+/* "+": allowed. Denied: "x" removed, "n" non-member, "r" rule, "s" scope, "f" forwarded,
+ * "c" consumer. */
 static void check_row(const struct acl_who *who, const char *expected)
 {
     static const char letters[] = {
         [ACL_ALLOWED] = '+',           [ACL_DENIED_REMOVED] = 'x',
         [ACL_DENIED_NON_MEMBER] = 'n', [ACL_DENIED_RULE] = 'r',
-        [ACL_DENIED_SCOPE] = 's',      [ACL_DENIED_FORWARDED] = 'f'};
+        [ACL_DENIED_SCOPE] = 's',      [ACL_DENIED_FORWARDED] = 'f',
+        [ACL_DENIED_CONSUMER] = 'c'};
     char row[2 * LEN(requests)] = "";
     size_t len = 0;
 
@@ -279,4 +281,13 @@ TEST(acl, inputs_that_only_peer_protocols_supply_affect_the_verdict)
         CHECK(acl_check(&(struct acl_who){.peer = &peer}, rows[i].action,
                         &rows[i].object) == rows[i].expected);
     }
+}
+
+TEST(acl, a_consumer_reads_but_forwards_no_call)
+{
+    const struct acl_peer peer = {ACL_CLUSTER_LIST, ACCESS_MEMBERS,
+                                  ACL_CONSUMER, false};
+
+    check_row(&(struct acl_who){.peer = &peer}, "++cc +++c +++c ++cc");
+    check_row(&(struct acl_who){&peer, true, ~0u}, "cccc cccc cccc cccc");
 }

@@ -53,6 +53,7 @@ const phrases = Object.fromEntries(Object.entries({
   'join the cluster': 'joinCluster',
   'leave the cluster': 'leaveCluster',
   'remove the node $': 'removeMember expireMember',
+  'demote $': 'demoteMember',
   'drain $': 'startDrain',
   'stop draining $': 'endDrain',
   'create an invitation': 'addInvitation',

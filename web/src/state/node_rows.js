@@ -101,7 +101,8 @@ function newRow(id, member, peer) {
     lastSeen: member?.last_seen,
     address: member?.address ?? peer?.path?.addr ?? peer?.addresses[0]?.addr ?? own?.addresses[0] ?? '',
     version: visible(member?.version ?? peer?.version ?? own?.version ?? drawn?.version),
-    role: (isMember && member?.role) || (peer?.kind === 'iroh' ? 'iroh peer' : own ? '' : 'peer'),
+    role: (isMember && (member?.consumer ? `${member.role === 'ephemeral' ? 'ephemeral ' : ''}consumer` : member?.role))
+      || (peer?.kind === 'iroh' ? 'iroh peer' : own ? '' : 'peer'),
     labels: Object.entries(labels).map((pair) => visible(pair.join('='))),
     free: member?.free_bytes ?? drawn?.free,
   };

@@ -23,7 +23,8 @@ const revoke = ({ id }) => confirmLoss({
 /** @type {Columns<Rest.Invitation>} */
 const columns = [
   { title: 'Admits', cell: (it) =>
-    `${it.reusable ? 'Any number of' : 'One'} ${it.ephemeral ? 'ephemeral ' : ''}node${it.reusable ? 's' : ''}` },
+    `${it.reusable ? 'Any number of' : 'One'} ${it.ephemeral ? 'ephemeral ' : ''}${
+      it.consumer ? 'consumer' : 'node'}${it.reusable ? 's' : ''}` },
   { title: 'State', cell: (it) => (it.used_by && !it.reusable ? `Used by ${nodeName(it.used_by)}`
     : html`<${Badge} tone="good">Valid<//>`) },
   { title: 'Created by', cell: (it) => nodeName(it.made_by) },

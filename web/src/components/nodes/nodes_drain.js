@@ -163,8 +163,11 @@ export async function leave(row) {
 }
 
 /** @type {(action: string) => string} */
-export const whyNotPermanent = (action) => (machines.value?.find((m) => m.self)?.role === 'ephemeral'
-  ? `An ephemeral member cannot ${action}.` : '');
+export const whyNotPermanent = (action) => {
+  const self = machines.value?.find((m) => m.self);
+  if (self?.consumer) return `A consumer cannot ${action}.`;
+  return self?.role === 'ephemeral' ? `An ephemeral member cannot ${action}.` : '';
+};
 
 /** @type {(row: NodeRow) => MenuItem[]} */
 export function memberActions(row) {

@@ -91,9 +91,11 @@ export const chooseInvitation = () => ask({
     <${Field} label="Address of this node (optional)" name="address" placeholder="IP or IP:PORT"
       hint="Needed if the new node reaches this node through NAT." />
     <${Check} name="reusable">Admit any number of nodes</${Check}>
-    <${Check} name="ephemeral">Ephemeral: remove the nodes when they stay offline</${Check}>`,
-  run: ({ seconds, address, reusable, ephemeral }) => addNode({
+    <${Check} name="ephemeral">Ephemeral: remove the nodes when they stay offline</${Check}>
+    <${Check} name="consumer">Consumer: the nodes cannot change the cluster</${Check}>`,
+  run: ({ seconds, address, reusable, ephemeral, consumer }) => addNode({
     expires_s: Number(seconds), reusable: Boolean(reusable), ephemeral: Boolean(ephemeral), ...addressesOf(address),
+    ...(consumer ? { consumer: true } : {}), // older nodes refuse the field
   }),
 });
 
