@@ -177,7 +177,7 @@ static void on_overlays_changed(void *arg)
     struct daemon *d = arg;
 
     if (d->leases != NULL)
-        leases_reconcile(d->leases);
+        leases_note_overlays(d->leases);
 }
 
 static void on_images_changed(void *arg)

@@ -805,6 +805,14 @@ static void lease_bases(struct leases *l)
     }
 }
 
+void leases_note_overlays(struct leases *l)
+{
+    if (!l->is_stopping && !l->is_closing &&
+        catalogue_is_consumer(l->cfg.catalogue))
+        lease_bases(l);
+    leases_reconcile(l);
+}
+
 static void expire_leases(struct timer *t, void *arg)
 {
     struct leases *l = arg;

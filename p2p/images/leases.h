@@ -66,6 +66,8 @@ void leases_free(struct leases *l);
 
 /* Schedule a pass over the leases. Call this when the catalogue has changed. */
 void leases_reconcile(struct leases *l);
+/* The same after a change of the registered overlays. A consumer leases their bases at once. */
+void leases_note_overlays(struct leases *l);
 
 /* The address of a disk. */
 struct disk_address {

@@ -219,6 +219,41 @@ test('the lease of a consumer keeps a removed version', async () => {
     (await sql(a, 'SELECT 1 FROM tags WHERE name = ?', `image-lease:${used.hash}`)).length);
 });
 
+test('a consumer protects the base of its overlay with a lease', async () => {
+  const { hash } = await a.addImage('golden:1');
+  await until('the consumer lists the image', async () =>
+    (await honest.call('GET', '/api/v1/images/golden/1')).status === 200);
+  const json = { name: 'golden', version: '1', host: 'elsewhere', path: '/vm.qcow2' };
+  const { id } = await honest.api('POST', '/overlays', { json });
+  await untilKey(a, CATALOGUE, `lease/golden/1/${hash}/${honest.id}/`);
+  await honest.api('DELETE', `/overlays/${id}`);
+  await until('the overlay is unregistered', async () =>
+    (await honest.api('GET', '/overlays?name=golden')).items.length === 0);
+});
+
+test('a demoted member keeps its images in the cluster, and can add none', async () => {
+  const [node] = await startNodes(scope, ['demoted'], { discovery: ['exchange'] });
+  await admit(a, node);
+  const own = await node.addImage('own:1');
+  const ownKey = `image/own/1/${own.hash}/`;
+  await untilKey(a, CATALOGUE, `copy/own/1/${node.id}/`);
+  await a.succeed(['cluster', 'demote', 'demoted']);
+  await until('a full member has a replica',
+    async () => await hasReplica(a, own) || hasReplica(b, own));
+  await node.stop();
+
+  const control = `lease/own/1/${own.hash}/${node.id}/`;
+  const entries = ['default', 'node'].flatMap((author) =>
+    [[author, 'channel/own/stable/', MARKED], [author, 'image/', ''], [author, ownKey, '']]);
+  await send([...entries, ['node', control, '{}']],
+    { doc: CATALOGUE, to: a, from: node, done: () => hasKey(b, CATALOGUE, control) });
+  for (const member of [a, b, honest]) {
+    await until('the image is listed', async () =>
+      (await member.call('GET', '/api/v1/images/own/1')).status === 200);
+    assert.equal(await hasKey(member, CATALOGUE, 'channel/own/stable/'), false);
+  }
+});
+
 test('a consumer has a limited number of entries, and can still update them', async () => {
   const key = (i) => `copy/many/${i}/${hostile.id}/`;
   const count = async () => (await entriesOf(a, CATALOGUE))
