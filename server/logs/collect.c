@@ -109,6 +109,8 @@ enum err collect_start(struct node *n, struct log_exchanges *xs,
     }
     if (id != NULL && s->ranks_len > LOG_RANKS_MAX)
         s->ranks_len = LOG_RANKS_MAX;
+    if (node_is_consumer(n, &n->key.id))
+        s->ranks_len = 0; /* the holders would refuse */
     ask_members(s);
     return ERR_OK;
 

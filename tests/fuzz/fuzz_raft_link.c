@@ -1,19 +1,28 @@
 /* links: firn_raft */
 /* The streams of a Raft connection: heads with their messages, and calls. The Raft process
  * gets only complete messages that are addressed to it, under the sender's proven id, and
- * every call gets one outcome.
+ * every call gets one outcome. Of a consumer, it gets only acknowledgements, reads and reports.
  *
  * Input: the flags below, the size of a piece (0: all), then the bytes. */
 #include "base/feature_level.h"
 #include "mock_quic.inc.h"
 #include "raft/consensus_int.h"
+#include "raft/consumer_keys.h"
 #include "raft/raft_message.h"
 
-enum { IS_CALL = 1, IS_LEADER = 2, IS_SENT_TWICE = 4, IS_NON_MEMBER = 8 };
+enum {
+    IS_CALL = 1,
+    IS_LEADER = 2,
+    IS_SENT_TWICE = 4,
+    IS_NON_MEMBER = 8,
+    IS_CONSUMER = 16
+};
 enum { STREAM_MESSAGES = 1, STREAM_SNAPSHOT = 2 };
 
 #define OWN_ID 7 /* in Raft */
 #define OWN_EPOCH 2
+#define OWN_TERM 3
+#define PEER_ID 9
 
 static uint8_t flags;
 static struct slice input;
@@ -63,10 +72,34 @@ static void check_read(struct slice content)
     REQUIRE(content.len == sizeof r + r.key_len + r.after_len);
 }
 
+static void check_consumer_frame(uint8_t type, struct slice content)
+{
+    struct raft_message m;
+    struct kv_command c;
+
+    REQUIRE((flags & IS_LEADER) != 0);
+    if (type == FRAME_REPORT) {
+        REQUIRE_OK(kv_read_command(content.ptr, content.len, &c));
+        REQUIRE(c.session == 0 &&
+                consumer_may_write(&fuzz_key(FUZZ_PEER)->id, &c));
+        calls++;
+        return;
+    }
+    REQUIRE(type == FRAME_RESUME || type == FRAME_RECEIVE);
+    if (type == FRAME_RECEIVE &&
+        raft_read_message(content.ptr, content.len, &m) == ERR_OK)
+        REQUIRE(m.type == RAFT_APPEND_ENTRIES_RESULT &&
+                m.append_entries_result.term <= OWN_TERM);
+}
+
 MOCK(frames_send);
 enum err __wrap_frames_send(struct frames *f, uint8_t type, struct slice head,
                             struct slice content)
 {
+    if ((flags & IS_CONSUMER) != 0 && type != FRAME_READ) {
+        check_consumer_frame(type, content);
+        return ERR_OK;
+    }
     if ((flags & IS_CALL) == 0) {
         REQUIRE(type == FRAME_RECEIVE);
         check_message(head, content);
@@ -93,7 +126,7 @@ MOCK(consensus_retire);
 void __wrap_consensus_retire(struct consensus *c, uint64_t epoch,
                              const char *why)
 {
-    REQUIRE(epoch > OWN_EPOCH);
+    REQUIRE(epoch > OWN_EPOCH && (flags & IS_CONSUMER) == 0);
 }
 
 static const struct node_id *next_member(size_t *it, void *arg)
@@ -106,7 +139,9 @@ static const struct node_id *next_member(size_t *it, void *arg)
 static bool get_member(const struct node_id *id, struct consensus_member *out,
                        void *arg)
 {
-    *out = (struct consensus_member){0};
+    *out = (struct consensus_member){
+        .is_consumer = (flags & IS_CONSUMER) != 0 &&
+                       node_id_equal(id, &fuzz_key(FUZZ_PEER)->id)};
     return (flags & IS_NON_MEMBER) == 0 ||
            node_id_equal(id, &fuzz_key(FUZZ_SELF)->id);
 }
@@ -123,7 +158,8 @@ static void check_outcome(const struct mock_stream *s)
     REQUIRE(calls + s->is_finished + s->is_reset == 1);
     if (s->is_finished)
         REQUIRE(raft_read_response(fuzz_bytes(&s->sent), &a) == ERR_OK &&
-                a.id == OWN_ID && a.epoch == OWN_EPOCH);
+                a.id == ((flags & IS_CONSUMER) != 0 ? 0 : OWN_ID) &&
+                a.epoch == OWN_EPOCH);
 }
 
 static void run_stream(struct consensus *c, size_t piece)
@@ -165,6 +201,13 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
     c->frames = (struct frames *)&mock;
     c->state.is_leader = c->state.has_leader = (flags & IS_LEADER) != 0;
     c->state.leader = cfg.self;
+    c->state.term = OWN_TERM;
+    c->state.servers_len = 1;
+    c->servers = malloc(sizeof *c->servers);
+    REQUIRE(c->servers != NULL);
+    *c->servers = (struct consensus_server){.id = PEER_ID,
+                                            .node = fuzz_key(FUZZ_PEER)->id,
+                                            .role = CONSENSUS_STANDBY};
     run_stream(c, data[1]);
     if ((flags & IS_SENT_TWICE) != 0)
         run_stream(c, data[1]);
