@@ -3,9 +3,10 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 
-import { startCluster } from '../lib/cluster.mjs';
+import { keysOf, startCluster, untilLinked } from '../lib/cluster.mjs';
+import { configHelpers, report } from '../lib/configs.mjs';
 import { Firnd } from '../lib/firnd.mjs';
-import { leaderOf } from '../lib/kv.mjs';
+import { leaderOf, untilLocal } from '../lib/kv.mjs';
 import { until } from '../lib/wait.mjs';
 
 const NODE = { cluster: '', discovery: ['exchange'] };
@@ -68,6 +69,40 @@ describe('consumers', { concurrency: true }, () => {
     assert.match((await newcomer.cli(['cluster', 'join', full])).err, /revoked/);
     await newcomer.quiet('cluster', 'join', limited);
     assert.equal((await memberAt(newcomer, old)).consumer, true);
+  });
+
+  test('the other voters replace a demoted leader, which then reports its followers', async (t) => {
+    const nodes = await startCluster(t, 4);
+    const old = await leaderOf(nodes);
+    const [admin] = nodes.filter((node) => node !== old);
+    await admin.api('POST', `/cluster/members/${old.id}/demote`);
+    await until('three other members vote', async () => (await Promise.all(nodes.map(keysOf))).every(
+      ({ state, leader, voters }) =>
+        state === 'ready' && voters.length === 3 && ![leader, ...voters].includes(old.id)));
+
+    await configHelpers(t).put(admin, 'web', { a: 'a' });
+    await until('the consumer has the configuration', async () =>
+      (await old.call('GET', '/api/v1/configs/web')).status === 200);
+    await report(old, 'web', { path: '/a', revision: 1 });
+    await until('the report has arrived', async () =>
+      (await admin.api('GET', '/configs/web/followers')).items.length === 1);
+  });
+
+  test('a recovery replaces a sole voter that was demoted while it was offline', async (t) => {
+    const [old, admin] = await startCluster(t, 2);
+    await admin.quiet('kv', 'set', 'k', 'before');
+    await untilLocal(admin, 'k');
+    await old.kill9();
+    await admin.api('POST', `/cluster/members/${old.id}/demote`);
+    await old.restart({ samePort: true });
+    await untilLinked(old, admin);
+    await until('the node knows of its demotion', () => isConsumer(old));
+    await until('the cluster is recovered', async () =>
+      (await admin.call('POST', '/api/v1/cluster/recover')).status < 300);
+    await until('keys can be written', async () =>
+      (await admin.cli(['kv', 'set', 'after', 'recovery'])).code === 0);
+    assert.equal(await untilLocal(old, 'after'), 'recovery');
+    assert.equal(await untilLocal(old, 'k'), 'before');
   });
 
   test('they need feature level 4', async (t) => {

@@ -1,5 +1,5 @@
 // A hostile consumer sends every forbidden message to the other nodes, and nothing changes on them.
-// As a control, a full member then sends the same messages. docs/hostile covers document entries.
+// As a control, a full member then sends the same messages. docs/consumers covers document entries.
 
 import assert from 'node:assert/strict';
 import { createPrivateKey, generateKeyPairSync, randomBytes, sign } from 'node:crypto';
@@ -21,6 +21,7 @@ const CLOSE = { oldEpoch: 2, lostEntries: 3, malformed: 4, raftStream: 6, protoc
 const STATUS = { done: 0, busy: 3, forbidden: 6 };
 const RESULT = { done: 0, notFound: 2, full: 3 };
 const FAR_AHEAD = 1_000_000;
+const MALFORMED = varints(2 ** 40); // as the length of a message
 
 const scope = fileScope();
 let leader; // the only voter, so that load causes no election
@@ -177,7 +178,7 @@ function raftHead(from, to, { kind = 1, id = from.raftId, epoch = raftMember(to)
 /** A malformed length follows the messages, so the node closes the connection once it has read
  * them. Returns the close code. */
 async function sendRaft(from, to, messages, head) {
-  const content = bytes(raftHead(from, to, head), ...messages.map((m) => sized(m)), varints(2 ** 40));
+  const content = bytes(raftHead(from, to, head), ...messages.map((m) => sized(m)), MALFORMED);
   return (await from.dial(to, RAFT)).send('uni', content).untilClosed();
 }
 
@@ -219,8 +220,8 @@ async function assertNoEffect(action) {
   assert.deepEqual(await observe(), earlier);
 }
 
-const untilAudited = (node, protocol) => until(`the audit log has a refusal in "${protocol}"`, async () =>
-  (await node.api('GET', `/audit?action=refuseConsumer&name=${consumer.id}&target=${protocol}`)).items.length);
+const untilCounted = (node, protocol) => until(`the node has counted a refusal in "${protocol}"`,
+  () => node.metric(`firn_consumer_refusals_total\\{protocol="${protocol}"\\}`));
 
 async function memberList(node) {
   const { members, feature_level: level } = await clusterOf(node);
@@ -270,7 +271,11 @@ test('a consumer can neither vote, lead nor raise the term', () => assertNoEffec
     for (const node of nodes)
       assert.ok([CLOSE.malformed, CLOSE.lostEntries].includes(await sendRaft(consumer, node, messages)), type);
   }
-  for (const node of nodes) await untilAudited(node, 'raft');
+  for (const node of nodes) {
+    await untilCounted(node, 'raft');
+    await until('the refusal is audited', async () =>
+      (await node.api('GET', `/audit?action=refuseConsumer&name=${consumer.id}`)).items.length);
+  }
   // An honest consumer with a higher term would never accept the log again.
   await until('the leader makes the consumer rejoin', async () => CLOSE.lostEntries ===
     await sendRaft(consumer, leader, [TYPES.raftMessages.APPEND_ENTRIES_RESULT(term + 10)]));
@@ -326,6 +331,7 @@ test('a consumer cannot call other nodes, read their logs or answer for a name',
     assert.deepEqual([received.length, reset], [0, 1], type);
   }
   await sendFrames(consumer, follower, ...forbidden(TYPES.frames).map(([, make]) => make()));
+  for (const protocol of ['calls', 'services', 'logs', 'peers']) await untilCounted(follower, protocol);
 });
 
 test('a consumer writes only a bounded number of its own reports', async () => {
@@ -355,6 +361,7 @@ test('the member records of a consumer have no effect, unlike those of a full me
     await sendFrames(member, leader, await make(member));
     await until(`${kind} changes the member list`, async () => await memberList(leader) !== earlier);
   }
+  await untilCounted(leader, 'members');
 });
 
 // ---- the control --------------------------------------------------------------
@@ -392,4 +399,22 @@ test('the same Raft messages of a full member have an effect', async () => {
     await until('the follower discards its log', () => follower.log.includes(`rejoins Raft: ${reason}`));
   }
   assert.equal((await requestRaft(member, TYPES.raftRequests.LEAVE())).status, STATUS.done);
+});
+
+test('a demotion also applies to the connections that are open', async () => {
+  const { term } = await keysOf(leader);
+  const [raft, calls] = await Promise.all([RAFT, '/firn/http/1'].map((alpn) => member.dial(leader, alpn)));
+  // Once this request has a response, the leader has accepted the earlier connections.
+  await requestRaft(member, bytes([3]));
+  await leader.api('POST', `/cluster/members/${member.id}/demote`);
+  await until('the member is a consumer', async () =>
+    (await clusterOf(leader)).members.find(({ id }) => id === member.id).consumer);
+
+  calls.send('bidi', TYPES.protocols['firn/http']()).finish();
+  await until('the call is refused', () => (calls.reset ?? calls.closed) !== undefined);
+  assert.equal((await leader.call('GET', '/api/v1/tags/planted')).status, 404);
+  const message = TYPES.raftMessages.APPEND_ENTRIES(term + 10);
+  await raft.send('uni', bytes(raftHead(member, leader), sized(message), MALFORMED)).untilClosed();
+  await untilLocal(leader, 'k');
+  assert.equal((await keysOf(leader)).term, term);
 });
