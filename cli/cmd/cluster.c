@@ -176,6 +176,10 @@ static enum err invite(struct cli *c, const json_t *body, struct errmsg *em)
     json_t *code = NULL;
     enum err e = api_call(c, "POST", CODES_PATH, body, &code, em);
 
+    if (e != ERR_OK && json_object_get(body, "consumer") != NULL &&
+        problem_is_too_old(em))
+        problem_reword(em, "The node is too old for --consumer.\nUpgrade all "
+                           "members to Firn 0.4.0 or later.");
     if (e == ERR_OK && c->json) {
         e = cli_print_json(code);
     } else if (e == ERR_OK) {

@@ -147,6 +147,7 @@ describe('feature level', { concurrency: true }, () => {
     const [atlas, birch] = await Promise.all([startOld(t, 'atlas'), startOld(t, 'birch')]);
     await formCluster([atlas, birch]);
     assert.match((await atlas.cli(['cluster', 'drain', birch.id])).err, /runs an older release/);
+    assert.match((await atlas.cli(['cluster', 'invite', '--consumer'])).err, /too old for --consumer/);
     const removed = await atlas.cli(['cluster', 'remove', birch.id]);
     assert.equal(removed.code, 0);
     assert.match(removed.err, /^Warning: could not check .* older release/);

@@ -6,10 +6,13 @@
 #include "server/http/reply.h"
 #include "server/http/routes.h"
 
+/* What the first argument of the path must be for the refusal to apply. */
+enum refused_target { ANY_TARGET, OTHER_NODE, SHARED_DOCUMENT };
+
 static const struct refused_route {
     const char *operation;
     const char *action; /* completes "it cannot ..." */
-    bool allows_self;   /* the path names a node, which may be this one */
+    enum refused_target target;
 } refused_routes[] = {
     {"createImageUpload", "change images"},
     {"continueImageUpload", "change images"},
@@ -42,13 +45,16 @@ static const struct refused_route {
     {"postToService", "offer or call services"},
     {"putService", "offer or call services"},
     {"putToService", "offer or call services"},
-    {"removeMember", "remove other members", true},
-    {"deleteFromNode", "call other nodes", true},
-    {"getFromNode", "call other nodes", true},
-    {"getMemberMetrics", "call other nodes", true},
-    {"patchAtNode", "call other nodes", true},
-    {"postToNode", "call other nodes", true},
-    {"putToNode", "call other nodes", true},
+    {"deleteDocValue", "write shared documents", SHARED_DOCUMENT},
+    {"putDocValue", "write shared documents", SHARED_DOCUMENT},
+    {"writeDocEntries", "write shared documents", SHARED_DOCUMENT},
+    {"removeMember", "remove other members", OTHER_NODE},
+    {"deleteFromNode", "call other nodes", OTHER_NODE},
+    {"getFromNode", "call other nodes", OTHER_NODE},
+    {"getMemberMetrics", "call other nodes", OTHER_NODE},
+    {"patchAtNode", "call other nodes", OTHER_NODE},
+    {"postToNode", "call other nodes", OTHER_NODE},
+    {"putToNode", "call other nodes", OTHER_NODE},
 };
 
 static bool names_node(const char *text, const struct node *n)
@@ -58,6 +64,16 @@ static bool names_node(const char *text, const struct node *n)
     return node_id_parse(text, &id, NULL) == ERR_OK
                ? node_id_equal(&id, &n->key.id)
                : strcmp(text, n->name) == 0;
+}
+
+static bool is_refused(const struct refused_route *r, const struct call *c)
+{
+    if (strcmp(r->operation, c->route->id) != 0)
+        return false;
+    if (r->target == SHARED_DOCUMENT)
+        return strcmp(c->args[0], NODE_DOC_METADATA) == 0 ||
+               strcmp(c->args[0], NODE_DOC_CONFIG) == 0;
+    return r->target == ANY_TARGET || !names_node(c->args[0], c->daemon->node);
 }
 
 bool call_check_consumer(struct call *c)
@@ -70,8 +86,7 @@ bool call_check_consumer(struct call *c)
          i++) {
         const struct refused_route *r = &refused_routes[i];
 
-        if (strcmp(r->operation, c->route->id) != 0 ||
-            (r->allows_self && names_node(c->args[0], n)))
+        if (!is_refused(r, c))
             continue;
         reply_problem(c, PROBLEM_CLUSTER_CONSUMER,
                       "The node %s is a consumer, so it cannot %s.", n->name,
