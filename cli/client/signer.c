@@ -6,6 +6,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "base/base64.h"
 #include "base/clock.h"
 #include "base/minmax.h"
 #include "base/text.h"
@@ -207,6 +208,16 @@ void signer_close(struct signer *s)
 
 /* ---- statements ---- */
 
+bool signers_are_trusted(const json_t *object)
+{
+    const json_t *items = json_object_get(object, "signatures");
+
+    for (size_t i = 0; i < json_array_size(items); i++)
+        if (json_is_true(json_object_get(json_array_get(items, i), "trusted")))
+            return true;
+    return false;
+}
+
 bool signer_recognizes(const struct signer *s,
                        const struct statement *statement, const json_t *object)
 {
@@ -217,15 +228,12 @@ bool signer_recognizes(const struct signer *s,
     own.cluster = s->cluster;
     if (statement_format(&own, text) != ERR_OK)
         return false;
-    for (size_t i = 0; i < json_array_size(items); i++) {
-        const json_t *item = json_array_get(items, i);
-
-        if (json_is_true(json_object_get(item, "trusted")) ||
-            minisign_verify(&s->key.public, slice_of_string(text),
-                            api_str(item, "signature")) == ERR_OK)
+    for (size_t i = 0; i < json_array_size(items); i++)
+        if (minisign_verify(&s->key.public, slice_of_string(text),
+                            api_str(json_array_get(items, i), "signature")) ==
+            ERR_OK)
             return true;
-    }
-    return false;
+    return signers_are_trusted(object);
 }
 
 void signer_read_counter(const json_t *object, struct statement *out)
@@ -283,6 +291,14 @@ enum err signer_sign_request(const struct signer *s,
                            "counter", (json_int_t)statement->counter, "expires",
                            statement->expires_s != 0 ? expires : NULL);
     return json_object_update_new(body, fields) == 0 ? ERR_OK : ERR_NOMEM;
+}
+
+void signature_add_query(struct path *p, const char *signature)
+{
+    char text[BASE64_SIZE(MINISIGN_SIGNATURE_SIZE)];
+
+    base64_format(signature, strlen(signature), text);
+    path_query(p, "signature_b64", *signature != '\0' ? text : NULL);
 }
 
 void signers_describe(const json_t *object, char out[static SIGNERS_TEXT_SIZE])

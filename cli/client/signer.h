@@ -39,6 +39,9 @@ ERR_RESULT enum err signer_load_key(const char *source,
 /* Was a key given? For commands that must refuse an option in combination with signing. */
 bool signer_is_requested(const struct opts *o);
 
+/* Has the node verified one of the `signatures` of `object`, one of its responses? */
+bool signers_are_trusted(const json_t *object);
+
 /* Does one of the `signatures` of `object`, a response of the node, vouch for `statement`? It does
  * if it verifies with this signer's key, or if the node reports it as trusted. The statement's
  * `cluster` is ignored. */
@@ -67,6 +70,9 @@ ERR_RESULT enum err signer_sign(const struct signer *s,
 ERR_RESULT enum err signer_sign_request(const struct signer *s,
                                         struct statement *statement,
                                         json_t *body, struct errmsg *em);
+
+/* Add a result of signer_sign() to the query of an upload. "" adds nothing. */
+void signature_add_query(struct path *p, const char *signature);
 
 /* Who has signed `object`, for a table: "ci", "45FFAB4CB1D4421E (unverified)", or "" if it is
  * unsigned. Several signers are separated by commas. */

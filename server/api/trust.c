@@ -1,8 +1,10 @@
 #include "server/api/trust.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/base64.h"
 #include "base/minmax.h"
 #include "server/api/routes.h"
 #include "server/http/reply.h"
@@ -85,22 +87,77 @@ void json_in_signature(struct json_in *in,
                        MINISIGN_SIGNATURE_SIZE - 1);
 }
 
+/* Returns what is wrong, or NULL. `*field` is then the name of the wrong field. */
+static const char *check_counter(bool is_signed, uint64_t counter,
+                                 const char *expires, uint64_t *expires_s,
+                                 const char **field)
+{
+    *field = "expires";
+    *expires_s = 0;
+    if (expires != NULL && !statement_parse_expiry(expires, expires_s))
+        return "the value must be never, or a time in the form "
+               "2027-01-31T12:00:00Z";
+    if (!is_signed && expires != NULL)
+        return "an expiry needs a signature";
+    *field = "counter";
+    if (!is_signed && counter != 0)
+        return "a counter needs a signature";
+    if (is_signed && (counter == 0 || counter > STATEMENT_COUNTER_MAX))
+        return "a statement needs a counter from 1 to 2^53";
+    return NULL;
+}
+
 void json_in_counter(struct json_in *in, bool is_signed, uint64_t *counter,
                      uint64_t *expires_s)
 {
-    const char *expires = json_in_text(in, "expires");
+    const char *fault, *field;
 
-    *counter = *expires_s = 0;
+    *counter = 0;
     json_in_integer(in, "counter", 1, STATEMENT_COUNTER_MAX, counter);
-    if (expires != NULL && !statement_parse_expiry(expires, expires_s))
-        json_in_refuse(in, "expires",
-                       "the value must be never, or a time in the form "
-                       "2027-01-31T12:00:00Z");
-    else if (is_signed && *counter == 0)
-        json_in_refuse(in, "counter", "a signature needs its counter");
-    else if (!is_signed && (*counter != 0 || expires != NULL))
-        json_in_refuse(in, "signature",
-                       "a counter or an expiry needs a signature");
+    fault = check_counter(is_signed, *counter, json_in_text(in, "expires"),
+                          expires_s, &field);
+    if (fault != NULL)
+        json_in_refuse(in, field, "%s", fault);
+}
+
+bool read_signature_param(struct call *c,
+                          char out[static MINISIGN_SIGNATURE_SIZE])
+{
+    const char *text = uri_param(&c->uri, "signature_b64");
+    uint8_t bytes[BASE64_SIZE(MINISIGN_SIGNATURE_SIZE)];
+    size_t len = text != NULL ? strlen(text) : 0;
+
+    *out = '\0';
+    if (text == NULL)
+        return true;
+    if (len < sizeof bytes && base64_parse(text, len, bytes, &len) == ERR_OK &&
+        len < MINISIGN_SIGNATURE_SIZE && memchr(bytes, '\0', len) == NULL) {
+        memcpy(out, bytes, len);
+        out[len] = '\0';
+    }
+    if (minisign_signature_id(out, &(uint64_t){0}) == ERR_OK)
+        return true;
+    reply_invalid(c, "?signature_b64",
+                  "the value must be a minisign signature file in base64");
+    return false;
+}
+
+bool read_counter_params(struct call *c, bool is_signed, uint64_t *counter,
+                         uint64_t *expires_s)
+{
+    const char *fault, *field;
+    char pointer[sizeof "?counter"];
+
+    *counter = 0;
+    if (!read_line_number(c, "counter", counter))
+        return false;
+    fault = check_counter(is_signed, *counter, uri_param(&c->uri, "expires"),
+                          expires_s, &field);
+    if (fault == NULL)
+        return true;
+    snprintf(pointer, sizeof pointer, "?%s", field);
+    reply_invalid(c, pointer, "%s", fault);
+    return false;
 }
 
 /* ---- GET /trust ---- */

@@ -28,6 +28,13 @@ void json_in_signature(struct json_in *in,
 void json_in_counter(struct json_in *in, bool is_signed, uint64_t *counter,
                      uint64_t *expires_s);
 
+/* The same for a request whose body is the content: read the parameter `signature_b64`, or the
+ * parameters `counter` and `expires`. Call these on the HTTP thread of the call. False: replied. */
+bool read_signature_param(struct call *c,
+                          char out[static MINISIGN_SIGNATURE_SIZE]);
+bool read_counter_params(struct call *c, bool is_signed, uint64_t *counter,
+                         uint64_t *expires_s);
+
 /* Reply 403 `signature_rejected`. `reason` is the clause from publishers_verify() or
  * node_trust_check(). The field `statement` has the text that the node expected. Call this on the
  * HTTP thread of the call. */

@@ -7,7 +7,6 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "base/base64.h"
 #include "base/minmax.h"
 #include "cli/client/get_list.h"
 #include "cli/cmd/configs/content_hash.h"
@@ -115,10 +114,9 @@ static enum err describe_tree(const struct tree_list *tree,
 static void add_signature(struct path *query, const struct statement *s,
                           const char *signature)
 {
-    char text[BASE64_SIZE(MINISIGN_SIGNATURE_SIZE)];
+    char text[HASH_TEXT_SIZE];
 
-    base64_format(signature, strlen(signature), text);
-    path_query(query, "signature_b64", text);
+    signature_add_query(query, signature);
     snprintf(text, sizeof text, "%" PRIu64, s->counter);
     path_query(query, "counter", text);
     statement_format_expiry(s->expires_s, text);

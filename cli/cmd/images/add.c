@@ -14,7 +14,6 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "base/base64.h"
 #include "base/text.h"
 #include "cli/client/download.h"
 #include "cli/client/infile.h"
@@ -256,7 +255,7 @@ static enum err send_file(struct cli *c, const struct opts *o,
                           struct errmsg *em)
 {
     static const char *const metadata[] = {"os", "arch", "description"};
-    char new_name[PATH_MAX], signature[BASE64_SIZE(MINISIGN_SIGNATURE_SIZE)];
+    char new_name[PATH_MAX];
     struct image_signed made = {0};
     struct http_reply reply;
     struct infile f;
@@ -277,8 +276,7 @@ static enum err send_file(struct cli *c, const struct opts *o,
     for (size_t i = 0; i < sizeof metadata / sizeof *metadata; i++)
         path_query(&p, metadata[i], opts_value(o, metadata[i]));
     path_query(&p, "labels", w->labels[0] != '\0' ? w->labels : NULL);
-    (void)base64_format(made.signature, strlen(made.signature), signature);
-    path_query(&p, "signature_b64", w->signer != NULL ? signature : NULL);
+    signature_add_query(&p, made.signature);
     e = upload_blob(c, &f, path_text(&p), &reply, em);
     if (e == ERR_OK)
         e = api_problem(&reply, em);

@@ -13,6 +13,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "cli/client/signer.h"
 #include "cli/cmd/images/images.h"
 #include "cli/util/secret.h"
 #include "images/image_format.h"
@@ -331,16 +332,6 @@ static enum err read_remote(void *arg, uint64_t at, void *out, size_t len)
     return e;
 }
 
-static bool is_verified(const json_t *image)
-{
-    const json_t *all = json_object_get(image, "signatures");
-
-    for (size_t i = 0; i < json_array_size(all); i++)
-        if (json_is_true(json_object_get(json_array_get(all, i), "trusted")))
-            return true;
-    return false;
-}
-
 /* No signature covers `virtual_size`. Any member could change it, and thereby truncate the VM's
  * disk. For a signed version, the size is therefore read from the content. */
 static enum err read_size(struct cli *c, const json_t *image, bool is_raw,
@@ -352,7 +343,7 @@ static enum err read_size(struct cli *c, const json_t *image, bool is_raw,
     enum err e;
 
     *out = api_u64(image, "virtual_size", file_size);
-    if (is_raw || !is_verified(image))
+    if (is_raw || !signers_are_trusted(image))
         return ERR_OK;
     image_disk_url(&d.path, "", image, HEADER_TIMEOUT_S);
     e = image_format_read_headers(read_remote, &d, file_size, &info, em);

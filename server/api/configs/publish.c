@@ -12,7 +12,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/base64.h"
 #include "base/clock.h"
 #include "base/text.h"
 #include "server/api/auth/login.h"
@@ -453,51 +452,15 @@ static bool copy_message(const char *text, struct config_revision *out)
     return true;
 }
 
-/* A query cannot contain line breaks, so the signature file is in base64. */
-static bool decode_signature(const char *text,
-                             char out[static MINISIGN_SIGNATURE_SIZE])
-{
-    char bytes[BASE64_SIZE(MINISIGN_SIGNATURE_SIZE) + 3];
-    size_t len = strlen(text);
-
-    if (len >= sizeof bytes ||
-        base64_parse(text, len, (uint8_t *)bytes, &len) != ERR_OK)
-        return false;
-    bytes[len] = '\0';
-    if (strlen(bytes) != len ||
-        minisign_signature_id(bytes, &(uint64_t){0}) != ERR_OK)
-        return false;
-    memcpy(out, bytes, len + 1);
-    return true;
-}
-
 /* False: replied. */
-static bool read_signature_params(struct call *c, struct config_signature *out)
+static bool read_signing(struct call *c, struct config_signature *out)
 {
-    const char *text = uri_param(&c->uri, "signature_b64");
-    const char *expires = uri_param(&c->uri, "expires");
     bool wants_statement = false;
 
-    if (!read_flag(c, "statement", &wants_statement) ||
-        !read_line_number(c, "counter", &out->counter))
-        return false;
-    if (text != NULL && !decode_signature(text, out->text))
-        reply_invalid(c, "?signature_b64",
-                      "the value must be a minisign signature file in base64");
-    else if (expires != NULL &&
-             !statement_parse_expiry(expires, &out->expires_s))
-        reply_invalid(c, "?expires",
-                      "the value must be never, or a time in the form "
-                      "2027-01-31T12:00:00Z");
-    else if (text == NULL && !wants_statement &&
-             (out->counter != 0 || expires != NULL))
-        reply_invalid(c, "?signature_b64",
-                      "a counter or an expiry needs a signature");
-    else if ((text != NULL || wants_statement) &&
-             (out->counter == 0 || out->counter > STATEMENT_COUNTER_MAX))
-        reply_invalid(c, "?counter",
-                      "a statement needs a counter from 1 to 2^53");
-    return c->response == NULL;
+    return read_flag(c, "statement", &wants_statement) &&
+           read_signature_param(c, out->text) &&
+           read_counter_params(c, wants_statement || *out->text != '\0',
+                               &out->counter, &out->expires_s);
 }
 
 /* A node that does not trust the key cannot notice that a signature is for other content.
@@ -531,7 +494,7 @@ static bool read_put_params(struct call *c, struct config_revision *out)
         reply_invalid(c, "?message", MESSAGE_RULE);
     else if (read_enum(c, "kind", kinds, 2, &kind) &&
              read_flag(c, "links", &(bool){false}) &&
-             read_signature_params(c, &out->signature) &&
+             read_signing(c, &out->signature) &&
              long_poll_read_wait(c, &(uint64_t){0}))
         out->is_file = kind == 1;
     return c->response == NULL;

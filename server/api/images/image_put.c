@@ -190,7 +190,7 @@ static bool read_query_signature(struct call *c, json_t *metadata)
 {
     char signature[MINISIGN_SIGNATURE_SIZE];
 
-    if (!image_read_signature_param(c, signature) ||
+    if (!read_signature_param(c, signature) ||
         !image_check_signer(c, signature))
         return false;
     if (*signature != '\0')

@@ -4,7 +4,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/base64.h"
 #include "images/copies.h"
 #include "server/api/auth/login.h"
 #include "server/api/images/images.h"
@@ -168,29 +167,6 @@ enum err image_add_signers(struct buf *out, const struct image *im)
 }
 
 /* ---- http: signatures -----------------------------------------------------*/
-
-bool image_read_signature_param(struct call *c,
-                                char out[static MINISIGN_SIGNATURE_SIZE])
-{
-    const char *text = uri_param(&c->uri, "signature_b64");
-    uint8_t bytes[BASE64_SIZE(MINISIGN_SIGNATURE_SIZE)];
-    size_t len = text != NULL ? strlen(text) : 0;
-    uint64_t id;
-
-    *out = '\0';
-    if (text == NULL)
-        return true;
-    if (len < sizeof bytes && base64_parse(text, len, bytes, &len) == ERR_OK &&
-        len < MINISIGN_SIGNATURE_SIZE) {
-        memcpy(out, bytes, len);
-        out[len] = '\0';
-    }
-    if (minisign_signature_id(out, &id) == ERR_OK)
-        return true;
-    reply_invalid(c, "?signature_b64",
-                  "the value must be a minisign signature file in base64");
-    return false;
-}
 
 bool image_check_signer(struct call *c, const char *signature)
 {

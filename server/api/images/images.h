@@ -98,9 +98,6 @@ void image_put_stored(struct call *c, const struct hash *h);
 /* [loop] May the caller make this blob an image? A refusal is recorded in the job. */
 bool image_may_add(struct http_job *job, const struct hash *hash);
 
-/* [http] Read the parameter `signature_b64`; `out` is "" if it is absent. False: replied. */
-bool image_read_signature_param(struct call *c,
-                                char out[static MINISIGN_SIGNATURE_SIZE]);
 /* [http] Before any content is received: does the signature, which may be "", claim a key that may
  * sign the image c->args[0]? False: replied. */
 bool image_check_signer(struct call *c, const char *signature);
