@@ -143,24 +143,32 @@ void publishers_clear(struct publishers *list)
 
 /* ---- decisions ---- */
 
-bool publisher_covers(const struct publisher *p, enum statement_kind kind,
-                      const char *name)
+/* `flags` are those of fnmatch(). */
+static bool has_match(const struct publisher *p, enum statement_kind kind,
+                      const char *name, int flags)
 {
     const char *prefix =
         kind == STATEMENT_CONFIG ? CONFIG_PREFIX : IMAGE_PREFIX;
 
     /* The prefix of the other kind stays in the pattern, and no name has a colon. */
     for (size_t i = 0; i < p->patterns_len; i++)
-        if (fnmatch(skip_prefix(p->patterns[i], prefix), name, 0) == 0)
+        if (fnmatch(skip_prefix(p->patterns[i], prefix), name, flags) == 0)
             return true;
     return false;
 }
 
+bool publisher_covers(const struct publisher *p, enum statement_kind kind,
+                      const char *name)
+{
+    return has_match(p, kind, name, 0);
+}
+
+/* If the image "debian" is missing, `firn` takes "Debian" in its place. */
 bool publishers_protect(const struct publishers *list, enum statement_kind kind,
                         const char *name)
 {
     for (size_t i = 0; i < list->len; i++)
-        if (publisher_covers(&list->at[i], kind, name))
+        if (has_match(&list->at[i], kind, name, FNM_CASEFOLD))
             return true;
     return false;
 }

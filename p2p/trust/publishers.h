@@ -2,8 +2,8 @@
  *
  * An entry is "LABEL KEY PATTERN...", separated by spaces. In a pattern, "*" matches any
  * characters. The prefix "image:" or "config:" limits a pattern to one kind; a channel belongs to
- * its image. A name that any pattern matches is protected: it needs a signature by a key whose
- * own pattern matches it.
+ * its image. A name that any pattern matches, ignoring case, is protected: it needs a signature by
+ * a key whose own pattern matches it exactly.
  *
  * Thread: any, once the list is complete. */
 #pragma once

@@ -65,12 +65,8 @@ bool image_hides_blob(const struct http_job *job, const char *word,
     if (!parse_reference(job, word, name, version))
         return false;
     im = catalogue_find(c, name, version, &(bool){false});
-    if (im != NULL)
-        return !hash_equal(&im->hash, hash);
-    /* The pattern "*" must not hide the tags that have nothing to do with images. */
-    return copies_parse_tag(word, name, version) ||
-           catalogue_find(c, name, IMAGE_LATEST, &(bool){false}) != NULL ||
-           catalogue_find_refused(c, name, NULL) != NULL;
+    /* A member can delete all versions, and set a tag on this node. */
+    return im == NULL || !hash_equal(&im->hash, hash);
 }
 
 /* ---- on the loop: signatures ----------------------------------------------*/

@@ -118,8 +118,8 @@ void image_explain_refusal(struct http_job *job, const char *name,
 /* [loop] Is the tag or file name "NAME:VERSION" or "image:NAME:VERSION", with a protected name?
  * Other nodes must then not be asked for it. */
 bool image_protects_word(const struct http_job *job, const char *word);
-/* [loop] Would this local blob, if it were found by that word, pass for a signed image that has other
- * content? */
+/* [loop] Would this local blob, if it were found by that word, pass for a signed image that is
+ * missing or has other content? */
 bool image_hides_blob(const struct http_job *job, const char *word,
                       const struct hash *hash);
 

@@ -169,6 +169,15 @@ describe('signed versions', { concurrency: 3 }, () => {
     assert.equal(await statusOf(node, '/images/debian/2/disk'), 404, 'the lease ends with the key');
   });
 
+  test('neither another spelling nor a tag substitutes for a missing image', async (t) => {
+    const node = await Firnd.start(t, { args: trusting(newPublisher(t).entry('debian')) });
+    const { hash } = await node.addBytes(randomBytes(1000), { tag: 'debian:1' });
+    await writeEntry(node, `image/Debian/1/${hash}`, { size: 1000, format: 'raw' });
+    await refuses(node, ['Debian:1']);
+    for (const command of [['get'], ['images', 'get']])
+      await node.fails([...command, 'debian:1', '-o', join(tempDir(t), 'out')], code.notFound, /debian/);
+  });
+
   test('unsigned metadata does not decide between two signed contents', async (t) => {
     const ci = newPublisher(t);
     const node = await Firnd.start(t, { args: trusting(ci.entry()) });
