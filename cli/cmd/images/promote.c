@@ -47,21 +47,19 @@ static struct statement channel_statement(const struct image_ref *ref,
     return s;
 }
 
-/* Any member can choose the version behind `latest` or an unverified channel. */
-static enum err check_source(const struct signer *signer,
-                             const struct image_ref *ref, const json_t *image,
+/* Any member can choose the version behind `latest` or an unverified channel. A valid signature is
+ * not enough, because only a node that trusts the key detects a replay. */
+static enum err check_source(const struct image_ref *ref, const json_t *image,
                              struct errmsg *em)
 {
     const char *version = api_str(image, "version");
-    const json_t *item = image_signed_channel(image, ref->version);
-    struct statement source = channel_statement(ref, ref->version, image, item);
 
     if (strcmp(version, ref->version) != 0 &&
-        !signer_recognizes(signer, &source, item))
+        !signers_are_trusted(image_signed_channel(image, ref->version)))
         err_set(
             em,
-            "%s:%s has no trusted signature, so any member may have chosen its "
-            "version. To sign the channel, name the version, as in %s:%s.",
+            "The node has not verified %s:%s, so any member may have chosen "
+            "its version. To sign the channel, name the version, as in %s:%s.",
             ref->name, ref->version, ref->name, version);
     else if (json_array_size(json_object_get(image, "signatures")) == 0)
         err_set(em,
@@ -105,7 +103,7 @@ static enum err set_channel(struct cli *c, const struct signer *signer,
     struct statement s = channel_statement(ref, channel, image, NULL);
     char etag[HTTP_ETAG_SIZE] = "";
     struct path p;
-    enum err e = signer != NULL ? check_source(signer, ref, image, em) : ERR_OK;
+    enum err e = signer != NULL ? check_source(ref, image, em) : ERR_OK;
 
     image_path(&p, ref->name, channel, "");
     if (e == ERR_OK && from != NULL)

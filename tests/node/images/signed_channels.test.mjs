@@ -60,6 +60,8 @@ async function checkReplay(t, ci, member, host) {
   const rejected = await ask(host, 'PUT', '/images/debian/stable', replay);
   assert.deepEqual([rejected.status, rejected.body.code], [403, 'signature_rejected']);
   await member.api('PUT', '/images/debian/stable', { json: replay });
+  // A new signature would make the replayed version current again.
+  await member.fails(['images', 'promote', 'debian:stable', 'prod', '--sign', ci.file], code.failed, /name the version/);
   await member.api('PUT', '/images/debian/4', { json: { version: '1' } });
   const check = async () => {
     await refuses(host, /^4: it is not signed\nstable: its counter \d+ is not above \d+, which this host has already accepted$/);
