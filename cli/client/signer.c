@@ -206,6 +206,20 @@ void signer_close(struct signer *s)
     free(s);
 }
 
+bool signer_is_key_file(const struct signer *s, int fd)
+{
+    char text[KEY_FILE_SIZE] = "";
+    struct minisign_secret key;
+    bool is_same =
+        pread(fd, text, sizeof text - 1, 0) >= KEY_LINE_LEN &&
+        minisign_secret_parse(key_line(text), NULL, &key) == ERR_OK &&
+        node_id_equal(&key.public.key, &s->key.public.key);
+
+    minisign_secret_wipe(&key);
+    explicit_bzero(text, sizeof text);
+    return is_same;
+}
+
 /* ---- statements ---- */
 
 bool signers_are_trusted(const json_t *object)

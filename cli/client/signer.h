@@ -39,6 +39,9 @@ ERR_RESULT enum err signer_load_key(const char *source,
 /* Was a key given? For commands that must refuse an option in combination with signing. */
 bool signer_is_requested(const struct opts *o);
 
+/* Is the open file a key file with this signer's key, and without a password? */
+bool signer_is_key_file(const struct signer *s, int fd);
+
 /* Has the node verified one of the `signatures` of `object`, one of its responses? */
 bool signers_are_trusted(const json_t *object);
 

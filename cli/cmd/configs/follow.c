@@ -17,6 +17,7 @@
 
 #include "base/clock.h"
 #include "base/minmax.h"
+#include "cli/client/signer.h"
 #include "cli/cmd/cmd.h"
 #include "cli/cmd/configs/follow_hook.h"
 #include "cli/cmd/configs/follow_inventory.h"
@@ -107,6 +108,8 @@ static enum err run_hook(struct follower *f, const struct hook *hook,
         setenv("FIRN_FOLLOW_REVISION", number, 1) != 0 ||
         setenv("FIRN_FOLLOW_PATH", f->target.path, 1) != 0)
         return ERR_NOMEM;
+    /* The command may run published files, and every member can read its output. */
+    unsetenv(SIGNER_ENV);
     /* If the working directory is inside the path, it has moved with the previous content. */
     (void)!chdir(f->cwd);
     e = hook_run(hook, f->output, em);

@@ -55,14 +55,21 @@ static uint64_t next_counter(const struct signer *signer, const char *name,
 
 /* ---- new content ---- */
 
-static enum err hash_source(const char *path, struct listed_blob *out,
-                            struct errmsg *em)
+static enum err hash_source(const struct signer *signer, const char *path,
+                            struct listed_blob *out, struct errmsg *em)
 {
     int fd = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
     enum err e = fd >= 0 ? file_hash(fd, -1, out->hash, &out->space) : ERR_IO;
 
     if (e == ERR_IO)
         e = follow_fail_errno(path, em);
+    if (e == ERR_OK && signer_is_key_file(signer, fd)) {
+        err_set(em,
+                "%s is the publisher key, and every member could read it. Move "
+                "it out of the published folder.",
+                path);
+        e = ERR_REFUSED;
+    }
     if (fd >= 0)
         close(fd);
     return e;
@@ -70,7 +77,8 @@ static enum err hash_source(const char *path, struct listed_blob *out,
 
 /* List the entries that the node makes of the tar stream. `out` has space for all entries of `tree`,
  * and borrows their paths. */
-static enum err list_content(const struct tree_list *tree, bool is_file,
+static enum err list_content(const struct signer *signer,
+                             const struct tree_list *tree, bool is_file,
                              struct file_list *out, struct errmsg *em)
 {
     enum err e = ERR_OK;
@@ -87,13 +95,15 @@ static enum err list_content(const struct tree_list *tree, bool is_file,
             manifest_implies(&entry, &out->entries[out->len - 1]))
             out->len--;
         if (entry.kind == MANIFEST_FILE)
-            e = hash_source(tree->sources[i], &out->blobs[out->len], em);
+            e = hash_source(signer, tree->sources[i], &out->blobs[out->len],
+                            em);
         out->entries[out->len++] = entry;
     }
     return e;
 }
 
-static enum err describe_tree(const struct tree_list *tree,
+static enum err describe_tree(const struct signer *signer,
+                              const struct tree_list *tree,
                               struct statement *out, struct errmsg *em)
 {
     struct file_list list = {.entries = calloc(tree->len, sizeof *list.entries),
@@ -103,7 +113,7 @@ static enum err describe_tree(const struct tree_list *tree,
     out->is_file = tar_is_single_file(tree);
     out->mode = tar_top_mode(tree) & ~MODE_MASK;
     if (list.entries != NULL && list.blobs != NULL)
-        e = list_content(tree, out->is_file, &list, em);
+        e = list_content(signer, tree, out->is_file, &list, em);
     if (e == ERR_OK)
         e = content_hash(&list, &out->hash);
     free(list.entries);
@@ -133,7 +143,7 @@ enum err publish_sign_tree(struct cli *c, const struct signer *signer,
     struct statement s = {.kind = STATEMENT_CONFIG};
     char signature[MINISIGN_SIGNATURE_SIZE];
     json_t *history = NULL;
-    enum err e = describe_tree(tree, &s, em);
+    enum err e = describe_tree(signer, tree, &s, em);
 
     if (e == ERR_OK) {
         e = read_history(c, name, &history, em);

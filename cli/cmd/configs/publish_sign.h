@@ -11,7 +11,7 @@
 struct tree_list;
 
 /* Hash the local files of `tree`, and add their signature to the query of the PUT. The errors
- * include those of file_hash(). */
+ * include those of file_hash(), and ERR_REFUSED if one of the files is the signer's key. */
 ERR_RESULT enum err publish_sign_tree(struct cli *c,
                                       const struct signer *signer,
                                       const char *name,

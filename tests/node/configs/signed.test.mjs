@@ -222,6 +222,18 @@ test('a rollback is a new signature, and only of a revision that was signed', as
   assert.match(await member.output(['publish', '--history', 'app-back']), new RegExp(`^2\t.*\t${ci.id} \\(unverified\\)$`, 'm'));
 });
 
+test('the key reaches neither a revision nor the command of a follower', async (t) => {
+  const env = { FIRN_SIGNING_KEY: ci.text };
+  await member.fails(['publish', 'leak', folderOf({ 'a': '1', 'keys/ci.key': ci.text })], code.failed,
+    /ci\.key is the publisher key/, { env });
+  assert.equal((await get(member, 'leak')).code, 'config_not_found');
+
+  await publish(member, 'leak', other.text);
+  const { cwd } = newSite(t, 'leak');
+  await member.succeed(['follow', 'leak', 'conf', '--once', '--exec', 'env >seen'], { cwd, env });
+  assert.deepEqual(readFileSync(join(cwd, 'seen'), 'utf8').match(/^FIRN_(FOLLOW_NAME|SIGNING_KEY)/gm), ['FIRN_FOLLOW_NAME']);
+});
+
 test('a signature expires, and unchanged content renews it', async (t) => {
   const follower = newSite(t, 'app-expiring').start(host);
   await publish(member, 'app-expiring', '1', ci, '--expires', '2s', '--timeout', '1');
