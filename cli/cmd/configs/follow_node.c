@@ -118,7 +118,8 @@ enum err revision_read(struct cli *c, struct revision *r, json_int_t after,
     return r->number > 0 && text_is_hash(r->hash) ? ERR_OK : fail_response(em);
 }
 
-/* stage_revision() then verifies the written files against the list. */
+/* stage_revision() then verifies the written files against the list. A follower without keys also
+ * needs this check: between two requests, a member can give the number to an older signed revision. */
 static enum err verify_list(const struct revision *r, struct errmsg *em)
 {
     struct hash hash;
@@ -145,7 +146,7 @@ enum err revision_list(struct cli *c, struct revision *r, struct errmsg *em)
         return e != ERR_OK ? translate(e) : ERR_CANCELLED;
     if (r->is_file && (r->list.len != 1 || r->list.files != 1))
         return fail_response(em);
-    if (r->is_signed && (e = verify_list(r, em)) != ERR_OK)
+    if (*r->signature != '\0' && (e = verify_list(r, em)) != ERR_OK)
         return e;
     /* The node has fetched all files before it listed them. */
     for (size_t i = 0; i < r->list.len; i++)

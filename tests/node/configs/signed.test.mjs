@@ -162,6 +162,8 @@ test('a signature covers modes, links and empty folders, and a single file', asy
     });
     await fake.fails(['follow', 'app-tree', 'conf', '--once'], content === list ? code.failed : code.mismatch, why, site.options);
     assert.equal(site.read(), false);
+    if (content !== list)
+      await fake.fails(['follow', 'app-tree', 'keyless', '--once'], code.mismatch, why, site.options);
   }
 });
 
