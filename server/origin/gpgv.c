@@ -79,9 +79,9 @@ static enum err read_status_line(const char *line,
     return ERR_OK;
 }
 
-static enum err read_status(char *status, bool has_succeeded,
-                            char signer[static GPGV_FINGERPRINT_SIZE],
-                            struct errmsg *em)
+enum err gpgv_read_status(char *status, bool has_succeeded,
+                          char signer[static GPGV_FINGERPRINT_SIZE],
+                          struct errmsg *em)
 {
     enum err e = ERR_OK;
 
@@ -191,7 +191,8 @@ enum err gpgv_verify(const struct gpgv_config *cfg, struct buf *text,
     if (e == ERR_OK)
         e = buf_add_u8(&status, '\0');
     if (e == ERR_OK)
-        e = read_status((char *)status.ptr, p.status == 0, fingerprint, em);
+        e = gpgv_read_status((char *)status.ptr, p.status == 0, fingerprint,
+                             em);
     if (e == ERR_OK && !is_detached)
         e = read_file(p.fds[FILE_OUTPUT], text);
     for (int i = 0; i < FILE_COUNT; i++)

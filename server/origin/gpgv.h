@@ -6,6 +6,7 @@
 #pragma once
 
 #include <stdatomic.h>
+#include <stdbool.h>
 
 #include "base/buf.h"
 #include "base/err.h"
@@ -29,3 +30,9 @@ struct gpgv_config {
 ERR_RESULT enum err gpgv_verify(const struct gpgv_config *cfg, struct buf *text,
                                 char fingerprint[static GPGV_FINGERPRINT_SIZE],
                                 struct errmsg *em);
+
+/* The verdict of gpgv_verify() on the status lines of gpgv, which this function overwrites.
+ * `has_succeeded`: gpgv has exited with 0. ERR_MISMATCH */
+ERR_RESULT enum err gpgv_read_status(char *status, bool has_succeeded,
+                                     char signer[static GPGV_FINGERPRINT_SIZE],
+                                     struct errmsg *em);
