@@ -222,6 +222,18 @@ bool authors_is_forbidden(const struct doc *doc, const struct node_id *author,
            !parse_binding(doc, author, key, &(struct node_id){0});
 }
 
+bool authors_is_expired(const struct doc *doc, const struct node_id *author,
+                        uint64_t size, uint64_t timestamp_us)
+{
+    uint64_t now_us;
+
+    if (size > 0 || !authors_is_consumer(doc, author))
+        return false;
+    now_us = docs_now_us(doc->docs);
+    return now_us > timestamp_us &&
+           now_us - timestamp_us > AUTHORS_TOMBSTONE_US;
+}
+
 enum entry_fault authors_check(struct doc *doc, const struct doc_entry *e,
                                const struct node_id *from)
 {
@@ -233,6 +245,8 @@ enum entry_fault authors_check(struct doc *doc, const struct doc_entry *e,
             d->cfg.roles->refused(from, ENTRY_FORBIDDEN, d->cfg.access_arg);
         return ENTRY_FORBIDDEN;
     }
+    if (authors_is_expired(doc, &e->author, e->size, e->timestamp))
+        return ENTRY_OBSOLETE;
     if (!authors_is_consumer(doc, from))
         return ENTRY_GOOD;
     if (docs_is_consumer(d, &e->author)

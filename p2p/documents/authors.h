@@ -10,7 +10,7 @@
  * Other authors are unbound: those of former members, those that a consumer had before its
  * demotion, and custom ones. Their entries are accepted only from a full member. That is sound
  * because every node applies these rules before it stores or forwards an entry, so a full member
- * has no entry that a consumer has forged. No rule depends on an entry's timestamp, which the
+ * has no entry that a consumer has forged. No permission depends on an entry's timestamp, which the
  * author chooses.
  *
  * An entry that a consumer may not write, signed with its node key, is refused from every sender. A
@@ -39,6 +39,9 @@ struct recon_set;
 
 /* The most entries, including tombstones, that a node accepts from one consumer in one document. */
 #define AUTHORS_CONSUMER_ENTRIES 8192
+/* A consumer's tombstone expires after this time, and then no longer counts. If a node that was
+ * offline for longer restores the deleted entry, the consumer deletes that entry again. */
+#define AUTHORS_TOMBSTONE_US (UINT64_C(7) * 86400 * 1000000)
 
 /* A pending sync of one document with a full member. Times are by the loop's clock. */
 struct catch_up {
@@ -48,13 +51,18 @@ struct catch_up {
 };
 
 /* Check an entry that the peer `from` has sent; entry_check() verifies its signatures. Returns
- * ENTRY_GOOD, ENTRY_FORBIDDEN or ENTRY_UNBOUND, and reports a refusal or schedules a sync. */
+ * ENTRY_GOOD, ENTRY_FORBIDDEN, ENTRY_UNBOUND or, for an expired tombstone, ENTRY_OBSOLETE. Reports a
+ * refusal or schedules a sync. */
 enum entry_fault authors_check(struct doc *doc, const struct doc_entry *e,
                                const struct node_id *from);
 
 /* Is `author` the node key of a consumer that may not write this entry? `size` is the value's. */
 bool authors_is_forbidden(const struct doc *doc, const struct node_id *author,
                           struct slice key, uint64_t size);
+
+/* Is this a tombstone of a consumer that is older than AUTHORS_TOMBSTONE_US? */
+bool authors_is_expired(const struct doc *doc, const struct node_id *author,
+                        uint64_t size, uint64_t timestamp_us);
 
 bool authors_has_consumers(const struct docs *d);
 /* Is `id` a consumer, and `doc` a document of the cluster? */

@@ -46,7 +46,7 @@ enum entry_fault {
     ENTRY_MALFORMED, /* size zero without the hash of no bytes, or reverse */
     ENTRY_LONG,      /* its key is longer than DOC_KEY_MAX */
     ENTRY_DENIED,    /* the peer that sent it may not write the document */
-    ENTRY_OBSOLETE,  /* it describes a removed node; not an error (purge.h) */
+    ENTRY_OBSOLETE,  /* purge.h would remove it; not an error */
     ENTRY_UNBOUND,   /* a consumer relayed it; not an error (authors.h) */
     ENTRY_FORBIDDEN, /* its author is a consumer that may not write it */
     ENTRY_EXCESS,    /* its author is a consumer that has too many entries */

@@ -92,6 +92,7 @@ bool purge_ignores(struct doc *doc, struct slice key)
 
 struct purge_key {
     uint64_t size; /* of the value */
+    uint64_t timestamp_us;
     struct node_id author;
     size_t len;
     uint8_t bytes[NODE_KEY_MAX];
@@ -130,6 +131,7 @@ static enum err collect_key(const struct doc_entry *e, void *arg)
 
         k->author = e->author;
         k->size = e->size;
+        k->timestamp_us = e->timestamp;
         k->len = e->key.len;
         memcpy(k->bytes, e->key.ptr, k->len);
     }
@@ -224,7 +226,8 @@ static void on_keys_read(enum err e, void *arg)
          * bindings must be read. */
         authors_note(s->doc, &k->author, key_of(k));
         if (is_obsolete(s->doc, key_of(k)) ||
-            authors_is_forbidden(s->doc, &k->author, key_of(k), k->size))
+            authors_is_forbidden(s->doc, &k->author, key_of(k), k->size) ||
+            authors_is_expired(s->doc, &k->author, k->size, k->timestamp_us))
             memmove(&s->keys[len++], k, sizeof *k);
     }
     s->len = len;

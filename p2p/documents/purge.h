@@ -3,7 +3,7 @@
  * Only its author can delete an entry, and a removed node no longer can. Each member therefore
  * removes the entries that describe such a node from its own store (docs_shared.node_keys),
  * and ignores them when a peer that still has them sends them again. It does the same with the
- * entries that a consumer was not allowed to write (authors.h).
+ * entries that a consumer was not allowed to write, and with its expired tombstones (authors.h).
  *
  *     member list changed, or every 5 minutes -> purge_soon -> each document: purge_start
  *     purge_start: forget partners -> read keys (store) -> choose (loop) -> remove (store)

@@ -222,3 +222,42 @@ TEST(authors,
     CHECK(are_same(A, B));
     close_nodes();
 }
+
+static uint64_t count_tombstones(size_t node)
+{
+    return live_sum(&nodes[node], doc_of(node)).tombstones;
+}
+
+static void run_purge(size_t node)
+{
+    purge_start(doc_of(node));
+    RUN_UNTIL(world.loop, !doc_of(node)->purge.is_running);
+}
+
+TEST(authors, only_the_tombstones_of_a_consumer_expire)
+{
+    open_nodes(DOC_ROLE_CONSUMER);
+    put(A, copy_key(A), "{}");
+    put(A, copy_key(A), NULL);
+    put(C, copy_key(C), "{}");
+    put(C, copy_key(C), NULL);
+    sync_pair(C, A);
+    run_purge(A);
+    CHECK_EQ_U64(count_tombstones(A), 2);
+
+    for (size_t i = 0; i < NODES; i++)
+        nodes[i].ahead_us = AUTHORS_TOMBSTONE_US + 1;
+    run_purge(A);
+    CHECK_EQ_U64(count_tombstones(A), 1);
+    sync_pair(C, A);
+    CHECK_EQ_U64(count_tombstones(A), 1);
+
+    run_purge(C);
+    put(C, copy_key(C), "{}");
+    sync_pair(C, A);
+    nodes[A].ahead_us *= 3;
+    run_purge(A);
+    CHECK(has_key(A, copy_key(C)));
+    CHECK_EQ_U64(refusals, 0);
+    close_nodes();
+}
