@@ -336,6 +336,8 @@ void core_on_cluster(struct core *c, const struct core_cluster *to);
 /* There is a list of members, and this node is not on it. */
 bool core_is_foreign(const struct core *c, const struct node_id *id);
 bool core_is_consumer(const struct core *c, const struct node_id *id);
+/* Give a consumer the name of its admission, so that it cannot pose as another node. */
+void core_restore_name(const struct core *c, struct core_peer *cp);
 /* The peer's addresses changed: is it a member of the cluster now? */
 void core_update_member(struct core *c, struct core_peer *cp);
 /* Once a second: close connections without HELLO, and unwanted ones. */

@@ -477,6 +477,15 @@ bool core_is_consumer(const struct core *c, const struct node_id *id)
     return m != NULL && m->is_consumer;
 }
 
+void core_restore_name(const struct core *c, struct core_peer *cp)
+{
+    if (core_is_consumer(c, &cp->p.id)) {
+        const char *name = members_get(c->cfg.members, &cp->p.id)->name;
+
+        core_set_name(cp->p.name, name, strlen(name));
+    }
+}
+
 /* A peer is a member if it knows the cluster's secret, and is on the list if there is
  * one. Without a secret every node passes that check, so then the peer must also be
  * near: at an address that the internet does not reach, or found there by multicast. */
@@ -569,6 +578,7 @@ void core_on_cluster(struct core *c, const struct core_cluster *to)
         struct core_peer *cp = c->table[i];
 
         if (!core_is_foreign(c, &cp->p.id)) {
+            core_restore_name(c, cp);
             core_update_member(c, cp);
             /* Failures in the former cluster say nothing about this one. */
             if (c->cfg.members != NULL && to != NULL)
@@ -624,6 +634,7 @@ static void take_hello(struct core *c, struct core_peer *cp,
     cp->p.kind = PEER_FIRN;
     cp->is_try_node = false;
     core_set_name(cp->p.name, h->name.ptr, h->name.len);
+    core_restore_name(c, cp);
     core_set_name(cp->p.agent, h->agent.ptr, h->agent.len);
     cp->p.has_observed = h->has_observed;
     if (h->has_observed)

@@ -309,6 +309,7 @@ static struct core_peer *on_sighting(struct core *c, const struct core_event *e)
         return NULL;
     is_new_addr = add_addrs(c, cp, e->node, e->source);
     take_names(cp, e);
+    core_restore_name(c, cp);
     cp->p.last_seen_ms = c->wall;
     if (is_new) {
         c->stats.discovered[e->source]++;

@@ -45,6 +45,16 @@ static void add_match(struct forward_named *m, const struct node_id *id)
         m->at[m->len++] = *id;
 }
 
+/* A consumer chooses its name when it joins, so it must not hide another member. */
+static bool has_only_consumers(const struct node *n,
+                               const struct forward_named *m)
+{
+    for (size_t i = 0; i < m->len; i++)
+        if (!node_is_consumer(n, &m->at[i]))
+            return false;
+    return true;
+}
+
 static void find_matches(const struct node *n, const char *to,
                          struct forward_named *m)
 {
@@ -55,7 +65,7 @@ static void find_matches(const struct node *n, const char *to,
     if (matches_node(to, &n->key.id, n->name))
         add_match(m, &n->key.id);
     while (n->peers != NULL && (p = peers_next(n->peers, &it)) != NULL) {
-        if (!matches_node(to, &p->id, p->name))
+        if (!matches_node(to, &p->id, node_name_of(n, &p->id)))
             continue;
         if (node_is_fellow_member(n, &p->id))
             add_match(m, &p->id);
@@ -63,7 +73,8 @@ static void find_matches(const struct node *n, const char *to,
             m->known = p;
     }
     /* A member of the list may never have been seen by this node. */
-    for (it = 0; m->len == 0 && n->peers != NULL && n->cluster.now != NULL &&
+    for (it = 0; has_only_consumers(n, m) && n->peers != NULL &&
+                 n->cluster.now != NULL &&
                  (listed = members_next(n->cluster.now->members, &it)) != NULL;)
         if (peers_get(n->peers, &listed->id) == NULL &&
             matches_node(to, &listed->id, listed->name) &&
@@ -278,8 +289,8 @@ void forward_explain_no_offer(struct node *n, const char *service,
          n->cluster.now != NULL &&
          (m = members_next(n->cluster.now->members, &it)) != NULL;)
         if (!node_id_equal(&m->id, &n->key.id) &&
-            node_is_fellow_member(n, &m->id) && !node_is_online(n, &m->id) &&
-            offline++ == 0)
+            node_is_fellow_member(n, &m->id) && !m->is_consumer &&
+            !node_is_online(n, &m->id) && offline++ == 0)
             name = node_name_of(n, &m->id);
     if (offline == 1 && *name != '\0')
         err_set(why,

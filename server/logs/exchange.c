@@ -1,5 +1,6 @@
 #include "server/logs/exchange.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -212,6 +213,12 @@ static void serve_next(struct log_exchanges *xs)
     hash_bytes(&(struct hash[2]){h, HASH_EMPTY}, 2 * sizeof h, &h);
     hash_format_short(&h, xs->held.cluster);
     xs->held.max_bytes = xs->held_max_bytes;
+    /* The sender may have left while its request was queued. */
+    xs->held.has_name =
+        xs->node->cluster.now != NULL &&
+        members_is_consumer(xs->node->cluster.now->members, &xs->serving->peer);
+    snprintf(xs->held.name, sizeof xs->held.name, "%s",
+             node_name_of(xs->node, &xs->serving->peer));
     workers_submit(xs->node->workers, &xs->work);
 }
 

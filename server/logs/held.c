@@ -208,8 +208,8 @@ static enum err store_batch(struct held_logs *h, const char *folder,
 
     node_id_hex(from, hex);
     snprintf(stem, sizeof stem, "%s-%s", h->cluster, hex);
-    if (e == ERR_OK &&
-        (!read_name(folder, stem, name) || strcmp(name, m->text) != 0)) {
+    if (e == ERR_OK && (!read_name(folder, stem, name) ||
+                        (*m->text != '\0' && strcmp(name, m->text) != 0))) {
         if (mkdir(folder, 0700) == 0)
             e = io_sync_folder(h->data_dir);
         if (e == ERR_OK)
@@ -287,6 +287,8 @@ enum err held_serve(struct held_logs *h, const struct node_id *from,
 
     if (!log_message_read(request, &m) || m.type >= LOG_MSG_STORED)
         return ERR_PROTO;
+    if (m.type == LOG_MSG_SHIP && h->has_name)
+        memcpy(m.text, h->name, sizeof m.text);
     snprintf(folder, sizeof folder, "%s/" LOGS_FOLDER, h->data_dir);
     buf_init(&lines, LOG_HELD_BYTES);
     e = m.type == LOG_MSG_SHIP ? store_batch(h, folder, from, &m)

@@ -21,6 +21,9 @@ struct held_logs {
     const char *data_dir; /* borrowed */
     char cluster[HASH_SHORT_SIZE];
     uint64_t max_bytes; /* of all senders */
+    /* If set, a batch is filed under `name` instead of the name that its sender claims. */
+    bool has_name;
+    char name[LOG_TEXT_SIZE];
     /* ---- */
     bool is_measured;
     uint64_t bytes; /* an upper bound of the space in use */

@@ -582,6 +582,9 @@ bool node_may_access_doc(const struct doc_access *a, void *arg)
         .has_ticket = a->is_write || a->is_chosen || has_doc_ticket(n, a->doc)};
 
     if (a->is_write) {
+        /* The documents of the next cluster exist before its member list applies. */
+        if (a->is_shared && n->cluster.is_superseded)
+            return false;
         if (peer.cluster == ACL_CLUSTER_SECRET && has_unlinked_members(n))
             peer.standing = ACL_MEMBER;
         return is_allowed(&peer, ACL_WRITE, doc);

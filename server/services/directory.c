@@ -84,10 +84,11 @@ static bool is_in_cluster(const struct node *n)
     return node_has_cluster(n) && node_is_member(n, &n->key.id);
 }
 
-static bool is_other_member(const struct directory *d, const struct node_id *id)
+/* A consumer could otherwise receive and answer the calls of any service. */
+static bool may_offer(const struct directory *d, const struct node_id *id)
 {
     return !is_self(d, id) && is_in_cluster(d->node) &&
-           node_is_member(d->node, id);
+           node_is_member(d->node, id) && !node_is_consumer(d->node, id);
 }
 
 static void read_records(struct directory *d)
@@ -100,7 +101,7 @@ static void read_records(struct directory *d)
 
         if (r->key.kind == RECORD_LINKS &&
             (r->services.len > 0 || map_get(&d->lists, id) != NULL) &&
-            is_other_member(d, id))
+            may_offer(d, id))
             set_list(d, id, r->services);
     }
 }
@@ -112,7 +113,7 @@ static void forget_non_members(struct directory *d)
     for (size_t it = 0; map_next(&d->lists, &it, &key) != NULL;) {
         struct node_id id = *(const struct node_id *)key;
 
-        if (!is_self(d, &id) && !is_other_member(d, &id))
+        if (!is_self(d, &id) && !may_offer(d, &id))
             set_list(d, &id, (struct slice){0});
     }
 }

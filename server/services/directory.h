@@ -3,6 +3,7 @@
  * A node announces the names of its services in its link record (peers/record.h), which it
  * signs. The directory reads those records, so it queries no member and needs no Raft majority.
  * It keeps the names of an offline member until the member is removed or this node restarts.
+ * The offers of consumers are ignored.
  * A node that is not a member of a cluster announces nothing, and lists only its own services.
  *
  * Thread: the loop. */

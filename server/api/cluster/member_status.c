@@ -74,7 +74,8 @@ void member_describe(struct daemon *d, const struct node_id *id,
         describe_self(n, &out->known);
     else
         presence_get(d->presence, id, &out->known);
-    if (*out->known.name == '\0' && m != NULL)
+    /* The link record of a consumer may claim any name. */
+    if (m != NULL && (*out->known.name == '\0' || m->is_consumer))
         memcpy(out->known.name, m->name, sizeof out->known.name);
     out->labels =
         out->is_self ? d->labels : catalogue_node_labels(d->images, id);

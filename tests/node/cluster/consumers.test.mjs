@@ -3,10 +3,12 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 
-import { keysOf, startCluster, untilLinked } from '../lib/cluster.mjs';
+import { admit, keysOf, startCluster, startNode, startNodes, untilLinked } from '../lib/cluster.mjs';
 import { configHelpers, report } from '../lib/configs.mjs';
 import { Firnd } from '../lib/firnd.mjs';
 import { leaderOf, untilLocal } from '../lib/kv.mjs';
+import { tempDir } from '../lib/scope.mjs';
+import { sql } from '../lib/stored.mjs';
 import { until } from '../lib/wait.mjs';
 
 const NODE = { cluster: '', discovery: ['exchange'] };
@@ -46,18 +48,58 @@ describe('consumers', { concurrency: true }, () => {
     assert.equal(await isConsumer(worker), true);
   });
 
-  test('a demoted leader hands over its vote, and its invitations end', async (t) => {
+  test('a consumer cannot take the name of another node, and leaves nothing behind', async (t) => {
+    const [a, first] = await startNodes(t, ['atlas', 'worker'], NODE);
+    await a.quiet('cluster', 'new');
+    await admit(a, first, '--consumer', '--ephemeral');
+    await first.stop();
+    const worker = await startNode(t, { ...NODE, dir: first.dir, name: 'atlas', args: ['--log.ship_level=info'] });
+    await untilLinked(a, worker);
+    const owner = { headers: { authorization: `Bearer ${a.ownerToken()}` } };
+    const nameIn = async (path) => (await a.api('GET', path, owner)).items.find(({ id }) => id === worker.id).name;
+    assert.deepEqual([await nameIn('/peers'), await nameIn('/nodes')], ['worker', 'worker']);
+    assert.equal((await a.call('GET', '/api/v1/nodes/atlas/api/v1/node', owner)).body.code, 'peer_is_self');
+    assert.equal((await a.api('GET', '/nodes/worker/api/v1/node', owner)).id, worker.id);
+
+    await a.addImage('base:1');
+    await configHelpers(t).put(a, 'web', { a: 'a' });
+    for (const path of ['images/base/1/disk', 'configs/web'])
+      await until(`the consumer serves ${path}`, async () => (await worker.call('GET', `/api/v1/${path}`)).status === 200);
+    const untilKeys = (count) => until(`the member has ${count} keys`,
+      async () => await a.metric('firn_keys_stored\\{owner="firn"\\}') === count);
+    await untilKeys(2); // the configuration and its replica
+    await report(worker, 'web', { path: '/a', revision: 1 });
+    await untilKeys(3);
+    const entries = async () =>
+      (await sql(a, "SELECT cast(key AS text) || ' by ' || lower(hex(author)) FROM doc_entries"))
+        .flat().filter((text) => text.includes(worker.id));
+    for (const prefix of ['lease/', 'node/', `${worker.id}/state`])
+      await until(`the member has ${prefix}`, async () => (await entries()).some((text) => text.startsWith(prefix)));
+    await until('the consumer has shipped its log', async () =>
+      (await a.api('GET', `/logs?node=${worker.id}`, owner)).items.length);
+
+    await worker.quiet('cluster', 'leave');
+    await untilKeys(2);
+    await until('its entries are deleted', async () => (await entries()).length === 0);
+    assert.equal((await a.api('GET', `/logs?node=${worker.id}`, owner)).shipped.name, 'worker');
+  });
+
+  test('a demoted leader hands over its vote, and its invitations and services end', async (t) => {
     const nodes = await startCluster(t, 2);
     const old = await leaderOf(nodes);
     const admin = nodes.find((node) => node !== old);
     const full = await admin.quiet('cluster', 'invite', '--reusable');
     const limited = await admin.quiet('cluster', 'invite', '--reusable', '--consumer');
     await admin.quiet('kv', 'set', 'k', 'before');
+    const offers = async () => (await admin.api('GET', '/services')).items.length;
+    await old.api('PUT', '/services/web', { json: { address: `unix:${tempDir(t)}/web.sock` } });
+    await until('the service is listed', offers);
     assert.match((await admin.cli(['cluster', 'demote', admin.id])).err, /cannot demote itself/);
 
     const { err } = await admin.cli(['cluster', 'demote', '--yes', old.id]);
     assert.match(err, /is a consumer\.\nThese invitations were revoked/);
     await until('the node knows of its demotion', () => isConsumer(old));
+    await until('its service is not listed', async () => await offers() === 0);
     await until('the node has audited its demotion', async () =>
       (await old.api('GET', '/audit?action=demoteMember')).items.length === 1);
     await until('keys can be written', async () =>
