@@ -2000,9 +2000,9 @@ paths:
       summary: Delete the old versions of an image
       description: |
         Deletes each version that is not among the `keep_last` highest, is not `latest`, has no
-        channel, is not `in_use`, and has no `overlays`. If the current channels cannot be read,
-        nothing is deleted, and the response is `503`. If a full disk has kept the node from storing
-        changes to images, the response is `507`.
+        channel, is not `in_use`, and has neither `overlays` nor `overlay_consumers`. If the current
+        channels cannot be read, nothing is deleted, and the response is `503`. If a full disk has kept
+        the node from storing changes to images, the response is `507`.
       parameters:
         - name: keep_last
           in: query
@@ -2050,6 +2050,15 @@ paths:
                         channels: {type: array, items: {$ref: "#/components/schemas/ImageWord"}}
                         in_use: {$ref: "#/components/schemas/ImageUsers"}
                         overlays: {type: array, items: {$ref: "#/components/schemas/Overlay"}}
+                        overlay_consumers:
+                          type: array
+                          description: The consumers that have an overlay of the version.
+                          items:
+                            type: object
+                            required: [node, name]
+                            properties:
+                              node: {$ref: "#/components/schemas/NodeId"}
+                              name: {type: [string, "null"]}
               example:
                 dry_run: false
                 unreported: []

@@ -699,7 +699,7 @@ static enum err demote_one(struct cli *c, const struct opts *o,
         e = cluster_find_member(json_object_get(cluster, "members"), name,
                                 &t.name, em);
     if (e == ERR_OK)
-        e = drain_confirm_loss(c, o, t.name, em);
+        e = drain_confirm_demotion(c, o, cluster, t.name, em);
     if (e == ERR_OK)
         e = thing_call(c, &t, NULL, &response, em);
     if (e == ERR_OK && c->json)
@@ -1026,11 +1026,15 @@ static const struct cmd cluster_subcommands[] = {
      .help =
          "Turn members into consumers, by name or id. A consumer downloads,\n"
          "caches and serves files and follows configurations, but cannot\n"
-         "change the cluster. The reusable invitations that admit more than\n"
-         "consumers are revoked, because the node may know them. To undo a\n"
-         "demotion, remove the node and invite it again.\n"
+         "change the cluster. The invitations that the node created or used\n"
+         "are revoked, and so are the reusable invitations that admit more\n"
+         "than consumers, because the node may know them. To undo a demotion,\n"
+         "remove the node and invite it again.\n"
          "\n"
-         "A consumer holds no replicas, so run `firn cluster drain` first.",
+         "A consumer holds no replicas. The other members copy the images "
+         "that\n"
+         "only the node has, so keep it running, or run `firn cluster drain`\n"
+         "first.",
      .options = confirm_options,
      .min_args = 1,
      .max_args = CMD_MANY,

@@ -180,42 +180,135 @@ static void warn_unchecked(const struct cli *c)
                 : "");
 }
 
+static void name_member(const json_t *member, char *out, size_t size)
+{
+    term_clean(api_str(member, *api_str(member, "name") ? "name" : "id"), out,
+               size);
+}
+
+static bool is_interactive(const struct opts *o)
+{
+    return !opts_has(o, "yes") && term_is_tty(stdin) && term_is_tty(stderr);
+}
+
+/* Returns the question to ask after the warnings, or NULL if the cluster loses nothing. */
+static const char *warn_about_loss(struct cli *c, const char *id,
+                                   const char *name)
+{
+    json_t *drain = NULL;
+    char heading[160];
+    bool loses_images, loses_configs;
+
+    if (call_drain(c, "GET", id, &drain, NULL) != ERR_OK)
+        warn_unchecked(c);
+    loses_images = api_u64(drain, "at_risk", 0) > 0;
+    if (loses_images)
+        print_loss(drain, name);
+    json_decref(drain);
+    snprintf(heading, sizeof heading,
+             "Warning: without %s, no online member has these configurations:",
+             name);
+    loses_configs = check_configs(c, id, heading) > 0;
+    if (loses_images)
+        return "Continue without these images?";
+    return loses_configs ? "Continue without these configurations?" : NULL;
+}
+
 enum err drain_confirm_loss(struct cli *c, const struct opts *o, const char *id,
                             struct errmsg *em)
 {
-    json_t *cluster = NULL, *drain = NULL;
+    json_t *cluster = NULL;
     const json_t *member = NULL;
-    char name[80], heading[160];
-    bool loses_images, loses_configs;
+    const char *question = NULL;
+    char name[80];
     enum err e = ERR_OK;
 
     if (api_call(c, "GET", CLUSTER_PATH, NULL, &cluster, NULL) == ERR_OK &&
         has_state(cluster, "member"))
         member = find_leaver(cluster, id);
-    if (member != NULL &&
-        call_drain(c, "GET", api_str(member, "id"), &drain, NULL) != ERR_OK)
-        warn_unchecked(c);
-    term_clean(api_str(member, *api_str(member, "name") ? "name" : "id"), name,
-               sizeof name);
-    loses_images = api_u64(drain, "at_risk", 0) > 0;
-    if (loses_images)
-        print_loss(drain, name);
-    snprintf(heading, sizeof heading,
-             "Warning: without %s, no online member has these configurations:",
-             name);
-    loses_configs =
-        member != NULL && check_configs(c, api_str(member, "id"), heading) > 0;
-    if ((loses_images || loses_configs) && !opts_has(o, "yes") &&
-        term_is_tty(stdin) && term_is_tty(stderr) &&
-        !cluster_confirm(loses_images
-                             ? "Continue without these images?"
-                             : "Continue without these configurations?")) {
+    name_member(member, name, sizeof name);
+    if (member != NULL)
+        question = warn_about_loss(c, api_str(member, "id"), name);
+    if (question != NULL && is_interactive(o) && !cluster_confirm(question)) {
         err_set(em, "%s is still a member of the cluster.", name);
         e = ERR_CANCELLED;
     }
-    json_decref(drain);
     json_decref(cluster);
     return e;
+}
+
+/* ---- before a demotion --------------------------------------------------*/
+
+#define VOTERS_MIN 3 /* with fewer possible voters, a cluster has one */
+
+static bool may_vote(const json_t *member)
+{
+    return !json_is_true(json_object_get(member, "consumer")) &&
+           strcmp(api_str(member, "role"), "ephemeral") != 0;
+}
+
+/* Returns true after a warning. */
+static bool warn_about_voters(const json_t *cluster, const json_t *member,
+                              const char *name)
+{
+    const json_t *m;
+    size_t i, count = 0;
+
+    json_array_foreach(json_object_get(cluster, "members"), i, m) count +=
+        may_vote(m);
+    if (!may_vote(member) || count > VOTERS_MIN)
+        return false;
+    fprintf(stderr,
+            "Warning: with %s as a consumer, the cluster has only one voter. "
+            "While that\nvoter is offline, no key, channel, configuration or "
+            "shared setting can be changed.\n",
+            name);
+    return true;
+}
+
+/* A consumer still serves its files, so the members copy them after the demotion. */
+static void note_copying(struct cli *c, const char *id, const char *name)
+{
+    json_t *drain = NULL;
+
+    if (call_drain(c, "GET", id, &drain, NULL) != ERR_OK)
+        warn_unchecked(c);
+    if (api_u64(drain, "at_risk", 0) > 0 || check_configs(c, id, NULL) > 0)
+        cli_note(c,
+                 "Some images or configurations are only on %s. Keep it "
+                 "running until the other members have copied them.",
+                 name);
+    json_decref(drain);
+}
+
+enum err drain_confirm_demotion(struct cli *c, const struct opts *o,
+                                const json_t *cluster, const char *id,
+                                struct errmsg *em)
+{
+    const json_t *member = find_leaver(cluster, id);
+    bool has_warned;
+    char name[80];
+
+    /* The node refuses to demote itself, and a consumer stays as it is. */
+    if (member == NULL || json_is_true(json_object_get(member, "self")) ||
+        json_is_true(json_object_get(member, "consumer")))
+        return ERR_OK;
+    name_member(member, name, sizeof name);
+    has_warned = warn_about_voters(cluster, member, name);
+    if (!has_state(member, "offline")) {
+        note_copying(c, id, name);
+    } else {
+        fprintf(stderr,
+                "Warning: %s is offline. Its changes that have not reached "
+                "another member will stay on that node.\n",
+                name);
+        (void)warn_about_loss(c, id, name);
+        has_warned = true;
+    }
+    if (!has_warned || !is_interactive(o) || cluster_confirm("Continue?"))
+        return ERR_OK;
+    err_set(em, "%s was not demoted.", name);
+    return ERR_CANCELLED;
 }
 
 /* ---- the command --------------------------------------------------------*/

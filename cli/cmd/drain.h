@@ -30,3 +30,9 @@ extern const struct opt drain_options[];
  * route, and the removal itself reports any other error. */
 ERR_RESULT enum err drain_confirm_loss(struct cli *c, const struct opts *o,
                                        const char *id, struct errmsg *em);
+
+/* The same before the demotion of the member `id`, which also warns about a loss of voters.
+ * `cluster` is the response of GET /cluster. */
+ERR_RESULT enum err drain_confirm_demotion(struct cli *c, const struct opts *o,
+                                           const json_t *cluster,
+                                           const char *id, struct errmsg *em);

@@ -245,6 +245,25 @@ static void note_trouble(struct cli *c)
     json_decref(v);
 }
 
+/* The values are keys of the cluster, which neither a consumer nor a forwarded request may write.
+ * `label` selects the node that has refused, or is NULL if the options select the nodes. */
+static void advise_after_refusal(const struct cli *c, const char *label,
+                                 struct errmsg *em)
+{
+    if (strcmp(c->problem, "only_here") == 0 && c->node != NULL)
+        err_set(em,
+                "Settings cannot be changed through another node.\n"
+                "Run the command without --node%s%.80s.",
+                label != NULL ? ", and with --label=" : "",
+                label != NULL ? label : "");
+    else if (strcmp(c->problem, "cluster_consumer") == 0 && label != NULL)
+        err_set(em,
+                "This node is a consumer, so it cannot store settings.\n"
+                "Edit its configuration file, or run the command on a member "
+                "that is not a consumer, with --label=%.80s.",
+                label);
+}
+
 static enum err change_settings(struct cli *c, const struct opts *o,
                                 bool is_removed, struct errmsg *em)
 {
@@ -265,6 +284,9 @@ static enum err change_settings(struct cli *c, const struct opts *o,
         e = json_is_null(label) ? send_changes(c, NULL, values, &answer, em)
                                 : send_trimmed(c, json_string_value(label),
                                                values, is_removed, &answer, em);
+    if (e != ERR_OK && label != NULL)
+        advise_after_refusal(
+            c, opts_has(o, "label") ? NULL : json_string_value(label), em);
     json_array_foreach(json_object_get(answer, "at_start"), i, name) cli_note(
         c, "%s takes effect when firnd restarts", json_string_value(name));
     if (e == ERR_OK)

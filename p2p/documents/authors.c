@@ -42,6 +42,11 @@ bool authors_is_consumer(const struct doc *doc, const struct node_id *id)
     return doc->shared != NULL && docs_is_consumer(doc->docs, id);
 }
 
+bool doc_is_limited(const struct doc *doc)
+{
+    return authors_is_consumer(doc, &doc->docs->cfg.self);
+}
+
 /* ---- bindings ----------------------------------------------------------*/
 
 /* Is this an entry in which the node `signer` names its author? */

@@ -670,13 +670,14 @@ void doc_get_info(const struct doc *doc, struct doc_info *out)
     struct doc_sync_peer peers[PARTNERS_MAX];
     size_t len = doc_sync_peers(doc, peers, PARTNERS_MAX);
 
-    *out = (struct doc_info){.id = doc->row.id,
-                             .name = doc->row.name,
-                             .may_write = doc->may_write,
-                             .is_shared = doc->shared != NULL,
-                             .created_ms = doc->row.created_ms,
-                             .synced_ms = doc->row.synced_ms,
-                             .contents_missing = doc->contents.by_hash.len};
+    *out =
+        (struct doc_info){.id = doc->row.id,
+                          .name = doc->row.name,
+                          .may_write = doc->may_write && !doc_is_limited(doc),
+                          .is_shared = doc->shared != NULL,
+                          .created_ms = doc->row.created_ms,
+                          .synced_ms = doc->row.synced_ms,
+                          .contents_missing = doc->contents.by_hash.len};
     for (size_t i = 0; i < len; i++) {
         out->neighbors += peers[i].is_neighbor;
         out->syncing += peers[i].is_syncing;

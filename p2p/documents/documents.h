@@ -180,6 +180,8 @@ void docs_check_access(struct docs *d);
 
 /* Is this node a consumer? NULL stands for the local node. */
 bool docs_is_consumer(const struct docs *d, const struct node_id *id);
+/* Is the local node a consumer, and `doc` a document of the cluster? */
+bool doc_is_limited(const struct doc *doc);
 
 /* ---- documents ---------------------------------------------------------*/
 

@@ -314,7 +314,7 @@ enum err doc_share(const struct doc *doc, bool may_write,
 {
     struct doc_ticket *t;
 
-    if (may_write && !doc->may_write)
+    if (may_write && (!doc->may_write || doc_is_limited(doc)))
         return ERR_ACCESS;
     t = calloc(1, sizeof *t);
     *out = malloc(DOC_TICKET_TEXT_SIZE);

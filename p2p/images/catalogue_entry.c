@@ -414,6 +414,7 @@ static bool parse_lease(struct catalogue_record *r, json_t *metadata)
     const char *use = json_string_value(json_object_get(metadata, "use"));
 
     r->read_ms = (uint64_t)read_ms;
+    r->has_overlay = json_is_true(json_object_get(metadata, "overlay"));
     r->use =
         (struct use_report){.used_ms = used_ms > 0 ? (uint64_t)used_ms : 0};
     for (enum use_kind k = USE_RECENT; k <= USE_OPEN && use != NULL; k++)

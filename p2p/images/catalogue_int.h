@@ -102,6 +102,7 @@ struct catalogue_record {
     struct ranges boot;             /* BOOT */
     uint64_t read_ms;               /* LEASE: wall clock */
     struct use_report use;          /* LEASE */
+    bool has_overlay;               /* LEASE: of a consumer's overlay */
     struct progress_list *progress; /* PROGRESS; owned */
     struct registered_overlay *overlay; /* OVERLAY; owned */
     char channel[IMAGE_NAME_SIZE];      /* CHANNEL: points to image.version */

@@ -217,7 +217,9 @@ static void count_shortage(struct copies *k, const struct image *im,
         copies_schedule_soon(k);
     if (count->is_unreadable)
         count_unreadable(s, im->name, im->version);
-    if (!count->is_short)
+    /* The members report a shortage. A consumer cannot repair one, and may list versions and
+     * policies from before its demotion that no member has. */
+    if (!count->is_short || survey_is_consumer(&k->survey, &k->cfg.self))
         return;
     if (s->underreplicated == 0 || count->online < s->worst_online) {
         s->worst_online = count->online;

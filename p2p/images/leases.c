@@ -547,6 +547,19 @@ static void write_entry(struct leases *l, const char *key, const char *json)
     catalogue_write(l->cfg.catalogue, key, json, end_call, l);
 }
 
+/* A consumer cannot publish its registrations, so its lease reports them. */
+static bool reports_overlay(const struct leases *l,
+                            const struct disk_address *a)
+{
+    const struct overlay_filter f = {.name = a->name,
+                                     .version = a->version,
+                                     .hash = &a->hash,
+                                     .is_own = true};
+
+    return catalogue_is_consumer(l->cfg.catalogue) &&
+           next_overlay(l, f, &(size_t){0}) != NULL;
+}
+
 /* Twins share one catalogue entry. The entry's timestamps do not go back, so the entry remembers
  * the use under an earlier lease.
  *
@@ -558,7 +571,8 @@ static void publish_lease(struct leases *l, struct lease *lease)
     const struct lease *twin = find_twin(l, lease);
     struct use_report use = joint_report(lease, twin);
     const struct catalogue_record *r;
-    char key[CATALOGUE_KEY_MAX + 1], json[96];
+    char key[CATALOGUE_KEY_MAX + 1], json[128];
+    bool has_overlay = reports_overlay(l, a);
     char hash[HASH_TEXT_SIZE], self[NODE_ID_HEX_SIZE];
     uint64_t now = loop_now_ms(l->cfg.loop);
     struct hash id;
@@ -579,7 +593,8 @@ static void publish_lease(struct leases *l, struct lease *lease)
         r->use.used_ms <= clock_wall_ms())
         use.used_ms = r->use.used_ms;
     if (r != NULL && is_current(r->read_ms) && r->read_ms >= lease->read_ms &&
-        r->use.kind == use.kind && r->use.used_ms == use.used_ms)
+        r->use.kind == use.kind && r->use.used_ms == use.used_ms &&
+        r->has_overlay == has_overlay)
         return;
     if (now < lease->quiet_ms) {
         l->is_publication_due = true;
@@ -587,8 +602,10 @@ static void publish_lease(struct leases *l, struct lease *lease)
         return;
     }
     snprintf(json, sizeof json,
-             "{\"read_ms\":%" PRIu64 ",\"used_ms\":%" PRIu64 ",\"use\":\"%s\"}",
-             lease->read_ms, use.used_ms, lease_use_names[use.kind]);
+             "{\"read_ms\":%" PRIu64 ",\"used_ms\":%" PRIu64
+             ",\"use\":\"%s\"%s}",
+             lease->read_ms, use.used_ms, lease_use_names[use.kind],
+             has_overlay ? ",\"overlay\":true" : "");
     lease->quiet_ms = now + QUIET_MS;
     write_entry(l, key, json);
 }
@@ -643,7 +660,7 @@ static enum err find_removed(struct leases *l, struct map *out)
     enum err e = ERR_OK;
 
     while (e == ERR_OK && (r = next_entry(l, &it)) != NULL)
-        if (is_current(r->read_ms) &&
+        if ((is_current(r->read_ms) || r->has_overlay) &&
             (r->is_own || !l->cfg.catalogue->is_guarded) &&
             catalogue_entry(l->cfg.catalogue, r->image.name, r->image.version,
                             &r->image.hash) == NULL)

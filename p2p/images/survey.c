@@ -190,17 +190,19 @@ struct assignment survey_image(struct survey *s, const struct image *im)
     const struct catalogue_record *r = NULL;
     struct placement_policy policy;
     bool follows_usage = usage_survey(s, im);
-    bool is_on_consumer = false;
+    bool is_on_consumer = false, is_local = false;
     struct assignment a;
 
     s->holders_len = 0;
     while ((r = catalogue_next_copy(s->catalogue, im, r)) != NULL) {
         size_t node = roster_find(&s->roster, &r->node);
 
-        if (node != ROSTER_NONE)
+        if (node != ROSTER_NONE) {
             s->holders[s->holders_len++] = node;
-        else
-            is_on_consumer |= survey_is_consumer(s, &r->node);
+        } else if (survey_is_consumer(s, &r->node)) {
+            is_on_consumer = true;
+            is_local |= node_id_equal(&r->node, &s->self_id);
+        }
     }
     a = assignment_make(
         &s->roster,
@@ -218,7 +220,8 @@ struct assignment survey_image(struct survey *s, const struct image *im)
         a.count.unreported = s->unreported;
     else if (survey_is_new(s, im))
         a.count.is_short = false;
-    a.count.is_unreadable =
-        a.sources == 0 && !survey_is_new(s, im) && !has_online_pin(s, im);
+    /* The copy of a consumer is no replica, but that consumer can read it. */
+    a.count.is_unreadable = a.sources == 0 && !is_local &&
+                            !survey_is_new(s, im) && !has_online_pin(s, im);
     return a;
 }

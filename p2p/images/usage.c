@@ -46,6 +46,24 @@ bool usage_next_user(const struct survey *s, const struct image *im,
     return false;
 }
 
+const struct node_id *
+usage_next_overlay_consumer(const struct survey *s, const struct image *im,
+                            const struct catalogue_record **position)
+{
+    const struct catalogue_record *r = *position;
+
+    while ((r = catalogue_next_lease(s->catalogue, im->name, r)) != NULL) {
+        if (r->is_read && r->has_overlay &&
+            hash_equal(&r->image.hash, &im->hash) &&
+            strcmp(r->image.version, im->version) == 0 &&
+            survey_is_consumer(s, &r->node)) {
+            *position = r;
+            return &r->node;
+        }
+    }
+    return NULL;
+}
+
 /* ---- the policy ---------------------------------------------------------- */
 
 bool usage_get_policy(const struct catalogue *c, const char *name,

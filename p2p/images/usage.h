@@ -42,6 +42,13 @@ struct image_user {
 bool usage_next_user(const struct survey *s, const struct image *im,
                      struct image_user *user);
 
+/* Iterate over the consumers that have an overlay of this version with this content. Like a
+ * registration, the report counts while its node is a member. Start with *position = NULL. Returns
+ * NULL at the end. The iteration must finish within one loop callback. */
+const struct node_id *
+usage_next_overlay_consumer(const struct survey *s, const struct image *im,
+                            const struct catalogue_record **position);
+
 struct usage_policy {
     struct placement_policy minimum; /* never PLACEMENT_ALL */
     uint64_t unused_after_ms;        /* whole seconds */

@@ -309,6 +309,8 @@ void core_update_looking(struct core *c);
 void core_update_state(struct core *c, struct core_peer *cp);
 /* Set the last error, for people. `text` may be NULL. */
 void core_set_error(struct core_peer *cp, enum err e, const char *text);
+/* Clear the last error if it is ERR_ACCESS: the peer closed a link with NODE_CLOSE_REMOVED. */
+void core_forget_refusal(struct core_peer *cp);
 /* Was it connected, and should it come back? */
 void core_set_lost(struct core *c, struct core_peer *cp, bool is_lost);
 

@@ -170,6 +170,14 @@ void core_set_error(struct core_peer *cp, enum err e, const char *text)
     snprintf(cp->p.last_error, sizeof cp->p.last_error, "%s", text);
 }
 
+void core_forget_refusal(struct core_peer *cp)
+{
+    if (cp->p.last_err != ERR_ACCESS)
+        return;
+    cp->p.last_err = ERR_OK;
+    cp->p.last_error[0] = '\0';
+}
+
 /* ---- closing ------------------------------------------------------------*/
 
 struct core_conn *core_conn(const struct core *c, uint64_t number)
@@ -581,8 +589,10 @@ void core_on_cluster(struct core *c, const struct core_cluster *to)
             core_restore_name(c, cp);
             core_update_member(c, cp);
             /* Failures in the former cluster say nothing about this one. */
-            if (c->cfg.members != NULL && to != NULL)
+            if (c->cfg.members != NULL && to != NULL) {
                 backoff_reset(&cp->p.backoff);
+                core_forget_refusal(cp);
+            }
             if (c->cfg.members != NULL && cp->p.conn == 0 &&
                 (to != NULL || !is_silent(cp)))
                 core_dial_at(c, cp, c->now);
@@ -701,6 +711,7 @@ void core_on_hello(struct core *c, struct core_conn *conn,
     c->links_len++;
     cp->p.conn = conn->number;
     cp->is_handover = false;
+    core_forget_refusal(cp);
     set_present(cp, conn);
     take_hello(c, cp, h);
     core_cancel_dial(c, cp);
@@ -726,7 +737,11 @@ static void on_peer_left(struct core *c, struct core_peer *cp,
 
     if (text == NULL || text[0] == '\0')
         text = node_close_text((enum node_close)e->code);
-    core_set_error(cp, ERR_CLOSED, text);
+    /* A refusal is outdated if the peer has accepted another connection meanwhile. */
+    if (e->code != NODE_CLOSE_REMOVED)
+        core_set_error(cp, ERR_CLOSED, text);
+    else if (cp->p.conn == 0)
+        core_set_error(cp, ERR_ACCESS, text);
     cp->has_left = e->code != NODE_CLOSE_UNWANTED;
     cp->is_failed = false;
     cp->is_handover &= has_greeting(cp);

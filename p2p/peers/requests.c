@@ -131,6 +131,7 @@ static enum err result_of(const struct peer *peer)
 {
     switch (peer->last_err) {
     case ERR_CLOSED: /* it was reachable, but closed the connection */
+    case ERR_ACCESS:
     case ERR_RESET:
     case ERR_PROTO:
         return ERR_REFUSED;

@@ -1103,8 +1103,8 @@ enum err cluster_check_demotion(const struct node *n, const struct node_id *id,
                             FEATURE_LEVEL_CONSUMERS, em);
     if (!node_id_equal(id, &n->key.id))
         return ERR_OK;
-    err_set(em, "A node cannot demote itself. Run the command on another "
-                "permanent member.");
+    err_set(em, "A node cannot demote itself. Run `firn cluster demote` on "
+                "another permanent member.");
     return ERR_ACCESS;
 }
 
@@ -1137,7 +1137,7 @@ enum err cluster_demote(struct node *n, const struct node_id *id,
     if (e == ERR_CONFLICT) {
         err_set(em,
                 "The node has admitted more than %d of the current members. "
-                "Remove some of them first.",
+                "Remove some of them first with `firn cluster remove`.",
                 MEMBERS_MAX);
         return ERR_ACCESS;
     }

@@ -7,13 +7,35 @@
 
 #define WHY_SIZE 1024
 
+/* Name the first overlay of a version, and count the others. A consumer reports no path. */
+static void describe_overlays(const json_t *item, char *out, size_t size)
+{
+    const json_t *all = json_object_get(item, "overlays");
+    const json_t *consumers = json_object_get(item, "overlay_consumers");
+    const json_t *first = json_array_get(all, 0);
+    const json_t *consumer = json_array_get(consumers, 0);
+    size_t count = json_array_size(all) + json_array_size(consumers);
+    char more[32] = "";
+
+    if (count > 1)
+        snprintf(more, sizeof more, " and %zu more", count - 1);
+    if (first != NULL)
+        snprintf(out, size, "the overlay %s on %s%s", api_str(first, "path"),
+                 image_overlay_node(first), more);
+    else
+        snprintf(out, size, "an overlay on the consumer %s%s",
+                 api_str(consumer,
+                         *api_str(consumer, "name") != '\0' ? "name" : "node"),
+                 more);
+}
+
 /* Append one reason, such as "channel", in words. */
 static void add_reason(const json_t *item, const char *reason, unsigned last,
                        char out[static WHY_SIZE])
 {
     size_t len = strlen(out), left = WHY_SIZE - len;
     const char *gap = len > 0 ? "; " : "";
-    char names[400];
+    char names[WHY_SIZE - 32];
 
     if (strcmp(reason, "last") == 0 && last > 1) {
         snprintf(out + len, left, "%sone of the last %u versions", gap, last);
@@ -28,14 +50,8 @@ static void add_reason(const json_t *item, const char *reason, unsigned last,
         (void)image_users(item, IMAGE_IN_USE, names, sizeof names);
         snprintf(out + len, left, "%sin use on %s", gap, names);
     } else if (strcmp(reason, "overlay") == 0) {
-        const json_t *all = json_object_get(item, "overlays");
-        const json_t *first = json_array_get(all, 0);
-
-        snprintf(names, sizeof names, " and %zu more",
-                 json_array_size(all) - 1);
-        snprintf(out + len, left, "%sthe base of the overlay %s on %s%s", gap,
-                 api_str(first, "path"), image_overlay_node(first),
-                 json_array_size(all) > 1 ? names : "");
+        describe_overlays(item, names, sizeof names);
+        snprintf(out + len, left, "%sthe base of %s", gap, names);
     } else {
         snprintf(out + len, left, "%s%s", gap, reason);
     }

@@ -7,7 +7,7 @@
 #include "server/http/routes.h"
 
 /* What the first argument of the path must be for the refusal to apply. */
-enum refused_target { ANY_TARGET, OTHER_NODE, SHARED_DOCUMENT };
+enum refused_target { ANY_TARGET, OTHER_NODE };
 
 static const struct refused_route {
     const char *operation;
@@ -45,9 +45,6 @@ static const struct refused_route {
     {"postToService", "offer or call services"},
     {"putService", "offer or call services"},
     {"putToService", "offer or call services"},
-    {"deleteDocValue", "write shared documents", SHARED_DOCUMENT},
-    {"putDocValue", "write shared documents", SHARED_DOCUMENT},
-    {"writeDocEntries", "write shared documents", SHARED_DOCUMENT},
     {"removeMember", "remove other members", OTHER_NODE},
     {"deleteFromNode", "call other nodes", OTHER_NODE},
     {"getFromNode", "call other nodes", OTHER_NODE},
@@ -70,10 +67,14 @@ static bool is_refused(const struct refused_route *r, const struct call *c)
 {
     if (strcmp(r->operation, c->route->id) != 0)
         return false;
-    if (r->target == SHARED_DOCUMENT)
-        return strcmp(c->args[0], NODE_DOC_METADATA) == 0 ||
-               strcmp(c->args[0], NODE_DOC_CONFIG) == 0;
     return r->target == ANY_TARGET || !names_node(c->args[0], c->daemon->node);
+}
+
+void reply_consumer(struct call *c, const char *action)
+{
+    reply_problem(c, PROBLEM_CLUSTER_CONSUMER,
+                  "The node %s is a consumer, so it cannot %s.",
+                  c->daemon->node->name, action);
 }
 
 bool call_check_consumer(struct call *c)
@@ -88,9 +89,7 @@ bool call_check_consumer(struct call *c)
 
         if (!is_refused(r, c))
             continue;
-        reply_problem(c, PROBLEM_CLUSTER_CONSUMER,
-                      "The node %s is a consumer, so it cannot %s.", n->name,
-                      r->action);
+        reply_consumer(c, r->action);
         return false;
     }
     return true;

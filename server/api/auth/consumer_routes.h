@@ -10,3 +10,7 @@ struct call;
 
 /* Returns false after replying, if this node is a consumer and cannot serve the call's route. */
 bool call_check_consumer(struct call *c);
+
+/* Reply that this node is a consumer. `action` completes "it cannot ...". A handler needs this if
+ * the refusal depends on the object, or if the node learns of its demotion during the call. */
+void reply_consumer(struct call *c, const char *action);

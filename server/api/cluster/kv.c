@@ -12,6 +12,7 @@
 #include "base/loop.h"
 #include "base/text.h"
 #include "raft/kv_txn.h"
+#include "server/api/auth/consumer_routes.h"
 #include "server/api/auth/name_rules.h"
 #include "server/api/long_poll.h"
 #include "server/api/routes.h"
@@ -250,6 +251,9 @@ void reply_kv_err(struct call *c, const struct http_job *job)
     case ERR_UNSUPPORTED:
         reply_problem(c, PROBLEM_NO_CLUSTER,
                       "consistent keys require a cluster with a member list");
+        break;
+    case ERR_ACCESS:
+        reply_consumer(c, "change keys");
         break;
     case ERR_UNREACHABLE:
         reply_problem(c, PROBLEM_KV_NO_MAJORITY, "%s", job->em.text);

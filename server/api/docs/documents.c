@@ -11,6 +11,7 @@
 #include "base/clock.h"
 #include "base/escape.h"
 #include "base/text.h"
+#include "server/api/auth/consumer_routes.h"
 #include "server/api/routes.h"
 #include "server/api/share.h"
 #include "server/api/status/event_feed.h"
@@ -102,6 +103,7 @@ struct doc *doc_ref_find(struct http_job *job, struct doc_ref *ref,
         ref->text[0] != '\0' ? docs_find(job->node->docs, ref->text) : NULL;
 
     ref->is_known = doc != NULL && may_use(job, doc, action);
+    ref->is_limited = ref->is_known && doc_is_limited(doc);
     return ref->is_known ? doc : NULL;
 }
 
@@ -696,6 +698,14 @@ static void share_answered(struct call *c)
 {
     const struct doc_share_job *share = c->job;
 
+    if (share->job.err == ERR_ACCESS && share->ref.is_limited) {
+        reply_consumer(c, DOC_CONSUMER_ACTION);
+        return;
+    }
+    if (share->job.err != ERR_OK) {
+        reply_err(c, share->job.err, SUBJECT_DOC, &share->job.em);
+        return;
+    }
     reply_json(
         c, 200,
         json_with_share(json_pack("{s:s, s:s, s:o}", "ticket", share->ticket,
@@ -733,5 +743,5 @@ void handle_doc_share(struct call *c)
         json_in_refuse(&in, "format",
                        "the value must be iroh-0.35 or iroh-0.94");
     if (json_in_end(&in))
-        call_run(c, SUBJECT_DOC, share_answered);
+        call_run_any(c, share_answered);
 }

@@ -25,7 +25,8 @@ struct node;
 struct doc_ref {
     char text[DOC_NAME_MAX + 1];
     /* ---- */
-    bool is_known; /* found; ERR_NOT_FOUND has another subject */
+    bool is_known;   /* found; ERR_NOT_FOUND has another subject */
+    bool is_limited; /* see doc_is_limited() */
 };
 
 /* A string that is too long matches no document. */
@@ -83,6 +84,9 @@ bool read_author(struct call *c, bool *has, struct node_id *out);
 /* An entry's ETag is its timestamp and hash, in quotes. */
 #define ENTRY_ETAG_SIZE 90
 void entry_etag(const struct doc_etag *v, char out[static ENTRY_ETAG_SIZE]);
+
+/* What a consumer cannot do, for reply_consumer(). */
+#define DOC_CONSUMER_ACTION "write shared documents"
 
 /* Reply with the error of an entry job. The subject is the document if `ref` is
  * unknown, and `s` otherwise. */

@@ -12,6 +12,7 @@
  * length. Batches take effect in order, and a line that fails does not stop the
  * others. */
 #include "server/api/docs/entry_lines.h"
+#include "server/api/auth/consumer_routes.h"
 
 #include <inttypes.h>
 #include <pthread.h>
@@ -74,6 +75,7 @@ struct lines {
     struct line_report report;
     enum err err; /* the first error of an entire batch */
     enum subject subject;
+    bool is_limited; /* see struct doc_ref */
     struct errmsg em;
     struct decision denied;
 };
@@ -515,6 +517,7 @@ static void note_results(struct lines *l, const struct line_batch *b)
     l->err = w->job.err;
     l->em = w->job.em;
     l->denied = w->job.denied;
+    l->is_limited = w->ref.is_limited;
     l->subject = l->err == ERR_NOT_FOUND && w->ref.is_known ? SUBJECT_AUTHOR
                                                             : SUBJECT_DOC;
 }
@@ -714,6 +717,10 @@ static void reply_report(struct call *c, const struct lines *l)
 
     if (l->denied.verdict != ACL_ALLOWED) {
         reply_denied(c, l->denied);
+        return;
+    }
+    if (l->err == ERR_ACCESS && l->is_limited) {
+        reply_consumer(c, DOC_CONSUMER_ACTION);
         return;
     }
     report = line_report_json(r, l->number);

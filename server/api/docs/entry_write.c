@@ -6,6 +6,7 @@
  * written as it arrives, like a blob; the entry is written when the store has the
  * complete value. Before a large body is accepted, a job checks that the write is
  * allowed. */
+#include "server/api/auth/consumer_routes.h"
 #include "server/api/docs/documents.h"
 
 #include <inttypes.h>
@@ -240,6 +241,8 @@ void reply_doc_err(struct call *c, const struct doc_ref *ref, enum subject s)
 
     if (is_inside && s == SUBJECT_DOC_KEY)
         reply_no_key(c);
+    else if (job->err == ERR_ACCESS && ref->is_limited)
+        reply_consumer(c, DOC_CONSUMER_ACTION);
     else
         reply_err(c, job->err, is_inside ? s : SUBJECT_DOC, &job->em);
 }

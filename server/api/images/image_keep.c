@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "images/copies.h"
+#include "images/usage.h"
 #include "server/api/cluster/kv.h"
 #include "server/api/images/images.h"
 #include "server/api/routes.h"
@@ -105,6 +106,27 @@ static json_t *list_overlays(const struct keep_job *k, const struct image *im,
     return all;
 }
 
+/* The consumers that have an overlay of any content of a version. */
+static json_t *list_overlay_consumers(const struct keep_job *k,
+                                      const struct image *im, size_t it)
+{
+    const struct daemon *d = k->job.daemon;
+    json_t *all = json_array();
+    const struct image *side;
+
+    while (is_same_version(im, side = catalogue_next(d->images, &it))) {
+        const struct catalogue_record *at = NULL;
+        const struct node_id *id;
+
+        while ((id = usage_next_overlay_consumer(copies_survey(d->copies), side,
+                                                 &at)) != NULL)
+            all = json_push(
+                all, json_pack("{s:o, s:o}", "node", json_node_id(id), "name",
+                               json_text(node_name_of(d->node, id))));
+    }
+    return all;
+}
+
 /* Returns NULL if memory runs out. The version is to be deleted if "reasons" is empty. */
 static json_t *judge(const struct keep_job *k, const struct image *im,
                      size_t it)
@@ -112,6 +134,7 @@ static json_t *judge(const struct keep_job *k, const struct image *im,
     struct catalogue *c = k->job.daemon->images;
     json_t *users = list_users(k, im, it);
     json_t *overlays = list_overlays(k, im, it);
+    json_t *consumers = list_overlay_consumers(k, im, it);
     json_t *channels = json_array(), *reasons = json_array();
     const char *channel;
 
@@ -126,12 +149,13 @@ static json_t *judge(const struct keep_job *k, const struct image *im,
         reasons = json_push(reasons, json_string("channel"));
     if (json_array_size(users) > 0)
         reasons = json_push(reasons, json_string("in_use"));
-    if (json_array_size(overlays) > 0)
+    if (json_array_size(overlays) + json_array_size(consumers) > 0)
         reasons = json_push(reasons, json_string("overlay"));
-    return json_pack(
-        "{s:s, s:s, s:b, s:o, s:o, s:o, s:o}", "name", im->name, "version",
-        im->version, "deleted", json_array_size(reasons) == 0, "reasons",
-        reasons, "channels", channels, "in_use", users, "overlays", overlays);
+    return json_pack("{s:s, s:s, s:b, s:o, s:o, s:o, s:o, s:o}", "name",
+                     im->name, "version", im->version, "deleted",
+                     json_array_size(reasons) == 0, "reasons", reasons,
+                     "channels", channels, "in_use", users, "overlays",
+                     overlays, "overlay_consumers", consumers);
 }
 
 /* Without a member list, the channels are entries of the catalogue, which is out of date on a node
@@ -161,7 +185,8 @@ static json_t *push_unreported(json_t *list, const struct node *n,
                         json_text(node_name_of(n, id)), "reason", reason));
 }
 
-/* The nodes whose use of images may be unknown. Call survey_nodes() first. */
+/* The nodes whose use of images may be unknown. A consumer reports its use, but is never in the
+ * roster. Call survey_nodes() first. */
 static json_t *list_unreported(const struct daemon *d)
 {
     const struct roster *r = &copies_survey(d->copies)->roster;
@@ -178,7 +203,8 @@ static json_t *list_unreported(const struct daemon *d)
          n->cluster.now != NULL &&
          (m = members_next(n->cluster.now->members, &it)) != NULL;)
         if (roster_find(r, &m->id) == ROSTER_NONE &&
-            !node_id_equal(&m->id, &n->key.id))
+            !node_id_equal(&m->id, &n->key.id) &&
+            !(m->is_consumer && node_is_online(n, &m->id)))
             list = push_unreported(list, n, &m->id,
                                    node_is_online(n, &m->id) ? "no_report"
                                                              : "offline");

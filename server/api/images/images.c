@@ -12,6 +12,7 @@
 #include "images/overlays.h"
 #include "images/usage.h"
 #include "peers/peers.h"
+#include "server/api/auth/consumer_routes.h"
 #include "server/api/blobs/blobs.h"
 #include "server/api/cluster/kv.h"
 #include "server/api/images/images.h"
@@ -533,7 +534,9 @@ void image_reply_err(struct call *c, const struct http_job *job)
         reply_kv_err(c, job);
         break;
     default:
-        reply_err(c, job->err, SUBJECT_NODE, &job->em);
+        /* The node may have learned of its demotion during the call. */
+        if (job->err != ERR_ACCESS || call_check_consumer(c))
+            reply_err(c, job->err, SUBJECT_NODE, &job->em);
         break;
     }
 }

@@ -8,7 +8,7 @@ import { configHelpers, report } from '../lib/configs.mjs';
 import { Firnd } from '../lib/firnd.mjs';
 import { leaderOf, untilLocal } from '../lib/kv.mjs';
 import { tempDir } from '../lib/scope.mjs';
-import { sql } from '../lib/stored.mjs';
+import { hasReplica, sql } from '../lib/stored.mjs';
 import { until } from '../lib/wait.mjs';
 
 const NODE = { cluster: '', discovery: ['exchange'] };
@@ -28,6 +28,23 @@ describe('consumers', { concurrency: true }, () => {
     assert.match((await worker.cli(['status'])).out, /this node is a consumer/);
     assert.match((await worker.cli(['kv', 'set', 'k', 'v'])).err,
       /is a consumer, so it cannot change keys\.\n.*not a consumer/);
+    for (const args of [['set', 'metadata', 'a', 'b'], ['rm', 'metadata', 'a'],
+      ['share', 'metadata', '--write']]) {
+      assert.match((await worker.cli(['docs', ...args])).err, /consumer, so it cannot write shared doc/);
+    }
+    assert.equal((await worker.api('GET', '/docs/metadata')).capability, 'read');
+    await worker.quiet('docs', 'share', 'metadata');
+
+    const label = `--label=id=${worker.id}`;
+    const setting = ['config', 'set', 'log.level=debug'];
+    await untilLinked(a, worker);
+    assert.match((await worker.cli(setting)).err, new RegExp(`not a consumer, with ${label}`));
+    const owner = { env: { FIRN_TOKEN: a.ownerToken() } };
+    assert.match((await a.cli(['--node', worker.id, ...setting], owner)).err,
+      new RegExp(`without --node, and with ${label}`));
+    await until('the setting is stored', async () => (await a.cli([...setting, label])).code === 0);
+    await until('the consumer applies the setting', async () =>
+      /debug/.test((await worker.cli(['config', 'ls', 'log.level'])).out));
 
     await worker.stop();
     await worker.restart({ samePort: true });
@@ -35,7 +52,7 @@ describe('consumers', { concurrency: true }, () => {
       ['PUT', 'images/base/1'], ['DELETE', 'images/base/1'], ['PUT', 'configs/site'],
       ['PATCH', 'cluster/settings'], ['POST', 'cluster/invitations'], ['PUT', 'services/web'],
       ['DELETE', `cluster/members/${a.id}`], ['POST', `cluster/members/${a.id}/demote`],
-      ['PUT', 'docs/metadata/entries/k'], ['GET', `nodes/${a.id}/api/v1/node`]]) {
+      ['GET', `nodes/${a.id}/api/v1/node`]]) {
       const { status, body } = await worker.call(method, `/api/v1/${path}`);
       assert.deepEqual([status, body.code], [403, 'cluster_consumer'], `${method} ${path}`);
     }
@@ -94,9 +111,10 @@ describe('consumers', { concurrency: true }, () => {
     const offers = async () => (await admin.api('GET', '/services')).items.length;
     await old.api('PUT', '/services/web', { json: { address: `unix:${tempDir(t)}/web.sock` } });
     await until('the service is listed', offers);
-    assert.match((await admin.cli(['cluster', 'demote', admin.id])).err, /cannot demote itself/);
+    assert.match((await admin.cli(['cluster', 'demote', admin.id])).err, /^firn: [^\n]*cannot demote itself[^\n]*\n$/);
 
     const { err } = await admin.cli(['cluster', 'demote', '--yes', old.id]);
+    assert.match(err, /has only one voter/);
     assert.match(err, /is a consumer\.\nThese invitations were revoked/);
     await until('the node knows of its demotion', () => isConsumer(old));
     await until('its service is not listed', async () => await offers() === 0);
@@ -145,6 +163,45 @@ describe('consumers', { concurrency: true }, () => {
       (await admin.cli(['kv', 'set', 'after', 'recovery'])).code === 0);
     assert.equal(await untilLocal(old, 'after'), 'recovery');
     assert.equal(await untilLocal(old, 'k'), 'before');
+  });
+
+  test('a node that was demoted while it was offline can discard its own changes', async (t) => {
+    const [a, b, node] = await startCluster(t, 3);
+    await until('three members vote', async () => (await keysOf(node)).voters.length === 3);
+    await node.stop();
+    await until('the node is offline', async () => (await memberAt(a, node)).state === 'offline');
+    assert.match((await a.cli(['cluster', 'demote', '--yes', node.id])).err,
+      /is offline\. Its changes[^]*is a consumer/);
+    await until('both members know of it', async () => (await memberAt(b, node)).consumer);
+    await Promise.all([a.stop(), b.stop()]);
+    await node.restart({ samePort: true });
+    const ghost = await node.addImage('ghost:1');
+    await until('the node has a replica', () => hasReplica(node, ghost));
+    await node.quiet('images', 'copies', 'ghost:1', '2');
+    await node.quiet('docs', 'set', 'metadata', 'ghost', '1');
+
+    // The node learns of its demotion while this write waits for a leader.
+    const write = until('the write has a result', async () => {
+      const response = await node.call('PUT', '/api/v1/cluster/kv/z', { body: '1' });
+      return response.status !== 503 && response.status !== 504 && response;
+    });
+    await Promise.all([a, b].map((member) => member.restart({ samePort: true })));
+    assert.equal((await write).body.code, 'cluster_consumer');
+    await until('the node knows of its demotion', () => isConsumer(node));
+    await until('the node is not degraded', async () =>
+      /^\[\+\]images ok/m.test(String((await node.call('GET', '/readyz?verbose')).body)));
+    assert.equal((await node.api('GET', '/images')).items[0].replicas.unreadable, false);
+
+    await node.quiet('cluster', 'leave', '--stay-closed');
+    for (const { name } of (await node.api('GET', '/docs')).items) {
+      if (/-[0-9a-f]{10}$/.test(name)) await node.quiet('docs', 'rm', '--forget', name);
+    }
+    await until('it has left', async () => !await memberAt(a, node));
+    await node.quiet('cluster', 'join', await a.quiet('cluster', 'invite', '--consumer'));
+    await a.addImage('real:1');
+    await until('the node lists only the image of the cluster', async () =>
+      (await node.api('GET', '/images')).items.map(({ name }) => name).join() === 'real');
+    assert.equal((await node.call('GET', '/api/v1/docs/metadata/entries/ghost')).status, 404);
   });
 
   test('they need feature level 4', async (t) => {

@@ -226,7 +226,16 @@ test('a consumer protects the base of its overlay with a lease', async () => {
   const json = { name: 'golden', version: '1', host: 'elsewhere', path: '/vm.qcow2' };
   const { id } = await honest.api('POST', '/overlays', { json });
   await untilKey(a, CATALOGUE, `lease/golden/1/${hash}/${honest.id}/`);
+  await a.addImage('golden:2');
+  const keep = (...flags) => a.succeed(['images', 'keep', 'golden', '--last', '1', ...flags]);
+  await until('the overlay is reported', async () =>
+    /^golden:1\tkeep\tthe base of an overlay on the consumer honest$/m.test((await keep('--dry-run')).out));
+  const { out, err } = await keep();
+  assert.match(out, /^golden:1\tkept/m);
+  assert.doesNotMatch(err, /honest/);
+
   await honest.api('DELETE', `/overlays/${id}`);
+  await until('the base is deleted', async () => /^golden:1\tdeleted/m.test((await keep()).out));
   await until('the overlay is unregistered', async () =>
     (await honest.api('GET', '/overlays?name=golden')).items.length === 0);
 });
@@ -237,7 +246,7 @@ test('a demoted member keeps its images in the cluster, and can add none', async
   const own = await node.addImage('own:1');
   const ownKey = `image/own/1/${own.hash}/`;
   await untilKey(a, CATALOGUE, `copy/own/1/${node.id}/`);
-  await a.succeed(['cluster', 'demote', 'demoted']);
+  assert.doesNotMatch((await a.succeed(['cluster', 'demote', 'demoted'])).err, /has no replica/);
   await until('a full member has a replica',
     async () => await hasReplica(a, own) || hasReplica(b, own));
   await node.stop();

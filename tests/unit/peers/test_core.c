@@ -427,6 +427,25 @@ TEST(core, a_connection_for_blobs_that_ends_says_nothing_of_the_peer)
     rig_clear(&r);
 }
 
+TEST(core, a_link_ends_the_error_of_a_refusal_as_a_non_member)
+{
+    struct rig r;
+
+    rig_init(&r);
+    rig_start(&r);
+    rig_up(&r, HIGHER, 1, true, true);
+    rig_closed(&r, 1, NODE_CLOSE_REMOVED);
+    CHECK(*rig_peer(&r, HIGHER)->last_error != '\0');
+    rig_up(&r, HIGHER, 2, true, true);
+    rig_up(&r, HIGHER, 3, false, true);
+    rig_hello(&r, 3, 1000 + HIGHER);
+    CHECK_STR(rig_peer(&r, HIGHER)->last_error, "");
+    rig_closed(&r, 2, NODE_CLOSE_REMOVED);
+    CHECK_EQ_U64(rig_state(&r, HIGHER), PEER_CONNECTED);
+    CHECK_STR(rig_peer(&r, HIGHER)->last_error, "");
+    rig_clear(&r);
+}
+
 TEST(core, one_that_says_goodbye_left_and_is_tried_again)
 {
     struct rig r;
