@@ -2045,8 +2045,8 @@ paths:
                         deleted: {type: boolean}
                         reasons:
                           type: array
-                          description: Why the version stays.
-                          items: {type: string, enum: [last, latest, channel, in_use, overlay]}
+                          description: Why the version stays. `signed` means that `last` or `latest` applies among the signed versions.
+                          items: {type: string, enum: [last, latest, signed, channel, in_use, overlay]}
                         channels: {type: array, items: {$ref: "#/components/schemas/ImageWord"}}
                         in_use: {$ref: "#/components/schemas/ImageUsers"}
                         overlays: {type: array, items: {$ref: "#/components/schemas/Overlay"}}

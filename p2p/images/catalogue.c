@@ -895,6 +895,7 @@ const char *catalogue_next_needing_channel(struct catalogue *c, size_t *it,
 
     while ((r = next_channel(c, image->name, it)) != NULL)
         if (strcmp(r->image.version, image->version) == 0 ||
+            strcmp(r->state->target.last_signed, image->version) == 0 ||
             strcmp(r->state->stored, image->version) == 0 ||
             strcmp(r->state->accepted, image->version) == 0)
             return r->channel;

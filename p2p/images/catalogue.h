@@ -200,7 +200,7 @@ const char *catalogue_next_channel(struct catalogue *c, size_t *it,
                                    const struct image *image);
 
 /* The same, but also over the refused and expired channels that name this version, and those that
- * fall back to it. */
+ * fall back to it, on this node or on hosts that protect the name. */
 const char *catalogue_next_needing_channel(struct catalogue *c, size_t *it,
                                            const struct image *image);
 /* Find a channel, even if it is refused or its version does not exist; or NULL. Valid until the

@@ -28,12 +28,16 @@ static bool parse_signature(const json_t *value, struct channel_target *out)
 bool channel_target_parse(const json_t *value, struct channel_target *out)
 {
     const char *version = get_string(value, "version");
+    const char *last_signed = get_string(value, "last_signed");
 
     if (!image_name_is_valid(version))
         return false;
-    out->revision = 0;
-    if (!parse_signature(value, out))
+    *out = (struct channel_target){0};
+    if (!parse_signature(value, out)) {
         *out = (struct channel_target){0};
+        if (image_name_is_valid(last_signed))
+            memcpy(out->last_signed, last_signed, strlen(last_signed) + 1);
+    }
     snprintf(out->version, sizeof out->version, "%s", version);
     return true;
 }
@@ -46,7 +50,8 @@ char *channel_target_format(const struct channel_target *t)
     hash_format(&t->hash, hash);
     statement_format_expiry(t->expires_s, expires);
     if (*t->signature == '\0')
-        value = json_pack("{s:s}", "version", t->version);
+        value = json_pack("{s:s, s:s*}", "version", t->version, "last_signed",
+                          *t->last_signed != '\0' ? t->last_signed : NULL);
     else
         value = json_pack("{s:s, s:s, s:I, s:s, s:s}", "version", t->version,
                           "hash", hash, "counter", (json_int_t)t->counter,
@@ -60,6 +65,7 @@ bool channel_target_equal(const struct channel_target *a,
                           const struct channel_target *b)
 {
     return strcmp(a->version, b->version) == 0 && a->revision == b->revision &&
+           strcmp(a->last_signed, b->last_signed) == 0 &&
            strcmp(a->signature, b->signature) == 0 &&
            hash_equal(&a->hash, &b->hash) && a->counter == b->counter &&
            a->expires_s == b->expires_s;

@@ -16,6 +16,9 @@
 struct channel_target {
     char version[IMAGE_NAME_SIZE]; /* "": there is no such channel */
     uint64_t revision;             /* of the channel's key in Raft; 0: none */
+    /* Of an unsigned channel, the version of its last signed move, or "". Hosts that protect the
+     * name still serve that version. */
+    char last_signed[IMAGE_NAME_SIZE];
     /* "" if the channel is unsigned; the fields below are then zero */
     char signature[MINISIGN_SIGNATURE_SIZE];
     struct hash hash;

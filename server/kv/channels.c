@@ -37,6 +37,32 @@ static void signature_key(const char *name, const char *channel,
              version);
 }
 
+/* Store a signature under its key. The channel's oldest signature is also stored under the key without
+ * the version: it is that of the last signed move, and any later one is that of a failed move. */
+static void collect_signature(json_t *signatures, char *key, json_t *value)
+{
+    const json_t *oldest;
+
+    if (json_object_set_new(signatures, key, value) != 0)
+        return;
+    strrchr(key, '/')[1] = '\0';
+    oldest = json_object_get(signatures, key);
+    if (oldest == NULL ||
+        json_integer_value(json_object_get(value, "counter")) <
+            json_integer_value(json_object_get(oldest, "counter")))
+        (void)json_object_set(signatures, key, value);
+}
+
+static void read_last_signed(const json_t *signatures, struct stored_channel *s)
+{
+    struct channel_target last;
+    char key[KEY_SIZE];
+
+    signature_key(s->name, s->channel, "", key);
+    if (channel_target_parse(json_object_get(signatures, key), &last))
+        memcpy(s->target.last_signed, last.version, sizeof last.version);
+}
+
 /* Read one key of a walk. The object `signatures` collects the values of the signature keys, which
  * precede their channels. Returns true if the key is that of a channel. A version that is too long
  * becomes an invalid one. */
@@ -56,7 +82,7 @@ static bool read_key(json_t *signatures, const struct kv_entry *e,
         return false;
     if (slash[1] == *SIGNATURE_MARK) {
         if (e->value.len <= IMAGE_JSON_MAX)
-            (void)json_object_set_new(
+            collect_signature(
                 signatures, out->key,
                 json_loadb(value, e->value.len, JSON_REJECT_DUPLICATES, NULL));
         return false;
@@ -71,6 +97,8 @@ static bool read_key(json_t *signatures, const struct kv_entry *e,
         out->target = (struct channel_target){0};
     memcpy(out->target.version, version, sizeof version);
     out->target.revision = e->revision;
+    if (*version != '\0' && *out->target.signature == '\0')
+        read_last_signed(signatures, out);
     return true;
 }
 
@@ -166,7 +194,7 @@ static bool visit_read(struct kv_walk *w, const struct kv_entry *entry)
         (x->out != NULL && strcmp(s.channel, x->channel) != 0))
         return true;
     /* Later requests to this node must not see an older version than this one did. */
-    if (entry->revision >
+    if (entry->revision >=
             catalogue_agreed_revision(x->catalogue, s.name, s.channel) &&
         catalogue_agree(x->catalogue, s.name, s.channel, &s.target) ==
             ERR_NOMEM)
@@ -260,7 +288,7 @@ void node_channels_get(struct node_channels *ch, const char *name,
  *
  *     the signature, if any -> the channel -> the catalogue entry
  *
- * The older signatures are deleted in the background. */
+ * After a signed move or a deletion, the older signatures are deleted in the background. */
 
 struct channel_change {
     struct consensus *consensus;
@@ -314,7 +342,7 @@ static void end_cleanup(struct kv_walk *w, enum err e)
     free(LIST_ENTRY(w, struct signature_cleanup, walk));
 }
 
-/* After an error, the next move deletes the remaining signatures. */
+/* After an error, the next signed move deletes the remaining signatures. */
 static void delete_older_signatures(const struct channel_change *x)
 {
     struct signature_cleanup *s = malloc(sizeof *s);
@@ -341,7 +369,8 @@ static void on_agreed(enum err e, const struct consensus_result *r,
         return;
     }
     x->target.revision = r->key_revision;
-    delete_older_signatures(x);
+    if (*x->target.signature != '\0' || *x->target.version == '\0')
+        delete_older_signatures(x);
     if (x->done == NULL) {
         free(x);
         return;
@@ -412,6 +441,16 @@ static struct channel_change *new_change(const struct node_channels *ch,
     return x;
 }
 
+static void inherit_last_signed(const struct image_channel *before,
+                                struct channel_target *t)
+{
+    if (before != NULL && *t->version != '\0' && *t->signature == '\0')
+        memcpy(t->last_signed,
+               *before->target.signature != '\0' ? before->target.version
+                                                 : before->target.last_signed,
+               sizeof t->last_signed);
+}
+
 void node_channels_set(struct node_channels *ch, const char *name,
                        const char *channel, bool is_conditional,
                        struct channel_target *target, catalogue_done_fn *done,
@@ -421,6 +460,8 @@ void node_channels_set(struct node_channels *ch, const char *name,
     struct channel_change *x;
     enum err e;
 
+    inherit_last_signed(catalogue_get_channel(ch->catalogue, name, channel),
+                        target);
     consensus_get_info(node_kv_consensus(ch->kv), &info);
     if (info.state == CONSENSUS_NONE) {
         catalogue_set_channel(ch->catalogue, name, channel, target, done, arg);

@@ -8,8 +8,9 @@
  *
  * Version 0.3.0 accepts only a version as the value of the first key, and ignores the second key.
  * The "+" sorts a signature before its channel. A signed move first writes the signature, and then
- * moves the channel with a compare-and-set, so no reader sees the move unsigned. After any move,
- * the older signatures are deleted: each move that could still use one will fail its compare-and-set.
+ * moves the channel with a compare-and-set, so no reader sees the move unsigned. After a signed
+ * move or a deletion, the older signatures are deleted: each move that could still use one will fail
+ * its compare-and-set. An unsigned move leaves them, so that every node knows `last_signed`.
  *
  * Each channel is also stored as an entry in the image catalogue, for members that cannot read
  * these keys. A node without a cluster has only the catalogue entries.

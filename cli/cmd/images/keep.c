@@ -43,6 +43,8 @@ static void add_reason(const json_t *item, const char *reason, unsigned last,
         snprintf(out + len, left, "%sthe last version", gap);
     } else if (strcmp(reason, "latest") == 0) {
         snprintf(out + len, left, "%sthe latest release", gap);
+    } else if (strcmp(reason, "signed") == 0) {
+        snprintf(out + len, left, "%sone of the last signed versions", gap);
     } else if (strcmp(reason, "channel") == 0) {
         image_channels(item, names, sizeof names);
         snprintf(out + len, left, "%schannel %s", gap, names);

@@ -71,6 +71,33 @@ static bool is_among_last(const struct keep_job *k, const struct image *im,
     return later < k->last;
 }
 
+/* Hosts that protect the name see only the signed versions. Would the rule keep this version among
+ * those? `it` is the position of its first entry. */
+static bool is_needed_as_signed(const struct keep_job *k,
+                                const struct image *im, size_t it)
+{
+    struct catalogue *c = k->job.daemon->images;
+    const struct image *next, *counted = im;
+    bool is_signed = false, is_latest = true;
+    uint64_t later = 0;
+
+    while ((later < k->last || is_latest) &&
+           (next = catalogue_next(c, &it)) != NULL &&
+           strcmp(next->name, k->name) == 0) {
+        if (is_same_version(im, next)) {
+            is_signed |= next->signatures_len > 0;
+        } else if (!is_signed) {
+            return false;
+        } else if (next->signatures_len > 0) {
+            later += !is_same_version(counted, next);
+            counted = next;
+            is_latest &= image_version_is_prerelease(next->version) &&
+                         !image_version_is_prerelease(im->version);
+        }
+    }
+    return is_signed && (later < k->last || is_latest);
+}
+
 /* The users of all contents of a version, which has several in a conflict. */
 static json_t *list_users(const struct keep_job *k, const struct image *im,
                           size_t it)
@@ -145,6 +172,8 @@ static json_t *judge(const struct keep_job *k, const struct image *im,
         reasons = json_push(reasons, json_string("last"));
     else if (im == catalogue_find(c, k->name, IMAGE_LATEST, &(bool){false}))
         reasons = json_push(reasons, json_string("latest"));
+    else if (is_needed_as_signed(k, im, it))
+        reasons = json_push(reasons, json_string("signed"));
     if (json_array_size(channels) > 0)
         reasons = json_push(reasons, json_string("channel"));
     if (json_array_size(users) > 0)

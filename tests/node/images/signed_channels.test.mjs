@@ -24,7 +24,7 @@ const channelsOf = async (node) => (await node.api('GET', '/images?name=debian')
 const serves = (node, channels) => until(`the node lists the channels "${channels}"`, async () =>
   await channelsOf(node) === channels);
 const reasonsOf = async (node) => (await node.api('GET', '/trust')).refusals
-  .map((it) => `${it.channel}: ${it.reason}`).sort().join('\n');
+  .filter((it) => it.channel).map((it) => `${it.channel}: ${it.reason}`).sort().join('\n');
 const refuses = (node, pattern) => until(`the refusals match ${pattern}`, async () => pattern.test(await reasonsOf(node)));
 
 /** Add the signed versions 1 to `count` of debian, wait for them on `nodes`, and return their disks. */
@@ -90,6 +90,23 @@ async function checkReplay(t, ci, member, host) {
   await promote(member, 3);
   await refuses(host, /^stable: it is not signed$/);
   assert.equal(await channelsOf(host), 'stable=1');
+
+  // On a node that verifies nothing, unsigned versions and moves displace no signed ones.
+  for (const version of ['2.5', '4-rc1'])
+    await member.succeed(['images', 'add', `debian:${version}`, '-', '--sign', ci.file], { input: randomBytes(1000) });
+  await member.addImage('debian:99', 1000);
+  await promote(member, 99);
+  const plan = await member.api('DELETE', '/images/debian?keep_last=1&dry_run=true');
+  assert.deepEqual(plan.items.filter((it) => it.version !== '2').map((it) => `${it.version} ${it.reasons}`),
+    ['1 channel', '2.5 ', '3 signed', '4-rc1 signed', '99 last,channel']);
+  assert.match(await member.output(['images', 'keep', 'debian', '--last', '1']),
+    /^debian:2.5\tdeleted.*\ndebian:3\tkept\tone of the last signed versions$/m);
+  assert.deepEqual(await host.api('GET', '/images/debian/stable/content'), disks[1]);
+
+  // A hint never proposes to sign what another member may have chosen.
+  await member.fails(['images', 'promote', 'debian:stable', 'prod', '--sign', ci.file], code.failed, /as in debian:VERSION/);
+  await member.fails(['images', 'promote', 'debian', 'prod', '--sign', ci.file], code.usage, /debian:VERSION prod/);
+  await member.fails(['images', 'promote', 'debian:99', 'prod', '--sign', ci.file], code.failed, /sign debian:99 --hash HASH/);
 
   // The counter survives a deletion, but the target does not.
   await member.succeed(['images', 'rm', 'debian:stable']);
