@@ -3075,7 +3075,7 @@ paths:
                 type: object
                 required: [revision, items, next]
                 properties:
-                  revision: {type: integer, minimum: 1, description: The current revision.}
+                  revision: {type: integer, minimum: 1, description: "The newest revision, even if this node refuses it."}
                   items: {type: array, items: {$ref: "#/components/schemas/Follower"}}
                   next: {$ref: "#/components/schemas/Next"}
         "400": {$ref: "#/components/responses/Problem"}
@@ -3106,6 +3106,7 @@ paths:
                 revision: {type: [integer, "null"], minimum: 1, description: The revision that is at the path.}
                 failed_revision: {type: [integer, "null"], minimum: 1}
                 attempt: {type: [integer, "null"], minimum: 1, description: "The `attempt` of the configuration that the follower has seen. If it is given and a later one exists, a failure counts as `pending`."}
+                counter: {type: [integer, "null"], minimum: 1, description: "The `counter` of the signature that the follower has seen. If it is given and the revision was signed again since, the follower counts as `pending`."}
                 error: {type: [string, "null"], description: "The reason for the failure, of which 2,000 bytes are kept."}
             example: {path: /etc/nginx/conf.d, revision: 7}
       responses:
@@ -8082,6 +8083,7 @@ components:
         version: {type: string, description: For an image.}
         channel: {type: string, description: For a channel.}
         reason: {type: string}
+        claimed_writer: {type: string, description: "The name, or else the id, of the node that a version or revision names as its writer. Any member can forge it."}
         since: {$ref: "#/components/schemas/Time"}
     Trust:
       type: object
@@ -8653,6 +8655,8 @@ components:
           properties:
             revision: {type: integer, minimum: 1}
             reason: {type: string}
+            attempt: {type: integer, minimum: 1}
+            counter: {type: integer, minimum: 0, description: Of its signature; 0 if it has none.}
         replicas: {type: integer, minimum: 0, description: Online members that keep this revision.}
         replicas_wanted: {type: integer, minimum: 0}
         holders:
@@ -9151,7 +9155,7 @@ components:
         transfer: {$ref: "#/components/schemas/Transfer", description: The transfer that the request waited for.}
         placement: {$ref: "#/components/schemas/Placement", description: The placement that the request waited for.}
         configuration: {$ref: "#/components/schemas/Configuration", description: "The published revision, for `config_unreplicated`."}
-        refused: {type: object, description: "As in `Configuration`, for `config_not_found`.", properties: {revision: {type: integer}, reason: {type: string}}}
+        refused: {type: object, description: "As in `Configuration`, for `config_not_found`.", properties: {revision: {type: integer}, reason: {type: string}, attempt: {type: integer}, counter: {type: integer}}}
         statement: {type: string, description: "The text that the node expected to be signed, for `signature_rejected`."}
         nodes: {type: array, maxItems: 16, description: "Ids, for `node_ambiguous`.", items: {$ref: "#/components/schemas/NodeId"}}
         hash: {$ref: "#/components/schemas/Hash", description: "Hash of the file, for `file_missing`."}

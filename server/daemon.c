@@ -272,12 +272,13 @@ static enum err accept_statement(const struct statement *s,
 }
 
 static void on_image_refused(enum statement_kind kind, const char *name,
-                             const char *word, const char *reason, void *arg)
+                             const char *word, const char *reason,
+                             const struct node_id *writer, void *arg)
 {
     struct node *n = ((struct daemon *)arg)->node;
 
     if (reason != NULL)
-        node_trust_refuse(n, kind, name, word, reason);
+        node_trust_refuse(n, kind, name, word, reason, writer);
     else
         node_trust_withdraw(n, kind, name, word);
 }

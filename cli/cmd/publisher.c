@@ -109,6 +109,7 @@ static void put_publisher(struct table *t, const json_t *item)
 static void put_refusal(struct table *t, const json_t *item)
 {
     const char *kind = api_str(item, "kind");
+    const char *writer = api_str(item, "claimed_writer");
     const char *part =
         api_str(item, strcmp(kind, "image") == 0 ? "version" : "channel");
 
@@ -116,7 +117,8 @@ static void put_refusal(struct table *t, const json_t *item)
     table_cellf(t, "%s%s%s", api_str(item, "name"), *part != '\0' ? ":" : "",
                 part);
     table_cell(t, api_str(item, "since"));
-    table_cell(t, api_str(item, "reason"));
+    table_cellf(t, "%s%s%s", api_str(item, "reason"),
+                *writer != '\0' ? "; claimed writer: " : "", writer);
 }
 
 static enum err print_rows(const struct trust_list *list, const json_t *items)

@@ -119,9 +119,11 @@ struct catalogue_config {
     enum err (*accept)(const struct statement *s, const char *signature,
                        const char *note, struct errmsg *em, void *arg);
     /* Reports that a version has a refused entry or that a channel is refused, or with `reason`
-     * NULL the opposite. A report may be repeated. The callback must not call the catalogue. */
+     * NULL the opposite. A report may be repeated. `writer` is the node that the entry names, or
+     * NULL. The callback must not call the catalogue. */
     void (*refused)(enum statement_kind kind, const char *name,
-                    const char *word, const char *reason, void *arg);
+                    const char *word, const char *reason,
+                    const struct node_id *writer, void *arg);
     void *arg;
 };
 

@@ -88,8 +88,12 @@ void trust_report_version(const struct catalogue *c,
     if (!r->is_protected || c->cfg.refused == NULL)
         return;
     im = catalogue_find_refused(c, r->image.name, r->image.version);
-    c->cfg.refused(STATEMENT_IMAGE, r->image.name, r->image.version,
-                   im != NULL ? im->refusal : NULL, c->cfg.arg);
+    c->cfg.refused(
+        STATEMENT_IMAGE, r->image.name, r->image.version,
+        im != NULL ? im->refusal : NULL,
+        im != NULL ? &LIST_ENTRY(im, const struct catalogue_record, image)->node
+                   : NULL,
+        c->cfg.arg);
 }
 
 void trust_withdraw_all(const struct catalogue *c)
@@ -98,7 +102,7 @@ void trust_withdraw_all(const struct catalogue *c)
 
     for (size_t it = 0; c->cfg.refused != NULL &&
                         (im = catalogue_next_refused(c, &it)) != NULL;)
-        c->cfg.refused(STATEMENT_IMAGE, im->name, im->version, NULL,
+        c->cfg.refused(STATEMENT_IMAGE, im->name, im->version, NULL, NULL,
                        c->cfg.arg);
 }
 

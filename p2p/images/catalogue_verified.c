@@ -111,7 +111,7 @@ static void report_refusal(const struct catalogue *c,
                            const struct catalogue_record *r, const char *reason)
 {
     c->cfg.refused(STATEMENT_CHANNEL, r->image.name, r->channel,
-                   *reason != '\0' ? reason : NULL, c->cfg.arg);
+                   *reason != '\0' ? reason : NULL, NULL, c->cfg.arg);
 }
 
 /* `stored` is NULL while the value of the entry has not arrived. */

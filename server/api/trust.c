@@ -45,11 +45,13 @@ json_t *json_expiry(uint64_t expires_s)
 
 json_t *json_refusal(const struct trust_refusal *r)
 {
-    return json_pack("{s:s, s:s, s:s*, s:s*, s:s, s:o}", "kind",
+    return json_pack("{s:s, s:s, s:s*, s:s*, s:s, s:o, s:s*}", "kind",
                      statement_kind_name(r->kind), "name", r->name, "version",
                      r->kind == STATEMENT_IMAGE ? r->part : NULL, "channel",
                      r->kind == STATEMENT_CHANNEL ? r->part : NULL, "reason",
-                     r->reason, "since", json_time(r->since_ms));
+                     r->reason, "since", json_time(r->since_ms),
+                     "claimed_writer",
+                     *r->writer_name != '\0' ? r->writer_name : NULL);
 }
 
 void reply_signature_rejected(struct call *c, const struct statement *s,

@@ -116,6 +116,22 @@ static struct node_trust *current_refusals(struct node *n)
     return t;
 }
 
+/* A node that has just started may not know the name yet. */
+static void name_writer(const struct node *n, struct trust_refusal *r)
+{
+    const char *name = node_id_equal(&r->writer, &n->key.id)
+                           ? n->name
+                           : node_name_of(n, &r->writer);
+
+    if (node_id_equal(&r->writer, &(struct node_id){0}))
+        return;
+    if (*name != '\0')
+        utf8_copy_text(r->writer_name, sizeof r->writer_name, name,
+                       strlen(name));
+    else
+        node_id_hex(&r->writer, r->writer_name);
+}
+
 static void report_refusal(struct node *n, const struct trust_refusal *r)
 {
     static const char *const nouns[] = {[STATEMENT_IMAGE] = "image",
@@ -136,14 +152,17 @@ static void report_refusal(struct node *n, const struct trust_refusal *r)
                            "`firn publisher refusals`");
         return;
     }
-    log_warn(LOG_NODE, "refused the %s %s%s%s: %s", nouns[r->kind], r->name,
-             *r->part != '\0' ? ":" : "", r->part, r->reason);
+    log_warn(LOG_NODE, "refused the %s %s%s%s: %s%s%s", nouns[r->kind], r->name,
+             *r->part != '\0' ? ":" : "", r->part, r->reason,
+             *r->writer_name != '\0' ? "; claimed writer: " : "",
+             r->writer_name);
     if (n->watch.untrusted != NULL)
         n->watch.untrusted(r, n->watch.arg);
 }
 
 void node_trust_refuse(struct node *n, enum statement_kind kind,
-                       const char *name, const char *part, const char *reason)
+                       const char *name, const char *part, const char *reason,
+                       const struct node_id *writer)
 {
     struct node_trust *t = current_refusals(n);
     struct hash id = refusal_id(kind, name, part);
@@ -151,8 +170,12 @@ void node_trust_refuse(struct node *n, enum statement_kind kind,
     struct trust_refusal fresh = {.kind = kind, .since_ms = clock_wall_ms()};
 
     utf8_copy_text(fresh.reason, sizeof fresh.reason, reason, strlen(reason));
-    if (r != NULL && strcmp(r->reason, fresh.reason) == 0)
+    if (writer != NULL)
+        fresh.writer = *writer;
+    if (r != NULL && strcmp(r->reason, fresh.reason) == 0 &&
+        node_id_equal(&r->writer, &fresh.writer))
         return;
+    name_writer(n, &fresh);
     utf8_copy_text(fresh.name, sizeof fresh.name, name, strlen(name));
     utf8_copy_text(fresh.part, sizeof fresh.part, part, strlen(part));
     if (r != NULL) {
@@ -197,8 +220,10 @@ const struct trust_refusal *node_trust_refusal(struct node *n,
 
 const struct list *node_trust_refusals(struct node *n, size_t *len)
 {
-    const struct node_trust *t = current_refusals(n);
+    struct node_trust *t = current_refusals(n);
 
+    LIST_FOREACH (it, tmp, &t->refusals)
+        name_writer(n, LIST_ENTRY(it, struct trust_refusal, link));
     *len = t->by_object.len;
     return &t->refusals;
 }

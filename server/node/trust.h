@@ -10,6 +10,7 @@
 #include "base/err.h"
 #include "base/list.h"
 #include "base/map.h"
+#include "crypto/id.h"
 #include "trust/counters.h"
 #include "trust/publishers.h"
 
@@ -28,7 +29,10 @@ struct trust_refusal {
     char
         part[STATEMENT_WORD_SIZE]; /* the version or channel; "" for a config */
     char reason[TRUST_REASON_SIZE];
-    uint64_t since_ms; /* wall clock */
+    uint64_t since_ms;     /* wall clock */
+    struct node_id writer; /* as the object claims; zero if it names none */
+    char
+        writer_name[NODE_ID_HEX_SIZE]; /* or else its id; "" if there is none */
 };
 
 struct node_trust {
@@ -80,9 +84,11 @@ const struct accepted *node_trust_latest(const struct node *n,
 
 /* Report that this node ignores an object. `part` is the version or the channel, or "". `reason` is
  * a clause such as "it is not signed". The first report of an object, and a changed reason, give a
- * log line and an event, at a limited rate. A repeated report is cheap and silent. */
+ * log line and an event, at a limited rate. A repeated report is cheap and silent. `writer` may be
+ * NULL. */
 void node_trust_refuse(struct node *n, enum statement_kind kind,
-                       const char *name, const char *part, const char *reason);
+                       const char *name, const char *part, const char *reason,
+                       const struct node_id *writer);
 /* The object is acceptable now, or was deleted. Does nothing if it was not refused. A change of
  * the cluster withdraws all refusals. */
 void node_trust_withdraw(struct node *n, enum statement_kind kind,

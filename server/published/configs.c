@@ -210,6 +210,17 @@ const struct config_revision *configs_find_revision(const struct configs *k,
     return c != NULL ? config_record_find(&c->record, number) : NULL;
 }
 
+struct config_goal configuration_goal(const struct configuration *c)
+{
+    const struct config_record *r =
+        c->refusal.revision >= c->record.last && c->refusal.revision != 0
+            ? &c->stored
+            : &c->record;
+
+    return (struct config_goal){r->last, c->stored.attempt,
+                                r->at[0].signature.counter};
+}
+
 const struct config_holding *
 configuration_holding(const struct configuration *c, const struct node_id *node)
 {

@@ -34,6 +34,7 @@ struct config_holder {
 /* The newest stored revision, if this node does not serve it. */
 struct config_refusal {
     uint64_t revision;              /* 0: none */
+    uint64_t attempt, counter;      /* as in struct config_goal */
     char reason[TRUST_REASON_SIZE]; /* a clause */
 };
 
@@ -90,6 +91,8 @@ const struct configuration *configs_next(const struct configs *k, size_t *it);
 const struct config_revision *configs_find_revision(const struct configs *k,
                                                     const char *name,
                                                     uint64_t number);
+/* The newest revision, even if this node refuses it. */
+struct config_goal configuration_goal(const struct configuration *c);
 /* The holding is empty if the node reports none. */
 const struct config_holding *
 configuration_holding(const struct configuration *c,

@@ -76,9 +76,7 @@ config_followers_count(const struct config_followers *f)
 
         if (c == NULL || c->stored.len == 0)
             continue;
-        state = config_report_state(
-            &own->report, c->record.len > 0 ? c->record.last : c->stored.last,
-            c->stored.attempt);
+        state = config_report_state(&own->report, configuration_goal(c));
         if (state == CONFIG_FOLLOWER_APPLIED)
             counts.applied++;
         else if (state == CONFIG_FOLLOWER_FAILED)

@@ -304,15 +304,17 @@ bool config_report_can_retry(const struct config_report *r)
 }
 
 enum config_follower_state config_report_state(const struct config_report *r,
-                                               uint64_t revision,
-                                               uint64_t attempt)
+                                               struct config_goal goal)
 {
-    if (r->failed >= revision)
-        return config_report_can_retry(r) && r->attempt < attempt
+    if (max_u64(r->applied, r->failed) == goal.revision && r->counter != 0 &&
+        r->counter < goal.counter)
+        return CONFIG_FOLLOWER_PENDING;
+    if (r->failed >= goal.revision)
+        return config_report_can_retry(r) && r->attempt < goal.attempt
                    ? CONFIG_FOLLOWER_PENDING
                    : CONFIG_FOLLOWER_FAILED;
-    return r->applied >= revision ? CONFIG_FOLLOWER_APPLIED
-                                  : CONFIG_FOLLOWER_PENDING;
+    return r->applied >= goal.revision ? CONFIG_FOLLOWER_APPLIED
+                                       : CONFIG_FOLLOWER_PENDING;
 }
 
 enum err config_report_parse(struct slice value, struct config_report *out)
@@ -323,6 +325,7 @@ enum err config_report_parse(struct slice value, struct config_report *out)
     out->applied = get_number(root, "applied");
     out->failed = get_number(root, "failed");
     out->attempt = get_number(root, "attempt");
+    out->counter = get_number(root, "counter");
     out->reported_ms = get_number(root, "time");
     copy_line(root, "path", out->path, sizeof out->path);
     config_report_set_error(out, get_string(root, "error"));
@@ -332,9 +335,10 @@ enum err config_report_parse(struct slice value, struct config_report *out)
 
 char *config_report_format(const struct config_report *r)
 {
-    return dump(json_pack(
-        "{s:s, s:b, s:I, s:I, s:I, s:s, s:I}", "path", r->path, "once",
-        (int)r->is_once, "applied", (json_int_t)r->applied, "failed",
-        (json_int_t)r->failed, "attempt", (json_int_t)r->attempt, "error",
-        r->error, "time", (json_int_t)r->reported_ms));
+    return dump(
+        json_pack("{s:s, s:b, s:I, s:I, s:I, s:I, s:s, s:I}", "path", r->path,
+                  "once", (int)r->is_once, "applied", (json_int_t)r->applied,
+                  "failed", (json_int_t)r->failed, "attempt",
+                  (json_int_t)r->attempt, "counter", (json_int_t)r->counter,
+                  "error", r->error, "time", (json_int_t)r->reported_ms));
 }

@@ -132,6 +132,7 @@ struct config_report {
     uint64_t applied, failed; /* revisions; 0: none */
     uint64_t
         attempt; /* of the record that the follower has seen; 0: it does not say */
+    uint64_t counter; /* of the signature that it has seen; 0: none */
     char error[CONFIG_ERROR_MAX + 1];
     uint64_t reported_ms; /* wall clock */
 };
@@ -144,11 +145,17 @@ enum config_follower_state {
 
 /* Would the follower try again if the record's `attempt` increased? */
 bool config_report_can_retry(const struct config_report *r);
-/* `revision` and `attempt` are the current ones. A failure counts as pending until the follower has
- * made the attempt that the publisher has requested. */
+
+/* The publication that the followers should have seen. */
+struct config_goal {
+    uint64_t revision, attempt;
+    uint64_t counter; /* 0: unsigned */
+};
+
+/* A failure counts as pending until the follower has made the attempt that the publisher has
+ * requested. So does any outcome for an earlier signature of the revision. */
 enum config_follower_state config_report_state(const struct config_report *r,
-                                               uint64_t revision,
-                                               uint64_t attempt);
+                                               struct config_goal goal);
 
 ERR_RESULT enum err config_report_parse(struct slice value,
                                         struct config_report *out);

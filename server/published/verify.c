@@ -151,9 +151,11 @@ static void refuse_newest(struct node *n, struct configuration *c)
     if (node_trust_check(n, &s, r->signature.text, NULL, &em) == ERR_OK)
         err_set(&em, "an earlier revision has a higher counter");
     c->refusal.revision = r->number;
+    c->refusal.attempt = c->stored.attempt;
+    c->refusal.counter = r->signature.counter;
     snprintf(c->refusal.reason, sizeof c->refusal.reason, "%.160s", em.text);
     err_set(&em, "%s (revision %" PRIu64 ")", c->refusal.reason, r->number);
-    node_trust_refuse(n, STATEMENT_CONFIG, c->name, "", em.text);
+    node_trust_refuse(n, STATEMENT_CONFIG, c->name, "", em.text, &r->node);
 }
 
 static void choose_revisions(struct node *n, struct configuration *c)

@@ -57,6 +57,7 @@ struct follower {
     json_int_t revision;       /* 0: none */
     char hash[HASH_TEXT_SIZE]; /* of that revision */
     json_int_t attempt;        /* as in struct revision */
+    uint64_t counter;          /* of its signature; 0: none */
     enum err result;
     struct errmsg reason;
     char output[HOOK_OUTPUT_SIZE];
@@ -429,6 +430,7 @@ static void report_outcome(struct follower *f)
                                    .failed =
                                        f->result != ERR_OK ? f->revision : 0,
                                    .attempt = f->attempt,
+                                   .counter = f->counter,
                                    .reason = f->reason.text,
                                    .output = f->output};
     struct errmsg em = {0};
@@ -436,6 +438,7 @@ static void report_outcome(struct follower *f)
 
     if (f->refusal.revision > 0) {
         report.failed = f->refusal.revision;
+        report.counter = f->refusal.counter;
         report.reason = f->refusal.reason.text;
         report.output = "";
     }
@@ -512,6 +515,7 @@ static void announce_refusal(struct follower *f,
     const struct node_refusal *now = &f->refusal;
     struct errmsg em = {0};
 
+    f->is_reported &= now->attempt == before->attempt;
     if (now->revision == before->revision &&
         (now->revision == 0 ||
          strcmp(now->reason.text, before->reason.text) == 0))
@@ -559,7 +563,7 @@ static enum err follow_step(struct follower *f, struct errmsg *em)
         /* The node serves no revision, so the next request waits for any. */
         begin_attempt(f, 0, "");
         f->result = ERR_OK;
-        f->attempt = 0;
+        f->attempt = f->refusal.attempt;
         f->is_in_step = true;
         report_outcome(f);
         return ERR_OK;
@@ -578,7 +582,8 @@ static enum err follow_step(struct follower *f, struct errmsg *em)
     f->retries += wait_s > 0;
     is_republished =
         f->result != ERR_OK && f->attempt != 0 && r.attempt != f->attempt;
-    f->is_reported &= f->refusal.revision == 0 || r.attempt == f->attempt;
+    f->is_reported &= r.statement.counter == f->counter;
+    f->counter = r.statement.counter;
     f->attempt = r.attempt;
     if (is_republished) {
         f->is_reported = false;

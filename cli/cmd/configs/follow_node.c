@@ -33,6 +33,8 @@ static void read_refusal(const json_t *v, struct node_refusal *out)
 
     out->is_supported = refused != NULL;
     out->revision = (json_int_t)api_u64(refused, "revision", 0);
+    out->attempt = (json_int_t)api_u64(refused, "attempt", 0);
+    out->counter = api_u64(refused, "counter", 0);
     err_set(&out->reason,
             "The node refuses revision %" JSON_INTEGER_FORMAT ", because %s.",
             out->revision, api_str(refused, "reason"));
@@ -222,6 +224,10 @@ enum err follow_report_send(struct cli *c, const struct follow_report *report,
     if (e == ERR_OK && report->attempt > 0 &&
         json_object_set_new(body, "attempt", json_integer(report->attempt)) !=
             0)
+        e = ERR_NOMEM;
+    if (e == ERR_OK && report->counter > 0 &&
+        json_object_set_new(body, "counter",
+                            json_integer((json_int_t)report->counter)) != 0)
         e = ERR_NOMEM;
     if (e == ERR_OK)
         e = thing_call(c, &t, body, NULL, em);

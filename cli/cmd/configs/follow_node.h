@@ -42,6 +42,8 @@ struct revision {
 struct node_refusal {
     bool is_supported;   /* by the node */
     json_int_t revision; /* 0: none */
+    json_int_t attempt;  /* as in struct revision */
+    uint64_t counter;    /* of its signature; 0: none */
     struct errmsg reason;
 };
 
@@ -72,6 +74,7 @@ struct follow_report {
     bool is_once;
     json_int_t applied, failed;  /* revisions; 0: none */
     json_int_t attempt;          /* as in struct revision */
+    uint64_t counter;            /* of the signature; 0: none */
     const char *reason, *output; /* of the failure */
 };
 

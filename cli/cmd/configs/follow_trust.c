@@ -160,14 +160,24 @@ find_signer(const struct follow_trust *trust, const struct publishers *list,
 {
     const char *known = api_str(trust->state, "cluster");
     const struct publisher *by = NULL;
+    char key_id[MINISIGN_ID_SIZE];
+    uint64_t id;
+    enum err e;
 
     if (!publishers_protect(list, STATEMENT_CONFIG, trust->name)) {
         err_set(em, "trust.publishers no longer has a key for this name. Add "
                     "one, or start the follower once with `--publisher none`");
         return NULL;
     }
-    if (counters_check(trust->counters, list, &r->statement, r->signature,
-                       clock_wall_ms(), &by, em) != ERR_OK)
+    e = counters_check(trust->counters, list, &r->statement, r->signature,
+                       clock_wall_ms(), &by, em);
+    if (e == ERR_ACCESS &&
+        json_is_true(json_object_get(trust->state, "given")) &&
+        minisign_signature_id(r->signature, &id) == ERR_OK) {
+        minisign_id_format(id, key_id);
+        err_set(em, "its key %s is not among the keys of --publisher", key_id);
+    }
+    if (e != ERR_OK)
         return NULL;
     if (*known == '\0' || strcmp(known, cluster) == 0)
         return by;

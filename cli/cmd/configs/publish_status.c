@@ -131,6 +131,30 @@ static void put_configuration(struct table *t, const json_t *item)
         put_signers(t, item);
 }
 
+/* The list lacks a configuration of which the node serves no revision. Returns the number of refusals. */
+static size_t note_refusals(const struct cli *c)
+{
+    struct cli quiet = *c;
+    json_t *trust = NULL;
+    const json_t *item;
+    size_t i, count = 0;
+
+    /* An older node lacks the route, and refuses nothing. */
+    (void)!api_call(&quiet, "GET", "/api/v1/trust", NULL, &trust, NULL);
+    json_array_foreach(json_object_get(trust, "refusals"), i, item)
+    {
+        count += strcmp(api_str(item, "kind"), "config") == 0;
+    }
+    json_decref(trust);
+    fflush(stdout);
+    if (count > 0)
+        cli_note(c,
+                 "The node refuses the newest revision of %zu configuration%s. "
+                 "See `firn publisher refusals`.",
+                 count, count == 1 ? "" : "s");
+    return count;
+}
+
 enum err publish_list(struct cli *c, const struct opts *o, struct errmsg *em)
 {
     static const struct table_column columns[] = {
@@ -149,7 +173,8 @@ enum err publish_list(struct cli *c, const struct opts *o, struct errmsg *em)
     if (e == ERR_OK)
         e = print_list(c, list, columns, count_columns(c, list, 9),
                        put_configuration);
-    if (e == ERR_OK && json_array_size(json_object_get(list, "items")) == 0)
+    if (e == ERR_OK && note_refusals(c) == 0 &&
+        json_array_size(json_object_get(list, "items")) == 0)
         cli_note(c, "No configurations. On a member of a cluster, run `firn "
                     "publish NAME PATH`.");
     json_decref(list);
@@ -368,20 +393,6 @@ static uint64_t find_fallback(struct cli *c, const char *name,
     return kept > 0 ? best : 0;
 }
 
-/* A node that refuses the newest revision reports an earlier one as current. */
-static uint64_t find_failed(const json_t *list)
-{
-    uint64_t revision = api_u64(list, "revision", 0);
-    const json_t *item;
-    size_t i;
-
-    json_array_foreach(json_object_get(list, "items"), i, item)
-    {
-        revision = max_u64(revision, api_u64(item, "failed_revision", 0));
-    }
-    return revision;
-}
-
 static enum err judge(struct cli *c, const char *name, const json_t *list,
                       struct errmsg *em)
 {
@@ -392,7 +403,7 @@ static enum err judge(struct cli *c, const char *name, const json_t *list,
         uint64_t fallback = find_fallback(c, name, list);
 
         err_set(em, "Revision %" PRIu64 " of %s failed on %zu %s.",
-                find_failed(list), name, failed,
+                api_u64(list, "revision", 0), name, failed,
                 failed == 1 ? "follower" : "followers");
         if (fallback != 0)
             err_set(em,

@@ -123,8 +123,10 @@ void config_job_find_status(struct configuration_job *j, config_found_fn *then)
 static json_t *json_config_refusal(const struct config_refusal *r)
 {
     return r->revision != 0
-               ? json_pack("{s:o, s:s}", "revision", json_u64(r->revision),
-                           "reason", r->reason)
+               ? json_pack("{s:o, s:s, s:o, s:o}", "revision",
+                           json_u64(r->revision), "reason", r->reason,
+                           "attempt", json_u64(r->attempt), "counter",
+                           json_u64(r->counter))
                : json_null();
 }
 
@@ -141,7 +143,8 @@ bool config_job_succeeded(struct call *c)
         reply_problem_with(
             c, PROBLEM_CONFIG_NOT_FOUND,
             json_pack("{s:o}", "refused", json_config_refusal(&j->refusal)),
-            "This node refuses revision %" PRIu64 " of %s, because %s.",
+            "This node refuses revision %" PRIu64
+            " of %s, because %s. See `firn publisher refusals`.",
             j->refusal.revision, j->name, j->refusal.reason);
     else if (j->job.err == ERR_NOT_FOUND && j->revision != 0)
         reply_problem(c, PROBLEM_CONFIG_NOT_FOUND,
@@ -281,8 +284,11 @@ static bool has_news(struct long_poll *p)
     struct current_job *get = LIST_ENTRY(p, struct current_job, poll);
     const struct config_revision *r = configs_find_revision(
         get->config.job.daemon->configs, get->config.name, 0);
+    struct config_refusal refusal = find_refusal(&get->config);
 
-    if (find_refusal(&get->config).revision != get->refused)
+    if (refusal.revision != get->refused ||
+        (refusal.revision != 0 && get->attempt != 0 &&
+         refusal.attempt != get->attempt))
         return true;
     if (r == NULL)
         return config_copy_fault(get->config.job.daemon) == ERR_UNSUPPORTED;

@@ -30,8 +30,8 @@ struct followers_job {
     struct node_id node;         /* DELETE */
     bool allows_stale;           /* the list of configurations */
     /* ---- */
-    uint64_t current, attempt; /* of the record */
-    size_t count;              /* of the keys that the walk has matched */
+    struct config_goal goal;
+    size_t count; /* of the keys that the walk has matched */
     bool is_known, is_repeated;
 };
 
@@ -55,10 +55,10 @@ static void start_walk(struct followers_job *j, const char *name,
 
 /* ---- reading --------------------------------------------------------------*/
 
-static const char *state_of(const struct config_report *r, uint64_t current,
-                            uint64_t attempt, bool is_online)
+static const char *state_of(const struct config_report *r,
+                            struct config_goal goal, bool is_online)
 {
-    switch (config_report_state(r, current, attempt)) {
+    switch (config_report_state(r, goal)) {
     case CONFIG_FOLLOWER_APPLIED:
         return "applied";
     case CONFIG_FOLLOWER_FAILED:
@@ -96,7 +96,7 @@ static bool add_follower(struct kv_walk *w, const struct kv_entry *entry)
                   json_node_id(&key.node), "node_name",
                   json_text(config_node_name(n, &key.node)), "online",
                   (int)online, "path", r.path, "once", (int)r.is_once, "state",
-                  state_of(&r, j->current, j->attempt, online), "revision",
+                  state_of(&r, j->goal, online), "revision",
                   json_revision_number(r.applied), "failed_revision",
                   json_revision_number(r.failed), "error", json_text(r.error),
                   "reported", json_time(r.reported_ms)));
@@ -108,9 +108,8 @@ static void list_followers(struct configuration_job *job,
 {
     struct followers_job *j = (struct followers_job *)job;
 
-    j->current = current->number;
-    j->attempt =
-        configs_find(job->job.daemon->configs, job->name)->stored.attempt;
+    j->goal =
+        configuration_goal(configs_find(job->job.daemon->configs, job->name));
     job->result = json_array();
     j->walk = (struct kv_walk){
         .source = KV_WALK_FRESHEST, .visit = add_follower, .done = finish_walk};
@@ -129,7 +128,7 @@ static void followers_answered(struct call *c)
     if (config_job_succeeded(c))
         reply_items_object(c,
                            json_pack("{s:o, s:o}", "revision",
-                                     json_u64(j->current), "items",
+                                     json_u64(j->goal.revision), "items",
                                      config_job_take(&j->config)),
                            "node path");
 }
@@ -155,17 +154,16 @@ static bool count_follower(struct kv_walk *w, const struct kv_entry *entry)
     struct followers_job *j = job_of(w);
     struct config_key key;
     struct config_report r;
-    json_t *item, *counts;
+    const struct configuration *c;
     const char *state;
-    json_int_t current, attempt;
+    json_t *counts;
 
-    if (!read_report(j, entry, &key, &r))
+    if (!read_report(j, entry, &key, &r) ||
+        (c = configs_find(j->config.job.daemon->configs, key.name)) == NULL)
         return true;
-    item = json_object_get(j->config.result, key.name);
-    current = json_integer_value(json_object_get(item, "revision"));
-    attempt = json_integer_value(json_object_get(item, "attempt"));
-    counts = json_object_get(item, "followers");
-    state = state_of(&r, (uint64_t)current, (uint64_t)attempt,
+    counts = json_object_get(json_object_get(j->config.result, key.name),
+                             "followers");
+    state = state_of(&r, configuration_goal(c),
                      config_node_is_online(j->config.job.node, &key.node));
     increment(counts, state);
     if (r.is_once && strcmp(state, "pending") == 0)
@@ -276,7 +274,7 @@ static bool repeats(const struct config_report *r,
     size_t len = strcspn(r->error, "\n");
 
     if (r->applied != old->applied || r->failed != old->failed ||
-        r->is_once != old->is_once ||
+        r->is_once != old->is_once || r->counter != old->counter ||
         (r->failed != 0 && r->attempt != old->attempt))
         return false;
     return strcmp(r->error, old->error) == 0 ||
@@ -423,6 +421,8 @@ void handle_config_report(struct call *c)
     json_in_integer(&in, "failed_revision", 1, CONFIG_REVISION_MAX,
                     &j->report.failed);
     json_in_integer(&in, "attempt", 1, CONFIG_REVISION_MAX, &j->report.attempt);
+    json_in_integer(&in, "counter", 1, STATEMENT_COUNTER_MAX,
+                    &j->report.counter);
     once = json_in_any(&in, "once");
     if (once != NULL && !json_is_boolean(once))
         json_in_refuse(&in, "once", "the value must be true or false");

@@ -79,7 +79,7 @@ test('a host applies and serves neither an unsigned nor a replayed revision, als
   assert.match((await untilReported('app', { failed_revision: 3, revision: 2, state: 'failed' })).error, /not signed/);
   await replay('app', old);
   assert.match((await untilReported('app', { failed_revision: 4 })).error, /counter \d+ is not above/);
-  await host.fails(['publish', '--status', 'app', '--wait'], code.failed, /Revision 4 of app failed on 1 follower/);
+  await host.fails(['publish', '--status', 'app', '--wait'], code.failed, /Revision 4 of app is applied by 0 of 1[^]*Revision 4 of app failed on 1 follower/);
   follower.kill();
   assert.match((await follower.done).err, /app: .* refuses revision 3, .*not signed[^]*refuses revision 4, .*counter/);
 
@@ -95,7 +95,7 @@ test('a host applies and serves neither an unsigned nor a replayed revision, als
   await check(4, /counter/);
   assert.deepEqual((await history(host, 'app')).map((it) => it.revision), [2, 1]);
   assert.ok(!(await tagsOf(host, 'app')).some((tag) => tag.endsWith(unsigned.hash)));
-  assert.match(host.log, /refused the configuration app: it is not signed \(revision 3\)/);
+  assert.match(host.log, /refused the configuration app: it is not signed \(revision 3\); claimed writer: \S/);
 
   // The accepted revision leaves the record, and the old signature is the only one that remains.
   for (let i = 5; i <= 12; i++) await putUnsigned('app', `${i}`);
@@ -120,7 +120,8 @@ test('a deleted configuration keeps its counter, and does not come back', async 
   await member.api('PUT',
     `/configs/app-gone?wait=0&counter=${counter}&signature_b64=${base64(signatures[0].signature)}`, again);
   assert.match((await untilRefused('app-gone', 3)).reason, /counter/);
-  await host.fails(['publish', '--history', 'app-gone'], code.notFound, /refuses revision 3 of app-gone/);
+  await host.fails(['publish', '--history', 'app-gone'], code.notFound, /refuses revision 3 of app-gone.*publisher refusals/);
+  assert.match((await host.succeed(['publish', '--list'])).err, /refuses the newest revision of 1 configuration/);
   await host.succeed(['publish', '--delete', 'app-gone']);
 });
 
@@ -179,7 +180,7 @@ test('a follower verifies for itself, and remembers its keys and its counter', a
   await site.refuses(member, /counter \d+ is not above/);
   assert.match((await untilReported('own', { failed_revision: 4, revision: 3 })).error, /follower refuses/);
   await publish(member, 'own', 'rotated', other);
-  await site.refuses(member, new RegExp(`key ${other.id} is not`));
+  await site.refuses(member, new RegExp(`key ${other.id} is not among the keys of --publisher`));
   assert.equal(site.read(), 'new');
   await site.applies(member, '--publisher', ci.key, '--publisher', other.key);
   await putUnsigned('own', 'unsigned');
@@ -242,10 +243,21 @@ test('a signature expires, and unchanged content renews it', async (t) => {
   assert.match((await untilReported('app-expiring', { failed_revision: 1 })).error, /expired/);
   assert.equal((await get(host, 'app-expiring')).code, 'config_not_found');
   await newSite(t, 'app-expiring').refuses(member, /follower refuses.*expired/, '--publisher', ci.key);
-  assert.match((await publish(member, 'app-expiring', '1', ci, '--expires', '30d')).out, /Revision 1 .* signed again/);
-  await untilReported('app-expiring', { node: host.id, revision: 1, state: 'applied' });
+  const renew = (by) => member.cli(['publish', 'app-expiring', folderOf({ a: '1' }), '--sign', by.file, '--expires', '30d', '--wait']);
+  assert.match((await renew(other)).out, new RegExp(`\tfailed\t.*key ${other.id} is not`));
+  const renewed = await renew(ci);
+  assert.equal(renewed.code, 0, renewed.err);
+  assert.match(renewed.out, /Revision 1 .* signed again/);
+  assert.match(renewed.err, /applied by 1 of 2 followers/);
   assert.ok(Date.parse((await get(host, 'app-expiring')).expires) > Date.now() + 29 * 86400_000);
   await host.fails(['publish', 'app-expiring', folderOf({ a: '1' }), '--sign', ci.file, '--expires', '0'], code.usage, /from 1s/);
+
+  // The outcome for the previous signature does not count while the follower cannot respond.
+  follower.kill('SIGSTOP');
+  await publish(member, 'app-expiring', '1', other);
+  await untilReported('app-expiring', { node: host.id, revision: 1, state: 'pending' });
+  follower.kill('SIGCONT');
+  await member.fails(['publish', '--status', 'app-expiring', '--wait'], code.failed, /Revision 1 .* failed on 1 follower/);
   follower.kill();
 });
 

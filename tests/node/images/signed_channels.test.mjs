@@ -67,7 +67,7 @@ async function checkReplay(t, ci, member, host) {
     await refuses(host, /^4: it is not signed\nstable: its counter \d+ is not above \d+, which this host has already accepted$/);
     await serves(host, 'stable=2');
     assert.deepEqual(await host.api('GET', '/images/debian/stable/content'), disks[2]);
-    assert.match(await host.output(['images', 'show', 'debian:stable']), /^refused\tits counter/m);
+    assert.match(await host.output(['images', 'show', 'debian:stable']), /^refused\ta later move of the channel, because its counter/m);
     await host.fails(['images', 'show', 'debian:4'], code.notFound, /refuses debian:4, because it is not signed/);
   };
   await check();
