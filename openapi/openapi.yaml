@@ -8373,6 +8373,7 @@ components:
               connected: {type: boolean, description: "`false`: the node is offline, and `state` is the last one known."}
               full: {type: boolean, description: The node has no space for more replicas.}
               pinned: {type: boolean, description: "The node has a complete pinned copy, which does not count as a replica."}
+              refused: {type: boolean, description: "The node was selected, but trusts no signature of the version, so it fetches nothing."}
               usage:
                 type: [string, "null"]
                 description: "Under placement by usage, `used`: VMs on the node use this version; `next`: they use an earlier one."

@@ -367,6 +367,29 @@ static void reconcile_replicas(struct copies *k)
     }
 }
 
+/* The other nodes would otherwise show that this node is fetching. Half of the reports remain for
+ * downloads. */
+static void report_refused(struct copies *k)
+{
+    struct catalogue *c = k->cfg.catalogue;
+    struct placement_policy policy;
+    const struct image *im;
+    size_t it = 0, count = 0;
+
+    while (k->survey.self != ROSTER_NONE && count < PROGRESS_MAX / 2 &&
+           (im = catalogue_next_refused(c, &it)) != NULL) {
+        if (!survey_policy(&k->survey, im, &policy) ||
+            own_find_report(k, im) != NULL ||
+            catalogue_find_hash(c, &im->hash) != NULL)
+            continue;
+        count++;
+        progress_note(&k->progress,
+                      &(struct progress_report){.hash = im->hash,
+                                                .state = PROGRESS_REFUSED},
+                      im->size, k->survey.roster.len, loop_now_ms(k->cfg.loop));
+    }
+}
+
 /* ---- scheduling passes ----------------------------------------------------*/
 
 /* A pass must not run during a change of cluster. At that time, the catalogue may have a replica's
@@ -480,6 +503,7 @@ static void continue_pass(struct copies *k)
             count_unreadable_bases(k);
             k->shortage = k->counted;
             reconcile_replicas(k);
+            report_refused(k);
             copies_publish_node(k);
             copies_publish_progress(k);
             pins_publish(&k->pins);

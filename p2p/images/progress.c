@@ -20,7 +20,8 @@ static const char *const state_names[PROGRESS_STATES] = {
     [PROGRESS_QUEUED] = "queued",         [PROGRESS_RUNNING] = "running",
     [PROGRESS_PAUSED] = "paused",         [PROGRESS_COMPLETED] = "completed",
     [PROGRESS_NO_SOURCE] = "no_source",   [PROGRESS_BAD_DATA] = "bad_data",
-    [PROGRESS_DISK_ERROR] = "disk_error", [PROGRESS_CANCELLED] = "cancelled"};
+    [PROGRESS_DISK_ERROR] = "disk_error", [PROGRESS_CANCELLED] = "cancelled",
+    [PROGRESS_REFUSED] = "refused"};
 
 const char *progress_state_name(enum progress_state s)
 {
@@ -181,7 +182,8 @@ progress_find_own(const struct progress_reporter *p, const struct hash *hash)
 bool progress_is_retry(const struct progress_report *old,
                        const struct progress_report *r)
 {
-    return progress_has_failed(old->state) && r->done <= old->done &&
+    return progress_has_failed(old->state) && old->state != PROGRESS_REFUSED &&
+           r->done <= old->done &&
            (r->state == PROGRESS_QUEUED || r->state == PROGRESS_RUNNING);
 }
 

@@ -33,6 +33,7 @@ enum progress_state {
     PROGRESS_BAD_DATA,
     PROGRESS_DISK_ERROR,
     PROGRESS_CANCELLED,
+    PROGRESS_REFUSED, /* no attempt is made until the version has a trusted signature */
     PROGRESS_STATES
 };
 

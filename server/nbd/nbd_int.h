@@ -28,10 +28,11 @@ struct nbd {
     int fd; /* the listener; -1 after nbd_close() */
     ino_t inode;
     struct poller *poller;
-    struct timer *pause;     /* resumes accepting after an error */
-    struct list connections; /* including closed ones with pending calls */
-    uint64_t quiet_ms;       /* no warning is logged before this time */
-    size_t pulls;            /* of all connections */
+    struct timer *pause;          /* resumes accepting after an error */
+    struct list connections;      /* including closed ones with pending calls */
+    uint64_t quiet_ms;            /* no warning is logged before this time */
+    uint64_t next_refusal_log_ms; /* likewise for a refused disk */
+    size_t pulls;                 /* of all connections */
     struct nbd_stats stats;
 };
 

@@ -7,6 +7,7 @@
 #include "server/node/acl.h"
 
 #define LABEL_SIZE (2 * IMAGE_NAME_SIZE)
+#define REFUSAL_LOG_GAP_MS 5000
 
 /* EXPORT_NAME has no error reply: the server can only close the connection. */
 static enum err refuse_option(struct nbd_conn *c, uint32_t option,
@@ -97,6 +98,20 @@ static enum err select_export(struct nbd_conn *c, const struct nbd_option *o)
     return ERR_OK;
 }
 
+/* With the open-timeout of an overlay, qemu retries for minutes and prints nothing. */
+static void log_refusal(struct nbd_conn *c, const char *reason)
+{
+    const struct disk_address *a = &c->export.disk.address;
+    uint64_t now_ms = loop_now_ms(c->server->node->loop);
+
+    if (now_ms < c->server->next_refusal_log_ms ||
+        !catalogue_protects(c->server->modules.catalogue, a->name))
+        return;
+    c->server->next_refusal_log_ms = now_ms + REFUSAL_LOG_GAP_MS;
+    log_warn(LOG_IMAGES, "an NBD client cannot open %s:%s: %s", a->name,
+             a->version, reason);
+}
+
 static enum err refuse_export(struct nbd_conn *c, uint32_t option)
 {
     const struct disk *d = &c->export.disk;
@@ -121,6 +136,11 @@ static enum err refuse_export(struct nbd_conn *c, uint32_t option)
                 a->version);
     else
         err_set(&em, "Cannot open the image: %s.", err_text(e));
+    if (e == ERR_NOT_FOUND)
+        log_refusal(c,
+                    refused != NULL
+                        ? refused->refusal
+                        : "this node knows no trusted signature of the disk");
     return refuse_option(c, option, NBD_REP_ERR_UNKNOWN, em.text);
 }
 

@@ -46,6 +46,8 @@ static const char *replica_text(const json_t *place, const json_t *placement)
         return is_pinned(place) && is_online(place) ? "pinned" : "no";
     if (!is_online(place))
         return "offline";
+    if (json_is_true(json_object_get(place, "refused")))
+        return "refused";
     if (strcmp(state, "wanted") == 0)
         return image_has_source(placement) ? "coming" : "missing";
     /* A replica is not shown as surplus while the policy is unmet. */
@@ -93,7 +95,9 @@ static bool are_replicas_coming(const json_t *placement)
 
     json_array_foreach(json_object_get(placement, "items"), i, place)
     {
-        if (strcmp(api_str(place, "state"), "none") != 0 && !is_online(place))
+        if ((strcmp(api_str(place, "state"), "none") != 0 &&
+             !is_online(place)) ||
+            json_is_true(json_object_get(place, "refused")))
             return false;
     }
     return json_is_true(json_object_get(placement, "satisfiable"));

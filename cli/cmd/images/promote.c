@@ -59,13 +59,16 @@ static enum err check_source(const struct image_ref *ref, const json_t *image,
         err_set(
             em,
             "The node has not verified %s:%s, so any member may have chosen "
-            "its version. To sign the channel, name the version, as in %s:%s.",
-            ref->name, ref->version, ref->name, version);
+            "its version. To sign the channel, name the version that you have "
+            "chosen, as in %s:VERSION.",
+            ref->name, ref->version, ref->name);
     else if (json_array_size(json_object_get(image, "signatures")) == 0)
-        err_set(em,
-                "%s:%s is not signed, so hosts could not serve the channel. "
-                "Run `firn images sign %s:%s` first.",
-                ref->name, version, ref->name, version);
+        err_set(
+            em,
+            "%s:%s is not signed, so hosts could not serve the channel. "
+            "Any member may have added it. If you have built it, run `firn "
+            "images sign %s:%s --hash HASH` with the hash of your own file.",
+            ref->name, version, ref->name, version);
     else
         return ERR_OK;
     return ERR_REFUSED;
@@ -144,7 +147,11 @@ enum err cmd_images_promote(struct cli *c, const struct opts *o,
         e = signer_open(c, o, &signer, em);
     if (e == ERR_OK)
         e = image_find(c, &ref, &image, em);
-    if (e == ERR_OK && *ref.version == '\0') {
+    if (e == ERR_OK && *ref.version == '\0' && signer != NULL) {
+        err_set(em, "the version is missing: firn images promote %s:VERSION %s",
+                ref.name, channel);
+        e = ERR_INVALID;
+    } else if (e == ERR_OK && *ref.version == '\0') {
         err_set(em,
                 "the version is missing; the latest is %s: firn images promote "
                 "%s:%s %s",

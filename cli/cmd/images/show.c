@@ -45,6 +45,7 @@ static void print_users(const json_t *image)
 
 static void print_signed_channels(const json_t *image)
 {
+    const char *refusal = api_str(image, "channel_refused");
     char signers[SIGNERS_TEXT_SIZE], text[1024];
     const json_t *item;
     size_t i;
@@ -59,7 +60,9 @@ static void print_signed_channels(const json_t *image)
                  *expires != '\0' ? ", expires " : "", expires);
         image_print_field("channel", text);
     }
-    image_print_field("refused", api_str(image, "channel_refused"));
+    snprintf(text, sizeof text, "a later move of the channel, because %s",
+             refusal);
+    image_print_field("refused", *refusal != '\0' ? text : "");
 }
 
 static void print_image(const json_t *image, const char *ref)

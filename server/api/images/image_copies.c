@@ -17,6 +17,9 @@
 #define PLACES_MAX 1000
 #define REPLICAS_MAX 1000
 
+static const char untrusted_text[] = "this node refuses the version, because "
+                                     "it has no signature that the node trusts";
+
 /* In the job, the parameters are above the dashed line and the results below it. */
 
 struct placement_job {
@@ -161,7 +164,8 @@ static json_t *json_progress(const struct copies_place *p)
         [PROGRESS_NO_SOURCE] = "this node cannot get the file from any holder",
         [PROGRESS_BAD_DATA] = "the holders sent damaged data",
         [PROGRESS_DISK_ERROR] = "this node cannot write the file to its disk",
-        [PROGRESS_CANCELLED] = "the transfer was cancelled on this node"};
+        [PROGRESS_CANCELLED] = "the transfer was cancelled on this node",
+        [PROGRESS_REFUSED] = untrusted_text};
     const struct progress_report *r = &p->progress;
     bool has_failed = progress_has_failed(r->state);
 
@@ -181,7 +185,11 @@ static json_t *json_place(const struct placement_job *job,
     static const char *const demands[] = {
         [DEMAND_NONE] = "", [DEMAND_NEXT] = "next", [DEMAND_USED] = "used"};
     const struct node *n = job->image.job.node;
-    const char *reason = reason_of_usage(p, job->is_auto, has_source);
+    bool is_untrusted = p->has_progress && p->is_online &&
+                        p->progress.state == PROGRESS_REFUSED;
+    const char *reason = is_untrusted
+                             ? untrusted_text
+                             : reason_of_usage(p, job->is_auto, has_source);
     static const char *const states[] = {[COPY_KEPT] = "kept",
                                          [COPY_WANTED] = "wanted",
                                          [COPY_SURPLUS] = "surplus",
@@ -190,12 +198,12 @@ static json_t *json_place(const struct placement_job *job,
     if (reason == NULL)
         reason = reason_of(p, job->has_policy, has_source);
     return json_pack(
-        "{s:o, s:o, s:o, s:s, s:b, s:b, s:b, s:o, s:s, s:o}", "node",
+        "{s:o, s:o, s:o, s:s, s:b, s:b, s:b, s:o, s:s, s:o, s:b}", "node",
         json_node_id(&p->node), "name", json_text(image_node_name(n, &p->node)),
         "labels", labels_to_json(p->labels), "state", states[p->state],
         "connected", (int)p->is_online, "full", (int)p->is_full, "pinned",
         (int)p->is_pinned, "usage", json_text(demands[p->demand]), "reason",
-        reason, "progress", json_progress(p));
+        reason, "progress", json_progress(p), "refused", (int)is_untrusted);
 }
 
 static json_t *json_automatic(const struct catalogue *c, const char *name)

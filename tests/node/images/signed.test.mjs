@@ -49,7 +49,7 @@ async function addSigned(t, node, ref, publisher, size) {
 describe('signed versions', { concurrency: 3 }, () => {
   test('a host serves nothing that a full member forges, also after a restart', async (t) => {
     const ci = newPublisher(t);
-    const member = await Firnd.start(t, { cluster: 'lab' });
+    const member = await Firnd.start(t, { cluster: 'lab', args: ['--node.name=forger'] });
     const host = await startWithNbd(t, { cluster: 'lab', args: trusting(ci.entry('debian')) });
     await host.connect(member.peer);
     const first = await addSigned(t, member, 'debian:1', ci);
@@ -94,6 +94,9 @@ describe('signed versions', { concurrency: 3 }, () => {
       for (const name of ['debian:5', `debian:2@${forged.hash}`])
         assert.equal((await nbd.select(name)).type, REP.unknown, name);
       assert.match((await nbd.select('debian:3')).text, /refuses debian:3, because/);
+      await until('the log explains why qemu waits', () => /NBD client cannot open debian:5/.test(host.log));
+      await until('the refusal names the writer', async () =>
+        /^image\tdebian:2\t.*not signed; claimed writer: forger$/m.test(await host.output(['publisher', 'refusals'])));
       const disk = await NbdClient.open(t, host.socket, 'debian:2');
       assert.deepEqual(await disk.read(0, 4096), second.bytes.subarray(0, 4096));
 
@@ -106,6 +109,12 @@ describe('signed versions', { concurrency: 3 }, () => {
     await check();
     await host.stopAndRestart({ samePort: true });
     await check();
+
+    await member.addImage('debian:6', 1000);
+    await member.api('PUT', '/images/debian/6/placement', { json: { replicas: 2 } });
+    await until('the member knows that no replica is coming', async () =>
+      /\trefused\tthis node refuses the version/.test(await member.output(['images', 'copies', 'debian:6'])));
+    await host.succeed(['images', 'rm', 'debian:6']);
 
     assert.match(await host.output(['images', 'show', 'debian']), /^signed by\tci$/m);
     assert.match((await host.terminal(['images', 'ls'])).screen, /SIGNED BY[^]*debian:2 .* ci /);
