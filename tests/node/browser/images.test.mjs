@@ -8,6 +8,7 @@ import { assertAccessible, assertCalm, goTo, missing, openBrowser, openPage, ove
 import { formCluster } from '../lib/cluster.mjs';
 import { MIB } from '../lib/disk_image.mjs';
 import { compress, contentOf, digest, file, startImporter, startOrigin } from '../lib/origin.mjs';
+import { newPublisher } from '../lib/signing.mjs';
 import { until } from '../lib/wait.mjs';
 
 test('the suggested version and the latest version', () => {
@@ -35,8 +36,10 @@ test('a replica that will not arrive is flagged', () => {
 
 test('the page Images', { skip: missing }, async (t) => {
   const origin = await startOrigin(t);
+  const ci = newPublisher(t);
   const [attic, barn] = await Promise.all(['attic', 'barn'].map((name) =>
-    startImporter(t, origin.address, { cluster: '', args: [`--node.name=${name}`, `--node.labels=site=${name}`] })));
+    startImporter(t, origin.address, { cluster: '', args: [`--node.name=${name}`, `--node.labels=site=${name}`,
+      ...name === 'attic' ? [`--trust.publishers=${ci.entry('signed')}`] : []] })));
   await formCluster([attic, barn]);
   const context = await (await openBrowser(t)).newContext({ permissions: ['clipboard-read', 'clipboard-write'] });
   const page = await openPage(context, attic.url('/'));
@@ -203,6 +206,20 @@ test('the page Images', { skip: missing }, async (t) => {
     await barn.api('PUT', '/images/web/1', { body: randomBytes(4 * MIB) });
     await barn.api('PUT', '/images/web/1/placement', { json: { replicas: 'all' } });
     await page.locator('.transfer-line', { hasText: /^web:1\s*[1-9]\d? %/ }).waitFor();
+  });
+
+  await t.test('refusals are shown, and an unsigned move of a signed channel has a warning', async () => {
+    const env = { FIRN_SIGNING_KEY: ci.file };
+    await attic.succeed(['images', 'add', 'signed:1', '-'], { env, input: randomBytes(1000) });
+    await attic.succeed(['images', 'promote', 'signed:1', 'stable'], { env });
+    await page.goto(attic.url('/#/images/signed'));
+    await press('Promote 1');
+    await dialog.getByText('stable is signed, and this move is not.').waitFor();
+    await confirm('Cancel');
+    await barn.addImage('signed:2', 1000);
+    await barn.succeed(['images', 'promote', 'signed:2', 'stable']);
+    await page.getByText('This node refuses version 2, because it is not signed. Claimed writer: barn.').waitFor();
+    await page.getByText('This node refuses a move of stable, because it is not signed.').waitFor();
   });
 });
 

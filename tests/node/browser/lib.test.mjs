@@ -400,6 +400,11 @@ test('a follower that is pending for over a minute is a problem, unless it runs 
   assert.deepEqual([links(61_000, 0), links(59_000, 0), links(61_000, 1)], [['#/configurations/web'], [], []]);
 });
 
+test('a failed follower is reported with the revision that was refused', () => {
+  const configs = [{ name: 'web', revision: 3, refused: { revision: 4 }, followers: { failed: 1 } }];
+  assert.deepEqual(issuesOf({ ...well, configs }).map(({ text }) => text), ['1 follower could not apply revision 4 of web.']);
+});
+
 test('a rollout is no problem, but replicas that no node fetches are one', () => {
   const troubles = (replicas) => issuesOf({ ...well, images: [{ name: 'x', version: '1', replicas }],
     parts: parseReadyz('[!]images degraded: x:1 has 1 of 3 replicas') }).map(({ text, href }) => [text, href]);

@@ -82,6 +82,7 @@ import { machinePath } from '../lib/machine.js';
  * @property {() => Path<never, Rest.Bandwidth>} bandwidth
  * @property {() => Path<never, Rest.ConnectionTest>} connectTest
  * @property {(node: string) => string} diagOf the report of another node, as a download
+ * @property {() => Path<Rest.Trust>} trust
  * @property {(filter?: Query) => Path<Page<Rest.Image>>} images
  * @property {(name: string, version: string, options?: Query) => Path<Rest.Image, null>} image
  * @property {(name: string, version: string, hash: string) => string} imageDisk
@@ -220,6 +221,7 @@ export const routes = /** @type {Routes} */ ({
   connectTest: () => `${base}/diag/connect-test`,
   diagOf: (node) => `api/v1/nodes/${part(node)}/api/v1/diag?download=`,
   bandwidth: () => `${base}/diag/bandwidth-test`,
+  trust: () => `${base}/trust`,
   images: (filter = {}) => `${base}/images${query(filter)}`,
   image: (name, version, options = {}) => `${base}/images/${part(name)}/${part(version)}${query(options)}`,
   imageDisk: (name, version, hash) => `${base}/images/${part(name)}/${part(version)}/disk${query({ hash })}`,

@@ -180,12 +180,12 @@ function ofImages({ parts, images }) {
 function ofConfigs({ configs }) {
   const failed = (configs ?? []).filter((it) => it.followers?.failed);
   if (!failed.length) return [];
-  const [{ name, revision, followers }] = failed;
+  const [{ name, revision, refused, followers }] = failed;
   return [{
     tone: 'warn', action: 'View configurations',
     remedy: 'Read the reason, and then publish a corrected revision or roll back.',
     ...failed.length === 1
-      ? { text: `${count(followers?.failed ?? 0, 'follower')} could not apply revision ${revision} of ${name}.`,
+      ? { text: `${count(followers?.failed ?? 0, 'follower')} could not apply revision ${refused?.revision ?? revision} of ${name}.`,
         href: `#/configurations/${name}` }
       : { text: `Some followers could not apply ${listed(failed.map((it) => it.name))}.`, href: '#/configurations' },
   }];

@@ -101,6 +101,11 @@ async function setChannel(name, channel, version) {
 const replicaWarning = (im, current) => fewerReplicas(im, current) &&
   html`<p class="note warn" role="status">${fewerReplicas(im, current)}</p>`;
 
+/** @type {(channel: string, versions: Rest.Image[]) => unknown} */
+const signatureWarning = (channel, versions) => versions.some((im) => im.signed_channels?.some((it) => it.channel === channel)) &&
+  html`<p class="note warn" role="status">${channel} is signed, and this move is not. Hosts that require a signature
+    will refuse it. Run firn images promote with --sign instead.</p>`;
+
 /** @param {{ im: Rest.Image, versions: Rest.Image[] }} props */
 function PromoteForm({ im, versions }) {
   const [channel, setName] = useState('stable');
@@ -109,6 +114,7 @@ function PromoteForm({ im, versions }) {
     <${Field} label="Channel" name="channel" ...${word} list="channels" value=${channel} onInput=${withText(setName)}
       hint=${others.map((it) => `${it.join(' points to ')}.`).join(' ')} />
     <datalist id="channels">${others.map(([name]) => html`<option value=${name} />`)}</datalist>
+    ${signatureWarning(channel, versions)}
     ${replicaWarning(im, versions.find((it) => it.channels.includes(channel)))}`;
 }
 
@@ -138,7 +144,7 @@ function RollBackForm({ im, lower }) {
 /** `lower` are the versions below the channel's. @type {(im: Rest.Image, channel: string, lower: Rest.Image[]) => Promise<unknown>} */
 export const rollBack = (im, channel, lower) => ask({
   title: `Roll back ${im.name}:${channel}`, confirm: 'Roll back',
-  body: html`<${RollBackForm} im=${im} lower=${lower} />`,
+  body: html`<${RollBackForm} im=${im} lower=${lower} />${signatureWarning(channel, [im])}`,
   run: ({ version }) => setChannel(im.name, channel, version),
 });
 

@@ -39,7 +39,7 @@ export const usersText = (versions) =>
 /** useLoad() that also reloads after events and this browser's changes, and every second during a rollout.
  * @type {<Data extends { versions: Rest.Image[] }>(read: () => Promise<Data>, key: string) => ReturnType<typeof useLoad<Data>>} */
 export function useImages(read, key) {
-  const loaded = useLoad(() => inTurn(read), { on: ['image', 'channel', 'replicas', 'member'] });
+  const loaded = useLoad(() => inTurn(read), { on: ['image', 'channel', 'replicas', 'member', 'refusal'] });
   useEffect(() => {
     loaded.reload();
   }, [imageChanges.value, key]);
@@ -152,23 +152,28 @@ export function ImagePage({ name, word = '' }) {
     const [, asked = 'latest'] = route.value.parts; // `word` is that of the first render
     const found = versions.find((it) => it.version === asked || it.channels.includes(asked));
     const im = found ?? latestOf(versions);
-    return { versions, im, absent: !found && asked !== 'latest' && asked,
+    const trust = await call('GET', routes.trust()).catch(() => null); // released nodes lack it
+    return { refusals: trust?.refusals.filter((it) => it.name === name && it.kind !== 'config'),
+      versions, im, absent: !found && asked !== 'latest' && asked,
       placement: im && await call('GET', routes.placement(name, im.version)) };
   }, word);
-  const { versions = [], im, absent, placement } = loaded.data ?? {};
+  const { versions = [], im, absent, placement, refusals } = loaded.data ?? {};
   const additions = useAdditions(versions, name);
   return html`
     <${Page} title=${visible(name)} back=${{ href: hrefOf('images'), title: 'Images' }} about=${descriptionOf(im, versions)} actions=${html`
       <${Button} kind="primary" icon="plus" scope=${scope} onClick=${() => addImage(name)}>Add version<//>`}>
       <${Additions} list=${additions} />
       ${(!loaded.data || loaded.problem) && html`<${Pending} of=${loaded} what="the image" />`}
+      ${refusals?.slice(0, 10).map((it) => html`<p class="note warn">This node refuses ${visible(
+        `${it.channel ? `a move of ${it.channel}` : `version ${it.version}`}, because ${it.reason}.${
+          it.claimed_writer ? ` Claimed writer: ${it.claimed_writer}.` : ''}`)}</p>`)}
       ${im && absent === word && !additions.length && html`<p>${name} has no version “${visible(word)}”. The latest one is shown.</p>`}
       ${im && placement ? html`
         <div class="image-cards">
           <${Versions} versions=${versions} shown=${im} /><${Channels} versions=${versions} />
           <${Rollout} im=${im} of=${placement} />
           <${Boot} im=${im} /><${Users} im=${im} />
-        </div>` : loaded.data && !additions.length && html`
+        </div>` : loaded.data && !additions.length && !refusals?.length && html`
         <${Card}><${Empty} icon="images" title="No image has this name.">It may have been deleted.<//><//>`}
     <//>`;
 }
