@@ -52,7 +52,7 @@ bool caller_may_name(const struct caller *who, enum scope scope,
            rules_allow(&who->rules, scope, slice_of_string(name));
 }
 
-void reply_lacks_scope(struct call *c, enum scope scope, const char *name)
+static void reply_lacks_scope(struct call *c, enum scope scope)
 {
     const struct rules *rules = &c->caller.rules;
 
@@ -60,11 +60,6 @@ void reply_lacks_scope(struct call *c, enum scope scope, const char *name)
     if (!rules_any(rules))
         reply_problem(c, PROBLEM_SCOPE_MISSING,
                       "the request needs the scope %s", scope_text(scope));
-    else if (name != NULL)
-        reply_problem(c, PROBLEM_SCOPE_MISSING,
-                      "the request needs the scope %s for \"%s\", but the "
-                      "login has the rules %s",
-                      scope_text(scope), name, rules->text);
     else
         reply_problem(c, PROBLEM_SCOPE_MISSING,
                       "the request needs the scope %s without a limit, but the "
@@ -78,7 +73,7 @@ void reply_denied(struct call *c, struct decision d)
 
     assert(d.verdict != ACL_ALLOWED);
     if (d.verdict == ACL_DENIED_SCOPE) {
-        reply_lacks_scope(c, d.scope, NULL);
+        reply_lacks_scope(c, d.scope);
         return;
     }
     atomic_fetch_add(&api_stats(c->api)->refused, 1);

@@ -63,9 +63,5 @@ bool caller_may_read(const struct caller *who, enum acl_kind kind);
 bool caller_may_name(const struct caller *who, enum scope scope,
                      const char *name);
 
-/* [http] Reply with status 403, naming the scope and the caller's rules. `name` is that of the
- * refused object, or NULL. */
-void reply_lacks_scope(struct call *c, enum scope scope, const char *name);
-
 /* [http] Reply with status 403. `d` must be a refusal. */
 void reply_denied(struct call *c, struct decision d);

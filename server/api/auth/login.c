@@ -289,7 +289,7 @@ bool call_check_route(struct call *c)
         return true;
     if (d.verdict == ACL_DENIED_SCOPE && rules_any(&c->caller.rules) &&
         route_rule_use(c->route) == RULE_BY_PATH) {
-        reply_lacks_scope(c, d.scope, c->args[0]);
+        reply_outside_rules(c, d.scope, c->args[0]);
         return false;
     }
     if (d.verdict != ACL_ALLOWED && c->caller.kind != CALLER_NOBODY) {

@@ -29,7 +29,10 @@ unsigned call_scope_by_rule(const struct call *c);
 bool caller_may_key(const struct caller *who, enum scope scope,
                     struct slice key, bool is_prefix);
 
-/* [http] Reply with status 403 that the caller lacks `scope` for `name`. */
+/* [http] Reply with status 403 that the caller lacks `scope` for `name`, and name its rules. */
+void reply_outside_rules(struct call *c, enum scope scope, const char *name);
+
+/* [http] reply_outside_rules() for a name that is not in the path, and that the audit log needs. */
 void call_refuse_name(struct call *c, enum scope scope, struct slice name);
 
 /* [http] Like caller_may_name(), but replies before it returns false. */
@@ -38,7 +41,8 @@ bool call_check_name(struct call *c, enum scope scope, const char *name);
 /* The rules as an array of strings. */
 json_t *json_rules(const struct rules *r);
 
-/* Replace `out` by the field "rules". Returns false if the field is absent. */
+/* Replace `out` by the field "rules". Returns false if the field is absent. Refuses a rule that
+ * is malformed or can allow no name. */
 bool json_in_rules(struct json_in *in, struct rules *out);
 
 /* Refuse the field "rules" unless rules_check_effect() accepts the rules beside `scopes`. */

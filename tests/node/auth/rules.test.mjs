@@ -75,7 +75,8 @@ test('name rules', async (t) => {
     await node.succeed(['images', 'rm', 'ci-a:2'], cli);
     assert.deepEqual((await admin(node, 'GET', `/audit?refused=true&name=${ci.name}`)).items, []);
 
-    await node.fails(['images', 'add', 'prod:2', 'disk.img'], code.failed, /"prod".*images:write=ci-\*/, cli);
+    for (const args of [['add', 'prod:2', 'disk.img'], ['promote', 'prod:1', 'stable'], ['rm', 'prod:1']])
+      await node.fails(['images', ...args], code.failed, /images:write\b.*has the rules images:write=ci-\*/, cli);
     await untilRefusal(node, `name=${ci.name}&target=images/prod`);
     await until('the audit log has the change', async () =>
       (await admin(node, 'GET', `/audit?name=${ci.name}&action=putImage&refused=false`)).items.length > 0);
@@ -134,7 +135,7 @@ test('name rules', async (t) => {
     assert.equal(readFileSync(join(dir, 'followed'), 'utf8'), 'hello\n');
     assert.deepEqual((await follower.call('GET', '/configs')).body.items.map((it) => it.name), ['web-a']);
     await node.succeed(['publish', 'web-b', join(dir, 'motd'), '--sign', newPublisher(t).file], publisher.cli);
-    await node.fails(['publish', 'db', join(dir, 'motd')], code.failed, /configs:publish=web-\*/, publisher.cli);
+    await node.fails(['publish', 'db', join(dir, 'motd')], code.failed, /configs:publish\b.*configs:publish=web-\*/, publisher.cli);
     await node.fails(['follow', 'db', join(dir, 'db'), '--once'], code.failed, /configs:follow=web-a/, follower.cli);
     assert.equal(await statusOf(follower.call('DELETE', '/configs/web-a')), 403);
   });
@@ -156,10 +157,17 @@ test('name rules', async (t) => {
     assert.equal(await statusOf(keys.call('DELETE', '/cluster/kv?all=true')), 403);
     assert.equal(await rawStatus(node, 'GET', '/cluster/kv/ci/../prod', keys.headers), 404);
 
-    const { call } = await limited(node, 'docs:write=*');
+    const { call, cli: anyKey } = await limited(node, 'docs:write=*');
+    await node.fails(['kv', 'set', 'firn/x', 'v'], code.failed, /no rule applies to the node's own keys/i, anyKey);
     const { items: [channel] } = await admin(node, 'GET', '/cluster/kv?prefix=firn/');
     assert.equal(await statusOf(call('GET', `/cluster/kv/${channel.key}`)), 403);
     assert.deepEqual((await call('GET', '/cluster/kv?prefix=firn/')).body.items, []);
+  });
+
+  await t.test('keys: a lock needs a rule for its key', async () => {
+    const lock = ['kv', 'lock', 'ci/l', '--', 'echo', 'ok'];
+    await node.fails(lock, code.failed, /rule for "locks\/ci\/l" with docs:write/, keys.cli);
+    assert.equal(await node.output(lock, (await limited(node, 'docs:write=locks/ci/*')).cli), 'ok');
   });
 
   await t.test('keys: lists, cursors and changes are filtered', async () => {
@@ -212,7 +220,9 @@ test('name rules', async (t) => {
       node.fails(['token', 'new', 'x', ...flags], code.usage, message, { env: ownerEnv(node) });
     await fails(['--rule', 'images:write=ci/*'], /such as ci-\*/);
     await fails(['--rule', 'images:read=ci-*', '--scope', 'blobs:read'], /would limit nothing/);
-    for (const rules of [[7], ['docs:read=a,docs:write=*'], ['docs:read=a\0'], 'docs:read=a']) {
+    await fails(['--rule', 'docs:write=firn/*'], /would allow nothing.*own keys/);
+    for (const rules of [[7], ['images:write=-ci*'], ['configs:follow=.a'], ['docs:read=firn/a'],
+      ['docs:read=a,docs:write=*'], ['docs:read=a\0'], 'docs:read=a']) {
       assert.equal(await statusOf(client(node, asOwner(node).headers)('POST', '/tokens',
         { json: { name: 'x', scopes: [], rules } })), 400);
     }
