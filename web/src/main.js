@@ -15,12 +15,13 @@ import { render } from 'preact';
 import { useLayoutEffect, useRef } from 'preact/hooks';
 import { html } from 'htm/preact';
 import { startState } from './state/index.js';
-import { session, startLogin, wantedLogin } from './state/login.js';
+import { session, startLogin, wantedLogin, whyNot, whyNotForAll } from './state/login.js';
 import { afterLoginLink } from './state/login_link.js';
 import { route } from './state/page.js';
 import { DropZone } from './components/uploads.js';
 import { Dialog, Reason } from './components/controls.js';
 import { Banners, isDrawerOpen, Notices, Sidebar } from './components/header.js';
+import { Card, Denied, Page } from './components/page.js';
 import { Access } from './pages/access.js';
 import { Api } from './pages/api.js';
 import { Configurations } from './pages/configurations.js';
@@ -59,6 +60,15 @@ const shown = {
   api: Api,
 };
 
+/** Why the user may not read a page. @type {Record<string, (() => string) | undefined>} */
+const whyHidden = {
+  images: () => whyNot('images:read'),
+  files: () => whyNot('blobs:read'),
+  transfers: () => whyNot('blobs:read'),
+  docs: () => whyNotForAll('docs:read'),
+  configurations: () => whyNot('configs:read'),
+};
+
 /**
  * Moves the focus by script: following the link would change the part of the address
  * after "#", which names the page.
@@ -71,7 +81,7 @@ const skip = (event) => {
 
 /** A new page starts at its top, and gets the focus if the link that was followed is gone. */
 function ShownPage() {
-  const { name } = route.value.page;
+  const { name, title } = route.value.page;
   const isFirst = useRef(true);
   useLayoutEffect(() => {
     if (!isFirst.current) {
@@ -81,7 +91,9 @@ function ShownPage() {
     }
     isFirst.current = false;
   }, [name]);
-  return html`<${shown[name]} />`;
+  const why = whyHidden[name]?.();
+  return why ? html`<${Page} title=${title}><${Card}><${Denied} what=${title} why=${why} /><//><//>`
+    : html`<${shown[name]} />`;
 }
 
 // A page waits for the permissions, so that it sends no request that must fail.

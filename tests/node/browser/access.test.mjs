@@ -6,7 +6,7 @@ import { test } from 'node:test';
 import { promisify } from 'node:util';
 
 import { sentenceOf } from '../../../web/src/lib/audit.js';
-import { assertAccessible, assertCalm, goTo, missing, openBrowser, openPage } from '../lib/browser.mjs';
+import { assertAccessible, assertCalm, goTo, missing, openBrowser, openContext, openPage } from '../lib/browser.mjs';
 import { startNode } from '../lib/cluster.mjs';
 import { PAGE, PASSWORD, setPassword } from '../lib/login.mjs';
 import { until } from '../lib/wait.mjs';
@@ -153,6 +153,19 @@ test('the page Access', { skip: missing }, async (t) => {
     await row('prometheus').getByText('metrics:read', { exact: true }).waitFor();
   });
 
+  await t.test('a token with a rule gets no role, unless one was chosen', async () => {
+    for (const [name, role, access] of [['ci', null, 'images:write=ci-*'], ['reader', 'viewer', 'viewer, images:write=ci-*']]) {
+      await button('Create token').click();
+      await dialog.getByLabel('Name').fill(name);
+      if (role) await dialog.getByLabel('Role').selectOption(role);
+      await dialog.getByLabel('Rules', { exact: true }).fill('images:write=ci-*');
+      await dialog.getByRole('button', { name: 'Create token' }).click();
+      await button('Copy token').waitFor();
+      await confirm('Close');
+      await row(name).getByText(access, { exact: true }).waitFor();
+    }
+  });
+
   await t.test('an invitation is listed and revoked', async () => {
     await api('POST', '/cluster/invitations', { reusable: true });
     await tab('Invitations');
@@ -192,6 +205,29 @@ test('the page Access', { skip: missing }, async (t) => {
     await button('Next').click();
     await until('the second page is shown', async () => await page.locator('tbody tr').count() === 5);
     assertCalm(page);
+  });
+
+  await t.test('a user with a rule is limited, and no page sends a request that must fail', async () => {
+    await tab('Users');
+    await button('Add user').click();
+    await page.getByLabel('User name').fill('lena');
+    await dialog.getByLabel('Rules', { exact: true }).fill('images:write=ci-* docs:read=ci/*');
+    await page.getByLabel('New password').fill(PASSWORD);
+    await confirm('Add user');
+    await row(/lena.*Limited/).waitFor();
+
+    const own = await openContext(t, context.browser());
+    await own.request.post(node.url('/api/v1/session'), { data: { user: 'lena', password: PASSWORD }, headers: PAGE });
+    const limited = await openPage(own, node.url('/'));
+    await limited.getByText('You cannot see the transfers').waitFor();
+    for (const [name, text] of [['images', 'No images yet'], ['files', 'You cannot see the files'],
+      ['keys', 'No keys yet'], ['docs', 'You cannot see the documents'], ['transfers', 'You cannot see the transfers'],
+      ['configurations', 'You cannot see the configurations']]) {
+      await limited.goto(node.url(`/#/${name}`));
+      await limited.getByText(text).waitFor();
+    }
+    assertCalm(limited);
+    await limited.close();
   });
 
   await t.test('a viewer sees the shares, and why the rest is unavailable', async () => {

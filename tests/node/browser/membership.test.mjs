@@ -102,6 +102,28 @@ test('a cluster on the Nodes page', { skip: missing }, async (t) => {
     await page.keyboard.press('Escape');
   });
 
+  await t.test('a member is demoted, and its pages disable the changes of the cluster', async (tt) => {
+    const cedar = await fresh(tt, 'cedar', 'oslo');
+    const { code } = await atlas.api('POST', '/cluster/invitations', { json: { ephemeral: true } });
+    await cedar.succeed(['cluster', 'join', code]);
+    await until('the cluster can demote', async () => (await clusterOf(atlas)).feature_level.current >= 4);
+    await page.reload();
+    await choose(row(page, cedar), 'Demote…');
+    await press(dialog(page), 'Demote');
+    await shows(row(page, cedar), 'consumer');
+    await until('cedar is a consumer', async () => (await cedar.api('GET', '/node')).cluster.consumer);
+
+    const consumer = await openPage(context, cedar.url('/'));
+    for (const [path, name] of [['images', 'Add image'], ['images/debian/12', 'Change placement'], ['keys', 'New key'],
+      ['services', 'Register service'], ['access/invitations', 'Add node'], [`nodes/${atlas.id}`, 'Drain…']]) {
+      await consumer.goto(cedar.url(`/#/${path}`));
+      await consumer.locator('button[aria-description*="is a consumer"]', { hasText: name }).waitFor();
+    }
+    await consumer.close();
+    await atlas.api('DELETE', `/cluster/members/${cedar.id}`);
+    await row(page, cedar).waitFor({ state: 'detached' });
+  });
+
   await t.test('an offline member stays in the table and on the map, also after a restart', async () => {
     assertCalm(other);
     await other.goto('about:blank');

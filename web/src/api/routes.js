@@ -38,11 +38,12 @@ import { machinePath } from '../lib/machine.js';
  * @property {(id: string) => Path<never, null>} peerUnban
  * @property {() => Path<{ sources: Rest.DiscoverySource[] }>} discovery
  * @property {() => Path<Rest.Topology>} topology
- * @property {(options?: Query) => Path<Rest.Cluster, null>} ownCluster of the serving node, as the next three
+ * @property {(options?: Query) => Path<Rest.Cluster, null>} ownCluster of the serving node, as the next four
  * @property {() => Path<never, null>} clusterJoin
  * @property {(id: string, options?: Query) =>
  *   Path<never, { revoked_invitations: Rest.Invitation[] }>} member
  * @property {(id: string) => Path<Rest.Drain>} memberDrain
+ * @property {(id: string) => Path<never, { revoked_invitations: Rest.Invitation[] }>} memberDemote
  * @property {(filter?: Query) => Path<Rest.EventPoll>} events
  * @property {(filter?: Query) => Path<Page<Rest.Blob>>} blobs
  * @property {(options?: Query) => string} blobBatch
@@ -182,6 +183,7 @@ export const routes = /** @type {Routes} */ ({
   clusterJoin: () => 'api/v1/cluster/join',
   member: (id, options = {}) => `api/v1/cluster/members/${part(id)}${query(options)}`,
   memberDrain: (id) => `api/v1/cluster/members/${part(id)}/drain`,
+  memberDemote: (id) => `api/v1/cluster/members/${part(id)}/demote`,
   topology: () => `${base}/topology`,
   events: (filter = {}) => `${base}/events${query(filter)}`,
   blobs: (filter = {}) => `${base}/blobs${query(filter)}`,

@@ -11,7 +11,7 @@ import {
   deleteKey, docPeers, forgetDoc, loadPolicy, policy,
   policyProblem, putPolicy, putValue, shareDoc, syncNow,
 } from '../state/documents.js';
-import { whyNot } from '../state/login.js';
+import { whyNot, whyNotOnConsumer } from '../state/login.js';
 import { now } from '../state/node.js';
 import { complain, go, hrefOf, route, say } from '../state/page.js';
 import { nameOf } from '../state/peers.js';
@@ -77,7 +77,7 @@ async function removeDoc(doc) {
 }
 
 /** @type {(doc: Rest.Doc | null) => string} */
-export const whyReadOnly = (doc) =>
+export const whyReadOnly = (doc) => (doc?.shared && whyNotOnConsumer()) ||
   (doc?.capability === 'read' ? 'This node joined the document with a read ticket.' : '');
 
 /** @type {(doc: Rest.Doc) => MenuItem[]} */

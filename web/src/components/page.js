@@ -64,6 +64,10 @@ export const Empty = ({ icon, title, actions, children }) => html`
     ${actions && html`<div class="empty-next">${actions}</div>`}
   </div>`;
 
+/** Replaces a list that the user may not read. @param {{ what: string, why: string }} props */
+export const Denied = ({ what, why }) => html`
+  <${Empty} icon="lock" title=${`You cannot see the ${what.toLowerCase()}.`}>${why}<//>`;
+
 /**
  * Until useLoad() has data, shows its error, or "Loading…". `what` is a noun: "the users".
  * @param {{ of: { problem: Problem | null, reload?: () => void }, what: string }} props

@@ -10,7 +10,7 @@ import { AddNode, Invitations } from '../components/access/access_invitations.js
 import { Shares } from '../components/access/access_shares.js';
 import { CreateToken, Tokens } from '../components/access/access_tokens.js';
 import { AddUser, Users } from '../components/access/access_users.js';
-import { Card, Empty, Page, Tabs } from '../components/page.js';
+import { Card, Denied, Page, Tabs } from '../components/page.js';
 
 const tabs = [
   { name: 'users', title: 'Users', view: Users, action: AddUser,
@@ -36,7 +36,7 @@ export function Access() {
       actions=${tab.action && html`<${tab.action} why=${why} />`}>
       <${Tabs} label="Access" tabs=${tabs} current=${tab.href} />
       ${reason ? html`
-        <${Card}><${Empty} icon="lock" title=${`You cannot see the ${tab.title.toLowerCase()}.`}>${reason}<//><//>`
+        <${Card}><${Denied} what=${tab.title} why=${reason} /><//>`
         : html`<${tab.view} />`}
     <//>`;
 }

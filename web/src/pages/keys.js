@@ -8,7 +8,7 @@ import {
   deleteKey, followKeys, keys, lockPrefix, locks, oneKey, prefix, putKey, showsOwnKeys, useKeyState,
   valueOf, whyNotKey, whyNoWrite,
 } from '../state/keys.js';
-import { whyNot } from '../state/login.js';
+import { whyNot, whyNotOnConsumer } from '../state/login.js';
 import { machines, watchMachines } from '../state/nodes.js';
 import { go, hrefOf, route, say } from '../state/page.js';
 import { Button, Command, confirmLoss, Field, Pager, withText } from '../components/controls.js';
@@ -225,7 +225,7 @@ function Content({ state, isLocks }) {
     ${why && html`<p class="note warn" role="status"><strong>No majority.</strong> Keys and locks
       cannot change until most voters are online, and this copy may be out of date.${' '}
       <a href=${hrefOf('nodes')}>See which nodes are offline.</a></p>`}
-    <${isLocks ? Locks : AllKeys} why=${why} />`;
+    <${isLocks ? Locks : AllKeys} why=${whyNotOnConsumer() || why} />`;
 }
 
 export function Keys() {
@@ -237,7 +237,7 @@ export function Keys() {
       about=${isLocks ? 'A lock lets one process in the cluster run at a time.'
         : 'All nodes agree on a consistent key. A change needs a majority.'}
       actions=${!isLocks && html`<${Button} kind="primary" icon="plus" scope="docs:write"
-        why=${whyNoWrite(state.data)} onClick=${() => go('keys', 'new')}>New key<//>`}>
+        why=${whyNotOnConsumer() || whyNoWrite(state.data)} onClick=${() => go('keys', 'new')}>New key<//>`}>
       ${why ? html`<${Empty} icon="lock" title=${why} />` : html`<${Content} state=${state} isLocks=${isLocks} />`}
     <//>`;
 }

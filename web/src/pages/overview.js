@@ -20,7 +20,7 @@ import { storage, watchStorage } from '../state/storage.js';
 import { nodes } from '../state/topology.js';
 import { dismiss, dismissed, inState, transfers, uploadsTo, watchUploadsTo } from '../state/transfers.js';
 import { Advice, Badge, Bar, Button, Command, Icon, ProblemBox } from '../components/controls.js';
-import { Card, Empty, Page } from '../components/page.js';
+import { Card, Denied, Empty, Page } from '../components/page.js';
 import { Tiles } from '../components/tiles.js';
 import { LiveTopology } from '../components/topology_live.js';
 import { TransferForm } from '../components/transfer_form.js';
@@ -167,8 +167,8 @@ export function Overview() {
         <${Card} title="Active transfers" className="transfers-card"
           actions=${html`<${PauseAll} /><a href=${hrefOf('transfers')}>All transfers</a>`}>
           <${Rollouts} images=${images ?? []} />
-          <${TransferList} />
-          <${TransferForm} isBare />
+          ${whyNot('blobs:read') ? html`<${Denied} what="transfers" why=${whyNot('blobs:read')} />`
+            : html`<${TransferList} /><${TransferForm} isBare />`}
         </${Card}>
       </div>
     </${Page}>`;

@@ -6,7 +6,7 @@ import { call, callAll } from '../api/client.js';
 import { curl, routes } from '../api/routes.js';
 import { edit } from '../state/lists.js';
 import { useLoad } from '../state/loading.js';
-import { whyNot } from '../state/login.js';
+import { whyNot, whyNotOnConsumer } from '../state/login.js';
 import { route, say } from '../state/page.js';
 import { ask, Badge, Button, Command, confirmLoss, CopyButton, Field, withText } from '../components/controls.js';
 import { NodeLink, nodeNameOf, useFew, When } from '../components/lists.js';
@@ -108,7 +108,8 @@ export function Services() {
   return html`
     <${Page} title="Services" about="Programs that other nodes can call by name, over the cluster’s connections." actions=${html`
       <${CopyButton} text=${curl('GET', routes.services())} what="Curl command" label="curl" />
-      <${Button} kind="primary" icon="plus" scope="admin" onClick=${register}>Register service<//>`}>
+      <${Button} kind="primary" icon="plus" scope="admin" why=${whyNotOnConsumer()}
+        onClick=${register}>Register service<//>`}>
       <${Card} actions=${(offers.length > 0 || text) && html`<input type="search" aria-label="Filter by service or node"
         placeholder="Filter by service or node" value=${text} onInput=${withText(setText)} />`}>
         ${(!loaded.data || loaded.problem) && html`<${Pending} of=${loaded} what="the services" />`}

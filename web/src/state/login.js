@@ -80,6 +80,20 @@ export async function loadSession() {
   if (session.value?.kind === 'nobody') requireLogin();
 }
 
+/** Resolves when `session` has its first value. */
+const hasSession = new Promise((resolve) => {
+  session.subscribe((value) => value !== undefined && resolve(null));
+});
+
+/** The shown node is a consumer. */
+export const isConsumer = signal(false);
+
+/** Why the shown node cannot change the cluster, as a sentence; '' if it can. */
+export const whyNotOnConsumer = () => (isConsumer.value ? 'This node is a consumer. Use the dashboard of a full member.' : '');
+
+/** Each use of these scopes changes the cluster, or calls another node. */
+const clusterScopes = ['images:write', 'configs:publish', 'services:call'];
+
 /** The scopes that no other role has. Nodes do not forward their requests. */
 const adminScopes = ['admin', 'configs:publish', 'services:call'];
 
@@ -94,14 +108,22 @@ const implies = (held, scope) => held === scope || held === 'admin' ||
  */
 export function whyNot(scope, isLocal = adminScopes.includes(scope)) {
   if (machine && isLocal) return 'This is possible only in the node’s own dashboard.';
+  if (isConsumer.value && clusterScopes.includes(scope)) return whyNotOnConsumer();
+  // A rule includes reading. The node decides about each name.
+  return session.value?.rules?.some((rule) => rule.startsWith(scope.replace(/read$/, ''))) ? '' : whyNotForAll(scope);
+}
+
+/** whyNot() for what no name rule can allow. @param {Rest.Scope} scope */
+export function whyNotForAll(scope) {
   const scopes = session.value?.scopes;
   if (!scopes || scopes.some((held) => implies(held, scope))) return '';
-  // A rule includes reading. The node decides about each name.
-  if (session.value?.rules?.some((rule) => rule.startsWith(scope.replace(/read$/, '')))) return '';
   if (adminScopes.includes(scope) || scope === 'import') return 'This needs the admin role.';
   return `This needs the ${scope.endsWith('read') ? 'viewer' : 'operator'} role${
     machine && ', and a node that accepts such requests from other nodes'}.`;
 }
+
+/** For a loader that may run before the permissions are known. @param {Rest.Scope} scope */
+export const mayLoad = (scope) => hasSession.then(() => !whyNot(scope));
 
 export function startLogin() {
   loadSession();
@@ -112,5 +134,5 @@ export function startLogin() {
 }
 
 /** Why requests to other nodes would be refused, as a sentence; '' if they are allowed. */
-export const whyNotForward = () => (!machine && session.value?.may_forward === false
-  ? 'To use other nodes, run “sudo firn dashboard” on this node and open the link.' : '');
+export const whyNotForward = () => (machine ? '' : whyNotOnConsumer() || (session.value?.may_forward === false
+  ? 'To use other nodes, run “sudo firn dashboard” on this node and open the link.' : ''));

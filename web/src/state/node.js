@@ -5,6 +5,7 @@ import { routes } from '../api/routes.js';
 import { parseReadyz } from '../lib/health.js';
 import { lostAt } from './events.js';
 import { poll } from './loading.js';
+import { isConsumer } from './login.js';
 /** @import { Signal } from '@preact/signals' */
 /** @import { Problem } from '../api/client.js' */
 /** @import { Part } from '../lib/health.js' */
@@ -22,6 +23,7 @@ let startedAt = 0; // by the clock of this browser: that of the node may differ
 export async function loadNode() {
   try {
     node.value = await call('GET', routes.node());
+    isConsumer.value = Boolean(node.value.cluster?.consumer);
     nodeProblem.value = null;
     startedAt = Date.now() - node.value.uptime_s * 1000;
   } catch (error) {

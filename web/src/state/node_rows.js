@@ -4,7 +4,7 @@ import { call } from '../api/client.js';
 import { routes } from '../api/routes.js';
 import { shortHash, visible } from '../lib/format.js';
 import { poll } from './loading.js';
-import { whyNot } from './login.js';
+import { whyNotForAll } from './login.js';
 import { machines } from './nodes.js';
 import { node } from './node.js';
 import { idOn } from './page.js';
@@ -37,7 +37,7 @@ async function readDrain(id) {
 }
 
 async function readDrains() {
-  const wanted = (isInCluster() && !whyNot('images:read') && machines.value || [])
+  const wanted = (isInCluster() && !whyNotForAll('images:read') && machines.value || [])
     .filter(({ id, state }) => !departing.has(id) && (state === 'draining' || id === idOn('nodes')));
   // Other parts of the page report a node that does not respond.
   const results = await Promise.allSettled(wanted.map(({ id }) => readDrain(id)));
@@ -64,6 +64,7 @@ export const states = /** @type {const} */ ({
  * @property {keyof typeof states} state
  * @property {boolean} isOwn the node whose dashboard is shown
  * @property {boolean} isMember
+ * @property {boolean} isConsumer
  * @property {string | null | undefined} lastSeen
  * @property {string} address
  * @property {string} version
@@ -95,7 +96,7 @@ function newRow(id, member, peer) {
   const isMember = Boolean(member) && isInCluster();
   const labels = member?.labels ?? (drawn?.site ? { site: drawn.site } : {});
   return {
-    id, peer, drain, drawn, isMember, isOwn: Boolean(own),
+    id, peer, drain, drawn, isMember, isOwn: Boolean(own), isConsumer: Boolean(member?.consumer),
     name: visible(member?.name || peer?.name || own?.name || drawn?.name) || shortHash(id),
     state: stateOf(member, peer, drawn, drain),
     lastSeen: member?.last_seen,

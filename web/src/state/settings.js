@@ -4,7 +4,7 @@ import { routes } from '../api/routes.js';
 import { machine } from '../lib/machine.js';
 import { useKeyState, whyNoWrite } from './keys.js';
 import { useLoad } from './loading.js';
-import { whyNot } from './login.js';
+import { whyNot, whyNotOnConsumer } from './login.js';
 import { node } from './node.js';
 
 /**
@@ -34,7 +34,7 @@ export function useSettings() {
   const shared = useLoad(async () => (hasKeys ? (await call('GET', routes.sharedSettings())).items : []),
     { everyMs: 5000, keys: [hasKeys] });
   const login = useLoad(async () => (machine ? call('GET', routes.session()) : null), { everyMs: 60_000 });
-  const whyNoAdmin = !machine ? whyNot('admin')
+  const whyNoAdmin = !machine ? whyNot('admin') || whyNotOnConsumer()
     : login.data?.scopes.includes('admin') ? '' : 'This needs the admin role.';
   return {
     problem: own.problem ?? shared.problem,

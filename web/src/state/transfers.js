@@ -4,6 +4,7 @@ import { asProblem, call } from '../api/client.js';
 import { routes } from '../api/routes.js';
 import { withEvent } from '../lib/names.js';
 import { poll } from './loading.js';
+import { mayLoad } from './login.js';
 /** @import { Signal } from '@preact/signals' */
 /** @import { Problem } from '../api/client.js' */
 
@@ -69,6 +70,7 @@ async function readList() {
 const reading = new Set();
 
 export async function loadTransfers() {
+  if (!await mayLoad('blobs:read')) return;
   /** @type {TransferMap} */
   const heard = new Map();
   reading.add(heard);
@@ -245,6 +247,7 @@ function mergeParts(list) {
 }
 
 async function readUploadsTo() {
+  if (!await mayLoad('blobs:read')) return;
   try {
     uploadsTo.value = mergeParts((await call('GET', routes.uploads({ limit: mostUploads }))).items);
     uploadsToProblem.value = null;

@@ -4,6 +4,7 @@ import { call } from '../../api/client.js';
 import { routes } from '../../api/routes.js';
 import { edit } from '../../state/lists.js';
 import { useLoad } from '../../state/loading.js';
+import { whyNotOnConsumer } from '../../state/login.js';
 import { hrefOf, say } from '../../state/page.js';
 import { Badge, Button, confirmLoss } from '../controls.js';
 import { nodeName, When } from '../lists.js';
@@ -30,7 +31,7 @@ const columns = [
   { title: 'Created by', cell: (it) => nodeName(it.made_by) },
   { title: 'Created', cell: (it) => html`<${When} time=${it.created} />` },
   { title: 'Expires', cell: (it) => html`<${When} time=${it.expires} />` },
-  { cell: (it) => html`<${Button} kind="small" onClick=${() => revoke(it)}>Revoke<//>` },
+  { cell: (it) => html`<${Button} kind="small" why=${whyNotOnConsumer()} onClick=${() => revoke(it)}>Revoke<//>` },
 ];
 
 /** Only a cluster with a member list has invitations. */
@@ -41,7 +42,7 @@ async function read() {
 
 /** @param {{ why: string }} props */
 export const AddNode = ({ why }) => html`
-  <${Button} kind="primary" icon="plus" why=${why} href=${hrefOf('nodes', 'add')}>Add node<//>`;
+  <${Button} kind="primary" icon="plus" why=${why || whyNotOnConsumer()} href=${hrefOf('nodes', 'add')}>Add node<//>`;
 
 export function Invitations() {
   const loaded = useLoad(read, { on: ['edited', 'peer'] });

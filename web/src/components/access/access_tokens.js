@@ -1,5 +1,4 @@
 // The tokens of this node.
-import { useState } from 'preact/hooks';
 import { html } from 'htm/preact';
 import { visible } from '../../lib/format.js';
 import { call } from '../../api/client.js';
@@ -9,8 +8,8 @@ import { useLoad } from '../../state/loading.js';
 import { session } from '../../state/login.js';
 import { now } from '../../state/node.js';
 import { say } from '../../state/page.js';
-import { roles, RulesField, splitRules } from './access_users.js';
-import { ask, Badge, Button, Command, confirmLoss, Field, withText } from '../controls.js';
+import { RoleFields, roles, splitRules } from './access_users.js';
+import { ask, Badge, Button, Command, confirmLoss, Field } from '../controls.js';
 import { Choices, lifetimes, When } from '../lists.js';
 import { Card, Empty, Pending, Table } from '../page.js';
 /** @import { Columns } from '../lists.js' */
@@ -27,20 +26,20 @@ function accessOf(scopes) {
     : are([...reading, ...writing]) ? 'operator' : scopes.join(', ');
 }
 
-function TokenFields() {
-  const [role, setRole] = useState('viewer');
-  return html`
-    <${Field} label="Name" name="name" required maxlength="64" hint="Who or what will use the token." />
-    <${Field} label="Role" name="role" options=${[...roles, ['', 'Selected scopes…']]}
-      onChange=${withText(setRole)} />
-    ${!role && html`<${Choices} legend="Scopes (blobs are files; docs are keys)" name="scope"
-      choices=${[...reading, ...writing, ...special].sort().map((value) => ({ value, text: value }))} />
-      <p class="hint">The holder of configs:publish writes files on every follower, and the holder of
-        services:call uses the services of all nodes. Of the roles, only admin includes these two.</p>`}
-    <${RulesField} />
-    <${Field} label="Expires after" name="expires" options=${[...lifetimes, ['', 'Never']]}
-      defaultValue="2592000" />`;
-}
+const tokenRoles = [...roles, ['rules', 'Rules only: no other access'], ['', 'Selected scopes…']];
+
+/** @param {string} role */
+const scopeChoices = (role) => !role && html`
+  <${Choices} legend="Scopes (blobs are files; docs are keys)" name="scope"
+    choices=${[...reading, ...writing, ...special].sort().map((value) => ({ value, text: value }))} />
+  <p class="hint">The holder of configs:publish writes files on every follower, and the holder of
+    services:call uses the services of all nodes. Of the roles, only admin includes these two.</p>`;
+
+const TokenFields = () => html`
+  <${Field} label="Name" name="name" required maxlength="64" hint="Who or what will use the token." />
+  <${RoleFields} options=${tokenRoles} role="viewer" withRules="rules" more=${scopeChoices} />
+  <${Field} label="Expires after" name="expires" options=${[...lifetimes, ['', 'Never']]}
+    defaultValue="2592000" />`;
 
 /** A command that works with the token. @type {(token: string, scopes: string[]) => string} */
 function exampleOf(token, scopes) {
@@ -57,8 +56,9 @@ function exampleOf(token, scopes) {
 const createToken = (tokens) => ask({
   title: 'Create a token', confirm: 'Create token', body: html`<${TokenFields} />`,
   async run({ name, role, rules, expires }, form) {
-    const wanted = role ? [role] : form.getAll('scope');
-    if (!wanted.length && !rules) throw new Error('Select at least one scope.');
+    const wanted = role === 'rules' ? [] : role ? [role] : form.getAll('scope');
+    if (!wanted.length && !splitRules(rules).length)
+      throw new Error(role ? 'Enter at least one rule.' : 'Select at least one scope.');
     // Browsers resolve these names in a path, so the page could not revoke such a token.
     if (/^\.\.?$/.test(name)) throw new Error('Choose a name that is not only dots.');
     if (tokens.some((it) => it.name === name)) throw new Error(`A token named ${name} already exists.`);

@@ -1,4 +1,5 @@
 // The users of this node.
+import { useState } from 'preact/hooks';
 import { html } from 'htm/preact';
 import { visible } from '../../lib/format.js';
 import { call } from '../../api/client.js';
@@ -7,7 +8,7 @@ import { edit } from '../../state/lists.js';
 import { useLoad } from '../../state/loading.js';
 import { session } from '../../state/login.js';
 import { say } from '../../state/page.js';
-import { ask, Badge, Button, Command, confirmLoss, Field, Menu } from '../controls.js';
+import { ask, Badge, Button, Command, confirmLoss, Field, Menu, withText } from '../controls.js';
 import { When } from '../lists.js';
 import { Card, Empty, Pending, Table } from '../page.js';
 /** @import { Columns } from '../lists.js' */
@@ -17,13 +18,25 @@ export const roles = [['viewer', 'Viewer: can read'], ['operator', 'Operator: ca
 
 const userRoles = [...roles, ['limited', 'Limited: node status, and the names of the rules']];
 
-/** @param {{ rules?: string[] }} props */
-export const RulesField = ({ rules = [] }) => html`
-  <${Field} label="Rules" name="rules" defaultValue=${rules.join(' ')} autocapitalize="none"
-    hint="Optional. Each rule adds a scope for some names, as in images:write=ci-* docs:read=ci/*" />`;
-
 /** @type {(text: string) => string[]} */
 export const splitRules = (text) => text.match(/[^\s,]+/g) ?? [];
+
+/**
+ * The fields "role" and "rules". As in the CLI, a rule changes the default from `role` to
+ * `withRules`, so that the default grants nothing for other names. `more` adds fields for a role.
+ * @param {{ options?: string[][], role: string, withRules?: string, rules?: string[],
+ *   more?: (role: string) => unknown }} props
+ */
+export function RoleFields({ options = userRoles, role, withRules = role, rules = [], more }) {
+  const [chosen, setChosen] = useState(/** @type {string | null} */ (null));
+  const [text, setText] = useState(rules.join(' '));
+  const shown = chosen ?? (splitRules(text).length ? withRules : role);
+  return html`
+    <${Field} label="Role" name="role" options=${options} value=${shown} onChange=${withText(setChosen)} />
+    ${more?.(shown)}
+    <${Field} label="Rules" name="rules" value=${text} onInput=${withText(setText)} autocapitalize="none"
+      hint="Optional. A rule gives a scope for some names, as in images:write=ci-* docs:read=ci/*. The role still applies to all names." />`;
+}
 
 /** @type {(name: string) => boolean} */
 const isMe = (name) => session.value?.kind === 'session' && session.value.name === name;
@@ -38,11 +51,6 @@ async function change(method, name, done, fields) {
 /** @type {(name: string) => string} */
 const loginsEnd = (name) => (isMe(name) ? 'You will be logged out.' : `All logins of ${name} will end.`);
 
-/** @param {{ role: string, rules?: string[] }} props */
-const RoleField = ({ role, rules }) => html`
-  <${Field} label="Role" name="role" options=${userRoles} defaultValue=${role} />
-  <${RulesField} rules=${rules} />`;
-
 const PasswordField = () => html`
   <${Field} label="New password" name="password" type="password" autocomplete="new-password" required
     minlength="8" maxlength="256" hint="At least 8 characters." />`;
@@ -53,7 +61,8 @@ const addUser = (users) => ask({
   body: html`
     <${Field} label="User name" name="name" required maxlength="32" autocapitalize="none"
       hint="Lowercase letters, digits, dots, hyphens and underscores." />
-    <${RoleField} role=${users.length ? 'viewer' : 'admin'} /><${PasswordField} />`,
+    <${RoleFields} role=${users.length ? 'viewer' : 'admin'} withRules=${users.length ? 'limited' : 'admin'} />
+    <${PasswordField} />`,
   run({ name, ...fields }) {
     if (!/^(?!\.+$)[a-z0-9._-]+$/.test(name))
       throw new Error('The name may contain only lowercase letters, digits, dots, hyphens and underscores.');
@@ -70,7 +79,7 @@ function menuOf({ name, role, rules }, users, why) {
   return html`<${Menu} label=${`More for ${name}`} items=${[
     { label: 'Change role…', why: whyLast, run: () => ask({
       title: `Change the role of ${name}`, confirm: 'Change role',
-      body: html`<${RoleField} role=${role} rules=${rules} /><p>${loginsEnd(name)}</p>`,
+      body: html`<${RoleFields} role=${role} rules=${rules} /><p>${loginsEnd(name)}</p>`,
       run: (fields) => change('PUT', name, `${name} now has the role ${fields.role}`,
         { ...fields, rules: splitRules(fields.rules) }),
     }) },

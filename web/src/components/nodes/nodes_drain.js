@@ -1,8 +1,9 @@
-// Taking a node out of the cluster: drain, remove and leave.
+// Taking a node out of the cluster: drain, demote, remove and leave.
 import { html } from 'htm/preact';
 import { count, percent, size, visible } from '../../lib/format.js';
 import { call } from '../../api/client.js';
 import { routes } from '../../api/routes.js';
+import { whyNotOnConsumer } from '../../state/login.js';
 import { hasMemberList, machines } from '../../state/nodes.js';
 import { node } from '../../state/node.js';
 import { departing, drainPoll } from '../../state/node_rows.js';
@@ -76,7 +77,7 @@ async function endDrain({ id, name }) {
   say(`${name} takes replicas again`);
 }
 
-// ---- remove and leave -------------------------------------------------------
+// ---- demote, remove and leave -----------------------------------------------
 
 /** The images that the cluster loses with a member. @param {NodeRow} row */
 async function lostImages({ id, name }) {
@@ -120,6 +121,27 @@ async function depart(id, request) {
   }
 }
 
+/** @type {(invitations: Rest.Invitation[]) => string} */
+const revokedText = ({ length }) => (length ? `Revoked ${count(length, 'invitation')}. Add node creates a new one.` : '');
+
+/** @param {NodeRow} row */
+async function demote(row) {
+  const { id, name } = row;
+  confirmLoss({
+    title: `Make ${name} a consumer?`, confirm: 'Demote',
+    lost: html`<div class="loss">
+      ${await lostContent(row)}
+      <p>${name} can still read everything, but it cannot change the cluster, vote or hold replicas.
+        The invitations that it may know are revoked.</p>
+      <p>To undo this, you must remove ${name} and invite it again.</p></div>`,
+    async run() {
+      const { revoked_invitations: revoked } = await call('POST', routes.memberDemote(id));
+      await reloadCluster();
+      say(`${name} is a consumer`, revokedText(revoked));
+    },
+  });
+}
+
 /** @param {NodeRow} row */
 async function remove(row) {
   const { id, name } = row;
@@ -136,9 +158,9 @@ async function remove(row) {
       ${reusable > 0 && html`<${Check} name="revoke" checked>Revoke ${
         count(reusable, 'reusable invitation')}, which ${name} may know</${Check}>`}</div>`,
     run: ({ revoke }) => depart(id, async () => {
-      const { revoked_invitations: { length } } = await call('DELETE',
+      const { revoked_invitations: revoked } = await call('DELETE',
         routes.member(id, { keep_invitations: reusable && !revoke ? 'true' : '' }));
-      say(`${name} was removed`, length ? `Revoked ${count(length, 'invitation')}. Add node creates a new one.` : '');
+      say(`${name} was removed`, revokedText(revoked));
     }),
   });
 }
@@ -163,11 +185,12 @@ export async function leave(row) {
 }
 
 /** @type {(action: string) => string} */
-export const whyNotPermanent = (action) => {
-  const self = machines.value?.find((m) => m.self);
-  if (self?.consumer) return `A consumer cannot ${action}.`;
-  return self?.role === 'ephemeral' ? `An ephemeral member cannot ${action}.` : '';
-};
+export const whyNotPermanent = (action) => whyNotOnConsumer() ||
+  (machines.value?.find((m) => m.self)?.role === 'ephemeral' ? `An ephemeral member cannot ${action}.` : '');
+
+/** @type {(doing: string, level: number) => string} */
+const whyNotAtLevel = (doing, level) => ((node.value?.cluster?.feature_level?.current ?? level) < level
+  ? `${doing} needs feature level ${level}. Upgrade all members first.` : '');
 
 /** @type {(row: NodeRow) => MenuItem[]} */
 export function memberActions(row) {
@@ -178,9 +201,10 @@ export function memberActions(row) {
   const isDraining = row.drain ? row.drain.state !== 'none' : row.state === 'draining';
   const noList = hasMemberList.value ? '' : 'The setting cluster.secret decides which nodes are members.';
   return [
-    isDraining ? item('End drain', 'Ending the drain of', endDrain)
-      : item('Drain…', 'Draining', startDrain, (node.value?.cluster?.feature_level?.current ?? 3) < 3
-        ? 'Draining needs feature level 3. Upgrade all members first.' : ''),
+    isDraining ? item('End drain', 'Ending the drain of', endDrain, whyNotOnConsumer())
+      : item('Drain…', 'Draining', startDrain, whyNotOnConsumer() || whyNotAtLevel('Draining', 3)),
+    ...row.isOwn || row.isConsumer ? [] : [item('Demote…', 'Demoting', demote,
+      noList || whyNotPermanent('demote other nodes') || whyNotAtLevel('Demoting', 4), true)],
     row.isOwn ? item('Leave cluster…', 'Removing', leave, noList, true)
       : item('Remove…', 'Removing', remove, noList || whyNotPermanent('remove other nodes'), true),
   ];
