@@ -25,6 +25,7 @@ import { PASSWORD } from '../lib/login.mjs';
 import { file, startImporter, startOrigin } from '../lib/origin.mjs';
 import { tempDir } from '../lib/scope.mjs';
 import { listen } from '../lib/server.mjs';
+import { clusterId, newPublisher } from '../lib/signing.mjs';
 import { until } from '../lib/wait.mjs';
 
 const API = '/api/v1';
@@ -302,9 +303,12 @@ export const requests = {
   },
   // A channel is what this operation can overwrite.
   putImage: async (world, { params: { name } }) => {
-    await addImage(world, name, '2');
+    const { hash } = await addImage(world, name, '2');
     await world.node.api('PUT', `/images/${name}/stable`, { json: { version: '1' } });
-    return { params: { name, version: 'stable' }, json: { version: '2' } };
+    const move = { version: '2', counter: 1 };
+    const signature = newPublisher(world.scope).sign(
+      { cluster: await clusterId(world.node), kind: 'channel', name, channel: 'stable', hash, ...move });
+    return { params: { name, version: 'stable' }, json: { ...move, signature } };
   },
   'putImage with a disk': (world, { params }) => ({ params: { ...params, version: '2' }, body: bytes() }),
   patchImage: () => ({ json: { description: unique() } }),

@@ -214,7 +214,7 @@ describe('replicas', TOGETHER, () => {
   });
 
   test('a policy for later versions holds beside a node of 0.3.0', { skip: previous.skip }, async (t) => {
-    const [a] = await startNamed(t, 'a');
+    const [a] = await startNamed(t, 'a', ['--cluster.max_feature_level=3']);
     const released = await startNode(t, { name: 'old', program: previous.firnd, discovery: ['exchange'] });
     await formCluster([a, released]);
     await addImage(a, 'x:1');
