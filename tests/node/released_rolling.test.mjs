@@ -86,8 +86,10 @@ const untilLimit = (nodes, mib) => until('the shared setting applies on all memb
     .every((limits) => limits.upload_bytes_per_s === mib << 20));
 
 async function mixAndUpgrade(scope, leading, other) {
-  const nodes = await Promise.all([['atlas', leading, other], ['birch', other, leading], ['cedar', old, current]]
-    .map((member) => start(scope, ...member)));
+  const nodes = await Promise.all([
+    start(scope, 'atlas', leading, other, { args: ['--cluster.max_feature_level=3'] }),
+    start(scope, 'birch', other, leading),
+    start(scope, 'cedar', old, current)]);
   await formCluster(nodes);
   await untilVoters(nodes, 3);
   assert.equal((await keysOf(nodes[1])).leader, nodes[0].id);

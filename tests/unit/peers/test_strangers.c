@@ -99,8 +99,9 @@ TEST(strangers, our_own_address_and_those_of_peers_are_not_dialled)
     all[1] = b.at;
     all[2] = c.at;
     peers_seen_at(a.peers, all, 3);
+    /* A later count could include a second dial of c, after a slow greeting. */
+    CHECK_EQ_U64(a.peers->strangers.dials, 1);
     RUN_UNTIL(w.loop, are_connected(&a, &c));
-    CHECK_EQ_U64(handshakes(&a), 2);
     pnode_close(&a);
     pnode_close(&b);
     pnode_close(&c);

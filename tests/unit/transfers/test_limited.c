@@ -220,12 +220,12 @@ static void tune_stall(struct transfers_config *bc, struct quic_config *qc)
     bc->stall_timeout_ms = 1000;
 }
 
-static bool are_all_sources_asked(uint64_t id)
+static bool have_all_sources_sent(uint64_t id)
 {
     const struct transfer *t = map_get(&b.transfers->by_id, &id);
 
     for (size_t i = 0; i < t->sources.len; i++)
-        if (t->sources.at[i]->asked == 0 && t->sources.at[i]->info.bytes == 0)
+        if (t->sources.at[i]->info.bytes == 0)
             return false;
     return true;
 }
@@ -250,15 +250,13 @@ TEST(limited, several_sources_are_not_blamed_either)
         all[i] = &from[i];
     }
     id = node_start(&b, &h, false, all, 4);
-    RUN_UNTIL(world.loop, are_all_sources_asked(id));
+    RUN_UNTIL(world.loop, have_all_sources_sent(id));
     cfg.total[LIMIT_DOWN] = 2 * MB;
     set(&b, &cfg);
     info = node_wait(&b, id);
     CHECK_EQ_U64(info->state, TRANSFER_COMPLETED);
-    for (size_t i = 0; i < 4; i++) {
+    for (size_t i = 0; i < 4; i++)
         CHECK_STR(info->sources[i].error, "");
-        CHECK(info->sources[i].bytes > 0);
-    }
     transfers_get_stats(b.transfers, &st);
     CHECK(st.bytes_wasted < SIZE / 20);
     free(info);
