@@ -19,8 +19,8 @@ const isConsumer = async (node) => (await node.api('GET', '/node')).cluster.cons
 
 describe('consumers', { concurrency: true }, () => {
   test('a consumer refuses changes and names the cause, also after a restart', async (t) => {
-    const [a] = await startCluster(t, 1);
-    const code = await a.quiet('cluster', 'invite', '--consumer', '--ephemeral', '--reusable');
+    const a = await Firnd.start(t, NODE);
+    const code = await a.quiet('cluster', 'new', '--consumer', '--ephemeral', '--reusable');
     const worker = await Firnd.start(t, NODE);
     await worker.quiet('cluster', 'join', code);
     const { role, consumer } = await memberAt(a, worker);
