@@ -478,7 +478,7 @@ struct intake_item {
     struct doc_entry entry; /* its key follows this struct, */
     struct slice content; /* and the content the key; empty: it did not come */
     struct node_id from;
-    /* The author is a consumer. Whoever forwarded the entry has not checked the quota. */
+    /* The author is a consumer. The forwarding peer has not checked the quota. */
     bool has_quota;
     enum entry_fault fault;
     enum err err;

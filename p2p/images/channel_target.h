@@ -1,4 +1,4 @@
-/* What a member stores for a channel: the version, and optionally a signature.
+/* The stored value of a channel: the version, and optionally a signature.
  *
  * Thread: any; no state. */
 #pragma once

@@ -259,7 +259,7 @@ static const char *const image_node_keys[] = {"node/@/",        "drain/@/",
                                               "progress/@/",    "copy/*/*/@/",
                                               "lease/*/*/*/@/", NULL};
 
-/* What a consumer may report about itself. It may write nothing else in these documents. */
+/* A consumer may write only these reports about itself in these documents. */
 #define REPORT_MAX 8192 /* bytes */
 #define NOTE_MAX 256    /* bytes; a node has one such entry for each version */
 static const struct docs_consumer_key state_consumer_keys[] = {

@@ -6,7 +6,7 @@
 #include "server/http/reply.h"
 #include "server/http/routes.h"
 
-/* What the first argument of the path must be for the refusal to apply. */
+/* The refusal applies only if the first argument of the path is such a target. */
 enum refused_target { ANY_TARGET, OTHER_NODE };
 
 static const struct refused_route {

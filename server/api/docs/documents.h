@@ -85,7 +85,7 @@ bool read_author(struct call *c, bool *has, struct node_id *out);
 #define ENTRY_ETAG_SIZE 90
 void entry_etag(const struct doc_etag *v, char out[static ENTRY_ETAG_SIZE]);
 
-/* What a consumer cannot do, for reply_consumer(). */
+/* The refused action, for reply_consumer(). */
 #define DOC_CONSUMER_ACTION "write shared documents"
 
 /* Reply with the error of an entry job. The subject is the document if `ref` is

@@ -1,4 +1,4 @@
-// What a consumer can write to the cluster's documents. The hostile consumer is
+// The limits of a consumer in the cluster's documents. The hostile consumer is
 // tests/tools/evil_doc_peer ($EVIL_DOC), with the data directory of a stopped node.
 
 import assert from 'node:assert/strict';
