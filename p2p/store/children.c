@@ -62,7 +62,7 @@ static void note_missing(struct children_op *op, const struct child_ref *child)
 static enum err take_blob(struct children_op *op, struct db *db,
                           struct child_ref *child)
 {
-    struct row old, new;
+    struct row old;
     enum err e = row_get(db, &child->hash, &old);
 
     if (e == ERR_NOT_FOUND) {
@@ -73,10 +73,7 @@ static enum err take_blob(struct children_op *op, struct db *db,
     child->is_partial = e == ERR_OK && old.state == ROW_PARTIAL;
     if (e != ERR_OK || old.used_ms == 0)
         return e;
-    new = old;
-    new.owner = ROW_DOCS;
-    new.used_ms = 0;
-    return row_put(db, &child->hash, &old, &new);
+    return row_set_owner(db, &child->hash, &old, ROW_DOCS);
 }
 
 static enum err add_children(struct db *db, void *arg)

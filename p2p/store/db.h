@@ -65,6 +65,7 @@ struct store;
     X(ROW_ADD, "INSERT INTO blobs (hash, size, proven, state, held, "          \
                "content, added_ms, owner, used_ms, holes) "                    \
                "VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9, ?10)")             \
+    X(ROW_OWN, "UPDATE blobs SET owner = ?2, used_ms = 0 WHERE hash = ?1")     \
     X(ROW_USE, "UPDATE blobs SET used_ms = max(used_ms, ?2), "                 \
                "uses = uses + ?3 WHERE hash = ?1 AND owner IN (1, 3)")         \
     X(ROW_CACHED, "SELECT hash, used_ms, held - holes, "                       \

@@ -176,6 +176,24 @@ enum err row_put(struct db *db, const struct hash *h, const struct row *old,
     return ERR_OK;
 }
 
+enum err row_set_owner(struct db *db, const struct hash *h,
+                       const struct row *old, enum row_owner owner)
+{
+    sqlite3_stmt *st = db_stmt(db, DB_ROW_OWN);
+    struct row new = *old;
+    enum err e;
+
+    new.owner = owner;
+    db_bind_hash(st, 1, h);
+    sqlite3_bind_int(st, 2, owner);
+    e = db_done(db, st);
+    if (e != ERR_OK)
+        return e;
+    count_row(&db->tally, old, false);
+    count_row(&db->tally, &new, true);
+    return ERR_OK;
+}
+
 enum err row_use(struct db *db, const struct hash *h, uint64_t used_ms,
                  uint64_t times)
 {

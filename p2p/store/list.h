@@ -61,6 +61,10 @@ ERR_RESULT enum err row_get(struct db *db, const struct hash *h,
 ERR_RESULT enum err row_put(struct db *db, const struct hash *h,
                             const struct row *old, const struct row *new);
 
+/* Change the owner and reset `used_ms`. This updates fewer indexes than row_put(). */
+ERR_RESULT enum err row_set_owner(struct db *db, const struct hash *h,
+                                  const struct row *old, enum row_owner owner);
+
 /* Blobs that were complete and are partial now; at most `max`. */
 ERR_RESULT enum err rows_damaged(struct db *db, struct hash *out, size_t max,
                                  size_t *len);

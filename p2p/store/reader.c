@@ -110,6 +110,9 @@ static enum err open_reader(struct store *s, struct row_reader *r)
     enum err e = db_open_reader(s->db_file, &r->db.sql);
 
     r->store = s;
+    /* With the default of 2 MB, the contents of a large folder evict the pages of `blobs`. */
+    if (e == ERR_OK)
+        e = db_exec(&r->db, "PRAGMA cache_size = -8192", NULL);
     for (size_t i = 0; i < sizeof used / sizeof *used && e == ERR_OK; i++)
         e = db_prepare(&r->db, used[i]);
     if (e == ERR_OK)

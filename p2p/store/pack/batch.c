@@ -244,15 +244,22 @@ static enum err write_records(struct batch_op *op)
     struct store *s = op->job.store;
     enum err e = ERR_OK;
 
-    for (size_t i = op->begin; i < op->end; i++) {
-        struct small *sm = &op->slots[i].small;
+    for (size_t i = op->begin; i < op->end;) {
+        struct pack_input inputs[PACK_INPUTS_MAX];
+        size_t len = 0, bytes = 0;
 
-        if (!needs_record(&op->slots[i]))
-            continue;
-        if (e == ERR_OK)
-            e = pack_append(s, &op->writer, &sm->hash, sm->bytes, sm->len,
-                            &sm->location);
-        room_promise(&s->room, -(int64_t)sm->len);
+        for (; i < op->end && len < PACK_INPUTS_MAX; i++) {
+            struct small *sm = &op->slots[i].small;
+
+            if (!needs_record(&op->slots[i]))
+                continue;
+            inputs[len++] = (struct pack_input){&sm->hash, sm->bytes, sm->len,
+                                                &sm->location};
+            bytes += sm->len;
+        }
+        if (e == ERR_OK && len > 0)
+            e = pack_append(s, &op->writer, inputs, len);
+        room_promise(&s->room, -(int64_t)bytes);
     }
     return e == ERR_OK ? pack_seal(s, &op->writer) : e;
 }

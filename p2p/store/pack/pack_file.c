@@ -148,42 +148,51 @@ static enum err begin_pack(struct store *s, struct pack_writer *w)
     return e;
 }
 
-static enum err write_record(const struct pack_writer *w, const struct hash *h,
-                             const void *bytes, size_t size)
+static enum err write_records(const struct pack_writer *w,
+                              const struct pack_input *inputs, size_t len)
 {
-    uint8_t header[PACK_HEADER];
-    const struct iovec iov[] = {{header, sizeof header},
-                                {(void *)(uintptr_t)bytes, size}};
+    uint8_t headers[PACK_INPUTS_MAX][PACK_HEADER];
+    struct iovec iov[2 * PACK_INPUTS_MAX];
+    size_t end = w->bytes;
+    enum err e = ERR_OK;
     ssize_t n;
-    enum err e;
 
-    pack_header_write(header, h, size);
-    n = pwritev(w->fd, iov, 2, (off_t)w->bytes);
-    if (n == (ssize_t)(sizeof header + size))
+    for (size_t i = 0; i < len; i++) {
+        const struct pack_input *in = &inputs[i];
+
+        pack_header_write(headers[i], in->hash, in->size);
+        iov[2 * i] = (struct iovec){headers[i], PACK_HEADER};
+        iov[2 * i + 1] = (struct iovec){(void *)(uintptr_t)in->bytes, in->size};
+        end += PACK_HEADER + in->size;
+    }
+    assert(end <= PACK_MAX_BYTES);
+    n = pwritev(w->fd, iov, (int)(2 * len), (off_t)w->bytes);
+    if (n == (ssize_t)(end - w->bytes))
         return ERR_OK;
     if (n < 0 && errno != EINTR)
         return err_from_errno(errno);
-    e = io_write_at(w->fd, header, sizeof header, w->bytes);
-    return e == ERR_OK
-               ? io_write_at(w->fd, bytes, size, w->bytes + sizeof header)
-               : e;
+    end = w->bytes;
+    for (size_t i = 0; e == ERR_OK && i < 2 * len; i++) {
+        e = io_write_at(w->fd, iov[i].iov_base, iov[i].iov_len, end);
+        end += iov[i].iov_len;
+    }
+    return e;
 }
 
 enum err pack_append(struct store *s, struct pack_writer *w,
-                     const struct hash *h, const void *bytes, size_t size,
-                     int64_t *location)
+                     const struct pack_input *inputs, size_t len)
 {
     enum err e = w->id == 0 ? begin_pack(s, w) : ERR_OK;
 
-    assert(w->bytes + PACK_HEADER + size <= PACK_MAX_BYTES);
+    assert(len > 0 && len <= PACK_INPUTS_MAX);
     if (e == ERR_OK)
-        e = write_record(w, h, bytes, size);
+        e = write_records(w, inputs, len);
     store_note_write(s, e, false);
-    if (e != ERR_OK)
-        return e;
-    *location = pack_location(w->id, w->bytes);
-    w->bytes += PACK_HEADER + size;
-    return ERR_OK;
+    for (size_t i = 0; e == ERR_OK && i < len; i++) {
+        *inputs[i].location = pack_location(w->id, w->bytes);
+        w->bytes += PACK_HEADER + inputs[i].size;
+    }
+    return e;
 }
 
 enum err pack_seal(struct store *s, struct pack_writer *w)

@@ -49,11 +49,20 @@ struct pack_writer {
     bool is_open;
 };
 
-/* Write a record, which must fit into PACK_MAX_BYTES. The first call creates the files.
+struct pack_input {
+    const struct hash *hash;
+    const void *bytes;
+    size_t size;
+    int64_t *location; /* receives that of the record */
+};
+
+#define PACK_INPUTS_MAX 128
+
+/* Write 1 to PACK_INPUTS_MAX records with one system call. They must fit into
+ * PACK_MAX_BYTES. The first call creates the files.
  * ERR_NO_SPACE, ERR_IO, ... */
 ERR_RESULT enum err pack_append(struct store *s, struct pack_writer *w,
-                                const struct hash *h, const void *bytes,
-                                size_t size, int64_t *location);
+                                const struct pack_input *inputs, size_t len);
 
 /* Flush the pack, if there is one, and its name. Errors as of store_flush(). */
 ERR_RESULT enum err pack_seal(struct store *s, struct pack_writer *w);

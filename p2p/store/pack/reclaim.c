@@ -186,8 +186,10 @@ static enum err copy_blob(struct store *s, struct reclaim_round *round,
         round->writer.bytes + PACK_HEADER + b->size > PACK_MAX_BYTES)
         e = ERR_CORRUPT;
     if (e == ERR_OK)
-        e = pack_append(s, &round->writer, &b->hash, bytes, b->size,
-                        &round->copies[i]);
+        e = pack_append(
+            s, &round->writer,
+            &(struct pack_input){&b->hash, bytes, b->size, &round->copies[i]},
+            1);
     free(bytes);
     return e == ERR_CORRUPT ? ERR_OK : e;
 }
