@@ -2,7 +2,8 @@
  * other file has a request of its own. So has a small file after any problem with
  * it or its batch, so that one piece of code reports all errors.
  *
- * A file that the node has can be skipped, but hashing it first costs time. Files
+ * A file whose hash is in the stat cache is not read. Any other file that the node
+ * has can be skipped, but hashing it first costs time. Files
  * are therefore hashed first only while enough of them are found on the node, as
  * is typical after an interruption. */
 #include "cli/client/send_files.h"
@@ -18,14 +19,15 @@
 #include "cli/client/infile.h"
 #include "cli/client/pool.h"
 #include "cli/client/upload.h"
+#include "cli/util/stat_cache.h"
 #include "cli/util/tree_read.h"
 #include "crypto/tree.h"
 
 enum {
     MISSES_MAX = 32, /* tolerated excess of misses over hits */
     PIECE_SIZE = 256 * 1024,
-    BATCH_BYTES = 2 << 20,
-    BATCH_CONNECTIONS = 4, /* enough to read, hash and flush at the same time */
+    BATCH_BYTES = BATCH_BODY_MAX - 1, /* append_file() reads a spare byte */
+    BATCH_CONNECTIONS = 8, /* batches that wait together share a commit */
 };
 
 #define LARGE_FILE                                                             \
@@ -40,13 +42,23 @@ struct file_sender {
     size_t
         *batches; /* batch i is small[batches[i]] up to small[batches[i + 1]] */
     size_t batches_len;
-    atomic_size_t found;  /* hashed files that the node had */
+    bool *is_known;      /* of each entry: its hash is set, and it is skipped */
+    uint64_t bytes;      /* of the other files */
+    atomic_size_t found; /* hashed files that the node had */
     atomic_size_t missed; /* hashed files that the node lacked */
 };
 
 static bool expects_hits(struct file_sender *s)
 {
     return atomic_load(&s->missed) <= atomic_load(&s->found) + MISSES_MAX;
+}
+
+static void cache_hash(const struct file_sender *s, size_t entry)
+{
+    struct hash h;
+
+    if (hash_parse(s->sent->hashes[entry], &h) == ERR_OK)
+        stat_cache_put(s->sent->cache, entry, &h);
 }
 
 /* ---- one file ---- */
@@ -142,6 +154,10 @@ static enum err send_file(struct pool_worker *w, struct file_sender *s,
         atomic_fetch_add(w->done, r.file.size);
     else if (e == ERR_OK)
         e = put_file(s, &r, entry, em);
+    if (e == ERR_OK) {
+        stat_cache_confirm(s->sent->cache, entry, r.file.fd);
+        cache_hash(s, entry);
+    }
     infile_close(&r.file);
     s->sent->failures[entry] = r.file.is_unreadable ? e : ERR_OK;
     if (r.file.is_unreadable &&
@@ -183,6 +199,8 @@ static bool append_file(struct send_batch *b, size_t entry)
               buf_reserve(&b->body, size + 1) == ERR_OK &&
               read(fd, b->body.ptr + b->body.len, size + 1) == (ssize_t)size;
 
+    if (ok)
+        stat_cache_confirm(b->sender->sent->cache, entry, fd);
     if (fd >= 0)
         close(fd);
     b->body.len = ok ? b->body.len + size : before;
@@ -239,6 +257,7 @@ static void drop_held(struct send_batch *b)
 
         if (is_held[i]) {
             atomic_fetch_add(b->worker->done, size);
+            cache_hash(b->sender, b->entries[i]);
         } else {
             if (to != from)
                 memmove(b->body.ptr + to, b->body.ptr + from,
@@ -261,6 +280,8 @@ static enum err put_batch(struct send_batch *b, struct errmsg *em)
     for (size_t i = 0; i < b->len; i++)
         hashes[i] = b->sender->sent->hashes[b->entries[i]];
     e = blob_batch_put(&w->cli, &b->body, hashes, b->len, w->stop, em);
+    for (size_t i = 0; e == ERR_OK && i < b->len; i++)
+        cache_hash(b->sender, b->entries[i]);
     if (e == ERR_OK)
         atomic_fetch_add(w->done, b->body.len - b->len * BATCH_HEAD_SIZE);
     if (e == ERR_OK || e == ERR_CANCELLED || e == ERR_TIMEOUT)
@@ -291,6 +312,48 @@ static enum err send_batch(struct pool_worker *w, struct file_sender *s,
     return e;
 }
 
+/* ---- the files that the cache knows ---- */
+
+static void take_known(struct file_sender *s)
+{
+    for (size_t i = 0; i < s->sent->list->len; i++) {
+        struct hash h;
+
+        s->is_known[i] = stat_cache_get(s->sent->cache, i, &h);
+        if (s->is_known[i]) {
+            hash_format(&h, s->sent->hashes[i]);
+            s->sent->failures[i] = ERR_OK;
+        }
+    }
+}
+
+/* Reset `is_known` for the files that the node lacks. After an error, and with a node that has no
+ * batches, that is done for all of them. */
+static void check_known(struct cli *c, struct file_sender *s)
+{
+    size_t len = s->sent->list->len;
+    enum err e = ERR_OK;
+
+    for (size_t next = 0; next < len;) {
+        struct blob_batch query = {.omits_content = true};
+        size_t entries[BATCH_GET_MAX] = {0};
+        struct errmsg ignored = {0};
+
+        for (; next < len && query.len < BATCH_GET_MAX; next++) {
+            if (!s->is_known[next])
+                continue;
+            s->is_known[next] = false;
+            entries[query.len] = next;
+            query.hashes[query.len++] = s->sent->hashes[next];
+        }
+        if (e == ERR_OK && query.len > 0)
+            e = blob_batch_get(c, &query, NULL, &ignored);
+        for (size_t k = 0; e == ERR_OK && k < query.items_len; k++)
+            s->is_known[entries[k]] = query.items[k].kind == BATCH_OMITTED;
+        http_reply_clear(&query.reply);
+    }
+}
+
 /* ---- all files ---- */
 
 static void plan_jobs(struct file_sender *s, bool has_batches)
@@ -299,8 +362,9 @@ static void plan_jobs(struct file_sender *s, bool has_batches)
     size_t len = 0, bytes = 0;
 
     for (size_t i = 0; i < l->len; i++) {
-        if (l->entries[i].kind != MANIFEST_FILE)
+        if (l->entries[i].kind != MANIFEST_FILE || s->is_known[i])
             continue;
+        s->bytes += l->entries[i].size;
         if (!has_batches || l->entries[i].size > BATCH_BLOB_MAX) {
             s->large[s->large_len++] = i;
             continue;
@@ -332,15 +396,19 @@ enum err send_files(struct cli *c, const struct sent_files *sent,
     struct file_sender s = {.sent = sent,
                             .large = calloc(files + 1, sizeof *s.large),
                             .small = calloc(files + 1, sizeof *s.small),
-                            .batches = calloc(files + 1, sizeof *s.batches)};
-    struct pool_config config = {.fn = run_send_job,
-                                 .arg = &s,
-                                 .label = label,
-                                 .total = sent->list->bytes};
+                            .batches = calloc(files + 1, sizeof *s.batches),
+                            .is_known =
+                                calloc(sent->list->len, sizeof *s.is_known)};
+    struct pool_config config = {.fn = run_send_job, .arg = &s, .label = label};
     enum err e = ERR_NOMEM;
 
-    if (s.large != NULL && s.small != NULL && s.batches != NULL) {
+    if (s.large != NULL && s.small != NULL && s.batches != NULL &&
+        s.is_known != NULL) {
+        take_known(&s);
+        if (sent->checks_known)
+            check_known(c, &s);
         plan_jobs(&s, files > 1 && blob_batch_is_supported(c));
+        config.total = s.bytes;
         config.len = s.large_len + s.batches_len;
         if (s.large_len < BATCH_CONNECTIONS)
             config.connections = BATCH_CONNECTIONS;
@@ -349,5 +417,6 @@ enum err send_files(struct cli *c, const struct sent_files *sent,
     free(s.large);
     free(s.small);
     free(s.batches);
+    free(s.is_known);
     return e;
 }

@@ -9,17 +9,23 @@
 #include "crypto/hash.h"
 
 struct cli;
+struct stat_cache;
 struct tree_list;
 
 /* The caller allocates the arrays, with one element for each entry of `list`. */
 struct sent_files {
     const struct tree_list *list;
-    bool skips_unreadable; /* a file that has vanished is always skipped */
+    struct stat_cache *cache; /* of `list`, for this node; may be NULL */
+    bool skips_unreadable;    /* a file that has vanished is always skipped */
+    bool checks_known;
     char (*hashes)[HASH_TEXT_SIZE];
     enum err *failures; /* the read error of a skipped file, or ERR_OK */
 };
 
 /* Store the files on the node as cached files, and fill the arrays. `label` is
- * that of the progress bar. The message of an error names the file. */
+ * that of the progress bar. The message of an error names the file.
+ *
+ * The files that the cache knows are not read. The node is assumed to have them, unless
+ * `checks_known` is set; then those that it lacks are read and uploaded. */
 ERR_RESULT enum err send_files(struct cli *c, const struct sent_files *sent,
                                const char *label, struct errmsg *em);

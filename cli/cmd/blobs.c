@@ -334,10 +334,18 @@ static enum err cmd_add(struct cli *c, const struct opts *o, struct errmsg *em)
                     "with --tag");
         return ERR_INVALID;
     }
-    for (size_t i = 0; i < opts_args(o); i++)
-        if (!import_is_url(opts_arg(o, i)) &&
-            check_path_options(o, opts_arg(o, i), em) != ERR_OK)
-            return cli_result(ERR_INVALID, em, "add %s", opts_arg(o, i));
+    for (size_t i = 0; i < opts_args(o); i++) {
+        const char *arg = opts_arg(o, i);
+
+        if (import_is_url(arg) && opts_has(o, "checksum") &&
+            opts_value(o, "checksum") == NULL) {
+            err_set(em, "add: for a URL, --checksum needs a value: sha256:HEX, "
+                        "sha512:HEX, or the URL of a sums file");
+            return ERR_INVALID;
+        }
+        if (!import_is_url(arg) && check_path_options(o, arg, em) != ERR_OK)
+            return cli_result(ERR_INVALID, em, "add %s", arg);
+    }
     for (size_t i = 0; i < opts_args(o) && !is_fatal(e); i += len) {
         uint64_t bytes;
 
@@ -735,6 +743,8 @@ static const struct opt add_options[] = {
      "skip unreadable files instead of failing"},
     {"times", 0, NULL, OPT_NOTHING,
      "keep modification times (creates a collection)"},
+    {"checksum", 0, "[SUM]", OPT_FILES,
+     "verify a URL with SUM; else read all files again"},
     IMPORT_OPTIONS,
     {0},
 };
@@ -786,6 +796,9 @@ const struct cmd blobs_commands[] = {
          "becomes a collection with a single hash. \"-\" reads standard\n"
          "input. Files are streamed, so they can have any size. Content that\n"
          "the node already has takes no additional space.\n"
+         "\n"
+         "When a folder is added again, only files whose size, times or inode\n"
+         "have changed are read. --checksum without SUM reads all files.\n"
          "\n"
          "If PATH is an http or https URL, the node downloads the file, and\n"
          "continues if firn is interrupted. SUM is sha256:HEX, sha512:HEX, or\n"

@@ -2,8 +2,10 @@
  *
  *   1. tree_read() lists the files, folders and links.
  *   2. send_files() uploads the files concurrently as cached files, so an
- *      interrupted command leaves nothing permanent behind.
- *   3. make_collection() creates the collection, which keeps its files. */
+ *      interrupted command leaves nothing permanent behind. It skips the files
+ *      that are unchanged since the previous run (stat_cache.h).
+ *   3. make_collection() creates the collection, which keeps its files. If the
+ *      node lacks one of them, steps 2 and 3 are repeated. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -16,11 +18,12 @@
 #include "cli/cmd/collections.h"
 #include "cli/cmd/files/files.h"
 #include "cli/util/human.h"
+#include "cli/util/stat_cache.h"
 #include "cli/util/table.h"
 #include "cli/util/tree_read.h"
 #include "crypto/ticket.h"
 
-enum { TRIES = 3 }; /* files may be evicted before the collection exists */
+enum { TRIES = 4 }; /* files may be evicted before the collection exists */
 
 /* ---- the collection ---- */
 
@@ -188,6 +191,17 @@ static enum err note_failures(struct cli *c, const struct sent_files *s,
     return ERR_NOT_FOUND;
 }
 
+/* The hashes come from the node, so each node has its own cache. */
+static struct stat_cache *open_cache(const struct cli *c, const struct opts *o,
+                                     const struct tree_list *l)
+{
+    char scope[ERRMSG_MAX];
+
+    snprintf(scope, sizeof scope, "%s %s", http_base(c->http),
+             c->node != NULL ? c->node : "");
+    return stat_cache_open(l, scope, opts_has(o, "checksum"));
+}
+
 static enum err add_list(struct cli *c, const struct opts *o,
                          const struct tree_list *l, json_t **out,
                          struct errmsg *em)
@@ -202,7 +216,9 @@ static enum err add_list(struct cli *c, const struct opts *o,
     if (s.hashes == NULL || s.failures == NULL)
         goto done;
     choose_name(l, name, sizeof name);
+    s.cache = open_cache(c, o, l);
     for (int i = 0; i < TRIES; i++) {
+        s.checks_known = i > 0;
         err_set(em, "%s", "");
         e = send_files(c, &s, name, em);
         if (e == ERR_OK)
@@ -216,6 +232,7 @@ static enum err add_list(struct cli *c, const struct opts *o,
             break;
     }
 done:
+    stat_cache_close(s.cache);
     free(s.hashes);
     free(s.failures);
     return e;
@@ -348,6 +365,7 @@ static const struct opt send_options[] = {
     {"skip-unreadable", 0, NULL, OPT_NOTHING,
      "skip unreadable files instead of failing"},
     {"times", 0, NULL, OPT_NOTHING, "keep modification times"},
+    {"checksum", 0, NULL, OPT_NOTHING, "also read files that seem unchanged"},
     {0},
 };
 
@@ -366,8 +384,9 @@ const struct cmd collections_commands[] = {
          "is\n"
          "created. The command waits until the member has them.\n"
          "\n"
-         "If the command is interrupted, run it again: it skips the files\n"
-         "that the node already has.",
+         "When the same paths are sent again, only files whose size, times or\n"
+         "inode have changed are read. If the command is interrupted, run it\n"
+         "again: it skips the files that the node already has.",
      .options = send_options,
      .min_args = 1,
      .max_args = CMD_MANY,

@@ -29,9 +29,13 @@ bool import_is_url(const char *arg)
 
 enum err import_refuse_options(const struct opts *o, struct errmsg *em)
 {
-    static const char *const names[] = {"checksum", "keyring",  "header",
-                                        "detach",   "priority", "max-rate"};
+    static const char *const names[] = {"keyring", "header", "detach",
+                                        "priority", "max-rate"};
 
+    if (opts_value(o, "checksum") != NULL) {
+        err_set(em, "--checksum applies only to a URL if it has a value");
+        return ERR_INVALID;
+    }
     for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
         if (opts_has(o, names[i])) {
             err_set(em, "--%s applies only to a URL", names[i]);

@@ -9,11 +9,9 @@
 #include "base/err.h"
 #include "cli/client/api.h"
 
-/* The rows that both commands have in their tables of options. */
+/* The rows that both commands have in their tables of options, after that of --checksum. */
 /* clang-format off */
 #define IMPORT_OPTIONS                                                         \
-    {"checksum", 0, "SUM", OPT_NOTHING,                                        \
-     "SHA-256 or SHA-512 of a URL, or its sums file"},                         \
     {"keyring", 0, "FILE", OPT_FILES,                                          \
      "OpenPGP keys that must have signed the sums file"},                      \
     {"header", 0, "HEADER", OPT_NOTHING,                                       \

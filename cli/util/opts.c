@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "base/text.h"
 #include "base/units.h"
@@ -84,6 +85,14 @@ static void add_given(struct parse *p, const struct opt *s, const char *value)
     p->o->given[p->o->given_len++] = (struct given_option){s, value};
 }
 
+/* An optional value has its name in brackets, such as "[SUM]". It is absent if the next word is an
+ * option or an existing path. */
+static bool omits_value(const struct parse *p, const struct opt *s)
+{
+    return *s->value == '[' && (p->at == p->argc || *p->argv[p->at] == '-' ||
+                                access(p->argv[p->at], F_OK) == 0);
+}
+
 /* The value that stands in the next word. */
 static enum err take_value(struct parse *p, const struct opt *s,
                            struct errmsg *em)
@@ -148,7 +157,7 @@ static enum err take_long(struct parse *p, const char *word, struct errmsg *em)
     }
     if (word[len] == '=')
         add_given(p, s, word + len + 1);
-    else if (s->value != NULL)
+    else if (s->value != NULL && !omits_value(p, s))
         return take_value(p, s, em);
     else
         add_given(p, s, NULL);

@@ -15,6 +15,7 @@
 #include <unistd.h>
 
 #include "base/array.h"
+#include "base/clock.h"
 #include "base/text.h"
 #include "cli/util/cli.h"
 #include "cli/util/opts.h"
@@ -22,6 +23,7 @@
 
 struct tree_item {
     struct manifest_entry entry; /* its path is a suffix of `source` */
+    struct file_stamp stamp;
     char *source;
     char *target;       /* only for a link */
     bool is_unreadable; /* a folder that cannot be opened */
@@ -121,7 +123,8 @@ static enum err add_item(struct tree_scan *w, char *source, size_t name_at,
         return ERR_NOMEM;
     }
     item = &w->items[w->len++];
-    *item = (struct tree_item){.source = source, .target = target};
+    *item = (struct tree_item){
+        .stamp = file_stamp_of(st), .source = source, .target = target};
     item->entry.path.ptr = (const uint8_t *)source + name_at;
     item->entry.path.len = strlen(source + name_at);
     if (opts_has(w->config->opts, "times"))
@@ -366,12 +369,13 @@ static enum err fail_unreadable(const struct tree_scan *w, struct errmsg *em)
 
 static enum err take_items(struct tree_scan *w, struct tree_list *out)
 {
-    struct tree_list l = {0};
+    struct tree_list l = {.listed_ns = clock_mono_ns()};
 
     qsort(w->items, w->len, sizeof *w->items, compare_items);
     l.entries = calloc(w->len, sizeof *l.entries);
     l.sources = calloc(w->len, sizeof *l.sources);
-    if (l.entries == NULL || l.sources == NULL) {
+    l.stamps = calloc(w->len, sizeof *l.stamps);
+    if (l.entries == NULL || l.sources == NULL || l.stamps == NULL) {
         tree_list_clear(&l);
         return ERR_NOMEM;
     }
@@ -381,6 +385,7 @@ static enum err take_items(struct tree_scan *w, struct tree_list *out)
         if (i + 1 < w->len && manifest_implies(&item[1].entry, &item->entry))
             continue;
         l.entries[l.len] = item->entry;
+        l.stamps[l.len] = item->stamp;
         l.sources[l.len++] = item->source;
         item->source = item->target = NULL;
         if (item->entry.kind == MANIFEST_FILE) {
@@ -432,5 +437,6 @@ void tree_list_clear(struct tree_list *l)
     }
     free(l->entries);
     free(l->sources);
+    free(l->stamps);
     *l = (struct tree_list){0};
 }

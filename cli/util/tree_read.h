@@ -8,6 +8,7 @@
 #include <stdint.h>
 
 #include "base/err.h"
+#include "cli/util/stamp_file.h"
 #include "formats/file_tree.h"
 #include "formats/manifest.h"
 
@@ -19,6 +20,8 @@ struct opts;
 struct tree_list {
     struct manifest_entry *entries; /* in the order of manifest_compare() */
     char **sources;                 /* the local path of each entry */
+    struct file_stamp *stamps;      /* of each entry */
+    uint64_t listed_ns; /* clock_mono_ns() after the last stamp was taken */
     size_t len;
     size_t files;   /* entries that are files */
     uint64_t bytes; /* total size of the files */

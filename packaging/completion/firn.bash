@@ -21,7 +21,7 @@ _firn()
         esac
     done
     case $cmd in
-        send) kind=files; options=" --to --tag --exclude --skip-unreadable --times --url --node --json --quiet --verbose --help " ;;
+        send) kind=files; options=" --to --tag --exclude --skip-unreadable --times --checksum --url --node --json --quiet --verbose --help " ;;
         get) kind=sources; options=" --output --peer --base --tag --sequence --timeout --priority --max-rate --deadline --detach --force --keep --url --node --json --quiet --verbose --help " ;;
         add) kind=files; options=" --tag --exclude --skip-unreadable --times --checksum --keyring --header --unpack --member --convert --detach --priority --max-rate --url --node --json --quiet --verbose --help " ;;
         ls) kind=things; options=" --state --tag --long --url --node --json --quiet --verbose --help " ;;
@@ -166,7 +166,7 @@ _firn()
         get:--deadline) kind=nothing ;;
         add:--tag|add:-t) kind=tags ;;
         add:--exclude) kind=files ;;
-        add:--checksum) kind=nothing ;;
+        add:--checksum) kind=files ;;
         add:--keyring) kind=files ;;
         add:--header) kind=nothing ;;
         add:--member) kind=nothing ;;

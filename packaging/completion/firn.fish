@@ -45,6 +45,7 @@ complete -c firn -n '__firn_in send' -l tag -s t -x -a '(__firn_ask tags)' -d 't
 complete -c firn -n '__firn_in send' -l exclude -r -F -d 'skip matching paths; can be repeated'
 complete -c firn -n '__firn_in send' -l skip-unreadable -d 'skip unreadable files instead of failing'
 complete -c firn -n '__firn_in send' -l times -d 'keep modification times'
+complete -c firn -n '__firn_in send' -l checksum -d 'also read files that seem unchanged'
 complete -c firn -n '__firn_in send' -F
 complete -c firn -n '__firn_at ' -a get -d 'download a file, a folder or an image'
 complete -c firn -n '__firn_in get' -l output -s o -r -F -d 'write to FILE; "-" is standard output'
@@ -65,7 +66,7 @@ complete -c firn -n '__firn_in add' -l tag -s t -x -a '(__firn_ask tags)' -d 'ta
 complete -c firn -n '__firn_in add' -l exclude -r -F -d 'skip matching paths; can be repeated'
 complete -c firn -n '__firn_in add' -l skip-unreadable -d 'skip unreadable files instead of failing'
 complete -c firn -n '__firn_in add' -l times -d 'keep modification times (creates a collection)'
-complete -c firn -n '__firn_in add' -l checksum -x -d 'SHA-256 or SHA-512 of a URL, or its sums file'
+complete -c firn -n '__firn_in add' -l checksum -r -F -d 'verify a URL with SUM; else read all files again'
 complete -c firn -n '__firn_in add' -l keyring -r -F -d 'OpenPGP keys that must have signed the sums file'
 complete -c firn -n '__firn_in add' -l header -x -d 'for a URL: \'NAME: VALUE\' or @FILE; can be repeated'
 complete -c firn -n '__firn_in add' -l unpack -d 'decompress; for an image, also extract the disk'

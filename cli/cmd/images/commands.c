@@ -13,6 +13,8 @@ static const struct opt add_options[] = {
      "additional metadata; can be repeated"},
     {"copies", 0, "N", OPT_NOTHING, "number of replicas, all or auto"},
     SIGNER_OPT_SIGN,
+    {"checksum", 0, "SUM", OPT_NOTHING,
+     "SHA-256 or SHA-512 of a URL, or its sums file"},
     IMPORT_OPTIONS,
     {"no-unpack", 0, NULL, OPT_NOTHING,
      "keep a compressed file or an archive as it is"},

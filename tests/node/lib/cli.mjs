@@ -3,10 +3,13 @@ import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 
 import { recordRun } from './cli_runs.mjs';
-import { guard } from './scope.mjs';
+import { guard, Scope, tempDir } from './scope.mjs';
 import { onTerminal } from './terminal.mjs';
 
 export const program = process.env.FIRN;
+
+/** Keeps the client's cache out of the user's home. The folder is removed when this process ends. */
+export const cacheEnv = { XDG_CACHE_HOME: tempDir(new Scope()) };
 
 export const code = {
   ok: 0, failed: 1, usage: 2, noNode: 3, notFound: 4, mismatch: 5, timeout: 6,
@@ -18,7 +21,7 @@ export function start(args, { url, input, env = {}, cwd, client = program } = {}
   if (!client) throw new Error('FIRN must name the client');
   const child = guard(spawn(client, args, {
     cwd,
-    env: { ...process.env, FIRN_URL: url ?? '', ...env },
+    env: { ...process.env, ...cacheEnv, FIRN_URL: url ?? '', ...env },
     stdio: [input === undefined ? 'ignore' : 'pipe', 'pipe', 'pipe'],
   }));
   recordRun([program, ...args], child);
@@ -109,7 +112,7 @@ export class Client {
   /** Run a command on a terminal: see onTerminal(). */
   terminal(args, options) {
     const { url, env, ...rest } = this.#with(options);
-    return onTerminal([program, ...args], { ...rest, env: { FIRN_URL: url, ...env } });
+    return onTerminal([program, ...args], { ...rest, env: { ...cacheEnv, FIRN_URL: url, ...env } });
   }
 }
 
