@@ -4,6 +4,7 @@ import { execFile } from 'node:child_process';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 
+import { cacheEnv } from '../node/lib/cli.mjs';
 import { Firnd } from '../node/lib/firnd.mjs';
 import { tempDir } from '../node/lib/scope.mjs';
 import { allocatedBytes, inside } from './runs.mjs';
@@ -26,7 +27,7 @@ export async function startService(scope, { args = [], ns, cwd, ...options } = {
     async firn(...words) {
       const [file, ...rest] = inside(ns, process.env.FIRN, `--url=${node.http}`, ...words);
       const start = performance.now();
-      const { stdout } = await execute(file, rest, { cwd });
+      const { stdout } = await execute(file, rest, { cwd, env: { ...process.env, ...cacheEnv } });
       return { seconds: (performance.now() - start) / 1000, out: stdout.trim() };
     },
   };

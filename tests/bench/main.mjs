@@ -12,6 +12,7 @@ import { compareDisks } from './disks.mjs';
 import { compareDocs } from './docs.mjs';
 import { measureEngine } from './engine.mjs';
 import { compareFiles } from './files.mjs';
+import { compareFolderUpdates } from './folder_again.mjs';
 import { compareGets } from './get.mjs';
 import { compareSmallGets } from './gets.mjs';
 import { compareHashes } from './hash.mjs';
@@ -34,6 +35,7 @@ import { compareUploads } from './upload.mjs';
 
 const PARTS = {
   files: compareFiles,
+  'files-again': compareFolderUpdates,
   disks: async (o) => `${await compareDisks(o)}\n\n${await compareSwarms(o)}`,
   'disks-bytes': compareDisks,
   'disks-swarm': compareSwarms,
