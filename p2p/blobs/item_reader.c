@@ -12,7 +12,6 @@
 #include "crypto/zeros.h"
 
 #define TURN_BYTES (4u << 20) /* of content; then other work gets the worker */
-#define ZERO_STEP_GROUPS 1024 /* 16 MiB, a size that zeros_value() caches */
 
 void item_reader_init(struct item_reader *d, struct receiver *r,
                       const struct omission *omission)
@@ -66,12 +65,15 @@ static void hash_zeros(struct item_reader *d)
     struct hash value;
 
     (void)receiver_peek(d->receiver, &t);
-    if (t.groups > ZERO_STEP_GROUPS && d->hashed < t.groups) {
-        zeros_value(d->receiver->size, t.first + d->hashed, ZERO_STEP_GROUPS,
-                    &value);
-        d->hashed += ZERO_STEP_GROUPS;
-        d->work += TURN_BYTES;
-        return;
+    while (t.groups > ZEROS_STEP_GROUPS && d->hashed < t.groups) {
+        uint64_t first = t.first + d->hashed;
+
+        d->hashed += ZEROS_STEP_GROUPS;
+        if (!zeros_has_step(first)) {
+            zeros_value(d->receiver->size, first, ZEROS_STEP_GROUPS, &value);
+            d->work += TURN_BYTES;
+            return;
+        }
     }
     d->is_hashing = false;
     d->work += t.groups * TREE_GROUP;

@@ -21,6 +21,7 @@
 
 #include "base/err.h"
 #include "base/holes.h"
+#include "base/minmax.h"
 #include "base/pages.h"
 #include "blobs/blobs_limits.h"
 #include "blobs/loan.h"
@@ -28,6 +29,7 @@
 #include "blobs/subtree_item.h"
 #include "blobs/zero_run.h"
 #include "crypto/tree.h"
+#include "crypto/zeros.h"
 #include "limits/limits.h"
 #include "quic/stream.h"
 #include "store/blob.h"
@@ -138,6 +140,7 @@ struct check_work {
     struct blob *blob;
     uint64_t begin, end;
     bool prepares_zeros;
+    struct range items; /* see zero_run_new() */
     struct zero_run *zero_run;
     enum err err;
     size_t *works;
@@ -191,7 +194,8 @@ static void run_check(struct work *w)
         cw->err = blob_check(cw->blob, cw->begin, cw->end);
     if (cw->err == ERR_OK && cw->prepares_zeros &&
         blob_may_have_zeros(cw->blob, cw->begin, cw->end))
-        cw->err = zero_run_new(cw->blob, cw->begin, cw->end, &cw->zero_run);
+        cw->err = zero_run_new(cw->blob, cw->begin, cw->end, cw->items,
+                               &cw->zero_run);
 }
 
 static void check_done(struct work *w)
@@ -221,8 +225,9 @@ static void check_done(struct work *w)
 }
 
 /* The next run that is not checked: at or after `checked`, within one range,
- * not longer than a run. */
-static bool next_run(const struct check_ahead *c, struct range *run)
+ * not longer than a run. Returns that range, or NULL if there is no run. */
+static const struct range *next_run(const struct check_ahead *c,
+                                    struct range *run)
 {
     for (size_t i = 0; i < c->groups->len; i++) {
         const struct range *r = &c->groups->at[i];
@@ -233,12 +238,25 @@ static bool next_run(const struct check_ahead *c, struct range *run)
         run->end = r->end;
         if (run->end - run->begin > CHECK_RUN_GROUPS)
             run->end = run->begin + CHECK_RUN_GROUPS;
-        return true;
+        return r;
     }
-    return false;
+    return NULL;
 }
 
-static void submit_check(struct check_ahead *c, const struct range *run)
+/* The part of `sent` in which each subtree of zeros becomes an item. An item never includes
+ * the last group. */
+static struct range find_item_range(const struct check_ahead *c,
+                                    const struct range *sent)
+{
+    uint64_t last = tree_groups(blob_size(c->blob, NULL)) - 1;
+
+    if (!c->skips_zeros)
+        return (struct range){0};
+    return (struct range){sent->begin, min_u64(sent->end, last)};
+}
+
+static void submit_check(struct check_ahead *c, const struct range *run,
+                         const struct range *sent)
 {
     struct check_work *cw = calloc(1, sizeof *cw);
 
@@ -253,6 +271,7 @@ static void submit_check(struct check_ahead *c, const struct range *run)
     cw->begin = run->begin;
     cw->end = run->end;
     cw->prepares_zeros = c->prepares_zeros;
+    cw->items = find_item_range(c, sent);
     cw->works = c->works;
     c->work = cw;
     ++*c->works;
@@ -293,10 +312,12 @@ static bool begins_zero_item(const struct check_ahead *c,
 /* Check up to the run after the one of `group`, as far as possible now. */
 static void go_ahead(struct check_ahead *c, uint64_t group)
 {
+    const struct range *sent;
     struct range run;
 
     while (c->work == NULL && c->failed == ERR_OK &&
-           c->checked <= group + CHECK_RUN_GROUPS && next_run(c, &run)) {
+           c->checked <= group + CHECK_RUN_GROUPS &&
+           (sent = next_run(c, &run)) != NULL) {
         if (begins_zero_item(c, &run)) {
             if (run.begin > group)
                 return;
@@ -309,7 +330,7 @@ static void go_ahead(struct check_ahead *c, uint64_t group)
         else if (is_small(c))
             check_now(c, &run);
         else
-            submit_check(c, &run);
+            submit_check(c, &run, sent);
     }
 }
 
@@ -352,7 +373,6 @@ enum err sender_encode(struct sender *s, struct item_writer_config cfg)
     cfg.wake = s->ahead.wake;
     cfg.arg = s->ahead.arg;
     s->encoding = cfg.encoding;
-    s->ahead.skips_zeros = true;
     return item_writer_new(&cfg, &s->items);
 }
 
@@ -365,25 +385,16 @@ enum err sender_add_zero_map(struct sender *s, const struct buf *spec)
                : e;
 }
 
-static uint64_t pages_end(const struct sender *s)
-{
-    uint64_t size = s->enc.source.size;
-
-    return s->mapped_to < size ? s->mapped_to : size;
-}
-
-/* Pages that were sent; what is still queued of them is mapped again. */
-static void give_back_pages(const struct sender *s, uint64_t end)
-{
-    pages_release(s->enc.source.data + s->mapped_from, end - s->mapped_from);
-}
-
+/* The loan releases the remaining pages, including those that were checked ahead. */
 static void end_blob(struct sender *s)
 {
     if (s->is_mapped) {
+        uint64_t ahead = (uint64_t)2 * CHECK_RUN_GROUPS * TREE_GROUP;
+
         s->loan->pages =
             (uint8_t *)(uintptr_t)s->enc.source.data + s->mapped_from;
-        s->loan->pages_len = pages_end(s) - s->mapped_from;
+        s->loan->pages_len =
+            min_u64(s->mapped_to + ahead, s->enc.source.size) - s->mapped_from;
     }
     s->is_mapped = false;
     check_ahead_stop(&s->ahead);
@@ -446,6 +457,18 @@ static enum err groups_of(const struct ranges *chunks, uint64_t size,
         e = ranges_add(out, begin, end + 1);
     }
     return e;
+}
+
+/* A subtree with a partly selected group cannot be an item. */
+static bool selects_whole_groups(const struct ranges *chunks, uint64_t size)
+{
+    uint64_t last = (tree_groups(size) - 1) * TREE_GROUP_CHUNKS;
+
+    for (size_t i = 0; i < chunks->len; i++)
+        if (min_u64(chunks->at[i].begin, last) % TREE_GROUP_CHUNKS != 0 ||
+            min_u64(chunks->at[i].end, last) % TREE_GROUP_CHUNKS != 0)
+            return false;
+    return true;
 }
 
 /* out := out and held */
@@ -512,7 +535,8 @@ static void start_encoder(struct sender *s, const struct ranges *chunks,
     s->is_mapped = !s->is_copied && data != NULL;
     s->mapped_from =
         s->next_group == UINT64_MAX ? 0 : s->next_group * TREE_GROUP;
-    s->mapped_to = s->mapped_from;
+    s->step_from = s->mapped_to = s->mapped_from;
+    s->step_bytes = 0;
 }
 
 /* The store may have failed to map it. */
@@ -547,27 +571,29 @@ enum err sender_begin(struct sender *s, struct blob *b,
         end_blob(s);
         return e;
     }
+    s->ahead.skips_zeros = s->items != NULL && size > ENCODED_MIN_BLOB &&
+                           selects_whole_groups(chunks, size);
     check_ahead_start(&s->ahead, b, &s->groups);
     start_encoder(s, chunks, size);
     return ERR_OK;
 }
 
-/* Give back the pages that were sent long ago, so that the process does not seem to
- * grow. They stay in the page cache; a retransmission maps them again. */
-static void tend_pages(struct sender *s, uint64_t offset)
+/* Release the pages that were sent long ago, so that the process does not seem to
+ * grow. They stay in the page cache; a retransmission maps them again. A step counts
+ * queued bytes and not offsets: after a gap, the data before it is still queued. */
+static void tend_pages(struct sender *s, uint64_t offset, size_t len)
 {
-    if (!s->is_mapped || offset < s->mapped_to)
+    if (!s->is_mapped)
         return;
-    if (s->mapped_to - s->mapped_from >= 2 * PAGES_STEP) {
-        give_back_pages(s, s->mapped_from + PAGES_STEP);
-        s->mapped_from += PAGES_STEP;
-    }
-    s->mapped_to += PAGES_STEP;
-    if (s->mapped_to <= offset) { /* a gap in what was asked for */
-        give_back_pages(s, pages_end(s));
-        s->mapped_from = offset / TREE_GROUP * TREE_GROUP;
-        s->mapped_to = s->mapped_from + PAGES_STEP;
-    }
+    s->mapped_to = offset + len;
+    s->step_bytes += len;
+    if (s->step_bytes < PAGES_STEP)
+        return;
+    pages_release(s->enc.source.data + s->mapped_from,
+                  s->step_from - s->mapped_from);
+    s->mapped_from = s->step_from;
+    s->step_from = s->mapped_to;
+    s->step_bytes = 0;
 }
 
 static enum err queue_piece(struct sender *s, const struct bao_piece *p)
@@ -576,7 +602,8 @@ static enum err queue_piece(struct sender *s, const struct bao_piece *p)
     size_t content = p->is_data ? p->len : 0;
 
     if (p->is_data) {
-        tend_pages(s, p->offset);
+        if (p->ptr != ZEROS_GROUP)
+            tend_pages(s, p->offset, p->len);
         advance_group(s, p->offset / TREE_GROUP);
     }
     if (s->items != NULL) {
@@ -635,7 +662,6 @@ static void skip_subtree(struct sender *s, const struct bao_subtree *t)
     uint64_t end = t->first + t->groups;
 
     bao_walk_skip(&s->enc.walk);
-    tend_pages(s, t->first * TREE_GROUP);
     advance_group(s, end - 1);
     /* The rest of a zero subtree was verified together with its first group. */
     if (s->ahead.checked < end)
@@ -659,6 +685,8 @@ static enum err send_subtree(struct sender *s)
         if (e != ERR_OK)
             return e;
         e = subtree_item_blocks(&source, &t);
+        if (e == ERR_OK)
+            tend_pages(s, t.first * TREE_GROUP, t.groups * TREE_GROUP);
         if (e == ERR_UNSUPPORTED)
             s->plain_end = t.first + t.groups;
     }

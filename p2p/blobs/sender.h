@@ -93,10 +93,12 @@ struct sender {
     bool is_mapped;       /* pages of the file were read by it, */
     uint64_t mapped_from; /* between these offsets */
     uint64_t mapped_to;
-    struct sent_bytes sent;    /* so far, over all blobs */
-    struct limit_flow *flow;   /* borrowed */
-    uint64_t unpaid;           /* bytes queued that it has not taken yet */
-    struct item_writer *items; /* NULL: the response is plain */
+    uint64_t step_from;      /* offset at which the current PAGES_STEP began */
+    uint64_t step_bytes;     /* of the file, queued since then */
+    struct sent_bytes sent;  /* so far, over all blobs */
+    struct limit_flow *flow; /* borrowed */
+    uint64_t unpaid;         /* bytes queued that it has not taken yet */
+    struct item_writer *items;       /* NULL: the response is plain */
     const struct encoding *encoding; /* borrowed, if there are `items` */
     const struct ranges *omitted;    /* blocks of this blob; borrowed */
     uint64_t plain_end; /* the groups before this one get no subtree item */

@@ -29,10 +29,12 @@ struct zero_run {
     struct run_parent parents[]; /* above the groups, in pre-order */
 };
 
-/* Prepare the checked groups [begin, end). Call it on a worker.
+/* Prepare the checked groups [begin, end). Subtrees of zeros within the groups `items` are
+ * left out, because each is sent as one item. Call it on a worker.
  * ERR_CORRUPT, ERR_NOMEM */
 ERR_RESULT enum err zero_run_new(const struct blob *b, uint64_t begin,
-                                 uint64_t end, struct zero_run **out);
+                                 uint64_t end, struct range items,
+                                 struct zero_run **out);
 void zero_run_free(struct zero_run *r); /* may be NULL */
 
 /* Redirect a piece of the encoder that is a parent or a zero group of the run. A

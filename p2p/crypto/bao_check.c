@@ -142,6 +142,8 @@ static enum err on_parent(struct group_check *c, const struct outboard_node *n)
     uint8_t pair[TREE_PARENT];
     enum err e;
 
+    if (outboard_is_omitted(c->outboard, c->size, n))
+        return on_zeros(c, n);
     if (!outboard_split(c->outboard, c->size, n, pair, &left, &right)) {
         e = flush(c);
         return e != ERR_OK ? e : c->wrong(c, n->first);

@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "base/holes.h"
 #include "crypto/blake3.h"
 #include "crypto/zeros.h"
 
@@ -52,22 +53,35 @@ bool outboard_split(const uint8_t *outboard, uint64_t size,
     return true;
 }
 
+bool outboard_is_omitted(const uint8_t *outboard, uint64_t size,
+                         const struct outboard_node *n)
+{
+    struct hash zeros;
+
+    if (n->groups > ZEROS_MAX_GROUPS ||
+        !holes_is_zero(outboard + n->index * TREE_PARENT, TREE_PARENT))
+        return false;
+    zeros_value(size, n->first, n->groups, &zeros);
+    return hash_equal(&zeros, &n->value);
+}
+
 enum err outboard_read(const uint8_t *outboard, uint64_t size,
                        const struct outboard_node *n, uint64_t begin,
-                       uint64_t end, tree_sink_fn *sink, void *arg)
+                       uint64_t end, const struct outboard_reader *r)
 {
     struct outboard_node left, right;
     uint8_t pair[TREE_PARENT];
     enum err e;
 
-    if (n->groups == 1 || n->first >= end || n->first + n->groups <= begin)
+    if (n->groups == 1 || n->first >= end || n->first + n->groups <= begin ||
+        (r->skip != NULL && r->skip(r->arg, n)))
         return ERR_OK;
     if (!outboard_split(outboard, size, n, pair, &left, &right))
         return ERR_NOT_FOUND;
-    e = sink(arg, n->index, pair, 1);
+    e = r->sink(r->arg, n->index, pair, 1);
     if (e == ERR_OK)
-        e = outboard_read(outboard, size, &left, begin, end, sink, arg);
+        e = outboard_read(outboard, size, &left, begin, end, r);
     if (e == ERR_OK)
-        e = outboard_read(outboard, size, &right, begin, end, sink, arg);
+        e = outboard_read(outboard, size, &right, begin, end, r);
     return e;
 }

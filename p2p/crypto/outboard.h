@@ -34,10 +34,26 @@ bool outboard_split(const uint8_t *outboard, uint64_t size,
                     uint8_t pair[static TREE_PARENT],
                     struct outboard_node *left, struct outboard_node *right);
 
-/* Pass to `sink`, singly and in pre-order, the parents of `n` and its descendants
+/* Is `n` a subtree of zeros whose parent is absent? This needs only the value of `n`,
+ * whereas outboard_split() may have to hash the halves. */
+bool outboard_is_omitted(const uint8_t *outboard, uint64_t size,
+                         const struct outboard_node *n);
+
+/* Selects the nodes whose parents outboard_read() leaves out, with their descendants. */
+typedef bool outboard_skip_fn(void *arg, const struct outboard_node *n);
+
+/* `skip` may be NULL. */
+struct outboard_reader {
+    tree_sink_fn *sink;
+    outboard_skip_fn *skip;
+    void *arg;
+};
+
+/* Pass to the sink, singly and in pre-order, the parents of `n` and its descendants
  * that lie above any of the groups [begin, end).
  *   ERR_NOT_FOUND  a parent is missing or damaged
  *   others         the error of the sink */
 ERR_RESULT enum err outboard_read(const uint8_t *outboard, uint64_t size,
                                   const struct outboard_node *n, uint64_t begin,
-                                  uint64_t end, tree_sink_fn *sink, void *arg);
+                                  uint64_t end,
+                                  const struct outboard_reader *r);

@@ -9,6 +9,8 @@
 #include "crypto/outboard.h"
 #include "crypto/zeros.h"
 
+#define LARGE_BLOB (UINT64_C(4) << 30) /* bytes; see levels_of() */
+
 /* Compute the children of `n` from `pair`. Returns false if `pair` does not
  * hash to the value of `n`. */
 static bool split_node(const struct tree_diff_node *n, const uint8_t *pair,
@@ -225,23 +227,42 @@ static bool find_old(const struct tree_diff *d, const struct tree_diff_node *n,
     return true;
 }
 
-/* Choose the depth of a request so that all requests of a descent have a
- * similar depth. */
-static unsigned levels_of(uint64_t groups)
+static unsigned depth_of(uint64_t groups)
 {
-    unsigned depth = 1, requests;
+    unsigned depth = 1;
 
     while (depth < 64 && (UINT64_C(1) << depth) < groups)
         depth++;
-    requests = (depth + TREE_PART_LEVELS - 1) / TREE_PART_LEVELS;
+    return depth;
+}
+
+/* Divide `depth` levels evenly among the fewest requests of at most `max` levels. */
+static unsigned divide_levels(unsigned depth, unsigned max)
+{
+    unsigned requests = (depth + max - 1) / max;
+
     return (depth + requests - 1) / requests;
+}
+
+/* A large blob may be mostly zeros, and the peer must hash those to which a part descends
+ * below ZEROS_STEP_GROUPS. Parts therefore end at that level, and only the subtrees that
+ * differ are followed further, in small parts. */
+static unsigned levels_of(const struct tree_diff *d, uint64_t groups)
+{
+    unsigned depth = depth_of(groups);
+
+    if (d->new.size <= LARGE_BLOB)
+        return divide_levels(depth, TREE_PART_LEVELS);
+    if (groups <= ZEROS_STEP_GROUPS)
+        return divide_levels(depth, TREE_PART_LEVELS / 2);
+    return divide_levels(depth - depth_of(ZEROS_STEP_GROUPS), TREE_PART_LEVELS);
 }
 
 static void request_part(struct tree_diff *d, const struct tree_diff_node *n)
 {
     d->asked[d->missing_len] = *n;
-    d->missing[d->missing_len++] =
-        (struct tree_part){.index = n->index, .levels = levels_of(n->groups)};
+    d->missing[d->missing_len++] = (struct tree_part){
+        .index = n->index, .levels = levels_of(d, n->groups)};
 }
 
 /* The older tree has no values inside its subtrees of zeros. There the node is compared

@@ -9,6 +9,7 @@
 #include "base/log.h"
 #include "crypto/tree.h"
 #include "store/blob_int.h"
+#include "store/blob_pages.h"
 #include "store/cache.h"
 #include "store/db.h"
 #include "store/doc_refs.h"
@@ -366,6 +367,8 @@ static enum err map_files(struct blob *b, uint64_t size, int tree_fd)
 
     if (e == ERR_OK)
         e = mapping_new(tree_fd, tree_outboard_size(size), &b->tree);
+    if (e == ERR_OK)
+        advise_tree(b->tree, tree_fd, size);
     return e;
 }
 

@@ -12,6 +12,7 @@
 #include "crypto/tree.h"
 #include "store/blob_check.h"
 #include "store/blob_int.h"
+#include "store/blob_pages.h"
 #include "store/pack/pack_file.h"
 #include "store/sparse/values.h"
 #include "store/store_int.h"
@@ -143,6 +144,8 @@ static enum err scan_files(struct blob *b, const struct blob *bytes,
 
     ranges_init(&holes);
     e = blob_hole_groups(bytes, first, first + n, &holes);
+    if (ranges_is_empty(&holes))
+        prefetch_tree(source->outboard, source->size, first, n);
     if (e == ERR_OK)
         e = bao_scan_sparse(&b->hash, source, &holes, first, n, valid,
                             &zeros.groups);

@@ -1,12 +1,20 @@
 /* The content of a blob in the page cache. A thread that reads a map waits for the disk
  * at each page that is not there, which the loop must not. */
+#include "store/blob_pages.h"
+
 #include <sys/mman.h>
 #include <unistd.h>
 
+#include "base/holes.h"
+#include "base/minmax.h"
 #include "crypto/tree.h"
 #include "store/blob.h"
+#include "store/files.h"
 
 #define QUERY_PAGES 512 /* in one call of mincore() */
+
+#define LARGE_TREE (UINT64_C(32) << 20) /* bytes; for a blob of 8 GiB */
+#define PREFETCH_GROUPS 2048            /* their parents take 128 KiB */
 
 struct page_span {
     uint8_t *at; /* the beginning of a page */
@@ -55,4 +63,28 @@ void blob_load(const struct blob *b, uint64_t begin, uint64_t end)
             (void)madvise(s.at, s.len, MADV_POPULATE_READ);
         begin = to;
     }
+}
+
+/* The tree of a sparse blob is mostly holes between single parents. The kernel's
+ * read-ahead would fill memory with those holes, so prefetch_tree() replaces it. */
+void advise_tree(const struct mapping *tree, int fd, uint64_t size)
+{
+    uint64_t len = tree_outboard_size(size);
+
+    if (len > LARGE_TREE && len - holes_allocated(fd) > LARGE_TREE)
+        (void)madvise((void *)(uintptr_t)mapping_at(tree), len, MADV_RANDOM);
+}
+
+/* In pre-order, the index of a low parent is close to the number of its first group. */
+void prefetch_tree(const uint8_t *outboard, uint64_t size, uint64_t first,
+                   uint64_t n)
+{
+    uint64_t len = tree_outboard_size(size);
+    uint64_t group = (first + n) / PREFETCH_GROUPS * PREFETCH_GROUPS;
+    uint64_t at = group * TREE_PARENT;
+
+    if (len > LARGE_TREE && group > first && at < len)
+        (void)madvise((void *)(uintptr_t)(outboard + at),
+                      min_u64(len - at, PREFETCH_GROUPS * TREE_PARENT),
+                      MADV_WILLNEED);
 }

@@ -17,6 +17,7 @@
 #include "store/pack/reclaim.h"
 #include "store/pack/recover.h"
 #include "store/scrub.h"
+#include "store/sparse/zero_cache.h"
 #include "store/store_int.h"
 #include "store/sweep.h"
 
@@ -246,6 +247,8 @@ void store_unwatch(struct store_watcher *w)
 void store_tell(struct store *s, enum store_change change, const struct hash *h,
                 uint64_t size, const char *tag)
 {
+    if (change == STORE_COMPLETED)
+        zero_cache_save(s);
     if (s->listener != NULL)
         s->listener(change, h, size, tag, s->listener_arg);
     LIST_FOREACH (it, tmp, &s->watchers) {
@@ -722,6 +725,7 @@ enum err store_open(const struct store_config *cfg, struct store **out,
         e = open_db_with_room(s, cfg->dir, em);
     }
     if (e == ERR_OK) {
+        zero_cache_load(s);
         s->db_file = sqlite3_db_filename(s->db.sql, "main");
         e = start_all(s, cfg);
     }
@@ -840,6 +844,7 @@ void store_close(struct store *s)
     reclaim_stop(s);
     wait_for_jobs(s);
     deleted_finish(s);
+    zero_cache_save(s);
     save_all(s);
     is_clean = all_saved(s);
     close_all(s);

@@ -25,11 +25,13 @@
 #include "base/buf.h"
 #include "base/log.h"
 #include "base/loop.h"
+#include "base/minmax.h"
 #include "base/workers.h"
 #include "blobs/blobs_limits.h"
 #include "blobs/item_wire.h"
 #include "blobs/tree_wire.h"
 #include "crypto/tree_diff.h"
+#include "crypto/zeros.h"
 #include "store/blob.h"
 #include "transfers/blob_fetch.h"
 #include "transfers/sources.h"
@@ -249,6 +251,22 @@ static enum err copy_run(struct base_copy *bc, const struct range *r)
     return e;
 }
 
+/* Zeros need no copying, so a run of them may exceed a step. They are known once any group
+ * of their subtree has been verified. */
+static void extend_over_zeros(const struct base_copy *bc, struct range *r)
+{
+    struct ranges held = {0};
+    bool is_zero;
+    uint64_t end = min_u64(blob_find_run(bc->blob, r->begin, &is_zero),
+                           r->begin + ZEROS_MAX_GROUPS);
+
+    if (is_zero && end > r->end && ranges_has_all(&bc->todo, r->end, end) &&
+        blob_zero_groups(bc->blob, r->end, end, &held) == ERR_OK &&
+        ranges_is_empty(&held))
+        r->end = end;
+    ranges_clear(&held);
+}
+
 /* What a reader waits for, with some that follows; then on from where the last step
  * ended. */
 static enum err copy_some(struct base_copy *bc)
@@ -268,9 +286,10 @@ static enum err copy_some(struct base_copy *bc)
         bc->is_copied = !find_run(bc, bc->copied_to, UINT64_MAX, left, &r);
         if (bc->is_copied)
             break;
+        extend_over_zeros(bc, &r);
         e = copy_run(bc, &r);
         bc->copied_to = r.end;
-        left -= r.end - r.begin;
+        left -= min_u64(left, r.end - r.begin);
     }
     return e;
 }

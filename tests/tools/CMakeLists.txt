@@ -36,3 +36,6 @@ target_link_options(evil_node PRIVATE
   -Wl,--wrap=record_write_links,--wrap=stream_send_copy)
 
 add_executable(wan_link wan_link.c)
+
+add_executable(make_zero_table make_zero_table.c)
+target_link_libraries(make_zero_table PRIVATE firn_crypto)

@@ -125,7 +125,8 @@ enum err blob_read_parents(const struct blob *b, uint64_t begin, uint64_t end,
 
     if (outboard == NULL)
         return size <= TREE_GROUP ? ERR_OK : ERR_NOT_FOUND;
-    return outboard_read(outboard, size, &root, begin, end, sink, arg);
+    return outboard_read(outboard, size, &root, begin, end,
+                         &(struct outboard_reader){.sink = sink, .arg = arg});
 }
 
 #define TRIM_GROUPS 256 /* the smallest subtree to trim: 16 KiB of parents */

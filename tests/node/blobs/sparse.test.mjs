@@ -2,7 +2,8 @@
 
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
-import { statSync, truncateSync } from 'node:fs';
+import { closeSync, ftruncateSync, openSync, statSync, truncateSync, writeSync } from 'node:fs';
+import { join } from 'node:path';
 import { test } from 'node:test';
 
 import { Firnd } from '../lib/firnd.mjs';
@@ -12,7 +13,9 @@ import { tempDir } from '../lib/scope.mjs';
 import { fileOf } from '../lib/stored.mjs';
 
 const old = releasedPrograms('0.2.0');
+const previous = releasedPrograms('0.3.0');
 const MIB = 2 ** 20;
+const GIB = 2 ** 30;
 const DATA = 2 * MIB;
 
 const disk = Buffer.alloc(24 * MIB + 512);
@@ -75,6 +78,25 @@ test('0.2.0 fetches a sparse disk onto a base, and its written zeros survive an 
     assert.deepEqual([after.ino, after.mtimeMs], [before.ino, before.mtimeMs]);
     assert.ok(onDisk(upgraded, hash) >= disk.length);
   });
+
+test('0.3.0 reads the data and the zeros of a disk of 500 GiB', { skip: previous.skip }, async (t) => {
+  const [node, released] = await Promise.all([Firnd.start(t), Firnd.start(t, { program: previous.firnd })]);
+  const file = join(tempDir(t), 'disk');
+  const [at, data] = [300 * GIB + 4096, randomBytes(MIB)];
+  const fd = openSync(file, 'wx');
+  writeSync(fd, data, 0, data.length, at);
+  ftruncateSync(fd, 500 * GIB);
+  closeSync(fd);
+  const { hash } = JSON.parse(await node.output(['add', '--json', file]));
+  assert.ok(onDisk(node, hash) <= 20 * MIB);
+
+  await released.connect(node.peer);
+  const expected = Buffer.concat([Buffer.alloc(MIB), data, Buffer.alloc(MIB)]);
+  const response = await fetch(released.url(`/api/v1/blobs/${hash}?fetch=peers`),
+    { headers: { range: `bytes=${at - MIB}-${at + 2 * MIB - 1}` } });
+  assert.equal(response.status, 206);
+  assert.ok(Buffer.from(await response.arrayBuffer()).equals(expected));
+});
 
 test('a lazy read is refused before it begins, unless the data of the blob fits', async (t) => {
   const [source, small, large] = await Promise.all([[], ['--store.quota=8MiB'], ['--store.quota=20MiB']]

@@ -3,6 +3,7 @@
 
 #include <fcntl.h>
 #include <sys/stat.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
 #include "base/holes.h"
@@ -158,8 +159,9 @@ static void fill_plainly(struct blob *b, const struct disk *d)
 
         if (blob_has_groups(b, begin, end))
             continue;
-        CHECK_OK(outboard_read(d->outboard, d->size, &root, begin, end,
-                               write_parents, b));
+        CHECK_OK(outboard_read(
+            d->outboard, d->size, &root, begin, end,
+            &(struct outboard_reader){.sink = write_parents, .arg = b}));
         CHECK_OK(blob_write_data(b, at, iov, 2));
         CHECK_OK(blob_mark_held(b, begin, end));
     }
@@ -410,4 +412,41 @@ TEST(sparse, zeros_are_held_without_their_data_and_inner_parents)
     blob_unref(b);
     fixture_close(&f);
     disk_free(&d);
+}
+
+/* ---- the cache of zero values -------------------------------------------*/
+
+/* Its zeros end after the built-in values. */
+static struct hash add_huge_disk(struct fixture *f)
+{
+    struct store_add *add;
+
+    CHECK_OK(store_add_begin(f->store, &add));
+    CHECK_OK(store_add_zeros(add, (UINT64_C(1) << 40) + 256 * MIB + 1));
+    return finish(f, add, NULL).hash;
+}
+
+TEST(sparse, zeros_are_not_hashed_again_after_a_restart)
+{
+    uint64_t before = zeros_hashed_groups();
+    struct fixture f;
+    char dir[500];
+    int status;
+    pid_t pid;
+
+    snprintf(dir, sizeof dir, "%s/data", test_dir());
+    fflush(stdout);
+    pid = fork();
+    CHECK(pid >= 0);
+    if (pid == 0) {
+        fixture_open_at(&f, dir);
+        (void)add_huge_disk(&f);
+        fixture_close(&f);
+        _exit(zeros_hashed_groups() - before < ZEROS_MAX_GROUPS);
+    }
+    CHECK(waitpid(pid, &status, 0) == pid && status == 0);
+    fixture_open_at(&f, dir);
+    (void)add_huge_disk(&f);
+    CHECK_EQ_U64(zeros_hashed_groups(), before);
+    fixture_close(&f);
 }
