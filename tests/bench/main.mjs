@@ -19,6 +19,7 @@ import { compareHashes } from './hash.mjs';
 import { placeImages } from './images.mjs';
 import { compareImports } from './import.mjs';
 import { checkKeyLimits, compareKeys } from './kv.mjs';
+import { compareLargeDisk } from './large_disk.mjs';
 import { machine } from './machine.mjs';
 import { compareNbd } from './nbd.mjs';
 import { compareSignedLists } from './signed.mjs';
@@ -39,6 +40,7 @@ const PARTS = {
   disks: async (o) => `${await compareDisks(o)}\n\n${await compareSwarms(o)}`,
   'disks-bytes': compareDisks,
   'disks-swarm': compareSwarms,
+  'large-disk': compareLargeDisk,
   nbd: compareNbd,
   import: compareImports,
   transfer: compareTransfers,
@@ -62,7 +64,7 @@ const PARTS = {
 };
 
 // Network namespaces and sshd need root.
-const USUAL = Object.keys(PARTS).filter((name) => !/^(paths|buffers|images|import|files|disks|nbd)/.test(name));
+const USUAL = Object.keys(PARTS).filter((name) => !/^(paths|buffers|images|import|files|disks|large-disk|nbd)/.test(name));
 
 const NEED_FILE = ['transfer', 'sources', 'hash', 'upload', 'get'];
 
