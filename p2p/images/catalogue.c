@@ -30,8 +30,10 @@
 #include "store/store.h"
 
 #define PAGE 1000
-/* If more keys than this have changed, a full read is faster than reading each key. */
-#define QUEUE_MAX 100
+/* A full read is faster than reading each key if more than QUEUE_MIN keys have changed, and more
+ * than one in QUEUE_SHARE. */
+#define QUEUE_MIN 100
+#define QUEUE_SHARE 20
 
 /* The backoff between reads while the values of some entries have not arrived. */
 #define PAUSE_MIN_MS 100
@@ -144,6 +146,7 @@ static void drop_record(struct catalogue *c, struct catalogue_record *r)
     hash_bytes(r->key, strlen(r->key), &id);
     map_remove(&c->by_key, &id);
     verified_update(c, r);
+    catalogue_touch(c, r);
     news_note_dropped(c, r);
     trust_report_version(c, r);
     if (r->copies_head != NULL)
@@ -203,12 +206,15 @@ static enum err update_record(struct catalogue *c, const struct doc_item *item)
     if (c->is_full_read && r->is_guarded && r->seen == c->reading)
         return ERR_OK;
     r->seen = c->reading;
+    if (r->is_own != is_own)
+        catalogue_touch(c, r);
     r->is_own = is_own;
     if (r->is_guarded != (c->is_guarded && is_own && can_be_guarded(r->kind))) {
         index_remove(c, r);
         r->is_guarded = !r->is_guarded;
         index_add(c, r);
         mark_unsorted(c, r->kind);
+        catalogue_touch(c, r);
     }
     if (r->kind == ENTRY_OTHER ||
         (r->is_read && !r->is_missing && hash_equal(&r->value, &item->hash)))
@@ -229,6 +235,7 @@ static enum err update_record(struct catalogue *c, const struct doc_item *item)
         trust_verify_record(c, r);
     index_add(c, r);
     verified_update(c, r);
+    catalogue_touch(c, r);
     news_note_value(c, r);
     trust_report_version(c, r);
     return ERR_OK;
@@ -273,9 +280,9 @@ void catalogue_sort_channels(struct catalogue *c)
     if (c->is_sorted)
         return;
     c->channels_len = 0;
-    while (e == ERR_OK && (r = map_next(&c->by_key, &it, NULL)) != NULL) {
-        if (r->kind == ENTRY_CHANNEL && r->is_read &&
-            get_record(&c->agreed, r->key) == NULL &&
+    while (e == ERR_OK && it < c->stored_channels.len) {
+        r = c->stored_channels.at[it++];
+        if (get_record(&c->agreed, r->key) == NULL &&
             !catalogue_protects(c, r->image.name))
             e = push_record(&c->channels, &c->channels_len, &c->channels_cap,
                             r);
@@ -338,8 +345,11 @@ static void finish_waits(struct catalogue *c, enum err e)
 
 static void drop_all(struct catalogue *c)
 {
+    const struct catalogue_record *r;
     struct list *head;
 
+    for (size_t it = 0; (r = map_next(&c->by_key, &it, NULL)) != NULL;)
+        catalogue_touch(c, r);
     for (size_t it = 0; (head = map_next(&c->copies, &it, NULL)) != NULL;)
         free(head);
     map_clear(&c->copies);
@@ -587,7 +597,7 @@ static void queue_changed_key(struct catalogue *c, struct slice key)
     schedule_read(c);
     if (c->is_due)
         return;
-    if (c->queue_len < QUEUE_MAX)
+    if (c->queue_len < QUEUE_MIN || c->queue_len < c->by_key.len / QUEUE_SHARE)
         k = malloc(sizeof *k);
     if (k == NULL) {
         c->is_due = true;
@@ -750,8 +760,8 @@ static size_t find_channels(struct catalogue *c, const char *name)
     return low;
 }
 
-static const struct catalogue_record *next_channel(struct catalogue *c,
-                                                   const char *name, size_t *it)
+const struct catalogue_record *
+catalogue_next_channel_of(struct catalogue *c, const char *name, size_t *it)
 {
     if (*it == 0)
         *it = find_channels(c, name);
@@ -766,7 +776,7 @@ find_channel(struct catalogue *c, const char *name, const char *channel)
 {
     const struct catalogue_record *r;
 
-    for (size_t it = 0; (r = next_channel(c, name, &it)) != NULL;)
+    for (size_t it = 0; (r = catalogue_next_channel_of(c, name, &it)) != NULL;)
         if (strcmp(r->channel, channel) == 0)
             break;
     return r;
@@ -823,13 +833,13 @@ struct base_search {
     void *arg;
 };
 
-/* Returns false if `other` is not a version of `near`. */
+/* Returns false if `other` is not a version of `near`, or if the list is full. */
 static bool add_candidate(struct base_search *s, const struct image *near,
                           const struct image *other)
 {
-    if (strcmp(other->name, near->name) != 0)
+    if (strcmp(other->name, near->name) != 0 || s->len > BASE_CANDIDATES)
         return false;
-    if (s->len <= BASE_CANDIDATES && !hash_equal(&other->hash, &s->hashes[0]))
+    if (!hash_equal(&other->hash, &s->hashes[0]))
         s->hashes[s->len++] = other->hash;
     return true;
 }
@@ -881,7 +891,7 @@ const char *catalogue_next_channel(struct catalogue *c, size_t *it,
 {
     const struct catalogue_record *r;
 
-    while ((r = next_channel(c, image->name, it)) != NULL)
+    while ((r = catalogue_next_channel_of(c, image->name, it)) != NULL)
         if (strcmp(r->image.version, image->version) == 0 &&
             (r->state->signer == NULL || resolve_channel(c, r) != NULL))
             return r->channel;
@@ -893,7 +903,7 @@ const char *catalogue_next_needing_channel(struct catalogue *c, size_t *it,
 {
     const struct catalogue_record *r;
 
-    while ((r = next_channel(c, image->name, it)) != NULL)
+    while ((r = catalogue_next_channel_of(c, image->name, it)) != NULL)
         if (strcmp(r->image.version, image->version) == 0 ||
             strcmp(r->state->target.last_signed, image->version) == 0 ||
             strcmp(r->state->stored, image->version) == 0 ||
@@ -1129,6 +1139,7 @@ enum err catalogue_agree(struct catalogue *c, const char *name,
         r->state->target = *target;
         memcpy(r->image.version, target->version, sizeof r->image.version);
         verified_update(c, r);
+        catalogue_touch(c, r);
     }
     news_note_value(c, r);
     c->is_sorted = false;
@@ -1159,6 +1170,7 @@ void catalogue_agreed(struct catalogue *c)
         hash_bytes(r->key, strlen(r->key), &id);
         map_remove(&c->agreed, &id);
         verified_update(c, r);
+        catalogue_touch(c, r);
         news_note_dropped(c, r);
         entry_free(r);
         c->is_sorted = false;
@@ -1426,16 +1438,28 @@ static void add_deletions(struct catalogue_change *x,
             add_write(x, at[i]->key, NULL);
 }
 
+/* The part of `images` or `refused` that has the entries of the version. */
+static struct record_index find_entries(const struct catalogue_change *x,
+                                        const struct record_index *all)
+{
+    size_t first = index_find_version(all, x->name, x->version);
+    size_t len = index_after(all, x->name, x->version) - first;
+
+    return (struct record_index){len > 0 ? all->at + first : NULL, len, 0};
+}
+
 static enum err prepare_delete(struct catalogue_change *x)
 {
+    struct record_index accepted = find_entries(x, &x->c->images);
+    struct record_index refused = find_entries(x, &x->c->refused);
     const struct catalogue_record *policy = NULL;
     struct catalogue *c = x->c;
     size_t images;
     enum err e;
 
     catalogue_sort_channels(c);
-    images = count_deletions(x, c->images.at, c->images.len) +
-             count_deletions(x, c->refused.at, c->refused.len);
+    images = count_deletions(x, accepted.at, accepted.len) +
+             count_deletions(x, refused.at, refused.len);
     if (images == 0)
         return ERR_NOT_FOUND;
     if (!x->has_hash)
@@ -1444,8 +1468,8 @@ static enum err prepare_delete(struct catalogue_change *x)
         x, images + count_deletions(x, c->channels, c->channels_len) + 1);
     if (e != ERR_OK)
         return e;
-    add_deletions(x, c->images.at, c->images.len);
-    add_deletions(x, c->refused.at, c->refused.len);
+    add_deletions(x, accepted.at, accepted.len);
+    add_deletions(x, refused.at, refused.len);
     add_deletions(x, c->channels, c->channels_len);
     if (policy != NULL)
         add_write(x, policy->key, NULL);
@@ -1660,6 +1684,8 @@ enum err catalogue_new(const struct catalogue_config *cfg,
     map_init(&c->agreed, HASH_SIZE, SIZE_MAX);
     map_init(&c->verified, HASH_SIZE, SIZE_MAX);
     news_init(c);
+    list_init(&c->shortages);
+    list_init(&c->anticipated);
     list_init(&c->queue);
     list_init(&c->waits);
     list_init(&c->todo);

@@ -33,6 +33,8 @@ static void clear_signatures(struct catalogue_record *r)
 
 void entry_free(struct catalogue_record *r)
 {
+    list_remove(&r->shortage);
+    list_remove(&r->anticipated);
     clear_signatures(r);
     free(r->refusal);
     free(r->json);

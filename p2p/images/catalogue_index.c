@@ -119,10 +119,14 @@ static void edit_indexes(struct catalogue *c, struct catalogue_record *r,
         (void)edit(&c->missing, order_by_value, r);
     if (r->kind == ENTRY_OVERLAY && (r->is_read || r->is_missing))
         (void)edit(&c->overlays, order_by_key, r);
+    if (r->kind == ENTRY_PIN && (r->is_read || r->is_missing))
+        (void)edit(&c->pins, order_by_key, r);
     if (!r->is_read) /* invariant 3 */
         return;
     if (r->kind == ENTRY_LEASE) {
         (void)edit(&c->leases, order_by_key, r);
+    } else if (r->kind == ENTRY_CHANNEL) {
+        (void)edit(&c->stored_channels, order_by_key, r);
     } else if (r->kind == ENTRY_IMAGE && r->refusal != NULL) { /* invariant 8 */
         r->image.is_conflict = false;
         (void)edit(&c->refused, order_by_version, r);
@@ -151,6 +155,7 @@ enum err index_reserve(struct catalogue *c)
 {
     return reserve(&c->images) && reserve(&c->by_hash) && reserve(&c->leases) &&
                    reserve(&c->refused) && reserve(&c->overlays) &&
+                   reserve(&c->pins) && reserve(&c->stored_channels) &&
                    reserve(&c->missing)
                ? ERR_OK
                : ERR_NOMEM;
@@ -163,9 +168,11 @@ void index_clear(struct catalogue *c)
     free(c->refused.at);
     free(c->leases.at);
     free(c->overlays.at);
+    free(c->pins.at);
+    free(c->stored_channels.at);
     free(c->missing.at);
-    c->images = c->by_hash = c->refused = c->leases = c->overlays = c->missing =
-        (struct record_index){0};
+    c->images = c->by_hash = c->refused = c->leases = c->overlays = c->pins =
+        c->stored_channels = c->missing = (struct record_index){0};
 }
 
 size_t index_after(const struct record_index *x, const char *name,
@@ -186,6 +193,24 @@ size_t index_after(const struct record_index *x, const char *name,
             high = mid;
     }
     return low;
+}
+
+size_t index_find_version(const struct record_index *x, const char *name,
+                          const char *version)
+{
+    size_t at = index_after(x, name, version);
+
+    while (at > 0 && strcmp(x->at[at - 1]->image.name, name) == 0 &&
+           strcmp(x->at[at - 1]->image.version, version) == 0)
+        at--;
+    return at;
+}
+
+size_t index_find_hash(const struct catalogue *c, const struct hash *hash)
+{
+    struct catalogue_record first = {.image.hash = *hash};
+
+    return search(&c->by_hash, order_by_hash, &first);
 }
 
 size_t index_find_missing(const struct catalogue *c, const struct hash *value)
@@ -215,8 +240,7 @@ size_t index_find_overlays(const struct catalogue *c, const char *prefix)
 const struct image *catalogue_find_hash(struct catalogue *c,
                                         const struct hash *hash)
 {
-    struct catalogue_record first = {.image.hash = *hash};
-    size_t i = search(&c->by_hash, order_by_hash, &first);
+    size_t i = index_find_hash(c, hash);
     const struct image *im =
         i < c->by_hash.len ? &c->by_hash.at[i]->image : NULL;
 

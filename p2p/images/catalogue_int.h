@@ -75,7 +75,10 @@ struct catalogue_record {
     /* This node wrote the entry, and other authors cannot override it. */
     bool is_guarded;
     struct news_of_image news; /* IMAGE */
-    bool is_inherited;         /* COPY: the replica is from a former cluster */
+    /* IMAGE: the result of the last review (copies.c), which maintains the catalogue's lists. */
+    struct copies_count count;
+    struct list shortage, anticipated;
+    bool is_inherited; /* COPY: the replica is from a former cluster */
     /* POLICY: `image.hash` is the content that the policy was set for, or zero if unknown. */
     struct image image;
     char *json, *description, *refusal; /* owned; `image` points to them */
@@ -137,7 +140,9 @@ struct catalogue {
     struct record_index refused;  /* ordered like `images`, but absent there */
     struct record_index leases;   /* by key */
     struct record_index overlays; /* by key, with or without a value */
-    struct record_index missing;  /* records whose value has not arrived */
+    struct record_index pins;     /* by key, with or without a value */
+    struct record_index stored_channels; /* of the document, by key */
+    struct record_index missing; /* records whose value has not arrived */
     struct catalogue_record **channels;
     size_t channels_len, channels_cap;
     bool is_sorted;
@@ -146,6 +151,13 @@ struct catalogue {
     bool are_nodes_sorted;
 
     struct news_of_catalogue news;
+    /* Called for each record that changes or is dropped, and may be NULL. It runs in the middle of an
+     * update, so it must not call the catalogue. catalogue_config.changed follows. */
+    void (*touched)(const struct catalogue_record *r, void *arg);
+    void *touched_arg;
+    struct list shortages; /* IMAGE records that are short or unreadable */
+    struct list
+        anticipated; /* IMAGE records for which a node has DEMAND_NEXT */
 
     struct list queue; /* struct changed_key */
     size_t queue_len;
@@ -171,6 +183,13 @@ struct catalogue {
     size_t alive; /* running calls to the documents module */
     struct defer defer;
 };
+
+static inline void catalogue_touch(const struct catalogue *c,
+                                   const struct catalogue_record *r)
+{
+    if (c->touched != NULL)
+        c->touched(r, c->touched_arg);
+}
 
 /* Set the record's kind and the fields that its key contains. If the key is malformed, the kind
  * is ENTRY_OTHER. */
@@ -200,6 +219,11 @@ void index_clear(struct catalogue *c);
 /* catalogue_after() for `images` or `refused`. */
 size_t index_after(const struct record_index *x, const char *name,
                    const char *version);
+/* The position of the first entry of this version in such an index, or else index_after(). */
+size_t index_find_version(const struct record_index *x, const char *name,
+                          const char *version);
+/* The position in `by_hash` of the first image with this content, or of a later one. */
+size_t index_find_hash(const struct catalogue *c, const struct hash *hash);
 /* The position in `missing` of the first record that waits for this value, or for a later one. */
 size_t index_find_missing(const struct catalogue *c, const struct hash *value);
 /* The position in `leases` of the first lease on this version, or on a later one. */
@@ -232,6 +256,10 @@ void verified_check_expiry(struct catalogue *c);
 void catalogue_sort_channels(struct catalogue *c);
 /* The same for the list of nodes. */
 void catalogue_sort_nodes(struct catalogue *c);
+
+/* Iterate over the effective channels of a name. Start with *it = 0. Returns NULL at the end. */
+const struct catalogue_record *
+catalogue_next_channel_of(struct catalogue *c, const char *name, size_t *it);
 
 /* A key for maps of versions. */
 void catalogue_version_id(const char *name, const char *version,

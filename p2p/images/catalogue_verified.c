@@ -168,6 +168,7 @@ void verified_update(struct catalogue *c, const struct catalogue_record *r)
         stored = map_get(&c->by_key, &id);
     last = find_accepted(c, r);
     c->is_sorted = false;
+    catalogue_touch(c, r);
     if (!is_deleted(stored, last)) {
         /* If memory runs out, the channel is not served. */
         if ((v = entry_ensure_channel(&c->verified, r->key)) != NULL)

@@ -1,4 +1,4 @@
-/* Reconciles this node's replicas with the catalogue, in passes over all images. */
+/* Reconciles this node's replicas with the catalogue, in passes over the versions that need a review. */
 #include "images/copies.h"
 
 #include <stdio.h>
@@ -6,13 +6,12 @@
 #include <string.h>
 
 #include "base/log.h"
+#include "base/minmax.h"
 #include "images/copies_int.h"
 #include "images/labels.h"
 
-/* Changes of the catalogue start a pass at most once in this time per image, up to TICK_MS. */
 #define BEFORE_TAGS "image" /* sorts just before "image:" */
 #define TAGS_RETRY_MS 3000
-#define GAP_PER_IMAGE_MS 1
 /* Interval between ticks while the catalogue has no image. */
 #define EMPTY_TICK_MS 60000
 /* After a write to the catalogue fails, no entry is written for a while. The first pause is short,
@@ -20,7 +19,7 @@
 #define QUIET_FIRST_MS 1000
 #define QUIET_MAX_MS 30000
 #define FETCHES 4 /* concurrent transfers */
-#define SLICE 200 /* images checked per loop iteration */
+#define SLICE 200 /* versions reviewed per loop iteration */
 /* Interval between probes, which check that the files of replicas still exist. */
 #define PROBE_MS 5000
 #define PROBES 64 /* replicas probed per interval */
@@ -38,11 +37,11 @@ static void lose_replica(struct own_copy *o)
             LOG_BLOBS,
             "image %s:%s: the replica on this node is damaged or was deleted",
             o->name, o->version);
-    o->state = OWN_NONE;
+    own_set_state(o, OWN_NONE);
     /* Wait before fetching, because the store can often repair the blob from its own disk in
      * the meantime. */
     own_retry_later(o);
-    copies_start_pass(o->copies);
+    own_review_now(o);
 }
 
 static void on_probed(enum err e, void *arg)
@@ -96,23 +95,31 @@ static void note_untagged(struct copies *k, const struct hash *h,
         return;
     o->has_tag = false;
     lose_replica(o);
-    copies_start_pass(k);
+    own_review_now(o);
 }
 
-static void note_blob_state(struct copies *k, const struct hash *h,
-                            bool is_complete)
+static void note_damaged(struct copies *k, const struct hash *h)
 {
     struct own_copy *o;
-    size_t it = 0;
 
-    while ((o = map_next(&k->own, &it, NULL)) != NULL) {
-        if (!hash_equal(&o->hash, h))
-            continue;
-        if (is_complete) {
-            o->retry_ms = 0;
-            copies_start_pass(k);
-        } else {
+    for (size_t it = 0; (o = map_next(&k->own, &it, NULL)) != NULL;)
+        if (hash_equal(&o->hash, h))
             lose_replica(o);
+}
+
+/* A replica that waits for its next attempt needs no fetch any more. */
+static void note_completed(struct copies *k, const struct hash *h)
+{
+    const struct record_index *x = &k->cfg.catalogue->by_hash;
+
+    for (size_t i = index_find_hash(k->cfg.catalogue, h);
+         i < x->len && hash_equal(&x->at[i]->image.hash, h); i++) {
+        const struct image *im = &x->at[i]->image;
+        struct own_copy *o = own_find(k, im->name, im->version);
+
+        if (o != NULL && hash_equal(&o->hash, h)) {
+            o->retry_ms = 0;
+            own_review_now(o);
         }
     }
 }
@@ -132,10 +139,9 @@ static void on_store_change(enum store_change change, const struct hash *h,
     if (change == STORE_UNTAGGED)
         note_untagged(k, h, tag);
     else if (change == STORE_DAMAGED)
-        note_blob_state(k, h, false);
-    else if (change == STORE_COMPLETED && k->next_pass_ms != 0 &&
-             catalogue_find_hash(k->cfg.catalogue, h) != NULL)
-        note_blob_state(k, h, true);
+        note_damaged(k, h);
+    else if (change == STORE_COMPLETED)
+        note_completed(k, h);
 }
 
 /* ---- reconciling with the policy ------------------------------------------*/
@@ -146,88 +152,25 @@ bool copies_get_policy(const struct copies *k, const struct image *im,
     return survey_policy(&k->survey, im, out);
 }
 
-void copies_describe(const struct image *im, const struct copies_count *count,
-                     char out[static COPIES_TEXT_SIZE])
+static void record_survey(struct copies *k, struct catalogue_record *r,
+                          const struct copies_count *count)
 {
-    char cause[80] = "", full[64] = "", excluded[80] = "", unreported[128] = "";
+    struct catalogue *c = k->cfg.catalogue;
+    const struct image *im = &r->image;
+    uint64_t now = loop_now_ms(k->cfg.loop);
 
-    if (count->has_no_match)
-        snprintf(cause, sizeof cause, ", and no node has the required labels");
-    else if (count->possible == 0)
-        snprintf(cause, sizeof cause, ", and no node can hold one");
-    else if (count->possible < count->wanted)
-        snprintf(cause, sizeof cause, ", and only %zu node%s can hold one",
-                 count->possible, count->possible == 1 ? "" : "s");
-    if (count->full > 0 && count->possible < count->wanted)
-        snprintf(full, sizeof full, "; %zu %s no free space", count->full,
-                 count->full == 1 ? "node has" : "nodes have");
-    if (count->excluded > 0)
-        snprintf(excluded, sizeof excluded,
-                 "; %zu node%s without the labels still %s the image",
-                 count->excluded, count->excluded == 1 ? "" : "s",
-                 count->excluded == 1 ? "holds" : "hold");
-    if (count->unreported > 0 && count->possible < count->wanted)
-        snprintf(unreported, sizeof unreported,
-                 "; %zu %s not reported yet (a report needs free space, "
-                 "and older Firn versions need a restart)",
-                 count->unreported,
-                 count->unreported == 1 ? "node has" : "nodes have");
-    if (count->has_policy)
-        snprintf(
-            out, COPIES_TEXT_SIZE, "%s:%s has %zu of %zu replica%s%s%s%s%s",
-            im->name, im->version, count->online, count->wanted,
-            count->wanted == 1 ? "" : "s", cause, full, excluded, unreported);
-    else
-        snprintf(out, COPIES_TEXT_SIZE, "%s:%s has no replica", im->name,
-                 im->version);
-}
-
-static void count_unreadable(struct copies_shortage *s, const char *name,
-                             const char *version)
-{
-    size_t len = strlen(s->unreadable_names);
-
-    if (s->unreadable++ < COPIES_NAMED_MAX)
-        snprintf(s->unreadable_names + len, sizeof s->unreadable_names - len,
-                 "%s%s:%s", len > 0 ? ", " : "", name, version);
-}
-
-static void count_unreadable_bases(struct copies *k)
-{
-    const struct registered_overlay *r, *counted = NULL;
-
-    for (size_t it = 0;
-         (r = survey_next_removed_base(&k->survey, &it)) != NULL;) {
-        if (r->base != BASE_UNAVAILABLE ||
-            (counted != NULL && hash_equal(&r->hash, &counted->hash)))
-            continue;
-        counted = r;
-        count_unreadable(&k->counted, r->name, r->version);
+    copies_note_demand(k, r);
+    if (k->survey.demand_left_ms != UINT64_MAX)
+        copies_queue(k, im->name, im->version, now + k->survey.demand_left_ms);
+    if (im != catalogue_version(c, im->name, im->version)) {
+        shortage_note(c, r, NULL);
+        return;
     }
-}
-
-static void count_shortage(struct copies *k, const struct image *im,
-                           const struct copies_count *count)
-{
-    struct copies_shortage *s = &k->counted;
-
-    news_note_count(k->cfg.catalogue, im, count);
+    shortage_note(c, r, count);
+    news_note_count(c, im, count);
     /* An image without a replica counts as a shortage once it is no longer new. */
     if (count->online == 0 && survey_is_new(&k->survey, im))
-        copies_schedule_soon(k);
-    if (count->is_unreadable)
-        count_unreadable(s, im->name, im->version);
-    /* The members report a shortage. A consumer cannot repair one, and may list versions and
-     * policies from before its demotion that no member has. */
-    if (!count->is_short || survey_is_consumer(&k->survey, &k->cfg.self))
-        return;
-    if (s->underreplicated == 0 || count->online < s->worst_online) {
-        s->worst_online = count->online;
-        copies_describe(im, count, s->worst);
-    }
-    s->missing += count->wanted - count->online;
-    s->underreplicated++;
-    s->unsatisfiable += count->possible < count->wanted;
+        copies_queue(k, im->name, im->version, now + TICK_MS);
 }
 
 static void fetch_or_keep(struct copies *k, struct own_copy *o)
@@ -269,8 +212,9 @@ static bool is_chosen_here(const struct copies *k, const struct image *im)
            (survey_policy(s, im, &policy) && policy.replicas == PLACEMENT_ALL);
 }
 
-static void reconcile_image(struct copies *k, const struct image *im)
+static void reconcile_image(struct copies *k, struct catalogue_record *r)
 {
+    const struct image *im = &r->image;
     struct own_copy *o = own_find(k, im->name, im->version);
     struct assignment a = survey_image(&k->survey, im);
     bool is_chosen = is_chosen_here(k, im);
@@ -279,11 +223,7 @@ static void reconcile_image(struct copies *k, const struct image *im)
      * node has left and rejoined the cluster. */
     bool is_unconfirmed = !is_known && own_find_report(k, im) != NULL;
 
-    if (im == catalogue_version(k->cfg.catalogue, im->name, im->version))
-        count_shortage(k, im, &a.count);
-    if (k->survey.demand_left_ms != UINT64_MAX)
-        copies_schedule_pass(k, loop_now_ms(k->cfg.loop) +
-                                    k->survey.demand_left_ms);
+    record_survey(k, r, &a.count);
     if (!is_known) {
         if (!is_chosen && !is_unconfirmed)
             return;
@@ -311,7 +251,7 @@ static void reconcile_image(struct copies *k, const struct image *im)
         o->surplus_ms = 0;
 }
 
-/* The time before which a pass cannot change anything for this replica, or 0. */
+/* The time before which a review cannot change anything for this replica, or 0. */
 static uint64_t waits_until(const struct own_copy *o)
 {
     if (o->is_publishing || o->is_leaving)
@@ -322,7 +262,7 @@ static uint64_t waits_until(const struct own_copy *o)
 }
 
 /* Make the tag and the entry of a replica match its state. If the replica's state is still
- * changing, schedule another pass. That pass may switch the version to different content. */
+ * changing, schedule another review. That review may switch the version to different content. */
 static void reconcile_replica(struct copies *k, struct own_copy *o)
 {
     bool is_kept = o->state == OWN_KEPT, is_idle = o->state == OWN_NONE;
@@ -335,36 +275,49 @@ static void reconcile_replica(struct copies *k, struct own_copy *o)
         own_publish(o, is_kept);
     } else if (is_idle && !is_needed && !o->is_publishing && !o->is_probing &&
                !o->is_leaving) {
+        /* The next review may give the version other content. */
+        own_review_soon(o);
         own_drop(k, o);
+        return;
     } else if (o->surplus_ms == 0 && !o->is_publishing &&
                (is_kept || o->state == OWN_FETCHING ||
                 (is_idle && o->has_tag &&
                  (!own_is_listed(o) || own_lacks_signature(o))))) {
         return;
     } else if (waits_until(o) > loop_now_ms(k->cfg.loop) + TICK_MS) {
-        copies_schedule_pass(k, waits_until(o));
+        copies_queue(k, o->name, o->version, waits_until(o));
+        return;
+    } else if (is_idle && o->is_wanted && !o->is_publishing &&
+               k->fetching >= FETCHES) {
+        copies_queue(k, o->name, o->version, REVIEW_BLOCKED);
         return;
     }
-    copies_schedule_soon(k);
+    own_review_soon(o);
 }
 
-static void reconcile_replicas(struct copies *k)
+static void review_version(struct copies *k, const struct version_name *v)
 {
+    const struct catalogue *c = k->cfg.catalogue;
+    size_t end = index_after(&c->images, v->name, v->version);
     struct own_copy *o;
-    size_t it = 0;
 
-    while ((o = map_next(&k->own, &it, NULL)) != NULL) {
-        /* reconcile_image() does not see an image whose entry has no value yet, so record the
-         * image as listed here. */
-        if (k->cfg.catalogue->is_guarded && own_is_listed(o))
-            own_note_listed(o);
-        if (own_lacks_signature(o)) {
-            own_note_listed(o);
-            o->is_wanted = false;
-            o->surplus_ms = 0;
-        }
-        reconcile_replica(k, o);
+    k->reviews++;
+    for (size_t i = index_find_version(&c->images, v->name, v->version);
+         i < end && i < c->images.len; i++)
+        reconcile_image(k, c->images.at[i]);
+    o = own_find(k, v->name, v->version);
+    if (o == NULL)
+        return;
+    /* reconcile_image() does not see an image whose entry has no value yet, so record the image as
+     * listed here. */
+    if (c->is_guarded && own_is_listed(o))
+        own_note_listed(o);
+    if (own_lacks_signature(o)) {
+        own_note_listed(o);
+        o->is_wanted = false;
+        o->surplus_ms = 0;
     }
+    reconcile_replica(k, o);
 }
 
 /* The other nodes would otherwise show that this node is fetching. Half of the reports remain for
@@ -422,8 +375,7 @@ static void note_cluster(struct copies *k)
     k->has_changed_cluster = !node_id_equal(&k->doc, &(struct node_id){0});
     k->doc = k->cfg.catalogue->doc;
     k->quiet_ms = 0;
-    k->position = 0;
-    k->joined_ms = loop_now_ms(k->cfg.loop);
+    k->joined_ms = k->next_complete_ms = loop_now_ms(k->cfg.loop);
     roster_clear(&k->survey.roster);
     progress_clear(&k->progress);
     k->pins.is_published = false;
@@ -449,23 +401,25 @@ static bool is_newcomer(const struct copies *k)
     return permanent < s->cluster.count_members(false, s->cluster.arg);
 }
 
-static uint64_t membership_fingerprint(const struct copies *k)
+/* Such a change can affect every version. */
+static bool have_nodes_changed(const struct copies *k)
 {
-    return k->survey.roster.fingerprint + 2 * k->survey.unreported;
+    return k->survey.fingerprint != k->fingerprint ||
+           k->survey.roster.has_returned || is_newcomer(k) != k->is_waiting;
 }
 
-static void begin_pass(struct copies *k)
+static void begin_complete_pass(struct copies *k)
 {
     if (k->survey.roster.has_returned)
         retry_fetches(k);
     k->survey.roster.has_returned = false;
-    k->fingerprint = membership_fingerprint(k);
-    k->pass_ms = loop_now_ms(k->cfg.loop);
-    k->next_pass_ms = 0;
-    k->counted = (struct copies_shortage){0};
+    k->fingerprint = k->survey.fingerprint;
+    k->complete_ms = loop_now_ms(k->cfg.loop);
+    k->next_complete_ms = 0;
     k->is_waiting = is_newcomer(k);
     if (k->is_waiting)
-        copies_schedule_pass(k, k->joined_ms + NEWCOMER_MS);
+        copies_schedule_complete(k, k->joined_ms + NEWCOMER_MS);
+    copies_queue_all(k);
 }
 
 /* An idle node polls for changes that cause no event: missing files, and distant members that go
@@ -483,34 +437,43 @@ static void schedule_poll(struct copies *k)
         copies_schedule_tick(k, k->next_pass_ms);
 }
 
-/* Continue the pass with the next SLICE images. After the last image, reconcile this
- * node's replicas. */
+static void end_pass(struct copies *k)
+{
+    k->is_due = false;
+    k->next_pass_ms = k->next_complete_ms;
+    if (k->queue.next_ms != UINT64_MAX)
+        copies_schedule_pass(k, k->queue.next_ms);
+    report_refused(k);
+    copies_publish_node(k);
+    copies_publish_progress(k);
+    pins_publish(&k->pins);
+    schedule_poll(k);
+}
+
+/* Review the next SLICE versions. */
 static void continue_pass(struct copies *k)
 {
-    const struct image *im;
+    uint64_t now = loop_now_ms(k->cfg.loop);
+    struct version_name v;
 
     if (k->is_closing || !is_ready(k) || !k->is_due)
         return;
+    k->pass_ms = now;
     note_cluster(k);
     survey_nodes(&k->survey);
-    if (k->position == 0)
-        begin_pass(k);
-    for (size_t n = 0; n < SLICE; n++) {
-        im = catalogue_next(k->cfg.catalogue, &k->position);
-        if (im == NULL) {
-            k->position = 0;
-            k->is_due = false;
-            count_unreadable_bases(k);
-            k->shortage = k->counted;
-            reconcile_replicas(k);
-            report_refused(k);
-            copies_publish_node(k);
-            copies_publish_progress(k);
-            pins_publish(&k->pins);
-            schedule_poll(k);
+    if (have_nodes_changed(k))
+        copies_request_complete(k);
+    if (k->next_complete_ms != 0 && now >= k->next_complete_ms)
+        begin_complete_pass(k);
+    for (size_t n = 0; n < SLICE && is_ready(k); n++) {
+        if (!review_queue_take(&k->queue, now, k->fetching < FETCHES, &v)) {
+            end_pass(k);
             return;
         }
-        reconcile_image(k, im);
+        if (*v.version == '\0')
+            copies_queue_offered(k, v.name);
+        else
+            review_version(k, &v);
     }
     loop_defer(k->cfg.loop, &k->defer);
 }
@@ -520,13 +483,14 @@ static void on_defer(struct defer *d)
     continue_pass(LIST_ENTRY(d, struct copies, defer));
 }
 
-/* The earliest time of a pass that another node causes. The cost of a pass grows with the number
- * of images, and a large cluster changes all the time. */
+/* The earliest time of a pass that another node causes. Each pass visits the nodes and the refused
+ * entries. */
 static uint64_t paced_ms(const struct copies *k)
 {
-    uint64_t gap = catalogue_len(k->cfg.catalogue) * GAP_PER_IMAGE_MS;
+    const struct catalogue *c = k->cfg.catalogue;
 
-    return k->pass_ms + (gap < TICK_MS ? gap : TICK_MS);
+    return copies_paced_ms(
+        k->pass_ms, min_u64(c->images.len, c->nodes_len + c->refused.len));
 }
 
 void copies_reconcile(struct copies *k)
@@ -584,8 +548,8 @@ static void on_tick(struct timer *t, void *arg)
         copies_start_pass(k);
         return;
     }
-    if (membership_fingerprint(k) != k->fingerprint)
-        copies_reconcile(k);
+    if (have_nodes_changed(k))
+        copies_request_complete(k);
     copies_publish_node(k);
     copies_publish_progress(k);
     pins_publish(&k->pins);
@@ -648,16 +612,13 @@ bool copies_get_later_policy(const struct copies *k, const char *name,
 
 void copies_get_stats(const struct copies *k, struct copies_stats *out)
 {
-    const struct own_copy *o;
-    size_t it = 0;
-
     *out = (struct copies_stats){.images = catalogue_len(k->cfg.catalogue),
-                                 .shortage = k->shortage};
-    while ((o = map_next(&k->own, &it, NULL)) != NULL) {
-        out->kept += o->state == OWN_KEPT;
-        out->kept_bytes += o->state == OWN_KEPT ? o->size : 0;
-        out->fetching += o->state == OWN_FETCHING;
-    }
+                                 .kept = k->kept,
+                                 .kept_bytes = k->kept_bytes,
+                                 .reviews = k->reviews};
+    LIST_FOREACH (it, tmp, &k->fetches)
+        out->fetching++;
+    shortage_sum(&k->survey, &out->shortage);
 }
 
 void copies_count(struct copies *k, const struct image *im,
@@ -789,7 +750,7 @@ static void on_size(enum err e, void *arg)
         copies_parse_tag(q->tag.name, name, version))
         o = own_find(q->copies, name, version);
     if (o != NULL && hash_equal(&o->hash, &q->tag.hash)) {
-        o->size = q->presence.allocated;
+        own_set_size(o, q->presence.allocated);
         o->is_measured = true;
     }
     free(q);
@@ -825,7 +786,7 @@ static void on_tags(enum err e, const struct store_tag *tags, size_t len,
             o = own_make(k, name, version, &tags[i].hash);
         if (o == NULL || o->state != OWN_NONE)
             continue;
-        o->state = OWN_KEPT;
+        own_set_state(o, OWN_KEPT);
         o->has_tag = true;
         measure_replica(k, &tags[i]);
         probe_replica(o);
@@ -861,6 +822,8 @@ enum err copies_new(const struct copies_config *cfg, struct copies **out)
     backoff_init(&k->quiet, QUIET_FIRST_MS, QUIET_MAX_MS);
     k->defer.fn = on_defer;
     list_init(&k->removals);
+    list_init(&k->fetches);
+    review_queue_init(&k->queue);
     map_init(&k->own, HASH_SIZE, SIZE_MAX);
     k->survey = (struct survey){.loop = cfg->loop,
                                 .catalogue = cfg->catalogue,
@@ -878,6 +841,8 @@ enum err copies_new(const struct copies_config *cfg, struct copies **out)
     }
     k->watcher = (struct store_watcher){.fn = on_store_change, .arg = k};
     store_watch(cfg->store, &k->watcher);
+    cfg->catalogue->touched = copies_note_record;
+    cfg->catalogue->touched_arg = k;
     read_tags(k, BEFORE_TAGS);
     *out = k;
     return ERR_OK;
@@ -886,7 +851,7 @@ enum err copies_new(const struct copies_config *cfg, struct copies **out)
 void copies_set_grace(struct copies *k, uint64_t ms)
 {
     k->survey.grace_ms = ms;
-    copies_schedule_soon(k);
+    copies_schedule_complete(k, loop_now_ms(k->cfg.loop) + TICK_MS);
 }
 
 void copies_free(struct copies *k)
@@ -897,6 +862,7 @@ void copies_free(struct copies *k)
     if (k == NULL)
         return;
     k->is_closing = true;
+    k->cfg.catalogue->touched = NULL;
     store_unwatch(&k->watcher);
     for (size_t it = 0; (o = map_next(&k->own, &it, NULL)) != NULL;)
         transfer_unwatch(&o->watch);
@@ -907,6 +873,7 @@ void copies_free(struct copies *k)
     for (size_t it = 0; (at = map_next(&k->own, &it, NULL)) != NULL;)
         free(at);
     map_clear(&k->own);
+    review_queue_clear(&k->queue);
     survey_clear(&k->survey);
     progress_clear(&k->progress);
     free(k);

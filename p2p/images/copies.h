@@ -69,8 +69,8 @@ void copies_free(struct copies *k);
 /* Change copies_config.grace_ms. */
 void copies_set_grace(struct copies *k, uint64_t ms);
 
-/* Schedule a pass that reconciles this node's replicas with all images in the catalogue. Call
- * this when the catalogue has changed. */
+/* Schedule a pass over the versions that the latest changes affect. Call this when the catalogue has
+ * changed. */
 void copies_reconcile(struct copies *k);
 /* Call this when the member list has changed, or a member has connected or disconnected. Other
  * changes of the online nodes are noticed within a few seconds. */
@@ -148,7 +148,6 @@ struct copies_shortage {
     uint64_t missing; /* replicas, summed over the underreplicated versions */
     /* Describes the version with the fewest replicas; "" if no version has too few. */
     char worst[COPIES_TEXT_SIZE];
-    size_t worst_online;
 };
 
 /* Is this blob the replica of a version on this node? If so, `ref` is set to "NAME:VERSION". */
@@ -189,6 +188,7 @@ struct copies_stats {
     uint64_t kept;       /* replicas that this node keeps */
     uint64_t fetching;   /* replicas that this node is fetching */
     uint64_t kept_bytes; /* that the kept replicas occupy, without holes */
+    uint64_t reviews;    /* of single versions, since the start */
     struct copies_shortage shortage;
 };
 void copies_get_stats(const struct copies *k, struct copies_stats *out);

@@ -95,7 +95,7 @@ static void note_size(struct own_copy *o)
     if (!o->is_measured)
         space = estimate_space(o, p->size, p->allocated);
     if (p->is_complete || space > o->size)
-        o->size = space;
+        own_set_size(o, space);
 }
 
 bool own_get_progress(const struct own_copy *o, struct progress_report *out)
@@ -166,10 +166,10 @@ static void on_held(enum err e, void *arg)
         own_run_queued_keep(o);
         return;
     }
-    o->state = e == ERR_OK ? OWN_KEPT : OWN_NONE;
+    own_set_state(o, e == ERR_OK ? OWN_KEPT : OWN_NONE);
     o->surplus_ms = 0;
     o->is_admitted = false;
-    copies_schedule_soon(k);
+    own_review_soon(o);
     if (e == ERR_OK) {
         o->has_tag = true;
         backoff_reset(&o->backoff);
@@ -217,7 +217,7 @@ void own_hold(struct own_copy *o)
 {
     struct copies *k = o->copies;
 
-    o->state = OWN_BUSY;
+    own_set_state(o, OWN_BUSY);
     k->alive++;
     store_look_up(k->cfg.store, &o->hash, 1, &o->presence, on_hold_measured, o);
 }
@@ -230,7 +230,7 @@ static void on_fetch_sized(struct transfer_watcher *w)
 
     if (space <= o->size)
         return;
-    o->size = space;
+    own_set_size(o, space);
     if (!admit_replica(o))
         (void)!transfer_cancel(o->copies->cfg.transfers, o->transfer);
 }
@@ -274,12 +274,9 @@ void copies_publish_progress(struct copies *k)
 {
     uint64_t now = loop_now_ms(k->cfg.loop);
     char key[CATALOGUE_NODE_KEY_SIZE];
-    struct own_copy *o;
 
-    for (size_t it = 0;
-         k->fetching > 0 && (o = map_next(&k->own, &it, NULL)) != NULL;)
-        if (o->state == OWN_FETCHING)
-            note_progress(o);
+    LIST_FOREACH (it, tmp, &k->fetches)
+        note_progress(LIST_ENTRY(it, struct own_copy, fetch));
     if (!k->progress.is_changed || k->is_reporting)
         return;
     if (now < k->progress.due_ms) {
@@ -302,15 +299,15 @@ static void on_fetch_done(struct transfer_watcher *w, enum err e)
     on_fetch_sized(w);
     note_progress(o);
     k->fetching--;
-    o->state = OWN_NONE;
+    own_set_state(o, OWN_NONE);
     o->is_admitted = false;
     if (e == ERR_OK) {
         own_hold(o);
-        copies_start_pass(k); /* the next fetch may start */
+        own_review_now(o); /* the next fetch may start */
     } else {
         if (e == ERR_NO_SPACE)
             copies_note_full(k, size_of(o));
-        copies_schedule_soon(k);
+        own_review_soon(o);
         own_retry_later(o);
     }
 }
@@ -378,11 +375,11 @@ static void on_base(enum err e, const struct hash *base, bool is_local,
     boot_profiles_prioritize(k->cfg.catalogue, &o->hash, &rq);
     if (copies_end_call(k)) {
         k->fetching--;
-        o->state = OWN_NONE;
+        own_set_state(o, OWN_NONE);
         o->watch = (struct transfer_watcher){.done = on_fetch_done,
                                              .sized = on_fetch_sized};
         if (resume_or_start(o, rq) == ERR_OK) {
-            o->state = OWN_FETCHING;
+            own_set_state(o, OWN_FETCHING);
             k->fetching++;
         } else {
             o->is_admitted = false;
@@ -402,7 +399,7 @@ static void start_fetch(struct own_copy *o)
         own_retry_later(o);
         return;
     }
-    o->state = OWN_BUSY;
+    own_set_state(o, OWN_BUSY);
     o->is_admitted = true;
     k->fetching++;
     k->alive++;

@@ -1,6 +1,11 @@
 /* Shared by the files that implement copies.h. Calls point only to the right:
  *
  *     copies.c -> copies_release.c -> copies_fetch.c -> copies_own.c
+ *              -> reviews/changes.c ------------------>
+ *              -> reviews/shortage.c
+ *
+ * A review decides about one version. A pass reviews the versions that are ready in the queue, and a
+ * complete pass first queues all versions. Whatever changes an input of a review must queue the version.
  *
  * Thread: the loop. */
 #pragma once
@@ -11,10 +16,11 @@
 #include "images/catalogue_int.h"
 #include "images/copies.h"
 #include "images/pins.h"
+#include "images/reviews/review_queue.h"
 #include "store/store.h"
 #include "transfers/transfer.h"
 
-/* The delay of a pass that follows up on unfinished work. */
+/* The delay of a review that follows up on unfinished work. */
 #define TICK_MS 1000
 #define TAG "image:"
 
@@ -30,8 +36,8 @@ struct own_copy {
     struct copies *copies;
     char name[IMAGE_NAME_SIZE], version[IMAGE_NAME_SIZE];
     struct hash hash;
-    enum own_state state;
-    bool was_listed; /* the image was in the catalogue of this cluster */
+    enum own_state state; /* see own_set_state() */
+    bool was_listed;      /* the image was in the catalogue of this cluster */
     /* The tag is set. If the state is NONE, a tagged replica is damaged. */
     bool has_tag;
     bool is_wanted;  /* the node must fetch the replica if it is missing */
@@ -48,9 +54,10 @@ struct own_copy {
     uint64_t transfer;              /* FETCHING: the transfer's id */
     struct progress_carry carry;    /* added to that transfer's figures */
     struct transfer_watcher watch;
+    struct list fetch; /* FETCHING: in `fetches` */
     struct backoff backoff;
-    size_t sources;    /* online holders at the last pass */
-    size_t fetchers;   /* nodes that were fetching at the last pass */
+    size_t sources;    /* online holders at the last review */
+    size_t fetchers;   /* nodes that were fetching at the last review */
     uint64_t retry_ms; /* NONE: time of the next attempt */
     /* KEPT: when the replica became surplus; 0 if it is not surplus. */
     uint64_t surplus_ms;
@@ -75,24 +82,26 @@ struct copies {
     struct node_id doc;
     struct map own;       /* the hash of "NAME/VERSION" -> struct own_copy */
     struct list removals; /* struct removal */
-    size_t position;      /* the next image of the running pass */
-    bool is_due;          /* a pass is scheduled or running */
-    bool has_tags;        /* the tags of earlier runs have been read */
+    struct list fetches;  /* struct own_copy */
+    uint64_t kept, kept_bytes; /* of the replicas in the state KEPT */
+    struct review_queue queue;
+    uint64_t reviews; /* since the start */
+    bool is_due;      /* a pass is scheduled or running */
+    bool has_tags;    /* the tags of earlier runs have been read */
     unsigned tags_failures;
     uint64_t tags_retry_ms;   /* after a failure to read them; otherwise 0 */
     bool has_changed_cluster; /* since startup */
     bool is_waiting;          /* see is_newcomer() */
     uint64_t joined_ms;       /* the first pass in this cluster */
     uint64_t pass_ms;         /* the start of the last pass */
-    uint64_t
-        next_pass_ms; /* when another pass must start; 0 if none is needed */
-    uint64_t fingerprint; /* membership_fingerprint() at the last pass */
+    uint64_t complete_ms;     /* the start of the last complete pass */
+    /* When another pass and another complete pass must start; 0 if none is needed. */
+    uint64_t next_pass_ms, next_complete_ms;
+    uint64_t fingerprint; /* of the survey at the last complete pass */
     uint64_t quiet_ms;    /* no entry is written before this time */
     struct backoff quiet;
-    uint64_t probe_ms;               /* when the next replicas are probed */
-    size_t probe_it;                 /* iterator of `own` for the next probe */
-    struct copies_shortage shortage; /* result of the last complete pass */
-    struct copies_shortage counted;  /* accumulated by the running pass */
+    uint64_t probe_ms; /* when the next replicas are probed */
+    size_t probe_it;   /* iterator of `own` for the next probe */
     struct progress_reporter progress;
     struct pins pins;
     bool is_full, is_publishing, is_reporting;
@@ -110,10 +119,21 @@ struct copies {
 void copies_schedule_tick(struct copies *k, uint64_t at_ms);
 /* Start a pass at `at_ms` or earlier. */
 void copies_schedule_pass(struct copies *k, uint64_t at_ms);
-void copies_schedule_soon(struct copies *k);
-/* A running pass is not restarted, because frequent changes would then keep it from reaching the
- * last image. Another pass follows instead. */
 void copies_start_pass(struct copies *k);
+/* Start a complete pass at `at_ms` or earlier. */
+void copies_schedule_complete(struct copies *k, uint64_t at_ms);
+/* Start one as soon as its pace allows. Its cost grows with the number of images, and a large
+ * cluster changes all the time. */
+void copies_request_complete(struct copies *k);
+/* The earliest time of a pass with `size` steps, if the previous one started at `previous_ms`. */
+uint64_t copies_paced_ms(uint64_t previous_ms, size_t size);
+/* Queue a version as review_queue_add() does. With a time, this also schedules the pass. If memory
+ * runs out, a complete pass follows. */
+void copies_queue(struct copies *k, const char *name, const char *version,
+                  uint64_t at_ms);
+/* Review the version of a replica at once, or after TICK_MS. */
+void own_review_now(struct own_copy *o);
+void own_review_soon(struct own_copy *o);
 /* Write an entry. Takes over the caller's reference to `metadata`. */
 void copies_write_entry(struct copies *k, const char *key, json_t *metadata,
                         catalogue_done_fn *done, void *arg);
@@ -128,6 +148,9 @@ struct own_copy *own_find(const struct copies *k, const char *name,
                           const char *version);
 struct own_copy *own_make(struct copies *k, const char *name,
                           const char *version, const struct hash *hash);
+/* These setters maintain `fetches`, `kept` and `kept_bytes`. */
+void own_set_state(struct own_copy *o, enum own_state state);
+void own_set_size(struct own_copy *o, uint64_t size);
 void own_drop(struct copies *k, struct own_copy *o);
 void own_retry_later(struct own_copy *o);
 /* Build a key for look-ups in the catalogue. */
@@ -183,3 +206,22 @@ void own_release(struct own_copy *o);
  * grace period. */
 void copies_check_surplus(struct copies *k, struct own_copy *o,
                           const struct assignment *a);
+
+/* ---- reviews/changes.c ----------------------------------------------------*/
+
+/* For catalogue.touched: queue what the record affects. An empty version stands for
+ * copies_queue_offered(), which cannot run during an update. */
+void copies_note_record(const struct catalogue_record *r, void *arg);
+/* Queue the versions of a name for which a node has, or may now have, DEMAND_NEXT. */
+void copies_queue_offered(struct copies *k, const char *name);
+/* Remember whether the last survey_image(), which was of `r`, found DEMAND_NEXT. */
+void copies_note_demand(struct copies *k, struct catalogue_record *r);
+void copies_queue_all(struct copies *k);
+
+/* ---- reviews/shortage.c ---------------------------------------------------*/
+
+/* Record the result of a review. `count` is NULL for the loser of a conflict. */
+void shortage_note(struct catalogue *c, struct catalogue_record *r,
+                   const struct copies_count *count);
+/* Takes time in proportion to the versions that have too few replicas, and to the overlays. */
+void shortage_sum(const struct survey *s, struct copies_shortage *out);

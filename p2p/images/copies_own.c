@@ -4,14 +4,19 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/minmax.h"
 #include "base/rng.h"
 #include "images/copies_int.h"
 #include "images/labels.h"
 
+/* Changes start a pass at most once in this time per step of the pass, up to TICK_MS. */
+#define GAP_PER_STEP_MS 1
+/* The reviews that are due within this time share one pass. */
+#define GRAIN_MS 100
 #define RETRY_FIRST_MS 2000
 #define RETRY_MAX_MS 600000
 
-/* ---- the timer ------------------------------------------------------------*/
+/* ---- scheduling ------------------------------------------------------------*/
 
 void copies_schedule_tick(struct copies *k, uint64_t at_ms)
 {
@@ -30,18 +35,56 @@ void copies_schedule_pass(struct copies *k, uint64_t at_ms)
     copies_schedule_tick(k, at_ms);
 }
 
-void copies_schedule_soon(struct copies *k)
-{
-    copies_schedule_pass(k, loop_now_ms(k->cfg.loop) + TICK_MS);
-}
-
 void copies_start_pass(struct copies *k)
 {
-    if (k->position > 0)
-        copies_schedule_pass(k, loop_now_ms(k->cfg.loop));
     k->is_due = true;
     loop_defer(k->cfg.loop, &k->defer);
     copies_schedule_tick(k, loop_now_ms(k->cfg.loop) + TICK_MS);
+}
+
+void copies_schedule_complete(struct copies *k, uint64_t at_ms)
+{
+    if (k->next_complete_ms == 0 || at_ms < k->next_complete_ms)
+        k->next_complete_ms = at_ms;
+    copies_schedule_pass(k, at_ms);
+}
+
+uint64_t copies_paced_ms(uint64_t previous_ms, size_t size)
+{
+    return previous_ms + min_u64(size * GAP_PER_STEP_MS, TICK_MS);
+}
+
+void copies_request_complete(struct copies *k)
+{
+    copies_schedule_complete(
+        k,
+        max_u64(loop_now_ms(k->cfg.loop),
+                copies_paced_ms(k->complete_ms, k->cfg.catalogue->images.len)));
+}
+
+void copies_queue(struct copies *k, const char *name, const char *version,
+                  uint64_t at_ms)
+{
+    bool is_timed = at_ms != REVIEW_NOW && at_ms != REVIEW_BLOCKED;
+
+    if (is_timed)
+        at_ms += GRAIN_MS - at_ms % GRAIN_MS;
+    if (review_queue_add(&k->queue, name, version, at_ms) != ERR_OK)
+        copies_schedule_complete(k, loop_now_ms(k->cfg.loop) + TICK_MS);
+    else if (is_timed)
+        copies_schedule_pass(k, at_ms);
+}
+
+void own_review_now(struct own_copy *o)
+{
+    copies_queue(o->copies, o->name, o->version, REVIEW_NOW);
+    copies_start_pass(o->copies);
+}
+
+void own_review_soon(struct own_copy *o)
+{
+    copies_queue(o->copies, o->name, o->version,
+                 loop_now_ms(o->copies->cfg.loop) + TICK_MS);
 }
 
 /* ---- the entry of this node -----------------------------------------------------*/
@@ -178,6 +221,31 @@ struct own_copy *own_make(struct copies *k, const char *name,
     return o;
 }
 
+void own_set_state(struct own_copy *o, enum own_state state)
+{
+    struct copies *k = o->copies;
+
+    list_remove(&o->fetch);
+    if (o->state == OWN_KEPT) {
+        k->kept--;
+        k->kept_bytes -= o->size;
+    }
+    o->state = state;
+    if (state == OWN_FETCHING)
+        list_push_back(&k->fetches, &o->fetch);
+    if (state == OWN_KEPT) {
+        k->kept++;
+        k->kept_bytes += o->size;
+    }
+}
+
+void own_set_size(struct own_copy *o, uint64_t size)
+{
+    if (o->state == OWN_KEPT)
+        o->copies->kept_bytes += size - o->size;
+    o->size = size;
+}
+
 void own_drop(struct copies *k, struct own_copy *o)
 {
     struct hash id;
@@ -283,7 +351,7 @@ void own_change_content(struct own_copy *o, const struct hash *hash)
         (own_lacks_signature(o) || (!own_is_listed(o) && !own_is_deleted(o))))
         store_keep(o->copies->cfg.store, &o->hash);
     o->hash = *hash;
-    o->state = OWN_NONE;
+    own_set_state(o, OWN_NONE);
     o->has_tag = o->was_listed = o->is_inherited = false;
     o->is_admitted = o->is_refused = o->is_measured = false;
     o->retry_ms = o->surplus_ms = o->size = 0;

@@ -11,9 +11,14 @@ static void retry_refused(struct copies *k)
 {
     struct own_copy *o;
 
-    for (size_t it = 0; (o = map_next(&k->own, &it, NULL)) != NULL;)
-        if (o->is_refused)
+    if (!k->cfg.catalogue->is_guarded)
+        return;
+    for (size_t it = 0; (o = map_next(&k->own, &it, NULL)) != NULL;) {
+        if (o->is_refused) {
             o->retry_ms = 0;
+            own_review_soon(o);
+        }
+    }
 }
 
 static void on_released(enum err e, void *arg)
@@ -24,7 +29,7 @@ static void on_released(enum err e, void *arg)
         own_run_queued_keep(o);
         return;
     }
-    o->state = e == ERR_OK || e == ERR_NOT_FOUND ? OWN_NONE : OWN_KEPT;
+    own_set_state(o, e == ERR_OK || e == ERR_NOT_FOUND ? OWN_NONE : OWN_KEPT);
     o->has_tag = o->state == OWN_KEPT;
     if (o->state == OWN_NONE) {
         own_publish(o, false);
@@ -43,7 +48,7 @@ void own_release(struct own_copy *o)
     assert(o->was_listed || !k->has_changed_cluster);
     assert(!o->is_inherited);
     own_make_tag(o, &tag);
-    o->state = OWN_BUSY;
+    own_set_state(o, OWN_BUSY);
     o->is_wanted = false;
     k->alive++;
     store_tag_delete(k->cfg.store, tag.name, on_released, o);
@@ -140,7 +145,7 @@ static void on_surplus_confirmed(bool is_confirmed, const char *ref, void *arg)
         own_release(o);
     else
         o->surplus_ms = 0; /* retry after another grace period */
-    copies_schedule_soon(o->copies);
+    own_review_soon(o);
 }
 
 void copies_check_surplus(struct copies *k, struct own_copy *o,

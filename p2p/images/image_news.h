@@ -1,6 +1,6 @@
 /* Reports each change of an image, a channel or a replica count once, whichever node made it.
  *
- * The catalogue and the pass of copies.c call the functions below for the records that they
+ * The catalogue and the reviews of copies.c call the functions below for the records that they
  * touch, so a change takes constant time. The first full read of a document is not reported entry by
  * entry: at startup it is silent, and after a change of cluster it is one NEWS_CATALOGUE_REPLACED.
  *

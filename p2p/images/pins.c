@@ -72,13 +72,12 @@ static void update_entries(enum err e, void *arg)
 {
     struct pin_scan *s = arg;
     struct pins *p = s->pins;
-    const struct catalogue_record *r;
+    const struct record_index *entries = &p->catalogue->pins;
 
-    for (size_t it = 0; e == ERR_OK && (r = map_next(&p->catalogue->by_key, &it,
-                                                     NULL)) != NULL;)
-        if (r->kind == ENTRY_PIN && node_id_equal(&r->node, &p->self) &&
-            !is_pinned(s, r->key))
-            write_entry(p, r->key, NULL);
+    for (size_t i = 0; e == ERR_OK && i < entries->len; i++)
+        if (node_id_equal(&entries->at[i]->node, &p->self) &&
+            !is_pinned(s, entries->at[i]->key))
+            write_entry(p, entries->at[i]->key, NULL);
     for (size_t i = 0; e == ERR_OK && i < s->len; i++)
         if (s->presences[i].is_complete && !has_entry(p->catalogue, s->keys[i]))
             write_entry(p, s->keys[i], "{}");

@@ -82,7 +82,13 @@ static void add_node(struct survey *s, size_t at, const char *oldest)
     bool is_online =
         is_self || (is_member && cluster->is_online(&r->node, cluster->arg));
     bool is_full = is_online && cluster->is_full(&r->node, cluster->arg);
+    uint64_t id;
 
+    memcpy(&id, r->node.b, sizeof id);
+    s->fingerprint +=
+        id * (16 * (uint64_t)member.is_consumer +
+              32 * (uint64_t)member.is_ephemeral + 64 * (uint64_t)is_full +
+              128 * (uint64_t)member.epoch);
     if (member.is_consumer)
         return;
     /* A full node cannot refresh its entry, but still serves its replicas. */
@@ -115,12 +121,15 @@ void survey_nodes(struct survey *s)
     catalogue_sort_nodes(c);
     survey_format_day(oldest, FORGET_DAYS);
     s->self = ROSTER_NONE;
+    s->fingerprint = 0;
     if (reserve_nodes(s, c->nodes_len) == ERR_OK)
         for (size_t i = 0; i < c->nodes_len; i++)
             if (c->nodes[i]->kind == ENTRY_NODE)
                 add_node(s, i, oldest);
     roster_end(&s->roster, loop_now_ms(s->loop), s->grace_ms);
     s->unreported = members > s->roster.len ? members - s->roster.len : 0;
+    s->fingerprint +=
+        s->roster.fingerprint + 2 * (uint64_t)c->is_guarded + 4 * s->unreported;
 }
 
 bool survey_policy(const struct survey *s, const struct image *im,

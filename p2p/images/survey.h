@@ -47,6 +47,9 @@ struct survey {
     struct roster roster;
     size_t self;       /* this node's index in the roster, or ROSTER_NONE */
     size_t unreported; /* members that are not in the roster */
+    /* Changes with every property of the nodes that affects placement, except those that the
+     * entries of nodes contain. */
+    uint64_t fingerprint;
     /* Results of survey_image(), with space for each node of the roster. */
     uint8_t *states; /* enum copies_state */
     uint8_t *demand; /* enum demand */

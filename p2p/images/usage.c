@@ -143,7 +143,8 @@ bool usage_survey(struct survey *s, const struct image *im)
         memset(s->demand, DEMAND_NONE, s->roster.len);
     if (policy == NULL)
         return false;
-    offered = is_offered(c, im);
+    offered =
+        catalogue_next_lease(c, im->name, NULL) != NULL && is_offered(c, im);
     while ((r = catalogue_next_lease(c, im->name, r)) != NULL) {
         enum demand d = usage_demand(r->image.version, im->version, offered);
         uint64_t left =

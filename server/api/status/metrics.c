@@ -438,6 +438,10 @@ static void add_images(struct metrics *m, const struct stats_job *s)
                   "holes.",
                   s->copies.kept_bytes);
     add_shortage(m, &s->copies.shortage);
+    metrics_counter(
+        m, "firn_image_reviews_total",
+        "Times that this node has checked the placement of an image version.",
+        s->copies.reviews);
     metrics_family(
         m, "firn_image_in_use", "gauge",
         "1 for each image version that VMs on this node have open "
