@@ -12,6 +12,7 @@
 
 #include "base/loop.h"
 #include "base/map.h"
+#include "base/minmax.h"
 #include "blobs/blob_wire.h"
 #include "blobs/blobs_limits.h"
 #include "blobs/sender.h"
@@ -26,6 +27,7 @@
 /* ---- which children are held --------------------------------------------*/
 
 #define SLOTS 256 /* look-ups under way at once */
+#define GROUP_HASHES (TREE_GROUP / HASH_SIZE)
 
 struct child_slot {
     struct children *owner;
@@ -52,6 +54,10 @@ struct children {
     bool is_dead;
     enum err failed;
     struct child_slot slot[SLOTS];
+    /* The rows of the children in the current group of the sequence. */
+    struct store_presence rows[GROUP_HASHES];
+    uint64_t rows_end; /* the child after that group */
+    bool is_reading_rows;
 };
 
 static void free_children(struct children *c)
@@ -179,6 +185,55 @@ static void look_up(struct children *c, uint64_t i, const struct hash *h)
     store_get(c->transfers->cfg.store, h, children_on_blob, slot);
 }
 
+static void children_on_rows(enum err e, void *arg)
+{
+    struct children *c = arg;
+
+    c->is_reading_rows = false;
+    c->busy--;
+    if (c->is_dead) {
+        if (c->busy == 0)
+            free_children(c);
+        return;
+    }
+    if (e != ERR_OK)
+        fail(c, e);
+    loop_defer(c->transfers->cfg.loop, &c->wake);
+}
+
+/* Opening a small blob reads and hashes it. That finds damage early, but an update of a large
+ * folder would read every unchanged file. */
+static bool trusts_rows(const struct children *c)
+{
+    return c->len > SLOTS;
+}
+
+static void read_rows(struct children *c)
+{
+    uint64_t len;
+    const struct hash *hashes = children_hashes(c, &len);
+
+    c->rows_end = min_u64(c->next + GROUP_HASHES, len);
+    c->is_reading_rows = true;
+    c->busy++;
+    store_look_up(c->transfers->cfg.store, hashes + c->next,
+                  (size_t)(c->rows_end - c->next), c->rows, children_on_rows,
+                  c);
+}
+
+/* A partial child needs its handle, and the files of a large child may be lost. */
+static void judge_row(struct children *c, uint64_t i, const struct hash *h)
+{
+    const struct store_presence *row = &c->rows[i % GROUP_HASHES];
+
+    if (row->is_complete && row->size <= STORE_BATCH_BLOB_MAX)
+        c->held_bytes += row->size;
+    else if (row->size == 0)
+        note_child(c, i, ERR_NOT_FOUND, NULL);
+    else
+        look_up(c, i, h);
+}
+
 /* Look at the next child, unless its hash was seen before. */
 static enum err look_up_next(struct children *c)
 {
@@ -187,12 +242,19 @@ static enum err look_up_next(struct children *c)
 
     if (e != ERR_OK)
         return e;
+    if (trusts_rows(c) && c->next == c->rows_end) {
+        read_rows(c);
+        return ERR_AGAIN;
+    }
     children_hash(c, c->next, &h);
     if (map_get(&c->seen, &h) == NULL) {
         e = map_set(&c->seen, &h, c);
         if (e != ERR_OK)
             return e;
-        look_up(c, c->next, &h);
+        if (trusts_rows(c))
+            judge_row(c, c->next, &h);
+        else
+            look_up(c, c->next, &h);
     }
     c->next++;
     return ERR_OK;
@@ -203,7 +265,7 @@ static void children_go_on(void *arg)
     struct children *c = arg;
 
     while (!c->is_over && c->failed == ERR_OK && c->next < c->len &&
-           c->busy < SLOTS) {
+           c->busy < SLOTS && !c->is_reading_rows) {
         enum err e = look_up_next(c);
 
         if (e == ERR_AGAIN)

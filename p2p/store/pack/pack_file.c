@@ -317,6 +317,28 @@ enum err pack_check(struct store *s, int64_t location, const struct hash *h,
     return e;
 }
 
+void pack_reader_close(struct pack_reader *r)
+{
+    if (r->id != 0)
+        close(r->fd);
+    r->id = 0;
+}
+
+bool pack_read(struct store *s, struct pack_reader *r, int64_t location,
+               uint8_t *out, size_t size)
+{
+    uint64_t id = pack_id_of(location);
+
+    if (r->id != id) {
+        pack_reader_close(r);
+        if (id != 0 &&
+            open_pack(s, id, PACK_RECORDS, O_RDONLY, &r->fd) == ERR_OK)
+            r->id = id;
+    }
+    return r->id != 0 && read_bytes(r->fd, out, size,
+                                    offset_of(location) + PACK_HEADER) == size;
+}
+
 static bool has_shared_extent(int fd)
 {
     struct fiemap *map = calloc(1, sizeof *map + sizeof map->fm_extents[0]);

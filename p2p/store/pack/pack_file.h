@@ -94,6 +94,17 @@ ERR_RESULT enum err pack_load(struct store *s, int64_t location,
 ERR_RESULT enum err pack_check(struct store *s, int64_t location,
                                const struct hash *h, uint64_t size);
 
+/* Keeps the latest pack open for the next read. It starts zeroed. */
+struct pack_reader {
+    uint64_t id; /* 0: none is open */
+    int fd;
+};
+
+/* Read the content of a record, without verifying it. Returns false after any failure. */
+bool pack_read(struct store *s, struct pack_reader *r, int64_t location,
+               uint8_t *out, size_t size);
+void pack_reader_close(struct pack_reader *r);
+
 /* Does a backup or a snapshot share the blocks of the pack, by a hard link or a reflink?
  * Removing it then frees no space. */
 bool pack_is_shared(struct store *s, uint64_t id);

@@ -2,8 +2,9 @@
  *
  *   POST  http  buffer the body, parse it, hash the items
  *         loop  evict cached files if necessary -> store the items with one flush
- *   GET   loop  look up the sizes -> open the blobs that fit into the response
- *         http  verify and copy them */
+ *   GET   loop  look up the sizes -> read the blobs that fit into the response -> open
+ *               those that the store could not read directly
+ *         http  verify and copy the open blobs, and write the heads */
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
@@ -13,6 +14,7 @@
 #include "server/api/routes.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
+#include "store/pack/read_batch.h"
 #include "store/store.h"
 
 static_assert(BATCH_BLOB_MAX <= STORE_BATCH_BLOB_MAX,
@@ -171,7 +173,8 @@ struct batch_get_job {
     /* ---- */
     struct store_presence held[BATCH_GET_MAX];
     struct batch_slot slots[BATCH_GET_MAX];
-    size_t bytes;   /* of the response, with content */
+    struct store_read_item reads[BATCH_GET_MAX]; /* into `body` */
+    struct buf body;
     size_t waiting; /* calls of store_get() */
 };
 
@@ -201,16 +204,7 @@ static void open_slots(enum err e, void *arg)
 
     for (size_t i = 0; e == ERR_OK && job_is_open(&get->job) && i < get->len;
          i++) {
-        const struct store_presence *held = &get->held[i];
-        size_t bytes =
-            BATCH_HEAD_SIZE + (is_included(held) ? (size_t)held->size : 0);
-
-        if (bytes > BATCH_BODY_MAX - get->bytes) {
-            get->len = i;
-            break;
-        }
-        get->bytes += bytes;
-        if (!is_included(held))
+        if (!is_included(&get->held[i]) || get->reads[i].is_read)
             continue;
         get->slots[i].owner = get;
         get->waiting++;
@@ -221,12 +215,55 @@ static void open_slots(enum err e, void *arg)
         job_finish(&get->job, e);
 }
 
+static size_t item_bytes(const struct store_presence *held)
+{
+    return BATCH_HEAD_SIZE + (is_included(held) ? (size_t)held->size : 0);
+}
+
+/* Each content is read to the place that it has if all items are included. */
+static enum err plan_body(struct batch_get_job *get)
+{
+    size_t bytes = 0, len = 0;
+    enum err e;
+
+    while (len < get->len &&
+           item_bytes(&get->held[len]) <= BATCH_BODY_MAX - bytes)
+        bytes += item_bytes(&get->held[len++]);
+    get->len = len;
+    buf_init(&get->body, bytes);
+    if (get->omits_content)
+        return ERR_OK;
+    e = buf_reserve(&get->body, bytes);
+    for (size_t i = 0, at = 0; e == ERR_OK && i < len; i++) {
+        if (is_included(&get->held[i]))
+            get->reads[i] = (struct store_read_item){
+                .hash = get->hashes[i],
+                .out = get->body.ptr + at + BATCH_HEAD_SIZE,
+                .len = (size_t)get->held[i].size};
+        at += item_bytes(&get->held[i]);
+    }
+    return e;
+}
+
+static void read_slots(enum err e, void *arg)
+{
+    struct batch_get_job *get = arg;
+
+    if (e == ERR_OK)
+        e = plan_body(get);
+    if (e == ERR_OK && job_is_open(&get->job) && !get->omits_content)
+        store_read_batch(get->job.node->store, get->reads, get->len, open_slots,
+                         get);
+    else
+        open_slots(e, get);
+}
+
 static void batch_get_run(void *arg)
 {
     struct batch_get_job *get = arg;
 
     store_look_up(get->job.node->store, get->hashes, get->len, get->held,
-                  open_slots, get);
+                  read_slots, get);
 }
 
 static void batch_get_release(void *arg)
@@ -235,6 +272,7 @@ static void batch_get_release(void *arg)
 
     for (size_t i = 0; i < get->len; i++)
         blob_unref(get->slots[i].blob);
+    buf_clear(&get->body);
 }
 
 static bool is_intact(struct blob *b, uint64_t size)
@@ -263,12 +301,27 @@ static bool add_content(struct buf *out, const struct blob *b, size_t size)
     return ok;
 }
 
+/* The content moves only if an earlier item had to be omitted. */
+static enum err add_read(struct buf *out, const struct store_read_item *item)
+{
+    enum err e = batch_add_head(out, BATCH_CONTENT, item->len);
+
+    if (e != ERR_OK)
+        return e;
+    if (out->ptr + out->len != item->out)
+        memmove(out->ptr + out->len, item->out, item->len);
+    out->len += item->len;
+    return ERR_OK;
+}
+
 static enum err add_slot(struct buf *out, const struct batch_get_job *get,
                          size_t i)
 {
     const struct store_presence *held = &get->held[i];
     struct blob *b = get->slots[i].blob;
 
+    if (get->reads[i].is_read)
+        return add_read(out, &get->reads[i]);
     if (!held->is_complete)
         return batch_add_head(
             out, held->size > 0 ? BATCH_PARTIAL : BATCH_ABSENT, held->size);
@@ -282,13 +335,12 @@ static enum err add_slot(struct buf *out, const struct batch_get_job *get,
 
 static void batch_get_answered(struct call *c)
 {
-    const struct batch_get_job *get = c->job;
+    struct batch_get_job *get = c->job;
     struct MHD_Response *response = NULL;
-    struct buf out;
-    enum err e;
+    struct buf out = get->body;
+    enum err e = ERR_OK;
 
-    buf_init(&out, get->bytes);
-    e = buf_reserve(&out, get->omits_content ? 0 : get->bytes);
+    buf_init(&get->body, 0);
     for (size_t i = 0; e == ERR_OK && i < get->len; i++)
         e = add_slot(&out, get, i);
     if (e == ERR_OK)
