@@ -23,7 +23,7 @@ pull_through|sparse|storage)$|^docs/api$|^images/(disks|mount|nbd|overlays)$|\
 ^cli/(collections|folders|large_file|many_files)$|\
 ^status/(events|logs)$|^auth/(audit|login)$|^cluster/(kv|nodes)$")
 # Tests whose results depend on the file system. The others keep their files in memory.
-set(on_disk "^blobs/(api|damage|packs|sparse|storage)$|^cli/(files|folders|large_file|many_files)$|\
+set(on_disk "^blobs/(api|damage|packs|sparse|storage)$|^cli/(files|folders|get_again|large_file|many_files)$|\
 ^cluster/kv_(faults|snapshots)$|^configs/follow$|^images/(disks|mount|overlays|sparse)$|^uploads/protocol$|\
 ^programs/(backup|confinement|full_disk|library|packaging)$|^released(_cluster)?$|^status/logs$")
 

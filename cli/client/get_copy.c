@@ -35,6 +35,8 @@ enum {
      * the transfer interrupts the wait. */
     POLL_MIN_MS = 20,
     POLL_MAX_MS = 640,
+    /* One batch job flushes after this many bytes, while the others continue. */
+    FLUSH_BYTES = 64 << 20,
 };
 
 enum arrival { ARRIVAL_RUNNING, ARRIVAL_COMPLETE, ARRIVAL_FAILED };
@@ -57,6 +59,9 @@ struct copier {
     size_t batch_jobs;
     size_t *entries;         /* the memory of file_batch.entries */
     atomic_bool is_arriving; /* see struct download */
+    atomic_bool is_flushing;
+    atomic_uint_fast64_t
+        unflushed; /* bytes of batches since the latest flush began */
 
     pthread_mutex_t lock; /* protects the fields below */
     pthread_cond_t arrived, changed;
@@ -126,7 +131,6 @@ static enum err write_item(struct file_job *job, struct errmsg *em)
         e = err_from_errno(errno);
     if (e != ERR_OK)
         err_set(em, "%s", strerror(errno));
-    atomic_fetch_add(job->worker->done, size);
     return e;
 }
 
@@ -214,9 +218,14 @@ static enum err write_items(struct file_job *job, struct file_batch *batch,
         const struct batch_item *item = &b->items[i];
         bool is_answered = i < b->items_len;
 
-        if (is_answered && (item->kind == BATCH_CONTENT ||
-                            (item->kind == BATCH_OMITTED && is_running))) {
-            job->item = item->kind == BATCH_CONTENT ? item : NULL;
+        if (is_answered && item->kind == BATCH_CONTENT) {
+            job->item = item;
+            e = tree_writer_put(job->k->config->writer, &cursor,
+                                batch->entries[i], job, em);
+            atomic_fetch_add(job->worker->done, item->size);
+            atomic_fetch_add(&job->k->unflushed, item->size);
+        } else if (is_answered && item->kind == BATCH_OMITTED && is_running) {
+            job->item = NULL;
             e = tree_writer_fetch_at(job->k->config->writer, &cursor,
                                      batch->entries[i], job, em);
         } else if (!is_answered ||
@@ -250,6 +259,20 @@ static enum err copy_batch(struct copier *k, struct pool_worker *w,
         batch->len = is_running ? batch->len : 0;
     }
     http_reply_clear(&b.reply);
+    return e;
+}
+
+/* Without this, the disk would be idle until the last file is written. */
+static enum err flush_batches(struct copier *k, struct errmsg *em)
+{
+    enum err e;
+
+    if (atomic_load(&k->unflushed) < FLUSH_BYTES ||
+        atomic_exchange(&k->is_flushing, true))
+        return ERR_OK;
+    atomic_store(&k->unflushed, 0);
+    e = tree_writer_flush(k->config->writer, em);
+    atomic_store(&k->is_flushing, false);
     return e;
 }
 
@@ -335,6 +358,8 @@ static enum err copy_batches(struct copier *k, struct pool_worker *w,
         batch->state = STATE_BUSY;
         pthread_mutex_unlock(&k->lock);
         e = copy_batch(k, w, batch, em);
+        if (e == ERR_OK)
+            e = flush_batches(k, em);
         pthread_mutex_lock(&k->lock);
         batch->state = batch->len > 0 ? STATE_WAITING : STATE_ENDED;
         pthread_cond_broadcast(&k->changed);

@@ -938,11 +938,11 @@ enum err get_run(struct cli *c, const struct opts *o, struct get_source *src,
             e = find_details(c, src, em);
         return e == ERR_OK ? get_files(c, o, src, to, em) : e;
     }
-    if (src->base[0] != '\0' && src->is_collection) {
+    e = get_refuse_folder_options(o, em);
+    if (e == ERR_OK && src->base[0] != '\0' && src->is_collection)
         e = keep_only_file(c, o, src, em);
-        if (e != ERR_OK)
-            return e;
-    }
+    if (e != ERR_OK)
+        return e;
     if (to == NULL && src->ticket == NULL && !c->json &&
         !opts_has(o, "detach") && !opts_has(o, "keep"))
         to = "-";
@@ -994,6 +994,12 @@ static const struct opt get_options[] = {
     {"detach", 'd', NULL, OPT_NOTHING,
      "start the transfer, print its id and exit"},
     {"force", 'f', NULL, OPT_NOTHING, "replace files that differ"},
+    {"delete", 0, NULL, OPT_NOTHING,
+     "delete what the folder lacks; implies --force"},
+    {"dry-run", 'n', NULL, OPT_NOTHING,
+     "list what would change, and change nothing"},
+    {"checksum", 0, NULL, OPT_NOTHING,
+     "read all existing files to compare them"},
     {"keep", 'k', NULL, OPT_NOTHING,
      "download to the node without writing a file"},
     {0},
@@ -1015,6 +1021,10 @@ const struct cmd get_commands[] = {
          "and folders keep their permissions. A file appears under its name\n"
          "only when it is complete. Ctrl-C cancels the transfer; run the\n"
          "command again to resume it.\n"
+         "\n"
+         "With --delete, a received folder becomes equal to the sender's.\n"
+         "Everything else inside it is deleted, including files that you have\n"
+         "added. Nothing beside that folder is deleted.\n"
          "\n"
          "If this node is not in a cluster, any node on the local network can\n"
          "offer a file under the requested name. The command then reports\n"

@@ -2,7 +2,8 @@
  *
  *   1. load_list() reads the file names. The node first fetches the two
  *      small blobs that contain them.
- *   2. tree_writer_open() finds the local files that are identical.
+ *   2. With --delete, prune_target() deletes what the list lacks. Then
+ *      tree_writer_open() finds the local files that are identical.
  *   3. check_space() checks the known sizes. The check is repeated as more
  *      sizes become known.
  *   4. fetch_files() runs one transfer for all files. If the node lacks a file
@@ -24,7 +25,9 @@
 #include "base/minmax.h"
 #include "cli/client/download.h"
 #include "cli/client/get_copy.h"
+#include "cli/client/get_hashes.h"
 #include "cli/client/get_list.h"
+#include "cli/client/get_prune.h"
 #include "cli/client/resolve.h"
 #include "cli/client/space.h"
 #include "cli/client/summary.h"
@@ -43,12 +46,14 @@ struct get_job {
     struct file_list list;
     bool is_list_new; /* the node has fetched the list for this command */
     struct tree_writer writer;
-    size_t *wanted; /* indexes of the entries to write */
+    struct target_hashes hashes;
+    bool is_dry_run;
+    size_t deleted, undeleted; /* by --delete; folders count too */
+    size_t *wanted;            /* indexes of the entries to write */
     size_t wanted_len;
     size_t left_out; /* entries that were left out before writing began */
     struct space space;
     uint64_t *sizes;       /* per entry, as far as the node knows them */
-    uint64_t same_bytes;   /* total of the identical local files */
     uint64_t held_bytes;   /* wanted bytes that the node had at the start */
     bool is_sized;         /* the total size of the wanted files is known */
     uint64_t relist_ms;    /* when to query `sizes` again, on clock_mono_ms() */
@@ -64,11 +69,14 @@ struct get_job {
 
 /* ---- the list of files ---- */
 
+/* An interrupted walk leaves a part of the list, and --delete would delete the rest. */
 static enum err query_list(struct get_job *g, struct errmsg *em)
 {
+    enum err e;
+
     file_list_clear(&g->list);
-    return pages_walk_collection(g->c, g->src->hash, file_list_add, &g->list,
-                                 em);
+    e = pages_walk_collection(g->c, g->src->hash, file_list_add, &g->list, em);
+    return e == ERR_OK && interrupt_seen() ? ERR_CANCELLED : e;
 }
 
 /* Fetch one blob to the node as a cached file, without a progress bar. */
@@ -222,16 +230,63 @@ static enum err compare_file(void *arg, size_t i, int fd, bool *is_same_out,
                              struct errmsg *em)
 {
     struct get_job *g = arg;
-    char text[HASH_TEXT_SIZE];
-    uint64_t size = 0;
-    enum err e = file_hash(fd, -1, text, &size);
 
-    /* An unreadable file counts as different. */
-    if (e != ERR_OK && e != ERR_IO)
-        return e;
-    *is_same_out = e == ERR_OK && strcmp(text, g->list.blobs[i].hash) == 0;
-    g->same_bytes += *is_same_out ? size : 0;
-    return ERR_OK;
+    return target_hashes_compare(&g->hashes, i, fd, is_same_out);
+}
+
+static bool recall_file(void *arg, size_t i, const struct stat *st)
+{
+    struct get_job *g = arg;
+
+    return target_hashes_recall(&g->hashes, i, st);
+}
+
+static void note_written(void *arg, size_t i, const struct stat *st)
+{
+    struct get_job *g = arg;
+
+    target_hashes_put(&g->hashes, i, st);
+}
+
+/* ---- --delete and --dry-run ---- */
+
+static void print_action(const struct get_job *g, const char *action,
+                         const char *path)
+{
+    if (!g->is_dry_run || g->c->json)
+        return;
+    printf("%s\t", action);
+    term_line(stdout, path);
+}
+
+static void note_deletion(void *arg, const char *path, const char *why_not)
+{
+    struct get_job *g = arg;
+
+    if (why_not == NULL) {
+        g->deleted++;
+        print_action(g, "delete", path);
+        return;
+    }
+    g->undeleted++;
+    fputs("firn: not deleted: ", stderr);
+    term_put(stderr, path);
+    fprintf(stderr, ": %s\n", why_not);
+}
+
+static void print_planned_writes(const struct get_job *g)
+{
+    for (size_t i = 0; i < g->list.len; i++) {
+        const struct manifest_entry *entry = &g->list.entries[i];
+        char path[MANIFEST_PATH_MAX + 1];
+
+        if (entry->kind == MANIFEST_FOLDER ||
+            g->writer.states[i] != TREE_WANTED)
+            continue;
+        snprintf(path, sizeof path, "%.*s", (int)entry->path.len,
+                 (const char *)entry->path.ptr);
+        print_action(g, g->writer.replaces[i] ? "replace" : "create", path);
+    }
 }
 
 /* ---- free space ---- */
@@ -272,8 +327,8 @@ static struct space_need sum_need(const struct get_job *g)
     json_decref(seen);
     /* The ticket's total is usable only if no file is left out. */
     if (need.is_partial && g->src->bytes > 0 && g->left_out == 0) {
-        uint64_t rest =
-            sub_or_zero(sub_or_zero(g->src->bytes, g->same_bytes), need.files);
+        uint64_t rest = sub_or_zero(
+            sub_or_zero(g->src->bytes, g->hashes.same_bytes), need.files);
 
         need.files += rest;
         need.unstarted = has_duplicates ? 0 : rest;
@@ -643,7 +698,43 @@ static void describe_folder_size(const struct get_job *g, char *out, size_t cap)
              part, view.sources, view.sources == 1 ? "" : "s");
 }
 
-static enum err print_written(const struct get_job *g)
+/* After a dry run, the entries to write are still wanted. */
+static size_t count_written(const struct get_job *g)
+{
+    return g->writer.count[g->is_dry_run ? TREE_WANTED : TREE_WRITTEN];
+}
+
+static enum err print_counts_json(const struct get_job *g)
+{
+    const size_t *count = g->writer.count;
+    struct transfer_view t;
+    json_t *v;
+    enum err e;
+
+    transfer_read(g->transfer, &t);
+    v = json_pack(
+        "{s:s, s:s, s:I, s:I, s:I, s:I, s:I, s:I}", "hash", g->src->hash,
+        "state", g->is_dry_run ? "dry_run" : "completed", "written",
+        (json_int_t)count_written(g), "same", (json_int_t)count[TREE_SAME],
+        "left_out", (json_int_t)count[TREE_LEFT_OUT], "deleted",
+        (json_int_t)g->deleted, "bytes_fetched",
+        (json_int_t)api_u64(g->transfer, "bytes_fetched", 0), "bytes_copied",
+        (json_int_t)t.copied);
+    e = v != NULL ? cli_print_json(v) : ERR_NOMEM;
+    json_decref(v);
+    return e;
+}
+
+static void print_plan(const struct get_job *g)
+{
+    fflush(stdout);
+    cli_note(g->c,
+             "Dry run: %zu to write, %zu to delete, %zu already up to date. "
+             "Nothing was changed.",
+             count_written(g), g->deleted, g->writer.count[TREE_SAME]);
+}
+
+static void print_written(const struct get_job *g)
 {
     const size_t *count = g->writer.count;
     uint64_t fetched = api_u64(g->transfer, "bytes_fetched", 0);
@@ -657,18 +748,6 @@ static enum err print_written(const struct get_job *g)
     /* The counts include links. */
     describe(&g->list, prints_counts, what, sizeof what);
     transfer_read(g->transfer, &t);
-    if (g->c->json) {
-        json_t *v = json_pack(
-            "{s:s, s:s, s:I, s:I, s:I, s:I, s:I}", "hash", g->src->hash,
-            "state", "completed", "written", (json_int_t)count[TREE_WRITTEN],
-            "same", (json_int_t)count[TREE_SAME], "left_out",
-            (json_int_t)count[TREE_LEFT_OUT], "bytes_fetched",
-            (json_int_t)fetched, "bytes_copied", (json_int_t)t.copied);
-        enum err e = v != NULL ? cli_print_json(v) : ERR_NOMEM;
-
-        json_decref(v);
-        return e;
-    }
     if (t.sources > 0) {
         human_size(fetched, size);
         snprintf(from, sizeof from, ", %s from %zu peer%s", size, t.sources,
@@ -676,7 +755,10 @@ static enum err print_written(const struct get_job *g)
     }
     if (term_is_tty(stderr) && count[TREE_WRITTEN] > 0 && !prints_counts)
         describe_folder_size(g, from, sizeof from);
-    if (is_unchanged && !g->writer.has_new_folder)
+    if (g->deleted > 0)
+        cli_note(g->c, "%s: %zu written, %zu deleted, %zu already up to date%s",
+                 what, count[TREE_WRITTEN], g->deleted, count[TREE_SAME], from);
+    else if (is_unchanged && !g->writer.has_new_folder)
         cli_note(g->c, "%s: already up to date", what);
     else if (is_unchanged && count[TREE_SAME] > 0)
         cli_note(g->c, "%s: folders created, files already up to date", what);
@@ -690,17 +772,22 @@ static enum err print_written(const struct get_job *g)
     /* Existing scripts read this line. */
     if (g->c->quiet || !term_is_tty(stdout))
         term_line(stdout, g->src->hash);
-    return ERR_OK;
 }
 
 static enum err check_left_out(const struct get_job *g, struct errmsg *em)
 {
     const size_t *count = g->writer.count;
 
+    if (g->notes_len == 0 && g->undeleted > 0) {
+        err_set(em, "%zu %s not be deleted", g->undeleted,
+                g->undeleted == 1 ? "entry could" : "entries could");
+        return ERR_CONFLICT;
+    }
     if (g->notes_len == 0)
         return ERR_OK;
-    err_set(em, "%zu of %zu were not written%s", g->notes_len,
-            g->notes_len + count[TREE_WRITTEN] + count[TREE_SAME],
+    err_set(em, "%zu of %zu %s written%s", g->notes_len,
+            g->notes_len + count_written(g) + count[TREE_SAME],
+            g->is_dry_run ? "would not be" : "were not",
             g->writer.different > 0 ? "; --force replaces files that differ"
                                     : "");
     return ERR_CONFLICT;
@@ -747,39 +834,82 @@ static void confine_foreign(const struct get_job *g, const char *to,
              name);
 }
 
-/* If `to` is NULL, the target is the current directory. */
-static enum err write_list(struct get_job *g, const char *to, struct errmsg *em)
+static enum err write_wanted(struct get_job *g, struct errmsg *em)
 {
-    struct tree_config config = {.target = to != NULL ? to : ".",
-                                 .entries = g->list.entries,
-                                 .len = g->list.len,
-                                 .force = opts_has(g->o, "force"),
-                                 .fetch = copy_fill,
-                                 .compare = compare_file,
-                                 .note = note_path,
-                                 .arg = g};
     char what[DESCRIPTION_SIZE], label[sizeof what];
-    char name[MANIFEST_PART_MAX + 1];
-    enum err e;
+    enum err e = find_wanted(g);
 
-    if (g->src->is_foreign)
-        confine_foreign(g, to, name, &config);
-    e = tree_writer_open(&g->writer, &config, em);
-    if (e != ERR_OK)
-        return e;
     describe(&g->list, false, what, sizeof what);
     drop_slashes(what, label);
-    e = find_wanted(g);
     if (e == ERR_OK)
         e = check_space(g, em);
     if (e == ERR_OK)
         e = write_files(g, label, em);
     if (e == ERR_OK)
         e = tree_writer_finish(&g->writer, em);
-    tree_writer_close(&g->writer);
-    print_notes(g);
     if (e == ERR_OK)
-        e = print_written(g);
+        target_hashes_save(&g->hashes);
+    return e;
+}
+
+static enum err update_target(struct get_job *g, struct tree_config *config,
+                              struct errmsg *em)
+{
+    struct prune_config prune = {.target = config->target,
+                                 .entries = g->list.entries,
+                                 .len = g->list.len,
+                                 .is_dry_run = g->is_dry_run,
+                                 .report = note_deletion,
+                                 .arg = g};
+    bool *absent = NULL;
+    enum err e = target_hashes_load(&g->hashes, &g->list, config->target,
+                                    opts_has(g->o, "checksum"));
+
+    if (e == ERR_OK && opts_has(g->o, "delete"))
+        e = prune_target(&prune, &absent);
+    config->absent = absent;
+    if (e == ERR_OK)
+        e = tree_writer_open(&g->writer, config, em);
+    if (e == ERR_OK) {
+        if (g->is_dry_run)
+            print_planned_writes(g);
+        else
+            e = write_wanted(g, em);
+        tree_writer_close(&g->writer);
+    }
+    target_hashes_clear(&g->hashes);
+    free(absent);
+    return e;
+}
+
+/* If `to` is NULL, the target is the current directory. */
+static enum err write_list(struct get_job *g, const char *to, struct errmsg *em)
+{
+    struct tree_config config = {.target = to != NULL ? to : ".",
+                                 .entries = g->list.entries,
+                                 .len = g->list.len,
+                                 .force = opts_has(g->o, "force") ||
+                                          opts_has(g->o, "delete"),
+                                 .is_dry_run = g->is_dry_run,
+                                 .fetch = copy_fill,
+                                 .compare = compare_file,
+                                 .note = note_path,
+                                 .recall = recall_file,
+                                 .written = note_written,
+                                 .arg = g};
+    char name[MANIFEST_PART_MAX + 1];
+    enum err e;
+
+    if (g->src->is_foreign)
+        confine_foreign(g, to, name, &config);
+    e = update_target(g, &config, em);
+    print_notes(g);
+    if (e == ERR_OK && g->c->json)
+        e = print_counts_json(g);
+    else if (e == ERR_OK && g->is_dry_run)
+        print_plan(g);
+    else if (e == ERR_OK)
+        print_written(g);
     return e == ERR_OK ? check_left_out(g, em) : e;
 }
 
@@ -806,14 +936,31 @@ static bool is_file_output(const struct file_list *l, const char *to)
            manifest_top(&l->entries->path).len == l->entries->path.len;
 }
 
+enum err get_refuse_folder_options(const struct opts *o, struct errmsg *em)
+{
+    if (!opts_has(o, "delete") && !opts_has(o, "dry-run"))
+        return ERR_OK;
+    err_set(em, "--delete and --dry-run apply only when files are written into "
+                "a folder under their own names");
+    return ERR_INVALID;
+}
+
 enum err get_files(struct cli *c, const struct opts *o,
                    const struct get_source *src, const char *to,
                    struct errmsg *em)
 {
-    struct get_job g = {
-        .c = c, .o = o, .src = src, .lock = PTHREAD_MUTEX_INITIALIZER};
+    struct get_job g = {.c = c,
+                        .o = o,
+                        .src = src,
+                        .is_dry_run = opts_has(o, "dry-run"),
+                        .lock = PTHREAD_MUTEX_INITIALIZER};
     enum err e;
 
+    if (src->is_foreign && opts_has(o, "delete")) {
+        err_set(em, "a node outside the cluster offers this name, so --delete "
+                    "is refused\nUse the ticket that `firn send` prints.");
+        return ERR_INVALID;
+    }
     buf_init(&g.notes, SIZE_MAX / 2);
     e = src->is_collection ? load_list(&g, em) : make_list(&g, em);
     if (e == ERR_OK && to != NULL && is_file_output(&g.list, to)) {
@@ -821,7 +968,9 @@ enum err get_files(struct cli *c, const struct opts *o,
                                 .entry = &g.list.entries[0],
                                 .is_held = g.list.blobs[0].is_held};
 
-        e = get_single(c, o, src, &file, to, em);
+        e = get_refuse_folder_options(o, em);
+        if (e == ERR_OK)
+            e = get_single(c, o, src, &file, to, em);
     } else if (e == ERR_OK && to != NULL && strcmp(to, "-") == 0) {
         err_set(em, "the source has %zu files; write them with -o FOLDER",
                 g.list.files);

@@ -15,14 +15,18 @@ struct opts;
 /* Write files and folders into the current directory. With `to`, a single file
  * gets that name ("-" is standard output) and several files go into that
  * folder. Identical local files are neither fetched nor written, and different
- * ones are replaced only with --force. Without `to`, a foreign source writes
+ * ones are replaced only with --force or --delete. Without `to`, a foreign source writes
  * nothing but ./NAME.
  *
  * Errors are those of fetch_run(), tree_writer_fetch() and space_check(), and
- * ERR_CONFLICT if a file was left out; a note names each such file. */
+ * ERR_CONFLICT if a file was left out or not deleted; a note names each such file. */
 ERR_RESULT enum err get_files(struct cli *c, const struct opts *o,
                               const struct get_source *src, const char *to,
                               struct errmsg *em);
+
+/* Returns ERR_INVALID if --delete or --dry-run is given. */
+ERR_RESULT enum err get_refuse_folder_options(const struct opts *o,
+                                              struct errmsg *em);
 
 /* Fetch the only file of a collection to the node, using --base. The caller
  * releases *transfer, its final state. Returns ERR_INVALID if the collection

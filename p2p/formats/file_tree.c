@@ -217,14 +217,14 @@ static bool name_exists(int folder, const char *name)
 /* Get the current name of the first folder of a path, which is its temporary
  * name while the folder is incomplete. A folder with a long name gets no
  * temporary name, because truncated names could collide. */
-static void next_top(const struct tree_writer *w, const struct slice *path,
-                     size_t *at, char out[static MANIFEST_PART_MAX + 1])
+static void next_top(int root, const struct slice *path, size_t *at,
+                     char out[static MANIFEST_PART_MAX + 1])
 {
     char name[MANIFEST_PART_MAX + 1];
 
     next_part(path, at, name);
     if (strlen(name) + PART_END_LEN + 1 > MANIFEST_PART_MAX ||
-        name_exists(w->root, name))
+        name_exists(root, name))
         memcpy(out, name, sizeof name);
     else
         name_part(name, out);
@@ -234,6 +234,14 @@ static int open_below(int folder, const char *name)
 {
     return openat(folder, name,
                   O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+}
+
+int tree_open_top(int root, const struct slice *top)
+{
+    char name[MANIFEST_PART_MAX + 1];
+
+    next_top(root, top, &(size_t){0}, name);
+    return open_below(root, name);
 }
 
 /* Create the folder with the default mode regardless of the umask; the manifest
@@ -260,7 +268,7 @@ static int open_folder(const struct tree_writer *w, const struct slice *path,
         int next, errnum;
 
         if (at == 0)
-            next_top(w, path, &at, name);
+            next_top(w->root, path, &at, name);
         else
             next_part(path, &at, name);
         next = open_below(fd, name);
@@ -353,6 +361,39 @@ static enum err make_folder(struct tree_writer *w, size_t i, struct errmsg *em)
 
 /* ---- existing files -----------------------------------------------------*/
 
+static bool needs_mode(const struct tree_writer *w, size_t i,
+                       const struct stat *st)
+{
+    return w->config.force &&
+           (st->st_mode & 07777) !=
+               (w->config.entries[i].mode & ~w->config.mode_mask & 0777);
+}
+
+static bool needs_time(const struct tree_writer *w, size_t i,
+                       const struct stat *st)
+{
+    const struct manifest_time *mtime = &w->config.entries[i].mtime;
+
+    return (w->config.force || !w->config.keeps_times) && mtime->is_known &&
+           (st->st_mtim.tv_sec != mtime->s || st->st_mtim.tv_nsec != mtime->ns);
+}
+
+static bool is_absent(const struct tree_writer *w, size_t i)
+{
+    return w->root < 0 || (w->config.absent != NULL && w->config.absent[i]);
+}
+
+static bool recall_file(const struct tree_writer *w, size_t i, int parent,
+                        const char *name)
+{
+    struct stat st;
+
+    return w->config.recall != NULL &&
+           fstatat(parent, name, &st, AT_SYMLINK_NOFOLLOW) == 0 &&
+           S_ISREG(st.st_mode) && !needs_mode(w, i, &st) &&
+           !needs_time(w, i, &st) && w->config.recall(w->config.arg, i, &st);
+}
+
 /* `fd` is the existing file at the entry's path. */
 static enum err compare_file(struct tree_writer *w, size_t i, int fd,
                              struct errmsg *em)
@@ -378,9 +419,9 @@ static enum err compare_file(struct tree_writer *w, size_t i, int fd,
         return ERR_OK;
     }
     set_state(w, i, TREE_SAME);
-    if (w->config.force)
-        set_mode(fd, entry->mode & ~w->config.mode_mask);
-    if (w->config.force || !w->config.keeps_times)
+    if (!w->config.is_dry_run && needs_mode(w, i, &st))
+        change_mode(fd, &st, entry->mode & ~w->config.mode_mask);
+    if (!w->config.is_dry_run && needs_time(w, i, &st))
         set_time(fd, NULL, 0, &entry->mtime);
     return ERR_OK;
 }
@@ -395,6 +436,10 @@ static enum err find_file(struct tree_writer *w, struct tree_cursor *cursor,
 
     if (parent < 0)
         return errno == ENOENT ? ERR_OK : judge_errno(w, i, em);
+    if (recall_file(w, i, parent, name)) {
+        set_state(w, i, TREE_SAME);
+        return ERR_OK;
+    }
     /* Without O_NONBLOCK a pipe in this place would wait for a writer. */
     fd = openat(parent, name, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
     if (fd >= 0) {
@@ -417,7 +462,7 @@ static enum err find_files(struct tree_writer *w, struct errmsg *em)
     enum err e = ERR_OK;
 
     for (size_t i = 0; e == ERR_OK && i < w->config.len; i++)
-        if (tree_writer_wants(w, i))
+        if (tree_writer_wants(w, i) && !is_absent(w, i))
             e = find_file(w, &cursor, i, em);
     tree_cursor_clear(&cursor);
     return e;
@@ -464,8 +509,7 @@ static bool lock_file(int fd)
     return rc == 0 || errno != EWOULDBLOCK;
 }
 
-/* Remove a leftover part, unless another process is writing it. */
-static bool remove_part(int folder, const char *part)
+bool tree_remove_part(int folder, const char *part)
 {
     int fd =
         openat(folder, part, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
@@ -496,7 +540,7 @@ static int open_part(int folder, const char *part, bool is_alone,
 
         if (fd < 0 && errno == EEXIST && !is_alone)
             break;
-        if (fd < 0 && (errno != EEXIST || !remove_part(folder, part)))
+        if (fd < 0 && (errno != EEXIST || !tree_remove_part(folder, part)))
             return -1;
         /* Between the two calls another process may have removed it. */
         if (fd >= 0 && lock_file(fd) && fstat(fd, st) == 0 &&
@@ -530,10 +574,33 @@ static int rename_part(int folder, const char *part, const char *name,
 
 /* ---- files ----------------------------------------------------------------*/
 
+/* The clock of a file system advances in ticks, so a write soon after ours could leave the time
+ * unchanged. A time that is one nanosecond earlier rules that out. */
+static struct manifest_time backdate(const struct timespec *t)
+{
+    return t->tv_nsec > 0
+               ? manifest_time_make(t->tv_sec, (uint64_t)t->tv_nsec - 1)
+               : manifest_time_make(t->tv_sec - 1, 999999999);
+}
+
+/* `filled` is the time that our last write gave the file. */
+static void report_written(const struct tree_writer *w, size_t i, int fd,
+                           const struct timespec *filled)
+{
+    struct stat st;
+
+    if (w->config.written != NULL && fstat(fd, &st) == 0 &&
+        (st.st_mtim.tv_sec != filled->tv_sec
+             ? st.st_mtim.tv_sec < filled->tv_sec
+             : st.st_mtim.tv_nsec < filled->tv_nsec))
+        w->config.written(w->config.arg, i, &st);
+}
+
 static enum err fill_part(struct tree_writer *w, size_t i, int fd, void *arg,
-                          struct errmsg *em)
+                          struct timespec *filled, struct errmsg *em)
 {
     const struct manifest_entry *entry = &w->config.entries[i];
+    struct manifest_time mtime = entry->mtime;
     enum err e = w->config.fetch(arg, i, fd, em);
     struct stat st;
 
@@ -542,7 +609,10 @@ static enum err fill_part(struct tree_writer *w, size_t i, int fd, void *arg,
     if (fstat(fd, &st) != 0)
         return fail_errno(em, &entry->path);
     change_mode(fd, &st, entry->mode & ~w->config.mode_mask);
-    set_time(fd, NULL, 0, &entry->mtime);
+    *filled = st.st_mtim;
+    if (!mtime.is_known && w->config.written != NULL)
+        mtime = backdate(filled);
+    set_time(fd, NULL, 0, &mtime);
     if (!has_size(entry) || (uint64_t)st.st_size == entry->size)
         return ERR_OK;
     err_set(em, "%.*s: received %llu bytes instead of %llu",
@@ -562,6 +632,7 @@ static enum err write_file(struct tree_writer *w, size_t i, int folder,
                            struct errmsg *em)
 {
     char part[MANIFEST_PART_MAX + 1];
+    struct timespec filled = {0};
     struct stat st;
     int fd;
     enum err e;
@@ -571,7 +642,7 @@ static enum err write_file(struct tree_writer *w, size_t i, int folder,
     if (fd < 0)
         return errno == EWOULDBLOCK ? fail_busy(name, em)
                                     : judge_errno(w, i, em);
-    e = fill_part(w, i, fd, arg, em);
+    e = fill_part(w, i, fd, arg, &filled, em);
     if (!is_named(folder, part, &st)) {
         /* On a file system without locks, only this check detects a second
          * writer. */
@@ -585,6 +656,7 @@ static enum err write_file(struct tree_writer *w, size_t i, int folder,
         unlinkat(folder, part, 0);
     } else if (rename_part(folder, part, name, w->replaces[i]) == 0) {
         set_state(w, i, TREE_WRITTEN);
+        report_written(w, i, fd, &filled);
     } else {
         e = judge_errno(w, i, em);
         unlinkat(folder, part, 0);
@@ -633,6 +705,64 @@ enum err tree_writer_fetch(struct tree_writer *w, size_t i, void *arg,
     return e;
 }
 
+/* Before Linux 6.10, AT_EMPTY_PATH needs a capability. */
+static bool link_unnamed(int fd, int folder, const char *name)
+{
+    char path[32];
+
+    if (linkat(fd, "", folder, name, AT_EMPTY_PATH) == 0)
+        return true;
+    snprintf(path, sizeof path, "/proc/self/fd/%d", fd);
+    return linkat(AT_FDCWD, path, folder, name, AT_SYMLINK_FOLLOW) == 0;
+}
+
+static bool write_unnamed(struct tree_writer *w, struct tree_cursor *cursor,
+                          size_t i, void *arg)
+{
+    const struct manifest_entry *entry = &w->config.entries[i];
+    char name[MANIFEST_PART_MAX + 1] = "", part[MANIFEST_PART_MAX + 1];
+    int folder = open_parent(w, cursor, &entry->path, true, name);
+    int fd = folder < 0 ? -1
+                        : openat(folder, ".", O_TMPFILE | O_RDWR | O_CLOEXEC,
+                                 entry->mode & ~w->config.mode_mask & 0777);
+    struct errmsg ignored = {0};
+    struct timespec filled = {0};
+    bool is_written = fd >= 0 &&
+                      fill_part(w, i, fd, arg, &filled, &ignored) == ERR_OK &&
+                      link_unnamed(fd, folder, name);
+
+    if (is_written) {
+        set_state(w, i, TREE_WRITTEN);
+        report_written(w, i, fd, &filled);
+    }
+    /* An interrupted run may have left a part. */
+    if (is_written && w->has_old_top) {
+        name_part(name, part);
+        (void)tree_remove_part(folder, part);
+    }
+    if (fd >= 0)
+        close(fd);
+    return is_written;
+}
+
+/* After any failure, the attempt with a part finds and reports the cause. */
+enum err tree_writer_put(struct tree_writer *w, struct tree_cursor *cursor,
+                         size_t i, void *arg, struct errmsg *em)
+{
+    if (!w->replaces[i] && !atomic_load(&w->needs_parts)) {
+        if (write_unnamed(w, cursor, i, arg))
+            return ERR_OK;
+        atomic_store(&w->needs_parts, true);
+    }
+    return tree_writer_fetch_at(w, cursor, i, arg, em);
+}
+
+/* One syncfs() is much faster than flushing thousands of files separately. */
+enum err tree_writer_flush(const struct tree_writer *w, struct errmsg *em)
+{
+    return syncfs(w->root) == 0 ? ERR_OK : fail_target(w, em);
+}
+
 /* ---- links ----------------------------------------------------------------*/
 
 /* True if the new link `part`, next to `path`, leaves the folder through
@@ -652,7 +782,7 @@ static bool leads_out(const struct tree_writer *w, const struct slice *path,
     if (slash == NULL) {
         snprintf(full, sizeof full, "%s", part);
     } else {
-        next_top(w, path, &at, top);
+        next_top(w->root, path, &at, top);
         snprintf(full, sizeof full, "%s/%.*s%s", top,
                  (int)(slash + 1 - (path->ptr + at)),
                  (const char *)path->ptr + at, part);
@@ -687,7 +817,8 @@ static enum err write_link(struct tree_writer *w, size_t i, int folder,
              (const char *)entry->target.ptr);
     if (is_same_link(folder, name, target, &exists)) {
         set_state(w, i, TREE_SAME);
-        if (w->config.force || !w->config.keeps_times)
+        if (!w->config.is_dry_run &&
+            (w->config.force || !w->config.keeps_times))
             set_time(folder, name, AT_SYMLINK_NOFOLLOW, &entry->mtime);
         return ERR_OK;
     }
@@ -695,6 +826,9 @@ static enum err write_link(struct tree_writer *w, size_t i, int folder,
         leave_out(w, i, DIFFERENT);
         return ERR_OK;
     }
+    w->replaces[i] = exists;
+    if (w->config.is_dry_run)
+        return ERR_OK;
     name_part(name, part);
     unlinkat(folder, part, 0);
     if (symlinkat(target, folder, part) != 0) {
@@ -750,9 +884,12 @@ static enum err make_link(struct tree_writer *w, size_t i, struct errmsg *em)
         leave_out(w, i, fault);
         return ERR_OK;
     }
-    folder = open_parent(w, &cursor, &entry->path, true, name);
+    if (w->config.is_dry_run && is_absent(w, i))
+        return ERR_OK;
+    folder = open_parent(w, &cursor, &entry->path, !w->config.is_dry_run, name);
     if (folder < 0)
-        return judge_errno(w, i, em);
+        return w->config.is_dry_run && errno == ENOENT ? ERR_OK
+                                                       : judge_errno(w, i, em);
     e = write_link(w, i, folder, name, em);
     tree_cursor_clear(&cursor);
     return e;
@@ -762,7 +899,11 @@ static enum err make_link(struct tree_writer *w, size_t i, struct errmsg *em)
 
 static enum err open_target(struct tree_writer *w, struct errmsg *em)
 {
-    if (mkdir(w->config.target, 0777) != 0 && errno != EEXIST)
+    if (w->config.is_dry_run && access(w->config.target, F_OK) != 0 &&
+        errno == ENOENT)
+        return ERR_OK;
+    if (!w->config.is_dry_run && mkdir(w->config.target, 0777) != 0 &&
+        errno != EEXIST)
         return fail_target(w, em);
     w->root = open(w->config.target, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     return w->root >= 0 ? ERR_OK : fail_target(w, em);
@@ -785,6 +926,25 @@ static enum err check_entries(struct tree_writer *w)
             leave_out(w, i, entries[i].fault);
     }
     return e;
+}
+
+/* Does any file go into a folder that exists, which may be the target itself? */
+static bool has_old_top(const struct tree_writer *w)
+{
+    struct slice last = {0};
+
+    for (size_t i = 0; i < w->config.len; i++) {
+        const struct slice *path = &w->config.entries[i].path;
+        char name[MANIFEST_PART_MAX + 1];
+
+        if (!tree_writer_wants(w, i) || slice_equal(manifest_top(path), last))
+            continue;
+        last = manifest_top(path);
+        next_top(w->root, path, &(size_t){0}, name);
+        if (last.len == path->len || name_exists(w->root, name))
+            return true;
+    }
+    return false;
 }
 
 typedef enum err entry_fn(struct tree_writer *w, size_t i, struct errmsg *em);
@@ -816,12 +976,16 @@ enum err tree_writer_open(struct tree_writer *w,
                                                  : ERR_NOMEM;
     if (e == ERR_OK)
         e = check_entries(w);
-    if (e == ERR_OK)
+    if (e == ERR_OK && !config->is_dry_run) {
+        w->has_old_top = has_old_top(w);
         e = for_each(w, MANIFEST_FOLDER, find_folder, em);
-    if (e == ERR_OK)
+    }
+    if (e == ERR_OK && !config->is_dry_run)
         e = for_each(w, MANIFEST_FOLDER, make_folder, em);
     if (e == ERR_OK)
         e = find_files(w, em);
+    if (e == ERR_OK && config->is_dry_run)
+        e = for_each(w, MANIFEST_LINK, make_link, em);
     if (e != ERR_OK)
         tree_writer_close(w);
     return e;
@@ -836,7 +1000,7 @@ static enum err show_top(const struct tree_writer *w, const struct slice *path,
     size_t at = 0;
     int fd;
 
-    next_top(w, path, &at, part);
+    next_top(w->root, path, &at, part);
     at = 0;
     next_part(path, &at, name);
     fd = strcmp(part, name) != 0 ? open_below(w->root, part) : -1;
@@ -894,9 +1058,8 @@ enum err tree_writer_finish(struct tree_writer *w, struct errmsg *em)
         if (entry->kind == MANIFEST_FOLDER && w->states[i] == TREE_WANTED)
             e = put_folder(w, i, entry->mode, em);
     }
-    /* One syncfs() is much faster than flushing thousands of files separately. */
-    if (e == ERR_OK && syncfs(w->root) != 0)
-        e = fail_target(w, em);
+    if (e == ERR_OK)
+        e = tree_writer_flush(w, em);
     if (e == ERR_OK)
         e = show_tops(w, em);
     return e;

@@ -1,9 +1,10 @@
 /* Writes a received manifest (manifest.h) to disk as files and folders.
  *
- * Thread: a single one, except for tree_writer_fetch(). */
+ * Thread: a single one, except for the functions that write a file. */
 #pragma once
 
 #include <pthread.h>
+#include <stdatomic.h>
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -26,6 +27,16 @@ typedef enum err tree_fetch_fn(void *arg, size_t i, int fd, struct errmsg *em);
 typedef enum err tree_compare_fn(void *arg, size_t i, int fd, bool *is_same_out,
                                  struct errmsg *em);
 
+struct stat;
+
+/* Is the regular file with this status known to have the content of entry `i`? If so, the file is
+ * not opened. */
+typedef bool tree_recall_fn(void *arg, size_t i, const struct stat *st);
+
+/* Entry `i` was written and has this status. Every later write changes the modification time, even
+ * one in the same tick of the clock. Not called if the writer cannot ensure that. */
+typedef void tree_written_fn(void *arg, size_t i, const struct stat *st);
+
 struct tree_config {
     const char *target;             /* folder; created if its parent exists */
     struct manifest_entry *entries; /* borrowed; their faults are set */
@@ -40,10 +51,16 @@ struct tree_config {
     bool confines_links; /* a link may not leave the top folder that holds it */
     /* Create links with any valid target. They are still never followed. */
     bool allows_outside_links;
+    /* Only compare, and change nothing. tree_writer_open() then also compares the links, and
+     * only tree_writer_close() may follow. */
+    bool is_dry_run;
+    const bool *absent; /* NULL, or per entry: treat its path as free */
     tree_fetch_fn *fetch;
     tree_compare_fn *compare;
     tree_note_fn *note;
-    void *arg; /* of `compare` and `note` */
+    tree_recall_fn *recall;   /* may be NULL */
+    tree_written_fn *written; /* may be NULL; runs on the writing thread */
+    void *arg;                /* of all functions but `fetch` */
 };
 
 enum tree_state { TREE_WANTED, TREE_SAME, TREE_WRITTEN, TREE_LEFT_OUT };
@@ -72,12 +89,14 @@ struct tree_writer {
     size_t count[4];  /* entries in each state; folders count only if skipped */
     uint64_t wanted;  /* bytes of the files in state TREE_WANTED */
     size_t different; /* left out, but `force` would replace them */
-    bool has_new_folder;   /* a folder of the list did not exist */
-    int root;              /* the target */
-    pthread_mutex_t lock;  /* for `states` and the counters above */
-    uint64_t replaced;     /* bytes of the files that `force` replaces */
-    bool *replaces;        /* for each entry: may modify what exists */
-    pthread_rwlock_t turn; /* shared by threads that write a file */
+    bool has_new_folder;     /* a folder of the list did not exist */
+    int root;                /* the target */
+    pthread_mutex_t lock;    /* for `states` and the counters above */
+    uint64_t replaced;       /* bytes of the files that `force` replaces */
+    bool *replaces;          /* for each entry: may modify what exists */
+    bool has_old_top;        /* files go into a folder that existed */
+    atomic_bool needs_parts; /* a file without a name has failed */
+    pthread_rwlock_t turn;   /* shared by threads that write a file */
 };
 
 /* Make the folders of the list and compare the files that exist. Links are
@@ -115,6 +134,17 @@ ERR_RESULT enum err tree_writer_fetch_at(struct tree_writer *w,
                                          void *arg, struct errmsg *em);
 void tree_cursor_clear(struct tree_cursor *cursor);
 
+/* tree_writer_fetch_at() for content that is in memory. A new file then needs no temporary name,
+ * which is faster. `fetch` may be called twice. */
+ERR_RESULT enum err tree_writer_put(struct tree_writer *w,
+                                    struct tree_cursor *cursor, size_t i,
+                                    void *arg, struct errmsg *em);
+
+/* Flush what has been written so far, so that tree_writer_finish() has less to wait for.
+ * ERR_NO_SPACE, ERR_IO. Thread: any. */
+ERR_RESULT enum err tree_writer_flush(const struct tree_writer *w,
+                                      struct errmsg *em);
+
 /* Create the links, set the modes and times of the folders, flush everything to
  * disk, and give new folders their final names. */
 ERR_RESULT enum err tree_writer_finish(struct tree_writer *w,
@@ -128,6 +158,14 @@ void tree_set_time(const char *path, const struct manifest_time *mtime);
 /* Bytes that this process can still write to the file system of `fd`; UINT64_MAX
  * if the file system does not report them. Thread: any. */
 uint64_t tree_free_bytes(int fd);
+
+/* Open the folder `top` directly below the target `root`, also if it still has its temporary name.
+ * A symbolic link is not followed. Returns -1 and sets errno on failure. */
+int tree_open_top(int root, const struct slice *top);
+
+/* Remove the incomplete file `part`. Returns false and sets errno on failure; EWOULDBLOCK means
+ * that another process is writing it. */
+bool tree_remove_part(int folder, const char *part);
 
 /* True if this is the temporary name of an incomplete file. */
 bool tree_is_part(const char *name, size_t len);

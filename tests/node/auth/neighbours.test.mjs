@@ -58,6 +58,10 @@ describe('firn get NAME', { concurrency: 2 }, () => {
 
     await me.succeed(['get', 'report.pdf', '-o', 'chosen'], { cwd });
     assert.deepEqual(readdirSync(join(cwd, 'chosen')).sort(), ['.profile', '.ssh']);
+
+    writeFiles(cwd, { 'chosen/.ssh/mine': 'm' });
+    await me.fails(['get', '--delete', 'report.pdf', '-o', 'chosen'], 2, /--delete is refused/, { cwd });
+    assert.deepEqual(readdirSync(join(cwd, 'chosen/.ssh')).sort(), ['keys', 'mine']);
   });
 
   test('a single top-level entry NAME is written directly, without links to its siblings',

@@ -514,3 +514,64 @@ TEST(file_tree, target_that_cannot_be_made_is_an_error)
     c.target = "file";
     CHECK(tree_writer_open(&w, &c, &em) != ERR_OK);
 }
+
+TEST(file_tree, put_removes_a_leftover_part_and_replaces_no_unexpected_file)
+{
+    struct source s = {0};
+    struct tree_cursor cursor = {0};
+    struct tree_config c;
+    struct tree_writer w;
+
+    begin();
+    add(&s, "d/a", 0755, "one");
+    add(&s, "d/b", 0644, "two");
+    CHECK(mkdir("in", 0755) == 0 && mkdir("in/d", 0755) == 0);
+    put("in/d/.a.firn-part", "o");
+    c = config(&s, true);
+    CHECK_OK(tree_writer_open(&w, &c, NULL));
+    put("in/d/b", "mine");
+    CHECK_OK(tree_writer_put(&w, &cursor, 0, &s, NULL));
+    CHECK_OK(tree_writer_put(&w, &cursor, 1, &s, NULL));
+    tree_cursor_clear(&cursor);
+    tree_writer_close(&w);
+    check_file("in/d/a", 0755, "one");
+    check_file("in/d/b", 0600, "mine");
+    CHECK_EQ_U64(w.count[TREE_LEFT_OUT], 1);
+    CHECK_EQ_U64(count_files("in/d"), 2);
+}
+
+static struct timespec filled_time, reported_time;
+
+static enum err fetch_timed(void *arg, size_t i, int fd, struct errmsg *em)
+{
+    enum err e = fetch(arg, i, fd, em);
+    struct stat st;
+
+    CHECK(fstat(fd, &st) == 0);
+    filled_time = st.st_mtim;
+    return e;
+}
+
+static void keep_time(void *arg, size_t i, const struct stat *st)
+{
+    reported_time = st->st_mtim;
+}
+
+TEST(file_tree, reported_time_is_earlier_than_any_later_write)
+{
+    struct source s = {0};
+    struct tree_config c;
+    struct tree_writer w;
+
+    begin();
+    add(&s, "a", 0644, "one");
+    c = config(&s, false);
+    c.fetch = fetch_timed;
+    c.written = keep_time;
+    CHECK_OK(tree_writer_open(&w, &c, NULL));
+    CHECK_OK(tree_writer_fetch(&w, 0, &s, NULL));
+    tree_writer_close(&w);
+    CHECK(reported_time.tv_sec >= filled_time.tv_sec - 2);
+    CHECK(reported_time.tv_sec < filled_time.tv_sec ||
+          reported_time.tv_nsec < filled_time.tv_nsec);
+}

@@ -1,0 +1,180 @@
+// `firn get` onto a folder that exists: what it reads, replaces and deletes.
+import assert from 'node:assert/strict';
+import { execFileSync, spawnSync } from 'node:child_process';
+import { randomBytes } from 'node:crypto';
+import { chmodSync, existsSync, lstatSync, mkdirSync, readdirSync, readFileSync, rmSync, symlinkSync,
+  writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { test } from 'node:test';
+
+import { cacheEnv, code, program } from '../lib/cli.mjs';
+import { writeFiles } from '../lib/content.mjs';
+import { Firnd } from '../lib/firnd.mjs';
+import { fileScope, scoped, tempDir } from '../lib/scope.mjs';
+import { until } from '../lib/wait.mjs';
+
+const MiB = 1 << 20;
+const scope = fileScope();
+const [a, b] = await Promise.all([Firnd.start(scope), Firnd.start(scope)]);
+
+const assertSame = (from, to) =>
+  execFileSync('diff', ['-r', '--no-dereference', join(from, 'site'), join(to, 'site')]);
+/** Every entry with its inode, mode and ctime. */
+const snapshot = (dir) =>
+  String(execFileSync('find', [dir, '-printf', '%P %i %m %C@\n'])).split('\n').sort();
+const lines = (text) => text.split('\n').filter(Boolean).sort();
+
+/** Sends and gets the folder "site" with these files. */
+async function copied(t, files) {
+  const [from, to] = [writeFiles(tempDir(t), files), tempDir(t)];
+  const options = { cwd: to };
+  const send = (...more) => a.output(['send', '-q', 'site', ...more], { cwd: from });
+  const get = async (...args) => JSON.parse(await b.output(['get', '--json', ...args], options));
+  const ticket = await send();
+  await get(ticket);
+  return { from, to, options, send, get, ticket };
+}
+
+/** The bytes that a command reads from files. A shell's counter includes its finished children. */
+function bytesRead(args, { cwd }) {
+  const words = [program, '--url', b.cliUrl, ...args];
+  const child = execFileSync('sh', ['-c', '"$@" >/dev/null 2>&1 && cat /proc/$$/io', 'sh', ...words],
+    { cwd, env: { ...process.env, ...cacheEnv } });
+  return Number(/^rchar: (\d+)/.exec(child)[1]);
+}
+
+test('get reads and writes only the files that differ', async (t) => {
+  // With more than 256 files, the node looks them up without opening them.
+  const small = Object.fromEntries(Array.from({ length: 600 }, (_, i) => [`site/d/${i}`, `file ${i}`]));
+  const { from, to, options, send, get, ticket } =
+    await copied(t, { ...small, 'site/large': randomBytes(8 * MiB) });
+
+  await t.test('unchanged files are not read, except with --checksum', async () => {
+    assert.ok(bytesRead(['get', ticket], options) < 4 * MiB);
+    assert.ok(bytesRead(['get', '--checksum', ticket], options) > 8 * MiB);
+    assert.equal((await get('--checksum', ticket)).same, 601);
+  });
+
+  await t.test('the other files keep their inode and ctime', async () => {
+    const before = new Set(snapshot(to));
+    writeFiles(from, { 'site/d/7': 'FILE 7', 'site/d/599': 'longer than before' });
+    const got = await get('--force', await send());
+    assert.deepEqual([got.written, got.same], [2, 599]);
+    assert.ok(got.bytes_fetched < 100, `${got.bytes_fetched}`);
+    assert.deepEqual(snapshot(to).filter((line) => !before.has(line)).map((line) => line.split(' ')[0]),
+      ['site/d', 'site/d/599', 'site/d/7']);
+    assertSame(from, to);
+  });
+
+  await t.test('a local edit is noticed, even with the same size and mtime', async (tt) => {
+    const [path, times] = [join(to, 'site/d/7'), join(tempDir(tt), 'times')];
+    execFileSync('touch', ['-r', path, times]);
+    writeFileSync(path, 'mine 7');
+    execFileSync('touch', ['-r', times, path]);
+    chmodSync(join(to, 'site/d/8'), 0o600);
+    const newest = await send();
+    await b.fails(['get', newest], code.failed, /site\/d\/7: it already exists with different/, options);
+    assert.equal((await get('--force', newest)).written, 1);
+    assertSame(from, to);
+    assert.equal(lstatSync(join(to, 'site/d/8')).mode, lstatSync(join(from, 'site/d/8')).mode);
+  });
+});
+
+test('--delete makes the folder equal to that of the sender', async (t) => {
+  const { from, to, options, send, get } = await copied(t, {
+    'site/same': '1', 'site/changed': '2', 'site/removed': '3', 'site/old/deep/file': '4',
+    'site/was-file': '5', 'site/was-folder/file': '6', 'site/emptied/file': '7' });
+  for (const name of ['removed', 'old', 'was-file', 'was-folder', 'emptied/file']) {
+    rmSync(join(from, 'site', name), { recursive: true });
+  }
+  writeFiles(from, { 'site/changed': 'new', 'site/was-file/file': '8', 'site/was-folder': '9',
+    'site/linked/file': '10' });
+  symlinkSync('same', join(from, 'site/link'));
+  writeFiles(to, { 'beside/file': 'mine', 'site/added': 'mine', 'site/.gone.firn-part': '' });
+  symlinkSync('../beside', join(to, 'site/linked'));
+  symlinkSync('../beside', join(to, 'site/way-out'));
+  chmodSync(join(to, 'site/old/deep'), 0o555);
+  const ticket = await send();
+
+  await t.test('--dry-run lists the changes, and makes none', async () => {
+    const before = snapshot(to);
+    const planned = await b.succeed(['get', '--delete', '--dry-run', ticket], options);
+    assert.deepEqual(lines(planned.out), [
+      ...['link', 'linked/file', 'was-file/file', 'was-folder'].map((path) => `create\tsite/${path}`),
+      ...['added', 'emptied/file', 'linked', 'old/', 'old/deep/', 'old/deep/file', 'removed', 'was-file',
+        'was-folder/', 'was-folder/file', 'way-out'].map((path) => `delete\tsite/${path}`),
+      'replace\tsite/changed']);
+    assert.match(planned.err, /5 to write, 11 to delete, 1 already up to date/);
+    await b.fails(['get', '--dry-run', ticket], code.failed, /would not be written/, options);
+    assert.equal((await get('--dry-run', ticket, '-o', 'new')).written, 6);
+    assert.deepEqual(snapshot(to), before);
+  });
+
+  await t.test('without --delete, nothing is deleted', async () => {
+    await b.fails(['get', '--force', ticket], code.failed, /was-folder: a folder already has/, options);
+    assert.ok(existsSync(join(to, 'site/removed')) && existsSync(join(to, 'site/was-folder/file')));
+  });
+
+  await t.test('links are not followed, and entries beside the folder remain', async () => {
+    assert.equal((await get('--delete', ticket)).deleted, 11);
+    assertSame(from, to);
+    assert.equal(readFileSync(join(to, 'beside/file'), 'utf8'), 'mine');
+    assert.match((await b.succeed(['get', '--delete', ticket], options)).err, /: already up to date/);
+  });
+
+  await t.test('a top-level entry of another kind remains', async (tt) => {
+    const cwd = writeFiles(tempDir(tt), { 'mine/file': 'mine', 'notes/file': 'mine' });
+    symlinkSync('mine', join(cwd, 'site'));
+    writeFiles(from, { notes: 'a file' });
+    const before = snapshot(cwd);
+    await b.fails(['get', '--delete', await send('notes')], code.failed, /not written: notes/, { cwd });
+    assert.deepEqual(snapshot(cwd), before);
+  });
+
+  await t.test('both options are refused where no folder is written', async () => {
+    const single = await a.output(['send', '-q', 'site/same'], { cwd: from });
+    for (const args of [['--dry-run', single, '-o', 'file'], ['--delete', '--keep', ticket]]) {
+      await b.fails(['get', ...args], code.usage, /apply only when files are written/, options);
+    }
+    assert.ok(!existsSync(join(to, 'file')));
+  });
+});
+
+test('--delete does not enter a mount point', (t) => scoped(async (inner) => {
+  const { to, options, ticket } = await copied(inner, { 'site/listed/file': '1' });
+  const other = writeFiles(tempDir(inner), { file: '1', precious: 'mine' });
+  for (const name of ['listed', 'old/mounted']) {
+    const dir = join(to, 'site', name);
+    mkdirSync(dir, { recursive: true });
+    if (spawnSync('mount', ['--bind', other, dir]).status !== 0) return t.skip('nothing can be mounted here');
+    inner.after(() => execFileSync('umount', ['-l', dir]));
+  }
+  const got = await b.fails(['get', '--delete', ticket], code.failed, /1 entry could not be deleted/, options);
+  assert.match(got.err, /not deleted: site\/old\/mounted\/: it is a mount point/);
+  return assert.deepEqual(readdirSync(other).sort(), ['file', 'precious']);
+}));
+
+test('after kill -9, each file is old or new, and the same command finishes the update', async (t) => {
+  const version = () => Object.fromEntries([['site/large', randomBytes(4 * MiB)],
+    ...Array.from({ length: 20 }, (_, i) => [`site/d/${i}`, randomBytes(1000)])]);
+  const [old, fresh] = [version(), version()];
+  const { from, to, options, send, get } = await copied(t, old);
+  writeFiles(from, fresh);
+  const ticket = await send();
+
+  // At this rate the transfer cannot end before the deadline of the wait.
+  const slow = b.spawn(['get', '--force', '--max-rate', '30kB/s', ticket], options);
+  await until('the large file is being written', () => existsSync(join(to, 'site/.large.firn-part')));
+  slow.kill('SIGKILL');
+  await slow.done;
+  for (const path of Object.keys(old)) {
+    const bytes = readFileSync(join(to, path));
+    assert.ok(bytes.equals(old[path]) || bytes.equals(fresh[path]), path);
+  }
+
+  for (const { id, state } of (await b.api('GET', '/transfers')).items) {
+    if (state === 'running') await b.api('PATCH', `/transfers/${id}`, { json: { max_bps: 0 } });
+  }
+  await get('--force', ticket);
+  assertSame(from, to);
+});
