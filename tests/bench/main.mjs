@@ -8,6 +8,7 @@ import { parseArgs } from 'node:util';
 import { scoped, tempDir } from '../node/lib/scope.mjs';
 import { writeRandom } from '../node/lib/content.mjs';
 import { compareBuffers } from './buffers.mjs';
+import { compareConfigChanges, measureCatalogue } from './catalogue.mjs';
 import { compareDisks } from './disks.mjs';
 import { compareDocs } from './docs.mjs';
 import { measureEngine } from './engine.mjs';
@@ -56,6 +57,8 @@ const PARTS = {
   buffers: compareBuffers,
   images: placeImages,
   signed: compareSignedLists,
+  catalogue: measureCatalogue,
+  configs: compareConfigChanges,
   get: compareGets,
   gets: compareSmallGets,
   page: measurePage,
@@ -64,7 +67,7 @@ const PARTS = {
 };
 
 // Network namespaces and sshd need root.
-const USUAL = Object.keys(PARTS).filter((name) => !/^(paths|buffers|images|import|files|disks|large-disk|nbd)/.test(name));
+const USUAL = Object.keys(PARTS).filter((name) => !/^(catalogue|configs|paths|buffers|images|import|files|disks|large-disk|nbd)/.test(name));
 
 const NEED_FILE = ['transfer', 'sources', 'hash', 'upload', 'get'];
 
@@ -74,6 +77,7 @@ function options() {
       build: { type: 'string', default: process.env.FIRN_BUILD ?? 'build' },
       size: { type: 'string', default: '1000000000' },
       pairs: { type: 'string', default: '5' },
+      versions: { type: 'string', default: '30000' },
       only: { type: 'string', default: USUAL.join() },
       path: { type: 'string', default: '' },
       images: { type: 'string', default: fileURLToPath(new URL('../../build/images', import.meta.url)) },
@@ -83,13 +87,14 @@ function options() {
     build: resolve(values.build),
     size: Number(values.size),
     pairs: Number(values.pairs),
+    versions: Number(values.versions),
     only: values.only.split(','),
     path: values.path,
     images: resolve(values.images),
   };
   const unknown = o.only.find((name) => !PARTS[name]);
   if (unknown) throw new Error(`--only: there is no "${unknown}"`);
-  for (const name of ['size', 'pairs']) {
+  for (const name of ['size', 'pairs', 'versions']) {
     if (!Number.isInteger(o[name]) || o[name] < 1) {
       throw new Error(`--${name} must be a whole number above zero`);
     }

@@ -2,7 +2,7 @@
 
 import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync, statSync } from 'node:fs';
+import { existsSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 
 import { guard } from '../node/lib/scope.mjs';
@@ -77,6 +77,12 @@ export async function command(file, ...args) {
     throw new Error(`${file} ${args.join(' ')}: ${code ?? signal}`);
   }
   return (performance.now() - start) / 1000;
+}
+
+/** CPU seconds of all child processes that have exited (cutime and cstime in proc(5)). */
+export function childrenCpu() {
+  const [user, system] = readFileSync('/proc/self/stat', 'utf8').split(') ')[1].split(' ').slice(13);
+  return (Number(user) + Number(system)) / 100;
 }
 
 /** The words that run a command in the network namespace `ns`, which may be undefined. */

@@ -2,13 +2,12 @@
 
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
-import { readFileSync } from 'node:fs';
 
 import { Firnd } from '../node/lib/firnd.mjs';
 import { cpuOf } from '../node/lib/fleet.mjs';
 import { scoped } from '../node/lib/scope.mjs';
 import { clusterId, newPublisher } from '../node/lib/signing.mjs';
-import { inTurn, median, spread, table } from './runs.mjs';
+import { childrenCpu, inTurn, median, spread, table } from './runs.mjs';
 
 const VERSIONS = 3000;
 const WRITERS = 50;
@@ -42,11 +41,7 @@ async function countByApi(node) {
 const countByClient = async (node) =>
   (await node.output(['images', 'ls'], { client: process.env.FIRN })).split('\n').length;
 
-/** CPU seconds of the node and of all clients that have exited (cutime and cstime in proc(5)). */
-function cpuSeconds(node) {
-  const [user, system] = readFileSync('/proc/self/stat', 'utf8').split(') ')[1].split(' ').slice(13);
-  return cpuOf(node) + (Number(user) + Number(system)) / 100;
-}
+const cpuSeconds = (node) => cpuOf(node) + childrenCpu();
 
 async function compare(o, title, count, nodes) {
   const timed = (node) => async () => {
