@@ -763,6 +763,18 @@ enum err tree_writer_flush(const struct tree_writer *w, struct errmsg *em)
     return syncfs(w->root) == 0 ? ERR_OK : fail_target(w, em);
 }
 
+bool tree_writer_link(struct tree_writer *w, struct tree_cursor *cursor,
+                      size_t i, const char *from)
+{
+    char name[MANIFEST_PART_MAX + 1] = "";
+    int folder = open_parent(w, cursor, &w->config.entries[i].path, true, name);
+
+    if (folder < 0 || linkat(AT_FDCWD, from, folder, name, 0) != 0)
+        return false;
+    set_state(w, i, TREE_WRITTEN);
+    return true;
+}
+
 /* ---- links ----------------------------------------------------------------*/
 
 /* True if the new link `part`, next to `path`, leaves the folder through

@@ -84,6 +84,14 @@ static json_t *own_record(const struct follower *f)
     return strcmp(api_str(record, "name"), f->name) == 0 ? record : NULL;
 }
 
+/* --check could edit a shared file in place, and then fail. With --in-place, a new link would cause
+ * an event for a program that watches an unchanged file. */
+static bool shares_files(const struct follower *f)
+{
+    return (f->check.command == NULL || *f->check.command == '\0') &&
+           !f->is_in_place;
+}
+
 /* ---- the commands ---- */
 
 static void print_output(const struct follower *f, const char *indent)
@@ -234,9 +242,10 @@ static enum err swap_staged(struct follower *f, const struct revision *r,
         bool keeps_folder = f->is_in_place && is_folder && !r->is_file;
 
         record = json_pack(
-            "{s:s, s:b, s:I, s:s, s:i, s:i, s:b, s:O}", "name", f->name,
-            "signed", (int)r->is_signed, "revision", r->number, "hash", r->hash,
-            "mode", (int)r->mode, "local_mode", (int)r->local_mode, "was_file",
+            "{s:s, s:b, s:b, s:I, s:s, s:i, s:i, s:b, s:O}", "name", f->name,
+            "shared", (int)shares_files(f), "signed", (int)r->is_signed,
+            "revision", r->number, "hash", r->hash, "mode", (int)r->mode,
+            "local_mode", (int)r->local_mode, "was_file",
             (int)(!r->is_file && (is_file || was_file(f))), "files", r->files);
         deletable =
             f->is_forced ? json_true() : json_pack("[O,O]", present, r->files);
@@ -254,6 +263,8 @@ static enum err swap_staged(struct follower *f, const struct revision *r,
 static enum err replace_path(struct follower *f, struct revision *r,
                              size_t *fetched, struct errmsg *em)
 {
+    const struct stage_options options = {.allows_links = f->allows_links,
+                                          .shares_files = shares_files(f)};
     json_t *present = NULL;
     enum err e = revision_list(f->c, r, em);
 
@@ -266,8 +277,7 @@ static enum err replace_path(struct follower *f, struct revision *r,
     if (e == ERR_OK)
         e = target_begin(&f->target, em);
     if (e == ERR_OK) {
-        e = stage_revision(f->c, &f->target, r, present, f->allows_links,
-                           fetched, em);
+        e = stage_revision(f->c, &f->target, r, present, options, fetched, em);
         if (e == ERR_OK)
             e = swap_staged(f, r, em);
         if (f->target.unchecked == NULL)
@@ -396,6 +406,17 @@ static void end_attempt(struct follower *f, enum err e)
             f->revision, f->name, f->reason.text);
     if (complain_once(f, e, &em))
         print_output(f, "      ");
+}
+
+/* A follower without --check was killed after its swap, and this one has --check. The revision is
+ * then staged again, without shared files. */
+static void undo_shared_swap(struct follower *f)
+{
+    if (!json_is_true(json_object_get(f->target.unchecked, "shared")) ||
+        shares_files(f))
+        return;
+    /* After a failure, resume_swap() checks the content, or reports the error. */
+    (void)!target_restore(&f->target, NULL);
 }
 
 /* This needs no node, so that unchecked content does not stay while the node is down. */
@@ -702,6 +723,7 @@ static enum err cmd_follow(struct cli *c, const struct opts *o,
     if (e == ERR_OK)
         e = follow_trust_open(&f.trust, &f.target, f.name, o, em);
     if (e == ERR_OK) {
+        undo_shared_swap(&f);
         target_prune(&f.target, c);
         resume_swap(&f);
         e = f.is_once ? follow_once(&f, em) : follow_until_stopped(&f, em);

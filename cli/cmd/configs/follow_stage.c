@@ -2,9 +2,11 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <linux/fs.h>
 #include <stdatomic.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/ioctl.h>
 #include <sys/stat.h>
 #include <sys/xattr.h>
 #include <unistd.h>
@@ -18,11 +20,15 @@
 /* cron, sudo and sshd ignore files that others can write. */
 #define MODE_MASK 022u
 #define XATTR_MAX 4096
+/* A clone flushes its source and commits metadata, which costs more than copying a small file. */
+#define CLONE_MIN_BYTES 65536
 
 struct stager {
     const struct target *target;
     const struct revision *revision;
     const json_t *present;
+    struct stat top; /* of the path; zeroed if it does not exist */
+    bool shares_files;
     struct tree_writer writer;
     size_t fetched;
     atomic_flag has_fault;
@@ -48,40 +54,74 @@ static enum err compare_entry(void *arg, size_t i, int fd, bool *is_same_out,
     return ERR_OK;
 }
 
-/* A hard link would not do, because setting its mode would modify the present revision. */
+static void locate_present(const struct stager *s, size_t i,
+                           char path[static 2 * PATH_MAX])
+{
+    const struct revision *r = s->revision;
+    const struct slice *name = &r->list.entries[i].path;
+
+    snprintf(path, 2 * PATH_MAX, "%s%s%.*s", s->target->path,
+             r->is_file ? "" : "/", r->is_file ? 0 : (int)name->len,
+             (const char *)name->ptr);
+}
+
 static enum err copy_present(void *arg, size_t i, int fd, struct errmsg *em)
 {
     const struct stager *s = arg;
     const struct revision *r = s->revision;
-    const struct slice *name = &r->list.entries[i].path;
     char path[2 * PATH_MAX], hash[HASH_TEXT_SIZE];
+    bool is_cloned;
     uint64_t size;
     enum err e;
     int from;
 
-    snprintf(path, sizeof path, "%s%s%.*s", s->target->path,
-             r->is_file ? "" : "/", r->is_file ? 0 : (int)name->len,
-             (const char *)name->ptr);
+    locate_present(s, i, path);
     from = open(path, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
     if (from < 0)
         return follow_fail_errno(path, em);
-    e = file_hash(from, fd, hash, &size);
+    is_cloned = r->list.entries[i].size >= CLONE_MIN_BYTES &&
+                ioctl(fd, FICLONE, from) == 0;
+    e = file_hash(from, is_cloned ? -1 : fd, hash, &size);
     close(from);
     return e == ERR_OK && strcmp(hash, r->list.blobs[i].hash) != 0
                ? ERR_MISMATCH
                : e;
 }
 
+static bool has_attributes(const char *path)
+{
+    return llistxattr(path, NULL, 0) > 0;
+}
+
+/* A link must equal a new copy in all but its times, because setting its mode or owner would modify
+ * the present revision. A file with another link could be modified from outside the path. */
+static bool link_present(struct stager *s, struct tree_cursor *cursor, size_t i)
+{
+    char path[2 * PATH_MAX];
+    struct stat st;
+
+    locate_present(s, i, path);
+    return lstat(path, &st) == 0 &&
+           st.st_mode == (S_IFREG | s->revision->list.entries[i].mode) &&
+           st.st_uid == s->top.st_uid && st.st_gid == s->top.st_gid &&
+           st.st_nlink == 1 && !has_attributes(path) &&
+           tree_writer_link(&s->writer, cursor, i, path);
+}
+
 /* A file whose copy fails remains wanted, and is downloaded. */
-static void copy_unchanged(struct stager *s)
+static void reuse_unchanged(struct stager *s)
 {
     const struct revision *r = s->revision;
     struct tree_cursor cursor = {0};
     struct errmsg ignored = {0};
+    /* Only a new file inherits a default ACL or a label. */
+    bool may_link =
+        s->shares_files && !r->is_file && !has_attributes(s->target->content);
 
     for (size_t i = 0; i < r->list.len && !interrupt_seen(); i++)
         if (tree_writer_wants(&s->writer, i) &&
-            inventory_has_entry(s->present, &r->list, r->is_file, i))
+            inventory_has_entry(s->present, &r->list, r->is_file, i) &&
+            !(may_link && link_present(s, &cursor, i)))
             (void)!tree_writer_fetch_at(&s->writer, &cursor, i, s, &ignored);
     tree_cursor_clear(&cursor);
 }
@@ -133,7 +173,7 @@ static enum err write_entries(struct cli *c, struct stager *s,
         return e;
     e = check_free_space(s, em);
     if (e == ERR_OK && s->fault.text[0] == '\0') {
-        copy_unchanged(s);
+        reuse_unchanged(s);
         e = revision_download(c, s->revision, &s->writer, &s->fetched, em);
     }
     if (e == ERR_OK)
@@ -230,17 +270,19 @@ static enum err set_top(const struct target *t, struct revision *r,
 
 enum err stage_revision(struct cli *c, const struct target *t,
                         struct revision *r, const json_t *present,
-                        bool allows_links, size_t *fetched, struct errmsg *em)
+                        struct stage_options options, size_t *fetched,
+                        struct errmsg *em)
 {
     struct stager s = {.target = t,
                        .revision = r,
                        .present = present,
+                       .shares_files = options.shares_files,
                        .has_fault = ATOMIC_FLAG_INIT};
     struct tree_config config = {.target = t->content,
                                  .entries = r->list.entries,
                                  .len = r->list.len,
                                  .mode_mask = MODE_MASK,
-                                 .allows_outside_links = allows_links,
+                                 .allows_outside_links = options.allows_links,
                                  .fetch = copy_present,
                                  .compare = compare_entry,
                                  .note = note_fault,
@@ -248,8 +290,7 @@ enum err stage_revision(struct cli *c, const struct target *t,
     const char *name = strrchr(t->content, '/') + 1;
     struct manifest_entry file;
     char parent[PATH_MAX];
-    struct stat old;
-    enum err e = allows_links ? ERR_OK : check_links(&r->list, em);
+    enum err e = options.allows_links ? ERR_OK : check_links(&r->list, em);
 
     if (e != ERR_OK)
         return e;
@@ -260,8 +301,8 @@ enum err stage_revision(struct cli *c, const struct target *t,
         entry->mode = (entry->mode & ~MODE_MASK) |
                       (entry->kind == MANIFEST_FOLDER ? S_IRWXU : S_IRUSR);
     }
-    if (lstat(t->path, &old) != 0)
-        old = (struct stat){0};
+    if (lstat(t->path, &s.top) != 0)
+        s.top = (struct stat){0};
     if (r->is_file) {
         file = r->list.entries[0];
         file.path = slice_of_string(name);
@@ -271,7 +312,7 @@ enum err stage_revision(struct cli *c, const struct target *t,
         config.entries = &file;
     } else if (mkdir(t->content, 0700) != 0) {
         return follow_fail_errno(t->work, em);
-    } else if (S_ISDIR(old.st_mode)) {
+    } else if (S_ISDIR(s.top.st_mode)) {
         /* The files inherit the default ACL and the label. */
         copy_attributes(t);
     }
@@ -279,5 +320,5 @@ enum err stage_revision(struct cli *c, const struct target *t,
     if (e == ERR_OK)
         e = verify_content(&s, em);
     *fetched = s.fetched;
-    return e == ERR_OK ? set_top(t, r, &old, em) : e;
+    return e == ERR_OK ? set_top(t, r, &s.top, em) : e;
 }

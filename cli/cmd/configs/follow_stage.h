@@ -13,9 +13,17 @@ struct cli;
 struct revision;
 struct target;
 
+struct stage_options {
+    bool
+        allows_links; /* otherwise, a symbolic link that leaves the folder is invalid */
+    /* Unchanged files may become hard links to those of the path. The caller must then never
+     * restore the previous content after a program has seen the new one. */
+    bool shares_files;
+};
+
 /* Write `r`, whose list is loaded, to `t->content`; verify it and flush it. `present` is the
- * inventory of the path. Files that are unchanged there are copied, and the others are downloaded;
- * `*fetched` is their number. Unless `allows_links`, a link that leaves the folder is invalid.
+ * inventory of the path. Files that are unchanged there are linked, cloned or copied. The others are
+ * downloaded, and `*fetched` is their number.
  *
  * The content gets the owner and group of the path. Its top gets the ACLs of the path, and a mode
  * that was set locally, which is stored in `r->local_mode`. Other modes are those of the revision,
@@ -26,5 +34,5 @@ struct target;
  *   ERR_MISMATCH  the written content differs from the list */
 ERR_RESULT enum err stage_revision(struct cli *c, const struct target *t,
                                    struct revision *r, const json_t *present,
-                                   bool allows_links, size_t *fetched,
-                                   struct errmsg *em);
+                                   struct stage_options options,
+                                   size_t *fetched, struct errmsg *em);

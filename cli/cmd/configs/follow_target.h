@@ -12,7 +12,7 @@
  *     trust, counters see follow_trust.h
  *
  * A record is a JSON object with `name`, `revision`, `hash`, `mode`, `local_mode`, `was_file`,
- * `signed`, `inode` and the inventory `files`. All files are flushed before the swap, and each later
+ * `signed`, `shared`, `inode` and the inventory `files`. All files are flushed before the swap, and each later
  * step only renames. Thus, a crash leaves one of these states, and a full disk does not prevent a
  * restore:
  *

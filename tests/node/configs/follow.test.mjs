@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
-import { chmodSync, existsSync, lstatSync, mkdirSync, readdirSync, readFileSync, readlinkSync,
+import { chmodSync, existsSync, linkSync, lstatSync, mkdirSync, readdirSync, readFileSync, readlinkSync,
   renameSync, rmSync, statSync, symlinkSync, watch } from 'node:fs';
 import { join } from 'node:path';
 import { before, test } from 'node:test';
@@ -161,6 +161,38 @@ test('--once writes a folder, and later downloads only what has changed', async 
   assert.deepEqual([modeOf(site.path), modeOf(join(site.path, 'run'))], ['750', '644']);
   assert.equal(site.file('log'), `once 1 ${site.path}\nonce 2 ${site.path}\n`);
   assert.deepEqual(readdirSync(site.cwd).sort(), ['.conf.d.firn', 'conf.d', 'log']);
+});
+
+test('an unchanged file is linked only if nothing can modify it through the link', async (t) => {
+  const site = new Site(t, 'linked');
+  const files = { 'sub/same': 'x'.repeat(100_000), 'mode': 'm', 'saved': 's' };
+  const inodes = () => Object.keys(files).map((name) => statSync(join(site.path, name)).ino);
+  const apply = async (version, exit, ...args) => {
+    const old = inodes();
+    await site.publish({ ...files, version }, { prepare: (dir) => chmodSync(join(dir, 'mode'), 0o600) });
+    await site.once(exit, ...args);
+    return inodes().map((inode, i) => inode === old[i]);
+  };
+  await site.publish(files);
+  await site.once(code.ok);
+  linkSync(join(site.path, 'saved'), join(site.cwd, 'backup'));
+  assert.deepEqual(await apply('2', code.ok, '--exec', 'stat -c %h conf.d/sub/same >links'), [true, false, false]);
+  assert.deepEqual([site.file('links'), modeOf(join(site.path, 'mode'))], ['1\n', '600']);
+
+  const editAndFail = ['--check', 'echo edited >>conf.d/sub/same; false'];
+  await apply('3', code.failed, ...editAndFail);
+  assert.deepEqual(contentOf(site.path), { ...files, version: '2' });
+  assert.deepEqual(await apply('4', code.ok, '--check', 'true'), [false, false, false]);
+
+  // Recreate the state of a follower that was killed directly after its swap.
+  const work = join(site.cwd, '.conf.d.firn');
+  const previous = readFileSync(join(work, 'current'));
+  execFileSync('cp', ['-al', 'conf.d', 'previous'], { cwd: site.cwd });
+  await apply('5', code.ok);
+  execFileSync('sh', ['-ec', `ln -f conf.d/sub/same previous/sub/same; cd "$0"
+    mkdir next; mv ../previous next/content; mv current next/record; cat >current`, work], { cwd: site.cwd, input: previous });
+  await site.once(code.failed, ...editAndFail);
+  assert.deepEqual(contentOf(site.path), { ...files, version: '4' });
 });
 
 test('a single file keeps a mode that was set locally', async (t) => {
