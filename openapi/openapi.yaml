@@ -2840,6 +2840,7 @@ paths:
       parameters:
         - {name: kind, in: query, description: "With `file`, the body is one file or an archive of one file, which followers write under a name of their own.", schema: {type: string, enum: [folder, file], default: folder}}
         - {name: links, in: query, description: "Allow symbolic links that leave the folder. Followers need `--links`, and an archive of the revision omits such links.", schema: {type: boolean, default: false}}
+        - {name: reuse, in: query, description: "Allow hard links with the target `/HASH` in the archive. Each stands for that file of the current revision, and has its own path and mode. If the revision lacks the file (`400`), or the node lacks the revision or the file (`404`, `409`), repeat the request with all content.", schema: {type: boolean, default: false}}
         - {name: message, in: query, description: One line of at most 200 bytes for the history., schema: {type: string, maxLength: 200}, example: Raise the timeout}
         - {name: signature_b64, in: query, description: "A minisign signature file for the revision's statement, in base64. Requires `counter`.", schema: {type: string, maxLength: 1368}}
         - {name: counter, in: query, description: "The counter of the statement, such as the time in milliseconds.", schema: {type: integer, minimum: 1}}
@@ -2866,6 +2867,7 @@ paths:
             text/plain: {schema: {type: string}}
         "201": {$ref: "#/components/responses/Configuration"}
         "400": {$ref: "#/components/responses/Problem"}
+        "404": {$ref: "#/components/responses/Problem"}
         "409": {$ref: "#/components/responses/Problem"}
         "412": {$ref: "#/components/responses/PreconditionFailed"}
         "413": {$ref: "#/components/responses/Problem"}

@@ -30,8 +30,9 @@ struct tree_list;
 #define STAT_CACHE_LOCAL ""
 
 /* Load what the previous run stored for the same paths and the same `scope`, which is
- * STAT_CACHE_LOCAL or the URL of the node that reports the hashes. With `rereads` (--checksum), the
- * cache starts empty. `list` is borrowed until stat_cache_close(). The call may sleep for some
+ * STAT_CACHE_LOCAL or names the node or configuration that has the content. With `rereads`
+ * (--checksum), the cache starts empty.
+ * `list` is borrowed until stat_cache_close(). The call may sleep for some
  * milliseconds, and no file may be read before it returns. */
 struct stat_cache *stat_cache_open(const struct tree_list *list,
                                    const char *scope, bool rereads);

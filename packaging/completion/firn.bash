@@ -99,7 +99,7 @@ _firn()
         kv\ ls) kind=nothing; options=" --local --url --node --json --quiet --verbose --help " ;;
         kv\ watch) kind=nothing; options=" --url --node --json --quiet --verbose --help " ;;
         kv\ lock) kind=nothing; options=" --ttl --timeout --url --node --json --quiet --verbose --help " ;;
-        publish) kind=files; options=" --message --exclude --links --sign --expires --if-revision --wait --timeout --status --history --rollback --list --delete --forget --url --node --json --quiet --verbose --help " ;;
+        publish) kind=files; options=" --message --exclude --links --checksum --sign --expires --if-revision --wait --timeout --status --history --rollback --list --delete --forget --url --node --json --quiet --verbose --help " ;;
         follow) kind=files; options=" --check --exec --timeout --once --in-place --links --publisher --force --url --node --json --quiet --verbose --help " ;;
         config) kind=config-commands; options=" --url --node --json --quiet --verbose --help " ;;
         config\ ls) kind=nothing; options=" --defaults --shared --url --node --json --quiet --verbose --help " ;;

@@ -339,6 +339,7 @@ complete -c firn -n '__firn_at ' -a publish -d 'publish configuration files for 
 complete -c firn -n '__firn_in publish' -l message -s m -x -d 'describe the revision in the history'
 complete -c firn -n '__firn_in publish' -l exclude -r -F -d 'skip matching paths; can be repeated'
 complete -c firn -n '__firn_in publish' -l links -d 'allow symbolic links that leave the folder'
+complete -c firn -n '__firn_in publish' -l checksum -d 'also read files that seem unchanged'
 complete -c firn -n '__firn_in publish' -l sign -r -F -d 'sign with this key (default $FIRN_SIGNING_KEY)'
 complete -c firn -n '__firn_in publish' -l expires -x -d 'let the signature expire, e.g. after 30d'
 complete -c firn -n '__firn_in publish' -l if-revision -x -d 'fail unless N is the current revision; 0: a new name'

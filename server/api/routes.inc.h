@@ -273,7 +273,8 @@ ROUTE("GET", V1 "/configs/{name}", "getConfiguration",
       "after attempt refused wait", BODY_NONE, SCOPE_CONFIGS_READ,
       handle_config_get)
 ROUTE_IF("PUT", V1 "/configs/{name}", "publishConfiguration",
-         "kind links message wait hash signature_b64 counter expires statement",
+         "kind links message wait hash reuse signature_b64 counter expires "
+         "statement",
          BODY_STREAM, SCOPE_CONFIGS_PUBLISH, handle_config_put)
 ROUTE_IF("DELETE", V1 "/configs/{name}", "deleteConfiguration", "", BODY_NONE,
          SCOPE_CONFIGS_PUBLISH, handle_config_delete)

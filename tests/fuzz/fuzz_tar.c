@@ -81,6 +81,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
 {
     uint8_t *copy = calloc(len + 1, 1);
     struct source s = {.rest = {copy, len}};
+    static const struct hash reusable = {{0}};
     const struct tar_config cfg = {
         .read = read_input,
         .begin = begin_file,
@@ -90,6 +91,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
         .max_bytes = 1 << 20,
         .keeps_times = len % 4 >= 2,
         .name = {(const uint8_t *)"n", len % 2},
+        .reusable = &reusable,
+        .reusable_len = len % 8 < 4,
     };
     struct tar_list list = {0};
     struct errmsg em = {0};

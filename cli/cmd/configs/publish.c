@@ -10,6 +10,7 @@
 #include "cli/cmd/configs/publish_tar.h"
 #include "cli/cmd/configs/publish_tree.h"
 #include "cli/util/human.h"
+#include "cli/util/stat_cache.h"
 #include "cli/util/tree_read.h"
 
 #define NODE_WAIT_MAX_S 600
@@ -112,36 +113,80 @@ static enum err make_revision(struct cli *c, const struct opts *o,
         cli_note(c, "Warning: no other member has a replica yet. If this node "
                     "is lost, so is the revision.");
     json_decref(v);
-    return e == ERR_OK && opts_has(o, "wait") ? publish_wait(c, o, true, em)
-                                              : e;
+    return e;
+}
+
+static enum err await_followers(struct cli *c, const struct opts *o,
+                                struct errmsg *em)
+{
+    return opts_has(o, "wait") ? publish_wait(c, o, true, em) : ERR_OK;
 }
 
 static enum err upload_tree(struct cli *c, const struct opts *o,
-                            const struct signer *signer,
-                            const struct tree_list *list, struct errmsg *em)
+                            const struct signer *signer, struct tar_source *tar,
+                            struct errmsg *em)
 {
-    struct tar_source tar;
     struct path p;
     enum err e = ERR_OK;
 
-    tar_source_init(&tar, list, em);
     start_path(&p, o, "");
-    path_query(&p, "kind", tar.is_file ? "file" : NULL);
+    path_query(&p, "kind", tar->is_file ? "file" : NULL);
     path_query(&p, "links", opts_has(o, "links") ? "true" : NULL);
+    path_query(&p, "reuse", tar->reuses ? "true" : NULL);
     path_query(&p, "message", opts_value(o, "message"));
     if (signer != NULL)
-        e = publish_sign_tree(c, signer, opts_arg(o, 0), list, &p, em);
+        e = publish_sign_tree(c, signer, opts_arg(o, 0), tar->list, &p, em);
     if (e == ERR_OK)
         e = make_revision(c, o, &p,
                           (struct http_request){.method = "PUT",
                                                 .read = tar_source_read,
-                                                .arg = &tar,
+                                                .arg = tar,
                                                 .size = HTTP_SIZE_UNKNOWN,
                                                 .type = "application/x-tar",
                                                 .awaits_consent = true},
                           em);
     path_clear(&p);
+    return e;
+}
+
+/* The current revision may be another publisher's, the node may lack its content, or the node may
+ * predate `reuse`. None of these problems follows a publication. */
+static bool is_reuse_refused(const struct cli *c)
+{
+    static const char *const codes[] = {
+        "invalid_request", "config_not_found", "collection_not_found",
+        "blob_partial",    "file_missing",     "hash_mismatch"};
+
+    for (size_t i = 0; i < sizeof codes / sizeof *codes; i++)
+        if (strcmp(c->problem, codes[i]) == 0)
+            return true;
+    return false;
+}
+
+/* Send only the files that have changed since this name was last published, or else all files. A
+ * signature always covers what was read, and never a cached hash. */
+static enum err upload_changes(struct cli *c, const struct opts *o,
+                               const struct signer *signer,
+                               const struct tree_list *list, struct errmsg *em)
+{
+    struct stat_cache *cache;
+    struct tar_source tar;
+    char scope[128];
+    enum err e;
+
+    snprintf(scope, sizeof scope, "config:%s", opts_arg(o, 0));
+    cache = stat_cache_open(list, scope, opts_has(o, "checksum"));
+    tar_source_init(&tar, list, cache, true, em);
+    e = upload_tree(c, o, signer, &tar, em);
+    if (e != ERR_OK && tar.reuses && is_reuse_refused(c)) {
+        *em = (struct errmsg){0};
+        c->problem[0] = '\0';
+        tar_source_clear(&tar);
+        tar_source_init(&tar, list, cache, false, em);
+        e = upload_tree(c, o, signer, &tar, em);
+    }
     tar_source_clear(&tar);
+    stat_cache_close(cache);
     return e;
 }
 
@@ -155,10 +200,10 @@ static enum err publish_path(struct cli *c, const struct opts *o,
     if (e == ERR_OK)
         e = signer_open(c, o, &signer, em);
     if (e == ERR_OK)
-        e = upload_tree(c, o, signer, &list, em);
+        e = upload_changes(c, o, signer, &list, em);
     signer_close(signer);
     tree_list_clear(&list);
-    return e;
+    return e == ERR_OK ? await_followers(c, o, em) : e;
 }
 
 /* Revision 0 selects the default. The caller frees `*out`. */
@@ -213,7 +258,7 @@ static enum err publish_rollback(struct cli *c, const struct opts *o,
         c, o, &p, (struct http_request){.method = "POST", .json = text}, em);
     path_clear(&p);
     free(text);
-    return e;
+    return e == ERR_OK ? await_followers(c, o, em) : e;
 }
 
 static enum err publish_delete(struct cli *c, const struct opts *o,
@@ -242,6 +287,7 @@ static const struct opt publish_options[] = {
      "skip matching paths; can be repeated"},
     {"links", 0, NULL, OPT_NOTHING,
      "allow symbolic links that leave the folder"},
+    {"checksum", 0, NULL, OPT_NOTHING, "also read files that seem unchanged"},
     SIGNER_OPT_SIGN,
     SIGNER_OPT_EXPIRES,
     {"if-revision", 0, "N", OPT_NOTHING,
@@ -273,7 +319,7 @@ static const struct publish_action {
     {"delete", "--delete NAME", 1, 1, "if-revision", publish_delete},
     {"forget", "--forget NAME NODE [PATH]", 2, 3, "", publish_forget},
     {NULL, "NAME PATH", 2, 2,
-     "message exclude links sign expires if-revision wait timeout",
+     "message exclude links checksum sign expires if-revision wait timeout",
      publish_path},
 };
 

@@ -8,6 +8,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "cli/util/stat_cache.h"
 #include "cli/util/tree_read.h"
 
 #define BLOCK 512
@@ -73,13 +74,16 @@ static enum err add_long_name(struct buf *out, char type, struct slice name)
     return e == ERR_OK ? add_zeros(out, 1 + padding(name.len + 1)) : e;
 }
 
-static enum err add_entry(struct tar_source *s, const struct manifest_entry *m)
+/* `reused` is the hash that replaces the content of a file, or NULL. */
+static enum err add_entry(struct tar_source *s, const struct manifest_entry *m,
+                          const struct hash *reused)
 {
     static const char types[] = {
         [MANIFEST_FILE] = '0', [MANIFEST_FOLDER] = '5', [MANIFEST_LINK] = '2'};
     struct slice target = m->kind == MANIFEST_LINK ? m->target : no_target;
     size_t top = manifest_top(&m->path).len;
     struct slice name = m->path;
+    char link[1 + HASH_TEXT_SIZE] = "/";
     enum err e;
 
     /* advance() has sent the top folder as "./". */
@@ -92,6 +96,11 @@ static enum err add_entry(struct tar_source *s, const struct manifest_entry *m)
         e = add_long_name(&s->pending, 'L', name);
     if (e != ERR_OK)
         return e;
+    if (reused != NULL) {
+        hash_format(reused, link + 1);
+        return add_header(&s->pending, '1', m->mode, 0, name,
+                          slice_of_string(link));
+    }
     return add_header(&s->pending, types[m->kind], m->mode,
                       m->kind == MANIFEST_FILE ? m->size : 0, name, target);
 }
@@ -115,9 +124,21 @@ static enum err open_file(struct tar_source *s, uint64_t size)
     if (s->fd < 0 || fstat(s->fd, &st) != 0)
         return fail_file(s, false);
     s->left = size;
+    hasher_init(&s->hasher, NULL, NULL);
     return S_ISREG(st.st_mode) && (uint64_t)st.st_size == size
                ? ERR_OK
                : fail_file(s, true);
+}
+
+static void close_file(struct tar_source *s)
+{
+    struct hash hash;
+
+    stat_cache_confirm(s->cache, s->next - 1, s->fd);
+    if (hasher_finish(&s->hasher, &hash) == ERR_OK)
+        stat_cache_put(s->cache, s->next - 1, &hash);
+    close(s->fd);
+    s->fd = -1;
 }
 
 /* The list omits the top folder if that has the default mode. */
@@ -134,12 +155,12 @@ unsigned tar_top_mode(const struct tree_list *list)
 static enum err advance(struct tar_source *s)
 {
     const struct manifest_entry *m = &s->list->entries[s->next];
+    struct hash known;
     enum err e = ERR_OK;
 
     s->pending.len = s->pending_sent = 0;
     if (s->fd >= 0) {
-        close(s->fd);
-        s->fd = -1;
+        close_file(s);
         e = add_zeros(&s->pending, padding(m[-1].size));
     }
     /* Without the entry "./", the node could strip the parents of the first folder. */
@@ -150,7 +171,9 @@ static enum err advance(struct tar_source *s)
         return e;
     if (s->next++ == s->list->len)
         return add_zeros(&s->pending, (size_t)2 * BLOCK);
-    e = add_entry(s, m);
+    if (s->reuses && stat_cache_get(s->cache, s->next - 1, &known))
+        return add_entry(s, m, &known);
+    e = add_entry(s, m, NULL);
     return e == ERR_OK && m->kind == MANIFEST_FILE ? open_file(s, m->size) : e;
 }
 
@@ -174,6 +197,7 @@ enum err tar_source_read(void *arg, void *out, size_t cap, size_t *len_out)
                 return fail_file(s, got == 0);
             len = (size_t)got;
             s->left -= len;
+            e = hasher_feed(&s->hasher, to, len);
         } else if (s->next <= s->list->len) {
             e = advance(s);
         } else {
@@ -193,11 +217,17 @@ bool tar_is_single_file(const struct tree_list *list)
 }
 
 void tar_source_init(struct tar_source *s, const struct tree_list *list,
+                     struct stat_cache *cache, bool may_reuse,
                      struct errmsg *em)
 {
-    *s = (struct tar_source){
-        .list = list, .is_file = tar_is_single_file(list), .em = em, .fd = -1};
+    *s = (struct tar_source){.list = list,
+                             .cache = cache,
+                             .is_file = tar_is_single_file(list),
+                             .em = em,
+                             .fd = -1};
     buf_init(&s->pending, SIZE_MAX);
+    for (size_t i = 0; may_reuse && !s->reuses && i < list->len; i++)
+        s->reuses = stat_cache_get(cache, i, &(struct hash){0});
 }
 
 void tar_source_clear(struct tar_source *s)

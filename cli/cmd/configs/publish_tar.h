@@ -9,18 +9,24 @@
 
 #include "base/buf.h"
 #include "base/err.h"
+#include "crypto/tree.h"
 
+struct stat_cache;
 struct tree_list;
 
 struct tar_source {
     const struct tree_list *list;
+    struct stat_cache *cache;
+    /* The files that `cache` knows are sent as hard links to "/HASH", for the query `reuse`. */
+    bool reuses;
     bool is_file;
     struct errmsg *em;
-    size_t next;         /* the entry after the current one */
-    struct buf pending;  /* headers or padding */
-    size_t pending_sent; /* bytes */
-    int fd;              /* of the current file, or -1 */
-    uint64_t left;       /* bytes of that file */
+    size_t next;          /* the entry after the current one */
+    struct buf pending;   /* headers or padding */
+    size_t pending_sent;  /* bytes */
+    int fd;               /* of the current file, or -1 */
+    uint64_t left;        /* bytes of that file */
+    struct hasher hasher; /* likewise */
 };
 
 /* Is `list` one file, rather than a folder? */
@@ -29,8 +35,10 @@ bool tar_is_single_file(const struct tree_list *list);
 unsigned tar_top_mode(const struct tree_list *list);
 
 /* `list` comes from tree_read() of one path, and is borrowed like `em`. The top folder is named
- * "." in the stream. */
+ * "." in the stream. `cache` is borrowed, may be NULL, and receives the hashes of the files that are
+ * read. With `may_reuse`, `s->reuses` is set if it knows a file. */
 void tar_source_init(struct tar_source *s, const struct tree_list *list,
+                     struct stat_cache *cache, bool may_reuse,
                      struct errmsg *em);
 void tar_source_clear(struct tar_source *s);
 

@@ -1,13 +1,14 @@
 /* The routes that change a configuration: PUT, rollback and DELETE.
  *
+ *     loop  PUT with `reuse` only: find the current revision, which the http thread opens
  *     http  PUT only: store the tar stream or the plain file as a cached collection
  *     loop  PUT only: keep the collection
  *           -> check the signature if the name is protected, and change the record
  *           -> if the content is unchanged and a follower has failed, request another attempt
  *           -> wait until another member has the content
  *
- * The content arrives in the request, and never by its hash. Otherwise a publisher could read any
- * blob of the node by publishing it. */
+ * A request can name by hash only the files of the current revision. Otherwise a publisher could read
+ * any blob of the node by publishing it. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
@@ -15,6 +16,7 @@
 #include "base/clock.h"
 #include "base/text.h"
 #include "server/api/auth/login.h"
+#include "server/api/blobs/collection_open.h"
 #include "server/api/configs/configs.h"
 #include "server/api/folders/tar_upload.h"
 #include "server/api/long_poll.h"
@@ -568,7 +570,7 @@ static void publish_collection(struct call *c, const struct tar_list *l,
     json_decref(collection);
 }
 
-void handle_config_put(struct call *c)
+static void begin_upload(struct call *c, const struct collection_view *base)
 {
     /* Followers remove these bits too. Machines that differ only in their umask thus publish the
      * same content. */
@@ -578,7 +580,55 @@ void handle_config_put(struct call *c)
     struct config_revision params = {0};
 
     if (read_put_params(c, &params))
-        tar_upload_begin(c, &consumer, params.is_file ? c->args[0] : NULL);
+        tar_upload_begin(c, &consumer, params.is_file ? c->args[0] : NULL,
+                         base);
+}
+
+struct base_job {
+    struct configuration_job config;
+    struct hash hash;
+};
+
+/* This needs no leader: with an outdated base, the client only has to send more files. */
+static void find_base(void *arg)
+{
+    struct base_job *j = arg;
+    const struct config_revision *r =
+        configs_find_revision(j->config.job.daemon->configs, j->config.name, 0);
+
+    if (r != NULL)
+        j->hash = r->hash;
+    job_finish(&j->config.job, r != NULL ? ERR_OK : ERR_NOT_FOUND);
+}
+
+static void base_opened(struct call *c)
+{
+    struct collection_view *base =
+        collection_view_ref(((struct open_collection *)c->state)->view);
+
+    collection_close(c);
+    begin_upload(c, base);
+    collection_view_unref(base);
+}
+
+static void base_found(struct call *c)
+{
+    struct hash hash = ((const struct base_job *)c->job)->hash;
+
+    if (config_job_succeeded(c))
+        collection_open_hash(c, &hash, base_opened);
+}
+
+void handle_config_put(struct call *c)
+{
+    bool reuses = false;
+
+    if (!read_flag(c, "reuse", &reuses))
+        return;
+    if (!reuses)
+        begin_upload(c, NULL);
+    else if (config_job_new(c, sizeof(struct base_job), find_base) != NULL)
+        call_run_any(c, base_found);
 }
 
 void handle_config_rollback(struct call *c)

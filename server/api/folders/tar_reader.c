@@ -7,6 +7,7 @@
 #include <archive.h>
 #include <archive_entry.h>
 #include <errno.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "base/minmax.h"
@@ -102,6 +103,27 @@ static struct slice slice_of(const char *text)
     return slice_of_string(text);
 }
 
+/* Any other absolute target is left to tar_list_add(), which refuses it. */
+static enum err read_hard_link(struct tar_reader *r, const char *target,
+                               struct tar_member *m)
+{
+    const struct tar_config *cfg = r->cfg;
+
+    if (cfg->reusable_len == 0 || *target != '/' ||
+        hash_parse(target + 1, &m->hash) != ERR_OK) {
+        *m = (struct tar_member){.entry = m->entry, .is_hard_link = true};
+        m->entry.target = slice_of(target);
+        return ERR_OK;
+    }
+    if (bsearch(&m->hash, cfg->reusable, cfg->reusable_len, HASH_SIZE,
+                hash_order) != NULL)
+        return ERR_OK;
+    err_set(r->em,
+            "entry %zu of the archive names a file that cannot be reused",
+            r->entries);
+    return ERR_INVALID;
+}
+
 static enum err read_entry(struct tar_reader *r, struct archive_entry *header,
                            struct tar_list *list)
 {
@@ -116,8 +138,7 @@ static enum err read_entry(struct tar_reader *r, struct archive_entry *header,
             manifest_time_make(archive_entry_mtime(header),
                                (uint64_t)archive_entry_mtime_nsec(header));
     if (archive_entry_hardlink(header) != NULL) {
-        m.is_hard_link = true;
-        m.entry.target = slice_of(archive_entry_hardlink(header));
+        e = read_hard_link(r, archive_entry_hardlink(header), &m);
     } else if (type == AE_IFREG) {
         e = read_content(r, archive_entry_size(header), &m.hash);
     } else if (type == AE_IFDIR) {

@@ -27,6 +27,9 @@ struct tar_config {
     bool keeps_times;
     unsigned umask;    /* these bits are removed from each mode */
     struct slice name; /* see tar_list_finish() */
+    /* Sorted by hash_order(). A hard link to "/HASH" stands for that file. */
+    const struct hash *reusable;
+    size_t reusable_len;
 };
 
 /* Returns whether a stream that begins with `head` is certainly not a tar archive, plain or
@@ -36,6 +39,7 @@ bool tar_is_other_content(struct slice head);
 /* Read the stream to its end. The caller clears the zeroed `out`, also after an error. An error
  * of a callback is returned as it is.
  *   ERR_TRUNCATED, ERR_PARSE  the stream is incomplete, damaged, or not a tar archive
+ *   ERR_INVALID               a hard link names a hash that is not reusable
  *   ERR_TOO_LARGE             the stream exceeds a limit
  *   the errors of tar_list_add() and tar_list_finish() */
 ERR_RESULT enum err tar_read(const struct tar_config *cfg, struct tar_list *out,

@@ -20,6 +20,7 @@
 #include "base/clock.h"
 #include "server/api/blobs/blobs.h"
 #include "server/api/blobs/collection_add.h"
+#include "server/api/blobs/collection_open.h"
 #include "server/api/folders/tar_files.h"
 #include "server/api/folders/tar_reader.h"
 #include "server/api/routes.h"
@@ -40,6 +41,7 @@ struct tar_upload {
     const char *plain_name;              /* see tar_upload_begin() */
     struct upload_target target;
     struct tar_config config;
+    struct hash *reusable; /* of `config` */
     struct tar_files *files;
     int client_fd;
     uint64_t client_check_ms; /* when the next check is due */
@@ -308,6 +310,7 @@ static void tar_upload_free(void *state)
     tar_files_free(u->files);
     tar_list_clear(&u->list);
     free(u->body.children);
+    free(u->reusable);
     buf_clear(&u->input);
     sem_destroy(&u->turn);
     free(u);
@@ -337,8 +340,29 @@ static void start_reader(struct call *c, struct tar_upload *u)
         reply_err(c, ERR_NOMEM, SUBJECT_NODE, NULL);
 }
 
+/* False: replied. */
+static bool allow_reuse(struct call *c, struct tar_upload *u,
+                        const struct collection_view *base)
+{
+    size_t len = base != NULL ? base->list.files : 0;
+
+    if (len == 0)
+        return true;
+    u->reusable = calloc(len, HASH_SIZE);
+    if (u->reusable == NULL) {
+        reply_err(c, ERR_NOMEM, SUBJECT_NODE, NULL);
+        return false;
+    }
+    memcpy(u->reusable, base->children, len * HASH_SIZE);
+    qsort(u->reusable, len, HASH_SIZE, hash_order);
+    u->config.reusable = u->reusable;
+    u->config.reusable_len = len;
+    return true;
+}
+
 void tar_upload_begin(struct call *c, const struct tar_consumer *consumer,
-                      const char *plain_name)
+                      const char *plain_name,
+                      const struct collection_view *base)
 {
     struct tar_upload *u = calloc(1, sizeof *u);
 
@@ -360,11 +384,12 @@ void tar_upload_begin(struct call *c, const struct tar_consumer *consumer,
                       "the node is already receiving %d tar archives",
                       UPLOADS_MAX);
     else if (upload_is_welcome(c) && upload_read_target(c, NULL, &u->target) &&
-             read_flag(c, "times", &u->config.keeps_times))
+             read_flag(c, "times", &u->config.keeps_times) &&
+             allow_reuse(c, u, base))
         start_reader(c, u);
 }
 
 void handle_tar_upload(struct call *c)
 {
-    tar_upload_begin(c, NULL, NULL);
+    tar_upload_begin(c, NULL, NULL, NULL);
 }

@@ -9,6 +9,8 @@
 #include "server/api/folders/tar_list.h"
 #include "server/http/call.h"
 
+struct collection_view;
+
 struct tar_consumer {
     unsigned umask; /* as in struct tar_config */
     /* Inspects the list, which is not empty. False: replied; the files are discarded. */
@@ -20,6 +22,10 @@ struct tar_consumer {
 
 /* Call this from the handler of a BODY_STREAM route. The collection is a cached file without
  * names. If `plain_name` is not NULL, a body that neither is nor claims to be a tar archive becomes
- * the only file, with that name. Both pointers must outlive the call. */
+ * the only file, with that name. Both pointers must outlive the call.
+ *
+ * The archive may name the files of `base` by their hashes; see tar_config.reusable. `base` may be
+ * NULL, and is not kept. */
 void tar_upload_begin(struct call *c, const struct tar_consumer *consumer,
-                      const char *plain_name);
+                      const char *plain_name,
+                      const struct collection_view *base);

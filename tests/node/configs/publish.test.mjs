@@ -4,11 +4,14 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
+import { once } from 'node:events';
 import {
-  chmodSync, existsSync, mkdirSync, readdirSync, readFileSync, readlinkSync, rmSync, statSync,
+  chmodSync, existsSync, linkSync, mkdirSync, readdirSync, readFileSync, readlinkSync, rmSync, statSync,
   symlinkSync, utimesSync, writeFileSync,
 } from 'node:fs';
+import { connect, createServer } from 'node:net';
 import { join } from 'node:path';
+import { pipeline } from 'node:stream';
 import { before, test } from 'node:test';
 import { gzipSync } from 'node:zlib';
 
@@ -42,6 +45,32 @@ async function download(at, name) {
   execFileSync('tar', ['-xpf', '-', '-C', dir],
     { input: await at.api('GET', `/configs/${name}/content?format=tar`) });
   return dir;
+}
+
+/** A TCP proxy to the node's API. `sent` counts the bytes of its clients. */
+async function countingProxy(at) {
+  const { hostname, port } = new URL(at.url(''));
+  const proxy = { sent: 0 };
+  const server = createServer((client) => {
+    const upstream = connect(port, hostname);
+    pipeline(client, async function* (pieces) {
+      for await (const bytes of pieces) {
+        proxy.sent += bytes.length;
+        yield Buffer.from(bytes.toString('latin1').replace(/^Host: .*/m, `Host: ${at.http}`), 'latin1');
+      }
+    }, upstream, client, () => {});
+  }).listen(0, '127.0.0.1').unref();
+  await once(server, 'listening');
+  proxy.url = `http://127.0.0.1:${server.address().port}`;
+  return proxy;
+}
+
+/** An archive whose only file, "a", is a hard link to `target`. */
+function tarOfLink(target) {
+  const dir = folderOf({ first: '' });
+  linkSync(join(dir, 'first'), join(dir, 'a'));
+  const both = execFileSync('tar', ['-cP', '-C', dir, `--transform=s,first,${target},RS`, 'first', 'a']);
+  return both.subarray(512);
 }
 
 /** The nodes with replicas, once exactly three of them keep `count` revisions. */
@@ -295,6 +324,30 @@ test('times, order and the umask of a machine make no revision', async () => {
   assert.match((await nodes[2].cli(['publish', 'same', dir])).out, /^Revision 1 of same already has/);
 });
 
+test('firn publish sends only changed files, unless the current revision lacks the others', async () => {
+  const LARGE = 1_000_000;
+  const files = { 'a': 'one', [`sub/${'long'.repeat(30)}`]: 'long', 'large': randomBytes(LARGE / 2).toString('hex') };
+  const dir = folderOf(files);
+  const sendsAll = async (...args) => {
+    const proxy = await countingProxy(node);
+    await node.succeed(['publish', 'again', dir, ...args], { url: proxy.url });
+    execFileSync('diff', ['-r', dir, await download(node, 'again')]);
+    return proxy.sent > LARGE;
+  };
+  assert.equal(await sendsAll(), true);
+  const { atime, mtime } = statSync(join(dir, 'a'));
+  writeFileSync(join(dir, 'a'), 'two');
+  utimesSync(join(dir, 'a'), atime, mtime);
+  assert.equal(await sendsAll(), false);
+  assert.equal(await sendsAll('--checksum'), true);
+  assert.equal((await node.api('GET', '/configs/again')).revision, 2);
+  await node.succeed(['publish', '--rollback', 'again']);
+  assert.equal(await sendsAll(), true);
+  await node.succeed(['publish', '--delete', 'again']);
+  assert.equal(await sendsAll(), true);
+  await node.succeed(['publish', '--delete', 'again']);
+});
+
 test('the routes of keys, tags and other nodes cannot change a configuration', async () => {
   const key = 'firn/configs/same';
   for (const txn of [{ writes: [{ key, value: '{}' }] }, { deletes: [{ key }] }, { deletes: [{ prefix: 'firn/c' }] }]) {
@@ -333,6 +386,11 @@ test('the scopes of configurations give access to nothing else', async (t) => {
   await calls.refused(404, 'file_not_found', 'getRevisionBlob', `${path}/blobs/${other}`, { headers });
   await calls.refused(404, 'file_not_found', 'getRevisionBatch', `${path}/blob-batch?hashes=${hash},${other}`, { headers });
   await calls.refused(403, 'scope_missing', 'publishConfiguration', path, tarOf({ a: '2' }, headers));
+  const linkTo = (target) => ({ body: tarOfLink(`/${target}`), headers: { authorization: `Bearer ${publisher}` } });
+  await calls.refused(400, 'invalid_request', 'publishConfiguration', `${path}?reuse=true`, linkTo(other));
+  await calls.refused(400, 'invalid_request', 'publishConfiguration', path, linkTo(hash));
+  await calls.refused(404, 'config_not_found', 'publishConfiguration', `${path}2?reuse=true`, linkTo(hash));
+  await calls.expect(200, 'publishConfiguration', `${path}?reuse=true`, linkTo(hash));
   for (const key of [publisher, follower]) {
     for (const route of [`blobs/${other}`, 'cluster/kv']) {
       assert.equal((await guarded.call('GET', `/api/v1/${route}`,

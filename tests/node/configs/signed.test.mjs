@@ -298,4 +298,9 @@ test('a node of 0.3.0 serves a signed revision, and takes no signature', { skip:
   await old.fails(['publish', 'mixed', folderOf({ a: '2' }), '--sign', ci.file], code.failed, /too old/);
   await newSite(t, 'mixed').refuses(old, /not signed/, '--publisher', ci.key);
   await newSite(t, 'mixed').applies(old);
+
+  // The second run knows the hash of the file, but the node cannot reuse files.
+  const dir = folderOf({ a: '3' });
+  for (const outcome of [/^Published/, /already has/])
+    assert.match((await old.succeed(['publish', 'mixed', dir])).out, outcome);
 });
