@@ -340,7 +340,7 @@ static void on_next(struct defer *d)
         bc->cfg.ops->done(bc->cfg.arg);
         return;
     }
-    bc->reader = pulls_waited_for(module_of(bc), &bc->cfg.hash);
+    bc->reader = pulls_waited_for(module_of(bc), &bc->cfg.hash, &bc->todo);
     submit_work(bc, STEP_COPY);
 }
 

@@ -196,10 +196,18 @@ void pulls_on_start(struct transfer *t)
         set_reader(t);
 }
 
-uint64_t pulls_waited_for(const struct transfers *ts, const struct hash *h)
+uint64_t pulls_waited_for(const struct transfers *ts, const struct hash *h,
+                          const struct ranges *groups)
 {
-    const struct pull *p = find_reader(ts, h);
+    const struct pull *p;
 
+    LIST_FOREACH (it, tmp, &ts->pulls) {
+        p = LIST_ENTRY(it, struct pull, node);
+        if (is_for_blob(p, h) && is_short(p) && p->ready != NULL &&
+            ranges_has(groups, p->at / TREE_GROUP) && !is_available(p))
+            return p->at / TREE_GROUP;
+    }
+    p = find_reader(ts, h);
     return p != NULL && p->ready != NULL && p->at != PULL_SIZE
                ? p->at / TREE_GROUP
                : UINT64_MAX;

@@ -368,8 +368,10 @@ void pulls_on_progress(struct transfers *ts, struct blob *blob);
 /* Does one wait for a peer to come back after the error `e`? Then there are further attempts. */
 bool pulls_are_patient(const struct transfer *t, enum err e);
 
-/* The group of this blob that a pull waits for; UINT64_MAX: none does. */
-uint64_t pulls_waited_for(const struct transfers *ts, const struct hash *h);
+/* The group of this blob that a pull waits for; UINT64_MAX: none does. Short reads come
+ * first, but count only if they wait for one of `groups`. */
+uint64_t pulls_waited_for(const struct transfers *ts, const struct hash *h,
+                          const struct ranges *groups);
 
 /* An attempt failed; for good, if the transfer has ended. */
 void pulls_on_failure(struct transfer *t);

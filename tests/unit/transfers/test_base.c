@@ -393,7 +393,7 @@ static void on_pulled(enum err e, const struct errmsg *em, void *arg)
     *(bool *)arg = true;
 }
 
-TEST(base, what_a_reader_waits_for_is_copied_first)
+static void check_read_is_copied_first(bool is_short)
 {
     struct transfers_peers peers = {.holders = find_server};
     struct transfer_info *info = calloc(1, sizeof *info);
@@ -409,6 +409,8 @@ TEST(base, what_a_reader_waits_for_is_copied_first)
     v = make_versions(SIZE, SIZE);
     cfg.hash = v.new_hash;
     cfg.base = &v.old_hash;
+    cfg.begin = is_short ? at : 0;
+    cfg.end = is_short ? at + BLOCK_BYTES : 0;
     CHECK_OK(pull_open(&cfg, &p));
     pull_wait(p, at, on_pulled, &is_there);
     RUN_UNTIL(world.loop, is_there);
@@ -421,6 +423,16 @@ TEST(base, what_a_reader_waits_for_is_copied_first)
     free(info);
     free(v.new);
     close_all();
+}
+
+TEST(base, what_a_reader_waits_for_is_copied_first)
+{
+    check_read_is_copied_first(false);
+}
+
+TEST(base, what_a_short_read_waits_for_is_copied_first)
+{
+    check_read_is_copied_first(true);
 }
 
 /* ---- sources that misbehave ---------------------------------------------*/
