@@ -283,6 +283,24 @@ static bool is_same(const struct tree_diff *d, const struct tree_diff_node *n,
     return hash_equal(&zeros, &n->value);
 }
 
+/* A subtree of zeros in a large blob is fetched as one item if it differs, so the parents
+ * inside it are neither followed nor stored. This check hashes nothing. */
+static bool is_known_zeros(const struct tree_diff *d,
+                           const struct tree_diff_node *n)
+{
+    struct hash zeros;
+
+    if (d->new.size <= LARGE_BLOB || n->groups < ZEROS_STEP_GROUPS ||
+        n->groups > ZEROS_MAX_GROUPS ||
+        n->first + n->groups == tree_groups(d->new.size))
+        return false;
+    for (uint64_t at = 0; at < n->groups; at += ZEROS_STEP_GROUPS)
+        if (!zeros_has_step(n->first + at))
+            return false;
+    zeros_value(d->new.size, n->first, n->groups, &zeros);
+    return hash_equal(&zeros, &n->value);
+}
+
 /* Descend if either tree has the node's parent. If the older tree has it, the subtrees
  * are identical. An identical subtree whose parent the older tree lacks consists of zeros,
  * and needs no parents. */
@@ -310,6 +328,8 @@ static enum err compare_node(struct tree_diff *d,
         return ranges_add(&d->same, n->first, n->first + n->groups);
     } else if (n->groups == 1) {
         d->differing++;
+        return ERR_OK;
+    } else if (is_known_zeros(d, n)) {
         return ERR_OK;
     } else if (!split_node(n, d->new.outboard + n->index *TREE_PARENT, &left,
                            &right)) {
@@ -372,6 +392,10 @@ static enum err take_down(struct tree_diff *d, const struct tree_diff_node *n,
 
     if (levels == 0 || n->groups == 1)
         return ERR_OK;
+    if (is_known_zeros(d, n)) {
+        *at += count_parents(n->groups, levels) * TREE_PARENT;
+        return ERR_OK;
+    }
     if (!split_node(n, *at, &left, &right))
         return ERR_MISMATCH;
     e = add_parent(d, n->index, *at);

@@ -14,13 +14,19 @@
 /* A node hashes at most the 16 MiB around each extent and at the end of the disk. */
 #define MAX_HASHED ((uint64_t)2 * (EXTENTS + 1) * ZEROS_STEP_GROUPS)
 
-static const uint64_t extents[EXTENTS] = {5 * MIB + 4096, 9000 * MIB - 8192,
-                                          33333 * MIB + 100};
-
 static struct world world;
 static struct node a, b;
 
-/* Versions differ in the last extent. The caller frees. */
+/* The last extent has another place in each version. */
+static uint64_t find_extent(size_t i, unsigned version)
+{
+    const uint64_t offsets[EXTENTS] = {5 * MIB + 4096, 9000 * MIB - 8192,
+                                       (33333 + 100 * version) * MIB + 100};
+
+    return offsets[i];
+}
+
+/* It also has other content. The caller frees. */
 static uint8_t *make_extent(size_t i, unsigned version)
 {
     return make_bytes(EXTENT_BYTES, i + 1 < EXTENTS ? i + 1 : 10 + version);
@@ -36,9 +42,9 @@ static struct hash add_disk(struct node *n, unsigned version)
     for (size_t i = 0; i < EXTENTS; i++) {
         uint8_t *bytes = make_extent(i, version);
 
-        CHECK_OK(store_add_zeros(add, extents[i] - at));
+        CHECK_OK(store_add_zeros(add, find_extent(i, version) - at));
         CHECK_OK(store_add_write(add, bytes, EXTENT_BYTES));
-        at = extents[i] + EXTENT_BYTES;
+        at = find_extent(i, version) + EXTENT_BYTES;
         free(bytes);
     }
     CHECK_OK(store_add_zeros(add, SIZE - at));
@@ -58,8 +64,8 @@ static void check_disk(struct node *n, const struct hash *h, unsigned version)
     for (size_t i = 0; i < EXTENTS; i++) {
         uint8_t *bytes = make_extent(i, version);
 
-        CHECK_MEM(blob_data(blob) + extents[i], EXTENT_BYTES, bytes,
-                  EXTENT_BYTES);
+        CHECK_MEM(blob_data(blob) + find_extent(i, version), EXTENT_BYTES,
+                  bytes, EXTENT_BYTES);
         free(bytes);
     }
     blob_unref(blob);
