@@ -8724,6 +8724,7 @@ components:
           items: {type: string}
         format: {$ref: "#/components/schemas/Format"}
         tag: {$ref: "#/components/schemas/TagName"}
+        name: {type: string, minLength: 1, maxLength: 255, pattern: "^[^/]+$", description: "The file name that is stored with the download. The default is the name in the ticket, or the name that a member reports."}
         keep:
           type: string
           enum: [collection, cache]
@@ -9017,8 +9018,8 @@ components:
         attempts: {type: integer, minimum: 0, description: Number of attempts since the last one that received data., readOnly: true}
         next_attempt: {type: [string, "null"], format: date-time, readOnly: true}
         requests: {type: integer, minimum: 0, description: Number of open requests to its sources., readOnly: true}
-        base: {oneOf: [{type: "null"}, {$ref: "#/components/schemas/Hash"}], description: "The value given when the transfer was started. For an image, the default is the nearest version that this node has.", readOnly: true}
-        bytes_copied: {$ref: "#/components/schemas/Bytes", description: "Bytes copied from `base`; `bytes_fetched` does not contain them.", readOnly: true}
+        base: {oneOf: [{type: "null"}, {$ref: "#/components/schemas/Hash"}], description: "The value given when the transfer was started. The default is the nearest local version of an image, the newest local file with the same name or tag, or a previous revision of a configuration. The bases of a collection's files are not reported.", readOnly: true}
+        bytes_copied: {$ref: "#/components/schemas/Bytes", description: "Bytes copied from older versions; `bytes_fetched` does not contain them.", readOnly: true}
         bytes_wire: {$ref: "#/components/schemas/Bytes", description: "Bytes received from peers: `bytes_fetched` minus `saved_zeros` and `saved_compression`, plus hashes, block lists and discarded data. Packet headers are not counted.", readOnly: true}
         saved_zeros: {$ref: "#/components/schemas/Bytes", description: "The part of `bytes_fetched` that consists of zeros and was not sent.", readOnly: true}
         saved_compression: {$ref: "#/components/schemas/Bytes", description: "The number of bytes by which compression reduced the rest of `bytes_fetched`.", readOnly: true}

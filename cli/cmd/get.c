@@ -99,6 +99,22 @@ enum err fetch_add_scheduling(const struct opts *o, json_t *rq,
     return e;
 }
 
+/* A node of 0.3.0 refuses the field `name`, so a refused request is repeated without it. */
+static enum err post_transfer(struct cli *c, json_t *rq, const char *name,
+                              json_t **out, struct errmsg *em)
+{
+    if (name != NULL &&
+        json_object_set_new(rq, "name", json_string(name)) == 0) {
+        enum err e = api_call(c, "POST", "/api/v1/transfers", rq, out, em);
+
+        if (e != ERR_INVALID)
+            return e;
+        json_object_del(rq, "name");
+        *em = (struct errmsg){0};
+    }
+    return api_call(c, "POST", "/api/v1/transfers", rq, out, em);
+}
+
 /* Start a transfer. The caller releases *out. */
 static enum err fetch_start(struct cli *c, const struct opts *o,
                             const struct fetch_params *f, json_t **out,
@@ -115,7 +131,7 @@ static enum err fetch_start(struct cli *c, const struct opts *o,
         opts_has(o, "deadline"))
         e = fetch_add_scheduling(o, rq, em);
     if (e == ERR_OK)
-        e = api_call(c, "POST", "/api/v1/transfers", rq, out, em);
+        e = post_transfer(c, rq, f->name, out, em);
     json_decref(rq);
     if (e == ERR_OK && *out == NULL) {
         err_set(
@@ -425,12 +441,28 @@ enum err get_print_file(const struct cli *c, const char *hash)
     return ERR_OK;
 }
 
+/* The node finds the predecessor of a file by its name, but cannot know the name of a file that is
+ * fetched without its collection. Returns NULL if the file is to get no name. */
+static const char *name_on_node(const struct get_source *src,
+                                const struct manifest_entry *entry,
+                                char out[static MANIFEST_PART_MAX + 1])
+{
+    if (!src->is_collection || src->is_foreign || entry->fault != NULL ||
+        manifest_top(&entry->path).len != entry->path.len)
+        return NULL;
+    snprintf(out, MANIFEST_PART_MAX + 1, "%.*s", (int)entry->path.len,
+             (const char *)entry->path.ptr);
+    return out;
+}
+
 enum err get_single(struct cli *c, const struct opts *o,
                     const struct get_source *src, const struct get_file *file,
                     const char *to, struct errmsg *em)
 {
     struct space space;
+    char name[MANIFEST_PART_MAX + 1];
     struct fetch_params f = {.hash = file->hash,
+                             .name = name_on_node(src, file->entry, name),
                              .check = space_check_transfer,
                              .arg = &space,
                              .peers = src->peers,
@@ -1030,8 +1062,9 @@ const struct cmd get_commands[] = {
          "offer a file under the requested name. The command then reports\n"
          "which node offered the file, and writes only to ./NAME.\n"
          "\n"
-         "With --base, only the changed parts of a disk image are downloaded,\n"
-         "even if the image was rebuilt. The image must not be compressed.\n"
+         "If the node has an older version of a large file, under the same\n"
+         "name or at the same path of a folder, it downloads only the changed\n"
+         "parts. --base names a different older version.\n"
          "\n"
          "When standard output is not a terminal and -o is not given, the\n"
          "content of a HASH goes to standard output. In the same situation, a\n"

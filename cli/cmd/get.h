@@ -67,6 +67,7 @@ struct fetch_params {
     const json_t *peers;    /* candidates in addition to --peer, or NULL */
     const char *keep;       /* field `keep` of the transfer, or NULL */
     const char *base;       /* field `base`, or NULL */
+    const char *name;       /* field `name`, or NULL */
     const char *label;      /* progress bar label; NULL: the hash */
     uint64_t expected;      /* see struct follow */
     bool has_no_tag;        /* ignore --tag */

@@ -106,6 +106,8 @@
 #define BASE_READ_STEP (2u << 20)
 /* Bytes of the tree after which an image can be recognized as rebuilt. */
 #define BASE_SAMPLE_BYTES (64u << 10)
+/* Files of at most LARGE_CHILD bytes that get a base, in one collection. */
+#define MEDIUM_BASES_MAX 64
 
 /* Small blobs, per peer. */
 #define SMALLS_MAX_LIES 8     /* wrong blobs until it is given up */

@@ -353,16 +353,38 @@ static bool is_usable(const struct blob *base)
            is_proven;
 }
 
+/* store_room() counts a cached base as evictable, but an open blob is not evicted. The new version
+ * is assumed to have the holes of the base. */
+static bool fits_beside_base(const struct base_copy *bc)
+{
+    struct store *s = module_of(bc)->cfg.store;
+    uint64_t base = blob_allocated_bytes(bc->base);
+    uint64_t need = base + sub_or_zero(bc->size, blob_size(bc->base, NULL));
+
+    need += tree_outboard_size(need);
+    if (bc->blob != NULL)
+        need = sub_or_zero(need, blob_allocated_bytes(bc->blob));
+    return store_has_room(s, need) || store_room(s) >= need + base;
+}
+
+static void drop_base(struct base_copy *bc)
+{
+    ranges_clear(&bc->todo);
+    blob_unref(bc->base);
+    bc->base = NULL;
+}
+
 static void report_groups(struct base_copy *bc)
 {
     /* No block of a small blob can be omitted. */
     bool is_small = bc->size != 0 && bc->size <= ENCODED_MIN_BLOB;
     struct base_comparison c = {
-        .copied = &bc->todo,
-        .same = &bc->diff.same,
-        .blob = bc->blob,
-        .base = is_usable(bc->base) && !is_small ? bc->base : NULL};
+        .copied = &bc->todo, .same = &bc->diff.same, .blob = bc->blob};
 
+    if (bc->cfg.is_optional && bc->base != NULL && !fits_beside_base(bc))
+        drop_base(bc);
+    if (is_usable(bc->base) && !is_small)
+        c.base = bc->base;
     /* Without memory for the list nothing is copied. */
     if (bc->err != ERR_OK)
         ranges_clear(&bc->todo);

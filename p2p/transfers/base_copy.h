@@ -51,6 +51,8 @@ struct base_copy_config {
     struct sources *sources;
     bool is_searching; /* more may be found: base_copy_searched() */
     bool is_cached;    /* a new blob is a by-product */
+    /* Do not use the base if the blob may fit only after the base is evicted. */
+    bool is_optional;
     const struct base_copy_ops *ops;
     void *arg;
 };

@@ -5,8 +5,11 @@
  *      lacks is asked of another; the source is still used for the others.
  *      Small and medium children are verified in memory and stored in batches.
  *   2. children above LARGE_CHILD, which step 1 leaves out where it meets them,
- *      one after the other like blobs of their own (struct blob_fetch), in
- *      pieces from all sources. */
+ *      and children that have a base, one after the other like blobs of their
+ *      own (struct child_fetch), in pieces from all sources.
+ *
+ * The bases are chosen before step 1 (child_bases.h). If the node has an older
+ * collection, child 0 is therefore fetched first, because it lists the paths. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -18,9 +21,12 @@
 #include "blobs/sender.h"
 #include "crypto/tree.h"
 #include "store/blob.h"
+#include "store/named/predecessors.h"
 #include "store/store.h"
 #include "transfers/blob_fetch.h"
+#include "transfers/child_bases.h"
 #include "transfers/child_batches.h"
+#include "transfers/child_fetch.h"
 #include "transfers/fetch.h"
 #include "transfers/transfer_int.h"
 
@@ -342,15 +348,21 @@ struct need {
     bool is_large;
 };
 
+enum seq_stage { SEQ_FINDING, SEQ_PATHS, SEQ_MATCHING, SEQ_FETCHING };
+
 struct seq_fetch {
     struct seq_fetch_config cfg;
-    struct fetch *fetch; /* NULL: nothing is left for it */
+    enum seq_stage stage;
+    struct child_bases *bases;
+    size_t next_base;     /* the bases before it belong to finished children */
+    struct ranges others; /* missing children that are left for step 1 */
+    struct fetch *fetch;  /* NULL: nothing is left for it */
     struct child_batches *batches;
     struct list needs;
-    struct ranges large;      /* children that are left for step 2 */
-    struct blob_fetch *child; /* the first of them, being fetched */
-    struct defer wake;        /* for the next */
-    uint64_t fetched;
+    struct ranges large;       /* children that are left for step 2 */
+    struct child_fetch *child; /* the first of them, being fetched */
+    struct defer wake;         /* for the next */
+    uint64_t fetched, copied;
     bool is_searching;
     bool is_over;
 };
@@ -372,7 +384,8 @@ static void on_child_done(enum err e, const struct errmsg *em, void *arg)
     uint64_t k = sf->large.at[0].begin;
 
     sf->fetched = seq_fetch_bytes(sf);
-    blob_fetch_free(sf->child);
+    sf->copied = seq_fetch_copied(sf);
+    child_fetch_free(sf->child);
     sf->child = NULL;
     if (e == ERR_OK)
         e = ranges_remove(&sf->large, k, k + 1);
@@ -382,11 +395,25 @@ static void on_child_done(enum err e, const struct errmsg *em, void *arg)
         loop_defer(sf->cfg.transfers->cfg.loop, &sf->wake);
 }
 
+/* Large children are fetched in ascending order. */
+static const struct hash *find_base(struct seq_fetch *sf, uint64_t child)
+{
+    size_t len;
+    const struct child_base *at = child_bases_get(sf->bases, &len);
+
+    while (sf->next_base < len && at[sf->next_base].child < child)
+        sf->next_base++;
+    return sf->next_base < len && at[sf->next_base].child == child
+               ? &at[sf->next_base].base
+               : NULL;
+}
+
 static void fetch_large(struct seq_fetch *sf)
 {
+    uint64_t k = sf->large.at[0].begin;
     struct blob_fetch_config cfg = {
         .transfers = sf->cfg.transfers,
-        .partial = children_partial(sf->cfg.children, sf->large.at[0].begin),
+        .partial = children_partial(sf->cfg.children, k),
         .sources = sf->cfg.sources,
         .is_searching = sf->is_searching,
         .done = on_child_done,
@@ -394,8 +421,8 @@ static void fetch_large(struct seq_fetch *sf)
     };
     enum err e;
 
-    children_hash(sf->cfg.children, sf->large.at[0].begin, &cfg.hash);
-    e = blob_fetch_start(&cfg, &sf->child);
+    children_hash(sf->cfg.children, k, &cfg.hash);
+    e = child_fetch_start(&cfg, find_base(sf, k), &sf->child);
     if (e != ERR_OK)
         finish_fetch(sf, e, NULL);
 }
@@ -410,9 +437,20 @@ static void fetch_next(struct seq_fetch *sf)
         fetch_large(sf);
 }
 
+static void match_bases(struct seq_fetch *sf)
+{
+    sf->stage = SEQ_MATCHING;
+    child_bases_match(sf->bases);
+}
+
 static void on_wake(struct defer *d)
 {
-    fetch_next(LIST_ENTRY(d, struct seq_fetch, wake));
+    struct seq_fetch *sf = LIST_ENTRY(d, struct seq_fetch, wake);
+
+    if (sf->stage == SEQ_PATHS)
+        match_bases(sf);
+    else
+        fetch_next(sf);
 }
 
 /* ---- asking -------------------------------------------------------------*/
@@ -647,48 +685,95 @@ static const struct puts_ops seq_puts_ops = {
 
 /* ---- life ---------------------------------------------------------------*/
 
-/* Separate the children that are known to be large, since a part is held. */
-static enum err find_large(struct seq_fetch *sf, struct ranges *others)
+/* Separate the children that have a base, and those that are known to be large, since a part is
+ * held. */
+static enum err find_large(struct seq_fetch *sf)
 {
-    const struct ranges *missing = children_missing(sf->cfg.children);
-    enum err e = ranges_copy(others, missing);
+    size_t len;
+    const struct child_base *bases = child_bases_get(sf->bases, &len);
+    enum err e = ERR_OK;
 
-    for (size_t i = 0; e == ERR_OK && i < missing->len; i++)
-        for (uint64_t k = missing->at[i].begin;
-             e == ERR_OK && k < missing->at[i].end; k++) {
+    for (size_t i = 0; e == ERR_OK && i < len; i++)
+        e = ranges_add(&sf->large, bases[i].child, bases[i].child + 1);
+    for (size_t i = 0; e == ERR_OK && i < sf->others.len; i++)
+        for (uint64_t k = sf->others.at[i].begin;
+             e == ERR_OK && k < sf->others.at[i].end; k++) {
             struct blob *b = children_partial(sf->cfg.children, k);
 
             if (b != NULL && blob_size(b, NULL) > LARGE_CHILD)
                 e = ranges_add(&sf->large, k, k + 1);
         }
-    return e == ERR_OK ? ranges_subtract(others, &sf->large) : e;
+    return e == ERR_OK ? ranges_subtract(&sf->others, &sf->large) : e;
 }
 
-static enum err prepare_fetch(struct seq_fetch *sf)
+static void fetch_others(struct seq_fetch *sf)
 {
-    struct ranges others;
     struct fetch_config fc = {
         .transfers = sf->cfg.transfers,
         .sources = sf->cfg.sources,
-        .missing = &others,
+        .missing = &sf->others,
         .is_sequence = true,
         .hash = sf->cfg.root,
-        .is_searching = sf->cfg.is_searching,
+        .is_searching = sf->is_searching,
         .ops = &seq_fetch_ops,
         .arg = sf,
     };
-    enum err e;
+    enum err e = find_large(sf);
 
-    ranges_init(&others);
-    e = child_batches_new(sf->cfg.transfers->cfg.loop,
-                          sf->cfg.transfers->cfg.store, &seq_puts_ops, sf,
-                          &sf->batches);
-    if (e == ERR_OK)
-        e = find_large(sf, &others);
-    if (e == ERR_OK && !ranges_is_empty(&others))
+    sf->stage = SEQ_FETCHING;
+    if (e == ERR_OK && !ranges_is_empty(&sf->others))
         e = fetch_new(&fc, &sf->fetch);
-    ranges_clear(&others);
-    return e;
+    if (e != ERR_OK)
+        finish_fetch(sf, e, NULL);
+    else if (sf->fetch != NULL)
+        fetch_start(sf->fetch);
+    else
+        fetch_next(sf);
+}
+
+static void fetch_paths(struct seq_fetch *sf)
+{
+    enum err e = ranges_add(&sf->large, 0, 1);
+
+    sf->stage = SEQ_PATHS;
+    if (e == ERR_OK)
+        e = ranges_remove(&sf->others, 0, 1);
+    if (e == ERR_OK)
+        fetch_large(sf);
+    else
+        finish_fetch(sf, e, NULL);
+}
+
+static void on_bases(void *arg)
+{
+    struct seq_fetch *sf = arg;
+
+    if (sf->stage == SEQ_MATCHING || !child_bases_has_candidates(sf->bases))
+        fetch_others(sf);
+    else if (ranges_has(&sf->others, 0))
+        fetch_paths(sf);
+    else
+        match_bases(sf);
+}
+
+static enum err find_bases(struct seq_fetch *sf,
+                           const struct seq_fetch_config *cfg)
+{
+    uint64_t len;
+    struct store_successor successor = {
+        .hash = cfg->root,
+        .name = cfg->name,
+        .tag = cfg->tag,
+        .children = children_hashes(cfg->children, &len)};
+    struct child_bases_config bc = {.transfers = cfg->transfers,
+                                    .children = cfg->children,
+                                    .successor = &successor,
+                                    .hint = cfg->base,
+                                    .done = on_bases,
+                                    .arg = sf};
+
+    successor.children_len = (size_t)len;
+    return child_bases_start(&bc, &sf->bases);
 }
 
 enum err seq_fetch_start(const struct seq_fetch_config *cfg,
@@ -703,18 +788,17 @@ enum err seq_fetch_start(const struct seq_fetch_config *cfg,
     sf->is_searching = cfg->is_searching;
     sf->wake.fn = on_wake;
     list_init(&sf->needs);
-    ranges_init(&sf->large);
-    e = prepare_fetch(sf);
-    if (e != ERR_OK) {
-        seq_fetch_free(sf);
-        return e;
-    }
-    *out = sf;
-    if (sf->fetch != NULL)
-        fetch_start(sf->fetch);
+    e = child_batches_new(cfg->transfers->cfg.loop, cfg->transfers->cfg.store,
+                          &seq_puts_ops, sf, &sf->batches);
+    if (e == ERR_OK)
+        e = ranges_copy(&sf->others, children_missing(cfg->children));
+    if (e == ERR_OK)
+        e = find_bases(sf, cfg);
+    if (e == ERR_OK)
+        *out = sf;
     else
-        loop_defer(cfg->transfers->cfg.loop, &sf->wake);
-    return ERR_OK;
+        seq_fetch_free(sf);
+    return e;
 }
 
 void seq_fetch_free(struct seq_fetch *sf)
@@ -722,7 +806,8 @@ void seq_fetch_free(struct seq_fetch *sf)
     if (sf == NULL)
         return;
     fetch_free(sf->fetch);
-    blob_fetch_free(sf->child);
+    child_fetch_free(sf->child);
+    child_bases_free(sf->bases);
     LIST_FOREACH (it, tmp, &sf->needs) {
         struct need *n = LIST_ENTRY(it, struct need, node);
 
@@ -732,13 +817,14 @@ void seq_fetch_free(struct seq_fetch *sf)
     child_batches_free(sf->batches);
     loop_defer_cancel(&sf->wake);
     ranges_clear(&sf->large);
+    ranges_clear(&sf->others);
     free(sf);
 }
 
 void seq_fetch_source(struct seq_fetch *sf, size_t source, bool is_new)
 {
     if (sf->child != NULL)
-        blob_fetch_source(sf->child, source, is_new);
+        child_fetch_source(sf->child, source, is_new);
     else if (sf->fetch != NULL && is_new)
         fetch_source_added(sf->fetch);
     else if (sf->fetch != NULL)
@@ -749,16 +835,17 @@ void seq_fetch_searched(struct seq_fetch *sf)
 {
     sf->is_searching = false;
     if (sf->child != NULL)
-        blob_fetch_searched(sf->child);
+        child_fetch_searched(sf->child);
     else if (sf->fetch != NULL)
         fetch_searched(sf->fetch);
 }
 
 uint64_t seq_fetch_bytes(const struct seq_fetch *sf)
 {
-    struct blob_fetch_progress p = {0};
+    return sf->fetched + child_fetch_fetched(sf->child);
+}
 
-    if (sf->child != NULL)
-        blob_fetch_get_progress(sf->child, &p);
-    return sf->fetched + p.fetched;
+uint64_t seq_fetch_copied(const struct seq_fetch *sf)
+{
+    return sf->copied + child_fetch_copied(sf->child);
 }

@@ -162,7 +162,9 @@ static void on_children_done(enum err e, const struct errmsg *em, void *arg)
         return;
     }
     t->fetched += seq_fetch_bytes(t->seq_fetch);
-    t->held_before += seq_fetch_bytes(t->seq_fetch);
+    t->copied += seq_fetch_copied(t->seq_fetch);
+    t->held_before +=
+        seq_fetch_bytes(t->seq_fetch) + seq_fetch_copied(t->seq_fetch);
     seq_fetch_free(t->seq_fetch);
     t->seq_fetch = NULL;
     t->has_children = true;
@@ -179,6 +181,9 @@ static void fetch_children(struct transfer *t)
         .root = t->hash,
         .children = t->children,
         .sources = &t->sources,
+        .name = t->name,
+        .tag = t->tag,
+        .base = t->has_base ? &t->base : NULL,
         .is_searching = transfer_is_searching(t),
         .done = on_children_done,
         .arg = t,
@@ -432,6 +437,7 @@ static void fetch_root(struct transfer *t)
         .sources = &t->sources,
         .is_searching = transfer_is_searching(t),
         .is_cached = t->keep == TRANSFER_KEEP_CACHE,
+        .is_optional = t->is_base_optional,
         .ops = &base_ops,
         .arg = t,
     };

@@ -115,8 +115,9 @@ struct transfer_request {
     const struct range *first; /* bytes fetched before all others; copied */
     size_t first_len;          /* at most TRANSFER_MAX_FIRST; raw blobs only */
     const struct hash *base; /* an older version of the blob: what both share is
-                                copied from it (base_copy.h); or NULL; copied;
-                                raw blobs only */
+                                copied from it (base_copy.h); or NULL; copied.
+                                A collection also finds older ones by itself */
+    bool is_base_optional;   /* see base_copy_config.is_optional */
     /* Nodes that many others download from. They are not used for `spare_ms`, and afterwards only
      * if no other source has missing data. A waiting reader or a failed attempt lifts this
      * restriction. The array is copied. */

@@ -54,6 +54,8 @@ uint64_t transfer_copied(const struct transfer *t)
 
     if (t->base_copy != NULL)
         base_copy_get_progress(t->base_copy, &p);
+    if (t->seq_fetch != NULL)
+        p.copied += seq_fetch_copied(t->seq_fetch);
     return t->copied + p.copied;
 }
 
@@ -229,7 +231,7 @@ void transfer_refresh(struct transfer *t)
             t->size_known = true;
         }
     } else if (t->seq_fetch != NULL) {
-        now += seq_fetch_bytes(t->seq_fetch);
+        now += seq_fetch_bytes(t->seq_fetch) + seq_fetch_copied(t->seq_fetch);
     } else if (list_is_linked(&t->follow_node)) {
         now = held_by_owner(t);
     }

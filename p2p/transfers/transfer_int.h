@@ -117,6 +117,7 @@ struct transfer {
     struct sources sources;
     struct ranges first; /* bytes wanted before all others */
     bool has_base;
+    bool is_base_optional; /* see transfer_request */
     struct hash base;
     struct limit_own own;                   /* priority, speed limit */
     uint64_t deadline_ms;                   /* wall clock; 0: none */
@@ -257,6 +258,9 @@ struct seq_fetch_config {
     struct hash root;
     struct children *children; /* looked up; something is missing */
     struct sources *sources;
+    /* These identify older collections, whose files serve as bases; each may be NULL. */
+    const char *name, *tag;
+    const struct hash *base;
     bool is_searching; /* more may be found: seq_fetch_searched() */
     seq_fetch_done_fn *done;
     void *arg;
@@ -272,8 +276,9 @@ void seq_fetch_source(struct seq_fetch *sf, size_t source, bool is_new);
 /* The search for sources is over. */
 void seq_fetch_searched(struct seq_fetch *sf);
 
-/* Content bytes fetched so far. */
+/* Content bytes fetched so far, and copied from bases. */
 uint64_t seq_fetch_bytes(const struct seq_fetch *sf);
+uint64_t seq_fetch_copied(const struct seq_fetch *sf);
 
 /* Before or after the end. May be NULL. */
 void seq_fetch_free(struct seq_fetch *sf);

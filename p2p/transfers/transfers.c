@@ -466,8 +466,8 @@ static enum err fill_transfer(struct transfer *t,
 
     t->hash = rq->hash;
     t->is_sequence = rq->is_sequence;
-    t->has_base = rq->base != NULL && !rq->is_sequence &&
-                  !hash_equal(rq->base, &rq->hash);
+    t->has_base = rq->base != NULL && !hash_equal(rq->base, &rq->hash);
+    t->is_base_optional = rq->is_base_optional;
     if (t->has_base)
         t->base = *rq->base;
     t->keep = rq->keep;

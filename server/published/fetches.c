@@ -68,6 +68,25 @@ static size_t list_sources(struct node *n, const struct configuration *c,
     return len;
 }
 
+/* The newest other revision that this node holds; NULL if there is none. */
+static const struct hash *find_base(const struct node *n,
+                                    const struct configuration *c,
+                                    const struct config_revision *r)
+{
+    const struct config_holder *self = NULL;
+
+    for (size_t i = 0; i < c->holders_len; i++)
+        if (node_id_equal(&c->holders[i].node, &n->key.id))
+            self = &c->holders[i];
+    for (size_t i = 0; self != NULL && i < c->record.len; i++) {
+        const struct hash *h = &c->record.at[i].hash;
+
+        if (!hash_equal(h, &r->hash) && config_holding_has(&self->holding, h))
+            return h;
+    }
+    return NULL;
+}
+
 static enum err start_transfer(struct content_fetch *f, struct node *n,
                                const struct configuration *c,
                                const struct config_revision *r)
@@ -78,6 +97,7 @@ static enum err start_transfer(struct content_fetch *f, struct node *n,
                                   .sources = sources,
                                   .sources_len = list_sources(n, c, r, sources),
                                   .keep = TRANSFER_KEEP_CACHE,
+                                  .base = find_base(n, c, r),
                                   .has_priority = true,
                                   .priority = PRIORITY_HIGH,
                                   .deadline_ms =

@@ -30,7 +30,7 @@ ARROWS: dict[str, set[str]] = {
     "discovery": {*LOW, "dht"},
     "blobs": {*LOW, "formats", "limits", "store", "quic"},
     "gossip": {*LOW, "quic"},
-    "transfers": {*LOW, "limits", "store", "quic", "blobs"},
+    "transfers": {*LOW, "formats", "limits", "store", "quic", "blobs"},
     "peers/wire": {*LOW, "store", "quic"},
     "peers/membership": {*LOW, "quic", "peers/wire"},
     "peers": {*LOW, "store", "quic", "discovery", "peers/wire",

@@ -25,6 +25,7 @@
 #include "server/http/reply.h"
 #include "server/node/name_search.h"
 #include "server/origin/origin.h"
+#include "store/named/predecessors.h"
 #include "store/store.h"
 #include "transfers/transfer_import.h"
 #include "transfers/transfers.h"
@@ -209,17 +210,31 @@ static void on_base(enum err e, const struct hash *base, bool is_local,
     start_now(start);
 }
 
-/* An image is fetched against its nearest local version, unless the request names
- * a base. Only this node knows which versions it has. */
+static void on_older_blob(enum err e, const struct hash *hashes, size_t len,
+                          void *arg)
+{
+    struct transfer_start_job *start = arg;
+
+    if (job_is_open(&start->job))
+        start->request.is_base_optional = true;
+    on_base(e, len > 0 ? hashes : NULL, true, start);
+}
+
+/* Unless the request names a base, an image is fetched against its nearest local version, and a
+ * file against its predecessor. Only this node knows which versions it has. */
 static void choose_base(struct transfer_start_job *start)
 {
     struct catalogue *images = start->job.daemon->images;
-    const struct image *im = NULL;
+    const struct transfer_request *rq = &start->request;
+    const struct image *im = catalogue_find_hash(images, &rq->hash);
+    struct store_successor file = {
+        .hash = rq->hash, .name = rq->name, .tag = rq->tag};
 
-    if (start->request.base == NULL && !start->request.is_sequence)
-        im = catalogue_find_hash(images, &start->request.hash);
-    if (im == NULL)
+    if (rq->base != NULL || rq->is_sequence)
         start_now(start);
+    else if (im == NULL)
+        store_find_older_blob(start->job.node->store, &file, on_older_blob,
+                              start);
     else
         catalogue_find_base(images, start->job.node->store, &im->hash, im,
                             on_base, start);
@@ -640,6 +655,19 @@ static void read_base(struct json_in *in, const char *hash,
     out->request.base = &out->base;
 }
 
+static void read_name(struct json_in *in, const char *name,
+                      struct transfer_start_job *out)
+{
+    if (name == NULL || in->failed)
+        return;
+    if (!store_name_is_valid(name, strlen(name)))
+        json_in_refuse(in, "name",
+                       "the value must be a file name of 1 to %d bytes",
+                       STORE_NAME_MAX);
+    snprintf(out->name, sizeof out->name, "%s", name);
+    out->request.name = out->name;
+}
+
 void read_transfer_options(struct json_in *in, struct transfer_request *out,
                            uint64_t *deadline_ms)
 {
@@ -664,6 +692,7 @@ static void read_start(struct json_in *in, struct transfer_start_job *out)
     json_t *peers = json_in_array(in, "peers");
     const char *format = json_in_text(in, "format");
     const char *base = json_in_text(in, "base");
+    const char *name = json_in_text(in, "name");
 
     read_transfer_options(in, rq, &out->deadline_ms);
     read_keep(in, json_in_text(in, "keep"), &rq->keep);
@@ -684,6 +713,7 @@ static void read_start(struct json_in *in, struct transfer_start_job *out)
         return;
     read_format(in, format, &rq->is_sequence);
     read_base(in, base, out);
+    read_name(in, name, out);
     read_peers(in, peers, out);
 }
 

@@ -3,6 +3,8 @@
  * afterwards everything works. */
 #include "../../unit/transfers/nodes.h"
 #include "fault.h"
+#include "formats/collection.h"
+#include "store/named/predecessors.h"
 
 #define SIZE 200000
 
@@ -95,6 +97,72 @@ TEST(transfer, with_a_base_too)
     node_open_tuned(&b, &world, 2, tune);
     while (one_round_with_base(n))
         n += 1 + n / 40;
+    CHECK(n > 50);
+    node_close(&a);
+    node_close(&b);
+    world_close(&world);
+}
+
+/* A collection with one file; `salt` makes its path unique. */
+static struct hash add_collection(const uint8_t *bytes, size_t len,
+                                  unsigned salt)
+{
+    struct manifest_entry entry = {.mode = MANIFEST_FILE_MODE};
+    struct hash child[2];
+    struct buf paths;
+    char path[32];
+
+    snprintf(path, sizeof path, "folder/%u", salt);
+    entry.path = slice_of_string(path);
+    entry.mtime = manifest_time_make(bytes[len / 2], 0);
+    buf_init(&paths, 4096);
+    CHECK_OK(collection_write(&paths, &entry, 1));
+    child[0] = node_add(&a, paths.ptr, paths.len);
+    child[1] = node_add(&a, bytes, len);
+    buf_clear(&paths);
+    return node_add(&a, child, sizeof child);
+}
+
+/* The same for a collection whose predecessor is at `b`. Returns false after the first round in which
+ * no allocation failed, and which must therefore have used the predecessor. */
+static bool one_round_with_predecessor(unsigned n)
+{
+    const size_t len = PREDECESSOR_MIN_BYTES + 50000;
+    struct node_addr from = a.at;
+    struct transfer_info *info = calloc(1, sizeof *info);
+    uint8_t *bytes = make_bytes(len, n);
+    struct transfer_request rq = {.hash = add_collection(bytes, len, n),
+                                  .is_sequence = true,
+                                  .keep = TRANSFER_KEEP_COLLECTION,
+                                  .sources = &from,
+                                  .sources_len = 1};
+    uint64_t id;
+    bool was_hit;
+
+    CHECK_OK(transfer_start(b.transfers, &rq, NULL, NULL, &id));
+    RUN_UNTIL(world.loop, node_has_ended(&b, id, info));
+    bytes[len / 2] ^= 1;
+    rq.hash = add_collection(bytes, len, n);
+    fault_alloc_fail_at(n);
+    if (transfer_start(b.transfers, &rq, NULL, NULL, &id) == ERR_OK)
+        RUN_UNTIL(world.loop, node_has_ended(&b, id, info));
+    was_hit = fault_alloc_stop();
+    CHECK(was_hit || info->bytes_copied > len / 2);
+    free(info);
+    free(bytes);
+    node_fetch(&b, &rq.hash, true, &a);
+    return was_hit;
+}
+
+TEST(transfer, with_a_predecessor_in_a_collection_too)
+{
+    unsigned n = 1;
+
+    world_open(&world);
+    node_open_tuned(&a, &world, 1, tune);
+    node_open_tuned(&b, &world, 2, tune);
+    while (one_round_with_predecessor(n))
+        n += 1 + n / 20;
     CHECK(n > 50);
     node_close(&a);
     node_close(&b);

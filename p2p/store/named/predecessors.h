@@ -1,0 +1,35 @@
+/* Finds older versions of a blob or collection that is about to be fetched. The results are guesses
+ * from names and shared files. They serve only as bases, from which a transfer copies verified data.
+ *
+ * Thread: the loop. Callbacks run there, once, and inside the call only if memory runs out. */
+#pragma once
+
+#include <stddef.h>
+
+#include "crypto/hash.h"
+#include "store/named/named.h"
+
+/* A smaller blob is not worth the round trips of a comparison. */
+#define PREDECESSOR_MIN_BYTES (256u << 10)
+#define PREDECESSORS_MAX 4
+
+/* The new version. Its names are `name`, its file names in the store, and the names under which
+ * other members offer it (store_set_seen()). The struct and its content are copied. */
+struct store_successor {
+    struct hash hash;
+    const char *name;            /* may be NULL */
+    const char *tag;             /* that it will get; may be NULL */
+    const struct hash *children; /* of a collection */
+    size_t children_len;
+};
+
+/* Find the newest complete blob above PREDECESSOR_MIN_BYTES that has one of the names or the tag.
+ * The result is empty if there is none, or if the new version is complete already. */
+void store_find_older_blob(struct store *s, const struct store_successor *of,
+                           store_hashes_fn *done, void *arg);
+
+/* Find at most PREDECESSORS_MAX collections with a file above PREDECESSOR_MIN_BYTES. Those with one
+ * of the names or the tag come first, then those that share more children, then the newer ones. */
+void store_find_older_collections(struct store *s,
+                                  const struct store_successor *of,
+                                  store_hashes_fn *done, void *arg);
