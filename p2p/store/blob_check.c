@@ -88,6 +88,23 @@ bool blob_is_checked(struct blob *b, uint64_t begin, uint64_t end)
     return is_checked;
 }
 
+/* Only the ctime is taken over, so a concurrent write is still noticed by its mtime. The file is held
+ * open meanwhile, because freeing the blocks of a duplicate would take long under the lock. */
+void blob_unlink_alias(struct blob *b, const char *path)
+{
+    int fd = open(path, O_RDONLY | O_CLOEXEC);
+    struct snapshot now;
+
+    pthread_mutex_lock(&b->lock);
+    notice_change(b);
+    (void)unlink(path);
+    snapshot_take(b->read_fd, &now);
+    b->snapshot.ctime = now.ctime;
+    pthread_mutex_unlock(&b->lock);
+    if (fd >= 0)
+        close(fd);
+}
+
 /* ---- scanning -----------------------------------------------------------------*/
 
 /* After the end of a file that was cut short there are zeros. */

@@ -211,6 +211,10 @@ void small_announce(struct store *s, const struct small *sm);
 /* All zeros when there is no such file. */
 void snapshot_take(int fd, struct snapshot *out);
 
+/* Delete `path`, which may be another link to the data file. The checked groups stay checked. Not
+ * on the loop. */
+void blob_unlink_alias(struct blob *b, const char *path);
+
 /* Read the groups first .. first + n and find the valid ones; holes, and the rest of a
  * short file, count as zeros. Any thread. */
 ERR_RESULT enum err blob_scan(struct blob *b, uint64_t first, uint64_t n,

@@ -2,7 +2,9 @@
 #include "store/staging.h"
 
 #include <stdlib.h>
+#include <unistd.h>
 
+#include "store/blob_int.h"
 #include "store/store_int.h"
 
 struct staging_job {
@@ -15,6 +17,14 @@ struct staging_job {
 void staging_count(struct store *s, int64_t bytes)
 {
     atomic_fetch_add(&s->adding, (long long)bytes);
+}
+
+void staging_unlink(struct blob *b, const char *path)
+{
+    if (b != NULL)
+        blob_unlink_alias(b, path);
+    else
+        (void)unlink(path);
 }
 
 static enum err run_staging_step(struct job *j)

@@ -29,6 +29,11 @@ ERR_RESULT enum err store_add_resume(struct store *s, const char *path,
  * may continue. Errors as of store_add_write(), including earlier ones. */
 ERR_RESULT enum err store_add_save(struct store_add *a, uint64_t *len_out);
 
+/* Delete the staged file `path` after its add has succeeded. `b` is the resulting blob, or NULL if
+ * that is not open. A plain unlink() would change the ctime of the blob's file, and the blob would
+ * then be hashed again before it is sent. */
+void staging_unlink(struct blob *b, const char *path);
+
 /* [any] Count `bytes` of a staged file without an add against the quota. A negative number
  * releases them. */
 void staging_count(struct store *s, int64_t bytes);

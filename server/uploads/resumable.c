@@ -307,13 +307,17 @@ static enum err record_outcome(void *arg)
     struct upload_request *r = arg;
     struct resumable *u = r->upload;
     enum err e = r->store_err;
+    char path[PATH_MAX];
 
+    upload_file_path(u->table->dir, u->spec.id, ".data", path);
     if (e == ERR_MISMATCH)
         remove_files(u);
     if (e == ERR_OK && write_record(u, &r->state) == ERR_OK)
-        remove_file(u, ".data");
+        staging_unlink(r->stored, path);
     if (e != ERR_OK)
         count_file(u);
+    blob_unref(r->stored);
+    r->stored = NULL;
     return e;
 }
 
@@ -379,6 +383,8 @@ static void on_stored(enum err e, const struct store_added *added, void *arg)
     r->store_err = e;
     r->state.hash = added->hash;
     r->state.is_stored = e == ERR_OK;
+    if (e == ERR_OK && !all->is_closed)
+        r->stored = store_peek(all->store, &added->hash);
     if (e == ERR_MISMATCH)
         forget_upload(u);
     if (!all->is_closed && staging_run(all->store, record_outcome,

@@ -106,8 +106,9 @@ struct upload_request {
     void *arg;
     struct upload_state state; /* when `done` runs */
 
-    struct list queued; /* private, as is the next field */
+    struct list queued; /* private, as are the next fields */
     enum err store_err;
+    struct blob *stored;
 };
 
 /* Queue the request, which is borrowed until its `done` runs. */

@@ -2,6 +2,7 @@
 #include "fixture.h"
 
 #include "crypto/tree.h"
+#include "store/staging.h"
 
 #include <semaphore.h>
 #include <sys/stat.h>
@@ -279,6 +280,35 @@ TEST(add, a_blob_just_added_is_checked_and_files_are_private)
     CHECK_OK(blob_check(b, 0, 62));
     CHECK(blob_is_checked(b, 0, 62));
     blob_unref(b);
+    fixture_close(&f);
+}
+
+TEST(add, a_staged_blob_is_not_hashed_again_after_its_file_is_unlinked)
+{
+    struct fixture f;
+    struct store_add *add;
+    struct answer a = {0};
+    struct blob *b;
+    uint8_t *bytes = make_bytes(1000003, 3);
+    char path[700];
+
+    fixture_open(&f);
+    snprintf(path, sizeof path, "%s/staged", f.dir);
+    CHECK_OK(store_add_resume(f.store, path, 0, &add));
+    CHECK_OK(store_add_write(add, bytes, 1000003));
+    store_add_finish(add, NULL, NULL, got_added, &a);
+    wait_for(&f, &a);
+    CHECK_OK(get_blob(&f, &a.added.hash, &b));
+    /* The ctime has the resolution of the kernel's tick. */
+    usleep(20000);
+    staging_unlink(b, path);
+    CHECK(access(path, F_OK) != 0);
+    CHECK(blob_is_checked(b, 0, 62));
+    blob_path(&f, &a.added.hash, ".data", path);
+    CHECK(truncate(path, 1000) == 0);
+    CHECK(!blob_is_checked(b, 0, 62));
+    blob_unref(b);
+    free(bytes);
     fixture_close(&f);
 }
 
