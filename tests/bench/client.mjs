@@ -13,11 +13,11 @@ const execute = promisify(execFile);
 
 /** Starts a node with a Unix `socket`. The options are those of Firnd.start(). `firn(...args)` runs
  * the client beside the node, in the folder `cwd`, and returns { seconds, out }. `stored()` returns
- * the bytes by which the data directory has grown. */
-export async function startService(scope, { args = [], ns, cwd, ...options } = {}) {
+ * the bytes by which the data directory has grown. With `isTcpOnly` the node does not open the socket. */
+export async function startService(scope, { args = [], ns, cwd, isTcpOnly, ...options } = {}) {
   const socket = join(tempDir(scope, '/tmp'), 'firn.sock');
   const http = ns ? `unix:${socket}` : undefined;
-  const listen = ns ? [] : [`--http.listen=127.0.0.1:0,unix:${socket}`];
+  const listen = ns || isTcpOnly ? [] : [`--http.listen=127.0.0.1:0,unix:${socket}`];
   const node = await Firnd.start(scope, { ...options, ns, http, args: [...listen, ...args] });
   const empty = allocatedBytes(node.dir);
   return {

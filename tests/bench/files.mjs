@@ -33,6 +33,8 @@ function writeSparse(path) {
 
 const cases = (size) => [
   { name: `one file of ${size / MB} MB`, write: (path) => writeRandom(path, size), flags: [] },
+  { name: 'the same file over TCP, without a Unix socket', write: (path) => writeRandom(path, size), flags: [],
+    isTcpOnly: true },
   { name: '20,000 files of 300 B to 40 kB', write: writeFolder, flags: [] },
   { name: 'a sparse file of 4 GiB with 400 MiB of data', write: writeSparse, flags: ['--sparse'] },
 ];
@@ -50,8 +52,9 @@ function checked(outer, source, copy) {
 
 /** The host takes free memory back after two seconds. Like rsync, each command therefore starts
  * directly after warmMemory(), which is not timed. */
-async function sendAndGet(scope, source, cwd) {
-  const [sender, receiver] = [await startService(scope), await startService(scope, { cwd })];
+async function sendAndGet(scope, source, cwd, isTcpOnly) {
+  const sender = await startService(scope, { isTcpOnly });
+  const receiver = await startService(scope, { cwd, isTcpOnly });
   await warmMemory();
   const sent = await sender.firn('send', '--json', source);
   await warmMemory();
@@ -64,11 +67,11 @@ export function compareFiles(o) {
     const rsync = await startRsync(outer);
     const source = join(o.dir, 'source');
     const rows = [];
-    for (const { name, write, flags } of cases(o.size).filter((c) => c.name.includes(o.path))) {
+    for (const { name, write, flags, isTcpOnly } of cases(o.size).filter((c) => c.name.includes(o.path))) {
       write(source);
       const results = await inTurn(o.pairs, {
         rsync: () => checked(outer, source, (dir) => rsync(source, dir, flags)),
-        Firn: () => checked(outer, source, (dir, scope) => sendAndGet(scope, source, dir)),
+        Firn: () => checked(outer, source, (dir, scope) => sendAndGet(scope, source, dir, isTcpOnly)),
       });
       const firn = ['seconds', 'get'].map((key) => results.Firn.map((result) => result[key]));
       rows.push([name, spread(results.rsync), ...firn.map((times) => spread(times)),
