@@ -104,8 +104,10 @@ TEST(predecessors, a_file_gets_the_newest_large_blob_of_its_name_or_tag)
 TEST(predecessors, collections_rank_by_name_then_shared_files_then_age)
 {
     struct hash large[4], shared, small, want[4];
-    struct store_successor of = {
-        .hash.b = {1}, .name = "photos", .children = &shared, .children_len = 1};
+    struct store_successor of = {.hash.b = {1},
+                                 .name = "photos",
+                                 .children = &shared,
+                                 .children_len = 1};
 
     fixture_open(&f);
     shared = add_made(&f, 100, 10);
