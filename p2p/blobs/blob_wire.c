@@ -69,7 +69,7 @@ static enum err read_body(struct cursor *c, uint8_t kind, struct request *r)
 static enum err read_encoded(struct cursor *c, struct request *r)
 {
     enum err e = encoding_read(c, &r->encoding);
-    uint8_t kind;
+    uint8_t kind, chain;
 
     r->is_encoded = true;
     if (e != ERR_OK)
@@ -77,7 +77,9 @@ static enum err read_encoded(struct cursor *c, struct request *r)
     if (!cursor_u8(c, &kind) ||
         (kind != REQUEST_GET && kind != REQUEST_GET_MANY))
         return ERR_PARSE;
-    return read_body(c, kind, r);
+    e = read_body(c, kind, r);
+    r->encoding.wants_chain = cursor_u8(c, &chain) && chain == WANTS_CHAIN;
+    return e;
 }
 
 enum err request_read(const uint8_t *bytes, size_t len, struct request *out)

@@ -36,6 +36,8 @@
 
 #define COMPRESSORS_TRIM_MS 2000 /* unused compressors are freed this often */
 
+#define CHAINS_MAX 4 /* responses that keep a compressor with its history */
+
 #define ZERO_MAP_MAX_RANGES 8192 /* runs of zeros that a source reports */
 
 /* Answers with parts of hash trees or block lists at once; each needs up to 1 MiB. */

@@ -20,6 +20,9 @@ static const int LEVELS[] = {0, 1, 3, 6, 9};
  * unless the link has carried this many bytes per second meanwhile. */
 #define PROMISING_LINK (40u << 20)
 
+/* Data that shrinks so much starves even a slow link. Few links would carry it faster plain. */
+#define HIGH_RATIO 6
+
 #define RANDOM_FIRST (8u << 20) /* bytes before the first attempt */
 #define RANDOM_PAUSE (64u << 20)
 #define SAMPLE_BYTES 32 /* are counted of every SAMPLE_STRIDE */
@@ -80,7 +83,9 @@ static void decide(struct compression *c, uint64_t now_ns)
     bool has_reserve = s->unsent >= RESERVE_BYTES;
     bool is_contended = s->link.ns > 2 * s->cpu_ns;
     bool is_useless =
-        is_held_up || (is_starved && (!is_contended || link > PROMISING_LINK));
+        s->in < HIGH_RATIO * s->out &&
+        (is_held_up ||
+         (is_starved && (!is_contended || link > PROMISING_LINK)));
 
     if (c->step <= 1)
         c->speed = per_second(s->in, is_contended ? 2 * s->cpu_ns : s->link.ns);

@@ -761,6 +761,8 @@ static enum err send_request(struct getter *g, const struct getter_config *cfg)
         e = send_encoding(g, *cfg->encoding);
     if (e == ERR_OK)
         e = send_bytes(g, cfg->request);
+    if (e == ERR_OK && g->is_encoded && cfg->encoding->wants_chain)
+        e = stream_send_copy(g->stream, &(uint8_t){WANTS_CHAIN}, 1);
     if (e == ERR_OK)
         stream_finish(g->stream);
     return e;

@@ -1,10 +1,11 @@
 /* Items come from two places: the stream, where they can be cut anywhere, and the
- * content of an ITEM_ZSTD, where they are complete. The content is processed before
+ * content of a compressed item, where they are complete. The content is processed before
  * the stream continues. */
 #include "blobs/item_reader.h"
 
 #include <string.h>
 #include <zstd.h>
+#include <zstd_errors.h>
 
 #include "blobs/blob_wire.h"
 #include "blobs/omission.h"
@@ -19,14 +20,15 @@ void item_reader_init(struct item_reader *d, struct receiver *r,
     *d = (struct item_reader){
         .receiver = r, .omission = omission, .may_have_map = true};
     buf_init(&d->body, ITEM_MAX);
-    buf_init(&d->content, ITEM_MAX);
+    buf_init(&d->content, ITEM_MAX + 1);
     buf_init(&d->subtree, ITEM_MAX);
 }
 
 void item_reader_clear(struct item_reader *d)
 {
     ZSTD_freeDCtx(d->zstd);
-    d->zstd = NULL;
+    ZSTD_freeDCtx(d->chain);
+    d->zstd = d->chain = NULL;
     buf_clear(&d->body);
     buf_clear(&d->content);
     buf_clear(&d->subtree);
@@ -180,6 +182,51 @@ static enum err decompress(struct item_reader *d, struct cursor *body)
     return ERR_OK;
 }
 
+static enum err begin_chain(struct item_reader *d)
+{
+    if (d->chain == NULL)
+        d->chain = ZSTD_createDCtx();
+    if (d->chain == NULL ||
+        ZSTD_isError(ZSTD_DCtx_reset(d->chain, ZSTD_reset_session_only)) ||
+        ZSTD_isError(ZSTD_DCtx_setParameter(d->chain, ZSTD_d_windowLogMax,
+                                            CHAIN_WINDOW_LOG)))
+        return ERR_NOMEM;
+    return ERR_OK;
+}
+
+/* The frame never ends, and its window is limited. The spare byte of the output shows that the
+ * decoder has no further content. */
+static enum err decompress_chained(struct item_reader *d, struct cursor *body)
+{
+    ZSTD_outBuffer out;
+    ZSTD_inBuffer in;
+    bool begins;
+    size_t rc;
+
+    if (!cursor_bool(body, &begins) || (!begins && d->chain == NULL))
+        return ERR_PROTO;
+    d->content.len = d->content_at = 0;
+    if ((begins && begin_chain(d) != ERR_OK) ||
+        buf_reserve(&d->content, ITEM_MAX + 1) != ERR_OK)
+        return ERR_NOMEM;
+    in = (ZSTD_inBuffer){body->ptr, cursor_left(body), 0};
+    out = (ZSTD_outBuffer){d->content.ptr, ITEM_MAX + 1, 0};
+    rc = ZSTD_decompressStream(d->chain, &out, &in);
+    if (ZSTD_getErrorCode(rc) == ZSTD_error_memory_allocation)
+        return ERR_NOMEM;
+    if (ZSTD_isError(rc) || rc == 0 || in.pos < in.size || out.pos > ITEM_MAX ||
+        out.pos <= in.size)
+        return ERR_PROTO;
+    d->content.len = out.pos;
+    d->saved += out.pos - in.size;
+    return ERR_OK;
+}
+
+static bool is_compressed(enum item_kind kind)
+{
+    return kind == ITEM_ZSTD || kind == ITEM_CHAINED;
+}
+
 static enum err take_map(struct item_reader *d, struct cursor *body)
 {
     enum err e = range_spec_read(body, &d->map);
@@ -194,7 +241,7 @@ static bool is_in_order(struct item_reader *d, enum item_kind kind)
     bool is_allowed = (kind != ITEM_ZERO_MAP || d->may_have_map) &&
                       (kind != ITEM_SPACE || !d->has_space);
 
-    if (kind != ITEM_ZSTD) {
+    if (!is_compressed(kind)) {
         d->may_have_map = false;
         d->has_space = kind == ITEM_SPACE;
     }
@@ -215,6 +262,8 @@ static enum err take_item(struct item_reader *d, enum item_kind kind,
         return take_subtree(d, &body);
     case ITEM_ZSTD:
         return decompress(d, &body);
+    case ITEM_CHAINED:
+        return decompress_chained(d, &body);
     case ITEM_SPACE:
         return cursor_u64le(&body, &d->receiver->space) ? ERR_OK : ERR_PROTO;
     default:
@@ -248,7 +297,7 @@ static enum err read_content(struct item_reader *d)
         d->content_at += len;
         d->content_left -= len;
     } else if (left < ITEM_HEAD || !item_head_read(at, &kind, &len) ||
-               len > left - ITEM_HEAD || kind == ITEM_ZSTD ||
+               len > left - ITEM_HEAD || is_compressed(kind) ||
                !is_in_order(d, kind)) {
         return ERR_PROTO;
     } else if (kind == ITEM_PLAIN) {
@@ -259,7 +308,7 @@ static enum err read_content(struct item_reader *d)
 
         d->content_at += ITEM_HEAD + len;
         e = take_item(d, kind, at + ITEM_HEAD, len);
-        d->has_frame = kind == ITEM_SUBTREE &&
+        d->has_frame = d->kind == ITEM_ZSTD && kind == ITEM_SUBTREE &&
                        ITEM_HEAD + len == d->content.len &&
                        is_reusable(d->receiver, receipts);
     }

@@ -7,7 +7,8 @@
  *
  *     item_reader_begin_turn -> item_reader_feed ... -> (the receipts are handled)
  *
- * The reader allocates up to three buffers of ITEM_MAX bytes, each when it is needed.
+ * The reader allocates up to three buffers of ITEM_MAX bytes and the window of a chain, each
+ * when it is needed.
  *
  * Thread: that of the receiver. */
 #pragma once
@@ -33,16 +34,17 @@ struct item_reader {
     size_t left;         /* bytes of its body that have not arrived */
     struct buf body;     /* its bytes so far, if they arrive in pieces */
     struct ZSTD_DCtx_s *zstd;
-    struct buf content;  /* of the latest ITEM_ZSTD */
-    size_t content_at;   /* the bytes before this offset are processed */
-    size_t content_left; /* bytes of an ITEM_PLAIN at that offset */
-    struct buf subtree;  /* the blocks of an ITEM_SUBTREE, put together */
-    bool is_hashing;     /* an ITEM_ZERO is being verified */
-    uint64_t hashed;     /* groups of that item so far */
-    uint64_t work;       /* bytes of content in this turn */
-    uint64_t saved;      /* by compression, and not yet in a receipt */
-    bool may_have_map;   /* ITEM_ZERO_MAP is allowed only as the first item */
-    bool has_space;      /* the latest item was ITEM_SPACE */
+    struct ZSTD_DCtx_s *chain; /* NULL: no ITEM_CHAINED has come */
+    struct buf content;        /* of the latest ITEM_ZSTD or ITEM_CHAINED */
+    size_t content_at;         /* the bytes before this offset are processed */
+    size_t content_left;       /* bytes of an ITEM_PLAIN at that offset */
+    struct buf subtree;        /* the blocks of an ITEM_SUBTREE, put together */
+    bool is_hashing;           /* an ITEM_ZERO is being verified */
+    uint64_t hashed;           /* groups of that item so far */
+    uint64_t work;             /* bytes of content in this turn */
+    uint64_t saved;            /* by compression, and not yet in a receipt */
+    bool may_have_map; /* ITEM_ZERO_MAP is allowed only as the first item */
+    bool has_space;    /* the latest item was ITEM_SPACE */
     /* Results for the owner, which may reset them between two turns. */
     bool has_map;
     struct ranges map; /* the groups of ITEM_ZERO_MAP */

@@ -24,13 +24,18 @@ enum compression_mode { COMPRESSION_AUTO, COMPRESSION_ON, COMPRESSION_OFF };
  * the stream, so back-pressure does not limit them. */
 #define OMITTED_MAX_BLOCKS (1u << 17)
 
+#define WANTS_CHAIN 1
+
 /* The options that precede a Get or a GetMany whose response is to be encoded.
  *
  *     10, u8 compression, u8 wants_zeros, u8 frame_groups, varint limit,
- *     RangeSpec omitted */
+ *     RangeSpec omitted
+ *
+ * `wants_chain` is the byte WANTS_CHAIN after the Get or GetMany, where version 0.3.0 ignores it. */
 struct encoding {
     enum compression_mode compression;
     bool wants_zeros;      /* the response begins with ITEM_ZERO_MAP */
+    bool wants_chain;      /* the response may have ITEM_CHAINED */
     unsigned frame_groups; /* 1 to SUBTREE_MAX_GROUPS: the content of a frame */
     uint64_t
         limit; /* the requester's speed limit in bytes per second; 0: none */
@@ -55,8 +60,13 @@ enum item_kind {
     ITEM_ZSTD, /* one Zstandard frame that contains whole items of other kinds */
     ITEM_SPACE,    /* u64 LE: the disk space that the next blob needs */
     ITEM_ZERO_MAP, /* RangeSpec: the groups of the root that are probably zeros */
+    /* Like ITEM_ZSTD, but it can refer to the content of earlier items of this kind: u8 1 if it
+     * begins a Zstandard frame or else 0, then the next complete blocks of that frame. */
+    ITEM_CHAINED,
     ITEM_KINDS
 };
+
+#define CHAIN_WINDOW_LOG 21 /* 2 MiB */
 
 /* Two bits for each block of a group, the first block in the lowest bits. */
 enum block_kind { BLOCK_SENT, BLOCK_ZERO, BLOCK_OMITTED };

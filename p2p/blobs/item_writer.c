@@ -19,6 +19,7 @@
     (64u << 10)                /* of a frame that looks random and is tried */
 #define IDLE_BYTES (16u << 10) /* with less on its way, a link counts as idle */
 #define FRAMES_PER_S 2         /* at least, under a speed limit */
+#define LEAST_CHAINED (32u << 10) /* of a frame that opens a chain */
 #define NO_PLAIN SIZE_MAX
 
 enum writer_state { WRITER_OPEN, WRITER_COMPRESSING, WRITER_SENDING };
@@ -50,6 +51,8 @@ struct item_writer {
 
     /* Its compression. */
     int level;
+    struct compressor *chain; /* of this response, or NULL */
+    bool is_chained;
     bool has_key;
     struct frame_key key;
     uint8_t *item; /* the result; or NULL */
@@ -292,8 +295,12 @@ static void run_compression(struct work *work)
     struct item_writer *w = (struct item_writer *)work;
     uint64_t start_ns = clock_thread_cpu_ns();
 
-    w->item = compressors_run(w->cfg.compressors, w->pieces, w->len, w->level,
-                              &w->item_len);
+    if (w->is_chained)
+        w->item = compressor_run_chained(w->chain, w->pieces, w->len, w->level,
+                                         &w->item_len);
+    else
+        w->item = compressors_run(w->cfg.compressors, w->pieces, w->len,
+                                  w->level, &w->item_len);
     w->cpu_ns = clock_thread_cpu_ns() - start_ns;
 }
 
@@ -324,6 +331,7 @@ static enum err take_compressed(struct item_writer *w)
 static void free_writer(struct item_writer *w)
 {
     drop_pieces(w);
+    compressors_close_chain(w->cfg.compressors, w->chain);
     buf_clear(&w->copies);
     free(w->pieces);
     free(w->loans);
@@ -349,6 +357,17 @@ static void compression_done(struct work *work)
     w->cfg.wake(w->cfg.arg);
 }
 
+static bool may_chain(struct item_writer *w, const struct frame_key *key)
+{
+    if (!w->cfg.encoding->wants_chain ||
+        (key != NULL &&
+         frame_cache_wants(w->cfg.cache, &key->hash, peer_of(w))))
+        return false;
+    if (w->chain == NULL && w->bytes >= LEAST_CHAINED)
+        w->chain = compressors_open_chain(w->cfg.compressors);
+    return w->chain != NULL;
+}
+
 void item_writer_close(struct item_writer *w, const struct frame_key *key)
 {
     struct link_sample link;
@@ -366,7 +385,8 @@ void item_writer_close(struct item_writer *w, const struct frame_key *key)
         compression_note_skipped(w->cfg.compression, w->bytes);
         return;
     }
-    w->has_key = key != NULL;
+    w->is_chained = may_chain(w, key);
+    w->has_key = key != NULL && !w->is_chained;
     if (key != NULL)
         w->key = *key;
     w->state = WRITER_COMPRESSING;

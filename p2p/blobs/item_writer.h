@@ -1,8 +1,9 @@
 /* Writes the items of an encoded response (item_wire.h) to a stream.
  *
  * Items are collected in a frame, which refers to the bytes of mapped blobs instead of
- * copying them. A closed frame is either compressed on a worker into one ITEM_ZSTD, or
- * its pieces are lent to the stream as they are.
+ * copying them. A closed frame is either compressed on a worker into one item, or
+ * its pieces are lent to the stream as they are. That item is an ITEM_CHAINED, which compresses
+ * better, unless another peer could reuse an ITEM_ZSTD.
  *
  *     open: item_writer_add...  --close-->  [compressing]  -->  sending  -->  open
  *

@@ -61,6 +61,7 @@ void fetch_choose_encoding(struct fetch *f, struct fetch_request *rq,
         .compression = f->cfg.transfers->cfg.compression,
         .wants_zeros = !f->cfg.is_sequence && !rq->is_read &&
                        !f->watch[rq->source].has_zero_map,
+        .wants_chain = !rq->is_read,
         .frame_groups = choose_frame_groups(f, rq),
     };
     if (f->cfg.ops->omit != NULL && !rq->is_zeros && !rq->has_omission)

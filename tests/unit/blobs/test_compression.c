@@ -8,11 +8,11 @@
 
 #define FRAME (1 << 20)
 #define QUEUE 4e6 /* bytes in front of the link, at most */
-#define RATIO 3
 
 struct model {
     struct compression c;
     double link;       /* bytes per second */
+    unsigned ratio;    /* of the data */
     double contention; /* elapsed time divided by CPU time */
     uint64_t limit;
     bool is_receiver_slow; /* `link` is the receiver's speed */
@@ -22,7 +22,7 @@ struct model {
 
 static struct model model_of(double link)
 {
-    struct model m = {.link = link, .contention = 1, .now = 1};
+    struct model m = {.link = link, .ratio = 3, .contention = 1, .now = 1};
 
     compression_init(&m.c);
     return m;
@@ -50,7 +50,7 @@ static void send_frame(struct model *m)
     struct link_sample wait =
         elapse(m, m->queued > QUEUE ? (m->queued - QUEUE) / m->link : 0);
     struct frame_sample f = {
-        .in = FRAME, .out = FRAME / RATIO, .limit = m->limit};
+        .in = FRAME, .out = FRAME / m->ratio, .limit = m->limit};
 
     m->frames[level]++;
     if (level == 0) {
@@ -80,6 +80,15 @@ TEST(compression, a_link_of_200_mbit_gets_high_levels_from_the_first_frame)
     send_frames(&m, 400);
     CHECK_EQ_U64(m.frames[0] + m.frames[1], 0);
     CHECK(m.frames[6] + m.frames[9] > 300);
+}
+
+TEST(compression, data_that_starves_a_slow_link_stays_compressed)
+{
+    struct model m = model_of(25e6);
+
+    m.ratio = 30;
+    send_frames(&m, 400);
+    CHECK_EQ_U64(m.frames[0], 0);
 }
 
 TEST(compression, a_link_of_1_gbit_stays_compressed)

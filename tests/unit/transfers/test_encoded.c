@@ -1,6 +1,7 @@
 /* The encoded stream between nodes: zeros, compression, and peers that send wrong items. */
 #include <zstd.h>
 
+#include "base/minmax.h"
 #include "blobs/frame_cache.h"
 #include "blobs/item_wire.h"
 #include "blobs/loan.h"
@@ -212,6 +213,22 @@ TEST(encoded, the_small_files_of_a_collection_are_compressed)
     close_nodes();
 }
 
+/* A repetition is further away than the length of a frame, and random data interrupts the chain. */
+TEST(encoded, a_frame_refers_to_earlier_frames_of_the_response)
+{
+    const size_t period = MIB + 5000, len = 20 * MIB;
+    uint8_t *text = make_text(len, 1), *random = make_bytes(2 * MIB, 2);
+
+    for (size_t at = period; at < len; at++)
+        text[at] = text[at - period];
+    memcpy(text + 2 * MIB, random, 2 * MIB);
+    open_nodes(COMPRESSION_ON, COMPRESSION_ON);
+    CHECK(copy(text, len)->bytes_wire < 10 * MIB);
+    free(random);
+    free(text);
+    close_nodes();
+}
+
 /* The second receiver makes the sender keep frames, which the third one then gets. */
 TEST(encoded, cached_frames_serve_a_further_node)
 {
@@ -369,4 +386,29 @@ TEST(encoded, a_decompression_bomb_costs_the_source_and_no_data)
     CHECK_EQ_U64(ZSTD_getFrameContentSize(bomb, len), MIB);
     check_rejected(ITEM_ZSTD, bomb, len, ERR_PROTO);
     free(zeros);
+}
+
+/* Send the beginning of a frame with `len` zeros as ITEM_CHAINED. */
+static void check_chain_rejected(bool begins, int window_log, size_t len)
+{
+    uint8_t *zeros = calloc(1, len), body[8192] = {begins};
+    ZSTD_outBuffer out = {body, sizeof body, 1};
+    ZSTD_inBuffer in = {zeros, len, 0};
+    ZSTD_CCtx *z = ZSTD_createCCtx();
+
+    CHECK(
+        !ZSTD_isError(ZSTD_CCtx_setParameter(z, ZSTD_c_windowLog, window_log)));
+    /* A valid item, whose wrong content would fail with another error. */
+    item_head_write(zeros, ITEM_PLAIN, min_u64(len, MIB) - ITEM_HEAD);
+    CHECK_EQ_U64(ZSTD_compressStream2(z, &out, &in, ZSTD_e_flush), 0);
+    check_rejected(ITEM_CHAINED, body, out.pos, ERR_PROTO);
+    ZSTD_freeCCtx(z);
+    free(zeros);
+}
+
+TEST(encoded, a_chain_has_a_beginning_a_bounded_window_and_bounded_items)
+{
+    check_chain_rejected(false, CHAIN_WINDOW_LOG, MIB);
+    check_chain_rejected(true, CHAIN_WINDOW_LOG + 1, MIB);
+    check_chain_rejected(true, CHAIN_WINDOW_LOG, 16 * MIB);
 }
