@@ -6,7 +6,7 @@ import { join } from 'node:path';
 
 import { peakBytes } from '../node/lib/proc.mjs';
 import { scoped, tempDir } from '../node/lib/scope.mjs';
-import { createLan, publish, startCluster } from './lan.mjs';
+import { counted, createLan, publish, startCluster } from './lan.mjs';
 import { startRsync } from './rsync.mjs';
 import { allocatedBytes, checkEqual, command, inside, inTurn, median, MB, MiB, spread, table }
   from './runs.mjs';
@@ -26,13 +26,6 @@ function nonZeroBytes(path) {
   }
   closeSync(fd);
   return bytes;
-}
-
-/** Runs `copy()`, which returns seconds, and counts the bytes on the link of `host`. */
-async function counted(host, copy) {
-  const before = await host.carried();
-  const seconds = await copy();
-  return { seconds, bytes: await host.carried() - before };
 }
 
 /** The node takes the previous version of an image as the base. Versions 2 and 3 therefore belong

@@ -35,6 +35,13 @@ export async function createLan(scope, count) {
   return hosts;
 }
 
+/** Runs `copy()`, which returns seconds, and counts the bytes on the link of `host`. */
+export async function counted(host, copy) {
+  const before = await host.carried();
+  const seconds = await copy();
+  return { seconds, bytes: await host.carried() - before };
+}
+
 /** Starts one cluster on the hosts, and waits until all nodes are linked. */
 export async function startCluster(scope, hosts) {
   const services = [];

@@ -7,6 +7,7 @@ import { parseArgs } from 'node:util';
 
 import { scoped, tempDir } from '../node/lib/scope.mjs';
 import { writeRandom } from '../node/lib/content.mjs';
+import { compareArchives } from './archives.mjs';
 import { compareBuffers } from './buffers.mjs';
 import { compareConfigChanges, measureCatalogue } from './catalogue.mjs';
 import { compareDisks } from './disks.mjs';
@@ -38,6 +39,7 @@ import { compareUploads } from './upload.mjs';
 const PARTS = {
   files: compareFiles,
   'files-again': compareFolderUpdates,
+  archives: compareArchives,
   disks: async (o) => `${await compareDisks(o)}\n\n${await compareSwarms(o)}`,
   'disks-bytes': compareDisks,
   'disks-swarm': compareSwarms,
@@ -67,7 +69,7 @@ const PARTS = {
 };
 
 // Network namespaces and sshd need root.
-const USUAL = Object.keys(PARTS).filter((name) => !/^(catalogue|configs|paths|buffers|images|import|files|disks|large-disk|nbd)/.test(name));
+const USUAL = Object.keys(PARTS).filter((name) => !/^(catalogue|configs|paths|buffers|images|import|files|archives|disks|large-disk|nbd)/.test(name));
 
 const NEED_FILE = ['transfer', 'sources', 'hash', 'upload', 'get'];
 
