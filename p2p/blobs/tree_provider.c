@@ -165,8 +165,8 @@ static void run_work(struct work *w)
         a->err = ERR_NOT_FOUND;
     else if (a->request.kind == TREE_REQUEST_END)
         a->err = read_end(a, &tree);
-    else if (a->request.kind == TREE_REQUEST_BLOCKS)
-        a->err = block_list_write(a->blob, a->request.groups,
+    else if (a->request.groups_len > 0)
+        a->err = block_list_write(a->blob, a->request.format, a->request.groups,
                                   a->request.groups_len, &a->bytes);
     else
         a->err = read_parts(a, &tree);

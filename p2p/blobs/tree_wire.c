@@ -1,5 +1,7 @@
 #include "blobs/tree_wire.h"
 
+#include "blobs/anchor.h"
+
 static bool read_part(struct cursor *c, struct tree_part *out)
 {
     uint8_t levels = 0;
@@ -41,6 +43,17 @@ static bool read_groups(struct cursor *c, struct tree_request *out)
     return true;
 }
 
+static bool read_format(struct cursor *c, struct list_format *out)
+{
+    uint8_t span = 0, bits = 0;
+
+    if (!cursor_u8(c, &span) || !cursor_u8(c, &bits))
+        return false;
+    *out = (struct list_format){span, bits};
+    return span >= 1 && span <= SPAN_MAX_BLOCKS && bits >= ANCHOR_MIN_BITS &&
+           bits <= ANCHOR_MAX_BITS;
+}
+
 static enum err write_groups(struct buf *b, const struct tree_request *r)
 {
     enum err e = buf_add_varint(b, r->groups_len);
@@ -64,13 +77,16 @@ enum err tree_request_read(const uint8_t *bytes, size_t len,
 
     cursor_init(&c, bytes, len);
     out->len = out->groups_len = 0;
-    if (!cursor_u8(&c, &kind) || kind > TREE_REQUEST_BLOCKS ||
+    out->format = (struct list_format){0};
+    if (!cursor_u8(&c, &kind) || kind > TREE_REQUEST_SPANS ||
         !cursor_bytes(&c, out->hash.b, HASH_SIZE))
         return ERR_PARSE;
     out->kind = (enum tree_request_kind)kind;
     if (out->kind == TREE_REQUEST_PARTS && !read_parts(&c, out))
         return ERR_PARSE;
-    if (out->kind == TREE_REQUEST_BLOCKS && !read_groups(&c, out))
+    if (out->kind == TREE_REQUEST_SPANS && !read_format(&c, &out->format))
+        return ERR_PARSE;
+    if (out->kind >= TREE_REQUEST_BLOCKS && !read_groups(&c, out))
         return ERR_PARSE;
     return cursor_left(&c) == 0 ? ERR_OK : ERR_PARSE;
 }
@@ -81,7 +97,12 @@ enum err tree_request_write(struct buf *b, const struct tree_request *r)
 
     if (e == ERR_OK)
         e = buf_add(b, r->hash.b, HASH_SIZE);
-    if (e == ERR_OK && r->kind == TREE_REQUEST_BLOCKS)
+    if (e == ERR_OK && r->kind == TREE_REQUEST_SPANS)
+        e = buf_add(b,
+                    (uint8_t[]){(uint8_t)r->format.span,
+                                (uint8_t)r->format.anchor_bits},
+                    2);
+    if (e == ERR_OK && r->kind >= TREE_REQUEST_BLOCKS)
         return write_groups(b, r);
     if (e == ERR_OK && r->kind == TREE_REQUEST_PARTS)
         e = buf_add_varint(b, r->len);

@@ -4,6 +4,7 @@
  *     0  End     hash
  *     1  Parts   hash, varint count, count parts: varint index, u8 levels
  *     2  Blocks  hash, varint count, count ranges of groups: varint gap, varint length
+ *     3  Spans   hash, u8 blocks of a span, u8 anchor bits, and then as Blocks
  *
  * Thread: any; no state. */
 #pragma once
@@ -26,7 +27,8 @@
 enum tree_request_kind {
     TREE_REQUEST_END = 0,
     TREE_REQUEST_PARTS = 1,
-    TREE_REQUEST_BLOCKS = 2
+    TREE_REQUEST_BLOCKS = 2,
+    TREE_REQUEST_SPANS = 3
 };
 
 struct tree_request {
@@ -34,8 +36,9 @@ struct tree_request {
     struct hash hash;
     size_t len; /* 1 to TREE_DIFF_MISSING for Parts, else 0 */
     struct tree_part parts[TREE_DIFF_MISSING];
-    size_t groups_len; /* 1 to LIST_MAX_RANGES for Blocks, else 0 */
+    size_t groups_len; /* 1 to LIST_MAX_RANGES for Blocks and Spans, else 0 */
     struct range groups[LIST_MAX_RANGES]; /* sorted, not empty */
+    struct list_format format;            /* zeroed, except for Spans */
 };
 
 /* ERR_PARSE: malformed, too many parts or groups, or something follows */

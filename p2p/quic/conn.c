@@ -326,6 +326,7 @@ void conn_path(const struct addr *local, const struct addr *remote,
 
 /* Larger probes would get through a detour, but take seconds on a slow link. */
 #define DETOUR_PROBE 9000
+#define ETHERNET_PAYLOAD 1472 /* of UDP over IPv4 */
 
 static bool is_detour(const ngtcp2_path *path)
 {
@@ -478,6 +479,16 @@ static enum err from_ng(int rc)
     return rc == 0 ? ERR_OK : rc == NGTCP2_ERR_NOMEM ? ERR_NOMEM : ERR_INTERNAL;
 }
 
+static bool is_low_volume(const struct conn *c)
+{
+    const struct quic_config *cfg = &c->q->cfg;
+
+    for (size_t i = 0; i < cfg->protocols_len; i++)
+        if (strcmp(cfg->protocols[i].alpn, c->alpn) == 0)
+            return cfg->protocols[i].is_low_volume;
+    return false;
+}
+
 static enum err start_client(struct conn *c, const ngtcp2_path *path,
                              uint64_t timeout_ms)
 {
@@ -489,6 +500,9 @@ static enum err start_client(struct conn *c, const ngtcp2_path *path,
 
     fill_settings(c, path, timeout_ms, &settings);
     fill_params(c->q, &params);
+    if (is_low_volume(c) && settings.max_tx_udp_payload_size > ETHERNET_PAYLOAD)
+        params.max_udp_payload_size = settings.max_tx_udp_payload_size =
+            ETHERNET_PAYLOAD;
     random_cid(&scid, QUIC_CID_LEN);
     random_cid(&dcid, 16);
     e = own_cid(c, &scid);

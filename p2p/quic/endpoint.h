@@ -45,6 +45,9 @@ struct quic_protocol {
     const char *extended_alpn;
     /* An overloaded endpoint drops the datagrams of this protocol first; see overload.h. */
     bool is_background;
+    /* The protocol carries few bytes. A dialled connection then has datagrams of Ethernet's size at
+     * most, in both directions: the probes for larger ones take up to 280 kB. */
+    bool is_low_volume;
 };
 
 struct quic_way {

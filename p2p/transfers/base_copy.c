@@ -544,11 +544,16 @@ static void on_response(struct tree_query *q, enum err e)
     }
 }
 
-/* More than a quarter of the received parents led to groups that differ. */
+/* More than a quarter of the received parents led to groups that differ. A smaller sample
+ * suffices if half of them did and many more subtrees differ, as after an insertion. */
 static bool looks_rebuilt(const struct base_copy *bc)
 {
-    return bc->tree_bytes >= BASE_SAMPLE_BYTES &&
-           4 * bc->diff.differing > bc->tree_bytes / TREE_PARENT;
+    uint64_t parents = bc->tree_bytes / TREE_PARENT;
+
+    if (bc->tree_bytes >= BASE_SAMPLE_BYTES)
+        return 4 * bc->diff.differing > parents;
+    return bc->diff.missing_len >= TREE_DIFF_MISSING / 4 &&
+           2 * bc->diff.differing > parents;
 }
 
 /* The first requests are short, so that a rebuilt image is recognized early. */

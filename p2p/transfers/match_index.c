@@ -147,7 +147,7 @@ static void extend_backwards(struct match_index *ix,
 {
     while (i-- > 0 && from[i] == MATCH_NONE &&
            has_hash(ix, list->at[i].block + shift, list->at[i].hash))
-        from[i] = list->at[i].block + shift;
+        from[i] = (list->at[i].block + shift) * BLOCK_BYTES;
 }
 
 /* The continuation of the current run is tried before the table, so that a block with many
@@ -174,7 +174,7 @@ void match_index_find(struct match_index *ix, const struct block_list *list,
             shift = s->block - 1 - h->block;
             extend_backwards(ix, list, i, shift, from);
         }
-        from[i] = h->block + shift;
+        from[i] = (h->block + shift) * BLOCK_BYTES;
         misses = 0;
     }
 }

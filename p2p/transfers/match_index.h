@@ -35,7 +35,7 @@ uint64_t match_index_left(const struct match_index *ix);
 /* Index up to MATCH_INDEX_STEP more groups. Groups that cannot be read are left out. */
 void match_index_step(struct match_index *ix);
 
-/* Set `from[i]` to a block of the base with the hash of `list->at[i]`, or to MATCH_NONE.
- * Each result was read and hashed during the call. */
+/* Set `from[i]` to the byte offset of a block of the base with the hash of `list->at[i]`, or to
+ * MATCH_NONE. Each result was read and hashed during the call. */
 void match_index_find(struct match_index *ix, const struct block_list *list,
                       uint64_t *from);

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/minmax.h"
 #include "blobs/block_list.h"
 #include "blobs/omission.h"
 #include "store/blob.h"
@@ -56,7 +57,7 @@ static enum err append_run(struct match_runs *runs, struct match_run run)
     enum err e;
 
     if (last != NULL && last->block + last->len == run.block &&
-        last->from + last->len == run.from) {
+        last->from + last->len * BLOCK_BYTES == run.from) {
         last->len += run.len;
         return ERR_OK;
     }
@@ -89,11 +90,14 @@ enum err match_runs_add(struct match_runs *runs, const struct block_list *list,
     enum err e = ERR_OK;
 
     for (size_t i = 0; e == ERR_OK && i < list->len; i++) {
-        uint64_t block = list->at[i].block;
+        const struct block_hash *h = &list->at[i];
 
-        if (from[i] != MATCH_NONE && ranges_has(groups, block / GROUP_BLOCKS))
-            e = append_run(&new,
-                           (struct match_run){block, (uint32_t)from[i], 1});
+        for (uint64_t k = 0;
+             e == ERR_OK && from[i] != MATCH_NONE && k < h->blocks; k++)
+            if (ranges_has(groups, (h->block + k) / GROUP_BLOCKS))
+                e = append_run(
+                    &new, (struct match_run){h->block + k,
+                                             from[i] + k * BLOCK_BYTES, 1});
     }
     if (e == ERR_OK)
         e = reserve_runs(runs, new.len);
@@ -138,9 +142,9 @@ static void read_blocks(void *arg, uint64_t offset, uint8_t *out, size_t len)
 
         if (i < s->runs.len && r->block <= offset / BLOCK_BYTES) {
             skip = offset - r->block * BLOCK_BYTES;
-            left = (uint64_t)r->len * BLOCK_BYTES - skip;
-            n = blob_copy_out(s->base, (uint64_t)r->from * BLOCK_BYTES + skip,
-                              out, left < len ? (size_t)left : len);
+            left = r->len * BLOCK_BYTES - skip;
+            n = blob_copy_out(s->base, r->from + skip, out,
+                              left < len ? (size_t)left : len);
         }
         if (n < 0) {
             memset(out, 0, len);
@@ -172,11 +176,12 @@ static enum err omit_range(const struct match_runs *runs,
     for (size_t i = find_run(runs, begin);
          e == ERR_OK && i < runs->len && runs->at[i].block < end; i++) {
         struct match_run r = runs->at[i];
-        uint32_t skip = r.block < begin ? (uint32_t)(begin - r.block) : 0;
+        uint64_t skip = sub_or_zero(begin, r.block);
 
-        r = (struct match_run){r.block + skip, r.from + skip, r.len - skip};
+        r = (struct match_run){r.block + skip, r.from + skip * BLOCK_BYTES,
+                               r.len - skip};
         if (r.len > end - r.block)
-            r.len = (uint32_t)(end - r.block);
+            r.len = end - r.block;
         e = append_run(&s->runs, r);
         if (e == ERR_OK)
             e = ranges_add(blocks, r.block, r.block + r.len);

@@ -10,7 +10,7 @@
 #include "base/err.h"
 #include "base/ranges.h"
 
-#define MATCH_RUNS_MAX (1u << 20) /* 16 MiB */
+#define MATCH_RUNS_MAX (1u << 20) /* 24 MiB */
 
 struct blob;
 struct block_list;
@@ -19,8 +19,8 @@ struct omission;
 /* Consecutive blocks of the new blob that are also consecutive in the base. */
 struct match_run {
     uint64_t block; /* the first, in the new blob */
-    uint32_t from;  /* the first, in the base */
-    uint32_t len;
+    uint64_t from;  /* its byte offset in the base */
+    uint64_t len;   /* blocks */
 };
 
 /* A zeroed struct is empty. */
@@ -31,7 +31,7 @@ struct match_runs {
 
 void match_runs_clear(struct match_runs *runs);
 
-/* Add the results `from` of match_index_find() that lie in `groups`. No run may lie in
+/* Add the results `from` of match_search_find() that lie in `groups`. No run may lie in
  * these groups yet.
  *   ERR_LIMIT  there would be more than MATCH_RUNS_MAX runs; nothing is added
  *   ERR_NOMEM  likewise */

@@ -6,6 +6,10 @@
  * Therefore partial holders, reserves and failed sources need no rules here. One further
  * list at a time is prefetched, so that most requests and reads do not wait at all.
  *
+ * The first list is a sample of all missing groups, the probe. If it shows that data has shifted
+ * (match_search.h), the further lists have spans with anchors: coarse spans first, and then
+ * single blocks for the spans that were not found. Sources that refuse spans list blocks.
+ *
  * Matching yields to the fetch in three cases:
  *
  *   - The index of a large base is incomplete, and a reader waits, little is missing, or
@@ -19,6 +23,7 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "base/loop.h"
+#include "base/minmax.h"
 #include "base/rng.h"
 #include "base/workers.h"
 #include "blobs/blobs_limits.h"
@@ -28,7 +33,9 @@
 #include "store/blob.h"
 #include "transfers/match_index.h"
 #include "transfers/match_runs.h"
+#include "transfers/match_search.h"
 #include "transfers/plan.h"
+#include "transfers/shift_index.h"
 #include "transfers/transfer_int.h"
 #include "transfers/tree_query.h"
 
@@ -60,7 +67,9 @@ struct list_source {
     struct tree_link link;
     struct ranges lacks; /* requested for a waiting request, and not listed */
     bool is_partial;     /* it lacked groups, so it is not used to prefetch */
-    unsigned retries;    /* since its last list */
+    bool is_probed;
+    bool refuses_spans; /* as a node of version 0.3.0 does */
+    unsigned retries;   /* since its last list */
     uint64_t busy_until_ms;
     /* Requests on `failed_conn` do not wait until `failed_until_ms`. A new connection ends
      * the backoff, because the source may have restarted. Own reference, or NULL. */
@@ -77,8 +86,9 @@ struct list_job {
     struct ranges asked;
     struct ranges needed;  /* the part of `asked` for which a request waits */
     struct ranges sampled; /* the groups that `asked` is a sample of, or none */
+    struct list_format format;
     struct tree_query query;
-    bool has_arrived;
+    bool is_probe, is_read, has_arrived;
 
     /* Set by the worker. */
     enum err err;
@@ -94,7 +104,11 @@ struct matcher {
     struct list jobs; /* those of short reads first */
     struct timer *timer;
 
-    struct ranges listed; /* groups that need no further list */
+    struct ranges listed;   /* groups that need no further list */
+    struct list_job *probe; /* among `jobs`, or NULL */
+    bool is_probed;         /* no further probe is needed */
+    bool is_shifted;
+    struct ranges unmatched; /* groups of coarse spans that were not found */
     struct match_runs runs;
     uint64_t hashes, matches; /* blocks in all lists */
     uint64_t barren;          /* hashes since the last useful list */
@@ -119,7 +133,7 @@ struct matcher {
     bool is_working;
     bool is_dead; /* freed while the worker ran */
     struct ranges same;
-    struct match_index *index;
+    struct match_search *index;
     struct list_job *job; /* NULL: the work is a step of the index */
 };
 
@@ -167,8 +181,7 @@ static void create_index(struct matcher *m)
         const struct ranges *groups = is_in_place ? &changed : &data;
 
         if (!ranges_is_empty(groups) &&
-            match_index_new(m->cfg.base, groups, MATCH_INDEX_SLOTS,
-                            &m->index) != ERR_OK)
+            match_search_new(m->cfg.base, groups, &m->index) != ERR_OK)
             m->index = NULL;
     }
     ranges_clear(&data);
@@ -176,17 +189,33 @@ static void create_index(struct matcher *m)
     ranges_clear(&m->same);
 }
 
-static enum err match_list(struct match_index *index, struct list_job *j)
+static bool is_coarse(const struct list_job *j)
+{
+    return j->format.span > 1;
+}
+
+static enum err read_list(struct list_job *j)
 {
     const struct buf *b = &j->query.response;
-    enum err e = block_list_read(b->ptr, b->len, &j->asked, &j->list);
+    enum err e =
+        block_list_read(b->ptr, b->len, j->format, &j->asked, &j->list);
 
     if (e != ERR_OK)
         return e;
     j->from = calloc(j->list.len + 1, sizeof *j->from);
-    if (j->from == NULL)
-        return ERR_NOMEM;
-    match_index_find(index, &j->list, j->from);
+    return j->from != NULL ? ERR_OK : ERR_NOMEM;
+}
+
+/* ERR_AGAIN: the probe needs a further index. */
+static enum err match_list(struct match_search *index, struct list_job *j)
+{
+    enum err e = j->from == NULL ? read_list(j) : ERR_OK;
+
+    if (e != ERR_OK)
+        return e;
+    if (j->is_probe)
+        return match_search_probe(index, &j->list, j->from);
+    match_search_find(index, &j->list, is_coarse(j), j->from);
     return ERR_OK;
 }
 
@@ -197,12 +226,12 @@ static void run_work(struct work *w)
     if (m->index == NULL)
         create_index(m);
     else if (m->job == NULL)
-        match_index_step(m->index);
+        match_search_step(m->index);
     else
         m->job->err = match_list(m->index, m->job);
 }
 
-/* The index is completed before the first list is matched. */
+/* The index is completed before the first list is matched. Only reads overtake the probe. */
 static void submit_work(struct matcher *m)
 {
     if (m->is_working || m->is_off)
@@ -211,7 +240,8 @@ static void submit_work(struct matcher *m)
         LIST_FOREACH (it, tmp, &m->jobs) {
             struct list_job *j = LIST_ENTRY(it, struct list_job, node);
 
-            if (m->job == NULL && j->has_arrived)
+            if (m->job == NULL && j->has_arrived &&
+                (m->probe == NULL || j->is_probe || j->is_read))
                 m->job = j;
         }
         if (m->job == NULL)
@@ -303,6 +333,8 @@ static bool connect_source(struct matcher *m, size_t source)
 
 static void free_job(struct list_job *j)
 {
+    if (j->is_probe)
+        j->matcher->probe = NULL;
     list_remove(&j->node);
     tree_query_clear(&j->query);
     ranges_clear(&j->asked);
@@ -322,7 +354,12 @@ static void on_response(struct tree_query *q, enum err e)
         submit_work(j->matcher);
         return;
     }
-    fail_source(j->matcher, j->source, e);
+    if (e == ERR_RESET && j->format.span > 0) {
+        j->matcher->sources[j->source].refuses_spans = true;
+        timer_start(j->matcher->timer, 0);
+    } else {
+        fail_source(j->matcher, j->source, e);
+    }
     free_job(j);
 }
 
@@ -341,8 +378,10 @@ static enum err remove_pending(const struct matcher *m, size_t source,
     LIST_FOREACH (it, tmp, &m->jobs) {
         const struct list_job *j = LIST_ENTRY(it, struct list_job, node);
 
-        *count += j->source == source;
-        if (e == ERR_OK && j->source == source)
+        if (j->source != source || j->is_probe)
+            continue;
+        ++*count;
+        if (e == ERR_OK)
             e = ranges_subtract(groups, &j->asked);
     }
     return e;
@@ -385,8 +424,10 @@ static struct list_job *new_job(struct matcher *m, size_t source, bool is_first)
 static enum err send_job(struct list_job *j, enum err e)
 {
     struct matcher *m = j->matcher;
-    struct tree_request r = {.kind = TREE_REQUEST_BLOCKS,
+    struct tree_request r = {.kind = j->format.span > 0 ? TREE_REQUEST_SPANS
+                                                        : TREE_REQUEST_BLOCKS,
                              .hash = m->cfg.hash,
+                             .format = j->format,
                              .groups_len = j->asked.len};
 
     for (size_t i = 0; e == ERR_OK && i < j->asked.len; i++)
@@ -397,6 +438,56 @@ static enum err send_job(struct list_job *j, enum err e)
         fail_source(m, j->source, e);
         free_job(j);
     }
+    return e;
+}
+
+static struct list_format span_format(const struct matcher *m, unsigned span)
+{
+    return (struct list_format){span, shift_index_bits(m->cfg.base)};
+}
+
+/* The source must be connected. Without a probe, only aligned blocks are found. */
+static void request_probe(struct matcher *m, size_t source)
+{
+    const struct list_source *s = &m->sources[source];
+    struct list_job *j;
+    enum err e;
+
+    if (m->is_probed || m->probe != NULL || s->is_probed || s->refuses_spans ||
+        ranges_count(m->cfg.missing) == UINT64_MAX)
+        return;
+    j = m->probe = new_job(m, source, true);
+    if (j == NULL)
+        return;
+    j->is_probe = true;
+    j->format = span_format(m, 1);
+    e = match_search_sample(m->cfg.missing, &j->asked);
+    if (e == ERR_OK && ranges_is_empty(&j->asked))
+        free_job(j);
+    else
+        (void)send_job(j, e);
+}
+
+/* If some of the job's groups need a list of single blocks, the job is reduced to these. A read
+ * does not wait for two lists. */
+static enum err choose_format(struct list_job *j)
+{
+    static const struct ranges none;
+    const struct matcher *m = j->matcher;
+    struct ranges fine = {0};
+    enum err e;
+
+    if (!m->is_shifted || m->sources[j->source].refuses_spans)
+        return ERR_OK;
+    j->format = span_format(m, 1);
+    if (j->is_read)
+        return ERR_OK;
+    e = plan_held(&j->asked, &m->unmatched, &none, &fine);
+    if (e == ERR_OK && !ranges_is_empty(&fine))
+        e = ranges_copy(&j->asked, &fine);
+    else
+        j->format.span = SPAN_MAX_BLOCKS;
+    ranges_clear(&fine);
     return e;
 }
 
@@ -411,6 +502,7 @@ static enum err request_list(struct matcher *m, size_t source,
         fail_source(m, source, ERR_NOMEM);
         return ERR_NOMEM;
     }
+    j->is_read = is_read;
     for (size_t i = 0; e == ERR_OK && i < groups->len; i++) {
         uint64_t align = is_read ? READ_ALIGN : 1;
 
@@ -421,6 +513,8 @@ static enum err request_list(struct matcher *m, size_t source,
         e = plan_held(&j->asked, m->cfg.missing, &m->listed, &j->needed);
     if (e == ERR_OK)
         e = ranges_copy(&j->asked, &j->needed);
+    if (e == ERR_OK)
+        e = choose_format(j);
     limit_groups(&j->asked, LIST_MAX_GROUPS);
     if (e == ERR_OK)
         e = plan_held(&j->asked, groups, &m->listed, &j->needed);
@@ -457,6 +551,8 @@ static void prefetch_list(struct matcher *m)
     struct list_job *j = NULL;
     enum err e = ERR_OK;
 
+    if (may_prefetch(m) && m->sources[m->prefetch_source].link.conn != NULL)
+        request_probe(m, m->prefetch_source);
     if (may_prefetch(m) &&
         plan_held(m->cfg.missing, NULL, &m->listed, &groups) == ERR_OK &&
         !ranges_is_empty(&groups) && connect_source(m, m->prefetch_source))
@@ -468,21 +564,42 @@ static void prefetch_list(struct matcher *m)
     j->asked = groups;
     if (ranges_has_any(&j->asked, m->prefetch_group, UINT64_MAX))
         e = ranges_clip(&j->asked, m->prefetch_group, UINT64_MAX);
+    if (e == ERR_OK)
+        e = choose_format(j);
     limit_groups(&j->asked, has_reads ? READ_PREFETCH : LIST_MAX_GROUPS);
     (void)send_job(j, e == ERR_OK && is_barren(m) ? take_sample(j) : e);
 }
 
 /* ---- results ------------------------------------------------------------*/
 
+/* Coarse spans that were not found count when their blocks are listed. */
 static void count_matches(struct matcher *m, const struct list_job *j)
 {
-    size_t n = 0;
+    size_t found = 0, listed;
 
     for (size_t i = 0; i < j->list.len; i++)
-        n += j->from[i] != MATCH_NONE;
-    m->hashes += j->list.len;
-    m->matches += n;
-    m->barren = n > j->list.len / 64 ? 0 : m->barren + j->list.len;
+        found += j->from[i] != MATCH_NONE ? j->list.at[i].blocks : 0;
+    listed = is_coarse(j) ? found : j->list.len;
+    m->hashes += listed;
+    m->matches += found;
+    m->barren = found > listed / 64 ? 0 : m->barren + listed;
+}
+
+/* Remove the groups of coarse spans that were not found from `done`, and note them. */
+static enum err defer_unmatched(struct matcher *m, const struct list_job *j,
+                                struct ranges *done)
+{
+    enum err e = ERR_OK;
+
+    for (size_t i = 0; e == ERR_OK && is_coarse(j) && i < j->list.len; i++) {
+        const struct block_hash *h = &j->list.at[i];
+
+        if (j->from[i] == MATCH_NONE)
+            e = ranges_add(&m->unmatched, h->block / GROUP_BLOCKS,
+                           (h->block + h->blocks - 1) / GROUP_BLOCKS + 1);
+    }
+    return e == ERR_OK && is_coarse(j) ? ranges_subtract(done, &m->unmatched)
+                                       : e;
 }
 
 /* `fresh`: the groups of the list that were not listed before. If the table of runs stays
@@ -508,13 +625,17 @@ static enum err take_list(struct matcher *m, struct list_job *j)
 
     count_matches(m, j);
     if (e == ERR_OK)
+        e = defer_unmatched(m, j, &fresh);
+    if (e == ERR_OK)
         e = add_runs(m, j, &fresh);
     if (e == ERR_OK)
         e = ranges_add_all(&m->listed, &fresh);
     ranges_clear(&fresh);
     /* The last range includes the zeros after the requested groups. */
     if (e == ERR_OK && got->len > 0)
-        e = ranges_add(&m->listed, got->at[got->len - 1].begin,
+        e = ranges_add(&m->listed,
+                       max_u64(got->at[got->len - 1].begin,
+                               j->asked.at[j->asked.len - 1].end),
                        got->at[got->len - 1].end);
     if (e == ERR_OK)
         e = ranges_subtract(&j->asked, got);
@@ -528,13 +649,41 @@ static enum err take_list(struct matcher *m, struct list_job *j)
     return e == ERR_OK ? ranges_add_all(&s->lacks, &j->needed) : e;
 }
 
+/* The sample of a partial holder can be too small to show that nothing has shifted. Lists
+ * without anchors are of little use for shifted data, so they are requested again. */
+static void take_probe(struct matcher *m, const struct list_job *probe)
+{
+    m->sources[probe->source].is_probed = true;
+    m->is_shifted = match_search_is_shifted(m->index);
+    m->is_probed = m->is_shifted || 2 * ranges_count(&probe->list.groups) >=
+                                        ranges_count(&probe->asked);
+    LIST_FOREACH (it, tmp, &m->jobs) {
+        struct list_job *j = LIST_ENTRY(it, struct list_job, node);
+
+        if (m->is_shifted && !j->is_probe)
+            free_job(j);
+    }
+}
+
+static void finish_job(struct matcher *m, struct list_job *j)
+{
+    if (j->err != ERR_OK)
+        fail_source(m, j->source, j->err);
+    else if (j->is_probe)
+        take_probe(m, j);
+    else if (take_list(m, j) != ERR_OK)
+        m->is_off = true;
+    free_job(j);
+}
+
 static void free_memory(struct matcher *m)
 {
     LIST_FOREACH (it, tmp, &m->jobs)
         free_job(LIST_ENTRY(it, struct list_job, node));
-    match_index_free(m->index);
+    match_search_free(m->index);
     match_runs_clear(&m->runs);
     ranges_clear(&m->listed);
+    ranges_clear(&m->unmatched);
     ranges_clear(&m->reads);
     ranges_clear(&m->same);
     blob_unref(m->cfg.base);
@@ -555,18 +704,14 @@ static void on_worked(struct work *w)
     }
     if (m->index == NULL) {
         m->is_off = true;
-    } else if (j == NULL) {
-        m->index_left = match_index_left(m->index);
+    } else {
+        m->index_left = match_search_left(m->index);
         if (!m->has_index)
             m->index_groups = m->index_left;
         m->has_index = true;
-    } else {
-        if (j->err != ERR_OK)
-            fail_source(m, j->source, j->err);
-        else if (take_list(m, j) != ERR_OK)
-            m->is_off = true;
-        free_job(j);
     }
+    if (j != NULL && j->err != ERR_AGAIN)
+        finish_job(m, j);
     report_progress(m);
 }
 
@@ -616,13 +761,15 @@ static void request_lists(struct matcher *m, size_t source,
     size_t pending = 0;
     enum err e;
 
+    if (connect_source(m, source))
+        request_probe(m, source);
     do {
         e = remove_pending(m, source, groups, &pending);
         if (e != ERR_OK)
             fail_source(m, source, e);
     } while (e == ERR_OK && !ranges_is_empty(groups) &&
              pending < (is_read ? READ_LISTS : BULK_LISTS) &&
-             connect_source(m, source) &&
+             !has_failed(m, source) && connect_source(m, source) &&
              request_list(m, source, groups, is_read) == ERR_OK);
 }
 

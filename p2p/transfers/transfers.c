@@ -869,7 +869,8 @@ struct quic_protocol transfers_trees_protocol(struct transfers *ts)
     return (struct quic_protocol){.alpn = TREES_ALPN,
                                   .accept = on_accept_trees,
                                   .arg = ts,
-                                  .is_background = true};
+                                  .is_background = true,
+                                  .is_low_volume = true};
 }
 
 void transfers_attach(struct transfers *ts, struct quic *q)

@@ -19,13 +19,17 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t len)
     if (r.len > TREE_DIFF_MISSING ||
         (r.len > 0) != (r.kind == TREE_REQUEST_PARTS) ||
         r.groups_len > LIST_MAX_RANGES ||
-        (r.groups_len > 0) != (r.kind == TREE_REQUEST_BLOCKS))
+        (r.groups_len > 0) != (r.kind >= TREE_REQUEST_BLOCKS) ||
+        r.format.span > SPAN_MAX_BLOCKS ||
+        (r.format.span > 0) != (r.kind == TREE_REQUEST_SPANS))
         abort();
     buf_init(&b, TREE_REQUEST_MAX);
     if (tree_request_write(&b, &r) != ERR_OK ||
         tree_request_read(b.ptr, b.len, &again) != ERR_OK ||
-        again.kind != r.kind || again.len != r.len ||
-        again.groups_len != r.groups_len || !hash_equal(&again.hash, &r.hash))
+        again.kind != r.kind || again.format.span != r.format.span ||
+        again.format.anchor_bits != r.format.anchor_bits ||
+        again.len != r.len || again.groups_len != r.groups_len ||
+        !hash_equal(&again.hash, &r.hash))
         abort();
     for (size_t i = 0; i < r.len; i++)
         if (again.parts[i].index != r.parts[i].index ||

@@ -17,6 +17,7 @@ import { until } from '../lib/wait.mjs';
 const BLOCK = 4096;
 const FILE = 61 * BLOCK; // no multiple of a group, so that every alignment occurs
 const released = releasedPrograms('0.2.0');
+const withBlockLists = releasedPrograms('0.3.0');
 
 const files = Array.from({ length: 48 }, () => randomBytes(FILE));
 const v1 = Buffer.concat(files);
@@ -91,6 +92,25 @@ test('the zeros of a sparse base are not fetched from a released node', { skip: 
     const done = await node.fetch({ hash, base, peers: [old.peer] });
     assert.ok(done.bytes_wire < 2 * FILE, `${done.bytes_wire}`);
     assert.ok(disk.equals(await node.getBytes(hash)));
+  });
+
+test('shifted bytes are not received, and version 0.3.0 exchanges the same file in both roles',
+  { skip: withBlockLists.skip }, async (t) => {
+    const options = { args: ['--transfers.compression=on'] };
+    const [source, node, old, last] = await Promise.all([Firnd.start(t, options), Firnd.start(t),
+      Firnd.start(t, { ...options, program: withBlockLists.firnd }), Firnd.start(t)]);
+    const dump = Buffer.from(randomBytes(2 << 20).toString('hex'));
+    const next = Buffer.concat([Buffer.from('one more row'), dump]);
+    const { hash } = await source.addBytes(next);
+    const fetch = async (to, from) => {
+      const { hash: base } = await to.addBytes(dump);
+      const done = await to.fetch({ hash, base, peers: [from.peer] });
+      assert.ok(next.equals(await to.getBytes(hash)));
+      return done.bytes_wire / next.length;
+    };
+    assert.ok(await fetch(node, source) < 0.02);
+    assert.ok(await fetch(old, source) < 0.6);
+    assert.ok(await fetch(last, old) < 0.6);
   });
 
 for (const side of ['source', 'node']) {

@@ -490,7 +490,7 @@ static void lie_on_data(struct stream *s, const uint8_t *bytes, size_t len,
         return;
     CHECK_OK(tree_request_read(liar.request.ptr, liar.request.len, &r));
     buf_clear(&liar.request);
-    if (r.kind == TREE_REQUEST_BLOCKS) {
+    if (r.groups_len > 0) {
         stream_reset(s, 1);
         return;
     }

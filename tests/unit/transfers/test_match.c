@@ -1,11 +1,14 @@
 /* Blocks that have moved since the base are not fetched, and no block list can damage the
  * result. */
+#include "base/minmax.h"
+#include "blobs/anchor.h"
 #include "blobs/answer.h"
 #include "blobs/block_list.h"
 #include "blobs/tree_wire.h"
 #include "nodes.h"
 #include "store/blob.h"
 #include "transfers/match_index.h"
+#include "transfers/match_search.h"
 
 #define MIB ((size_t)1 << 20)
 #define RUN_BLOCKS                                                             \
@@ -43,6 +46,29 @@ static void open_all(size_t size)
         memset(to + RUN_BYTES + BLOCK_BYTES, 0, BLOCK_BYTES);
     }
     v.base = node_add(&getter, old, MOVED);
+    v.hash = node_add(&server, v.new, v.size);
+    free(old);
+}
+
+#define ARCHIVE (5 * MIB + 300)
+
+/* The new version is the old version with 7 bytes inserted before every `distance` bytes. */
+static void open_shifted(size_t distance)
+{
+    uint8_t *old = make_bytes(ARCHIVE, 1);
+
+    world_open(&world);
+    node_open(&server, &world, 1);
+    node_open(&getter, &world, 2);
+    v.new = make_bytes(ARCHIVE + 7 * (ARCHIVE / distance + 1), 2);
+    v.size = 0;
+    for (size_t at = 0; at < ARCHIVE; at += distance) {
+        size_t len = min_u64(distance, ARCHIVE - at);
+
+        memcpy(v.new + v.size + 7, old + at, len);
+        v.size += 7 + len;
+    }
+    v.base = node_add(&getter, old, ARCHIVE);
     v.hash = node_add(&server, v.new, v.size);
     free(old);
 }
@@ -107,6 +133,28 @@ TEST(match, moved_blocks_are_not_fetched)
     close_all();
 }
 
+static uint64_t wire_of_shifted(size_t distance)
+{
+    struct transfer_info *info;
+    uint64_t wire;
+
+    open_shifted(distance);
+    (void)fetch_from(&server);
+    info = node_wait(&getter, 1);
+    wire = info->bytes_wire;
+    free(info);
+    close_all();
+    return wire;
+}
+
+/* The hash tree takes 20 KiB, and the last group is always fetched. */
+TEST(match, an_insertion_costs_the_block_that_contains_it)
+{
+    CHECK(wire_of_shifted(ARCHIVE) < 48 * 1024);
+    CHECK(wire_of_shifted(ARCHIVE / 100) <
+          100 * BLOCK_BYTES * 11 / 10 + 64 * 1024);
+}
+
 TEST(match, several_sources_share_the_work)
 {
     struct node lacking, second, *from[] = {&lacking, &second, &server};
@@ -152,7 +200,10 @@ enum fault {
     FAULT_EMPTY,
     FAULT_REFUSAL,
     FAULT_BUSY, /* for the first requests */
-    FAULT_NO_TREE
+    FAULT_NO_TREE,
+    FAULT_NO_SPANS,   /* as version 0.3.0 */
+    FAULT_BASE_SPANS, /* it lists the base after a true sample */
+    FAULT_WRONG_ANCHORS,
 };
 
 static struct {
@@ -162,13 +213,40 @@ static struct {
     uint64_t listed; /* groups */
 } mock;
 
+/* Each span has a wrong hash, and the key of an anchor that the base has. The anchor points to
+ * before the beginning of the base. */
+static void write_wrong_anchors(const struct tree_request *r, struct buf *b)
+{
+    const uint8_t *base = blob_data(mock.base);
+    uint64_t first = r->groups[0].begin * GROUP_BLOCKS;
+    uint64_t end = r->groups[0].end * GROUP_BLOCKS;
+    struct anchor_finder f;
+    uint32_t key;
+
+    anchor_finder_init(&f, r->format.anchor_bits);
+    key = htole32(
+        anchor_key(base, anchor_next(&f, base, ANCHOR_CONTEXT, ARCHIVE)));
+    CHECK_OK(buf_add_varints(b, (uint64_t[]){first, 0, end - first}, 3));
+    for (uint64_t i = first; i < end; i++) {
+        CHECK_OK(buf_add_u8(b, 1));
+        CHECK_OK(buf_add_u64le(b, i));
+        CHECK_OK(buf_add_varint(b, BLOCK_BYTES));
+        CHECK_OK(buf_add(b, &key, sizeof key));
+    }
+}
+
 static void write_list(const struct tree_request *r, struct buf *b)
 {
-    if (mock.fault == FAULT_GARBAGE)
+    bool is_of_base = mock.fault == FAULT_BASE_LIST ||
+                      (mock.fault == FAULT_BASE_SPANS && mock.lists > 1);
+
+    if (mock.fault == FAULT_WRONG_ANCHORS && r->format.span > 0 &&
+        mock.lists > 1)
+        write_wrong_anchors(r, b);
+    else if (mock.fault == FAULT_GARBAGE)
         CHECK_OK(buf_add(b, v.new, 1000));
     else if (mock.fault != FAULT_EMPTY)
-        CHECK_OK(block_list_write(mock.fault == FAULT_BASE_LIST ? mock.base
-                                                                : mock.blob,
+        CHECK_OK(block_list_write(is_of_base ? mock.base : mock.blob, r->format,
                                   r->groups, r->groups_len, b));
     for (size_t i = 0; i < r->groups_len; i++)
         mock.listed += r->groups[i].end - r->groups[i].begin;
@@ -189,11 +267,16 @@ static void write_tree(const struct tree_request *r, struct buf *b)
 
 static void respond(struct stream *s, const struct tree_request *r)
 {
-    bool is_list = r->kind == TREE_REQUEST_BLOCKS;
+    bool is_list = r->groups_len > 0;
+    struct conn_stats stats;
     struct buf b;
 
+    /* Probes for larger datagrams would cost more bytes than a small update. */
+    conn_get_stats(stream_conn(s), &stats);
+    CHECK(stats.udp_payload <= 1472);
     mock.lists += is_list;
-    if (is_list && mock.fault == FAULT_REFUSAL) {
+    if ((is_list && mock.fault == FAULT_REFUSAL) ||
+        (r->kind == TREE_REQUEST_SPANS && mock.fault == FAULT_NO_SPANS)) {
         stream_reset(s, ANSWER_REFUSED);
         return;
     }
@@ -251,12 +334,16 @@ static void mock_accept(struct conn *c, void *arg)
     conn_set_ops(c, &ops, NULL);
 }
 
+/* With the size ARCHIVE, all data has shifted. */
 static uint64_t fetch_from_mock(enum fault fault, size_t size)
 {
     struct node source = {.trees = {.alpn = TREES_ALPN, .accept = mock_accept}};
     uint64_t copied;
 
-    open_all(size);
+    if (size == ARCHIVE)
+        open_shifted(ARCHIVE);
+    else
+        open_all(size);
     node_open_as(&source, &world, 3, NULL);
     (void)node_add(&source, v.new, v.size);
     mock.fault = fault;
@@ -277,6 +364,20 @@ TEST(match, a_wrong_block_list_costs_bytes_and_never_data)
 {
     for (enum fault f = FAULT_BASE_LIST; f <= FAULT_REFUSAL; f++)
         CHECK_EQ_U64(fetch_from_mock(f, SIZE), 0);
+}
+
+TEST(match, a_wrong_list_of_spans_costs_bytes_and_never_data)
+{
+    CHECK_EQ_U64(fetch_from_mock(FAULT_BASE_SPANS, ARCHIVE), 0);
+    CHECK_EQ_U64(fetch_from_mock(FAULT_WRONG_ANCHORS, ARCHIVE), 0);
+    /* A group is listed in the sample, as blocks, and once for each length of spans. */
+    CHECK(mock.listed <= 4 * tree_groups(ARCHIVE));
+}
+
+TEST(match, a_source_that_refuses_spans_lists_blocks)
+{
+    CHECK_EQ_U64(fetch_from_mock(FAULT_NO_SPANS, SIZE), MOVED);
+    CHECK_EQ_U64(fetch_from_mock(FAULT_NO_SPANS, ARCHIVE), 0);
 }
 
 TEST(match, a_busy_source_is_asked_again)
@@ -318,7 +419,7 @@ static size_t count_found(size_t slots)
     for (size_t i = 0; i < list.len; i++) {
         if (from[i] == MATCH_NONE)
             continue;
-        CHECK(memcmp(blob_data(base) + from[i] * BLOCK_BYTES,
+        CHECK(memcmp(blob_data(base) + from[i],
                      v.new + hashes[i].block *BLOCK_BYTES, BLOCK_BYTES) == 0);
         found++;
     }
@@ -336,4 +437,54 @@ TEST(match, an_index_of_bounded_size_finds_runs_from_samples)
     CHECK_EQ_U64(count_found(MATCH_INDEX_SLOTS), MOVED / BLOCK_BYTES);
     CHECK(count_found(256) >= MOVED / BLOCK_BYTES * 9 / 10);
     close_all();
+}
+
+/* Returns how many indexes the search builds for the sample of the new version. */
+static unsigned probe(bool *is_shifted)
+{
+    const struct list_format format = {1, ANCHOR_MIN_BITS};
+    struct blob *base = node_get(&getter, &v.base),
+                *new = node_get(&server, &v.hash);
+    struct ranges held = {0}, missing = {0}, sample = {0};
+    uint64_t from[LIST_MAX_RANGES * GROUP_BLOCKS];
+    struct match_search *s;
+    struct block_list list;
+    unsigned indexes = 0;
+    struct buf b;
+
+    buf_init(&b, TREE_ANSWER_MAX);
+    CHECK_OK(blob_held(base, &held));
+    CHECK_OK(blob_held(new, &missing));
+    CHECK_OK(match_search_sample(&missing, &sample));
+    CHECK_OK(block_list_write(new, format, sample.at, sample.len, &b));
+    CHECK_OK(block_list_read(b.ptr, b.len, format, &sample, &list));
+    CHECK_OK(match_search_new(base, &held, &s));
+    do {
+        while (match_search_left(s) > 0)
+            match_search_step(s);
+        indexes++;
+    } while (match_search_probe(s, &list, from) == ERR_AGAIN);
+    *is_shifted = match_search_is_shifted(s);
+    match_search_free(s);
+    block_list_clear(&list);
+    buf_clear(&b);
+    ranges_clear(&held);
+    ranges_clear(&missing);
+    ranges_clear(&sample);
+    blob_unref(base);
+    blob_unref(new);
+    close_all();
+    return indexes;
+}
+
+TEST(match, anchors_are_indexed_only_if_aligned_blocks_leave_much_unmatched)
+{
+    bool is_shifted;
+
+    open_all(SIZE);
+    CHECK(probe(&is_shifted) == 1 && !is_shifted);
+    open_all(2 * MIB);
+    CHECK(probe(&is_shifted) == 2 && !is_shifted);
+    open_shifted(ARCHIVE);
+    CHECK(probe(&is_shifted) == 2 && is_shifted);
 }
