@@ -159,7 +159,7 @@ enum err copy_fill(void *arg, size_t i, int fd, struct errmsg *em)
 
     job->fd = fd;
     if (!blob->is_held && config->transfer == NULL)
-        e = config->fetch(config->arg, &job->worker->cli, blob->hash, em);
+        e = config->fetch(config->arg, &job->worker->cli, i, em);
     if (e != ERR_OK)
         return e;
     e = job->item != NULL ? write_item(job, em) : request_file(job, blob, em);

@@ -15,8 +15,8 @@
 struct blob_origin;
 struct file_list;
 
-/* Make the node fetch one blob. Runs on a thread of the pool. */
-typedef enum err copy_fetch_fn(void *arg, struct cli *c, const char *hash,
+/* Make the node fetch the file of one entry. Runs on a thread of the pool. */
+typedef enum err copy_fetch_fn(void *arg, struct cli *c, size_t entry,
                                struct errmsg *em);
 
 struct copy_config {

@@ -124,6 +124,15 @@ enum err target_hashes_compare(struct target_hashes *t, size_t entry, int fd,
     return ERR_OK;
 }
 
+bool target_hashes_replaced(const struct target_hashes *t, size_t entry,
+                            uint64_t min_bytes, char out[static HASH_TEXT_SIZE])
+{
+    if (t->current[entry].stamp.size <= min_bytes)
+        return false;
+    hash_format(&t->current[entry].hash, out);
+    return true;
+}
+
 void target_hashes_save(struct target_hashes *t)
 {
     struct hash name;

@@ -38,6 +38,12 @@ void target_hashes_put(struct target_hashes *t, size_t entry,
 ERR_RESULT enum err target_hashes_compare(struct target_hashes *t, size_t entry,
                                           int fd, bool *is_same_out);
 
+/* The hash of the file that the wanted `entry` will replace. Returns false if it is unknown, or if
+ * that file has at most `min_bytes`. Any thread, until it has written the entry. */
+bool target_hashes_replaced(const struct target_hashes *t, size_t entry,
+                            uint64_t min_bytes,
+                            char out[static HASH_TEXT_SIZE]);
+
 /* Store the hashes for the next run; only target_hashes_clear() may follow. The files must have been
  * flushed, because a power failure could otherwise keep a stamp and lose the content. */
 void target_hashes_save(struct target_hashes *t);

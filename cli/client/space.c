@@ -137,6 +137,12 @@ static enum err refuse_need(const struct space *s,
     return ERR_NO_SPACE;
 }
 
+bool space_node_has(struct space *s, uint64_t bytes)
+{
+    query_node(s);
+    return s->node_free >= bytes;
+}
+
 enum err space_check(struct space *s, const struct space_need *need,
                      struct errmsg *em)
 {

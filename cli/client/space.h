@@ -50,6 +50,9 @@ void space_open(struct space *s, struct cli *c, const char *target);
 ERR_RESULT enum err space_check(struct space *s, const struct space_need *need,
                                 struct errmsg *em);
 
+/* Returns false if the node certainly has fewer than `bytes` free, including cached files. */
+bool space_node_has(struct space *s, uint64_t bytes);
+
 /* The space needed for one blob of `size` allocated bytes, of which the node has `held`. */
 struct space_need space_of_blob(uint64_t size, uint64_t held);
 

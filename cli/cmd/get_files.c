@@ -37,6 +37,7 @@
 #include "cli/util/progress.h"
 #include "cli/util/table.h"
 #include "formats/file_tree.h"
+#include "store/named/predecessors.h"
 
 /* The state of one call of get_files(). */
 struct get_job {
@@ -48,6 +49,7 @@ struct get_job {
     struct tree_writer writer;
     struct target_hashes hashes;
     bool is_dry_run;
+    bool may_use_bases;        /* see fetch_entry() */
     size_t deleted, undeleted; /* by --delete; folders count too */
     size_t *wanted;            /* indexes of the entries to write */
     size_t wanted_len;
@@ -79,13 +81,16 @@ static enum err query_list(struct get_job *g, struct errmsg *em)
     return e == ERR_OK && interrupt_seen() ? ERR_CANCELLED : e;
 }
 
-/* Fetch one blob to the node as a cached file, without a progress bar. */
-static enum err fetch_part(void *arg, struct cli *c, const char *hash,
+/* Fetch one blob to the node as a cached file, without a progress bar. `base` may be NULL. */
+static enum err fetch_part(const struct get_job *g, struct cli *c,
+                           const char *hash, const char *base,
                            struct errmsg *em)
 {
-    const struct get_job *g = arg;
-    struct fetch_params f = {
-        .hash = hash, .peers = g->src->peers, .keep = "cache", .is_part = true};
+    struct fetch_params f = {.hash = hash,
+                             .peers = g->src->peers,
+                             .keep = "cache",
+                             .base = base,
+                             .is_part = true};
     json_t *transfer = NULL;
     enum err e = fetch_run(c, g->o, &f, &transfer, em);
 
@@ -143,11 +148,11 @@ static enum err load_list(struct get_job *g, struct errmsg *em)
         return e;
     err_set(em, "%s", "");
     g->is_list_new = true;
-    e = fetch_part(g, g->c, g->src->hash, em);
+    e = fetch_part(g, g->c, g->src->hash, NULL, em);
     if (e == ERR_OK)
         e = find_names(g, names, em);
     if (e == ERR_OK)
-        e = fetch_part(g, g->c, names, em);
+        e = fetch_part(g, g->c, names, NULL, em);
     return e == ERR_OK ? query_list(g, em) : e;
 }
 
@@ -555,6 +560,22 @@ static enum err fetch_files(void *arg, const atomic_bool *stop,
     return e;
 }
 
+/* A copy_fetch_fn. The node does not know the path of a file that is fetched without its collection,
+ * so the base is the file that is replaced, if the node has that. */
+static enum err fetch_entry(void *arg, struct cli *c, size_t entry,
+                            struct errmsg *em)
+{
+    const struct get_job *g = arg;
+    char base[HASH_TEXT_SIZE];
+    bool has_base = g->may_use_bases &&
+                    target_hashes_replaced(&g->hashes, entry,
+                                           PREDECESSOR_MIN_BYTES, base) &&
+                    fetch_held_bytes(c, base) > 0;
+
+    return fetch_part(g, c, g->list.blobs[entry].hash, has_base ? base : NULL,
+                      em);
+}
+
 static enum err find_wanted(struct get_job *g)
 {
     g->wanted = calloc(g->list.len + 1, sizeof *g->wanted);
@@ -588,11 +609,15 @@ static enum err write_files(struct get_job *g, const char *label,
                                  .total = &g->total,
                                  .transfer =
                                      needs_transfer(g) ? fetch_files : NULL,
-                                 .fetch = fetch_part,
+                                 .fetch = fetch_entry,
                                  .may_write = &g->may_write,
                                  .arg = g};
 
     g->label = label;
+    /* The node cannot evict a base while it copies from it. */
+    g->may_use_bases = config.transfer == NULL &&
+                       g->writer.replaced > PREDECESSOR_MIN_BYTES &&
+                       space_node_has(&g->space, 2 * g->writer.replaced);
     g->total = g->writer.wanted;
     for (size_t i = 0; i < g->wanted_len; i++)
         if (g->list.entries[g->wanted[i]].size == TREE_SIZE_UNKNOWN)

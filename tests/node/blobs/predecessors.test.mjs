@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
-import { closeSync, openSync, readdirSync, readFileSync, rmSync, writeSync } from 'node:fs';
+import { closeSync, openSync, readdirSync, readFileSync, rmSync, utimesSync, writeSync } from 'node:fs';
 import { join } from 'node:path';
 import { before, test } from 'node:test';
 
@@ -74,6 +74,19 @@ test('the files of a folder use those at the same paths, even after other folder
   assert.ok(JSON.parse(got).bytes_copied > 2 * LARGE + MiB - 3 * BUDGET, got);
 });
 
+// The node then never has the complete folder, and fetches the changed files one by one.
+test('a folder that was first copied by other means uses bases from its second change on', async (t) => {
+  const files = { 'seeded/data': randomBytes(LARGE), 'seeded/constant': randomBytes(100) };
+  const [from, cwd] = [writeFiles(tempDir(t), files), writeFiles(tempDir(t), files)];
+  for (const budget of [Infinity, BUDGET]) {
+    overwrite(join(from, 'seeded/data'));
+    utimesSync(join(from, 'seeded/data'), 1e9, 1e9);
+    const ticket = await send(sender, join(from, 'seeded'));
+    await assertFetchesAtMost(outsider, budget, () => outsider.succeed(['get', '--force', ticket], { cwd }));
+    assertSameFiles(from, cwd, 'seeded/data');
+  }
+});
+
 test('send --to uses the previous version of a folder', async (t) => {
   const from = writeFiles(tempDir(t), { 'pushed/data': randomBytes(LARGE), 'pushed/note': 'a' });
   const push = () => sender.succeed(['send', '--to', member.id, join(from, 'pushed')],
@@ -142,6 +155,22 @@ test('damage in the predecessor is fetched instead of copied', async (t) => {
   const ticket = await send(sender, join(from, 'dir'));
   await assertFetchesAtMost(node, 2 * BUDGET, () => node.succeed(['get', '--force', ticket], { cwd }));
   assertSameFiles(from, cwd, 'dir/data');
+});
+
+test('a node that is killed during an update still uses the predecessor afterwards', async (t) => {
+  const node = await Firnd.start(t);
+  const from = writeFiles(tempDir(t), { 'dir/data': randomBytes(LARGE) });
+  const cwd = tempDir(t);
+  await node.succeed(['get', await send(sender, join(from, 'dir'))], { cwd });
+  for (let i = 0; i < 50; i++) overwrite(join(from, 'dir/data'), i * CHANGE);
+  const ticket = await send(sender, join(from, 'dir'));
+  const { id } = await node.startTransfer({ ticket, keep: 'cache', max_bps: 20_000 });
+  await until('something is copied', async () => (await node.transfer(id)).bytes_copied > 0);
+  await node.killAndRestart();
+  await node.api('PATCH', `/transfers/${id}`, { json: { max_bps: 0 } });
+  await node.succeed(['get', '--force', ticket], { cwd });
+  assertSameFiles(from, cwd, 'dir/data');
+  assert.ok(await wireBytes(node) < 2 * MiB);
 });
 
 test('a cached predecessor is evicted if the new version needs its space', async (t) => {
