@@ -11,6 +11,7 @@
 #include "base/holes.h"
 #include "cli/client/api.h"
 #include "crypto/tree.h"
+#include "formats/collection.h"
 #include "formats/file_tree.h"
 
 #define PIECE_SIZE ((size_t)256 * 1024)
@@ -109,6 +110,62 @@ enum err file_list_add(const json_t *item, void *arg)
                    read_bytes(item, "target", "target_b64", &entry->target)
                ? ERR_OK
                : ERR_NOMEM;
+}
+
+static bool copy_slice(struct slice from, struct slice *to)
+{
+    uint8_t *bytes = from.len > 0 ? malloc(from.len) : NULL;
+
+    *to = bytes != NULL
+              ? (struct slice){memcpy(bytes, from.ptr, from.len), from.len}
+              : slice_of_string("");
+    return to->len == from.len;
+}
+
+/* `hash` is NULL unless the entry is a file. */
+static enum err add_parsed(struct file_list *l,
+                           const struct manifest_entry *parsed,
+                           const struct hash *hash)
+{
+    struct manifest_entry *entry;
+    struct listed_blob *blob;
+
+    if (l->len == l->cap && !grow_list(l))
+        return ERR_NOMEM;
+    blob = &l->blobs[l->len];
+    entry = &l->entries[l->len++];
+    *entry =
+        (struct manifest_entry){.kind = parsed->kind,
+                                .mode = parsed->mode & 0777,
+                                .size = hash != NULL ? TREE_SIZE_UNKNOWN : 0,
+                                .mtime = parsed->mtime};
+    *blob = (struct listed_blob){.space = entry->size};
+    if (hash != NULL)
+        hash_format(hash, blob->hash);
+    l->files += hash != NULL;
+    return copy_slice(parsed->path, &entry->path) &&
+                   copy_slice(parsed->target, &entry->target)
+               ? ERR_OK
+               : ERR_NOMEM;
+}
+
+enum err file_list_parse(struct file_list *l, struct slice sequence,
+                         struct slice metadata)
+{
+    const struct hash *children = (const struct hash *)sequence.ptr;
+    struct collection parsed;
+    enum err e = sequence.len % HASH_SIZE == 0
+                     ? collection_parse(metadata.ptr, metadata.len,
+                                        sequence.len / HASH_SIZE, &parsed)
+                     : ERR_PARSE;
+
+    if (e != ERR_OK)
+        return e;
+    for (size_t i = 0; e == ERR_OK && i < parsed.len; i++)
+        e = add_parsed(l, &parsed.entries[i],
+                       i < parsed.files ? &children[i + 1] : NULL);
+    collection_clear(&parsed);
+    return e;
 }
 
 enum err file_hash(int fd, int copy_fd, char hash[static HASH_TEXT_SIZE],

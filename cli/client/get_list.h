@@ -28,6 +28,10 @@ struct file_list {
 /* Append an item of GET /collections/{hash} to the struct file_list `arg`. This is
  * a pages_fn. ERR_NOMEM */
 ERR_RESULT enum err file_list_add(const json_t *item, void *arg);
+/* Fill an empty list from the hash sequence and the metadata of a collection. No file has a size or
+ * is held. After a failure, the caller clears the list. ERR_PARSE, ERR_NOMEM */
+ERR_RESULT enum err file_list_parse(struct file_list *l, struct slice sequence,
+                                    struct slice metadata);
 void file_list_clear(struct file_list *l);
 
 /* Read `fd` to its end, for a comparison with an entry. Unless `copy_fd` is -1, the bytes are also

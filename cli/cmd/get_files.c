@@ -45,7 +45,8 @@ struct get_job {
     const struct opts *o;
     const struct get_source *src;
     struct file_list list;
-    bool is_list_new; /* the node has fetched the list for this command */
+    bool is_list_new;    /* the node has fetched the list for this command */
+    bool lacks_presence; /* `list` treats all files as missing on the node */
     struct tree_writer writer;
     struct target_hashes hashes;
     bool is_dry_run;
@@ -98,62 +99,112 @@ static enum err fetch_part(const struct get_job *g, struct cli *c,
     return e;
 }
 
-static enum err keep_first_hash(void *arg, const void *bytes, size_t len)
+static enum err keep_bytes(void *arg, const void *bytes, size_t len)
 {
     return buf_add(arg, bytes, len);
 }
 
-/* The first hash in a collection identifies its list of names. */
-static enum err find_names(struct get_job *g, char out[static HASH_TEXT_SIZE],
-                           struct errmsg *em)
+/* Make the node fetch a blob of the list, and read it unless `out` is NULL. */
+static enum err load_part(struct get_job *g, const char *hash, struct buf *out,
+                          struct errmsg *em)
 {
-    struct buf bytes;
     struct http_reply reply;
     struct http_request rq = {.method = "GET",
-                              .write = keep_first_hash,
-                              .arg = &bytes,
+                              .write = keep_bytes,
+                              .arg = out,
                               .accept = "*/*",
                               .stall_s = API_STALL_S};
     struct path p;
-    enum err e;
+    enum err e = fetch_part(g, g->c, hash, NULL, em);
 
-    buf_init(&bytes, SIZE_MAX / 2);
+    if (e != ERR_OK || out == NULL)
+        return e;
     path_start(&p, "/api/v1/blobs/");
-    path_segment(&p, g->src->hash);
+    path_segment(&p, hash);
     rq.path = path_text(&p);
     e = http_send(g->c->http, &rq, &reply, em);
     if (e == ERR_OK)
         e = api_problem(&reply, em);
-    if (e == ERR_OK && bytes.len >= HASH_SIZE) {
-        struct hash h;
-
-        memcpy(h.b, bytes.ptr, HASH_SIZE);
-        hash_format(&h, out);
-    } else if (e == ERR_OK) {
-        err_set(em, "the content is not a folder");
-        e = ERR_INVALID;
-    }
     http_reply_clear(&reply);
     path_clear(&p);
-    buf_clear(&bytes);
     return e;
+}
+
+/* The node's JSON listing of a long list delays the transfer. A first copy does not need its sizes
+ * if the ticket has the total. */
+#define PARSED_FILES_MIN 500
+#define PART_MAX_BYTES ((size_t)64 << 20) /* no node accepts a larger list */
+
+/* The first hash in a collection identifies its list of names. */
+static enum err load_names(struct get_job *g, const struct buf *sequence,
+                           struct errmsg *em)
+{
+    bool parses =
+        g->src->bytes > 0 && sequence->len / HASH_SIZE > PARSED_FILES_MIN;
+    char hash[HASH_TEXT_SIZE];
+    struct buf names;
+    enum err e;
+
+    if (sequence->len < HASH_SIZE) {
+        err_set(em, "the content is not a folder");
+        return ERR_INVALID;
+    }
+    hash_format((const struct hash *)sequence->ptr, hash);
+    buf_init(&names, PART_MAX_BYTES);
+    e = load_part(g, hash, parses ? &names : NULL, em);
+    g->lacks_presence =
+        e == ERR_OK && parses &&
+        file_list_parse(&g->list, (struct slice){sequence->ptr, sequence->len},
+                        (struct slice){names.ptr, names.len}) == ERR_OK;
+    buf_clear(&names);
+    return e == ERR_OK && !g->lacks_presence ? query_list(g, em) : e;
 }
 
 static enum err load_list(struct get_job *g, struct errmsg *em)
 {
-    char names[HASH_TEXT_SIZE];
+    struct buf sequence;
     enum err e = query_list(g, em);
 
     if (e != ERR_NOT_FOUND && e != ERR_CONFLICT)
         return e;
     err_set(em, "%s", "");
     g->is_list_new = true;
-    e = fetch_part(g, g->c, g->src->hash, NULL, em);
+    file_list_clear(&g->list);
+    buf_init(&sequence, PART_MAX_BYTES);
+    e = load_part(g, g->src->hash, &sequence, em);
     if (e == ERR_OK)
-        e = find_names(g, names, em);
-    if (e == ERR_OK)
-        e = fetch_part(g, g->c, names, NULL, em);
-    return e == ERR_OK ? query_list(g, em) : e;
+        e = load_names(g, &sequence, em);
+    buf_clear(&sequence);
+    return e;
+}
+
+struct presence_walk {
+    struct file_list *list;
+    size_t next;
+};
+
+static enum err keep_presence(const json_t *item, void *arg)
+{
+    struct presence_walk *walk = arg;
+    struct listed_blob *blob;
+
+    if (walk->next == walk->list->len)
+        return ERR_OK;
+    blob = &walk->list->blobs[walk->next++];
+    blob->space =
+        api_u64(item, "space_needed", api_u64(item, "size", blob->space));
+    blob->is_held = json_is_true(json_object_get(item, "held"));
+    return ERR_OK;
+}
+
+/* Add to a parsed list what the node has of each file. */
+static enum err query_presence(struct get_job *g, struct errmsg *em)
+{
+    struct presence_walk walk = {.list = &g->list};
+
+    g->lacks_presence = false;
+    err_set(em, "%s", "");
+    return pages_walk_collection(g->c, g->src->hash, keep_presence, &walk, em);
 }
 
 /* ---- a single file without a list ---- */
@@ -357,6 +408,7 @@ static enum err check_space(struct get_job *g, struct errmsg *em)
     struct space_need need;
 
     space_open(&g->space, g->c, g->writer.config.target);
+    g->held_bytes = 0;
     for (size_t i = 0; i < g->wanted_len; i++) {
         size_t entry = g->wanted[i];
         const char *hash = g->list.blobs[entry].hash;
@@ -866,7 +918,12 @@ static enum err write_wanted(struct get_job *g, struct errmsg *em)
 
     describe(&g->list, false, what, sizeof what);
     drop_slashes(what, label);
-    if (e == ERR_OK)
+    /* needs_transfer() depends on whether the node has the identical files. */
+    if (e == ERR_OK && g->lacks_presence &&
+        (g->writer.count[TREE_SAME] > 0 || g->left_out > 0 ||
+         check_space(g, em) != ERR_OK))
+        e = query_presence(g, em);
+    if (e == ERR_OK && !g->lacks_presence)
         e = check_space(g, em);
     if (e == ERR_OK)
         e = write_files(g, label, em);

@@ -3,7 +3,8 @@
  * written under a temporary name, its "part" (open_part). A lock protects the
  * part from other processes, and the part is renamed when it is complete. A new
  * top-level folder also has a temporary name (next_top) until all its content
- * is written.
+ * is written. A new file whose content is in memory needs no part: it has no name
+ * until it is complete (write_unnamed).
  *
  * A part that an interrupted process left behind is unlocked and is removed. A
  * temporary folder is kept and completed. */

@@ -49,6 +49,17 @@ test('get reads and writes only the files that differ', async (t) => {
   const { from, to, options, send, get, ticket } =
     await copied(t, { ...small, 'site/large': randomBytes(8 * MiB) });
 
+  await t.test('a long list keeps its links, empty folders, modes and times', async (tt) => {
+    const [source, cwd] = [writeFiles(tempDir(tt), small), tempDir(tt)];
+    symlinkSync('d/1', join(source, 'site/link'));
+    mkdirSync(join(source, 'site/empty'), 0o750);
+    chmodSync(join(source, 'site/d/2'), 0o700);
+    await b.succeed(['get', await a.output(['send', '-q', '--times', 'site'], { cwd: source })], { cwd });
+    const describe = (dir) => lines(String(
+      execFileSync('find', ['site', '-printf', '%p %y %m %T@ %l\n'], { cwd: dir })));
+    assert.deepEqual(describe(cwd), describe(source));
+  });
+
   await t.test('unchanged files are not read, except with --checksum', async () => {
     assert.ok(bytesRead(['get', ticket], options) < 4 * MiB);
     assert.ok(bytesRead(['get', '--checksum', ticket], options) > 8 * MiB);
