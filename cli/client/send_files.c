@@ -3,9 +3,8 @@
  * it or its batch, so that one piece of code reports all errors.
  *
  * A file whose hash is in the stat cache is not read. Any other file that the node
- * has can be skipped, but hashing it first costs time. Files
- * are therefore hashed first only while enough of them are found on the node, as
- * is typical after an interruption. */
+ * has can be skipped too, but hashing it first costs time. Such files are therefore
+ * hashed first only while enough of them are found on the node. */
 #include "cli/client/send_files.h"
 
 #include <fcntl.h>

@@ -43,6 +43,7 @@ struct item_writer {
     struct loan **loans; /* one reference for each piece */
     size_t len, cap;
     struct buf copies;
+    size_t last_copies;      /* its length in the previous frame */
     size_t bytes;            /* in all pieces */
     size_t plain_head;       /* offset in `copies` of the open ITEM_PLAIN */
     size_t plain_len;        /* of its body so far */
@@ -104,6 +105,9 @@ enum err item_writer_add_body(struct item_writer *w, struct loan *loan,
                               const uint8_t *bytes, size_t len)
 {
     assert(w->state == WRITER_OPEN && w->bytes + len <= ITEM_MAX);
+    /* Frames of small blobs have similar sizes, and growing the buffer would copy them again. */
+    if (loan == NULL && w->copies.cap == 0)
+        (void)!buf_reserve(&w->copies, w->last_copies);
     if ((w->len == w->cap && grow_pieces(w) != ERR_OK) ||
         (loan == NULL && buf_add(&w->copies, bytes, len) != ERR_OK))
         return ERR_NOMEM;
@@ -183,6 +187,7 @@ static enum err lend_copies(struct item_writer *w)
     uint8_t *at = w->copies.ptr;
     struct loan *loan = loan_bytes(at, w->copies.len);
 
+    w->last_copies = w->copies.len;
     buf_init(&w->copies, ITEM_MAX);
     w->plain_head = NO_PLAIN;
     if (loan == NULL)
