@@ -5,7 +5,7 @@ import { appendFileSync, closeSync, mkdirSync, openSync, readFileSync, unlinkSyn
   from 'node:fs';
 import { dirname, join } from 'node:path';
 
-import { formCluster, untilLinked } from '../node/lib/cluster.mjs';
+import { untilLinked } from '../node/lib/cluster.mjs';
 import { writeRandom } from '../node/lib/content.mjs';
 import { scoped, tempDir } from '../node/lib/scope.mjs';
 import { startService } from './client.mjs';
@@ -63,14 +63,16 @@ export function compareFolderUpdates(o) {
     const large = writeRandom(join(source, 'weights.bin'), o.size);
     const [byRsync, byFirn] = [tempDir(scope), tempDir(scope)];
     const rsync = await startRsync(scope);
-    const [sender, receiver] = [await startService(scope), await startService(scope, { cwd: byFirn })];
-    await formCluster([sender.node, receiver.node]);
+    const [sender, receiver] = await Promise.all(
+      [undefined, byFirn].map((cwd) => startService(scope, { cwd, cluster: '' })));
+    // Through the socket, a client is the node's owner, and adds no bytes to the loopback interface.
+    const firn = (service, ...words) => service.firn(`--url=unix:${service.socket}`, ...words);
+    await firn(receiver, 'cluster', 'join', (await firn(sender, 'cluster', 'new', '-q')).out);
     await untilLinked(sender.node, receiver.node);
 
-    // Through the socket, the clients add no bytes to the loopback interface.
     const sendAndGet = async () => {
-      const sent = await sender.firn(`--url=unix:${sender.socket}`, 'send', '-q', source);
-      const got = await receiver.firn(`--url=unix:${receiver.socket}`, 'get', '--delete', sent.out);
+      const sent = await firn(sender, 'send', '-q', source);
+      const got = await firn(receiver, 'get', '--delete', sent.out);
       return sent.seconds + got.seconds;
     };
     const copyByRsync = () => measured(source, byRsync, () => rsync(source, byRsync, ['--delete']));
