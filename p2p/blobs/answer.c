@@ -594,15 +594,24 @@ static void run_get(struct answer *a)
 
 /* ---- running ------------------------------------------------------------*/
 
+static void run_observe(struct answer *a)
+{
+    const struct provider_config *p = &a->provider->cfg;
+
+    if (observer_new(p->store, a->stream, &a->request.hash,
+                     a->request.wants_pending ? p->list_pending : NULL,
+                     p->list_pending_arg, &a->observer) != ERR_OK)
+        finish_answer(a, ERR_NOMEM);
+}
+
 void answer_run(struct answer *a)
 {
     a->state = ANSWER_RUNNING;
     a->moved_ms = loop_now_ms(a->provider->cfg.loop);
     if (a->request.kind != REQUEST_OBSERVE)
         run_get(a);
-    else if (observer_new(a->provider->cfg.store, a->stream, &a->request.hash,
-                          &a->observer) != ERR_OK)
-        finish_answer(a, ERR_NOMEM);
+    else
+        run_observe(a);
 }
 
 /* A peer that takes nothing holds a place that others wait for. */

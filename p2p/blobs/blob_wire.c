@@ -24,12 +24,14 @@ static enum err read_observe(struct cursor *c, struct request *r)
 {
     struct ranges ignored;
     enum err e = read_hash(c, &r->hash);
+    uint8_t option;
 
     if (e != ERR_OK)
         return e;
     ranges_init(&ignored);
     e = range_spec_read(c, &ignored);
     ranges_clear(&ignored);
+    r->wants_pending = cursor_u8(c, &option) && option == OBSERVE_WANTS_PENDING;
     return e;
 }
 
@@ -414,14 +416,33 @@ static enum err write_body(struct buf *b, uint64_t size,
     return e;
 }
 
+void pending_groups_clear(struct pending_groups *p)
+{
+    ranges_clear(&p->bulk);
+    ranges_clear(&p->reads);
+    p->is_active = false;
+}
+
 enum err observe_item_write(struct buf *b, uint64_t size,
                             const struct ranges *chunks)
 {
+    return observe_item_write_pending(b, size, chunks, NULL);
+}
+
+enum err observe_item_write_pending(struct buf *b, uint64_t size,
+                                    const struct ranges *chunks,
+                                    const struct pending_groups *pending)
+{
+    bool has_sets = pending != NULL && pending->is_active;
     struct buf body;
     enum err e;
 
     buf_init(&body, OBSERVE_ITEM_MAX);
     e = write_body(&body, size, chunks);
+    if (e == ERR_OK && has_sets)
+        e = range_spec_write(&body, &pending->bulk);
+    if (e == ERR_OK && has_sets)
+        e = range_spec_write(&body, &pending->reads);
     if (e == ERR_OK)
         e = buf_add_varint(b, body.len);
     if (e == ERR_OK)
@@ -473,8 +494,23 @@ static bool has_varint(const struct cursor *c)
     return false;
 }
 
+static enum err read_pending(struct cursor *c, struct pending_groups *out)
+{
+    enum err e = range_spec_read(c, &out->bulk);
+
+    out->is_active = true;
+    return e == ERR_OK ? range_spec_read(c, &out->reads) : e;
+}
+
 enum err observe_item_read(struct cursor *c, uint64_t *size,
                            struct ranges *chunks)
+{
+    return observe_item_read_pending(c, size, chunks, NULL);
+}
+
+enum err observe_item_read_pending(struct cursor *c, uint64_t *size,
+                                   struct ranges *chunks,
+                                   struct pending_groups *pending)
 {
     struct cursor ahead = *c;
     struct cursor body;
@@ -492,6 +528,8 @@ enum err observe_item_read(struct cursor *c, uint64_t *size,
         return ERR_AGAIN;
     cursor_init(&body, bytes.ptr, bytes.len);
     e = observe_item_read_body(&body, size, chunks);
+    if (e == ERR_OK && pending != NULL && cursor_left(&body) > 0)
+        e = read_pending(&body, pending);
     if (e == ERR_OK)
         *c = ahead;
     return e;

@@ -64,12 +64,12 @@ bool range_seq_is_root_only(const struct range_seq *s);
 /* A request is all that its sender writes to a stream.
  *
  *     0  Get       hash, RangeSpecSeq
- *     1  Observe   hash, RangeSpec
+ *     1  Observe   hash, RangeSpec, and optionally OBSERVE_WANTS_PENDING
  *     8  Push      varint length, (hash, RangeSpecSeq), data: refused here
  *     9  GetMany   varint count, count hashes, RangeSpecSeq
  *    16  Encoded   options (item_wire.h), then a Get or a GetMany; not in iroh
  *
- * Bytes after a request are ignored, as in iroh. Own requests are Gets of
+ * Other bytes after a request are ignored, as in iroh. Own requests are Gets of
  * whole groups, open-ended where the end is wanted. */
 enum request_kind {
     REQUEST_GET = 0,
@@ -79,6 +79,8 @@ enum request_kind {
     REQUEST_ENCODED = 16 /* never the `kind` of a struct request */
 };
 
+#define OBSERVE_WANTS_PENDING 1 /* one byte; not in iroh */
+
 struct request {
     enum request_kind kind;
     struct hash hash;     /* GET, OBSERVE */
@@ -86,6 +88,7 @@ struct request {
                               GET_MANY: position k is hash k */
     struct hash *hashes;  /* GET_MANY; owned */
     size_t hashes_len;
+    bool wants_pending; /* OBSERVE */
     bool is_encoded;
     struct encoding encoding; /* if `is_encoded` */
 };
@@ -142,7 +145,8 @@ ERR_RESULT enum err range_spec_write(struct buf *b, const struct ranges *set);
 /* What the answering side holds.
  *
  *     varint length, then: varint size (0: unknown), varint count, count
- *     varints: boundaries, absolute chunk numbers, rising
+ *     varints: boundaries, absolute chunk numbers, rising; and optionally two
+ *     RangeSpecs of groups: struct pending_groups
  *
  * A set with the last chunk in it is without end; so the size is proven if and
  * only if the set is without end and the size is not 0 (or the blob is empty).
@@ -160,3 +164,24 @@ ERR_RESULT enum err observe_item_write(struct buf *b, uint64_t size,
  *   ERR_NOMEM */
 ERR_RESULT enum err observe_item_read(struct cursor *c, uint64_t *size,
                                       struct ranges *chunks);
+
+/* The groups that a node has requested from outside its site, and not yet received. Each item
+ * replaces both sets. A zeroed struct is empty. */
+struct pending_groups {
+    bool
+        is_active; /* the node fetches for its site; if not, the item has no sets */
+    struct ranges bulk;
+    struct ranges reads; /* for short reads, so they arrive soon */
+};
+
+void pending_groups_clear(struct pending_groups *p);
+
+/* As the two functions above, with pending groups; NULL: without. For reading, `pending` must
+ * be empty, and stays so if the item has none. */
+ERR_RESULT enum err
+observe_item_write_pending(struct buf *b, uint64_t size,
+                           const struct ranges *chunks,
+                           const struct pending_groups *pending);
+ERR_RESULT enum err observe_item_read_pending(struct cursor *c, uint64_t *size,
+                                              struct ranges *chunks,
+                                              struct pending_groups *pending);

@@ -90,6 +90,9 @@
 #define SWARM_WAIT_MS 4500   /* for a first source, while peers are asked */
 #define SWARM_STARVE_MS 4000 /* for sources with a part to get more */
 
+#define SITE_GATEWAYS 12 /* nodes of a site that fetch a blob from outside */
+#define PENDING_MAX_RANGES 1024 /* reported in each set of pending groups */
+
 /* For the proof of a size, while another source claims a different one. */
 #define CLAIM_PATIENCE_MS 4000
 

@@ -3,6 +3,7 @@
 #include "base/buf.h"
 #include "base/log.h"
 #include "base/loop.h"
+#include "base/minmax.h"
 #include "base/ranges.h"
 #include "blobs/blob_wire.h"
 #include "blobs/blobs_limits.h"
@@ -11,6 +12,9 @@
 #include "quic/conn.h"
 #include "quic/stream.h"
 #include "store/store.h"
+
+/* Pending groups are urgent, so their item may follow so many unsent bytes. */
+#define PENDING_MAX_UNSENT 4096
 
 /* ---- answering ----------------------------------------------------------*/
 
@@ -22,9 +26,13 @@ struct observer {
     struct ranges told;  /* chunks the peer knows that we hold */
     uint64_t told_bytes; /* held then: while it is the same, nothing is new */
     bool told_whole;
-    bool has_told;   /* the first item went out */
-    bool is_waiting; /* for the store */
-    bool is_dead;    /* freed while it is */
+    observer_pending_fn *list_pending; /* NULL: the peer does not want them */
+    void *arg;
+    struct pending_groups pending;
+    bool is_pending_new; /* the peer does not know `pending` */
+    bool has_told;       /* the first item went out */
+    bool is_waiting;     /* for the store */
+    bool is_dead;        /* freed while it is */
 };
 
 static void on_blob(enum err e, struct blob *b, void *arg)
@@ -44,7 +52,8 @@ static void on_blob(enum err e, struct blob *b, void *arg)
 }
 
 enum err observer_new(struct store *store, struct stream *stream,
-                      const struct hash *h, struct observer **out)
+                      const struct hash *h, observer_pending_fn *pending,
+                      void *arg, struct observer **out)
 {
     struct observer *o = calloc(1, sizeof *o);
 
@@ -53,6 +62,8 @@ enum err observer_new(struct store *store, struct stream *stream,
     o->store = store;
     o->stream = stream;
     o->hash = *h;
+    o->list_pending = pending;
+    o->arg = arg;
     ranges_init(&o->told);
     o->is_waiting = true;
     *out = o;
@@ -67,6 +78,7 @@ void observer_free(struct observer *o)
     blob_unref(o->blob);
     o->blob = NULL;
     ranges_clear(&o->told);
+    pending_groups_clear(&o->pending);
     o->is_dead = true;
     if (!o->is_waiting)
         free(o);
@@ -105,7 +117,7 @@ static enum err send_item(struct observer *o, uint64_t size,
     enum err e;
 
     buf_init(&b, OBSERVE_ITEM_MAX);
-    e = observe_item_write(&b, size, chunks);
+    e = observe_item_write_pending(&b, size, chunks, &o->pending);
     for (size_t at = 0; e == ERR_OK && at < b.len; at += STREAM_COPY_MAX) {
         size_t left = b.len - at;
 
@@ -126,7 +138,8 @@ static enum err send_news(struct observer *o, uint64_t size, struct ranges *now)
     e = ranges_copy(&fresh, now);
     if (e == ERR_OK)
         e = ranges_subtract(&fresh, &o->told);
-    if (e == ERR_OK && (!o->has_told || !ranges_is_empty(&fresh))) {
+    if (e == ERR_OK &&
+        (!o->has_told || o->is_pending_new || !ranges_is_empty(&fresh))) {
         e = send_item(o, size, &fresh);
         if (e == ERR_OK)
             e = ranges_copy(&o->told, now);
@@ -136,9 +149,30 @@ static enum err send_news(struct observer *o, uint64_t size, struct ranges *now)
     return e;
 }
 
+/* Without memory, the peer keeps the previous sets until they expire. */
+static void update_pending(struct observer *o)
+{
+    struct pending_groups now = {0};
+
+    if (o->list_pending == NULL)
+        return;
+    if (o->list_pending(&o->hash, &now, o->arg) != ERR_OK) {
+        pending_groups_clear(&now);
+        return;
+    }
+    now.bulk.len = min_u64(now.bulk.len, PENDING_MAX_RANGES);
+    now.reads.len = min_u64(now.reads.len, PENDING_MAX_RANGES);
+    o->is_pending_new |= now.is_active != o->pending.is_active ||
+                         !ranges_equal(&now.bulk, &o->pending.bulk) ||
+                         !ranges_equal(&now.reads, &o->pending.reads);
+    pending_groups_clear(&o->pending);
+    o->pending = now;
+}
+
 static bool is_unchanged(const struct observer *o, uint64_t held, bool is_whole)
 {
-    return o->has_told && held == o->told_bytes && is_whole == o->told_whole;
+    return o->has_told && !o->is_pending_new && held == o->told_bytes &&
+           is_whole == o->told_whole;
 }
 
 void observer_tick(struct observer *o)
@@ -148,8 +182,10 @@ void observer_tick(struct observer *o)
     bool is_whole = false;
     enum err e = ERR_OK;
 
-    if (o->is_waiting || stream_unsent(o->stream) > 0)
+    if (o->is_waiting || stream_unsent(o->stream) >
+                             (o->list_pending != NULL ? PENDING_MAX_UNSENT : 0))
         return;
+    update_pending(o);
     if (o->blob == NULL)
         o->blob = store_peek(o->store, &o->hash);
     if (o->blob != NULL) {
@@ -166,6 +202,7 @@ void observer_tick(struct observer *o)
     if (e == ERR_OK) {
         o->told_bytes = held;
         o->told_whole = is_whole;
+        o->is_pending_new = false;
     } else {
         log_debug(LOG_BLOBS, "observe: %s", err_text(e));
     }
@@ -180,11 +217,12 @@ struct holds_watch {
     struct holds_watch_config cfg;
     struct stream *stream; /* NULL: over */
     struct timer *timer;
-    struct buf bytes;     /* of an item that is not whole */
-    struct ranges chunks; /* held, by all items so far */
-    struct ranges groups; /* the same in groups, as last told */
-    bool is_told;         /* something was */
-    bool is_everything;   /* or it is not known */
+    struct buf bytes;              /* of an item that is not whole */
+    struct ranges chunks;          /* held, by all items so far */
+    struct ranges groups;          /* the same in groups, as last told */
+    struct pending_groups pending; /* of the latest item */
+    bool is_told;                  /* something was */
+    bool is_everything;            /* or it is not known */
 };
 
 static bool has_end(const struct holds_watch *w)
@@ -233,7 +271,8 @@ static void on_timer(struct timer *t, void *arg)
 static void report_soon(struct holds_watch *w)
 {
     if (!timer_is_active(w->timer))
-        timer_start(w->timer, w->is_told ? HOLDS_PAUSE_MS : 0);
+        timer_start(w->timer,
+                    w->is_told && !w->cfg.wants_pending ? HOLDS_PAUSE_MS : 0);
 }
 
 static void assume_all(struct holds_watch *w)
@@ -254,15 +293,20 @@ static enum err add_item(struct holds_watch *w, const struct ranges *more)
 
 static enum err take_item(struct holds_watch *w, struct cursor *c)
 {
+    struct pending_groups pending = {0};
     struct ranges more;
     uint64_t size; /* the end of the set says all that matters */
     enum err e;
 
     ranges_init(&more);
-    e = observe_item_read(c, &size, &more);
+    e = observe_item_read_pending(c, &size, &more,
+                                  w->cfg.wants_pending ? &pending : NULL);
     if (e == ERR_OK)
         e = add_item(w, &more);
     ranges_clear(&more);
+    pending_groups_clear(e == ERR_OK ? &w->pending : &pending);
+    if (e == ERR_OK)
+        w->pending = pending;
     return e;
 }
 
@@ -328,6 +372,8 @@ static enum err send_request(struct holds_watch *w)
 
     buf_init(&request, REQUEST_MAX);
     e = request_write_observe(&request, &w->cfg.hash);
+    if (e == ERR_OK && w->cfg.wants_pending)
+        e = buf_add_u8(&request, OBSERVE_WANTS_PENDING);
     if (e == ERR_OK)
         e = conn_open_stream(w->cfg.conn, &holds_ops, w, &w->stream);
     if (e == ERR_OK)
@@ -370,5 +416,11 @@ void holds_watch_free(struct holds_watch *w)
     buf_clear(&w->bytes);
     ranges_clear(&w->chunks);
     ranges_clear(&w->groups);
+    pending_groups_clear(&w->pending);
     free(w);
+}
+
+const struct pending_groups *holds_watch_pending(const struct holds_watch *w)
+{
+    return &w->pending;
 }

@@ -3,6 +3,8 @@
  * Thread: the loop; the callbacks too, never inside a call. */
 #pragma once
 
+#include <stdbool.h>
+
 #include "base/err.h"
 #include "crypto/hash.h"
 
@@ -10,17 +12,25 @@ struct conn;
 struct holds_watch;
 struct loop;
 struct observer;
+struct pending_groups;
 struct ranges;
 struct store;
 struct stream;
 
 /* ---- answering ----------------------------------------------------------*/
 
+/* Fill the empty `out` with this node's pending groups of a blob (blob_wire.h). ERR_NOMEM */
+typedef enum err observer_pending_fn(const struct hash *h,
+                                     struct pending_groups *out, void *arg);
+
 /* Tells a peer what is held of a blob, and then what is added, until the
  * peer closes the stream. The first item follows when the store has
- * answered. ERR_NOMEM */
+ * answered. Unless `pending` is NULL, the items also have the pending groups.
+ * ERR_NOMEM */
 ERR_RESULT enum err observer_new(struct store *store, struct stream *stream,
-                                 const struct hash *h, struct observer **out);
+                                 const struct hash *h,
+                                 observer_pending_fn *pending, void *arg,
+                                 struct observer **out);
 
 /* Send what is new. Called every OBSERVE_TICK_MS. Does nothing while the
  * peer does not read. */
@@ -38,13 +48,14 @@ void observer_free(struct observer *o); /* may be NULL */
 /* The groups that the source holds, borrowed for the call; NULL: everything,
  * or not known. Open-ended with the last group. A source without a proven
  * size cannot serve and counts as holding nothing. Runs again when more is
- * held, at most every HOLDS_PAUSE_MS. */
+ * held, at most every HOLDS_PAUSE_MS; with `wants_pending`, on every change. */
 typedef void holds_watch_fn(const struct ranges *groups, void *arg);
 
 struct holds_watch_config {
     struct loop *loop; /* borrowed */
     struct conn *conn;
     struct hash hash;
+    bool wants_pending;
     holds_watch_fn *fn;
     void *arg;
 };
@@ -53,3 +64,6 @@ struct holds_watch_config {
 ERR_RESULT enum err holds_watch_new(const struct holds_watch_config *cfg,
                                     struct holds_watch **out);
 void holds_watch_free(struct holds_watch *w); /* may be NULL */
+
+/* The source's latest pending groups; borrowed until the loop continues. */
+const struct pending_groups *holds_watch_pending(const struct holds_watch *w);

@@ -132,6 +132,17 @@ void provider_check_access(struct provider *p)
         answer_check_access(LIST_ENTRY(it, struct answer, node));
 }
 
+void provider_report(struct provider *p, const struct hash *h)
+{
+    LIST_FOREACH (it, tmp, &p->answers) {
+        struct answer *a = LIST_ENTRY(it, struct answer, node);
+
+        if (a->observer != NULL && a->request.wants_pending &&
+            hash_equal(&a->request.hash, h))
+            observer_tick(a->observer);
+    }
+}
+
 static void sample_meters(struct provider *p)
 {
     struct provider_conn *pc;

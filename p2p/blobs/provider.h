@@ -11,6 +11,7 @@
 
 #include "base/err.h"
 #include "blobs/item_wire.h"
+#include "blobs/observe.h"
 #include "crypto/hash.h"
 
 struct conn;
@@ -37,11 +38,12 @@ struct blobs_stats {
     uint64_t bytes_copied; /* from the bases of blobs: transfers/base_copy.h */
     /* The sums of bytes_wire, saved_zeros and saved_compression of transfers. */
     uint64_t bytes_wire, bytes_zeros, bytes_compression;
-    uint64_t bytes_wire_tx;   /* of responses, as they were sent */
-    uint64_t verify_failures; /* wrong bytes from peers */
-    uint64_t local_hits;      /* transfers that needed no peer */
-    uint64_t pulls;           /* see transfers/pull.h */
-    uint64_t pulls_active;    /* gauge */
+    uint64_t bytes_wire_tx;    /* of responses, as they were sent */
+    uint64_t bytes_cross_site; /* of bytes_wire, from outside the site */
+    uint64_t verify_failures;  /* wrong bytes from peers */
+    uint64_t local_hits;       /* transfers that needed no peer */
+    uint64_t pulls;            /* see transfers/pull.h */
+    uint64_t pulls_active;     /* gauge */
     uint64_t transfers_completed, transfers_failed, transfers_cancelled;
     uint64_t transfers_queued, transfers_running, transfers_paused; /* gauges */
     uint64_t imports_completed, imports_failed,
@@ -74,6 +76,8 @@ struct provider_config {
     enum err (*may_read)(const struct node_id *peer, const struct hash *h,
                          bool with_children, void *arg);
     void *may_read_arg;
+    observer_pending_fn *list_pending; /* may be NULL */
+    void *list_pending_arg;
     size_t max_serving;
     size_t max_serving_per_peer;
     enum compression_mode compression;
@@ -93,6 +97,9 @@ void provider_set_compression(struct provider *p, enum compression_mode mode);
 /* Call `may_read` again for every open request. A connection is closed if a response on it
  * is no longer allowed. */
 void provider_check_access(struct provider *p);
+
+/* The pending groups of this blob have changed: notify the observers that want them now. */
+void provider_report(struct provider *p, const struct hash *h);
 
 /* All connections must be gone, and no worker may have work of it. May be NULL. */
 void provider_free(struct provider *p);

@@ -100,6 +100,7 @@ static void leave_source(struct fetch_request *rq)
 /* Stop it. It is freed when no worker has it any more. */
 static void drop_request(struct fetch_request *rq)
 {
+    fetch_report_soon(rq->fetch, rq->source);
     leave_source(rq);
     list_remove(&rq->node);
     list_push_back(&rq->fetch->leaving, &rq->node);
@@ -142,6 +143,8 @@ static void on_bytes(struct getter *g, size_t len, void *arg)
     uint64_t now_ms = loop_now_ms(fetch_loop(rq->fetch));
 
     tally_wire(rq->fetch->cfg.transfers, rq->fetch->cfg.sources, len);
+    tally_site(rq->fetch->cfg.transfers,
+               rq->fetch->cfg.sources->at[rq->source]->site, len);
     source_mark(rq->fetch->cfg.sources->at[rq->source], now_ms);
     if (now_ms - rq->told_ms >= ALIVE_EVERY_MS)
         note_activity(rq);
@@ -674,6 +677,7 @@ static void carry_out(struct fetch *f, const struct fetch_action *a)
         break;
     case FETCH_ASK:
         ask_source(f, a);
+        fetch_report_soon(f, a->source);
         break;
     case FETCH_STALLED:
         stop_stalled(f, a->id);
@@ -772,9 +776,12 @@ void fetch_source_added(struct fetch *f)
     const struct sources *all = f->cfg.sources;
     struct fetch_event ev = {.kind = FETCH_SOURCE,
                              .begin = sources_is_reserve(all, all->len - 1)};
+    size_t source = all->len - 1;
 
-    if (!f->scheduler.is_done)
-        fetch_feed(f, ev);
+    if (f->scheduler.is_done)
+        return;
+    fetch_feed(f, ev);
+    fetch_place_source(f, source);
 }
 
 void fetch_source_again(struct fetch *f, size_t source)
@@ -962,6 +969,7 @@ static void restore_sources(struct fetch *f)
             scheduler_reserve(&f->scheduler, i);
         if (s->info.state == SOURCE_FAILED && s->info.err == ERR_MISMATCH)
             scheduler_exclude(&f->scheduler, i);
+        fetch_place_source(f, i);
     }
 }
 
@@ -977,6 +985,7 @@ void fetch_free(struct fetch *f)
         return;
     assert(!f->is_stepping);
     drop_all(f);
+    fetch_unshare(f);
     for (size_t i = 0; i < f->cfg.sources->len; i++)
         fetch_disconnect(f, i);
     loop_defer_cancel(&f->tell);

@@ -196,6 +196,9 @@ struct fetch {
     struct list leaving; /* requests that a worker still has */
     struct fetch_watch watch[FETCH_MAX_SOURCES];
     bool is_watching;
+    bool is_shared;          /* with the neighbours: fetch_site.c */
+    struct list shared_node; /* then: in transfers.shared */
+    struct defer report;     /* sends the pending groups to the neighbours */
     uint64_t omitted_blocks; /* in all requests so far */
     struct ranges unmatched; /* groups whose supplied blocks were wrong */
     uint32_t receipt_of;     /* request whose receipts are being handled */
@@ -229,6 +232,18 @@ void fetch_choose_encoding(struct fetch *f, struct fetch_request *rq,
 /* Omit no block of these groups any more. ERR_NOMEM */
 ERR_RESULT enum err fetch_note_unmatched(struct fetch *f,
                                          const struct ranges *groups);
+
+/* ---- fetch_site.c -------------------------------------------------------*/
+
+/* Tell the scheduler where a source is. Call it once for each source. */
+void fetch_place_source(struct fetch *f, size_t source);
+
+/* Begin to share the fetch with the neighbours, if the conditions hold by now; and stop. */
+void fetch_share(struct fetch *f);
+void fetch_unshare(struct fetch *f);
+
+/* A request to this source has begun or ended. */
+void fetch_report_soon(struct fetch *f, size_t source);
 
 /* ---- sources.c ----------------------------------------------------------*/
 

@@ -305,9 +305,30 @@ static enum err on_new_plan(struct scheduler *c, uint64_t now,
         break;
     default: /* FETCH_RESUME */
         c->is_paused = false;
+        c->site.wait_ms = UINT64_MAX;
         c->hope_ms = now;
     }
     return ERR_OK;
+}
+
+static enum err on_source(struct scheduler *c, uint64_t now,
+                          const struct fetch_event *ev)
+{
+    size_t source = c->sources++;
+
+    assert(source < FETCH_MAX_SOURCES);
+    init_source(c, source);
+    c->source[source].is_reserve = ev->begin != 0;
+    return ev->units != NULL ? scheduler_holds(c, now, source, ev->units)
+                             : ERR_OK;
+}
+
+static enum err on_holds(struct scheduler *c, uint64_t now,
+                         const struct fetch_event *ev, struct fetch_actions *a)
+{
+    enum err e = scheduler_holds(c, now, ev->source, ev->units);
+
+    return e == ERR_OK ? scheduler_note_pending(c, now, ev, a) : e;
 }
 
 static enum err on_event(struct scheduler *c, uint64_t now,
@@ -331,6 +352,7 @@ static enum err on_event(struct scheduler *c, uint64_t now,
     case FETCH_GOT:
         return scheduler_got(c, now, ev, a);
     case FETCH_COUNT:
+        c->site.units = ev->end;
         return scheduler_count(c, ev->end);
     case FETCH_ENDED:
         return scheduler_ended(c, now, ev, a);
@@ -343,9 +365,13 @@ static enum err on_event(struct scheduler *c, uint64_t now,
     case FETCH_BROKEN:
         return ev->err;
     case FETCH_SOURCE:
-        assert(c->sources < FETCH_MAX_SOURCES);
-        init_source(c, c->sources++);
-        c->source[c->sources - 1].is_reserve = ev->begin != 0;
+        return on_source(c, now, ev);
+    case FETCH_PLACE:
+        c->site.source[ev->source].place = (enum fetch_place)ev->begin;
+        c->site.source[ev->source].rank = ev->end;
+        break;
+    case FETCH_SHARE:
+        scheduler_share(c, now, ev);
         break;
     case FETCH_RETRY:
         on_retry(c, ev->source);
@@ -354,7 +380,7 @@ static enum err on_event(struct scheduler *c, uint64_t now,
         c->search_until_ms = c->spare_until_ms;
         break;
     case FETCH_HOLDS:
-        return scheduler_holds(c, now, ev->source, ev->units);
+        return on_holds(c, now, ev, a);
     case FETCH_ZEROS:
         return scheduler_zeros(c, ev->source, ev->units);
     case FETCH_URGENT:
@@ -381,8 +407,13 @@ static size_t count_usable(const struct scheduler *c)
 {
     size_t n = 0;
 
-    for (size_t i = 0; i < c->sources; i++)
+    for (size_t i = 0; i < c->sources; i++) {
+        /* If one outside source is idle because of the neighbours, others would be too. */
+        if (c->source[i].state == FETCH_READY &&
+            c->site.source[i].is_withheld && c->site.due_ms != UINT64_MAX)
+            return c->cfg.want_sources;
         n += is_usable(&c->source[i]);
+    }
     return n;
 }
 
@@ -392,6 +423,13 @@ static int dial_rank(const struct scheduler_source *s)
     if (!s->holds_known)
         return 1;
     return s->holds_all || !ranges_is_empty(&s->holds) ? 0 : 2;
+}
+
+/* Neighbours are dialled at once, so a dead one must not delay other dials. */
+static bool is_awaiting_dial(const struct scheduler *c, size_t source)
+{
+    return c->source[source].state == FETCH_DIALLING &&
+           !scheduler_is_neighbour(c, source);
 }
 
 /* Reserves wait while another source has a request, is dialled or about to
@@ -406,8 +444,8 @@ static bool must_reserve_wait(const struct scheduler *c, uint64_t now)
     for (size_t i = 0; i < c->sources; i++) {
         const struct scheduler_source *s = &c->source[i];
 
-        if (!s->is_reserve && (s->state == FETCH_IDLE ||
-                               s->state == FETCH_DIALLING || is_usable(s)))
+        if (!s->is_reserve &&
+            (s->state == FETCH_IDLE || is_awaiting_dial(c, i) || is_usable(s)))
             return true;
     }
     return false;
@@ -444,9 +482,10 @@ static void widen(struct scheduler *c, uint64_t now)
 static size_t dials_wanted(struct scheduler *c, uint64_t now)
 {
     size_t usable = count_usable(c);
-    size_t dialling = count_sources(c, FETCH_DIALLING);
-    size_t most;
+    size_t dialling = 0, most;
 
+    for (size_t i = 0; i < c->sources; i++)
+        dialling += is_awaiting_dial(c, i);
     if (usable == 0)
         return dialling == 0 || now >= c->next_dial_ms;
     widen(c, now);
@@ -464,6 +503,12 @@ static void dial(struct scheduler *c, uint64_t now, struct fetch_actions *a)
         if (c->source[i].state == FETCH_WAITING &&
             now >= c->source[i].redial_ms)
             c->source[i].state = FETCH_IDLE;
+    for (size_t i = 0; i < c->sources; i++) {
+        if (c->source[i].state != FETCH_IDLE || !scheduler_is_neighbour(c, i))
+            continue;
+        c->source[i].state = FETCH_DIALLING;
+        scheduler_act(a, FETCH_DIAL)->source = i;
+    }
     for (size_t n = dials_wanted(c, now); n > 0; n--) {
         size_t i = next_to_dial(c, now);
 
@@ -548,7 +593,7 @@ static bool is_growing(const struct scheduler_source *s)
 static bool is_starving(const struct scheduler *c)
 {
     return c->requests_len == 0 && !c->is_paused &&
-           c->rest_due_ms == UINT64_MAX &&
+           c->rest_due_ms == UINT64_MAX && c->site.due_ms == UINT64_MAX &&
            count_sources(c, FETCH_DIALLING) == 0 &&
            count_sources(c, FETCH_WAITING) == 0 &&
            count_sources(c, FETCH_IDLE) == 0;
@@ -603,6 +648,7 @@ static void go_on(struct scheduler *c, uint64_t now, struct fetch_actions *a)
     if (c->is_paused)
         return;
     forget_lacks(c, now);
+    scheduler_site_tick(c, now);
     if (c->requests_len > 0 && now >= c->tick_ms)
         scheduler_compare(c, now, a);
     if (now >= c->rest_due_ms)
@@ -649,7 +695,7 @@ static uint64_t go_on_due_ms(const struct scheduler *c)
     }
     if (c->requests_len > 0)
         due = min_u64(due, c->tick_ms);
-    due = min_u64(due, c->rest_due_ms);
+    due = min_u64(due, min_u64(c->rest_due_ms, c->site.due_ms));
     if (is_starving(c))
         due = min_u64(due, give_up_ms(c));
     return min_u64(due, dial_due_ms(c));
@@ -738,6 +784,9 @@ enum err scheduler_init(struct scheduler *c, const struct scheduler_config *cfg,
         .read_ms = UINT64_MAX,
         .rest_due_ms = UINT64_MAX,
         .widen_ms = UINT64_MAX,
+        .site = {.owners = UINT64_MAX,
+                 .wait_ms = UINT64_MAX,
+                 .due_ms = UINT64_MAX},
     };
     ranges_init(&c->missing);
     ranges_init(&c->free);
@@ -768,11 +817,15 @@ void scheduler_clear(struct scheduler *c)
     ranges_clear(&c->urgent);
     ranges_clear(&c->early);
     ranges_clear(&c->reads);
+    ranges_clear(&c->site.stripes);
     plan_rarity_clear(&c->rarity);
     for (size_t i = 0; i < c->sources; i++) {
         ranges_clear(&c->source[i].lacks);
         ranges_clear(&c->source[i].holds);
         ranges_clear(&c->source[i].zeros);
+        ranges_clear(&c->site.source[i].overdue);
+        ranges_clear(&c->site.source[i].pending);
+        ranges_clear(&c->site.source[i].pending_reads);
     }
     for (size_t i = 0; i < c->requests_len; i++) {
         ranges_clear(&c->requests[i].units);

@@ -5,6 +5,7 @@
  *     scheduler_ask.c    which source is asked for what: scheduler_ask()
  *     scheduler_books.c  what came from which source, and how fast
  *     scheduler_zeros.c  requests for the runs of zeros that a source has reported
+ *     scheduler_site.c   what is left to the other nodes of the site
  *     plan.c             which units of those that a source could bring
  *
  * The parts are units, numbered from 0: the chunk groups of one blob, or the
@@ -128,12 +129,17 @@ enum fetch_event_kind {
     FETCH_BROKEN, /* err: this node cannot go on, e.g. the store failed */
 
     FETCH_SOURCE,   /* one more: its index is `sources` before the step, which
-                       must be below FETCH_MAX_SOURCES; begin 1: a reserve */
+                       must be below FETCH_MAX_SOURCES; begin 1: a reserve;
+                       `units`: what it holds, if that is known */
+    FETCH_PLACE,    /* source; begin: its enum fetch_place; end: its rank */
+    FETCH_SHARE,    /* share the work with the neighbours from now on; begin 1:
+                       this node is a gateway; end: its rank */
     FETCH_RETRY,    /* source: found again, so a failed one is tried again,
                        unless it sent wrong data */
     FETCH_SEARCHED, /* the search for sources is over: wait_ms ends */
     FETCH_HOLDS,    /* source: holds `units`; NULL: everything. Before the
-                       first report a source is asked for anything. */
+                       first report a source is asked for anything. A neighbour also
+                       reports `pending` and `pending_reads`. */
     FETCH_ZEROS,    /* source: claims that `units` are zeros; NULL: its claim
                        has proved wrong */
     FETCH_URGENT,   /* `units` come before all others too, lowest first; NULL:
@@ -148,13 +154,21 @@ enum fetch_event_kind {
     FETCH_RESUME
 };
 
+/* Where a source is. A neighbour has a rank, which is the same on all nodes. */
+enum fetch_place {
+    FETCH_ANYWHERE, /* the rules for sites do not apply */
+    FETCH_OUTSIDE,
+    FETCH_NEIGHBOUR
+};
+
 struct fetch_event {
     enum fetch_event_kind kind;
     size_t source;
     uint32_t id; /* of a request; one that is over is no error */
     enum err err;
     uint64_t begin, end, bytes;
-    const struct ranges *units; /* borrowed for the step */
+    const struct ranges *units; /* borrowed for the step, as the next two */
+    const struct ranges *pending, *pending_reads; /* NULL: not active */
 };
 
 enum fetch_action_kind {
@@ -278,6 +292,43 @@ struct scheduler_request {
     bool is_last_hoped; /* the last unit is in `wire` only because of that */
 };
 
+/* See scheduler_site.c. */
+struct site_source {
+    enum fetch_place place;
+
+    /* Of an outside source: units in the stripes of others, which it gets from `help_ms` on. */
+    struct ranges overdue;
+    uint64_t help_ms;
+    bool is_withheld; /* neighbours bring all the free units that it has */
+
+    /* Of a neighbour. */
+    uint64_t rank;
+    bool has_reported;
+    bool is_active; /* it owns stripes */
+    struct ranges pending, pending_reads;
+    uint64_t expires_ms;        /* of these two */
+    uint64_t fetching_until_ms; /* it counts as fetching from outside */
+    bool is_awaited;            /* since scheduler_site.wait_ms */
+    uint64_t ignore_ms;         /* length of the latest period */
+    uint64_t ignored_until_ms, reads_ignored_until_ms;
+    uint64_t read_unit, read_until_ms; /* a short read waits for it */
+};
+
+struct scheduler_site {
+    struct site_source source[FETCH_MAX_SOURCES];
+    bool is_shared, is_gateway; /* see FETCH_SHARE */
+    uint64_t rank;
+    uint64_t units;        /* of the blob; 0: not known */
+    struct ranges stripes; /* that this node owns */
+    uint64_t
+        owners; /* a bit for each neighbour in that division; UINT64_MAX: none yet */
+    uint64_t grace_until_ms;
+    uint64_t wait_ms; /* start of a wait for neighbours; UINT64_MAX: none */
+    uint64_t wait_missing; /* units that were missing then */
+    uint64_t outside_rate; /* the best so far, in bytes per second */
+    uint64_t due_ms;       /* to plan again; UINT64_MAX: nothing is withheld */
+};
+
 /* `missing` is `free` and the `units` of all requests, each unit once. */
 struct scheduler {
     struct scheduler_config cfg;
@@ -322,6 +373,7 @@ struct scheduler {
     uint64_t twice;           /* units that were requested twice */
     uint64_t twice_max;
     uint64_t got_units, got_bytes; /* of a sequence */
+    struct scheduler_site site;
 };
 
 /* `missing` is copied; it may be without end. ERR_NOMEM */
@@ -343,6 +395,12 @@ void scheduler_step(struct scheduler *c, uint64_t now_ms,
 
 /* When FETCH_TIME is due next; UINT64_MAX: not at all. */
 uint64_t scheduler_due_ms(const struct scheduler *c);
+
+/* Add the units that are requested from outside the site: those for short reads to `reads`,
+ * the others to `bulk`. ERR_NOMEM */
+ERR_RESULT enum err scheduler_list_pending(const struct scheduler *c,
+                                           struct ranges *bulk,
+                                           struct ranges *reads);
 
 /* ---- shared by the files of the scheduler only --------------------------*/
 
@@ -403,6 +461,36 @@ ERR_RESULT enum err scheduler_release_reads(struct scheduler *c);
 /* Disregard the claim of a source; its requests for zeros become ordinary ones. */
 void scheduler_forget_zeros(struct scheduler *c, size_t source);
 
+/* Sites (scheduler_site.c). A source counts as a neighbour only after FETCH_SHARE. */
+bool scheduler_is_outside(const struct scheduler *c, size_t source);
+bool scheduler_is_neighbour(const struct scheduler *c, size_t source);
+
+/* Handle FETCH_SHARE; the pending units of FETCH_HOLDS; and `site.due_ms`. ERR_NOMEM */
+void scheduler_share(struct scheduler *c, uint64_t now,
+                     const struct fetch_event *ev);
+ERR_RESULT enum err scheduler_note_pending(struct scheduler *c, uint64_t now,
+                                           const struct fetch_event *ev,
+                                           struct fetch_actions *a);
+void scheduler_site_tick(struct scheduler *c, uint64_t now);
+
+/* Remove from `units` what is left to neighbours: before an ordinary request to `source`, whose
+ * `wish` may also be reduced, and before a request for short reads. ERR_NOMEM */
+ERR_RESULT enum err scheduler_withhold(struct scheduler *c, uint64_t now,
+                                       size_t source, struct ranges *units,
+                                       struct plan_wish *wish);
+ERR_RESULT enum err scheduler_withhold_reads(struct scheduler *c, uint64_t now,
+                                             struct ranges *units);
+
+/* The time to add to the expected latency of a source, so that reads prefer neighbours. */
+uint64_t scheduler_read_penalty_ms(const struct scheduler *c, uint64_t now,
+                                   size_t source);
+
+/* Drop the requests to neighbours that have kept a short read waiting for too long; and set
+ * `site.due_ms` for those that may. */
+void scheduler_time_reads(struct scheduler *c);
+void scheduler_drop_late_reads(struct scheduler *c, uint64_t now,
+                               struct fetch_actions *a);
+
 /* The events of the same names (scheduler_books.c). */
 ERR_RESULT enum err scheduler_got(struct scheduler *c, uint64_t now,
                                   const struct fetch_event *ev,
@@ -427,6 +515,6 @@ void scheduler_compare(struct scheduler *c, uint64_t now,
 uint64_t scheduler_rate(const struct scheduler *c, size_t source, uint64_t now);
 
 /* The median rate of the other sources that are not demoted; 0: there are
- * none. */
+ * none. A source outside the site is compared only with others outside. */
 uint64_t scheduler_others(const struct scheduler *c, size_t source,
                           uint64_t now);

@@ -1,7 +1,8 @@
 /* The rule of which peer is asked for which part: scheduler_ask().
  *
  * Short reads come first: see "short reads" below. Runs of zeros have requests of their
- * own, which the rules here ignore: see scheduler_zeros.c.
+ * own, which the rules here ignore: see scheduler_zeros.c. Sources outside the site do not
+ * get the units that neighbours can bring: see scheduler_site.c.
  *
  * Each source has up to two requests in flight, each as large as what it brings
  * in PLAN_PIECE_MS. Every source with room gets the first of these that there
@@ -242,7 +243,8 @@ static bool may_ask_rest(struct scheduler *c, uint64_t now, size_t source)
 static uint64_t answers_in_ms(const struct scheduler *c, uint64_t now,
                               size_t source)
 {
-    return c->source[source].pace.rtt_ms + busy_ms(c, now, source);
+    return c->source[source].pace.rtt_ms + busy_ms(c, now, source) +
+           scheduler_read_penalty_ms(c, now, source);
 }
 
 /* The source that would bring one of `units` soonest, and which of them it has;
@@ -287,6 +289,8 @@ static enum err serve_reads(struct scheduler *c, uint64_t now, bool *done,
     ranges_init(&wanted);
     ranges_init(&units);
     e = plan_held(&c->free, &c->reads, &none, &wanted);
+    if (e == ERR_OK)
+        e = scheduler_withhold_reads(c, now, &wanted);
     if (e == ERR_OK && !ranges_is_empty(&wanted))
         e = find_server(c, now, &wanted, &source, &units);
     ranges_clear(&wanted);
@@ -386,6 +390,14 @@ static uint64_t alignment_of(const struct scheduler *c, uint64_t *bytes)
     return frame;
 }
 
+/* Neighbours cannot divide a blob of unknown size, so one request from outside is enough. */
+static bool must_await_size(const struct scheduler *c, uint64_t now,
+                            size_t source)
+{
+    return scheduler_is_outside(c, source) && !c->is_count_known &&
+           !is_last_wanted(c, now);
+}
+
 static enum err ask_piece(struct scheduler *c, uint64_t now, size_t source,
                           struct fetch_actions *a)
 {
@@ -413,11 +425,13 @@ static enum err ask_piece(struct scheduler *c, uint64_t now, size_t source,
     struct ranges units;
     enum err e;
 
-    s->is_barren = ranges_is_empty(&c->free);
+    s->is_barren = ranges_is_empty(&c->free) || must_await_size(c, now, source);
     if (s->is_barren)
         return ERR_OK;
     ranges_init(&units);
     e = scheduler_free_data(c, &data);
+    if (e == ERR_OK)
+        e = scheduler_withhold(c, now, source, &data, &wish);
     if (e == ERR_OK && !ranges_is_empty(&data))
         e = plan_piece(&wish, &units, &s->cursor);
     ranges_clear(&data);
@@ -572,6 +586,9 @@ static struct scheduler_request *ends_last(struct scheduler *c, uint64_t now,
     /* While units are free, other sources will have work soon, and asking twice
      * is worth it only for what takes long. */
     *ms = ranges_is_empty(&c->free) ? STEAL_MS : 2 * PLAN_PIECE_MS;
+    /* Bytes between sites cost more than a short wait. */
+    if (c->site.is_shared && scheduler_is_outside(c, thief))
+        *ms = SCHEDULER_SLOW_MS;
     for (size_t i = 0; i < c->requests_len; i++) {
         struct scheduler_request *q = &c->requests[i];
         uint64_t in_ms;
@@ -756,9 +773,11 @@ static bool is_balanced(const struct scheduler *c)
 enum err scheduler_ask(struct scheduler *c, uint64_t now,
                        struct fetch_actions *a)
 {
-    enum err e = find_free(c);
     bool is_served = false;
+    enum err e;
 
+    scheduler_drop_late_reads(c, now, a);
+    e = find_free(c);
     c->rest_due_ms = UINT64_MAX;
     note_reads(c, now);
     while (e == ERR_OK && !is_served && c->requests_len < c->cfg.max_requests)
@@ -774,6 +793,7 @@ enum err scheduler_ask(struct scheduler *c, uint64_t now,
             e = steal(c, now, i, a);
     for (size_t i = 0; i < c->sources; i++)
         c->source[i].is_stale = false;
+    scheduler_time_reads(c);
     c->is_plan_stale = c->is_all_stale = false;
     assert(e != ERR_OK || is_balanced(c));
     return e;

@@ -151,7 +151,8 @@ uint64_t scheduler_others(const struct scheduler *c, size_t source,
         size_t k = n;
 
         if (i == source || s->small_units > 0 || s->got_units == 0 ||
-            now - s->got_ms >= SCHEDULER_SLOW_MS)
+            now - s->got_ms >= SCHEDULER_SLOW_MS ||
+            (scheduler_is_outside(c, source) && !scheduler_is_outside(c, i)))
             continue;
         for (; k > 0 && rate[k - 1] > r; k--)
             rate[k] = rate[k - 1];

@@ -12,7 +12,6 @@
  * A peer with a bad reputation becomes a reserve (scheduler.h). Sources that
  * the request names are used whatever their reputation. */
 #include <stdlib.h>
-#include <string.h>
 
 #include "base/loop.h"
 #include "blobs/blobs_limits.h"
@@ -53,16 +52,17 @@ struct search {
 
 /* ---- sources that are found ---------------------------------------------*/
 
-/* A name that does not fit is left out, because a cut could split a character. */
 static enum err add_named(struct transfer *t, const struct node_addr *node)
 {
-    const struct transfers_peers *p = &t->transfers->peers;
-    const char *name = p->label != NULL ? p->label(&node->id, p->arg) : "";
-    enum err e = sources_add(&t->sources, node);
+    return sources_add_named(&t->sources, &t->transfers->peers, node);
+}
 
-    if (e == ERR_OK && strlen(name) < sizeof t->sources.at[0]->name)
-        memcpy(t->sources.at[t->sources.len - 1]->name, name, strlen(name) + 1);
-    return e;
+/* The list keeps room for the gateways of the site (fetch_site.c). */
+static bool has_room_for(const struct transfer *t, const struct node_id *id)
+{
+    return sources_count_outside(&t->sources) <
+               TRANSFER_MAX_SOURCES - SITE_GATEWAYS ||
+           transfers_site_of(t->transfers, id) != PEER_SITE_OTHER;
 }
 
 /* Without memory or place it is left out: the next round may add it. */
@@ -77,11 +77,13 @@ static void add_source(struct search *s, const struct node_addr *node,
     if (!is_new && !is_sure)
         return;
     if (is_new) {
-        if (add_named(t, node) != ERR_OK)
+        if (!has_room_for(t, &node->id) || add_named(t, node) != ERR_OK)
             return;
+        t->sources.at[i]->site = transfers_site_of(t->transfers, &node->id);
         t->sources.at[i]->is_reserve =
             p->is_trusted != NULL && !p->is_trusted(&node->id, p->arg);
     }
+    t->sources.at[i]->is_asked_only = false;
     /* The first query for the name went only to the peers that were linked then. */
     if (is_new && is_sure && t->sources.len == 1)
         transfer_find_name(t);

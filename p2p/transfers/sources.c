@@ -7,6 +7,7 @@
 
 #include "base/clock.h"
 #include "base/log.h"
+#include "blobs/blob_wire.h"
 #include "blobs/blobs_limits.h"
 #include "blobs/getter.h"
 #include "blobs/observe.h"
@@ -35,6 +36,27 @@ enum err sources_add(struct sources *all, const struct node_addr *node)
     s->info.peer = node->id;
     all->at[all->len++] = s;
     return ERR_OK;
+}
+
+/* A name that does not fit is left out, because a cut could split a character. */
+enum err sources_add_named(struct sources *all, const struct transfers_peers *p,
+                           const struct node_addr *node)
+{
+    const char *name = p->label != NULL ? p->label(&node->id, p->arg) : "";
+    enum err e = sources_add(all, node);
+
+    if (e == ERR_OK && strlen(name) < sizeof all->at[0]->name)
+        memcpy(all->at[all->len - 1]->name, name, strlen(name) + 1);
+    return e;
+}
+
+size_t sources_count_outside(const struct sources *all)
+{
+    size_t n = 0;
+
+    for (size_t i = 0; i < all->len; i++)
+        n += all->at[i]->site == PEER_SITE_OTHER;
+    return n;
 }
 
 size_t sources_find(const struct sources *all, const struct node_id *id)
@@ -329,10 +351,15 @@ static void stop_watch(struct fetch *f, size_t source)
 static void on_holds(const struct ranges *groups, void *arg)
 {
     struct fetch_watch *fw = arg;
+    const struct pending_groups *pending = holds_watch_pending(fw->watch);
 
-    fetch_feed(fw->fetch, (struct fetch_event){.kind = FETCH_HOLDS,
-                                               .source = fw->source,
-                                               .units = groups});
+    fetch_feed(fw->fetch,
+               (struct fetch_event){
+                   .kind = FETCH_HOLDS,
+                   .source = fw->source,
+                   .units = groups,
+                   .pending = pending->is_active ? &pending->bulk : NULL,
+                   .pending_reads = &pending->reads});
 }
 
 /* A source that cannot be watched counts as holding everything. */
@@ -343,6 +370,7 @@ static void start_watch(struct fetch *f, size_t source)
         .loop = fetch_loop(f),
         .conn = f->cfg.sources->at[source]->conn,
         .hash = f->cfg.hash,
+        .wants_pending = f->cfg.sources->at[source]->site == PEER_SITE_SAME,
         .fn = on_holds,
         .arg = fw,
     };
@@ -369,6 +397,7 @@ void fetch_watch(struct fetch *f)
     f->is_watching = true;
     for (size_t i = 0; i < f->scheduler.sources; i++)
         start_watch(f, i);
+    fetch_share(f);
 }
 
 /* ---- connections --------------------------------------------------------*/
@@ -426,6 +455,7 @@ static void source_ready(struct fetch *f, size_t source)
     struct conn_stats st;
 
     add_second(f, f->cfg.sources->at[source]);
+    fetch_share(f);
     conn_get_stats(f->cfg.sources->at[source]->conn, &st);
     fetch_feed(f,
                (struct fetch_event){.kind = FETCH_CONNECTED,

@@ -14,6 +14,7 @@
 #include "quic/endpoint.h"
 #include "transfers/tally.h"
 #include "transfers/transfer.h"
+#include "transfers/transfers.h"
 
 #define SOURCE_RATE_SAMPLES 6 /* one second between first and last */
 
@@ -33,9 +34,10 @@ struct source {
     size_t asked;         /* requests in flight */
     struct list requests; /* those requests, by fetch_request.source_node */
     struct status_query status;
-    bool is_reserve;    /* it has a bad reputation: see scheduler.h */
-    bool is_asked_only; /* listed only since it answered the search with no, or
-                           did not answer */
+    bool is_reserve;     /* it has a bad reputation: see scheduler.h */
+    bool is_asked_only;  /* listed only since it answered the search with no, or
+                           did not answer, or is in the same site */
+    enum peer_site site; /* as of the latest fetch */
     /* The second connection to the node of an earlier source: sources.c. */
     bool is_second;
     uint64_t sent_bytes; /* info.bytes minus the savings, in this process */
@@ -59,6 +61,14 @@ struct sources {
 /* Append one. ERR_LIMIT: the list is full; ERR_NOMEM */
 ERR_RESULT enum err sources_add(struct sources *all,
                                 const struct node_addr *node);
+
+/* The same, with the name that `p` has for the node. */
+ERR_RESULT enum err sources_add_named(struct sources *all,
+                                      const struct transfers_peers *p,
+                                      const struct node_addr *node);
+
+/* The number of sources that are known to be outside the site of this node. */
+size_t sources_count_outside(const struct sources *all);
 
 /* The index of a node; `all->len`: it is not in the list. */
 size_t sources_find(const struct sources *all, const struct node_id *id);

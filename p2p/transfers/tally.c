@@ -11,6 +11,12 @@ void tally_wire(struct transfers *ts, struct sources *all, uint64_t bytes)
     ts->stats.bytes_wire += bytes;
 }
 
+void tally_site(struct transfers *ts, enum peer_site from, uint64_t bytes)
+{
+    if (from == PEER_SITE_OTHER)
+        ts->stats.bytes_cross_site += bytes;
+}
+
 static uint64_t fresh_share(const struct tally_content *c, uint64_t part)
 {
     if (c->fresh == c->bytes)

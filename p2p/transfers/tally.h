@@ -7,6 +7,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "transfers/transfers.h"
+
 struct sources;
 struct transfers;
 
@@ -34,6 +36,9 @@ struct tally_content {
 /* Count bytes of any response as they were received: content, hashes, block
  * lists, and bytes that are discarded later. */
 void tally_wire(struct transfers *ts, struct sources *all, uint64_t bytes);
+
+/* Count the same bytes by the site of their sender. */
+void tally_site(struct transfers *ts, enum peer_site from, uint64_t bytes);
 
 /* Count content from the source at index `source`. Only fresh content counts,
  * so the savings are reduced in proportion if some was a duplicate. */

@@ -71,8 +71,9 @@ struct transfers {
     struct map by_id;
     struct map owners; /* hash -> the transfer that fetches it */
     struct transfer_queue queue;
-    bool is_held;      /* only imports run, since there is no endpoint */
-    struct list pulls; /* see pull.c */
+    bool is_held;       /* only imports run, since there is no endpoint */
+    struct list pulls;  /* see pull.c */
+    struct list shared; /* fetches, see fetch_site.c */
     struct read_run read_runs[READ_RUNS];
     size_t next_read_run;
     size_t active_len, paused_len, ended_len;
@@ -338,6 +339,17 @@ bool transfer_is_searching(const struct transfer *t);
  * account, and its text. */
 enum err transfer_explain_failure(struct transfer *t, enum err e,
                                   struct errmsg *em);
+
+/* ---- sites (fetch_site.c) -----------------------------------------------*/
+
+/* Calls transfers_peers.site, if it is set. */
+enum peer_site transfers_site_of(const struct transfers *ts,
+                                 const struct node_id *peer);
+
+/* For provider_config.list_pending. */
+ERR_RESULT enum err transfers_list_pending(const struct hash *h,
+                                           struct pending_groups *out,
+                                           void *transfers);
 
 /* ---- the table (transfers.c) --------------------------------------------*/
 

@@ -783,6 +783,8 @@ enum err transfers_new(const struct transfers_config *cfg,
         .compression = cfg->compression,
         .may_read = may_read,
         .may_read_arg = ts,
+        .list_pending = transfers_list_pending,
+        .list_pending_arg = ts,
     };
     enum err e;
 
@@ -793,6 +795,7 @@ enum err transfers_new(const struct transfers_config *cfg,
     pc.works = &ts->works;
     run_pool_init(&ts->runs);
     list_init(&ts->pulls);
+    list_init(&ts->shared);
     e = init_table(ts);
     if (e == ERR_OK)
         e = limits_new(cfg->loop, &ts->limits);

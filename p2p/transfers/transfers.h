@@ -80,6 +80,13 @@ enum peer_has {
     PEER_HAS_NO_CONNECTION   /* a member that could not be dialled */
 };
 
+/* Where a peer is, according to the labels `site`. */
+enum peer_site {
+    PEER_SITE_NONE, /* this node has no site */
+    PEER_SITE_SAME,
+    PEER_SITE_OTHER /* also if the peer's site is unknown */
+};
+
 /* Whom a round of the search asks if no linked peer has the blob. */
 enum search_reach {
     SEARCH_LINKS,         /* nobody else */
@@ -128,6 +135,11 @@ struct transfers_peers {
     /* False: the peer has a bad reputation. It is asked only when no other
      * source has what is missing, or when the request names it. */
     bool (*is_trusted)(const struct node_id *peer, void *arg);
+    /* These three are set together. `neighbours` writes up to `max` other members of this
+     * node's site that are online, and returns their number. `self` is borrowed. */
+    enum peer_site (*site)(const struct node_id *peer, void *arg);
+    size_t (*neighbours)(struct node_id *out, size_t max, void *arg);
+    const struct node_id *self;
     /* As provider_config.may_read. */
     enum err (*may_read)(const struct node_id *peer, const struct hash *h,
                          bool with_children, void *arg);

@@ -105,6 +105,8 @@ static void on_data(struct stream *s, const uint8_t *bytes, size_t len,
     stream_consume(s, len);
     timer_start(q->timer, q->timeout_ms);
     tally_wire(q->transfers, q->sources, len);
+    tally_site(q->transfers,
+               transfers_site_of(q->transfers, conn_peer(stream_conn(s))), len);
     if (e == ERR_OK && !fin)
         return;
     charge_limits(q, stream_conn(s));

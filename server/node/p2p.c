@@ -11,6 +11,7 @@
 #include "relay/relay.h"
 #include "server/node/node.h"
 #include "server/node/p2p.h"
+#include "server/node/site.h"
 #include "transfers/transfers.h"
 
 #define RETRY_FIRST_MS 1000
@@ -546,6 +547,9 @@ enum err node_peers_open(struct node *n, struct errmsg *em)
                                     .label = node_sources_label,
                                     .relay = node_find_relay,
                                     .is_trusted = node_sources_is_trusted,
+                                    .site = node_site_of,
+                                    .neighbours = node_site_neighbours,
+                                    .self = &n->key.id,
                                     .space_needed = space_needed,
                                     .holding = node_sources_tell,
                                     .may_read = node_may_read_blob,

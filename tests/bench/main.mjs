@@ -25,6 +25,7 @@ import { compareLargeDisk } from './large_disk.mjs';
 import { machine } from './machine.mjs';
 import { compareNbd } from './nbd.mjs';
 import { compareSignedLists } from './signed.mjs';
+import { compareSites } from './sites.mjs';
 import { compareSmall } from './small.mjs';
 import { compareSources } from './sources.mjs';
 import { compareSwarms } from './swarm.mjs';
@@ -58,6 +59,7 @@ const PARTS = {
   paths: comparePaths,
   buffers: compareBuffers,
   images: placeImages,
+  sites: compareSites,
   signed: compareSignedLists,
   catalogue: measureCatalogue,
   configs: compareConfigChanges,
@@ -69,7 +71,7 @@ const PARTS = {
 };
 
 // Network namespaces and sshd need root.
-const USUAL = Object.keys(PARTS).filter((name) => !/^(catalogue|configs|paths|buffers|images|import|files|archives|disks|large-disk|nbd)/.test(name));
+const USUAL = Object.keys(PARTS).filter((name) => !/^(catalogue|configs|paths|buffers|images|sites|import|files|archives|disks|large-disk|nbd)/.test(name));
 
 const NEED_FILE = ['transfer', 'sources', 'hash', 'upload', 'get'];
 

@@ -5,8 +5,10 @@
 
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t len);
 
-static void check_item(uint64_t size, const struct ranges *set)
+static void check_item(uint64_t size, const struct ranges *set,
+                       const struct pending_groups *pending)
 {
+    struct pending_groups pending_again = {0};
     struct ranges again;
     struct cursor c;
     uint64_t same;
@@ -14,13 +16,17 @@ static void check_item(uint64_t size, const struct ranges *set)
 
     buf_init(&b, SIZE_MAX);
     ranges_init(&again);
-    if (observe_item_write(&b, size, set) != ERR_OK)
+    if (observe_item_write_pending(&b, size, set, pending) != ERR_OK)
         abort();
     cursor_init(&c, b.ptr, b.len);
-    if (observe_item_read(&c, &same, &again) != ERR_OK || same != size ||
-        !ranges_equal(set, &again) || cursor_left(&c) != 0)
+    if (observe_item_read_pending(&c, &same, &again, &pending_again) !=
+            ERR_OK ||
+        same != size || !ranges_equal(set, &again) || cursor_left(&c) != 0 ||
+        !ranges_equal(&pending->bulk, &pending_again.bulk) ||
+        !ranges_equal(&pending->reads, &pending_again.reads))
         abort();
     ranges_clear(&again);
+    pending_groups_clear(&pending_again);
     buf_clear(&b);
 }
 
@@ -32,14 +38,16 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t len)
 
     cursor_init(&c, bytes, len);
     while (e == ERR_OK) {
+        struct pending_groups pending = {0};
         struct ranges set;
         uint64_t size;
 
         ranges_init(&set);
-        e = observe_item_read(&c, &size, &set);
+        e = observe_item_read_pending(&c, &size, &set, &pending);
         if (e == ERR_OK)
-            check_item(size, &set);
+            check_item(size, &set, &pending);
         ranges_clear(&set);
+        pending_groups_clear(&pending);
     }
     return 0;
 }

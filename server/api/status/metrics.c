@@ -328,6 +328,10 @@ static void add_transfer_bytes(struct metrics *m, const struct blobs_stats *b)
                    "including hashes.");
     metrics_add(m, "{direction=\"in\"} %" PRIu64, b->bytes_wire);
     metrics_add(m, "{direction=\"out\"} %" PRIu64, b->bytes_wire_tx);
+    metrics_counter(m, "firn_transfer_cross_site_bytes_total",
+                    "Bytes that transfers received from nodes outside this "
+                    "node's site. Always 0 without the label site.",
+                    b->bytes_cross_site);
     metrics_family(m, "firn_transfer_saved_bytes_total", "counter",
                    "Content bytes that downloads did not have to receive, by "
                    "reason: zeros, compression or base.");

@@ -7,6 +7,8 @@
  * turn on the downlink of the one who asked. An answer has at most `window`
  * bytes under way, as flow control has it.
  *
+ * Nodes of one site are SITE_DELAY_US apart, and report their pending units to each other.
+ *
  * Everything is drawn from the seed: every run is the same run, and has the
  * same `trace`, a hash of all actions and when they were. */
 #pragma once
@@ -14,18 +16,21 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "blobs/blobs_limits.h"
 #include "test.h"
 #include "transfers/scheduler.h"
 
 #define MAX_NODES 64
 #define HOLDS_US 250000
+#define SITE_DELAY_US 500
 #define NEVER UINT64_MAX
 #define SECOND 1000000 /* in microseconds, in which the network counts */
 
 enum manner {
     GOOD,
-    LIAR,  /* what it sends is wrong */
-    CLAIMS /* says it has everything, has nothing */
+    LIAR,    /* what it sends is wrong */
+    CLAIMS,  /* says it has everything, has nothing */
+    PROMISES /* reports everything as pending, has nothing */
 };
 
 enum happening {
@@ -37,6 +42,7 @@ enum happening {
     TRICKLES,  /* answer x: bytes, but not yet a unit */
     ANSWERS,   /* dial of node to its source x */
     TELLS,     /* node says what it has */
+    REPORTS,   /* the same, to its site alone */
     LOSES,     /* node loses the connection to its source x */
     DIES,
     WAKES /* node's timer */
@@ -62,6 +68,8 @@ struct answer {
 struct node {
     uint64_t up, down; /* bytes per second */
     enum manner manner;
+    unsigned site;    /* 0: none */
+    bool is_released; /* Firn 0.3.0, which knows no sites */
     bool is_dead;
     bool is_fetching; /* has a core */
     bool is_done;
@@ -81,6 +89,7 @@ struct node {
     bool is_sending;
     uint64_t down_free_us, timer_us;
     uint64_t sent, received, wasted; /* bytes */
+    uint64_t crossed;                /* of `received`, from other sites */
 };
 
 struct world {
@@ -152,6 +161,16 @@ static struct happens next(struct world *w)
     return first;
 }
 
+static bool are_neighbours(const struct world *w, size_t a, size_t b)
+{
+    return w->node[a].site != 0 && w->node[a].site == w->node[b].site;
+}
+
+static uint64_t delay_of(const struct world *w, const struct answer *a)
+{
+    return are_neighbours(w, a->from, a->to) ? SITE_DELAY_US : w->delay_us;
+}
+
 /* ---- sending ------------------------------------------------------------*/
 
 static void stop_serving(struct node *n, size_t i)
@@ -193,14 +212,15 @@ static void send_some(struct world *w, size_t node, size_t i)
         end = begin + 1;
     if (!ranges_has(&n->held, begin) && n->manner != LIAR) {
         a->left.len = 0;
-        happen(w, w->now + w->delay_us, ENDS, a->to, i, ERR_NOT_FOUND, begin);
+        happen(w, w->now + delay_of(w, a), ENDS, a->to, i, ERR_NOT_FOUND,
+               begin);
         happen(w, w->now, SENT, node, 0, 0, 0);
         return;
     }
     CHECK_OK(ranges_remove(&a->left, begin, end));
     bytes = (end - begin) * w->unit_bytes;
     sent_us = w->now + bytes * SECOND / n->up;
-    came_us = sent_us + w->delay_us;
+    came_us = sent_us + delay_of(w, a);
     if (came_us < to->down_free_us)
         came_us = to->down_free_us;
     came_us += bytes * SECOND / to->down;
@@ -273,7 +293,7 @@ static void do_ask(struct world *w, size_t node, const struct fetch_action *a)
     CHECK_EQ_U64(a->id, n->asked_len + 1);
     n->asked = grow(n->asked, &n->asked_cap, n->asked_len, sizeof *n->asked);
     n->asked[n->asked_len++] = w->answers;
-    happen(w, w->now + w->delay_us, ARRIVES, q->from, w->answers++, 0, 0);
+    happen(w, w->now + delay_of(w, q), ARRIVES, q->from, w->answers++, 0, 0);
 }
 
 static size_t find_answer(const struct world *w, size_t node, uint32_t id)
@@ -320,7 +340,8 @@ static void carry_out(struct world *w, size_t node,
     case FETCH_DROP:
         i = find_answer(w, node, a->id);
         w->answer[i].is_over = true;
-        happen(w, w->now + w->delay_us, STOPS, w->answer[i].from, i, 0, 0);
+        happen(w, w->now + delay_of(w, &w->answer[i]), STOPS, w->answer[i].from,
+               i, 0, 0);
         break;
     case FETCH_DONE:
         n->is_done = true;
@@ -342,6 +363,8 @@ static void feed(struct world *w, size_t node, struct fetch_event ev)
     scheduler_step(&n->core, w->now / 1000, &ev, &acts);
     for (size_t i = 0; i < acts.len; i++)
         carry_out(w, node, &acts.at[i]);
+    if (n->site != 0 && (acts.len > 0 || ev.kind == FETCH_ENDED))
+        happen(w, w->now + SITE_DELAY_US, REPORTS, node, 0, 0, 0);
     due = scheduler_due_ms(&n->core);
     if (due == UINT64_MAX)
         return;
@@ -363,6 +386,7 @@ static void on_delivered(struct world *w, const struct happens *h)
 
     a->under_way -= bytes;
     n->received += bytes;
+    n->crossed += are_neighbours(w, a->from, a->to) ? 0 : bytes;
     if (a->is_over || n->is_dead || !is_new)
         n->wasted += bytes;
     if (!a->is_over && w->node[a->from].manner == LIAR) {
@@ -390,7 +414,7 @@ static void on_ends(struct world *w, const struct happens *h)
     if (a->is_over)
         return;
     a->is_over = true;
-    happen(w, w->now + w->delay_us, STOPS, a->from, h->x, 0, 0);
+    happen(w, w->now + delay_of(w, a), STOPS, a->from, h->x, 0, 0);
     feed(w, h->node,
          (struct fetch_event){.kind = FETCH_ENDED,
                               .id = a->id,
@@ -415,10 +439,36 @@ static void tell(struct world *w, size_t to, size_t source)
 {
     const struct node *n = &w->node[w->node[to].peer[source]];
     struct fetch_event ev = {.kind = FETCH_HOLDS, .source = source};
+    struct ranges bulk = {0}, reads = {0};
 
-    if (n->manner == GOOD && !ranges_has_all(&n->held, 0, w->units))
+    if ((n->manner == GOOD || n->manner == PROMISES) &&
+        !ranges_has_all(&n->held, 0, w->units))
         ev.units = &n->held;
+    if (n->manner == PROMISES) {
+        CHECK_OK(ranges_add(&bulk, 0, w->units));
+        CHECK_OK(ranges_add(&reads, 0, w->units));
+    } else if (n->is_fetching) {
+        CHECK_OK(scheduler_list_pending(&n->core, &bulk, &reads));
+    }
+    if (bulk.len > 0 || reads.len > 0 ||
+        (n->core.site.is_gateway && !n->is_done))
+        ev.pending = &bulk;
+    ev.pending_reads = &reads;
     feed(w, to, ev);
+    ranges_clear(&bulk);
+    ranges_clear(&reads);
+}
+
+static void on_reports(struct world *w, size_t node)
+{
+    const struct node *n = &w->node[node];
+
+    for (size_t i = 0; i < n->watchers && !n->is_dead; i++) {
+        size_t to = n->watcher[i].node, source = n->watcher[i].source;
+
+        if (are_neighbours(w, node, to) && w->node[to].is_connected[source])
+            tell(w, to, source);
+    }
 }
 
 static void on_answers(struct world *w, const struct happens *h)
@@ -462,7 +512,7 @@ static void on_tells(struct world *w, size_t node)
         return;
     trickle(w, node);
     happen(w, w->now + HOLDS_US, TELLS, node, 0, 0, 0);
-    if (!n->has_news)
+    if (!n->has_news && n->manner != PROMISES)
         return;
     n->has_news = false;
     for (size_t i = 0; i < n->watchers; i++)
@@ -528,6 +578,9 @@ static void on_happens(struct world *w, const struct happens *h)
     case TELLS:
         on_tells(w, h->node);
         break;
+    case REPORTS:
+        on_reports(w, h->node);
+        break;
     case LOSES:
         on_loses(w, h);
         break;
@@ -567,6 +620,33 @@ static size_t world_add(struct world *w, uint64_t up, uint64_t down,
     return w->nodes++;
 }
 
+static uint64_t rank_of(size_t node)
+{
+    return (uint64_t)node << 40;
+}
+
+/* The gateways are the first SITE_GATEWAYS nodes of a site. */
+static void share_fetch(struct world *w, size_t node)
+{
+    const struct node *n = &w->node[node];
+    size_t seniors = 0;
+
+    for (size_t i = 0; i < n->core.sources; i++) {
+        struct fetch_event ev = {
+            .kind = FETCH_PLACE, .source = i, .begin = FETCH_OUTSIDE};
+
+        if (are_neighbours(w, node, n->peer[i]))
+            ev.begin = FETCH_NEIGHBOUR;
+        ev.end = rank_of(n->peer[i]);
+        seniors += ev.begin == FETCH_NEIGHBOUR && n->peer[i] < node;
+        feed(w, node, ev);
+    }
+    feed(w, node,
+         (struct fetch_event){.kind = FETCH_SHARE,
+                              .begin = seniors < SITE_GATEWAYS,
+                              .end = rank_of(node)});
+}
+
 /* A node that fetches from these. */
 static void world_fetch(struct world *w, size_t node, const size_t *peers,
                         size_t len)
@@ -603,6 +683,8 @@ static void world_fetch(struct world *w, size_t node, const size_t *peers,
     }
     n->is_fetching = true;
     w->fetching++;
+    if (n->site != 0 && !n->is_released)
+        share_fetch(w, node);
     feed(w, node, (struct fetch_event){.kind = FETCH_START});
 }
 

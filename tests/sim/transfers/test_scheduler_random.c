@@ -254,6 +254,39 @@ static void something_swarms(struct world *w)
         step(w, ev);
 }
 
+/* Any place for a source, any report of a neighbour, or any short read. */
+static void site_changes(struct world *w)
+{
+    struct fetch_event ev = {.kind = FETCH_HOLDS, .end = rnd(w, 100)};
+    struct ranges units, pending, reads;
+
+    if (w->core.sources == 0)
+        return;
+    ev.source = rnd(w, w->core.sources);
+    some_units(w, &units);
+    some_units(w, &pending);
+    some_units(w, &reads);
+    if (!w->core.site.is_shared) {
+        ev.kind = FETCH_SHARE;
+        ev.begin = rnd(w, 2);
+    } else if (w->core.site.source[ev.source].place == FETCH_ANYWHERE) {
+        ev.kind = FETCH_PLACE;
+        ev.begin = rnd(w, 2) == 0 ? FETCH_OUTSIDE : FETCH_NEIGHBOUR;
+    } else if (rnd(w, 3) == 0) {
+        ev.kind = FETCH_READER;
+        ev.begin = UINT64_MAX;
+        ev.units = &reads;
+    } else {
+        ev.units = ev.source != w->good ? &units : NULL;
+        ev.pending = &pending;
+        ev.pending_reads = &reads;
+    }
+    step(w, ev);
+    ranges_clear(&units);
+    ranges_clear(&pending);
+    ranges_clear(&reads);
+}
+
 static void configure(struct world *w, struct scheduler_config *cfg)
 {
     cfg->max_requests = 1 + rnd(w, FETCH_MAX_REQUESTS);
@@ -295,7 +328,7 @@ static void start(struct world *w, uint64_t seed, bool is_sequence)
     step(w, (struct fetch_event){.kind = FETCH_START});
 }
 
-static void run(uint64_t seed, bool is_sequence)
+static void run(uint64_t seed, bool is_sequence, bool has_site)
 {
     struct world w;
     size_t steps = 0;
@@ -309,7 +342,9 @@ static void run(uint64_t seed, bool is_sequence)
             step(&w, (struct fetch_event){.kind = FETCH_RESUME});
         }
         /* In the end nothing new is heard, or it might go on for ever. */
-        if (steps < 500 && rnd(&w, 4) == 0)
+        if (has_site && steps < 500 && rnd(&w, 2) == 0)
+            site_changes(&w);
+        else if (steps < 500 && rnd(&w, 4) == 0)
             something_swarms(&w);
         else if (w.open_len > 0 && rnd(&w, 3) > 0)
             some_request_moves(&w);
@@ -327,11 +362,17 @@ static void run(uint64_t seed, bool is_sequence)
 TEST(scheduler, whatever_sources_do_it_ends_and_well_if_one_is_good)
 {
     for (uint64_t seed = 1; seed <= 5000; seed++)
-        run(seed, false);
+        run(seed, false, false);
 }
 
 TEST(scheduler, so_it_is_with_the_children_of_a_sequence)
 {
     for (uint64_t seed = 1; seed <= 5000; seed++)
-        run(seed, true);
+        run(seed, true, false);
+}
+
+TEST(scheduler, so_it_is_whatever_neighbours_report)
+{
+    for (uint64_t seed = 1; seed <= 5000; seed++)
+        run(seed, false, true);
 }

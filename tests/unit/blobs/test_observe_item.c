@@ -78,3 +78,36 @@ TEST(observe_item, wrong_items_are_refused)
     CHECK_ERR(read_hex("ffffff7f"), ERR_TOO_LARGE);
     CHECK_ERR(read_hex("ffffffffffffffffffff01"), ERR_PARSE);
 }
+
+TEST(observe_item, pending_groups_are_optional_for_both_sides)
+{
+    /* Chunks 0 to 16; groups 2 to 5 in bulk, group 9 for a read. Then a plain item, and one
+     * without the second set. */
+    size_t len;
+    uint8_t *bytes = test_unhex("0a0a020010020203020901"
+                                "020a00"
+                                "030a0000",
+                                &len);
+    struct pending_groups pending = {0};
+    struct ranges set = {0};
+    struct cursor c;
+    uint64_t size;
+
+    cursor_init(&c, bytes, len);
+    CHECK_OK(observe_item_read(&c, &size, &set));
+    CHECK_EQ_U64(ranges_count(&set), 16);
+    ranges_clear(&set);
+
+    cursor_init(&c, bytes, len);
+    CHECK_OK(observe_item_read_pending(&c, &size, &set, &pending));
+    CHECK(ranges_count(&pending.bulk) == 3 &&
+          ranges_has_all(&pending.bulk, 2, 5));
+    CHECK(ranges_count(&pending.reads) == 1 && ranges_has(&pending.reads, 9));
+    ranges_clear(&set);
+    pending_groups_clear(&pending);
+
+    CHECK_OK(observe_item_read_pending(&c, &size, &set, &pending));
+    CHECK(!pending.is_active && ranges_is_empty(&pending.bulk));
+    CHECK_ERR(observe_item_read_pending(&c, &size, &set, &pending), ERR_PARSE);
+    free(bytes);
+}

@@ -1,0 +1,166 @@
+/* Connects a fetch with the other nodes of its site; scheduler_site.c has the rules.
+ *
+ * A fetch is shared once it watches its sources and one of them is outside the site. The
+ * neighbours are then added as sources, whether or not they have any of the blob, because they
+ * may begin to fetch it at any time. */
+#include <stdlib.h>
+#include <string.h>
+
+#include "blobs/blob_wire.h"
+#include "blobs/blobs_limits.h"
+#include "transfers/fetch.h"
+#include "transfers/transfer_int.h"
+
+#define SITE_MAX_NODES 1024 /* that are ranked */
+
+struct ranked_node {
+    uint64_t rank;
+    struct node_id id;
+};
+
+enum peer_site transfers_site_of(const struct transfers *ts,
+                                 const struct node_id *peer)
+{
+    return ts->peers.site != NULL ? ts->peers.site(peer, ts->peers.arg)
+                                  : PEER_SITE_NONE;
+}
+
+/* All nodes compute the same rank. It depends on the blob, so that the gateways vary. */
+static uint64_t rank_of(const struct fetch *f, const struct node_id *id)
+{
+    uint64_t blob = 0, node = 0;
+
+    for (size_t i = 0; i < sizeof node; i++) {
+        blob = blob << 8 | f->cfg.hash.b[i];
+        node = node << 8 | id->b[i];
+    }
+    return scheduler_random(blob, node);
+}
+
+static int compare_ranks(const void *a, const void *b)
+{
+    const struct ranked_node *x = a, *y = b;
+
+    return (x->rank > y->rank) - (x->rank < y->rank);
+}
+
+void fetch_place_source(struct fetch *f, size_t source)
+{
+    const struct transfers *ts = f->cfg.transfers;
+    struct source *s = f->cfg.sources->at[source];
+    struct fetch_event ev = {.kind = FETCH_PLACE,
+                             .source = source,
+                             .begin = FETCH_OUTSIDE,
+                             .end = rank_of(f, &s->node.id)};
+
+    s->site = transfers_site_of(ts, &s->node.id);
+    if (s->site == PEER_SITE_NONE || f->cfg.is_sequence)
+        return;
+    if (s->site == PEER_SITE_SAME && s->is_reserve)
+        return;
+    if (s->site == PEER_SITE_SAME)
+        ev.begin = FETCH_NEIGHBOUR;
+    fetch_feed(f, ev);
+}
+
+/* ---- adding the neighbours ----------------------------------------------*/
+
+static void add_neighbour(struct fetch *f, const struct node_id *id)
+{
+    static const struct ranges none;
+    const struct transfers_peers *p = &f->cfg.transfers->peers;
+    struct sources *all = f->cfg.sources;
+    size_t source = all->len;
+    struct node_addr node;
+
+    node_addr_init(&node, id);
+    if (sources_find(all, id) < all->len ||
+        (p->is_trusted != NULL && !p->is_trusted(id, p->arg)) ||
+        sources_add_named(all, p, &node) != ERR_OK)
+        return;
+    all->at[source]->is_asked_only = true;
+    /* The scheduler requests nothing from this source before its first report. */
+    fetch_feed(f, (struct fetch_event){.kind = FETCH_SOURCE, .units = &none});
+    fetch_place_source(f, source);
+}
+
+/* Add the gateways of the site. Returns true if this node is one of them. Without memory, only
+ * the neighbours that the search finds are used. */
+static bool add_gateways(struct fetch *f)
+{
+    const struct transfers_peers *p = &f->cfg.transfers->peers;
+    struct node_id *ids = calloc(SITE_MAX_NODES, sizeof *ids);
+    struct ranked_node *nodes = calloc(SITE_MAX_NODES, sizeof *nodes);
+    size_t len = 0;
+    bool is_gateway;
+
+    if (ids != NULL && nodes != NULL)
+        len = p->neighbours(ids, SITE_MAX_NODES, p->arg);
+    for (size_t i = 0; i < len; i++)
+        nodes[i] = (struct ranked_node){rank_of(f, &ids[i]), ids[i]};
+    if (len > 0)
+        qsort(nodes, len, sizeof *nodes, compare_ranks);
+    is_gateway = len < SITE_GATEWAYS ||
+                 rank_of(f, p->self) < nodes[SITE_GATEWAYS - 1].rank;
+    for (size_t i = 0; i < len && i + is_gateway < SITE_GATEWAYS; i++)
+        add_neighbour(f, &nodes[i].id);
+    free(nodes);
+    free(ids);
+    return is_gateway;
+}
+
+static void on_report(struct defer *d)
+{
+    struct fetch *f = LIST_ENTRY(d, struct fetch, report);
+
+    provider_report(f->cfg.transfers->provider, &f->cfg.hash);
+}
+
+void fetch_share(struct fetch *f)
+{
+    if (f->is_shared || !f->is_watching || f->scheduler.is_done ||
+        sources_count_outside(f->cfg.sources) == 0)
+        return;
+    f->is_shared = true;
+    f->report.fn = on_report;
+    list_push_back(&f->cfg.transfers->shared, &f->shared_node);
+    fetch_feed(f, (struct fetch_event){
+                      .kind = FETCH_SHARE,
+                      .begin = add_gateways(f),
+                      .end = rank_of(f, f->cfg.transfers->peers.self)});
+    loop_defer(fetch_loop(f), &f->report);
+}
+
+void fetch_unshare(struct fetch *f)
+{
+    if (!f->is_shared)
+        return;
+    list_remove(&f->shared_node);
+    loop_defer_cancel(&f->report);
+}
+
+/* ---- reporting to the neighbours ----------------------------------------*/
+
+void fetch_report_soon(struct fetch *f, size_t source)
+{
+    if (f->is_shared && f->cfg.sources->at[source]->site == PEER_SITE_OTHER)
+        loop_defer(fetch_loop(f), &f->report);
+}
+
+enum err transfers_list_pending(const struct hash *h,
+                                struct pending_groups *out, void *transfers)
+{
+    struct transfers *ts = transfers;
+    enum err e = ERR_OK;
+
+    LIST_FOREACH (it, tmp, &ts->shared) {
+        const struct fetch *f = LIST_ENTRY(it, struct fetch, shared_node);
+
+        if (e != ERR_OK || !hash_equal(&f->cfg.hash, h))
+            continue;
+        e = scheduler_list_pending(&f->scheduler, &out->bulk, &out->reads);
+        out->is_active |= f->scheduler.site.is_gateway || out->bulk.len > 0 ||
+                          out->reads.len > 0;
+    }
+    return e;
+}
