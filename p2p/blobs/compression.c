@@ -7,6 +7,12 @@ static const int LEVELS[] = {0, 1, 3, 6, 9};
 #define STEPS (sizeof LEVELS / sizeof *LEVELS)
 #define FIRST_STEP 2
 
+/* Level 1 forgets most of the window of a chain. Level 2 replaces it from the first of these
+ * ratios until the data falls below the second, because such data compresses fast anyway. */
+#define REPETITIVE_LEVEL 2
+#define REPETITIVE_FROM 4
+#define REPETITIVE_UNTIL 3
+
 /* On a link that is known to be slow, decisions are rarer, so that one delayed frame
  * does not lower the level. */
 #define SLOW_DECISION_BYTES (8u << 20)
@@ -47,8 +53,9 @@ static bool is_slow(const struct compression *c, uint64_t link)
 int compression_level(const struct compression *c, uint64_t limit,
                       bool is_forced)
 {
-    if (c->step == 0 && (is_forced || (limit > 0 && is_slow(c, limit))))
-        return LEVELS[1];
+    if (c->step == 1 ||
+        (c->step == 0 && (is_forced || (limit > 0 && is_slow(c, limit)))))
+        return c->is_repetitive ? REPETITIVE_LEVEL : LEVELS[1];
     return LEVELS[c->step];
 }
 
@@ -94,6 +101,8 @@ static void decide(struct compression *c, uint64_t now_ns)
         is_measured = true;
     }
     note_link(c, now_ns, link, is_measured);
+    c->is_repetitive = s->in >= s->out * (c->is_repetitive ? REPETITIVE_UNTIL
+                                                           : REPETITIVE_FROM);
     c->useless = is_useless ? c->useless + 1 : 0;
     if (is_contended && c->step > FIRST_STEP)
         c->step--;

@@ -40,6 +40,7 @@ struct compression {
     unsigned step;           /* index of the level; 0: off */
     struct frame_sample sum; /* of the frames since the last decision */
     unsigned frames, saturated;
+    bool is_repetitive; /* the data has shrunk very much lately */
     unsigned
         useless; /* decisions in a row at which the link was not the bottleneck */
     struct link_sample

@@ -10,9 +10,6 @@
 
 #define LEAST_GAIN 64 /* an item must save at least 1/64 of its content */
 
-/* The default table of level 1 is too small to remember the whole window of a chain. */
-#define FAST_HASH_LOG 16
-
 struct compressor {
     struct compressor *next;
     ZSTD_CCtx *zstd;
@@ -146,9 +143,7 @@ static bool begin_frame(ZSTD_CCtx *z, int level)
            !ZSTD_isError(
                ZSTD_CCtx_setParameter(z, ZSTD_c_compressionLevel, level)) &&
            !ZSTD_isError(
-               ZSTD_CCtx_setParameter(z, ZSTD_c_windowLog, CHAIN_WINDOW_LOG)) &&
-           !ZSTD_isError(ZSTD_CCtx_setParameter(
-               z, ZSTD_c_hashLog, level == 1 ? FAST_HASH_LOG : 0));
+               ZSTD_CCtx_setParameter(z, ZSTD_c_windowLog, CHAIN_WINDOW_LOG));
 }
 
 uint8_t *compressor_run_chained(struct compressor *chain,

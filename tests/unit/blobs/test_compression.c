@@ -45,7 +45,7 @@ static struct link_sample elapse(struct model *m, double seconds)
 static void send_frame(struct model *m)
 {
     static const double speeds[] = {
-        [1] = 480e6, [3] = 220e6, [6] = 95e6, [9] = 45e6};
+        [1] = 480e6, [2] = 360e6, [3] = 220e6, [6] = 95e6, [9] = 45e6};
     int level = compression_level(&m->c, m->limit, false);
     struct link_sample wait =
         elapse(m, m->queued > QUEUE ? (m->queued - QUEUE) / m->link : 0);
@@ -88,7 +88,7 @@ TEST(compression, data_that_starves_a_slow_link_stays_compressed)
 
     m.ratio = 30;
     send_frames(&m, 400);
-    CHECK_EQ_U64(m.frames[0], 0);
+    CHECK_EQ_U64(m.frames[0] + m.frames[1], 0);
 }
 
 TEST(compression, a_link_of_1_gbit_stays_compressed)
