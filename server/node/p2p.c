@@ -102,6 +102,7 @@ static enum err open_endpoint(struct node *n, struct errmsg *em)
         {.alpn = NODE_SERVICES_ALPN, .accept = accept_call, .arg = &n->calls},
         {.alpn = NODE_CALLS_ALPN, .accept = accept_call, .arg = &n->calls},
         {.alpn = NODE_LOGS_ALPN,
+         .is_low_volume = true,
          .accept = accept_call,
          .arg = &n->logs,
          .is_background = true}};
