@@ -5,7 +5,7 @@ import { execFileSync } from 'node:child_process';
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 
-import { formCluster, startNode } from '../node/lib/cluster.mjs';
+import { startNode, untilLinked } from '../node/lib/cluster.mjs';
 import { writeRandom } from '../node/lib/content.mjs';
 import { scoped } from '../node/lib/scope.mjs';
 import { until } from '../node/lib/wait.mjs';
@@ -31,7 +31,7 @@ function countCrossing(sites) {
 }
 
 const WAYS = {
-  replicas: ([origin], name) => origin.succeed(['images', 'copies', `${name}:1`, 'all']),
+  replicas: ([origin], name) => origin.api('PUT', `/images/${name}/1/placement`, { json: { replicas: 'all' } }),
   get: ([, ...others], name) => Promise.all(others.map((node) =>
     command('sh', '-c', '"$0" "$@" >/dev/null', process.env.FIRN, '--url', node.cliUrl,
       'images', 'get', '--keep', '-q', `${name}:1`))),
@@ -59,6 +59,7 @@ async function distribute(o, nodes, way, crossed) {
     await command('cmp', file, copy);
     rmSync(copy);
   }
+  rmSync(file);
   return result;
 }
 
@@ -67,12 +68,14 @@ async function measure(scope, o, isLabelled) {
   const sites = await Promise.all(SITES.map((site) =>
     Promise.all(Array.from({ length: NODES_PER_SITE }, (_, i) => startNode(scope, {
       name: `${site}${i}`,
+      cluster: 'bench',
       discovery: ['exchange'],
       args: ['--limits.upload=10MB', ...isLabelled ? [`--node.labels=site=${site}`] : []],
     })))));
   const nodes = sites.flat();
-  await formCluster(nodes);
+  for (const node of nodes.slice(1)) await node.connect(nodes[0].peer);
   for (const node of nodes) {
+    await untilLinked(node, ...nodes.filter((other) => other !== node));
     await until('the node knows all others', async () =>
       (await node.topology()).nodes.filter((it) => it.site || !isLabelled).length === nodes.length, LONG_MS);
   }
