@@ -107,11 +107,6 @@ bool blob_may_have_zeros(const struct blob *b, uint64_t begin, uint64_t end);
 ERR_RESULT enum err blob_hole_groups(const struct blob *b, uint64_t begin,
                                      uint64_t end, struct ranges *out);
 
-/* outboard_read() for the whole tree of the blob. Call it on a worker. */
-ERR_RESULT enum err blob_read_parents(const struct blob *b, uint64_t begin,
-                                      uint64_t end, tree_sink_fn *sink,
-                                      void *arg);
-
 /* The held bytes without holes, which is what the quota counts. */
 uint64_t blob_allocated_bytes(const struct blob *b);
 

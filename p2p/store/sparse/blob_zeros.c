@@ -116,19 +116,6 @@ enum err blob_hole_groups(const struct blob *b, uint64_t begin, uint64_t end,
 
 /* ---- holes in the tree file ---------------------------------------------*/
 
-enum err blob_read_parents(const struct blob *b, uint64_t begin, uint64_t end,
-                           tree_sink_fn *sink, void *arg)
-{
-    uint64_t size = blob_size(b, NULL);
-    struct outboard_node root = outboard_root(&b->hash, size);
-    const uint8_t *outboard = blob_outboard(b);
-
-    if (outboard == NULL)
-        return size <= TREE_GROUP ? ERR_OK : ERR_NOT_FOUND;
-    return outboard_read(outboard, size, &root, begin, end,
-                         &(struct outboard_reader){.sink = sink, .arg = arg});
-}
-
 #define TRIM_GROUPS 256 /* the smallest subtree to trim: 16 KiB of parents */
 
 /* Add to `blocks` those of the tree file that lie inside held subtrees of zeros with any

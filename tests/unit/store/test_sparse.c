@@ -112,6 +112,7 @@ static void check_disk(struct fixture *f, const struct disk *d)
 {
     size_t tree_len = tree_outboard_size(d->size);
     uint8_t *bytes = malloc(d->size), *tree = calloc(1, tree_len);
+    struct outboard_node root = outboard_root(&d->hash, d->size);
     struct answer a;
     struct blob *b;
 
@@ -125,7 +126,9 @@ static void check_disk(struct fixture *f, const struct disk *d)
         at += (size_t)n;
     }
     CHECK_MEM(bytes, d->size, d->bytes, d->size);
-    CHECK_OK(blob_read_parents(b, 0, UINT64_MAX, tree_sink_memory, tree));
+    CHECK_OK(outboard_read(
+        blob_outboard(b), d->size, &root, 0, UINT64_MAX,
+        &(struct outboard_reader){.sink = tree_sink_memory, .arg = tree}));
     CHECK_MEM(tree, tree_len, d->outboard, tree_len);
     blob_unref(b);
     CHECK(on_disk(f, &d->hash, ".data") <= DISK_DATA + SLACK);

@@ -5,6 +5,7 @@
 #include "blobs/frame_cache.h"
 #include "blobs/item_wire.h"
 #include "blobs/loan.h"
+#include "crypto/outboard.h"
 #include "nodes.h"
 #include "transfers/transfer_int.h"
 
@@ -125,6 +126,7 @@ TEST(encoded, a_partial_holder_serves_zeros_and_compressed_data)
 {
     uint8_t *disk = make_disk(), *text = make_text(MIB, 1);
     struct transfer_info *info = calloc(1, sizeof *info);
+    struct outboard_node root;
     struct blob *whole, *part;
     struct waiter w = {0};
     struct hash h;
@@ -138,8 +140,10 @@ TEST(encoded, a_partial_holder_serves_zeros_and_compressed_data)
     RUN_UNTIL(world.loop, w.is_there);
     part = w.blob;
     CHECK_OK(blob_set_size(part, DISK));
-    CHECK_OK(
-        blob_read_parents(whole, 0, tree_groups(DISK), write_parents, part));
+    root = outboard_root(&h, DISK);
+    CHECK_OK(outboard_read(
+        blob_outboard(whole), DISK, &root, 0, tree_groups(DISK),
+        &(struct outboard_reader){.sink = write_parents, .arg = part}));
     CHECK_OK(blob_copy_groups(part, whole, 1, tree_groups(DISK), &copied));
     id = node_start(&c, &h, false, (struct node *[]){&b}, 1);
     RUN_UNTIL(world.loop, node_has_ended(&c, id, info) ||
