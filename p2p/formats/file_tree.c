@@ -707,7 +707,7 @@ enum err tree_writer_fetch(struct tree_writer *w, size_t i, void *arg,
 }
 
 /* Before Linux 6.10, AT_EMPTY_PATH needs a capability. */
-static bool link_unnamed(int fd, int folder, const char *name)
+static bool link_open_file(int fd, int folder, const char *name)
 {
     char path[32];
 
@@ -730,7 +730,7 @@ static bool write_unnamed(struct tree_writer *w, struct tree_cursor *cursor,
     struct timespec filled = {0};
     bool is_written = fd >= 0 &&
                       fill_part(w, i, fd, arg, &filled, &ignored) == ERR_OK &&
-                      link_unnamed(fd, folder, name);
+                      link_open_file(fd, folder, name);
 
     if (is_written) {
         set_state(w, i, TREE_WRITTEN);
@@ -765,12 +765,12 @@ enum err tree_writer_flush(const struct tree_writer *w, struct errmsg *em)
 }
 
 bool tree_writer_link(struct tree_writer *w, struct tree_cursor *cursor,
-                      size_t i, const char *from)
+                      size_t i, int fd)
 {
     char name[MANIFEST_PART_MAX + 1] = "";
     int folder = open_parent(w, cursor, &w->config.entries[i].path, true, name);
 
-    if (folder < 0 || linkat(AT_FDCWD, from, folder, name, 0) != 0)
+    if (folder < 0 || !link_open_file(fd, folder, name))
         return false;
     set_state(w, i, TREE_WRITTEN);
     return true;
@@ -1059,10 +1059,41 @@ static enum err show_tops(struct tree_writer *w, struct errmsg *em)
     return e;
 }
 
+/* tree_writer_flush() does not reach a file system that is mounted below the target. */
+static enum err flush_mounts(const struct tree_writer *w, struct errmsg *em)
+{
+    struct tree_cursor cursor = {0};
+    struct stat root, st;
+    enum err e = fstat(w->root, &root) == 0 ? ERR_OK : fail_target(w, em);
+    const uint8_t *examined = NULL;
+    dev_t flushed = e == ERR_OK ? root.st_dev : 0;
+
+    for (size_t i = 0; e == ERR_OK && i < w->config.len; i++) {
+        const struct slice *path = &w->config.entries[i].path;
+        char name[MANIFEST_PART_MAX + 1];
+
+        if (w->states[i] == TREE_LEFT_OUT ||
+            open_parent(w, &cursor, path, false, name) < 0 ||
+            cursor.path.ptr == examined)
+            continue;
+        examined = cursor.path.ptr;
+        if (fstat(cursor.fd, &st) != 0 || st.st_dev == root.st_dev ||
+            st.st_dev == flushed)
+            continue;
+        flushed = st.st_dev;
+        if (syncfs(cursor.fd) != 0)
+            e = fail_errno(em, &cursor.path);
+    }
+    tree_cursor_clear(&cursor);
+    return e;
+}
+
 enum err tree_writer_finish(struct tree_writer *w, struct errmsg *em)
 {
     enum err e = for_each(w, MANIFEST_LINK, make_link, em);
 
+    if (e == ERR_OK)
+        e = flush_mounts(w, em);
     /* Iterate backwards, so that a folder's mode cannot block access to its
      * content. */
     for (size_t i = w->config.len; e == ERR_OK && i-- > 0;) {

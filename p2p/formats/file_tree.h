@@ -145,10 +145,10 @@ ERR_RESULT enum err tree_writer_put(struct tree_writer *w,
 ERR_RESULT enum err tree_writer_flush(const struct tree_writer *w,
                                       struct errmsg *em);
 
-/* Make a wanted file a hard link to `from`, whose content and mode the caller has checked. After a
- * failure, the file remains wanted. */
+/* Make a wanted file a hard link to the open file `fd`, whose content and mode the caller has checked.
+ * After a failure, the file remains wanted. */
 bool tree_writer_link(struct tree_writer *w, struct tree_cursor *cursor,
-                      size_t i, const char *from);
+                      size_t i, int fd);
 
 /* Create the links, set the modes and times of the folders, flush everything to
  * disk, and give new folders their final names. */

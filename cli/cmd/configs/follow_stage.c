@@ -54,8 +54,8 @@ static enum err compare_entry(void *arg, size_t i, int fd, bool *is_same_out,
     return ERR_OK;
 }
 
-static void locate_present(const struct stager *s, size_t i,
-                           char path[static 2 * PATH_MAX])
+static int open_present(const struct stager *s, size_t i,
+                        char path[static 2 * PATH_MAX])
 {
     const struct revision *r = s->revision;
     const struct slice *name = &r->list.entries[i].path;
@@ -63,6 +63,7 @@ static void locate_present(const struct stager *s, size_t i,
     snprintf(path, 2 * PATH_MAX, "%s%s%.*s", s->target->path,
              r->is_file ? "" : "/", r->is_file ? 0 : (int)name->len,
              (const char *)name->ptr);
+    return open(path, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
 }
 
 static enum err copy_present(void *arg, size_t i, int fd, struct errmsg *em)
@@ -75,8 +76,7 @@ static enum err copy_present(void *arg, size_t i, int fd, struct errmsg *em)
     enum err e;
     int from;
 
-    locate_present(s, i, path);
-    from = open(path, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
+    from = open_present(s, i, path);
     if (from < 0)
         return follow_fail_errno(path, em);
     is_cloned = r->list.entries[i].size >= CLONE_MIN_BYTES &&
@@ -88,24 +88,26 @@ static enum err copy_present(void *arg, size_t i, int fd, struct errmsg *em)
                : e;
 }
 
-static bool has_attributes(const char *path)
-{
-    return llistxattr(path, NULL, 0) > 0;
-}
-
 /* A link must equal a new copy in all but its times, because setting its mode or owner would modify
- * the present revision. A file with another link could be modified from outside the path. */
+ * the present revision. A file with another link could be modified from outside the path.
+ *
+ * The descriptor is checked and linked, not the name. The owner of the path could otherwise swap a
+ * folder for a symbolic link in between, and set_top() would give that user somebody else's file. */
 static bool link_present(struct stager *s, struct tree_cursor *cursor, size_t i)
 {
     char path[2 * PATH_MAX];
+    int fd = open_present(s, i, path);
     struct stat st;
+    bool is_linked =
+        fd >= 0 && fstat(fd, &st) == 0 &&
+        st.st_mode == (S_IFREG | s->revision->list.entries[i].mode) &&
+        st.st_uid == s->top.st_uid && st.st_gid == s->top.st_gid &&
+        st.st_nlink == 1 && flistxattr(fd, NULL, 0) <= 0 &&
+        tree_writer_link(&s->writer, cursor, i, fd);
 
-    locate_present(s, i, path);
-    return lstat(path, &st) == 0 &&
-           st.st_mode == (S_IFREG | s->revision->list.entries[i].mode) &&
-           st.st_uid == s->top.st_uid && st.st_gid == s->top.st_gid &&
-           st.st_nlink == 1 && !has_attributes(path) &&
-           tree_writer_link(&s->writer, cursor, i, path);
+    if (fd >= 0)
+        close(fd);
+    return is_linked;
 }
 
 /* A file whose copy fails remains wanted, and is downloaded. */
@@ -115,8 +117,8 @@ static void reuse_unchanged(struct stager *s)
     struct tree_cursor cursor = {0};
     struct errmsg ignored = {0};
     /* Only a new file inherits a default ACL or a label. */
-    bool may_link =
-        s->shares_files && !r->is_file && !has_attributes(s->target->content);
+    bool may_link = s->shares_files && !r->is_file &&
+                    llistxattr(s->target->content, NULL, 0) <= 0;
 
     for (size_t i = 0; i < r->list.len && !interrupt_seen(); i++)
         if (tree_writer_wants(&s->writer, i) &&

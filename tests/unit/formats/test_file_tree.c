@@ -575,3 +575,42 @@ TEST(file_tree, reported_time_is_earlier_than_any_later_write)
     CHECK(reported_time.tv_sec < filled_time.tv_sec ||
           reported_time.tv_nsec < filled_time.tv_nsec);
 }
+
+/* These two functions replace those of the C library, and simulate a file system that is mounted on
+ * the folder with this inode. */
+static ino_t mounted_inode;
+static unsigned mount_flushes;
+
+int fstat(int fd, struct stat *st)
+{
+    int rc = fstatat(fd, "", st, AT_EMPTY_PATH);
+
+    if (rc == 0 && st->st_ino == mounted_inode)
+        st->st_dev++;
+    return rc;
+}
+
+int syncfs(int fd)
+{
+    struct stat st;
+
+    mount_flushes += fstat(fd, &st) == 0 && st.st_ino == mounted_inode;
+    return 0;
+}
+
+TEST(file_tree, a_file_system_below_the_target_is_flushed_once)
+{
+    struct source s = {0};
+    struct stat st;
+
+    begin();
+    add(&s, "d/a", 0644, "one");
+    add(&s, "d/mounted/b", 0644, "two");
+    add(&s, "d/mounted/c", 0644, "three");
+    CHECK(mkdir("in", 0755) == 0 && mkdir("in/d", 0755) == 0);
+    CHECK(mkdir("in/d/mounted", 0755) == 0 && stat("in/d/mounted", &st) == 0);
+    mounted_inode = st.st_ino;
+    write_all(&s, false);
+    mounted_inode = 0;
+    CHECK_EQ_U64(mount_flushes, 1);
+}
