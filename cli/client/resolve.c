@@ -385,6 +385,16 @@ static void note_version(struct cli *c, const json_t *response)
     buf_clear(&line);
 }
 
+/* A member that does not respond is not known to own the name, so that state does not count. */
+static bool is_stale(const json_t *response)
+{
+    const json_t *newest = json_object_get(response, "newest");
+    const char *state = api_str(newest, "state");
+
+    return newest != NULL && strcmp(state, "current") != 0 &&
+           strcmp(state, "incomplete") != 0;
+}
+
 static enum err choose_match(struct cli *c, const json_t *response,
                              struct resolved *out, struct errmsg *em)
 {
@@ -415,6 +425,7 @@ static enum err choose_match(struct cli *c, const json_t *response,
         .is_collection = is_collection(v),
         .peers = json_incref(json_object_get(v, "peers")),
         .is_foreign = json_is_false(json_object_get(response, "from_members")),
+        .is_stale = is_stale(response),
     };
     snprintf(out->hash, sizeof out->hash, "%s", api_str(v, "hash"));
     snprintf(out->name, sizeof out->name, "%s",

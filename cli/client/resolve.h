@@ -17,6 +17,8 @@ struct resolved {
     char name[256];  /* file name, "" if none is known; not cleaned */
     json_t *peers;   /* other nodes that have it, or NULL */
     bool is_foreign; /* `peers` are not members of this node's cluster */
+    bool
+        is_stale; /* only a copy was found: the owner is offline, or has removed it */
 };
 
 /* Finds the hash that `word` names. A complete hash is copied without a

@@ -790,6 +790,7 @@ static enum err find_named(struct cli *c, const char *word,
     out->is_collection = resolved.is_collection;
     out->is_named = true;
     out->is_foreign = resolved.is_foreign;
+    out->is_stale = resolved.is_stale;
     out->peers = resolved.peers;
     resolve_note_senders(c, word, &resolved);
     return ERR_OK;

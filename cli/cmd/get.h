@@ -21,6 +21,7 @@ struct get_source {
     bool is_image;   /* a named source that is an image */
     bool is_named;   /* given by tag, name or hash prefix */
     bool is_foreign; /* a non-member resolved the name */
+    bool is_stale;   /* as in struct resolved */
     bool has_label;  /* the ticket has a name, and possibly `bytes` */
     uint64_t bytes;  /* total size claimed by the ticket; 0: unknown */
     char name[256];  /* of a single file, "" if none is known */

@@ -1043,6 +1043,12 @@ enum err get_files(struct cli *c, const struct opts *o,
                     "is refused\nUse the ticket that `firn send` prints.");
         return ERR_INVALID;
     }
+    /* The target may have a newer version, whose files no online member has. */
+    if (src->is_stale && opts_has(o, "delete")) {
+        err_set(em, "this version may be outdated, so --delete is refused\n"
+                    "Use --force, which deletes nothing, or a ticket.");
+        return ERR_CONFLICT;
+    }
     buf_init(&g.notes, SIZE_MAX / 2);
     e = src->is_collection ? load_list(&g, em) : make_list(&g, em);
     if (e == ERR_OK && to != NULL && is_file_output(&g.list, to)) {

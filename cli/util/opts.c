@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
+#include <sys/stat.h>
 
 #include "base/text.h"
 #include "base/units.h"
@@ -86,11 +86,15 @@ static void add_given(struct parse *p, const struct opt *s, const char *value)
 }
 
 /* An optional value has its name in brackets, such as "[SUM]". It is absent if the next word is an
- * option or an existing path. */
+ * option or a folder. A file remains the value: `add --checksum SHA256SUMS disk.img` must fail,
+ * instead of adding two unverified files. */
 static bool omits_value(const struct parse *p, const struct opt *s)
 {
-    return *s->value == '[' && (p->at == p->argc || *p->argv[p->at] == '-' ||
-                                access(p->argv[p->at], F_OK) == 0);
+    struct stat st;
+
+    return *s->value == '[' &&
+           (p->at == p->argc || *p->argv[p->at] == '-' ||
+            (stat(p->argv[p->at], &st) == 0 && S_ISDIR(st.st_mode)));
 }
 
 /* The value that stands in the next word. */

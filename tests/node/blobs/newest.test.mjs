@@ -210,6 +210,9 @@ test('a member that was sent a folder warns while the sender is offline', async 
     assert.equal(text, 'two');
     assert.match(err, /warning: sender is offline.* the version that sender added \d.* ago/);
   }
+  const target = writeFiles(tempDir(t), { 'conf/newer.yml': 'three' });
+  await member.fails(['get', '--delete', 'conf'], 1, /may be outdated, so --delete is refused/, { cwd: target });
+  assert.equal(readFileSync(join(target, 'conf/newer.yml'), 'utf8'), 'three');
   const { headers } = await download(member, 'motd/content?fetch=peers', { redirect: 'manual' });
   assert.equal(new Headers(headers).get('x-firn-name-state'), 'owner_offline');
   assert.match(new Headers(headers).get('x-firn-name-age'), /^\d+$/);

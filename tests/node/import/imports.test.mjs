@@ -125,6 +125,11 @@ test('firn add stores a URL as a named file, and asks the origin only for change
   assert.equal((await node.api('GET', '/resolve?what=notes.txt')).matches[0].hash, unpacked);
   assert.equal(await add(checked), unpacked);
   assert.deepEqual((await nginx.responses('notes.txt.xz')).map((r) => r.status), [200, 304, 200]);
+  // The value of --checksum is optional, but it is never taken for an argument.
+  for (const args of [['--checksum', sum('other'), url], [`--checksum=${sum('other')}`, url],
+    [url, '--checksum', sum('other'), '--unpack']]) {
+    await node.fails(['add', ...args], code.mismatch, /checksum/);
+  }
 
   await node.api('DELETE', `/blobs/${hash}?force=true`);
   assert.equal(await add(['add', url]), hash);
