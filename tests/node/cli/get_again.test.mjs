@@ -165,27 +165,34 @@ test('--delete does not enter a mount point', (t) => scoped(async (inner) => {
   return assert.deepEqual(readdirSync(other).sort(), ['file', 'precious']);
 }));
 
-test('after kill -9, each file is old or new, and the same command finishes the update', async (t) => {
-  const version = () => Object.fromEntries([['site/large', randomBytes(4 * MiB)],
-    ...Array.from({ length: 20 }, (_, i) => [`site/d/${i}`, randomBytes(1000)])]);
-  const [old, fresh] = [version(), version()];
-  const { from, to, options, send, get } = await copied(t, old);
-  writeFiles(from, fresh);
-  const ticket = await send();
+for (const victim of ['receiving client', 'sending node']) {
+  test(`after kill -9 of the ${victim}, each file is old or new, and the same command finishes`, async (t) => {
+    const version = () => Object.fromEntries([['site/large', randomBytes(4 * MiB)],
+      ...Array.from({ length: 20 }, (_, i) => [`site/d/${i}`, randomBytes(1000)])]);
+    const [old, fresh] = [version(), version()];
+    const { from, to, options, send, get } = await copied(t, old);
+    writeFiles(from, fresh);
+    const ticket = await send();
 
-  // At this rate the transfer cannot end before the deadline of the wait.
-  const slow = b.spawn(['get', '--force', '--max-rate', '30kB/s', ticket], options);
-  await until('the large file is being written', () => existsSync(join(to, 'site/.large.firn-part')));
-  slow.kill('SIGKILL');
-  await slow.done;
-  for (const path of Object.keys(old)) {
-    const bytes = readFileSync(join(to, path));
-    assert.ok(bytes.equals(old[path]) || bytes.equals(fresh[path]), path);
-  }
+    // At this rate the transfer cannot end before the deadline of the wait.
+    const slow = b.spawn(['get', '--force', '--max-rate', '30kB/s', ticket], options);
+    await until('the large file is being written', () => existsSync(join(to, 'site/.large.firn-part')));
+    if (victim === 'sending node') {
+      await a.killAndRestart({ samePort: true });
+    } else {
+      slow.kill('SIGKILL');
+      await slow.done;
+    }
+    for (const path of Object.keys(old)) {
+      const bytes = readFileSync(join(to, path));
+      assert.ok(bytes.equals(old[path]) || bytes.equals(fresh[path]), path);
+    }
 
-  for (const { id, state } of (await b.api('GET', '/transfers')).items) {
-    if (state === 'running') await b.api('PATCH', `/transfers/${id}`, { json: { max_bps: 0 } });
-  }
-  await get('--force', ticket);
-  assertSame(from, to);
-});
+    for (const { id, state } of (await b.api('GET', '/transfers')).items) {
+      if (state === 'running') await b.api('PATCH', `/transfers/${id}`, { json: { max_bps: 0 } });
+    }
+    await slow.done;
+    await get('--force', ticket);
+    assertSame(from, to);
+  });
+}

@@ -2,7 +2,9 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
+import { once } from 'node:events';
 import { mkdirSync, readdirSync, readFileSync, renameSync, unlinkSync, utimesSync, writeFileSync } from 'node:fs';
+import { connect, createServer } from 'node:net';
 import { join } from 'node:path';
 import { test } from 'node:test';
 
@@ -77,6 +79,8 @@ test('sending a folder again', async (t) => {
     assertRead(await store(), 0);
     await fails(['add', '--checksum', 'tree', node.url('/healthz')], code.usage, /--checksum needs a value/,
       { url: node.cliUrl, cwd });
+    // A local sums file is not supported, so it must not be taken for a file to add.
+    await node.fails(['add', '--checksum', 'tree/0', 'tree/1'], code.usage, /applies only to a URL/, { cwd });
   });
 
   await t.test('finds changed, renamed and deleted files, whatever their mtime', async () => {
@@ -117,6 +121,70 @@ test('sending a folder again', async (t) => {
       assert.equal((await store(['add'], env)).hash, hash);
     }
   });
+});
+
+/** Forwards to the node, also after its restart. `stallAfter(bytes)` resolves when that many more
+ * bytes were uploaded; the proxy discards the rest until `resume()` closes all connections. */
+async function startProxy(t, node) {
+  const sockets = new Set();
+  let [left, stalled] = [Infinity, null];
+  const server = createServer((client) => {
+    const { hostname, port } = new URL(node.cliUrl);
+    const upstream = connect(port, hostname);
+    for (const [socket, other] of [[client, upstream], [upstream, client]]) {
+      sockets.add(socket.on('error', () => {}).on('close', () => other.end()));
+    }
+    upstream.pipe(client);
+    client.on('data', (bytes) => {
+      left -= bytes.length;
+      if (left > 0) upstream.write(bytes);
+      else stalled();
+    });
+  }).listen(0, '127.0.0.1');
+  await once(server, 'listening');
+  function resume() {
+    left = Infinity;
+    for (const socket of sockets) socket.destroy();
+  }
+  t.after(() => {
+    resume();
+    server.close();
+  });
+  const stallAfter = (bytes) => new Promise((resolve) => {
+    [left, stalled] = [bytes, resolve];
+  });
+  return { url: `http://127.0.0.1:${server.address().port}`, stallAfter, resume };
+}
+
+test('after kill -9 during an update, the name keeps its version and the same command finishes', async (t) => {
+  const node = await Firnd.start(t, { args: ['--http.allowed_hosts=127.0.0.1'] });
+  const { cwd, cache, path, store, assertStored } = makeTree(t, node);
+  const proxy = await startProxy(t, node);
+  const env = { FIRN_URL: proxy.url, XDG_CACHE_HOME: join(cache, '../..') };
+  const named = async () => (await node.api('GET', '/resolve?what=tree&newest=true')).matches[0].hash;
+  let { hash } = await store(['send'], env);
+
+  for (const victim of ['client', 'node']) {
+    await t.test(`of the ${victim}`, async () => {
+      for (let i = 0; i < 10; i++) writeFileSync(path(`${i}`), randomBytes(SMALL));
+      writeFileSync(path('large'), randomBytes(LARGE));
+      const stalled = proxy.stallAfter(LARGE + 5 * SMALL);
+      const run = start(['send', 'tree'], { cwd, env });
+      await stalled;
+      if (victim === 'client') run.kill('SIGKILL');
+      else await node.kill9();
+      proxy.resume();
+      assert.notEqual((await run.done).code, code.ok);
+      if (victim === 'node') await node.restart();
+      assert.equal(await named(), hash);
+
+      const finished = await store(['send'], env);
+      assert.ok(finished.read < 2 * (LARGE + 10 * SMALL) + OVERHEAD, `read ${finished.read} bytes`);
+      await assertStored(finished);
+      ({ hash } = finished);
+      assert.equal(await named(), hash);
+    });
+  }
 });
 
 test('a released node gets the files that it has lost', { skip: released.skip }, async (t) => {
