@@ -3,6 +3,7 @@
  * the stream continues. */
 #include "blobs/item_reader.h"
 
+#include <endian.h>
 #include <string.h>
 #include <zstd.h>
 #include <zstd_errors.h>
@@ -158,6 +159,16 @@ static enum err take_subtree(struct item_reader *d, struct cursor *body)
 
 /* ---- other items --------------------------------------------------------*/
 
+/* libzstd may also decode the formats before version 0.8, for which it ignores the limit of the
+ * window. */
+static bool has_zstd_magic(struct cursor body)
+{
+    uint32_t magic;
+
+    return cursor_bytes(&body, &magic, sizeof magic) &&
+           le32toh(magic) == ZSTD_MAGICNUMBER;
+}
+
 /* A single call decompresses into a buffer of bounded size. It needs no window, so the
  * frame cannot demand further memory. */
 static enum err decompress(struct item_reader *d, struct cursor *body)
@@ -166,7 +177,7 @@ static enum err decompress(struct item_reader *d, struct cursor *body)
     unsigned long long size = ZSTD_getFrameContentSize(body->ptr, len);
 
     /* The values for "unknown" and "error" are above the limit too. */
-    if (size > ITEM_MAX || size <= len ||
+    if (!has_zstd_magic(*body) || size > ITEM_MAX || size <= len ||
         ZSTD_findFrameCompressedSize(body->ptr, len) != len)
         return ERR_PROTO;
     if (d->zstd == NULL)
@@ -203,7 +214,8 @@ static enum err decompress_chained(struct item_reader *d, struct cursor *body)
     bool begins;
     size_t rc;
 
-    if (!cursor_bool(body, &begins) || (!begins && d->chain == NULL))
+    if (!cursor_bool(body, &begins) ||
+        !(begins ? has_zstd_magic(*body) : d->chain != NULL))
         return ERR_PROTO;
     d->content.len = d->content_at = 0;
     if ((begins && begin_chain(d) != ERR_OK) ||

@@ -416,3 +416,15 @@ TEST(encoded, a_chain_has_a_beginning_a_bounded_window_and_bounded_items)
     check_chain_rejected(true, CHAIN_WINDOW_LOG + 1, MIB);
     check_chain_rejected(true, CHAIN_WINDOW_LOG, 16 * MIB);
 }
+
+/* A frame of Zstandard 0.7 with a window of 128 MiB. Its content is a valid item of 64 KiB. */
+TEST(encoded, a_chain_in_a_legacy_format_is_rejected)
+{
+    uint8_t body[] = {
+        1,    0x27, 0xb5, 0x2f, 0xfd, 0, 17 << 3,     /* the header */
+        0x40, 0,    5,    0,    0,    0, 0,       0,  /* a raw block */
+        0,    0,    5,    0xf1, 0,    0, 7,       0}; /* 65,536 sevens */
+
+    item_head_write(body + 10, ITEM_PLAIN, 65536);
+    check_rejected(ITEM_CHAINED, body, sizeof body, ERR_PROTO);
+}
