@@ -428,7 +428,9 @@ enum err scheduler_ended(struct scheduler *c, uint64_t now,
     if (e == ERR_MISMATCH)
         c->source[source].is_liar = true;
     scheduler_remove_request(c, now, i);
-    if (e == ERR_CLOSED) {
+    /* A neighbour that was silent is tried again, or its share would enter the site twice. */
+    if (e == ERR_CLOSED ||
+        (e == ERR_TIMEOUT && scheduler_is_neighbour(c, source))) {
         scheduler_drop_requests(c, now, source, a);
         scheduler_connection_lost(c, now, source, a);
     } else if (e != ERR_OK && e != ERR_CANCELLED && e != ERR_MISMATCH) {

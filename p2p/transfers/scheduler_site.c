@@ -54,6 +54,17 @@ bool scheduler_is_neighbour(const struct scheduler *c, size_t source)
     return c->site.is_shared && c->site.source[source].place == FETCH_NEIGHBOUR;
 }
 
+/* A stall of this node, of the origin or of the network looks like a stall of the neighbours. The
+ * first period therefore ends as soon as the neighbour delivers. */
+static bool is_ignored(const struct scheduler *c, uint64_t now, size_t source)
+{
+    const struct site_source *n = &c->site.source[source];
+
+    return now < n->ignored_until_ms &&
+           (n->ignore_ms > PATIENCE_MS ||
+            c->source[source].got_ms <= n->ignored_until_ms - PATIENCE_MS);
+}
+
 /* A demoted neighbour still counts, because a busy origin is often the slowest source. It does not
  * serve a reader, though. */
 static bool is_reliable(const struct scheduler *c, uint64_t now, size_t source)
@@ -63,7 +74,7 @@ static bool is_reliable(const struct scheduler *c, uint64_t now, size_t source)
     return scheduler_is_neighbour(c, source) && is_connected(s) &&
            !s->is_liar &&
            (s->small_units == 0 || c->reader_unit == UINT64_MAX) &&
-           now >= c->site.source[source].ignored_until_ms;
+           !is_ignored(c, now, source);
 }
 
 static bool is_reliable_for_reads(const struct scheduler *c, uint64_t now,
@@ -143,10 +154,24 @@ static void judge_wait(struct scheduler *c, uint64_t now)
     c->site.wait_ms = UINT64_MAX;
 }
 
+/* This node has not run for a while, so it has read neither data nor reports. */
+static void excuse_neighbours(struct scheduler *c, uint64_t lost_ms)
+{
+    c->site.wait_ms = UINT64_MAX;
+    for (size_t i = 0; i < c->sources; i++) {
+        struct site_source *n = &c->site.source[i];
+
+        n->is_awaited = false;
+        n->expires_ms += lost_ms;
+    }
+}
+
 void scheduler_site_tick(struct scheduler *c, uint64_t now)
 {
     if (now < c->site.due_ms)
         return;
+    if (now - c->site.due_ms >= PATIENCE_MS / 2)
+        excuse_neighbours(c, now - c->site.due_ms);
     c->site.due_ms = UINT64_MAX;
     c->is_plan_stale = c->is_all_stale = true;
     if (c->site.wait_ms == UINT64_MAX)

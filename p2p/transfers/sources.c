@@ -464,6 +464,13 @@ static void source_ready(struct fetch *f, size_t source)
     start_watch(f, source);
 }
 
+static void mark_idle(struct source *s)
+{
+    s->info.state = SOURCE_IDLE;
+    s->info.err = ERR_OK;
+    s->info.error[0] = '\0';
+}
+
 static void on_dialled(struct conn *c, enum err status, const struct errmsg *em,
                        void *arg)
 {
@@ -486,9 +493,7 @@ static void on_dialled(struct conn *c, enum err status, const struct errmsg *em,
         return;
     }
     s->conn = c;
-    s->info.state = SOURCE_IDLE;
-    s->info.err = ERR_OK;
-    s->info.error[0] = '\0';
+    mark_idle(s);
     provider_serve(f->cfg.transfers->provider, c);
     source_ready(f, source);
 }
@@ -519,6 +524,8 @@ void fetch_dial_source(struct fetch *f, size_t source)
     struct source *s = f->cfg.sources->at[source];
 
     if (s->conn != NULL && conn_is_open(s->conn)) {
+        if (s->info.err == ERR_TIMEOUT)
+            mark_idle(s);
         source_ready(f, source);
         return;
     }

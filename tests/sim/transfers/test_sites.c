@@ -169,6 +169,56 @@ TEST(sites, a_neighbour_that_stalls_is_replaced)
     finish(2, 4, 1.2, 1.4);
 }
 
+enum stall { STALL_ALL, STALL_REQUESTS };
+
+/* Three sites, the first with the origin. In the middle of the fetch, the nodes from `first` on
+ * stop running or stop accepting requests, as on an overloaded machine. */
+static void fetch_with_stall(size_t first, enum stall what, uint64_t us)
+{
+    uint64_t end = ONE_COPY_US / 4 + us;
+
+    begin(2, 3, 4);
+    world.delay_us = 100;
+    world.burst = 4;
+    for (size_t i = 0; i <= 12; i++) {
+        world.node[i].up = 2 * ORIGIN_RATE / 8;
+        if (i <= 4)
+            world.node[i].site = 1;
+    }
+    fetch_on(1, 12);
+    run_until(end - us);
+    while (world.heap_len > 0 && world.heap[0].at < end) {
+        struct happens h = next(&world);
+
+        world.now = h.at;
+        if (h.node < first || (what == STALL_REQUESTS && h.what != ARRIVES)) {
+            on_happens(&world, &h);
+            continue;
+        }
+        if (h.what == WAKES && world.node[h.node].timer_us == h.at)
+            world.node[h.node].timer_us = end;
+        happen(&world, end, h.what, h.node, h.x, h.y, h.z);
+    }
+}
+
+TEST(sites, a_node_does_not_blame_its_neighbours_for_its_own_stall)
+{
+    fetch_with_stall(0, STALL_ALL, 3 * SECOND);
+    finish(1, 12, 2.3, 1.4);
+}
+
+TEST(sites, neighbours_count_again_once_they_deliver)
+{
+    fetch_with_stall(5, STALL_ALL, 3 * SECOND);
+    finish(1, 12, 2.7, 1.2);
+}
+
+TEST(sites, neighbours_are_used_again_after_a_timeout)
+{
+    fetch_with_stall(5, STALL_REQUESTS, 8 * SECOND);
+    finish(1, 12, 3.1, 1.4);
+}
+
 TEST(sites, a_neighbour_whose_disk_is_full_is_replaced)
 {
     begin(1, 1, 4);
