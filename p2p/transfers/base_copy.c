@@ -378,8 +378,10 @@ static void report_groups(struct base_copy *bc)
 {
     /* No block of a small blob can be omitted. */
     bool is_small = bc->size != 0 && bc->size <= ENCODED_MIN_BLOB;
-    struct base_comparison c = {
-        .copied = &bc->todo, .same = &bc->diff.same, .blob = bc->blob};
+    struct base_comparison c = {.copied = &bc->todo,
+                                .same = &bc->diff.same,
+                                .blob = bc->blob,
+                                .is_optional = bc->cfg.is_optional};
 
     if (bc->cfg.is_optional && bc->base != NULL && !fits_beside_base(bc))
         drop_base(bc);

@@ -29,6 +29,7 @@ struct base_comparison {
     const struct ranges *same;   /* groups that are equal in both versions */
     struct blob *blob;           /* NULL: the new version is not open */
     struct blob *base;           /* NULL: no blocks can be matched */
+    bool is_optional;            /* as in base_copy_config */
 };
 
 struct base_copy_ops {
@@ -51,7 +52,8 @@ struct base_copy_config {
     struct sources *sources;
     bool is_searching; /* more may be found: base_copy_searched() */
     bool is_cached;    /* a new blob is a by-product */
-    /* Do not use the base if the blob may fit only after the base is evicted. */
+    /* The node chose the base, not the user. The base is then not used if the blob may fit only
+     * after the base is evicted; see also matcher_config.is_base_private. */
     bool is_optional;
     const struct base_copy_ops *ops;
     void *arg;

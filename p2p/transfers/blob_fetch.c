@@ -487,6 +487,7 @@ static enum err prepare_match(struct blob_fetch *bf)
     if (c == NULL || c->base == NULL || bf->fetch == NULL)
         return ERR_OK;
     cfg.base = c->base;
+    cfg.is_base_private = c->is_optional;
     cfg.same = c->same;
     cfg.missing = &bf->fetch->scheduler.missing;
     return matcher_new(&cfg, &bf->matcher);

@@ -8,7 +8,8 @@
  *
  * The first list is a sample of all missing groups, the probe. If it shows that data has shifted
  * (match_search.h), the further lists have spans with anchors: coarse spans first, and then
- * single blocks for the spans that were not found. Sources that refuse spans list blocks.
+ * single blocks for the spans that were not found. Sources that refuse spans, or may not send
+ * them, list blocks.
  *
  * Matching yields to the fetch in three cases:
  *
@@ -446,16 +447,30 @@ static struct list_format span_format(const struct matcher *m, unsigned span)
     return (struct list_format){span, shift_index_bits(m->cfg.base)};
 }
 
+static bool may_list_spans(const struct matcher *m, size_t source)
+{
+    const struct transfers_peers *p = &m->cfg.transfers->peers;
+
+    return !m->sources[source].refuses_spans &&
+           (!m->cfg.is_base_private || p->may_see == NULL ||
+            p->may_see(&m->cfg.sources->at[source]->node.id,
+                       blob_hash(m->cfg.base), p->arg) == ERR_OK);
+}
+
 /* The source must be connected. Without a probe, only aligned blocks are found. */
 static void request_probe(struct matcher *m, size_t source)
 {
-    const struct list_source *s = &m->sources[source];
+    struct list_source *s = &m->sources[source];
     struct list_job *j;
     enum err e;
 
-    if (m->is_probed || m->probe != NULL || s->is_probed || s->refuses_spans ||
+    if (m->is_probed || m->probe != NULL || s->is_probed ||
         ranges_count(m->cfg.missing) == UINT64_MAX)
         return;
+    if (!may_list_spans(m, source)) {
+        s->is_probed = true;
+        return;
+    }
     j = m->probe = new_job(m, source, true);
     if (j == NULL)
         return;
@@ -477,7 +492,7 @@ static enum err choose_format(struct list_job *j)
     struct ranges fine = {0};
     enum err e;
 
-    if (!m->is_shifted || m->sources[j->source].refuses_spans)
+    if (!m->is_shifted || !may_list_spans(m, j->source))
         return ERR_OK;
     j->format = span_format(m, 1);
     if (j->is_read)

@@ -28,6 +28,9 @@ struct matcher_config {
     struct hash hash;
     struct blob *base;         /* the matcher takes its own reference */
     const struct ranges *same; /* groups that are equal in both blobs; copied */
+    /* Only sources that may read the base are asked for spans. The requests reveal which spans
+     * the base has, at any offset, so a source could guess the base one byte at a time. */
+    bool is_base_private;
     /* The groups that the fetch still lacks. Borrowed, and updated by the fetch. */
     const struct ranges *missing;
     /* Call matcher_is_ready() again for the waiting requests. Must not free the matcher. */

@@ -332,6 +332,7 @@ static enum err read_row(const struct store_transfer *row, struct transfer *t)
                                    .zeros = row->saved_zeros,
                                    .compression = row->saved_compression};
     t->has_base = hash_parse(row->base, &t->base) == ERR_OK;
+    t->is_base_optional = true; /* the row does not say who chose the base */
     t->err = parse_err(row->err);
     memcpy(t->error, row->error, sizeof t->error);
     t->created_ms = row->created_ms;

@@ -143,6 +143,10 @@ struct transfers_peers {
     /* As provider_config.may_read. */
     enum err (*may_read)(const struct node_id *peer, const struct hash *h,
                          bool with_children, void *arg);
+    /* The same question for one blob that the peer has not requested, so a refusal is not
+     * reported. NULL: every peer may. */
+    enum err (*may_see)(const struct node_id *peer, const struct hash *h,
+                        void *arg);
     /* The allocated bytes of the complete blob, for a source that cannot report them;
      * 0: unknown. The value is only an estimate. May be NULL. */
     uint64_t (*space_needed)(const struct hash *h, void *arg);

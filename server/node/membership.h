@@ -231,7 +231,7 @@ ERR_RESULT enum err node_access_revoke(struct node *n, const struct hash *id);
 /* Implements transfers_peers.may_read. A refusal is written to the audit log. */
 enum err node_may_read_blob(const struct node_id *peer, const struct hash *h,
                             bool with_children, void *arg);
-/* These implement peers_config.may_see_blob and peers_config.may. */
+/* These implement peers_config.may_see_blob, transfers_peers.may_see and peers_config.may. */
 enum err node_may_see_blob(const struct node_id *peer, const struct hash *h,
                            void *arg);
 bool node_may_see(const struct node_id *peer, enum peer_right right, void *arg);

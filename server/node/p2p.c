@@ -554,6 +554,7 @@ enum err node_peers_open(struct node *n, struct errmsg *em)
                                     .space_needed = space_needed,
                                     .holding = node_sources_tell,
                                     .may_read = node_may_read_blob,
+                                    .may_see = node_may_see_blob,
                                     .arg = n};
     struct peers_config cfg = n->config->peers;
     enum err e;

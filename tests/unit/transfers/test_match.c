@@ -26,6 +26,7 @@ static struct {
     uint8_t *new;
     size_t size;
     struct hash hash, base;
+    bool is_base_optional;
 } v;
 
 /* The new version has the runs of the old version in reverse order. A new block and a
@@ -76,6 +77,7 @@ static void open_shifted(size_t distance)
 static void close_all(void)
 {
     free(v.new);
+    v.is_base_optional = false;
     node_close(&server);
     node_close(&getter);
     world_close(&world);
@@ -86,6 +88,7 @@ static uint64_t start(struct node *const *from, size_t from_len)
     struct node_addr sources[4];
     struct transfer_request rq = {.hash = v.hash,
                                   .base = &v.base,
+                                  .is_base_optional = v.is_base_optional,
                                   .sources = sources,
                                   .sources_len = from_len};
     uint64_t id = 0;
@@ -153,6 +156,34 @@ TEST(match, an_insertion_costs_the_block_that_contains_it)
     CHECK(wire_of_shifted(ARCHIVE) < 48 * 1024);
     CHECK(wire_of_shifted(ARCHIVE / 100) <
           100 * BLOCK_BYTES * 11 / 10 + 64 * 1024);
+}
+
+static enum err see_base(const struct node_id *peer, const struct hash *h,
+                         void *verdict)
+{
+    CHECK(node_id_equal(peer, &server.at.id) && hash_equal(h, &v.base));
+    return *(enum err *)verdict;
+}
+
+static uint64_t copied_of_shifted(bool is_base_optional, enum err verdict)
+{
+    uint64_t copied;
+
+    open_shifted(ARCHIVE);
+    transfers_set_peers(
+        getter.transfers,
+        &(struct transfers_peers){.may_see = see_base, .arg = &verdict});
+    v.is_base_optional = is_base_optional;
+    copied = fetch_from(&server);
+    close_all();
+    return copied;
+}
+
+TEST(match, a_source_cannot_search_an_automatic_base_that_it_may_not_read)
+{
+    CHECK_EQ_U64(copied_of_shifted(true, ERR_ACCESS), 0);
+    CHECK(copied_of_shifted(true, ERR_OK) > ARCHIVE / 10 * 9);
+    CHECK(copied_of_shifted(false, ERR_ACCESS) > ARCHIVE / 10 * 9);
 }
 
 TEST(match, several_sources_share_the_work)
