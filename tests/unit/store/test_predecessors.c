@@ -95,6 +95,8 @@ TEST(predecessors, a_file_gets_the_newest_large_blob_of_its_name_or_tag)
     check_older(&of, &second, 1);
     of.tag = of.name = NULL;
     store_set_seen(f.store, "disk", &(struct store_seen){.hash = of.hash});
+    /* That write reports no end, but writes are committed in order. */
+    CHECK_OK(set_tag(&f, "stable", &first));
     check_older(&of, &second, 1);
     of.hash = first;
     check_older(&of, NULL, 0);
