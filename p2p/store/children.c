@@ -1,9 +1,12 @@
 /* The files of collections: references to them, and what is held of them.
  *
  * Collections have up to millions of files, so everything happens in steps. */
+#include "store/children.h"
+
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/minmax.h"
 #include "store/blob_int.h"
 #include "store/doc_int.h"
 #include "store/doc_refs.h"
@@ -14,6 +17,10 @@
 #define SORTED_ROWS                                                            \
     2000 /* in the order of the tables they change fewer pages */
 #define READ_ROWS 2000
+
+/* Steps that are submitted together. They can share a commit, and so write only once the
+ * index pages that each of them changes. The store thread still limits its turn. */
+#define ROUND_STEPS 10
 
 /* ---- adding ---------------------------------------------------------------*/
 
@@ -28,10 +35,17 @@ struct children_op {
     struct hash parent;
     struct child_ref *refs; /* by hash, once they are sorted */
     size_t len;
-    size_t begin, end;               /* of this step */
+    size_t begin, end;               /* of this round */
+    size_t waiting;                  /* steps of this round */
+    enum err err;                    /* the first one */
     const struct child_ref *missing; /* the first one by index; or NULL */
     store_children_fn *done;
     void *arg;
+};
+
+struct children_step {
+    struct children_op *op;
+    size_t begin, end;
 };
 
 static enum err add_row(struct db *db, const struct hash *parent,
@@ -78,11 +92,12 @@ static enum err take_blob(struct children_op *op, struct db *db,
 
 static enum err add_children(struct db *db, void *arg)
 {
-    struct children_op *op = arg;
+    const struct children_step *step = arg;
+    struct children_op *op = step->op;
     struct row row;
     enum err e = row_get(db, &op->parent, &row);
 
-    for (size_t i = op->begin; i < op->end && e == ERR_OK; i++) {
+    for (size_t i = step->begin; i < step->end && e == ERR_OK; i++) {
         e = add_row(db, &op->parent, &op->refs[i].hash);
         if (e == ERR_OK)
             e = take_blob(op, db, &op->refs[i]);
@@ -107,32 +122,52 @@ static void check_partial(struct children_op *op)
 
 static void add_next_children(struct job *j);
 
-static void children_added(enum err e, void *arg)
+/* No step is running, so the loop may use `refs` and `missing`. */
+static void end_round(struct children_op *op)
 {
-    struct children_op *op = arg;
     bool is_missing;
 
     check_partial(op);
-    if (e == ERR_OK && op->end < op->len) {
+    if (op->err == ERR_OK && op->end < op->len) {
         add_next_children(&op->job);
         return;
     }
-    is_missing = e == ERR_OK && op->missing != NULL;
+    is_missing = op->err == ERR_OK && op->missing != NULL;
     if (op->done != NULL)
-        op->done(e, is_missing ? &op->missing->hash : NULL, op->arg);
+        op->done(op->err, is_missing ? &op->missing->hash : NULL, op->arg);
     job_end(&op->job);
     free(op->refs);
     free(op);
 }
 
+static void children_added(enum err e, void *arg)
+{
+    struct children_op *op = ((struct children_step *)arg)->op;
+
+    if (op->err == ERR_OK)
+        op->err = e;
+    if (--op->waiting == 0)
+        end_round(op);
+}
+
+/* An empty list also gets a step, which checks the parent. */
 static void add_next_children(struct job *j)
 {
     struct children_op *op = to_children(j);
+    struct children_step step = {.op = op, .end = op->end};
 
     op->begin = op->end;
-    op->end =
-        op->len - op->begin < SORTED_ROWS ? op->len : op->begin + SORTED_ROWS;
-    store_step(j->store, STORE_WRITE, add_children, children_added, op);
+    op->end = min_u64(op->begin + (size_t)ROUND_STEPS * SORTED_ROWS, op->len);
+    op->waiting = 1; /* the store may answer from within the call */
+    do {
+        step.begin = step.end;
+        step.end = min_u64(step.begin + SORTED_ROWS, op->end);
+        op->waiting++;
+        store_step_copy(j->store, STORE_WRITE, add_children, children_added,
+                        &step, sizeof step);
+    } while (step.end < op->end);
+    if (--op->waiting == 0)
+        end_round(op);
 }
 
 static enum err sort_children(struct job *j)
@@ -295,4 +330,48 @@ void store_look_up(struct store *s, const struct hash *hashes, size_t len,
                                          .len = len,
                                          .done = done,
                                          .arg = arg});
+}
+
+/* ---- on the reader thread --------------------------------------------------*/
+
+struct presence_op {
+    struct job job;
+    struct presence_request request;
+};
+
+static enum err look_presence(struct job *j, struct db *db)
+{
+    return read_presence(db, &LIST_ENTRY(j, struct presence_op, job)->request);
+}
+
+static void presence_looked(struct job *j)
+{
+    struct presence_op *op = LIST_ENTRY(j, struct presence_op, job);
+    struct presence_request r = op->request;
+    enum err e = j->err;
+
+    op_free(op);
+    presence_read(e, &r);
+}
+
+void store_look_up_batch(struct store *s, const struct hash *hashes, size_t len,
+                         struct store_presence *out, store_done_fn *done,
+                         void *arg)
+{
+    struct presence_op *op = op_new(s, sizeof *op);
+
+    if (op == NULL) {
+        done(ERR_NOMEM, arg);
+        return;
+    }
+    op->request = (struct presence_request){.store = s,
+                                            .hashes = hashes,
+                                            .out = out,
+                                            .len = len,
+                                            .done = done,
+                                            .arg = arg};
+    if (op->job.err != ERR_OK)
+        job_later(&op->job, presence_looked);
+    else
+        job_look(&op->job, look_presence, presence_looked);
 }

@@ -296,6 +296,8 @@ static void rows_found(struct job *j)
         job_sync(j, write_pack, pack_written);
 }
 
+/* Runs on the reader thread, so that this pack is written during the commit of another batch.
+ * job_look() may repeat the step. */
 static enum err find_rows(struct job *j, struct db *db)
 {
     struct batch_op *op = to_batch(j);
@@ -307,6 +309,7 @@ static enum err find_rows(struct job *j, struct db *db)
                          ? row_get(db, &slot->small.hash, &row)
                          : ERR_NOT_FOUND;
 
+        slot->is_held = false;
         if (e == ERR_NOT_FOUND)
             continue;
         if (e != ERR_OK)
@@ -376,7 +379,7 @@ static void first_gate_entered(struct job *gate)
     if (j->err != ERR_OK)
         job_later(j, end_round);
     else if (has_medium)
-        job_db_read(j, find_rows, rows_found);
+        job_look(j, find_rows, rows_found);
     else
         job_db_write(j, put_rows, end_round);
 }

@@ -14,6 +14,7 @@
 #include "server/api/routes.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
+#include "store/children.h"
 #include "store/pack/read_batch.h"
 #include "store/store.h"
 
@@ -262,8 +263,8 @@ static void batch_get_run(void *arg)
 {
     struct batch_get_job *get = arg;
 
-    store_look_up(get->job.node->store, get->hashes, get->len, get->held,
-                  read_slots, get);
+    store_look_up_batch(get->job.node->store, get->hashes, get->len, get->held,
+                        read_slots, get);
 }
 
 static void batch_get_release(void *arg)

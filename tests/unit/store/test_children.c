@@ -245,6 +245,28 @@ TEST(children, that_are_not_held_are_named_and_belong_to_it_when_they_come)
     fixture_close(&f);
 }
 
+/* The steps take the files in the order of their hashes, so each step has some of the 300. */
+TEST(children, are_registered_in_several_rounds_of_steps)
+{
+    enum { MANY = 24001 };
+    static struct hash files[MANY];
+    struct store_added added;
+    struct fixture f;
+    struct taken t;
+
+    fixture_open(&f);
+    add_files(&f, 0, 300, files);
+    for (uint32_t i = 300; i < MANY; i++)
+        hash_bytes(&i, sizeof i, &files[i]);
+    CHECK_ERR(take(&f, &files[MANY - 1], files, MANY).e, ERR_NOT_FOUND);
+    CHECK_OK(add_bytes(&f, files[0].b, sizeof files, NULL, &added));
+    t = take(&f, &added.hash, files, MANY);
+    CHECK_OK(t.e);
+    CHECK(t.is_missing && hash_equal(&t.missing, &files[300]));
+    CHECK_EQ_U64(count_listed(&f), 1);
+    fixture_close(&f);
+}
+
 /* More than one step each way, with a restart in the middle of the second. */
 TEST(children, of_a_large_collection_go_after_a_restart)
 {

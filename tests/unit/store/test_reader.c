@@ -1,11 +1,12 @@
 /* Blobs are looked up beside the writes of the store thread. */
-#include "fixture.h"
+#include "batch.h"
 
 #include <pthread.h>
 #include <semaphore.h>
 #include <stdatomic.h>
 
 #include "store/blob.h"
+#include "store/children.h"
 #include "store/doc.h"
 #include "store/sweep.h"
 
@@ -71,6 +72,40 @@ TEST(reader, a_blob_is_found_while_a_write_takes_long)
     CHECK(!held.answer.is_there);
     sem_post(&held.go_on);
     wait_for(&f, &held.answer);
+    fixture_close(&f);
+}
+
+TEST(reader, batches_are_looked_up_and_packed_while_a_write_takes_long)
+{
+    static struct held_step held;
+    static struct batch old, new;
+    struct answer looked = {0}, stored = {0};
+    struct store_presence found[2];
+    struct fixture f;
+
+    fixture_open(&f);
+    batch_make(&old, 2, 20000, 1);
+    batch_make(&new, 2, 30000, 2);
+    CHECK_OK(batch_store(&f, &old));
+    sem_init(&held.begun, 0, 0);
+    sem_init(&held.go_on, 0, 0);
+    store_step(f.store, STORE_WRITE, hold_step, got_done, &held);
+    sem_wait(&held.begun);
+    store_add_batch(f.store, new.items, new.len, STORE_KEEP, got_done, &stored);
+    WAIT_UNTIL(&f, find_packs(f.dir).len == 2);
+    store_look_up_batch(f.store,
+                        (struct hash[]){old.items[0].hash, new.items[0].hash},
+                        2, found, got_done, &looked);
+    wait_for(&f, &looked);
+    CHECK_OK(looked.e);
+    CHECK(found[0].is_complete && found[0].size == 20000);
+    CHECK(!found[1].is_complete && !stored.is_there);
+    sem_post(&held.go_on);
+    wait_for(&f, &stored);
+    CHECK_OK(stored.e);
+    batch_check(&f, &new, 0, new.len);
+    batch_clear(&old);
+    batch_clear(&new);
     fixture_close(&f);
 }
 
