@@ -392,15 +392,29 @@ static void close_all(struct quic *q)
     }
 }
 
+static bool has_unsent_data(struct quic *q)
+{
+    LIST_FOREACH (it, tmp, &q->conns) {
+        if (!list_is_empty(&LIST_ENTRY(it, struct conn, node)->sending))
+            return true;
+    }
+    return false;
+}
+
+#define CARRIERS_WAIT_MS 100
+
 /* The flush before has written CONNECTION_CLOSE for each closed connection. A connection by a
- * detour has written it into another connection, which needs one more flush to send it. */
+ * detour has written it into another connection, whose pacing or congestion window can delay it. */
 static void finish_closing(struct quic *q)
 {
     if (q->closing_step != CLOSING_ALL) {
-        if (q->closing_step == CLOSING_CARRIERS)
-            close_all(q);
-        else if (!close_by_detours(q)) /* one may have migrated meanwhile */
+        if (q->closing_step == CLOSING_CARRIERS) {
+            if (!has_unsent_data(q) || clock_mono_ms() > q->carriers_until_ms)
+                close_all(q);
+        } else if (!close_by_detours(q)) { /* one may have migrated meanwhile */
             q->closing_step = CLOSING_CARRIERS;
+            q->carriers_until_ms = clock_mono_ms() + CARRIERS_WAIT_MS;
+        }
         quic_wake(q);
         return;
     }

@@ -174,7 +174,7 @@ ERR_RESULT enum err quic_open(const struct quic_config *cfg, struct quic **out,
 /* Close gracefully: refuse new ones, send CONNECTION_CLOSE on all
  * connections, run their `closed` callbacks, close the sockets. `done` runs
  * once from the loop, then `q` is gone. Connections by detours come first, as
- * others may carry their bytes. */
+ * others may carry their bytes; those others get up to 100 ms to send them. */
 typedef void quic_closed_fn(void *arg);
 void quic_close(struct quic *q, quic_closed_fn *done, void *arg);
 

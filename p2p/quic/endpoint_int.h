@@ -78,7 +78,8 @@ struct quic {
     struct quic_stats stats;
     bool closing;
     enum { CLOSING_DETOURS, CLOSING_CARRIERS, CLOSING_ALL } closing_step;
-    size_t handles_open; /* sockets and alarm not yet closed */
+    uint64_t carriers_until_ms; /* the latest end of CLOSING_CARRIERS */
+    size_t handles_open;        /* sockets and alarm not yet closed */
     quic_closed_fn *closed;
     void *closed_arg;
 };

@@ -292,21 +292,39 @@ TEST(relay, a_hop_that_does_not_respond_is_bypassed)
 }
 
 /* The hops forward the closing packet, so the peer need not wait for a timeout. */
-TEST(relay, the_close_of_a_connection_is_forwarded)
+static void check_close_is_forwarded(uint64_t bytes_before)
 {
     const struct peer *p = &net.hosts[0].p;
+    struct peer *closing = &net.hosts[3].p;
+    struct flow f;
 
     /* Host 3 is already closed when net_close() runs. */
     net_open(4, 10);
     for (size_t i = 0; i < 3; i++)
         cable(i, i + 1);
-    CHECK_OK(dial(0, &net.hosts[3].p.key.id));
-    peer_close(&net.hosts[3].p);
+    CHECK_OK(dial(0, &closing->key.id));
+    if (bytes_before > 0) {
+        RUN_UNTIL(net.loop, closing->accepted == 1);
+        flow_open(closing, &f, bytes_before, true);
+        RUN_UNTIL(net.loop, p->flows_len == 1);
+    }
+    peer_close(closing);
     relay_free(net.hosts[3].relay);
     net.len = 3;
     RUN_UNTIL(net.loop, p->conns_closed == 1);
     CHECK_ERR(p->end.err, ERR_CLOSED);
     net_close();
+}
+
+TEST(relay, the_close_of_a_connection_is_forwarded)
+{
+    check_close_is_forwarded(0);
+}
+
+/* Pacing and the congestion window of the first link delay the closing packet. */
+TEST(relay, the_close_of_a_busy_connection_is_forwarded)
+{
+    check_close_is_forwarded(10000000);
 }
 
 static void open_chain_of_three(void)
