@@ -38,8 +38,9 @@ test('a blob crosses a path of 200 ms', { skip }, async (t) => {
 });
 
 test('a blob crosses a path that loses one packet in a hundred', { skip }, async (t) => {
+  // A busy machine hides that the losses are random, and CUBIC then carries about 0.3 MB/s.
   record('20 MB with 1 % loss, ms',
-    await fetchTime(t, { delay: 25, rate: 250, loss: 1 }, 20 * MB));
+    await fetchTime(t, { delay: 25, rate: 250, loss: 1 }, (isBenchmark ? 20 : 5) * MB));
 });
 
 test('jitter, loss and late packets harm no transfer', { skip }, async (t) => {
