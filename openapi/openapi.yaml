@@ -592,7 +592,9 @@ paths:
 
         The records ascend, unless the media type has the parameter `unordered=1`. With that
         parameter, a blob is sent in the order in which the node fetches it. `S` and `C` appear
-        only with `local=1`, which is for clients that can call `getBlobDescriptor`.
+        only with `local=1`, which is for clients that can call `getBlobDescriptor`. If such
+        a client adds `urgent=1`, the node writes its own copy of a blob that it is fetching to
+        disk after the client's, as far as memory allows.
 
         | Failure | Response |
         |---|---|

@@ -314,6 +314,8 @@ void blob_origin_path(struct path *p, const struct blob_origin *origin,
  * connection would stand still until the node or a proxy closed it. */
 static const char *choose_type(const struct download_attempt *r)
 {
+    if (r->asks_for_source && r->d->is_urgent)
+        return SPARSE_TYPE "; unordered=1; local=1; urgent=1, */*";
     if (r->asks_for_source)
         return SPARSE_TYPE "; unordered=1; local=1, */*";
     if (r->d->is_new_file)

@@ -35,6 +35,8 @@ struct download {
     /* `fd` is an empty regular file that gets its name only after a success. Any other
      * output is written in order, from its current position. */
     bool is_new_file;
+    /* The caller will flush only this file, so the node should write its own copy later. */
+    bool is_urgent;
 
     bool fetches; /* the node is to fetch missing parts from its peers */
     /* If not NULL, another request has started a transfer of the blob, and this flag is true

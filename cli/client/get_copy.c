@@ -137,14 +137,15 @@ static enum err write_item(struct file_job *job, struct errmsg *em)
 static enum err request_file(struct file_job *job,
                              const struct listed_blob *blob, struct errmsg *em)
 {
-    const struct download d = {.origin = job->k->config->origin,
-                               .hash = blob->hash,
-                               .fd = job->fd,
-                               .is_new_file = true,
-                               .is_arriving =
-                                   blob->is_held ? NULL : &job->k->is_arriving,
-                               .stop = job->worker->stop,
-                               .done = job->worker->done};
+    const struct download d = {
+        .origin = job->k->config->origin,
+        .hash = blob->hash,
+        .fd = job->fd,
+        .is_new_file = true,
+        .is_urgent = job->k->config->writer->flushes_each,
+        .is_arriving = blob->is_held ? NULL : &job->k->is_arriving,
+        .stop = job->worker->stop,
+        .done = job->worker->done};
 
     return download_blob(&job->worker->cli, &d, em);
 }

@@ -39,6 +39,9 @@
 #include "formats/file_tree.h"
 #include "store/named/predecessors.h"
 
+/* For a smaller update, waiting for the node's copy costs less than separate flushes. */
+#define FLUSH_EACH_BYTES (UINT64_C(64) << 20)
+
 /* The state of one call of get_files(). */
 struct get_job {
     struct cli *c;
@@ -973,6 +976,7 @@ static enum err write_list(struct get_job *g, const char *to, struct errmsg *em)
                                  .force = opts_has(g->o, "force") ||
                                           opts_has(g->o, "delete"),
                                  .is_dry_run = g->is_dry_run,
+                                 .flush_each_bytes = FLUSH_EACH_BYTES,
                                  .fetch = copy_fill,
                                  .compare = compare_file,
                                  .note = note_path,

@@ -25,7 +25,8 @@
 #define PART_END ".firn-part"
 #define PART_END_LEN 10
 
-enum { TRIES = 100 }; /* retries when processes race for one file */
+enum { TRIES = 100 };         /* retries when processes race for one file */
+enum { FLUSH_EACH_MAX = 32 }; /* files; each costs two flushes */
 
 /* Reasons for skipping an entry that come from the target, not from the
  * manifest. */
@@ -628,6 +629,15 @@ static enum err fail_busy(const char *name, struct errmsg *em)
     return ERR_BUSY;
 }
 
+/* `fd` is the file or its folder. EINVAL: the file system cannot flush a folder. */
+static enum err flush_entry(const struct tree_writer *w, size_t i, int fd,
+                            struct errmsg *em)
+{
+    return !w->flushes_each || fsync(fd) == 0 || errno == EINVAL
+               ? ERR_OK
+               : fail_errno(em, &w->config.entries[i].path);
+}
+
 static enum err write_file(struct tree_writer *w, size_t i, int folder,
                            const char *name, bool is_alone, void *arg,
                            struct errmsg *em)
@@ -644,6 +654,8 @@ static enum err write_file(struct tree_writer *w, size_t i, int folder,
         return errno == EWOULDBLOCK ? fail_busy(name, em)
                                     : judge_errno(w, i, em);
     e = fill_part(w, i, fd, arg, &filled, em);
+    if (e == ERR_OK)
+        e = flush_entry(w, i, fd, em);
     if (!is_named(folder, part, &st)) {
         /* On a file system without locks, only this check detects a second
          * writer. */
@@ -658,6 +670,7 @@ static enum err write_file(struct tree_writer *w, size_t i, int folder,
     } else if (rename_part(folder, part, name, w->replaces[i]) == 0) {
         set_state(w, i, TREE_WRITTEN);
         report_written(w, i, fd, &filled);
+        e = flush_entry(w, i, folder, em);
     } else {
         e = judge_errno(w, i, em);
         unlinkat(folder, part, 0);
@@ -750,7 +763,7 @@ static bool write_unnamed(struct tree_writer *w, struct tree_cursor *cursor,
 enum err tree_writer_put(struct tree_writer *w, struct tree_cursor *cursor,
                          size_t i, void *arg, struct errmsg *em)
 {
-    if (!w->replaces[i] && !atomic_load(&w->needs_parts)) {
+    if (!w->replaces[i] && !w->flushes_each && !atomic_load(&w->needs_parts)) {
         if (write_unnamed(w, cursor, i, arg))
             return ERR_OK;
         atomic_store(&w->needs_parts, true);
@@ -855,6 +868,7 @@ static enum err write_link(struct tree_writer *w, size_t i, int folder,
         leave_out(w, i, "the link points outside the folder");
     } else if (rename_part(folder, part, name, w->config.force) == 0) {
         set_state(w, i, TREE_WRITTEN);
+        w->flushes_each = false; /* a link cannot be flushed separately */
         return ERR_OK;
     } else {
         enum err e = judge_errno(w, i, em);
@@ -974,6 +988,30 @@ static enum err for_each(struct tree_writer *w, enum manifest_kind kind,
     return e;
 }
 
+/* Are a few files in existing folders all that remains to be changed, apart from new links?
+ * tree_writer_finish() sets times, and the modes of folders that restrict their owner. */
+static bool can_flush_each(const struct tree_writer *w)
+{
+    struct tree_cursor cursor = {0};
+    size_t files = 0;
+    bool ok = !w->config.is_dry_run && w->config.flush_each_bytes > 0 &&
+              w->replaced >= w->config.flush_each_bytes;
+
+    for (size_t i = 0; ok && i < w->config.len; i++) {
+        const struct manifest_entry *entry = &w->config.entries[i];
+        char name[MANIFEST_PART_MAX + 1];
+
+        if (tree_writer_wants(w, i))
+            ok = ++files <= FLUSH_EACH_MAX &&
+                 open_parent(w, &cursor, &entry->path, false, name) >= 0;
+        else if (w->states[i] == TREE_WANTED)
+            ok = !entry->mtime.is_known &&
+                 (entry->kind == MANIFEST_LINK || (entry->mode & 0700) == 0700);
+    }
+    tree_cursor_clear(&cursor);
+    return ok;
+}
+
 enum err tree_writer_open(struct tree_writer *w,
                           const struct tree_config *config, struct errmsg *em)
 {
@@ -999,6 +1037,10 @@ enum err tree_writer_open(struct tree_writer *w,
         e = find_files(w, em);
     if (e == ERR_OK && config->is_dry_run)
         e = for_each(w, MANIFEST_LINK, make_link, em);
+    /* This flush covers the earlier changes: deletions, modes, and those of an interrupted run. */
+    w->flushes_each = e == ERR_OK && can_flush_each(w);
+    if (w->flushes_each)
+        e = tree_writer_flush(w, em);
     if (e != ERR_OK)
         tree_writer_close(w);
     return e;
@@ -1102,7 +1144,7 @@ enum err tree_writer_finish(struct tree_writer *w, struct errmsg *em)
         if (entry->kind == MANIFEST_FOLDER && w->states[i] == TREE_WANTED)
             e = put_folder(w, i, entry->mode, em);
     }
-    if (e == ERR_OK)
+    if (e == ERR_OK && !w->flushes_each)
         e = tree_writer_flush(w, em);
     if (e == ERR_OK)
         e = show_tops(w, em);

@@ -54,6 +54,10 @@ struct tree_config {
     /* Only compare, and change nothing. tree_writer_open() then also compares the links, and
      * only tree_writer_close() may follow. */
     bool is_dry_run;
+    /* If not 0, an update of a few files that replaces at least this many bytes may flush each file
+     * separately, so that it does not wait for what other programs write meanwhile.
+     * tree_writer_link() must then not be used. */
+    uint64_t flush_each_bytes;
     const bool *absent; /* NULL, or per entry: treat its path as free */
     tree_fetch_fn *fetch;
     tree_compare_fn *compare;
@@ -95,6 +99,7 @@ struct tree_writer {
     uint64_t replaced;       /* bytes of the files that `force` replaces */
     bool *replaces;          /* for each entry: may modify what exists */
     bool has_old_top;        /* files go into a folder that existed */
+    bool flushes_each;       /* see tree_config.flush_each_bytes */
     atomic_bool needs_parts; /* a file without a name has failed */
     pthread_rwlock_t turn;   /* shared by threads that write a file */
 };

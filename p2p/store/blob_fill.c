@@ -511,7 +511,7 @@ static enum err copy_run(struct blob *b, const struct blob *from, uint64_t *at,
     else
         e = ERR_TRUNCATED;
     store_note_write(b->store, e, false);
-    if (e == ERR_OK && !is_zero)
+    if (e == ERR_OK && !is_zero && !b->may_postpone)
         ask_write_back(b, b->data_fd, to - begin);
     return e;
 }

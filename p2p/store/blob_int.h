@@ -59,14 +59,16 @@ struct blob {
     atomic_bool is_cached;  /* a by-product: its uses are noted */
     struct job keep;        /* writes the row, flushes: blob_keep.c */
     bool is_kept;           /* `keep` is under way; it has a reference */
-    bool is_mended;      /* by mend_start(), or store_verify() will call that */
-    bool want_save;      /* save what is held, to be closed */
-    unsigned row_saved;  /* row_version that the database has */
-    unsigned held_saved; /* held_version that it has */
-    uint64_t row_held;   /* held bytes by the row */
-    uint64_t row_holes;  /* hole_bytes by the row */
-    struct row keep_row; /* being written */
-    struct ranges keep_held; /* being written, if keep_with_held */
+    bool is_mended; /* by mend_start(), or store_verify() will call that */
+    atomic_bool may_postpone; /* see blob_postpone_flush() */
+    bool is_postponed;        /* its flush waits in store->stale */
+    bool want_save;           /* save what is held, to be closed */
+    unsigned row_saved;       /* row_version that the database has */
+    unsigned held_saved;      /* held_version that it has */
+    uint64_t row_held;        /* held bytes by the row */
+    uint64_t row_holes;       /* hole_bytes by the row */
+    struct row keep_row;      /* being written */
+    struct ranges keep_held;  /* being written, if keep_with_held */
     bool keep_with_held;
     bool keep_was_doubted; /* as is_doubted, when the save began */
     unsigned keep_row_version, keep_held_version;

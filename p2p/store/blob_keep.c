@@ -19,7 +19,7 @@
  * before it is closed.
  *
  *     row out of date            -> write it
- *     complete, not yet flushed  -> flush, then write the row
+ *     complete, not yet flushed  -> flush, perhaps postponed, then write the row
  *     to be closed, held changed -> flush, then write row and held
  *
  * Each step, when it has ended, starts the next one that is due. A step that fails
@@ -315,9 +315,23 @@ static void flushed(struct job *j)
     step_done(j);
 }
 
+void blob_postpone_flush(struct blob *b)
+{
+    b->may_postpone = !blob_is_complete(b);
+}
+
+static void retry_later(struct blob *b);
+
 /* Locked; unlocks. */
 static void start_flush(struct blob *b)
 {
+    b->is_postponed = atomic_exchange(&b->may_postpone, false) &&
+                      !atomic_load(&b->store->is_closing);
+    if (b->is_postponed) {
+        pthread_mutex_unlock(&b->lock);
+        retry_later(b);
+        return;
+    }
     begin_step(b);
     b->keep_row_version = b->row_version;
     pthread_mutex_unlock(&b->lock);
@@ -365,6 +379,7 @@ void blob_keep(struct blob *b)
 {
     if (b->is_kept || !b->in_table || list_is_linked(&b->stale))
         return;
+    b->is_postponed = false;
     pthread_mutex_lock(&b->lock);
     if (b->row_saved != b->row_version && !is_save_due(b))
         start_row(b);

@@ -444,7 +444,7 @@ static void table_trim(struct store *s, size_t max)
             return;
         if (atomic_load(&b->refs) >= BLOB_REF)
             continue; /* store_peek_complete() */
-        if (is_saved(b)) {
+        if (is_saved(b) && !b->is_postponed) {
             table_detach(b);
         } else if (!list_is_linked(&b->stale)) {
             b->want_save = true;

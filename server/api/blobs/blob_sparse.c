@@ -116,6 +116,7 @@ struct sparse_reader {
     struct reading *reading;
     bool may_wait;
     bool uses_source; /* COPY replaces DATA */
+    bool is_urgent;   /* see blob_postpone_flush() */
     bool has_begun;
     uint64_t size;
 
@@ -236,6 +237,8 @@ static size_t put_begin(struct sparse_reader *r)
                      socket_len > 0 && fstat(blob_fd(r->blob), &st) == 0;
     if (!r->uses_source)
         return len;
+    if (r->is_urgent)
+        blob_postpone_flush(r->blob);
     /* The records in a socket buffer can keep the client busy for hours. */
     (void)MHD_set_connection_option(r->conn, MHD_CONNECTION_OPTION_TIMEOUT,
                                     COPY_TIMEOUT_S);
@@ -433,6 +436,7 @@ void reply_sparse(struct call *c, const struct hash *h, struct blob *b,
                                 .uses_source = has_option(c, "local") &&
                                                !c->is_forwarded &&
                                                addr_is_loopback(c->listen),
+                                .is_urgent = has_option(c, "urgent"),
                                 .wait_ms = wait_ms,
                                 .deadline_ms = clock_mono_ms() + wait_ms};
     response = MHD_create_response_from_callback(MHD_SIZE_UNKNOWN, BLOCK_BYTES,

@@ -91,6 +91,20 @@ test('get reads and writes only the files that differ', async (t) => {
   });
 });
 
+test('a large file is updated from the file of a node with a Unix socket', (t) => scoped(async (inner) => {
+  const socket = join(tempDir(inner, '/tmp'), 'firn.sock');
+  const node = await Firnd.start(inner, { args: [`--http.listen=127.0.0.1:0,unix:${socket}`] });
+  const large = Buffer.concat([randomBytes(2 * MiB)], 64 * MiB);
+  const [from, to] = [tempDir(t), tempDir(t)];
+  for (const version of ['old', 'new']) {
+    large.write(version, MiB);
+    writeFiles(from, { 'site/large': large, [`site/${version}`]: version });
+    await node.output(['get', '--delete', await a.output(['send', '-q', 'site'], { cwd: from })], { cwd: to });
+    assertSame(from, to);
+    rmSync(join(from, 'site', version));
+  }
+}));
+
 test('--delete makes the folder equal to that of the sender', async (t) => {
   const { from, to, options, send, get } = await copied(t, {
     'site/same': '1', 'site/changed': '2', 'site/removed': '3', 'site/old/deep/file': '4',

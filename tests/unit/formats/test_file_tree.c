@@ -19,6 +19,7 @@ struct source {
     const char *content[20];
     size_t len;
     size_t fetched;
+    uint64_t flush_each_bytes;
     char notes[4000];
 };
 
@@ -86,6 +87,7 @@ static struct tree_config config(struct source *s, bool force)
                                 .entries = s->entries,
                                 .len = s->len,
                                 .force = force,
+                                .flush_each_bytes = s->flush_each_bytes,
                                 .fetch = fetch,
                                 .compare = compare,
                                 .note = note,
@@ -576,10 +578,29 @@ TEST(file_tree, reported_time_is_earlier_than_any_later_write)
           reported_time.tv_nsec < filled_time.tv_nsec);
 }
 
-/* These two functions replace those of the C library, and simulate a file system that is mounted on
- * the folder with this inode. */
+/* The next three functions replace those of the C library. They record flushes, and simulate a file
+ * system that is mounted on the folder with this inode. */
 static ino_t mounted_inode;
 static unsigned mount_flushes;
+static char
+    flushes[1000]; /* the names given to fsync(), and "*" for syncfs() */
+
+static void record_flush(const char *name)
+{
+    size_t len = strlen(flushes);
+
+    snprintf(flushes + len, sizeof flushes - len, "%s ", name);
+}
+
+int fsync(int fd)
+{
+    char link[32], path[1000] = "";
+
+    snprintf(link, sizeof link, "/proc/self/fd/%d", fd);
+    CHECK(readlink(link, path, sizeof path - 1) > 0);
+    record_flush(strrchr(path, '/') + 1);
+    return 0;
+}
 
 int fstat(int fd, struct stat *st)
 {
@@ -594,6 +615,7 @@ int syncfs(int fd)
 {
     struct stat st;
 
+    record_flush("*");
     mount_flushes += fstat(fd, &st) == 0 && st.st_ino == mounted_inode;
     return 0;
 }
@@ -613,4 +635,44 @@ TEST(file_tree, a_file_system_below_the_target_is_flushed_once)
     write_all(&s, false);
     mounted_inode = 0;
     CHECK_EQ_U64(mount_flushes, 1);
+}
+
+/* Change the first file, write all, and return the flushes. */
+static const char *update_flushes(struct source *s)
+{
+    put("in/d/large", "old");
+    flushes[0] = '\0';
+    write_all(s, true);
+    check_file("in/d/large", 0644, "new");
+    return flushes;
+}
+
+TEST(file_tree, every_change_of_an_update_is_flushed)
+{
+    struct source s = {.flush_each_bytes = 4};
+
+    begin();
+    add(&s, "d/large", 0644, "new");
+    add_folder(&s, "d/e", 0755);
+    write_all(&s, false);
+    CHECK_STR(update_flushes(&s), "* in ");
+
+    s.flush_each_bytes = 3;
+    add(&s, "d/e/added", 0644, "x");
+    CHECK_STR(update_flushes(&s),
+              "* .large.firn-part d .added.firn-part e in ");
+
+    add(&s, "d/new-folder/a", 0644, "x");
+    CHECK_STR(update_flushes(&s), "* in ");
+
+    add_link(&s, "d/link", "large");
+    CHECK_STR(update_flushes(&s), "* .large.firn-part d * in ");
+    CHECK_STR(update_flushes(&s), "* .large.firn-part d in ");
+
+    s.entries[1].mode = 0500;
+    CHECK_STR(update_flushes(&s), "* in ");
+
+    s.entries[1].mode = 0755;
+    s.entries[1].mtime = manifest_time_make(1000, 0);
+    CHECK_STR(update_flushes(&s), "* in ");
 }

@@ -6,6 +6,7 @@
 
 #include "base/rng.h"
 #include "crypto/tree.h"
+#include "store/blob_int.h"
 
 #define GROUPS 200
 #define SIZE (GROUPS * TREE_GROUP - 77)
@@ -155,6 +156,47 @@ TEST(partial, two_threads_fill_a_blob_in_random_order)
     fixture_reopen(&f);
     check_content(&f, &o.hash, o.bytes, SIZE);
     origin_free(&o);
+    fixture_close(&f);
+}
+
+static bool is_flushed(struct blob *b)
+{
+    bool flushed;
+
+    pthread_mutex_lock(&b->lock);
+    flushed = b->is_flushed;
+    pthread_mutex_unlock(&b->lock);
+    return flushed;
+}
+
+TEST(partial, a_postponed_flush_runs_later_or_when_the_store_closes)
+{
+    struct fixture f;
+
+    fixture_open(&f);
+    for (unsigned closes = 0; closes < 2; closes++) {
+        struct origin o;
+        struct blob *b;
+
+        origin_make(&o, 3 * TREE_GROUP, closes + 1);
+        b = want_blob(&f, &o.hash);
+        CHECK_OK(blob_set_size(b, o.size));
+        CHECK_OK(give_parents(&o, b));
+        blob_postpone_flush(b);
+        for (uint64_t g = 0; g < o.groups; g++)
+            CHECK_OK(give_group(&o, b, g));
+        WAIT_UNTIL(&f, !b->may_postpone);
+        if (closes) {
+            blob_unref(b);
+            fixture_reopen(&f);
+            CHECK_OK(get_blob(&f, &o.hash, &b));
+            CHECK(is_flushed(b));
+        } else {
+            WAIT_UNTIL(&f, is_flushed(b));
+        }
+        blob_unref(b);
+        origin_free(&o);
+    }
     fixture_close(&f);
 }
 
