@@ -8160,8 +8160,8 @@ components:
       properties:
         state:
           type: string
-          enum: [current, incomplete, owner_offline, removed]
-          description: "`incomplete`: a member in `missing` may have a newer version. `owner_offline`: so may the owner. `removed`: only copies are left."
+          enum: [current, incomplete, owner_offline, unordered, removed]
+          description: "`incomplete`: a member in `missing` may have a newer version. `owner_offline`: so may the owner. `unordered`: so may a member of 0.3.0 or older, which has other content and reports no times. `removed`: only copies are left."
         owner: {description: The node that added this version; null if unknown., oneOf: [{$ref: "#/components/schemas/NameOwner"}, {type: "null"}]}
         added: {description: "Without an owner, the time of a download.", oneOf: [{$ref: "#/components/schemas/Time"}, {type: "null"}]}
         age_s: {type: [integer, "null"], minimum: 0, description: The seconds since `added`.}

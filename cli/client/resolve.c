@@ -352,6 +352,11 @@ static bool put_warning(struct buf *out, const json_t *response)
                           name);
         return true;
     }
+    if (strcmp(state, "unordered") == 0) {
+        (void)!buf_printf(out, "a node of 0.3.0 or older may have a newer %s.",
+                          name);
+        return true;
+    }
     put_member(out, json_object_get(newest, "owner"));
     if (strcmp(state, "removed") == 0)
         (void)!buf_printf(out, " has removed %s; only copies are left.", name);
@@ -385,14 +390,23 @@ static void note_version(struct cli *c, const json_t *response)
     buf_clear(&line);
 }
 
+/* Without the field `newest`, the node has not compared such a match with those of others. */
+static bool is_local_name(const json_t *response)
+{
+    const char *level = api_str(response, "level");
+
+    return strcmp(level, "name") == 0 || strcmp(level, "tag") == 0;
+}
+
 /* A member that does not respond is not known to own the name, so that state does not count. */
 static bool is_stale(const json_t *response)
 {
     const json_t *newest = json_object_get(response, "newest");
     const char *state = api_str(newest, "state");
 
-    return newest != NULL && strcmp(state, "current") != 0 &&
-           strcmp(state, "incomplete") != 0;
+    if (newest == NULL)
+        return is_local_name(response);
+    return strcmp(state, "current") != 0 && strcmp(state, "incomplete") != 0;
 }
 
 static enum err choose_match(struct cli *c, const json_t *response,
@@ -465,14 +479,12 @@ static enum err query_matches(struct cli *c, const char *word, bool ask_peers,
                               json_t **out, struct errmsg *em)
 {
     enum err e = query_resolve(c, word, ask_peers ? "newest" : NULL, out, em);
-    const char *level;
 
     if (e == ERR_OK || !ask_peers || strcmp(c->problem, "invalid_request") != 0)
         return e;
     err_set(em, "%s", "");
     e = query_resolve(c, word, "peers", out, em);
-    level = e == ERR_OK ? api_str(*out, "level") : "";
-    if (strcmp(level, "name") == 0 || strcmp(level, "tag") == 0)
+    if (e == ERR_OK && is_local_name(*out))
         cli_note(c, "This node is too old to ask others for a newer %s.", word);
     return e;
 }

@@ -17,8 +17,7 @@ struct resolved {
     char name[256];  /* file name, "" if none is known; not cleaned */
     json_t *peers;   /* other nodes that have it, or NULL */
     bool is_foreign; /* `peers` are not members of this node's cluster */
-    bool
-        is_stale; /* only a copy was found: the owner is offline, or has removed it */
+    bool is_stale;   /* a newer version may exist, or may have existed */
 };
 
 /* Finds the hash that `word` names. A complete hash is copied without a

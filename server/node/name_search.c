@@ -78,6 +78,10 @@ static enum name_state find_state(const struct name_search *s,
 {
     if (o->version.origin == NAME_SEEN && o->is_owner_offline)
         return NAME_STATE_OWNER_OFFLINE;
+    for (size_t i = 0; i < s->len; i++)
+        if (s->offers[i].version.origin == NAME_UNKNOWN &&
+            newest_is_rival(s->offers, s->len, i, o))
+            return NAME_STATE_UNORDERED;
     if (s->result.missing_len > 0)
         return NAME_STATE_INCOMPLETE;
     return o->version.origin == NAME_SEEN ? NAME_STATE_REMOVED

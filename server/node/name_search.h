@@ -23,6 +23,7 @@ struct node;
     X(CURRENT, "current")             /* no member has a newer version */      \
     X(INCOMPLETE, "incomplete")       /* some members have not responded */    \
     X(OWNER_OFFLINE, "owner_offline") /* the owner is among them */            \
+    X(UNORDERED, "unordered")         /* a rival reports no versions */        \
     X(REMOVED, "removed")             /* only copies are left */
 enum name_state {
 #define NAME_STATE_ENUM(name, text) NAME_STATE_##name,

@@ -134,6 +134,20 @@ test('the versions of a released node are ordered, and it finds those of a new n
     await put(young, 'new.txt', 'new');
     assert.equal(await textAt(elder, 'new.txt'), 'new');
 
+    // No node can tell which of these two versions is newer.
+    await put(young, 'both/earlier', 'one', ['send']);
+    await put(elder, 'both/later', 'two', ['send']);
+    await until('the versions are unordered', async () =>
+      (await reader.api('GET', '/resolve?what=both&newest=true')).newest?.state === 'unordered');
+    const cwd = writeFiles(tempDir(t), { 'both/later': 'two' });
+    const refused = await until('all members respond', async () => {
+      const result = await reader.cli(['get', '--delete', '--dry-run', 'both'], { cwd });
+      return !/did not respond|is offline|incomplete/.test(result.err) && result;
+    });
+    assert.equal(refused.code, 1);
+    assert.match(refused.err, /warning: a node of 0.3.0 or older may have a newer both.*--delete is refused/s);
+    await elder.fails(['get', '--delete', 'both'], 1, /--delete is refused/, { cwd });
+
     // The released node cannot order versions, so it must not see the reader's outdated copy.
     await young.addBytes(Buffer.from('1'), { tag: 'moved' });
     await until('the reader has a copy', async () =>

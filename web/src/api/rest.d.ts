@@ -122,7 +122,7 @@ declare namespace Rest {
   type Storage = { "used": Bytes; "allocated"?: Bytes; "free": Bytes; "quota": Bytes; "min_free": Bytes; "disk": Bytes; "blobs": StoragePart; "by": { "kept": StoragePart; "cache": StoragePart; "documents": StoragePart; "collections": StoragePart; "partial": StoragePart }; "uploads"?: { "count": number; "allocated": Bytes } };
   type PruneRequest = { "dry_run"?: boolean; "untagged"?: boolean };
   type Pruned = { "blobs": number; "bytes": Bytes; "allocated"?: Bytes; "items": (Blob)[] };
-  type NameVersion = { "state": "current" | "incomplete" | "owner_offline" | "removed"; "owner": NameOwner | null; "added": Time | null; "age_s": number | null; "others": (NameOwner)[] };
+  type NameVersion = { "state": "current" | "incomplete" | "owner_offline" | "unordered" | "removed"; "owner": NameOwner | null; "added": Time | null; "age_s": number | null; "others": (NameOwner)[] };
   type NameOwner = { "id": NodeId; "name": string };
   type Match = { "hash": Hash; "format": Format; "size": number | null; "state": "complete" | "partial" | "absent"; "held_bytes": Bytes; "allocated_bytes"?: Bytes; "tags": (TagName)[]; "names": FileNames; "added": Time | null; "peers"?: (string)[] };
   type Collection = { "hash": Hash; "names": FileNames; "tags": (TagName)[]; "files": number; "bytes": number | null; "added": Time };
