@@ -1,9 +1,12 @@
 /* For each older collection in turn, until no file lacks a base:
  *
  *     open its sequence and both lists of paths -> pair equal paths, on a worker
- *         -> look up the older files -> accept those that are complete and large enough */
+ *         -> look up the older files -> accept those that are complete and large enough
+ *
+ * The only file of a collection first tries its namesake, which may have no collection. */
 #include "transfers/child_bases.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -15,6 +18,8 @@
 #include "transfers/blob_fetch.h"
 #include "transfers/transfer_int.h"
 
+#define SINGLE_CHILDREN 2 /* the list of paths, and one file */
+
 enum opened { NEW_PATHS, OLD_SEQUENCE, OLD_PATHS, OPENED_LEN };
 
 struct child_bases {
@@ -24,6 +29,10 @@ struct child_bases {
     struct child_base *at;
     size_t len, cap;
     size_t medium; /* bases of at most LARGE_CHILD bytes */
+
+    struct store_successor successor; /* points into the next three */
+    char name[STORE_NAME_MAX + 1], tag[STORE_TAG_MAX + 1];
+    struct hash children[SINGLE_CHILDREN];
 
     struct blob_want *want;
     struct defer next;
@@ -269,6 +278,36 @@ static void on_older(enum err e, const struct hash *hashes, size_t len,
     defer_next(cb);
 }
 
+static void on_namesake(enum err e, const struct hash *hashes, size_t len,
+                        void *arg)
+{
+    struct child_bases *cb = arg;
+
+    if (!resume_search(cb))
+        return;
+    if (len > 0 && ranges_has(children_missing(cb->cfg.children), 1) &&
+        ARRAY_GROW(cb->at, cb->len, cb->cap) == ERR_OK) {
+        cb->at[cb->len++] = (struct child_base){1, hashes[0]};
+        defer_next(cb);
+        return;
+    }
+    cb->is_busy = true;
+    store_find_older_collections(cb->cfg.transfers->cfg.store, &cb->successor,
+                                 on_older, cb);
+}
+
+static void find_namesake(struct child_bases *cb,
+                          const struct store_successor *of)
+{
+    snprintf(cb->name, sizeof cb->name, "%s", of->name != NULL ? of->name : "");
+    snprintf(cb->tag, sizeof cb->tag, "%s", of->tag != NULL ? of->tag : "");
+    memcpy(cb->children, of->children, sizeof cb->children);
+    cb->successor = (struct store_successor){of->hash, cb->name, cb->tag,
+                                             cb->children, SINGLE_CHILDREN};
+    store_find_older_blob(cb->cfg.transfers->cfg.store, &cb->successor,
+                          on_namesake, cb);
+}
+
 enum err child_bases_start(const struct child_bases_config *cfg,
                            struct child_bases **out)
 {
@@ -285,8 +324,11 @@ enum err child_bases_start(const struct child_bases_config *cfg,
     cb->work = (struct work){.run = run_pairing, .done = on_paired};
     cb->is_busy = true;
     *out = cb;
-    store_find_older_collections(cfg->transfers->cfg.store, cfg->successor,
-                                 on_older, cb);
+    if (cfg->hint == NULL && cfg->successor->children_len == SINGLE_CHILDREN)
+        find_namesake(cb, cfg->successor);
+    else
+        store_find_older_collections(cfg->transfers->cfg.store, cfg->successor,
+                                     on_older, cb);
     return ERR_OK;
 }
 

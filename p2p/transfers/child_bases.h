@@ -1,5 +1,6 @@
 /* Chooses the bases for the missing files of a collection. The base of a file is the complete file
- * at the same path in an older collection.
+ * at the same path in an older collection. For the only file of a collection, the newest file with the
+ * name of that collection comes first.
  *
  * The search never fails. After an error, or if a sequence is not a collection, fewer files have a
  * base.
@@ -40,13 +41,13 @@ struct child_bases_config {
 ERR_RESULT enum err child_bases_start(const struct child_bases_config *cfg,
                                       struct child_bases **out);
 
-/* After step 1: can step 2 find anything? */
+/* After step 1: can step 2 find anything more? */
 bool child_bases_has_candidates(const struct child_bases *cb);
 
 /* Step 2: compare the paths. The store must have child 0, which lists them. */
 void child_bases_match(struct child_bases *cb);
 
-/* After step 2: the bases in the order of the children; borrowed. */
+/* After the last step: the bases in the order of the children; borrowed. */
 const struct child_base *child_bases_get(const struct child_bases *cb,
                                          size_t *len);
 

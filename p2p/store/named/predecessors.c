@@ -17,11 +17,15 @@
     "namesakes(hash) AS (SELECT hash FROM names WHERE name IN own "            \
     "UNION SELECT hash FROM tags WHERE name = ?3) "
 
+/* `firn send` names a collection of two children instead of the file. ?5 is the new file. */
 #define OLDER_BLOB                                                             \
-    "WITH " NAMESAKES                                                          \
-    "SELECT b.hash FROM namesakes s CROSS JOIN blobs b ON b.hash = s.hash "    \
+    "WITH " NAMESAKES ", files(hash) AS (SELECT hash FROM namesakes "          \
+    "UNION SELECT child FROM namesakes n CROSS JOIN blobs p "                  \
+    "ON p.hash = n.hash AND p.size = 64 "                                      \
+    "CROSS JOIN children ON parent = p.hash) "                                 \
+    "SELECT b.hash FROM files s CROSS JOIN blobs b ON b.hash = s.hash "        \
     "WHERE b.state > 0 AND b.size > ?4 AND NOT EXISTS "                        \
-    "(SELECT 1 FROM blobs WHERE hash = ?1 AND state > 0) "                     \
+    "(SELECT 1 FROM blobs WHERE hash = ?5 AND state > 0) "                     \
     "ORDER BY b.added_ms DESC LIMIT 1"
 
 /* ?5 is the samples, concatenated. Only the 16 best collections are searched for a large file,
@@ -138,8 +142,11 @@ void store_find_older_blob(struct store *s, const struct store_successor *of,
 {
     struct older_op *op = new_older_op(s, of, done, arg);
 
-    if (op != NULL)
-        job_db_read(&op->job, query_blob, answer_older);
+    if (op == NULL)
+        return;
+    op->samples[op->samples_len++] =
+        of->children_len > 0 ? of->children[of->children_len - 1] : of->hash;
+    job_db_read(&op->job, query_blob, answer_older);
 }
 
 void store_find_older_collections(struct store *s,

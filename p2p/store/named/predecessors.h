@@ -24,7 +24,9 @@ struct store_successor {
 };
 
 /* Find the newest complete blob above PREDECESSOR_MIN_BYTES that has one of the names or the tag.
- * The result is empty if there is none, or if the new version is complete already. */
+ * The only file of a collection has the names of that collection; so has the last of `children`,
+ * which is then the new version. The result is empty if there is no such blob, or if the new version
+ * is complete already. */
 void store_find_older_blob(struct store *s, const struct store_successor *of,
                            store_hashes_fn *done, void *arg);
 

@@ -129,6 +129,26 @@ test('a file that is sent again uses its predecessor, with and without -o', asyn
   }
 });
 
+test('a file keeps its predecessor when add and send alternate', async (t) => {
+  for (const [node, name] of [[member, 'by-name.db'], [outsider, 'by-ticket.db']]) {
+    const from = writeFiles(tempDir(t), { [name]: randomBytes(MiB) });
+    const [path, cwd] = [join(from, name), tempDir(t)];
+    const add = async () => sender.quiet('ticket', '--named', await sender.quiet('add', path));
+    const resend = () => send(sender, path);
+    for (const [versions, budget, store] of [[1, Infinity, resend], [2, BUDGET, add], [3, BUDGET, resend]]) {
+      // More than one change exceeds the budget, so only the newest version will do as the base.
+      const offset = store === add ? 0 : MiB / 2;
+      for (let i = 0; i < 6; i++) overwrite(path, offset + i * CHANGE);
+      const ticket = await store();
+      await assertFetchesAtMost(node, budget,
+        () => node.succeed(['get', '--force', node === member ? name : ticket], { cwd }));
+      assertSameFiles(from, cwd, name);
+      await until('the copy has its name', async () =>
+        (await node.api('GET', `/resolve?what=${name}`)).matches.length === versions);
+    }
+  }
+});
+
 test('a file of a configuration uses the previous revision', async (t) => {
   const from = writeFiles(tempDir(t), { 'geo.db': randomBytes(LARGE) });
   const to = join(tempDir(t), 'geo');
