@@ -783,7 +783,7 @@ static const struct opt providers_options[] = {
 static const struct opt prune_options[] = {
     {"dry-run", 'n', NULL, OPT_NOTHING, "only print what would be deleted"},
     {"untagged", 0, NULL, OPT_NOTHING,
-     "also delete added files that have no tag"},
+     "also delete added and sent files without a tag"},
     {0},
 };
 

@@ -376,9 +376,9 @@ const struct cmd collections_commands[] = {
      .help =
          "Store the files and folders on the node and print the command that\n"
          "downloads them on another node. The node serves them, even after a\n"
-         "restart, until `firn rm` removes them. In a cluster, anyone who has\n"
-         "the ticket can download them for a week, or until\n"
-         "`firn shares --revoke` revokes the share.\n"
+         "restart, until `firn rm` or `firn prune --untagged` removes them.\n"
+         "In a cluster, anyone who has the ticket can download them for a\n"
+         "week, or until `firn shares --revoke` revokes the share.\n"
          "\n"
          "With --to, that member downloads and keeps the files, and no share "
          "is\n"

@@ -104,7 +104,7 @@ complete -c firn -n '__firn_in providers' -l timeout -x -d 'time to wait for res
 complete -c firn -n '__firn_in providers' -a '(__firn_ask things)'
 complete -c firn -n '__firn_at ' -a prune -d 'delete cached files to free space'
 complete -c firn -n '__firn_in prune' -l dry-run -s n -d 'only print what would be deleted'
-complete -c firn -n '__firn_in prune' -l untagged -d 'also delete added files that have no tag'
+complete -c firn -n '__firn_in prune' -l untagged -d 'also delete added and sent files without a tag'
 complete -c firn -n '__firn_at ' -a shares -d 'list or revoke the shares of this node'
 complete -c firn -n '__firn_in shares' -l revoke -x -a '(__firn_ask things)' -d 'revoke the share with this name or id'
 complete -c firn -n '__firn_at ' -a uploads -d 'list and delete unfinished uploads'
