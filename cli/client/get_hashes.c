@@ -130,7 +130,7 @@ bool target_hashes_replaced(const struct target_hashes *t, size_t entry,
     if (t->current[entry].stamp.size <= min_bytes)
         return false;
     hash_format(&t->current[entry].hash, out);
-    return true;
+    return strcmp(out, t->list->blobs[entry].hash) != 0;
 }
 
 void target_hashes_save(struct target_hashes *t)

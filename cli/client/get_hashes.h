@@ -38,7 +38,7 @@ void target_hashes_put(struct target_hashes *t, size_t entry,
 ERR_RESULT enum err target_hashes_compare(struct target_hashes *t, size_t entry,
                                           int fd, bool *is_same_out);
 
-/* The hash of the file that the wanted `entry` will replace. Returns false if it is unknown, or if
+/* The hash of the file that the wanted `entry` will replace. Returns false if it is unknown or equal, or if
  * that file has at most `min_bytes`. Any thread, until it has written the entry. */
 bool target_hashes_replaced(const struct target_hashes *t, size_t entry,
                             uint64_t min_bytes,

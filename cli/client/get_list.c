@@ -5,12 +5,14 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/base64.h"
 #include "base/holes.h"
 #include "cli/client/api.h"
 #include "crypto/tree.h"
+#include "crypto/zeros.h"
 #include "formats/collection.h"
 #include "formats/file_tree.h"
 
@@ -168,35 +170,105 @@ enum err file_list_parse(struct file_list *l, struct slice sequence,
     return e;
 }
 
+struct hash_input {
+    int fd, copy_fd;
+    uint64_t size;
+    struct range data; /* the latest range that is not a hole */
+    uint8_t *piece;
+};
+
+/* Returns the number of bytes read into `piece` in *len_out; 0 at the end of the file. */
+static enum err read_piece(const struct hash_input *r, size_t len, uint64_t at,
+                           size_t *len_out)
+{
+    ssize_t n = read(r->fd, r->piece, len);
+
+    if (interrupt_seen() || n < 0)
+        return interrupt_seen() ? ERR_CANCELLED : ERR_IO;
+    *len_out = (size_t)n;
+    return r->copy_fd >= 0 ? holes_write_at(r->copy_fd, r->piece, (size_t)n, at)
+                           : ERR_OK;
+}
+
+/* The value of the tree's node over `len` bytes at `at`. Nodes are visited from left to right. */
+static enum err hash_node(struct hash_input *r, uint64_t at, uint64_t len,
+                          struct hash *out)
+{
+    uint64_t groups = tree_groups(len), left;
+    struct hash children[2];
+    size_t n = 0;
+    enum err e;
+
+    if (r->data.end <= at && !holes_next_data(r->fd, at, r->size, &r->data))
+        r->data = (struct range){r->size, r->size};
+    if (at + len <= r->data.begin && groups <= ZEROS_STEP_GROUPS) {
+        zeros_value(r->size, at / TREE_GROUP, groups, out);
+        return interrupt_seen() ? ERR_CANCELLED : ERR_OK;
+    }
+    if (len <= PIECE_SIZE) {
+        e = lseek(r->fd, (off_t)at, SEEK_SET) < 0 ? ERR_IO
+                                                  : read_piece(r, len, at, &n);
+        if (e == ERR_OK && n == len)
+            tree_subtree(r->piece, n, at / TREE_CHUNK, len == r->size, out);
+        return e == ERR_OK && n < len ? ERR_IO : e;
+    }
+    left = tree_left(groups) * TREE_GROUP;
+    e = hash_node(r, at, left, &children[0]);
+    if (e == ERR_OK)
+        e = hash_node(r, at + left, len - left, &children[1]);
+    if (e == ERR_OK)
+        tree_parent(&children[0], &children[1], len == r->size, out);
+    return e;
+}
+
+/* Read to the end of the file, and set `size`. */
+static enum err hash_stream(struct hash_input *r, struct hash *out)
+{
+    struct hasher h;
+    size_t n = 0;
+    enum err e;
+
+    hasher_init(&h, NULL, NULL);
+    do {
+        e = read_piece(r, PIECE_SIZE, h.size, &n);
+        if (e == ERR_OK)
+            e = hasher_feed(&h, r->piece, n);
+    } while (e == ERR_OK && n > 0);
+    r->size = h.size;
+    return e == ERR_OK ? hasher_finish(&h, out) : e;
+}
+
+/* Sets `size`. The position is 0 again if there is no hole. */
+static bool has_holes(struct hash_input *r)
+{
+    struct stat st;
+
+    if (fstat(r->fd, &st) != 0 || !S_ISREG(st.st_mode) ||
+        (uint64_t)st.st_size <= PIECE_SIZE)
+        return false;
+    r->size = (uint64_t)st.st_size;
+    return holes_data_bytes(r->fd, 0, r->size) < r->size ||
+           lseek(r->fd, 0, SEEK_SET) != 0;
+}
+
 enum err file_hash(int fd, int copy_fd, char hash[static HASH_TEXT_SIZE],
                    uint64_t *size)
 {
-    uint8_t *piece = malloc(PIECE_SIZE);
-    struct hasher h;
+    struct hash_input r = {
+        .fd = fd, .copy_fd = copy_fd, .piece = malloc(PIECE_SIZE)};
     struct hash root;
-    uint64_t done = 0;
-    ssize_t n;
-    enum err e = piece != NULL ? ERR_OK : ERR_NOMEM;
+    enum err e;
 
-    hasher_init(&h, NULL, NULL);
-    while (e == ERR_OK && (n = read(fd, piece, PIECE_SIZE)) != 0) {
-        if (interrupt_seen() || n < 0) {
-            e = interrupt_seen() ? ERR_CANCELLED : ERR_IO;
-            break;
-        }
-        e = hasher_feed(&h, piece, (size_t)n);
-        if (e == ERR_OK && copy_fd >= 0)
-            e = holes_write_at(copy_fd, piece, (size_t)n, done);
-        done += (uint64_t)n;
-    }
-    free(piece);
-    if (e == ERR_OK && copy_fd >= 0 && ftruncate(copy_fd, (off_t)done) != 0)
+    if (r.piece == NULL)
+        return ERR_NOMEM;
+    e = has_holes(&r) ? hash_node(&r, 0, r.size, &root)
+                      : hash_stream(&r, &root);
+    free(r.piece);
+    if (e == ERR_OK && copy_fd >= 0 && ftruncate(copy_fd, (off_t)r.size) != 0)
         e = err_from_errno(errno);
-    if (e == ERR_OK)
-        e = hasher_finish(&h, &root);
     if (e == ERR_OK) {
         hash_format(&root, hash);
-        *size = done;
+        *size = r.size;
     }
     return e;
 }

@@ -34,7 +34,7 @@ ERR_RESULT enum err file_list_parse(struct file_list *l, struct slice sequence,
                                     struct slice metadata);
 void file_list_clear(struct file_list *l);
 
-/* Read `fd` to its end, for a comparison with an entry. Unless `copy_fd` is -1, the bytes are also
+/* Read `fd`, whose position is 0, for a comparison with an entry. Holes are not read. Unless `copy_fd` is -1, the bytes are also
  * written to that empty file, with holes. Errors: ERR_IO, ERR_NO_SPACE, ERR_NOMEM, and
  * ERR_CANCELLED after interrupt_seen(). Thread: any. */
 ERR_RESULT enum err file_hash(int fd, int copy_fd,

@@ -333,18 +333,30 @@ static void note_deletion(void *arg, const char *path, const char *why_not)
     fprintf(stderr, ": %s\n", why_not);
 }
 
+/* Returns NULL if the entry does not change. */
+static const char *name_action(const struct tree_writer *w, size_t i)
+{
+    if (w->changes[i] != TREE_NO_CHANGE)
+        return w->changes[i] == TREE_NEW_FOLDER ? "create" : "update";
+    if (w->config.entries[i].kind == MANIFEST_FOLDER ||
+        w->states[i] != TREE_WANTED)
+        return NULL;
+    return w->replaces[i] ? "replace" : "create";
+}
+
 static void print_planned_writes(const struct get_job *g)
 {
     for (size_t i = 0; i < g->list.len; i++) {
         const struct manifest_entry *entry = &g->list.entries[i];
-        char path[MANIFEST_PATH_MAX + 1];
+        const char *action = name_action(&g->writer, i);
+        char path[MANIFEST_PATH_MAX + 2];
 
-        if (entry->kind == MANIFEST_FOLDER ||
-            g->writer.states[i] != TREE_WANTED)
+        if (action == NULL)
             continue;
-        snprintf(path, sizeof path, "%.*s", (int)entry->path.len,
-                 (const char *)entry->path.ptr);
-        print_action(g, g->writer.replaces[i] ? "replace" : "create", path);
+        snprintf(path, sizeof path, "%.*s%s", (int)entry->path.len,
+                 (const char *)entry->path.ptr,
+                 entry->kind == MANIFEST_FOLDER ? "/" : "");
+        print_action(g, action, path);
     }
 }
 
@@ -784,6 +796,16 @@ static size_t count_written(const struct get_job *g)
     return g->writer.count[g->is_dry_run ? TREE_WANTED : TREE_WRITTEN];
 }
 
+static size_t count_updated(const struct get_job *g)
+{
+    return g->writer.updated_files + g->writer.updated_folders;
+}
+
+static size_t count_unchanged(const struct get_job *g)
+{
+    return g->writer.count[TREE_SAME] - g->writer.updated_files;
+}
+
 static enum err print_counts_json(const struct get_job *g)
 {
     const size_t *count = g->writer.count;
@@ -793,13 +815,15 @@ static enum err print_counts_json(const struct get_job *g)
 
     transfer_read(g->transfer, &t);
     v = json_pack(
-        "{s:s, s:s, s:I, s:I, s:I, s:I, s:I, s:I}", "hash", g->src->hash,
-        "state", g->is_dry_run ? "dry_run" : "completed", "written",
-        (json_int_t)count_written(g), "same", (json_int_t)count[TREE_SAME],
-        "left_out", (json_int_t)count[TREE_LEFT_OUT], "deleted",
-        (json_int_t)g->deleted, "bytes_fetched",
-        (json_int_t)api_u64(g->transfer, "bytes_fetched", 0), "bytes_copied",
-        (json_int_t)t.copied);
+        "{s:s, s:s, s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:I}", "hash",
+        g->src->hash, "state", g->is_dry_run ? "dry_run" : "completed",
+        "written", (json_int_t)count_written(g), "same",
+        (json_int_t)count[TREE_SAME], "left_out",
+        (json_int_t)count[TREE_LEFT_OUT], "deleted", (json_int_t)g->deleted,
+        "bytes_fetched", (json_int_t)api_u64(g->transfer, "bytes_fetched", 0),
+        "bytes_copied", (json_int_t)t.copied, "updated",
+        (json_int_t)count_updated(g), "new_folders",
+        (json_int_t)g->writer.new_folders);
     e = v != NULL ? cli_print_json(v) : ERR_NOMEM;
     json_decref(v);
     return e;
@@ -807,11 +831,17 @@ static enum err print_counts_json(const struct get_job *g)
 
 static void print_plan(const struct get_job *g)
 {
+    char updated[64] = "";
+
+    if (count_updated(g) > 0)
+        snprintf(updated, sizeof updated, "%zu to get a new mode or time, ",
+                 count_updated(g));
     fflush(stdout);
     cli_note(g->c,
-             "Dry run: %zu to write, %zu to delete, %zu already up to date. "
+             "Dry run: %zu to write, %zu to delete, %s%zu already up to date. "
              "Nothing was changed.",
-             count_written(g), g->deleted, g->writer.count[TREE_SAME]);
+             count_written(g) + g->writer.new_folders, g->deleted, updated,
+             count_unchanged(g));
 }
 
 static void print_written(const struct get_job *g)
@@ -820,7 +850,7 @@ static void print_written(const struct get_job *g)
     uint64_t fetched = api_u64(g->transfer, "bytes_fetched", 0);
     struct transfer_view t;
     char from[2 * HUMAN_SIZE + 80] = "", size[HUMAN_SIZE];
-    char what[DESCRIPTION_SIZE];
+    char what[DESCRIPTION_SIZE], updated[64] = "";
     bool is_unchanged = count[TREE_WRITTEN] == 0 && count[TREE_LEFT_OUT] == 0;
     bool prints_counts = count[TREE_LEFT_OUT] > 0 ||
                          (count[TREE_WRITTEN] > 0 && count[TREE_SAME] > 0);
@@ -835,10 +865,18 @@ static void print_written(const struct get_job *g)
     }
     if (term_is_tty(stderr) && count[TREE_WRITTEN] > 0 && !prints_counts)
         describe_folder_size(g, from, sizeof from);
+    if (count_updated(g) > 0)
+        snprintf(updated, sizeof updated, "%zu with a new mode or time, ",
+                 count_updated(g));
     if (g->deleted > 0)
-        cli_note(g->c, "%s: %zu written, %zu deleted, %zu already up to date%s",
-                 what, count[TREE_WRITTEN], g->deleted, count[TREE_SAME], from);
-    else if (is_unchanged && !g->writer.has_new_folder)
+        cli_note(g->c,
+                 "%s: %zu written, %zu deleted, %s%zu already up to date%s",
+                 what, count[TREE_WRITTEN], g->deleted, updated,
+                 count_unchanged(g), from);
+    else if (count_updated(g) > 0)
+        cli_note(g->c, "%s: %zu written, %s%zu already up to date%s", what,
+                 count[TREE_WRITTEN], updated, count_unchanged(g), from);
+    else if (is_unchanged && g->writer.new_folders == 0)
         cli_note(g->c, "%s: already up to date", what);
     else if (is_unchanged && count[TREE_SAME] > 0)
         cli_note(g->c, "%s: folders created, files already up to date", what);
@@ -975,6 +1013,7 @@ static enum err write_list(struct get_job *g, const char *to, struct errmsg *em)
                                  .len = g->list.len,
                                  .force = opts_has(g->o, "force") ||
                                           opts_has(g->o, "delete"),
+                                 .keeps_modes = !g->src->is_collection,
                                  .is_dry_run = g->is_dry_run,
                                  .flush_each_bytes = FLUSH_EACH_BYTES,
                                  .fetch = copy_fill,

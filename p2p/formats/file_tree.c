@@ -18,12 +18,15 @@
 #include <sys/stat.h>
 #include <sys/statvfs.h>
 #include <sys/syscall.h>
+#include <sys/xattr.h>
 #include <unistd.h>
 
 #include "formats/file_tree.h"
 
 #define PART_END ".firn-part"
 #define PART_END_LEN 10
+#define ACL_NAME "system.posix_acl_access"
+#define ACL_MAX 4096
 
 enum { TRIES = 100 };         /* retries when processes race for one file */
 enum { FLUSH_EACH_MAX = 32 }; /* files; each costs two flushes */
@@ -138,6 +141,42 @@ static void leave_out(struct tree_writer *w, size_t i, const char *why)
     pthread_mutex_unlock(&w->lock);
     w->config.note(w->config.arg, text != NULL ? text : "", why);
     free(text);
+}
+
+static bool sets_modes(const struct tree_writer *w)
+{
+    return w->config.force && !w->config.keeps_modes;
+}
+
+static bool needs_mode(const struct tree_writer *w, size_t i,
+                       const struct stat *st)
+{
+    return sets_modes(w) &&
+           (st->st_mode & (S_ISDIR(st->st_mode) ? 0777 : 07777)) !=
+               (w->config.entries[i].mode & ~w->config.mode_mask & 0777);
+}
+
+static bool needs_time(const struct tree_writer *w, size_t i,
+                       const struct stat *st)
+{
+    const struct manifest_time *mtime = &w->config.entries[i].mtime;
+
+    return (w->config.force || !w->config.keeps_times) && mtime->is_known &&
+           (st->st_mtim.tv_sec != mtime->s || st->st_mtim.tv_nsec != mtime->ns);
+}
+
+static bool is_absent(const struct tree_writer *w, size_t i)
+{
+    return w->root < 0 || (w->config.absent != NULL && w->config.absent[i]);
+}
+
+static void count_update(struct tree_writer *w, size_t i)
+{
+    w->changes[i] = TREE_NEW_METADATA;
+    if (w->config.entries[i].kind == MANIFEST_FOLDER)
+        w->updated_folders++;
+    else
+        w->updated_files++;
 }
 
 /* Does the target still exist, and may this process write to it? */
@@ -314,6 +353,20 @@ static int open_parent(const struct tree_writer *w, struct tree_cursor *cursor,
     return cursor->fd;
 }
 
+static bool needs_folder_update(const struct tree_writer *w, size_t i, int fd)
+{
+    unsigned mode = w->config.entries[i].mode & ~w->config.mode_mask;
+    bool was_pruned = w->config.absent != NULL && !w->config.is_dry_run;
+    struct stat st;
+
+    if (fstat(fd, &st) != 0)
+        return false;
+    /* To delete entries, the caller has made a read-only folder writable. */
+    if (was_pruned && (st.st_mode & 0777) == (mode | 0700))
+        return needs_time(w, i, &st);
+    return needs_mode(w, i, &st) || needs_time(w, i, &st);
+}
+
 /* Must run before any folder is created, because creating an entry also creates
  * its parents. A folder below a temporary folder counts as new, since an
  * interrupted run left it behind. */
@@ -321,14 +374,26 @@ static enum err find_folder(struct tree_writer *w, size_t i, struct errmsg *em)
 {
     const struct slice *path = &w->config.entries[i].path;
     char top[MANIFEST_PART_MAX + 1];
+    bool is_new = true;
     int fd = -1;
 
     next_part(path, &(size_t){0}, top);
-    if (!w->config.force && name_exists(w->root, top))
+    if (!is_absent(w, i) && name_exists(w->root, top)) {
         fd = open_folder(w, path, false);
-    w->replaces[i] = fd < 0;
-    if (fd >= 0)
-        close(fd);
+        if (fd < 0 && errno != ENOENT && w->config.is_dry_run)
+            return judge_errno(w, i, em);
+        is_new = fd < 0 && errno == ENOENT;
+    }
+    w->replaces[i] = w->config.force || fd < 0;
+    if (is_new) {
+        w->changes[i] = TREE_NEW_FOLDER;
+        w->new_folders++;
+    }
+    if (fd < 0)
+        return ERR_OK;
+    if (needs_folder_update(w, i, fd))
+        count_update(w, i);
+    close(fd);
     return ERR_OK;
 }
 
@@ -351,39 +416,10 @@ static enum err put_folder(struct tree_writer *w, size_t i, unsigned mode,
 /* The owner may write into it until tree_writer_finish(). */
 static enum err make_folder(struct tree_writer *w, size_t i, struct errmsg *em)
 {
-    if (!w->has_new_folder) {
-        int fd = open_folder(w, &w->config.entries[i].path, false);
-
-        w->has_new_folder = fd < 0 && errno == ENOENT;
-        if (fd >= 0)
-            close(fd);
-    }
     return put_folder(w, i, w->config.entries[i].mode | 0700, em);
 }
 
 /* ---- existing files -----------------------------------------------------*/
-
-static bool needs_mode(const struct tree_writer *w, size_t i,
-                       const struct stat *st)
-{
-    return w->config.force &&
-           (st->st_mode & 07777) !=
-               (w->config.entries[i].mode & ~w->config.mode_mask & 0777);
-}
-
-static bool needs_time(const struct tree_writer *w, size_t i,
-                       const struct stat *st)
-{
-    const struct manifest_time *mtime = &w->config.entries[i].mtime;
-
-    return (w->config.force || !w->config.keeps_times) && mtime->is_known &&
-           (st->st_mtim.tv_sec != mtime->s || st->st_mtim.tv_nsec != mtime->ns);
-}
-
-static bool is_absent(const struct tree_writer *w, size_t i)
-{
-    return w->root < 0 || (w->config.absent != NULL && w->config.absent[i]);
-}
 
 static bool recall_file(const struct tree_writer *w, size_t i, int parent,
                         const char *name)
@@ -396,12 +432,28 @@ static bool recall_file(const struct tree_writer *w, size_t i, int parent,
            !needs_time(w, i, &st) && w->config.recall(w->config.arg, i, &st);
 }
 
+/* Returns whether the file has changed; a file system may refuse or round the values. */
+static bool update_metadata(const struct tree_writer *w, size_t i, int fd,
+                            const struct stat *st)
+{
+    const struct manifest_entry *entry = &w->config.entries[i];
+    struct stat now;
+
+    if (needs_mode(w, i, st))
+        change_mode(fd, st, entry->mode & ~w->config.mode_mask);
+    if (needs_time(w, i, st))
+        set_time(fd, NULL, 0, &entry->mtime);
+    return fstat(fd, &now) == 0 && (now.st_mode != st->st_mode ||
+                                    now.st_mtim.tv_sec != st->st_mtim.tv_sec ||
+                                    now.st_mtim.tv_nsec != st->st_mtim.tv_nsec);
+}
+
 /* `fd` is the existing file at the entry's path. */
 static enum err compare_file(struct tree_writer *w, size_t i, int fd,
                              struct errmsg *em)
 {
     const struct manifest_entry *entry = &w->config.entries[i];
-    bool is_same = false;
+    bool is_same = false, needs_update;
     struct stat st;
     enum err e = ERR_OK;
 
@@ -412,8 +464,10 @@ static enum err compare_file(struct tree_writer *w, size_t i, int fd,
         e = w->config.compare(w->config.arg, i, fd, &is_same, em);
     if (e != ERR_OK)
         return e;
-    if (!is_same) {
-        w->replaces[i] = w->config.force && S_ISREG(st.st_mode);
+    needs_update = needs_mode(w, i, &st) || needs_time(w, i, &st);
+    /* The other hard links, which may be outside the target, share the mode and time. */
+    if (!is_same || (needs_update && st.st_nlink > 1)) {
+        w->replaces[i] = is_same || (w->config.force && S_ISREG(st.st_mode));
         if (w->replaces[i])
             w->replaced += (uint64_t)st.st_size;
         else
@@ -421,10 +475,9 @@ static enum err compare_file(struct tree_writer *w, size_t i, int fd,
         return ERR_OK;
     }
     set_state(w, i, TREE_SAME);
-    if (!w->config.is_dry_run && needs_mode(w, i, &st))
-        change_mode(fd, &st, entry->mode & ~w->config.mode_mask);
-    if (!w->config.is_dry_run && needs_time(w, i, &st))
-        set_time(fd, NULL, 0, &entry->mtime);
+    if (needs_update &&
+        (w->config.is_dry_run || update_metadata(w, i, fd, &st)))
+        count_update(w, i);
     return ERR_OK;
 }
 
@@ -598,6 +651,52 @@ static void report_written(const struct tree_writer *w, size_t i, int fd,
         w->config.written(w->config.arg, i, &st);
 }
 
+static bool copy_acl(int folder, const char *name, int to)
+{
+    int from =
+        openat(folder, name, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
+    char acl[ACL_MAX];
+    ssize_t len;
+    bool ok;
+
+    if (from < 0)
+        return false;
+    len = fgetxattr(from, ACL_NAME, acl, sizeof acl);
+    ok = len >= 0 ? fsetxattr(to, ACL_NAME, acl, (size_t)len, 0) == 0
+                  : errno == ENODATA || errno == ENOTSUP;
+    /* The new file may have inherited the default ACL of the folder. */
+    if (len < 0)
+        (void)!fremovexattr(to, ACL_NAME);
+    close(from);
+    return ok;
+}
+
+/* Give the complete part `fd` its mode, and the owner of the file `name` that it replaces. New content
+ * never gets set-ID bits. The owner comes last, because only the owner may set the mode. */
+static void set_rights(const struct tree_writer *w, size_t i, int folder,
+                       const char *name, int fd)
+{
+    unsigned mode = w->config.entries[i].mode & ~w->config.mode_mask;
+    struct stat old;
+    bool has_group;
+
+    if (fstatat(folder, name, &old, AT_SYMLINK_NOFOLLOW) != 0 ||
+        !S_ISREG(old.st_mode)) {
+        set_mode(fd, mode);
+        return;
+    }
+    has_group = fchown(fd, (uid_t)-1, old.st_gid) == 0;
+    /* With another group, or without the ACL, the group bits would apply to other users. They
+     * are then limited to the rights that everybody had. */
+    if (!sets_modes(w)) {
+        mode = old.st_mode & 0777;
+        if (!has_group || !copy_acl(folder, name, fd))
+            mode &= 0707 | (mode & 07) << 3;
+    }
+    set_mode(fd, mode);
+    (void)!fchown(fd, old.st_uid, (gid_t)-1);
+}
+
 static enum err fill_part(struct tree_writer *w, size_t i, int fd, void *arg,
                           struct timespec *filled, struct errmsg *em)
 {
@@ -610,7 +709,8 @@ static enum err fill_part(struct tree_writer *w, size_t i, int fd, void *arg,
         return e;
     if (fstat(fd, &st) != 0)
         return fail_errno(em, &entry->path);
-    change_mode(fd, &st, entry->mode & ~w->config.mode_mask);
+    if (!w->replaces[i])
+        change_mode(fd, &st, entry->mode & ~w->config.mode_mask);
     *filled = st.st_mtim;
     if (!mtime.is_known && w->config.written != NULL)
         mtime = backdate(filled);
@@ -654,6 +754,8 @@ static enum err write_file(struct tree_writer *w, size_t i, int folder,
         return errno == EWOULDBLOCK ? fail_busy(name, em)
                                     : judge_errno(w, i, em);
     e = fill_part(w, i, fd, arg, &filled, em);
+    if (e == ERR_OK && w->replaces[i])
+        set_rights(w, i, folder, name, fd);
     if (e == ERR_OK)
         e = flush_entry(w, i, fd, em);
     if (!is_named(folder, part, &st)) {
@@ -837,18 +939,25 @@ static enum err write_link(struct tree_writer *w, size_t i, int folder,
 {
     const struct manifest_entry *entry = &w->config.entries[i];
     char part[MANIFEST_PART_MAX + 1], target[MANIFEST_PATH_MAX + 1];
-    bool exists;
+    bool exists, is_same, needs_update;
+    struct stat st;
 
     snprintf(target, sizeof target, "%.*s", (int)entry->target.len,
              (const char *)entry->target.ptr);
-    if (is_same_link(folder, name, target, &exists)) {
+    is_same = is_same_link(folder, name, target, &exists);
+    needs_update = is_same &&
+                   fstatat(folder, name, &st, AT_SYMLINK_NOFOLLOW) == 0 &&
+                   needs_time(w, i, &st);
+    /* A symbolic link can have hard links too. */
+    if (is_same && (!needs_update || st.st_nlink == 1)) {
         set_state(w, i, TREE_SAME);
-        if (!w->config.is_dry_run &&
-            (w->config.force || !w->config.keeps_times))
+        if (needs_update)
+            count_update(w, i);
+        if (needs_update && !w->config.is_dry_run)
             set_time(folder, name, AT_SYMLINK_NOFOLLOW, &entry->mtime);
         return ERR_OK;
     }
-    if (exists && !w->config.force) {
+    if (exists && !is_same && !w->config.force) {
         leave_out(w, i, DIFFERENT);
         return ERR_OK;
     }
@@ -866,7 +975,8 @@ static enum err write_link(struct tree_writer *w, size_t i, int folder,
     set_time(folder, part, AT_SYMLINK_NOFOLLOW, &entry->mtime);
     if (!w->config.allows_outside_links && leads_out(w, &entry->path, part)) {
         leave_out(w, i, "the link points outside the folder");
-    } else if (rename_part(folder, part, name, w->config.force) == 0) {
+    } else if (rename_part(folder, part, name, w->config.force || is_same) ==
+               0) {
         set_state(w, i, TREE_WRITTEN);
         w->flushes_each = false; /* a link cannot be flushed separately */
         return ERR_OK;
@@ -1023,14 +1133,16 @@ enum err tree_writer_open(struct tree_writer *w,
                               .turn = PTHREAD_RWLOCK_INITIALIZER};
     w->states = calloc(config->len + 1, sizeof *w->states);
     w->replaces = calloc(config->len + 1, sizeof *w->replaces);
-    e = w->states != NULL && w->replaces != NULL ? open_target(w, em)
-                                                 : ERR_NOMEM;
+    w->changes = calloc(config->len + 1, sizeof *w->changes);
+    e = w->states != NULL && w->replaces != NULL && w->changes != NULL
+            ? open_target(w, em)
+            : ERR_NOMEM;
     if (e == ERR_OK)
         e = check_entries(w);
-    if (e == ERR_OK && !config->is_dry_run) {
+    if (e == ERR_OK && !config->is_dry_run)
         w->has_old_top = has_old_top(w);
+    if (e == ERR_OK)
         e = for_each(w, MANIFEST_FOLDER, find_folder, em);
-    }
     if (e == ERR_OK && !config->is_dry_run)
         e = for_each(w, MANIFEST_FOLDER, make_folder, em);
     if (e == ERR_OK)
@@ -1157,7 +1269,9 @@ void tree_writer_close(struct tree_writer *w)
         close(w->root);
     free(w->states);
     free(w->replaces);
+    free(w->changes);
     w->root = -1;
     w->states = NULL;
     w->replaces = NULL;
+    w->changes = NULL;
 }

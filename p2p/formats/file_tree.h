@@ -44,6 +44,8 @@ struct tree_config {
     /* Replace files and links that are different, and set the modes of files and
      * folders that exist. */
     bool force;
+    bool
+        keeps_modes; /* the sender stored none, so existing files keep theirs */
     /* Restrictions for a manifest from an untrusted sender: */
     unsigned
         mode_mask;    /* permission bits that no entry gets, as with umask(2) */
@@ -69,6 +71,9 @@ struct tree_config {
 
 enum tree_state { TREE_WANTED, TREE_SAME, TREE_WRITTEN, TREE_LEFT_OUT };
 
+/* Changes that the states do not show. */
+enum tree_change { TREE_NO_CHANGE, TREE_NEW_FOLDER, TREE_NEW_METADATA };
+
 /* Writes a manifest below a folder and never outside it. No symbolic link is
  * followed, whether it already exists or comes from the manifest.
  *
@@ -83,6 +88,9 @@ enum tree_state { TREE_WANTED, TREE_SAME, TREE_WRITTEN, TREE_LEFT_OUT };
  * After an interruption the same calls resume: complete files are kept, and
  * partial files are written again.
  *
+ * A replacement gets the owner and group of the old file, where that is permitted. An entry with
+ * several hard links is replaced even if only its mode or time changes.
+ *
  * An entry that cannot be written is skipped with a note, and the others are
  * written. This applies to invalid entries, conflicts with existing files,
  * links that leave the folder, entries that the file system refuses, and
@@ -93,7 +101,11 @@ struct tree_writer {
     size_t count[4];  /* entries in each state; folders count only if skipped */
     uint64_t wanted;  /* bytes of the files in state TREE_WANTED */
     size_t different; /* left out, but `force` would replace them */
-    bool has_new_folder;     /* a folder of the list did not exist */
+    enum tree_change *changes; /* of each entry */
+    size_t new_folders;        /* folders of the list that did not exist */
+    size_t
+        updated_files; /* entries in TREE_SAME that get another mode or time */
+    size_t updated_folders;  /* existing folders that do */
     int root;                /* the target */
     pthread_mutex_t lock;    /* for `states` and the counters above */
     uint64_t replaced;       /* bytes of the files that `force` replaces */

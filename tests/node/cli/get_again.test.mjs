@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { execFileSync, spawnSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { chmodSync, existsSync, lstatSync, mkdirSync, readdirSync, readFileSync, rmSync, symlinkSync,
-  writeFileSync } from 'node:fs';
+  truncateSync, utimesSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 
@@ -89,6 +89,75 @@ test('get reads and writes only the files that differ', async (t) => {
     assertSame(from, to);
     assert.equal(lstatSync(join(to, 'site/d/8')).mode, lstatSync(join(from, 'site/d/8')).mode);
   });
+});
+
+test('changes of modes and times', async (t) => {
+  const { from, to, options, send, get } = await copied(t, { 'site/a': '1', 'site/d/b': '2' });
+  const modeOf = (path) => lstatSync(join(to, path)).mode & 0o7777;
+
+  await t.test('are listed by --dry-run with new empty folders, and counted afterwards', async () => {
+    chmodSync(join(from, 'site/a'), 0o700);
+    chmodSync(join(from, 'site/d'), 0o750);
+    mkdirSync(join(from, 'site/empty'));
+    symlinkSync('a', join(from, 'site/link'));
+    const [ticket, before] = [await send(), snapshot(to)];
+    const plan = async () => lines((await b.succeed(['get', '-f', '--dry-run', ticket], options)).out);
+    assert.deepEqual(await plan(),
+      ['create\tsite/empty/', 'create\tsite/link', 'update\tsite/a', 'update\tsite/d/']);
+    assert.deepEqual(snapshot(to), before);
+    assert.match((await b.succeed(['get', '-f', ticket], options)).err,
+      /1 written, 2 with a new mode or time, 1 already up to date/);
+    assert.deepEqual(await plan(), []);
+  });
+
+  await t.test('do not reach the other hard links', async () => {
+    const describe = (dir) => lines(String(
+      execFileSync('find', [dir, '!', '-type', 'd', '-printf', '%P %m %T@\n'])));
+    execFileSync('cp', ['-al', 'site', 'backup'], options);
+    chmodSync(join(to, 'site/d/b'), 0o600);
+    const before = describe(join(to, 'backup'));
+    chmodSync(join(from, 'site/a'), 0o755);
+    utimesSync(join(from, 'site/d/b'), 1000, 1000);
+    await get(await send('--times'));
+    assert.deepEqual([modeOf('site/a'), modeOf('site/d/b')], [0o700, 0o600]);
+    execFileSync('cp', ['-al', 'site', 'second'], options);
+    await get('-f', await send('--times'));
+    assert.deepEqual(describe(join(to, 'site')), describe(join(from, 'site')));
+    assert.deepEqual(describe(join(to, 'backup')), before);
+    assert.equal(modeOf('second/a'), 0o700);
+  });
+});
+
+test('a file without a stored mode keeps its mode and owner, but no set-ID bit', async (t) => {
+  const [from, cwd] = [tempDir(t), writeFiles(tempDir(t), { key: 'old' })];
+  const path = join(cwd, 'key');
+  // Without the privilege, the file keeps our own IDs.
+  spawnSync('chown', ['1:1', path]);
+  const { uid, gid } = lstatSync(path);
+  for (const [content, mode] of [['old', 0o600], ['new', 0o600], ['newer', 0o6750]]) {
+    chmodSync(path, mode);
+    await b.succeed(['add', 'key'], { cwd: writeFiles(from, { key: content }) });
+    await b.succeed(['get', '-f', 'key'], { cwd });
+    const now = lstatSync(path);
+    assert.deepEqual([readFileSync(path, 'utf8'), now.mode & 0o7777, now.uid, now.gid],
+      [content, mode & 0o777, uid, gid]);
+  }
+});
+
+test('--checksum does not read the holes of a sparse file', async (t) => {
+  const { from, to, options, send, get } = await copied(t, { 'site/first': '1' });
+  const poke = (dir, name, mib) => execFileSync('dd',
+    [`of=${join(dir, 'site', name)}`, 'bs=1M', `seek=${mib}`, 'conv=notrunc', 'status=none'], { input: 'data' });
+  for (const [name, size] of [['disk', 4096 * MiB], ['step', 16 * MiB], ['odd', 48 * MiB + 5]]) {
+    writeFileSync(join(from, 'site', name), '');
+    truncateSync(join(from, 'site', name), size);
+  }
+  poke(from, 'disk', 1000);
+  const ticket = await send();
+  await get(ticket);
+  assert.ok(bytesRead(['get', '--checksum', ticket], options) < 8 * MiB);
+  poke(to, 'disk', 3000);
+  await b.fails(['get', '--checksum', ticket], code.failed, /site\/disk: it already exists/, options);
 });
 
 test('a large file is updated from the file of a node with a Unix socket', (t) => scoped(async (inner) => {
