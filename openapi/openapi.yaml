@@ -8750,6 +8750,7 @@ components:
             4 KiB is copied from that version, and only the others are fetched. This needs a
             peer that runs Firn; without one, or if this node does not have the older version,
             everything is fetched.
+        automatic_base: {type: boolean, default: false, description: "The client has chosen `base`, not its user. As with a base that the node chooses, only a peer that may read the base can make the node search it for shifted data."}
       oneOf:
         - {required: [ticket], properties: {hash: false, format: false}, additionalProperties: true}
         - {required: [hash]}

@@ -99,17 +99,25 @@ enum err fetch_add_scheduling(const struct opts *o, json_t *rq,
     return e;
 }
 
-/* A node of 0.3.0 refuses the field `name`, so a refused request is repeated without it. */
-static enum err post_transfer(struct cli *c, json_t *rq, const char *name,
-                              json_t **out, struct errmsg *em)
+/* A node of 0.3.0 refuses the fields `name` and `automatic_base`, so a refused request is repeated
+ * without them. Such a node searches no base for shifted data. */
+static enum err post_transfer(struct cli *c, json_t *rq,
+                              const struct fetch_params *f, json_t **out,
+                              struct errmsg *em)
 {
-    if (name != NULL &&
-        json_object_set_new(rq, "name", json_string(name)) == 0) {
+    bool has_name = f->name != NULL &&
+                    json_object_set_new(rq, "name", json_string(f->name)) == 0;
+
+    if (f->is_base_automatic &&
+        json_object_set_new(rq, "automatic_base", json_true()) != 0)
+        return ERR_NOMEM;
+    if (has_name || f->is_base_automatic) {
         enum err e = api_call(c, "POST", "/api/v1/transfers", rq, out, em);
 
         if (e != ERR_INVALID)
             return e;
         json_object_del(rq, "name");
+        json_object_del(rq, "automatic_base");
         *em = (struct errmsg){0};
     }
     return api_call(c, "POST", "/api/v1/transfers", rq, out, em);
@@ -131,7 +139,7 @@ static enum err fetch_start(struct cli *c, const struct opts *o,
         opts_has(o, "deadline"))
         e = fetch_add_scheduling(o, rq, em);
     if (e == ERR_OK)
-        e = post_transfer(c, rq, f->name, out, em);
+        e = post_transfer(c, rq, f, out, em);
     json_decref(rq);
     if (e == ERR_OK && *out == NULL) {
         err_set(

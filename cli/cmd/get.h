@@ -68,6 +68,7 @@ struct fetch_params {
     const json_t *peers;    /* candidates in addition to --peer, or NULL */
     const char *keep;       /* field `keep` of the transfer, or NULL */
     const char *base;       /* field `base`, or NULL */
+    bool is_base_automatic; /* the user has not named `base` */
     const char *name;       /* field `name`, or NULL */
     const char *label;      /* progress bar label; NULL: the hash */
     uint64_t expected;      /* see struct follow */

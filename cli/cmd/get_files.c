@@ -94,6 +94,7 @@ static enum err fetch_part(const struct get_job *g, struct cli *c,
                              .peers = g->src->peers,
                              .keep = "cache",
                              .base = base,
+                             .is_base_automatic = base != NULL,
                              .is_part = true};
     json_t *transfer = NULL;
     enum err e = fetch_run(c, g->o, &f, &transfer, em);

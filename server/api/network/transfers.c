@@ -646,8 +646,13 @@ static void read_ranges(struct json_in *in, const json_t *ranges,
 static void read_base(struct json_in *in, const char *hash,
                       struct transfer_start_job *out)
 {
+    const json_t *is_automatic = json_in_any(in, "automatic_base");
+
+    if (is_automatic != NULL && !json_is_boolean(is_automatic))
+        json_in_refuse(in, "automatic_base", "the value must be true or false");
     if (hash == NULL || in->failed)
         return;
+    out->request.is_base_optional = json_is_true(is_automatic);
     if (hash_parse(hash, &out->base) != ERR_OK)
         json_in_refuse(in, "base", "the value must be a hash");
     else if (out->request.is_sequence)

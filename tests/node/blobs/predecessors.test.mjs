@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
-import { closeSync, openSync, readdirSync, readFileSync, rmSync, utimesSync, writeSync } from 'node:fs';
+import { closeSync, openSync, readdirSync, readFileSync, rmSync, utimesSync, writeFileSync, writeSync } from 'node:fs';
 import { join } from 'node:path';
 import { before, test } from 'node:test';
 
@@ -85,6 +85,20 @@ test('a folder that was first copied by other means uses bases from its second c
     await assertFetchesAtMost(outsider, budget, () => outsider.succeed(['get', '--force', ticket], { cwd }));
     assertSameFiles(from, cwd, 'seeded/data');
   }
+});
+
+test('a sender cannot search a replaced file that it may not read', async (t) => {
+  const secret = randomBytes(MiB);
+  const files = { 'probed/data': secret, 'probed/constant': randomBytes(100) };
+  const [from, cwd] = [writeFiles(tempDir(t), files), writeFiles(tempDir(t), files)];
+  rmSync(join(cwd, 'probed/data'));
+  await member.succeed(['get', await send(outsider, join(from, 'probed'))], { cwd });
+  writeFileSync(join(from, 'probed/data'), Buffer.concat([randomBytes(37), secret]));
+  await member.succeed(['get', '--force', await send(outsider, join(from, 'probed'))], { cwd });
+  assertSameFiles(from, cwd, 'probed/data');
+  const { items: [transfer] } = await member.api('GET', '/transfers?limit=1');
+  assert.equal(transfer.base, (await outsider.addBytes(secret)).hash);
+  assert.equal(transfer.bytes_copied, 0);
 });
 
 test('send --to uses the previous version of a folder', async (t) => {
