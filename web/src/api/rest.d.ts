@@ -149,7 +149,7 @@ declare namespace Rest {
   type Follower = { "node": NodeId; "node_name": string | null; "online": boolean; "path": string; "once": boolean; "state": "applied" | "failed" | "pending" | "offline"; "revision": number | null; "failed_revision": number | null; "error": string | null; "reported": Time };
   type Tag = { "name": TagName; "hash": Hash; "format": Format };
   type TagWrite = { "hash": Hash; "format"?: Format };
-  type TransferStart = { "ticket"?: string; "hash"?: Hash; "peers"?: (string)[]; "format"?: Format; "tag"?: TagName; "keep"?: "collection" | "cache"; "priority"?: Priority; "max_bps"?: number; "deadline_s"?: number; "ranges"?: ((number)[])[]; "base"?: Hash };
+  type TransferStart = { "ticket"?: string; "hash"?: Hash; "peers"?: (string)[]; "format"?: Format; "tag"?: TagName; "name"?: string; "keep"?: "collection" | "cache"; "priority"?: Priority; "max_bps"?: number; "deadline_s"?: number; "ranges"?: ((number)[])[]; "base"?: Hash; "automatic_base"?: boolean };
   type TransferPatch = { "state"?: "paused" | "running" | "queued" | "completed" | "failed" | "cancelled"; "priority"?: Priority; "max_bps"?: number; "position"?: number | null };
   type DocName = string;
   type DocCapability = "read" | "write";
