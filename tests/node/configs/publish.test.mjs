@@ -202,7 +202,8 @@ test('the name of a single file makes no revision, but its mode does', async () 
   chmodSync(join(dir, 'old.txt'), 0o600);
   assert.equal(await node.output(['publish', '-q', 'one', join(dir, 'old.txt')]), '4');
 
-  for (const once of [true, false]) await report(node, 'one', { path: `/${once}`, revision: 3, once });
+  for (const isOnce of [true, false])
+    await report(node, 'one', { path: `/${isOnce}`, revision: 3, once: isOnce });
   assert.deepEqual((await node.api('GET', '/configs')).items.find((it) => it.name === 'one').followers,
     { applied: 0, failed: 0, pending: 2, pending_once: 1, offline: 0 });
   await node.api('DELETE', '/configs/one');
