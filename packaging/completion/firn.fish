@@ -128,6 +128,7 @@ complete -c firn -n '__firn_in images add' -l detach -s d -d 'start the import o
 complete -c firn -n '__firn_in images add' -l priority -x -d 'for a URL: low, normal, high or critical'
 complete -c firn -n '__firn_in images add' -l max-rate -x -d 'speed limit for a URL, such as 10MB/s'
 complete -c firn -n '__firn_in images add' -l no-unpack -d 'keep a compressed file or an archive as it is'
+complete -c firn -n '__firn_in images add' -l if-changed -d 'for a URL: add nothing if it equals the latest'
 complete -c firn -n '__firn_in images add' -F
 complete -c firn -n '__firn_at images ' -a ls -d 'list images'
 complete -c firn -n '__firn_in images ls' -l os -x -d 'list only images for this operating system'

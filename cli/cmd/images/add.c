@@ -400,14 +400,14 @@ static enum err put_hash(struct cli *c, const struct opts *o,
 
 /* ---- importing a URL ---- */
 
-/* Let the node download the URL without publishing it, and add the signature of the result to
- * `body`. The import with that body then finds the download in the node's history. */
-static enum err sign_import(struct cli *c, const struct opts *o,
-                            const struct add_request *w, const char *path,
-                            json_t *body, struct errmsg *em)
+/* Let the node download the URL without publishing it, and add the hash of the result to `body`.
+ * The import with that body then finds the download in the node's history. */
+static enum err download_unpublished(struct cli *c, const struct opts *o,
+                                     const struct add_request *w,
+                                     const char *path, json_t *body,
+                                     struct errmsg *em)
 {
     json_t *first = json_copy(body), *transfer = NULL;
-    struct image_signed made;
     enum err e;
 
     if (json_object_set_new(first, "publish", json_false()) != 0) {
@@ -416,20 +416,80 @@ static enum err sign_import(struct cli *c, const struct opts *o,
     }
     e = import_run(c, o, path, w->url, first, &transfer, em);
     if (e == ERR_CANCELLED)
-        err_set(em, "The node continues the download. Run the command again to "
-                    "sign and publish the version.");
-    if (e == ERR_OK)
-        e = image_sign_hash(c, w->signer, &w->ref, api_str(transfer, "hash"),
-                            &made, em);
+        err_set(em,
+                "The node continues the download. Run the command again to "
+                "%spublish the version.",
+                w->signer != NULL ? "sign and " : "");
+    if (e == ERR_OK &&
+        json_object_set_new(body, "hash",
+                            json_string(api_str(transfer, "hash"))) != 0)
+        e = ERR_NOMEM;
     json_decref(transfer);
-    if (e == ERR_OK && json_object_update_new(
-                           body, json_pack("{s:s, s:s}", "hash", made.hash,
-                                           "signature", made.signature)) != 0)
+    return e;
+}
+
+/* Sets `*out` to the latest version if its content is `hash`, and otherwise leaves it NULL. */
+static enum err find_unchanged(struct cli *c, const struct add_request *w,
+                               const char *hash, json_t **out,
+                               struct errmsg *em)
+{
+    struct image_ref newest = w->ref;
+    json_t *latest = NULL;
+    enum err e;
+
+    newest.version[0] = '\0';
+    e = image_query(c, &newest, &latest, em);
+    if (e == ERR_OK && strcmp(api_str(latest, "hash"), hash) == 0) {
+        /* For an existing version, the node may not have requested the URL. */
+        if (strcmp(api_str(latest, "version"), w->ref.version) != 0)
+            cli_note(c, "The content is unchanged, so no version was added.");
+        *out = json_incref(latest);
+    }
+    json_decref(latest);
+    if (e != ERR_NOT_FOUND)
+        return e;
+    *em = (struct errmsg){0};
+    return ERR_OK;
+}
+
+static enum err sign_import(struct cli *c, const struct add_request *w,
+                            json_t *body, struct errmsg *em)
+{
+    struct image_signed made;
+    enum err e = image_sign_hash(c, w->signer, &w->ref, api_str(body, "hash"),
+                                 &made, em);
+
+    if (e == ERR_OK && json_object_set_new(body, "signature",
+                                           json_string(made.signature)) != 0)
         e = ERR_NOMEM;
     return e;
 }
 
-/* With --detach, `*out` is the transfer instead of the image. */
+/* `*out` is the image, or the transfer with --detach. */
+static enum err run_import(struct cli *c, const struct opts *o,
+                           const struct add_request *w, const char *path,
+                           json_t *body, json_t **out, struct errmsg *em)
+{
+    bool compares = opts_has(o, "if-changed");
+    enum err e = ERR_OK;
+
+    if (compares || w->signer != NULL)
+        e = download_unpublished(c, o, w, path, body, em);
+    if (e == ERR_OK && compares)
+        e = find_unchanged(c, w, api_str(body, "hash"), out, em);
+    if (e != ERR_OK || *out != NULL)
+        return e;
+    if (w->signer != NULL)
+        e = sign_import(c, w, body, em);
+    if (e == ERR_OK)
+        e = import_run(c, o, path, w->url, json_incref(body), out, em);
+    if (e != ERR_OK || opts_has(o, "detach"))
+        return e;
+    json_decref(*out);
+    *out = NULL;
+    return image_query(c, &w->ref, out, em);
+}
+
 static enum err import_url(struct cli *c, const struct opts *o,
                            const struct add_request *w, json_t **out,
                            struct errmsg *em)
@@ -449,6 +509,11 @@ static enum err import_url(struct cli *c, const struct opts *o,
                     "signs the result of the download");
         return ERR_INVALID;
     }
+    if (opts_has(o, "if-changed") && opts_has(o, "detach")) {
+        err_set(em, "--detach cannot be combined with --if-changed, because "
+                    "firn compares the result of the download");
+        return ERR_INVALID;
+    }
     image_path(&p, w->ref.name, w->ref.version, "/import");
     body = json_pack("{s:b, s:s*, s:s*, s:s*, s:s*, s:o, s:O*}", "unpack",
                      !keeps, "format",
@@ -456,17 +521,10 @@ static enum err import_url(struct cli *c, const struct opts *o,
                      "os", opts_value(o, "os"), "arch", opts_value(o, "arch"),
                      "description", opts_value(o, "description"), "labels",
                      labels_json(w->labels), "replicas", w->replicas);
-    e = w->signer != NULL ? sign_import(c, o, w, path_text(&p), body, em)
-                          : ERR_OK;
-    if (e == ERR_OK)
-        e = import_run(c, o, path_text(&p), w->url, json_incref(body), out, em);
+    e = run_import(c, o, w, path_text(&p), body, out, em);
     json_decref(body);
     path_clear(&p);
-    if (e != ERR_OK || opts_has(o, "detach"))
-        return e;
-    json_decref(*out);
-    *out = NULL;
-    return image_query(c, &w->ref, out, em);
+    return e;
 }
 
 /* ---- the result of add ---- */
@@ -567,6 +625,10 @@ static enum err add_image(struct cli *c, const struct opts *o,
         w->size = SIZE_UNKNOWN;
         e = check_version(c, w, em);
         return e == ERR_OK ? import_url(c, o, w, out, em) : e;
+    }
+    if (opts_has(o, "if-changed")) {
+        err_set(em, "--if-changed applies only to a URL");
+        return ERR_INVALID;
     }
     e = import_refuse_options(o, em);
     if (e == ERR_OK)

@@ -18,6 +18,8 @@ static const struct opt add_options[] = {
     IMPORT_OPTIONS,
     {"no-unpack", 0, NULL, OPT_NOTHING,
      "keep a compressed file or an archive as it is"},
+    {"if-changed", 0, NULL, OPT_NOTHING,
+     "for a URL: add nothing if it equals the latest"},
     {0},
 };
 

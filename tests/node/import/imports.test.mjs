@@ -1,7 +1,7 @@
 // An import on one node: the client, the transfer, restarts and repetitions.
 
 import assert from 'node:assert/strict';
-import { rmSync, utimesSync, writeFileSync } from 'node:fs';
+import { readdirSync, rmSync, statSync, utimesSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { before, test } from 'node:test';
 
@@ -13,6 +13,7 @@ import { Firnd } from '../lib/firnd.mjs';
 import {
   LISTED, noNginx, startImport, startNginx, sum, untilClean, untilEnded, untilTransfer, xz,
 } from '../lib/imports.mjs';
+import { assertLeavesNothing } from '../lib/origin.mjs';
 import { fileScope } from '../lib/scope.mjs';
 import { until } from '../lib/wait.mjs';
 
@@ -192,6 +193,24 @@ test('the node finishes an import without its client, after a stop and after kil
     assert.equal(ended.state, 'completed', ended.error?.detail);
     assert.equal((await own.api('GET', `/images/resumed/${version}`)).origin.checksum, sum(bytes));
   }
+});
+
+test('kill -9 during an import publishes nothing, and cancel and prune leave nothing', options, async (t) => {
+  const own = await Firnd.start(t, { args: [LISTED, '--p2p.enabled=false'] });
+  const url = nginx.put('killed.raw', noise(20_000_000));
+  const id = await own.output(['images', 'add', 'killed:1', url, '--detach', '--max-rate', '500KB/s']);
+  await until('a part of the image is on disk', () => {
+    const dir = join(own.dir, 'blobs/tmp');
+    return readdirSync(dir).some((name) => statSync(join(dir, name), { throwIfNoEntry: false })?.size > 0);
+  });
+  await own.kill9();
+  assert.ok(readdirSync(join(own.dir, 'imports')).some((name) => name.endsWith('.spool')));
+  await own.restart();
+  assert.deepEqual((await own.api('GET', '/images')).items, []);
+  await own.succeed(['cancel', id]);
+  await own.succeed(['prune']);
+  await assertLeavesNothing(own);
+  assert.deepEqual((await own.api('GET', '/images')).items, []);
 });
 
 test('an import whose request is lost fails with a reason', options, async (t) => {
