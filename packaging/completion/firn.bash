@@ -52,7 +52,7 @@ _firn()
         images\ unpin) kind=images; options=" --url --node --json --quiet --verbose --help " ;;
         images\ rm) kind=images; options=" --hash --force --url --node --json --quiet --verbose --help " ;;
         images\ keep) kind=images; options=" --last --dry-run --url --node --json --quiet --verbose --help " ;;
-        mount) kind=files; options=" --owner --group --allow-other --timeout --url --node --json --quiet --verbose --help " ;;
+        mount) kind=files; options=" --layout --owner --group --allow-other --timeout --url --node --json --quiet --verbose --help " ;;
         transfers) kind=nothing; options=" --url --node --json --quiet --verbose --help " ;;
         watch) kind=transfers; options=" --url --node --json --quiet --verbose --help " ;;
         cancel) kind=transfers; options=" --url --node --json --quiet --verbose --help " ;;
@@ -215,6 +215,7 @@ _firn()
         images\ prefetch:--deadline) kind=nothing ;;
         images\ rm:--hash) kind=nothing ;;
         images\ keep:--last) kind=nothing ;;
+        mount:--layout) kind=nothing ;;
         mount:--owner) kind=nothing ;;
         mount:--group) kind=nothing ;;
         mount:--timeout) kind=nothing ;;

@@ -196,6 +196,7 @@ complete -c firn -n '__firn_in images keep' -l last -x -d 'keep the N highest ve
 complete -c firn -n '__firn_in images keep' -l dry-run -s n -d 'show the result, and delete nothing'
 complete -c firn -n '__firn_in images keep' -a '(__firn_ask images)'
 complete -c firn -n '__firn_at ' -a mount -d 'show the images as read-only files'
+complete -c firn -n '__firn_in mount' -l layout -x -d 'arrange the files: default or proxmox'
 complete -c firn -n '__firn_in mount' -l owner -x -d 'let this user read the images'
 complete -c firn -n '__firn_in mount' -l group -x -d 'let this group read the images'
 complete -c firn -n '__firn_in mount' -l allow-other -d 'let all local users read the images'

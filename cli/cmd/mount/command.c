@@ -21,6 +21,7 @@
 #include "cli/cmd/cmd.h"
 #include "cli/cmd/mount/fs.h"
 #include "cli/cmd/mount/mount_point.h"
+#include "cli/cmd/mount/proxmox.h"
 
 #define READ_TIMEOUT_S 600
 #define PROBE_MS 10000
@@ -97,6 +98,18 @@ static enum err read_options(const struct opts *o, struct fs *fs,
     if (e == ERR_OK && group != NULL)
         e = find_id(group, true, &root->st_gid, em);
     return e;
+}
+
+static enum err read_layout(const struct opts *o, bool *is_proxmox,
+                            struct errmsg *em)
+{
+    const char *layout = opts_value(o, "layout");
+
+    *is_proxmox = layout != NULL && strcmp(layout, "proxmox") == 0;
+    if (layout == NULL || *is_proxmox || strcmp(layout, "default") == 0)
+        return ERR_OK;
+    err_set(em, "There is no layout \"%s\". Use default or proxmox.", layout);
+    return ERR_INVALID;
 }
 
 /* A refused login ends the command, but a node that is not running yet does not. */
@@ -227,6 +240,7 @@ static enum err serve(struct cli *c, struct fs *fs, struct mount_point *point,
     }
     free(buf.mem);
     requests_abort(fs->requests);
+    proxmox_stop(fs);
     mount_point_close(point);
     fs_close_files(fs);
     while (requests_has_pending(fs->requests))
@@ -243,6 +257,8 @@ static enum err cmd_mount(struct cli *c, const struct opts *o,
 {
     bool is_shared = opts_has(o, "owner") || opts_has(o, "group") ||
                      opts_has(o, "allow-other");
+    bool is_proxmox = false;
+    struct fuse_lowlevel_ops ops = fs_ops;
     struct mount_point point;
     struct fs fs = {0};
     int signals = -1;
@@ -252,21 +268,26 @@ static enum err cmd_mount(struct cli *c, const struct opts *o,
     list_init(&fs.dirs);
     list_init(&fs.files);
     if (e == ERR_OK)
+        e = read_layout(o, &is_proxmox, em);
+    if (e == ERR_OK)
         e = mount_point_prepare(opts_arg(o, 0), point.path, em);
     if (e == ERR_OK)
         e = probe_node(c, em);
     if (e == ERR_OK)
         e = requests_new(c->http, &fs.requests);
+    if (e == ERR_OK && is_proxmox)
+        e = proxmox_start(&fs, &ops);
     if (e == ERR_OK && (signals = watch_signals()) < 0)
         e = err_from_errno(errno);
     if (e == ERR_OK)
-        e = mount_point_attach(&point, is_shared, &fs_ops, &fs, em);
+        e = mount_point_attach(&point, is_shared, &ops, &fs, em);
     if (e == ERR_OK) {
         cli_note(c, "The images are mounted at %s until this command ends.",
                  point.path);
         notify_ready();
         e = serve(c, &fs, &point, signals, em);
     }
+    proxmox_stop(&fs);
     fs_clear_names(&fs);
     requests_free(fs.requests);
     if (signals >= 0)
@@ -277,6 +298,8 @@ static enum err cmd_mount(struct cli *c, const struct opts *o,
 /* ---- options and help ---- */
 
 static const struct opt mount_options[] = {
+    {"layout", 0, "LAYOUT", OPT_NOTHING,
+     "arrange the files: default or proxmox"},
     {"owner", 0, "USER", OPT_NOTHING, "let this user read the images"},
     {"group", 0, "GROUP", OPT_NOTHING, "let this group read the images"},
     {"allow-other", 0, NULL, OPT_NOTHING,
@@ -298,6 +321,11 @@ const struct cmd mount_commands[] = {
          "content even if its version is removed, and reads wait while the "
          "node\n"
          "restarts. A token needs only the scope images:read.\n"
+         "\n"
+         "With `--layout proxmox`, DIR is a directory storage for Proxmox VE.\n"
+         "Each version is a file NAME_VERSION.EXTENSION in import, "
+         "template/iso\n"
+         "or template/cache. This layout has no channels.\n"
          "\n"
          "By default, only the user who runs the command can read the files.\n"
          "The command runs until Ctrl-C, SIGTERM or `umount DIR`. If files "

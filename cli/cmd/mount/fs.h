@@ -5,6 +5,8 @@
  *     /NAME/VERSION    a file
  *     /NAME/CHANNEL    a symbolic link to a version, as is "latest"
  *
+ * proxmox.h describes another layout of the same files.
+ *
  * Each operation replies to `req` exactly once, usually after it has returned.
  *
  * Thread: main. */
@@ -37,9 +39,10 @@ struct fs {
     uint64_t read_timeout_ms;
     struct fs_inode
         root; /* its owner, group and read permissions apply to all inodes */
-    struct map inodes; /* key -> struct fs_inode, without the root */
-    struct list dirs;  /* the open directories */
-    struct list files; /* the open files */
+    struct map inodes;       /* key -> struct fs_inode, without the root */
+    struct list dirs;        /* the open directories */
+    struct list files;       /* the open files */
+    struct proxmox *proxmox; /* NULL in the default layout */
 };
 
 /* ---- names.c ---- */
@@ -49,6 +52,17 @@ struct fs_inode *fs_inode_get(fuse_req_t req, fuse_ino_t ino);
 
 /* Returns the smaller of FS_NAME_TIMEOUT_MS and the timeout of reads. */
 uint64_t fs_name_timeout_ms(const struct fs *fs);
+
+/* Does an image from the node have the fields of a file, and names that are safe in a path? */
+bool fs_is_valid_image(const json_t *image);
+
+/* Reply to a lookup with the file of a valid image, or with the directory `name` if `image` is not
+ * an object. */
+void fs_reply_entry(fuse_req_t req, const char *name, const json_t *image);
+
+/* Reply to an opendir with a listing that does not change while it is open. The keys and values of
+ * the object `entries` are as for fs_reply_entry(). */
+void fs_reply_listing(fuse_req_t req, fuse_ino_t ino, json_t *entries);
 
 /* Free all inodes and open directories. No request may be pending. */
 void fs_clear_names(struct fs *fs);

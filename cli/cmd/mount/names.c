@@ -1,6 +1,6 @@
 /* Inodes, lookups and directory listings.
  *
- * Names are never cached: each lookup and each listing queries the node. The mount therefore
+ * The default layout caches no names: each lookup and each listing queries the node. The mount therefore
  * shows a change at once, and needs no subscription while it is idle. */
 #include <assert.h>
 #include <ctype.h>
@@ -33,7 +33,8 @@ struct fs_dir {
     struct buf
         entries; /* in the kernel's format; an offset is a position here */
     bool is_loaded;
-    bool has_latest;             /* `entries` has this name */
+    bool is_fixed;   /* `entries` was filled when the directory was opened */
+    bool has_latest; /* `entries` has this name */
     char previous[FS_NAME_SIZE]; /* the image or version that was added last */
     size_t size;                 /* of the readdir that waits */
     off_t offset;
@@ -141,7 +142,7 @@ uint64_t fs_name_timeout_ms(const struct fs *fs)
                                                     : FS_NAME_TIMEOUT_MS;
 }
 
-static bool is_valid_image(const json_t *image)
+bool fs_is_valid_image(const json_t *image)
 {
     return is_valid_name(api_str(image, "name")) &&
            is_valid_name(api_str(image, "version")) &&
@@ -163,32 +164,44 @@ static void describe_file(struct stat *attr, const json_t *image)
             (struct timespec){.tv_sec = (time_t)(added_ms / 1000)};
 }
 
-static int reply_entry(const struct fs_lookup *l, const json_t *image)
+static int reply_entry(fuse_req_t req, const char *name, const char *word,
+                       const json_t *image)
 {
+    struct fs *fs = fuse_req_userdata(req);
     const char *version = api_str(image, "version");
-    bool is_file = strcmp(l->word, version) == 0;
+    bool is_file = word[0] != '\0' && strcmp(word, version) == 0;
     const char *hash = is_file ? api_str(image, "hash") : "";
-    struct fs_inode *inode = ref_inode(l->fs, make_key(l->name, l->word, hash));
+    struct fs_inode *inode = ref_inode(fs, make_key(name, word, hash));
     struct fuse_entry_param entry = {.ino = (uintptr_t)inode};
 
     if (inode == NULL)
         return ENOMEM;
-    snprintf(inode->name, sizeof inode->name, "%s", l->name);
+    snprintf(inode->name, sizeof inode->name, "%s", name);
     snprintf(inode->version, sizeof inode->version, "%s", version);
     snprintf(inode->hash, sizeof inode->hash, "%s", hash);
-    inode->attr = l->fs->root.attr;
+    inode->attr = fs->root.attr;
     inode->attr.st_ino = inode_number(inode->key);
     if (is_file) {
         describe_file(&inode->attr, image);
-    } else if (l->word[0] != '\0') {
+    } else if (word[0] != '\0') {
         inode->attr.st_mode = S_IFLNK | 0777;
         inode->attr.st_size = (off_t)strlen(version);
     }
     entry.attr = inode->attr;
     entry.attr_timeout = attr_timeout(inode);
-    if (fuse_reply_entry(l->request.req, &entry) != 0)
-        unref_inode(l->fs, inode, 1);
+    if (fuse_reply_entry(req, &entry) != 0)
+        unref_inode(fs, inode, 1);
     return 0;
+}
+
+void fs_reply_entry(fuse_req_t req, const char *name, const json_t *image)
+{
+    int errnum =
+        reply_entry(req, json_is_object(image) ? api_str(image, "name") : name,
+                    api_str(image, "version"), image);
+
+    if (errnum != 0)
+        fuse_reply_err(req, errnum);
 }
 
 /* Takes over the reference to `image`. */
@@ -197,8 +210,9 @@ static void finish_lookup(struct fs_lookup *l, json_t *image, int errnum)
     struct fs_request *r = &l->request;
 
     if (errnum == 0)
-        errnum =
-            is_valid_image(image) ? reply_entry(l, image) : request_reject(r);
+        errnum = fs_is_valid_image(image)
+                     ? reply_entry(r->req, l->name, l->word, image)
+                     : request_reject(r);
     /* ENOSYS would make the kernel stop sending the operation. */
     if (errnum != 0)
         fuse_reply_err(r->req, errnum == ENOSYS ? EIO : errnum);
@@ -288,6 +302,14 @@ static int add_entry(struct fs_dir *d, const char *name, mode_t type,
     return 0;
 }
 
+static int add_dots(struct fs_dir *d)
+{
+    int errnum = add_entry(d, ".", S_IFDIR, d->inode->attr.st_ino);
+
+    return errnum != 0 ? errnum
+                       : add_entry(d, "..", S_IFDIR, d->fs->root.attr.st_ino);
+}
+
 static int add_link(struct fs_dir *d, const char *channel)
 {
     if (channel == NULL || !is_valid_name(channel))
@@ -304,7 +326,7 @@ static int add_image(struct fs_dir *d, const json_t *image)
     const json_t *channels = json_object_get(image, "channels");
     int errnum;
 
-    if (!is_valid_image(image))
+    if (!fs_is_valid_image(image))
         return request_reject(&d->request);
     if (strcmp(name, d->previous) == 0)
         return 0;
@@ -385,7 +407,7 @@ void fs_readdir(fuse_req_t req, fuse_ino_t ino, size_t size, off_t offset,
     }
     d->size = size;
     d->offset = offset;
-    if (offset > 0 && d->is_loaded) {
+    if (d->is_fixed || (offset > 0 && d->is_loaded)) {
         reply_entries(d, req);
         return;
     }
@@ -394,8 +416,7 @@ void fs_readdir(fuse_req_t req, fuse_ino_t ino, size_t size, off_t offset,
     d->has_latest = false;
     request_init(&d->request, d->fs->requests, req, fs_name_timeout_ms(d->fs),
                  on_page);
-    if (add_entry(d, ".", S_IFDIR, d->inode->attr.st_ino) == 0 &&
-        add_entry(d, "..", S_IFDIR, d->fs->root.attr.st_ino) == 0)
+    if (add_dots(d) == 0)
         request_page(d, NULL);
     else
         finish_listing(d, ENOMEM);
@@ -408,9 +429,31 @@ static void free_dir(struct fs_dir *d)
     free(d);
 }
 
-void fs_opendir(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
+static int add_fixed_entries(struct fs_dir *d, json_t *entries)
+{
+    int errnum = add_dots(d);
+    const char *name;
+    json_t *image;
+
+    json_object_foreach(entries, name, image)
+    {
+        bool is_file = json_is_object(image);
+        struct hash key =
+            make_key(is_file ? api_str(image, "name") : name,
+                     api_str(image, "version"), api_str(image, "hash"));
+
+        if (errnum == 0)
+            errnum = add_entry(d, name, is_file ? S_IFREG : S_IFDIR,
+                               inode_number(key));
+    }
+    return errnum;
+}
+
+/* Without `entries`, fs_readdir() queries the node. */
+static void open_dir(fuse_req_t req, fuse_ino_t ino, json_t *entries)
 {
     struct fs_dir *d = calloc(1, sizeof *d);
+    const struct fuse_file_info fi = {.fh = (uintptr_t)d};
 
     if (d == NULL) {
         fuse_reply_err(req, ENOMEM);
@@ -420,9 +463,25 @@ void fs_opendir(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
     d->inode = fs_inode_get(req, ino);
     buf_init(&d->entries, LISTING_MAX);
     list_push_back(&d->fs->dirs, &d->node);
-    fi->fh = (uintptr_t)d;
-    if (fuse_reply_open(req, fi) != 0)
+    d->request.req = req;
+    d->is_fixed = entries != NULL;
+    if (d->is_fixed && add_fixed_entries(d, entries) != 0) {
+        fuse_reply_err(req, ENOMEM);
         free_dir(d);
+    } else if (fuse_reply_open(req, &fi) != 0) {
+        free_dir(d);
+    }
+}
+
+void fs_opendir(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
+{
+    open_dir(req, ino, NULL);
+}
+
+void fs_reply_listing(fuse_req_t req, fuse_ino_t ino, json_t *entries)
+{
+    assert(json_is_object(entries));
+    open_dir(req, ino, entries);
 }
 
 void fs_releasedir(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)

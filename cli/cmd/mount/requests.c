@@ -257,7 +257,7 @@ static void expire_request(struct fs_request *r)
 {
     struct errmsg em;
 
-    if (!r->is_interrupted && r->req != NULL) {
+    if (!r->is_interrupted && r->req != NULL && r->due_ms != REQUEST_FOREVER) {
         err_set(&em, "the node did not deliver the data in time");
         report(r, true, &em);
     }
@@ -394,6 +394,18 @@ void request_send(struct fs_request *r, uint64_t delay_ms)
     backoff_init(&r->backoff, BACKOFF_MIN_MS, BACKOFF_MAX_MS);
     r->has_renewed_login = false;
     list_push_back(&r->owner->pending, &r->node);
+}
+
+void request_sleep(struct fs_request *r)
+{
+    request_send(r, 0);
+    r->due_ms = REQUEST_FOREVER;
+}
+
+void request_wake(struct fs_request *r)
+{
+    r->deadline_ms = 0;
+    r->owner->has_changed = true;
 }
 
 void request_clear(struct fs_request *r)

@@ -87,6 +87,11 @@ void request_init(struct fs_request *r, struct requests *rs, fuse_req_t req,
 /* Queue the request. `done` never runs inside this call. */
 void request_send(struct fs_request *r, uint64_t delay_ms);
 
+/* Queue a request that sends nothing. It ends with EHOSTDOWN at its deadline or after
+ * request_wake(), or earlier with EINTR or ENOTCONN. `done` runs inside neither call. */
+void request_sleep(struct fs_request *r);
+void request_wake(struct fs_request *r);
+
 /* Returns the JSON object in the response, which the caller releases. Returns NULL if the
  * response is something else. */
 json_t *request_parse(const struct fs_request *r);

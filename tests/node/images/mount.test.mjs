@@ -3,10 +3,11 @@ import assert from 'node:assert/strict';
 import { randomBytes, randomUUID } from 'node:crypto';
 import { once } from 'node:events';
 import { constants, copyFileSync, existsSync, readFileSync, statSync, writeFileSync } from 'node:fs';
-import { lstat, open, readdir, readFile, readlink, stat } from 'node:fs/promises';
+import { lstat, open, readdir, readFile, readlink, stat, statfs } from 'node:fs/promises';
 import { createServer } from 'node:http';
 import { dirname, join } from 'node:path';
 import { test } from 'node:test';
+import { gzipSync } from 'node:zlib';
 
 import { code, firn, program } from '../lib/cli.mjs';
 import { admit, untilLinked } from '../lib/cluster.mjs';
@@ -296,7 +297,7 @@ os.preadv(fd, [mmap.mmap(-1, 4096)], 0)`, join(point.dir, 'disk/1')]);
 
 /** A server in place of a node. Reads of slow:1 get no response, and `waiting` counts them. */
 async function startFake(t) {
-  const image = (name, version = '1') => ({ name, version, hash: 'a'.repeat(64), size: 64 * MIB, channels: [] });
+  const image = (name, version = '1') => ({ name, version, hash: 'a'.repeat(64), size: 64 * MIB, format: 'raw', channels: [] });
   const server = createServer((request, response) => {
     const url = new URL(request.url, 'http://localhost');
     const [name, , route] = url.pathname.split('/').slice(4);
@@ -414,7 +415,7 @@ test('a token with the scope images:read is sufficient', { skip }, async (t) => 
   assert.equal(refused.code, code.failed);
   assert.match(refused.err, /images:read/);
 
-  await point.mount(node.url(''), ['mount'], { FIRN_TOKEN: await token('vm', 'images:read') });
+  await point.mount(node.url(''), ['mount', '--layout', 'default'], { FIRN_TOKEN: await token('vm', 'images:read') });
   assertBytes(await readFile(point.path('disk/latest')), bytes);
   assert.equal((await dataRanges(point, 'disk/1')).length, SMALL.length);
   assert.equal((await firn(['token', 'rm', 'vm'], { url: node.apiUrl })).code, 0);
@@ -434,6 +435,84 @@ test('the images of another member are read through --node', { skip }, async (t)
   assert.equal((await dataRanges(point, 'disk/1')).length, SMALL.length);
 });
 
+const PROXMOX = ['mount', '--layout', 'proxmox'];
+
+/** A listing is out of date if the node has taken more than a second. */
+const untilListed = (point, dir, expected) => until(`${dir} lists ${expected}`, async () =>
+  String(await names(point.path(dir)).catch((error) => error.code)) === String(expected));
+
+test('the layout for Proxmox VE has one file for each version that it can use', { skip }, async (t) => {
+  const node = await startNode(t);
+  const point = await MountPoint.create(t);
+  let mount = await point.mount(node.apiUrl, PROXMOX);
+  const holding = (text, at = 0) => Buffer.from(`${'\0'.repeat(at)}${text}`.padEnd(at + 4096, '\0'), 'latin1');
+  const template = gzipSync(holding('ustar', 257));
+  const disks = { 'a/1_2': 'a_1_2', 'a_1/2': 'a+5f1_2', 'a/1~rc': 'a_1+7erc', 'a/1+7erc': 'a_1+2b7erc', 'A/1.qcow2': 'A_1.qcow2' };
+  const listed = ['os_1.qcow2', 'os_2.vmdk', 'os_3.ova', ...Object.values(disks).map((name) => `${name}.raw`)].sort();
+
+  await t.test('names and extensions', async () => {
+    for (const image of Object.keys(disks)) await put(node, image, image);
+    for (const [version, format] of [[1, 'qcow2'], [2, 'vmdk'], [4, 'vhdx']]) {
+      const file = join(tempDir(t), 'disk');
+      await succeed(point, 'qemu-img', 'create', '-f', format, file, '1M');
+      await put(node, `os/${version}`, readFileSync(file));
+    }
+    for (const [image, bytes] of Object.entries({
+      'os/3': holding(`${'vm.ovf'.padEnd(257, '\0')}ustar`), 'os/5': holding('PK\x03\x04'), 'cd/1': holding('\x01CD001\x01', 32768),
+      'ct/1': holding('ustar', 257), 'ct/2': template, 'ct/3': holding('\xfd7zXZ'), 'ct/4': holding('\x28\xb5\x2f\xfd'),
+      'ct/5': holding('BZh91AY&SY'), [`x${'~'.repeat(99)}/1`]: 'too long',
+    })) await put(node, image, bytes);
+    await images(node, ['promote', 'os:1', 'stable']);
+
+    assert.deepEqual([await names(point.path()), await names(point.path('template'))], [['import', 'template'], ['cache', 'iso']]);
+    await untilListed(point, 'template/cache', ['ct_1.tar', 'ct_2.tar.gz', 'ct_3.tar.xz', 'ct_4.tar.zst', 'ct_5.tar.bz2']);
+    await untilListed(point, 'template/iso', ['cd_1.iso']);
+    await untilListed(point, 'import', listed);
+    for (const [image, name] of Object.entries(disks)) assert.equal(await readFile(point.path(`import/${name}.raw`), 'utf8'), image);
+    assertBytes(await readFile(point.path('template/cache/ct_2.tar.gz')), template);
+    for (const name of ['os', 'import/os_1.raw', 'import/os_stable.qcow2', 'import/os_latest.qcow2', 'import/cd_1.iso']) {
+      await assert.rejects(stat(point.path(name)), { code: 'ENOENT' });
+    }
+  });
+
+  await t.test('a file follows its version', async () => {
+    await node.api('DELETE', '/images/cd/1');
+    await untilListed(point, 'template/iso', []);
+    await put(node, 'cd/1', holding('\x01CD001\x01', 32768).fill(1, 0, 1));
+    await untilListed(point, 'template/iso', ['cd_1.iso']);
+    assert.equal((await readFile(point.path('template/iso/cd_1.iso')))[0], 1);
+  });
+
+  const assertActive = async () => {
+    assert.ok((await statfs(point.path())).blocks > 0);
+    assert.ok((await stat(point.path('template/cache'))).isDirectory());
+  };
+  await t.test('the files stay listed while the node hangs or is stopped', async () => {
+    for (const fail of [() => node.freeze(true), () => node.kill9()]) {
+      await fail();
+      await assertActive();
+      assert.deepEqual(await names(point.path('import')), listed);
+      assert.equal((await stat(point.path('template/cache/ct_2.tar.gz'))).size, template.length);
+    }
+  });
+
+  await t.test('the storage is active before the node starts', async () => {
+    mount.kill();
+    assert.equal((await ended(mount)).code, code.ok, mount.err);
+    mount = await point.mount(node.apiUrl, PROXMOX);
+    await assertActive();
+    await assert.rejects(readdir(point.path('import')), { code: 'EHOSTDOWN' });
+    await node.restart();
+    await untilListed(point, 'import', listed);
+  });
+});
+
+test('the layout for Proxmox VE lists all pages', { skip }, async (t) => {
+  const point = await MountPoint.create(t);
+  await point.mount((await startFake(t)).url, PROXMOX);
+  await untilListed(point, 'import', Array.from({ length: 3000 }, (_, i) => `image-${i % 3}-${Math.floor(i / 3)}_1.raw`).sort());
+});
+
 test('errors name the cause and the remedy', { skip }, async (t) => {
   const fake = await startFake(t);
   const point = await MountPoint.create(t);
@@ -446,6 +525,7 @@ test('errors name the cause and the remedy', { skip }, async (t) => {
     [[program, 'mount', `${point.dir}/missing`], code.failed, /does not exist. Create it first/],
     [[program, 'mount', `${point.dir}.txt`], code.failed, /Not a directory/],
     [[program, 'mount', '--group', 'no-such', point.dir], code.usage, /There is no group "no-such"/],
+    [[program, 'mount', '--layout', 'pve', point.dir], code.usage, /no layout "pve". Use default or proxmox/],
     [[...withoutDevice, 'mount', point.dir], code.failed, /\/dev\/fuse is missing.\s+Run `modprobe fuse`/],
     [[...asNobody, 'mount', point.dir], code.failed, /Run the command as root/],
   ]) {
