@@ -85,7 +85,7 @@ static off_t find_origin(const struct download *d)
 {
     struct stat st;
 
-    if (d->is_new_file)
+    if (d->is_new_file || d->write_at != NULL)
         return 0;
     return fstat(d->fd, &st) == 0 && S_ISREG(st.st_mode) &&
                    (fcntl(d->fd, F_GETFL) & O_APPEND) == 0 &&
@@ -100,7 +100,9 @@ static enum err write_data(struct download_attempt *r,
     size_t len = (size_t)rec->len;
     enum err e;
 
-    if (r->d->is_new_file)
+    if (r->d->write_at != NULL)
+        e = r->d->write_at(r->d->arg, rec->bytes, len, rec->offset);
+    else if (r->d->is_new_file)
         e = bulk_write(&r->bulk, rec->bytes, len, rec->offset);
     else if (r->origin >= 0)
         e = holes_write_at(r->d->fd, rec->bytes, len,
@@ -113,8 +115,9 @@ static enum err write_data(struct download_attempt *r,
 /* Give a regular file its length, which includes a final hole. */
 static enum err set_length(struct download_attempt *r, uint64_t len)
 {
-    if (r->origin >= 0 && (ftruncate(r->d->fd, r->origin + (off_t)len) != 0 ||
-                           lseek(r->d->fd, 0, SEEK_END) < 0))
+    if (r->origin >= 0 && r->d->write_at == NULL &&
+        (ftruncate(r->d->fd, r->origin + (off_t)len) != 0 ||
+         lseek(r->d->fd, 0, SEEK_END) < 0))
         return fail_output(r);
     return ERR_OK;
 }
@@ -310,7 +313,7 @@ void blob_origin_path(struct path *p, const struct blob_origin *origin,
     path_query(p, "revision", origin != NULL ? origin->revision : NULL);
 }
 
-/* A pipe or a device gets the plain bytes. While it consumed the zeros of a large hole, the
+/* A pipe or a device in `fd` gets the plain bytes. While it consumed the zeros of a large hole, the
  * connection would stand still until the node or a proxy closed it. */
 static const char *choose_type(const struct download_attempt *r)
 {

@@ -37,6 +37,10 @@ struct download {
     bool is_new_file;
     /* The caller will flush only this file, so the node should write its own copy later. */
     bool is_urgent;
+    /* If not NULL, this receives the bytes instead of `fd`, in order. Zeros may be left out, and the
+     * download may start again at offset 0. Errors are reported as in base/io.h. */
+    enum err (*write_at)(void *arg, const void *bytes, size_t len,
+                         uint64_t offset);
 
     bool fetches; /* the node is to fetch missing parts from its peers */
     /* If not NULL, another request has started a transfer of the blob, and this flag is true

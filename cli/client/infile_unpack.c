@@ -221,6 +221,28 @@ static enum err convert_file(struct local_unpack *u, char name[static PATH_MAX])
     return e == ERR_INVALID ? ERR_PARSE : e; /* the command line is valid */
 }
 
+enum err infile_open_temp(struct infile *f, struct errmsg *em)
+{
+    struct local_unpack u = {f, -1, em};
+    enum err e = open_temp(&u);
+
+    *f = (struct infile){.name = "", .fd = u.out, .em = em};
+    return e;
+}
+
+enum err infile_convert(struct infile *f, struct errmsg *em)
+{
+    struct local_unpack u = {f, -1, em};
+    const char *name = f->name;
+    char new_name[PATH_MAX];
+    enum err e = convert_file(&u, new_name);
+
+    f->name = name;
+    if (u.out >= 0)
+        close(u.out);
+    return e;
+}
+
 enum err infile_unpack(const struct cli *c, const struct opts *o, bool is_image,
                        struct infile *f, char name[static PATH_MAX],
                        struct errmsg *em)

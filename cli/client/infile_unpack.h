@@ -22,6 +22,13 @@ bool infile_unpack_is_wanted(const struct opts *o);
 ERR_RESULT enum err infile_make_regular(const struct cli *c, struct infile *f,
                                         struct errmsg *em);
 
+/* Open an empty temporary file, which the caller fills. The caller closes `f`, also after an error.
+ * ERR_NO_SPACE, ERR_IO */
+ERR_RESULT enum err infile_open_temp(struct infile *f, struct errmsg *em);
+
+/* Convert a regular file as --convert does. Errors are those of infile_unpack(). */
+ERR_RESULT enum err infile_convert(struct infile *f, struct errmsg *em);
+
 /* Apply the options to a file that was just opened. If they change its content, `f` reads the
  * result afterwards, and its name is `name`: "disk.qcow2.xz" becomes "disk.qcow2", or
  * "disk.raw" after a conversion. The disk of an archive is extracted for an image, and with

@@ -16,6 +16,7 @@
 #include "base/clock.h"
 #include "base/holes.h"
 #include "base/io.h"
+#include "cli/client/device.h"
 #include "cli/util/output.h"
 
 /* ---- the target ---- */
@@ -276,6 +277,15 @@ static enum err open_direct(struct outfile *f, const char *path,
     return f->fd < 0 ? fail_output(em, "write", path) : ERR_OK;
 }
 
+/* The name is that of a mistyped or inactive volume. */
+static enum err refuse_in_dev(const char *path, struct errmsg *em)
+{
+    err_set(em,
+            "there is no device %s, and firn writes no regular file in /dev",
+            path);
+    return ERR_IO;
+}
+
 enum err outfile_open(struct outfile *f, const char *path, struct errmsg *em)
 {
     struct stat st;
@@ -294,11 +304,15 @@ enum err outfile_open(struct outfile *f, const char *path, struct errmsg *em)
                 path);
         return ERR_IO;
     }
+    if (exists && S_ISBLK(st.st_mode))
+        return device_claim(path, &f->fd, em);
     if (exists && !S_ISREG(st.st_mode))
         return open_direct(f, path, em);
     f->name = find_target(path);
     if (f->name == NULL)
         e = ERR_NOMEM;
+    else if (device_is_in_dev(f->name))
+        e = refuse_in_dev(path, em);
     else
         e = exists ? open_over(f, &st, em) : open_new(f, em);
     if (e != ERR_OK)
@@ -427,14 +441,26 @@ static enum err put_in_place(struct outfile *f, struct errmsg *em)
     return copy_into_old(f, em);
 }
 
+/* close() does not report the write errors of a block device. */
+static enum err close_direct(int fd, struct errmsg *em)
+{
+    enum err e = ERR_OK;
+
+    if (device_size(fd) != UINT64_MAX && fsync(fd) != 0)
+        e = fail_output(em, "write", "the output");
+    if (close(fd) != 0 && e == ERR_OK)
+        e = fail_output(em, "write", "the output");
+    return e;
+}
+
 enum err outfile_commit(struct outfile *f, struct errmsg *em)
 {
     enum err e = ERR_OK;
 
     if (f->name != NULL)
         e = put_in_place(f, em);
-    else if (f->fd != STDOUT_FILENO && close(f->fd) != 0)
-        e = fail_output(em, "write", "the output");
+    else if (f->fd != STDOUT_FILENO)
+        e = close_direct(f->fd, em);
     if (f->name == NULL)
         f->fd = -1;
     outfile_abort(f);

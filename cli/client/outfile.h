@@ -23,7 +23,8 @@
  * overwritten in place once the download is complete. Its space is reserved
  * first, so that a full disk leaves it unchanged.
  *
- * Devices, pipes and the file behind standard output are written directly. */
+ * Devices, pipes and the file behind standard output are written directly. A block device
+ * must not be in use (device_claim()), and is flushed. No regular file is written in /dev. */
 struct outfile {
     int fd;
     char *name; /* NULL: standard output or written directly */

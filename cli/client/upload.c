@@ -10,6 +10,7 @@
 
 #include "base/fd_pass.h"
 #include "base/holes.h"
+#include "cli/client/device.h"
 #include "cli/client/local.h"
 #include "cli/client/tus.h"
 #include "formats/sparse_stream.h"
@@ -24,7 +25,7 @@
 
 struct blob_upload {
     struct infile *f;
-    bool is_regular;    /* a regular file that is sent from its first byte */
+    bool is_regular; /* seekable, of known size, and sent from its first byte */
     uint64_t allocated; /* the space that the node is to reserve */
     double
         data_share; /* of the bytes outside holes, those that are not zeros */
@@ -249,8 +250,10 @@ enum err upload_blob(struct cli *c, struct infile *f, const char *path,
                             .channel = -1};
     struct errmsg ignored = {0};
     json_t *options = NULL;
-    bool is_resumable =
-        u.is_regular && f->size >= RESUMABLE_MIN && path != NULL;
+    /* The timestamps of a device do not change with its content, so a resumed upload could mix
+     * two contents. */
+    bool is_resumable = u.is_regular && f->size >= RESUMABLE_MIN &&
+                        path != NULL && device_size(f->fd) == UINT64_MAX;
     struct addr here;
     enum err e = ERR_AGAIN;
 

@@ -21,6 +21,7 @@
 
 #include "base/clock.h"
 #include "base/text.h"
+#include "cli/client/device.h"
 #include "cli/client/download.h"
 #include "cli/client/outfile.h"
 #include "cli/client/pool.h"
@@ -28,6 +29,7 @@
 #include "cli/client/space.h"
 #include "cli/client/summary.h"
 #include "cli/cmd/cmd.h"
+#include "cli/cmd/get_device.h"
 #include "cli/cmd/get_files.h"
 #include "cli/cmd/images/images.h"
 #include "cli/util/human.h"
@@ -251,9 +253,13 @@ static enum err on_output_begin(void *arg, uint64_t size, uint64_t allocated,
 {
     struct blob_output *out = arg;
     struct space_need need = space_of_blob(allocated, out->held);
+    enum err e =
+        outfile_is_stdout(&out->file)
+            ? ERR_OK
+            : device_check_size(out->file.fd, out->space.target, size, em);
 
     out->size = size;
-    return space_check(&out->space, &need, em);
+    return e == ERR_OK ? space_check(&out->space, &need, em) : e;
 }
 
 static void on_output_progress(void *arg, uint64_t zeros)
@@ -463,6 +469,11 @@ static const char *name_on_node(const struct get_source *src,
     return out;
 }
 
+static bool is_image_to_device(const struct get_source *src, const char *to)
+{
+    return src->is_image && to != NULL && device_is_block(to);
+}
+
 enum err get_single(struct cli *c, const struct opts *o,
                     const struct get_source *src, const struct get_file *file,
                     const char *to, struct errmsg *em)
@@ -482,6 +493,10 @@ enum err get_single(struct cli *c, const struct opts *o,
     json_t *transfer = NULL;
     enum err e = ERR_OK;
 
+    if (is_image_to_device(src, to)) {
+        e = get_device(c, o, src, file, to, em);
+        return e == ERR_OK ? get_print_file(c, src->hash) : e;
+    }
     space_open(&space, c, to);
     need.unstarted = need.missing;
     if (file->entry->size == TREE_SIZE_UNKNOWN && f.base == NULL)
@@ -929,8 +944,10 @@ static enum err find_base(struct cli *c, const char *word,
 static bool wants_files(const struct cli *c, const struct opts *o,
                         const struct get_source *src)
 {
-    if (opts_has(o, "keep") || opts_has(o, "detach"))
+    if (opts_has(o, "detach"))
         return false;
+    if (opts_has(o, "keep"))
+        return is_image_to_device(src, opts_value(o, "output"));
     if (opts_has(o, "output"))
         return src->is_image ||
                (src->has_label && get_is_folder(opts_value(o, "output"))) ||

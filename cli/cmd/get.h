@@ -27,6 +27,8 @@ struct get_source {
     char name[256];  /* of a single file, "" if none is known */
     json_t *peers;   /* peers that have the content, or NULL */
     char base[HASH_TEXT_SIZE]; /* hash of --base, or "" */
+    uint64_t disk_bytes;       /* of an image: the virtual size */
+    bool needs_conversion;     /* of an image: the file differs from its disk */
 };
 
 /* Resolve a hash, a tag, a file name or an image as `firn get` does, which includes other nodes. */

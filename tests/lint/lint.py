@@ -108,7 +108,7 @@ SYSTEM = re.compile(
     r"(sys|net|netinet|arpa|linux|asm)/[a-z0-9_]+\.h$|"
     r"[a-z0-9]*intrin\.h$|arm_neon\.h$|cpuid\.h$|"
     r"(assert|ctype|dirent|endian|errno|fcntl|fenv|float|fnmatch|ftw|getopt|"
-    r"grp|iconv|ifaddrs|inttypes|iso646|libgen|limits|locale|malloc|math|"
+    r"glob|grp|iconv|ifaddrs|inttypes|iso646|libgen|limits|locale|malloc|math|"
     r"mntent|netdb|poll|"
     r"pthread|pwd|sched|semaphore|setjmp|signal|spawn|stdalign|stdarg|"
     r"stdatomic|stdbool|stddef|stdint|stdio|stdlib|stdnoreturn|string|strings|"

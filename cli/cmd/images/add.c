@@ -15,6 +15,7 @@
 #include <unistd.h>
 
 #include "base/text.h"
+#include "cli/client/device.h"
 #include "cli/client/download.h"
 #include "cli/client/infile.h"
 #include "cli/client/infile_unpack.h"
@@ -250,6 +251,25 @@ static const char *format_from_name(const char *file)
     return NULL;
 }
 
+/* With a known size, a device is read in place. Otherwise it is treated as a pipe, which is copied
+ * to a temporary file for unpacking and signing. */
+static void prepare_device(const struct cli *c, const struct add_request *w,
+                           struct infile *f)
+{
+    char why[DEVICE_TEXT_SIZE];
+    bool may_change = device_may_change(f->fd, w->file, why);
+    uint64_t size = device_size(f->fd);
+
+    if (may_change)
+        cli_note(c,
+                 "Warning: %s is %s. If it changes while it is read, the image "
+                 "is inconsistent; add a snapshot instead.",
+                 w->file, why);
+    if (size != UINT64_MAX && !w->is_unpacked &&
+        !(may_change && w->signer != NULL))
+        f->size = size;
+}
+
 static enum err send_file(struct cli *c, const struct opts *o,
                           const struct add_request *w, json_t **out,
                           struct errmsg *em)
@@ -262,6 +282,8 @@ static enum err send_file(struct cli *c, const struct opts *o,
     struct path p;
     enum err e = infile_open(&f, w->file, em);
 
+    if (e == ERR_OK && device_is_block(w->file))
+        prepare_device(c, w, &f);
     if (e == ERR_OK)
         e = infile_unpack(c, o, true, &f, new_name, em);
     if (e == ERR_OK && w->signer != NULL)

@@ -41,7 +41,8 @@ static const struct opt ls_options[] = {
 static const struct opt get_options[] = {
     {"output", 'o', "FILE", OPT_FILES,
      "write to FILE; \"-\" is standard output"},
-    {"force", 'f', NULL, OPT_NOTHING, "replace a file that differs"},
+    {"force", 'f', NULL, OPT_NOTHING,
+     "replace a file that differs, or a device's data"},
     {"keep", 'k', NULL, OPT_NOTHING,
      "download to the node without writing a file"},
     {"detach", 'd', NULL, OPT_NOTHING,
@@ -133,7 +134,9 @@ static const struct cmd images_subcommands[] = {
      .help =
          "Add FILE as a version of an image. FILE is a local file, \"-\" for\n"
          "standard input, or a tag, file name or hash that the node knows. A\n"
-         "file that is on another node is fetched first.\n"
+         "file that is on another node is fetched first. A local file may be "
+         "a\n"
+         "block device, such as the snapshot of a volume.\n"
          "\n"
          "If FILE is an http or https URL, the node downloads and unpacks it,\n"
          "once for the cluster, and continues if firn is interrupted. SUM is\n"
@@ -188,12 +191,19 @@ static const struct cmd images_subcommands[] = {
      .exec = cmd_images_show},
     {.name = "images get",
      .synopsis = "NAME[:VERSION]",
-     .summary = "write an image to a file",
+     .summary = "write an image to a file or a block device",
      .help =
          "Write the image to a file such as debian-12.4.qcow2. The default\n"
          "VERSION is the latest. Missing parts are fetched from other nodes;\n"
          "if the node has another version, it fetches only the changes.\n"
-         "`firn get NAME:VERSION` is equivalent to this command.",
+         "`firn get NAME:VERSION` is equivalent to this command.\n"
+         "\n"
+         "If FILE is a block device, it receives the raw disk; qcow2, VMDK "
+         "and\n"
+         "VHDX are converted with qemu-img. The device must be large enough "
+         "and\n"
+         "not in use. If it has a file system, a partition table or another\n"
+         "signature, --force is required.",
      .options = get_options,
      .min_args = 1,
      .max_args = 2,

@@ -65,6 +65,9 @@ static void read_source(const json_t *image, struct get_source *out)
     snprintf(out->name, sizeof out->name, "%.100s-%.100s.%.10s",
              api_str(image, "name"), api_str(image, "version"),
              strcmp(format, "raw") == 0 ? "img" : format);
+    out->disk_bytes = api_u64(image, "virtual_size", api_u64(image, "size", 0));
+    out->needs_conversion =
+        strcmp(format, "raw") != 0 && strcmp(format, "iso") != 0;
     out->is_named = out->is_image = true;
 }
 
