@@ -2105,7 +2105,7 @@ paths:
 
         * the file (`curl -T disk.qcow2 .../images/debian/12.4`); the metadata is in the query
         * `{"hash"}` and the metadata, for a blob that is complete on this node. This also needs
-          `blobs:read`, or `images:read` if the blob is already an image
+          `blobs:read`, or `images:read` if the blob is already an image, unless `deriveImage` made it
         * `{"version"}`: points the channel to that version
 
         The content of a version never changes: different content is rejected with `409`
@@ -2380,6 +2380,55 @@ paths:
               example: {zeros: [{begin: 16384, end: 1048576}], end: 1073741824}
         "400": {$ref: "#/components/responses/Problem"}
         "404": {$ref: "#/components/responses/Problem"}
+        default: {$ref: "#/components/responses/Problem"}
+  /api/v1/images/{name}/{version}/patch:
+    parameters:
+      - {$ref: "#/components/parameters/ImageName"}
+      - {$ref: "#/components/parameters/ImageVersion"}
+    post:
+      operationId: deriveImage
+      security: [{token: ["images:write"]}]
+      tags: [images]
+      summary: Make the content of a new version from its parent and a patch
+      description: |
+        Stores a blob as a cached file, and publishes nothing. To add the version, send the hash
+        and `parent` to `putImage`, which then needs no `blobs:read`. The node remembers its latest
+        64 results for that purpose, until it restarts.
+
+        The caller also needs `images:read` for the parent. If the parent is incomplete or damaged
+        on this node, the status is `409` (`blob_partial`). Read the parent's disk, which fetches
+        the missing parts, and repeat the request.
+      parameters:
+        - name: parent
+          in: query
+          required: true
+          description: "`NAME:VERSION` of the image that the patch applies to."
+          schema: {type: string}
+          example: "debian:12.4"
+        - name: parent_hash
+          in: query
+          required: true
+          description: The content of the parent, as for its disk.
+          schema: {$ref: "#/components/schemas/Hash"}
+        - {$ref: "#/components/parameters/ContentDigest"}
+      requestBody:
+        required: true
+        description: |
+          A sparse upload as for `addBlob`, with `Content-Encoding: firn-sparse`. The media type
+          must have the parameter `size`, and the records must cover exactly that many bytes. A `C`
+          record stands for the bytes at the same offset in the parent's file, and must end within
+          that file.
+        content:
+          application/vnd.firn.sparse: {schema: {type: string, format: binary}}
+      responses:
+        "200": {$ref: "#/components/responses/Added"}
+        "201": {$ref: "#/components/responses/Added"}
+        "400": {$ref: "#/components/responses/Problem"}
+        "404": {$ref: "#/components/responses/Problem"}
+        "409": {$ref: "#/components/responses/Problem"}
+        "413": {$ref: "#/components/responses/Problem"}
+        "415": {$ref: "#/components/responses/Problem"}
+        "507": {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
   /api/v1/images/{name}/{version}/statement:
     parameters:
@@ -8480,6 +8529,7 @@ components:
           type: [object, "null"]
           maxProperties: 32
           additionalProperties: {type: [string, "null"], maxLength: 255}
+        parent: {$ref: "#/components/schemas/ImageParent"}
     ImagePut:
       type: object
       description: |
@@ -8500,6 +8550,17 @@ components:
           type: [object, "null"]
           maxProperties: 32
           additionalProperties: {type: [string, "null"], maxLength: 255}
+        parent: {$ref: "#/components/schemas/ImageParent"}
+    ImageParent:
+      type: [object, "null"]
+      description: >-
+        The version from which this one was derived; absent if there is none. Nodes prefer it as the
+        base of a download. It is not signed, and may have been deleted. In a request, `null` removes it.
+      required: [name, version, hash]
+      properties:
+        name: {$ref: "#/components/schemas/ImageWord"}
+        version: {$ref: "#/components/schemas/ImageWord"}
+        hash: {$ref: "#/components/schemas/Hash"}
     Image:
       type: object
       required: [name, version, hash, size, format, virtual_size, added, node, conflict, channels, state]
@@ -8530,6 +8591,7 @@ components:
         arch: {type: string}
         description: {type: string}
         labels: {type: object, additionalProperties: {type: string}}
+        parent: {$ref: "#/components/schemas/ImageParent"}
         added: {type: string, format: date-time, readOnly: true}
         node: {type: string, description: Id of the node that added it., readOnly: true}
         signatures:

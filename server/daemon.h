@@ -23,6 +23,7 @@
 #include "transfers/transfer.h"
 
 #define DAEMON_BOOT_SIZE 7
+#define DERIVED_MAX 64
 
 struct daemon {
     /* Set by daemon_new(). */
@@ -43,9 +44,11 @@ struct daemon {
     struct directory *directory;
     struct collection_cache *collections;
     struct resumables *uploads;
-    struct list downloads;   /* see api/redirect.h */
-    atomic_uint tar_uploads; /* running */
-    struct list long_polls;  /* struct long_poll */
+    struct list downloads;            /* see api/redirect.h */
+    atomic_uint tar_uploads;          /* running */
+    struct list long_polls;           /* struct long_poll */
+    struct hash derived[DERIVED_MAX]; /* see image_was_derived() */
+    size_t derived_count;
     struct timer *tick;
     unsigned ticks;
     atomic_ullong last_tick_ms; /* monotonic clock */

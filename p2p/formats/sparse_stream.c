@@ -99,6 +99,11 @@ static enum err finish_head(struct sparse_parser *p, sparse_record_fn *fn,
     return ERR_OK;
 }
 
+uint64_t sparse_wanted(const struct sparse_parser *p)
+{
+    return p->left > 0 ? p->left : head_size(p) - p->head_len;
+}
+
 enum err sparse_parse(struct sparse_parser *p, const void *bytes, size_t len,
                       sparse_record_fn *fn, void *arg)
 {
@@ -106,7 +111,7 @@ enum err sparse_parse(struct sparse_parser *p, const void *bytes, size_t len,
     enum err e = ERR_OK;
 
     while (len > 0 && e == ERR_OK) {
-        uint64_t wanted = p->left > 0 ? p->left : head_size(p) - p->head_len;
+        uint64_t wanted = sparse_wanted(p);
         size_t n = wanted < len ? (size_t)wanted : len;
 
         if (p->left > 0) {

@@ -28,14 +28,14 @@ enum sparse_kind {
     SPARSE_DATA = 'D',
     SPARSE_ZERO = 'Z', /* with length 0, it only keeps the connection alive */
 
-    /* The other kinds appear only in responses. */
+    /* The other kinds appear only in responses, and COPY also in patches. */
 
     /* `offset` is the size of the file, and `len` estimates its allocated bytes. */
     SPARSE_BEGIN = 'B',
     /* `offset` is the inode of the node's file. The payload is its device as a
      * little-endian 64-bit number, followed by the path of the node's Unix socket. */
     SPARSE_SOURCE = 'S',
-    /* The bytes are at the same offset in that file. */
+    /* The bytes are at the same offset in that file, or in the base of a patch. */
     SPARSE_COPY = 'C',
 };
 
@@ -70,6 +70,10 @@ typedef enum err sparse_record_fn(const struct sparse_record *r, void *arg);
  *   ERR_PROTO  an unknown kind, or a range that ends beyond INT64_MAX */
 ERR_RESULT enum err sparse_parse(struct sparse_parser *p, const void *bytes,
                                  size_t len, sparse_record_fn *fn, void *arg);
+
+/* Returns the bytes that remain of the current header or payload; at least 1. Parsing at most
+ * this many delivers at most one record. */
+uint64_t sparse_wanted(const struct sparse_parser *p);
 
 /* Returns whether the body may end here. */
 bool sparse_is_between_records(const struct sparse_parser *p);

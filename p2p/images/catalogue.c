@@ -822,7 +822,8 @@ const struct image *catalogue_find(struct catalogue *c, const char *name,
     return channel != NULL ? resolve_channel(c, channel) : NULL;
 }
 
-#define BASE_CANDIDATES 8
+#define BASE_ANCESTORS 4
+#define BASE_CANDIDATES (BASE_ANCESTORS + 8)
 
 struct base_search {
     /* The content, followed by the candidates. */
@@ -842,6 +843,21 @@ static bool add_candidate(struct base_search *s, const struct image *near,
     if (!hash_equal(&other->hash, &s->hashes[0]))
         s->hashes[s->len++] = other->hash;
     return true;
+}
+
+/* The limit also ends a cycle, which a client can create. */
+static void add_ancestors(struct base_search *s, const struct catalogue *c,
+                          const struct image *im)
+{
+    for (int i = 0; i < BASE_ANCESTORS && im != NULL; i++) {
+        const struct image_parent *p = &im->parent;
+
+        if (p->name[0] == '\0')
+            return;
+        if (!hash_equal(&p->hash, &s->hashes[0]))
+            s->hashes[s->len++] = p->hash;
+        im = catalogue_entry(c, p->name, p->version, &p->hash);
+    }
 }
 
 static void choose_base(enum err e, void *arg)
@@ -876,6 +892,7 @@ void catalogue_find_base(struct catalogue *c, struct store *store,
     if (near != NULL) {
         size_t after = catalogue_after(c, near->name, near->version), i = after;
 
+        add_ancestors(s, c, near);
         while (i > 0 && add_candidate(s, near, &c->images.at[i - 1]->image))
             i--;
         i = after;

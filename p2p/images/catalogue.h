@@ -41,6 +41,7 @@
 #include "images/image_format.h"
 #include "images/image_name.h"
 #include "images/image_news.h"
+#include "images/image_parent.h"
 #include "trust/counters.h"
 #include "trust/publishers.h"
 
@@ -72,6 +73,7 @@ struct image {
     char os[IMAGE_WORD_SIZE], arch[IMAGE_WORD_SIZE]; /* "" if unknown */
     const char *description;                         /* "" if there is none */
     const char *labels; /* one "KEY=VALUE\n" line per label */
+    struct image_parent parent;
     /* Another entry has the same version but different content. */
     bool is_conflict;
     /* A JSON object with all metadata, including the fields above except is_conflict. */
@@ -189,9 +191,9 @@ typedef void catalogue_base_fn(enum err e, const struct hash *base,
 
 /* Choose the base for a transfer of `content` among the versions around `near`, which may be NULL:
  * the first complete one, or else the first that is partly local, as after the reads of a VM. The
- * search goes from `near` to older versions and then to newer ones, because a version often shares
- * most of its bytes with its predecessors. `done` may run inside the call. The errors are ERR_NOMEM
- * and those of store_look_up(). */
+ * search begins with the ancestors of `near`, whatever their names. It continues with older versions
+ * and then newer ones, because a version often shares most of its bytes with its predecessors.
+ * `done` may run inside the call. The errors are ERR_NOMEM and those of store_look_up(). */
 void catalogue_find_base(struct catalogue *c, struct store *store,
                          const struct hash *content, const struct image *near,
                          catalogue_base_fn *done, void *arg);

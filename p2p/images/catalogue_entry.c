@@ -219,6 +219,9 @@ static bool copy_strings(struct catalogue_record *r, json_t *metadata)
     const char *text =
         json_string_value(json_object_get(metadata, "description"));
 
+    if (!image_parent_parse(json_object_get(metadata, "parent"),
+                            &r->image.parent))
+        (void)json_object_del(metadata, "parent");
     free(r->json);
     free(r->description);
     free(r->labels);

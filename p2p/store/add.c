@@ -20,6 +20,7 @@
 #include "store/cache.h"
 #include "store/doc_refs.h"
 #include "store/list.h"
+#include "store/sparse/add_copy.h"
 #include "store/sparse/values.h"
 #include "store/staging.h"
 #include "store/store_int.h"
@@ -75,6 +76,7 @@ struct store_add {
     uint64_t cloned_to; /* the file has the bytes before this offset already */
     uint64_t data_end;  /* of the last run that was not all zeros */
     bool cannot_clone;
+    bool has_copies; /* some groups were not hashed; see sparse/add_copy.h */
     struct values values;          /* its size is the offset of `buf` */
     int data_fd, tree_fd;          /* of the files in blobs/tmp/; -1 */
     char data_name[ADD_NAME_SIZE]; /* "": none there, or no longer */
@@ -550,6 +552,43 @@ enum err store_add_read(struct store_add *a, int fd, uint64_t offset,
     return a->failed;
 }
 
+static enum err take_groups(struct store_add *a, int fd,
+                            const struct hash *values, size_t n)
+{
+    uint64_t begin = a->values.size + a->len, end = begin + n * TREE_GROUP;
+    uint64_t data = holes_data_bytes(fd, begin, end);
+    enum err e = a->len > 0 ? write_buffer(a) : open_data(a);
+
+    if (e == ERR_OK)
+        e = finish_behind(a);
+    if (e == ERR_OK)
+        e = check_room(a, (size_t)data);
+    if (e != ERR_OK)
+        return e;
+    /* See file_write_run() for the gap and the write-back. */
+    if (a->data_end < begin)
+        (void)holes_punch(a->data_fd, a->data_end, begin);
+    e = blob_copy_range(fd, a->data_fd, begin, end);
+    store_note_write(a->store, e, false);
+    if (e != ERR_OK)
+        return e;
+    if (a->written % WRITE_BACK + data >= WRITE_BACK)
+        (void)sync_file_range(a->data_fd, 0, 0, SYNC_FILE_RANGE_WRITE);
+    count_written(a, data);
+    a->data_end = end;
+    a->has_copies = true;
+    return values_reuse(&a->values, values, n);
+}
+
+enum err add_known_groups(struct store_add *a, int fd,
+                          const struct hash *values, size_t n)
+{
+    assert(a->size > 0 && a->size % TREE_GROUP == 0 && a->staged == NULL);
+    if (grow_size(a, n * TREE_GROUP, STORE_SPARSE_MAX) == ERR_OK)
+        a->failed = take_groups(a, fd, values, n);
+    return a->failed;
+}
+
 /* ---- staged adds ------------------------------------------------------------*/
 
 static enum err read_back(const struct store_add *a, uint8_t *out, size_t len,
@@ -907,6 +946,8 @@ static enum err publish_files(struct job *j)
         e = blob_open_added(j->store, &a->added.hash, a->size, a->row.added_ms,
                             &a->blob);
     if (e == ERR_OK) {
+        if (a->has_copies) /* no other thread has the handle yet */
+            ranges_clear(&a->blob->checked);
         blob_note_zeros(a->blob, &a->values.zeros);
         a->added.allocated = blob_allocated_bytes(a->blob);
     }
@@ -982,6 +1023,21 @@ static void files_published(struct job *j)
 
 /* ---- a partial blob, or one that is not flushed -----------------------------*/
 
+/* The groups of a partial blob count as checked once they are held. */
+static enum err verify_copies(struct store_add *a)
+{
+    uint64_t groups = tree_groups(a->size);
+    struct ranges valid;
+    enum err e;
+
+    ranges_init(&valid);
+    e = blob_scan(a->blob, 0, groups, &valid);
+    if (e == ERR_OK && !ranges_has_all(&valid, 0, groups))
+        e = ERR_CORRUPT;
+    ranges_clear(&valid);
+    return e;
+}
+
 static enum err fill_blob(struct job *j)
 {
     struct store_add *a = to_add(j);
@@ -991,6 +1047,8 @@ static enum err fill_blob(struct job *j)
         e = build_tree(a);
     if (e == ERR_OK)
         e = fill_files(a->blob, a->size, a->data_fd, a->tree_fd);
+    if (e == ERR_OK && a->has_copies)
+        e = verify_copies(a);
     if (e == ERR_OK) {
         blob_note_zeros(a->blob, &a->values.zeros);
         a->added.allocated -= measure_holes(blob_fd(a->blob), a->size, a->size);

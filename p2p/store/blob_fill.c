@@ -457,8 +457,7 @@ static enum err copy_data(int from, int to, uint64_t begin, uint64_t end)
     return ERR_OK;
 }
 
-/* Holes stay holes. */
-static enum err copy_range(int from, int to, uint64_t begin, uint64_t end)
+enum err blob_copy_range(int from, int to, uint64_t begin, uint64_t end)
 {
     struct range data;
     enum err e = ERR_OK;
@@ -505,7 +504,7 @@ static enum err copy_run(struct blob *b, const struct blob *from, uint64_t *at,
     if (is_zero)
         e = holes_clear(b->data_fd, begin, to);
     else if (from->packed == NULL)
-        e = copy_range(from->read_fd, b->data_fd, begin, to);
+        e = blob_copy_range(from->read_fd, b->data_fd, begin, to);
     else if (to <= from->size)
         e = io_write_at(b->data_fd, from->packed + begin, to - begin, begin);
     else
@@ -581,8 +580,8 @@ static enum err copy_gaps(struct blob *b, const struct ranges *gaps,
     for (size_t i = 0; i < gaps->len && e == ERR_OK; i++) {
         uint64_t end = gaps->at[i].end * TREE_GROUP;
 
-        e = copy_range(data_fd, b->data_fd, gaps->at[i].begin * TREE_GROUP,
-                       end < size ? end : size);
+        e = blob_copy_range(data_fd, b->data_fd, gaps->at[i].begin * TREE_GROUP,
+                            end < size ? end : size);
     }
     return e;
 }
@@ -612,7 +611,7 @@ enum err fill_files(struct blob *b, uint64_t size, int data_fd, int tree_fd)
     if (e == ERR_OK)
         e = copy_gaps(b, &gaps, size, data_fd);
     if (e == ERR_OK && gaps.len > 0)
-        e = copy_range(tree_fd, b->tree_fd, 0, tree_outboard_size(size));
+        e = blob_copy_range(tree_fd, b->tree_fd, 0, tree_outboard_size(size));
     if (e == ERR_OK)
         e = flush_filled(b);
     ranges_clear(&gaps);

@@ -321,3 +321,8 @@ bool table_is_used(const struct blob *b);
 
 /* The handle's letter `returned` has arrived. */
 void blob_on_returned(struct letter *l);
+
+/* [any] Copy the bytes [begin, end) to the same offset of another file, which shares their blocks if
+ * the file system can. Holes stay holes. ERR_TRUNCATED, and errors as of io_write_at(). */
+ERR_RESULT enum err blob_copy_range(int from, int to, uint64_t begin,
+                                    uint64_t end);

@@ -239,6 +239,9 @@ ROUTE("GET", V1 "/images/{name}/{version}/content", "getImageContent",
       "download timeout", BODY_NONE, SCOPE_IMAGES_READ, handle_image_content)
 ROUTE("GET", V1 "/images/{name}/{version}/zeros", "getImageZeros",
       "hash offset", BODY_NONE, SCOPE_IMAGES_READ, handle_image_zeros)
+ROUTE("POST", V1 "/images/{name}/{version}/patch", "deriveImage",
+      "parent parent_hash", BODY_UPLOAD, SCOPE_IMAGES_WRITE,
+      handle_image_derive)
 ROUTE("GET", V1 "/images/{name}/{version}/statement", "getImageStatement",
       "hash", BODY_NONE, SCOPE_IMAGES_WRITE, handle_image_statement)
 ROUTE("PUT", V1 "/images/{name}/{version}/open", "openImage", "hash client",

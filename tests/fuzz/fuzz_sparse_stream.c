@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/minmax.h"
 #include "formats/sparse_stream.h"
 
 #define CONTENT_MAX 65536
@@ -40,6 +41,23 @@ static uint64_t parse_in_pieces(const uint8_t *bytes, size_t len, size_t piece)
     for (size_t at = 0; at < len && e == ERR_OK; at += piece)
         e = sparse_parse(&p, bytes + at, len - at < piece ? len - at : piece,
                          sum_record, &sum);
+    mix(&sum, e == ERR_OK ? sparse_is_between_records(&p) : 2);
+    return sum;
+}
+
+/* As the node parses a patch. */
+static uint64_t parse_by_record(const uint8_t *bytes, size_t len)
+{
+    struct sparse_parser p = {0};
+    uint64_t sum = 1;
+    enum err e = ERR_OK;
+
+    for (size_t at = 0, n; at < len && e == ERR_OK; at += n) {
+        n = (size_t)min_u64(len - at, sparse_wanted(&p));
+        if (n == 0)
+            abort();
+        e = sparse_parse(&p, bytes + at, n, sum_record, &sum);
+    }
     mix(&sum, e == ERR_OK ? sparse_is_between_records(&p) : 2);
     return sum;
 }
@@ -112,7 +130,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t len)
     uint64_t whole = parse_in_pieces(bytes, len, len > 0 ? len : 1);
 
     if (parse_in_pieces(bytes, len, 1) != whole ||
-        parse_in_pieces(bytes, len, 7) != whole)
+        parse_in_pieces(bytes, len, 7) != whole ||
+        parse_by_record(bytes, len) != whole)
         abort();
     parse_type(bytes, len);
     if (len >= 2)

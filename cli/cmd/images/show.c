@@ -65,6 +65,15 @@ static void print_signed_channels(const json_t *image)
     image_print_field("refused", *refusal != '\0' ? text : "");
 }
 
+static void print_parent(const json_t *parent)
+{
+    char text[2 * IMAGE_REF_SIZE];
+
+    snprintf(text, sizeof text, "%s:%s", api_str(parent, "name"),
+             api_str(parent, "version"));
+    image_print_field("parent", json_is_object(parent) ? text : "");
+}
+
 static void print_image(const json_t *image, const char *ref)
 {
     static const char *const fields[] = {"os", "arch", "description", "added"};
@@ -86,6 +95,7 @@ static void print_image(const json_t *image, const char *ref)
                  json_is_string(value) ? json_string_value(value) : "");
         image_print_field("label", text);
     }
+    print_parent(json_object_get(image, "parent"));
     image_print_field("origin", api_str(origin, "url"));
     image_print_field("member", api_str(origin, "member"));
     image_print_field("etag", api_str(origin, "etag"));

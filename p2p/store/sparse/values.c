@@ -205,6 +205,15 @@ enum err values_feed(struct values *v, const uint8_t *bytes, size_t len)
     return e == ERR_OK && len > 0 ? add_data(v, bytes, len) : e;
 }
 
+enum err values_reuse(struct values *v, const struct hash *values, size_t n)
+{
+    enum err e = add_pending(v);
+
+    assert(v->size % TREE_GROUP == 0);
+    v->size += n * TREE_GROUP;
+    return e == ERR_OK ? add_values(v, values, n) : e;
+}
+
 enum err values_end(struct values *v)
 {
     return add_pending(v);

@@ -60,6 +60,10 @@ ERR_RESULT enum err values_feed(struct values *v, const uint8_t *bytes,
 /* The next `groups` whole groups are zeros. This hashes nothing. */
 void values_skip(struct values *v, uint64_t groups);
 
+/* The next `n` whole groups have these values. Errors as of values_feed(). */
+ERR_RESULT enum err values_reuse(struct values *v, const struct hash *values,
+                                 size_t n);
+
 /* End the blob. Errors as of values_feed(). */
 ERR_RESULT enum err values_end(struct values *v);
 

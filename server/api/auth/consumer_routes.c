@@ -18,6 +18,7 @@ static const struct refused_route {
     {"continueImageUpload", "change images"},
     {"deleteImage", "change images"},
     {"deleteOldImages", "change images"},
+    {"deriveImage", "change images"},
     {"importImage", "change images"},
     {"patchImage", "change images"},
     {"putImage", "change images"},

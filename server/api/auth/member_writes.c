@@ -24,6 +24,7 @@ static const struct {
     /* The catalogue verifies the result, and a full member can write the entries anyway. */
     {"putImage", ALLOWED},
     {"patchImage", ALLOWED},
+    {"deriveImage", ALLOWED},
     {"deleteImage", ALLOWED},
     {"deleteOldImages", ALLOWED},
     {"createImageUpload", ALLOWED},

@@ -32,6 +32,7 @@ static const struct {
     {"deleteImage", RULE_BY_PATH},
     {"deleteImagePlacement", RULE_BY_PATH},
     {"deleteOldImages", RULE_BY_PATH},
+    {"deriveImage", RULE_BY_PATH},
     {"getImage", RULE_BY_PATH},
     {"getImageContent", RULE_BY_PATH},
     {"getImageDisk", RULE_BY_PATH},

@@ -114,6 +114,8 @@ struct upload_job {
             reserved; /* the part of the reserved space that is still unused */
         int channel, fd; /* for the client's descriptor; -1: none */
     } sparse;
+    struct blob *base; /* see upload_use_base(); NULL: none */
+    uint64_t copy_end; /* of the latest COPY record */
     struct upload_target target;
     bool is_part; /* see upload_begin_part() */
     /* Inspects the first piece of the content, and may refuse the upload by replying.
@@ -137,6 +139,13 @@ dev_t upload_device(const struct call *c);
  * BODY_UPLOAD route. `size` is the size of a struct that begins with a struct
  * upload_job. NULL: replied. */
 void *upload_begin(struct call *c, size_t size, call_fn *answered);
+
+/* After upload_begin() of a sparse body: the body is a patch, whose COPY records refer to `base`.
+ * The job takes its own reference. May reply with an error. */
+void upload_use_base(struct call *c, struct blob *base);
+
+/* Reply with the hash and size of the blob, or with the error; for `answered`. */
+call_fn upload_reply_added;
 
 /* Accept the body, plain or sparse, as the bytes from `offset` of content of `size` bytes, and
  * reserve space in `add` for the rest of the content. The job does not keep `add`: the caller sets

@@ -6,7 +6,7 @@
  * The body is the content itself, or its sparse encoding (formats/sparse_stream.h). A client
  * on the same file system may send an empty body, and pass the descriptor of its file
  * (server/http/descriptors.h). The HTTP thread then reads that file in steps, and serves
- * its other connections in between.
+ * its other connections in between. It copies the ranges of a patch's base in the same way.
  *
  * After any failure, also when the client goes away, the add is aborted and leaves
  * nothing on disk. The body of a resumable upload is a part, whose add belongs to
@@ -23,6 +23,7 @@
 
 #include "base/base64.h"
 #include "base/holes.h"
+#include "base/minmax.h"
 #include "crypto/tree.h"
 #include "server/api/routes.h"
 #include "server/http/body.h"
@@ -30,6 +31,7 @@
 #include "server/http/json.h"
 #include "server/http/reply.h"
 #include "server/http/server.h"
+#include "store/sparse/add_copy.h"
 #include "store/store.h"
 
 #define FILE_NAME "1 to 255 bytes without a slash"
@@ -119,6 +121,7 @@ void upload_release(void *arg)
     struct upload_job *u = arg;
 
     store_add_abort(u->add);
+    blob_unref(u->base);
     if (u->sparse.channel >= 0)
         close(u->sparse.channel);
     if (u->sparse.fd >= 0)
@@ -289,7 +292,7 @@ static size_t take(struct call *c, const char *bytes, size_t len)
     return len;
 }
 
-static void add_answered(struct call *c)
+void upload_reply_added(struct call *c)
 {
     const struct upload_job *u = c->job;
     char location[96], hash[HASH_TEXT_SIZE];
@@ -326,7 +329,7 @@ static void end(struct call *c)
 static enum err on_record(const struct sparse_record *r, void *arg)
 {
     struct call *c = arg;
-    const struct upload_job *u = c->job;
+    struct upload_job *u = c->job;
 
     if (r->offset != u->size || u->sparse.channel >= 0 ||
         (u->sparse.has_size && r->len > u->sparse.size - u->size))
@@ -335,6 +338,9 @@ static enum err on_record(const struct sparse_record *r, void *arg)
         add_bytes(c, r->bytes, (size_t)r->len);
     else if (r->kind == SPARSE_ZERO)
         add_zeros(c, r->len);
+    else if (r->kind == SPARSE_COPY && u->base != NULL &&
+             r->offset + r->len <= blob_size(u->base, NULL))
+        u->copy_end = r->offset + r->len;
     else
         return ERR_PROTO;
     return c->response == NULL ? ERR_OK : ERR_REFUSED;
@@ -369,6 +375,80 @@ static void end_sparse(struct call *c)
         reply_malformed(c);
     else
         end(c);
+}
+
+/* ---- http: a patch ----------------------------------------------------------*/
+
+/* Copy the next bytes of the base, and return the cost of that in bytes. Holes and short ranges
+ * have a cost too, because they are verified. */
+static uint64_t copy_from_base(struct call *c)
+{
+    struct upload_job *u = c->job;
+    uint64_t at = u->size;
+    uint64_t len = min_u64(u->copy_end - at, READ_STEP - at % READ_STEP);
+    int fd = blob_fd(u->base);
+    uint64_t stored = fd >= 0 ? holes_data_bytes(fd, at, at + len) : len;
+    enum err e;
+
+    if (waits_for_room(c, (size_t)stored) || !count_bytes(c, len, stored))
+        return 0;
+    e = store_add_copy(u->add, u->base, at, len);
+    if (e == ERR_CORRUPT)
+        reply_problem(c, PROBLEM_BLOB_PARTIAL,
+                      "the parent is damaged on this node; read its disk to "
+                      "fetch the damaged parts, and send the patch again");
+    else if (e != ERR_OK)
+        upload_reply_failed(c, e);
+    return stored + len / 64 + 2 * TREE_GROUP;
+}
+
+/* Complete the latest COPY record. `*cost` is the work since the last wait. False: the
+ * connection waits, or was answered. */
+static bool finish_copy(struct call *c, uint64_t *cost)
+{
+    const struct upload_job *u = c->job;
+
+    while (c->response == NULL && !c->is_waiting) {
+        if (u->size >= u->copy_end)
+            return true;
+        if (*cost < READ_STEP)
+            *cost += copy_from_base(c);
+        else if (client_has_left(call_socket(c)))
+            upload_reply_failed(c, ERR_CANCELLED);
+        else
+            wait_for_room(c, 0);
+    }
+    return false;
+}
+
+/* The parser gets one record at a time, because a copy must end before the next record. */
+static size_t take_patch(struct call *c, const char *bytes, size_t len)
+{
+    const struct upload_job *u = c->job;
+    uint64_t cost = 0;
+    size_t at = 0;
+
+    while (at < len && finish_copy(c, &cost))
+        at += take_sparse(
+            c, bytes + at,
+            (size_t)min_u64(len - at, sparse_wanted(&u->sparse.parser)));
+    return c->is_waiting ? at : len;
+}
+
+static void end_patch(struct call *c)
+{
+    if (finish_copy(c, &(uint64_t){0}))
+        end_sparse(c);
+}
+
+void upload_use_base(struct call *c, struct blob *base)
+{
+    struct upload_job *u = c->job;
+
+    u->base = blob_ref(base);
+    c->take = take_patch;
+    c->end = end_patch;
+    (void)upload_fits_sparse(c, u->sparse.size);
 }
 
 /* ---- http: the client's descriptor ------------------------------------------*/
@@ -645,7 +725,7 @@ struct upload_job *upload_begin_part(struct call *c, struct store_add *add,
 
 static void begin_blob(struct call *c)
 {
-    struct upload_job *u = upload_begin(c, sizeof *u, add_answered);
+    struct upload_job *u = upload_begin(c, sizeof *u, upload_reply_added);
 
     if (u != NULL)
         (void)upload_read_target(c, c->args[0], &u->target);
@@ -656,7 +736,7 @@ static void claim_answered(struct call *c)
     if (((const struct upload_job *)c->job)->job.err == ERR_NOT_FOUND)
         begin_blob(c);
     else
-        add_answered(c);
+        upload_reply_added(c);
 }
 
 /* Respond before the body if the node has the blob. */

@@ -12,6 +12,7 @@
 
 #include "base/text.h"
 #include "images/copies.h"
+#include "images/image_parent.h"
 #include "server/api/auth/login.h"
 #include "server/api/blobs/blobs.h"
 #include "server/api/images/images.h"
@@ -277,10 +278,26 @@ json_t *image_signed_metadata_of_body(struct json_in *in)
     return metadata;
 }
 
+/* The same with the field `parent`. */
+static json_t *read_metadata(struct json_in *in)
+{
+    json_t *metadata = image_signed_metadata_of_body(in);
+    json_t *parent = json_in_any(in, "parent");
+
+    if (json_is_null(parent) ||
+        image_parent_parse(parent, &(struct image_parent){0}))
+        (void)json_object_set(metadata, "parent", parent);
+    else if (parent != NULL)
+        json_in_refuse(in, "parent",
+                       "parent must be an object with the name, version and "
+                       "hash of an image");
+    return metadata;
+}
+
 /* Create the job that writes the metadata in `in`, and end `in`. NULL: replied. */
 static struct image_job *read_patch(struct json_in *in)
 {
-    json_t *metadata = image_signed_metadata_of_body(in);
+    json_t *metadata = read_metadata(in);
     char *json = json_dumps(metadata, JSON_COMPACT);
     struct image_job *patch = NULL;
 
@@ -407,7 +424,8 @@ static void put_blob(struct call *c, struct blob *b, enum image_format declared,
 
 /* A job that opens a blob, which was either uploaded or specified by its hash. */
 struct image_file_job {
-    struct upload_job up; /* for a hash, only `up.job` is used */
+    struct upload_job up;       /* for a hash, only `up.job` is used */
+    char name[IMAGE_NAME_SIZE]; /* only for a hash */
     struct hash hash;
     struct blob *blob; /* the job's reference */
 };
@@ -424,10 +442,12 @@ static void file_opened(enum err e, struct blob *b, void *arg)
 }
 
 /* Adding an image makes its blob readable. The caller must therefore already be able to read that
- * content, either as a blob or as another image. */
-bool image_may_add(struct http_job *job, const struct hash *hash)
+ * content, either as a blob or as another image, unless a patch has made it for this name. */
+bool image_may_add(struct http_job *job, const char *name,
+                   const struct hash *hash)
 {
-    return (caller_may_read(&job->caller, ACL_IMAGE) &&
+    return image_was_derived(job, name, hash) ||
+           (caller_may_read(&job->caller, ACL_IMAGE) &&
             catalogue_find_hash(job->daemon->images, hash) != NULL) ||
            job_may(job, ACL_READ, ACL_BLOB);
 }
@@ -437,7 +457,7 @@ static void open_if_allowed(enum err e, void *arg)
     struct image_file_job *file = arg;
     struct http_job *job = &file->up.job;
 
-    if (e == ERR_OK && !image_may_add(job, &file->hash))
+    if (e == ERR_OK && !image_may_add(job, file->name, &file->hash))
         e = ERR_ACCESS;
     if (e == ERR_OK)
         store_get(job->node->store, &file->hash, file_opened, file);
@@ -556,7 +576,7 @@ static void on_hash_opened(struct call *c)
                       "the file must be complete on this node");
     } else if (image_read_format(c, &declared) && json_in_open(&in, c)) {
         /* json_arrived() has already validated the body. */
-        metadata = image_signed_metadata_of_body(&in);
+        metadata = read_metadata(&in);
         json_decref(in.root);
         take_blob(file);
         put_blob(c, b, declared, metadata);
@@ -571,6 +591,7 @@ static void run_hash(struct call *c, const struct hash *h)
 
     if (file == NULL)
         return;
+    snprintf(file->name, sizeof file->name, "%s", c->args[0]);
     file->hash = *h;
     call_run_any(c, on_hash_opened);
 }
@@ -668,7 +689,7 @@ static void json_arrived(struct call *c)
              (is_hash || is_signed_channel))
         json_in_refuse(&in, "hash", "the value must be a hash");
     else if (is_hash)
-        json_decref(image_signed_metadata_of_body(&in));
+        json_decref(read_metadata(&in));
     else if (!is_image)
         refuse_metadata(&in);
     if (!is_hash && !in.failed)

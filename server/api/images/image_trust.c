@@ -248,7 +248,8 @@ static void on_statement_synced(enum err e, void *arg)
     im = catalogue_entry(c, job->name, job->word, &job->hash);
     get->has_entry = im != NULL;
     catalogue_statement(c, im != NULL ? im : &wanted, &job->expected);
-    if (im != NULL || is_imported(job) || image_may_add(&job->job, &job->hash))
+    if (im != NULL || is_imported(job) ||
+        image_may_add(&job->job, job->name, &job->hash))
         store_get(job->job.node->store, &job->hash, on_blob_opened, get);
     else
         job_finish(&job->job, ERR_ACCESS);

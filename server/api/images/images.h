@@ -95,8 +95,12 @@ bool image_check_query(struct call *c);
 void image_check_first_bytes(struct call *c, const char *bytes, size_t len);
 void image_put_stored(struct call *c, const struct hash *h);
 
-/* [loop] May the caller make this blob an image? A refusal is recorded in the job. */
-bool image_may_add(struct http_job *job, const struct hash *hash);
+/* [loop] May the caller make this blob a version of `name`? A refusal is recorded in the job. */
+bool image_may_add(struct http_job *job, const char *name,
+                   const struct hash *hash);
+/* [loop] Has one of the latest DERIVED_MAX patches made this blob for `name`? */
+bool image_was_derived(const struct http_job *job, const char *name,
+                       const struct hash *hash);
 
 /* [http] Before any content is received: does the signature, which may be "", claim a key that may
  * sign the image c->args[0]? False: replied. */

@@ -23,6 +23,7 @@ import { batchOf } from '../lib/content.mjs';
 import { Firnd } from '../lib/firnd.mjs';
 import { PASSWORD } from '../lib/login.mjs';
 import { file, startImporter, startOrigin } from '../lib/origin.mjs';
+import { parentQuery, patchOf } from '../lib/patch.mjs';
 import { tempDir } from '../lib/scope.mjs';
 import { listen } from '../lib/server.mjs';
 import { clusterId, newPublisher } from '../lib/signing.mjs';
@@ -312,6 +313,8 @@ export const requests = {
   },
   'putImage with a disk': (world, { params }) => ({ params: { ...params, version: '2' }, body: bytes() }),
   patchImage: () => ({ json: { description: unique() } }),
+  deriveImage: (world, { params, hash }) =>
+    ({ query: parentQuery({ ...params, hash }), ...patchOf([['C', 1], ['D', bytes()]]) }),
   getImageStatement: (world, { hash }) => ({ query: { hash } }),
   getImageZeros: (world, { hash }) => ({ query: { hash } }),
   openImage: withHash,

@@ -7,6 +7,7 @@ import { before, test } from 'node:test';
 import { Contract } from '../lib/contract.mjs';
 import { pattern } from '../lib/content.mjs';
 import { Firnd } from '../lib/firnd.mjs';
+import { patchOf } from '../lib/patch.mjs';
 import { fileScope } from '../lib/scope.mjs';
 import { until } from '../lib/wait.mjs';
 
@@ -106,6 +107,10 @@ test('images: disk and placement', async () => {
   await refused(400, 'invalid_request', 'getImageZeros', `${IMAGE}/zeros?hash=${hash}&offset=-1`);
   await refused(400, 'invalid_hash', 'getImageZeros', `${IMAGE}/zeros`);
   await refused(404, 'image_not_found', 'getImageZeros', `${IMAGE}/zeros?hash=${NOWHERE}`);
+  const patch = `${IMAGES}/web/1/patch?parent=debian:12.4&parent_hash=`;
+  await expect(201, 'deriveImage', patch + hash, patchOf([['C', 1], ['Z', 1]]));
+  await refused(404, 'image_not_found', 'deriveImage', patch + NOWHERE, patchOf([['C', 1]]));
+  await refused(415, 'unsupported_media_type', 'deriveImage', patch + hash, bytes('x'));
   await until('the node is a reader', async () =>
     (await expect(200, 'getImage', IMAGE)).body.readers[0]?.node === node.id);
 
