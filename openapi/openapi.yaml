@@ -9020,7 +9020,7 @@ components:
       additionalProperties: false
       required: [url]
       properties:
-        url: {type: string, maxLength: 8191, description: "An http or https URL. Its credentials and query are used only for the download."}
+        url: {type: string, maxLength: 8191, description: "An http or https URL, or `oci://REGISTRY/REPOSITORY:TAG` or `…@sha256:HEX` (`oci+http://` without TLS). Its credentials and query are used only for the download. An OCI reference excludes `checksum` and `unpack: false`."}
         checksum: {type: string, description: "Of the file as it is downloaded: `sha256:HEX`, `sha512:HEX`, or the URL of a sums file."}
         keyring: {type: string, writeOnly: true, description: "Binary OpenPGP public keys in base64. `checksum` must be the URL of a sums file that these keys have signed."}
         unpack: {type: boolean, default: true, description: "Decompress the file, and extract the only disk of an archive."}
@@ -9036,7 +9036,7 @@ components:
         signature: {type: string, description: A minisign signature file for the statement of the version. Requires `hash`.}
         replicas: {oneOf: [{type: integer, minimum: 1, maximum: 1000}, {type: string, enum: [all, auto]}], description: As in `putImagePlacement`.}
         os: {type: [string, "null"], maxLength: 64}
-        arch: {type: [string, "null"], maxLength: 64}
+        arch: {type: [string, "null"], maxLength: 64, description: "Also chooses the platform from an OCI index. The default for that choice is the node's architecture."}
         description: {type: [string, "null"], maxLength: 1000}
         labels: {type: [object, "null"], additionalProperties: {type: [string, "null"]}}
     Import:

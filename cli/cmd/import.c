@@ -22,7 +22,7 @@ bool import_is_url(const char *arg)
 {
     const char *p = arg;
 
-    while (isalnum((unsigned char)*p))
+    while (isalnum((unsigned char)*p) || *p == '+')
         p++;
     return p > arg && strncmp(p, "://", 3) == 0 && access(arg, F_OK) != 0;
 }

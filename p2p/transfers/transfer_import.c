@@ -140,6 +140,11 @@ void transfer_import_set_phase(struct transfer_importer *i,
     transfers_notify(i->transfer);
 }
 
+void transfer_import_save(struct transfer_importer *i)
+{
+    transfer_save(i->transfer);
+}
+
 void transfer_import_found(struct transfer_importer *i, const struct hash *hash,
                            const struct node_id *source,
                            const struct hash *base)

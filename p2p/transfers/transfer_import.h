@@ -97,6 +97,9 @@ void transfers_fail_detached_imports(struct transfers *ts,
 void transfer_import_set_phase(struct transfer_importer *i,
                                enum import_phase phase);
 
+/* Begin to write `shown->saved` to disk, so that it outlives a crash. */
+void transfer_import_save(struct transfer_importer *i);
+
 /* The hash is known. `source` has the blob, and `base` is a local blob with similar content.
  * Both may be NULL. */
 void transfer_import_found(struct transfer_importer *i, const struct hash *hash,

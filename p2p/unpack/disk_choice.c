@@ -122,11 +122,28 @@ static void list_disk(struct disk_choice *c, const char *path)
         snprintf(c->list + len, sizeof c->list - len, ", ...");
 }
 
+/* A layer deletes NAME from the layers below it with an empty file ".wh.NAME". */
+static bool is_layer_candidate(struct disk_choice *c, const char *path)
+{
+    static const char mark[] = ".wh.";
+    size_t len = strlen(c->folder);
+    const char *name = path_last_part(path);
+    bool is_inside = strncmp(path, c->folder, len) == 0 && path[len] == '/';
+
+    if (strncmp(name, mark, strlen(mark)) != 0)
+        return is_inside;
+    c->has_whiteout |= is_inside || (name == path && strcmp(name + strlen(mark),
+                                                            c->folder) == 0);
+    return false;
+}
+
 bool disk_choice_add(struct disk_choice *c, const struct archive_file *file)
 {
     const char *path = skip_root(file->path);
     enum disk_rank rank = rank_file(file);
 
+    if (c->folder != NULL && !is_layer_candidate(c, path))
+        return true;
     /* As in tar, the last of several files with one path counts. */
     if (c->member != NULL && strcmp(path, skip_root(c->member)) == 0) {
         c->has_member = true;
@@ -143,20 +160,25 @@ bool disk_choice_add(struct disk_choice *c, const struct archive_file *file)
         c->disks++;
         list_disk(c, path);
     }
-    return c->member != NULL || !c->is_tree;
+    return c->member != NULL || c->folder != NULL || !c->is_tree;
 }
 
 enum err disk_choice_finish(const struct disk_choice *c, struct errmsg *em)
 {
-    size_t disks =
-        c->is_tree || (c->rank == RANK_POSSIBLE && c->files > 1) ? 0 : c->disks;
+    bool is_doubtful = c->is_tree || (c->rank == RANK_POSSIBLE && c->files > 1);
+    size_t disks = is_doubtful && c->folder == NULL ? 0 : c->disks;
 
     if (c->has_member || (disks == 1 && (c->member == NULL || c->is_appliance)))
         return ERR_OK;
-    if (c->member != NULL)
+    if (c->has_whiteout && (disks == 0 || c->member != NULL))
+        err_set(em,
+                "a layer of the image deletes files in /%s, and does not "
+                "replace the disk",
+                c->folder);
+    else if (c->member != NULL && c->folder == NULL)
         err_set(em, "the archive has no file \"%.100s\"%s%s", c->member,
                 disks > 0 ? "; its disks are " : "", disks > 0 ? c->list : "");
-    else if (disks > 0)
+    else if (c->member == NULL && disks > 0)
         err_set(em, "the archive has %zu disks; choose one with --member: %s",
                 disks, c->list);
     else

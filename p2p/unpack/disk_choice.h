@@ -27,9 +27,11 @@ struct archive_file {
 
 enum disk_rank { RANK_NONE, RANK_POSSIBLE, RANK_ISO, RANK_DISK };
 
-/* Begin with zeros, and set `member`. */
+/* Begin with zeros, and set `member` and `folder`. */
 struct disk_choice {
     const char *member; /* the path that the user has named, or NULL */
+    /* Not NULL: the archive is a layer of a container image, and only this top-level folder counts. */
+    const char *folder;
 
     /* The result: */
     bool has_member; /* `member` was found */
@@ -38,7 +40,7 @@ struct disk_choice {
 
     /* Private: */
     size_t files;
-    bool is_tree, is_appliance;
+    bool is_tree, is_appliance, has_whiteout;
     enum disk_rank rank; /* the highest so far */
     size_t disks;        /* files of that rank */
     char list[300];      /* their paths, for a message */
@@ -49,7 +51,8 @@ bool disk_choice_add(struct disk_choice *c, const struct archive_file *file);
 
 /* If `member` is absent but the archive contains a single appliance, such as an OVA in a zip
  * file, that appliance is chosen.
- *   ERR_NOT_FOUND  there is no disk, and no `member`; `em` is unchanged
- *   ERR_INVALID    there are several disks, or `member` is absent */
+ *   ERR_NOT_FOUND  there is no disk, and no `member`, or a layer lacks `member`; `em` is unchanged
+ *   ERR_INVALID    there are several disks, or `member` is absent, or a layer deletes files of
+ *                  `folder` and has no disk */
 ERR_RESULT enum err disk_choice_finish(const struct disk_choice *c,
                                        struct errmsg *em);

@@ -46,7 +46,7 @@ static const struct package_type package_types[] = {
 
 struct extraction {
     const struct extract_config *cfg;
-    const char *member; /* NULL once it has been found */
+    const char *member, *folder; /* NULL once they have been found */
     struct extract_result *result;
     struct errmsg *em;
 
@@ -321,13 +321,14 @@ static enum err extract_entry(struct extraction *x, size_t index)
 
 static enum err extract_disk(struct extraction *x)
 {
-    struct disk_choice choice = {.member = x->member};
+    struct disk_choice choice = {.member = x->member, .folder = x->folder};
     enum err e = choose_disk(x, &choice);
 
     if (e != ERR_OK)
         return e == ERR_NOT_FOUND ? ERR_OK : e;
     if (choice.has_member)
         x->member = NULL;
+    x->folder = NULL;
     memcpy(x->result->name, choice.name, sizeof x->result->name);
     return extract_entry(x, choice.index);
 }
@@ -397,6 +398,7 @@ enum err extract_run(const struct extract_config *cfg, int in,
         return ERR_NOMEM;
     x->cfg = cfg;
     x->member = cfg->member;
+    x->folder = cfg->folder;
     x->result = out;
     x->em = em;
     x->in = in;
@@ -407,6 +409,8 @@ enum err extract_run(const struct extract_config *cfg, int in,
     uselocale(previous);
     if (utf8 != (locale_t)0)
         freelocale(utf8);
+    if (e == ERR_OK && x->folder != NULL)
+        e = ERR_NOT_FOUND;
     if (e == ERR_OK && x->member != NULL) {
         err_set(em, "--member needs a tar, zip, 7z or cpio archive");
         e = ERR_INVALID;

@@ -19,6 +19,8 @@ struct extract_config {
     /* Open tar, zip, 7z and cpio archives. Otherwise only compression is removed. */
     bool opens_archives;
     const char *member; /* the path to extract; NULL: the only disk */
+    /* Not NULL: the file is a layer of a container image, with the disk in this folder. */
+    const char *folder;
     const char *temp_dir;
     uint64_t max_bytes; /* of each layer */
     /* Runs for each piece that is read or written. An error is returned, with `em` unchanged. */
@@ -41,6 +43,7 @@ struct extract_result {
 
 /* `in` is a regular file; its position may change.
  *   ERR_INVALID    the archive has several disks, or lacks `member`; `em` lists the disks
+ *   ERR_NOT_FOUND  `folder` has no disk, or lacks `member`; `em` is unchanged
  *   ERR_PARSE, ERR_TRUNCATED  a layer is damaged, encrypted or not supported
  *   ERR_TOO_LARGE  a layer exceeds `max_bytes`, or there are too many layers
  *   ERR_NOMEM, and errors of the file system */

@@ -39,6 +39,7 @@ _firn()
         uploads\ rm) kind=nothing; options=" --url --node --json --quiet --verbose --help " ;;
         images) kind=images-commands; options=" --url --node --json --quiet --verbose --help " ;;
         images\ add) kind=files; options=" --os --arch --description --label --copies --sign --checksum --keyring --header --unpack --member --convert --detach --priority --max-rate --no-unpack --if-changed --url --node --json --quiet --verbose --help " ;;
+        images\ import) kind=nothing; options=" --os --arch --description --label --copies --sign --checksum --keyring --header --unpack --member --convert --detach --priority --max-rate --no-unpack --if-changed --url --node --json --quiet --verbose --help " ;;
         images\ ls) kind=images; options=" --os --arch --label --format --in-use --overlays --refused --url --node --json --quiet --verbose --help " ;;
         images\ show) kind=images; options=" --url --node --json --quiet --verbose --help " ;;
         images\ get) kind=images; options=" --output --force --keep --detach --peer --priority --max-rate --timeout --url --node --json --quiet --verbose --help " ;;
@@ -190,6 +191,19 @@ _firn()
         images\ add:--convert) kind=nothing ;;
         images\ add:--priority) kind=nothing ;;
         images\ add:--max-rate) kind=nothing ;;
+        images\ import:--os) kind=nothing ;;
+        images\ import:--arch) kind=nothing ;;
+        images\ import:--description) kind=nothing ;;
+        images\ import:--label|images\ import:-l) kind=nothing ;;
+        images\ import:--copies) kind=nothing ;;
+        images\ import:--sign) kind=files ;;
+        images\ import:--checksum) kind=nothing ;;
+        images\ import:--keyring) kind=files ;;
+        images\ import:--header) kind=nothing ;;
+        images\ import:--member) kind=nothing ;;
+        images\ import:--convert) kind=nothing ;;
+        images\ import:--priority) kind=nothing ;;
+        images\ import:--max-rate) kind=nothing ;;
         images\ ls:--os) kind=nothing ;;
         images\ ls:--arch) kind=nothing ;;
         images\ ls:--label|images\ ls:-l) kind=nothing ;;

@@ -35,10 +35,11 @@ static bool is_image(const struct import *im)
     return *im->request.image != '\0';
 }
 
-/* Without a checksum, a URL identifies content only for the time of one download. */
+/* Without a checksum, a URL identifies content only for the time of one download. The
+ * checksum of an OCI reference is the digest of its manifest. */
 static bool has_checksum(const struct import *im)
 {
-    return *im->request.checksum != '\0';
+    return *im->request.checksum != '\0' || im->request.is_registry;
 }
 
 static bool has_keyring(const struct import *im)
@@ -126,6 +127,7 @@ static struct origin_config configure(struct import *im, origin_done_fn *done)
         .url = im->request.url,
         .policy = {im->all->allowed_hosts, im->request.is_listed_only},
         .headers = im->request.headers,
+        .member = *im->request.member != '\0' ? im->request.member : NULL,
         .done = done,
         .arg = im};
 }
@@ -217,7 +219,6 @@ static void download(struct import *im)
     cfg.spool = spool;
     cfg.unpacks = im->request.unpacks;
     cfg.extracts = im->request.extracts;
-    cfg.member = *im->request.member != '\0' ? im->request.member : NULL;
     cfg.converts = im->request.converts;
     cfg.max_bytes = n->config->import_max_bytes;
     cfg.limits = transfers_limits(n->transfers);
@@ -405,12 +406,18 @@ static void on_resolved(enum err e, const struct origin_result *r,
         return;
     if (e != ERR_OK) {
         /* A version outlives the origin that it was imported from. */
-        if (has_keyring(im) || !check_catalogue(im))
+        bool is_gone = !im->request.is_registry || e == ERR_UNREACHABLE ||
+                       e == ERR_NOT_FOUND;
+
+        if (has_keyring(im) || !is_gone || !check_catalogue(im))
             fail(im, e, message);
         return;
     }
     memcpy(im->signer, r->signer, sizeof im->signer);
     checksum_format(&r->checksum, known(im)->checksum);
+    /* After a crash, the download continues even if the tag has moved. */
+    if (im->request.is_registry)
+        transfer_import_save(&im->importer);
     if (!check_catalogue(im))
         take_turn(im);
 }
@@ -422,7 +429,10 @@ static void resolve_checksum(struct import *im)
     enum err e;
 
     cfg.keyring = has_keyring(im) ? im->request.keyring : NULL;
-    e = origin_resolve(&cfg, im->request.checksum, &im->origin, &em);
+    cfg.arch = *im->request.arch != '\0' ? im->request.arch : NULL;
+    e = origin_resolve(&cfg,
+                       im->request.is_registry ? NULL : im->request.checksum,
+                       &im->origin, &em);
     if (e == ERR_OK)
         im->is_busy = im->is_resolving = true;
     else

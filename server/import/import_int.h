@@ -49,7 +49,7 @@ struct import {
     bool awaits_turn;
     struct import_lock *lock;
     struct origin *origin;
-    bool is_resolving;       /* `origin` reads the sums file */
+    bool is_resolving;       /* `origin` reads the sums file or the manifest */
     uint64_t received_bytes; /* by `origin`, as last reported */
     struct hash hash;        /* the expected result */
     enum import_source found;

@@ -6,6 +6,7 @@
 
 #include "base/text.h"
 #include "crypto/cluster.h"
+#include "server/origin/oci.h"
 #include "server/origin/origin.h"
 
 enum err import_request_parse(const char *text, struct import_request *out)
@@ -15,6 +16,7 @@ enum err import_request_parse(const char *text, struct import_request *out)
                                 .keyring = "",
                                 .headers = "",
                                 .member = "",
+                                .arch = "",
                                 .name = "",
                                 .image = "",
                                 .version = "",
@@ -22,21 +24,22 @@ enum err import_request_parse(const char *text, struct import_request *out)
     int unpacks, converts, is_listed_only, may_read_blobs;
     const char *hash;
 
-    if (json_unpack(rq.root,
-                    "{s:s, s?s, s?s, s?s, s:b, s:b, s:b, s:b, s?s, s?s, s?s, "
-                    "s?s, s?o, s?o, s?s}",
-                    "url", &rq.url, "headers", &rq.headers, "member",
-                    &rq.member, "checksum", &rq.checksum, "unpack", &unpacks,
-                    "convert", &converts, "listed_only", &is_listed_only,
-                    "may_read_blobs", &may_read_blobs, "name", &rq.name,
-                    "image", &rq.image, "version", &rq.version, "format",
-                    &rq.format, "metadata", &rq.metadata, "replicas",
-                    &rq.replicas, "keyring", &rq.keyring) != 0) {
+    if (json_unpack(
+            rq.root,
+            "{s:s, s?s, s?s, s?s, s:b, s:b, s:b, s:b, s?s, s?s, s?s, "
+            "s?s, s?o, s?o, s?s, s?s}",
+            "url", &rq.url, "headers", &rq.headers, "member", &rq.member,
+            "checksum", &rq.checksum, "unpack", &unpacks, "convert", &converts,
+            "listed_only", &is_listed_only, "may_read_blobs", &may_read_blobs,
+            "name", &rq.name, "image", &rq.image, "version", &rq.version,
+            "format", &rq.format, "metadata", &rq.metadata, "replicas",
+            &rq.replicas, "keyring", &rq.keyring, "arch", &rq.arch) != 0) {
         json_decref(rq.root);
         return ERR_PARSE;
     }
     rq.unpacks = unpacks || converts;
     rq.converts = converts;
+    rq.is_registry = oci_is_reference(rq.url);
     rq.extracts =
         rq.unpacks && (converts || *rq.image != '\0' || *rq.member != '\0' ||
                        origin_names_disk(rq.url));
@@ -56,7 +59,8 @@ bool import_is_sums_url(const char *checksum)
 }
 
 /* Mirrors keep the name of a file. Another name with the same checksum is probably a
- * mistake, which only a download reveals.
+ * mistake, which only a download reveals. The digest of a manifest was verified when it was
+ * resolved, so all references to that manifest share a result.
  *
  * Knowing a checksum must not give access to content. A caller that cannot read blobs
  * therefore shares only the result of a request that it could have made itself: the same
@@ -74,14 +78,15 @@ enum err import_key(const struct import_request *rq,
 {
     const char *checksum = known->checksum;
     bool by_checksum = rq->may_read_blobs && *checksum != '\0';
-    json_t *parts = json_pack(
-        "[s, s, b, b, s?, b]", checksum,
-        by_checksum ? path_last_part(known->url) : rq->url, (int)rq->unpacks,
-        (int)rq->converts, rq->may_read_blobs ? NULL : allowed_hosts,
-        (int)(!rq->may_read_blobs && rq->is_listed_only));
+    const char *name = rq->is_registry ? "oci://" : path_last_part(known->url);
+    json_t *parts =
+        json_pack("[s, s, b, b, s?, b]", checksum, by_checksum ? name : rq->url,
+                  (int)rq->unpacks, (int)rq->converts,
+                  rq->may_read_blobs ? NULL : allowed_hosts,
+                  (int)(!rq->may_read_blobs && rq->is_listed_only));
     const char *headers = by_checksum ? "" : rq->headers;
-    bool is_distinct =
-        *rq->member != '\0' || (rq->extracts && !origin_names_disk(rq->url));
+    bool is_distinct = *rq->member != '\0' || rq->is_registry ||
+                       (rq->extracts && !origin_names_disk(rq->url));
     char *text = NULL;
     struct hash key;
 
@@ -103,7 +108,11 @@ enum err import_key(const struct import_request *rq,
 
 static bool may_have_secrets(const char *url)
 {
-    return strpbrk(url, "?@#") != NULL;
+    /* In the path of an OCI reference, "@" precedes the digest. */
+    const char *rest = oci_is_reference(url) ? strstr(url, "://") + 3 : NULL;
+
+    return rest != NULL ? rest[strcspn(rest, "@/")] == '@'
+                        : strpbrk(url, "?@#") != NULL;
 }
 
 /* A query or a header may select the file, so the public URL does not identify it. */

@@ -23,6 +23,8 @@ struct import_request {
         keyring; /* in base64; its keys must have signed the sums file; or "" */
     const char *headers; /* lines "NAME: VALUE\n", which are secret; or "" */
     const char *member;  /* of an archive, or "" */
+    bool is_registry;    /* `url` is an OCI reference */
+    const char *arch;    /* to choose from its index; "": the node's */
     bool unpacks, converts;
     bool extracts;       /* the disk of an archive */
     bool is_listed_only; /* see struct host_policy */

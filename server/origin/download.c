@@ -96,6 +96,13 @@ static bool wait_to_retry(struct download_retry *r,
     return false;
 }
 
+static enum err send_request(const struct download_config *cfg,
+                             struct origin_request *r, struct errmsg *em)
+{
+    return cfg->send != NULL ? cfg->send(cfg->send_arg, r, em)
+                             : request_run(r, em);
+}
+
 /* ---- HTML -----------------------------------------------------------------------*/
 
 /* The media type alone proves nothing: some servers declare every file as HTML. */
@@ -383,7 +390,7 @@ static enum err request_rest(struct origin_download *d,
     const struct spool *s = d->spool;
     uint64_t before = s->len;
     bool is_confirming = d->may_be_truncated && s->total == 0;
-    enum err e = request_run(r, d->em);
+    enum err e = send_request(d->cfg, r, d->em);
 
     if (is_confirming && (e == ERR_REFUSED || e == ERR_NOT_FOUND) &&
         !has_checksum(d))
@@ -661,10 +668,8 @@ static enum err decode_sums(struct buf *text, struct errmsg *em)
     return e;
 }
 
-/* Read a sums file or its signature. */
-static enum err read_text(const struct download_config *cfg,
-                          const struct url *url, struct buf *text,
-                          struct errmsg *em)
+enum err download_text(const struct download_config *cfg, const struct url *url,
+                       struct buf *text, struct errmsg *em)
 {
     struct origin_request r = {
         .url = url,
@@ -679,7 +684,8 @@ static enum err read_text(const struct download_config *cfg,
     reset_retry(&retry);
     do {
         text->len = 0;
-        e = request_run(&r, em);
+        err_set(em, "%s", "");
+        e = send_request(cfg, &r, em);
     } while (wait_to_retry(&retry, &r, &e, false, em));
     if (e == ERR_OK)
         e = decode_sums(text, em);
@@ -709,7 +715,7 @@ static enum err read_signature(const struct download_config *cfg,
 
     for (size_t i = 0; i < sizeof suffixes / sizeof *suffixes; i++) {
         enum err e = add_suffix(sums, suffixes[i], &url)
-                         ? read_text(cfg, &url, out, em)
+                         ? download_text(cfg, &url, out, em)
                          : ERR_NOT_FOUND;
 
         if (e == ERR_OK && out->len > 0)
@@ -760,7 +766,7 @@ enum err download_checksum(const struct download_config *cfg,
     enum err e;
 
     buf_init(&text, SUMS_MAX);
-    e = read_text(cfg, sums, &text, em);
+    e = download_text(cfg, sums, &text, em);
     if (e == ERR_TOO_LARGE)
         err_set(em, "the sums file is larger than %u MiB", SUMS_MAX >> 20);
     else if (e != ERR_OK && e != ERR_CANCELLED && e != ERR_NOMEM)

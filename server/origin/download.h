@@ -8,19 +8,27 @@
 #include <stdint.h>
 
 #include "base/addr.h"
+#include "base/buf.h"
 #include "base/err.h"
 #include "server/origin/checksum.h"
 #include "server/origin/gpgv.h"
 #include "server/origin/host_rule.h"
 #include "server/origin/spool.h"
 
+struct origin_request;
 struct url;
+
+/* Runs a request, with the errors of request_run(). */
+typedef enum err request_send_fn(void *arg, struct origin_request *r,
+                                 struct errmsg *em);
 
 struct download_config {
     const struct url *url;
     const struct host_policy *policy;
     const atomic_bool *must_stop;
-    const char *headers; /* as in struct origin_config; may be NULL */
+    const char *headers;   /* as in struct origin_config; may be NULL */
+    request_send_fn *send; /* replaces request_run(); may be NULL */
+    void *send_arg;
 
     struct slice keyring; /* only for download_checksum(); may be empty */
 
@@ -52,6 +60,12 @@ struct download_result {
 ERR_RESULT enum err download_run(const struct download_config *cfg,
                                  struct download_result *out,
                                  struct errmsg *em);
+
+/* Read a small file into `text`, whose maximum limits the download, and decompress it. Errors as
+ * above; after ERR_TOO_LARGE, `em` may be empty. */
+ERR_RESULT enum err download_text(const struct download_config *cfg,
+                                  const struct url *url, struct buf *text,
+                                  struct errmsg *em);
 
 /* Read a sums file, and find the checksum of `cfg->url` in it. With a keyring, the file must be
  * signed, and `signer` receives the fingerprint of the key. Errors as above. */

@@ -27,6 +27,7 @@
 #include "base/text.h"
 #include "limits/limits.h"
 #include "server/origin/download.h"
+#include "server/origin/oci_session.h"
 #include "server/origin/request.h"
 #include "server/origin/spool.h"
 #include "server/origin/url.h"
@@ -47,8 +48,10 @@ static_assert(ORIGIN_ETAG_SIZE == SPOOL_HEADER_SIZE, "an ETag fits");
 
 struct origin {
     struct origin_config cfg; /* its strings are those below */
-    char *allowed_hosts, *spool_path, *if_none_match, *headers, *member;
+    char *allowed_hosts, *spool_path, *if_none_match, *headers, *member, *arch;
     struct url url, sums;
+    struct oci_session
+        *registry; /* or NULL; `url` then becomes that of each layer */
     struct buf keyring;
     pthread_t thread;
     atomic_bool must_stop;
@@ -147,18 +150,21 @@ static enum err on_received(void *arg, size_t len, const struct addr *from)
 
 static struct download_config configure_download(struct origin *o)
 {
-    return (struct download_config){.url = &o->url,
-                                    .policy = &o->cfg.policy,
-                                    .must_stop = &o->must_stop,
-                                    .headers = o->headers,
-                                    .keyring = {o->keyring.ptr, o->keyring.len},
-                                    .spool = &o->spool,
-                                    .expected = o->cfg.checksum,
-                                    .if_none_match = o->if_none_match,
-                                    .max_bytes = o->cfg.max_bytes,
-                                    .on_received = on_received,
-                                    .is_writing = &o->is_writing,
-                                    .arg = o};
+    return (struct download_config){
+        .url = &o->url,
+        .policy = &o->cfg.policy,
+        .must_stop = &o->must_stop,
+        .headers = o->headers,
+        .send = o->registry != NULL ? oci_session_send : NULL,
+        .send_arg = o->registry,
+        .keyring = {o->keyring.ptr, o->keyring.len},
+        .spool = &o->spool,
+        .expected = o->cfg.checksum,
+        .if_none_match = o->if_none_match,
+        .max_bytes = o->cfg.max_bytes,
+        .on_received = on_received,
+        .is_writing = &o->is_writing,
+        .arg = o};
 }
 
 static void *run_download(void *arg)
@@ -326,6 +332,118 @@ static enum err convert_image(struct origin *o)
     return e;
 }
 
+static enum err read_url(struct origin *o)
+{
+    enum err e = ERR_OK;
+
+    if (o->cfg.converts || o->extract.member != NULL)
+        e = unpack_open_temp(o->temp_dir, &o->image_fd);
+    if (e == ERR_OK)
+        e = unpack_download(o);
+    return e == ERR_OK && o->image_fd >= 0 ? extract_image(o) : e;
+}
+
+/* ---- the layers of a registry -----------------------------------------------------*/
+
+static void name_layer(const struct checksum *manifest, size_t index,
+                       char out[static SPOOL_HEADER_SIZE])
+{
+    char digest[CHECKSUM_TEXT_SIZE];
+
+    checksum_format(manifest, digest);
+    snprintf(out, SPOOL_HEADER_SIZE, "%s/%zu", digest, index);
+}
+
+/* An earlier read has found no disk above the layer that the spool holds. */
+static size_t find_spooled_layer(const struct origin *o,
+                                 const struct checksum *manifest, size_t len)
+{
+    char part[SPOOL_HEADER_SIZE];
+
+    for (size_t i = 0; i < len; i++) {
+        name_layer(manifest, i, part);
+        if (strcmp(part, o->spool.part) == 0)
+            return i;
+    }
+    return 0;
+}
+
+/* Direct the next download at a layer. Bytes of another layer or manifest are discarded. */
+static enum err select_layer(struct origin *o, const struct checksum *manifest,
+                             const struct oci_manifest *m, size_t index)
+{
+    char part[SPOOL_HEADER_SIZE];
+    enum err e = ERR_OK;
+
+    name_layer(manifest, index, part);
+    if (strcmp(part, o->spool.part) != 0) {
+        spool_close(&o->spool);
+        spool_remove(o->spool_path);
+        e = spool_open(&o->spool, o->spool_path);
+        memcpy(o->spool.part, part, sizeof part);
+    }
+    pthread_mutex_lock(&o->lock);
+    o->is_verified = false;
+    o->progress =
+        (struct origin_progress){.received_bytes = o->progress.received_bytes};
+    pthread_mutex_unlock(&o->lock);
+    o->cfg.checksum = m->digests[index];
+    return e == ERR_OK ? oci_session_locate(o->registry, &o->cfg.checksum,
+                                            &o->url, &o->em)
+                       : e;
+}
+
+/* An upper layer replaces the files of those below it, so the first disk from the top counts. */
+static enum err read_container_disk(struct origin *o,
+                                    const struct checksum *manifest,
+                                    const struct oci_manifest *m)
+{
+    o->extract.folder = OCI_DISK_FOLDER;
+    for (size_t i = find_spooled_layer(o, manifest, m->len); i < m->len; i++) {
+        enum err e = select_layer(o, manifest, m, i);
+
+        if (e == ERR_OK)
+            e = unpack_open_temp(o->temp_dir, &o->image_fd);
+        if (e == ERR_OK)
+            e = unpack_download(o);
+        if (e != ERR_OK)
+            return e;
+        e = extract_image(o);
+        if (e != ERR_NOT_FOUND)
+            return e;
+        close(o->image_fd);
+        o->image_fd = -1;
+    }
+    err_set(&o->em, "no layer of the image has %s in /" OCI_DISK_FOLDER,
+            o->member != NULL ? "that member" : "a disk");
+    return ERR_INVALID;
+}
+
+static enum err read_registry(struct origin *o)
+{
+    struct download_config cfg = configure_download(o);
+    struct checksum manifest = o->cfg.checksum;
+    struct oci_manifest m;
+    enum err e = oci_session_resolve(o->registry, &cfg, NULL, o->member,
+                                     &manifest, &m, &o->em);
+
+    if (e != ERR_OK)
+        return e;
+    if (m.kind == OCI_IMAGE) {
+        e = read_container_disk(o, &manifest, &m);
+    } else {
+        o->extract.member = m.is_member ? NULL : o->member;
+        e = select_layer(o, &manifest, &m, 0);
+        if (e == ERR_OK)
+            e = read_url(o);
+    }
+    o->result.checksum = manifest;
+    *o->result.etag = '\0';
+    return e;
+}
+
+/* ---- a read -----------------------------------------------------------------------*/
+
 static enum err read_file(struct origin *o)
 {
     enum err e = spool_open(&o->spool, o->spool_path);
@@ -342,14 +460,10 @@ static enum err read_file(struct origin *o)
     o->free_bytes = store_room(o->cfg.store);
     if (e == ERR_OK && o->cfg.converts)
         e = convert_check_installed(&o->em);
-    if (e == ERR_OK && (o->cfg.converts || o->member != NULL))
-        e = unpack_open_temp(o->temp_dir, &o->image_fd);
     if (e == ERR_OK)
         e = store_add_begin(o->cfg.store, &o->result.add);
     if (e == ERR_OK)
-        e = unpack_download(o);
-    if (e == ERR_OK && o->image_fd >= 0)
-        e = extract_image(o);
+        e = o->registry != NULL ? read_registry(o) : read_url(o);
     if (e == ERR_OK && o->cfg.converts)
         e = convert_image(o);
     if (e == ERR_OK && o->image_fd >= 0)
@@ -384,9 +498,13 @@ static void *run_resolve(void *arg)
 {
     struct origin *o = arg;
     struct download_config cfg = configure_download(o);
+    struct oci_manifest manifest;
 
-    o->err = download_checksum(&cfg, &o->sums, &o->result.checksum,
-                               o->result.signer, &o->em);
+    o->err = o->registry != NULL
+                 ? oci_session_resolve(o->registry, &cfg, o->arch, o->member,
+                                       &o->result.checksum, &manifest, &o->em)
+                 : download_checksum(&cfg, &o->sums, &o->result.checksum,
+                                     o->result.signer, &o->em);
     mailbox_post(o->mailbox, &o->end_mail);
     return NULL;
 }
@@ -426,6 +544,8 @@ static void free_origin(struct origin *o)
     free(o->if_none_match);
     free(o->headers);
     free(o->member);
+    free(o->arch);
+    oci_session_free(o->registry);
     buf_clear(&o->keyring);
     free(o);
 }
@@ -492,7 +612,10 @@ static enum err parse_checked(const char *text,
                               const struct host_policy *policy, struct url *out,
                               struct errmsg *em)
 {
-    enum err e = url_parse(text, NULL, out, em);
+    struct oci_reference ref;
+    enum err e = oci_is_reference(text)
+                     ? oci_parse_reference(text, out, &ref, em)
+                     : url_parse(text, NULL, out, em);
 
     if (e == ERR_OK && policy != NULL)
         e = request_check_host(policy, out, NULL, em);
@@ -528,8 +651,8 @@ enum err origin_check_keyring(const char *keyring)
 }
 
 static enum err start_thread(const struct origin_config *cfg,
-                             const char *sums_url, struct origin **out,
-                             struct errmsg *em)
+                             void *(*run)(void *arg), const char *sums_url,
+                             struct origin **out, struct errmsg *em)
 {
     struct origin *o = calloc(1, sizeof *o);
     enum err e;
@@ -542,6 +665,8 @@ static enum err start_thread(const struct origin_config *cfg,
     pthread_mutex_init(&o->lock, NULL);
     pthread_cond_init(&o->changed, NULL);
     e = parse_checked(cfg->url, &cfg->policy, &o->url, em);
+    if (e == ERR_OK && oci_is_reference(cfg->url))
+        e = oci_session_new(cfg->url, cfg->headers, &o->registry, em);
     if (e == ERR_OK && sums_url != NULL)
         e = parse_checked(sums_url, &cfg->policy, &o->sums, em);
     if (e == ERR_OK && cfg->keyring != NULL)
@@ -551,21 +676,21 @@ static enum err start_thread(const struct origin_config *cfg,
          !copy_string(cfg->if_none_match, &o->if_none_match) ||
          !copy_string(cfg->headers, &o->headers) ||
          !copy_string(cfg->member, &o->member) ||
+         !copy_string(cfg->arch, &o->arch) ||
          !copy_string(cfg->spool, &o->spool_path)))
         e = ERR_NOMEM;
     o->cfg.policy.allowed_hosts = o->allowed_hosts;
     o->cfg.if_none_match = o->if_none_match;
     o->cfg.headers = o->headers;
     o->cfg.member = o->member;
+    o->cfg.arch = o->arch;
     o->cfg.keyring = NULL;
     o->cfg.unpacks |= cfg->converts;
     o->cfg.url = o->url.text;
     o->cfg.spool = o->spool_path;
     if (e == ERR_OK)
         e = mailbox_new_loop(cfg->loop, on_mail, o, &o->mailbox);
-    if (e == ERR_OK &&
-        pthread_create(&o->thread, NULL,
-                       sums_url != NULL ? run_resolve : run_read, o) != 0)
+    if (e == ERR_OK && pthread_create(&o->thread, NULL, run, o) != 0)
         e = ERR_LIMIT;
     if (e != ERR_OK) {
         free_origin(o);
@@ -580,14 +705,14 @@ enum err origin_start(const struct origin_config *cfg, struct origin **out,
                       struct errmsg *em)
 {
     assert(cfg->store != NULL && cfg->spool != NULL && cfg->max_bytes > 0);
-    return start_thread(cfg, NULL, out, em);
+    return start_thread(cfg, run_read, NULL, out, em);
 }
 
 enum err origin_resolve(const struct origin_config *cfg, const char *sums_url,
                         struct origin **out, struct errmsg *em)
 {
-    assert(sums_url != NULL);
-    return start_thread(cfg, sums_url, out, em);
+    assert((sums_url == NULL) == oci_is_reference(cfg->url));
+    return start_thread(cfg, run_resolve, sums_url, out, em);
 }
 
 void origin_get_progress(const struct origin *o, struct origin_progress *out)

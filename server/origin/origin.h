@@ -3,6 +3,9 @@
  *     download thread:  origin --> checksum --> spool
  *     unpack thread:    spool --> decoder [--> extraction] [--> qemu-img] --> an add of the store
  *
+ * The URL may also be a reference to an image in an OCI registry (oci.h). Its checksum is the
+ * digest of its manifest, and the download is the layer that has the disk.
+ *
  * The spool keeps the bytes as they were downloaded, so that a later read of the same URL
  * continues where this one stopped. A dropped connection is resumed without the caller.
  * No message or result contains the credentials or the query of a URL, or a header.
@@ -37,7 +40,7 @@ struct origin_url {
 
 /* [any] Check a URL as far as that is possible without the network. `policy` and `out` may
  * be NULL.
- *   ERR_INVALID  it is not an http or https URL
+ *   ERR_INVALID  it is neither an http or https URL nor an OCI reference
  *   ERR_ACCESS   the policy refuses its host */
 ERR_RESULT enum err origin_check_url(const char *url,
                                      const struct host_policy *policy,
@@ -90,7 +93,7 @@ struct origin_result {
  *   ERR_CONFLICT     the file changed at the origin during the download
  *   ERR_TRUNCATED    the response or the compressed stream ends early
  *   ERR_PARSE        an HTML page, a damaged stream, an invalid sums file
- *   ERR_INVALID      the image cannot be converted, or no member can be chosen
+ *   ERR_INVALID      the image cannot be converted, or no member, layer or platform can be chosen
  *   ERR_UNSUPPORTED  qemu-img or gpgv is not installed
  *   ERR_TOO_LARGE, ERR_NO_SPACE, ERR_IO, ERR_NOMEM */
 typedef void origin_done_fn(enum err e, const struct origin_result *result,
@@ -107,6 +110,10 @@ struct origin_config {
     origin_done_fn *done;
     void *arg;
 
+    const char *member; /* the file to extract; NULL: the only disk */
+
+    /* Only for origin_resolve(): the architecture to choose from an index; NULL: the node's. */
+    const char *arch;
     /* Only for origin_resolve(): OpenPGP public keys in base64; may be NULL. */
     const char *keyring;
 
@@ -120,7 +127,6 @@ struct origin_config {
     const char *if_none_match;
     bool unpacks;            /* decompress if the magic bytes are known */
     bool extracts;           /* the disk of an archive; needs `unpacks` */
-    const char *member;      /* the file to extract; NULL: the only disk */
     bool converts;           /* to a raw image; this implies `unpacks` */
     uint64_t max_bytes;      /* of the download and of the result; not 0 */
     struct limits *limits;   /* the node's speed limits; may be NULL */
@@ -132,7 +138,8 @@ struct origin_config {
 ERR_RESULT enum err origin_start(const struct origin_config *cfg,
                                  struct origin **out, struct errmsg *em);
 
-/* Only look up the checksum of `cfg->url` in the sums file at `sums_url`. The result has
+/* Only look up the checksum of `cfg->url` in the sums file at `sums_url`. For an OCI
+ * reference, `sums_url` is NULL, and the checksum comes from the registry. The result has
  * nothing but `checksum` and `signer`. Errors as of origin_start(), and those of
  * origin_check_keyring(). */
 ERR_RESULT enum err origin_resolve(const struct origin_config *cfg,

@@ -221,6 +221,24 @@ static enum err take_codings(const struct request_hop *h,
     return ERR_REFUSED;
 }
 
+/* Several lines of a header are equivalent to one list. */
+static void copy_challenges(const struct request_hop *h)
+{
+    struct origin_request *r = h->request;
+    struct curl_header *line;
+
+    for (size_t i = 0; curl_easy_header(h->curl, "WWW-Authenticate", i,
+                                        CURLH_HEADER, -1, &line) == CURLHE_OK;
+         i++) {
+        size_t len = strlen(r->challenge);
+
+        if (len + strlen(line->value) + sizeof "," > sizeof r->challenge)
+            return;
+        snprintf(r->challenge + len, sizeof r->challenge - len, "%s,",
+                 line->value);
+    }
+}
+
 static enum err refuse_status(const struct request_hop *h, long status)
 {
     const char *host = h->url->host;
@@ -231,6 +249,9 @@ static enum err refuse_status(const struct request_hop *h, long status)
                            ? "; if the URL is signed, it may have expired"
                            : "";
 
+    if (status == 401 && h->is_trusted)
+        copy_challenges(h);
+    h->request->status = status;
     h->request->retry_after_ms = get_retry_after_ms(h);
     h->request->is_target_denied = is_denied && h->url != h->request->url;
     if (status == 304 && h->condition.if_none_match != NULL) {
@@ -257,7 +278,7 @@ static enum err refuse_status(const struct request_hop *h, long status)
 
 static enum err take_head(struct request_hop *h)
 {
-    const struct origin_request *r = h->request;
+    struct origin_request *r = h->request;
     struct response_head head = {.resource = url_resource_id(h->url),
                                  .remote = h->remote};
     curl_off_t length = -1;
@@ -278,6 +299,8 @@ static enum err take_head(struct request_hop *h)
     head.last_modified = get_strong_date(h);
     head.content_range = get_header(h, "Content-Range");
     head.content_type = get_header(h, "Content-Type");
+    snprintf(r->content_digest, sizeof r->content_digest, "%s",
+             get_header(h, "Docker-Content-Digest"));
     e = h->skips_body ? ERR_OK : take_codings(h, &head);
     return e == ERR_OK && r->on_head != NULL ? r->on_head(r->arg, &head) : e;
 }
@@ -519,6 +542,8 @@ enum err request_run(struct origin_request *r, struct errmsg *em)
     struct url *targets = malloc(2 * sizeof *targets);
     enum err e;
 
+    r->status = 0;
+    *r->challenge = *r->content_digest = '\0';
     r->retry_after_ms = 0;
     r->is_target_denied = false;
     e = targets != NULL ? follow_redirects(r, targets, em) : ERR_NOMEM;

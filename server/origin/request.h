@@ -14,6 +14,7 @@
 
 #include "base/addr.h"
 #include "base/err.h"
+#include "server/origin/checksum.h"
 #include "server/origin/host_rule.h"
 
 struct url;
@@ -52,7 +53,13 @@ struct origin_request {
     enum err (*on_body)(void *arg, const void *bytes, size_t len);
     void *arg;
 
+    /* The result: Docker-Content-Digest of the response, or "". */
+    char content_digest[CHECKSUM_TEXT_SIZE];
+
     /* Results after an error: */
+    long status; /* that was refused; 0: the error has another cause */
+    /* WWW-Authenticate of status 401, if it came from where `headers` may go; or "". */
+    char challenge[2048];
     uint64_t retry_after_ms; /* that the origin requests; 0: none */
     /* The target of a redirect denies access, so its signature may have expired. */
     bool is_target_denied;

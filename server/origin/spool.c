@@ -15,7 +15,7 @@
 #include "base/units.h"
 
 #define BOOT_ID_LEN 36
-#define STATE_MAX 1024
+#define STATE_MAX 2048
 
 /* "" if the kernel does not provide it. */
 static void read_boot_id(char out[static BOOT_ID_LEN + 1])
@@ -56,6 +56,8 @@ static enum err parse_state_line(char *line, void *arg)
         snprintf(s->etag, sizeof s->etag, "%s", value);
     } else if (strcmp(line, "modified") == 0) {
         snprintf(s->last_modified, sizeof s->last_modified, "%s", value);
+    } else if (strcmp(line, "part") == 0) {
+        snprintf(s->part, sizeof s->part, "%s", value);
     } else if (strcmp(line, "boot") == 0) {
         read_boot_id(boot);
         state->is_same_boot = *boot != '\0' && strcmp(boot, value) == 0;
@@ -129,9 +131,9 @@ enum err spool_save(const struct spool *s)
         e = buf_printf(&text,
                        "boot %s\nflushed %" PRIu64 "\ntotal %" PRIu64
                        "\netag %s\nmodified %s\nresource %" PRIu64
-                       "\ncoded %d\n",
+                       "\ncoded %d\npart %s\n",
                        boot, s->len, s->total, s->etag, s->last_modified,
-                       s->resource, s->is_coded);
+                       s->resource, s->is_coded, s->part);
     if (e == ERR_OK)
         e = buf_save(&text, path);
     buf_clear(&text);

@@ -28,6 +28,8 @@ struct spool {
     /* The url_resource_id() of the final URL, to which the validators belong; 0: not known. */
     uint64_t resource;
     bool is_coded; /* the response had a content coding */
+    /* Which of several files the bytes belong to, such as a layer of an image; "": the only one */
+    char part[SPOOL_HEADER_SIZE];
 };
 
 /* Open or create. A spool without a valid state is emptied. Call spool_close() also after an

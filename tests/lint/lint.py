@@ -97,7 +97,7 @@ FOREIGN = [
     ("microhttpd.h", r"server/(http|forward|api)/"),
     ("archive", r"server/api/|p2p/unpack/"),
     ("jansson.h",
-     r"server/(published|http|import|uploads|api)/|cli/|p2p/images/"),
+     r"server/(published|http|import|origin|uploads|api)/|cli/|p2p/images/"),
     ("fuse", r"cli/cmd/mount/"),
     ("ldns/", r"server/nat/"),
     ("miniupnpc/", r"server/nat/"),

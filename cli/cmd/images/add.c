@@ -128,13 +128,26 @@ static enum err read_file(struct add_request *w, struct errmsg *em)
     return ERR_OK;
 }
 
-/* NAME:VERSION FILE, or NAME VERSION FILE. */
+/* "oci://HOST/a/b:1@DIGEST" gives "b:1". The tag "latest" is not a version. */
+static const char *name_from_reference(const char *url, char *out, size_t size)
+{
+    const char *last = path_last_part(url);
+    char *tag;
+
+    snprintf(out, size, "%.*s", (int)strcspn(last, "@"), last);
+    tag = strchr(out, ':');
+    if (tag != NULL && strcasecmp(tag + 1, IMAGE_LATEST) == 0)
+        *tag = '\0';
+    return out;
+}
+
+/* NAME:VERSION FILE, NAME VERSION FILE, or an OCI reference alone. */
 static enum err read_args(struct cli *c, const struct opts *o,
                           struct add_request *w, struct errmsg *em)
 {
     size_t last = opts_args(o) - 1;
     const char *name = opts_arg(o, 0), *end = opts_arg(o, last);
-    char version[IMAGE_REF_SIZE];
+    char version[IMAGE_REF_SIZE], derived[IMPORT_URL_SIZE];
     enum err e;
 
     if (import_is_url(end)) {
@@ -142,7 +155,9 @@ static enum err read_args(struct cli *c, const struct opts *o,
         cli_redact_url(end, w->public_url, sizeof w->public_url);
         end = w->public_url;
     }
-    if (last == 0 && w->url != NULL) {
+    if (last == 0 && w->url != NULL && strncasecmp(end, "oci", 3) == 0) {
+        name = name_from_reference(end, derived, sizeof derived);
+    } else if (last == 0 && w->url != NULL) {
         err_set(em, "the name is missing: firn images add NAME:VERSION URL");
         return ERR_INVALID;
     }
@@ -156,12 +171,12 @@ static enum err read_args(struct cli *c, const struct opts *o,
         return e;
     if (w->ref.version[0] == '\0') {
         image_suggest_version(c, &w->ref, version);
-        err_set(em,
-                "the version is missing; for example: firn images add %s:%s %s",
-                w->ref.name, version, last > 0 ? end : "FILE");
+        err_set(
+            em, "the version is missing; for example: firn images add %s:%s %s",
+            w->ref.name, version, last > 0 || w->url != NULL ? end : "FILE");
         return ERR_INVALID;
     }
-    if (last == 0) {
+    if (last == 0 && w->url == NULL) {
         err_set(em, "the file is missing: firn images add %s FILE", name);
         return ERR_INVALID;
     }

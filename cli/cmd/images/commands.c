@@ -138,8 +138,10 @@ static const struct cmd images_subcommands[] = {
          "a\n"
          "block device, such as the snapshot of a volume.\n"
          "\n"
-         "If FILE is an http or https URL, the node downloads and unpacks it,\n"
-         "once for the cluster, and continues if firn is interrupted. SUM is\n"
+         "If FILE is an http, https or oci URL, the node downloads and "
+         "unpacks\n"
+         "it once for the cluster, and continues if firn is interrupted. SUM "
+         "is\n"
          "sha256:HEX, sha512:HEX, or the URL of a file such as SHA512SUMS.\n"
          "From a tar, zip, OVA or Vagrant box, the only disk is extracted. A\n"
          "local file is unpacked only with --unpack, --member or --convert.\n"
@@ -153,6 +155,21 @@ static const struct cmd images_subcommands[] = {
      .min_args = 1,
      .max_args = 3,
      .complete = OPT_FILES,
+     .exec = cmd_images_add},
+    {.name = "images import",
+     .synopsis = "[NAME:VERSION] URL",
+     .summary = "add a version from a registry or a URL",
+     .help =
+         "The same as `firn images add`. For an OCI registry, URL is\n"
+         "oci://REGISTRY/REPOSITORY:TAG or ends in @sha256:HEX, and names a\n"
+         "KubeVirt containerDisk or an ORAS artifact. NAME:VERSION defaults "
+         "to\n"
+         "the last part of the repository and the tag. --arch chooses the\n"
+         "platform; the default is that of the node. A registry without TLS\n"
+         "needs the scheme oci+http.",
+     .options = add_options,
+     .min_args = 1,
+     .max_args = 3,
      .exec = cmd_images_add},
     {.name = "images ls",
      .synopsis = "[NAME]",

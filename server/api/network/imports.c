@@ -14,6 +14,7 @@
 #include "server/http/reply.h"
 #include "server/http/server.h"
 #include "server/import/import_request.h"
+#include "server/origin/oci.h"
 #include "server/origin/origin.h"
 #include "transfers/transfer_import.h"
 #include "unpack/extract.h"
@@ -121,7 +122,7 @@ static void check_checksum(struct json_in *in, const char *text,
     struct errmsg em = {0};
     struct checksum value;
 
-    if (import_is_sums_url(text))
+    if (import_is_sums_url(text) && !oci_is_reference(text))
         check_url(in, "checksum", text, policy, NULL);
     else if (checksum_parse(text, &value, &em) != ERR_OK)
         json_in_refuse(in, "checksum", "%s", em.text);
@@ -190,8 +191,23 @@ static const char *read_keyring(struct json_in *in, const char *checksum)
     return keyring;
 }
 
+static void check_reference(struct json_in *in, bool is_image,
+                            const char *checksum, const json_t *unpack)
+{
+    if (!is_image)
+        json_in_refuse(in, "url",
+                       "an OCI reference can be imported only as an image");
+    else if (checksum != NULL)
+        json_in_refuse(in, "checksum",
+                       "an OCI reference has no checksum; end the reference "
+                       "with @sha256:HEX instead");
+    else if (json_is_false(unpack))
+        json_in_refuse(in, "unpack",
+                       "the disk of an OCI reference is always unpacked");
+}
+
 /* Read the fields of both routes. Returns the request, or NULL after an error. */
-static json_t *read_request(struct json_in *in, bool unpacks,
+static json_t *read_request(struct json_in *in, bool is_image,
                             struct origin_url *parts)
 {
     const struct call *c = in->call;
@@ -205,9 +221,12 @@ static json_t *read_request(struct json_in *in, bool unpacks,
     const char *member = read_member(in, unpack);
     const char *keyring = read_keyring(in, checksum);
     json_t *headers = read_headers(in);
+    bool unpacks = is_image;
 
     if (url == NULL)
         json_in_refuse(in, "url", "the request must have a URL");
+    else if (oci_is_reference(url))
+        check_reference(in, is_image, checksum, unpack);
     check_url(in, "url", url, &policy, parts);
     if (!in->failed && strlen(parts->redacted) >= STORE_IMPORT_URL_SIZE)
         json_in_refuse(
@@ -248,7 +267,7 @@ static void start_answered(struct call *c)
 typedef json_t *read_more_fn(struct json_in *in, json_t *request,
                              const char *file, struct import_call_job *start);
 
-static void start_import(struct call *c, bool unpacks, read_more_fn *read_more)
+static void start_import(struct call *c, bool is_image, read_more_fn *read_more)
 {
     struct decision d = decide(c, true);
     struct import_call_job *start;
@@ -263,7 +282,7 @@ static void start_import(struct call *c, bool unpacks, read_more_fn *read_more)
     start = call_job(c, sizeof *start, start_run, release_job);
     if (start == NULL || !json_in_open(&in, c))
         return;
-    request = read_request(&in, unpacks, &parts);
+    request = read_request(&in, is_image, &parts);
     read_transfer_options(&in, &start->options, &start->deadline_ms);
     if (!in.failed)
         request = read_more(&in, request, parts.name, start);
@@ -375,6 +394,7 @@ static json_t *read_image(struct json_in *in, json_t *request, const char *file,
     const char *format = json_in_text(in, "format");
     json_t *replicas = json_object_get(in->root, "replicas");
     json_t *metadata = image_signed_metadata_of_body(in);
+    json_t *arch = json_object_get(metadata, "arch");
     size_t count;
 
     if (format != NULL && image_format_parse(format) == IMAGE_FORMAT_COUNT)
@@ -382,6 +402,9 @@ static json_t *read_image(struct json_in *in, json_t *request, const char *file,
                        "the value must be raw, qcow2, vmdk, vhdx or iso");
     if (replicas != NULL)
         (void)image_read_replicas(in, &count);
+    /* The architecture selects the download, so a repeated request cannot amend it. */
+    if (oci_is_reference(json_in_text(in, "url")) && json_is_string(arch))
+        request = json_put(request, "arch", json_incref(arch));
     request = json_merge(request, read_signing(in, metadata));
     return json_merge(request,
                       json_pack("{s:s, s:s, s:s*, s:o, s:O*}", "image",

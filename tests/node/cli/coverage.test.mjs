@@ -25,6 +25,7 @@ const acceptedUses = (runs) => runs.filter((run) => run.code !== code.usage).fla
 test('every option of every command was passed in a run without a usage error', { skip }, () => {
   const used = new Set(acceptedUses(recordedRuns()));
   const options = Object.keys(help).filter((name) => name && !(name === 'mount' && cannotMount))
+    .filter((name) => name !== 'images import') // another name for `images add`
     .flatMap((name) => listedOptions(help[name]).map((all) => all.map((it) => `${name} ${it}`)));
   assert.ok(options.length > 100, 'the options were read from the help');
   const unused = options.filter((spellings) => !spellings.some((it) => used.has(it)));

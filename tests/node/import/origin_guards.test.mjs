@@ -1,14 +1,14 @@
 // Which hosts an import may contact, and where its credentials go. Every URL leads to a server
 // of this test. tests/unit/server_origin/test_host_rule.c covers the other addresses.
 import assert from 'node:assert/strict';
-import { execFile, execFileSync, spawnSync } from 'node:child_process';
-import { cpSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { execFile, spawnSync } from 'node:child_process';
+import { cpSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { promisify } from 'node:util';
 
 import { HOST, noHost, setPassword } from '../lib/login.mjs';
-import { digest, failure, file, imported, redirect, startImporter, startOrigin } from '../lib/origin.mjs';
+import { certificate, digest, failure, file, imported, redirect, startImporter, startOrigin } from '../lib/origin.mjs';
 import { tempDir } from '../lib/scope.mjs';
 
 const content = Buffer.from('content');
@@ -114,14 +114,6 @@ test('only http and https are used, and redirects end', async (t) => {
 });
 
 /** Writes a self-signed certificate to `dir`/`name`, and returns the options of startOrigin(). */
-function certificate(dir, name) {
-  const [key, cert] = [join(dir, `${name}.key`), join(dir, name)];
-  execFileSync('openssl', ['req', '-x509', '-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:P-256', '-nodes',
-    '-subj', `/CN=${name}`, '-addext', 'subjectAltName=IP:127.0.0.1', '-keyout', key, '-out', cert],
-  { stdio: 'pipe' });
-  return { tls: { key: readFileSync(key), cert: readFileSync(cert) } };
-}
-
 test('https needs a trusted certificate, and a step down to http needs a checksum', async (t) => {
   const dir = tempDir(t);
   const trusted = await startOrigin(t, certificate(dir, 'trusted'));

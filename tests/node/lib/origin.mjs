@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
-import { existsSync, readdirSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import http from 'node:http';
 import https from 'node:https';
 import { join } from 'node:path';
@@ -42,6 +42,15 @@ export const redirect = (location) => (req, res) => res.writeHead(302, { locatio
 /** A handler that uses one of `handlers` for each request, and then keeps the last. */
 export const inOrder = (...handlers) => (req, res) =>
   (handlers.length > 1 ? handlers.shift() : handlers[0])(req, res);
+
+/** Writes a self-signed certificate to the file `name`, and returns options for startOrigin(). */
+export function certificate(dir, name) {
+  const [key, cert] = [join(dir, `${name}.key`), join(dir, name)];
+  execFileSync('openssl', ['req', '-x509', '-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:P-256', '-nodes',
+    '-subj', `/CN=${name}`, '-addext', 'subjectAltName=IP:127.0.0.1', '-keyout', key, '-out', cert],
+  { stdio: 'pipe' });
+  return { tls: { key: readFileSync(key), cert: readFileSync(cert) } };
+}
 
 /** `serve(path, handler)` returns the URL. `requests` has the URL and headers of each request,
  * and `connections` counts the accepted sockets. */

@@ -1,0 +1,349 @@
+#include "server/origin/oci.h"
+
+#include <jansson.h>
+#include <stdio.h>
+#include <string.h>
+#include <strings.h>
+
+#include "base/text.h"
+#include "unpack/disk_choice.h"
+
+#define LOWER_DIGITS "abcdefghijklmnopqrstuvwxyz0123456789"
+#define LETTERS_DIGITS LOWER_DIGITS "ABCDEFGHIJKLMNOPQRSTUVWXYZ"
+#define CHOICES_SIZE 200 /* bytes of a list in a message */
+
+static const char secure_scheme[] = "oci://", plain_scheme[] = "oci+http://";
+
+/* checksum_parse() alone would also accept upper case, and digits without an algorithm. */
+static bool parse_digest(const char *text, struct checksum *out)
+{
+    char canonical[CHECKSUM_TEXT_SIZE];
+
+    if (checksum_parse(text, out, NULL) != ERR_OK)
+        return false;
+    checksum_format(out, canonical);
+    return strcmp(text, canonical) == 0;
+}
+
+/* ---- references ---------------------------------------------------------------*/
+
+static bool has_prefix(const char *text, const char *prefix)
+{
+    return strncasecmp(text, prefix, strlen(prefix)) == 0;
+}
+
+bool oci_is_reference(const char *text)
+{
+    return has_prefix(text, secure_scheme) || has_prefix(text, plain_scheme);
+}
+
+/* Each component begins with a letter or a digit, so none is "..". */
+static size_t repository_len(const char *text)
+{
+    size_t len = 0;
+
+    while (strspn(text + len, LOWER_DIGITS) > 0) {
+        len += strspn(text + len, LOWER_DIGITS "._-");
+        if (text[len] != '/')
+            return len;
+        len++;
+    }
+    return 0;
+}
+
+static bool parse_path(const char *path, struct oci_reference *out)
+{
+    size_t len = repository_len(path);
+
+    *out = (struct oci_reference){.tag = "latest"};
+    if (len == 0 || len >= sizeof out->repository)
+        return false;
+    memcpy(out->repository, path, len);
+    path += len;
+    if (*path == ':') {
+        len = strspn(++path, LETTERS_DIGITS "._-");
+        if (len == 0 || len >= sizeof out->tag || *path == '.' || *path == '-')
+            return false;
+        snprintf(out->tag, sizeof out->tag, "%.*s", (int)len, path);
+        path += len;
+    }
+    return *path == '\0' ||
+           (*path == '@' && parse_digest(path + 1, &out->digest));
+}
+
+/* Docker Hub has its API on another host, and its official images below "library". */
+static enum err map_docker_hub(struct url *registry, struct oci_reference *ref)
+{
+    char name[sizeof ref->repository];
+
+    if (strcasecmp(registry->host, "docker.io") != 0 || registry->port != 443)
+        return ERR_OK;
+    snprintf(registry->host, sizeof registry->host, "registry-1.docker.io");
+    snprintf(registry->text, URL_SIZE, "https://%s/", registry->host);
+    if (snprintf(name, sizeof name, "%s%s",
+                 strchr(ref->repository, '/') != NULL ? "" : "library/",
+                 ref->repository) >= (int)sizeof name)
+        return ERR_INVALID;
+    memcpy(ref->repository, name, sizeof name);
+    return ERR_OK;
+}
+
+enum err oci_parse_reference(const char *text, struct url *registry,
+                             struct oci_reference *out, struct errmsg *em)
+{
+    bool is_plain = has_prefix(text, plain_scheme);
+    const char *scheme = is_plain ? plain_scheme : secure_scheme;
+    const char *authority = oci_is_reference(text) ? text + strlen(scheme) : "";
+    size_t len = strcspn(authority, "/?#");
+    const char *path = authority + len, *at = memrchr(authority, '@', len);
+    char root[URL_SIZE];
+    enum err e = ERR_INVALID;
+
+    if (len > 0 && *path == '/' && parse_path(path + 1, out) &&
+        snprintf(root, sizeof root, "%s://%.*s/", is_plain ? "http" : "https",
+                 (int)len, authority) < (int)sizeof root)
+        e = url_parse(root, NULL, registry, NULL);
+    if (e == ERR_OK) {
+        snprintf(registry->redacted, URL_SIZE, "%s%s", scheme,
+                 at != NULL ? at + 1 : authority);
+        e = map_docker_hub(registry, out);
+    }
+    if (e == ERR_INVALID)
+        err_set(em, "the reference must be oci://REGISTRY/REPOSITORY:TAG or "
+                    "oci://REGISTRY/REPOSITORY@sha256:HEX, with the repository "
+                    "in lower case");
+    return e;
+}
+
+/* ---- authentication -----------------------------------------------------------*/
+
+static bool is_word(const char *text, size_t len, const char *word)
+{
+    return len == strlen(word) && has_prefix(text, word);
+}
+
+/* Read a token or a quoted string (RFC 9110, section 5.6), and return its end. */
+static const char *read_value(const char *at, char *out, size_t size)
+{
+    bool is_quoted = *at == '"';
+    const char *ends = is_quoted ? "\"" : ", \t";
+    size_t len = 0;
+
+    for (at += is_quoted; *at != '\0' && strchr(ends, *at) == NULL; at++) {
+        at += is_quoted && *at == '\\' && at[1] != '\0';
+        if (len < size)
+            out[len++] = *at;
+    }
+    out[len < size ? len : 0] = '\0';
+    return at + (is_quoted && *at == '"');
+}
+
+static const char *read_parameter(const char *name, size_t len,
+                                  const char *value, struct oci_challenge *c)
+{
+    char ignored[1];
+
+    if (c != NULL && is_word(name, len, "realm"))
+        return read_value(value, c->realm, sizeof c->realm);
+    if (c != NULL && is_word(name, len, "service"))
+        return read_value(value, c->service, sizeof c->service);
+    if (c != NULL && is_word(name, len, "scope"))
+        return read_value(value, c->scope, sizeof c->scope);
+    return read_value(value, ignored, sizeof ignored);
+}
+
+/* A word that "=" follows is a parameter, and any other word begins a challenge. */
+void oci_parse_challenge(const char *header, struct oci_challenge *out)
+{
+    const char *at = header;
+
+    *out = (struct oci_challenge){0};
+    while (*(at += strspn(at, ", \t")) != '\0') {
+        const char *word = at;
+        size_t len = strcspn(word, "=, \t");
+        bool is_bearer = out->scheme == OCI_SCHEME_BEARER;
+
+        at += len + strspn(at + len, " \t");
+        if (*at == '=')
+            at = read_parameter(word, len, at + 1 + strspn(at + 1, " \t"),
+                                is_bearer ? out : NULL);
+        else if (is_bearer)
+            return;
+        else if (is_word(word, len, "Bearer"))
+            out->scheme = OCI_SCHEME_BEARER;
+        else if (is_word(word, len, "Basic"))
+            out->scheme = OCI_SCHEME_BASIC;
+    }
+}
+
+static json_t *load_json(struct slice json)
+{
+    return json.len > 0 && json.len <= OCI_MANIFEST_MAX
+               ? json_loadb((const char *)json.ptr, json.len,
+                            JSON_REJECT_DUPLICATES, NULL)
+               : NULL;
+}
+
+static const char *get_string(const json_t *object, const char *name)
+{
+    const char *text = json_string_value(json_object_get(object, name));
+
+    return text != NULL ? text : "";
+}
+
+enum err oci_parse_token(struct slice json, char out[static OCI_TOKEN_SIZE])
+{
+    json_t *root = load_json(json);
+    const char *token = get_string(root, "token");
+    bool is_valid;
+
+    if (*token == '\0')
+        token = get_string(root, "access_token");
+    is_valid = *token != '\0' && strlen(token) < OCI_TOKEN_SIZE;
+    for (const char *c = token; *c != '\0'; c++)
+        is_valid &= *c > ' ' && *c <= '~';
+    if (is_valid)
+        snprintf(out, OCI_TOKEN_SIZE, "%s", token);
+    json_decref(root);
+    return is_valid ? ERR_OK : ERR_PARSE;
+}
+
+/* ---- manifests ----------------------------------------------------------------*/
+
+static enum err add_digest(struct oci_manifest *m, const json_t *descriptor,
+                           struct errmsg *em)
+{
+    if (m->len == OCI_LAYERS_MAX)
+        err_set(em, "the image has more than %d layers", OCI_LAYERS_MAX);
+    else if (parse_digest(get_string(descriptor, "digest"),
+                          &m->digests[m->len++]))
+        return ERR_OK;
+    else
+        err_set(em, "the manifest has a digest that is not SHA-256 or SHA-512");
+    return ERR_PARSE;
+}
+
+static void list_choice(char list[static CHOICES_SIZE], const char *name)
+{
+    size_t len = strlen(list);
+    char text[CHOICES_SIZE / 2];
+
+    utf8_copy_text(text, sizeof text, name, strlen(name));
+    if (len + strlen(text) + sizeof ", \"\"" <= CHOICES_SIZE)
+        snprintf(list + len, CHOICES_SIZE - len, "%s\"%s\"",
+                 len > 0 ? ", " : "", text);
+}
+
+/* The specification recommends the names of Go, but some indexes have those of uname. */
+static const char *normalize_arch(const char *arch)
+{
+    static const char *const names[][2] = {
+        {"x86_64", "amd64"}, {"aarch64", "arm64"}, {"i386", "386"},
+        {"i686", "386"},     {"armv7l", "arm"},    {"ppc64el", "ppc64le"}};
+
+    for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
+        if (strcasecmp(arch, names[i][0]) == 0)
+            return names[i][1];
+    }
+    return arch;
+}
+
+/* The first match counts, as in the specification. An entry without a platform suits any. */
+static enum err choose_platform(const json_t *entries, const char *arch,
+                                struct oci_manifest *out, struct errmsg *em)
+{
+    const json_t *neutral = NULL;
+    char list[CHOICES_SIZE] = "";
+
+    for (size_t i = 0; i < json_array_size(entries); i++) {
+        const json_t *entry = json_array_get(entries, i);
+        const char *offered =
+            get_string(json_object_get(entry, "platform"), "architecture");
+
+        if (strcasecmp(normalize_arch(offered), normalize_arch(arch)) == 0)
+            return add_digest(out, entry, em);
+        if (*offered == '\0' && neutral == NULL)
+            neutral = entry;
+        /* BuildKit gives its attestations this architecture. */
+        if (strcmp(offered, "unknown") != 0)
+            list_choice(list, offered);
+    }
+    if (neutral != NULL)
+        return add_digest(out, neutral, em);
+    err_set(em,
+            "the image does not exist for the architecture %.40s; choose one "
+            "with --arch: %s",
+            normalize_arch(arch), list);
+    return ERR_INVALID;
+}
+
+static const char *get_title(const json_t *layer)
+{
+    return get_string(json_object_get(layer, "annotations"),
+                      "org.opencontainers.image.title");
+}
+
+/* A `member` that is not a title may be a path within the chosen file. */
+static enum err choose_file(const json_t *layers, const char *member,
+                            struct oci_manifest *out, struct errmsg *em)
+{
+    size_t len = json_array_size(layers), disks = 0, chosen = 0;
+    char list[CHOICES_SIZE] = "";
+
+    for (size_t i = 0; i < len && !out->is_member; i++) {
+        const char *title = get_title(json_array_get(layers, i));
+
+        out->is_member = member != NULL && strcmp(title, member) == 0;
+        if (out->is_member || disk_choice_is_disk_name(title)) {
+            chosen = i;
+            disks++;
+        }
+        list_choice(list, title);
+    }
+    if (out->is_member || len == 1 || disks == 1)
+        return add_digest(out, json_array_get(layers, chosen), em);
+    err_set(em, "the artifact has %zu files; choose one with --member: %s", len,
+            list);
+    return ERR_INVALID;
+}
+
+/* The media type of a layer proves nothing: by default, ORAS declares every file as tar. */
+static bool is_container_image(const json_t *root, const json_t *layers)
+{
+    const char *type = get_string(json_object_get(root, "config"), "mediaType");
+
+    return *get_title(json_array_get(layers, 0)) == '\0' &&
+           (strcmp(type, "application/vnd.oci.image.config.v1+json") == 0 ||
+            strcmp(type, "application/vnd.docker.container.image.v1+json") ==
+                0);
+}
+
+enum err oci_parse_manifest(struct slice json, const char *arch,
+                            const char *member, struct oci_manifest *out,
+                            struct errmsg *em)
+{
+    json_t *root = load_json(json);
+    const json_t *entries = json_object_get(root, "manifests");
+    const json_t *layers = json_object_get(root, "layers");
+    enum err e = ERR_OK;
+
+    *out = (struct oci_manifest){0};
+    /* Other programs could read a document with both lists as the other kind. */
+    if (json_integer_value(json_object_get(root, "schemaVersion")) != 2 ||
+        (json_array_size(entries) > 0) == (json_array_size(layers) > 0)) {
+        err_set(em, "the manifest is invalid, empty, or not of version 2");
+        e = ERR_PARSE;
+    } else if (json_array_size(entries) > 0) {
+        out->kind = OCI_INDEX;
+        e = choose_platform(entries, arch, out, em);
+    } else if (is_container_image(root, layers)) {
+        out->kind = OCI_IMAGE;
+        for (size_t i = json_array_size(layers); i > 0 && e == ERR_OK; i--)
+            e = add_digest(out, json_array_get(layers, i - 1), em);
+    } else {
+        out->kind = OCI_ARTIFACT;
+        e = choose_file(layers, member, out, em);
+    }
+    json_decref(root);
+    return e;
+}
