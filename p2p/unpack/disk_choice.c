@@ -132,8 +132,8 @@ static bool is_layer_candidate(struct disk_choice *c, const char *path)
 
     if (strncmp(name, mark, strlen(mark)) != 0)
         return is_inside;
-    c->has_whiteout |= is_inside || (name == path && strcmp(name + strlen(mark),
-                                                            c->folder) == 0);
+    c->hides_files |= is_inside || (name == path && strcmp(name + strlen(mark),
+                                                           c->folder) == 0);
     return false;
 }
 
@@ -163,6 +163,12 @@ bool disk_choice_add(struct disk_choice *c, const struct archive_file *file)
     return c->member != NULL || c->folder != NULL || !c->is_tree;
 }
 
+void disk_choice_add_link(struct disk_choice *c, const char *path)
+{
+    if (c->folder != NULL && is_layer_candidate(c, skip_root(path)))
+        c->hides_files = true;
+}
+
 enum err disk_choice_finish(const struct disk_choice *c, struct errmsg *em)
 {
     bool is_doubtful = c->is_tree || (c->rank == RANK_POSSIBLE && c->files > 1);
@@ -170,10 +176,10 @@ enum err disk_choice_finish(const struct disk_choice *c, struct errmsg *em)
 
     if (c->has_member || (disks == 1 && (c->member == NULL || c->is_appliance)))
         return ERR_OK;
-    if (c->has_whiteout && (disks == 0 || c->member != NULL))
+    if (c->hides_files && (disks == 0 || c->member != NULL))
         err_set(em,
-                "a layer of the image deletes files in /%s, and does not "
-                "replace the disk",
+                "a layer of the image deletes or links files in /%s, and has "
+                "no disk of its own",
                 c->folder);
     else if (c->member != NULL && c->folder == NULL)
         err_set(em, "the archive has no file \"%.100s\"%s%s", c->member,

@@ -40,7 +40,7 @@ struct disk_choice {
 
     /* Private: */
     size_t files;
-    bool is_tree, is_appliance, has_whiteout;
+    bool is_tree, is_appliance, hides_files;
     enum disk_rank rank; /* the highest so far */
     size_t disks;        /* files of that rank */
     char list[300];      /* their paths, for a message */
@@ -49,10 +49,13 @@ struct disk_choice {
 /* Consider the next regular file. Returns false if further files cannot change the result. */
 bool disk_choice_add(struct disk_choice *c, const struct archive_file *file);
 
+/* Consider a link, which is never chosen. In a layer, it may replace the disk of a lower layer. */
+void disk_choice_add_link(struct disk_choice *c, const char *path);
+
 /* If `member` is absent but the archive contains a single appliance, such as an OVA in a zip
  * file, that appliance is chosen.
  *   ERR_NOT_FOUND  there is no disk, and no `member`, or a layer lacks `member`; `em` is unchanged
- *   ERR_INVALID    there are several disks, or `member` is absent, or a layer deletes files of
+ *   ERR_INVALID    there are several disks, or `member` is absent, or a layer hides files of
  *                  `folder` and has no disk */
 ERR_RESULT enum err disk_choice_finish(const struct disk_choice *c,
                                        struct errmsg *em);

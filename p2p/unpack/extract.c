@@ -274,6 +274,9 @@ static enum err choose_disk(struct extraction *x, struct disk_choice *choice)
         if (archive_entry_filetype(entry) == AE_IFREG &&
             archive_entry_hardlink(entry) == NULL)
             e = consider_file(x, entry, index, choice, &wants_more);
+        else if (archive_entry_filetype(entry) != AE_IFDIR &&
+                 archive_entry_pathname(entry) != NULL)
+            disk_choice_add_link(choice, archive_entry_pathname(entry));
         if (e == ERR_OK)
             e = skip_entry(x);
     }

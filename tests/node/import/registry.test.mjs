@@ -2,7 +2,7 @@
 // test for tokens, redirects and faults.
 import assert from 'node:assert/strict';
 import { execFile, execFileSync, spawn } from 'node:child_process';
-import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { test } from 'node:test';
 import { promisify } from 'node:util';
@@ -34,11 +34,13 @@ function describe(mediaType, content, more) {
   return { mediaType: OCI + mediaType, digest: sum(bytes), size: bytes.length, ...more };
 }
 
+/** A value { target } becomes a symbolic link. */
 function layer(files) {
   const dir = tempDir(scope);
   for (const [path, bytes] of Object.entries(files)) {
     mkdirSync(dirname(join(dir, path)), { recursive: true });
-    writeFileSync(join(dir, path), bytes);
+    if (bytes.target) symlinkSync(bytes.target, join(dir, path));
+    else writeFileSync(join(dir, path), bytes);
   }
   return describe('image.layer.v1.tar+gzip', gzipSync(execFileSync('tar', ['-cC', dir, '.'])));
 }
@@ -189,7 +191,8 @@ test('a registry of the test', async (t) => {
       contentOf(node, await startImport(node, name, { url: publish(plain, top), member: path }));
 
     assert.match(await refusal(image(layer({ 'a.img': a }))), /no layer of the image has a disk in \/disk/);
-    assert.match(await refusal(image(two, layer({ '.wh.disk': '' }))), /deletes files in \/disk/);
+    for (const files of [{ '.wh.disk': '' }, { 'disk/a.img': { target: '../new.img' } }])
+      assert.match(await refusal(image(layer({ 'disk/a.img': a }), layer(files))), /deletes or links files/);
     assert.match(await refusal(image(two)), /2 disks; choose one with --member/);
     assert.match(await refusal(artifact({ 'a.img': a, 'b.img': b })), /--member: "a.img", "b.img"/);
     assert.deepEqual(await member('member/1', image(two, layer({ x: 'x' })), 'disk/b.img'), b);
