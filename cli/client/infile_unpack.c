@@ -50,11 +50,16 @@ static enum err fail_temp(enum err e, struct errmsg *em)
     return e == ERR_NO_SPACE ? e : ERR_IO;
 }
 
+enum err infile_open_scratch(int *fd, struct errmsg *em)
+{
+    enum err e = unpack_open_temp(find_temp_dir(), fd);
+
+    return e == ERR_OK ? e : fail_temp(e, em);
+}
+
 static enum err open_temp(struct local_unpack *u)
 {
-    enum err e = unpack_open_temp(find_temp_dir(), &u->out);
-
-    return e == ERR_OK ? e : fail_temp(e, u->em);
+    return infile_open_scratch(&u->out, u->em);
 }
 
 static enum err check_interrupt(void *arg)

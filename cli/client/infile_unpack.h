@@ -14,6 +14,9 @@
 
 struct opts;
 
+/* Open an empty temporary file, which the caller closes. ERR_NO_SPACE, ERR_IO */
+ERR_RESULT enum err infile_open_scratch(int *fd, struct errmsg *em);
+
 /* Is one of these options given? */
 bool infile_unpack_is_wanted(const struct opts *o);
 

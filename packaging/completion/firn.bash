@@ -45,6 +45,7 @@ _firn()
         images\ get) kind=images; options=" --output --force --keep --detach --peer --priority --max-rate --timeout --url --node --json --quiet --verbose --help " ;;
         images\ url) kind=images; options=" --nbd --url --node --json --quiet --verbose --help " ;;
         images\ overlay) kind=images; options=" --nbd --http --token --token-file --register --unregister --url --node --json --quiet --verbose --help " ;;
+        images\ commit) kind=files; options=" --os --arch --description --label --copies --sign --url --node --json --quiet --verbose --help " ;;
         images\ promote) kind=images; options=" --from --sign --expires --url --node --json --quiet --verbose --help " ;;
         images\ sign) kind=images; options=" --sign --hash --url --node --json --quiet --verbose --help " ;;
         images\ copies) kind=images; options=" --where --spread --min --unused-after --url --node --json --quiet --verbose --help " ;;
@@ -215,6 +216,12 @@ _firn()
         images\ get:--timeout) kind=nothing ;;
         images\ overlay:--token) kind=nothing ;;
         images\ overlay:--token-file) kind=files ;;
+        images\ commit:--os) kind=nothing ;;
+        images\ commit:--arch) kind=nothing ;;
+        images\ commit:--description) kind=nothing ;;
+        images\ commit:--label|images\ commit:-l) kind=nothing ;;
+        images\ commit:--copies) kind=nothing ;;
+        images\ commit:--sign) kind=files ;;
         images\ promote:--from) kind=nothing ;;
         images\ promote:--sign) kind=files ;;
         images\ promote:--expires) kind=nothing ;;

@@ -10,6 +10,7 @@ import { writeRandom } from '../node/lib/content.mjs';
 import { compareArchives } from './archives.mjs';
 import { compareBuffers } from './buffers.mjs';
 import { compareConfigChanges, measureCatalogue } from './catalogue.mjs';
+import { compareCommit } from './commit.mjs';
 import { compareDisks } from './disks.mjs';
 import { compareDocs } from './docs.mjs';
 import { measureEngine } from './engine.mjs';
@@ -45,6 +46,7 @@ const PARTS = {
   'disks-bytes': compareDisks,
   'disks-swarm': compareSwarms,
   'large-disk': compareLargeDisk,
+  commit: compareCommit,
   nbd: compareNbd,
   import: compareImports,
   transfer: compareTransfers,
@@ -71,7 +73,7 @@ const PARTS = {
 };
 
 // Network namespaces and sshd need root.
-const USUAL = Object.keys(PARTS).filter((name) => !/^(catalogue|configs|paths|buffers|images|sites|import|files|archives|disks|large-disk|nbd)/.test(name));
+const USUAL = Object.keys(PARTS).filter((name) => !/^(catalogue|commit|configs|paths|buffers|images|sites|import|files|archives|disks|large-disk|nbd)/.test(name));
 
 const NEED_FILE = ['transfer', 'sources', 'hash', 'upload', 'get'];
 
@@ -122,7 +124,7 @@ async function run() {
       note(`${o.size} random bytes`);
       o.file = writeRandom(join(o.dir, 'content'), o.size);
     }
-    if (o.only.some((name) => /^(import|disks|nbd)/.test(name)) && !existsSync(join(o.images, 'v3.qcow2'))) {
+    if (o.only.some((name) => /^(commit|import|disks|nbd)/.test(name)) && !existsSync(join(o.images, 'v3.qcow2'))) {
       note(`building three Debian images in ${o.images}`);
       await command(fileURLToPath(new URL('make-images', import.meta.url)), o.images);
     }

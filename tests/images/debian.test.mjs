@@ -3,17 +3,20 @@
 
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
+import { once } from 'node:events';
+import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 
 import { startService } from '../bench/client.mjs';
 import { createLan, publish } from '../bench/lan.mjs';
-import { MB } from '../bench/runs.mjs';
+import { command, MB } from '../bench/runs.mjs';
 import { MountPoint } from '../node/lib/mount.mjs';
 import { tempDir } from '../node/lib/scope.mjs';
-import { until } from '../node/lib/wait.mjs';
+import { until, within } from '../node/lib/wait.mjs';
 
 const BOOT_MS = 600_000;
+const MACHINE = ['-accel', 'tcg', '-m', '512', '-nodefaults', '-no-reboot', '-display', 'none', '-serial', 'stdio'];
 const fileOf = (version) => join(process.env.IMAGES, `v${version}.raw`);
 
 /** Each function creates the qcow2 file `overlay`, which reads debian:VERSION from `host`. */
@@ -44,15 +47,19 @@ const limit = (host, rate) => host.node.api('PATCH', '/limits', { json: { downlo
 const stateOf = async (host, version) => (await host.node.api('GET', `/images/debian/${version}`)).state;
 
 /** The images have no boot loader, so qemu gets the kernel from the source file. */
-async function startVm(t, way, host, version) {
-  const [overlay, kernel, initrd] = ['overlay', 'vmlinuz', 'initrd.img'].map((name) => join(tempDir(t), name));
-  const debugfs = (command) => String(execFileSync('debugfs', ['-R', command, fileOf(version)], { stdio: 'pipe' }));
+function kernelArguments(t, version) {
+  const [kernel, initrd] = ['vmlinuz', 'initrd.img'].map((name) => join(tempDir(t), name));
+  const debugfs = (request) => String(execFileSync('debugfs', ['-R', request, fileOf(version)], { stdio: 'pipe' }));
   const [, release] = debugfs('ls /boot').match(/vmlinuz-(\S+)/);
   debugfs(`dump /boot/vmlinuz-${release} ${kernel}`);
   debugfs(`dump /boot/initrd.img-${release} ${initrd}`);
+  return ['-kernel', kernel, '-initrd', initrd];
+}
+
+async function startVm(t, way, host, version) {
+  const overlay = join(tempDir(t), 'overlay');
   await OVERLAYS[way](t, host, version, overlay);
-  const qemu = host.ns.spawn('qemu-system-x86_64', ['-accel', 'tcg', '-m', '512', '-nodefaults', '-no-reboot',
-    '-display', 'none', '-serial', 'stdio', '-kernel', kernel, '-initrd', initrd,
+  const qemu = host.ns.spawn('qemu-system-x86_64', [...MACHINE, ...kernelArguments(t, version),
     '-append', 'console=ttyS0 root=/dev/vda rw panic=-1',
     '-drive', `file=${overlay},format=qcow2,if=virtio`], { stdio: ['ignore', 'pipe', 'pipe'] });
   t.after(() => qemu.kill('SIGKILL'));
@@ -115,3 +122,53 @@ for (const way of Object.keys(OVERLAYS)) {
     assert.ok(fetched <= cost);
   });
 }
+
+/** Boots a descendant of v1, lets systemd run `script` and power off, and returns the console's output. */
+async function runGuest(t, host, overlay, script, ...qemuArguments) {
+  const qemu = host.ns.spawn('qemu-system-x86_64', [...MACHINE, ...kernelArguments(t, 1), '-append',
+    'console=ttyS0 root=/dev/vda rw panic=-1 systemd.default_standard_output=journal+console ' +
+    `systemd.run_success_action=poweroff systemd.run_failure_action=poweroff systemd.run="/bin/sh -c '${script}'"`,
+    '-drive', `file=${overlay},format=qcow2,if=virtio`, ...qemuArguments], { stdio: ['ignore', 'pipe', 'pipe'] });
+  t.after(() => qemu.kill('SIGKILL'));
+  let output = '';
+  for (const stream of [qemu.stdout, qemu.stderr]) stream.on('data', (d) => { output += d; });
+  await within(BOOT_MS, 'the guest powers off', once(qemu, 'close'));
+  assert.match(output, /reboot: Power down/);
+  assert.doesNotMatch(output, /I\/O error|EXT4-fs error/);
+  return output;
+}
+
+/** Returns an ext4 image that has hello.deb. */
+function buildPackageDisk(t) {
+  const [tree, files, disk] = [tempDir(t), tempDir(t), join(tempDir(t), 'disk')];
+  for (const dir of ['DEBIAN', 'usr/bin']) mkdirSync(join(tree, dir), { recursive: true });
+  writeFileSync(join(tree, 'DEBIAN/control'),
+    'Package: firn-hello\nVersion: 1\nArchitecture: all\nMaintainer: Firn\nDescription: test package\n');
+  writeFileSync(join(tree, 'usr/bin/firn-hello'), '#!/bin/sh\necho hello from the package\n', { mode: 0o755 });
+  execFileSync('chmod', ['755', tree]);
+  execFileSync('dpkg-deb', ['--build', tree, join(files, 'hello.deb')]);
+  execFileSync('mkfs.ext4', ['-q', '-d', files, disk, '8M']);
+  return disk;
+}
+
+test('commit: a package that a guest installs on one node is in the guest on another', async (t) => {
+  const [source, a, b] = await startSite(t, 2);
+  const [built, started] = ['built', 'started'].map((name) => join(tempDir(t), name));
+  await b.node.connect(a.node.peerInNetwork);
+  await publish([source, a, b], 'debian:1', fileOf(1));
+  await limit(a, 2 * MB);
+  await OVERLAYS.nbd(t, a, 1, built);
+  assert.match(await runGuest(t, a, built, 'mount -r /dev/vdb /mnt && dpkg -i /mnt/hello.deb',
+    '-drive', `file=${buildPackageDisk(t)},format=raw,if=virtio`), /Setting up firn-hello/);
+
+  await limit(a, 1000 * MB);
+  const state = await stateOf(a, 1);
+  const { seconds } = await a.firn('images', 'commit', built, 'debian:1.1');
+  t.diagnostic(`the commit took ${seconds.toFixed(1)} s; the base was ${state}`);
+  await until('the version is listed', () => stateOf(b, '1.1').catch(() => false));
+  await OVERLAYS.nbd(t, b, '1.1', started);
+  const output = await runGuest(t, b, started, 'dpkg -s firn-hello && firn-hello');
+  assert.match(output, /Status: install ok installed[^]*hello from the package/);
+  const { out: url } = await b.firn('images', 'url', '--nbd', 'debian:1.1');
+  await command('qemu-img', 'compare', '-F', 'raw', built, url);
+});

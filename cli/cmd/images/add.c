@@ -1,4 +1,4 @@
-/* firn images add.
+/* firn images add, and the publishing step of `firn images commit`.
  *
  * check_version() first ensures that the version is new or has the same
  * content. A local file is then uploaded. Any other argument is resolved as in
@@ -44,6 +44,7 @@ struct add_request {
     char public_url[IMPORT_URL_SIZE];
     json_t *replicas;      /* of --copies, or NULL */
     struct signer *signer; /* or NULL */
+    const json_t *parent;  /* of a commit, or NULL */
 };
 
 /* Accepts "KEY=VALUE", or several such pairs separated by commas. */
@@ -186,6 +187,17 @@ static enum err read_args(struct cli *c, const struct opts *o,
 
 /* ---- checking the version ---- */
 
+/* The user's command, for another name and version. */
+static const char *repeat_command(const struct add_request *w, const char *name,
+                                  const char *version, struct errmsg *out)
+{
+    if (w->parent != NULL)
+        err_set(out, "firn images commit %s %s:%s", w->file, name, version);
+    else
+        err_set(out, "firn images add %s:%s %s", name, version, w->file);
+    return out->text;
+}
+
 static enum err compare_version(struct cli *c, const struct add_request *w,
                                 const json_t *existing, struct errmsg *em)
 {
@@ -210,8 +222,8 @@ static enum err compare_version(struct cli *c, const struct add_request *w,
     err_set(em,
             "this version already exists with different content, and a version "
             "cannot be changed\n"
-            "Add a new version: firn images add %s:%s %s",
-            w->ref.name, next, w->file);
+            "Add a new version: %s",
+            repeat_command(w, w->ref.name, next, &(struct errmsg){0}));
     return ERR_EXISTS;
 }
 
@@ -241,8 +253,8 @@ static enum err check_version(struct cli *c, const struct add_request *w,
     if (strcasecmp(nearest, w->ref.name) != 0 ||
         strcmp(nearest, w->ref.name) == 0)
         return ERR_OK;
-    err_set(em, "the existing image is spelled %s: firn images add %s:%s %s",
-            nearest, nearest, w->ref.version, w->file);
+    err_set(em, "the existing image is spelled %s: %s", nearest,
+            repeat_command(w, nearest, w->ref.version, &(struct errmsg){0}));
     return ERR_INVALID;
 }
 
@@ -403,11 +415,28 @@ static json_t *labels_json(const char *text)
     return labels;
 }
 
+/* Add the parent to the request `body`, and the metadata that no option has set. */
+static bool inherit(json_t *body, const json_t *parent)
+{
+    json_t *labels = json_object_get(parent, "labels");
+
+    return json_object_update_missing_new(
+               body, json_pack("{s:{s:s, s:s, s:s}, s:O*, s:O*}", "parent",
+                               "name", api_str(parent, "name"), "version",
+                               api_str(parent, "version"), "hash",
+                               api_str(parent, "hash"), "os",
+                               json_object_get(parent, "os"), "arch",
+                               json_object_get(parent, "arch"))) == 0 &&
+           (labels == NULL ||
+            json_object_update_missing(json_object_get(body, "labels"),
+                                       labels) == 0);
+}
+
 static enum err put_hash(struct cli *c, const struct opts *o,
                          const struct add_request *w, json_t **out,
                          struct errmsg *em)
 {
-    const char *format = format_from_name(w->file);
+    const char *format = w->parent == NULL ? format_from_name(w->file) : NULL;
     struct image_signed made;
     json_t *body;
     struct path p;
@@ -428,6 +457,8 @@ static enum err put_hash(struct cli *c, const struct opts *o,
     path_query(&p, "format", format);
     if (body == NULL)
         err_set(em, "an argument is not UTF-8 text");
+    else if (w->parent != NULL && !inherit(body, w->parent))
+        e = ERR_NOMEM;
     else
         e = api_call_slow(c, "PUT", path_text(&p), body, out, em);
     path_clear(&p);
@@ -688,6 +719,37 @@ static enum err add_image(struct cli *c, const struct opts *o,
         return send_file(c, o, w, out, em);
     e = fetch_blob(c, o, w, em);
     return e == ERR_OK ? put_hash(c, o, w, out, em) : e;
+}
+
+enum err image_add_derived(struct cli *c, const struct opts *o,
+                           const struct image_derived *d, struct errmsg *em)
+{
+    struct add_request w = {
+        .ref = d->ref, .file = d->file, .size = d->size, .parent = d->parent};
+    json_t *image = NULL;
+    enum err e = read_labels(o, &w, em);
+
+    if (e == ERR_OK)
+        e = read_copies(o, &w, em);
+    if (e == ERR_OK)
+        e = signer_open(c, o, &w.signer, em);
+    if (e == ERR_OK)
+        e = check_version(c, &w, em);
+    if (e == ERR_OK)
+        e = d->make_blob(d->arg, w.resolved.hash);
+    /* The first check could compare only the size. */
+    if (e == ERR_OK)
+        e = check_version(c, &w, em);
+    if (e == ERR_OK)
+        e = put_hash(c, o, &w, &image, em);
+    signer_close(w.signer);
+    if (e == ERR_OK && w.replicas != NULL)
+        e = set_copies(c, &w, em);
+    if (e == ERR_OK)
+        e = print_added(c, &w, image);
+    json_decref(w.replicas);
+    json_decref(image);
+    return e;
 }
 
 enum err cmd_images_add(struct cli *c, const struct opts *o, struct errmsg *em)

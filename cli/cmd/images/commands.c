@@ -23,6 +23,18 @@ static const struct opt add_options[] = {
     {0},
 };
 
+static const struct opt commit_options[] = {
+    {"os", 0, "NAME", OPT_NOTHING,
+     "operating system; default: that of the base"},
+    {"arch", 0, "NAME", OPT_NOTHING, "architecture; default: that of the base"},
+    {"description", 0, "TEXT", OPT_NOTHING, "description of the version"},
+    {"label", 'l', "KEY=VALUE", OPT_NOTHING,
+     "add or replace a label; can be repeated"},
+    {"copies", 0, "N", OPT_NOTHING, "number of replicas, all or auto"},
+    SIGNER_OPT_SIGN,
+    {0},
+};
+
 static const struct opt ls_options[] = {
     {"os", 0, "NAME", OPT_NOTHING,
      "list only images for this operating system"},
@@ -268,6 +280,27 @@ static const struct cmd images_subcommands[] = {
      .max_args = CMD_MANY,
      .complete = OPT_IMAGES,
      .exec = cmd_images_overlay},
+    {.name = "images commit",
+     .synopsis = "OVERLAY NAME:VERSION",
+     .summary = "add the disk of a stopped VM as a version",
+     .help =
+         "Add a raw version with the content of OVERLAY, a registered overlay\n"
+         "that no VM is using. Only the changes are uploaded; the node takes\n"
+         "the rest from the base. If the base is not raw, the complete disk "
+         "is\n"
+         "converted in $TMPDIR and uploaded. The command needs qemu-img, and\n"
+         "does not change OVERLAY.\n"
+         "\n"
+         "The version records the base as its parent, and inherits its os,\n"
+         "arch and labels.\n"
+         "\n"
+         "  firn images overlay debian:12.4 build.qcow2\n"
+         "  firn images commit build.qcow2 web:1",
+     .options = commit_options,
+     .min_args = 2,
+     .max_args = 2,
+     .complete = OPT_FILES,
+     .exec = cmd_images_commit},
     {.name = "images promote",
      .synopsis = "NAME:VERSION CHANNEL",
      .summary = "point a channel at a version",

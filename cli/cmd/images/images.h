@@ -80,6 +80,24 @@ ERR_RESULT enum err image_sign_hash(struct cli *c, const struct signer *signer,
                                     const char *hash, struct image_signed *out,
                                     struct errmsg *em);
 
+/* A version whose content the node builds from another version. */
+struct image_derived {
+    struct image_ref ref;
+    const char *file; /* the overlay, for messages */
+    /* `name`, `version` and `hash`. Its `os`, `arch` and `labels`, if any, are inherited. */
+    const json_t *parent;
+    uint64_t size;
+    /* Create the blob on the node. Runs after the options and the version have been checked. */
+    enum err (*make_blob)(void *arg, char hash[static HASH_TEXT_SIZE]);
+    void *arg;
+};
+
+/* Publish, sign and print the version as `firn images add` does, with its options in `o`. Errors
+ * are those of that command and of `make_blob`. */
+ERR_RESULT enum err image_add_derived(struct cli *c, const struct opts *o,
+                                      const struct image_derived *d,
+                                      struct errmsg *em);
+
 /* Find the image in the first argument, and store its exact version in
  * `ref`. */
 ERR_RESULT enum err image_from_arg(struct cli *c, const struct opts *o,
@@ -163,6 +181,12 @@ ERR_RESULT enum err image_register_overlay(struct cli *c,
                                            const struct image_ref *base,
                                            const char *hash, const char *file,
                                            json_t **out, struct errmsg *em);
+/* Find the registration of `file`, whose header has the backing file name `backing`. The caller
+ * releases *out. Errors are those of api_call(), and:
+ *   ERR_NOT_FOUND  the file is not registered, or `backing` is not its registered base */
+ERR_RESULT enum err image_find_registration(struct cli *c, const char *file,
+                                            const char *backing, json_t **out,
+                                            struct errmsg *em);
 /* Print a note if the node will not notice the deletion of this overlay. */
 void image_note_if_hidden(const struct cli *c, const json_t *overlay);
 /* The name of an overlay's node, or else its id. */
@@ -198,6 +222,7 @@ ERR_RESULT enum err image_source(struct cli *c, struct image_ref *ref,
 
 /* The commands that commands.c lists. */
 cmd_fn cmd_images_add;
+cmd_fn cmd_images_commit;
 cmd_fn cmd_images_copies;
 cmd_fn cmd_images_get;
 cmd_fn cmd_images_keep;

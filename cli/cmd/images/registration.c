@@ -318,6 +318,68 @@ enum err image_unregister_overlay(struct cli *c, const char *file_or_id,
     return e;
 }
 
+/* ---- the registration of a file ---- */
+
+/* The file may have been replaced or rebased since it was registered. */
+static enum err check_registration(struct cli *c, const json_t *overlay,
+                                   const char *file, const char *backing,
+                                   struct errmsg *em)
+{
+    char hash[HASH_TEXT_SIZE];
+    struct image_ref base;
+
+    snprintf(base.name, sizeof base.name, "%s", api_str(overlay, "name"));
+    snprintf(base.version, sizeof base.version, "%s",
+             api_str(overlay, "version"));
+    if (find_hash(backing, hash))
+        return strcmp(hash, api_str(overlay, "hash")) == 0
+                   ? ERR_OK
+                   : refuse_base(&base, file, em);
+    if (*backing == '\0' || !json_is_true(json_object_get(overlay, "by_name")))
+        return refuse_base(&base, file, em);
+    return check_backing_path(c, &base, file, backing, em);
+}
+
+enum err image_find_registration(struct cli *c, const char *file,
+                                 const char *backing, json_t **out,
+                                 struct errmsg *em)
+{
+    /* No id contains a slash, so only the place can match. */
+    struct overlay_search s = {.id = "/", .found = json_array()};
+    const json_t *overlay;
+    size_t i;
+    enum err e;
+
+    find_place(file, &s.place);
+    e = explain_old_node(
+        c, pages_walk_all(c, OVERLAYS_PATH, collect_match, &s, em), em);
+    if (e == ERR_OK && json_array_size(s.found) == 0) {
+        err_set(em,
+                "The overlay is not registered, so its base is unknown.\n"
+                "Register it with `firn images overlay --register NAME:VERSION "
+                "%s`.",
+                file);
+        e = ERR_NOT_FOUND;
+    }
+    /* Several nodes may have registered the file, and must agree. */
+    json_array_foreach(s.found, i, overlay)
+    {
+        if (e == ERR_OK)
+            e = check_registration(c, overlay, file, backing, em);
+        if (e == ERR_OK &&
+            strcmp(api_str(overlay, "hash"),
+                   api_str(json_array_get(s.found, 0), "hash")) != 0) {
+            err_set(em, "The overlay is registered with several bases. "
+                        "Unregister it, and register it again.");
+            e = ERR_CONFLICT;
+        }
+    }
+    if (e == ERR_OK)
+        *out = json_incref(json_array_get(s.found, 0));
+    json_decref(s.found);
+    return e;
+}
+
 /* ---- listing ---- */
 
 struct overlay_listing {
