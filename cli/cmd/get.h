@@ -29,6 +29,7 @@ struct get_source {
     char base[HASH_TEXT_SIZE]; /* hash of --base, or "" */
     uint64_t disk_bytes;       /* of an image: the virtual size */
     bool needs_conversion;     /* of an image: the file differs from its disk */
+    char archive[16]; /* of an image that is not a disk: its type, or "" */
 };
 
 /* Resolve a hash, a tag, a file name or an image as `firn get` does, which includes other nodes. */

@@ -42,13 +42,26 @@ static enum err check_no_image(const struct device_job *j, struct errmsg *em)
     return ERR_EXISTS;
 }
 
+/* The format of an archive is raw, but no VM can boot from its bytes. */
+static enum err check_is_disk(const struct get_source *src, struct errmsg *em)
+{
+    if (src->archive[0] == '\0')
+        return ERR_OK;
+    err_set(em,
+            "the image is not a disk, but a file of type %s; add it again "
+            "with --unpack",
+            src->archive);
+    return ERR_UNSUPPORTED;
+}
+
 static enum err check_device(const struct device_job *j, const struct opts *o,
                              struct errmsg *em)
 {
     struct errmsg found = {0};
-    enum err e =
-        device_check_size(j->writer.fd, j->path, j->src->disk_bytes, em);
+    enum err e = check_is_disk(j->src, em);
 
+    if (e == ERR_OK)
+        e = device_check_size(j->writer.fd, j->path, j->src->disk_bytes, em);
     if (e == ERR_OK && j->src->needs_conversion)
         e = convert_check_installed(em);
     if (e != ERR_OK || opts_has(o, "force"))

@@ -68,6 +68,8 @@ static void read_source(const json_t *image, struct get_source *out)
     out->disk_bytes = api_u64(image, "virtual_size", api_u64(image, "size", 0));
     out->needs_conversion =
         strcmp(format, "raw") != 0 && strcmp(format, "iso") != 0;
+    snprintf(out->archive, sizeof out->archive, "%s",
+             api_str(image, "archive"));
     out->is_named = out->is_image = true;
 }
 

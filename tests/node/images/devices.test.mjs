@@ -8,6 +8,7 @@ import { closeSync, existsSync, openSync, readFileSync, rmSync, statSync, symlin
   from 'node:fs';
 import { basename, join } from 'node:path';
 import { before, describe, test } from 'node:test';
+import { gzipSync } from 'node:zlib';
 
 import { cacheEnv, code, lines, program } from '../lib/cli.mjs';
 import { untilLinked } from '../lib/cluster.mjs';
@@ -144,6 +145,13 @@ describe('block devices', { skip }, () => {
     }
     const readOnly = newDevice(s, undefined, '--read-only');
     await assertRefused(readOnly, get('raw', readOnly.path, '-f'), /read-only/i);
+  });
+
+  withDevices('a compressed image is not written as a disk', async (s) => {
+    const device = newDevice(s);
+    writeFileSync(join(dir, 'packed'), gzipSync(disk));
+    await add('packed:1', join(dir, 'packed'));
+    await assertRefused(device, get('packed', device.path, '-f'), /not a disk, but a file of type gzip/);
   });
 
   withDevices('a mounted device is left untouched, and is read with a warning', async (s) => {
