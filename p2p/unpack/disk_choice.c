@@ -130,6 +130,8 @@ static bool is_layer_candidate(struct disk_choice *c, const char *path)
     const char *name = path_last_part(path);
     bool is_inside = strncmp(path, c->folder, len) == 0 && path[len] == '/';
 
+    /* A file or a link with the name of the folder replaces the folder. */
+    c->hides_files |= strcmp(path, c->folder) == 0;
     if (strncmp(name, mark, strlen(mark)) != 0)
         return is_inside;
     c->hides_files |= is_inside || (name == path && strcmp(name + strlen(mark),

@@ -205,13 +205,24 @@ static enum import_match compare_origin(const struct import_request *rq,
                : IMPORT_UNKNOWN;
 }
 
+/* Without the digest, only the architecture distinguishes the platforms of one reference. */
+static bool may_be_other_platform(const struct import_request *rq,
+                                  const json_t *metadata,
+                                  const struct store_import *known)
+{
+    return known->checksum[0] == '\0' && *rq->arch != '\0' &&
+           strcmp(rq->arch, text_of(metadata, "arch")) != 0;
+}
+
 enum import_match import_compare(const struct import_request *rq,
                                  const struct image *im,
                                  struct store_import *known)
 {
     json_t *metadata = json_loads(im->json, 0, NULL);
     const json_t *origin = json_object_get(metadata, "origin");
-    enum import_match match = compare_origin(rq, origin, known);
+    enum import_match match = may_be_other_platform(rq, metadata, known)
+                                  ? IMPORT_UNKNOWN
+                                  : compare_origin(rq, origin, known);
 
     if (match == IMPORT_SAME)
         import_adopt(known, text_of(origin, "url"), text_of(origin, "checksum"),

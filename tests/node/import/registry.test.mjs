@@ -17,6 +17,7 @@ import {
 } from '../lib/origin.mjs';
 import { fileScope, guard, tempDir } from '../lib/scope.mjs';
 import { accepts, freePort } from '../lib/server.mjs';
+import { newPublisher } from '../lib/signing.mjs';
 import { until } from '../lib/wait.mjs';
 
 const scope = fileScope();
@@ -191,12 +192,31 @@ test('a registry of the test', async (t) => {
       contentOf(node, await startImport(node, name, { url: publish(plain, top), member: path }));
 
     assert.match(await refusal(image(layer({ 'a.img': a }))), /no layer of the image has a disk in \/disk/);
-    for (const files of [{ '.wh.disk': '' }, { 'disk/a.img': { target: '../new.img' } }])
+    for (const files of [{ '.wh.disk': '' }, { 'disk/a.img': { target: '../new.img' } }, { disk: { target: 'new' } }])
       assert.match(await refusal(image(layer({ 'disk/a.img': a }), layer(files))), /deletes or links files/);
     assert.match(await refusal(image(two)), /2 disks; choose one with --member/);
     assert.match(await refusal(artifact({ 'a.img': a, 'b.img': b })), /--member: "a.img", "b.img"/);
     assert.deepEqual(await member('member/1', image(two, layer({ x: 'x' })), 'disk/b.img'), b);
     assert.deepEqual(await member('member/2', artifact({ 'a.img': a, 'b.img': b }), 'a.img'), a);
+  });
+
+  await t.test('a version outlives its tag, but does not stand for another platform', async () => {
+    const url = publish(plain, index({ [OWN]: image(layer({ 'disk/a.img': disk('gone') })) }));
+    const stateFor = async (arch) => (await untilEnded(node, await startImport(node, 'gone/1', { url, arch }))).state;
+    assert.equal(await stateFor(OWN), 'completed');
+    plain.serve('/v2/vm/manifests/1', (req, res) => res.writeHead(404).end());
+    assert.deepEqual([await stateFor(FOREIGN), await stateFor(OWN)], ['failed', 'completed']);
+  });
+
+  await t.test('a signed import takes its hash from the node\'s own download', async () => {
+    const bytes = disk('signed');
+    const only = layer({ 'disk/a.img': bytes });
+    const url = publish(plain, index({ [OWN]: image(only) }));
+    await contentOf(node, await startImport(node, 'unsigned/1', { url }));
+    const { out } = await node.succeed(['images', 'import', '--json', 'signed:1', url, '--sign', newPublisher(t).file]);
+    assert.equal(JSON.parse(out).signatures.length, 1);
+    assert.deepEqual(await node.getBytes(JSON.parse(out).hash), bytes);
+    assert.equal(plain.requests.filter((it) => it.url.endsWith(only.digest)).length, 2);
   });
 
   await t.test('credentials and tokens reach only the registry and its token service', async () => {
