@@ -1992,6 +1992,40 @@ paths:
                   next: {$ref: "#/components/schemas/Next"}
         "400": {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
+  /api/v1/image-history/{name}:
+    parameters:
+      - {$ref: "#/components/parameters/ImageName"}
+    get:
+      operationId: getImageHistory
+      security: [{token: ["images:read"]}]
+      tags: [images]
+      summary: Get the latest moves of the channels of an image
+      description: |
+        To roll a channel back, read its `ETag`, then read this history, and check that the version
+        in `previous` still has that `hash`. Then `PUT` the version with `If-Match`. Without a
+        majority of the voters, the response comes from this node's copy.
+      responses:
+        "200":
+          description: The channels, including deleted ones that have a history.
+          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}}
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [name, channels]
+                properties:
+                  name: {$ref: "#/components/schemas/ImageWord"}
+                  channels: {type: array, items: {$ref: "#/components/schemas/ChannelHistory"}}
+              example:
+                name: debian
+                channels:
+                  - channel: stable
+                    version: "12.4"
+                    previous: null
+                    moves: [{recorded: true, from: null, to: "12.4", time: "2026-01-31T12:00:00.000Z", by: token, name: ci, node_name: atlas}]
+        "400": {$ref: "#/components/responses/Problem"}
+        "404": {$ref: "#/components/responses/Problem"}
+        default: {$ref: "#/components/responses/Problem"}
   /api/v1/images/{name}:
     parameters:
       - {$ref: "#/components/parameters/ImageName"}
@@ -2001,8 +2035,9 @@ paths:
       tags: [images]
       summary: Delete the old versions of an image
       description: |
-        Deletes each version that is not among the `keep_last` highest, is not `latest`, has no
-        channel, is not `in_use`, and has neither `overlays` nor `overlay_consumers`. If the current
+        Deletes each version that is not among the `keep_last` highest, is not `latest`, is
+        neither the current nor the previous version of a channel, is not `in_use`, and has neither
+        `overlays` nor `overlay_consumers`. If the current
         channels cannot be read, nothing is deleted, and the response is `503`. If a full disk has kept
         the node from storing changes to images, the response is `507`.
       parameters:
@@ -2048,7 +2083,11 @@ paths:
                         reasons:
                           type: array
                           description: Why the version stays. `signed` means that `last` or `latest` applies among the signed versions.
-                          items: {type: string, enum: [last, latest, signed, channel, in_use, overlay]}
+                          items: {type: string, enum: [last, latest, signed, channel, previous, in_use, overlay]}
+                        previous_of:
+                          type: array
+                          description: The channels whose previous version this is.
+                          items: {$ref: "#/components/schemas/ImageWord"}
                         channels: {type: array, items: {$ref: "#/components/schemas/ImageWord"}}
                         in_use: {$ref: "#/components/schemas/ImageUsers"}
                         overlays: {type: array, items: {$ref: "#/components/schemas/Overlay"}}
@@ -8117,6 +8156,38 @@ components:
       type: string
       maxLength: 1023
       description: The complete text of a minisign signature file.
+    ChannelHistory:
+      type: object
+      required: [channel, version, previous, moves]
+      properties:
+        channel: {$ref: "#/components/schemas/ImageWord"}
+        version: {type: [string, "null"], description: "The stored version, even if this node refuses the move. Null if the channel was deleted."}
+        previous:
+          type: [object, "null"]
+          description: The target of a rollback. Null if there is none, or if a later move has no record.
+          required: [version, hash]
+          properties:
+            version: {$ref: "#/components/schemas/ImageWord"}
+            hash: {type: [string, "null"], description: The content that the version had as the target. Null if it is unknown.}
+            signatures: {$ref: "#/components/schemas/Signatures"}
+            counter: {type: integer, description: Of the signed move to this version.}
+            expires: {type: [string, "null"], description: Of the signed move to this version.}
+        moves:
+          type: array
+          description: The newest first.
+          items:
+            type: object
+            required: [recorded, from, to]
+            properties:
+              recorded: {type: boolean, description: "If false, the item stands for one or more moves without a record, and has only `from` and `to`."}
+              from: {type: [string, "null"], description: "Null if the channel was created, or if its earlier version is unknown."}
+              to: {type: [string, "null"], description: Null if the channel was deleted.}
+              hash: {type: [string, "null"], description: The content of `to`.}
+              time: {type: [string, "null"], format: date-time}
+              by: {type: [string, "null"], description: "The kind of caller, as in the audit log."}
+              name: {type: [string, "null"], description: The user or the token.}
+              node: {$ref: "#/components/schemas/NodeId"}
+              node_name: {type: [string, "null"], description: The name of the node at that time.}
     Signatures:
       type: array
       items:

@@ -1163,6 +1163,25 @@ enum err catalogue_agree(struct catalogue *c, const char *name,
     return ERR_OK;
 }
 
+const char *catalogue_next_channel_name(struct catalogue *c, const char *name,
+                                        size_t *it)
+{
+    const struct catalogue_record *r = catalogue_next_channel_of(c, name, it);
+
+    return r != NULL ? r->channel : NULL;
+}
+
+const char *catalogue_channel_history(const struct catalogue *c,
+                                      const char *name, const char *channel)
+{
+    char key[CATALOGUE_KEY_MAX + 1];
+    const struct catalogue_record *r;
+
+    snprintf(key, sizeof key, CHANNEL_KEY "%s/%s/", name, channel);
+    r = get_record(&c->by_key, key);
+    return r != NULL && r->is_read && r->json != NULL ? r->json : "";
+}
+
 uint64_t catalogue_agreed_revision(const struct catalogue *c, const char *name,
                                    const char *channel)
 {
@@ -1644,10 +1663,35 @@ void catalogue_delete(struct catalogue *c, const char *name,
     run_change(c);
 }
 
+/* Readers ignore an entry that is too large, so such an entry gets no history. */
+static char *format_channel(const struct channel_target *target,
+                            json_t *history)
+{
+    char *text = channel_target_format(target);
+    json_t *value =
+        text != NULL && history != NULL ? json_loads(text, 0, NULL) : NULL;
+
+    if (json_object_set(value, "history", history) == 0 &&
+        json_dumpb(value, NULL, 0, JSON_COMPACT) <= IMAGE_JSON_MAX) {
+        free(text);
+        text = json_dumps(value, JSON_COMPACT);
+    }
+    json_decref(value);
+    return text;
+}
+
 void catalogue_set_channel(struct catalogue *c, const char *name,
                            const char *channel,
                            const struct channel_target *target,
                            catalogue_done_fn *done, void *arg)
+{
+    catalogue_move_channel(c, name, channel, target, NULL, done, arg);
+}
+
+void catalogue_move_channel(struct catalogue *c, const char *name,
+                            const char *channel,
+                            const struct channel_target *target,
+                            json_t *history, catalogue_done_fn *done, void *arg)
 {
     struct catalogue_change *x = new_change(c, name, done, arg);
 
@@ -1657,7 +1701,7 @@ void catalogue_set_channel(struct catalogue *c, const char *name,
     snprintf(x->channel, sizeof x->channel, "%s", channel);
     x->has_version = *target->version != '\0';
     memcpy(x->version, target->version, sizeof x->version);
-    x->json = channel_target_format(target);
+    x->json = format_channel(target, history);
     run_change(c);
 }
 

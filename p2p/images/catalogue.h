@@ -213,6 +213,13 @@ const struct image_channel *catalogue_get_channel(struct catalogue *c,
                                                   const char *name,
                                                   const char *channel);
 
+/* Iterate, in order of name, over all channels of an image. Start with *it = 0. */
+const char *catalogue_next_channel_name(struct catalogue *c, const char *name,
+                                        size_t *it);
+/* The history in the channel's entry (channel_history.h) as untrusted JSON, or "". */
+const char *catalogue_channel_history(const struct catalogue *c,
+                                      const char *name, const char *channel);
+
 /* Is there a channel of this image whose entry has arrived without its value, and that is not
  * stored in Raft either? */
 bool catalogue_lacks_channel(const struct catalogue *c, const char *name);
@@ -298,3 +305,9 @@ void catalogue_set_channel(struct catalogue *c, const char *name,
                            const char *channel,
                            const struct channel_target *target,
                            catalogue_done_fn *done, void *arg);
+/* The same, and store `history` (channel_history.h) in the entry. It may be NULL. */
+void catalogue_move_channel(struct catalogue *c, const char *name,
+                            const char *channel,
+                            const struct channel_target *target,
+                            json_t *history, catalogue_done_fn *done,
+                            void *arg);

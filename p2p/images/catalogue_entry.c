@@ -313,6 +313,8 @@ static bool parse_channel(struct catalogue_record *r, json_t *metadata)
     if (r->state == NULL || !channel_target_parse(metadata, &r->state->target))
         return false;
     memcpy(r->image.version, r->state->target.version, sizeof r->image.version);
+    free(r->json);
+    r->json = json_dumps(json_object_get(metadata, "history"), JSON_COMPACT);
     return true;
 }
 

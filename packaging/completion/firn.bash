@@ -47,6 +47,8 @@ _firn()
         images\ overlay) kind=images; options=" --nbd --http --token --token-file --register --unregister --url --node --json --quiet --verbose --help " ;;
         images\ commit) kind=files; options=" --os --arch --description --label --copies --sign --url --node --json --quiet --verbose --help " ;;
         images\ promote) kind=images; options=" --from --sign --expires --url --node --json --quiet --verbose --help " ;;
+        images\ history) kind=images; options=" --url --node --json --quiet --verbose --help " ;;
+        images\ rollback) kind=images; options=" --from --sign --expires --url --node --json --quiet --verbose --help " ;;
         images\ sign) kind=images; options=" --sign --hash --url --node --json --quiet --verbose --help " ;;
         images\ copies) kind=images; options=" --where --spread --min --unused-after --url --node --json --quiet --verbose --help " ;;
         images\ prefetch) kind=images; options=" --on --all --priority --deadline --url --node --json --quiet --verbose --help " ;;
@@ -225,6 +227,9 @@ _firn()
         images\ promote:--from) kind=nothing ;;
         images\ promote:--sign) kind=files ;;
         images\ promote:--expires) kind=nothing ;;
+        images\ rollback:--from) kind=nothing ;;
+        images\ rollback:--sign) kind=files ;;
+        images\ rollback:--expires) kind=nothing ;;
         images\ sign:--sign) kind=files ;;
         images\ sign:--hash) kind=nothing ;;
         images\ copies:--where) kind=nothing ;;

@@ -222,6 +222,8 @@ ROUTE_IF("DELETE", V1 "/tags/{*name}", "deleteTag", "", BODY_NONE,
 ROUTE("GET", V1 "/images", "listImages",
       "name q os arch format label refused cursor limit", BODY_NONE,
       SCOPE_IMAGES_READ, handle_image_list)
+ROUTE("GET", V1 "/image-history/{name}", "getImageHistory", "", BODY_NONE,
+      SCOPE_IMAGES_READ, handle_image_history)
 ROUTE("DELETE", V1 "/images/{name}", "deleteOldImages", "keep_last dry_run",
       BODY_NONE, SCOPE_IMAGES_WRITE, handle_image_keep)
 ROUTE("GET", V1 "/images/{name}/{version}", "getImage", "", BODY_NONE,

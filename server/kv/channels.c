@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "server/kv/follow.h"
+#include "server/kv/histories.h"
 #include "server/kv/kv.h"
 #include "server/kv/walk.h"
 
@@ -250,14 +251,16 @@ static void start_read(const struct node_channels *ch,
 }
 
 void node_channels_refresh(struct node_channels *ch, const char *name,
-                           catalogue_done_fn *done, void *arg)
+                           bool may_be_stale, catalogue_done_fn *done,
+                           void *arg)
 {
-    struct channel_read x = {.done = done, .arg = arg};
+    struct channel_read x = {
+        .may_be_stale = may_be_stale, .done = done, .arg = arg};
     struct consensus_info info;
 
     consensus_get_info(node_kv_consensus(ch->kv), &info);
     snprintf(x.name, sizeof x.name, "%s", name);
-    if (info.state == CONSENSUS_NONE)
+    if (info.state == CONSENSUS_NONE || (may_be_stale && !info.has_leader))
         done(ERR_OK, arg);
     else
         start_read(ch, &x);
@@ -286,7 +289,7 @@ void node_channels_get(struct node_channels *ch, const char *name,
 
 /* ---- changes --------------------------------------------------------------
  *
- *     the signature, if any -> the channel -> the catalogue entry
+ *     the signature, if any -> the channel -> the catalogue entry -> the history
  *
  * After a signed move or a deletion, the older signatures are deleted in the background. */
 
@@ -296,6 +299,8 @@ struct channel_change {
     char name[IMAGE_NAME_SIZE], channel[IMAGE_NAME_SIZE];
     bool is_conditional;
     struct channel_target target;
+    bool is_recorded; /* is `history` written? */
+    struct history_update history;
     /* These are NULL for node_channels_drop(), whose caller updates the catalogue. */
     uint64_t *revision;
     catalogue_done_fn *done;
@@ -316,10 +321,21 @@ static void end_change(struct channel_change *x, enum err e)
     free(x);
 }
 
-/* The key is already committed, so a failure to write the catalogue entry is not an error. */
-static void on_entry(enum err e, void *arg)
+/* The key is already committed, so a failure to write the history or the catalogue entry is not an
+ * error. */
+static void on_recorded(enum err e, void *arg)
 {
     end_change(arg, e == ERR_CLOSED ? e : ERR_OK);
+}
+
+static void on_entry(enum err e, void *arg)
+{
+    struct channel_change *x = arg;
+
+    if (e == ERR_CLOSED || !x->is_recorded)
+        on_recorded(e, x);
+    else
+        history_write(x->consensus, &x->history, on_recorded, x);
 }
 
 struct signature_cleanup {
@@ -368,10 +384,12 @@ static void on_agreed(enum err e, const struct consensus_result *r,
         end_change(x, e);
         return;
     }
-    x->target.revision = r->key_revision;
+    x->history.move.revision = x->target.revision = r->key_revision;
     if (*x->target.signature != '\0' || *x->target.version == '\0')
         delete_older_signatures(x);
     if (x->done == NULL) {
+        if (x->is_recorded)
+            history_write(x->consensus, &x->history, NULL, NULL);
         free(x);
         return;
     }
@@ -451,8 +469,23 @@ static void inherit_last_signed(const struct image_channel *before,
                sizeof t->last_signed);
 }
 
+static void set_entry(struct catalogue *c, const char *name,
+                      const char *channel, const struct channel_mover *by,
+                      const struct channel_target *target,
+                      catalogue_done_fn *done, void *arg)
+{
+    struct history_update u;
+    json_t *history;
+
+    history_prepare(c, name, channel, target->version, by, &u);
+    channel_history_add(&u.of_entry, &u.move, &u.left);
+    history = channel_history_format(&u.of_entry);
+    catalogue_move_channel(c, name, channel, target, history, done, arg);
+    json_decref(history);
+}
+
 void node_channels_set(struct node_channels *ch, const char *name,
-                       const char *channel, bool is_conditional,
+                       const char *channel, const struct channel_mover *by,
                        struct channel_target *target, catalogue_done_fn *done,
                        void *arg)
 {
@@ -464,7 +497,7 @@ void node_channels_set(struct node_channels *ch, const char *name,
                         target);
     consensus_get_info(node_kv_consensus(ch->kv), &info);
     if (info.state == CONSENSUS_NONE) {
-        catalogue_set_channel(ch->catalogue, name, channel, target, done, arg);
+        set_entry(ch->catalogue, name, channel, by, target, done, arg);
         return;
     }
     e = catalogue_check_channel(ch->catalogue, name, channel,
@@ -475,7 +508,11 @@ void node_channels_set(struct node_channels *ch, const char *name,
         done(e == ERR_OK ? ERR_NOMEM : e, arg);
         return;
     }
-    x->is_conditional = is_conditional;
+    history_prepare(ch->catalogue, name, channel, target->version, by,
+                    &x->history);
+    /* A record with another `from` than the key's would lead a rollback to the wrong version. */
+    x->is_recorded = x->history.move.from_revision == target->revision;
+    x->is_conditional = true;
     x->target = *target;
     x->revision = &target->revision;
     x->done = done;
@@ -486,9 +523,28 @@ void node_channels_set(struct node_channels *ch, const char *name,
         write_channel(x);
 }
 
-void node_channels_drop(struct node_channels *ch, const char *name,
-                        const char *version)
+static bool is_only_version(struct catalogue *c, const char *name,
+                            const char *version)
 {
+    const struct image *im;
+    size_t it = 0, refused_it = 0;
+    bool is_found = false;
+
+    while ((im = catalogue_next(c, &it)) != NULL ||
+           (im = catalogue_next_refused(c, &refused_it)) != NULL) {
+        if (strcmp(im->name, name) != 0)
+            continue;
+        if (strcmp(im->version, version) != 0)
+            return false;
+        is_found = true;
+    }
+    return is_found;
+}
+
+void node_channels_drop(struct node_channels *ch, const char *name,
+                        const char *version, const struct channel_mover *by)
+{
+    bool is_last = is_only_version(ch->catalogue, name, version);
     struct image im = {0};
     const char *channel;
     size_t it = 0;
@@ -499,7 +555,12 @@ void node_channels_drop(struct node_channels *ch, const char *name,
            NULL) {
         struct channel_change *x = new_change(ch, name, channel);
 
-        if (x != NULL)
-            write_channel(x);
+        if (x == NULL)
+            continue;
+        x->is_recorded = !is_last;
+        history_prepare(ch->catalogue, name, channel, "", by, &x->history);
+        write_channel(x);
     }
+    if (is_last)
+        histories_delete(node_kv_consensus(ch->kv), name);
 }

@@ -13,13 +13,15 @@
  * its compare-and-set. An unsigned move leaves them, so that every node knows `last_signed`.
  *
  * Each channel is also stored as an entry in the image catalogue, for members that cannot read
- * these keys. A node without a cluster has only the catalogue entries.
+ * these keys. A node without a cluster has only the catalogue entries. Each move is recorded as
+ * histories.h describes.
  *
  * Thread: the loop. */
 #pragma once
 
 #include "base/err.h"
 #include "images/catalogue.h"
+#include "images/channel_history.h"
 
 struct node_channels;
 struct node_kv;
@@ -42,21 +44,22 @@ void node_channels_get(struct node_channels *ch, const char *name,
                        void *arg);
 
 /* Like catalogue_set_channel(). `*target` is borrowed until `done`, and receives the new revision.
- * If `is_conditional`, which a signed target requires, the channel's key must still have
- * target->revision. Additional errors:
+ * The channel's key must still have target->revision, from node_channels_get(). Additional errors:
  *   ERR_MISMATCH     the key has another revision; nothing has changed
  *   ERR_TOO_LARGE    the key store is full; nothing has changed
  *   ERR_UNREACHABLE  a majority of the voters is offline; nothing has changed
  *   ERR_TIMEOUT      the change may have been applied, or may still be applied */
 void node_channels_set(struct node_channels *ch, const char *name,
-                       const char *channel, bool is_conditional,
+                       const char *channel, const struct channel_mover *by,
                        struct channel_target *target, catalogue_done_fn *done,
                        void *arg);
 /* Read the channels of one image from the leader into the catalogue. Without a member list, `done`
- * runs at once with ERR_OK. The errors are those of consensus_read(). */
+ * runs at once with ERR_OK. `may_be_stale` and the errors are as for node_channels_get(). */
 void node_channels_refresh(struct node_channels *ch, const char *name,
-                           catalogue_done_fn *done, void *arg);
+                           bool may_be_stale, catalogue_done_fn *done,
+                           void *arg);
 /* Clear the channels that point to a version that is about to be deleted. Otherwise those channels
- * would become valid again if the version were added again later. */
+ * would become valid again if the version were added again later. The last version of an image
+ * takes the image's histories with it. */
 void node_channels_drop(struct node_channels *ch, const char *name,
-                        const char *version);
+                        const char *version, const struct channel_mover *by);

@@ -6,8 +6,26 @@
 #include <string.h>
 
 #include "images/catalogue_int.h"
+#include "images/channel_history.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t len);
+
+/* Any history accepts another move, and can be stored again. */
+static void extend_history(const char *text, const struct channel_target *t)
+{
+    json_t *value = json_loads(text, 0, NULL);
+    struct channel_history h;
+
+    channel_history_parse(value, &h);
+    json_decref(value);
+    (void)channel_history_previous(&h, t);
+    channel_history_add(&h, &(struct channel_move){.to = "1", .revision = 5},
+                        t);
+    value = channel_history_format(&h);
+    if (value == NULL)
+        abort();
+    json_decref(value);
+}
 
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t len)
 {
@@ -32,6 +50,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t len)
                 abort();
             json_decref(all);
         }
+        if (r->kind == ENTRY_CHANNEL && r->json != NULL)
+            extend_history(r->json, &r->state->target);
     }
     entry_free(r);
     return 0;

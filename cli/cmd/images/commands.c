@@ -316,6 +316,30 @@ static const struct cmd images_subcommands[] = {
      .max_args = 3,
      .complete = OPT_IMAGES,
      .exec = cmd_images_promote},
+    {.name = "images history",
+     .synopsis = "NAME[:CHANNEL]",
+     .summary = "show who moved the channels of an image, and when",
+     .help = "List the latest moves of each channel, the newest first.\n"
+             "\n"
+             "  firn images history debian",
+     .min_args = 1,
+     .max_args = 1,
+     .complete = OPT_IMAGES,
+     .exec = cmd_images_history},
+    {.name = "images rollback",
+     .synopsis = "NAME:CHANNEL",
+     .summary = "point a channel at its previous version",
+     .help =
+         "Point CHANNEL at the version that it had before the current one.\n"
+         "A rollback is itself a move, so a second rollback undoes the\n"
+         "first. To go further back, use `firn images promote`.\n"
+         "\n"
+         "  firn images rollback debian:stable --from 12.5",
+     .options = promote_options,
+     .min_args = 1,
+     .max_args = 1,
+     .complete = OPT_IMAGES,
+     .exec = cmd_images_rollback},
     {.name = "images sign",
      .synopsis = "NAME:VERSION",
      .summary = "sign an existing version",
@@ -419,10 +443,11 @@ static const struct cmd images_subcommands[] = {
      .summary = "delete old versions that are not in use",
      .help =
          "Delete the versions of NAME on all nodes, except for the N highest,\n"
-         "the latest, those that a channel points at, those that VMs use,\n"
-         "and the bases of registered overlays. If the channels cannot be\n"
-         "read, the command deletes nothing and fails. Each version is listed\n"
-         "with the action and its reason; -q lists only the deleted versions.\n"
+         "the latest, the current and the previous version of each channel,\n"
+         "those that VMs use, and the bases of registered overlays. If the\n"
+         "channels cannot be read, the command deletes nothing and fails.\n"
+         "Each version is listed with the action and its reason; -q lists\n"
+         "only the deleted versions.\n"
          "\n"
          "  firn images keep debian --last 3 --dry-run",
      .options = keep_options,

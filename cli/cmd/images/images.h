@@ -206,6 +206,11 @@ ERR_RESULT enum err image_print_overlays(struct cli *c,
 /* The item of `signed_channels` for this channel, or NULL. `image` may be NULL. */
 const json_t *image_signed_channel(const json_t *image, const char *channel);
 
+/* Read the history of the channels of an image that exists. The caller releases *out. Errors are
+ * those of api_call(), and ERR_REFUSED if the node is too old. */
+ERR_RESULT enum err image_read_history(struct cli *c, const char *name,
+                                       json_t **out, struct errmsg *em);
+
 /* The format for people: that of the disk, or the type of an archive, which the API reports
  * as raw. */
 const char *image_kind(const json_t *image);
@@ -225,6 +230,7 @@ cmd_fn cmd_images_add;
 cmd_fn cmd_images_commit;
 cmd_fn cmd_images_copies;
 cmd_fn cmd_images_get;
+cmd_fn cmd_images_history;
 cmd_fn cmd_images_keep;
 cmd_fn cmd_images_ls;
 cmd_fn cmd_images_overlay;
@@ -232,6 +238,7 @@ cmd_fn cmd_images_pin;
 cmd_fn cmd_images_prefetch;
 cmd_fn cmd_images_promote;
 cmd_fn cmd_images_rm;
+cmd_fn cmd_images_rollback;
 cmd_fn cmd_images_show;
 cmd_fn cmd_images_sign;
 cmd_fn cmd_images_unpin;

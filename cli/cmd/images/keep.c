@@ -48,6 +48,13 @@ static void add_reason(const json_t *item, const char *reason, unsigned last,
     } else if (strcmp(reason, "channel") == 0) {
         image_channels(item, names, sizeof names);
         snprintf(out + len, left, "%schannel %s", gap, names);
+    } else if (strcmp(reason, "previous") == 0) {
+        const json_t *all = json_object_get(item, "previous_of");
+        const char *first = json_string_value(json_array_get(all, 0));
+
+        snprintf(out + len, left, "%sthe previous version of %s%s", gap,
+                 first != NULL ? first : "a channel",
+                 json_array_size(all) > 1 ? " and other channels" : "");
     } else if (strcmp(reason, "in_use") == 0) {
         (void)image_users(item, IMAGE_IN_USE, names, sizeof names);
         snprintf(out + len, left, "%sin use on %s", gap, names);

@@ -1,18 +1,23 @@
-/* firn images promote. */
+/* firn images promote and firn images rollback. */
 
+#include <stdio.h>
 #include <string.h>
 
 #include "cli/client/signer.h"
 #include "cli/cmd/images/images.h"
 
-/* Get the ETag of the channel at `path`, provided that it points to the version `from`. */
-static enum err check_channel(struct cli *c, const char *path,
+/* Get the ETag of a channel, provided that it points to the version `from`. */
+static enum err check_channel(struct cli *c, const char *name,
                               const char *channel, const char *from, char *etag,
                               struct errmsg *em)
 {
     json_t *now = NULL;
-    enum err e = api_read(c, path, etag, &now, em);
+    struct path p;
+    enum err e;
 
+    image_path(&p, name, channel, "");
+    e = api_read(c, path_text(&p), etag, &now, em);
+    path_clear(&p);
     if (e == ERR_NOT_FOUND) {
         err_set(em, "The channel %s does not exist. Omit --from to create it.",
                 channel);
@@ -93,10 +98,10 @@ static enum err sign_channel(struct cli *c, const struct signer *signer,
     return signer_sign_request(signer, s, body, em);
 }
 
-/* `signer` may be NULL. `from` is the version that the channel must point to; NULL: any. */
+/* `signer` may be NULL. `etag` is the ETag that the channel must have; "": any. */
 static enum err set_channel(struct cli *c, const struct signer *signer,
                             const struct image_ref *ref, const json_t *image,
-                            const char *channel, const char *from,
+                            const char *channel, const char *etag,
                             struct errmsg *em)
 {
     const char *version = api_str(image, "version");
@@ -104,13 +109,10 @@ static enum err set_channel(struct cli *c, const struct signer *signer,
                              signer != NULL ? api_str(image, "hash") : NULL),
            *now = NULL;
     struct statement s = channel_statement(ref, channel, image, NULL);
-    char etag[HTTP_ETAG_SIZE] = "";
     struct path p;
     enum err e = signer != NULL ? check_source(ref, image, em) : ERR_OK;
 
     image_path(&p, ref->name, channel, "");
-    if (e == ERR_OK && from != NULL)
-        e = check_channel(c, path_text(&p), channel, from, etag, em);
     if (e == ERR_OK && signer != NULL)
         e = sign_channel(c, signer, path_text(&p), &s, ref, body, em);
     if (e == ERR_OK)
@@ -132,6 +134,8 @@ enum err cmd_images_promote(struct cli *c, const struct opts *o,
     size_t last = opts_args(o) - 1;
     struct image_ref ref, typed = {0};
     const char *channel = typed.name;
+    const char *from = opts_value(o, "from");
+    char etag[HTTP_ETAG_SIZE] = "";
     struct signer *signer = NULL;
     json_t *image = NULL;
     enum err e = image_ref_read(opts_arg(o, 0),
@@ -159,10 +163,147 @@ enum err cmd_images_promote(struct cli *c, const struct opts *o,
                 channel);
         e = ERR_INVALID;
     }
+    if (e == ERR_OK && from != NULL)
+        e = check_channel(c, ref.name, channel, from, etag, em);
     if (e == ERR_OK)
-        e = set_channel(c, signer, &ref, image, channel, opts_value(o, "from"),
-                        em);
+        e = set_channel(c, signer, &ref, image, channel, etag, em);
     signer_close(signer);
     json_decref(image);
     return cli_result(e, em, "images promote %s", opts_arg(o, 0));
+}
+
+/* ---- rollback ----
+ *
+ * The ETag is read before the history, so the write fails if the channel has moved since either. */
+
+/* `*out` points into `history`. */
+static enum err find_previous(const json_t *history,
+                              const struct image_ref *ref, const json_t **out,
+                              struct errmsg *em)
+{
+    const json_t *item;
+    size_t i;
+
+    json_array_foreach(json_object_get(history, "channels"), i, item)
+    {
+        if (strcmp(api_str(item, "channel"), ref->version) != 0)
+            continue;
+        *out = json_object_get(item, "previous");
+        if (*api_str(*out, "version") != '\0')
+            return ERR_OK;
+        err_set(em,
+                "The channel %s has no recorded previous version. Choose a "
+                "version from `firn images history %s`, and promote it.",
+                ref->version, ref->name);
+        return ERR_REFUSED;
+    }
+    err_set(em, "%s is not a channel of %s. See `firn images history %s`.",
+            ref->version, ref->name, ref->name);
+    return ERR_NOT_FOUND;
+}
+
+/* Query the version `target`, provided that it has the content that the channel had. */
+static enum err query_previous(struct cli *c, const struct image_ref *target,
+                               const json_t *previous, json_t **out,
+                               struct errmsg *em)
+{
+    enum err e = image_query(c, target, out, em);
+
+    if (e == ERR_NOT_FOUND || (e == ERR_OK && strcmp(api_str(*out, "version"),
+                                                     target->version) != 0)) {
+        *em = (struct errmsg){0};
+        err_set(em,
+                "The previous version %s:%s was deleted, or this node refuses "
+                "it. Promote another version.",
+                target->name, target->version);
+        return ERR_NOT_FOUND;
+    }
+    if (e == ERR_OK &&
+        strcmp(api_str(*out, "hash"), api_str(previous, "hash")) != 0) {
+        err_set(em,
+                "The previous version %s:%s does not have the content that was "
+                "recorded for the channel. To use it anyway, promote it.",
+                target->name, target->version);
+        return ERR_CONFLICT;
+    }
+    return e;
+}
+
+/* Any member can write the history, so only a signature proves that `image` was a target. */
+static enum err check_signing(const struct signer *signer,
+                              const struct image_ref *ref,
+                              const json_t *current, const json_t *previous,
+                              const json_t *image, struct errmsg *em)
+{
+    struct statement s = channel_statement(ref, ref->version, image, previous);
+
+    if (signer == NULL &&
+        (image_signed_channel(current, ref->version) != NULL ||
+         json_object_get(previous, "signatures") != NULL))
+        err_set(em,
+                "The channel %s is signed, so hosts would ignore an unsigned "
+                "rollback. Give the key with --sign.",
+                ref->version);
+    else if (signer != NULL && !signer_recognizes(signer, &s, previous))
+        err_set(em,
+                "The move of %s to %s is signed neither by this key nor by one "
+                "that the node trusts, so any member may have chosen that "
+                "version. Promote the version that you want instead.",
+                ref->version, s.version);
+    else
+        return ERR_OK;
+    return ERR_REFUSED;
+}
+
+static enum err roll_back(struct cli *c, const struct signer *signer,
+                          const struct image_ref *ref, const json_t *current,
+                          const char *from, struct errmsg *em)
+{
+    json_t *history = NULL, *image = NULL;
+    struct image_ref target = *ref;
+    char etag[HTTP_ETAG_SIZE] = "";
+    const json_t *previous = NULL;
+    enum err e = check_channel(c, ref->name, ref->version, from, etag, em);
+
+    if (e == ERR_OK)
+        e = image_read_history(c, ref->name, &history, em);
+    if (e == ERR_OK)
+        e = find_previous(history, ref, &previous, em);
+    snprintf(target.version, sizeof target.version, "%s",
+             api_str(previous, "version"));
+    if (e == ERR_OK)
+        e = query_previous(c, &target, previous, &image, em);
+    if (e == ERR_OK)
+        e = check_signing(signer, ref, current, previous, image, em);
+    if (e == ERR_OK)
+        e = set_channel(c, signer, &target, image, ref->version, etag, em);
+    json_decref(image);
+    json_decref(history);
+    return e;
+}
+
+enum err cmd_images_rollback(struct cli *c, const struct opts *o,
+                             struct errmsg *em)
+{
+    const char *from = opts_value(o, "from");
+    struct signer *signer = NULL;
+    json_t *current = NULL;
+    struct image_ref ref;
+    enum err e = image_ref_read(opts_arg(o, 0), NULL, &ref, em);
+
+    if (e == ERR_OK && *ref.version == '\0') {
+        err_set(em, "the channel is missing: firn images rollback %s:CHANNEL",
+                ref.name);
+        e = ERR_INVALID;
+    }
+    if (e == ERR_OK)
+        e = signer_open(c, o, &signer, em);
+    if (e == ERR_OK)
+        e = image_find(c, &ref, &current, em);
+    if (e == ERR_OK)
+        e = roll_back(c, signer, &ref, current,
+                      from != NULL ? from : api_str(current, "version"), em);
+    signer_close(signer);
+    json_decref(current);
+    return cli_result(e, em, "images rollback %s", opts_arg(o, 0));
 }

@@ -8,6 +8,7 @@
 #include <sys/socket.h>
 
 #include "base/redact.h"
+#include "server/api/auth/audit.h"
 #include "server/api/auth/login.h"
 #include "server/api/routes.h"
 #include "server/api/status/shipping.h"
@@ -110,6 +111,15 @@ void call_name_change(struct call *c, const char *format, ...)
     va_end(args);
 }
 
+const char *audit_identify(const struct call *c,
+                           char name[static ACCESS_NAME_SIZE])
+{
+    memcpy(name, c->caller.name, ACCESS_NAME_SIZE);
+    if (c->is_by_socket)
+        client_user(c, name);
+    return caller_kind_name(&c->caller);
+}
+
 void call_audit(struct call *c)
 {
     const struct caller *who = &c->caller;
@@ -128,15 +138,12 @@ void call_audit(struct call *c)
     if (c->is_audited || (!is_refused && !is_change))
         return;
     c->is_audited = true;
-    memcpy(name, who->name, sizeof name);
-    if (c->is_by_socket)
-        client_user(c, name);
-    else
+    if (!c->is_by_socket)
         call_client(c, address);
     decode_target(c, is_change, target);
     audit_add(c->daemon->node->audit,
               &(struct audit_entry){
-                  .by = caller_kind_name(who),
+                  .by = audit_identify(c, name),
                   .name = name,
                   .address = who->kind == CALLER_MEMBER ? who->node : address,
                   .status = c->status,

@@ -36,6 +36,7 @@ static const struct {
     {"getImage", RULE_BY_PATH},
     {"getImageContent", RULE_BY_PATH},
     {"getImageDisk", RULE_BY_PATH},
+    {"getImageHistory", RULE_BY_PATH},
     {"getImageImport", RULE_BY_PATH},
     {"getImagePlacement", RULE_BY_PATH},
     {"getImageStatement", RULE_BY_PATH},

@@ -2,7 +2,8 @@
  *
  * A version is an entry of the catalogue, so its condition is checked against this node's copy,
  * in a turn of the catalogue's writes. A channel is a consistent key: its condition is checked
- * against the leader's state, and the write is a compare-and-set of that revision. */
+ * against the leader's state, and the write is a compare-and-set of that revision. A move without a
+ * condition takes the same steps, so that its record has the version that it replaced. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
@@ -44,13 +45,6 @@ static const char *new_version(const struct image_job *job)
     return job->wanted.version[0] != '\0' ? job->wanted.version : NULL;
 }
 
-/* A signed move is always a compare-and-set: see server/kv/channels.h. */
-static bool is_conditional(const struct image_job *job)
-{
-    return condition_is_set(&job->job.condition) ||
-           job->wanted.signature[0] != '\0';
-}
-
 static void on_channel_set(enum err e, void *arg)
 {
     struct image_job *job = arg;
@@ -72,7 +66,7 @@ static void write_channel(struct image_job *job)
     job->wanted.revision = job->channel.revision;
     job->channel = job->wanted;
     node_channels_set(job->job.daemon->channels, job->name, job->word,
-                      is_conditional(job), &job->channel, on_channel_set, job);
+                      image_get_mover(job), &job->channel, on_channel_set, job);
 }
 
 static void on_channel_read(enum err e, void *arg)
@@ -100,9 +94,7 @@ void image_set_channel(struct image_job *job)
 
     if (e != ERR_OK)
         job_finish(&job->job, e);
-    else if (is_conditional(job))
+    else
         node_channels_get(d->channels, job->name, job->word, false,
                           &job->channel, on_channel_read, job);
-    else
-        write_channel(job);
 }

@@ -1,6 +1,7 @@
 /* DELETE of the old versions of an image.
  *
- *     read the channels from the leader -> for each version, oldest first: judge it -> delete it
+ *     read the histories and the channels from the leader
+ *         -> for each version, oldest first: judge it -> delete it
  *
  * Each version is judged directly before its deletion, so a VM that starts meanwhile keeps its
  * version. If the report of another node arrives too late, that node's lease still keeps the disk
@@ -16,6 +17,8 @@
 #include "server/http/json.h"
 #include "server/http/reply.h"
 #include "server/kv/channels.h"
+#include "server/kv/histories.h"
+#include "server/kv/kv.h"
 
 #define KEEP_MAX 100000
 
@@ -29,6 +32,8 @@ struct keep_job {
     /* ---- */
     char version[IMAGE_NAME_SIZE]; /* the one that was judged last, or "" */
     json_t *items, *unreported;
+    json_t *histories;
+    json_t *previous; /* the previous version of each channel */
     bool is_stale;
 };
 
@@ -155,6 +160,20 @@ static json_t *list_overlay_consumers(const struct keep_job *k,
 }
 
 /* Returns NULL if memory runs out. The version is to be deleted if "reasons" is empty. */
+static json_t *list_former_channels(const struct keep_job *k,
+                                    const struct image *im)
+{
+    json_t *channels = json_array(), *version;
+    const char *channel;
+
+    json_object_foreach(k->previous, channel, version)
+    {
+        if (strcmp(json_string_value(version), im->version) == 0)
+            channels = json_push(channels, json_string(channel));
+    }
+    return channels;
+}
+
 static json_t *judge(const struct keep_job *k, const struct image *im,
                      size_t it)
 {
@@ -162,6 +181,7 @@ static json_t *judge(const struct keep_job *k, const struct image *im,
     json_t *users = list_users(k, im, it);
     json_t *overlays = list_overlays(k, im, it);
     json_t *consumers = list_overlay_consumers(k, im, it);
+    json_t *previous_of = list_former_channels(k, im);
     json_t *channels = json_array(), *reasons = json_array();
     const char *channel;
 
@@ -176,15 +196,17 @@ static json_t *judge(const struct keep_job *k, const struct image *im,
         reasons = json_push(reasons, json_string("signed"));
     if (json_array_size(channels) > 0)
         reasons = json_push(reasons, json_string("channel"));
+    if (json_array_size(previous_of) > 0)
+        reasons = json_push(reasons, json_string("previous"));
     if (json_array_size(users) > 0)
         reasons = json_push(reasons, json_string("in_use"));
     if (json_array_size(overlays) + json_array_size(consumers) > 0)
         reasons = json_push(reasons, json_string("overlay"));
-    return json_pack("{s:s, s:s, s:b, s:o, s:o, s:o, s:o, s:o}", "name",
-                     im->name, "version", im->version, "deleted",
-                     json_array_size(reasons) == 0, "reasons", reasons,
-                     "channels", channels, "in_use", users, "overlays",
-                     overlays, "overlay_consumers", consumers);
+    return json_pack(
+        "{s:s, s:s, s:b, s:o, s:o, s:o, s:o, s:o, s:o}", "name", im->name,
+        "version", im->version, "deleted", json_array_size(reasons) == 0,
+        "reasons", reasons, "channels", channels, "previous_of", previous_of,
+        "in_use", users, "overlays", overlays, "overlay_consumers", consumers);
 }
 
 /* Without a member list, the channels are entries of the catalogue, which is out of date on a node
@@ -269,6 +291,17 @@ static void continue_job(enum err e, void *arg)
     job_finish(&k->job, k->version[0] != '\0' ? ERR_OK : ERR_NOT_FOUND);
 }
 
+static bool note_previous(const char *channel,
+                          const struct channel_target *current,
+                          const struct channel_history *h, void *arg)
+{
+    struct keep_job *k = arg;
+
+    return json_object_set_new(
+               k->previous, channel,
+               json_string(channel_history_last_other(h, current))) == 0;
+}
+
 static void on_synced(enum err e, void *arg)
 {
     struct keep_job *k = arg;
@@ -283,6 +316,9 @@ static void on_synced(enum err e, void *arg)
         e = ERR_UNREACHABLE;
     if (e == ERR_OK && (k->unreported = list_unreported(k->job.daemon)) == NULL)
         e = ERR_NOMEM;
+    if (e == ERR_OK)
+        e = histories_visit(k->job.daemon->images, k->name, k->histories,
+                            note_previous, k);
     if (e != ERR_OK) {
         job_finish(&k->job, e);
         return;
@@ -307,11 +343,25 @@ static void on_channels(enum err e, void *arg)
     }
 }
 
+static void on_histories(enum err e, void *arg)
+{
+    struct keep_job *k = arg;
+
+    if (e == ERR_OK && job_is_open(&k->job))
+        node_channels_refresh(k->job.daemon->channels, k->name, false,
+                              on_channels, k);
+    else
+        on_channels(e, k);
+}
+
 static void keep_run(void *arg)
 {
     struct keep_job *k = arg;
 
-    node_channels_refresh(k->job.daemon->channels, k->name, on_channels, k);
+    k->histories = json_object();
+    k->previous = json_object();
+    histories_read(node_kv_consensus(k->job.daemon->kv), k->name, false,
+                   k->histories, on_histories, k);
 }
 
 static void keep_release(void *arg)
@@ -320,6 +370,8 @@ static void keep_release(void *arg)
 
     json_decref(k->items);
     json_decref(k->unreported);
+    json_decref(k->histories);
+    json_decref(k->previous);
 }
 
 /* ---- http ---------------------------------------------------------------*/

@@ -605,6 +605,7 @@ static void run_channel(struct call *c, const char *version,
 
     if (put == NULL || !image_check_name(c, "/version", version))
         return;
+    image_identify_caller(c, &put->mover);
     put->is_channel = true;
     put->wanted = *signed_part;
     snprintf(put->wanted.version, sizeof put->wanted.version, "%.*s",

@@ -435,7 +435,8 @@ static void delete_synced(enum err e, void *arg)
     if (!image_check_version(del))
         return;
     if (!del->has_hash)
-        node_channels_drop(del->job.daemon->channels, del->name, del->word);
+        node_channels_drop(del->job.daemon->channels, del->name, del->word,
+                           image_get_mover(del));
     catalogue_delete(c, del->name, del->word, del->has_hash ? &del->hash : NULL,
                      del->is_forced ? end_overlays : job_done, del);
 }
@@ -694,6 +695,7 @@ void handle_image_delete(struct call *c)
 
     if (del == NULL || !read_flag(c, "force", &del->is_forced))
         return;
+    image_identify_caller(c, &del->mover);
     del->has_hash = hash != NULL;
     if (hash == NULL || read_hash(c, hash, &del->hash))
         call_run_any(c, reply_deleted);

@@ -25,6 +25,7 @@ struct image_job {
     bool is_forced;                /* delete */
     char version[IMAGE_NAME_SIZE]; /* patch: the channel's target */
     struct channel_target wanted;  /* put, delete: of a channel */
+    struct channel_mover mover;    /* put, delete */
     char *json;                    /* put, patch */
     /* put, patch: the signature of a version, or "" */
     char signature[MINISIGN_SIGNATURE_SIZE];
@@ -59,6 +60,11 @@ void image_channel_etag(const struct channel_target *s,
  * job->wanted, or deletes it if that is empty, provided that the condition holds; it finishes the job. */
 bool image_check_version(struct image_job *job);
 void image_set_channel(struct image_job *job);
+
+/* [http] Record the caller in the job of a request that may move a channel. */
+void image_identify_caller(const struct call *c, struct channel_mover *out);
+/* [loop] Complete job->mover with the node at which the caller has logged in, and return it. */
+const struct channel_mover *image_get_mover(struct image_job *job);
 
 /* [loop] The name of a node, or "" if it is unknown. */
 const char *image_node_name(const struct node *n, const struct node_id *id);

@@ -65,6 +65,9 @@ test('name rules', async (t) => {
     await node.succeed(['images', 'add', 'ci-a:0', url, '--sign', newPublisher(t).file], cli);
     await node.succeed(['images', 'rm', 'ci-a:0'], cli);
     await node.succeed(['images', 'promote', 'ci-a:1', 'stable'], cli);
+    await node.succeed(['images', 'promote', 'ci-a:2', 'stable'], cli);
+    await node.succeed(['images', 'rollback', 'ci-a:stable'], cli);
+    assert.match(await node.output(['images', 'history', 'ci-a'], cli), new RegExp(`^stable\t2\t1\t\\S+\ttoken ${ci.name}\t`));
     await node.succeed(['images', 'get', 'ci-a:stable'], cli);
     assert.ok(disk.equals(readFileSync(join(dir, 'ci-a-1.img'))));
     await node.succeed(['images', 'get', 'ci-a:stable'], cli);
@@ -102,6 +105,7 @@ test('name rules', async (t) => {
     for (const [status, ...args] of [
       [403, 'GET', '/images/prod/1/disk'],
       [403, 'GET', '/images/%70rod/1'],
+      [403, 'GET', '/image-history/prod'],
       [403, 'GET', '/images/ci-%2F..%2Fprod/1'],
       [404, 'GET', `/images/ci-a/1/disk?hash=${secret.hash}`],
       [404, 'GET', `/images/ci-a/1/zeros?hash=${secret.hash}`],
@@ -202,7 +206,7 @@ test('name rules', async (t) => {
   await t.test('a rule for all names opens no other route', async () => {
     const { call } = await limited(node, 'images:write=*,docs:write=*,configs:publish=*,configs:follow=*');
     assert.equal(await statusOf(call('GET', '/trust')), 200, 'a publisher needs the id of the cluster');
-    const named = /^\/api\/v1\/(images|image-uploads|upload-options|trust|overlays|configs|cluster\/(kv|txn|changes))\b/;
+    const named = /^\/api\/v1\/(images|image-history|image-uploads|upload-options|trust|overlays|configs|cluster\/(kv|txn|changes))\b/;
     for (const { id, method, path } of operations().filter((it) => it.scope && !named.test(it.path) &&
       it.path.startsWith('/api/v1/')))
       assert.equal(await statusOf(call(method, path.slice('/api/v1'.length))), 403, id);

@@ -197,6 +197,7 @@ export const resources = {
     await addFolder(node, `?tag=${name}`);
     return { params: { name, path: 'a/b' } };
   },
+  '/image-history/{name}': addImage,
   '/images/{name}': addImage,
   '/images/{name}/{version}/placement': async (world) => {
     const { params } = await addImage(world);

@@ -160,6 +160,10 @@ test('images: handles, placement by usage, and old versions', async () => {
   await expect(204, 'deleteImagePlacement', `${placement}?auto=true`);
   assert.equal((await expect(200, 'getImagePlacement', placement)).body.auto, null);
 
+  await expect(200, 'getImageHistory', '/api/v1/image-history/debian');
+  await refused(404, 'image_not_found', 'getImageHistory', '/api/v1/image-history/debia');
+  await refused(400, 'invalid_request', 'getImageHistory', '/api/v1/image-history/-');
+
   await expect(200, 'deleteOldImages', `${IMAGES}/debian?keep_last=1&dry_run=true`);
   await refused(404, 'image_not_found', 'deleteOldImages', `${IMAGES}/debia?keep_last=1`);
   for (const query of ['', 'keep_last=0', 'keep_last=-1', 'keep_last=1x', `keep_last=${2 ** 64 + 4096}`,

@@ -98,9 +98,9 @@ async function checkReplay(t, ci, member, host) {
   await promote(member, 99);
   const plan = await member.api('DELETE', '/images/debian?keep_last=1&dry_run=true');
   assert.deepEqual(plan.items.filter((it) => it.version !== '2').map((it) => `${it.version} ${it.reasons}`),
-    ['1 channel', '2.5 ', '3 signed', '4-rc1 signed', '99 last,channel']);
+    ['1 channel', '2.5 ', '3 signed,previous', '4-rc1 signed', '99 last,channel']);
   assert.match(await member.output(['images', 'keep', 'debian', '--last', '1']),
-    /^debian:2.5\tdeleted.*\ndebian:3\tkept\tone of the last signed versions$/m);
+    /^debian:2.5\tdeleted.*\ndebian:3\tkept\tone of the last signed versions; the previous version of stable$/m);
   assert.deepEqual(await host.api('GET', '/images/debian/stable/content'), disks[1]);
 
   // A hint never proposes to sign what another member may have chosen.
@@ -121,8 +121,8 @@ describe('signed channels', { concurrency: 3 }, () => {
     const ci = newPublisher(t);
     const [member] = await startCluster(t, 1);
     await checkReplay(t, ci, member, await addMember(t, member, { args: trusting(ci) }));
-    await until('only the channels and one signature remain', async () =>
-      /^firn_keys_stored\{owner="firn"\} 3$/m.test((await member.call('GET', '/metrics')).body));
+    await until('only the channels, their histories and one signature remain', async () =>
+      /^firn_keys_stored\{owner="firn"\} 5$/m.test((await member.call('GET', '/metrics')).body));
   });
 
   test('a host refuses a replayed channel in a cluster without a member list', async (t) => {
@@ -131,6 +131,27 @@ describe('signed channels', { concurrency: 3 }, () => {
     const host = await Firnd.start(t, { cluster: 'lab', args: trusting(ci) });
     await host.connect(member.peer);
     await checkReplay(t, ci, member, host);
+  });
+
+  test('a rollback signs only a version that was a signed target', async (t) => {
+    const [ci, other] = [newPublisher(t), newPublisher(t, 'other')];
+    const [member] = await startCluster(t, 1);
+    const host = await addMember(t, member, { args: trusting(ci) });
+    await addVersions(t, [member, host], ci, 3);
+    const rollback = (key, ...flags) => ['images', 'rollback', 'debian:stable', '--sign', key.file, ...flags];
+    for (const version of [1, 2, 2]) await promote(member, version, '--sign', ci.file);
+    await member.fails(['images', 'rollback', 'debian:stable'], code.failed, /Give the key/);
+    await member.fails(rollback(other), code.failed, /signed neither by this key/);
+    await member.succeed(rollback(ci, '--expires', '30d'));
+    await serves(host, 'stable=1');
+
+    await promote(member, 3);
+    await refuses(host, /^stable: it is not signed$/);
+    await host.succeed(rollback(ci));
+    await refuses(host, /^$/);
+    await serves(member, 'stable=1');
+    for (const node of [member, host])
+      await node.fails(rollback(ci), code.failed, /The move of stable to 3 is signed neither/);
   });
 
   test('a node checks the statement of a request, and a channel expires by itself', async (t) => {

@@ -18,6 +18,7 @@ export class Images {
   #builds = new Map(); // the bytes of each version
   #latest = 0;
   #stable;
+  #previous = []; // the version of "stable" before the current one, if any
   #vms = [];
   // A connection that a restart cuts off counts as use for a day, so these may outlive their VMs.
   #everUsed = new Set();
@@ -41,7 +42,7 @@ export class Images {
   /** The versions that `keep` must not delete. */
   #needed() {
     const last = Array.from({ length: LAST }, (_, i) => this.#latest - i).filter((v) => v > 0);
-    return new Set([...last, this.#stable, ...this.#vms.map((vm) => vm.version)]);
+    return new Set([...last, this.#stable, ...this.#previous, ...this.#vms.map((vm) => vm.version)]);
   }
 
   async work() {
@@ -57,6 +58,7 @@ export class Images {
     if (this.#latest === 1) await site.firn(builder, 'images', 'copies', 'os', `${REPLICAS}`);
     if (this.#latest === 1 || random() < 0.3) {
       await site.firn(builder, 'images', 'promote', `os:${this.#latest}`, 'stable');
+      if (this.#stable) this.#previous = [this.#stable];
       this.#stable = this.#latest;
     }
     await site.firn(this.#host(), 'images', 'keep', 'os', '--last', `${LAST}`).catch((error) => {

@@ -1,0 +1,121 @@
+// The history of channels, rollbacks, and the versions that `keep` spares for them. For signed
+// channels, see signed_channels.test.mjs.
+
+import assert from 'node:assert/strict';
+import { describe, test } from 'node:test';
+
+import { code } from '../lib/cli.mjs';
+import { addMember, admit, startCluster, startNode } from '../lib/cluster.mjs';
+import { asOwner, releasedPrograms } from '../lib/released.mjs';
+import { until } from '../lib/wait.mjs';
+
+const old = releasedPrograms('0.3.0');
+
+const ROLLBACK = ['images', 'rollback', 'os:stable'];
+
+const move = (node, version) => node.api('PUT', '/images/os/stable', { json: { version: `${version}` } });
+const versionOf = async (node) => (await node.api('GET', '/images/os/stable')).version;
+const historyOf = async (node) => (await node.api('GET', '/image-history/os')).channels;
+const movesOf = async (node) => (await historyOf(node))[0].moves
+  .map((it) => `${it.from ?? ''}${it.recorded ? '>' : '?'}${it.to ?? ''}`).join(' ');
+const keptBy = async (node) => (await node.api('DELETE', '/images/os?keep_last=1&dry_run=true')).items
+  .filter((it) => !it.deleted).map((it) => `${it.version} ${it.reasons}`);
+
+async function addVersions(nodes, count) {
+  for (let version = 1; version <= count; version++) await nodes[0].addImage(`os:${version}`, 100);
+  for (const node of nodes)
+    await until('the versions have arrived', async () => (await node.api('GET', '/images')).items.length === count);
+}
+
+/** Leaves the channel at version 2, after version 1. */
+async function checkRollback(a, b) {
+  await move(a, 1);
+  await a.fails(ROLLBACK, code.failed, /no recorded previous version/);
+  for (let i = 0; i < 3; i++) await move(b, 2);
+  assert.equal(await movesOf(a), '2>2 1>2 >1');
+  assert.deepEqual(await keptBy(a), ['1 previous', '2 channel', '4 last']);
+  await a.succeed([...ROLLBACK, '--from', '2']);
+  assert.equal(await versionOf(b), '1');
+  assert.match((await a.cli([...ROLLBACK, '--from', '2'])).err, /points at 1, not at 2/);
+  await b.succeed(ROLLBACK);
+  assert.equal(await versionOf(a), '2');
+}
+
+describe('the history of channels', { concurrency: 3 }, () => {
+  test('all members have the same history, also after concurrent moves and a departure', async (t) => {
+    const [a] = await startCluster(t, 1);
+    const b = await addMember(t, a, { args: ['--node.name=birch'] });
+    const consumer = await startNode(t);
+    await admit(a, consumer, '--consumer');
+    await addVersions([a, b, consumer], 4);
+    await checkRollback(a, b);
+
+    await Promise.all([1, 2, 3, 4].flatMap((version) => [move(a, version), move(b, version)]));
+    const [{ moves, version }] = await historyOf(a);
+    assert.deepEqual(moves.map((it) => it.recorded && it.to), [version, ...moves.slice(0, -1).map((it) => it.from)]);
+    for (let i = 0; i < 16; i++) await move(a, 1 + i % 2);
+    await b.api('PUT', `/nodes/${a.id}/api/v1/images/os/stable`, { ...asOwner(b), json: { version: '3' } });
+    const history = await historyOf(b);
+    assert.ok(history[0].moves.length <= 16);
+    await until('the consumer has the history', async () => await movesOf(consumer) === await movesOf(a));
+    assert.match((await consumer.cli(ROLLBACK)).err, /consumer/);
+
+    await a.api('DELETE', `/cluster/members/${b.id}`, asOwner(a));
+    await b.stop();
+    assert.deepEqual(await historyOf(a), history);
+    assert.match(await a.output(['images', 'history', 'os:stable']), /^stable\t2\t3\t2\d+-\S+\t\S+\tbirch\n/);
+
+    await a.api('DELETE', '/images/os/2');
+    await a.fails(ROLLBACK, code.notFound, /previous version os:2 was deleted/);
+    await a.addImage('os:2', 200);
+    assert.match((await a.cli(ROLLBACK)).err, /does not have the content/);
+    await a.api('DELETE', '/images/os/stable');
+    assert.match(await movesOf(a), /^3> 2>3 /);
+    assert.deepEqual(await keptBy(a), ['4 last']);
+    await a.fails(ROLLBACK, code.notFound, /no version or channel/);
+    await move(a, 1);
+    await a.fails(ROLLBACK, code.failed, /no recorded previous version/);
+    await a.api('DELETE', '/images/os/1');
+    await until('the deletion of the target is recorded', async () => (await movesOf(a)).startsWith('1> >1 '));
+
+    await move(a, 4);
+    for (const last of [2, 3, 4]) await a.api('DELETE', `/images/os/${last}`);
+    await until('the history is deleted with the image', async () =>
+      (await a.api('GET', '/cluster/kv?prefix=firn/history/', asOwner(a))).items.length === 0);
+  });
+
+  test('a node without a cluster keeps its history across a restart, and brings it into a new cluster', async (t) => {
+    const node = await startNode(t);
+    await addVersions([node], 4);
+    await checkRollback(node, node);
+    await node.stopAndRestart();
+    await node.fails(['images', 'rollback', 'os'], code.usage, /os:CHANNEL/);
+    await node.fails(['images', 'rollback', 'os:1'], code.notFound, /not a channel/);
+    await node.fails(['images', 'history', 'os:testing'], code.notFound, /no channel/);
+    await node.succeed(['cluster', 'new']);
+    await until('the cluster has adopted the channel', async () =>
+      (await node.call('DELETE', '/api/v1/images/os?keep_last=1&dry_run=true')).body.items?.[1]?.channels.length);
+    await node.succeed(ROLLBACK);
+    assert.equal(await movesOf(node), '2>1 1>2 2>1 2>2 1>2 >1');
+  });
+
+  test('moves by a released node block a rollback, and the history is readable without a majority', { skip: old.skip }, async (t) => {
+    const [released] = await startCluster(t, 1, { options: { program: old.firnd } });
+    const node = await addMember(t, released);
+    await addVersions([node, released], 4);
+    for (const version of [1, 2]) await move(node, version);
+    for (const version of [3, 2]) await move(released, version);
+    await node.fails(ROLLBACK, code.failed, /no recorded previous version/);
+    await released.fails(ROLLBACK, code.failed, /older version of Firn/);
+    await move(released, 3);
+    assert.deepEqual(await keptBy(node), ['2 previous', '3 channel', '4 last']);
+    await move(node, 4);
+    await node.succeed(ROLLBACK);
+    assert.equal(await versionOf(released), '3');
+
+    await until('the node has applied the record', async () =>
+      /"from":"4"/.test(await node.api('GET', '/cluster/kv/firn/history/os/stable?consistency=local')));
+    await released.stop();
+    assert.equal(await movesOf(node), '4>3 3>4 2?3 1>2 >1');
+  });
+});
