@@ -320,6 +320,13 @@ enum err outfile_open(struct outfile *f, const char *path, struct errmsg *em)
     return e;
 }
 
+bool outfile_names_stdout(const char *path)
+{
+    struct stat st;
+
+    return strcmp(path, "-") == 0 || (stat(path, &st) == 0 && is_stdout(&st));
+}
+
 bool outfile_is_stdout(const struct outfile *f)
 {
     return f->fd == STDOUT_FILENO;

@@ -38,6 +38,9 @@ struct outfile {
 ERR_RESULT enum err outfile_open(struct outfile *f, const char *path,
                                  struct errmsg *em);
 
+/* Is `path` "-", or another name of standard output, such as /dev/stdout? */
+bool outfile_names_stdout(const char *path);
+
 /* Returns whether the data goes to standard output. */
 bool outfile_is_stdout(const struct outfile *f);
 

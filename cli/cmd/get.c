@@ -512,7 +512,7 @@ enum err get_single(struct cli *c, const struct opts *o,
         e = fetch_into(c, o, &f, &transfer, &out, em);
     json_decref(transfer);
     e = output_close(&out, e, em);
-    if (e != ERR_OK || strcmp(to, "-") == 0)
+    if (e != ERR_OK || outfile_names_stdout(to))
         return e;
     tree_set_time(to, &file->entry->mtime);
     return get_print_file(c, src->hash);
@@ -617,7 +617,7 @@ static enum err get_by_transfer(struct cli *c, const struct opts *o,
         e = output_close(&out, e, em);
     /* If the blob goes to standard output, nothing else may be printed
      * there. */
-    if (e == ERR_OK && (to == NULL || strcmp(to, "-") != 0))
+    if (e == ERR_OK && (to == NULL || !outfile_names_stdout(to)))
         e = print_result(c, o, transfer);
     json_decref(transfer);
     return e;
@@ -645,7 +645,7 @@ static enum err get_held(struct cli *c, const char *hash, const char *to,
 {
     enum err e = to != NULL ? get_write(c, hash, true, to, em) : ERR_OK;
 
-    if (e == ERR_OK && c->json && (to == NULL || strcmp(to, "-") != 0))
+    if (e == ERR_OK && c->json && (to == NULL || !outfile_names_stdout(to)))
         e = get_print_held(c, hash);
     else if (e == ERR_OK && to != NULL && strcmp(to, "-") != 0)
         note_hash_list(c, hash, to);

@@ -99,6 +99,12 @@ test('files, tickets and collections of a real node', async (t) => {
     }
   });
 
+  await t.test('/dev/stdout receives only the content', async () => {
+    const ticket = (await node.output(['ticket', blob])).trim();
+    for (const args of [[ticket], [blob, '--json']])
+      assert.equal((await node.succeed(['get', ...args, '-o', '/dev/stdout'])).out, 'content');
+  });
+
   await t.test('of a collection the files are written, not its hashes', async () => {
     const names = await node.addBytes(collectionNames(['a']));
     const list = await node.addBytes(hashSequence([names.hash, blob]));

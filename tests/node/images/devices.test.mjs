@@ -210,7 +210,7 @@ describe('block devices', { skip }, () => {
     execFileSync(program, get('qcow2', '/dev/stdout'),
       { stdio: ['ignore', fd, 'inherit'], env: { ...cacheEnv, FIRN_URL: atlas.cliUrl } });
     closeSync(fd);
-    assert.ok(readFileSync(device.path).subarray(0, file.length).equals(file));
+    assert.ok(readFileSync(device.path).equals(Buffer.concat([file, Buffer.alloc(SIZE - file.length, OLD)])));
     await atlas.succeed(['get', hash, '-o', device.path]);
     assert.ok(device.stored().equals(disk));
   });
