@@ -19,6 +19,7 @@ const phrases = Object.fromEntries(Object.entries({
   'remove the tag $': 'deleteTag',
   'publish the image $': 'putImage',
   'start to import the image $': 'importImage',
+  'upload changes for the image $': 'deriveImage',
   'change the image $': 'patchImage',
   'delete the image $': 'deleteImage',
   'delete old versions of $': 'deleteOldImages',

@@ -197,7 +197,7 @@ function KeepForm({ name }) {
   const silent = plan.data?.unreported.map(nodeName) ?? [];
   return html`
     <${Field} label="Highest versions to keep" name="last" type="number" min="1" max="1000" required value=${last}
-      onInput=${withText(setLast)} hint="Versions that have a channel or are in use are also kept. The rule is applied once." />
+      onInput=${withText(setLast)} hint="Versions in use, and the current and previous version of each channel, are also kept. The rule is applied once." />
     <div role="status">${!doomed ? html`<${Pending} of=${plan} what="the old versions" />`
       : doomed.length ? html`<strong>Deleted on all nodes:</strong> ${someOf(doomed, 20)}` : 'No version would be deleted.'}</div>
     ${silent.length > 0 && html`<p>The use of images on ${someOf(silent)} is unknown, so a VM there may need a deleted version.</p>`}`;
