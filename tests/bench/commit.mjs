@@ -1,5 +1,6 @@
 // A version from an overlay with 50 MB of changes: `firn images commit` against `qemu-img convert`
-// plus `firn images add`, and the bytes that a node with the base then downloads.
+// plus `firn images add`, and the bytes that a node with the base then downloads over
+// 200 Mbit/s. Over loopback, the nodes would not compress.
 
 import { execFileSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
@@ -8,7 +9,7 @@ import { join } from 'node:path';
 import { scoped, tempDir } from '../node/lib/scope.mjs';
 import { until } from '../node/lib/wait.mjs';
 import { startService } from './client.mjs';
-import { publish } from './lan.mjs';
+import { createLan, publish } from './lan.mjs';
 import { command, inTurn, MB, median, MiB, spread, table } from './runs.mjs';
 
 const PIECES = 50;
@@ -32,15 +33,16 @@ async function measure(scope, o, writes, add) {
   const dir = tempDir(scope);
   const overlay = join(dir, 'vm.qcow2');
   const nbd = `--nbd.listen=unix:${join(tempDir(scope, '/tmp'), 'nbd.sock')}`;
-  const a = await startService(scope, { cluster: 'bench', args: [nbd] });
-  const b = await startService(scope, { cluster: 'bench' });
+  const hosts = await createLan(scope, 2);
+  const a = await startService(scope, { ns: hosts[0], cluster: 'bench', args: [nbd] });
+  const b = await startService(scope, { ns: hosts[1], cluster: 'bench' });
   const received = () => b.node.metric('firn_transfer_wire_bytes_total{direction="in"}');
   async function fetchToB(version) {
     await until('the version is listed', async () =>
       (await b.node.call('GET', `/api/v1/images/debian/${version}`)).status === 200, FETCH_MS);
     await b.firn('images', 'get', '--keep', `debian:${version}`);
   }
-  await b.node.connect(a.node.peer);
+  await b.node.connect(a.node.peerInNetwork);
   await publish([a, b], 'debian:1', join(o.images, 'v1.raw'));
   await fetchToB(1);
   await a.firn('images', 'overlay', '--nbd', 'debian:1', overlay);
