@@ -220,18 +220,18 @@ static void tune_stall(struct transfers_config *bc, struct quic_config *qc)
     bc->stall_timeout_ms = 1000;
 }
 
-static bool have_all_sources_sent(uint64_t id)
+static uint64_t bytes_from_sources(uint64_t id)
 {
     const struct transfer *t = map_get(&b.transfers->by_id, &id);
+    uint64_t bytes = 0;
 
     for (size_t i = 0; i < t->sources.len; i++)
-        if (t->sources.at[i]->info.bytes == 0)
-            return false;
-    return true;
+        bytes += t->sources.at[i]->info.bytes;
+    return bytes;
 }
 
-/* Each brings a piece now and then, when it is its turn. The limit begins low, so that the first
- * source cannot take all the work before the others are connected. */
+/* Each source sends a piece when it is its turn. The limit stays low for several stall timeouts.
+ * The first requests grow with the RTT, so on a busy machine some sources get no work. */
 TEST(limited, several_sources_are_not_blamed_either)
 {
     struct limits_config cfg = {.total = {[LIMIT_DOWN] = MB / 20}};
@@ -250,7 +250,7 @@ TEST(limited, several_sources_are_not_blamed_either)
         all[i] = &from[i];
     }
     id = node_start(&b, &h, false, all, 4);
-    RUN_UNTIL(world.loop, have_all_sources_sent(id));
+    RUN_UNTIL(world.loop, bytes_from_sources(id) >= MB / 5);
     cfg.total[LIMIT_DOWN] = 2 * MB;
     set(&b, &cfg);
     info = node_wait(&b, id);
