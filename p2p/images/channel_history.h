@@ -11,6 +11,8 @@
 #include "images/channel_target.h"
 
 #define CHANNEL_HISTORY_MAX 16 /* moves */
+/* A rollback needs only the latest change of version, and the renewals after it. */
+#define CHANNEL_HISTORY_MIN 2
 
 struct channel_mover {
     char kind[16];  /* as `by` in the audit log, such as "token" */

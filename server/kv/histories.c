@@ -104,6 +104,15 @@ static void on_history_written(enum err e, const struct consensus_result *r,
         end_write(arg, e);
 }
 
+/* Histories must leave space for reports, and for the channels and settings themselves. */
+static bool is_short_of_space(const struct consensus *consensus)
+{
+    struct consensus_info info;
+
+    consensus_get_info(consensus, &info);
+    return info.has_usage && info.own.bytes >= KV_RESERVE_BYTES / 2;
+}
+
 static void on_history_read(enum err e, const struct consensus_result *r,
                             struct slice entries, void *arg)
 {
@@ -125,6 +134,8 @@ static void on_history_read(enum err e, const struct consensus_result *r,
         put.revision = entry.revision;
     }
     channel_history_add(&h, &w->update.move, &w->update.left);
+    if (h.len > CHANNEL_HISTORY_MIN && is_short_of_space(w->consensus))
+        h.len = CHANNEL_HISTORY_MIN;
     value = channel_history_format(&h);
     text = json_dumps(value, JSON_COMPACT);
     json_decref(value);

@@ -392,6 +392,40 @@ static enum err send_patch(struct commit *m, json_t **out)
     return e;
 }
 
+/* Any member can alter the size in a registration, and the patch has zeros from that offset on. The
+ * node now has the complete base, so it knows the true size. */
+static enum err check_base_size(struct commit *m)
+{
+    struct http_reply reply = {0};
+    char range[64];
+    struct path p;
+    enum err e;
+
+    if (m->base_fd >= 0 || m->base_bytes >= m->overlay.disk_bytes)
+        return ERR_OK;
+    snprintf(range, sizeof range, "bytes=%" PRIu64 "-%" PRIu64, m->base_bytes,
+             m->base_bytes);
+    base_path(m, &p);
+    e = http_send(m->c->http,
+                  &(struct http_request){.method = "GET",
+                                         .path = path_text(&p),
+                                         .range = range,
+                                         .stall_s = API_STALL_S},
+                  &reply, m->em);
+    if (e == ERR_OK && reply.status / 100 == 2) {
+        err_set(m->em,
+                "%s is larger than the registration of the overlay states. A "
+                "member may have altered the catalogue.",
+                m->base_ref);
+        e = ERR_CONFLICT;
+    } else if (e == ERR_OK && reply.status != 416) {
+        e = api_problem(&reply, m->em);
+    }
+    http_reply_clear(&reply);
+    path_clear(&p);
+    return e;
+}
+
 static enum err make_blob(void *arg, char hash[static HASH_TEXT_SIZE])
 {
     struct commit *m = arg;
@@ -410,6 +444,8 @@ static enum err make_blob(void *arg, char hash[static HASH_TEXT_SIZE])
     }
     snprintf(hash, HASH_TEXT_SIZE, "%s", api_str(blob, "hash"));
     json_decref(blob);
+    if (e == ERR_OK)
+        e = check_base_size(m);
     return e == ERR_OK ? overlay_reader_check_unchanged(&m->overlay, m->em) : e;
 }
 

@@ -203,8 +203,9 @@ enum err overlay_reader_check_unchanged(const struct overlay_reader *r,
 
     if (fstat(r->fd, &st) != 0)
         return fail_errno("read", em);
-    if (st.st_mtim.tv_sec == r->opened.st_mtim.tv_sec &&
-        st.st_mtim.tv_nsec == r->opened.st_mtim.tv_nsec)
+    /* The owner of the file can restore its modification time, but not this one. */
+    if (st.st_ctim.tv_sec == r->opened.st_ctim.tv_sec &&
+        st.st_ctim.tv_nsec == r->opened.st_ctim.tv_nsec)
         return ERR_OK;
     err_set(em,
             "The overlay changed while it was read. Shut down its VM first.");

@@ -159,7 +159,6 @@ static json_t *list_overlay_consumers(const struct keep_job *k,
     return all;
 }
 
-/* Returns NULL if memory runs out. The version is to be deleted if "reasons" is empty. */
 static json_t *list_former_channels(const struct keep_job *k,
                                     const struct image *im)
 {
@@ -174,6 +173,7 @@ static json_t *list_former_channels(const struct keep_job *k,
     return channels;
 }
 
+/* Returns NULL if memory runs out. The version is to be deleted if "reasons" is empty. */
 static json_t *judge(const struct keep_job *k, const struct image *im,
                      size_t it)
 {

@@ -182,6 +182,16 @@ describe('images commit', { concurrency: 3, skip: noQemu }, () => {
       /without its hash/);
     await node.fails(['--node', 'other', 'images', 'commit', file, 'web:2', '--sign', ci.file], code.usage,
       /--node cannot be combined with signing/);
+
+    // A member understates the size of the base, so that the rest of the disk would become zeros.
+    const { hash } = await node.api('GET', '/images/base/1');
+    await node.api('PUT', `/docs/image-catalogue/entries/image/base/1/${hash}/`,
+      { body: JSON.stringify({ size: MiB, format: 'raw' }) });
+    await until('the entry is altered', async () => (await node.api('GET', '/images/base/1')).size === MiB);
+    await node.succeed(['images', 'overlay', '--unregister', file]);
+    await node.succeed(['images', 'overlay', '--register', 'base:1', file]);
+    await node.fails(['images', 'commit', file, 'web:2', '--sign', ci.file], code.failed, /larger than the registration/);
+    assert.equal(await statusOf(node, 'web:2'), 404);
   });
 
   test('the header of an overlay cannot add another file to a version', async (t) => {
@@ -263,8 +273,10 @@ describe('images commit', { concurrency: 3, skip: noQemu }, () => {
       assert.equal(await statusOf(node, 'web:1'), 404);
     }
 
+    utimesSync(file, 1, 1);
     const { proxy, client } = await startStalled(isUploading);
-    utimesSync(file, 1, 1); // as after a write that ignores the lock
+    writeFileSync(file, readFileSync(file), { flag: 'r+' }); // ignores the lock
+    utimesSync(file, 1, 1);
     proxy.resume();
     assert.match((await client.done).err, /changed while it was read/);
     assert.equal(await statusOf(node, 'web:1'), 404);

@@ -53,7 +53,7 @@ TEST(channel_history, renewals_displace_no_move_and_hide_no_gap)
     add_move(&h, "a", "b", 1, true);
     for (uint64_t revision = 2; revision <= 100; revision++)
         add_move(&h, "b", "b", revision, true);
-    CHECK(h.len == 2);
+    CHECK(h.len == CHANNEL_HISTORY_MIN);
     CHECK_STR(previous_of(&h, "b", 100), "a");
     add_move(&h, "b", "b", 103, true);
     CHECK_STR(previous_of(&h, "b", 103), "");
