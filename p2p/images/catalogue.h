@@ -29,6 +29,7 @@
  * run inside the call. A pointer to an image is valid until the next loop iteration. */
 #pragma once
 
+#include <jansson.h>
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -41,7 +42,6 @@
 #include "images/image_format.h"
 #include "images/image_name.h"
 #include "images/image_news.h"
-#include "images/image_parent.h"
 #include "trust/counters.h"
 #include "trust/publishers.h"
 
@@ -59,6 +59,18 @@ struct image_signature {
     char key_id[MINISIGN_ID_SIZE];
     const struct publisher *verified_by; /* NULL: `key_id` is only a claim */
 };
+
+/* The version from which another version was derived. It is unsigned metadata, and may have been
+ * deleted, so it serves only as information and as the base of a verified transfer. */
+struct image_parent {
+    char name[IMAGE_NAME_SIZE]; /* "": there is none */
+    char version[IMAGE_NAME_SIZE];
+    struct hash hash;
+};
+
+/* [any] Returns false, and zeroes `*out`, unless `json` is an object with exactly a valid name,
+ * version and hash. `json` may be NULL. */
+bool image_parent_parse(json_t *json, struct image_parent *out);
 
 struct image {
     char name[IMAGE_NAME_SIZE], version[IMAGE_NAME_SIZE];

@@ -12,7 +12,6 @@
 
 #include "base/text.h"
 #include "images/copies.h"
-#include "images/image_parent.h"
 #include "server/api/auth/login.h"
 #include "server/api/blobs/blobs.h"
 #include "server/api/images/images.h"
