@@ -419,6 +419,9 @@ TEST(sparse, zeros_are_held_without_their_data_and_inner_parents)
 
 /* ---- the cache of zero values -------------------------------------------*/
 
+/* ThreadSanitizer leaves too little address space to map a file of 1 TiB. */
+#ifndef __SANITIZE_THREAD__
+
 /* Its zeros end after the built-in values. */
 static struct hash add_huge_disk(struct fixture *f)
 {
@@ -453,3 +456,5 @@ TEST(sparse, zeros_are_not_hashed_again_after_a_restart)
     CHECK_EQ_U64(zeros_hashed_groups(), before);
     fixture_close(&f);
 }
+
+#endif
