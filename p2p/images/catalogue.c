@@ -845,18 +845,21 @@ static bool add_candidate(struct base_search *s, const struct image *near,
     return true;
 }
 
-/* The limit also ends a cycle, which a client can create. */
+/* A client chooses the parent. It must be an image, or else the savings of a download would reveal
+ * the blocks of any file. The limit also ends a cycle. */
 static void add_ancestors(struct base_search *s, const struct catalogue *c,
                           const struct image *im)
 {
-    for (int i = 0; i < BASE_ANCESTORS && im != NULL; i++) {
+    for (int i = 0; i < BASE_ANCESTORS; i++) {
         const struct image_parent *p = &im->parent;
 
         if (p->name[0] == '\0')
             return;
-        if (!hash_equal(&p->hash, &s->hashes[0]))
-            s->hashes[s->len++] = p->hash;
         im = catalogue_entry(c, p->name, p->version, &p->hash);
+        if (im == NULL)
+            return;
+        if (!hash_equal(&im->hash, &s->hashes[0]))
+            s->hashes[s->len++] = im->hash;
     }
 }
 

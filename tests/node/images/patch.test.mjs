@@ -127,6 +127,18 @@ test('patches', async (t) => {
     assert.ok(done.bytes_wire < MIB / 4, JSON.stringify(done));
   });
 
+  await t.test('a parent that is not an image is not used as a base', async () => {
+    const secret = randomBytes(MIB);
+    const file = await b.api('POST', '/blobs', { body: secret });
+    const { hash } = await a.api('PUT', '/images/guess/1', { body: Buffer.concat([secret, Buffer.from('x')]) });
+    await a.api('PATCH', '/images/guess/1', { json: { parent: { name: 'none', version: '1', hash: file.hash } } });
+    await untilListed(b, 'guess/1');
+    await until('the parent is listed', async () => (await b.api('GET', '/images/guess/1')).parent);
+    await b.succeed(['images', 'prefetch', 'guess:1']);
+    const done = await b.ended((await b.api('GET', '/transfers')).items.find((it) => it.hash === hash).id);
+    assert.deepEqual([done.state, done.bytes_copied], ['completed', 0]);
+  });
+
   await t.test('damage in the parent is refused, and reading its disk repairs it', async () => {
     const parts = [['D', randomBytes(10)], ['C', base.length - 10]];
     for (const offset of [100, 16 * MIB]) {
