@@ -231,14 +231,24 @@ bool image_parent_parse(json_t *json, struct image_parent *out)
     return true;
 }
 
+static bool is_own_parent(const struct image *im)
+{
+    return strcmp(im->parent.name, im->name) == 0 &&
+           strcmp(im->parent.version, im->version) == 0 &&
+           hash_equal(&im->parent.hash, &im->hash);
+}
+
 static bool copy_strings(struct catalogue_record *r, json_t *metadata)
 {
     const char *text =
         json_string_value(json_object_get(metadata, "description"));
 
     if (!image_parent_parse(json_object_get(metadata, "parent"),
-                            &r->image.parent))
+                            &r->image.parent) ||
+        is_own_parent(&r->image)) {
+        r->image.parent = (struct image_parent){0};
         (void)json_object_del(metadata, "parent");
+    }
     free(r->json);
     free(r->description);
     free(r->labels);

@@ -428,6 +428,10 @@ static enum err explain_curl(const struct request_hop *h, CURLcode rc)
     curl_easy_getinfo(h->curl, CURLINFO_HTTP_CONNECTCODE, &proxy_status);
     if (rc == CURLE_COULDNT_CONNECT && errnum != 0)
         why = strerror((int)errnum);
+    if (rc == CURLE_SSL_CONNECT_ERROR)
+        why =
+            "the TLS handshake failed; a server without TLS needs http://, or "
+            "oci+http:// if it is a registry";
     if (h->has_head) {
         err_set(h->em, "the download from %s is truncated: the connection %s",
                 host,

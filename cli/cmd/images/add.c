@@ -45,6 +45,7 @@ struct add_request {
     json_t *replicas;      /* of --copies, or NULL */
     struct signer *signer; /* or NULL */
     const json_t *parent;  /* of a commit, or NULL */
+    bool exists;           /* check_version() has found the version */
 };
 
 /* Accepts "KEY=VALUE", or several such pairs separated by commas. */
@@ -228,7 +229,7 @@ static enum err compare_version(struct cli *c, const struct add_request *w,
 }
 
 /* Also rejects a new name that differs from an existing one only in case. */
-static enum err check_version(struct cli *c, const struct add_request *w,
+static enum err check_version(struct cli *c, struct add_request *w,
                               struct errmsg *em)
 {
     struct image_ref newest = w->ref;
@@ -236,6 +237,7 @@ static enum err check_version(struct cli *c, const struct add_request *w,
     json_t *existing = NULL;
     enum err e = image_query(c, &w->ref, &existing, em);
 
+    w->exists = e == ERR_OK;
     if (e == ERR_OK)
         e = compare_version(c, w, existing, em);
     json_decref(existing);
@@ -457,7 +459,7 @@ static enum err put_hash(struct cli *c, const struct opts *o,
     path_query(&p, "format", format);
     if (body == NULL)
         err_set(em, "an argument is not UTF-8 text");
-    else if (w->parent != NULL && !inherit(body, w->parent))
+    else if (w->parent != NULL && !w->exists && !inherit(body, w->parent))
         e = ERR_NOMEM;
     else
         e = api_call_slow(c, "PUT", path_text(&p), body, out, em);
@@ -494,6 +496,18 @@ static enum err download_unpublished(struct cli *c, const struct opts *o,
         e = ERR_NOMEM;
     json_decref(transfer);
     return e;
+}
+
+static void note_unapplied(const struct cli *c, const struct opts *o,
+                           const json_t *latest)
+{
+    static const char *const names[] = {"copies", "label", "os", "description"};
+
+    for (size_t i = 0; i < sizeof names / sizeof *names; i++)
+        if (opts_has(o, names[i]))
+            cli_note(c, "--%s was not applied to the existing version %s:%s.",
+                     names[i], api_str(latest, "name"),
+                     api_str(latest, "version"));
 }
 
 /* Sets `*out` to the latest version if its content is `hash`, and otherwise leaves it NULL. */
@@ -533,6 +547,14 @@ static enum err sign_import(struct cli *c, const struct add_request *w,
     return e;
 }
 
+static enum err mark_unchanged(json_t *image, bool is_unchanged)
+{
+    return json_object_set_new(image, "unchanged",
+                               json_boolean(is_unchanged)) == 0
+               ? ERR_OK
+               : ERR_NOMEM;
+}
+
 /* `*out` is the image, or the transfer with --detach. */
 static enum err run_import(struct cli *c, const struct opts *o,
                            const struct add_request *w, const char *path,
@@ -545,8 +567,12 @@ static enum err run_import(struct cli *c, const struct opts *o,
         e = download_unpublished(c, o, w, path, body, em);
     if (e == ERR_OK && compares)
         e = find_unchanged(c, w, api_str(body, "hash"), out, em);
-    if (e != ERR_OK || *out != NULL)
+    if (e != ERR_OK)
         return e;
+    if (*out != NULL) {
+        note_unapplied(c, o, *out);
+        return mark_unchanged(*out, true);
+    }
     if (w->signer != NULL)
         e = sign_import(c, w, body, em);
     if (e == ERR_OK)
@@ -555,7 +581,21 @@ static enum err run_import(struct cli *c, const struct opts *o,
         return e;
     json_decref(*out);
     *out = NULL;
-    return image_query(c, &w->ref, out, em);
+    e = image_query(c, &w->ref, out, em);
+    return e == ERR_OK && compares ? mark_unchanged(*out, false) : e;
+}
+
+/* Version 0.3.0 takes an OCI reference for an invalid URL. */
+static enum err explain_old_node(const char *url, enum err e, struct errmsg *em)
+{
+    if (e == ERR_OK || strstr(em->text, "http or https URL") == NULL ||
+        (strncasecmp(url, "oci://", 6) != 0 &&
+         strncasecmp(url, "oci+http://", 11) != 0))
+        return e;
+    *em = (struct errmsg){0};
+    err_set(em, "The node runs an older version of Firn, which cannot import "
+                "from a registry. Upgrade the node.");
+    return ERR_UNSUPPORTED;
 }
 
 static enum err import_url(struct cli *c, const struct opts *o,
@@ -592,7 +632,7 @@ static enum err import_url(struct cli *c, const struct opts *o,
     e = run_import(c, o, w, path_text(&p), body, out, em);
     json_decref(body);
     path_clear(&p);
-    return e;
+    return explain_old_node(w->url, e, em);
 }
 
 /* ---- the result of add ---- */

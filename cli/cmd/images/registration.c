@@ -17,6 +17,7 @@
 #include "cli/client/resolve.h"
 #include "cli/cmd/images/images.h"
 #include "cli/util/table.h"
+#include "images/image_name.h"
 
 #define OVERLAYS_PATH "/api/v1/overlays"
 #define BACKING_SIZE 1024
@@ -196,26 +197,77 @@ static bool resolve_version(struct cli *c, struct image_ref *ref)
     return true;
 }
 
-/* Check a backing file name that ends in NAME/VERSION, as a path in the mount does. The mount may
- * be absent, so the name counts if the node knows such an image. A removed version is known only to
- * the mount, whose files are on FUSE. */
-static enum err check_backing_path(struct cli *c, const struct image_ref *base,
-                                   const char *file, const char *backing,
-                                   struct errmsg *em)
+/* The reverse of escape_word() in mount/proxmox.c, for the text before `end`. */
+static bool unescape_word(const char *at, const char *end,
+                          char out[static IMAGE_REF_SIZE])
 {
-    struct image_ref named = {0}, actual, wanted = *base;
+    size_t len = 0;
+
+    while (at < end && len + 1 < IMAGE_REF_SIZE) {
+        if (*at == '+' && end - at >= 3) {
+            out[len++] = (char)strtol((char[]){at[1], at[2], '\0'}, NULL, 16);
+            at += 3;
+        } else {
+            out[len++] = *at++;
+        }
+    }
+    out[len] = '\0';
+    return at == end && image_name_is_valid(out);
+}
+
+/* Parse the path of a disk in the layout of mount/proxmox.h. */
+static bool parse_proxmox_path(const char *backing, struct image_ref *out)
+{
+    const char *file = path_last_part(backing);
+    const char *separator = strchr(file, '_'), *dot = strrchr(file, '.');
+    char rest[BACKING_SIZE], dir[sizeof "import"];
+
+    if (file == backing || separator == NULL || dot == NULL || dot < separator)
+        return false;
+    snprintf(rest, sizeof rest, "%.*s", (int)(file - backing - 1), backing);
+    return take_last_word(rest, dir, sizeof dir) &&
+           (strcmp(dir, "import") == 0 || strcmp(dir, "iso") == 0) &&
+           unescape_word(file, separator, out->name) &&
+           unescape_word(separator + 1, dot, out->version);
+}
+
+static bool parse_mount_path(const char *backing, struct image_ref *out)
+{
     char rest[BACKING_SIZE];
-    struct statfs fs;
 
     snprintf(rest, sizeof rest, "%s", backing);
-    if (!take_last_word(rest, named.version, sizeof named.version) ||
-        !take_last_word(rest, named.name, sizeof named.name))
-        return ERR_OK;
+    return take_last_word(rest, out->version, sizeof out->version) &&
+           take_last_word(rest, out->name, sizeof out->name);
+}
+
+static bool is_on_fuse(const char *path)
+{
+    struct statfs fs;
+
+    return statfs(path, &fs) == 0 && fs.f_type == FUSE_SUPER_MAGIC;
+}
+
+/* Check a backing file name that has the form of a path in the mount, in either layout. The mount
+ * may be absent, so the name counts if the node knows such an image. The node does not list a removed
+ * version, which therefore counts only under the name of the base. `*is_unknown` is set if the name
+ * identifies no image, and is otherwise left unchanged. */
+static enum err check_backing_path(struct cli *c, const struct image_ref *base,
+                                   const char *file, const char *backing,
+                                   bool *is_unknown, struct errmsg *em)
+{
+    struct image_ref named = {0}, actual, wanted = *base;
+    bool is_proxmox = parse_proxmox_path(backing, &named);
+    bool is_image = is_proxmox || parse_mount_path(backing, &named);
+
     actual = named;
-    if (!resolve_version(c, &actual) &&
-        (strcmp(named.name, base->name) != 0 || statfs(backing, &fs) != 0 ||
-         fs.f_type != FUSE_SUPER_MAGIC))
+    if (is_image && !resolve_version(c, &actual))
+        is_image = strcmp(named.name, base->name) == 0 &&
+                   (is_proxmox || strcmp(named.version, base->version) == 0 ||
+                    is_on_fuse(backing));
+    if (!is_image) {
+        *is_unknown = true;
         return ERR_OK;
+    }
     if (strcmp(actual.version, named.version) != 0) {
         err_set(em,
                 "The backing file of %s is the link %s/%s, which can move to "
@@ -247,8 +299,8 @@ enum err image_register_existing(struct cli *c, const struct image_ref *base,
     }
     read_backing_name(file, backing);
     has_hash = find_hash(backing, hash);
-    if (!has_hash &&
-        (e = check_backing_path(c, base, file, backing, em)) != ERR_OK)
+    if (!has_hash && (e = check_backing_path(c, base, file, backing,
+                                             &(bool){false}, em)) != ERR_OK)
         return e;
     e = image_register_overlay(c, base, has_hash ? hash : NULL, file, &overlay,
                                em);
@@ -323,7 +375,7 @@ enum err image_unregister_overlay(struct cli *c, const char *file_or_id,
 /* The file may have been replaced or rebased since it was registered. */
 static enum err check_registration(struct cli *c, const json_t *overlay,
                                    const char *file, const char *backing,
-                                   struct errmsg *em)
+                                   bool *is_unknown, struct errmsg *em)
 {
     char hash[HASH_TEXT_SIZE];
     struct image_ref base;
@@ -337,7 +389,7 @@ static enum err check_registration(struct cli *c, const json_t *overlay,
                    : refuse_base(&base, file, em);
     if (*backing == '\0' || !json_is_true(json_object_get(overlay, "by_name")))
         return refuse_base(&base, file, em);
-    return check_backing_path(c, &base, file, backing, em);
+    return check_backing_path(c, &base, file, backing, is_unknown, em);
 }
 
 enum err image_find_registration(struct cli *c, const char *file,
@@ -347,6 +399,7 @@ enum err image_find_registration(struct cli *c, const char *file,
     /* No id contains a slash, so only the place can match. */
     struct overlay_search s = {.id = "/", .found = json_array()};
     const json_t *overlay;
+    bool is_unknown = false;
     size_t i;
     enum err e;
 
@@ -355,7 +408,8 @@ enum err image_find_registration(struct cli *c, const char *file,
         c, pages_walk_all(c, OVERLAYS_PATH, collect_match, &s, em), em);
     if (e == ERR_OK && json_array_size(s.found) == 0) {
         err_set(em,
-                "The overlay is not registered, so its base is unknown.\n"
+                "The overlay is not registered, or this login lacks "
+                "images:read for its base.\n"
                 "Register it with `firn images overlay --register NAME:VERSION "
                 "%s`.",
                 file);
@@ -365,7 +419,7 @@ enum err image_find_registration(struct cli *c, const char *file,
     json_array_foreach(s.found, i, overlay)
     {
         if (e == ERR_OK)
-            e = check_registration(c, overlay, file, backing, em);
+            e = check_registration(c, overlay, file, backing, &is_unknown, em);
         if (e == ERR_OK &&
             strcmp(api_str(overlay, "hash"),
                    api_str(json_array_get(s.found, 0), "hash")) != 0) {
@@ -376,6 +430,14 @@ enum err image_find_registration(struct cli *c, const char *file,
     }
     if (e == ERR_OK)
         *out = json_incref(json_array_get(s.found, 0));
+    /* --quiet and --json do not suppress this warning. It omits the name, which may contain a token. */
+    if (e == ERR_OK && is_unknown)
+        cli_note(
+            &(struct cli){0},
+            "Warning: firn cannot verify that the backing file of %s is "
+            "its registered base, %s:%s. If their content differs, the new "
+            "version is corrupt. `qemu-img compare` checks the result.",
+            file, api_str(*out, "name"), api_str(*out, "version"));
     json_decref(s.found);
     return e;
 }

@@ -213,8 +213,41 @@ describe('images commit', { concurrency: 3, skip: noQemu }, () => {
     // A registration by name decides, whichever file the header names.
     const named = await newByHand(lab, 'named');
     await qemuImg('rebase', '-u', '-F', 'raw', '-b', other, named);
-    await node.succeed(['images', 'commit', named, 'web:1']);
+    assert.match((await node.succeed(['images', 'commit', named, 'web:1'])).err, /Warning: firn cannot verify/);
     await qemuImg('compare', '-F', 'raw', lab.base, node.nbd('web:1'));
+  });
+
+  test('a path in the Proxmox layout must name the registered base', async (t) => {
+    const { node, dir, base } = await startLab(t);
+    await node.succeed(['images', 'add', 'my_os:1+b', base]);
+    const file = join(dir, 'vm.qcow2');
+    const setBacking = (path) => qemuImg('rebase', '-u', '-F', 'raw', '-b', join(dir, path), file);
+    const register = (ref) => ['images', 'overlay', '--register', ref, file];
+    await qemuImg('create', '-f', 'qcow2', file, '1M');
+    for (const path of ['import/base_2.raw', 'import/my+5fos_1+2bb.raw', 'template/iso/base_2.iso']) {
+      await setBacking(path);
+      await node.fails(register('base:1'), code.notFound, /is not base:1/);
+    }
+    await setBacking('import/my+5fos_1+2bb.raw');
+    await node.succeed(register('my_os:1+b'));
+    assert.doesNotMatch((await node.succeed(['images', 'commit', file, 'web:1'])).err, /Warning/);
+    await setBacking('import/base_1.raw');
+    await node.fails(['images', 'commit', file, 'web:2'], code.notFound, /is not my_os:1/);
+  });
+
+  test('an existing version keeps its metadata, and no version is its own parent', async (t) => {
+    const { node, dir, base } = await startLab(t);
+    truncateSync(base, MiB);
+    await node.succeed(['images', 'add', 'a:1', base, '--os', 'linux', '--arch', 'amd64', '--label', 'a=1']);
+    await node.succeed(['images', 'add', 'b:1', base, '--os', 'freebsd', '--arch', 'arm64', '--label', 'b=1',
+      '--description', 'other']);
+    const file = await newOverlay(node, dir, 'vm.qcow2', 'a:1');
+    const b = await commit(node, file, 'b:1');
+    assert.deepEqual([b.os, b.arch, b.labels, b.description, b.parent ?? null],
+      ['freebsd', 'arm64', { b: '1' }, 'other', null]);
+    assert.equal((await commit(node, file, 'a:1')).parent ?? null, null);
+    const parent = { name: 'b', version: '1', hash: b.hash };
+    assert.equal((await node.api('PATCH', '/images/b/1', { json: { parent } })).parent ?? null, null);
   });
 
   test('an overlay that is in use, damaged or encrypted is refused', async (t) => {

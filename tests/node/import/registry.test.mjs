@@ -15,6 +15,7 @@ import { LISTED, startImport, sum, untilEnded, untilPhase, untilTransfer } from 
 import {
   assertLeavesNothing, certificate, compress, contentOf, file, inOrder, redirect, startImporter, startOrigin,
 } from '../lib/origin.mjs';
+import { releasedPrograms } from '../lib/released.mjs';
 import { fileScope, guard, tempDir } from '../lib/scope.mjs';
 import { accepts, freePort } from '../lib/server.mjs';
 import { newPublisher } from '../lib/signing.mjs';
@@ -167,6 +168,17 @@ test('a registry of the test', async (t) => {
   const [secure, tokens, plain, unlisted] = await Promise.all([tls, tls, {}, tls].map((it) => startOrigin(t, it)));
   const node = await startImporter(t, [secure, tokens, plain].map((it) => it.address).join(),
     { env: { SSL_CERT_FILE: join(dir, 'ca') } });
+
+  await t.test('a registry without TLS needs oci+http', async () => {
+    assert.match(await failure(node, { url: `oci://${plain.address}/app:1` }), /without TLS needs.*oci\+http:/);
+  });
+
+  const old = releasedPrograms('0.3.0');
+  await t.test('a released node is reported as too old', { skip: old.skip }, async (s) => {
+    const released = await startImporter(s, plain.address, { program: old.firnd });
+    await released.fails(['images', 'add', 'app:1', `oci+http://${plain.address}/app:1`], code.failed,
+      /older version of Firn/);
+  });
 
   await t.test('content that does not match its digest publishes nothing', async () => {
     const [real, forged] = ['real', 'forged'].map((name) => layer({ 'disk/a.img': disk(name) }));
