@@ -991,6 +991,11 @@ enum err get_run(struct cli *c, const struct opts *o, struct get_source *src,
         e = find_base(c, opts_value(o, "base"), src->base, em);
     if (e != ERR_OK)
         return e;
+    if (to != NULL && opts_has(o, "detach"))
+        cli_note(c,
+                 "Warning: with --detach, nothing is written to %s. Run the "
+                 "command again without --detach.",
+                 to);
     if (wants_files(c, o, src)) {
         if (!src->is_named && !src->has_label && !src->is_collection)
             e = find_details(c, src, em);
@@ -1059,7 +1064,7 @@ static const struct opt get_options[] = {
     {"checksum", 0, NULL, OPT_NOTHING,
      "read all existing files to compare them"},
     {"keep", 'k', NULL, OPT_NOTHING,
-     "download to the node without writing a file"},
+     "keep on the node; write a file only with -o"},
     {0},
 };
 

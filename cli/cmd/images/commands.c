@@ -56,7 +56,7 @@ static const struct opt get_options[] = {
     {"force", 'f', NULL, OPT_NOTHING,
      "replace a file that differs, or a device's data"},
     {"keep", 'k', NULL, OPT_NOTHING,
-     "download to the node without writing a file"},
+     "keep on the node; write a file only with -o"},
     {"detach", 'd', NULL, OPT_NOTHING,
      "start the transfer, print its id and exit"},
     {"peer", 'p', "ID@IP:PORT", OPT_NOTHING,

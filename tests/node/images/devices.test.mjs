@@ -188,6 +188,15 @@ describe('block devices', { skip }, () => {
     await assertRefused(device, get('raw', device.path, '-f'), new RegExp(`in use by ${upper}`));
   });
 
+  withDevices('--detach writes nothing, and --keep writes the device', async (s) => {
+    const device = newDevice(s);
+    const before = device.stored();
+    assert.match((await atlas.succeed(get('raw', device.path, '--detach', '-f'))).err, /nothing is written/);
+    assert.ok(device.stored().equals(before));
+    await atlas.succeed(get('raw', device.path, '--keep', '-f'));
+    assert.ok(device.stored().equals(disk));
+  });
+
   withDevices('a signature needs --force', async (s) => {
     const device = newDevice(s);
     run('mkfs.ext4', '-qF', device.path);
