@@ -12,16 +12,19 @@ import { noise } from '../lib/content.mjs';
 import { LISTED, sum } from '../lib/imports.mjs';
 import { compress, digest, file, startOrigin } from '../lib/origin.mjs';
 import { fileScope, tempDir } from '../lib/scope.mjs';
+import { newPublisher } from '../lib/signing.mjs';
 import { until } from '../lib/wait.mjs';
 
 const script = fileURLToPath(new URL('../../../examples/import-latest/firn-import-latest', import.meta.url));
 const scope = fileScope();
 const bin = tempDir(scope);
 const disks = [0, 1, 2, 3].map((i) => Buffer.concat([Buffer.from([i]), noise(20_000)]));
+const ci = newPublisher(scope);
 let origin, a, b;
 
 before(async () => {
-  [origin, [a, b]] = await Promise.all([startOrigin(scope), startCluster(scope, 2, { options: { args: [LISTED] } })]);
+  const args = [LISTED, `--trust.publishers=${ci.entry('signed')}`];
+  [origin, [a, b]] = await Promise.all([startOrigin(scope), startCluster(scope, 2, { options: { args } })]);
   // These programs let a test choose the day, and kill the script before one of its commands.
   writeFileSync(join(bin, 'date'), '#!/bin/sh\necho "$DAY"\n', { mode: 0o755 });
   writeFileSync(join(bin, 'firn'), `#!/bin/sh
@@ -29,7 +32,7 @@ before(async () => {
 });
 
 /** A vendor of the image `name`. `downloads` counts the responses that contained the file. */
-function vendorOf(name, { hasSums = false, hasEtag = false } = {}) {
+function vendorOf(name, { hasSums = false, hasEtag = false, more = [] } = {}) {
   const url = `${origin.url}/${name}-latest.raw.gz`;
   const options = hasSums ? ['--checksum', `${origin.url}/${name}/SHA256SUMS`] : [];
   const vendor = {
@@ -46,7 +49,7 @@ function vendorOf(name, { hasSums = false, hasEtag = false } = {}) {
         return file(compress('gzip', disk), { etag })(req, res);
       });
     },
-    run: (env, node = a) => firn([name, url, ...options], { client: script, url: node.cliUrl,
+    run: (env, node = a) => firn([name, url, ...options, ...more], { client: script, url: node.cliUrl,
       env: { PATH: `${bin}:${process.env.PATH}`, DAY: '20260314', ...env } }),
     async succeed(env, node) {
       const done = await vendor.run(env, node);
@@ -64,15 +67,18 @@ function vendorOf(name, { hasSums = false, hasEtag = false } = {}) {
 
 test('--if-changed compares the content if the origin has no ETag and no sums file', async () => {
   const vendor = vendorOf('plain');
-  const add = (version) => a.succeed(['images', 'add', '--if-changed', `plain:${version}`, vendor.url]);
+  const add = (version, ...more) => a.succeed(['images', 'add', '--if-changed', `plain:${version}`, vendor.url, ...more]);
   vendor.release(disks[0]);
   assert.equal((await add(1)).out, 'plain:1\n');
   const again = await add(2);
   assert.equal(again.out, 'plain:1\n');
   assert.match(again.err, /unchanged, so no version was added/);
+  assert.match((await add(1, '--copies', '3', '-l', 'a=b')).err, /--copies was not applied.*\n--label was not applied/);
+  assert.equal(JSON.parse((await add(1, '--json')).out).unchanged, true);
   vendor.release(disks[1]);
   assert.doesNotMatch((await add(1)).err, /unchanged/);
-  assert.equal((await add(2)).out, 'plain:2\n');
+  const { version, unchanged } = JSON.parse((await add(2, '--json')).out);
+  assert.deepEqual([version, unchanged], ['2', false]);
   await vendor.lists('1 2');
   assert.equal(vendor.downloads, 3);
 
@@ -81,6 +87,13 @@ test('--if-changed compares the content if the origin has no ETag and no sums fi
   const refused = await vendor.run();
   assert.equal(refused.code, code.failed);
   assert.match(refused.err, /plain:2 is not a dated version/);
+});
+
+test('--sign also signs the promotion', async () => {
+  const vendor = vendorOf('signed', { more: ['--sign', ci.file] });
+  vendor.release(disks[0]);
+  await vendor.succeed();
+  await vendor.lists('20260314.1=stable');
 });
 
 for (const [name, kind] of [['sums', { hasSums: true }], ['etag', { hasEtag: true }]]) {
