@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { test } from 'node:test';
 
-import { cellsOf, fewerReplicas, latestOf, nextVersion } from '../../../web/src/lib/images.js';
+import { cellsOf, fewerReplicas, latestOf, nextVersion, rollbackTargets } from '../../../web/src/lib/images.js';
 import { assertAccessible, assertCalm, goTo, missing, openBrowser, openPage, overflow } from '../lib/browser.mjs';
 import { formCluster } from '../lib/cluster.mjs';
 import { MIB } from '../lib/disk_image.mjs';
@@ -18,6 +18,15 @@ test('the suggested version and the latest version', () => {
     assert.equal(nextVersion(last, date), next);
   const latest = (...versions) => latestOf(versions.map((version) => ({ version }))).version;
   assert.deepEqual([latest('1', '2-rc1'), latest('1-beta', '1-rc2'), latest('1', '2-arch')], ['1', '1-rc2', '2-arch']);
+});
+
+test('a rollback offers the previous version only if it has the recorded content', () => {
+  const versions = ['1', '5', '7'].map((version) => ({ version, hash: `hash of ${version}` }));
+  const choices = (current, previous) => rollbackTargets('stable', current, versions, [{ channel: 'stable', previous }]).choices;
+  assert.deepEqual(choices('7', versions[0]), ['1', '5']);
+  assert.deepEqual(choices('1', versions[2]), ['7']);
+  for (const unusable of [null, { version: '1', hash: 'other' }, { version: '1', hash: null }, { version: '2', hash: 'hash of 2' }])
+    assert.deepEqual([choices('7', unusable), choices('1', unusable)], [['5', '1'], []]);
 });
 
 test('a replica that will not arrive is flagged', () => {
@@ -106,7 +115,7 @@ test('the page Images', { skip: missing }, async (t) => {
     await press('Promote 13');
     await confirm('Promote');
     assert.equal(await versionOf('stable'), '13');
-    await page.getByText('stable → 13').waitFor();
+    await page.getByRole('region', { name: 'Channels' }).getByText('stable → 13').waitFor();
     await press('Roll back stable');
     await confirm('Roll back');
     assert.equal(await versionOf('stable'), '12');
@@ -176,6 +185,58 @@ test('the page Images', { skip: missing }, async (t) => {
     await confirm('Delete');
     await page.getByText('No images yet.').waitFor();
     assertCalm(page);
+  });
+
+  await t.test('a rollback follows the history, which shows the moves of another node', async () => {
+    const move = (node, version) => node.api('PUT', '/images/app/stable', { json: { version } });
+    const target = async () => (await attic.api('GET', '/images/app/stable')).version;
+    const row = (text) => page.getByRole('table', { name: 'Channel history' }).locator('tbody tr').filter({ hasText: text });
+    const open = async () => {
+      await page.getByRole('button', { name: 'Roll back stable' }).and(page.locator(':not([aria-disabled])')).press('Enter');
+      return dialog.getByLabel('Version').locator('option:checked').textContent();
+    };
+    for (const version of ['1', '5', '7']) await attic.api('PUT', `/images/app/${version}`, { body: `disk ${version}` });
+    const { hash } = await attic.api('GET', '/images/app/5');
+    await attic.api('PATCH', '/images/app/7', { json: { parent: { name: 'app', version: '5', hash } } });
+    await move(attic, '1');
+    await page.goto(attic.url('/#/images/app'));
+    await page.getByRole('table', { name: 'Versions' }).getByText('from 5').waitFor();
+    await row(/→ 1.*\d\d:\d\d.* on attic/).waitFor();
+    await until('barn has the versions', async () => (await barn.api('GET', '/images?name=app')).items.length === 3);
+    await move(barn, '7');
+    await row(/1 → 7.* on barn/).waitFor();
+
+    for (const [from, to] of [['7', '1'], ['1', '7']]) {
+      assert.equal(await open(), `${to} (previous)`);
+      await page.keyboard.press('Tab'); // Cancel
+      await page.keyboard.press('Tab');
+      await page.keyboard.press('Enter');
+      await dialog.waitFor({ state: 'detached' });
+      assert.equal(await target(), to);
+      await row(new RegExp(`${from} → ${to}.* on attic`)).waitFor();
+    }
+    await page.getByRole('button', { name: 'Show all 4 moves' }).press('Enter');
+    await row('→').nth(3).waitFor();
+    await assertAccessible(page);
+    assert.equal(await overflow(page), 0);
+    assertCalm(page);
+
+    await open();
+    await move(barn, '5');
+    await press('Roll back');
+    await dialog.getByText('The channel has moved since this dialog was opened').waitFor();
+    await confirm('Cancel');
+    assert.equal(await target(), '5');
+
+    // A node without the route offers the lower versions.
+    await page.route('**/image-history/*', (request) => request.fulfill({ status: 404, json: {} }));
+    await page.reload();
+    assert.equal(await open(), '1');
+    await confirm('Roll back');
+    assert.equal(await target(), '1');
+    assert.equal(await row('→').count(), 0);
+    await page.unroute('**/image-history/*');
+    await goTo(page, 'Images');
   });
 
   await t.test('a host that is not allowed, and a wrong checksum', async () => {

@@ -87,6 +87,7 @@ import { machinePath } from '../lib/machine.js';
  * @property {(filter?: Query) => Path<Page<Rest.Image>>} images
  * @property {(name: string, version: string, options?: Query) => Path<Rest.Image, null>} image
  * @property {(name: string, version: string, hash: string) => string} imageDisk
+ * @property {(name: string) => Path<{ channels: Rest.ChannelHistory[] }>} imageHistory
  * @property {(name: string, version: string) => Path<Rest.Transfer>} imageImport
  * @property {(options?: Query) => Path<{ items: Rest.ResumableUpload[] }>} resumableImages
  * @property {(name: string, options: Query) => Path<{ items: { version: string, deleted: boolean }[],
@@ -227,6 +228,7 @@ export const routes = /** @type {Routes} */ ({
   images: (filter = {}) => `${base}/images${query(filter)}`,
   image: (name, version, options = {}) => `${base}/images/${part(name)}/${part(version)}${query(options)}`,
   imageDisk: (name, version, hash) => `${base}/images/${part(name)}/${part(version)}/disk${query({ hash })}`,
+  imageHistory: (name) => `${base}/image-history/${part(name)}`,
   imageImport: (name, version) => `${base}/images/${part(name)}/${part(version)}/import`,
   resumableImages: (options = {}) => `${base}/image-uploads${query(options)}`,
   oldImages: (name, options) => `${base}/images/${part(name)}${query(options)}`,

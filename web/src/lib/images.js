@@ -14,6 +14,22 @@ export const refOf = (im) => `${im.name}:${im.version}`;
 /** @type {(it: { node: string, name: string | null }) => string} */
 export const nodeName = (it) => visible(it.name) || shortHash(it.node);
 
+/**
+ * The versions that a rollback of `channel` from `current` offers. `previous` is the target of
+ * `firn images rollback`, if that version still has the recorded content. It is the first of
+ * `choices`, and the lower versions follow in descending order.
+ * @type {(channel: string, current: string, versions: Rest.Image[], history: Rest.ChannelHistory[]) =>
+ *   { previous?: string, choices: string[] }}
+ */
+export function rollbackTargets(channel, current, versions, history) {
+  const record = history.find((it) => it.channel === channel)?.previous;
+  const target = versions.find((it) => it.version === record?.version);
+  const previous = target?.hash === record?.hash ? target?.version : undefined;
+  const names = versions.map((it) => it.version);
+  const lower = names.slice(0, Math.max(0, names.indexOf(current))).reverse();
+  return { previous, choices: [...new Set(previous ? [previous, ...lower] : lower)] };
+}
+
 /** "a, b, c and 4 more". @type {(names: string[], most?: number) => string} */
 export const someOf = (names, most = 3) =>
   names.slice(0, most).join(', ') + (names.length > most ? ` and ${names.length - most} more` : '');

@@ -2,14 +2,14 @@
 import { useState } from 'preact/hooks';
 import { html } from 'htm/preact';
 import { count, visible } from '../../lib/format.js';
-import { fewerReplicas, nodeName, overlaysOf, refOf, someOf } from '../../lib/images.js';
-import { call } from '../../api/client.js';
+import { fewerReplicas, nodeName, overlaysOf, refOf, rollbackTargets, someOf } from '../../lib/images.js';
+import { asProblem, call, callVersion } from '../../api/client.js';
 import { routes } from '../../api/routes.js';
 import { changeImages, inTurn } from '../../state/images.js';
 import { useLoad } from '../../state/loading.js';
 import { go, say } from '../../state/page.js';
 import { ask, confirmLoss, Field, withText } from '../controls.js';
-import { word } from './image_add.js';
+import { readVersions, word } from './image_add.js';
 import { Pending } from '../page.js';
 
 // ---- placement --------------------------------------------------------------
@@ -91,9 +91,16 @@ export async function prefetch(im) {
 
 const vmsStay = 'Running VMs keep their disks.';
 
-/** @type {(name: string, channel: string, version: string) => Promise<void>} */
-async function setChannel(name, channel, version) {
-  await changeImages(call('PUT', routes.image(name, channel), { version }));
+/** Nodes before 0.4.0 lack the route. @param {string} name */
+export const readHistory = (name) => call('GET', routes.imageHistory(name)).then((it) => it.channels, (error) => {
+  if (asProblem(error).status !== 404) throw error;
+  return [];
+});
+
+/** With `etag`, the move fails if the channel has changed.
+ * @type {(name: string, channel: string, version: string, etag?: string) => Promise<void>} */
+async function setChannel(name, channel, version, etag) {
+  await changeImages(call('PUT', routes.image(name, channel), { version }, etag ? { 'If-Match': etag } : {}));
   say(`${name}:${channel} now points to ${version}`);
 }
 
@@ -131,22 +138,33 @@ export function promote(im, versions) {
   });
 }
 
-/** @param {{ im: Rest.Image, lower: Rest.Image[] }} props */
-function RollBackForm({ im, lower }) {
-  const names = [...new Set(lower.map((it) => it.version))].reverse();
-  const [version, setVersion] = useState(names[0]);
+/** @param {{ im: Rest.Image, versions: Rest.Image[] } & ReturnType<typeof rollbackTargets>} props */
+function RollBackForm({ im, versions, previous, choices }) {
+  const [version, setVersion] = useState(choices[0]);
   return html`<p>The channel points to ${im.version}. ${vmsStay}</p>
-    <${Field} label="Earlier version" name="version" options=${names.map((it) => [it])}
-      value=${version} onChange=${withText(setVersion)} />
-    ${replicaWarning(lower.find((it) => it.version === version) ?? im, im)}`;
+    <${Field} label="Version" name="version" options=${choices.map((it) => [it, it === previous ? `${it} (previous)` : it])}
+      value=${version} onChange=${withText(setVersion)}
+      hint=${!previous && 'The previous version is unknown, or was deleted or replaced. The list has the lower versions.'} />
+    ${replicaWarning(versions.find((it) => it.version === version) ?? im, im)}`;
 }
 
-/** `lower` are the versions below the channel's. @type {(im: Rest.Image, channel: string, lower: Rest.Image[]) => Promise<unknown>} */
-export const rollBack = (im, channel, lower) => ask({
-  title: `Roll back ${im.name}:${channel}`, confirm: 'Roll back',
-  body: html`<${RollBackForm} im=${im} lower=${lower} />${signatureWarning(channel, [im])}`,
-  run: ({ version }) => setChannel(im.name, channel, version),
-});
+/** @type {(name: string, channel: string) => Promise<unknown>} */
+export async function rollBack(name, channel) {
+  // The ETag is read before the history, so the move fails if the channel has moved since either.
+  const { json, version: etag } = await callVersion('GET', routes.image(name, channel));
+  const im = /** @type {Rest.Image} */ (json);
+  const [versions, history] = await Promise.all([readVersions(name), readHistory(name)]);
+  const targets = rollbackTargets(channel, im.version, versions, history);
+  if (!targets.choices.length) throw new Error('No earlier version exists.');
+  return ask({
+    title: `Roll back ${name}:${channel}`, confirm: 'Roll back',
+    body: html`<${RollBackForm} im=${im} versions=${versions} ...${targets} />${signatureWarning(channel, versions)}`,
+    run: ({ version }) => setChannel(name, channel, version, etag).catch((error) => {
+      throw error.status === 412
+        ? new Error('The channel has moved since this dialog was opened, so it was not rolled back. Cancel, and check its history.') : error;
+    }),
+  });
+}
 
 /** @type {(im: Rest.Image, channel: string) => Promise<unknown>} */
 export const deleteChannel = (im, channel) => confirmLoss({

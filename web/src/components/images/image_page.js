@@ -2,7 +2,7 @@
 import { useEffect, useState } from 'preact/hooks';
 import { html } from 'htm/preact';
 import { ago, onDisk, size, visible } from '../../lib/format.js';
-import { descriptionOf, latestOf, missingOf, nodeName, overlaysOf, refOf, someOf } from '../../lib/images.js';
+import { descriptionOf, latestOf, missingOf, nodeName, overlaysOf, refOf, rollbackTargets, someOf } from '../../lib/images.js';
 import { call } from '../../api/client.js';
 import { routes } from '../../api/routes.js';
 import { imageChanges, inTurn } from '../../state/images.js';
@@ -12,7 +12,8 @@ import { now } from '../../state/node.js';
 import { complain, hrefOf, route } from '../../state/page.js';
 import { Badge, Button, Command, Copied, copy, Fact, Menu } from '../controls.js';
 import { addImage, Additions, readVersions, useAdditions } from './image_add.js';
-import { deleteChannel, deleteVersions, keepVersions, pairsOf, prefetch, promote, rollBack } from './image_actions.js';
+import { deleteChannel, deleteVersions, keepVersions, pairsOf, prefetch, promote, readHistory, rollBack } from './image_actions.js';
+import { History } from './image_history.js';
 import { Rollout } from './image_rollout.js';
 import { Card, Empty, Page, Pending, Table } from '../page.js';
 
@@ -62,7 +63,9 @@ function Versions({ versions, shown }) {
       <a href=${hrefOf('images', im.name, im.version)} aria-current=${im === shown ? 'true' : undefined}>${im.version}</a>
       ${[...im === latest ? ['latest'] : [], ...im.channels].map((name) => html` <span class="tag">${name}</span>`)}
       ${im.signatures?.some((it) => it.trusted) && html` <${Badge} tone="good">signed<//>`}
-      ${im.conflict && html` <${Badge} tone="bad">conflict<//>`}</span>` },
+      ${im.conflict && html` <${Badge} tone="bad">conflict<//>`}
+      ${im.parent && html` <span class="muted image-parent">from ${
+        visible(im.parent.name === im.name ? im.parent.version : refOf(im.parent))}</span>`}</span>` },
     { title: 'Size', cell: (im) => size(im.size) },
     { title: 'Replicas', cell: replicaBadge },
     { title: 'In use on', cell: (im) => usersText([im]) },
@@ -94,21 +97,21 @@ function Versions({ versions, shown }) {
     <//>`;
 }
 
-/** @param {{ versions: Rest.Image[] }} props */
-function Channels({ versions }) {
+/** @param {{ versions: Rest.Image[], history: Rest.ChannelHistory[] }} props */
+function Channels({ versions, history }) {
   const channels = new Map(versions.flatMap((im) => im.channels.map((name) => [name, im])));
   return html`
     <${Card} title="Channels">
       ${[...channels.keys()].sort().map((channel) => {
         const im = /** @type {Rest.Image} */ (channels.get(channel));
-        const lower = versions.slice(0, versions.findIndex((it) => it.version === im.version));
+        const { choices } = rollbackTargets(channel, im.version, versions, history);
         const signer = im.signed_channels?.find((it) => it.channel === channel)?.signatures[0];
         return html`
           <div class="image-channel" key=${channel}>
             <span class="spring wrap"><strong>${channel}</strong> → ${im.version}${signer &&
               `, signed by ${signer.publisher ?? `${signer.key_id} (unverified)`}`}</span>
-            <${Button} kind="small" scope=${scope} why=${lower.length ? '' : 'No earlier version exists.'}
-              aria-label=${`Roll back ${channel}`} onClick=${() => rollBack(im, channel, lower)}>Roll back<//>
+            <${Button} kind="small" scope=${scope} why=${choices.length ? '' : 'No earlier version exists.'} doing="The rollback"
+              aria-label=${`Roll back ${channel}`} onClick=${() => rollBack(im.name, channel)}>Roll back<//>
             <${Button} kind="bare" icon="trash" scope=${scope} aria-label=${`Delete the channel ${channel}`}
               onClick=${() => deleteChannel(im, channel)} /></div>`;
       })}
@@ -128,7 +131,7 @@ const Boot = ({ im }) => html`
         Size: size(im.size) + onDisk(im.size, im.allocated_size), Format: im.archive ?? im.format,
         System: [im.os, im.arch].join(' ').trim(), Labels: pairsOf(im.labels ?? null).join(', '),
         'Signed by': im.signatures?.map((it) => it.trusted ? it.publisher : `${it.key_id} (unverified)`).join(', '),
-        'Imported from': im.origin?.url, Checksum: im.origin?.checksum,
+        Parent: im.parent && refOf(im.parent), 'Imported from': im.origin?.url, Checksum: im.origin?.checksum,
         'Checksum signed by': im.origin?.signed_by,
       }).map(([name, text]) => text && html`<${Fact} name=${name}>${visible(text)}<//>`)}
       <${Fact} name="Hash"><${Copied} text=${im.hash} what="Hash" /><//>
@@ -155,9 +158,10 @@ export function ImagePage({ name, word = '' }) {
     const trust = await call('GET', routes.trust()).catch(() => null); // released nodes lack it
     return { refusals: trust?.refusals.filter((it) => it.name === name && it.kind !== 'config'),
       versions, im, absent: !found && asked !== 'latest' && asked,
+      history: im && await readHistory(name).catch(() => []), // the rest of the page is useful without it
       placement: im && await call('GET', routes.placement(name, im.version)) };
   }, word);
-  const { versions = [], im, absent, placement, refusals } = loaded.data ?? {};
+  const { versions = [], im, absent, placement, refusals, history = [] } = loaded.data ?? {};
   const additions = useAdditions(versions, name);
   return html`
     <${Page} title=${visible(name)} back=${{ href: hrefOf('images'), title: 'Images' }} about=${descriptionOf(im, versions)} actions=${html`
@@ -170,9 +174,10 @@ export function ImagePage({ name, word = '' }) {
       ${im && absent === word && !additions.length && html`<p>${name} has no version “${visible(word)}”. The latest one is shown.</p>`}
       ${im && placement ? html`
         <div class="image-cards">
-          <${Versions} versions=${versions} shown=${im} /><${Channels} versions=${versions} />
+          <${Versions} versions=${versions} shown=${im} /><${Channels} versions=${versions} history=${history} />
           <${Rollout} im=${im} of=${placement} />
           <${Boot} im=${im} /><${Users} im=${im} />
+          <${History} channels=${history} reload=${loaded.reload} />
         </div>` : loaded.data && !additions.length && !refusals?.length && html`
         <${Card}><${Empty} icon="images" title="No image has this name.">It may have been deleted.<//><//>`}
     <//>`;
