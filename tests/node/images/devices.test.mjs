@@ -190,9 +190,9 @@ describe('block devices', { skip }, () => {
 
   withDevices('--detach writes nothing, and --keep writes the device', async (s) => {
     const device = newDevice(s);
-    const before = device.stored();
+    const untouched = device.stored();
     assert.match((await atlas.succeed(get('raw', device.path, '--detach', '-f'))).err, /nothing is written/);
-    assert.ok(device.stored().equals(before));
+    assert.ok(device.stored().equals(untouched));
     await atlas.succeed(get('raw', device.path, '--keep', '-f'));
     assert.ok(device.stored().equals(disk));
   });
