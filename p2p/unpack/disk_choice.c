@@ -122,7 +122,8 @@ static void list_disk(struct disk_choice *c, const char *path)
         snprintf(c->list + len, sizeof c->list - len, ", ...");
 }
 
-/* A layer deletes NAME from the layers below it with an empty file ".wh.NAME". */
+/* A layer deletes NAME from the layers below it with an empty file ".wh.NAME", and all their files
+ * in one folder with ".wh..wh..opq". */
 static bool is_layer_candidate(struct disk_choice *c, const char *path)
 {
     static const char mark[] = ".wh.";
@@ -134,8 +135,9 @@ static bool is_layer_candidate(struct disk_choice *c, const char *path)
     c->hides_files |= strcmp(path, c->folder) == 0;
     if (strncmp(name, mark, strlen(mark)) != 0)
         return is_inside;
-    c->hides_files |= is_inside || (name == path && strcmp(name + strlen(mark),
-                                                           c->folder) == 0);
+    c->hides_files |=
+        is_inside || strcmp(path, ".wh..wh..opq") == 0 ||
+        (name == path && strcmp(name + strlen(mark), c->folder) == 0);
     return false;
 }
 

@@ -204,7 +204,8 @@ test('a registry of the test', async (t) => {
       contentOf(node, await startImport(node, name, { url: publish(plain, top), member: path }));
 
     assert.match(await refusal(image(layer({ 'a.img': a }))), /no layer of the image has a disk in \/disk/);
-    for (const files of [{ '.wh.disk': '' }, { 'disk/a.img': { target: '../new.img' } }, { disk: { target: 'new' } }])
+    for (const files of [{ '.wh.disk': '' }, { '.wh..wh..opq': '' },
+      { 'disk/a.img': { target: '../new.img' } }, { disk: { target: 'new' } }])
       assert.match(await refusal(image(layer({ 'disk/a.img': a }), layer(files))), /deletes or links files/);
     assert.match(await refusal(image(two)), /2 disks; choose one with --member/);
     assert.match(await refusal(artifact({ 'a.img': a, 'b.img': b })), /--member: "a.img", "b.img"/);
