@@ -101,7 +101,7 @@ test('files and images of a cluster', { skip: missing }, async (t) => {
     assert.equal(await page.getByRole('list', { name: 'Replica on each node' }).getByText('complete').count(), 3);
     await press('Promote 12.5');
     await page.getByRole('dialog').getByRole('button', { name: 'Promote' }).click();
-    await page.getByText('stable → 12.5').waitFor();
+    await page.getByText('stable → 12.5', { exact: true }).waitFor();
   });
 
   await t.test('a YAML value is validated, and a write conflict is shown', async () => {
