@@ -21,7 +21,7 @@ static void check_adopted(const struct store_import *known)
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
 {
     const struct import_request rq = {
-        .url = URL, .checksum = "", .headers = "", .member = ""};
+        .url = URL, .checksum = "", .headers = "", .member = "", .arch = ""};
     char *text = strndup(len > 0 ? (const char *)data : "", len);
     struct store_import known = {.url = URL};
     struct import_claim claim;

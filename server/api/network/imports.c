@@ -395,6 +395,8 @@ static json_t *read_image(struct json_in *in, json_t *request, const char *file,
     json_t *replicas = json_object_get(in->root, "replicas");
     json_t *metadata = image_signed_metadata_of_body(in);
     json_t *arch = json_object_get(metadata, "arch");
+    const char *url =
+        json_in_text(in, "url"); /* NULL once a field is refused */
     size_t count;
 
     if (format != NULL && image_format_parse(format) == IMAGE_FORMAT_COUNT)
@@ -403,7 +405,7 @@ static json_t *read_image(struct json_in *in, json_t *request, const char *file,
     if (replicas != NULL)
         (void)image_read_replicas(in, &count);
     /* The architecture selects the download, so a repeated request cannot amend it. */
-    if (oci_is_reference(json_in_text(in, "url")) && json_is_string(arch))
+    if (url != NULL && oci_is_reference(url) && json_is_string(arch))
         request = json_put(request, "arch", json_incref(arch));
     request = json_merge(request, read_signing(in, metadata));
     return json_merge(request,
