@@ -99,3 +99,20 @@ test('each kind of change has the result of a complete review, without causing o
     await until('a policy for a name causes a complete review', async () => await reviewsOf(node) > after[i] + BALLAST);
   await settles('the complete review changes nothing');
 });
+
+// GET /placement makes a node read the catalogue, so this test watches only the node's database.
+test('a node fetches and releases replicas without a request', async (t) => {
+  const nodes = await Promise.all(['a', 'b'].map((name) => startWithNbd(t, {
+    cluster: '', discovery: ['exchange'], args: [`--node.name=${name}`] })));
+  const [a, b] = nodes;
+  const untilKept = (tags) => until(`b keeps [${tags}]`, async () => isDeepStrictEqual(tags,
+    (await sql(b, "SELECT name FROM tags WHERE name LIKE 'image:%' ORDER BY name")).flat()));
+  await formCluster(nodes, 'lab');
+  await a.addImage('os:1');
+  await a.succeed(['images', 'copies', 'os', '2']);
+  await untilKept(['image:os:1']);
+  await a.addImage('os:2');
+  await untilKept(['image:os:1', 'image:os:2']);
+  await a.api('DELETE', pathOf('os:1'));
+  await untilKept(['image:os:2']);
+});
