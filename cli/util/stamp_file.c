@@ -15,8 +15,8 @@
 #include "base/clock.h"
 #include "base/io.h"
 
-/* The finest resolution of FAT and exFAT. Those file systems, and those with whole seconds such as
- * SquashFS and SSHFS, often have no real ctime either. */
+/* FAT and exFAT resolve at best 10 ms. These file systems often have no real ctime either, and
+ * neither do file systems with whole seconds, such as SquashFS and SSHFS. */
 #define COARSE_NS (10 * CLOCK_NS_PER_MS)
 #define EXPIRY_S (90 * 24 * 3600) /* of an unused cache file */
 #define FILE_MAX_BYTES (1 << 30)
@@ -51,7 +51,7 @@ static int compare_stamps(const void *a, const void *b)
 
 /* ---- the location ---- */
 
-/* Whoever can write a cache file decides which content is sent or skipped. */
+/* A user who can write a cache file decides which content is sent or skipped. */
 static bool is_private(int fd, struct stat *st)
 {
     return fstat(fd, st) == 0 && st->st_uid == geteuid() &&

@@ -1,8 +1,8 @@
 /* The values of subtrees whose content is all zeros.
  *
  * BLAKE3 mixes the position into every value, so zeros must be hashed like any
- * other content. But their values are the same in all blobs. Those of the first
- * TiB are built in for subtrees of 16 MiB and more (zero_table.h), and the process
+ * other content. But their values are the same in all blobs. The values of the
+ * first TiB are built in for subtrees of 16 MiB and more (zero_table.h), and the process
  * caches the others for subtrees of 1 and 16 MiB. The cache uses memory only where
  * it is filled: at most 10 MiB, and 2.5 MiB for each TiB after the first.
  *

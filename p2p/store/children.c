@@ -339,12 +339,12 @@ struct presence_op {
     struct presence_request request;
 };
 
-static enum err look_presence(struct job *j, struct db *db)
+static enum err read_batch_presence(struct job *j, struct db *db)
 {
     return read_presence(db, &LIST_ENTRY(j, struct presence_op, job)->request);
 }
 
-static void presence_looked(struct job *j)
+static void batch_presence_read(struct job *j)
 {
     struct presence_op *op = LIST_ENTRY(j, struct presence_op, job);
     struct presence_request r = op->request;
@@ -371,7 +371,7 @@ void store_look_up_batch(struct store *s, const struct hash *hashes, size_t len,
                                             .done = done,
                                             .arg = arg};
     if (op->job.err != ERR_OK)
-        job_later(&op->job, presence_looked);
+        job_later(&op->job, batch_presence_read);
     else
-        job_look(&op->job, look_presence, presence_looked);
+        job_look(&op->job, read_batch_presence, batch_presence_read);
 }

@@ -1,4 +1,4 @@
-/* What the store holds of many blobs. The other functions of children.c are declared in store.h.
+/* These functions query the state of many blobs. store.h declares the rest of children.c.
  *
  * Thread: the loop. */
 #pragma once

@@ -1,6 +1,6 @@
 /* links: firn_server_origin */
 /* The formats of OCI registries. Each input is read as a reference, a challenge, a token and a
- * manifest. What is accepted cannot leave its path or its header. No socket is opened. */
+ * manifest. An accepted value cannot leave its path or its header. No socket is opened. */
 #include "fuzz.h"
 #include "server/origin/oci.h"
 

@@ -30,8 +30,8 @@ struct store_successor {
 void store_find_older_blob(struct store *s, const struct store_successor *of,
                            store_hashes_fn *done, void *arg);
 
-/* Find at most PREDECESSORS_MAX collections with a file above PREDECESSOR_MIN_BYTES. Those with one
- * of the names or the tag come first, then those that share more children, then the newer ones. */
+/* Find at most PREDECESSORS_MAX collections with a file above PREDECESSOR_MIN_BYTES. The result is
+ * ordered by a matching name or tag, then by the number of shared children, then newest first. */
 void store_find_older_collections(struct store *s,
                                   const struct store_successor *of,
                                   store_hashes_fn *done, void *arg);
