@@ -8516,6 +8516,13 @@ components:
                   bytes_copied: {type: integer}
                   saved_zeros: {type: integer}
                   saved_compression: {type: integer}
+                  sources:
+                    type: array
+                    maxItems: 3
+                    items: {$ref: "#/components/schemas/NodeId"}
+                    description: >-
+                      The nodes that deliver most of the download, the fastest first. Empty if the
+                      download is not running, or the node is offline or older than 0.4.0.
     Overlay:
       type: object
       description: A registered overlay. `name`, `version`, `hash` and `size` describe its base.

@@ -58,15 +58,53 @@ static enum progress_state state_of_transfer(const struct transfer_info *t)
     return state_of_failure(t->err);
 }
 
+/* Under a low limit, a source may deliver nothing in the second over which its rate is measured. */
+static bool is_delivering(const struct transfer_source *s)
+{
+    return s->rate_bps > 0 || (s->state == SOURCE_ACTIVE && s->bytes > 0);
+}
+
+static bool delivers_more(const struct transfer_source *a,
+                          const struct transfer_source *b)
+{
+    return a->rate_bps != b->rate_bps ? a->rate_bps > b->rate_bps
+                                      : a->bytes > b->bytes;
+}
+
+static void choose_sources(const struct transfer_info *t,
+                           struct progress_report *r)
+{
+    const struct transfer_source *sorted[TRANSFER_MAX_SOURCES];
+    size_t len = 0;
+
+    for (size_t i = 0; i < t->sources_len; i++) {
+        const struct transfer_source *s = &t->sources[i];
+        size_t at = len;
+
+        if (!is_delivering(s))
+            continue;
+        for (; at > 0 && delivers_more(s, sorted[at - 1]); at--)
+            sorted[at] = sorted[at - 1];
+        sorted[at] = s;
+        len++;
+    }
+    for (size_t i = 0; i < len && i < PROGRESS_SOURCES_MAX; i++)
+        r->sources[r->sources_len++] = sorted[i]->peer;
+}
+
 struct progress_report progress_of_transfer(const struct transfer_info *t)
 {
-    return (struct progress_report){.hash = t->hash,
-                                    .state = state_of_transfer(t),
-                                    .done = t->bytes_done,
-                                    .wire = t->bytes_wire,
-                                    .copied = t->bytes_copied,
-                                    .zeros = t->saved_zeros,
-                                    .compression = t->saved_compression};
+    struct progress_report r = {.hash = t->hash,
+                                .state = state_of_transfer(t),
+                                .done = t->bytes_done,
+                                .wire = t->bytes_wire,
+                                .copied = t->bytes_copied,
+                                .zeros = t->saved_zeros,
+                                .compression = t->saved_compression};
+
+    if (r.state == PROGRESS_RUNNING)
+        choose_sources(t, &r);
+    return r;
 }
 
 struct progress_carry
@@ -113,6 +151,21 @@ static bool read_figure(const json_t *item, const char *name, uint64_t *out)
     return json_is_integer(figure) && *out <= FIGURE_MAX;
 }
 
+/* Version 0.3.0 reports no sources. A malformed source does not invalidate the figures. */
+static void read_sources(const json_t *item, struct progress_report *out)
+{
+    const json_t *ids = json_object_get(item, "sources");
+
+    out->sources_len = 0;
+    for (size_t i = 0; i < json_array_size(ids) && i < PROGRESS_SOURCES_MAX;
+         i++) {
+        const char *hex = json_string_value(json_array_get(ids, i));
+
+        if (hex != NULL && node_id_reread(hex, &out->sources[out->sources_len]))
+            out->sources_len++;
+    }
+}
+
 static bool parse_report(const json_t *item, struct progress_report *out)
 {
     const char *hash = json_string_value(json_object_get(item, "hash"));
@@ -124,6 +177,7 @@ static bool parse_report(const json_t *item, struct progress_report *out)
     while (out->state < PROGRESS_STATES &&
            strcmp(state, state_names[out->state]) != 0)
         out->state++;
+    read_sources(item, out);
     return out->state < PROGRESS_STATES &&
            read_figure(item, "done", &out->done) &&
            read_figure(item, "wire", &out->wire) &&
@@ -244,16 +298,31 @@ void progress_note(struct progress_reporter *p, const struct progress_report *r,
     p->is_changed = true;
 }
 
+/* Returns NULL if the report has no sources, so that the entry omits the field. */
+static json_t *json_sources(const struct progress_report *r)
+{
+    json_t *ids = r->sources_len > 0 ? json_array() : NULL;
+    char hex[NODE_ID_HEX_SIZE];
+
+    for (size_t i = 0; i < r->sources_len; i++) {
+        node_id_hex(&r->sources[i], hex);
+        if (json_array_append_new(ids, json_string(hex)) != 0)
+            break;
+    }
+    return ids;
+}
+
 static json_t *json_report(const struct progress_report *r)
 {
     char hash[HASH_TEXT_SIZE];
 
     hash_format(&r->hash, hash);
-    return json_pack("{s:s, s:s, s:I, s:I, s:I, s:I, s:I}", "hash", hash,
+    return json_pack("{s:s, s:s, s:I, s:I, s:I, s:I, s:I, s:o*}", "hash", hash,
                      "state", state_names[r->state], "done",
                      (json_int_t)r->done, "wire", (json_int_t)r->wire, "copied",
                      (json_int_t)r->copied, "zeros", (json_int_t)r->zeros,
-                     "compression", (json_int_t)r->compression);
+                     "compression", (json_int_t)r->compression, "sources",
+                     json_sources(r));
 }
 
 json_t *progress_take(struct progress_reporter *p, uint64_t now_ms)

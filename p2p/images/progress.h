@@ -21,7 +21,8 @@ struct catalogue;
 struct transfer_info;
 struct transfer_restored;
 
-#define PROGRESS_MAX 12 /* reports in a node's entry */
+#define PROGRESS_MAX 12        /* reports in a node's entry */
+#define PROGRESS_SOURCES_MAX 3 /* sources in a report */
 
 enum progress_state {
     PROGRESS_QUEUED,
@@ -42,6 +43,10 @@ struct progress_report {
     struct hash hash;
     enum progress_state state;
     uint64_t done, wire, copied, zeros, compression;
+    /* The peers that deliver most of a running download, the fastest first. A change of sources
+     * causes no write. The ids are for display only: they are not checked to be public keys. */
+    size_t sources_len;
+    struct node_id sources[PROGRESS_SOURCES_MAX];
 };
 
 /* The reports of one node, the latest first. */

@@ -5,6 +5,7 @@
 
 #include "cli/cmd/images/images.h"
 #include "cli/util/human.h"
+#include "cli/util/table.h"
 
 static void print_count(const json_t *placement)
 {
@@ -23,17 +24,47 @@ static void print_count(const json_t *placement)
     image_print_field("replicas", text);
 }
 
+/* The name of the node `id`, or the id itself if the placement has no name for it. */
+static const char *name_of(const json_t *places, const char *id)
+{
+    const json_t *place;
+    size_t i;
+
+    json_array_foreach(places, i, place)
+    {
+        if (strcmp(api_str(place, "node"), id) == 0 &&
+            *api_str(place, "name") != '\0')
+            return api_str(place, "name");
+    }
+    return id;
+}
+
+static void append_sources(const json_t *places, const json_t *progress,
+                           char *text, size_t size)
+{
+    const json_t *id;
+    size_t i;
+
+    json_array_foreach(json_object_get(progress, "sources"), i, id)
+    {
+        size_t len = strlen(text);
+
+        if (json_is_string(id))
+            snprintf(text + len, size - len, ", %s%.64s", i == 0 ? "from " : "",
+                     name_of(places, json_string_value(id)));
+    }
+}
+
 /* Describe a node that should have a replica, but does not have it yet. */
-static void print_wanted(const json_t *place, uint64_t size, bool has_source)
+static void print_wanted(const json_t *places, const json_t *place,
+                         uint64_t size, bool has_source)
 {
     const json_t *progress = json_object_get(place, "progress");
-    const char *name = api_str(place, "name");
+    const char *name = name_of(places, api_str(place, "node"));
     const char *state = api_str(progress, "state");
     const char *problem = api_str(progress, "error");
     char text[400];
 
-    if (*name == '\0')
-        name = api_str(place, "node");
     if (!has_source || !json_is_true(json_object_get(place, "connected")))
         problem = api_str(place, "reason");
     if (*problem != '\0')
@@ -44,6 +75,8 @@ static void print_wanted(const json_t *place, uint64_t size, bool has_source)
         snprintf(text, sizeof text, "%.64s: %u %%, %s", name,
                  human_percent(api_u64(progress, "bytes_done", 0), size),
                  state);
+    if (*problem == '\0' && term_is_tty(stdout))
+        append_sources(places, progress, text, sizeof text);
     image_print_field(*problem != '\0' ? "missing" : "fetching", text);
 }
 
@@ -94,7 +127,7 @@ void image_print_rollout(const json_t *image, const json_t *placement)
     json_array_foreach(places, i, place)
     {
         if (strcmp(api_str(place, "state"), "wanted") == 0)
-            print_wanted(place, api_u64(image, "size", 0), has_source);
+            print_wanted(places, place, api_u64(image, "size", 0), has_source);
     }
     print_savings(places);
 }

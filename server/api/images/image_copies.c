@@ -158,6 +158,19 @@ static const char *reason_of_usage(const struct copies_place *p, bool is_auto,
                  "minimum";
 }
 
+/* The last report of an offline node or of a holder may still show a running download. */
+static json_t *json_sources(const struct copies_place *p)
+{
+    const struct progress_report *r = &p->progress;
+    bool is_running =
+        p->is_online && p->state == COPY_WANTED && r->state == PROGRESS_RUNNING;
+    json_t *ids = json_array();
+
+    for (size_t i = 0; is_running && i < r->sources_len; i++)
+        ids = json_push(ids, json_node_id(&r->sources[i]));
+    return ids;
+}
+
 static json_t *json_progress(const struct copies_place *p)
 {
     static const char *const errors[PROGRESS_STATES] = {
@@ -171,12 +184,13 @@ static json_t *json_progress(const struct copies_place *p)
 
     if (!p->has_progress)
         return json_null();
-    return json_pack("{s:s, s:s?, s:o, s:o, s:o, s:o, s:o}", "state",
+    return json_pack("{s:s, s:s?, s:o, s:o, s:o, s:o, s:o, s:o}", "state",
                      has_failed ? "failed" : progress_state_name(r->state),
                      "error", errors[r->state], "bytes_done", json_u64(r->done),
                      "bytes_wire", json_u64(r->wire), "bytes_copied",
                      json_u64(r->copied), "saved_zeros", json_u64(r->zeros),
-                     "saved_compression", json_u64(r->compression));
+                     "saved_compression", json_u64(r->compression), "sources",
+                     json_sources(p));
 }
 
 static json_t *json_place(const struct placement_job *job,

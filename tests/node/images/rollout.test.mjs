@@ -33,11 +33,14 @@ test('a member shows the rollout on a member to which it has no link', async (t)
     await rollOut('1', [shared]);
     const running = await untilFar('far has a part', '1', (it) => it.state === 'running' && it.bytes_done > 0);
     assert.ok(running.bytes_done < shared.length);
+    const { sources } = await untilFar('far names its source', '1', (it) => it.sources.length > 0);
+    assert.deepEqual(sources, [hub.id]);
+    assert.match((await near.terminal(['images', 'show', 'os:1'])).screen, /^fetching +far: \d+ %, running, from hub\r$/m);
     assert.equal((await near.api('GET', '/nodes')).items.find((it) => it.id === far.id).linked, false);
 
     const { id } = (await far.api('GET', '/transfers')).items.find((it) => it.size === shared.length);
     await far.api('PATCH', `/transfers/${id}`, { json: { state: 'paused' } });
-    await untilFar('far has paused', '1', (it) => it.state === 'paused');
+    assert.deepEqual((await untilFar('far has paused', '1', (it) => it.state === 'paused')).sources, []);
     await until('near has its replica', async () => (await near.api('GET', '/images')).items[0].replicas.online === 2);
     assert.deepEqual((await near.api('GET', '/images')).items[0].replicas,
       { wanted: 3, online: 2, fetching: 1, short: true, unreadable: false });
