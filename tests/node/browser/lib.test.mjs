@@ -402,7 +402,8 @@ test('a follower that is pending for over a minute is a problem, unless it runs 
 
 test('a failed follower is reported with the revision that was refused', () => {
   const configs = [{ name: 'web', revision: 3, refused: { revision: 4 }, followers: { failed: 1 } }];
-  assert.deepEqual(issuesOf({ ...well, configs }).map(({ text }) => text), ['1 follower could not apply revision 4 of web.']);
+  assert.deepEqual(issuesOf({ ...well, configs }).map(({ text }) => text),
+    ['This node refuses a revision of web.', '1 follower could not apply revision 4 of web.']);
 });
 
 test('a rollout is no problem, but replicas that no node fetches are one', () => {
@@ -412,14 +413,38 @@ test('a rollout is no problem, but replicas that no node fetches are one', () =>
   assert.deepEqual(troubles({ wanted: 3, online: 1, fetching: 0, short: true }),
     [['x:1 has 1 of 3 replicas.', '#/images/x/1']]);
   assert.deepEqual(troubles({ wanted: null, online: 0, fetching: 0, short: false, unreadable: true }),
-    [['No replica of x:1 is online.', '#/images']]);
+    [['No replica of x:1 is online.', '#/images/x/1']]);
 });
 
-test('every component that is not ready has a remedy, with a link or a command', () => {
-  for (const name of ['loop', 'store', 'join', 'keys', 'p2p', 'identity', 'http', 'mdns']) {
-    const [{ remedy, details, href, command }] =
+test('problems of all subjects are listed together, errors first, each with its page', () => {
+  const image = (version, more) => ({ name: 'x', version, replicas: {}, ...more });
+  const place = (name, more) => ({ name, state: 'wanted', connected: true, progress: { error: 'no' }, ...more });
+  const heldBack = [{ id: 'b', name: 'barn', reason: 'older_version' }, { id: 'c', name: 'cellar', reason: 'setting' }];
+  const issues = issuesOf({ ...well,
+    node: { ...well.node, cluster: { feature_level: { held_back_by: heldBack } } },
+    parts: parseReadyz('[!]docs degraded: the cause'),
+    images: [image('1', { replicas: { wanted: 2, online: 1, short: true } }),
+      image('2', { replicas: { online: 0, short: true, unreadable: true } }),
+      image('3', { conflict: true }), image('3', { conflict: true })],
+    rollouts: [image('4', { items: [place('barn'), place('cellar', { connected: false })] }),
+      image('5', { items: [place('attic', { progress: { error: null } }), place('den', { state: 'kept' })] })],
+    configs: [{ name: 'web', refused: { revision: 4 } }], blocked: [{ id: 'a', name: 'attic' }] });
+  assert.deepEqual(issues.map(({ text, href }) => [text, href]), [
+    ['No replica of x:2 is online.', '#/images/x/2'],
+    ['A document sync has failed.', '#/logs'],
+    ['x:1 has 1 of 2 replicas.', '#/images/x/1'],
+    ['The rollout of x:4 has failed on barn.', '#/images/x/4'],
+    ['This node refuses a revision of web.', '#/configurations/web'],
+    ['Two nodes added x:3 with different content.', '#/images/x/3'],
+    ['The drain of attic cannot finish.', '#/nodes/a'],
+    ['An older version runs on barn.', '#/nodes/b']]);
+});
+
+test('every component that is not ready has a remedy, with a link', () => {
+  for (const name of ['loop', 'store', 'join', 'keys', 'p2p', 'identity', 'http', 'docs', 'mdns']) {
+    const [{ remedy, details, href }] =
       issuesOf({ ...well, parts: parseReadyz(`[!]${name} degraded: the cause`) });
-    assert.ok(remedy && (href || command), name);
+    assert.ok(remedy && href, name);
     assert.equal(details, 'the cause');
   }
 });
@@ -457,6 +482,13 @@ test('what happened is told once, the latest first', () => {
   assert.deepEqual(told,
     ['barn went offline', 'a.iso was fetched, 2.00 KiB',
       'garage downloaded 1.00 KiB of b.iso from this node', '3.bin was added']);
+});
+
+test('recent events include the publications and rollbacks of configurations', () => {
+  const configs = [{ name: 'web', revision: 3, rollback_of: 1, published: '2026-12-24T10:00:00Z' },
+    { name: 'dns', revision: 7, rollback_of: null, published: '2026-12-24T09:00:00Z' }];
+  assert.deepEqual(happenings({ transfers: [], uploads: [], peers: [], blobs: [], configs }, 9)
+    .map((it) => `${it.who} ${it.text}`), ['web was rolled back to revision 1', 'dns was published as revision 7']);
 });
 
 test('a member went offline when the Nodes page says that it was last seen', () => {

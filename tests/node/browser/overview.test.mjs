@@ -12,14 +12,18 @@ import { pattern } from '../lib/content.mjs';
 import { untilLocal } from '../lib/kv.mjs';
 import { setPassword } from '../lib/login.mjs';
 import { tempDir } from '../lib/scope.mjs';
+import { newPublisher } from '../lib/signing.mjs';
 import { until } from '../lib/wait.mjs';
+
+const HOSTILE = '<img src=x onerror=alert(1)>';
 
 const untilFocused = (locator) =>
   until('the focus has moved', () => locator.evaluate((it) => it === document.activeElement));
 
 test('the frame and the overview', { skip: missing }, async (t) => {
-  const [atlas, ...others] = await Promise.all(['atlas', 'birch', 'cedar'].map((name) =>
-    startNode(t, { discovery: ['exchange'], name })));
+  const [atlas, ...others] = await Promise.all(['atlas', 'birch', HOSTILE].map((name) =>
+    startNode(t, { discovery: ['exchange'], name,
+      args: name === HOSTILE ? [`--trust.publishers=${newPublisher(t).entry('guarded')}`] : [] })));
   const browser = await openBrowser(t);
   const page = await openPage(await browser.newContext(), atlas.url('/'));
   const card = (text, on = page) => on.locator('.issue', { hasText: text });
@@ -91,14 +95,61 @@ test('the frame and the overview', { skip: missing }, async (t) => {
     await goTo(page, 'Overview');
   });
 
-  await t.test('without a majority, the first card names the voters to start', async () => {
+  await t.test('recent events list the moves and rollbacks of a channel', async () => {
+    await atlas.api('PUT', '/images/orbit-os/2', { body: pattern(6000) });
+    const events = page.locator('.happened');
+    for (const version of ['1', '2']) await atlas.quiet('images', 'promote', `orbit-os:${version}`, 'stable');
+    await events.getByText('orbit-os:stable was moved to 2').waitFor();
+    await atlas.quiet('images', 'rollback', 'orbit-os:stable');
+    await events.getByText('orbit-os:stable was rolled back to 1').waitFor();
+  });
+
+  await t.test('a blocked drain is a problem, and links to its node', async () => {
+    await atlas.api('PUT', '/images/orbit-os/1/placement?wait=30', { json: { replicas: 3 } });
+    await atlas.api('PUT', `/cluster/members/${atlas.id}/drain`);
+    assert.equal(await card('The drain of atlas cannot finish.').getByRole('link').getAttribute('href'),
+      `#/nodes/${atlas.id}`);
+  });
+
+  await t.test('a rollout that a node refuses is a problem, and its link leads to the reason', async () => {
+    await atlas.api('PUT', '/images/guarded/1', { body: pattern(7000) });
+    await atlas.api('PUT', '/images/guarded/1/placement', { json: { replicas: 3 } });
+    await until('the refusal is known', async () =>
+      (await atlas.api('GET', '/images/guarded/1/placement')).items.some((it) => it.refused));
+    await page.reload(); // the page would notice within ten seconds
+    const link = card(`The rollout of guarded:1 has failed on ${HOSTILE}.`).getByRole('link');
+    await link.waitFor();
+    assert.equal(await page.getByRole('link', { name: 'Watch guarded:1' }).getAttribute('href'),
+      '#/nodes/image/guarded/1');
+    await link.press('Enter');
+    await page.locator('.problem', { hasText: 'refuses the version' }).waitFor();
+    await goTo(page, 'Overview');
+  });
+
+  await t.test('without a majority, the first problem names the voters to start', async () => {
     await Promise.all(others.map((node) => node.stop()));
     await page.locator('.verdict', { hasText: 'The cluster has no majority' }).waitFor();
     await page.locator('.issue:first-child',
-      { hasText: /Start (birch and cedar|cedar and birch)\..*firn cluster recover/ }).waitFor();
-    await card(/(birch|cedar) are offline/).getByRole('link', { name: 'View nodes' }).waitFor();
+      { hasText: /Start (birch and <img .*>|<img .*> and birch)\..*firn cluster recover/ }).waitFor();
+    await card(/(birch|>) are offline/).getByRole('link', { name: 'View nodes' }).waitFor();
     await tile('Nodes', '1 of 3');
     await page.emulateMedia({ colorScheme: 'dark' });
+    await assertAccessible(page);
+  });
+
+  await t.test('of many problems, only the first is open, and the keyboard opens the others', async () => {
+    await page.setViewportSize({ width: 390, height: 844 });
+    const offline = card('are offline');
+    const command = offline.getByText('sudo systemctl start firnd');
+    await command.waitFor({ state: 'hidden' });
+    const { y, height } = await page.getByRole('list', { name: 'Problems' }).boundingBox();
+    assert.ok(y + height < 844, 'all problems fit on the screen of a phone');
+    await offline.locator('summary').press('Enter');
+    await command.waitFor();
+    await page.keyboard.press('Tab'); // the button that copies the command
+    await page.keyboard.press('Tab');
+    await untilFocused(offline.getByRole('link'));
+    assert.equal(await overflow(page), 0);
     await assertAccessible(page);
   });
 

@@ -1,5 +1,6 @@
-// Recent activity: downloads, uploads, new files and images, and connections. It is derived from the
-// node's lists, so it is the same in every tab and after a reload.
+// Recent activity: downloads, uploads, publications and connections. It is derived from the node's
+// lists, so it is the same in every tab and after a reload. Channel moves are the exception: only the
+// Raft leader can confirm their history, so they come from the events that this tab has received.
 import { shortHash, size, visible } from './format.js';
 import { titleOf } from './names.js';
 import { reasonOf } from './verdict.js';
@@ -8,6 +9,8 @@ import { reasonOf } from './verdict.js';
  * @typedef {{ key: string, at: number, tone: '' | 'good' | 'bad', who: string, text: string,
  *   href: string }} Happening
  */
+
+/** @typedef {{ n: number, at: number, type: string, data: any }} ChannelEvent */
 
 /** @type {(time: string | null | undefined) => number} */
 const ms = (time) => (time ? Date.parse(time) : 0);
@@ -61,6 +64,25 @@ const ofImage = ({ name, version, added }) => ({
   href: `#/images/${name}/${version}`,
 });
 
+/** @type {(it: Rest.Configuration) => Happening} */
+const ofConfig = ({ name, revision, published, rollback_of: restored }) => ({
+  key: name, at: ms(published), tone: '', who: name, href: `#/configurations/${name}`,
+  text: restored ? `was rolled back to revision ${restored}` : `was published as revision ${revision}`,
+});
+
+/**
+ * A move to a lower version is a rollback. `images` are in version order.
+ * @type {(event: ChannelEvent, images: Rest.Image[]) => Happening}
+ */
+function ofChannel({ n, at, data: { name, channel, version, previous } }, images) {
+  const versions = images.filter((it) => it.name === name).map((it) => it.version);
+  return {
+    key: `${n}`, at, tone: '', who: `${name}:${channel}`, href: `#/images/${name}`,
+    text: version ? `was ${versions.indexOf(previous) > versions.indexOf(version) ? 'rolled back' : 'moved'} to ${version}`
+      : 'was deleted',
+  };
+}
+
 /** Texts for activities that occur in bursts: for one, two, and more items. */
 const together = [
   ['was added', 'and another were added', 'and others were added'],
@@ -86,13 +108,14 @@ function gather(list, it) {
  * Newest first. Of repeated transfers of one file with one node, only the latest is listed.
  * @param {{ transfers: Rest.Transfer[], uploads: Rest.Upload[], peers: Rest.Peer[],
  *   blobs: (Rest.File | Rest.Blob)[], images?: Rest.Image[], members?: Rest.ClusterNode[],
- *   nameOf: (id: string) => string }} lists
+ *   configs?: Rest.Configuration[], events?: ChannelEvent[], nameOf: (id: string) => string }} lists
  * @param {number} most
  */
-export function happenings({ transfers, uploads, peers, blobs, images = [], members = [], nameOf }, most) {
+export function happenings(
+  { transfers, uploads, peers, blobs, images = [], members = [], configs = [], events = [], nameOf }, most) {
   const byId = new Map(members.map((m) => [m.id, m]));
   const ended = transfers.filter((t) => t.state === 'completed' || t.state === 'failed');
-  const listedOtherwise = new Set([...transfers, ...images].map((it) => it.hash));
+  const listedOtherwise = new Set([...transfers, ...images, ...configs].map((it) => it.hash));
   const all = [
     ...ended.filter((t) => t.state === 'failed' || t.bytes_fetched > 0).map(ofTransfer),
     ...uploads.filter((u) => u.state === 'completed' && u.name).map((u) => ofUpload(u, nameOf)),
@@ -100,6 +123,8 @@ export function happenings({ transfers, uploads, peers, blobs, images = [], memb
       .map((p) => ofPeer(p, byId.get(p.id))),
     ...blobs.filter((b) => b.state === 'complete' && !listedOtherwise.has(b.hash)).map(ofBlob),
     ...images.map(ofImage),
+    ...configs.map(ofConfig),
+    ...events.filter((e) => e.type === 'channel' && e.data.channel).map((e) => ofChannel(e, images)),
   ].filter((it) => it.at > 0).sort((a, b) => b.at - a.at);
   const told = new Set();
   return all.filter(({ who, text }) => {

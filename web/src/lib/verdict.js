@@ -1,16 +1,17 @@
 // The health of the node and its cluster: each problem with its remedy.
 import { count, size, visible } from './format.js';
 import { isOffline } from './graph.js';
+import { nodeName, refOf } from './images.js';
 import { titleOf } from './names.js';
 /** @import { Part } from './health.js' */
 
 /**
  * `text` states the problem, `remedy` what to do, and `details` the node's own words. The link
- * `action` leads to `href`. `command` is for a remedy that the dashboard cannot apply. `run` is
- * for one that it can: start p2p, or repeat a transfer. `failures` are the ids of the transfers
- * that Dismiss hides.
+ * `action` leads to `href`, the page of the remedy. `command` is for a remedy that the dashboard
+ * cannot apply. `run` is for one that it can: start p2p, or repeat a transfer. `failures` are the
+ * ids of the transfers that Dismiss hides.
  * @typedef {{ tone: 'bad' | 'warn', text: string, remedy: string, details?: string,
- *   action?: string, href?: string, command?: string, run?: 'startP2p' | Rest.Transfer,
+ *   action: string, href: string, command?: string, run?: 'startP2p' | Rest.Transfer,
  *   failures?: string[] }} Issue
  */
 
@@ -22,6 +23,8 @@ import { titleOf } from './names.js';
  * @property {Rest.Storage | null} storage
  * @property {Member[] | null} machines
  * @property {Rest.Image[] | null} [images]
+ * @property {Rollout[] | null} [rollouts]
+ * @property {{ id: string, name: string }[]} [blocked] the members whose drain cannot finish
  * @property {Rest.Configuration[] | null} [configs]
  * @property {Rest.Transfer[] | null} transfers
  * @property {(Rest.File | Rest.Blob)[] | null} [files] at least those of the failed transfers
@@ -31,6 +34,7 @@ import { titleOf } from './names.js';
  */
 
 /** @typedef {Partial<Rest.ClusterNode> & { id: string }} Member */
+/** @typedef {Rest.Image & Pick<Rest.Placement, 'items'>} Rollout a version that nodes are fetching */
 
 const leastFree = 16 * 2 ** 20; // bytes; other nodes report no capacity
 const fullShare = 0.95;
@@ -78,20 +82,41 @@ function listed(names) {
     : `${some.slice(0, -1).join(', ')} and ${some.at(-1)}`;
 }
 
-/** @type {(members: Member[]) => string} */
-const namesOf = (members) => listed(members.map((m) => m.name || m.id.slice(0, 10)));
+/** @param {{ id: string, name?: string | null }} m */
+const memberName = (m) => m.name || m.id.slice(0, 10);
 
-/** @type {(members: Member[]) => Pick<Issue, 'action' | 'href'>} */
-const viewNodes = (members) =>
-  ({ action: 'View nodes', href: members.length === 1 ? `#/nodes/${members[0].id}` : '#/nodes' });
+/** @type {(page: string, path?: string) => Pick<Issue, 'action' | 'href'>} */
+const view = (page, path) => ({ action: `View ${page}`, href: `#/${page}${path ? `/${path}` : ''}` });
 
+/**
+ * Returns a function that gives one warning about all `items`, or none without items. The warning
+ * links to the only item, or else to their list.
+ * @template Item
+ * @param {string} page
+ * @param {(item: Item) => string} nameOf
+ * @param {(item: Item) => string} pathOf
+ * @returns {(items: Item[] | undefined, text: (names: string, items: Item[]) => string,
+ *   remedy: string, more?: Partial<Issue>) => Issue[]}
+ */
+const about = (page, nameOf, pathOf) => (items, text, remedy, more) => (items?.length ? [{
+  tone: 'warn', text: text(listed(items.map(nameOf)), items), remedy,
+  ...view(page, items[1] ? '' : pathOf(items[0])), ...more,
+}] : []);
+
+/** @param {Rest.Configuration} it */
+const configName = (it) => it.name;
+
+const aboutNodes = about('nodes', memberName, (m) => m.id);
+const aboutImages = about('images', refOf, (/** @type {Rest.Image} */ it) => `${it.name}/${it.version}`);
+const aboutConfigs = about('configurations', configName, configName);
+
+const viewOwnNode = { action: 'View this node', href: '#/node' };
 const viewLog = { action: 'View the log', href: '#/logs' };
-const viewSettings = { action: 'View settings', href: '#/settings' };
 
 /** @type {(known: Known) => Issue[]} */
 const ofP2p = ({ node }) => (node.p2p_state === 'stopped' ? [{
   tone: 'warn', text: 'Peer-to-peer networking is stopped.',
-  remedy: 'Other nodes cannot connect until you start it.', run: 'startP2p',
+  remedy: 'Other nodes cannot connect until you start it.', run: 'startP2p', ...viewOwnNode,
 }] : []);
 
 const loopback = /^(localhost$|127\.|\[::1\])/;
@@ -102,7 +127,7 @@ const loopback = /^(localhost$|127\.|\[::1\])/;
  */
 const ofAccess = ({ node, host }) => (node.http_protected === false && !loopback.test(host) &&
   node.http_listening.some((address) => !loopback.test(address)) ? [{
-    tone: 'warn', text: 'No password is set.', command: 'sudo firn passwd',
+    tone: 'warn', text: 'No password is set.', command: 'sudo firn passwd', ...view('access'),
     remedy: 'Anyone who can open this page has full access. Run this command on the node:',
   }] : []);
 
@@ -110,35 +135,36 @@ const ofAccess = ({ node, host }) => (node.http_protected === false && !loopback
 function ofCluster({ node: { cluster } }) {
   if (cluster?.state === 'removed')
     return [{ tone: 'bad', text: 'This node was removed from its cluster.',
-      remedy: 'To join again, use a new invitation.', ...viewNodes([]) }];
+      remedy: 'To join again, use a new invitation.', ...view('nodes') }];
   return cluster?.split ? [{ tone: 'warn', text: 'A member refuses this node.', details: cluster.split,
-    remedy: 'Check that both nodes belong to the same cluster.', ...viewNodes([]) }] : [];
+    remedy: 'Check that both nodes belong to the same cluster.', ...view('nodes') }] : [];
 }
 
 /** By the name of a component in /readyz. @type {Record<string, Omit<Issue, 'tone'>>} */
 const ofComponent = {
   loop: { text: 'The node is stalled.', remedy: 'If it does not recover, restart it:',
-    command: 'sudo systemctl restart firnd' },
+    command: 'sudo systemctl restart firnd', ...viewLog },
   store: { text: 'The node’s storage has an error.', remedy: 'Check the disk and the log.', ...viewLog },
   join: { text: 'This node has not joined the cluster in its settings.',
-    remedy: 'Check that the invitation in cluster.join is valid.', ...viewSettings },
+    remedy: 'Check that the invitation in cluster.join is valid.', ...view('settings') },
   keys: { text: 'Keys cannot be changed.', remedy: 'Check that the voters are online and have free space.',
-    ...viewNodes([]) },
+    ...view('nodes') },
   p2p: { text: 'This node cannot use its peer-to-peer port.',
-    remedy: 'Free the port, or change the setting p2p.listen.', ...viewSettings },
+    remedy: 'Free the port, or change the setting p2p.listen.', ...view('settings') },
   http: { text: 'This node cannot use an HTTP address.',
-    remedy: 'Free the port, or change the setting http.listen.', ...viewSettings },
-  dht: { text: 'Discovery through the DHT has failed.', ...viewSettings,
+    remedy: 'Free the port, or change the setting http.listen.', ...view('settings') },
+  dht: { text: 'Discovery through the DHT has failed.', ...view('settings'),
     remedy: 'Check that this node can send UDP to the hosts in the setting discovery.dht.bootstrap.' },
   identity: { text: 'Another node has the same identity.', command: 'firnd --new-identity',
-    remedy: 'Stop the copy, and give it its own identity:' },
+    remedy: 'Stop the copy, and give it its own identity:', ...viewOwnNode },
+  docs: { text: 'A document sync has failed.', remedy: 'Check the network and the log.', ...viewLog },
 };
 
 /** @type {(machines: Member[] | null) => Issue} */
 const noMajority = (machines) => ({
-  tone: 'bad', text: 'The cluster has no majority.', command: 'firn cluster recover',
+  tone: 'bad', text: 'The cluster has no majority.', command: 'firn cluster recover', ...view('nodes'),
   remedy: `Keys and shared settings cannot be changed. Start ${
-    namesOf((machines ?? []).filter((m) => !m.connected && /voter|leader/.test(m.role ?? ''))) ||
+    listed((machines ?? []).filter((m) => !m.connected && /voter|leader/.test(m.role ?? '')).map(memberName)) ||
     'the offline voters'}. Only if the voters are permanently lost, run this command on one node:`,
 });
 
@@ -151,85 +177,82 @@ const ofParts = ({ parts, machines }) => (parts ?? [])
       remedy: 'This node may not find other nodes. Check the network and the log.' },
   }));
 
+const moreReplicas = 'Start or add nodes, free disk space, or lower the number of replicas.';
+
 /** A rollout is not a problem while it supplies the missing replicas. @type {(known: Known) => Issue[]} */
 function ofImages({ parts, images }) {
-  const remedy = 'Start or add nodes, free disk space, or lower the number of replicas.';
   // An older node lists no replicas with its images.
   if (images && !images.some((it) => it.replicas))
     return (parts ?? []).filter(({ name, state }) => name === 'images' && state !== 'well').map((part) =>
-      ({ tone: 'warn', text: `Images: ${visible(part.text)}.`, remedy, action: 'View images', href: '#/images' }));
-  const lost = (images ?? []).filter((it) => it.replicas?.unreadable);
-  if (lost.length) {
-    return [{ tone: 'bad', text: `No replica of ${listed(lost.map((it) => `${it.name}:${it.version}`))} is online.`,
-      remedy: 'Start the offline nodes, or add the files again.', action: 'View images', href: '#/images' }];
-  }
-  const short = (images ?? []).filter(({ replicas: it }) => it?.short && !it.fetching);
-  if (!short.length) return [];
-  const [{ name, version, replicas }] = short;
-  return [{
-    tone: short.some((it) => !it.replicas?.online) ? 'bad' : 'warn', remedy, action: 'View images',
-    ...short.length === 1
-      ? { text: `${name}:${version} has ${replicas?.online} of ${count(replicas?.wanted ?? 1, 'replica')}.`,
-        href: `#/images/${name}/${version}` }
-      : { text: `${listed(short.map((it) => `${it.name}:${it.version}`))} have too few replicas.`,
-        href: '#/images' },
-  }];
+      ({ tone: 'warn', text: `Images: ${visible(part.text)}.`, remedy: moreReplicas, ...view('images') }));
+  const short = images?.filter(({ replicas: it }) => it?.short && !it.fetching && !it.unreadable);
+  return [
+    ...aboutImages(images?.filter((it) => it.replicas?.unreadable), (names) => `No replica of ${names} is online.`,
+      'Start the offline nodes, or add the files again.', { tone: 'bad' }),
+    ...aboutImages(short, (names, [{ replicas }, other]) => (other ? `${names} have too few replicas.`
+      : `${names} has ${replicas?.online} of ${count(replicas?.wanted ?? 1, 'replica')}.`),
+    moreReplicas, short?.some((it) => !it.replicas?.online) ? { tone: 'bad' } : {}),
+  ];
 }
 
-/** @type {(known: Known) => Issue[]} */
-function ofConfigs({ configs }) {
-  const failed = (configs ?? []).filter((it) => it.followers?.failed);
-  if (!failed.length) return [];
-  const [{ name, revision, refused, followers }] = failed;
-  return [{
-    tone: 'warn', action: 'View configurations',
-    remedy: 'Read the reason, and then publish a corrected revision or roll back.',
-    ...failed.length === 1
-      ? { text: `${count(followers?.failed ?? 0, 'follower')} could not apply revision ${refused?.revision ?? revision} of ${name}.`,
-        href: `#/configurations/${name}` }
-      : { text: `Some followers could not apply ${listed(failed.map((it) => it.name))}.`, href: '#/configurations' },
-  }];
+/** A node that has failed or refuses the version still counts as fetching. @type {(known: Known) => Issue[]} */
+function ofRollouts({ rollouts }) {
+  /** @param {Rollout} it */
+  const failed = (it) => it.items.filter((place) => place.state === 'wanted' && place.connected && place.progress?.error);
+  const names = new Set(rollouts?.flatMap(failed).map(nodeName));
+  return aboutImages(rollouts?.filter((it) => failed(it).length),
+    (refs) => `The rollout of ${refs} has failed on ${listed([...names])}.`,
+    'Read the reason. The nodes try again automatically.');
 }
+
+/** The list has both contents of a conflict. @type {(known: Known) => Issue[]} */
+const ofConflicts = ({ images }) => aboutImages(
+  [...new Map(images?.filter((it) => it.conflict).map((it) => [refOf(it), it])).values()],
+  (names) => `Two nodes added ${names} with different content.`, 'Delete the wrong content.');
 
 const followerLateMs = 60_000; // as in `firn doctor`
 
-/** A follower with --once is pending until its next run. @type {(known: Known) => Issue[]} */
-function ofLateFollowers({ configs, now }) {
-  const late = (configs ?? []).filter(({ followers: it, published }) =>
-    it && it.pending > (it.pending_once ?? it.pending) && now - Date.parse(published) > followerLateMs);
-  return late.length ? [{
-    tone: 'warn', action: 'View configurations', href: `#/configurations${late[1] ? '' : `/${late[0].name}`}`,
-    text: `Some followers have not applied ${listed(late.map((it) => it.name))}.`,
-    remedy: 'Start each pending follower, or forget it.',
-  }] : [];
-}
+/** @type {(known: Known) => Issue[]} */
+const ofConfigs = ({ configs, now }) => [
+  ...aboutConfigs(configs?.filter((it) => it.refused), (names) => `This node refuses a revision of ${names}.`,
+    'Sign it with a key in the setting trust.publishers.'),
+  ...aboutConfigs(configs?.filter((it) => it.followers?.failed),
+    (names, [{ revision, refused, followers }, other]) => (other ? `Some followers could not apply ${names}.`
+      : `${count(followers?.failed ?? 0, 'follower')} could not apply revision ${refused?.revision ?? revision} of ${names}.`),
+    'Read the reason, and then publish a corrected revision or roll back.'),
+  // A follower with --once is pending until its next run.
+  ...aboutConfigs(configs?.filter(({ followers: it, published }) =>
+    it && it.pending > (it.pending_once ?? it.pending) && now - Date.parse(published) > followerLateMs),
+  (names) => `Some followers have not applied ${names}.`, 'Start each pending follower, or forget it.'),
+];
 
 /** @type {(known: Known) => Issue[]} */
 const ofStorage = ({ storage }) => (storage && storageUsage(storage).isFull ? [{
   tone: 'warn', text: `Storage is almost full: ${size(storage.free)} free.`,
   remedy: `Delete files or old images, or ${storage.quota ? 'raise the setting store.quota' : 'enlarge the disk'}.`,
-  action: 'View files', href: '#/files',
+  ...view('files'),
 }] : []);
 
 /** Ephemeral members are expected to disappear. @type {(known: Known) => Issue[]} */
-function ofOffline({ machines }) {
-  const offline = (machines ?? []).filter((m) => !m.connected && !m.self && m.role !== 'ephemeral');
-  return offline.length ? [{
-    tone: 'warn', text: `${namesOf(offline)} ${offline.length === 1 ? 'is' : 'are'} offline.`,
-    remedy: 'Check the network, and start firnd there. Remove a node that will not return.',
-    command: 'sudo systemctl start firnd', ...viewNodes(offline),
-  }] : [];
-}
+const ofOffline = ({ machines }) => aboutNodes(
+  machines?.filter((m) => !m.connected && !m.self && m.role !== 'ephemeral'),
+  (names, [, other]) => `${names} ${other ? 'are' : 'is'} offline.`,
+  'Check the network, and start firnd there. Remove a node that will not return.',
+  { command: 'sudo systemctl start firnd' });
 
 /** @type {(known: Known) => Issue[]} */
-function ofFullNodes({ machines, node }) {
-  const full = (machines ?? []).filter((m) =>
-    m.connected && m.id !== node.id && (m.free_bytes ?? Infinity) < leastFree);
-  return full.length ? [{
-    tone: 'warn', text: `Storage is almost full on ${namesOf(full)}.`, ...viewNodes(full),
-    remedy: 'Delete files or old images there, or add disk space.',
-  }] : [];
-}
+const ofFullNodes = ({ machines, node }) => aboutNodes(
+  machines?.filter((m) => m.connected && m.id !== node.id && (m.free_bytes ?? Infinity) < leastFree),
+  (names) => `Storage is almost full on ${names}.`, 'Delete files or old images there, or add disk space.');
+
+/** @type {(known: Known) => Issue[]} */
+const ofDrains = ({ blocked }) =>
+  aboutNodes(blocked, (names) => `The drain of ${names} cannot finish.`, moreReplicas);
+
+/** @type {(known: Known) => Issue[]} */
+const ofOlderNodes = ({ node }) => aboutNodes(
+  node.cluster?.feature_level?.held_back_by.filter((m) => m.reason === 'older_version' || m.reason === 'unsupported'),
+  (names) => `An older version runs on ${names}.`, 'Upgrade all members to use all features.');
 
 /** An import may be repeated from another URL. @type {(a: Rest.Transfer, b: Rest.Transfer) => boolean} */
 const haveSameGoal = (a, b) => (a.import
@@ -254,7 +277,7 @@ function ofTransfers(known) {
   if (!failed.length) return [];
   const [t] = failed;
   return [{
-    tone: 'warn', action: 'View transfers', href: '#/transfers/failed', failures: failed.map(({ id }) => id),
+    tone: 'warn', ...view('transfers', 'failed'), failures: failed.map(({ id }) => id),
     ...failed.length > 1 ? { text: `${failed.length} transfers failed within the last hour.`,
       remedy: 'Each transfer states its cause, and can be repeated.' }
       : t.import ? { text: `${titleOf(t)} could not be imported.`, details: t.error?.detail,
@@ -265,10 +288,10 @@ function ofTransfers(known) {
   }];
 }
 
-/** The most severe first. @type {(known: Known) => Issue[]} */
+/** Errors first. Within a tone, a cause precedes its effects. @type {(known: Known) => Issue[]} */
 export const issuesOf = (known) => [
-  ofP2p, ofAccess, ofCluster, ofParts, ofStorage, ofOffline, ofFullNodes, ofImages, ofConfigs, ofLateFollowers,
-  ofTransfers,
+  ofP2p, ofAccess, ofCluster, ofParts, ofStorage, ofOffline, ofFullNodes, ofImages, ofRollouts,
+  ofConfigs, ofConflicts, ofDrains, ofTransfers, ofOlderNodes,
 ].flatMap((find) => find(known)).sort((a, b) => Number(b.tone === 'bad') - Number(a.tone === 'bad'));
 
 /**

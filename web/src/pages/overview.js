@@ -5,8 +5,9 @@ import { call, callAll } from '../api/client.js';
 import { routes } from '../api/routes.js';
 import { ago, count, percent } from '../lib/format.js';
 import { happenings } from '../lib/happened.js';
+import { refOf } from '../lib/images.js';
 import { summaryOf, issuesOf } from '../lib/verdict.js';
-import { lostAt } from '../state/events.js';
+import { eventLog, lostAt } from '../state/events.js';
 import { useLoad } from '../state/loading.js';
 import { whyNot } from '../state/login.js';
 import { expected, machines, watchMachines } from '../state/nodes.js';
@@ -14,6 +15,7 @@ import {
   healthProblem, isOlderNode, loadNode, node, nodeProblem, now, parts, switchP2p, watchHealth,
   watchNode,
 } from '../state/node.js';
+import { drainPoll, rows } from '../state/node_rows.js';
 import { hrefOf } from '../state/page.js';
 import { nameOf, peers, watchPeers } from '../state/peers.js';
 import { storage, watchStorage } from '../state/storage.js';
@@ -46,22 +48,24 @@ function Verdict({ known, issues: [worst, ...others] }) {
       <strong>Healthy:</strong> ${summaryOf(known, nodes.value)}</span>` : 'Loading…';
 }
 
-/** @param {{ issue: Issue }} props */
-const IssueCard = ({ issue: { tone, text, remedy, details, command, run, action, href, failures } }) => html`
-  <li class=${`card issue ${tone}`}>
-    <h2 data-tone=${tone}><${Icon} name="warn" />${text}</h2>
-    <${Advice} of=${{ hint: remedy, details }} />
-    <div class="action-row">
+/** @param {{ issue: Issue, isOpen: boolean }} props */
+const IssueRow = ({ issue: { tone, text, remedy, details, command, run, action, href, failures }, isOpen }) => html`
+  <li class="issue">
+    <details open=${isOpen}>
+      <summary><h2 data-tone=${tone}><${Icon} name="warn" />${text}</h2></summary>
+      <${Advice} of=${{ hint: remedy, details }} />
       ${command && html`<${Command} text=${command} />`}
+    </details>
+    <div class="action-row">
       ${run === 'startP2p' ? html`<${Button} kind="small primary" scope="node:write"
         doing="Starting p2p" onClick=${() => switchP2p(true)}>Start p2p</${Button}>`
         : run && html`<${Button} kind="small primary" scope="blobs:write"
           onClick=${() => again(run)}>Try again</${Button}>`}
-      ${href && html`<${Button} kind="small" href=${href}>${action}</${Button}>`}
       ${failures && html`<${Button} kind="small" onClick=${() => {
         dismiss(failures);
         document.getElementById('main')?.focus();
       }}>Dismiss</${Button}>`}
+      <${Button} kind="small" href=${href}>${action}</${Button}>
     </div>
   </li>`;
 
@@ -86,12 +90,12 @@ const FirstSteps = ({ hasImages, hasFiles }) => html`
 
 const mostHappenings = 8;
 
-/** @param {{ files: (Rest.File | Rest.Blob)[], images: Rest.Image[] }} props */
-function Happened({ files, images }) {
+/** @param {{ files: (Rest.File | Rest.Blob)[], images: Rest.Image[], configs: Rest.Configuration[] }} props */
+function Happened({ files, images, configs }) {
   useEffect(watchUploadsTo, []);
   const list = happenings({
     transfers: transfers.value ?? [], uploads: uploadsTo.value ?? [], peers: peers.value ?? [],
-    members: machines.value ?? [], blobs: files, images, nameOf,
+    members: machines.value ?? [], blobs: files, images, configs, events: eventLog.value, nameOf,
   }, mostHappenings);
   return html`
     <${Card} title="Recent events" actions=${html`<a href=${hrefOf('events')}>All events</a>`}>
@@ -111,7 +115,8 @@ const Rollouts = ({ images }) => images.flatMap(({ name, version, replicas }) =>
     <a href=${hrefOf('images', name, version)}>Rollout of ${name}:${version}</a>
     <${Bar} percent=${percent(replicas.online, replicas.wanted)} label=${`Replicas of ${name}:${version}`} />
     <span class="muted">${replicas.online} of ${count(replicas.wanted ?? 1, 'replica')}, ${
-      replicas.fetching} in progress</span></p>` : []));
+      replicas.fetching} in progress ·${' '}
+      <a href=${hrefOf('nodes', 'image', name, version)} aria-label=${`Watch ${name}:${version}`}>Watch</a></span></p>` : []));
 
 // ---- the page ---------------------------------------------------------------
 
@@ -131,11 +136,21 @@ const readImages = async () => (whyNot('images:read') ? [] : callAll(routes.imag
 
 const readConfigs = async () => (isOlderNode() || whyNot('configs:read') ? [] : callAll(routes.knownConfigurations));
 
+const mostRollouts = 10; // each costs a request, which this node answers alone
+
+/** Only the placement shows that a node cannot fetch its replica. @param {Rest.Image[]} images */
+const readRollouts = (images) => Promise.all(images.map(async (it) =>
+  ({ ...it, items: (await call('GET', routes.placement(it.name, it.version))).items })));
+
+const mostOpen = 2; // of more problems, only the first shows its remedy at once
 const mostBeside = 60; // the topology of more nodes needs the full width
 
 export function Overview() {
-  for (const watch of [watchHealth, watchNode, watchStorage, watchMachines, watchPeers]) useEffect(watch, []);
-  const { data: images } = useLoad(readImages, { on: ['peer', 'tag'] });
+  for (const watch of [watchHealth, watchNode, watchStorage, watchMachines, watchPeers, drainPoll.watch])
+    useEffect(watch, []);
+  const { data: images } = useLoad(readImages, { on: ['peer', 'tag', 'image', 'replicas'] });
+  const running = images?.filter((it) => it.replicas?.fetching).slice(0, mostRollouts) ?? [];
+  const { data: rollouts } = useLoad(() => readRollouts(running), { keys: [running.map(refOf).join()] });
   const { data: configs } = useLoad(readConfigs, { on: ['config'], keys: [!node.value] });
   const { data: files } = useLoad(readNewestFiles,
     { on: ['blob_added', 'blob_removed', 'blob_state', 'tag'], keys: [!node.value] });
@@ -146,7 +161,7 @@ export function Overview() {
   const known = node.value && {
     node: node.value, parts: parts.value, storage: storage.value, machines: expected.value, images, configs,
     transfers: transfers.value, files: failedFiles, dismissed: dismissed.value, now: now.value,
-    host: location.hostname,
+    host: location.hostname, rollouts, blocked: rows.value.filter((row) => row.state === 'blocked'),
   };
   const issues = known && !lostAt.value ? issuesOf(known) : [];
   const isAlone = expected.value?.length === 1 && !peers.value?.length;
@@ -156,14 +171,15 @@ export function Overview() {
       ${!known && nodeProblem.value && html`
         <${ProblemBox} problem=${nodeProblem.value} doing="Loading the node" onRetry=${loadNode} />`}
       <${UploadList} />
-      ${issues.length > 0 && html`<ul class="troubles" aria-label="Problems">
-        ${issues.map((issue) => html`<${IssueCard} issue=${issue} />`)}</ul>`}
+      ${issues.length > 0 && html`<ul class="card troubles" aria-label="Problems">
+        ${issues.map((issue, i) => html`
+          <${IssueRow} key=${issue.remedy} issue=${issue} isOpen=${!i || issues.length <= mostOpen} />`)}</ul>`}
       <${Tiles} images=${images} total=${files?.total} />
       <div class=${`overview-row ${(expected.value?.length ?? 0) > mostBeside ? 'large' : ''}`}>
         ${isAlone ? html`<${FirstSteps} hasImages=${images?.length} hasFiles=${files?.items.length} />`
           : html`<${Card} title="Topology" actions=${html`<a href=${hrefOf('nodes')}>All nodes</a>`}>
             ${expected.value && html`<${LiveTopology} />`}</${Card}>`}
-        <${Happened} files=${files?.items ?? []} images=${images ?? []} />
+        <${Happened} files=${files?.items ?? []} images=${images ?? []} configs=${configs ?? []} />
         <${Card} title="Active transfers" className="transfers-card"
           actions=${html`<${PauseAll} /><a href=${hrefOf('transfers')}>All transfers</a>`}>
           <${Rollouts} images=${images ?? []} />
