@@ -31,7 +31,7 @@ function writeSparse(path) {
   closeSync(fd);
 }
 
-const cases = (size) => [
+const usualCases = (size) => [
   { name: `one file of ${size / MB} MB`, write: (path) => writeRandom(path, size), flags: [] },
   { name: 'the same file over TCP, without a Unix socket', write: (path) => writeRandom(path, size), flags: [],
     isTcpOnly: true },
@@ -62,12 +62,12 @@ async function sendAndGet(scope, source, cwd, isTcpOnly) {
   return { seconds: sent.seconds + got.seconds, get: got.seconds };
 }
 
-export function compareFiles(o) {
+export function compareFiles(o, cases = usualCases(o.size)) {
   return scoped(async (outer) => {
     const rsync = await startRsync(outer);
     const source = join(o.dir, 'source');
     const rows = [];
-    for (const { name, write, flags, isTcpOnly } of cases(o.size).filter((c) => c.name.includes(o.path))) {
+    for (const { name, write, flags, isTcpOnly } of cases.filter((c) => c.name.includes(o.path))) {
       write(source);
       const results = await inTurn(o.pairs, {
         rsync: () => checked(outer, source, (dir) => rsync(source, dir, flags)),

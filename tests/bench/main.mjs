@@ -27,6 +27,7 @@ import { machine } from './machine.mjs';
 import { compareNbd } from './nbd.mjs';
 import { compareSignedLists } from './signed.mjs';
 import { compareSites } from './sites.mjs';
+import { compareSizes } from './sizes.mjs';
 import { compareSmall } from './small.mjs';
 import { compareSources } from './sources.mjs';
 import { compareSwarms } from './swarm.mjs';
@@ -50,6 +51,7 @@ const PARTS = {
   nbd: compareNbd,
   import: compareImports,
   transfer: compareTransfers,
+  sizes: compareSizes,
   together: compareTogether,
   sources: compareSources,
   small: compareSmall,
@@ -73,7 +75,7 @@ const PARTS = {
 };
 
 // Network namespaces and sshd need root.
-const USUAL = Object.keys(PARTS).filter((name) => !/^(catalogue|commit|configs|paths|buffers|images|sites|import|files|archives|disks|large-disk|nbd)/.test(name));
+const USUAL = Object.keys(PARTS).filter((name) => !/^(catalogue|commit|configs|paths|buffers|images|sites|sizes|import|files|archives|disks|large-disk|nbd)/.test(name));
 
 const NEED_FILE = ['transfer', 'sources', 'hash', 'upload', 'get'];
 

@@ -114,11 +114,14 @@ export async function compareThree(scope, pairs, name, add, addIroh,
   return Object.values(await inTurn(pairs, runs));
 }
 
+/** compareThree() for the content of one file. */
+export const compareOneFile = (scope, pairs, name, file) => compareThree(scope, pairs, name,
+  async (firn) => firn.ticket((await firn.addFile(file)).hash),
+  async (iroh) => iroh.ticket(await iroh.addFile(file)));
+
 export async function compareTransfers({ file, size, pairs }) {
   return scoped(async (scope) => {
-    const three = await compareThree(scope, pairs, 'transfer',
-      async (firn) => firn.ticket((await firn.addFile(file)).hash),
-      async (iroh) => iroh.ticket(await iroh.addFile(file)));
+    const three = await compareOneFile(scope, pairs, 'transfer', file);
     const rate = (runs) =>
       (size / MB / median(runs.map((x) => x.seconds))).toFixed(0);
     const perGb = (runs) => (median(runs.map((x) =>
