@@ -25,6 +25,7 @@ const at = (path) => fileURLToPath(new URL(`../../../${path}`, import.meta.url))
 const read = (path) => readFileSync(at(path), 'utf8');
 const RULES = read('packaging/prometheus/firn.rules.yml');
 const MANUAL = read('docs/monitoring.md');
+const PANELS = JSON.parse(read('packaging/grafana/firn.json')).panels;
 const PROMETHEUS = 'http://127.0.0.1:9090';
 const MiB = 2 ** 20;
 
@@ -56,6 +57,22 @@ test('the manual lists every alert with the severity and the delay of its rule',
   assert.deepEqual(documented.sort(), shipped.sort());
 });
 
+test('each figure of the dashboard is a current value, and has its own thresholds', () => {
+  for (const { title, targets, fieldConfig } of PANELS.filter(({ type }) => type === 'stat')) {
+    // A range query keeps showing the last value of nodes that are down.
+    assert.ok(targets.every(({ instant }) => instant), title);
+    // Grafana's default thresholds show every value from 80 in red.
+    assert.ok(fieldConfig.defaults.thresholds, title);
+  }
+});
+
+test('the panels of the dashboard fill its grid without gaps or overlaps', () => {
+  const cells = PANELS.flatMap(({ gridPos: { x, y, w, h } }) =>
+    Array.from({ length: w * h }, (_, i) => 24 * (y + Math.floor(i / w)) + x + i % w));
+  assert.deepEqual(cells.sort((a, b) => a - b), [...cells.keys()]);
+  assert.equal(new Set(PANELS.map(({ id }) => id)).size, PANELS.length);
+});
+
 const get = async (path) => {
   const answer = await fetch(`${PROMETHEUS}/api/v1${path}`)
     .then((r) => r.ok && r.json(), () => null);
@@ -65,7 +82,7 @@ const query = async (text) =>
   (await get(`/query?query=${encodeURIComponent(text)}`))?.result ?? [];
 
 /** The queries of the dashboard panels, for all nodes. */
-const panels = () => JSON.parse(read('packaging/grafana/firn.json')).panels
+const panels = () => PANELS
   .flatMap(({ title, targets = [] }) => targets.map(({ expr }) => [title, expr
     .replaceAll('$__rate_interval', '1m').replaceAll('$instance', '.*')]));
 
