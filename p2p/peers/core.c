@@ -88,7 +88,7 @@ size_t core_begin(const struct core *c)
 }
 
 void core_send(struct core *c, const struct core_conn *conn, size_t begin,
-               enum node_msg_type type, enum err e)
+               enum err e)
 {
     struct core_action *a;
 
@@ -105,8 +105,6 @@ void core_send(struct core *c, const struct core_conn *conn, size_t begin,
     a->conn = conn->number;
     a->begin = begin;
     a->end = c->out->bytes.len;
-    c->stats.frames_tx[type]++;
-    c->stats.bytes_tx += a->end - a->begin;
 }
 
 uint64_t core_random(struct core *c, uint64_t below)
@@ -150,6 +148,26 @@ bool core_is_banned(const struct core *c, const struct node_id *id)
     const struct core_peer *cp = c->banned == 0 ? NULL : core_find(c, id);
 
     return cp != NULL && cp->p.is_banned;
+}
+
+void core_count_sent(struct core *c, const uint8_t *bytes, size_t len)
+{
+    struct node_frame f;
+    size_t at = 0, used;
+
+    while (at < len &&
+           node_frame_read(bytes + at, len - at, &f, &used) == ERR_OK) {
+        assert(f.type < NODE_MSG_TYPE_END);
+        c->stats.frames_tx[f.type]++;
+        at += used;
+    }
+    c->stats.bytes_tx += len;
+}
+
+void core_count_received(struct core *c, const struct node_frame *f)
+{
+    if (f->type < NODE_MSG_TYPE_END)
+        c->stats.frames_rx[f->type]++;
 }
 
 void core_get_stats(const struct core *c, struct core_stats *out)

@@ -145,7 +145,7 @@ enum core_action_kind {
     CORE_DO_RESOLVE, /* `id`: ask discovery for its addresses */
     CORE_DO_LOOK,    /* `is_looking`: turn the search of discovery on or off */
     CORE_DO_HAVE,    /* `conn`, `request`, `hashes`: look, and answer by
-                         core_answer_have() */
+                         node_write_have() */
     CORE_DO_HEARD, /* `id`, `request`, `haves`: the answer of a peer. `conn` is 0 if
                          another member forwarded it */
     CORE_DO_REACH, /* `id`, `addrs`: dial with NODE_ALPN; ends in CORE_UP or
@@ -156,7 +156,7 @@ enum core_action_kind {
     CORE_DO_HOLDS,  /* `id`, `haves`: an announcement of a peer */
     CORE_DO_PONG,   /* `conn`, `token` */
     CORE_DO_FIND,   /* `conn`, `request`, `file_name`: a member asks; look, and
-                         answer by core_answer_find() */
+                         answer by node_write_found() */
     CORE_DO_FOUND /* `conn`, `id`, `request`, `matches`: the answer of a peer */
 };
 
@@ -220,14 +220,10 @@ void core_step(struct core *c, uint64_t now, uint64_t wall,
 /* When the next CORE_TICK is due at the latest. */
 uint64_t core_next_ms(const struct core *c);
 
-/* The frame that answers CORE_DO_HAVE; counted as sent. */
-ERR_RESULT enum err core_answer_have(struct core *c, uint64_t request,
-                                     const struct node_have *haves, size_t len,
-                                     struct buf *out);
-/* The same for CORE_DO_FIND. */
-ERR_RESULT enum err core_answer_find(struct core *c, uint64_t request,
-                                     const struct node_match *matches,
-                                     size_t len, struct buf *out);
+/* Count the frames of a connection for core_get_stats(). The caller counts, because some frames
+ * never pass through the core. `bytes` are complete frames that this node has written. */
+void core_count_sent(struct core *c, const uint8_t *bytes, size_t len);
+void core_count_received(struct core *c, const struct node_frame *f);
 
 /* ---- reading; borrowed until the next step ------------------------------*/
 

@@ -61,7 +61,7 @@ static void send_report(struct core *c, uint64_t conn_number, uint64_t request,
         size_t n = len - at < NODE_LIST_MAX ? len - at : NODE_LIST_MAX;
         size_t begin = core_begin(c);
 
-        core_send(c, conn, begin, NODE_MSG_REPORT,
+        core_send(c, conn, begin,
                   node_write_report(&c->out->bytes, request,
                                     is_last && at + n == len,
                                     n > 0 ? results + at : NULL, n));
@@ -185,8 +185,7 @@ static void forward_query(struct core *c, struct core_forward *f,
         next.tree_len = node_branch_len(&q->tree[i]);
         if (conn == NULL)
             continue;
-        core_send(c, conn, begin, NODE_MSG_QUERY,
-                  node_write_query(&c->out->bytes, &next));
+        core_send(c, conn, begin, node_write_query(&c->out->bytes, &next));
         f->children[f->children_len++] = (struct forward_child){
             .conn = conn->number, .left = 1 + next.tree_len};
     }

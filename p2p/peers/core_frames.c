@@ -75,8 +75,7 @@ static void send_error(struct core *c, const struct core_conn *conn,
     size_t begin = core_begin(c);
     struct node_error err = {.type = type, .code = code, .text = {"", 0}};
 
-    core_send(c, conn, begin, NODE_MSG_ERROR,
-              node_write_error(&c->out->bytes, &err));
+    core_send(c, conn, begin, node_write_error(&c->out->bytes, &err));
 }
 
 void core_malformed(struct core *c, struct core_conn *conn, uint64_t type)
@@ -124,20 +123,6 @@ static enum err read_have_ask(struct core *c, struct core_conn *conn,
     a->request = request;
     a->hashes = c->hashes;
     a->len = len;
-    return ERR_OK;
-}
-
-enum err core_answer_have(struct core *c, uint64_t request,
-                          const struct node_have *haves, size_t len,
-                          struct buf *out)
-{
-    size_t begin = out->len;
-    enum err e = node_write_have(out, request, haves, len);
-
-    if (e != ERR_OK)
-        return e;
-    c->stats.frames_tx[NODE_MSG_HAVE]++;
-    c->stats.bytes_tx += out->len - begin;
     return ERR_OK;
 }
 
@@ -262,7 +247,7 @@ void core_on_ask_have(struct core *c, const struct core_event *e)
         if (!has_blobs(conn) || (e->conn != 0 && conn != only))
             continue;
         core_send(
-            c, conn, begin, NODE_MSG_HAVE_ASK,
+            c, conn, begin,
             node_write_have_ask(&c->out->bytes, e->request, e->hashes, e->len));
     }
     if (e->lookup != NULL)
@@ -277,7 +262,7 @@ static void send_announce(struct core *c, const struct node_have *haves,
         size_t begin = core_begin(c);
 
         if (has_blobs(conn) && core_may(c, conn, PEER_SEES_ANNOUNCEMENTS))
-            core_send(c, conn, begin, NODE_MSG_ANNOUNCE,
+            core_send(c, conn, begin,
                       node_write_announce(&c->out->bytes, haves, len));
     }
 }
@@ -315,20 +300,6 @@ void core_drop_requests(struct core *c)
 /* Names say more about a node than hashes do: whoever knows a hash has seen the
  * blob. So only members are asked, and only members get an answer that is not
  * empty. */
-enum err core_answer_find(struct core *c, uint64_t request,
-                          const struct node_match *matches, size_t len,
-                          struct buf *out)
-{
-    size_t begin = out->len;
-    enum err e = node_write_found(out, request, matches, len);
-
-    if (e != ERR_OK)
-        return e;
-    c->stats.frames_tx[NODE_MSG_FOUND]++;
-    c->stats.bytes_tx += out->len - begin;
-    return ERR_OK;
-}
-
 static enum err read_find(struct core *c, struct core_conn *conn,
                           const struct node_frame *f)
 {
@@ -341,7 +312,7 @@ static enum err read_find(struct core *c, struct core_conn *conn,
     if (e != ERR_OK)
         return e;
     if (!core_may(c, conn, PEER_SEES_NAMES)) {
-        core_send(c, conn, begin, NODE_MSG_FOUND,
+        core_send(c, conn, begin,
                   node_write_found(&c->out->bytes, request, NULL, 0));
         return ERR_OK;
     }
@@ -383,7 +354,7 @@ void core_on_find(struct core *c, const struct core_event *e)
 
         if (core_takes_question(c, conn, NODE_MSG_FIND))
             core_send(
-                c, conn, begin, NODE_MSG_FIND,
+                c, conn, begin,
                 node_write_find(&c->out->bytes, e->request, &e->file_name));
     }
     if (e->lookup != NULL)
@@ -412,7 +383,7 @@ static enum err read_ping(struct core *c, struct core_conn *conn,
 
     if (e != ERR_OK)
         return e;
-    core_send(c, conn, begin, NODE_MSG_PONG,
+    core_send(c, conn, begin,
               node_write_ping(&c->out->bytes, NODE_MSG_PONG, &ping));
     return ERR_OK;
 }
@@ -481,7 +452,6 @@ void core_on_frame(struct core *c, const struct core_event *e)
         send_error(c, conn, f->type, NODE_ERROR_UNKNOWN_TYPE);
         return;
     }
-    c->stats.frames_rx[f->type]++;
     if (readers[f->type](c, conn, f) != ERR_OK)
         core_malformed(c, conn, f->type);
 }

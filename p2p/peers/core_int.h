@@ -220,7 +220,7 @@ void core_notify(struct core *c, const struct core_peer *cp,
  * writing them. */
 size_t core_begin(const struct core *c);
 void core_send(struct core *c, const struct core_conn *conn, size_t begin,
-               enum node_msg_type type, enum err e);
+               enum err e);
 /* Make room for one more element of `size` bytes in an array. NULL: no memory,
  * and the array is unchanged. */
 void *core_grow(void *at, size_t len, size_t *cap, size_t size);

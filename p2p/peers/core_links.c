@@ -307,8 +307,7 @@ static void send_hello(struct core *c, const struct core_conn *conn)
         .observed = conn->remote,
     };
 
-    core_send(c, conn, begin, NODE_MSG_HELLO,
-              node_write_hello(&c->out->bytes, &h));
+    core_send(c, conn, begin, node_write_hello(&c->out->bytes, &h));
 }
 
 static struct core_conn *new_conn(struct core *c, struct core_peer *cp,
@@ -449,8 +448,7 @@ static void send_member(struct core *c, const struct core_conn *conn)
     struct hash proof;
 
     cluster_proof(&c->cfg.cluster, &c->self, &conn->peer->p.id, &proof);
-    core_send(c, conn, begin, NODE_MSG_MEMBER,
-              node_write_member(&c->out->bytes, &proof));
+    core_send(c, conn, begin, node_write_member(&c->out->bytes, &proof));
 }
 
 static bool is_found_at(const struct peer *p, const struct addr *remote)

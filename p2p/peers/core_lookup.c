@@ -175,11 +175,11 @@ static void ask_target(struct core *c, const struct core_lookup *l,
     t->conn = conn->number;
     t->asks++;
     if (l->name_len > 0 && core_takes_question(c, conn, NODE_MSG_FIND))
-        core_send(c, conn, begin, NODE_MSG_FIND,
+        core_send(c, conn, begin,
                   node_write_find(&c->out->bytes, l->request, &name));
     else if (l->name_len == 0 &&
              core_takes_question(c, conn, NODE_MSG_HAVE_ASK))
-        core_send(c, conn, begin, NODE_MSG_HAVE_ASK,
+        core_send(c, conn, begin,
                   node_write_have_ask(&c->out->bytes, l->request, &l->key, 1));
     else
         t->state = TARGET_DONE;
@@ -365,8 +365,7 @@ static void send_queries(struct core *c, struct core_lookup *l,
         q.tree_len = tree_write(l->members, l->len, i, tree);
         if (q.tree_len > NODE_TREE_MAX)
             continue;
-        core_send(c, conn, begin, NODE_MSG_QUERY,
-                  node_write_query(&c->out->bytes, &q));
+        core_send(c, conn, begin, node_write_query(&c->out->bytes, &q));
         l->targets[i].root_conn = conn->number;
     }
 }

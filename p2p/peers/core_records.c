@@ -176,8 +176,7 @@ static void send_asks(struct core *c, const struct core_conn *conn,
     size_t begin = core_begin(c);
 
     if (len > 0)
-        core_send(c, conn, begin, NODE_MSG_ASK,
-                  node_write_ask(&c->out->bytes, keys, len));
+        core_send(c, conn, begin, node_write_ask(&c->out->bytes, keys, len));
 }
 
 /* Request all waiting records for which this neighbour is the first. */
@@ -292,7 +291,7 @@ static void send_offers(struct core *c, const struct core_conn *conn,
     size_t begin = core_begin(c);
 
     if (len > 0)
-        core_send(c, conn, begin, NODE_MSG_OFFER,
+        core_send(c, conn, begin,
                   node_write_offer(&c->out->bytes, offers, len));
 }
 
@@ -515,7 +514,7 @@ enum err core_read_ask(struct core *c, struct core_conn *conn,
         if (r == NULL || !takes_kind(c, keys[i].kind))
             continue;
         age = c->now > r->made_ms ? c->now - r->made_ms : 0;
-        core_send(c, conn, begin, NODE_MSG_RECORD,
+        core_send(c, conn, begin,
                   node_write_record(&c->out->bytes, age, r->bytes, r->len));
     }
     return ERR_OK;

@@ -184,8 +184,7 @@ static void send_answer(const struct find_answer *an,
             visible[count++] = matches[i];
     buf_init(&frame, NODE_FRAME_MAX + 16);
     /* If memory runs out, the peer gets no response and may repeat its query. */
-    if (core_answer_find(p->core, an->request, visible, count, &frame) ==
-        ERR_OK)
+    if (node_write_found(&frame, an->request, visible, count) == ERR_OK)
         link_send(l, frame.ptr, frame.len);
     buf_clear(&frame);
 }

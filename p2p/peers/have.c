@@ -104,8 +104,8 @@ static void send_answer(struct have_answer *an)
         haves[i] = an->at[i].have;
     buf_init(&frame, NODE_FRAME_MAX + 16);
     /* Without memory the peer gets no answer, and may ask again. */
-    if (l != NULL && core_answer_have(p->core, an->request, haves, an->len,
-                                      &frame) == ERR_OK)
+    if (l != NULL &&
+        node_write_have(&frame, an->request, haves, an->len) == ERR_OK)
         link_send(l, frame.ptr, frame.len);
     buf_clear(&frame);
 }

@@ -86,6 +86,7 @@ static void give_frame(struct link *l, const struct node_frame *f)
 {
     struct core_event e = {.kind = CORE_FRAME, .conn = l->number, .frame = *f};
 
+    core_count_received(l->peers->core, f);
     if (l->is_self) {
         clones_hear(l, f);
         return;
@@ -193,6 +194,7 @@ void link_send(struct link *l, const uint8_t *bytes, size_t len)
 {
     if (l->is_over)
         return;
+    core_count_sent(l->peers->core, bytes, len);
     if (l->stream != NULL)
         send_now(l, bytes, len);
     else if (buf_add(&l->out, bytes, len) != ERR_OK)

@@ -744,9 +744,6 @@ void peers_get_stats(const struct peers *p, struct peers_stats *out)
 {
     *out = (struct peers_stats){.path_fallbacks = p->path_fallbacks};
     core_get_stats(p->core, &out->core);
-    /* The core does not count pings of operators. */
-    out->core.frames_tx[NODE_MSG_PING] += p->pings.sent;
-    out->core.bytes_tx += p->pings.sent_bytes;
     memcpy(out->tasks, p->tasks, sizeof out->tasks);
     memcpy(out->path_selected, p->path_selected, sizeof out->path_selected);
 }

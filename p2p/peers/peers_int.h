@@ -68,7 +68,6 @@ struct strangers {
 struct pings {
     struct list runs; /* struct ping_run */
     uint64_t last_token;
-    uint64_t sent, sent_bytes; /* frames, for the statistics */
     /* Payload of the PONG that the core is reading, or NULL. */
     const uint8_t *payload;
     size_t payload_len;
@@ -282,7 +281,7 @@ void link_part(struct link *l);
 /* NULL: closed. */
 struct link *link_find(const struct peers *p, uint64_t number);
 
-/* Queue whole frames. If the peer is too far behind, the link is closed. */
+/* Queue and count complete frames. If the peer is too far behind, the link is closed. */
 void link_send(struct link *l, const uint8_t *bytes, size_t len);
 void link_close(struct link *l, uint64_t code, const char *text);
 

@@ -422,8 +422,6 @@ static void send_ping(struct ping_run *run)
         run->token = ping.token;
         run->is_out = true;
         run->r.sent++;
-        p->pings.sent++;
-        p->pings.sent_bytes += frame.len;
         run->sent_ns = clock_mono_ns();
         link_send(l, frame.ptr, frame.len);
     } else {

@@ -4,11 +4,14 @@
 import assert from 'node:assert/strict';
 import { createSocket } from 'node:dgram';
 import { test } from 'node:test';
+import { isDeepStrictEqual } from 'node:util';
 
+import { formCluster, startNodes, untilLinked } from '../lib/cluster.mjs';
 import { pattern } from '../lib/content.mjs';
 import { Contract } from '../lib/contract.mjs';
 import { Firnd } from '../lib/firnd.mjs';
 import { udpSockets } from '../lib/proc.mjs';
+import { tempDir } from '../lib/scope.mjs';
 import { silentPort } from '../lib/server.mjs';
 import { timed } from '../lib/speed.mjs';
 import { sseEvents } from '../lib/sse.mjs';
@@ -120,6 +123,27 @@ test('a thousand pings come back in order', async (t) => {
   const count = (name) => items.find((s) => s.name === name);
   assert.ok(count('ping').tx >= 1000);
   assert.ok(count('pong').rx >= 1000);
+});
+
+test('each message that a member counts as sent is counted as received by the other', async (t) => {
+  const [a, b] = await startNodes(t, 'ab', { discovery: ['exchange'] });
+  await formCluster([a, b]);
+  await untilLinked(a, b);
+  const counts = async (node, direction) => Object.fromEntries(
+    (await node.api('GET', '/diag/services')).items.map((type) => [type.name, type[direction]]));
+  const { hash } = await b.addBytes(pattern(1000), { tag: 'wanted' });
+  await a.api('POST', `/peers/${b.id}/ping`, { json: { count: 3 } });
+  await a.api('GET', `/blobs/${hash}/providers`);
+  await a.succeed(['get', 'wanted', '-o', `${tempDir(t)}/wanted`]);
+  await b.succeed(['cluster', 'invite', '--reusable']);
+
+  for (const [from, to, types] of [[a, b, 'ping have_ask find'], [b, a, 'pong have found announce']]) {
+    await until('the counts of both nodes agree', async () => {
+      const sent = await counts(from, 'tx');
+      return `hello members offer ask record ${types}`.split(' ').every((type) => sent[type] > 0) &&
+        isDeepStrictEqual(sent, await counts(to, 'rx'));
+    });
+  }
 });
 
 test('banned: cut off and kept away, also after a restart', async (t) => {

@@ -75,10 +75,11 @@ static void respond(struct world *w, size_t i, const struct core_action *a)
 
     buf_init(&b, NODE_FRAME_MAX);
     if (a->kind == CORE_DO_HAVE)
-        CHECK_OK(core_answer_have(w->node[i].core, a->request, &have, 1, &b));
+        CHECK_OK(node_write_have(&b, a->request, &have, 1));
     else
-        CHECK_OK(core_answer_find(w->node[i].core, a->request, &match,
-                                  have.state == NODE_HAVE_WHOLE ? 1 : 0, &b));
+        CHECK_OK(node_write_found(&b, a->request, &match,
+                                  have.state == NODE_HAVE_WHOLE ? 1 : 0));
+    core_count_sent(w->node[i].core, b.ptr, b.len);
     push(w, a->conn, 1 - end_of(w->pipes[a->conn - 1], i),
          new_msg(b.ptr, b.len));
     buf_clear(&b);

@@ -341,6 +341,7 @@ static void send_bytes(struct world *w, size_t i, const struct core_action *a)
     m = new_msg(w->node[i].acts.bytes.ptr + a->begin, a->end - a->begin);
     if (w->node[i].is_old)
         hide_capability(m);
+    core_count_sent(w->node[i].core, m->bytes, m->len);
     push(w, a->conn, 1 - mine, m);
 }
 
@@ -495,6 +496,7 @@ static void deliver_bytes(struct world *w, uint64_t number, int end,
 
         CHECK_OK(node_frame_read(m->bytes + at, m->len - at, &e.frame, &used));
         at += used;
+        core_count_received(w->node[p->end[end]].core, &e.frame);
         world_step(w, p->end[end], &e);
     }
 }

@@ -182,13 +182,12 @@ TEST(core_frames, an_even_stream_within_the_rate_is_all_heard)
 
 /* ---- blobs --------------------------------------------------------------*/
 
-TEST(core_frames, a_question_for_blobs_is_handed_on_and_answered)
+TEST(core_frames, a_query_for_blobs_becomes_an_action)
 {
     struct rig r;
     struct buf b = rig_buf();
     struct hash h[2] = {{{1}}, {{2}}};
     const struct core_action *a;
-    struct node_have haves[2] = {{.state = NODE_HAVE_WHOLE, .size = 9}};
 
     connected(&r);
     CHECK_OK(node_write_have_ask(&b, 31, h, 2));
@@ -196,8 +195,6 @@ TEST(core_frames, a_question_for_blobs_is_handed_on_and_answered)
     a = rig_about(&r, HIGHER, CORE_DO_HAVE);
     CHECK(a != NULL && a->conn == 1 && a->request == 31 && a->len == 2);
     CHECK(hash_equal(&a->hashes[1], &h[1]));
-    CHECK_OK(core_answer_have(r.core, 31, haves, 2, &b));
-    CHECK(b.len > 0);
     buf_clear(&b);
     rig_clear(&r);
 }
