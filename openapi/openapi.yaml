@@ -4913,13 +4913,13 @@ paths:
       operationId: getDiagServices
       security: [{token: ["node:read"]}]
       tags: [diag]
-      summary: Message types of the node protocol, with the number received and sent
+      summary: Message types of the node protocol and services of this node, with their counts
       parameters:
         - {$ref: "#/components/parameters/Cursor"}
         - {$ref: "#/components/parameters/OptionalLimit"}
       responses:
         "200":
-          description: All types of `/firn/node/1`.
+          description: All types of `/firn/node/1`, and all services that are registered on this node.
           headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}, Link: {$ref: "#/components/headers/Link"}}
           content:
             application/json:
@@ -4932,6 +4932,8 @@ paths:
                 unknown: 0
                 malformed: 0
                 limited: 0
+                services:
+                  - {name: inventory, delivered: 42, not_delivered: 1}
         "400": {$ref: "#/components/responses/Problem"}
         "503": {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
@@ -7958,6 +7960,19 @@ components:
         unknown: {type: integer, minimum: 0, description: Number of messages of unknown types. The node replies to them and otherwise ignores them.}
         malformed: {type: integer, minimum: 0}
         limited: {type: integer, minimum: 0, description: Number of messages above a limit.}
+        services:
+          type: array
+          description: |
+            The services that are registered on this node, ordered by name. The counts include the
+            calls of all members. They begin at the registration or at the start of the node, and
+            continue when the registration is renewed or replaced.
+          items:
+            type: object
+            required: [name, delivered, not_delivered]
+            properties:
+              name: {$ref: "#/components/schemas/ServiceName"}
+              delivered: {type: integer, minimum: 0, description: Calls that the node has sent to the service.}
+              not_delivered: {type: integer, minimum: 0, description: Calls for which the node could not connect to the service.}
     EventPoll:
       type: object
       required: [events, next, reset]

@@ -409,6 +409,13 @@ static enum err connect_call(struct served *c)
     return poller_new(c->server->node->loop, c->fd, on_socket, c, &c->poller);
 }
 
+static void count_call(const struct served *c, enum service_outcome outcome)
+{
+    atomic_fetch_add(&c->server->outcomes[outcome], 1);
+    registry_count_call(c->server->registry, c->service.name,
+                        outcome == SERVICE_DELIVERED);
+}
+
 /* Called when the head is complete. Any further bytes in `in` are the start of the
  * body. */
 static void open_call(struct served *c, const struct forward_request *r,
@@ -435,7 +442,7 @@ static void open_call(struct served *c, const struct forward_request *r,
     if (e == ERR_OK && !c->is_service)
         e = connect_call(c);
     if (e == ERR_OK && c->is_service)
-        atomic_fetch_add(&c->server->outcomes[SERVICE_DELIVERED], 1);
+        count_call(c, SERVICE_DELIVERED);
     if (e != ERR_OK)
         refuse_call(c, e == ERR_PROTO ? FORWARD_PROTO : FORWARD_LIMIT);
     else
@@ -505,7 +512,7 @@ static void fail_connection(struct served *c, const char *why)
     service_target_format(&c->service.target, target);
     log_debug(LOG_HTTP, "cannot connect to the service %s at %s: %s",
               c->service.name, target, why);
-    atomic_fetch_add(&c->server->outcomes[SERVICE_NOT_DELIVERED], 1);
+    count_call(c, SERVICE_NOT_DELIVERED);
     refuse_call(c, FORWARD_DEAD_SERVICE);
 }
 

@@ -189,24 +189,46 @@ bool registry_find(struct registry *r, const char *name,
     return is_found;
 }
 
-size_t registry_list(struct registry *r,
-                     uint8_t out[static SERVICES_MAX * SERVICE_NAME_SIZE])
+size_t registry_copy(struct registry *r,
+                     struct registration out[static SERVICES_MAX])
 {
     uint64_t now_ms = clock_mono_ms();
     size_t len = 0;
 
     pthread_mutex_lock(&r->lock);
-    for (size_t i = 0; i < r->table.len; i++) {
-        const struct registration *entry = &r->table.at[i];
-
-        if (has_ended(entry, now_ms))
-            continue;
-        memcpy(out + len, entry->name, strlen(entry->name));
-        len += strlen(entry->name);
-        out[len++] = ' ';
-    }
+    for (size_t i = 0; i < r->table.len; i++)
+        if (!has_ended(&r->table.at[i], now_ms))
+            out[len++] = r->table.at[i];
     pthread_mutex_unlock(&r->lock);
     return len;
+}
+
+size_t registry_list(struct registry *r,
+                     uint8_t out[static SERVICES_MAX * SERVICE_NAME_SIZE])
+{
+    struct registration all[SERVICES_MAX];
+    size_t count = registry_copy(r, all), len = 0;
+
+    for (size_t i = 0; i < count; i++) {
+        memcpy(out + len, all[i].name, strlen(all[i].name));
+        len += strlen(all[i].name);
+        out[len++] = ' ';
+    }
+    return len;
+}
+
+void registry_count_call(struct registry *r, const char *name,
+                         bool is_delivered)
+{
+    struct registration *entry;
+
+    pthread_mutex_lock(&r->lock);
+    entry = find_entry(&r->table, name);
+    if (entry != NULL) {
+        entry->calls.delivered += is_delivered;
+        entry->calls.not_delivered += !is_delivered;
+    }
+    pthread_mutex_unlock(&r->lock);
 }
 
 static bool is_same_file(const char *a, const char *b)
@@ -254,18 +276,33 @@ static void drop_ended(struct registry *r)
     pthread_mutex_unlock(&r->lock);
 }
 
+/* Calls may have been counted in `from` since it was copied. */
+static void carry_counts(const struct registrations *from,
+                         struct registrations *to)
+{
+    for (size_t i = 0; i < to->len; i++) {
+        const struct registration *old = find_entry(from, to->at[i].name);
+
+        to->at[i].calls = old != NULL ? old->calls : (struct service_calls){0};
+    }
+}
+
 /* Replace the registration of `name` with `entry`, which may be NULL. */
 static enum err replace_entry(struct registry *r, const char *name,
                               const struct registration *entry, bool saves)
 {
     struct registrations next = {0}, unused;
-    enum err e = copy_with(&r->table, name, entry, &next);
+    enum err e;
 
+    pthread_mutex_lock(&r->lock);
+    e = copy_with(&r->table, name, entry, &next);
+    pthread_mutex_unlock(&r->lock);
     if (e == ERR_OK && saves)
         e = save_table(r, &next);
     unused = next;
     if (e == ERR_OK) {
         pthread_mutex_lock(&r->lock);
+        carry_counts(&r->table, &next);
         unused = r->table;
         r->table = next;
         pthread_mutex_unlock(&r->lock);

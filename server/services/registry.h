@@ -21,6 +21,11 @@ struct registration {
     struct service_target target;
     uint64_t ttl_ms;     /* of the lease; 0: there is none */
     uint64_t expires_ms; /* monotonic clock; set by the registry */
+    /* Calls since the name was registered; a renewal or a new target keeps the counts. Set by the
+     * registry. */
+    struct service_calls {
+        uint64_t delivered, not_delivered;
+    } calls;
 };
 
 struct registry_config {
@@ -41,6 +46,14 @@ void registry_free(struct registry *r); /* may be NULL */
 /* Copy the registration of `name`. Returns false if there is none, or its lease has ended. */
 bool registry_find(struct registry *r, const char *name,
                    struct registration *out);
+
+/* Copy all registrations in the order of their names, and return their number. */
+size_t registry_copy(struct registry *r,
+                     struct registration out[static SERVICES_MAX]);
+
+/* Count a call of the service `name`, if it is still registered. */
+void registry_count_call(struct registry *r, const char *name,
+                         bool is_delivered);
 
 /* Is the target a listener of this node? A call must not be delivered there, because the node
  * may trust local clients. Listeners and symbolic links change, so a call checks this after

@@ -18,6 +18,7 @@
 #include "server/http/json.h"
 #include "server/http/reply.h"
 #include "server/http/server.h"
+#include "server/services/registry.h"
 #include "transfers/transfers.h"
 
 #define STALLED_MS 10000
@@ -691,6 +692,21 @@ void handle_diag_errors(struct call *c)
         call_run(c, SUBJECT_NODE, errors_answered);
 }
 
+/* Addresses and leases are omitted, because only an admin may read them. */
+static json_t *json_services(struct registry *registry)
+{
+    struct registration all[SERVICES_MAX];
+    size_t len = registry_copy(registry, all);
+    json_t *out = json_array();
+
+    for (size_t i = 0; i < len; i++)
+        out = json_push(
+            out, json_pack("{s:s, s:o, s:o}", "name", all[i].name, "delivered",
+                           json_u64(all[i].calls.delivered), "not_delivered",
+                           json_u64(all[i].calls.not_delivered)));
+    return out;
+}
+
 static void services_answered(struct call *c)
 {
     const struct stats_job *stats = c->job;
@@ -704,11 +720,12 @@ static void services_answered(struct call *c)
                                        "rx", json_u64(s->frames_rx[t]), "tx",
                                        json_u64(s->frames_tx[t])));
     reply_items_object(c,
-                       json_pack("{s:s, s:o, s:o, s:o, s:o}", "protocol",
+                       json_pack("{s:s, s:o, s:o, s:o, s:o, s:o}", "protocol",
                                  NODE_ALPN, "items", types, "unknown",
                                  json_u64(s->frames_unknown), "malformed",
                                  json_u64(s->frames_malformed), "limited",
-                                 json_u64(s->frames_limited)),
+                                 json_u64(s->frames_limited), "services",
+                                 json_services(c->daemon->registry)),
                        "type");
 }
 

@@ -368,6 +368,30 @@ test('the nearest node that can deliver a call is the only one to receive it', a
   assert.deepEqual([headers.get('x-firn-service-node'), body.sha256, received], [birch.id, sha256(bytes), ['/']]);
 });
 
+test('a node counts the calls of each of its services', async (t) => {
+  const server = createServer((req, res) => res.end());
+  const target = await listen(t, server);
+  const counted = async (node) => {
+    const report = await node.api('GET', '/diag/services');
+    new Contract().checkData('DiagServices', report);
+    return report.services.find(({ name }) => name === 'counted');
+  };
+  await register(birch, 'counted', target);
+  await call('birch', 'GET', 'counted');
+  await birch.api('PUT', '/services/counted', { json: { address: target, ttl_s: 600 } });
+  await call('birch', 'GET', 'counted');
+  server.close();
+  assertProblem(await call('birch', 'GET', 'counted'), 503, 'not_delivered');
+  assert.deepEqual(await counted(birch), { name: 'counted', delivered: 2, not_delivered: 1 });
+  assert.equal(await counted(alder), undefined);
+
+  await birch.api('DELETE', '/services/counted');
+  assert.equal(await counted(birch), undefined);
+  await register(birch, 'counted', target);
+  assert.deepEqual(await counted(birch), { name: 'counted', delivered: 0, not_delivered: 0 });
+  await birch.api('DELETE', '/services/counted');
+});
+
 test('after a timeout, calls prefer another instance until the first one responds', async (t) => {
   let hangs = true, hung = 0;
   await register(alder, 'hung', await listen(t, createServer((req, res) => (hangs ? hung++ : res.end()))));
