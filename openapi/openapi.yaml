@@ -277,6 +277,8 @@ paths:
                 state: running
                 addresses: ["192.0.2.7:8421", "[2001:db8::7]:8421"]
                 observed_addresses: ["203.0.113.5:40771"]
+                relay_candidates:
+                  - {id: 3d0711c295a1f04b6c8e27d9530b7a4e1c6f98d2b05e7341a9c8d6f2e4b1073a, name: hub, state: in_use, relayed_peers: 2, rtt_ms: 11.4}
                 p2p:
                   enabled: true
                   state: running
@@ -7449,6 +7451,22 @@ components:
           type: array
           description: Addresses at which peers see this node, the most frequent one first.
           items: {$ref: "#/components/schemas/Address"}
+        relay_candidates:
+          type: array
+          maxItems: 8
+          description: |
+            Members with a direct link or an HTTPS tunnel, through which this node can reach other
+            members. The candidates in use come first, then the nearest. A member with
+            `relay.serve=none` is listed too, but refuses to forward.
+          items:
+            type: object
+            required: [id, name, state, relayed_peers, rtt_ms]
+            properties:
+              id: {$ref: "#/components/schemas/NodeId"}
+              name: {type: [string, "null"]}
+              state: {type: string, enum: [in_use, standby]}
+              relayed_peers: {type: integer, minimum: 0, description: Number of peers whose link has this member as its first hop.}
+              rtt_ms: {type: [number, "null"]}
         clones:
           type: array
           maxItems: 1

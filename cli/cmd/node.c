@@ -4,11 +4,14 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "cli/client/peer.h"
 #include "cli/cmd/cmd.h"
 #include "cli/util/human.h"
 #include "cli/util/table.h"
 
 /* ---- firn node ---- */
+
+enum { RELAYS_SHOWN = 3 };
 
 static void print_field(const char *name, const char *value)
 {
@@ -25,6 +28,28 @@ static void print_addresses(const char *name, const json_t *list)
     {
         if (json_is_string(v))
             print_field(i == 0 ? name : "", json_string_value(v));
+    }
+}
+
+/* The list begins with the candidates in use, all of which are printed. */
+static void print_relays(const json_t *list)
+{
+    char label[PEER_LABEL_SIZE], text[PEER_LABEL_SIZE + 32];
+    size_t i;
+    const json_t *v;
+
+    json_array_foreach(list, i, v)
+    {
+        struct peer_view p = {.id = api_str(v, "id"),
+                              .name = api_str(v, "name")};
+        bool is_used = strcmp(api_str(v, "state"), "in_use") == 0;
+
+        if (!is_used && i >= RELAYS_SHOWN)
+            break;
+        peer_label(&p, label);
+        snprintf(text, sizeof text, "%s, %s", label,
+                 is_used ? "in use" : "standby");
+        print_field(i == 0 ? "relays" : "", text);
     }
 }
 
@@ -62,6 +87,7 @@ static void print_node(const json_t *node)
     print_field("http", api_str(node, "http"));
     print_addresses("listens", json_object_get(node, "addresses"));
     print_addresses("seen at", json_object_get(node, "observed_addresses"));
+    print_relays(json_object_get(node, "relay_candidates"));
     print_p2p(json_object_get(node, "p2p"));
     print_peers(json_object_get(node, "peers"));
     print_field("data", api_str(node, "data_dir"));

@@ -146,6 +146,20 @@ void node_relay_close(struct node *n); /* also when it was never opened */
 /* As transfers_peers.relay; `arg` is the node. */
 bool node_find_relay(const struct addr *remote, struct node_id *out, void *arg);
 
+/* A member with a direct link, which can be the first hop of a relay circuit. Whether its
+ * relay.serve permits that is known only after a request. */
+struct relay_candidate {
+    struct node_id id;
+    char name[NODE_NAME_MAX + 1]; /* "": unknown */
+    uint64_t rtt_us;              /* 0: not measured */
+    size_t relayed_peers;         /* peers whose link begins with this hop */
+};
+#define RELAY_CANDIDATES_MAX 8
+/* Get the candidates that are in use, followed by the nearest others, and return their number. */
+size_t
+node_relay_candidates(const struct node *n,
+                      struct relay_candidate out[static RELAY_CANDIDATES_MAX]);
+
 /* A node between this one and a peer. */
 struct node_hop {
     struct node_id id;

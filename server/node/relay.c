@@ -1,6 +1,7 @@
 /* Connects relay/relay.h to the peer graph, both for this node's own relay
  * circuits and for those that it forwards. */
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "base/loop.h"
@@ -12,6 +13,7 @@
 
 #define GRAPH_MS 1000 /* lifetime of the cached graph */
 #define ADDRESSES_WAIT_S 10
+#define RTT_STEP_US 10000
 #define FORWARDED_MAX 256
 #define FORWARDED_PER_PEER_MAX 64
 
@@ -49,6 +51,12 @@ static bool is_in(const struct node_id *id, const struct node_id *list,
     return false;
 }
 
+static bool is_candidate(const struct node *n, const struct peer *p)
+{
+    return p->kind == PEER_FIRN && is_direct(&p->id, (void *)(uintptr_t)n) &&
+           node_is_member(n, &p->id);
+}
+
 /* The graph may lack a new link, but a directly connected member may know the
  * target. */
 static bool guess_next_hop(const struct node *n, const struct node_id *target,
@@ -59,8 +67,7 @@ static bool guess_next_hop(const struct node *n, const struct node_id *target,
     size_t it = 0;
 
     while ((p = peers_next(n->peers, &it)) != NULL)
-        if (p->kind == PEER_FIRN && is_direct(&p->id, (void *)(uintptr_t)n) &&
-            node_is_member(n, &p->id) && !node_id_equal(&p->id, target) &&
+        if (is_candidate(n, p) && !node_id_equal(&p->id, target) &&
             !is_in(&p->id, avoid, avoid_len)) {
             *out = p->id;
             return true;
@@ -142,6 +149,57 @@ bool node_find_relay(const struct addr *remote, struct node_id *out, void *arg)
         return false;
     *out = ids[0];
     return true;
+}
+
+static size_t count_relayed_peers(const struct node *n,
+                                  const struct node_id *hop)
+{
+    struct node_id ids[RELAY_MAX_HOPS];
+    const struct peer *p;
+    size_t it = 0, count = 0;
+
+    while ((p = peers_next(n->peers, &it)) != NULL)
+        count += p->state == PEER_CONNECTED &&
+                 relay_hops(n->relays.relay, &p->remote, ids) > 0 &&
+                 node_id_equal(&ids[0], hop);
+    return count;
+}
+
+/* Round-trip times are compared in steps, so that jitter does not reorder the list. */
+static int by_use_and_distance(const void *a, const void *b)
+{
+    const struct relay_candidate *x = a, *y = b;
+    uint64_t of_x = x->rtt_us / RTT_STEP_US, of_y = y->rtt_us / RTT_STEP_US;
+
+    if (x->relayed_peers != y->relayed_peers)
+        return x->relayed_peers > y->relayed_peers ? -1 : 1;
+    if (of_x != of_y)
+        return of_x < of_y ? -1 : 1;
+    return memcmp(&x->id, &y->id, sizeof x->id);
+}
+
+size_t
+node_relay_candidates(const struct node *n,
+                      struct relay_candidate out[static RELAY_CANDIDATES_MAX])
+{
+    struct relay_candidate best[RELAY_CANDIDATES_MAX + 1];
+    const struct peer *p;
+    size_t it = 0, len = 0;
+
+    while ((p = peers_next(n->peers, &it)) != NULL) {
+        if (!is_candidate(n, p))
+            continue;
+        best[len] = (struct relay_candidate){
+            .id = p->id,
+            .rtt_us = p->quality.rtt_us,
+            .relayed_peers = count_relayed_peers(n, &p->id)};
+        snprintf(best[len].name, sizeof best[len].name, "%s",
+                 node_name_of(n, &p->id));
+        qsort(best, len + 1, sizeof *best, by_use_and_distance);
+        len += len < RELAY_CANDIDATES_MAX;
+    }
+    memcpy(out, best, len * sizeof *out);
+    return len;
 }
 
 size_t node_hops(struct node *n, const struct peer *peer,

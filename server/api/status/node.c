@@ -8,7 +8,6 @@
 
 #include "base/clock.h"
 #include "base/feature_level.h"
-#include "crypto/ticket.h"
 #include "images/leases.h"
 #include "server/api/cluster/kv.h"
 #include "server/api/routes.h"
@@ -37,6 +36,8 @@ struct node_job {
     char not_bound[ERRMSG_MAX]; /* as quic_unbound() */
     struct addr observed[OBSERVED_MAX];
     size_t observed_len;
+    struct relay_candidate relays[RELAY_CANDIDATES_MAX];
+    size_t relays_len;
     uint64_t connected, known; /* peers */
     const char *cluster;       /* node_cluster_state() */
     char cluster_name[CLUSTER_NAME_MAX + 1];
@@ -70,6 +71,7 @@ static void count_peers(const struct node *n, struct node_job *job)
     for (int i = 0; i < PEER_STATES; i++)
         job->known += s.core.peers[i];
     job->observed_len = peers_observed(n->peers, job->observed, OBSERVED_MAX);
+    job->relays_len = node_relay_candidates(n, job->relays);
     job->has_clone = peers_clone(n->peers, &job->clone);
     if (n->tunnels.proxy_error != NULL)
         err_set(&job->proxy_error, "%s",
@@ -286,7 +288,7 @@ void stats_release(void *arg)
 
 /* ---- http: the node -----------------------------------------------------*/
 
-static json_t *ticket(const struct node_addr *node, enum ticket_kind kind)
+json_t *json_node_ticket(const struct node_addr *node, enum ticket_kind kind)
 {
     struct ticket t = {.kind = kind, .node = *node};
     char text[TICKET_TEXT_SIZE];
@@ -321,6 +323,23 @@ static json_t *p2p_info(const struct node_job *job)
         *job->proxy_error.text != '\0' ? job->proxy_error.text : NULL);
 }
 
+static json_t *relay_candidates(const struct node_job *job)
+{
+    json_t *out = json_array();
+
+    for (size_t i = 0; i < job->relays_len; i++) {
+        const struct relay_candidate *r = &job->relays[i];
+
+        out = json_push(
+            out, json_pack("{s:o, s:o, s:s, s:o, s:o}", "id",
+                           json_node_id(&r->id), "name", json_text(r->name),
+                           "state", r->relayed_peers > 0 ? "in_use" : "standby",
+                           "relayed_peers", json_u64(r->relayed_peers),
+                           "rtt_ms", json_ms(r->rtt_us)));
+    }
+    return out;
+}
+
 static json_t *http_not_bound(const struct api *api)
 {
     json_t *out = json_array();
@@ -353,19 +372,16 @@ static json_t *network_info(const struct call *c, const struct node_job *job)
 
     http_len += api_remote(c->api, &http[http_len], NULL);
     return json_pack(
-        "{s:{s:s, s:b, s:o, s:O, s:o, s:o}, s:o, s:o, s:o, s:o, s:s, s:{s:o, "
-        "s:o}, "
-        "s:o, "
-        "s:o, "
-        "s:o, "
-        "s:o, s:b, s:o, s:o, s:o}",
+        "{s:{s:s, s:b, s:o, s:O, s:o, s:o}, s:o, s:o, s:o, s:o, s:o, s:s, "
+        "s:{s:o, s:o}, s:o, s:o, s:o, s:o, s:b, s:o, s:o, s:o}",
         "cluster", "state", job->cluster, "consumer",
         (int)atomic_load(&c->daemon->node->cluster.consumers.includes_self),
         "name", json_text(job->cluster_name), "feature_level",
         job->feature_level, "join", json_provision(&job->join), "split",
         json_text(job->split.text), "addresses",
         json_addresses(job->node.addrs, job->node.len), "observed_addresses",
-        json_addresses(job->observed, job->observed_len), "clones",
+        json_addresses(job->observed, job->observed_len), "relay_candidates",
+        relay_candidates(job), "clones",
         json_addresses(&job->clone, job->has_clone), "p2p", p2p_info(job),
         "p2p_state", p2p_state_name(job->p2p), "peers", "connected",
         json_u64(job->connected), "known", json_u64(job->known), "http",
@@ -376,8 +392,8 @@ static json_t *network_info(const struct call *c, const struct node_job *job)
         !c->config->http_insecure ||
             users_any(access_users(api_access(c->api))),
         "http_not_bound", http_not_bound(c->api), "ticket",
-        ticket(&job->node, TICKET_NODE), "endpoint_ticket",
-        ticket(&job->node, TICKET_ENDPOINT));
+        json_node_ticket(&job->node, TICKET_NODE), "endpoint_ticket",
+        json_node_ticket(&job->node, TICKET_ENDPOINT));
 }
 
 static void node_answered(struct call *c)

@@ -3,6 +3,7 @@
 
 #include <jansson.h>
 
+#include "crypto/ticket.h"
 #include "documents/documents.h"
 #include "images/boot_profiles.h"
 #include "images/copies.h"
@@ -73,3 +74,5 @@ job_fn stats_run, stats_release;
 json_t *json_feature_level(const struct node *n);
 /* The schema ClusterJoinState. Thread: any. */
 json_t *json_provision(const struct provision_status *s);
+/* `kind` is TICKET_NODE or TICKET_ENDPOINT. Thread: any. */
+json_t *json_node_ticket(const struct node_addr *node, enum ticket_kind kind);

@@ -54,6 +54,7 @@ test('the node menu', { skip: missing }, async (t) => {
     await page.waitForSelector('.blob >> text=just-now');
     await goTo(page, 'This node');
     await page.locator('.node-card', { hasText: birch.id }).waitFor();
+    await page.locator('.node-card', { hasText: /Seen by peers at.*Relay candidates.*alder/s }).waitFor();
     await goTo(page, 'Nodes');
     await page.waitForSelector('main >> text=alder');
     assert.match(page.url(), /\?node=birch#\/nodes$/);

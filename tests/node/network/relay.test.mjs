@@ -7,6 +7,7 @@ import { test } from 'node:test';
 import { join, pathOf, startHosts } from '../lib/cables.mjs';
 import { startNode } from '../lib/cluster.mjs';
 import { writeRandom } from '../lib/content.mjs';
+import { Contract } from '../lib/contract.mjs';
 import { arrives, FirnDoc, untilSame } from '../lib/docs.mjs';
 import { Firnd } from '../lib/firnd.mjs';
 import { Netns, netnsMissing } from '../lib/netns.mjs';
@@ -28,6 +29,17 @@ test('in a chain of three nodes, the ends exchange files and messages',
     const pings = await a.api('POST', `/peers/${c.id}/ping`, { json: { count: 10 } });
     assert.equal(pings.received, 10);
     assert.equal(await b.isConnectedTo(a.id), true);
+
+    const candidates = async (node) => {
+      const info = await node.node();
+      new Contract().checkData('Node', info);
+      return info.relay_candidates.map((r) => [r.id, r.name, r.state, r.relayed_peers]);
+    };
+    for (const end of [a, c]) assert.deepEqual(await candidates(end), [[b.id, 'b', 'in_use', 1]]);
+    assert.deepEqual((await candidates(b)).sort(), [[a.id, 'a', 'standby', 0], [c.id, 'c', 'standby', 0]].sort());
+    assert.match(await a.output(['node']), /^relays +b \(\w+\), in use$/m);
+    await b.stop();
+    await until('an offline member is not a candidate', async () => (await candidates(a)).length === 0);
   });
 
 test('when a relaying node fails, the transfer continues through another without refetching',

@@ -29,6 +29,11 @@ const NodeFacts = ({ n }) => html`
         <ul class="plain-list">
           ${n.addresses.map((a) => html`<li><code>${a}</code></li>`)}
         </ul>` : html`<span class="muted">none that other nodes can reach</span>`}</${Fact}>
+    ${!!n.observed_addresses.length && html`
+      <${Fact} name="Seen by peers at"><code class="wrap">${n.observed_addresses.join(', ')}</code></${Fact}>`}
+    ${!!n.relay_candidates?.length && html`
+      <${Fact} name="Relay candidates">${n.relay_candidates.map((r) =>
+        visible(r.name ?? r.id.slice(0, 10)) + (r.relayed_peers ? ' (in use)' : '')).join(', ')}</${Fact}>`}
     <${Fact} name="Uptime">${duration(uptime())}</${Fact}>
     <${Fact} name="Version">${n.version}</${Fact}>
     <${Fact} name="Data directory"><code class="wrap">${n.data_dir}</code></${Fact}>
