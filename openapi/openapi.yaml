@@ -301,6 +301,32 @@ paths:
                 endpoint_ticket: endpointadvvq...
         "400": {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
+  /api/v1/bootstrap:
+    get:
+      operationId: getBootstrap
+      security: []
+      tags: [node]
+      summary: The id, port and ticket with which another node connects to this one
+      description: |
+        Needs no login, and reveals only the UDP sockets at the IP address that received the
+        request. If there is none, for example because p2p is stopped, the request fails with
+        `p2p_not_listening`. With `http.anonymous_bootstrap=false`, the request needs the scope
+        `node:read`.
+      responses:
+        "200":
+          description: Pass `ticket` to `POST /api/v1/peers` of the other node.
+          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}}
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/Bootstrap"}
+              example:
+                id: ae58ff8833241ac82d6ff7611046ed67b5072d142c588d0063e942d9a75502b6
+                ports: [8421]
+                addresses: ["192.0.2.7:8421"]
+                ticket: nodeadvvq...
+        "400": {$ref: "#/components/responses/Problem"}
+        "503": {$ref: "#/components/responses/Problem"}
+        default: {$ref: "#/components/responses/Problem"}
   /api/v1/p2p/start:
     post:
       operationId: startP2p
@@ -7435,6 +7461,23 @@ components:
       type: [string, "null"]
       description: Value of `cursor` for the next page; null on the last page.
     Address: {type: string, description: "`ip:port` or `[ip]:port`"}
+    Bootstrap:
+      type: object
+      required: [id, ports, addresses, ticket]
+      properties:
+        id: {$ref: "#/components/schemas/NodeId"}
+        ports:
+          type: array
+          description: UDP ports on which the node accepts peers.
+          items: {type: integer, minimum: 1, maximum: 65535}
+        addresses:
+          type: array
+          description: |
+            The IP address that received the request, with each of `ports`. Empty if the request
+            came through a proxy, the Unix socket or another node, or from a public address to a
+            private one.
+          items: {$ref: "#/components/schemas/Address"}
+        ticket: {type: string, description: A node ticket with `id` and `addresses`.}
     Node:
       type: object
       required: [id, name, version, state, addresses, observed_addresses, p2p, p2p_state, peers, http, http_listening, http_not_bound, data_dir, uptime_s, started, ticket, endpoint_ticket]
@@ -9460,6 +9503,7 @@ components:
         - too_busy
         - p2p_stopped
         - p2p_disabled
+        - p2p_not_listening
         - p2p_cannot_start
         - shutting_down
         - fetch_timeout

@@ -248,6 +248,8 @@ static const struct advice {
     {"p2p_stopped", HIDE,
      "Start peer-to-peer networking in the dashboard, or restart the node."},
     {"p2p_disabled", HIDE, "Set p2p.enabled=true and restart the node."},
+    {"p2p_not_listening", HIDE,
+     "`firn node` on that node shows its addresses."},
     {"p2p_cannot_start", SHOW, "Fix the cause, then restart the node."},
     {"shutting_down", HIDE, "Try again after the node has restarted."},
     {"fetch_timeout", HIDE,

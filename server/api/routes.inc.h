@@ -28,6 +28,8 @@ ROUTE("GET", "/prometheus/metrics/{id}", "getMemberMetrics", "", BODY_NONE,
       SCOPE_METRICS_READ, handle_prometheus_metrics)
 
 ROUTE("GET", V1 "/node", "getNode", "", BODY_NONE, SCOPE_NODE_READ, handle_node)
+ROUTE("GET", V1 "/bootstrap", "getBootstrap", "", BODY_NONE, SCOPE_NONE,
+      handle_bootstrap)
 ROUTE("POST", V1 "/p2p/start", "startP2p", "", BODY_NONE, SCOPE_NODE_WRITE,
       handle_p2p_start)
 ROUTE("POST", V1 "/p2p/stop", "stopP2p", "", BODY_NONE, SCOPE_NODE_WRITE,

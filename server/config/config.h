@@ -73,6 +73,7 @@ struct config {
     bool http_insecure;
     bool http_local_trust;
     bool http_local_forwarding;
+    bool http_anonymous_bootstrap;
     uint64_t http_session_timeout_ms;
     char *http_tls_cert, *http_tls_key;
     uint64_t http_threads;

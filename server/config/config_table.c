@@ -89,6 +89,10 @@ const struct setting config_settings[] = {
     BOOL("http.local_forwarding", http_local_forwarding, "false",
          "let clients that need no login at a loopback address also send "
          "requests to the other nodes of the cluster, as an operator"),
+    BOOL("http.anonymous_bootstrap", http_anonymous_bootstrap, "true",
+         "serve GET /api/v1/bootstrap, which shows the id and the UDP port of "
+         "this node, without a login. If false, the request needs the scope "
+         "node:read"),
     DURATION("http.session_timeout", http_session_timeout_ms, "12h", SECOND,
              30 * 24 * HOUR,
              "end a browser session that has been idle for this long"),

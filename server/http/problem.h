@@ -388,6 +388,10 @@
     X(P2P_DISABLED, "p2p_disabled", 503, false,                                \
       "Peer-to-peer networking is disabled on this node",                      \
       "Set p2p.enabled=true and restart the node.")                            \
+    X(P2P_NOT_LISTENING, "p2p_not_listening", 503, true,                       \
+      "The node accepts no peers at this address",                             \
+      "Use an address in the node's p2p.listen, or try again when its "        \
+      "peer-to-peer networking is running.")                                   \
     X(P2P_CANNOT_START, "p2p_cannot_start", 503, true,                         \
       "Peer-to-peer networking cannot start",                                  \
       "Fix the cause that `detail` names, then send POST /api/v1/p2p/start "   \

@@ -271,14 +271,25 @@ struct decision caller_decide_route(const struct caller *who,
     return d;
 }
 
+/* The scope that the call needs. A setting decides it for one route. */
+static enum scope required_scope(const struct call *c)
+{
+    return c->route->handle == handle_bootstrap &&
+                   !c->config->http_anonymous_bootstrap
+               ? SCOPE_NODE_READ
+               : c->route->scope;
+}
+
 /* A rule lends its scope only to this decision, so that the other conditions of the route still
  * apply. The handler sees the caller without that scope. */
 static struct decision decide_call(const struct call *c)
 {
     struct caller who = c->caller;
+    struct route route = *c->route;
 
     who.scopes |= call_scope_by_rule(c);
-    return caller_decide_route(&who, c->route);
+    route.scope = required_scope(c);
+    return caller_decide_route(&who, &route);
 }
 
 bool call_check_route(struct call *c)
@@ -318,7 +329,7 @@ bool call_is_allowed(struct call *c)
     }
     if (c->is_forwarded)
         forward_find_caller(c);
-    else if (c->route->scope != SCOPE_NONE)
+    else if (required_scope(c) != SCOPE_NONE)
         call_find_caller(c);
     return call_check_route(c) && call_check_member_write(c) &&
            call_check_consumer(c);

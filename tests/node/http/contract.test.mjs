@@ -87,6 +87,8 @@ test('the node and its settings', async () => {
   assert.match(body.ticket, /^node/);
   assert.match(body.endpoint_ticket, /^endpoint/);
   await refused(400, 'invalid_request', 'getNode', `${API}/node?x`);
+  assert.equal((await expect(200, 'getBootstrap', `${API}/bootstrap`)).body.id, node.id);
+  await refused(400, 'invalid_request', 'getBootstrap', `${API}/bootstrap?x`);
 
   const config = (await expect(200, 'getConfig', `${API}/config`)).body.items;
   const by = (name) => config.find((s) => s.name === name);

@@ -1,13 +1,16 @@
-// The addresses in invitations, tickets and node records: servers with many
+// The addresses in invitations, tickets, node records and GET /bootstrap: servers with many
 // interfaces, 1:1 NAT, and members that have lost each other.
 
 import assert from 'node:assert/strict';
-import { spawnSync } from 'node:child_process';
+import { execFileSync, spawnSync } from 'node:child_process';
 import { test } from 'node:test';
 
 import { code } from '../lib/cli.mjs';
 import { startNode } from '../lib/cluster.mjs';
+import { setPassword } from '../lib/login.mjs';
 import { Netns, netnsMissing } from '../lib/netns.mjs';
+import { exchange } from '../lib/raw.mjs';
+import { tempDir } from '../lib/scope.mjs';
 import { until } from '../lib/wait.mjs';
 
 const skip = netnsMissing({ nft: true });
@@ -215,4 +218,74 @@ test('addresses that nobody can dial are refused', async (t) => {
   const checked = spawnSync(process.env.FIRND, ['--check-config', '--p2p.advertise=0.0.0.0']);
   assert.notEqual(checked.status, 0);
   assert.match(String(checked.stderr), /p2p\.advertise: "0\.0\.0\.0"/);
+});
+
+const BOOTSTRAP = '/api/v1/bootstrap';
+
+test('bootstrap connects a node without a login, and reveals only the id and the port', async (t) => {
+  const socket = `${tempDir(t)}/api`;
+  const [a, b] = await Promise.all(
+    [start(t, { args: [`--http.listen=127.0.0.1:0,unix:${socket}`] }), start(t)]);
+  const { addresses, ticket } = await a.node();
+  const ports = [Number(addresses[0].split(':')[1])];
+  await setPassword(a);
+  assert.equal((await a.call('GET', '/api/v1/node')).status, 401);
+
+  const { body, headers } = await a.call('GET', BOOTSTRAP, {});
+  assert.deepEqual(body, { id: a.id, ports, addresses, ticket });
+  assert.equal(headers.get('cache-control'), 'no-store');
+  assert.equal(await b.quiet('connect', body.ticket), a.id);
+
+  const bySocket = JSON.parse(execFileSync('curl',
+    ['-s', '--unix-socket', socket, `http://localhost${BOOTSTRAP}`], { encoding: 'utf8' }));
+  assert.deepEqual(bySocket, { id: a.id, ports, addresses: [], ticket: bySocket.ticket });
+  assert.ok(bySocket.ticket.length < ticket.length, 'the ticket has no address either');
+  for (const name of ['forwarded', 'x-forwarded-for', 'x-real-ip', 'via'])
+    assert.deepEqual((await a.call('GET', BOOTSTRAP, { headers: { [name]: '192.0.2.9' } })).body, bySocket);
+
+  const page = await a.call('GET', BOOTSTRAP, { headers: { origin: 'https://other.example' } });
+  assert.deepEqual([page.body.code, page.headers.get('access-control-allow-origin')],
+    ['origin_not_allowed', null]);
+  const [rebound] = await exchange(a.http,
+    `GET ${BOOTSTRAP} HTTP/1.1\r\nHost: other.example\r\nConnection: close\r\n\r\n`);
+  assert.equal(JSON.parse(rebound.body).code, 'host_not_allowed');
+
+  await a.api('POST', '/p2p/stop', { headers: { authorization: `Bearer ${a.ownerToken()}` } });
+  const stopped = await a.call('GET', BOOTSTRAP);
+  assert.deepEqual([stopped.status, stopped.body.code], [503, 'p2p_not_listening']);
+  assert.ok(!JSON.stringify(stopped.body).includes(a.id));
+});
+
+test('bootstrap reveals only the address that the client has reached', { skip }, async (t) => {
+  const [server, client] = await Netns.pair(t);
+  await Netns.cable(server, client, { subnet: 1 });
+  const [first, second] = server.links.map(({ address }) => address);
+  const [all] = await Promise.all([start(t, { ns: server, http: '0.0.0.0:8420', listen: `0.0.0.0:${PORT}` }),
+    start(t, { ns: server, http: '0.0.0.0:8520', listen: `${first}:8521` })]);
+  const get = async (host, ...flags) => JSON.parse(
+    (await client.run('curl', ['-s', '--noproxy', '*', ...flags, `http://${host}${BOOTSTRAP}`])).stdout);
+
+  for (const ip of [first, second]) assert.deepEqual((await get(`${ip}:8420`)).addresses, [`${ip}:${PORT}`]);
+  assert.deepEqual((await get(`${first}:8520`)).addresses, [`${first}:8521`]);
+  assert.equal((await get(`${second}:8520`)).code, 'p2p_not_listening');
+
+  // Behind a NAT, a request from a public address arrives at a private one.
+  await client.addAddress('eth0', '203.0.113.9/32');
+  await server.ip('route', 'add', '203.0.113.9', 'dev', 'eth0');
+  const { id, ports, addresses } = await get(`${first}:8420`, '--interface', '203.0.113.9');
+  assert.deepEqual([id, ports, addresses], [all.id, [PORT], []]);
+});
+
+test('bootstrap needs a login if the setting says so', async (t) => {
+  const node = await start(t, { args: ['--http.anonymous_bootstrap=false'] });
+  const tokens = [await node.newToken('node', 'node:read'), await node.newToken('blobs', 'blobs:read')];
+  await setPassword(node);
+  const outcomes = (path) => Promise.all([...tokens, 'wrong', null].map(async (token) => {
+    const { status, headers, body } =
+      await node.call('GET', path, { headers: token ? { authorization: `Bearer ${token}` } : {} });
+    return [status, body.detail, headers.get('www-authenticate')];
+  }));
+  const seen = await outcomes(BOOTSTRAP);
+  assert.deepEqual(seen.map(([status]) => status), [200, 403, 401, 401]);
+  assert.deepEqual(seen, await outcomes('/api/v1/node'));
 });

@@ -11,6 +11,7 @@ static const char closed[] =
     " "
     "getDashboard getAsset getOpenapi getLivez getReadyz getVersion "
     "getMetrics getPrometheusTargets getMemberMetrics getNode startP2p "
+    "getBootstrap "
     "stopP2p getConfig getEvents listBlobs addBlob putBlob getBlob "
     "putBlobVerified deleteBlob getBlobStatus getBlobDescriptor verifyBlob "
     "getBlobTicket listUploads createUpload getUpload continueUpload "
