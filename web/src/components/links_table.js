@@ -1,13 +1,18 @@
-// Tables of links: all links, as the accessible form of the topology, and the links of
-// one node.
+// Tables of links: those between sites and all links, as the accessible form of the topology, and
+// the links of one node.
 import { useState } from 'preact/hooks';
 import { html } from 'htm/preact';
+import { bundlesBetween, problemOf } from '../lib/bundles.js';
 import { compare, milliseconds, rateOr, share, visible } from '../lib/format.js';
 import { linkLook, nodeName, otherEnd, seenFrom } from '../lib/graph.js';
+import { bySite, siteName } from '../lib/graph_layout.js';
 import { units } from '../state/page.js';
-import { links, matches, needle, picture } from '../state/topology.js';
+import { links, matches, needle, nodes, picture } from '../state/topology.js';
 import { SortHead } from './controls.js';
+import { useFew } from './lists.js';
+import { Table } from './page.js';
 
+/** @import { Bundle } from '../lib/bundles.js' */
 /** @import { GraphLink, GraphNode, Look } from '../lib/graph.js' */
 /** @import { SortValue } from '../lib/format.js' */
 
@@ -54,7 +59,22 @@ export const NodeLinks = ({ node, at, onSelect }) => html`
     </table>
   </div>`;
 
-// ---- all links -- ------------------------------------------------------------
+export function SiteLinks() {
+  const { few, toggle } = useFew(bundlesBetween([...bySite(nodes.value)].map(([name, members]) => ({ name, members }))), 10);
+  /** @param {Bundle} it */
+  const endsOf = ({ from, to }) => `${siteName(from.name)} – ${siteName(to.name)}`;
+  /** @type {import('./lists.js').Columns<Bundle>} */
+  const columns = [
+    { title: 'Sites', className: 'wrap', cell: endsOf },
+    { title: 'Link', cell: (it) => problemOf(it) || it.look },
+    { title: 'Links', className: 'num', cell: (it) => it.links },
+    { title: 'RTT', className: 'num', cell: (it) => milliseconds(it.rtt_ms) },
+    { title: 'Rate', className: 'num', cell: (it) => rateOr(it.bps, units.value === 'bits') },
+  ];
+  return few.length > 0 && html`<${Table} label="Links between sites" rows=${few} keyOf=${endsOf} columns=${columns} />${toggle}`;
+}
+
+// ---- all links ---------------------------------------------------------------
 
 const step = 50; // rows shown initially, and added by "Show more"
 

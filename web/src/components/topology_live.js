@@ -1,10 +1,60 @@
-// The topology with its own loading. A click on a node opens that node on the Nodes page.
+// The topology with its own loading, and the controls of the Nodes page above it.
 import { useEffect } from 'preact/hooks';
 import { html } from 'htm/preact';
+import { callAll } from '../api/client.js';
+import { routes } from '../api/routes.js';
+import { count, visible } from '../lib/format.js';
+import { isOffline } from '../lib/graph.js';
+import { useLoad } from '../state/loading.js';
+import { whyNot } from '../state/login.js';
+import { isOlderNode, node } from '../state/node.js';
 import { drainPoll } from '../state/node_rows.js';
-import { loadTopology, nodes, topologyProblem, watchTopology } from '../state/topology.js';
+import { hrefOf, route } from '../state/page.js';
+import { loadSubject, nodesHref, shown, subject, titleOf, watchSubject } from '../state/subject.js';
+import { isPaused, loadTopology, nodes, setPaused, topologyProblem, watchTopology } from '../state/topology.js';
+import { Button, withText } from './controls.js';
 import { Pending } from './page.js';
+import { Legend } from './topology_legend.js';
 import { TopologyPicture } from './topology_picture.js';
+
+const mostVersions = 5; // of one image, beside those with a channel or a running rollout
+
+/** The subjects that the user may read. */
+async function readSubjects() {
+  const [images, configs] = await Promise.all([whyNot('images:read') ? [] : callAll(routes.images),
+    !node.value || isOlderNode() || whyNot('configs:read') ? [] : callAll(routes.knownConfigurations)]);
+  return [...images.filter((im, i) => im.channels.length || im.replicas?.fetching || images[i + mostVersions]?.name !== im.name)
+    .map((im) => `image/${im.name}/${im.version}`), ...configs.map((it) => `configuration/${it.name}`)];
+}
+
+/** Selects the image version or configuration that the map shows, and sums up its state. */
+export function MapTools() {
+  useEffect(watchSubject, []);
+  const { data } = useLoad(readSubjects, { on: ['image', 'config'], everyMs: 60_000, keys: [!node.value] });
+  const path = subject.value;
+  const paths = [...new Set([...data ?? [], path])];
+  const { statusOf, problem } = shown.value;
+  const [kind, ...names] = path.split('/');
+  const found = statusOf ? nodes.value.map((it) => statusOf(it.id, isOffline(it))) : [];
+  const { part } = route.value;
+  return html`
+    <div class="nodes-tools">
+      <label for="map-subject">Show</label>
+      <select id="map-subject" class="narrow" value=${path}
+        onChange=${withText((text) => { location.hash = nodesHref(part === kind ? '' : part, text); })}>
+        <option value="">Disk usage</option>
+        ${[['Images', 'image'], ['Configurations', 'configuration']].map(([label, start]) => html`
+          <optgroup label=${label}>${paths.map((it) => it.startsWith(start) && html`
+            <option value=${it}>${visible(titleOf(it))}</option>`)}</optgroup>`)}
+      </select>
+      <p class="map-summary">${statusOf && html`<a href=${hrefOf(`${kind}s`, ...names)}>${visible(titleOf(path))}</a>${
+        ` is ${kind === 'image' ? 'complete' : 'applied'} on ${found.filter((it) => /complete|used/.test(it.kind)).length} of ${
+          count(found.length, 'node')}.`}`}</p>
+      <${Button} kind="small" icon=${isPaused.value ? 'play' : 'pause'}
+        onClick=${() => setPaused(!isPaused.value)}>${isPaused.value ? 'Resume' : 'Pause'}</${Button}>
+    </div>
+    ${problem && html`<${Pending} of=${{ problem, reload: loadSubject }} what=${visible(titleOf(path))} />`}`;
+}
 
 /** The caller supplies the surrounding card. @param {{ search?: string }} props */
 export function LiveTopology({ search }) {
@@ -13,5 +63,5 @@ export function LiveTopology({ search }) {
   const problem = topologyProblem.value;
   return html`
     ${problem && html`<${Pending} of=${{ problem, reload: loadTopology }} what="the topology" />`}
-    ${(!problem || nodes.value.length > 0) && html`<${TopologyPicture} search=${search} />`}`;
+    ${(!problem || nodes.value.length > 0) && html`<${TopologyPicture} search=${search} /><${Legend} />`}`;
 }

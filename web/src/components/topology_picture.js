@@ -1,177 +1,145 @@
 // The map of the topology: nodes by site, and the links that matter. The tables of the Nodes page
-// have the same data, so the map offers nothing to the keyboard but scrolling.
-import { useLayoutEffect, useRef, useState } from 'preact/hooks';
+// have the same data, so the map offers nothing to the keyboard.
+import { useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
 import { html } from 'htm/preact';
+import { bundleOfLink, bundlesBetween, bundlesToDraw, figuresOf, isSlowSite, movingBps, problemOf } from '../lib/bundles.js';
 import { count, rate, size, visible } from '../lib/format.js';
-import { fullness, isLost, isOffline, linkLook, nodeName, seenFrom } from '../lib/graph.js';
-import { layOut } from '../lib/graph_layout.js';
-import { qualityText, thickness } from '../lib/health.js';
-import { rowOf } from '../state/node_rows.js';
-import { hrefOf, idOn, units } from '../state/page.js';
-import { graph, isPaused, links, matches, nodes, setPaused } from '../state/topology.js';
-import { Button, Icon } from './controls.js';
+import { fullness, isLost, isOffline, linkLook, nodeName, otherEnd, seenFrom } from '../lib/graph.js';
+import { layOut, siteName } from '../lib/graph_layout.js';
+import { thickness } from '../lib/health.js';
+import { marks } from '../lib/node_status.js';
+import { rowOf, states } from '../state/node_rows.js';
+import { idOn, units } from '../state/page.js';
+import { nodesHref, shown } from '../state/subject.js';
+import { graph, isPaused, links, matches, nodes } from '../state/topology.js';
+import { Badge, Icon } from './controls.js';
 
+/** @import { Bundle } from '../lib/bundles.js' */
 /** @import { GraphLink, GraphNode } from '../lib/graph.js' */
-/** @import { Layout } from '../lib/graph_layout.js' */
+/** @import { Box, Group, Layout, Place } from '../lib/graph_layout.js' */
 
-const movingBps = 50_000; // less is the nodes' own traffic
-const mostFlows = 24; // the busiest links are drawn as transfers
-const fewLinks = 28; // up to eight nodes, idle links are drawn too
-const mostOffline = 12; // lines to offline nodes
-const rateWidth = 92; // pixels for one rate in a label
+/** @type {Record<string, import('./controls.js').IconName>} by the kind of a node's state */
+const icons = { offline: 'close', failed: 'warn', refused: 'lock', missing: 'minus', arriving: 'download', used: 'play', complete: 'check' };
 
-/** @type {(link: GraphLink) => number} */
-const speedOf = (link) => (isLost(link) ? 0 : Math.max(link.data.rx_bps, link.data.tx_bps));
+/** @type {(box: Box) => Record<string, string>} */
+const styleOf = ({ x, y, width, height }) =>
+  ({ left: `${x}px`, top: `${y}px`, width: `${width}px`, height: `${height}px` });
 
-/** The rates of all transfers to and from the nodes. @param {GraphNode[]} all */
-function trafficOf(all) {
-  const sum = { rx: 0, tx: 0 };
-  for (const node of all)
-    for (const link of node.links)
-      for (const way of /** @type {const} */ (['rx', 'tx'])) {
-        const bps = seenFrom(link, node)[way];
-        if (bps >= movingBps && !isLost(link)) sum[way] += bps;
-      }
-  return sum;
-}
-
-/** "↓ 2 MiB/s ↑ 1 MiB/s", or as much as fits. @type {(all: GraphNode[], width: number) => string} */
-function ratesText(all, width) {
-  const { rx, tx } = trafficOf(all);
-  const fitting = Math.floor(width / rateWidth);
-  /** @type {(arrow: string, bps: number, isShown: boolean) => string} */
-  const part = (arrow, bps, isShown) => (bps && isShown ? `${arrow} ${rate(bps, units.value === 'bits')}` : '');
-  return fitting < 1 ? ''
-    : `${part('↓', rx, fitting > 1 || rx >= tx)} ${part('↑', tx, fitting > 1 || rx < tx)}`.trim();
+/** "↓ 2 MiB/s": the transfers of a node in their main direction. @type {(node: GraphNode) => string} */
+function trafficOf(node) {
+  const [rx, tx] = /** @type {const} */ (['rx', 'tx']).map((way) => node.links.reduce((sum, link) => {
+    const bps = seenFrom(link, node)[way];
+    return bps < movingBps || isLost(link) ? sum : sum + bps;
+  }, 0));
+  return rx + tx ? `${rx < tx ? '↑' : '↓'} ${rate(Math.max(rx, tx), units.value === 'bits')}` : '';
 }
 
 /**
- * A larger cluster shows only transfers, poor links, the links of offline nodes, and the links of
- * the node in focus.
- * @param {{ layout: Layout, focus: GraphNode | undefined }} props
+ * @param {GraphNode} node
+ * @param {Place} place
+ * @param {string} className
+ * @param {string} [linkText] describes the link to the node in focus
  */
-function Links({ layout: { pathOf, isDense }, focus }) {
-  const all = links.value;
-  const own = nodes.value.find((n) => n.data.state === 'self');
-  /** @type {Record<string, string>} one path for each class */
-  const paths = {};
-  /** @type {(name: string, a: GraphNode, b: GraphNode) => void} */
-  const add = (name, a, b) => { paths[name] = (paths[name] ?? '') + pathOf(a, b); };
-  for (const link of all) {
-    const { source, target } = link;
-    const look = linkLook(link);
-    if (source === focus || target === focus) add(`${look} near`, source, target);
-    else if (all.length <= fewLinks || isOffline(source) || isOffline(target) || source === own ||
-      target === own || (look === 'poor' && !isDense)) add(look, source, target);
-  }
-  for (const node of nodes.value.filter((n) => isOffline(n) && !n.links.length).slice(0, mostOffline))
-    if (own) add('lost', own, node);
-  const flows = all.filter((link) => speedOf(link) >= movingBps)
-    .sort((a, b) => speedOf(b) - speedOf(a)).slice(0, mostFlows);
-  return html`
-    <svg class=${focus ? 'has-focus' : ''}>
-      ${Object.entries(paths).map(([name, d]) => html`<path key=${name} class=${`map-link ${name}`} d=${d} />`)}
-      ${flows.map((link) => {
-        const { source, target } = link;
-        const { rx, tx } = seenFrom(link, source);
-        const d = tx > rx ? pathOf(source, target) : pathOf(target, source);
-        // In a swarm nearly all links carry data, so the fastest ones stand out.
-        const weight = Math.sqrt(speedOf(link) / speedOf(flows[0]));
-        return html`<g key=${link.key} class=${`map-flow ${source === focus || target === focus ? 'near' : ''}`}
-          style=${{ '--weight': weight.toFixed(2), '--width': `${thickness(speedOf(link)) * (isDense ? 0.4 : 0.7)}px` }}>
-          <path d=${d} /><path d=${d} /></g>`;
-      })}
-    </svg>`;
-}
-
-/** @type {(node: GraphNode) => string} */
-const stateOf = (node) => (isOffline(node) ? 'offline' : node.data.isDraining ? 'draining' : '');
-
-/** The state in the words of the table of nodes. @type {(node: GraphNode) => string} */
-function remarkOf(node) {
-  const state = stateOf(node);
-  if (state !== 'draining') return state || (node.data.isOutsider ? 'not a member' : '');
-  const drain = rowOf(node.id)?.state;
-  return drain === 'drained' ? drain : drain === 'blocked' ? 'drain blocked' : state;
-}
-
-/** @type {(node: GraphNode, layout: Layout, isDimmed: boolean, onHover: (id: string) => void) => unknown} */
-function mapNode(node, layout, isDimmed, onHover) {
+function mapNode(node, place, className, linkText) {
   const { id, data } = node;
-  const { x = 0, y = 0, isUpper } = layout.places.get(id) ?? {};
-  const state = stateOf(node);
-  const remark = remarkOf(node);
-  const isOwn = data.state === 'self';
-  const full = fullness(data) ?? 0;
-  const free = data.free == null ? '' : `${size(data.free)} free`;
-  const rates = layout.isDense ? '' : ratesText([node], layout.labelWidth);
-  const classes = ['map-node', state, isUpper && 'upper', isOwn && 'own', full > 95 && 'full',
-    isDimmed && 'dimmed', id === idOn('nodes') && 'chosen'];
+  const row = rowOf(id);
+  const status = shown.value.statusOf?.(id, isOffline(node));
+  const kind = status?.kind ?? (isOffline(node) ? 'offline' : 'online');
+  const text = status?.text ?? (isOffline(node) ? kind : data.free == null ? '' : `${size(data.free)} free`);
+  const tags = (row?.marks ?? []).map((mark) =>
+    [mark === 'draining' && row ? states[row.state][0].toLowerCase() : mark, ...marks[mark]]);
+  const remark = trafficOf(node) || (data.state === 'self' ? 'this node' : data.isOutsider ? 'not a member' : '');
   return html`
-    <a key=${id} class=${classes.filter(Boolean).join(' ')} href=${hrefOf('nodes', id)} tabindex="-1"
-      style=${{ left: `${x}px`, top: `${y}px`, '--full': `${full}%` }}
-      title=${[nodeName(node), remark, ratesText([node], Infinity), free].filter(Boolean).join('\n')}
-      onPointerEnter=${() => onHover(id)} onPointerLeave=${() => onHover('')}>
-      <span class="map-disc"><${Icon} name=${state === 'offline' ? 'close' : 'nodes'} /></span>
-      <span class="map-label"><b>${layout.labelOf(node)}</b>
-        ${!layout.isDense && html`<small class=${rates && 'rates'}>${
-          rates || (state || layout.labelWidth >= rateWidth ? remark : '') ||
-          (layout.labelWidth < rateWidth ? '' : isOwn ? 'this node' : free) || '\u00a0'}</small>`}</span>
+    <a key=${id} class=${`map-node ${kind} ${place.isTile ? 'full-size' : 'cell'} ${className}`} data-id=${id}
+      href=${nodesHref(id)} tabindex="-1"
+      style=${{ ...styleOf(place), '--done': `${status ? status.done ?? 0 : fullness(data) ?? 0}%` }}
+      title=${[nodeName(node), text, status?.reason, tags.map(([word]) => word).join(', '), remark].filter(Boolean).join('\n')}>
+      ${place.isTile ? html`
+        <p><${Icon} name=${icons[kind] ?? 'nodes'} /><b>${place.text}</b></p>
+        <small>${linkText || text}</small>
+        <p>${tags.map(([word, , tone]) => html`<i class=${tone}>${word}</i>`)}<small>${remark}</small></p>`
+      : html`<b>${place.text}</b>${tags[0] && html`<i class=${tags[0][2]}>${tags[0][1]}</i>`}`}
     </a>`;
 }
 
-/** @type {(site: Layout['sites'][0], layout: Layout) => unknown} */
-function mapSite({ name, members, left, width }, { sites, isDense }) {
-  // Vertical labels have no rates, so the site shows their sum.
-  const rates = isDense && ratesText(members, width - 90);
-  return html`
-    <div key=${name} class="map-site" style=${{ left: `${left}px`, width: `${width}px` }}>
-      <b>${visible(name) || (sites.length > 1 && 'No site')}</b>
-      ${width > (rates ? 380 : 170) && html`<span>${count(members.length, 'node')}</span>`}
-      ${rates && html`<span class="rates">${rates}</span>`}
-    </div>`;
+/** @type {(site: Group, bundles: Bundle[], isOnly: boolean) => unknown} */
+const mapSite = (site, bundles, isOnly) => html`
+  <div key=${site.name} class="map-site" style=${styleOf(site)}><p>
+    <b>${isOnly ? visible(site.name) : siteName(site.name)}</b>
+    ${isSlowSite(site, bundles) && html`<${Badge} tone="warn">slow<//>`}
+    <span>${count(site.members.length, 'node')}</span>
+    ${site.prefix && html`<span>${site.prefix}…</span>`}</p></div>`;
+
+/** The layout and the labelled links, which do not depend on the pointer. @type {(width: number) => { layout: Layout, bundles: Bundle[], drawn: (Bundle & { box: Box, path: string })[] }} */
+function plan(width) {
+  const layout = layOut(nodes.value, width);
+  const { groups, places, connect } = layout;
+  const bundles = bundlesBetween(groups);
+  const { between, single } = bundlesToDraw(groups, bundles, layout.hasSites ? links.value : []);
+  /** @param {{ members: GraphNode[] }} end */
+  const placeOf = (end) => /** @type {Place} */ (places.get(end.members[0].id));
+  const drawn = [...between.map((it) => ({ ...it, ...connect(it.from, it.to) })),
+    ...single.map((it) => ({ ...it, ...connect(placeOf(it.from), placeOf(it.to)) }))];
+  return { layout, bundles, drawn: /** @type {any[]} */ (drawn.filter((it) => it.box)) };
 }
 
-const Legend = () => html`
-  <div class="legend">
-    <ul aria-label="Legend">
-      <li><span class="swatch moving"></span>transfer</li>
-      ${Object.entries(qualityText).map(([look, text]) => look !== 'unknown' && html`
-        <li key=${look} title=${text}><span class=${`swatch ${look}`}></span>${look} link</li>`)}
-      <li><span class="disk-ring"></span>disk usage</li>
-    </ul>
-    <${Button} kind="small" icon=${isPaused.value ? 'play' : 'pause'}
-      onClick=${() => setPaused(!isPaused.value)}>${isPaused.value ? 'Resume' : 'Pause'}</${Button}>
-  </div>`;
+/** @type {(it: Bundle & { box: Box }) => unknown} */
+function linkLabel(it) {
+  const problem = problemOf(it);
+  const [from, to] = [siteName(it.from.name), siteName(it.to.name)];
+  return html`
+    <div class=${`map-label ${it.look}`} style=${styleOf(it.box)} title=${`${from}, ${to}: ${count(it.links, 'link')}`}>
+      <p><span>${from}</span>${!it.isMoving ? '–' : it.isMutual ? '⇄' : '→'}<span>${to}</span></p>
+      <p>${[...figuresOf(it, units.value === 'bits'), problem].map((text) => text && html`<b>${text}</b>`)}</p></div>`;
+}
+
+/** @type {(place?: Place) => string} */
+const centreOf = (place) => (place ? `${place.x + place.width / 2} ${place.y + place.height / 2}` : '');
 
 /** Nodes that do not match `search` are dimmed. @param {{ search?: string }} props */
 export function TopologyPicture({ search = '' }) {
   const box = useRef(/** @type {HTMLElement | null} */ (null));
-  const [[width, height], setSize] = useState([0, 0]);
+  const [width, setWidth] = useState(0);
   const [hovered, setHovered] = useState('');
   useLayoutEffect(() => {
     const element = /** @type {HTMLElement} */ (box.current);
-    const measure = () => setSize([element.clientWidth - 1, element.clientHeight]);
-    const observer = new ResizeObserver(measure);
+    const measure = () => setWidth(element.clientWidth);
+    // The height follows the width, and must not change inside the observer's callback.
+    const observer = new ResizeObserver(() => requestAnimationFrame(measure));
     observer.observe(element);
     measure();
     return () => observer.disconnect();
   }, []);
 
   const all = nodes.value;
-  const layout = layOut(all, width, height);
-  const summary = `${count(all.length, 'node')}, ${count(graph.links.size, 'link')}; ` +
-    `${all.filter(isOffline).length} offline`;
+  const { layout: { groups, places, hasSites, isNarrow, height }, bundles, drawn } = useMemo(() => plan(width), [all, width]);
+  const focus = graph.nodes.get(hovered || idOn('nodes'));
+  /** @type {Map<GraphNode, GraphLink>} */
+  const near = new Map(focus?.links.map((link) => [otherEnd(link, focus), link]));
+  /** @param {PointerEvent} event */
+  const point = ({ target, type }) =>
+    setHovered(type === 'pointerover' && /** @type {Element} */ (target).closest('a')?.dataset.id || '');
   return html`
-    <figure class=${`map ${layout.isDense ? 'dense' : ''} ${layout.isCrowded ? 'crowded' : ''} ${
-      isPaused.value ? 'paused' : ''}`} ref=${box} aria-label=${summary} tabindex=${layout.width > width + 1 ? 0 : undefined}>
+    <figure class=${`map ${isNarrow ? 'narrow' : ''} ${isPaused.value ? 'paused' : ''} ${near.size ? 'has-focus' : ''}`} ref=${box}
+      style=${{ height: `${height}px` }} onPointerOver=${point} onPointerLeave=${point}
+      aria-label=${`${count(all.length, 'node')}, ${count(graph.links.size, 'link')}; ${all.filter(isOffline).length} offline`}>
       ${width > 0 && html`
-        <div aria-hidden="true" style=${{ width: `${layout.width}px`,
-          '--radius': `${layout.radius}px`, '--label': `${layout.labelWidth}px` }}>
-          ${layout.sites.map((site) => mapSite(site, layout))}
-          <${Links} layout=${layout} focus=${graph.nodes.get(hovered || idOn('nodes'))} />
-          ${all.map((node) => mapNode(node, layout, !matches(node.data, search), setHovered))}
+        <div aria-hidden="true">
+          ${hasSites && groups.map((site) => mapSite(site, bundles, groups.length === 1))}
+          <svg class="map-links">${drawn.map(({ path, look, isMoving, bps }) => html`
+            <g class=${`map-link ${look}`} stroke-width=${isMoving ? thickness(bps) : 1.25}>
+              <path d=${path} />${isMoving && html`<path class="map-flow" d=${path} />`}</g>`)}</svg>
+          ${drawn.map(linkLabel)}
+          ${!drawn.length && links.value.length > 0 && html`
+            <p class="map-idle">${count(links.value.length, 'link')}, all idle and good</p>`}
+          <svg class="map-near">${[...near].map(([other, link]) => html`
+            <path class=${`map-link ${linkLook(link)}`} d=${`M${centreOf(places.get(focus?.id ?? ''))} ${centreOf(places.get(other.id))}`} />`)}</svg>
+          ${all.map((node) => {
+            const link = near.get(node);
+            return mapNode(node, /** @type {Place} */ (places.get(node.id)),
+              node === focus ? 'near chosen' : !matches(node.data, search) ? 'dimmed' : link ? 'near' : '',
+              link && figuresOf(bundleOfLink(link, node), units.value === 'bits').join(' · '));
+          })}
         </div>`}
-    </figure>
-    <${Legend} />`;
+    </figure>`;
 }

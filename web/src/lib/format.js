@@ -128,6 +128,8 @@ export const visible = (text) =>
   String(text ?? '').replace(
     tricky, (c) => `\\u{${c.codePointAt(0)?.toString(16).toUpperCase()}}`);
 
+export const byName = new Intl.Collator('en', { numeric: true }).compare;
+
 /** @typedef {string | number | null | undefined} SortValue */
 
 /**

@@ -3,7 +3,7 @@
 import { shortHash, visible } from './format.js';
 import { quality } from './health.js';
 
-/** @typedef {Rest.TopologyNode & { isDraining?: boolean, isOutsider?: boolean }} NodeData */
+/** @typedef {Rest.TopologyNode & { isOutsider?: boolean }} NodeData */
 /** @typedef {import('./health.js').Quality | 'lost'} Look */
 /**
  * @typedef {object} GraphNode
@@ -109,7 +109,7 @@ export function withMembers({ nodes, links }, members, onlyMembers) {
     all.set(id, {
       id, kind: 'firn', version: null, uptime_s: null, blobs: null, bytes: null, ...n,
       name: n?.name || name, site: n?.site ?? labels?.site ?? labels?.rack ?? null, free: n?.free ?? free,
-      state: state === 'offline' ? 'lost' : drawn, isDraining: state === 'draining',
+      state: state === 'offline' ? 'lost' : drawn,
     });
   }
   // The member list reports the end of a link seconds before the link records do.

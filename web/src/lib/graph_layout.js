@@ -1,30 +1,33 @@
-// The layout of the topology. Sites stand side by side, and nodes alternate between an upper and
-// a lower row. Links run only between the rows, and labels only outside them, so that no line
-// crosses a label. The layout depends on names and sites alone: measurements never move a node.
+// The positions on the map. Groups of nodes stand in two columns, or in one on a narrow screen, and
+// the labels of links are stacked in a channel beside them. Lines run only through gutters and gaps,
+// so that no line crosses a label. Groups and nodes are placed by names and sites alone: a
+// measurement never moves them.
+import { byName, visible } from './format.js';
 import { nodeName } from './graph.js';
 /** @import { GraphNode } from './graph.js' */
 
-/** @typedef {{ x: number, y: number, isUpper: boolean }} Place the centre of a node */
+/** @typedef {{ x: number, y: number, width: number, height: number }} Box */
+/**
+ * A site, or a single node if the cluster is small and has only one site.
+ * @typedef {Box & { name: string, members: GraphNode[], isRight: boolean, prefix: string }} Group
+ */
+/** @typedef {Box & { group: Group, isTile: boolean, text: string }} Place a node's tile, or its cell with a short name */
 /** @typedef {ReturnType<typeof layOut>} Layout */
 
 // All lengths are pixels.
-const gap = 10; // between sites
-const minStep = 7; // every node has room for its name; below this, a wide map scrolls
-const narrow = 900; // a narrower map omits names instead,
-const minDotStep = 2.5; // and scrolls only below this step
-const letter = 7.5; // an estimate of a letter's width
+const narrow = 600; // a narrower map has one column
+const tile = { width: 172, height: 62, gap: 8 };
+const [heading, padding, groupGap] = [32, 10, 12];
+const letter = 7; // an estimate of a letter's width in a cell
 
-export const byName = new Intl.Collator('en', { numeric: true }).compare;
-
-/** Numbered names differ at their end. @type {(name: string, most: number) => string} */
-function shortened(name, most) {
-  const letters = [...name];
-  return letters.length <= most ? name
-    : `${letters.slice(0, most - 5).join('')}…${letters.slice(-4).join('')}`;
-}
+const mostSingles = 12; // nodes that are drawn without a site
+const mostTiles = 48; // in a larger cluster, all nodes are cells
+const mostNamed = 120; // in a larger cluster, a cell has space for three letters
+/** Up to this number of pairs of groups, each pair has a permanent label. */
+export const mostPairs = 10;
 
 /** @type {(nodes: GraphNode[]) => Map<string, GraphNode[]>} nodes without a site come last */
-function bySite(nodes) {
+export function bySite(nodes) {
   const sites = new Map();
   for (const node of [...nodes].sort((a, b) => Number(!a.data.site) - Number(!b.data.site) ||
     byName(a.data.site ?? '', b.data.site ?? '') || byName(nodeName(a), nodeName(b)) ||
@@ -35,51 +38,128 @@ function bySite(nodes) {
   return sites;
 }
 
+/** @type {(name: string) => string} */
+export const siteName = (name) => visible(name) || 'No site';
+
+/** The common start of the names, without a part of a number or word. @type {(names: string[]) => string} */
+function prefixOf(names) {
+  const starts = [...names[0].matchAll(/[-_. ](?=.)|\D(?=\d)/g)].map(({ index }) => names[0].slice(0, index + 1));
+  return starts.findLast((start) => names.every((name) => name.startsWith(start) && name !== start)) ?? '';
+}
+
+/**
+ * The grid of one group: tiles while they need few rows, and otherwise cells.
+ * @type {(members: GraphNode[], width: number, total: number, isNarrow: boolean) => { prefix: string,
+ *   isTile: boolean, isNamed: boolean, columns: number, pitch: number, height: number, gap: number }}
+ */
+function gridOf(members, width, total, isNarrow) {
+  /** @type {(least: number, gap: number) => { columns: number, pitch: number, gap: number }} */
+  const fit = (least, gap) => {
+    const columns = Math.max(1, Math.floor((width + gap) / (least + gap)));
+    return { columns, pitch: (width + gap) / columns, gap };
+  };
+  const tiles = fit(tile.width, tile.gap);
+  if (total <= mostTiles && members.length <= tiles.columns * (isNarrow ? 6 : 5))
+    return { ...tiles, prefix: '', isTile: true, isNamed: true, height: tile.height };
+  const names = members.map(nodeName);
+  const prefix = prefixOf(names);
+  const letters = Math.max(...names.map((name) => name.length - prefix.length));
+  const isNamed = total <= mostNamed || (letters <= 3 && !isNarrow);
+  const least = isNamed ? Math.max(27, Math.min(letters, 10) * letter + (total > mostNamed ? 6 : 18)) : 17;
+  return { ...fit(least, 4), prefix: isNamed ? prefix : '', isTile: false, isNamed, height: isNamed ? 26 : 17 };
+}
+
+/** @type {(boxes: { height: number }[]) => number} */
+const stacked = (boxes) => boxes.reduce((sum, box) => sum + box.height + groupGap, -groupGap);
+
+/** @type {(box: Box) => number} */
+const middleOf = (box) => box.y + box.height / 2;
+
 /**
  * @param {GraphNode[]} nodes
- * @param {number} width available; the result may be wider
- * @param {number} height
+ * @param {number} width
  */
-export function layOut(nodes, width, height) {
-  const groups = bySite(nodes);
-  const step = Math.max(width < narrow ? minDotStep : minStep,
-    (width - gap * (groups.size - 1)) / (nodes.length + groups.size));
-  const labelWidth = 2 * step - 6;
-  const longest = Math.min(12, Math.max(6, ...nodes.map((n) => nodeName(n).length)));
-  const isDense = labelWidth < longest * letter; // names are then written vertically
-  const radius = isDense ? Math.min(8, 0.75 * step) : Math.min(17, 0.55 * step);
-  const margin = radius + (isDense ? longest * letter + 4 : 48);
-  const [upper, lower] = [margin + 22, height - margin];
+export function layOut(nodes, width) {
+  const sites = bySite(nodes);
+  const hasSites = sites.size > 1 || nodes.length > mostSingles;
+  const named = hasSites ? [...sites]
+    : [...sites.values()].flat().map((node) => /** @type {const} */ ([nodeName(node), [node]]));
+  const isNarrow = width < narrow;
+  const sides = isNarrow || named.length < 2 ? 1 : 2;
+  const label = isNarrow ? { width: 108, height: 50 } : { width: width < 900 ? 148 : 184, height: 38 };
+  const space = (width - label.width) / sides;
+  const groupWidth = Math.min(space - (isNarrow ? 20 : width / 16), hasSites ? Infinity : 230);
+  const gutter = Math.min(space - groupWidth, 180);
+  const left = sides * (space - groupWidth - gutter) / 2;
+  const channel = left + groupWidth + gutter;
+  const [top, inset] = hasSites ? [heading, padding] : [0, 0];
+
+  const groups = named.map(([name, members]) => {
+    const grid = gridOf([...members], groupWidth - 2 * inset, nodes.length, isNarrow);
+    return { name, members: [...members], grid, prefix: grid.prefix, isRight: false, x: left, y: 0, width: groupWidth,
+      height: top + Math.ceil(members.length / grid.columns) * (grid.height + grid.gap) - grid.gap + inset };
+  });
+  /** @param {number} at the first group of the right column */
+  const heightAt = (at) => Math.max(stacked(groups.slice(0, at)), stacked(groups.slice(at)));
+  let split = groups.length;
+  while (sides > 1 && split > 1 && heightAt(split - 1) <= heightAt(split)) split--;
+  const pairs = groups.length * (groups.length - 1) / 2;
+  const slotPitch = label.height + 6;
+  const height = Math.max(heightAt(split), slotPitch * (pairs > mostPairs ? 6 : Math.max(5, pairs + Number(hasSites))));
 
   /** @type {Map<string, Place>} */
   const places = new Map();
-  let right = -gap;
-  const sites = [...groups].map(([name, members]) => {
-    const left = right + gap;
-    members.forEach(({ id }, i) => {
-      const isUpper = places.size % 2 === 0 && nodes.length > 1;
-      const y = nodes.length === 1 ? height / 2 : isUpper ? upper : lower;
-      places.set(id, { x: left + step * (i + 1), y, isUpper });
-    });
-    right = left + step * (members.length + 1);
-    return { name, members, left, width: right - left };
+  [groups.slice(0, split), groups.slice(split)].forEach((column, side) => {
+    const spare = (height - stacked(column)) / (column.length - 1 || 2);
+    let y = column.length > 1 ? 0 : spare;
+    for (const group of column) {
+      Object.assign(group, { y }, side && { isRight: true, x: channel + label.width + gutter });
+      y += group.height + groupGap + spare;
+      const { columns, pitch, gap, height: tall, isTile, isNamed, prefix } = group.grid;
+      group.members.forEach((node, i) => places.set(node.id, {
+        group, isTile, text: isNamed ? nodeName(node).slice(prefix.length) : '', width: pitch - gap, height: tall,
+        x: group.x + inset + (i % columns) * pitch, y: group.y + top + Math.floor(i / columns) * (tall + gap),
+      }));
+    }
   });
 
+  const slots = Math.floor(height / slotPitch);
+  const free = Array.from({ length: slots }, (_, i) =>
+    ({ ...label, x: channel, y: (i + 0.5) * height / slots - label.height / 2 }));
+
+  /**
+   * The points from one end of a link to its label: the start, the edge of the group, and the label.
+   * @type {(end: Group | Place, box: Box, shift: number) => string[]}
+   */
+  function pointsOf(end, box, shift) {
+    const group = 'group' in end ? end.group : end;
+    const [edge, sign] = group.isRight ? [group.x, -1] : [group.x + group.width, 1];
+    const [x, y] = [group.isRight ? box.x + box.width : box.x, middleOf(box) + shift];
+    const isInside = hasSites && end !== group;
+    // A node's link follows the gap below its row. The links of a group fan out along its edge.
+    const port = isInside ? end.y + end.height + (end.height < tile.height ? 2 : 4)
+      : middleOf(group) + (y - middleOf(group)) * (group.height - 16) / height / 2;
+    const [from, bend] = [isInside ? end.x + end.width / 2 : edge, edge + sign * gutter / 2];
+    return [[from, isInside ? end.y + end.height : port], [from, port], [edge, port], [bend, port], [bend, y], [x, y]]
+      .map((point) => point.map((n) => n.toFixed(1)).join(' '));
+  }
+
   return {
-    sites, places, radius, labelWidth, isDense, isCrowded: step < minStep, width: right,
-    /** @param {GraphNode} node */
-    labelOf: (node) => shortened(nodeName(node), isDense ? longest : Math.floor(labelWidth / letter)),
-    /** The SVG path of a link. @type {(from: GraphNode, to: GraphNode) => string} */
-    pathOf(from, to) {
-      const [a, b] = [places.get(from.id), places.get(to.id)];
-      if (!a || !b) return '';
-      const channel = lower - upper - 2 * radius;
-      const depth = a.isUpper === b.isUpper
-        ? channel * Math.min(0.6, 0.12 + 0.55 * Math.abs(a.x - b.x) / right) : 0.22 * channel;
-      /** @type {(at: Place, inward: number) => string} */
-      const point = ({ x, y, isUpper }, inward) =>
-        `${x.toFixed(1)} ${(y + (isUpper ? 1 : -1) * (radius + inward)).toFixed(1)}`;
-      return `M${point(a, 0)}C${point(a, depth)} ${point(b, depth)} ${point(b, 0)}`;
+    /** @type {Group[]} */
+    groups, places, hasSites, isNarrow, height,
+    /**
+     * Takes the free slot that is nearest to the middle between both ends. Returns the label's box,
+     * and the SVG path from `a` to `b`, or null if all slots are taken.
+     * @type {(a: Group | Place, b: Group | Place) => { box: Box, path: string } | null}
+     */
+    connect(a, b) {
+      /** @param {Box} it */
+      const distance = (it) => Math.abs(2 * middleOf(it) - middleOf(a) - middleOf(b));
+      const [box] = free.sort((p, q) => distance(p) - distance(q) || p.y - q.y).splice(0, 1);
+      if (!box) return null;
+      const shift = a.x < channel === b.x < channel ? (a.y <= b.y ? -7 : 7) : 0;
+      const [p, q] = [pointsOf(a, box, shift), pointsOf(b, box, -shift).reverse()];
+      return { box, path: `M${p.slice(0, 3).join('L')}C${p.slice(3)}M${q[0]}C${q.slice(1, 4)}L${q.slice(4)}` };
     },
   };
 }

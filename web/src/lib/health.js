@@ -76,15 +76,6 @@ export function quality({ rtt_ms: rtt, loss }) {
     (rtt ?? 0) <= limit.rttMs && (loss ?? 0) <= limit.loss)?.word ?? 'poor';
 }
 
-/** @type {Record<Quality | 'lost', string>} */
-export const qualityText = {
-  good: 'up to 50 ms, 0.5 % loss',
-  fair: 'up to 200 ms, 2 % loss',
-  poor: 'more delay or loss',
-  unknown: 'not measured',
-  lost: 'disconnected',
-};
-
 /**
  * The width of a link in pixels: 1 when idle, one more for each tenfold of traffic.
  * @type {(bytesPerSecond: number) => number}

@@ -7,19 +7,20 @@ import { whyNot } from '../state/login.js';
 import { hasMemberList, machines } from '../state/nodes.js';
 import { node, watchNode } from '../state/node.js';
 import { clusterState, drainPoll, rows } from '../state/node_rows.js';
-import { complain, go, hrefOf, route } from '../state/page.js';
+import { complain, hrefOf, route } from '../state/page.js';
 import { loadPeers, peers, peersProblem, watchDiscovery, watchPeers } from '../state/peers.js';
+import { nodesHref, selectNode } from '../state/subject.js';
 import { links, needle, search, watchTopology } from '../state/topology.js';
 import { Button, CopyButton, ProblemBox, withText } from '../components/controls.js';
 import { DiscoveryList } from '../components/discovery.js';
-import { LinksTable } from '../components/links_table.js';
+import { LinksTable, SiteLinks } from '../components/links_table.js';
 import { NodeDrawer } from '../components/nodes/nodes_details.js';
 import { leave, whyNotPermanent } from '../components/nodes/nodes_drain.js';
 import { addNode, chooseInvitation, ClusterStart } from '../components/nodes/nodes_join.js';
 import { MachinesTable, StateFilter } from '../components/nodes/nodes_table.js';
 import { Page, Tabs } from '../components/page.js';
 import { PeerForm } from '../components/peer_form.js';
-import { LiveTopology } from '../components/topology_live.js';
+import { LiveTopology, MapTools } from '../components/topology_live.js';
 
 function Discovery() {
   useEffect(watchDiscovery, []);
@@ -42,11 +43,11 @@ function Tables() {
   return html`
     <section class="card nodes-card" aria-label="Tables">
       <div class="nodes-tools">
-        <${Tabs} label="Tables" current=${hrefOf('nodes', tab)} tabs=${[
-          { title: hasList ? 'Members' : 'All', href: hrefOf('nodes'), count: main.length },
-          ...hasList ? [{ title: 'Other peers', href: hrefOf('nodes', 'peers'), count: others.length }] : [],
-          { title: 'Links', href: hrefOf('nodes', 'links'), count: links.value.length },
-          { title: 'Discovery', href: hrefOf('nodes', 'discovery') }]} />
+        <${Tabs} label="Tables" current=${nodesHref(tab)} tabs=${[
+          { title: hasList ? 'Members' : 'All', href: nodesHref(), count: main.length },
+          ...hasList ? [{ title: 'Other peers', href: nodesHref('peers'), count: others.length }] : [],
+          { title: 'Links', href: nodesHref('links'), count: links.value.length },
+          { title: 'Discovery', href: nodesHref('discovery') }]} />
         ${tab !== 'discovery' && html`
           <input id="topology-search" class="search" type="search" autocomplete="off" aria-label="Search nodes"
             placeholder="Filter nodes" title="By name, address or label" value=${search.value}
@@ -62,7 +63,7 @@ function Tables() {
         ${peers.value && shown.every((row) => row.isOwn) && html`<p class="muted">${
           tab ? 'This node knows no peers outside its cluster.' : 'No other nodes are known yet.'}</p>`}
         <${PeerForm} />`}
-      ${tab === 'links' && html`<${LinksTable} onSelect=${(/** @type {{ id: string }} */ it) => go('nodes', it.id)} />`}
+      ${tab === 'links' && html`<${SiteLinks} /><${LinksTable} onSelect=${selectNode} />`}
       ${tab === 'discovery' && html`<${Discovery} />`}
     </section>`;
 }
@@ -106,7 +107,7 @@ export function Nodes() {
     <${Page} title="Nodes" about=${summary()} actions=${actions} className="machines-page">
       ${isOutside && html`<${ClusterStart} />`}
       ${state !== 'removed' && !(isOutside && rows.value.length < 2) && html`
-        <section class="card map-card" aria-label="Topology"><${LiveTopology} search=${needle.value} /></section>`}
+        <section class="card map-card" aria-label="Topology"><${MapTools} /><${LiveTopology} search=${needle.value} /></section>`}
       <${Tables} />
       ${route.value.id && html`<${NodeDrawer} id=${route.value.id} />`}
     </${Page}>`;

@@ -3,6 +3,8 @@ import { computed, signal } from '@preact/signals';
 import { call } from '../api/client.js';
 import { routes } from '../api/routes.js';
 import { shortHash, visible } from '../lib/format.js';
+import { fullness } from '../lib/graph.js';
+import { marksOf, newestOf } from '../lib/node_status.js';
 import { poll } from './loading.js';
 import { whyNotForAll } from './login.js';
 import { machines } from './nodes.js';
@@ -71,6 +73,7 @@ export const states = /** @type {const} */ ({
  * @property {string} role
  * @property {string[]} labels "KEY=VALUE"
  * @property {number | null | undefined} free bytes
+ * @property {ReturnType<typeof marksOf>} marks
  * @property {Rest.Peer} [peer]
  * @property {Rest.Drain} [drain]
  * @property {NodeData} [drawn]
@@ -88,6 +91,8 @@ function stateOf(member, peer, drawn, drain) {
   return member?.state ?? peer?.state ?? (drawn?.state === 'lost' ? 'offline' : 'online');
 }
 
+const newest = computed(() => newestOf((machines.value ?? []).map((it) => it.version)));
+
 /** @type {(id: string, member?: Rest.ClusterNode, peer?: Rest.Peer) => NodeRow} */
 function newRow(id, member, peer) {
   const drawn = graph.nodes.get(id)?.data;
@@ -95,7 +100,7 @@ function newRow(id, member, peer) {
   const own = id === node.value?.id ? node.value : null;
   const isMember = Boolean(member) && isInCluster();
   const labels = member?.labels ?? (drawn?.site ? { site: drawn.site } : {});
-  return {
+  const row = {
     id, peer, drain, drawn, isMember, isOwn: Boolean(own), isConsumer: Boolean(member?.consumer),
     name: visible(member?.name || peer?.name || own?.name || drawn?.name) || shortHash(id),
     state: stateOf(member, peer, drawn, drain),
@@ -107,6 +112,7 @@ function newRow(id, member, peer) {
     labels: Object.entries(labels).map((pair) => visible(pair.join('='))),
     free: member?.free_bytes ?? drawn?.free,
   };
+  return { ...row, marks: marksOf({ ...row, isFull: (fullness(drawn) ?? 0) > 95 }, peer?.kind === 'iroh' ? '' : newest.value) };
 }
 
 /** This node, the members and the peers. */
@@ -118,6 +124,7 @@ export const rows = computed(() => {
     .map((id) => newRow(id, members.get(id), known.get(id)));
 });
 
+const byId = computed(() => new Map(rows.value.map((row) => [row.id, row])));
+
 /** Also for a node that only the topology names. @param {string} id */
-export const rowOf = (id) => rows.value.find((row) => row.id === id) ??
-  (graph.nodes.has(id) ? newRow(id) : undefined);
+export const rowOf = (id) => byId.value.get(id) ?? (graph.nodes.has(id) ? newRow(id) : undefined);

@@ -1,7 +1,7 @@
 // The details of one node: its metadata, its drain, the diagnostic tools, and its connection.
 import { useEffect, useState } from 'preact/hooks';
 import { html } from 'htm/preact';
-import { duration, milliseconds, rate, size } from '../../lib/format.js';
+import { duration, milliseconds, rate, size, visible } from '../../lib/format.js';
 import { advice } from '../../lib/health.js';
 import { addressOf, machine } from '../../lib/machine.js';
 import { asProblem, call } from '../../api/client.js';
@@ -9,14 +9,15 @@ import { routes } from '../../api/routes.js';
 import { whyNotForward } from '../../state/login.js';
 import { machines } from '../../state/nodes.js';
 import { drainPoll, rowOf } from '../../state/node_rows.js';
-import { go, hrefOf, units } from '../../state/page.js';
+import { hrefOf, units } from '../../state/page.js';
 import { peers, shownPeer, watchPeer, withNames } from '../../state/peers.js';
+import { nodesHref, selectNode, shown, subject, titleOf } from '../../state/subject.js';
 import { graph, picture } from '../../state/topology.js';
 import { Advice, Button, Copied, Fact, FormErrorText } from '../controls.js';
 import { Drawer } from '../drawer.js';
 import { NodeLinks } from '../links_table.js';
 import { DrainProgress, memberActions } from './nodes_drain.js';
-import { Disk, Labels, NodeState } from './nodes_table.js';
+import { Disk, Labels, NodeState, SubjectState, Version } from './nodes_table.js';
 import { peerActions, PeerCharts, PeerFacts } from '../peer.js';
 /** @import { FormError, MenuItem } from '../controls.js' */
 /** @import { NodeRow } from '../../state/node_rows.js' */
@@ -95,6 +96,7 @@ function Details({ row }) {
   const isServing = machines.value?.some((m) => m.self && m.id === id);
   return html`
     <div><h2 class="file-name">${name}</h2><${NodeState} row=${row} /></div>
+    ${shown.value.statusOf && html`<p><b>${visible(titleOf(subject.value))}</b> <${SubjectState} row=${row} /></p>`}
     ${remedy && html`<div class="problem"><p>${remedy.replace(/^The node/, () => name)}</p>
       <${Advice} of=${{ details: withNames(row.peer?.last_error) }} /></div>`}
     <${DrainProgress} row=${row} />
@@ -106,7 +108,7 @@ function Details({ row }) {
     </div>
     <dl class="facts node-facts">
       <${Fact} name="Address">${row.address || '–'}</${Fact}>
-      <${Fact} name="Version">${row.version || '–'}</${Fact}>
+      <${Fact} name="Version"><${Version} row=${row} /></${Fact}>
       <${Fact} name="Role">${row.role || '–'}</${Fact}>
       <${Fact} name="Labels"><${Labels} row=${row} /></${Fact}>
       <${Fact} name="Disk"><${Disk} row=${row} /></${Fact}>
@@ -117,8 +119,7 @@ function Details({ row }) {
     <${Diagnostics} row=${row} />
     ${p && html`<${PeerCharts} p=${p} />`}
     ${of && of.links.length > 0 && html`
-      <section><h3>Links</h3><${NodeLinks} node=${of} at=${picture.value}
-        onSelect=${(/** @type {{ id: string }} */ it) => go('nodes', it.id)} /></section>`}
+      <section><h3>Links</h3><${NodeLinks} node=${of} at=${picture.value} onSelect=${selectNode} /></section>`}
     <details><summary>Technical details</summary>
       <div class="details">
         <${Copied} text=${id} what="Node id" />
@@ -132,7 +133,7 @@ function Details({ row }) {
 export function NodeDrawer({ id }) {
   const row = rowOf(id);
   return html`
-    <${Drawer} label="Selected node" closeHref=${hrefOf('nodes')}>
+    <${Drawer} label="Selected node" closeHref=${nodesHref()}>
       <div class="details" data-id=${id}>${row ? html`<${Details} key=${id} row=${row} />`
         : html`<p class="muted">${peers.value && machines.value ? 'No node with this id is known.' : 'Loading…'}</p>`}</div>
     </${Drawer}>`;

@@ -2,14 +2,15 @@
 import { signal } from '@preact/signals';
 import { useState } from 'preact/hooks';
 import { html } from 'htm/preact';
-import { ago, compare, exact, milliseconds, numberText, size } from '../../lib/format.js';
+import { ago, byName, compare, exact, milliseconds, numberText, size, visible } from '../../lib/format.js';
 import { fullness } from '../../lib/graph.js';
-import { byName } from '../../lib/graph_layout.js';
 import { advice } from '../../lib/health.js';
+import { statusTones } from '../../lib/node_status.js';
 import { now } from '../../state/node.js';
 import { states } from '../../state/node_rows.js';
-import { go, hrefOf, route } from '../../state/page.js';
+import { route } from '../../state/page.js';
 import { isCut } from '../../state/peers.js';
+import { nodesHref, selectNode, shown, subject, titleOf } from '../../state/subject.js';
 import { matches, needle, search } from '../../state/topology.js';
 import { Badge, Bar, Button, copy, Menu, SortHead, withText } from '../controls.js';
 import { leftToCopy, memberActions } from './nodes_drain.js';
@@ -37,17 +38,30 @@ export function NodeState({ row }) {
 }
 
 /** @param {RowProps} props */
-export function Disk({ row: { free, drawn } }) {
-  const full = fullness(drawn);
+export function Disk({ row: { free, drawn, marks } }) {
+  const [full, isFull] = [fullness(drawn), marks.includes('disk full')];
   return free == null ? '–' : html`
     <span class="node-disk" title=${`${exact(free)} free`}>
-      <span class="num">${size(free)} free</span>
-      ${full != null && html`<${Bar} percent=${full} label="Disk in use" tone=${full > 95 ? 'bad' : ''} />`}</span>`;
+      <span class="num">${isFull && 'Full: '}${size(free)} free</span>
+      ${full != null && html`<${Bar} percent=${full} label="Disk in use" tone=${isFull ? 'bad' : ''} />`}</span>`;
 }
 
 /** @param {RowProps} props */
 export const Labels = ({ row }) => (row.labels.length
   ? html`<span class="node-labels">${row.labels.map((it) => html`<span class="tag">${it}</span>`)}</span>` : '–');
+
+/** @param {RowProps} props */
+export const Version = ({ row }) => `${row.version || '–'}${row.marks.includes('old version') ? ' (old)' : ''}`;
+
+/** @param {NodeRow} row */
+const statusOf = (row) => shown.value.statusOf?.(row.id, row.state === 'offline');
+
+/** The state of the image version or configuration that the map shows. @param {RowProps} props */
+export function SubjectState({ row }) {
+  const it = statusOf(row);
+  return it && html`<span class="node-state"><${Badge} tone=${statusTones[it.kind]}>${it.text}</${Badge}>
+    ${statusTones[it.kind] !== 'good' && html`<span class="muted wrap">${it.reason}</span>`}</span>`;
+}
 
 /** @type {(row: NodeRow) => number | null} */
 const rttOf = ({ peer }) => (peer?.state === 'connected' ? peer.rtt_ms : null);
@@ -55,17 +69,24 @@ const rttOf = ({ peer }) => (peer?.state === 'connected' ? peer.rtt_ms : null);
 /**
  * The title, class, sort key and content of each column after the name. The class sets the width
  * below which the column is left to the details.
- * @type {[string, string, (row: NodeRow) => SortValue, ((row: NodeRow) => unknown)?][]}
+ * @typedef {[string, string, (row: NodeRow) => SortValue, ((row: NodeRow) => unknown)?]} Column
  */
-const columns = [
+
+/** @type {Column[]} */
+const plainColumns = [
   ['State', '', (row) => Object.keys(states).indexOf(row.state), (row) => html`<${NodeState} row=${row} />`],
   ['Address', 'from-m node-address', (row) => row.address || null],
-  ['Version', 'from-l', (row) => row.version || null],
+  ['Version', 'from-l', (row) => row.version || null, (row) => Version({ row })],
   ['Role', 'from-s', (row) => row.role || null],
   ['Labels', 'from-l', (row) => row.labels.join() || null, (row) => html`<${Labels} row=${row} />`],
   ['Disk', 'from-s', (row) => row.free, (row) => html`<${Disk} row=${row} />`],
   ['RTT', 'from-xl num', rttOf, (row) => milliseconds(rttOf(row))],
 ];
+
+/** The subject of the map takes the place of the address. @type {() => Column[]} */
+const columnsNow = () => plainColumns.map((column, i) => (i === 1 && shown.value.statusOf
+  ? [visible(titleOf(subject.value)), 'node-subject', (row) => Object.keys(statusTones).indexOf(statusOf(row)?.kind ?? '') +
+    (statusOf(row)?.done ?? 0) / 101, (row) => html`<${SubjectState} row=${row} />`] : column));
 
 /** @param {RowProps} props */
 function Row({ row }) {
@@ -75,12 +96,12 @@ function Row({ row }) {
   return html`
     <tr class=${isChosen ? 'selected' : ''} data-id=${id} data-state=${row.state}>
       <th scope="row"><span class="node-state">
-        <a href=${hrefOf('nodes', id)} aria-current=${isChosen ? 'true' : undefined}>${name}</a>
+        <a href=${nodesHref(id)} aria-current=${isChosen ? 'true' : undefined}>${name}</a>
         ${row.isOwn && html`<span class="muted own-mark">This node</span>`}</span></th>
-      ${columns.map(([, className, value, cell]) => html`
+      ${columnsNow().map(([, className, value, cell]) => html`
         <td class=${className}>${cell ? cell(row) : value(row) ?? '–'}</td>`)}
       <td class="actions"><${Menu} label=${`More for ${name}`} items=${[
-        { label: 'Details and tests', run: () => go('nodes', id) },
+        { label: 'Details and tests', run: () => selectNode(row) },
         { label: 'Copy id', run: () => copy(id, 'Node id') },
         ...isMember ? memberActions(row) : peer ? peerActions(peer) : []]} /></td>
     </tr>
@@ -102,6 +123,7 @@ export const StateFilter = ({ rows }) => html`
 export function MachinesTable({ rows }) {
   const [most, setMost] = useState(step);
   const { key, isDown } = sorting.value;
+  const columns = columnsNow();
   const value = columns.find(([title]) => title === key)?.[2];
   const list = rows
     .filter((row) => (!stateFilter.value || row.state === stateFilter.value) && matches(row, needle.value))

@@ -1,0 +1,87 @@
+// The words of the map and the table for one node: its marks, and its state with regard to an image
+// version or a configuration.
+import { byUrgency } from './configs.js';
+import { byName, visible } from './format.js';
+import { cellsOf, someOf } from './images.js';
+
+/** The tone of each kind of state, in the order of the legend. */
+export const statusTones = /** @type {const} */ ({
+  offline: 'bad', failed: 'bad', refused: 'warn', missing: '', arriving: 'busy', used: 'good', complete: 'good',
+});
+
+/**
+ * @typedef {object} Status
+ * @property {keyof typeof statusTones} kind
+ * @property {string} word names the kind for this subject
+ * @property {string} text a few words for the node's tile
+ * @property {string} [reason]
+ * @property {number} [done] percent
+ */
+
+/** @type {(kind: Status['kind'], word: string, more?: string, reason?: string) => Status} */
+const statusOf = (kind, word, more, reason) => ({ kind, word, text: more ? `${word}, ${more}` : word, reason });
+
+/**
+ * Returns the function that gives the state of an image version on a node.
+ * @type {(im: Rest.Image, placement: Rest.Placement, nameOf: (id: string) => string) =>
+ *   (id: string, isOffline: boolean) => Status}
+ */
+export function imageStatus(im, placement, nameOf) {
+  const cells = new Map(cellsOf(placement, im.size).map((it) => [it.node, it]));
+  const users = new Set([...im.in_use ?? [], ...im.overlays ?? []].map((it) => it.node));
+  return (id, isOffline) => {
+    const it = cells.get(id);
+    const reason = visible(it?.reason);
+    const hasCopy = it?.done === 100 || it?.pinned;
+    const use = users.has(id) ? 'in use' : '';
+    if (isOffline) return statusOf('offline', 'offline', hasCopy ? 'has a copy' : 'no copy', reason);
+    if (hasCopy) return statusOf(use ? 'used' : 'complete', use || 'complete', use && 'complete', reason);
+    if (it?.refused) return statusOf('refused', 'refused', 'not trusted', reason);
+    if (it?.words === 'failed') return statusOf('failed', 'failed', 'will retry', reason);
+    if (it?.state !== 'wanted' || it.tone === 'bad')
+      return statusOf('missing', 'missing', use || (it?.full ? 'no space' : it?.tone ? 'no source' : 'not assigned'), reason);
+    const sources = it.progress?.sources?.map(nameOf) ?? [];
+    return { kind: 'arriving', word: 'arriving', done: it.done,
+      reason: [sources.length > 1 && `from ${someOf(sources)}`, use].filter(Boolean).join(', '),
+      text: `${it.done} %${sources.length ? ` from ${sources[0]}` : `, ${/^[pq]/.test(it.words) ? it.words : 'arriving'}`}` };
+  };
+}
+
+/**
+ * As imageStatus(), for a configuration. The most urgent follower of a node decides.
+ * @type {(followers: Rest.Follower[]) => (id: string, isOffline: boolean) => Status}
+ */
+export function configStatus(followers) {
+  const worst = new Map([...followers].sort(byUrgency).reverse().map((it) => [it.node, it]));
+  return (id, isOffline) => {
+    const it = worst.get(id);
+    const has = it && (it.revision ? `revision ${it.revision}` : 'no revision');
+    const reason = visible([it?.path, it?.error].filter(Boolean).join(': '));
+    if (isOffline) return statusOf('offline', 'offline', has, reason);
+    if (!it) return statusOf('missing', 'no follower');
+    if (it.state === 'applied') return statusOf('complete', 'applied', has, reason);
+    // A follower reports a refusal as a failure; only its message differs.
+    const kind = it.state !== 'failed' ? 'arriving' : /^The (node|follower) refuses /.test(it.error ?? '') ? 'refused' : 'failed';
+    return statusOf(kind, kind === 'arriving' ? 'pending' : kind, has && `at ${has}`, reason);
+  };
+}
+
+/** The letter and tone of each mark, the most urgent first. */
+export const marks = /** @type {const} */ ({
+  'disk full': ['F', 'bad'], draining: ['D', 'warn'], 'old version': ['O', 'warn'], voter: ['V', ''], consumer: ['C', ''],
+});
+
+/** The version without the program's name and a suffix. @type {(version?: string | null) => string} */
+const numberOf = (version) => /^(?:firn\/)?(\d+\.\d+\.\d+)/.exec(version ?? '')?.[1] ?? '';
+
+/** @type {(versions: (string | null)[]) => string} */
+export const newestOf = (versions) => versions.map(numberOf).sort(byName).at(-1) ?? '';
+
+/**
+ * @param {{ state: string, role: string, version: string, isConsumer: boolean, isFull: boolean }} row
+ * @param {string} newest the highest version in the cluster
+ */
+export const marksOf = ({ state, role, version, isConsumer, isFull }, newest) =>
+  /** @type {(keyof typeof marks)[]} */ (Object.keys(marks)).filter((_, i) => [
+    isFull, /drain|blocked/.test(state), numberOf(version) && byName(numberOf(version), newest) < 0,
+    /leader|voter/.test(role), isConsumer][i]);
