@@ -9,7 +9,7 @@ import { shown } from '../state/subject.js';
 import { nodes } from '../state/topology.js';
 /** @import { GraphNode } from '../lib/graph.js' */
 
-const mostNames = 8;
+const mostNames = 10;
 
 /** @type {(sign: unknown, word: string, members: GraphNode[], isNamed?: boolean) => unknown} */
 const entry = (sign, word, members, isNamed = true) => members.length > 0 && html`

@@ -16,7 +16,7 @@ import { Badge, Icon } from './controls.js';
 
 /** @import { Bundle } from '../lib/bundles.js' */
 /** @import { GraphLink, GraphNode } from '../lib/graph.js' */
-/** @import { Box, Group, Layout, Place } from '../lib/graph_layout.js' */
+/** @import { Box, Group, Place } from '../lib/graph_layout.js' */
 
 /** @type {Record<string, import('./controls.js').IconName>} by the kind of a node's state */
 const icons = { offline: 'close', failed: 'warn', refused: 'lock', missing: 'minus', arriving: 'download', used: 'play', complete: 'check' };
@@ -68,29 +68,26 @@ const mapSite = (site, bundles, isOnly) => html`
     <b>${isOnly ? visible(site.name) : siteName(site.name)}</b>
     ${isSlowSite(site, bundles) && html`<${Badge} tone="warn">slow<//>`}
     <span>${count(site.members.length, 'node')}</span>
-    ${site.prefix && html`<span>${site.prefix}…</span>`}</p></div>`;
+    ${site.prefix.slice(0, -1) !== site.name && site.prefix && html`<span>${site.prefix}…</span>`}</p></div>`;
 
-/** The layout and the labelled links, which do not depend on the pointer. @type {(width: number) => { layout: Layout, bundles: Bundle[], drawn: (Bundle & { box: Box, path: string })[] }} */
+/** The layout and the labelled links, which do not depend on the pointer. @param {number} width */
 function plan(width) {
   const layout = layOut(nodes.value, width);
   const { groups, places, connect } = layout;
   const bundles = bundlesBetween(groups);
   const { between, single } = bundlesToDraw(groups, bundles, layout.hasSites ? links.value : []);
-  /** @param {{ members: GraphNode[] }} end */
-  const placeOf = (end) => /** @type {Place} */ (places.get(end.members[0].id));
-  const drawn = [...between.map((it) => ({ ...it, ...connect(it.from, it.to) })),
-    ...single.map((it) => ({ ...it, ...connect(placeOf(it.from), placeOf(it.to)) }))];
-  return { layout, bundles, drawn: /** @type {any[]} */ (drawn.filter((it) => it.box)) };
+  return { ...layout, bundles, drawn: [...connect(between, ({ from, to }) => [from, to]),
+    ...connect(single, ({ from, to }) => [from, to].map((end) => /** @type {Place} */ (places.get(end.members[0].id))))] };
 }
 
 /** @type {(it: Bundle & { box: Box }) => unknown} */
 function linkLabel(it) {
-  const problem = problemOf(it);
+  const [problem, figures] = [problemOf(it), figuresOf(it, units.value === 'bits')];
   const [from, to] = [siteName(it.from.name), siteName(it.to.name)];
   return html`
     <div class=${`map-label ${it.look}`} style=${styleOf(it.box)} title=${`${from}, ${to}: ${count(it.links, 'link')}`}>
       <p><span>${from}</span>${!it.isMoving ? '–' : it.isMutual ? '⇄' : '→'}<span>${to}</span></p>
-      <p>${[...figuresOf(it, units.value === 'bits'), problem].map((text) => text && html`<b>${text}</b>`)}</p></div>`;
+      <p><b>${figures[0]}</b><span>${figures[1]}</span>${problem && html`<b>${problem}</b>`}</p></div>`;
 }
 
 /** @type {(place?: Place) => string} */
@@ -112,7 +109,7 @@ export function TopologyPicture({ search = '' }) {
   }, []);
 
   const all = nodes.value;
-  const { layout: { groups, places, hasSites, isNarrow, height }, bundles, drawn } = useMemo(() => plan(width), [all, width]);
+  const { groups, places, hasSites, isNarrow, height, channel, bundles, drawn } = useMemo(() => plan(width), [all, width]);
   const focus = graph.nodes.get(hovered || idOn('nodes'));
   /** @type {Map<GraphNode, GraphLink>} */
   const near = new Map(focus?.links.map((link) => [otherEnd(link, focus), link]));
@@ -120,18 +117,18 @@ export function TopologyPicture({ search = '' }) {
   const point = ({ target, type }) =>
     setHovered(type === 'pointerover' && /** @type {Element} */ (target).closest('a')?.dataset.id || '');
   return html`
-    <figure class=${`map ${isNarrow ? 'narrow' : ''} ${isPaused.value ? 'paused' : ''} ${near.size ? 'has-focus' : ''}`} ref=${box}
+    <figure class=${`map ${isPaused.value ? 'paused' : ''} ${near.size ? 'has-focus' : ''}`} ref=${box}
       style=${{ height: `${height}px` }} onPointerOver=${point} onPointerLeave=${point}
       aria-label=${`${count(all.length, 'node')}, ${count(graph.links.size, 'link')}; ${all.filter(isOffline).length} offline`}>
       ${width > 0 && html`
         <div aria-hidden="true">
           ${hasSites && groups.map((site) => mapSite(site, bundles, groups.length === 1))}
           <svg class="map-links">${drawn.map(({ path, look, isMoving, bps }) => html`
-            <g class=${`map-link ${look}`} stroke-width=${isMoving ? thickness(bps) : 1.25}>
+            <g class=${`map-link ${look}`} stroke-width=${isMoving ? (isNarrow ? 0.4 : 0.7) * thickness(bps) : 1.25}>
               <path d=${path} />${isMoving && html`<path class="map-flow" d=${path} />`}</g>`)}</svg>
           ${drawn.map(linkLabel)}
           ${!drawn.length && links.value.length > 0 && html`
-            <p class="map-idle">${count(links.value.length, 'link')}, all idle and good</p>`}
+            <p class="map-idle" style=${styleOf(channel)}>${count(links.value.length, 'link')}, all idle and good</p>`}
           <svg class="map-near">${[...near].map(([other, link]) => html`
             <path class=${`map-link ${linkLook(link)}`} d=${`M${centreOf(places.get(focus?.id ?? ''))} ${centreOf(places.get(other.id))}`} />`)}</svg>
           ${all.map((node) => {

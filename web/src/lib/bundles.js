@@ -9,7 +9,7 @@ import { quality } from './health.js';
 /**
  * @template {End} [Of=End]
  * @typedef {object} Bundle
- * @property {Of} from sends more than `to`, if data is moving
+ * @property {Of} from sends more than `to`, unless the bundle is idle or mutual
  * @property {Of} to
  * @property {number} links that are not lost
  * @property {number} bps bytes per second in both directions
@@ -21,7 +21,7 @@ import { quality } from './health.js';
  */
 
 export const movingBps = 20_000; // less is the nodes' own traffic
-const mostSingleLinks = 3; // beside the links between sites
+const [mostProblems, mostFlows] = [3, 4]; // where there are too many links to draw all
 
 /** @type {(values: (number | null)[]) => number | null} */
 function median(values) {
@@ -36,9 +36,10 @@ function bundleOf(a, b, all) {
   const [rx, tx] = /** @type {const} */ (['rx', 'tx']).map((way) => rates.reduce((sum, it) => sum + it[way], 0));
   const isMoving = rates.some((it) => Math.max(it.rx, it.tx) >= movingBps);
   const figures = { rtt_ms: median(links.map((it) => it.data.rtt_ms)), loss: median(links.map((it) => it.data.loss)) };
-  const [from, to] = isMoving && rx > tx ? [b, a] : [a, b];
+  const isMutual = 4 * Math.min(rx, tx) > Math.max(rx, tx);
+  const [from, to] = isMoving && !isMutual && rx > tx ? [b, a] : [a, b];
   return { from, to, links: links.length, bps: rx + tx, ...figures, isMoving,
-    isMutual: 4 * Math.min(rx, tx) > Math.max(rx, tx), look: links.length ? quality(figures) : 'lost' };
+    isMutual, look: links.length ? quality(figures) : 'lost' };
 }
 
 /**
@@ -65,9 +66,12 @@ const hasFewPairs = ({ length }) => length * (length - 1) / 2 <= mostPairs;
 /** @type {(it: { look: Look }) => number} */
 const severityOf = ({ look }) => ['fair', 'poor', 'lost'].indexOf(look) + 1;
 
-/** Problems first, and then the fastest. @type {<It extends Bundle>(bundles: It[]) => It[]} */
-const notable = (bundles) => bundles.filter((it) => it.isMoving || severityOf(it))
-  .sort((a, b) => severityOf(b) - severityOf(a) || b.bps - a.bps);
+/** The worst problems, and then the main flows. @type {<It extends Bundle>(bundles: It[]) => It[]} */
+function notable(bundles) {
+  const fastest = [...bundles].sort((a, b) => b.bps - a.bps);
+  const problems = fastest.filter(severityOf).sort((a, b) => severityOf(b) - severityOf(a)).slice(0, mostProblems);
+  return [...new Set([...problems, ...fastest.filter((it) => it.isMoving).slice(0, mostFlows)])];
+}
 
 /**
  * The bundles to draw, the most important first. `between` connects groups. `single` has the links
@@ -87,9 +91,8 @@ export function bundlesToDraw(groups, bundles, links) {
   /** @type {(node: GraphNode) => End} */
   const endOf = (node) => ({ name: nodeName(node), members: [node] });
   return {
-    between: hasFewPairs(groups) ? bundles : notable(bundles).slice(0, mostPairs),
-    single: notable(links.filter(isHidden).map((link) => bundleOf(endOf(link.source), endOf(link.target), [link])))
-      .slice(0, groups.length === 1 ? 2 * mostSingleLinks : mostSingleLinks),
+    between: hasFewPairs(groups) ? bundles : notable(bundles),
+    single: notable(links.filter(isHidden).map((link) => bundleOf(endOf(link.source), endOf(link.target), [link]))),
   };
 }
 

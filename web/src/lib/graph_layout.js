@@ -16,6 +16,7 @@ import { nodeName } from './graph.js';
 
 // All lengths are pixels.
 const narrow = 600; // a narrower map has one column
+const wide = 1000; // a narrower map has labels of three lines
 const tile = { width: 172, height: 62, gap: 8 };
 const [heading, padding, groupGap] = [32, 10, 12];
 const letter = 7; // an estimate of a letter's width in a cell
@@ -86,9 +87,9 @@ export function layOut(nodes, width) {
     : [...sites.values()].flat().map((node) => /** @type {const} */ ([nodeName(node), [node]]));
   const isNarrow = width < narrow;
   const sides = isNarrow || named.length < 2 ? 1 : 2;
-  const label = isNarrow ? { width: 108, height: 50 } : { width: width < 900 ? 148 : 184, height: 38 };
+  const label = width < wide ? { width: isNarrow ? 104 : 128, height: 52 } : { width: 212, height: 40 };
   const space = (width - label.width) / sides;
-  const groupWidth = Math.min(space - (isNarrow ? 20 : width / 16), hasSites ? Infinity : 230);
+  const groupWidth = Math.min(space - (isNarrow ? 26 : width / 15), hasSites ? Infinity : 230);
   const gutter = Math.min(space - groupWidth, 180);
   const left = sides * (space - groupWidth - gutter) / 2;
   const channel = left + groupWidth + gutter;
@@ -104,8 +105,8 @@ export function layOut(nodes, width) {
   let split = groups.length;
   while (sides > 1 && split > 1 && heightAt(split - 1) <= heightAt(split)) split--;
   const pairs = groups.length * (groups.length - 1) / 2;
-  const slotPitch = label.height + 6;
-  const height = Math.max(heightAt(split), slotPitch * (pairs > mostPairs ? 6 : Math.max(5, pairs + Number(hasSites))));
+  const slotPitch = label.height + 8;
+  const height = Math.max(heightAt(split), slotPitch * (pairs > mostPairs ? 7 : Math.max(4, pairs + Number(hasSites && pairs < mostPairs))));
 
   /** @type {Map<string, Place>} */
   const places = new Map();
@@ -135,10 +136,11 @@ export function layOut(nodes, width) {
     const group = 'group' in end ? end.group : end;
     const [edge, sign] = group.isRight ? [group.x, -1] : [group.x + group.width, 1];
     const [x, y] = [group.isRight ? box.x + box.width : box.x, middleOf(box) + shift];
-    const isInside = hasSites && end !== group;
-    // A node's link follows the gap below its row. The links of a group fan out along its edge.
-    const port = isInside ? end.y + end.height + (end.height < tile.height ? 2 : 4)
-      : middleOf(group) + (y - middleOf(group)) * (group.height - 16) / height / 2;
+    const isInside = hasSites && 'group' in end && end.isTile;
+    // The link of a tile follows the gap below its row. Other links fan out along the group's edge.
+    const [offset, reach] = [y - middleOf(group), group.height / 2 - 8];
+    const port = isInside ? end.y + end.height + tile.gap / 2
+      : middleOf(group) + reach * offset / Math.hypot(offset, Math.max(reach, height / 3));
     const [from, bend] = [isInside ? end.x + end.width / 2 : edge, edge + sign * gutter / 2];
     return [[from, isInside ? end.y + end.height : port], [from, port], [edge, port], [bend, port], [bend, y], [x, y]]
       .map((point) => point.map((n) => n.toFixed(1)).join(' '));
@@ -146,20 +148,27 @@ export function layOut(nodes, width) {
 
   return {
     /** @type {Group[]} */
-    groups, places, hasSites, isNarrow, height,
+    groups, places, hasSites, isNarrow, height, channel: { ...label, x: channel, y: (height - label.height) / 2 },
     /**
-     * Takes the free slot that is nearest to the middle between both ends. Returns the label's box,
-     * and the SVG path from `a` to `b`, or null if all slots are taken.
-     * @type {(a: Group | Place, b: Group | Place) => { box: Box, path: string } | null}
+     * Gives links the free slots that are nearest to the middle between their ends. Each result has
+     * the label's box and the SVG path from the first end to the second. The last links are
+     * omitted if the slots do not suffice.
+     * @type {<Link>(links: Link[], endsOf: (link: Link) => (Group | Place)[]) => (Link & { box: Box, path: string })[]}
      */
-    connect(a, b) {
-      /** @param {Box} it */
-      const distance = (it) => Math.abs(2 * middleOf(it) - middleOf(a) - middleOf(b));
-      const [box] = free.sort((p, q) => distance(p) - distance(q) || p.y - q.y).splice(0, 1);
-      if (!box) return null;
-      const shift = a.x < channel === b.x < channel ? (a.y <= b.y ? -7 : 7) : 0;
-      const [p, q] = [pointsOf(a, box, shift), pointsOf(b, box, -shift).reverse()];
-      return { box, path: `M${p.slice(0, 3).join('L')}C${p.slice(3)}M${q[0]}C${q.slice(1, 4)}L${q.slice(4)}` };
+    connect(links, endsOf) {
+      const wanted = links.slice(0, free.length).map((link) => {
+        const [a, b] = endsOf(link);
+        return { link, a, b, y: (middleOf(a) + middleOf(b)) / 2 };
+      });
+      const boxes = wanted.flatMap(({ y }) =>
+        free.sort((p, q) => Math.abs(middleOf(p) - y) - Math.abs(middleOf(q) - y) || p.y - q.y).splice(0, 1));
+      // The same order for links and slots avoids most crossings.
+      boxes.sort((p, q) => p.y - q.y);
+      return wanted.sort((p, q) => p.y - q.y).map(({ link, a, b }, i) => {
+        const shift = a.x < channel === b.x < channel ? (a.y <= b.y ? -7 : 7) : 0;
+        const [p, q] = [pointsOf(a, boxes[i], shift), pointsOf(b, boxes[i], -shift).reverse()];
+        return { ...link, box: boxes[i], path: `M${p.slice(0, 3)}C${p.slice(3)}M${q[0]}C${q.slice(1, 4)}L${q.slice(4)}` };
+      });
     },
   };
 }

@@ -42,7 +42,7 @@ export function imageStatus(im, placement, nameOf) {
       return statusOf('missing', 'missing', use || (it?.full ? 'no space' : it?.tone ? 'no source' : 'not assigned'), reason);
     const sources = it.progress?.sources?.map(nameOf) ?? [];
     return { kind: 'arriving', word: 'arriving', done: it.done,
-      reason: [sources.length > 1 && `from ${someOf(sources)}`, use].filter(Boolean).join(', '),
+      reason: [sources.length > 1 && `also from ${someOf(sources.slice(1))}`, use].filter(Boolean).join(', '),
       text: `${it.done} %${sources.length ? ` from ${sources[0]}` : `, ${/^[pq]/.test(it.words) ? it.words : 'arriving'}`}` };
   };
 }
