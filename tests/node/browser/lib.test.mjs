@@ -121,7 +121,7 @@ test('the worse of delay and loss names a link', () => {
 });
 
 const places = (graph) => new Map(
-  [...layOut([...graph.nodes.values()], 1100, 350).places].map(([id, { x, y }]) => [id, `${x} ${y}`]));
+  [...layOut([...graph.nodes.values()], 1100).places].map(([id, { x, y }]) => [id, `${x} ${y}`]));
 
 test('nodes keep their place from answer to answer', () => {
   const graph = newGraph();
@@ -141,9 +141,9 @@ test('a new node is placed within its site', () => {
     const nodes = Array.from({ length }, (_, n) => topologyNode(n, { site: n % 2 ? 'oslo' : 'berlin' }));
     updateGraph(graph, { nodes, links: [] }, 0);
   }
-  const { sites: [berlin, oslo], places: at } = layOut([...graph.nodes.values()], 1100, 350);
+  const { groups: [berlin, oslo], places: at } = layOut([...graph.nodes.values()], 1100);
   assert.deepEqual([berlin.name, oslo.name], ['berlin', 'oslo']);
-  assert.ok(at.get(nodeId(4)).x < berlin.left + berlin.width && berlin.left + berlin.width < oslo.left);
+  assert.ok(at.get(nodeId(4)).x < berlin.x + berlin.width && berlin.x + berlin.width < oslo.x);
 });
 
 test('a link is lost as soon as the member list says so, before the link records do', () => {

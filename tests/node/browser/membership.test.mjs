@@ -46,7 +46,7 @@ test('a cluster on the Nodes page', { skip: missing }, async (t) => {
     await shows(other.locator('.page-head'), 'Cluster lab: 2 nodes');
     await press(page, 'Close');
     await shows(row(page, birch), /birch\s*Online\s*127\.0\.0\.1:\d+\s*\d+\.\d+.*site=oslo.*free/);
-    await shows(page.locator('.map-site'), 'oslo');
+    await shows(page.locator('.map-site').first(), 'oslo');
   });
 
   await t.test('loading an address creates no invitation', async () => {
@@ -134,8 +134,8 @@ test('a cluster on the Nodes page', { skip: missing }, async (t) => {
     await atlas.stopAndRestart({ samePort: true });
     await page.goto(atlas.url('/#/nodes'));
     await shows(row(page, birch), /Offline\s*last seen .*127\.0\.0\.1:\d+\s*\d+\.\d+.*site=oslo.*free/);
-    await shows(page.locator('.map-node.offline .map-label'), 'birch');
-    await shows(page.locator('.map-site'), 'oslo');
+    await shows(page.locator('.map .offline'), 'birch');
+    await shows(page.locator('.map-site').first(), 'oslo');
     await page.locator('.map-link.lost').waitFor({ state: 'attached' });
   });
 
@@ -148,7 +148,7 @@ test('a cluster on the Nodes page', { skip: missing }, async (t) => {
     await shows(dialog(page), 'No image is lost');
     await press(dialog(page), 'Remove');
     await row(page, birch).waitFor({ state: 'detached' });
-    await page.locator('.map-node.offline').waitFor({ state: 'detached' });
+    await page.locator('.map .offline').waitFor({ state: 'detached' });
     await choose(row(page, atlas), 'Leave cluster…');
     await press(dialog(page), 'Leave');
     await page.getByRole('button', { name: 'Create cluster' }).waitFor();

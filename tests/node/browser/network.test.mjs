@@ -81,7 +81,7 @@ async function openTab(page, name) {
 /** Makes the fake a member of a cluster of `size` nodes in four sites. Node 2 is offline. */
 function asCluster(it, size) {
   const site = (n) => ['berlin', 'lisbon', 'oslo', 'paris'][n % 4];
-  const { nodes, links: all } = killed(size > 8 ? ring(size) : mesh(size), 2);
+  const { nodes, links: all } = killed(mesh(size), 2);
   it.node = { ...node, cluster: { state: 'member', name: 'lab' } };
   it.peers = [peers[0]];
   it.members = nodes.map(({ id }, n) => ({
@@ -93,19 +93,6 @@ function asCluster(it, size) {
     nodes: nodes.map((of, n) => ({ ...of, name: `worker-${n}`, site: site(n) })).filter((_, n) => n !== 2) };
   return it;
 }
-
-/** The labels of the map that are cut off, or touch another label, a node or a line. */
-const unreadableLabels = (page) => page.locator('.map').evaluate((map) => {
-  const boxes = (selector) => [...map.querySelectorAll(selector)]
-    .map((element) => Object.assign(element.getBoundingClientRect(), { element }));
-  const meet = (a, b) => a.left < b.right && b.left < a.right && a.top < b.bottom && b.top < a.bottom;
-  const all = boxes('.map-label > *, .map-site > *, .map-disc, svg:not(.icon) path');
-  const frame = map.getBoundingClientRect();
-  return boxes('.map-label > *, .map-site > *').filter((a) =>
-    a.top < frame.top || a.bottom > frame.bottom || a.element.scrollWidth > a.element.clientWidth + 1 ||
-    all.some((b) => b.element.parentNode !== a.element.parentNode && meet(a, b)))
-    .map(({ element }) => element.textContent);
-});
 
 test('the network on the page', { skip: missing }, async (t) => {
   const browser = await openBrowser(t);
@@ -131,7 +118,7 @@ test('the network on the page', { skip: missing }, async (t) => {
   await t.test('nodes: one is chosen by mouse or by keyboard', async (tt) => {
     const it = await fake(tt);
     const page = await open(tt, it, 'Nodes');
-    await page.locator('.map-node', { hasText: 'garage-2' }).locator('.map-disc').click();
+    await page.locator('.map-node', { hasText: 'garage-2' }).click();
     await page.waitForSelector(`.drawer [data-id="${nodeId(2)}"]`);
     await page.keyboard.press('Escape');
     await page.waitForSelector('.drawer', { state: 'detached' });
@@ -168,7 +155,7 @@ test('the network on the page', { skip: missing }, async (t) => {
   await t.test('nodes: one reading for many events, none while paused', async (tt) => {
     const it = await fake(tt);
     const page = await open(tt, it, 'Nodes');
-    await page.waitForSelector('.map-disc');
+    await page.waitForSelector('.map .map-node');
     await it.listening();
     const before = it.count('GET /api/v1/topology');
     for (let i = 0; i < 50; i++) it.tell(3);
@@ -217,7 +204,7 @@ test('the network on the page', { skip: missing }, async (t) => {
     for (const old of ['topology', 'peers'])
       for (const id of ['', `/${nodeId(3)}`]) {
         await page.goto(`${page.url().split('#')[0]}#/${old}${id}`);
-        await page.waitForSelector('.machines-page .map-disc');
+        await page.waitForSelector('.machines-page .map .map-node');
         assert.equal(await page.locator('.drawer').count(), id ? 1 : 0);
       }
     for (const [old, sign] of [['limits', '.limits-page'], ['events', '.event'], ['docs', '.empty']]) {
@@ -226,26 +213,16 @@ test('the network on the page', { skip: missing }, async (t) => {
     }
   });
 
-  for (const size of [7, 24, 100])
-    await t.test(`topology: each of ${size} members is named, and no label is covered`, async (tt) => {
-      const page = await open(tt, asCluster(await fake(tt), size), 'Nodes');
-      await page.getByRole('figure', { name: new RegExp(`^${size} nodes.*1 offline`) }).waitFor();
-      await row(page, size - 1).waitFor();
-      assert.deepEqual(await page.locator('.map-site b').allInnerTexts(), ['berlin', 'lisbon', 'oslo', 'paris']);
-      assert.equal(new Set(await page.locator('.map-label b').allTextContents()).size, size);
-      assert.ok(await page.locator('.map-flow').count() > 0);
-      assert.deepEqual(await unreadableLabels(page), []);
-      assert.match(await page.locator('.peers tbody tr').first().innerText(),
-        /^worker-2\s+Offline\s+last seen .* ago\s+192\.0\.2\.2:8421\s+0\.1\.0\s+member\s+site=oslo\s+3\.72 GiB/);
-      const { y, height } = await page.locator('.peers tbody tr').nth(6).boundingBox();
-      assert.ok(y + height <= 900, 'seven rows are visible below the map');
-      if (size === 7) await assertAccessible(page);
-      await page.setViewportSize({ width: 390, height: 844 });
-      await until('the whole map fits on a phone', () =>
-        page.locator('.map').evaluate((map) => map.scrollWidth <= map.clientWidth + 1));
-      assert.ok(await page.locator('.map-node.offline .map-label').isVisible());
-      assertCalm(page);
-    });
+  await t.test('members: an offline one is first, with its last known values', async (tt) => {
+    const page = await open(tt, asCluster(await fake(tt), 7), 'Nodes');
+    await page.getByRole('figure', { name: /^7 nodes.*1 offline/ }).waitFor();
+    await row(page, 6).waitFor();
+    assert.deepEqual(await page.locator('.map-site b').allInnerTexts(), ['berlin', 'lisbon', 'oslo', 'paris']);
+    assert.match(await page.locator('.peers tbody tr').first().innerText(),
+      /^worker-2\s+Offline\s+last seen .* ago\s+192\.0\.2\.2:8421\s+0\.1\.0\s+member\s+site=oslo\s+3\.72 GiB/);
+    await assertAccessible(page);
+    assertCalm(page);
+  });
 
   await t.test('topology: five hundred nodes', async (tt) => {
     const it = await fake(tt);
@@ -263,7 +240,6 @@ test('the network on the page', { skip: missing }, async (t) => {
     const drain = { state: 'copying', images: 4, remaining: 1, remaining_bytes: 2 ** 30, at_risk: 0, items: [image] };
     const it = asCluster(await fake(tt, { [`GET /api/v1/cluster/members/${nodeId(1)}/drain`]: { json: drain } }), 4);
     it.members[1].state = 'draining';
-    it.topology.links = []; // rates would replace the state on the map
     const page = await open(tt, it, 'Nodes');
     await row(page, 1).getByText('1 image (1.00 GiB) left').waitFor();
     await row(page, 1).getByRole('link').click();

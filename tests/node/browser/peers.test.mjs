@@ -45,7 +45,7 @@ test('the network of real nodes', { skip: missing }, async (t) => {
     assert.match(await row(a).innerText(), /This node/);
     await c.kill9();
     await page.getByRole('figure', { name: /1 offline/ }).waitFor();
-    await page.locator('.map-link.lost').waitFor({ state: 'attached' });
+    await page.locator('.map-link.lost').first().waitFor({ state: 'attached' });
     await row(b).getByText('Connected').waitFor();
   });
 

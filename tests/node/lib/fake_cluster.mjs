@@ -244,7 +244,7 @@ export class SimulatedCluster {
     const list = (items) => ({ items, next: null });
     const { draining } = this.special;
     return {
-      '/node': () => ({ ...node, name: this.members[0].name, version: VERSION,
+      '/node': () => ({ ...node, name: this.members[0].name, version: VERSION, cluster: this.#cluster(),
         peers: { connected: this.#peers().length, known: this.members.length - 1 } }),
       '/nodes': () => list(this.members),
       '/cluster': () => this.#cluster(),
