@@ -1,45 +1,76 @@
-// The picture of the dashboard in the README: the topology during a rollout. See `picture`.
-import { randomBytes } from 'node:crypto';
+// Pictures of the topology during a rollout; see `picture`.
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { parseArgs } from 'node:util';
 
-import { quality } from '../../web/src/lib/health.js';
 import { openBrowser, openPage } from './lib/browser.mjs';
-import { Firnd } from './lib/firnd.mjs';
+import { fakeCluster } from './lib/fake_cluster.mjs';
+import { settle, takePictures } from './lib/pictures.mjs';
+import { serveRecording } from './lib/recording.mjs';
+import { IMAGE, startRollout } from './lib/rollout_cluster.mjs';
 import { scoped } from './lib/scope.mjs';
-import { until } from './lib/wait.mjs';
 
-const MIB = 2 ** 20;
-const build = process.argv[2]?.replace('--build=', '') ?? process.env.FIRN_BUILD;
-process.env.FIRND ??= `${build}/firnd`;
+const REAL_MAX = 100;
+const addresses = { image: '/nodes/image/debian/13', nodes: '/nodes', overview: '/' };
 
-const sites = { berlin: ['atlas', 'birch', 'cedar'], lisbon: ['dune', 'elm'], oslo: ['fjord', 'grove'] };
+const { values: options } = parseArgs({
+  options: {
+    build: { type: 'string', default: process.env.FIRN_BUILD ?? 'build' },
+    nodes: { type: 'string', default: '12' },
+    size: { type: 'string' },
+    out: { type: 'string' },
+    only: { type: 'string', default: Object.keys(addresses).join() },
+    width: { type: 'string', default: '1440,390' },
+    scheme: { type: 'string', default: 'light,dark' },
+    replay: { type: 'boolean' },
+  },
+});
+const count = Number(options.nodes);
+if (!Number.isInteger(count) || count < 3) throw new Error('--nodes must be a number of at least 3');
+const mebibytes = Number(options.size ?? Math.min(64, Math.ceil(800 / count)));
+if (!Number.isInteger(mebibytes) || mebibytes < 2) throw new Error('--size must be a number of at least 2');
+if (options.replay && !options.out) throw new Error('--replay needs --out, the folder of the recording');
+process.env.FIRND ??= `${options.build}/firnd`;
+process.env.FIRN ??= `${options.build}/firn`;
+process.env.WAN_LINK ??= `${options.build}/tests/tools/wan_link`;
 
+/** Records the responses that a later version of the page may need, even if this one does not. */
+async function recordBasics(server, members) {
+  const drains = members.filter((it) => it.state === 'draining').map((it) => `/cluster/members/${it.id}/drain`);
+  for (const path of ['/topology', '/nodes', IMAGE, `${IMAGE}/placement`, '/images', '/cluster', '/peers',
+    '/configs', '/configs/nginx', '/configs/nginx/revisions', '/configs/nginx/followers', ...drains])
+    await (await fetch(`${server.url}/api/v1${path}`)).arrayBuffer();
+}
+
+/** Returns the server of the page. */
+async function serveCluster(scope) {
+  if (count > REAL_MAX) return fakeCluster(scope, { nodes: count });
+  const file = options.out && join(options.out, `rollout-${count}.json`);
+  if (options.replay) return serveRecording(scope, JSON.parse(readFileSync(file, 'utf8')));
+  const node = await startRollout(scope, count, mebibytes * 2 ** 20);
+  const recorded = { members: (await node.api('GET', '/nodes')).items, responses: {} };
+  if (file) scope.after(() => writeFileSync(file, JSON.stringify(recorded)));
+  const server = await serveRecording(scope, { ...recorded, node });
+  await recordBasics(server, recorded.members);
+  return server;
+}
+
+if (options.out) mkdirSync(options.out, { recursive: true });
 await scoped(async (scope) => {
-  const nodes = await Promise.all(Object.entries(sites).flatMap(([site, names]) => names.map((name) =>
-    Firnd.start(scope, { cluster: '', discovery: ['exchange'],
-      args: [`--node.name=${name}`, `--node.labels=site=${site}`, '--store.quota=1GiB'] }))));
-  const [atlas, ...others] = nodes;
-  await atlas.api('POST', '/cluster', { json: { name: 'production' } });
-  const { code } = await atlas.api('POST', '/cluster/invitations', { json: { reusable: true } });
-  for (const [i, node] of others.entries()) {
-    await node.api('POST', '/cluster/join', { json: { code } });
-    // The limits make the rollout last until the picture is taken.
-    await node.api('PATCH', '/limits',
-      { json: { exempt_local: false, download_bytes_per_s: (9 + 2 * i) * 150_000 } });
-  }
-  await atlas.api('PUT', '/images/debian/13', { body: randomBytes(256 * MIB) });
   const browser = await openBrowser(scope);
-  const page = await openPage(await browser.newContext({ viewport: { width: 1440, height: 900 } }),
-    atlas.url('/#/nodes'));
-  await atlas.api('PUT', '/images/debian/13/placement', { json: { replicas: 'all' } });
-
-  // New links carry probes for a while, which would look like the rollout.
-  await until('every node has a part of the image, and no link is poor', async () => {
-    const running = await Promise.all(others.map((node) => node.api('GET', '/transfers?state=running')));
-    const { links } = await atlas.api('GET', '/topology');
-    return running.every(({ items }) => items.some((it) => it.bytes_done > 32 * MIB)) &&
-      links.every((link) => quality(link) !== 'poor') &&
-      await page.locator('.map-label .rates').count() === nodes.length;
-  }, 150_000);
-  await page.screenshot({ path: fileURLToPath(new URL('../../docs/dashboard.png', import.meta.url)) });
+  const server = await serveCluster(scope);
+  const context = await browser.newContext({ viewport: { width: 1440, height: 900 } });
+  if (!options.out) {
+    const page = await openPage(context, `${server.url}/#${addresses.image}`);
+    await settle(page);
+    await page.screenshot({ path: fileURLToPath(new URL('../../docs/dashboard.png', import.meta.url)), animations: 'disabled' });
+    return;
+  }
+  for (const name of options.only.split(',')) {
+    const page = await openPage(context, `${server.url}/#${addresses[name] ?? name}`);
+    await takePictures(page, join(options.out, `${name.replace(/\W+/g, '-').replace(/^-/, '')}-${count}`),
+      { widths: options.width.split(','), schemes: options.scheme.split(',') });
+    await page.close();
+  }
 });

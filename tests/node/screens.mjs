@@ -3,8 +3,9 @@ import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
-import { assertAccessible, openBrowser, openPage, overflow } from './lib/browser.mjs';
+import { openBrowser, openPage } from './lib/browser.mjs';
 import { startNode } from './lib/cluster.mjs';
+import { takePictures } from './lib/pictures.mjs';
 import { copiesOf, serveRecording } from './lib/recording.mjs';
 import { scoped } from './lib/scope.mjs';
 import { startShowcase } from './lib/showcase.mjs';
@@ -50,29 +51,6 @@ async function openSource(scope, isEmpty) {
   return { ...recorded, node, token };
 }
 
-/** Waits until the page has its data. */
-async function settle(page) {
-  await page.waitForTimeout(400);
-  await page.getByText('Loading…').first().waitFor({ state: 'hidden', timeout: 8000 })
-    .catch(() => page.complaints.push('it is still loading'));
-}
-
-async function takePictures(page, name) {
-  for (const width of list('width', '1440,390').map(Number)) {
-    await page.setViewportSize({ width, height: width < 500 ? 844 : 900 });
-    await settle(page);
-    if (await overflow(page) > 0) page.complaints.push(`wider than ${width} px`);
-    for (const colorScheme of list('scheme', 'light,dark')) {
-      await page.emulateMedia({ colorScheme });
-      const path = join(out, `${name}-${width}-${colorScheme}.png`);
-      await page.screenshot({ path, fullPage: !options.click, animations: 'disabled' });
-      console.log(path);
-    }
-  }
-  await assertAccessible(page).catch((error) => page.complaints.push(...error.actual.slice(0, 5)));
-  for (const complaint of new Set(page.complaints.splice(0))) console.log(`  ${name}: ${complaint}`);
-}
-
 async function visit(scope, browser, source, nodes) {
   const server = await serveRecording(scope,
     { ...source, copies: nodes > 7 ? copiesOf(source.members, nodes) : [] });
@@ -84,7 +62,8 @@ async function visit(scope, browser, source, nodes) {
     for (const label of list('click'))
       await page.getByRole('button', { name: label }).or(page.getByRole('link', { name: label }))
         .or(page.getByRole('menuitem', { name: label })).first().click();
-    await takePictures(page, `${name}-${nodes}`);
+    await takePictures(page, join(out, `${name}-${nodes}`),
+      { widths: list('width', '1440,390'), schemes: list('scheme', 'light,dark'), fullPage: !options.click });
     await page.close();
   }
   await context.close();

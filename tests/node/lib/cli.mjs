@@ -17,7 +17,7 @@ export const code = {
 };
 
 /** Start `firn ARGS`; `.done` gives { code, signal, out, err }. `client`: instead of $FIRN. */
-export function start(args, { url, input, env = {}, cwd, client = program } = {}) {
+export function start(args, { url, input, env = {}, cwd, client = process.env.FIRN } = {}) {
   if (!client) throw new Error('FIRN must name the client');
   const child = guard(spawn(client, args, {
     cwd,
