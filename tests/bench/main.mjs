@@ -32,7 +32,7 @@ import { compareSmall } from './small.mjs';
 import { compareSources } from './sources.mjs';
 import { compareSwarms } from './swarm.mjs';
 import { measureMillion } from './million.mjs';
-import { measurePage } from './page.mjs';
+import { measurePage, measureTopology } from './page.mjs';
 import { comparePaths } from './paths.mjs';
 import { command, note } from './runs.mjs';
 import { compareTogether } from './together.mjs';
@@ -70,6 +70,7 @@ const PARTS = {
   get: compareGets,
   gets: compareSmallGets,
   page: measurePage,
+  topology: measureTopology,
   kv: compareKeys,
   'kv-limits': checkKeyLimits,
 };

@@ -1,5 +1,6 @@
 // The dashboard: the first paint, the time from an event to the screen, lists of 100,000 files
-// and keys, and 1,000 clients that listen to events for a minute. Firn only.
+// and keys, and 1,000 clients that listen to events for a minute. Also the frame rate of the topology,
+// and the load that an open page puts on a cluster. Firn only.
 
 import { Agent, request } from 'node:http';
 import { once } from 'node:events';
@@ -7,7 +8,9 @@ import { setTimeout as sleep } from 'node:timers/promises';
 
 import { openBrowser, openPage } from '../node/lib/browser.mjs';
 import { FirnDoc } from '../node/lib/docs.mjs';
+import { fakeCluster } from '../node/lib/fake_cluster.mjs';
 import { Firnd } from '../node/lib/firnd.mjs';
+import { Fleet, cpuOf } from '../node/lib/fleet.mjs';
 import { cpuSeconds } from '../node/lib/proc.mjs';
 import { scoped } from '../node/lib/scope.mjs';
 import { fillFirn } from './docs.mjs';
@@ -17,6 +20,11 @@ const MANY = 100_000;
 const EVENTS = 100;
 const CLIENTS = 1000;
 const LISTEN_S = 60;
+const SIMULATED = 300;
+const FRAMES_S = 15;
+const REAL = 12;
+const SETTLE_S = 20; // new links carry probes for a while
+const COST_S = 30;
 
 /** Blobs of a few bytes with names, 32 at a time. */
 async function addFiles(node, count) {
@@ -139,5 +147,85 @@ export async function measurePage() {
       [`${CLIENTS} clients that listen to events, one a second: CPU`, `${cpu.toFixed(1)} % of a core`],
       ['memory for them', `${memory.toFixed(0)} MiB`],
     ]);
+  });
+}
+
+/** The frames in each second, sorted, while the pointer circles over the map. */
+async function countFrames(page) {
+  const map = page.locator('.map').first();
+  await map.scrollIntoViewIfNeeded();
+  const box = await map.boundingBox();
+  const top = Math.max(box.y, 0);
+  const height = Math.min(box.y + box.height, page.viewportSize().height) - top;
+  let isCounting = true;
+  const counted = page.evaluate((seconds) => new Promise((resolve) => {
+    const frames = new Array(seconds).fill(0);
+    const start = performance.now();
+    requestAnimationFrame(function count() {
+      const second = Math.floor((performance.now() - start) / 1000);
+      if (second >= seconds) return resolve(frames);
+      frames[second] += 1;
+      return requestAnimationFrame(count);
+    });
+  }), FRAMES_S).finally(() => { isCounting = false; });
+  for (let i = 0; isCounting; i++) {
+    await page.mouse.move(box.x + box.width * (0.5 + 0.45 * Math.sin(i / 40)),
+      top + height * (0.5 + 0.45 * Math.sin(i / 27)));
+    await sleep(10);
+  }
+  return (await counted).sort((a, b) => a - b);
+}
+
+/** The responses are simulated, but the page is the one that `node` has built in. */
+async function frameRate(scope, browser, node, address) {
+  const fake = await fakeCluster(scope, { nodes: SIMULATED });
+  const context = await browser.newContext({ viewport: { width: 1440, height: 900 } });
+  await context.route(({ pathname }) => pathname === '/' || pathname.startsWith('/assets/'), async (route) =>
+    route.fulfill({ response: await route.fetch({ url: node.url(new URL(route.request().url()).pathname) }) }));
+  const page = await openPage(context, `${fake.url}/#${address}`);
+  const changes = setInterval(() => { fake.cluster.step += 1; }, 1000);
+  scope.after(() => clearInterval(changes));
+  const frames = await countFrames(page);
+  await context.close();
+  return `${frames[FRAMES_S >> 1]}, worst second ${frames[0]}`;
+}
+
+/** The load on `nodes` while the first one serves the page at `address`, or no page. */
+async function clusterCost(browser, nodes, address) {
+  const context = await browser.newContext({ viewport: { width: 1440, height: 900 } });
+  let requests = 0;
+  context.on('request', () => { requests += 1; });
+  if (address) await openPage(context, nodes[0].url(`/#${address}`));
+  await sleep(3000);
+  const sent = async (unit) => (await Promise.all(nodes.map((node) =>
+    node.metric(`firn_quic_${unit}_total{direction="out"}`)))).reduce((a, b) => a + b);
+  const traffic = async () => ({ datagrams: await sent('datagrams'), bytes: await sent('bytes') });
+  // The requests for metrics stay outside the interval of the CPU time.
+  const before = { ...await traffic(), requests, cpu: cpuOf(nodes[0]) };
+  await sleep(COST_S * 1000);
+  const after = { requests, cpu: cpuOf(nodes[0]), ...await traffic() };
+  await context.close();
+  const perMinute = (name) => (after[name] - before[name]) * 60 / COST_S;
+  return `${perMinute('requests')} requests, ${(perMinute('cpu') * 1000).toFixed(0)} ms of CPU, ` +
+    `${perMinute('datagrams')} datagrams, ${(perMinute('bytes') / 1024).toFixed(0)} KiB`;
+}
+
+/** An older build shows its plain topology at the address of an image. */
+export async function measureTopology() {
+  return scoped(async (scope) => {
+    const fleet = await Fleet.create(scope);
+    const browser = await openBrowser(scope);
+    const rows = [];
+    note(`page: ${SIMULATED} simulated nodes`);
+    for (const [view, address] of [['the topology', '/nodes'], ['a rollout', '/nodes/image/debian/13']])
+      rows.push([`${SIMULATED} simulated nodes, ${view}: frames per second, median`,
+        await frameRate(scope, browser, fleet.founder, address)]);
+    note(`page: ${REAL} real nodes`);
+    await fleet.grow(REAL - 1);
+    await fleet.rollOut('debian', MiB);
+    await sleep(SETTLE_S * 1000);
+    for (const [view, address] of [['no page'], ['the topology', '/nodes'], ['an image', '/nodes/image/debian/1']])
+      rows.push([`${REAL} idle nodes for a minute, with ${view} open`, await clusterCost(browser, fleet.nodes, address)]);
+    return table('The topology (CPU of the serving node, QUIC traffic of all nodes)', ['', ''], rows);
   });
 }
