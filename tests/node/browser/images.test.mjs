@@ -3,7 +3,8 @@ import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { test } from 'node:test';
 
-import { cellsOf, fewerReplicas, latestOf, nextVersion, rollbackTargets } from '../../../web/src/lib/images.js';
+import { cellsOf, fewerReplicas, freedText, latestOf, nextVersion, parentsOf, rollbackTargets, whyNotMove }
+  from '../../../web/src/lib/images.js';
 import { assertAccessible, assertCalm, goTo, missing, openBrowser, openPage, overflow } from '../lib/browser.mjs';
 import { formCluster } from '../lib/cluster.mjs';
 import { MIB } from '../lib/disk_image.mjs';
@@ -27,6 +28,33 @@ test('a rollback offers the previous version only if it has the recorded content
   assert.deepEqual(choices('1', versions[2]), ['7']);
   for (const unusable of [null, { version: '1', hash: 'other' }, { version: '1', hash: null }, { version: '2', hash: 'hash of 2' }])
     assert.deepEqual([choices('7', unusable), choices('1', unusable)], [['5', '1'], []]);
+});
+
+test('deleting frees only the replicas that nothing else keeps', () => {
+  const version = (name, more) => ({ name, version: '1', hash: 'h', size: 9000, allocated_size: 100, ...more });
+  const kept = (...nodes) => nodes.map((node) => ({ node, state: 'kept' }));
+  const places = { 'a:1': [...kept('x', 'y'), { node: 'z', state: 'wanted' }], 'b:1': kept('x'),
+    'pinned:1': [{ node: 'x', state: 'kept', pinned: true }] };
+  const freed = (doomed, ...others) => freedText(doomed, [...doomed, ...others], places);
+  assert.equal(freed([version('a'), version('b')]), 'Deleting frees up to 200 B in total on 2 nodes.');
+  assert.equal(freed([version('a')], version('b')), 'Deleting frees up to 100 B in total on 1 node. a:1 has the same content as b:1.');
+  assert.equal(freed([version('b')], version('a')), 'Deleting frees nothing. b:1 has the same content as a:1.');
+  assert.equal(freed([version('a')], version('b', { overlays: [{ node: 'z' }] })), 'Deleting frees nothing. VMs or overlays keep a:1.');
+  assert.equal(freed([version('pinned')]), 'Deleting frees nothing. pinned:1 is pinned on 1 node.');
+  assert.match(freed([version('a', { conflict: true })]), /unknown/);
+});
+
+test('the parents end at a replaced version, and in a cycle', () => {
+  const ref = (version, hash = version) => ({ name: 'a', version, hash });
+  const versions = [{ ...ref('1'), parent: ref('1') }, { ...ref('2'), parent: ref('1', 'other') }, { ...ref('3'), parent: ref('2') }];
+  assert.deepEqual(parentsOf(versions[2], versions).map((it) => [it.version, it.isDeleted]), [['2', false], ['1', true]]);
+  assert.equal(parentsOf(versions[0], versions).length, 4);
+});
+
+test('a rollback to a signed move needs a key, even after an unsigned move', () => {
+  const history = [{ channel: 'stable', previous: { signatures: [{}] } }, { channel: 'edge', previous: {} }];
+  assert.match(whyNotMove('stable', [], history), /rollback with --sign/);
+  assert.equal(whyNotMove('edge', [], history), '');
 });
 
 test('a replica that will not arrive is flagged', () => {
@@ -64,6 +92,7 @@ test('the page Images', { skip: missing }, async (t) => {
   };
   const cell = (text) => page.getByRole('list', { name: 'Replica on each node' }).getByRole('listitem').filter({ hasText: text });
   const shown = (ref) => page.getByRole('heading', { name: `Boot ${ref}`, exact: true }).waitFor();
+  const fact = (name, text) => page.locator('.fact', { has: page.getByText(name, { exact: true }), hasText: text });
   const versionOf = async (word) => (await attic.api('GET', `/images/debian/${word}`)).version;
   const first = randomBytes(2 * MIB);
   const placement = '/images/debian/12/placement';
@@ -172,12 +201,14 @@ test('the page Images', { skip: missing }, async (t) => {
     await press('Delete old versions');
     await dialog.getByLabel('Highest versions to keep').fill('1');
     await dialog.getByText(/^Deleted on all nodes: 11$/).waitFor();
+    await dialog.getByText(/^Deleting frees up to .* on 1 node\.$/).waitFor();
     await confirm('Delete');
     await shown('debian:13');
     assert.deepEqual((await attic.api('GET', '/images')).items.map((im) => im.version), ['12', '13']);
 
     await choose('debian:12', 'Delete…');
     await dialog.getByText(/together with the channel stable/).waitFor();
+    await dialog.getByText('Deleting frees nothing. VMs or overlays keep debian:12.').waitFor();
     await dialog.getByText(/read it in\s+the last day on attic/).waitFor();
     await confirm('Delete');
     await page.getByRole('link', { name: '12', exact: true }).waitFor({ state: 'detached' });
@@ -269,14 +300,47 @@ test('the page Images', { skip: missing }, async (t) => {
     await page.locator('.transfer-line', { hasText: /^web:1\s*[1-9]\d? %/ }).waitFor();
   });
 
-  await t.test('refusals are shown, and an unsigned move of a signed channel has a warning', async () => {
+  await t.test('a version shows its parents, its users by node, and the space that deleting frees', async () => {
+    const evil = '<img src=x onerror=alert(1)>';
+    let parent;
+    for (const version of ['1', '2', '3']) {
+      const { hash } = await attic.addImage(`tree:${version}`, MIB);
+      if (parent) await attic.api('PATCH', `/images/tree/${version}`, { json: { parent } });
+      parent = { name: 'tree', version, hash };
+    }
+    await attic.api('PUT', '/images/tree/3/placement', { json: { replicas: 'all' } });
+    for (const path of ['/vm/a.qcow2', `/vm/${evil}`])
+      await attic.api('POST', '/overlays', { json: { name: 'tree', version: '1', path } });
+    page.complaints.length = 0; // earlier tests provoke errors
+    await page.goto(attic.url('/#/images/tree'));
+    await fact('Disk space', 'Deleting frees up to 2.00 MiB in total on 2 nodes.').waitFor();
+    await fact('Signed by', 'unsigned').waitFor();
+    await attic.api('PUT', '/images/twin/1', { json: { hash: parent.hash } });
+    await fact('Disk space', 'up to 1.00 MiB in total on 1 node. tree:3 has the same content as twin:1.').waitFor();
+    await fact('Parents', 'tree:2, from tree:1').getByRole('link', { name: 'tree:1' }).press('Enter');
+    await fact('Disk space', 'Deleting frees nothing. VMs or overlays keep tree:1.').waitFor();
+    const user = await page.getByRole('region', { name: 'In use on' }).getByRole('listitem').textContent();
+    for (const text of ['attic', 'overlay /vm/a.qcow2', `overlay /vm/${evil}`]) assert.ok(user.includes(text), user);
+    await assertAccessible(page);
+    assert.equal(await overflow(page), 0);
+    assertCalm(page);
+  });
+
+  await t.test('signers and refusals are shown, and a signed channel is not moved without a key', async () => {
     const env = { FIRN_SIGNING_KEY: ci.file };
-    await attic.succeed(['images', 'add', 'signed:1', '-'], { env, input: randomBytes(1000) });
+    for (const ref of ['signed:0', 'signed:1']) await attic.succeed(['images', 'add', ref, '-'], { env, input: randomBytes(1000) });
     await attic.succeed(['images', 'promote', 'signed:1', 'stable'], { env });
     await page.goto(attic.url('/#/images/signed'));
-    await press('Promote 1');
-    await dialog.getByText('stable is signed, and this move is not.').waitFor();
+    await fact('Signed by', `(${ci.id}, trusted by this node)`).waitFor();
+    assert.match(await page.getByRole('button', { name: 'Roll back stable' }).getAttribute('aria-description'), /rollback with --sign/);
+    await press('Promote 0');
+    await press('Promote');
+    await dialog.getByRole('alert').getByText('The channel stable is signed').waitFor();
     await confirm('Cancel');
+    assert.deepEqual((await attic.api('GET', '/image-history/signed')).channels[0].moves.map((it) => it.to), ['1']);
+    const other = await openPage(context, barn.url('/#/images/signed/1'));
+    await other.getByText(`stable → 1, signed by ${ci.id} (unverified)`).waitFor();
+    await other.close();
     await barn.addImage('signed:2', 1000);
     await barn.succeed(['images', 'promote', 'signed:2', 'stable']);
     await page.getByText('This node refuses version 2, because it is not signed. Claimed writer: barn.').waitFor();

@@ -130,6 +130,13 @@ export const visible = (text) =>
 
 export const byName = new Intl.Collator('en', { numeric: true }).compare;
 
+/**
+ * The signers of a version, channel or revision. The id of an unverified key is only a claim.
+ * @type {(signatures?: Rest.Signatures) => string}
+ */
+export const signersText = (signatures = []) => signatures.map((it) =>
+  (it.trusted ? visible(it.publisher) : `${it.key_id ?? 'an unknown key'} (unverified)`)).join(', ');
+
 /** @typedef {string | number | null | undefined} SortValue */
 
 /**

@@ -1,5 +1,5 @@
 // Versions of images, and the state of their replicas in words.
-import { count, percent, shortHash, visible } from './format.js';
+import { count, percent, shortHash, size as sizeText, visible } from './format.js';
 
 /** @typedef {Rest.Placement['items'][number]} Place */
 
@@ -112,3 +112,72 @@ export function cellsOf({ items, warning }, size) {
 /** The registered overlays of a version, as its users. @param {Rest.Image} im */
 export const overlaysOf = (im) =>
   (im.overlays ?? []).map((it) => ({ node: it.node, name: it.node_name, use: `overlay ${it.path ?? ''}` }));
+
+/** The nodes that use a version, each with its VMs' use and its overlays. @param {Rest.Image} im */
+export function usersOf(im) {
+  const all = [...im.in_use?.map((it) => ({ ...it, use: it.open ? 'open now' : 'read in the last day' })) ?? [], ...overlaysOf(im)];
+  return [...new Map(all.map((it) => [it.node, it])).values()]
+    .map((user) => ({ ...user, uses: all.filter((it) => it.node === user.node).map((it) => visible(it.use)) }));
+}
+
+/**
+ * The parent of a version, the parent's parent and so on, as far as `versions` has them. The hash
+ * must match, because a version can be deleted and added again. Members can write a cycle.
+ * @type {(im: Rest.Image, versions: Rest.Image[]) => { name: string, version: string, isDeleted: boolean }[]}
+ */
+export function parentsOf(im, versions) {
+  const parents = [];
+  for (let { parent } = im; parent && parents.length <= versions.length;) {
+    const { name, version, hash } = parent;
+    const found = versions.find((it) => it.name === name && it.version === version && it.hash === hash);
+    parents.push({ name, version, isDeleted: !found && name === im.name });
+    parent = found?.parent;
+  }
+  return parents;
+}
+
+/**
+ * The space that deleting `doomed` frees, and the reasons for content that stays. A node stores each
+ * content once. The figure is an upper bound, because versions can share blocks through reflinks.
+ * `places` has the placement of each version with a hash of `doomed`, by refOf().
+ * @type {(doomed: Rest.Image[], all: Rest.Image[], places: Record<string, Place[]>) => string}
+ */
+export function freedText(doomed, all, places) {
+  // A placement describes only the winner of a conflict.
+  if (doomed.some((im) => im.conflict)) return 'The space that deleting frees is unknown.';
+  /** @type {(versions: Rest.Image[], test: (place: Place) => unknown) => Set<string>} */
+  const nodesOf = (versions, test) => new Set(versions.flatMap((im) => places[refOf(im)]).filter(test).map((it) => it.node));
+  const nodes = new Set();
+  const reasons = [];
+  let bytes = 0;
+  for (const im of new Map(doomed.map((it) => [it.hash, it])).values()) {
+    const same = all.filter((it) => it.hash === im.hash);
+    const others = same.filter((it) => !doomed.includes(it));
+    const pinned = nodesOf(same, (it) => it.pinned);
+    const kept = nodesOf(others, isHolder);
+    if (same.some((it) => usersOf(it).length)) {
+      reasons.push(`VMs or overlays keep ${refOf(im)}.`);
+      continue;
+    }
+    if (others.length) reasons.push(`${refOf(im)} has the same content as ${someOf(others.map(refOf))}.`);
+    if (pinned.size) reasons.push(`${refOf(im)} is pinned on ${count(pinned.size, 'node')}.`);
+    for (const node of nodesOf(same, isHolder)) {
+      if (kept.has(node) || pinned.has(node)) continue;
+      nodes.add(node);
+      bytes += im.allocated_size ?? im.size;
+    }
+  }
+  return [`Deleting frees ${nodes.size ? `up to ${sizeText(bytes)} in total on ${count(nodes.size, 'node')}` : 'nothing'}.`,
+    ...reasons.slice(0, 5)].join(' ');
+}
+
+/**
+ * Why the dashboard does not move a channel; '' if it may. It has no key, and hosts would ignore an
+ * unsigned move. As for `firn images rollback`, a signed previous move counts for a rollback.
+ * @type {(channel: string, versions: Rest.Image[], history?: Rest.ChannelHistory[]) => string}
+ */
+export const whyNotMove = (channel, versions, history) =>
+  (versions.some((im) => im.signed_channels?.some((it) => it.channel === channel)) ||
+    history?.some((it) => it.channel === channel && it.previous?.signatures)
+    ? `The channel ${channel} is signed, so hosts would ignore an unsigned move. Run firn images ${
+      history ? 'rollback' : 'promote'} with --sign.` : '');

@@ -2,7 +2,7 @@
 import { useState } from 'preact/hooks';
 import { html } from 'htm/preact';
 import { count, visible } from '../../lib/format.js';
-import { fewerReplicas, nodeName, overlaysOf, refOf, rollbackTargets, someOf } from '../../lib/images.js';
+import { fewerReplicas, nodeName, overlaysOf, refOf, rollbackTargets, someOf, whyNotMove } from '../../lib/images.js';
 import { asProblem, call, callVersion } from '../../api/client.js';
 import { routes } from '../../api/routes.js';
 import { changeImages, inTurn } from '../../state/images.js';
@@ -10,6 +10,7 @@ import { useLoad } from '../../state/loading.js';
 import { go, say } from '../../state/page.js';
 import { ask, confirmLoss, Field, withText } from '../controls.js';
 import { readVersions, word } from './image_add.js';
+import { Freed } from './image_freed.js';
 import { Pending } from '../page.js';
 
 // ---- placement --------------------------------------------------------------
@@ -108,20 +109,16 @@ async function setChannel(name, channel, version, etag) {
 const replicaWarning = (im, current) => fewerReplicas(im, current) &&
   html`<p class="note warn" role="status">${fewerReplicas(im, current)}</p>`;
 
-/** @type {(channel: string, versions: Rest.Image[]) => unknown} */
-const signatureWarning = (channel, versions) => versions.some((im) => im.signed_channels?.some((it) => it.channel === channel)) &&
-  html`<p class="note warn" role="status">${channel} is signed, and this move is not. Hosts that require a signature
-    will refuse it. Run firn images promote with --sign instead.</p>`;
-
 /** @param {{ im: Rest.Image, versions: Rest.Image[] }} props */
 function PromoteForm({ im, versions }) {
   const [channel, setName] = useState('stable');
+  const why = whyNotMove(channel, versions);
   const others = versions.filter((it) => it !== im).flatMap((it) => it.channels.map((name) => [name, it.version]));
   return html`<p>A channel is a name for one version. Promoting creates the channel, or moves it to ${im.version}. ${vmsStay}</p>
     <${Field} label="Channel" name="channel" ...${word} list="channels" value=${channel} onInput=${withText(setName)}
       hint=${others.map((it) => `${it.join(' points to ')}.`).join(' ')} />
     <datalist id="channels">${others.map(([name]) => html`<option value=${name} />`)}</datalist>
-    ${signatureWarning(channel, versions)}
+    ${why && html`<p class="note warn" role="status">${why}</p>`}
     ${replicaWarning(im, versions.find((it) => it.channels.includes(channel)))}`;
 }
 
@@ -130,9 +127,12 @@ export function promote(im, versions) {
   return ask({
     title: `Promote ${refOf(im)}`, confirm: 'Promote',
     body: html`<${PromoteForm} im=${im} versions=${versions} />`,
-    run({ channel }) {
+    async run({ channel }) {
       if (channel === 'latest' || versions.some((it) => it.version === channel))
         throw new Error(`“${channel}” names a version. Choose another name for the channel.`);
+      // The channel may have been signed since the dialog was opened.
+      const why = whyNotMove(channel, await readVersions(im.name));
+      if (why) throw new Error(why);
       return setChannel(im.name, channel, im.version);
     },
   });
@@ -155,10 +155,11 @@ export async function rollBack(name, channel) {
   const im = /** @type {Rest.Image} */ (json);
   const [versions, history] = await Promise.all([readVersions(name), readHistory(name)]);
   const targets = rollbackTargets(channel, im.version, versions, history);
-  if (!targets.choices.length) throw new Error('No earlier version exists.');
+  const why = targets.choices.length ? whyNotMove(channel, versions, history) : 'No earlier version exists.';
+  if (why) throw new Error(why);
   return ask({
     title: `Roll back ${name}:${channel}`, confirm: 'Roll back',
-    body: html`<${RollBackForm} im=${im} versions=${versions} ...${targets} />${signatureWarning(channel, versions)}`,
+    body: html`<${RollBackForm} im=${im} versions=${versions} ...${targets} />`,
     run: ({ version }) => setChannel(name, channel, version, etag).catch((error) => {
       throw error.status === 412
         ? new Error('The channel has moved since this dialog was opened, so it was not rolled back. Cancel, and check its history.') : error;
@@ -192,6 +193,7 @@ export async function deleteVersions(doomed, versions) {
     lost: html`<p>${hash ? 'This content of the version is' : isOne ? 'The version is' : `All ${doomed.length} versions are`} deleted
         on all nodes${channels.length > 0 && `, together with the channel${channels.length > 1 ? 's' : ''} ${channels.join(', ')}`}.
         ${' '}The replicas become cached files, which the nodes evict when they need the space.</p>
+      <p><${Freed} name=${first.name} versions=${doomed.map((im) => im.version)} /></p>
       ${users.size > 0 && html`<p><strong>${title} may be in use.</strong> A VM or another program read it in
         the last day on ${someOf([...users], 8)}. The disk stays readable until a day after the latest read.</p>`}
       ${overlays.length > 0 && html`<p><strong>${title} has overlays.</strong> Their disks stay readable: ${someOf(overlays)}.</p>`}`,
@@ -218,6 +220,7 @@ function KeepForm({ name }) {
       onInput=${withText(setLast)} hint="Versions in use, and the current and previous version of each channel, are also kept. The rule is applied once." />
     <div role="status">${!doomed ? html`<${Pending} of=${plan} what="the old versions" />`
       : doomed.length ? html`<strong>Deleted on all nodes:</strong> ${someOf(doomed, 20)}` : 'No version would be deleted.'}</div>
+    ${doomed?.[0] && html`<${Freed} name=${name} versions=${doomed} />`}
     ${silent.length > 0 && html`<p>The use of images on ${someOf(silent)} is unknown, so a VM there may need a deleted version.</p>`}`;
 }
 

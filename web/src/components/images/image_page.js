@@ -1,8 +1,9 @@
 // The page of one image: its versions and channels, and the replicas and use of the chosen version.
 import { useEffect, useState } from 'preact/hooks';
 import { html } from 'htm/preact';
-import { ago, onDisk, size, visible } from '../../lib/format.js';
-import { descriptionOf, latestOf, missingOf, nodeName, overlaysOf, refOf, rollbackTargets, someOf } from '../../lib/images.js';
+import { ago, onDisk, signersText, size, visible } from '../../lib/format.js';
+import { descriptionOf, latestOf, missingOf, nodeName, parentsOf, refOf, rollbackTargets, someOf, usersOf, whyNotMove }
+  from '../../lib/images.js';
 import { call } from '../../api/client.js';
 import { routes } from '../../api/routes.js';
 import { imageChanges, inTurn } from '../../state/images.js';
@@ -13,8 +14,10 @@ import { complain, hrefOf, route } from '../../state/page.js';
 import { Badge, Button, Command, Copied, copy, Fact, Menu } from '../controls.js';
 import { addImage, Additions, readVersions, useAdditions } from './image_add.js';
 import { deleteChannel, deleteVersions, keepVersions, pairsOf, prefetch, promote, readHistory, rollBack } from './image_actions.js';
+import { Freed } from './image_freed.js';
 import { History } from './image_history.js';
 import { Rollout } from './image_rollout.js';
+import { useFew } from '../lists.js';
 import { Card, Empty, Page, Pending, Table } from '../page.js';
 
 /** @typedef {{ title?: string, className?: string, cell: (im: Rest.Image) => unknown }} Column */
@@ -34,7 +37,7 @@ export function replicaBadge(im) {
 
 /** @param {Rest.Image[]} versions */
 export const usersText = (versions) =>
-  someOf([...new Set(versions.flatMap((im) => [...im.in_use ?? [], ...overlaysOf(im)]).map(nodeName))], 2) ||
+  someOf([...new Set(versions.flatMap(usersOf).map(nodeName))], 2) ||
   (versions[0].in_use ? '–' : 'unknown');
 
 /** useLoad() that also reloads after events and this browser's changes, and every second during a rollout.
@@ -105,12 +108,12 @@ function Channels({ versions, history }) {
       ${[...channels.keys()].sort().map((channel) => {
         const im = /** @type {Rest.Image} */ (channels.get(channel));
         const { choices } = rollbackTargets(channel, im.version, versions, history);
-        const signer = im.signed_channels?.find((it) => it.channel === channel)?.signatures[0];
+        const signers = signersText(im.signed_channels?.find((it) => it.channel === channel)?.signatures);
         return html`
           <div class="image-channel" key=${channel}>
-            <span class="spring wrap"><strong>${channel}</strong> → ${im.version}${signer &&
-              `, signed by ${signer.publisher ?? `${signer.key_id} (unverified)`}`}</span>
-            <${Button} kind="small" scope=${scope} why=${choices.length ? '' : 'No earlier version exists.'} doing="The rollback"
+            <span class="spring wrap"><strong>${channel}</strong> → ${im.version}${signers && `, signed by ${signers}`}</span>
+            <${Button} kind="small" scope=${scope} doing="The rollback"
+              why=${choices.length ? whyNotMove(channel, versions, history) : 'No earlier version exists.'}
               aria-label=${`Roll back ${channel}`} onClick=${() => rollBack(im.name, channel)}>Roll back<//>
             <${Button} kind="bare" icon="trash" scope=${scope} aria-label=${`Delete the channel ${channel}`}
               onClick=${() => deleteChannel(im, channel)} /></div>`;
@@ -126,27 +129,36 @@ const Boot = ({ im }) => html`
     : html`<p class="muted">Run this on any node. The VM starts before the download is complete.</p>
       <${Command} text=${im.format === 'iso' ? `qemu-system-x86_64 -m 2G -cdrom "$(firn images url ${refOf(im)})"`
         : `firn images overlay ${refOf(im)} vm.qcow2 &&\nqemu-system-x86_64 -m 2G -drive file=vm.qcow2,format=qcow2,if=virtio,rerror=stop,werror=stop`} />`}
-    <details class="image-details"><summary>Details of this version</summary><dl class="facts">
-      ${Object.entries({
-        Size: size(im.size) + onDisk(im.size, im.allocated_size), Format: im.archive ?? im.format,
-        System: [im.os, im.arch].join(' ').trim(), Labels: pairsOf(im.labels ?? null).join(', '),
-        'Signed by': im.signatures?.map((it) => it.trusted ? it.publisher : `${it.key_id} (unverified)`).join(', '),
-        Parent: im.parent && refOf(im.parent), 'Imported from': im.origin?.url, Checksum: im.origin?.checksum,
-        'Checksum signed by': im.origin?.signed_by,
-      }).map(([name, text]) => text && html`<${Fact} name=${name}>${visible(text)}<//>`)}
-      <${Fact} name="Hash"><${Copied} text=${im.hash} what="Hash" /><//>
-    </dl></details>
   <//>`;
 
+/** @param {{ im: Rest.Image, versions: Rest.Image[] }} props */
+const Details = ({ im, versions }) => html`
+  <${Card} title=${`Details of ${refOf(im)}`} className="image-wide"><dl class="facts wrap">
+    <${Fact} name="Signed by">${im.signatures?.map((it) => html`<div>${signersText([it])}${
+      it.trusted && ` (${it.key_id}, trusted by this node)`}</div>`) ?? 'unsigned'}<//>
+    <${Fact} name="Parents">${im.parent ? parentsOf(im, versions).map((it, i) => html`${i > 0 && ', from '}${it.isDeleted
+      ? `${refOf(it)} (deleted)` : html`<a href=${hrefOf('images', it.name, it.version)}>${refOf(it)}</a>`}`) : 'none'}<//>
+    <${Fact} name="Disk space"><${Freed} name=${im.name} versions=${[im.version]} /><//>
+    ${Object.entries({
+      Size: size(im.size) + onDisk(im.size, im.allocated_size), Format: im.archive ?? im.format,
+      System: [im.os, im.arch].join(' ').trim(), Labels: pairsOf(im.labels ?? null).join(', '),
+      'Imported from': im.origin?.url, Checksum: im.origin?.checksum, 'Checksum signed by': im.origin?.signed_by,
+    }).map(([name, text]) => text && html`<${Fact} name=${name}>${visible(text)}<//>`)}
+    <${Fact} name="Hash"><${Copied} text=${im.hash} what="Hash" /><//>
+  </dl><//>`;
+
 /** @param {{ im: Rest.Image }} props */
-const Users = ({ im }) => html`
-  <${Card} title="In use on">${im.in_use?.length || im.overlays?.length ? html`
-    <ul class="image-users">${[...im.in_use?.map((it) => ({ ...it, use: it.open ? 'open now' : 'read in the last day' })) ?? [],
-      ...overlaysOf(im)].map((it) => html`<li>
-      <a href=${hrefOf('nodes', it.node)}>${nodeName(it)}</a> <span class="muted">${visible(it.use)}</span></li>`)}</ul>`
-    : html`<p class="muted">${im.in_use ? `No VM has used ${refOf(im)} in the last day.`
-      : 'This node runs an older version, which does not track the use of images.'}</p>`}
-  <//>`;
+function Users({ im }) {
+  const { few, toggle } = useFew(usersOf(im), 6);
+  return html`
+    <${Card} title="In use on">${few.length ? html`
+      <ul class="facts wrap">${few.map((it) => html`<li><a href=${hrefOf('nodes', it.node)}>${nodeName(it)}</a>
+        ${it.uses.slice(0, 10).map((use) => html`<p class="hint">${use}</p>`)}
+        ${it.uses.length > 10 && html`<p class="hint">and ${it.uses.length - 10} more</p>`}</li>`)}</ul>${toggle}`
+      : html`<p class="muted">${im.in_use ? `No VM has used ${refOf(im)} in the last day.`
+        : 'This node runs an older version, which does not track the use of images.'}</p>`}
+    <//>`;
+}
 
 /** @param {{ name: string, word?: string }} props */
 export function ImagePage({ name, word = '' }) {
@@ -177,6 +189,7 @@ export function ImagePage({ name, word = '' }) {
           <${Versions} versions=${versions} shown=${im} /><${Channels} versions=${versions} history=${history} />
           <${Rollout} im=${im} of=${placement} />
           <${Boot} im=${im} /><${Users} im=${im} />
+          <${Details} im=${im} versions=${versions} />
           <${History} channels=${history} reload=${loaded.reload} />
         </div>` : loaded.data && !additions.length && !refusals?.length && html`
         <${Card}><${Empty} icon="images" title="No image has this name.">It may have been deleted.<//><//>`}
