@@ -17,7 +17,8 @@ const addresses = {
   files: '/files', 'files-one': '/files/:file', 'files-folder': '/files/:folder/browse',
   transfers: '/transfers', 'transfers-done': '/transfers/done', 'transfers-limits': '/limits',
   keys: '/keys', 'keys-locks': '/keys/locks', 'keys-docs': '/docs', 'keys-one': '/docs/:doc',
-  configurations: '/configurations', 'configurations-one': '/configurations/nginx', services: '/services',
+  configurations: '/configurations', 'configurations-one': '/configurations/nginx',
+  'configurations-diff': '/configurations/nginx/diff', services: '/services',
   access: '/access', 'access-tokens': '/access/tokens', 'access-invitations': '/access/invitations',
   'access-shares': '/access/shares', 'access-audit': '/access/audit',
   settings: '/settings', 'settings-node': '/node',
@@ -56,7 +57,7 @@ async function visit(scope, browser, source, nodes) {
     { ...source, copies: nodes > 7 ? copiesOf(source.members, nodes) : [] });
   const context = await browser.newContext({ viewport: { width: 1440, height: 900 } });
   for (const [name, address] of wanted) {
-    if (!nodes && /-(one|folder)$/.test(name)) continue;
+    if (!nodes && /-(one|folder|diff)$/.test(name)) continue;
     const page = await openPage(context,
       `${server.url}/#${address.replace(/:(\w+)/, (_, id) => source.ids[id])}`);
     for (const label of list('click'))

@@ -2,13 +2,14 @@
 // page and is the only voter; birch dies.
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
-import { readFileSync, writeFileSync } from 'node:fs';
+import { chmodSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 
 import { assertAccessible, assertCalm, goTo, missing, openBrowser, openPage, overflow }
   from '../lib/browser.mjs';
 import { addMember, startCluster, startWithSecret } from '../lib/cluster.mjs';
+import { writeFiles } from '../lib/content.mjs';
 import { PAGE, PASSWORD, setPassword } from '../lib/login.mjs';
 import { releasedPrograms } from '../lib/released.mjs';
 import { tempDir } from '../lib/scope.mjs';
@@ -71,9 +72,22 @@ test('configurations, services, shipped logs and the DHT', { skip: missing }, as
     assertCalm(page);
   });
 
+  await t.test('the count of each state filters the followers', async () => {
+    const tabs = page.getByRole('navigation', { name: 'Followers by state' }).getByRole('link');
+    assert.deepEqual(await tabs.allTextContents(), ['All 2', 'Applied 1', 'Failed 1', 'Pending 0', 'Offline 0']);
+    await tabs.nth(1).press('Enter');
+    await row('Followers', 'birch').waitFor({ state: 'detached' });
+    await page.reload();
+    await row('Followers', 'atlas').waitFor();
+    assert.equal(await row('Followers', 'birch').count(), 0);
+    await tabs.first().press('Enter');
+    await row('Followers', 'birch').waitFor();
+    assert.equal(await page.getByRole('link', { name: 'Show on the map' }).getAttribute('href'), '#/nodes/configuration/nginx');
+  });
+
   await t.test('a revision is downloaded and restored', async () => {
     const download = page.waitForEvent('download');
-    await row('Revisions', 'first').getByRole('link').click();
+    await row('Revisions', 'first').getByRole('link', { name: '1 file' }).click();
     const input = readFileSync(await (await download).path());
     assert.equal(execFileSync('tar', ['xO'], { input }).toString(), 'first');
     await button('Roll back to revision 1').click();
@@ -91,6 +105,65 @@ test('configurations, services, shipped logs and the DHT', { skip: missing }, as
     await confirm('Roll back');
     await page.getByText('Someone else changed it first').waitFor();
     assert.equal((await atlas.api('GET', '/configs/nginx', { headers })).revision, 4);
+  });
+
+  await t.test('a login that may read only one configuration compares its revisions', async () => {
+    const options = { env: { FIRN_TOKEN: admin } };
+    const hostile = `${evil}\u202e`;
+    const site = writeFiles(tempDir(t), { [hostile]: 'a\nb\nc\n', gone: 'old\n', mode: 'x', same: 'x', binary: '\0a', large: 'x' });
+    chmodSync(join(site, 'mode'), 0o644);
+    await atlas.succeed(['publish', 'site', site], options);
+    writeFiles(site, { [hostile]: Buffer.concat([Buffer.from(`\ufeffa\nb\r\n${evil}\u202e\n`), Buffer.from('\xff\nc', 'latin1')]),
+      binary: '\0b', large: 'x'.repeat(600_000), ...Object.fromEntries([1, 2, 3, 4, 5].map((i) => [`new${i}`, ''])) });
+    chmodSync(join(site, 'mode'), 0o755);
+    symlinkSync('same', join(site, 'link'));
+    await atlas.succeed(['publish', 'site', site, '--exclude', 'gone', '--message', evil], options);
+    for (const motd of ['one\n', 'two\n', 'three\n'])
+      await atlas.succeed(['publish', 'site-motd', join(writeFiles(tempDir(t), { motd }), 'motd')], options);
+    const { token } = await atlas.api('POST', '/tokens',
+      { headers, json: { name: 'reader', scopes: ['node:read'], rules: ['configs:read=site*'] } });
+    const limited = await browser.newContext({ extraHTTPHeaders: { authorization: `Bearer ${token}` } });
+    const reader = await openPage(limited, atlas.url('/#/configurations/site'));
+    const card = (name) => reader.getByRole('region', { name, exact: true });
+    const lines = (name) => card(name).locator('pre > *').allTextContents();
+
+    await reader.getByRole('link', { name: 'Changes in revision 2' }).press('Enter');
+    await reader.getByText('11 paths differ.').waitFor();
+    assert.deepEqual(await lines(`${evil}\\xE2\\x80\\xAE`), ['@@ -1,3 +1,5 @@', '-a', '-b', '-c', '+\\u{FEFF}a', '+b\\u{0D}',
+      `+${evil}\\u{202E}`, '+\\xFF', '+c', '\\ No newline at end of file']);
+    assert.deepEqual(await lines('gone'), ['@@ -1,1 +0,0 @@', '-old']);
+    for (const [name, text] of Object.entries({ gone: 'removed', binary: 'Binary files are not', large: 'too large to compare',
+      link: 'link to same', mode: 'file 0644, 1 B → file 0755, 1 B', new1: 'added' }))
+      await card(name).getByText(text).waitFor();
+    await card('mode').getByText('mode changed').waitFor();
+    await reader.setViewportSize({ width: 360, height: 700 });
+    assert.equal(await overflow(reader), 0);
+    await assertAccessible(reader);
+    await button('Next', reader).press('Enter');
+    await card('new5').waitFor();
+    assert.equal(await reader.locator('.diff').count(), 1);
+
+    await reader.goto(atlas.url('/#/configurations/site-motd/diff'));
+    await card('site-motd').waitFor();
+    assert.deepEqual(await lines('site-motd'), ['@@ -1,1 +1,1 @@', '-two', '+three']);
+    await reader.getByLabel('From').press('ArrowDown');
+    await card('site-motd').getByText('-one').waitFor();
+    assert.equal(new URL(reader.url()).hash, '#/configurations/site-motd/diff/1/3');
+    await reader.goto(atlas.url('/#/configurations/site-motd/diff/9'));
+    await reader.getByText('No revision has this number.').waitFor();
+    assertCalm(reader);
+
+    // A node waits a minute for content before it gives this response.
+    await reader.route('**/content?*', (request) => request.fulfill({ status: 503,
+      json: { code: 'config_unavailable', title: 'The content is unavailable' } }), { times: 1 });
+    await reader.goto(atlas.url('/#/configurations/site-motd/diff/1'));
+    await reader.getByText('Check that a node with this data is online.').waitFor();
+    await button('Try again', reader).click();
+    await card('site-motd').getByText('+one').waitFor();
+    await reader.goto(atlas.url('/#/configurations/nginx/diff'));
+    await reader.getByRole('alert').getByText('Ask an admin.').waitFor();
+    await limited.close();
+    for (const name of ['site', 'site-motd']) await atlas.succeed(['publish', '--delete', name], options);
   });
 
   await t.test('a signed revision shows its key, and needs that key for a rollback', async () => {
@@ -153,6 +226,8 @@ test('configurations, services, shipped logs and the DHT', { skip: missing }, as
       const other = await openPage(context, atlas.url(`/${query}#/configurations/nginx`));
       for (const name of ['Roll back to revision 1', 'Forget /etc/nginx on birch', 'Delete'])
         assert.match(await button(name, other).getAttribute('aria-description'), reason);
+      await other.getByRole('link', { name: 'Changes in revision 4' }).click();
+      await other.locator('ins', { hasText: '+fourth' }).waitFor();
       await goTo(other, 'Services');
       await other.getByRole('row', { name: /^vm/ }).waitFor();
       assert.match(await button('Register service', other).getAttribute('aria-description'), reason);

@@ -98,7 +98,8 @@ import { machinePath } from '../lib/machine.js';
  * @property {(name: string) => string} configuration
  * @property {(name: string, filter: Query) => Path<Page<Rest.Revision>>} configRevisions
  * @property {(name: string, filter: Query) => Path<Page<Rest.Follower>, null>} configFollowers
- * @property {(name: string, options: Query) => string} configContent
+ * @property {(name: string, options: Query) => Path<Page<Rest.CollectionEntry>>} configContent
+ * @property {(name: string, hash: string, options: Query) => string} configBlob
  * @property {(name: string) => string} configRollback
  * @property {() => Path<Rest.LogShipping>} logShipping
  * @property {(filter?: Query) => Path<Page<Rest.ServiceOffer>>} services
@@ -239,6 +240,7 @@ export const routes = /** @type {Routes} */ ({
   configRevisions: (name, filter) => `${routes.configuration(name)}/revisions${query(filter)}`,
   configFollowers: (name, filter) => `${routes.configuration(name)}/followers${query(filter)}`,
   configContent: (name, options) => `${routes.configuration(name)}/content${query(options)}`,
+  configBlob: (name, hash, options = {}) => `${routes.configuration(name)}/blobs/${part(hash)}${query(options)}`,
   configRollback: (name) => `${routes.configuration(name)}/rollback`,
   logShipping: () => `${base}/log-shipping`,
   services: (filter = {}) => `${base}/services${query(filter)}`,

@@ -1,16 +1,17 @@
-// The page of one configuration: its followers and its revisions.
+// The page of one configuration: its followers and its revisions, or the difference between two revisions.
 import { html } from 'htm/preact';
 import { byUrgency, countsOf, followerTones, progressOf } from '../lib/configs.js';
-import { count, size, visible } from '../lib/format.js';
+import { count, signersText, size, visible } from '../lib/format.js';
 import { changedElsewhere } from '../lib/problems.js';
 import { call, callAll } from '../api/client.js';
 import { routes } from '../api/routes.js';
 import { edit } from '../state/lists.js';
 import { useLoad } from '../state/loading.js';
-import { go, hrefOf, say } from '../state/page.js';
+import { go, hrefOf, route, say } from '../state/page.js';
+import { ConfigDiff } from './config_diff.js';
 import { ask, Badge, Button, Command, confirmLoss, Field } from './controls.js';
 import { NodeLink, nodeNameOf, useFew, When } from './lists.js';
-import { Card, Empty, Page, Pending, Table } from './page.js';
+import { Card, Empty, Page, Pending, Table, Tabs, useFocusAfterLink } from './page.js';
 /** @import { Columns } from './lists.js' */
 /** @import { Counts } from '../lib/configs.js' */
 
@@ -30,8 +31,7 @@ export function progressBadge(counts) {
 export const contentText = (it) => `${count(it.files, 'file')}, ${size(it.bytes)}`;
 
 /** @param {Rest.Revision} it */
-export const signerLine = ({ signatures: [it] = [] }) => it && html`
-  <span class="sub muted">signed by ${it.trusted ? it.publisher : `${it.key_id} (unverified)`}</span>`;
+export const signerLine = (it) => it.signatures && html`<span class="sub muted">signed by ${signersText(it.signatures)}</span>`;
 
 /** @type {(a: Rest.Revision, b: Rest.Revision) => boolean} */
 const isSame = (a, b) => a.hash === b.hash && a.kind === b.kind && a.mode === b.mode;
@@ -92,9 +92,14 @@ const stateOf = (it) => html`
   ${it.error && html`<pre class="follower-error" tabindex="0">Revision ${it.failed_revision}: ${
     it.error.trim().split('\n').map((line) => visible(line.replaceAll('\t', ' '))).join('\n')}</pre>`}`;
 
-/** @param {{ name: string, followers: Rest.Follower[] }} props */
-function Followers({ name, followers }) {
-  const { few, toggle } = useFew(followers.toSorted(byUrgency), mostFollowers);
+/** `view` is a part of the address. If it names a state, only the followers in that state are listed.
+ * @param {{ name: string, followers: Rest.Follower[], view: string }} props */
+function Followers({ name, followers, view }) {
+  const counts = Object.entries(countsOf(followers));
+  const chosen = counts.some(([state]) => state === view) ? view : '';
+  const { few, toggle } = useFew(followers.filter((it) => !chosen || it.state === chosen).sort(byUrgency), mostFollowers);
+  const tabs = [{ title: 'All', href: hrefOf('configurations', name), count: followers.length }, ...counts.map(([state, number]) =>
+    ({ title: state[0].toUpperCase() + state.slice(1), href: hrefOf('configurations', name, state), count: number }))];
   /** @type {Columns<Rest.Follower>} */
   const columns = [
     { title: 'Node', className: 'cell-roomy', cell: (it) => html`<${NodeLink} ...${it} />` },
@@ -106,7 +111,9 @@ function Followers({ name, followers }) {
       aria-label=${`Forget ${visible(it.path)} on ${nodeNameOf(it)}`}>Forget<//>` },
   ];
   return html`
-    <${Card} title="Followers" className="followers" actions=${progressBadge(countsOf(followers))}>
+    <${Card} title="Followers" className="followers" actions=${html`
+      <a href=${hrefOf('nodes', 'configuration', name)}>Show on the map</a>`}>
+      <${Tabs} label="Followers by state" current=${hrefOf('configurations', name, chosen)} tabs=${tabs} />
       ${few.length > 0 && html`<${Table} label="Followers" columns=${columns} rows=${few}
         keyOf=${(/** @type {Rest.Follower} */ it) => it.node + it.path} />`}
       ${toggle}
@@ -127,12 +134,14 @@ function Revisions({ name, revisions }) {
       href=${routes.configContent(name, { revision: it.revision, format: 'tar' })}>${contentText(it)}</a>` },
     { title: 'Publisher', cell: (it) => html`${it.by && `${visible(it.by)} on `}${nodeNameOf(it)}${signerLine(it)}` },
     { title: 'Published', cell: (it) => html`<${When} time=${it.published} />` },
-    { cell: (it) => it !== current && html`<${Button} kind="small" scope=${scope}
+    { cell: (it) => html`${it !== current && html`<${Button} kind="small" scope=${scope}
       why=${isSame(it, current) ? 'The current revision has the same content.' : needsKey(it, current)}
-      aria-label=${`Roll back to revision ${it.revision}`} onClick=${() => rollBack(name, it, current)}>Roll back<//>` },
+      aria-label=${`Roll back to revision ${it.revision}`} onClick=${() => rollBack(name, it, current)}>Roll back<//>`}
+      <${Button} kind="small" href=${hrefOf('configurations', name, 'diff', `${it.revision}`)}
+        aria-label=${`Changes in revision ${it.revision}`}>Changes<//>` },
   ];
   return html`
-    <${Card} title="Revisions">
+    <${Card} title="Revisions" className="revisions">
       <${Table} label="Revisions" columns=${columns} rows=${revisions}
         keyOf=${(/** @type {Rest.Revision} */ it) => it.revision} /><//>`;
 }
@@ -147,16 +156,21 @@ export function ConfigPage({ name }) {
   const [revisions = [], followers = []] = (!isAbsent && loaded.data) || [];
   const [current] = revisions;
   const previous = revisions.find((it) => !isSame(it, current));
+  const [, view, ...numbers] = route.value.parts;
+  const isDiff = view === 'diff';
+  useFocusAfterLink(`${isDiff}`);
   return html`
-    <${Page} title=${visible(name)} back=${{ href: hrefOf('configurations'), title: 'Configurations' }}
+    <${Page} title=${`${isDiff ? 'Changes in ' : ''}${visible(name)}`}
+      back=${{ href: hrefOf('configurations', isDiff ? name : ''), title: isDiff ? visible(name) : 'Configurations' }}
       about=${current && `Revision ${current.revision} is current: ${contentText(current)}.`}
-      actions=${current && html`
+      actions=${current && !isDiff && html`
         <${Button} icon="trash" scope=${scope} onClick=${() => deleteConfig(name, current)}>Delete<//>
         ${previous && html`<${Button} scope=${scope} why=${needsKey(previous, current)}
           onClick=${() => rollBack(name, previous, current)}>Roll back<//>`}`}>
       ${isAbsent ? html`<${Card}><${Empty} icon="configurations" title="No configuration has this name.">
           It may have been deleted.<//><//>`
         : (!loaded.data || loaded.problem) && html`<${Pending} of=${loaded} what="the configuration" />`}
-      ${current && html`<${Followers} name=${name} followers=${followers} /><${Revisions} name=${name} revisions=${revisions} />`}
+      ${current && (isDiff ? html`<${ConfigDiff} name=${name} revisions=${revisions} numbers=${numbers} />`
+        : html`<${Followers} name=${name} followers=${followers} view=${view} /><${Revisions} name=${name} revisions=${revisions} />`)}
     <//>`;
 }
