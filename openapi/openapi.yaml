@@ -666,6 +666,7 @@ paths:
         - name: If-None-Match
           in: header
           schema: {type: string}
+        - {$ref: "#/components/parameters/Continued"}
       responses:
         "200":
           description: All bytes.
@@ -1171,6 +1172,7 @@ paths:
           description: Omit all content, to find out which blobs the node has.
           schema: {type: boolean, default: false}
           example: true
+        - {$ref: "#/components/parameters/Continued"}
       responses:
         "200":
           description: The items.
@@ -1624,6 +1626,7 @@ paths:
         - name: format
           in: query
           schema: {type: string, enum: [tar, zip]}
+        - {$ref: "#/components/parameters/Continued"}
       responses:
         "200":
           description: One page.
@@ -1698,6 +1701,7 @@ paths:
           in: header
           schema: {type: string}
           example: bytes=0-99
+        - {$ref: "#/components/parameters/Continued"}
       responses:
         "200":
           description: All bytes.
@@ -1763,7 +1767,7 @@ paths:
       summary: Used and free storage
       description: |
         Storage is limited by `store.quota` or `store.min_free`, whichever is reached first. If
-        a blob does not fit, the node evicts cached files, the least recently used first. If the
+        a blob does not fit, the node evicts cached files, in the order of `store.eviction`. If the
         blob still does not fit, it is rejected with `507` (`no_space`).
 
         Cached files are blobs fetched by `GET /blobs/{hash}?fetch=peers`, and blobs uploaded or
@@ -1789,6 +1793,47 @@ paths:
                   documents: {blobs: 689, bytes: 500000}
                   collections: {blobs: 500, bytes: 999500000}
                   partial: {blobs: 0, bytes: 0}
+        "400": {$ref: "#/components/responses/Problem"}
+        default: {$ref: "#/components/responses/Problem"}
+  /api/v1/cache:
+    get:
+      operationId: getCache
+      security: [{token: ["node:read"]}]
+      tags: [blobs]
+      summary: Size, hits, misses and evictions of the cache
+      description: |
+        The top-level figures are those of this node. The figures of the other members come from
+        the link records that they publish regularly, so the request queries no member.
+        `docs/files.md` defines which requests count as a hit or a miss.
+      responses:
+        "200":
+          description: The figures of this node, of the cluster and of each member.
+          headers: {X-Request-Id: {$ref: "#/components/headers/RequestId"}}
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/Cache"}
+              example:
+                policy: lru
+                blobs: 3
+                bytes: 500000000
+                allocated: 400000000
+                hits: 41
+                misses: 5
+                evictions: 2
+                cluster: {blobs: 3, bytes: 500000000, allocated: 400000000, hits: 41, misses: 5, evictions: 2, reporting: 1, not_reporting: 1}
+                nodes:
+                  - id: 8a88e3dd7409f195fd52db2d3cba5d72ca6709bf1d94121bf3748801b40f6f5c
+                    name: atlas
+                    self: true
+                    state: online
+                    reported_at: "2026-03-01T10:00:00.000Z"
+                    cache: {blobs: 3, bytes: 500000000, allocated: 400000000, hits: 41, misses: 5, evictions: 2}
+                  - id: 8139770ea87d175f56a35466c34c7ecccb8d8a91b4ee37a25df60f5b8fc9b394
+                    name: birch
+                    self: false
+                    state: offline
+                    reported_at: null
+                    cache: null
         "400": {$ref: "#/components/responses/Problem"}
         default: {$ref: "#/components/responses/Problem"}
   /api/v1/storage/prune:
@@ -2347,6 +2392,7 @@ paths:
           in: header
           schema: {type: string}
           example: bytes=0-99
+        - {$ref: "#/components/parameters/Continued"}
       responses:
         "200":
           description: All bytes.
@@ -4017,6 +4063,7 @@ paths:
       parameters:
         - {$ref: "#/components/parameters/TransferWait"}
         - {$ref: "#/components/parameters/ContentDigest"}
+        - {$ref: "#/components/parameters/Continued"}
       requestBody:
         required: true
         content:
@@ -6425,6 +6472,7 @@ components:
         descriptor is passed.
       schema: {type: string}
       example: "sha-256=:47DEQpj8HBSa+/TImW+5JCeuQeRkm5NMpJWZG3hSuFU=:"
+    Continued: {name: X-Firn-Continued, in: header, description: "`true`: the request is one step of a larger download, and counts as neither a hit nor a miss in `getCache`.", schema: {type: string}, example: "true"}
     ConfigName: {name: name, in: path, required: true, schema: {$ref: "#/components/schemas/ImageWord"}, example: nginx}
     Revision: {name: revision, in: query, description: The default is the current revision., schema: {type: integer, minimum: 0}, example: 7}
     ConfigWait: {name: wait, in: query, description: "Seconds to wait for a replica on another member, before the request fails with `config_unreplicated`. 0 does not wait.", schema: {type: number, minimum: 0, maximum: 600, default: 30}, example: 30}
@@ -8209,6 +8257,57 @@ components:
         tags: {type: array, items: {$ref: "#/components/schemas/TagName"}}
         names: {$ref: "#/components/schemas/FileNames"}
         added: {$ref: "#/components/schemas/Time"}
+    CacheFigures:
+      type: object
+      description: The counters begin at 0 when a node starts.
+      required: [blobs, bytes, allocated, hits, misses, evictions]
+      properties:
+        blobs: {type: integer, minimum: 0, description: "Cached blobs, complete or partial, including the files of cached collections."}
+        bytes: {$ref: "#/components/schemas/Bytes", description: Verified bytes of these blobs.}
+        allocated: {$ref: "#/components/schemas/Bytes", description: "The part of `bytes` that takes disk space."}
+        hits: {type: integer, minimum: 0, description: Requests for content that was complete on the node.}
+        misses: {type: integer, minimum: 0, description: Requests for content that was absent or partial.}
+        evictions: {type: integer, minimum: 0, description: Cached blobs that were deleted to free space. A collection counts once. Pruning does not count.}
+    Cache:
+      description: The figures at the top level and in `cluster` are as in `CacheFigures`.
+      type: object
+      required: [policy, blobs, bytes, allocated, hits, misses, evictions, cluster, nodes]
+      properties:
+        policy: {type: string, enum: [lru, lfu, fifo], description: "`store.eviction` of this node."}
+        blobs: {type: integer, minimum: 0}
+        bytes: {$ref: "#/components/schemas/Bytes"}
+        allocated: {$ref: "#/components/schemas/Bytes"}
+        hits: {type: integer, minimum: 0}
+        misses: {type: integer, minimum: 0}
+        evictions: {type: integer, minimum: 0}
+        cluster:
+          type: object
+          description: The sum over the members that report figures, including this node.
+          required: [blobs, bytes, allocated, hits, misses, evictions, reporting, not_reporting]
+          properties:
+            blobs: {type: integer, minimum: 0}
+            bytes: {$ref: "#/components/schemas/Bytes"}
+            allocated: {$ref: "#/components/schemas/Bytes"}
+            hits: {type: integer, minimum: 0}
+            misses: {type: integer, minimum: 0}
+            evictions: {type: integer, minimum: 0}
+            reporting: {type: integer, minimum: 1, description: Members in the sum.}
+            not_reporting: {type: integer, minimum: 0, description: Members whose `cache` is null.}
+        nodes:
+          type: array
+          description: All members; this node is the first.
+          items:
+            type: object
+            required: [id, name, self, state, reported_at, cache]
+            properties:
+              id: {$ref: "#/components/schemas/NodeId"}
+              name: {type: string}
+              self: {type: boolean}
+              state: {$ref: "#/components/schemas/MemberState"}
+              reported_at: {type: [string, "null"], format: date-time, description: When the member published the figures.}
+              cache:
+                description: Null if the member is offline, or runs 0.3.0 or older.
+                oneOf: [{$ref: "#/components/schemas/CacheFigures"}, {type: "null"}]
     StoragePart:
       type: object
       required: [blobs, bytes]

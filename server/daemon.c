@@ -15,6 +15,7 @@
 #include "images/overlays.h"
 #include "server/api/auth/login.h"
 #include "server/api/blobs/collection_open.h"
+#include "server/api/blobs/hits.h"
 #include "server/api/cluster/node_names.h"
 #include "server/api/long_poll.h"
 #include "server/api/redirect.h"
@@ -47,11 +48,13 @@
 #include "server/services/directory.h"
 #include "server/services/registry.h"
 #include "server/uploads/resumable.h"
+#include "store/cache_stats.h"
 #include "transfers/transfers.h"
 
 #define TICK_MS 500
 #define TICKS_PER_SECOND 2
 #define TICKS_PER_SAMPLE 4 /* of the history */
+#define TICKS_PER_CACHE_MEASURE (30 * TICKS_PER_SECOND)
 #define TICKS_PER_TRIM (HEAP_TRIM_MS / TICK_MS)
 
 static void tick_logs(struct daemon *d)
@@ -82,6 +85,9 @@ static void on_tick(struct timer *t, void *arg)
     fleet_events_tick(d->fleet_events);
     if (d->ticks % (FAILED_CALLS_PERIOD_S * TICKS_PER_SECOND) == 0)
         failed_calls_end_period(d);
+    if (d->ticks % TICKS_PER_CACHE_MEASURE == TICKS_PER_SECOND)
+        store_measure_cache(d->node->store, NULL,
+                            NULL); /* for the link record */
     redirects_expire(d);
     transfers_tick(d->node->transfers);
     collection_cache_sweep(d->collections);
@@ -146,6 +152,8 @@ enum err daemon_new(const struct config *config, struct daemon **out,
     if (e == ERR_OK)
         e = history_new(d->node->loop, d->node->workers, d->node->data_dir,
                         &d->history);
+    if (e == ERR_OK)
+        e = hits_new(&d->hits);
     if (e == ERR_OK)
         e = presence_new(d->node, &d->presence);
     if (e == ERR_OK)
@@ -764,5 +772,6 @@ void daemon_free(struct daemon *d)
     config_replicas_free(d->config_replicas);
     config_cleanup_free(d->config_cleanup);
     configs_free(d->configs);
+    hits_free(d->hits);
     free(d);
 }

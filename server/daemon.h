@@ -43,6 +43,7 @@ struct daemon {
     struct registry *registry;
     struct directory *directory;
     struct collection_cache *collections;
+    struct hits *hits;
     struct resumables *uploads;
     struct list downloads;            /* see api/redirect.h */
     atomic_uint tar_uploads;          /* running */

@@ -55,7 +55,12 @@ ERR_RESULT enum err api_call(struct cli *c, const char *method,
                              const char *path, const json_t *body, json_t **out,
                              struct errmsg *em);
 
-/* The same without API_STALL_S, for a call that may take long. */
+/* api_call() for POST /transfers. `is_continued` is as in struct http_request. */
+ERR_RESULT enum err api_start_transfer(struct cli *c, const json_t *body,
+                                       bool is_continued, json_t **out,
+                                       struct errmsg *em);
+
+/* As api_call() without API_STALL_S, for a call that may take long. */
 ERR_RESULT enum err api_call_slow(struct cli *c, const char *method,
                                   const char *path, const json_t *body,
                                   json_t **out, struct errmsg *em);

@@ -16,8 +16,11 @@ static enum err fail_batch(struct errmsg *em)
 enum err blob_batch_get(struct cli *c, struct blob_batch *b,
                         const atomic_bool *stop, struct errmsg *em)
 {
-    struct http_request rq = {
-        .method = "GET", .accept = "*/*", .stall_s = API_STALL_S, .stop = stop};
+    struct http_request rq = {.method = "GET",
+                              .accept = "*/*",
+                              .stall_s = API_STALL_S,
+                              .stop = stop,
+                              .is_continued = b->is_continued};
     struct path p;
     enum err e;
 

@@ -25,6 +25,7 @@ struct blob_batch {
     const char *hashes[BATCH_GET_MAX];
     size_t len; /* at least 1 */
     bool omits_content;
+    bool is_continued; /* see struct http_request */
     /* The response, which may cover only the first hashes, but at least one. */
     struct batch_item items[BATCH_GET_MAX];
     size_t items_len;

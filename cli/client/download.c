@@ -25,7 +25,7 @@ static atomic_bool avoids_source;
 
 /* The state of a download across its requests. */
 struct download_state {
-    bool follows;
+    bool follows, is_continued;
     unsigned
         retries; /* since `furthest` last grew; 0: no response was aborted */
     uint64_t furthest; /* the most bytes that an aborted response delivered */
@@ -37,7 +37,7 @@ struct download_attempt {
     const struct download *d;
     struct errmsg *em;
     struct http_reply reply;
-    bool follows;
+    bool follows, is_continued;
     bool asks_for_source;
     bool has_output_failed; /* another request would fail too */
     bool has_source_failed;
@@ -335,7 +335,8 @@ static enum err request(struct cli *c, struct download_attempt *r)
                               .arg = r,
                               .accept = choose_type(r),
                               .stall_s = API_STALL_S,
-                              .stop = d->stop};
+                              .stop = d->stop,
+                              .is_continued = r->is_continued};
     struct path p;
     enum err e;
 
@@ -410,6 +411,7 @@ static enum err attempt(struct cli *c, const struct download *d,
         .d = d,
         .em = em,
         .follows = s->follows,
+        .is_continued = s->is_continued,
         .done = s->piped,
         .skip = s->piped,
         .asks_for_source = d->is_new_file && d->origin == NULL &&
@@ -446,13 +448,15 @@ static bool is_arriving(const struct download *d)
 enum err download_blob(struct cli *c, const struct download *d,
                        struct errmsg *em)
 {
-    struct download_state s = {.follows = d->is_new_file && is_arriving(d)};
+    struct download_state s = {.follows = d->is_new_file && is_arriving(d),
+                               .is_continued = d->is_continued};
     enum err e;
 
     do {
         while (!s.follows && is_arriving(d) && !is_stopped(d))
             (void)poll(NULL, 0, ARRIVAL_POLL_MS);
         e = is_stopped(d) ? ERR_CANCELLED : attempt(c, d, &s, em);
+        s.is_continued = true;
     } while (e == ERR_AGAIN);
     if (e == ERR_CANCELLED)
         err_set(em, "interrupted");

@@ -42,7 +42,8 @@ struct download {
     enum err (*write_at)(void *arg, const void *bytes, size_t len,
                          uint64_t offset);
 
-    bool fetches; /* the node is to fetch missing parts from its peers */
+    bool fetches;      /* the node is to fetch missing parts from its peers */
+    bool is_continued; /* see struct http_request */
     /* If not NULL, another request has started a transfer of the blob, and this flag is true
      * until that transfer has succeeded. If the transfer fails, its owner sets `stop`. */
     const atomic_bool *is_arriving;

@@ -59,6 +59,7 @@ struct copier {
     size_t batch_jobs;
     size_t *entries;         /* the memory of file_batch.entries */
     atomic_bool is_arriving; /* see struct download */
+    atomic_bool is_counted;  /* the node has counted a hit or a miss, or will */
     atomic_bool is_flushing;
     atomic_uint_fast64_t
         unflushed; /* bytes of batches since the latest flush began */
@@ -142,6 +143,7 @@ static enum err request_file(struct file_job *job,
         .hash = blob->hash,
         .fd = job->fd,
         .is_new_file = true,
+        .is_continued = atomic_exchange(&job->k->is_counted, true),
         .is_urgent = job->k->config->writer->flushes_each,
         .is_arriving = blob->is_held ? NULL : &job->k->is_arriving,
         .stop = job->worker->stop,
@@ -246,7 +248,10 @@ static enum err copy_batch(struct copier *k, struct pool_worker *w,
 {
     bool is_running = await_arrival(k, 0) == ARRIVAL_RUNNING;
     struct file_job job = {.k = k, .worker = w};
-    struct blob_batch b = {.origin = k->config->origin, .len = batch->len};
+    struct blob_batch b = {.origin = k->config->origin,
+                           .len = batch->len,
+                           .is_continued =
+                               atomic_exchange(&k->is_counted, true)};
     enum err e;
 
     for (size_t i = 0; i < batch->len; i++)
@@ -421,6 +426,15 @@ static enum err plan_batches(struct copier *k, struct cli *c)
     return ERR_OK;
 }
 
+/* If so, a transfer counts as the miss, and the downloads of the files must not count as hits. */
+static bool starts_transfer(const struct copy_config *config)
+{
+    for (size_t i = 0; i < config->len; i++)
+        if (!config->list->blobs[config->wanted[i]].is_held)
+            return true;
+    return config->transfer != NULL;
+}
+
 enum err copy_files(struct cli *c, const struct copy_config *config,
                     struct errmsg *em)
 {
@@ -432,6 +446,7 @@ enum err copy_files(struct cli *c, const struct copy_config *config,
                  .label = config->label,
                  .total = *config->total},
         .is_arriving = config->transfer != NULL,
+        .is_counted = starts_transfer(config),
         .lock = PTHREAD_MUTEX_INITIALIZER,
         .arrived = PTHREAD_COND_INITIALIZER,
         .changed = PTHREAD_COND_INITIALIZER,

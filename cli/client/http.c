@@ -546,6 +546,8 @@ static enum err set_headers(struct http *h, struct curl_slist **list)
         return ERR_NOMEM;
     if (rq->range != NULL && !add_header(list, "Range", rq->range))
         return ERR_NOMEM;
+    if (rq->is_continued && !add_header(list, "X-Firn-Continued", "true"))
+        return ERR_NOMEM;
     if (rq->if_match != NULL && !add_header(list, "If-Match", rq->if_match))
         return ERR_NOMEM;
     if (rq->if_none_match != NULL &&
@@ -1037,6 +1039,17 @@ enum err api_call(struct cli *c, const char *method, const char *path,
 {
     struct http_request rq = {
         .method = method, .path = path, .stall_s = API_STALL_S};
+
+    return call(c, &rq, body, NULL, out, em);
+}
+
+enum err api_start_transfer(struct cli *c, const json_t *body,
+                            bool is_continued, json_t **out, struct errmsg *em)
+{
+    struct http_request rq = {.method = "POST",
+                              .path = "/api/v1/transfers",
+                              .stall_s = API_STALL_S,
+                              .is_continued = is_continued};
 
     return call(c, &rq, body, NULL, out, em);
 }

@@ -57,6 +57,8 @@ struct http_request {
     const atomic_bool *stop; /* NULL, or ends the request when it is true */
     /* Use a new connection: libcurl repeats a request if a reused one breaks. */
     bool is_sent_once;
+    /* Another request of this command counts as its hit or miss of the node's cache. */
+    bool is_continued;
 };
 
 #define HTTP_ETAG_SIZE 128

@@ -114,7 +114,7 @@ static enum err post_transfer(struct cli *c, json_t *rq,
         json_object_set_new(rq, "automatic_base", json_true()) != 0)
         return ERR_NOMEM;
     if (has_name || f->is_base_automatic) {
-        enum err e = api_call(c, "POST", "/api/v1/transfers", rq, out, em);
+        enum err e = api_start_transfer(c, rq, f->is_continued, out, em);
 
         if (e != ERR_INVALID)
             return e;
@@ -122,7 +122,7 @@ static enum err post_transfer(struct cli *c, json_t *rq,
         json_object_del(rq, "automatic_base");
         *em = (struct errmsg){0};
     }
-    return api_call(c, "POST", "/api/v1/transfers", rq, out, em);
+    return api_start_transfer(c, rq, f->is_continued, out, em);
 }
 
 /* Start a transfer. The caller releases *out. */
@@ -431,6 +431,7 @@ static enum err fetch_into(struct cli *c, const struct opts *o,
 
     transfer_read(*transfer, &t);
     snprintf(out->hash, sizeof out->hash, "%s", t.hash);
+    out->download.is_continued = true;
     if (out->download.is_new_file && !transfer_is_over(&t))
         return pool_run(c, &v.pool, em);
     e = fetch_wait(c, o, f, transfer, em);

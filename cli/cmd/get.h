@@ -77,6 +77,7 @@ struct fetch_params {
     uint64_t expected;      /* see struct follow */
     bool has_no_tag;        /* ignore --tag */
     bool is_part;           /* no tag, no progress bar */
+    bool is_continued;      /* see struct http_request */
     follow_check_fn *check; /* an error cancels the transfer; may be NULL */
     void *arg;
 };

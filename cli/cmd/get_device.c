@@ -25,6 +25,7 @@ struct device_job {
     const struct get_file *file;
     const char *path;
     struct device_writer writer;
+    bool has_transfer; /* the node has been asked to fetch the image */
     struct progress bar;
     uint64_t size; /* bytes of the current download or copy */
     atomic_uint_fast64_t done;
@@ -74,7 +75,7 @@ static enum err check_device(const struct device_job *j, const struct opts *o,
     return e;
 }
 
-static enum err fetch_image(const struct device_job *j, const struct opts *o,
+static enum err fetch_image(struct device_job *j, const struct opts *o,
                             struct errmsg *em)
 {
     const struct get_source *src = j->src;
@@ -85,10 +86,10 @@ static enum err fetch_image(const struct device_job *j, const struct opts *o,
                                        src->base[0] != '\0' ? src->base : NULL,
                                    .label = src->name};
     json_t *transfer = NULL;
-    enum err e = j->file->is_held && !opts_has(o, "keep")
-                     ? ERR_OK
-                     : fetch_run(j->c, o, &f, &transfer, em);
+    enum err e;
 
+    j->has_transfer = !j->file->is_held || opts_has(o, "keep");
+    e = j->has_transfer ? fetch_run(j->c, o, &f, &transfer, em) : ERR_OK;
     json_decref(transfer);
     return e;
 }
@@ -130,6 +131,7 @@ static enum err download_image(struct device_job *j, struct download d,
 
     d.hash = j->file->hash;
     d.path = j->file->path;
+    d.is_continued = j->has_transfer;
     d.done = &j->done;
     d.on_begin = on_begin;
     d.on_progress = on_progress;

@@ -65,8 +65,9 @@ struct get_job {
     uint64_t relist_ms;    /* when to query `sizes` again, on clock_mono_ms() */
     json_t *transfer;      /* the transfer of all files, or NULL */
     atomic_bool may_write; /* the space check has seen the total size */
-    const char *label;     /* of the progress bars */
-    uint64_t total;        /* bytes to write, or PROGRESS_UNKNOWN */
+    atomic_bool is_counted;  /* the transfer of a file has counted as a miss */
+    const char *label;       /* of the progress bars */
+    uint64_t total;          /* bytes to write, or PROGRESS_UNKNOWN */
     const atomic_bool *stop; /* during the transfer: writing has failed */
     pthread_mutex_t lock;    /* protects `notes` and `notes_len` */
     struct buf notes;        /* printed after the progress bar ends */
@@ -85,17 +86,19 @@ static enum err query_list(struct get_job *g, struct errmsg *em)
     return e == ERR_OK && interrupt_seen() ? ERR_CANCELLED : e;
 }
 
-/* Fetch one blob to the node as a cached file, without a progress bar. `base` may be NULL. */
+/* Fetch one blob to the node as a cached file, without a progress bar. `base` may be NULL.
+ * `is_continued` is as in struct http_request. */
 static enum err fetch_part(const struct get_job *g, struct cli *c,
                            const char *hash, const char *base,
-                           struct errmsg *em)
+                           bool is_continued, struct errmsg *em)
 {
     struct fetch_params f = {.hash = hash,
                              .peers = g->src->peers,
                              .keep = "cache",
                              .base = base,
                              .is_base_automatic = base != NULL,
-                             .is_part = true};
+                             .is_part = true,
+                             .is_continued = is_continued};
     json_t *transfer = NULL;
     enum err e = fetch_run(c, g->o, &f, &transfer, em);
 
@@ -117,9 +120,10 @@ static enum err load_part(struct get_job *g, const char *hash, struct buf *out,
                               .write = keep_bytes,
                               .arg = out,
                               .accept = "*/*",
-                              .stall_s = API_STALL_S};
+                              .stall_s = API_STALL_S,
+                              .is_continued = true};
     struct path p;
-    enum err e = fetch_part(g, g->c, hash, NULL, em);
+    enum err e = fetch_part(g, g->c, hash, NULL, true, em);
 
     if (e != ERR_OK || out == NULL)
         return e;
@@ -613,6 +617,7 @@ static enum err fetch_files(void *arg, const atomic_bool *stop,
         f.base = g->src->base;
     else if (has_base)
         e = fetch_by_base(g, g->label, &of_file, em);
+    f.is_continued = of_file != NULL;
     if (e == ERR_OK)
         e = fetch_run(g->c, g->o, &f, &g->transfer, em);
     if (e == ERR_OK)
@@ -633,7 +638,7 @@ static enum err fetch_files(void *arg, const atomic_bool *stop,
 static enum err fetch_entry(void *arg, struct cli *c, size_t entry,
                             struct errmsg *em)
 {
-    const struct get_job *g = arg;
+    struct get_job *g = arg;
     char base[HASH_TEXT_SIZE];
     bool has_base = g->may_use_bases &&
                     target_hashes_replaced(&g->hashes, entry,
@@ -641,7 +646,7 @@ static enum err fetch_entry(void *arg, struct cli *c, size_t entry,
                     fetch_held_bytes(c, base) > 0;
 
     return fetch_part(g, c, g->list.blobs[entry].hash, has_base ? base : NULL,
-                      em);
+                      atomic_exchange(&g->is_counted, true), em);
 }
 
 static enum err find_wanted(struct get_job *g)

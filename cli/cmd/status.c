@@ -175,6 +175,7 @@ struct status {
     json_t *node, *problems, *storage, *stats;
     json_t *
         files; /* GET /files; only for a terminal, and NULL from an older node */
+    json_t *cache;   /* GET /cache; NULL from an older node */
     json_t *rollout; /* see take_rollout(); only for a terminal */
     json_t *members; /* GET /nodes; NULL without a member list */
     struct activity activity;
@@ -191,6 +192,8 @@ static enum err read_status(struct cli *c, struct status *s, struct errmsg *em)
         s->rollout = take_rollout(c, s->problems);
     if (e == ERR_OK)
         e = api_call(c, "GET", "/api/v1/storage", NULL, &s->storage, em);
+    if (e == ERR_OK && (c->json || !c->quiet))
+        (void)!api_call(c, "GET", "/api/v1/cache", NULL, &s->cache, NULL);
     if (e == ERR_OK && term_is_tty(stdout) && !c->json && !c->quiet)
         (void)!api_call(c, "GET", "/api/v1/files?sort=hash&limit=1", NULL,
                         &s->files, NULL);
@@ -211,6 +214,7 @@ static void clear_status(struct status *s)
     json_decref(s->node);
     json_decref(s->problems);
     json_decref(s->storage);
+    json_decref(s->cache);
     json_decref(s->stats);
     json_decref(s->files);
     json_decref(s->rollout);
@@ -255,10 +259,42 @@ static void print_storage(const json_t *storage)
                text, unfinished, unfinished == 1 ? "" : "s");
 }
 
+static void print_cache_figures(const json_t *figures)
+{
+    uint64_t hits = api_u64(figures, "hits", 0);
+    uint64_t misses = api_u64(figures, "misses", 0);
+    uint64_t evictions = api_u64(figures, "evictions", 0);
+    char size[HUMAN_SIZE];
+
+    human_size(api_u64(figures, "allocated", 0), size);
+    printf("%s, %" PRIu64 " hit%s, %" PRIu64 " miss%s, %" PRIu64 " eviction%s",
+           size, hits, hits == 1 ? "" : "s", misses, misses == 1 ? "" : "es",
+           evictions, evictions == 1 ? "" : "s");
+}
+
+static void print_cache(const json_t *cache)
+{
+    const json_t *cluster = json_object_get(cache, "cluster");
+    uint64_t reporting = api_u64(cluster, "reporting", 0);
+    uint64_t all = reporting + api_u64(cluster, "not_reporting", 0);
+
+    if (cache == NULL)
+        return;
+    fputs("cache      ", stdout);
+    print_cache_figures(cache);
+    fputs("; policy ", stdout);
+    term_line(stdout, api_str(cache, "policy"));
+    if (all < 2)
+        return;
+    fputs("           cluster: ", stdout);
+    print_cache_figures(cluster);
+    printf(" (from %" PRIu64 " of %" PRIu64 " nodes)\n", reporting, all);
+}
+
 static enum err print_json(const struct status *s)
 {
     json_t *v = json_pack(
-        "{s:O, s:O, s:O, s:O, s:O, s:{s:I, s:I, s:I, s:O?}, s:O?, s:O?}",
+        "{s:O, s:O, s:O, s:O, s:O, s:{s:I, s:I, s:I, s:O?}, s:O?, s:O?, s:O?}",
         "name", json_object_get(s->node, "name"), "id",
         json_object_get(s->node, "id"), "problems", s->problems, "storage",
         s->storage, "peers", json_object_get(s->node, "peers"), "transfers",
@@ -267,7 +303,7 @@ static enum err print_json(const struct status *s)
         (json_int_t)s->activity.paused, "rates",
         json_object_get(s->stats, "rates"), "cluster",
         json_object_get(s->node, "cluster"), "nodes",
-        json_object_get(s->members, "items"));
+        json_object_get(s->members, "items"), "cache", s->cache);
     enum err e = v != NULL ? cli_print_json(v) : ERR_PROTO;
 
     json_decref(v);
@@ -350,6 +386,7 @@ static enum err print_status(const struct cli *c, const struct status *s)
         return ERR_OK;
     print_files(json_object_get(s->files, "total"));
     print_storage(s->storage);
+    print_cache(s->cache);
     printf("peers      %" PRIu64 " connected, %" PRIu64 " known\n",
            api_u64(peers, "connected", 0), api_u64(peers, "known", 0));
     print_cluster(json_object_get(s->node, "cluster"));
@@ -624,8 +661,9 @@ const struct cmd status_commands[] = {
      .synopsis = "",
      .summary = "show a summary of the node",
      .help =
-         "Show the health, storage, peers and transfers of the node, and the\n"
-         "members of its cluster that are offline.\n"
+         "Show the health, storage, cache, peers and transfers of the node, "
+         "and\n"
+         "the members of its cluster that are offline.\n"
          "\n"
          "With --all, print one line for each node that shares settings with\n"
          "this node, with its state and the figures that it last reported. In "

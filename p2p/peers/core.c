@@ -360,6 +360,7 @@ static void on_own(struct core *c, const struct core_event *e)
     c->bytes = e->bytes;
     c->room = e->room;
     c->used = e->used;
+    c->cache = e->cache;
     if (e->addrs != NULL)
         take_addrs(c, e);
 }

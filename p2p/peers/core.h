@@ -19,6 +19,7 @@
 #include "peers/peer_wire.h"
 #include "peers/records.h"
 #include "peers/topology.h"
+#include "store/cache_stats.h"
 
 struct core;
 
@@ -66,7 +67,7 @@ enum core_event_kind {
     CORE_ROW,         /* `peer` as it was saved; before other events */
     CORE_ONLINE,      /* the endpoint is open; `addrs` are ours */
     CORE_OFFLINE,     /* it closes; all connections end without CORE_DOWN */
-    CORE_OWN,         /* our `blobs`, `bytes`, `room`, `used` and `addrs` */
+    CORE_OWN,         /* our `blobs` to `used`, `cache` and `addrs` */
     CORE_SEEN,        /* `node`, `source`, `name`, `agent` */
     CORE_WANT,        /* the same, and an operator wants it: pin, dial now */
     CORE_REMOVE,      /* `id`: disconnect and forget */
@@ -111,6 +112,7 @@ struct core_event {
     const struct addr *addrs;
     size_t addrs_len;
     uint64_t blobs, bytes, room, used, uptime_s;
+    struct cache_stats cache;
     struct addr remote;
     bool was_dialled, is_node, by_peer;
     uint64_t code; /* that the peer closed with: NODE_CLOSE_... if is_node */

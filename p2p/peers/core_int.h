@@ -146,6 +146,7 @@ struct core {
     struct addr own_addrs[CORE_OWN_ADDRS];
     size_t own_addrs_len;
     uint64_t blobs, bytes, room, used;
+    struct cache_stats cache; /* a change causes no new link record */
     char site[NODE_NAME_MAX + 1];
     struct buf services; /* see struct record_links */
     uint64_t told_bytes; /* as our last link record says */

@@ -725,6 +725,8 @@ static void gather_links(struct core *c, struct record_links *b)
     b->room = c->room;
     b->has_used = true;
     b->used = c->used;
+    b->has_cache = true;
+    b->cache = c->cache;
     b->services = (struct slice){c->services.ptr, c->services.len};
     b->level = FEATURE_LEVEL_MAX;
     b->level_limit = c->cfg.level_limit;

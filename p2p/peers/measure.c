@@ -420,6 +420,7 @@ void peers_tell_own(struct peers *p, enum core_event_kind kind)
     if (store_get_space(p->cfg.store).disk > 0)
         e.room = store_room(p->cfg.store);
     e.used = store_used(p->cfg.store);
+    e.cache = store_get_cache_stats(p->cfg.store);
     e.addrs_len = quic_addresses(p->quic, addrs, RECORD_MAX_ADDRS);
     if (p->discovery != NULL)
         discovery_announce(p->discovery, addrs, e.addrs_len);

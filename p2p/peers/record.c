@@ -20,7 +20,7 @@ _Static_assert(NODE_ID_LEN + 1 + 10 + 5 + 5 + KEY_SIG_LEN + RECORD_BODY_MAX <=
                "the longest record is no longer than RECORD_MAX");
 
 /* Three texts, counts, services, and links of an id, five varints and the path. */
-_Static_assert(3 * (1 + NODE_NAME_MAX) + 5 * 10 + 3 * 5 + 2 * 2 +
+_Static_assert(3 * (1 + NODE_NAME_MAX) + 11 * 10 + 3 * 5 + 2 * 2 +
                        RECORD_SERVICES_MAX +
                        RECORD_MAX_LINKS * (NODE_ID_LEN + 4 * 10 + 3 + 1) <=
                    RECORD_BODY_MAX,
@@ -220,6 +220,23 @@ const char *record_path_name(enum record_path p)
 
 /* ---- links --------------------------------------------------------------*/
 
+static void put_cache(struct field_writer *w, const struct cache_stats *s)
+{
+    field_put_varint(w, s->blobs);
+    field_put_varint(w, s->bytes);
+    field_put_varint(w, s->allocated);
+    field_put_varint(w, s->hits);
+    field_put_varint(w, s->misses);
+    field_put_varint(w, s->evictions);
+}
+
+static bool read_cache(struct cursor *c, struct cache_stats *s)
+{
+    return cursor_varint(c, &s->blobs) && cursor_varint(c, &s->bytes) &&
+           cursor_varint(c, &s->allocated) && cursor_varint(c, &s->hits) &&
+           cursor_varint(c, &s->misses) && cursor_varint(c, &s->evictions);
+}
+
 enum err record_write_links(struct buf *b, const struct record_links *l)
 {
     struct field_writer w = field_begin(b);
@@ -253,11 +270,13 @@ enum err record_write_links(struct buf *b, const struct record_links *l)
         field_put_varint(&w, l->level_limit);
         if (l->has_used)
             field_put_varint(&w, l->used);
-        if (l->has_used && l->services.len > 0) {
+        if (l->has_used && (l->services.len > 0 || l->has_cache)) {
             assert(l->services.len <= RECORD_SERVICES_MAX);
             field_put_varint(&w, l->services.len);
             field_put_bytes(&w, l->services.ptr, l->services.len);
         }
+        if (l->has_used && l->has_cache)
+            put_cache(&w, &l->cache);
     }
     return field_end(&w);
 }
@@ -283,6 +302,7 @@ static bool read_links(struct cursor *c, const struct record *r,
                        struct record_links *out)
 {
     uint64_t interval_s, count, level, limit, len;
+    bool has_services;
 
     if (!read_names(c, out->name, out->agent) ||
         !cursor_varint(c, &out->uptime_s) || !cursor_varint(c, &out->blobs) ||
@@ -310,9 +330,14 @@ static bool read_links(struct cursor *c, const struct record *r,
     out->has_used = level > 0 && cursor_varint(c, &out->used);
     if (!out->has_used)
         out->used = 0;
-    if (!out->has_used || !field_number(c, RECORD_SERVICES_MAX, &len) ||
-        !cursor_slice(c, (size_t)len, &out->services))
+    has_services = out->has_used &&
+                   field_number(c, RECORD_SERVICES_MAX, &len) &&
+                   cursor_slice(c, (size_t)len, &out->services);
+    if (!has_services)
         out->services = (struct slice){0};
+    out->has_cache = has_services && read_cache(c, &out->cache);
+    if (!out->has_cache)
+        out->cache = (struct cache_stats){0};
     return true;
 }
 

@@ -22,6 +22,7 @@
 #include "crypto/key.h"
 #include "crypto/node_addr.h"
 #include "peers/peers_limits.h"
+#include "store/cache_stats.h"
 
 enum record_kind {
     RECORD_ADDRESSES = 1, /* where the node can be reached: peer exchange */
@@ -119,6 +120,8 @@ struct record_links {
     /* The names of its services, which this folder does not interpret. At most
      * RECORD_SERVICES_MAX bytes, borrowed from the body; needs `has_used`. */
     struct slice services;
+    bool has_cache; /* needs `has_used` */
+    struct cache_stats cache;
 };
 
 /* Append a body, or nothing on failure. Arguments must keep to the limits:

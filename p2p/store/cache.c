@@ -153,6 +153,11 @@ void store_set_room(struct store *s, uint64_t quota, uint64_t min_free,
     cache_check(s);
 }
 
+enum store_policy store_get_policy(const struct store *s)
+{
+    return (enum store_policy)s->policy;
+}
+
 void cache_found_more(struct store *s)
 {
     atomic_store(&s->cache->empty_until_ms, 0);
@@ -253,6 +258,10 @@ void cache_note_use(struct store *s, const struct blob *b)
     const struct hash *h = &b->hash;
     uintptr_t times = (uintptr_t)map_get(&c->used, h) >> TIME_BITS;
 
+    /* Without uses, a row keeps the time at which it entered the cache, so the index of LRU
+     * yields the order of FIFO. */
+    if (store_get_policy(s) == STORE_FIFO)
+        return;
     /* A partial blob is opened by its transfer and by every query of the progress. Those
      * uses would favour slow downloads over files that are read often. */
     if (times < TIMES_MAX && blob_is_complete(b))
@@ -472,7 +481,7 @@ static enum err find_lot(struct job *j, struct db *db)
 {
     struct cache *c = LIST_ENTRY(j, struct cache, job);
 
-    return rows_cached(db, (enum store_policy)c->store->policy,
+    return rows_cached(db, store_get_policy(c->store),
                        c->has_after ? &c->after : NULL, clock_wall_ms(), c->lot,
                        LOT, &c->lot_len);
 }

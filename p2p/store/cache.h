@@ -2,10 +2,9 @@
  *
  *     |  blobs  ...  |  promised  |  left  |  store.min_free, or store.quota is reached  |
  *
- * When less than some headroom is left, by-products are deleted: the least recently used
- * first, or those that were used least often (store_config.policy), a few at a time, so that
- * other requests of the store have their turn. Those that
- * are in use or safe for a while stay.
+ * When less than some headroom is left, cached blobs are evicted in the order of
+ * store_config.policy, a few at a time, so that other requests of the store have their turn.
+ * Blobs that are in use or safe for a while stay.
  *
  * Thread: as each function says. */
 #pragma once

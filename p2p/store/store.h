@@ -39,8 +39,9 @@ struct workers;
 
 /* Which by-products go first when room is needed. */
 enum store_policy {
-    STORE_LRU, /* those that were not used for the longest time */
-    STORE_LFU  /* those that were used least often */
+    STORE_LRU, /* the least recently used */
+    STORE_LFU, /* the least frequently used */
+    STORE_FIFO /* the first that entered the cache */
 };
 
 struct store_config {
@@ -77,6 +78,7 @@ void store_tune_process(void);
 /* [any] As in store_config, from now on. */
 void store_set_room(struct store *s, uint64_t quota, uint64_t min_free,
                     enum store_policy policy);
+enum store_policy store_get_policy(const struct store *s); /* [any] */
 
 /* [loop] As in store_config, from now on. A pass that has begun continues. */
 void store_set_scrub_interval(struct store *s, uint64_t ms);

@@ -64,6 +64,7 @@ struct store {
     atomic_bool is_closing;
     atomic_bool is_db_damaged; /* found by db_check.c */
     atomic_uint_least64_t damaged_groups;
+    atomic_uint_least64_t hits, misses; /* see store_count_request() */
     atomic_bool is_pack_dir_flushed; /* the name of blobs/packs/ is on disk */
     bool was_killed;                 /* the last shutdown was not clean */
 
@@ -77,9 +78,10 @@ struct store {
                          first */
     size_t idle_len; /* a packed blob counts once for each group */
     size_t max_idle;
-    struct list stale;   /* struct blob whose row could not be written */
-    size_t rows_behind;  /* handles whose row is being brought up to date */
-    struct timer *retry; /* of the stale ones */
+    struct list stale;       /* struct blob whose row could not be written */
+    size_t rows_behind;      /* handles whose row is being brought up to date */
+    struct timer *retry;     /* of the stale ones */
+    uint64_t measured_tally; /* fingerprint for `cached_files`; 0: none */
     struct op_spares spares;
     struct blob *empty;        /* the blob without bytes */
     struct sweep *sweep;       /* checks files and rows after the start */
@@ -103,7 +105,8 @@ struct store {
     pthread_mutex_t stats_lock;
     struct tally tally; /* as of the last commit */
     uint64_t commits;
-    uint64_t freed_blobs, freed_bytes; /* deleted by cache.c */
+    uint64_t freed_blobs, freed_bytes;    /* deleted by cache.c */
+    struct store_usage_part cached_files; /* see store_measure_cache() */
     struct store_scrub_stats scrubbed;
     uint64_t scans_waiting;
     uint64_t flushes_waiting;

@@ -180,6 +180,8 @@ ROUTE("GET", V1 "/history", "getHistory", "span", BODY_NONE, SCOPE_NODE_READ,
       handle_history)
 ROUTE("GET", V1 "/storage", "getStorage", "", BODY_NONE, SCOPE_NODE_READ,
       handle_storage)
+ROUTE("GET", V1 "/cache", "getCache", "", BODY_NONE, SCOPE_NODE_READ,
+      handle_cache)
 ROUTE("POST", V1 "/storage/prune", "pruneStorage", "", BODY_JSON_OPTIONAL,
       SCOPE_BLOBS_WRITE, handle_prune)
 

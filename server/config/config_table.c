@@ -426,9 +426,10 @@ const struct setting config_settings[] = {
          "cached files and then rejects new blobs, as for store.quota. 0 means "
          "5 % of the disk, but at most 1 GiB",
          SHARED | LIVE),
-    CHOICE("store.eviction", store.policy, "lru", "lru|lfu",
+    CHOICE("store.eviction", store.policy, "lru", "lru|lfu|fifo",
            "cached files to evict first when space is needed: the least "
-           "recently used (lru) or the least frequently used (lfu)",
+           "recently used (lru), the least frequently used (lfu), or the "
+           "first that entered the cache (fifo)",
            SHARED | LIVE),
     DURATION("store.scrub_interval", store.scrub_interval_ms, "720h", 0,
              3650 * 24 * HOUR,

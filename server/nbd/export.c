@@ -8,6 +8,7 @@
 #include "base/rng.h"
 #include "server/nbd/nbd_int.h"
 #include "store/blob.h"
+#include "store/cache_stats.h"
 #include "transfers/pull.h"
 
 /* A guest treats its disk as broken after the first error, so a read waits this long. */
@@ -236,9 +237,11 @@ void nbd_export_open(struct nbd_conn *c, const struct disk_address *a)
 void nbd_export_use(struct nbd_conn *c)
 {
     struct disk *d = &c->export.disk;
+    const struct blob *b = c->export.blob;
 
     c->export.state = NBD_EXPORT_IN_USE;
     leases_open(d->modules.leases, &d->address);
+    store_count_request(d->modules.store, b != NULL && blob_is_complete(b));
     if (!d->is_local)
         disk_note_read(d, 0, 0);
 }

@@ -12,6 +12,7 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "base/loop.h"
+#include "base/minmax.h"
 #include "base/statefile.h"
 #include "base/text.h"
 #include "base/units.h"
@@ -213,6 +214,10 @@ static void read_link_record(struct presence_slot *s, const struct node *n,
     copy_identity(&s->entry, links.name, links.agent);
     s->entry.has_free_bytes = links.has_room;
     s->entry.free_bytes = links.room;
+    s->entry.has_cache = links.has_cache;
+    s->entry.cache = links.cache;
+    s->entry.cache_ms =
+        clock_wall_ms() - sub_or_zero(loop_now_ms(n->loop), r->made_ms);
 }
 
 static void note_seen(struct presence_entry *e, uint64_t wall_ms)

@@ -16,6 +16,7 @@
 #include "base/err.h"
 #include "crypto/id.h"
 #include "peers/peers_limits.h"
+#include "store/cache_stats.h"
 
 struct node;
 struct presence;
@@ -28,6 +29,10 @@ struct presence_entry {
     bool has_address, has_free_bytes;
     struct addr address; /* for p2p */
     uint64_t free_bytes; /* as store_room() */
+    bool has_cache; /* false for an older version; the cache is not saved */
+    struct cache_stats cache;
+    uint64_t
+        cache_ms; /* when the member published `cache`; this node's wall clock */
 };
 
 /* Read the file. `n` is borrowed. ERR_NOMEM */

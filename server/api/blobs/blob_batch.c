@@ -11,6 +11,7 @@
 
 #include "formats/batch.h"
 #include "server/api/blobs/blobs.h"
+#include "server/api/blobs/hits.h"
 #include "server/api/routes.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
@@ -334,6 +335,14 @@ static enum err add_slot(struct buf *out, const struct batch_get_job *get,
     return batch_add_head(out, BATCH_OMITTED, held->size);
 }
 
+static bool holds_all(const struct batch_get_job *get)
+{
+    for (size_t i = 0; i < get->len; i++)
+        if (!get->held[i].is_complete)
+            return false;
+    return true;
+}
+
 static void batch_get_answered(struct call *c)
 {
     struct batch_get_job *get = c->job;
@@ -341,6 +350,8 @@ static void batch_get_answered(struct call *c)
     struct buf out = get->body;
     enum err e = ERR_OK;
 
+    if (!get->omits_content)
+        hits_count(c, &get->hashes[0], holds_all(get));
     buf_init(&get->body, 0);
     for (size_t i = 0; e == ERR_OK && i < get->len; i++)
         e = add_slot(&out, get, i);

@@ -11,6 +11,7 @@
 
 #include "server/api/blobs/blob_reader.h"
 #include "server/api/blobs/blob_sparse.h"
+#include "server/api/blobs/hits.h"
 #include "server/api/routes.h"
 #include "server/http/json.h"
 #include "server/http/reply.h"
@@ -285,6 +286,8 @@ void blob_get_reply(struct call *c, bool is_fixed)
     struct blob_open_job *get = c->job;
     enum err e = get->job.err;
 
+    if (get->is_hit || get->is_miss)
+        hits_count(c, &get->hash, get->is_hit);
     if (e == ERR_OK) {
         reply_blob(c, get->blob, get->reading != NULL ? &get->reading : NULL,
                    is_fixed);
@@ -370,6 +373,7 @@ static bool reply_open_blob(struct call *c, const struct hash *h,
 
     if (b == NULL)
         return false;
+    hits_count(c, h, true);
     reply_blob(c, b, NULL, true);
     if (name != NULL)
         reply_attachment(c, name);

@@ -283,6 +283,8 @@ static void on_blob(enum err e, struct blob *b, void *arg)
         return;
     }
     get->blob = b;
+    get->is_hit = e == ERR_OK && blob_is_complete(b);
+    get->is_miss = !get->is_hit && (e == ERR_OK || e == ERR_NOT_FOUND);
     if (needs_pull(get, e))
         start_pull(get);
     else

@@ -22,6 +22,7 @@
 #include "server/api/blobs/archive.h"
 #include "server/api/blobs/blobs.h"
 #include "server/api/blobs/collection_open.h"
+#include "server/api/blobs/hits.h"
 #include "server/api/folders/html_index.h"
 #include "server/api/routes.h"
 #include "server/http/json.h"
@@ -424,6 +425,7 @@ static void reply_archive(struct call *c)
 
     if (!read_format(c, &format))
         return;
+    hits_count(c, &open->view->hash, open->is_sized);
     if (!open->is_sized) {
         collection_reply_incomplete(c);
         return;
@@ -502,6 +504,7 @@ static void reply_file(struct call *c, size_t i, const char *name)
     }
     *modified = mtime->is_known ? (time_t)mtime->s
                                 : (time_t)(open->item.added_ms / 1000);
+    c->is_counted = hits_take_redirect(c->daemon->hits, &open->view->hash);
     collection_close(c);
     c->state = modified;
     c->state_free = free;

@@ -13,6 +13,7 @@
 #include "base/clock.h"
 #include "base/minmax.h"
 #include "server/api/blobs/blobs.h"
+#include "server/api/blobs/hits.h"
 #include "server/api/files/summarize.h"
 #include "server/api/images/images.h"
 #include "server/api/long_poll.h"
@@ -48,6 +49,8 @@ static void finish_with(struct tag_content_job *get, const struct hash *h,
 {
     char hash[HASH_TEXT_SIZE];
 
+    if (get->has_fetched && job_is_open(&get->redirect.job))
+        hits_expect_redirect(get->redirect.job.daemon->hits, h);
     hash_format(h, hash);
     redirect_finish(&get->redirect, "%s/%s",
                     is_collection || get->has_path ? "collections" : "blobs",
@@ -239,6 +242,7 @@ static void continue_after_fetch(struct call *c)
     bool has_path = first->has_path, has_format = first->has_format;
     struct tag_content_job *get;
 
+    hits_count(c, &newest.match.hash, false);
     if (!first->has_ended) {
         reply_problem(c, PROBLEM_FETCH_TIMEOUT, "%s is still being downloaded.",
                       first->name);

@@ -16,6 +16,7 @@
 #include "crypto/ticket.h"
 #include "images/catalogue.h"
 #include "server/api/blobs/blobs.h"
+#include "server/api/blobs/hits.h"
 #include "server/api/files/files.h"
 #include "server/api/long_poll.h"
 #include "server/api/routes.h"
@@ -520,6 +521,12 @@ json_t *json_transfer(const struct transfer_info *t, const char *tag)
 
 /* ---- http: start --------------------------------------------------------*/
 
+static bool was_local(const struct transfer_info *info)
+{
+    return info->state == TRANSFER_COMPLETED &&
+           info->bytes_fetched + info->bytes_copied == 0;
+}
+
 static void start_answered(struct call *c)
 {
     const struct transfer_start_job *start = c->job;
@@ -530,6 +537,7 @@ static void start_answered(struct call *c)
             reply_err(c, start->job.err, SUBJECT_TRANSFER, &start->job.em);
         return;
     }
+    hits_count(c, &start->request.hash, was_local(&start->transfer->info));
     reply_transfer_started(c, start->transfer->info.id,
                            json_transfer(&start->transfer->info, tag));
 }

@@ -34,6 +34,7 @@
 #include "server/published/replicas.h"
 #include "server/services/directory.h"
 #include "server/services/registry.h"
+#include "store/cache_stats.h"
 #include "transfers/transfer_import.h"
 
 #define OFFLINE_MAX 32
@@ -228,6 +229,20 @@ static void add_store(struct metrics *m, const struct store_stats *s)
     metrics_gauge(m, "firn_disk_size_bytes",
                   "Size in bytes of the file system of the data directory.",
                   s->disk_total);
+}
+
+static void add_cache(struct metrics *m, struct store *store)
+{
+    struct cache_stats s = store_get_cache_stats(store);
+
+    metrics_counter(m, "firn_cache_hits_total",
+                    "Requests of clients for content that was complete on "
+                    "this node.",
+                    s.hits);
+    metrics_counter(m, "firn_cache_misses_total",
+                    "Requests of clients for content that was absent or "
+                    "partial on this node.",
+                    s.misses);
 }
 
 static void add_by_limit(struct metrics *m, const struct store_stats *s,
@@ -1270,6 +1285,7 @@ static void answered(struct call *c)
     metrics_open(&m);
     add_node(&m, c->daemon->node);
     add_store(&m, &s->store);
+    add_cache(&m, c->daemon->node->store);
     add_space(&m, &s->store, &job->space);
     add_quic(&m, &s->quic);
     add_blobs(&m, &s->blobs);

@@ -180,6 +180,20 @@ test('with store.eviction=lfu the least frequently used files are evicted first'
     for (const goes of [c, d]) assert.ok(!await isHeld(small, goes));
   }));
 
+test('with store.eviction=fifo the oldest files are evicted first, however often they are read', (t) =>
+  scoped(async (own) => {
+    const made = await almostFull(own, t, ['--store.eviction=fifo']);
+    if (!made) return;
+    const { small, kept, cached: [a, b, c, d] } = made;
+    for (const often of [b, a, b, a]) await read(small, often);
+    await small.stopAndRestart();
+    const { hash } = await small.addBytes(fresh(20 * MB));
+    for (const stays of [kept, hash, c, d]) assert.ok(await isHeld(small, stays));
+    for (const goes of [a, b]) assert.ok(!await isHeld(small, goes));
+    const { policy, blobs, bytes, evictions } = await small.api('GET', '/cache');
+    assert.deepEqual([policy, blobs, bytes, evictions], ['fifo', 2, 16 * MB, 2]);
+  }));
+
 test('an upload that cannot fit is refused before its bytes are sent', (t) =>
   scoped(async (own) => {
     const made = await almostFull(own, t);

@@ -102,6 +102,13 @@ test('the node menu', { skip: missing }, async (t) => {
     await page.locator('.node-card', { hasText: alder.id }).waitFor();
     assert.equal(await page.locator('.machine-mark').count(), 0);
   });
+
+  await t.test('the storage card shows the cache of the node and of the cluster', async () => {
+    await alder.call('GET', `/api/v1/blobs/${'ab'.repeat(32)}`);
+    const { misses } = await alder.api('GET', '/cache');
+    await page.reload();
+    await page.locator('.storage-card', { hasText: new RegExp(`LRU.* ${misses} miss.*Cluster cache.* on \\d nodes?`, 's') }).waitFor();
+  });
 });
 
 test('a login on the serving node applies to other nodes', { skip: missing }, async (t) => {

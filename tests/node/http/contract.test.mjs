@@ -202,6 +202,8 @@ test('history', async () => {
 test('storage', async () => {
   const { body } = await expect(200, 'getStorage', `${API}/storage`);
   assert.equal(body.used, body.blobs.bytes);
+  await expect(200, 'getCache', `${API}/cache`);
+  await refused(400, 'invalid_request', 'getCache', `${API}/cache?x`);
   const prune = `${API}/storage/prune`;
   await expect(200, 'pruneStorage', prune);
   await expect(200, 'pruneStorage', prune,

@@ -59,6 +59,7 @@ describe('the NBD server', { concurrency: 2 }, () => {
 
     const client = await NbdClient.open(t, node.socket, hash);
     await client.read(8 * MIB, MIB);
+    assert.equal(await node.metric('firn_cache_hits_total'), 1, 'the connection counts once');
     await until('the image is in use', async () => `${await users()}` === 'true');
     client.socket.destroy();
     await until('the image is not in use', async () => (await users()).length === 0);

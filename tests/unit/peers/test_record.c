@@ -291,7 +291,7 @@ TEST(record, room_and_site_are_read_if_they_are_told)
         CHECK_EQ_U64(got.used, has_used ? 7000 : 0);
         CHECK_EQ_U64(got.services.len, 0);
     }
-    /* The names of services come last. A truncated list counts as absent. */
+    /* The names of services come next. A truncated list counts as absent. */
     l.services = (struct slice){(const uint8_t *)"db vm ", 6};
     b.len = 0;
     CHECK_OK(record_write_links(&b, &l));
@@ -301,7 +301,22 @@ TEST(record, room_and_site_are_read_if_they_are_told)
     CHECK(got.services.len == 6 && memcmp(got.services.ptr, "db vm ", 6) == 0);
     r.body_len--;
     CHECK_OK(record_read_links(&r, &got));
-    CHECK(got.has_used && got.services.len == 0);
+    CHECK(got.has_used && got.services.len == 0 && !got.has_cache);
+    /* The cache follows the services, even if there are none. */
+    l.has_cache = true;
+    l.cache = (struct cache_stats){1, 2, 3, 4, UINT64_MAX, 6};
+    for (l.services.len = 0; l.services.len <= 6; l.services.len += 6) {
+        b.len = 0;
+        CHECK_OK(record_write_links(&b, &l));
+        r.body = b.ptr;
+        r.body_len = b.len;
+        CHECK_OK(record_read_links(&r, &got));
+        CHECK(got.has_cache && got.services.len == l.services.len);
+        CHECK_MEM(&got.cache, sizeof got.cache, &l.cache, sizeof l.cache);
+        r.body_len--;
+        CHECK_OK(record_read_links(&r, &got));
+        CHECK(!got.has_cache && got.cache.hits == 0);
+    }
     buf_clear(&b);
 }
 

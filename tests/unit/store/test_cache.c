@@ -1,5 +1,6 @@
 /* By-products go when room is needed, and nothing else does. */
 #include "fixture.h"
+#include "store/cache_stats.h"
 
 #define MIB ((uint64_t)1 << 20)
 #define QUOTA (10 * MIB)
@@ -395,6 +396,29 @@ TEST(cache, goes_least_often_used_first_if_that_is_wished)
     CHECK(!is_held(&f, &h[3]) && is_held(&f, &h[2]));
     CHECK_OK(make_room(&f, 7 * MIB));
     CHECK(!is_held(&f, &h[2]) && is_held(&f, &h[0]));
+    fixture_close(&f);
+}
+
+TEST(cache, fifo_evicts_in_the_order_of_arrival_despite_reads)
+{
+    struct fixture f;
+    struct hash h[4];
+
+    open_with_policy(&f, QUOTA, STORE_FIFO);
+    for (unsigned i = 0; i < 4; i++)
+        h[i] = add_cached(&f, 2 * MIB, 10 + i);
+    for (unsigned i = 3; i-- > 0;)
+        read_blob(&f, &h[i]);
+    CHECK_OK(make_room(&f, 3 * MIB));
+    CHECK(!is_held(&f, &h[0]) && is_held(&f, &h[3]));
+    CHECK_EQ_U64(store_get_cache_stats(f.store).evictions, 1);
+    read_blob(&f, &h[1]);
+    fixture_close(&f);
+    open_with_policy(&f, QUOTA, STORE_FIFO); /* the order survives */
+    CHECK_OK(make_room(&f, 5 * MIB));
+    CHECK(!is_held(&f, &h[1]) && is_held(&f, &h[2]));
+    CHECK_OK(make_room(&f, 7 * MIB));
+    CHECK(!is_held(&f, &h[2]) && is_held(&f, &h[3]));
     fixture_close(&f);
 }
 

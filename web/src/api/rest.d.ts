@@ -113,6 +113,8 @@ declare namespace Rest {
   type FolderEntry = { "name": string; "path"?: string; "path_b64"?: string; "kind": "file" | "folder" | "link"; "size": number | null; "files": number; "held": boolean; "hash"?: Hash; "target"?: string; "target_b64"?: string };
   type Share = { "id": string; "kind": "file" | "folder" | "document"; "name": string | null; "size": number | null; "created": Time; "expires": Time; "downloads": number | null };
   type Blob = { "hash": Hash; "format": Format; "size": number | null; "state": BlobState; "held_bytes": Bytes; "allocated_bytes"?: Bytes; "tags": (TagName)[]; "names": FileNames; "added": Time };
+  type CacheFigures = { "blobs": number; "bytes": Bytes; "allocated": Bytes; "hits": number; "misses": number; "evictions": number };
+  type Cache = { "policy": "lru" | "lfu" | "fifo"; "blobs": number; "bytes": Bytes; "allocated": Bytes; "hits": number; "misses": number; "evictions": number; "cluster": { "blobs": number; "bytes": Bytes; "allocated": Bytes; "hits": number; "misses": number; "evictions": number; "reporting": number; "not_reporting": number }; "nodes": ({ "id": NodeId; "name": string; "self": boolean; "state": MemberState; "reported_at": string | null; "cache": CacheFigures | null })[] };
   type StoragePart = { "blobs": number; "bytes": Bytes; "allocated"?: Bytes };
   type History = { "span": "10m" | "24h" | "1y"; "from": string | null; "step_s": number; "in": HistorySeries; "out": HistorySeries; "stored": HistorySeries; "peers": HistorySeries };
   type HistorySeries = (number | null)[];

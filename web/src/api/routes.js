@@ -25,6 +25,7 @@ import { machinePath } from '../lib/machine.js';
  * @property {() => Path<Rest.Session>} ownerSession
  * @property {() => Path<Rest.Node>} node
  * @property {() => Path<{ items: Rest.ClusterNode[] }>} nodes at the node that serves the page
+ * @property {() => Path<Rest.Cache>} cache
  * @property {() => Path<Rest.Storage>} storage
  * @property {(span: Rest.History['span']) => Path<Rest.History>} history
  * @property {() => string} livez
@@ -169,6 +170,7 @@ export const routes = /** @type {Routes} */ ({
   shownSession: () => `${base}/session`, // of the node that the page shows
   node: () => `${base}/node`,
   nodes: () => 'api/v1/nodes',
+  cache: () => `${base}/cache`,
   storage: () => `${base}/storage`,
   history: (span) => `${base}/history${query({ span })}`,
   livez: () => `${machinePath}livez`,

@@ -1,7 +1,7 @@
 // This node: a tab of Settings with the node's identity, health and storage.
 import { useEffect, useState } from 'preact/hooks';
 import { html } from 'htm/preact';
-import { count, duration, exact, size, visible } from '../lib/format.js';
+import { count, duration, exact, percent, size, visible } from '../lib/format.js';
 import { storageUsage } from '../lib/verdict.js';
 import { curl, routes } from '../api/routes.js';
 import { lostAt } from '../state/events.js';
@@ -9,7 +9,7 @@ import {
   healthProblem, loadNode, node, nodeProblem, parts, switchP2p, uptime, watchHealth, watchNode,
 } from '../state/node.js';
 import { complain, hrefOf, say } from '../state/page.js';
-import { storage, watchStorage } from '../state/storage.js';
+import { cache, storage, watchCache, watchStorage } from '../state/storage.js';
 import { ask, Button, Copied, CopyButton, Fact, ProblemBox } from '../components/controls.js';
 import { SettingsPage } from '../components/settings.js';
 /** @import { Part as HealthPart } from '../lib/health.js' */
@@ -174,12 +174,35 @@ function HealthCard() {
 
 // ---- storage ----------------------------------------------------------------
 
+/** @type {(c: Rest.CacheFigures) => string} */
+const cacheText = ({ hits, misses, evictions }) =>
+  `${count(hits, 'hit')}${hits ? ` (${percent(hits, hits + misses)} %)` : ''}, ${
+    count(misses, 'miss', 'misses')}, ${count(evictions, 'eviction')}`;
+
+function CacheFacts() {
+  useEffect(watchCache, []);
+  const c = cache.value;
+  if (!c) return null;
+  const absent = c.nodes.filter((n) => !n.cache).map((n) => visible(n.name || n.id.slice(0, 10)));
+  return html`
+    <${Fact} name="Cache">${size(c.allocated)}${' '}
+      <span class="muted">evicted by ${c.policy.toUpperCase()} when space is needed</span>
+      <div>${cacheText(c)}</div></${Fact}>
+    ${c.nodes.length > 1 && html`
+      <${Fact} name="Cluster cache">${size(c.cluster.allocated)}${' '}
+        <span class="muted">on ${count(c.cluster.reporting, 'node')}</span>
+        <div>${cacheText(c.cluster)}</div>
+        ${absent.length > 0 && html`<div class="muted">No figures from ${
+          absent.length > 3 ? count(absent.length, 'node') : absent.join(', ')}</div>`}
+      </${Fact}>`}`;
+}
+
 /** `free` includes cached files, because the node evicts them on demand. */
 function StorageCard() {
   useEffect(watchStorage, []);
   const s = storage.value;
   if (!s) return null;
-  const { used, cache, kept, capacity, isFull } = storageUsage(s);
+  const { used, kept, capacity, isFull } = storageUsage(s);
   return html`
     <section class="card storage-card" aria-labelledby="storage-title">
       <div class="card-head">
@@ -195,10 +218,8 @@ function StorageCard() {
       <dl class="facts">
         <${Fact} name="Used"><span title=${exact(used)}>${size(used)}</span>${' '}
           <span class="muted">in ${count(s.blobs.blobs, 'file or value', 'files and values')}</span></${Fact}>
-        ${cache > 0 && html`
-          <${Fact} name="Cached files"><span title=${exact(cache)}>${size(cache)}</span>${' '}
-            <span class="muted">evicted when space is needed</span></${Fact}>`}
         ${s.quota > 0 && html`<${Fact} name="Quota">${size(s.quota)}</${Fact}>`}
+        <${CacheFacts} />
       </dl>
       ${isFull && html`<p><span class="state warn">Almost full</span> Delete files${
         s.quota > 0 ? ', or raise the setting store.quota' : ''}.</p>`}

@@ -19,3 +19,10 @@ async function readStorage() {
 const polled = poll(readStorage, 10_000);
 export const storageChanged = polled.changed;
 export const watchStorage = polled.watch;
+
+/** @type {Signal<Rest.Cache | null>} */
+export const cache = signal(null); // null until loaded, and on an older node
+
+export const watchCache = poll(async () => {
+  cache.value = await call('GET', routes.cache()).catch(() => null);
+}, 10_000).watch;

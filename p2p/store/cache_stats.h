@@ -1,0 +1,31 @@
+/* The size of the cache, and how often the store had the content that a client requested.
+ *
+ * Thread: as each function says. */
+#pragma once
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "base/err.h"
+
+struct store;
+
+struct cache_stats {
+    /* Cached blobs, complete or partial, with the files of cached collections. */
+    uint64_t blobs, bytes;
+    uint64_t allocated;               /* the part of `bytes` without holes */
+    uint64_t hits, misses, evictions; /* since the store was opened */
+};
+
+/* [any] The files of cached collections count as of the latest store_measure_cache(). */
+struct cache_stats store_get_cache_stats(struct store *s);
+
+/* [loop] Count the files of cached collections on a worker, unless the store has hardly changed
+ * since the previous count. `done` may be NULL, and may run inside this call.
+ * ERR_IO, ERR_CLOSED, ERR_NOMEM */
+void store_measure_cache(struct store *s, void (*done)(enum err e, void *arg),
+                         void *arg);
+
+/* [any] Count a hit or a miss. The store counts neither on its own, because it cannot distinguish
+ * a client's request from an internal read. */
+void store_count_request(struct store *s, bool is_hit);
