@@ -107,9 +107,9 @@ export class SimulatedCluster {
 
   /** The share of the image that node `n` has, or null if the node does not fetch it. */
   #share(n) {
-    const { dead, draining, full, refusing, failing, inUse } = this.special;
+    const { dead, consumer, draining, full, refusing, failing, inUse } = this.special;
     const member = this.members[n];
-    if ([dead, draining, full, refusing, failing].includes(member)) return null;
+    if ([dead, consumer, draining, full, refusing, failing].includes(member)) return null;
     if (n === 0 || member === inUse) return 1;
     const [start, speed] = this.#isSlow(n) ? [0.05 + 0.25 * noise(n, 2), 0.002] : [0.3 + 1.2 * noise(n, 2), 0.01];
     return Math.min(1, start + speed * this.step);
@@ -164,7 +164,7 @@ export class SimulatedCluster {
     // An old node does not report its sources.
     const sources = member.version === VERSION ? this.#sources[n].map(nodeId) : [];
     const own = new Map([
-      [dead, { reason: 'this node is offline, and no online node can take its place' }],
+      [dead, { reason: 'this node is offline, and no online node can take its place', progress: progress('running', 0.3) }],
       [draining, { state: 'none', reason: 'this node is draining' }],
       [full, { state: 'none', full: true, reason: 'this node has no free space' }],
       [refusing, { refused: true, reason: untrusted, progress: progress('failed', 0, { error: untrusted }) }],
@@ -181,17 +181,20 @@ export class SimulatedCluster {
   #replicas() {
     const count = (check) => [...this.members.keys()].filter(check).length;
     return {
-      wanted: count((n) => this.members[n].state !== 'draining'), online: count((n) => this.#share(n) === 1),
-      fetching: count((n) => this.#isFetching(n)), short: true, unreadable: false,
+      wanted: count((n) => this.members[n].state !== 'draining' && !this.members[n].consumer),
+      online: count((n) => this.#share(n) === 1), fetching: count((n) => this.#isFetching(n)),
+      short: true, unreadable: false,
     };
   }
 
+  /** A consumer is not eligible for a replica, so the placement omits it. */
   placement() {
     this.step += 1;
     const { wanted, online } = this.#replicas();
     return {
       replicas: 'all', auto: null, later: null, where: {}, spread: null, wanted, online, satisfiable: false,
-      warning: `debian:13 has ${online} of ${wanted} replicas`, items: this.members.map((it, n) => this.#place(it, n)),
+      warning: `debian:13 has ${online} of ${wanted} replicas`,
+      items: this.members.flatMap((it, n) => (it.consumer ? [] : this.#place(it, n))),
     };
   }
 
@@ -225,7 +228,7 @@ export class SimulatedCluster {
 
   #cluster() {
     return {
-      state: 'member', name: 'production', founder: nodeId(0), feature_level: { current: 3, supported: 3, held_back_by: [] },
+      state: 'member', name: 'production', founder: nodeId(0), feature_level: { current: 4, supported: 4, held_back_by: [] },
       members: this.members.map(({ id, name, linked, self, state, last_seen, role, consumer }) =>
         ({ id, name, since: TIME, added_by: nodeId(0), connected: linked, self, state, last_seen, role, consumer })),
       keys: { state: 'ready', error: null, leader: nodeId(0), voters: [0, 1, 2].map(nodeId), term: 1, revision: 40 },

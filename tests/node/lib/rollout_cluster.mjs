@@ -18,6 +18,7 @@ export const IMAGE = '/images/debian/13';
 
 const MIB = 2 ** 20;
 const STEP_MS = 240_000;
+const CALM_MS = 30_000;
 // The links from a site to the router, as options of wan_link.
 const FAST = { delay: 1.5 };
 const SLOW = { delay: 58, rate: 8, buffer: 30 };
@@ -130,6 +131,14 @@ async function rollOut(nodes, dead, size) {
   }, STEP_MS);
 }
 
+/** The measurements of a link recover slowly from the load of the start. */
+async function untilLinksAreCalm(nodes) {
+  const slow = new Set(nodes.filter((it) => it.plan.isSlow).map((it) => it.id));
+  const isCalm = ({ from, to, rtt_ms, loss }) => slow.has(from) !== slow.has(to) || (rtt_ms < 20 && loss < 0.01);
+  await until('the fast links are calm', async () => (await nodes[0].topology()).links.every(isCalm), CALM_MS)
+    .catch(() => console.error('this machine is too busy: the links show its load, not only their own delay'));
+}
+
 /**
  * Starts `count` nodes, at least 3, and returns the one that added the image of `size` bytes, at
  * least 2 MiB. One node is killed during its download, and an NBD client has the image open on
@@ -151,5 +160,6 @@ export async function startRollout(scope, count, size) {
   await rollOut(nodes, dead, size);
   await NbdClient.open(scope, inUse.socket, 'debian:13');
   await until('the image is in use', async () => (await origin.api('GET', IMAGE)).in_use.length > 0, STEP_MS);
+  await untilLinksAreCalm(nodes);
   return origin;
 }
