@@ -23,6 +23,7 @@ const { values: options } = parseArgs({
     only: { type: 'string', default: Object.keys(addresses).join() },
     width: { type: 'string', default: '1440,390' },
     scheme: { type: 'string', default: 'light,dark' },
+    simulate: { type: 'boolean' },
     replay: { type: 'boolean' },
   },
 });
@@ -45,13 +46,14 @@ async function recordBasics(server, members) {
 
 /** Returns the server of the page. */
 async function serveCluster(scope) {
-  if (count > REAL_MAX) return fakeCluster(scope, { nodes: count });
+  if (count > REAL_MAX || options.simulate) return fakeCluster(scope, { nodes: count, sites: count < 30 ? 3 : 5 });
   const file = options.out && join(options.out, `rollout-${count}.json`);
   if (options.replay) return serveRecording(scope, JSON.parse(readFileSync(file, 'utf8')));
   const node = await startRollout(scope, count, mebibytes * 2 ** 20);
   const recorded = { members: (await node.api('GET', '/nodes')).items, responses: {} };
   if (file) scope.after(() => writeFileSync(file, JSON.stringify(recorded)));
-  const server = await serveRecording(scope, { ...recorded, node });
+  // All pictures show the same moment, before the load of the browser delays the links.
+  const server = await serveRecording(scope, { ...recorded, node, isFrozen: true });
   await recordBasics(server, recorded.members);
   return server;
 }

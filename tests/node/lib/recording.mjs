@@ -100,9 +100,10 @@ function forward(from, url, token, done) {
 
 /**
  * With a `node`, records its responses in `responses`; without one, plays them back. Event streams
- * stay open and silent. Returns the server, as fakeNode() does.
+ * stay open and silent. With `isFrozen`, the node gets each request only once; copies need that,
+ * because the activity of the cluster ends after a while. Returns the server, as fakeNode() does.
  */
-export function serveRecording(scope, { node, token, members, responses, copies = [] }) {
+export function serveRecording(scope, { node, token, members, responses, copies = [], isFrozen = copies.length > 0 }) {
   const source = { members, responses, copies };
   return fakeNode(scope, {
     other(from, response, url) {
@@ -110,8 +111,7 @@ export function serveRecording(scope, { node, token, members, responses, copies 
       const path = from.url.replace(/(?<=\/(?:nodes|peers|members)\/)[^/?]+/, (name) =>
         copies.find((it) => it.id === name || it.name === name)?.of ?? name);
       const key = `${from.method} ${path}`;
-      // Copies prefer what is recorded, because the activity of the cluster ends after a while.
-      if (node && !(copies.length && responses[key])) {
+      if (node && !(isFrozen && responses[key])) {
         forward(from, new URL(node.url(path)), token, (it) => {
           responses[key] = it;
           play(response, it, source);

@@ -4,6 +4,7 @@
 import { randomBytes } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 
 import { keysOf } from './cluster.mjs';
 import { nameNodes } from './fake_cluster.mjs';
@@ -18,14 +19,14 @@ export const IMAGE = '/images/debian/13';
 
 const MIB = 2 ** 20;
 const STEP_MS = 240_000;
-const CALM_MS = 30_000;
+const CALM_MS = 90_000;
 // The links from a site to the router, as options of wan_link.
 const FAST = { delay: 1.5 };
 const SLOW = { delay: 58, rate: 8, buffer: 30 };
 // A download reaches its share of the image in REACH_S. It then continues at a rate at which the
 // complete image would take CRAWL_S, so that the states last while pictures are taken.
 const REACH_S = 20;
-const CRAWL_S = 500;
+const CRAWL_S = 800;
 const FULL_BYTES = MIB;
 
 const NAMES = {
@@ -135,8 +136,10 @@ async function rollOut(nodes, dead, size) {
 async function untilLinksAreCalm(nodes) {
   const slow = new Set(nodes.filter((it) => it.plan.isSlow).map((it) => it.id));
   const isCalm = ({ from, to, rtt_ms, loss }) => slow.has(from) !== slow.has(to) || (rtt_ms < 20 && loss < 0.01);
-  await until('the fast links are calm', async () => (await nodes[0].topology()).links.every(isCalm), CALM_MS)
-    .catch(() => console.error('this machine is too busy: the links show its load, not only their own delay'));
+  await until('the fast links are calm', async () => {
+    await sleep(1000); // the response is cached for a second
+    return (await nodes[0].topology()).links.every(isCalm);
+  }, CALM_MS).catch(() => console.error('this machine is too busy: the links show its load, not only their own delay'));
 }
 
 /**
