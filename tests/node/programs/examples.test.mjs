@@ -1,46 +1,62 @@
-// The examples run as they are, against real nodes.
+// The examples run as they are, against real nodes. Most share one cluster, which is first set up
+// as in the tutorial. The last test gives it logins, and then a fault.
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
-import { writeFileSync } from 'node:fs';
+import { readdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { test } from 'node:test';
+import { before, test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 
+import { formCluster, startNodes, untilVoters } from '../lib/cluster.mjs';
 import { writeRandom } from '../lib/content.mjs';
 import { Firnd } from '../lib/firnd.mjs';
 import { expected, Guest, guestMissing, scatter } from '../lib/guest.mjs';
+import { HOST, noHost, setPassword } from '../lib/login.mjs';
 import { startWithNbd } from '../lib/nbd.mjs';
-import { tempDir } from '../lib/scope.mjs';
+import { fileScope, tempDir } from '../lib/scope.mjs';
 
 const root = fileURLToPath(new URL('../../../', import.meta.url));
 const example = (name) => join(root, 'examples', name);
 const run = promisify(execFile);
 
-function at(node) {
-  return { env: { ...process.env, FIRN_URL: `http://${node.http}` } };
+const scope = fileScope();
+const home = tempDir(scope);
+const tokens = new Map();
+let members;
+let here;
+let there;
+let outsider;
+
+before(async () => {
+  [outsider, ...members] = await startNodes(scope, 'oabc', { discovery: ['exchange'] });
+  [here, there] = members;
+  await formCluster(members);
+  await untilVoters(members, 3);
+});
+
+function at(node, env) {
+  return { env: { PATH: `${dirname(process.env.FIRN)}:${process.env.PATH}`, HOME: home, TMPDIR: home,
+    FIRN_URL: node.url(''), ...env } };
 }
 
 test('blobs.sh puts a file in and reads it back', async (t) => {
-  const node = await Firnd.start(t);
   const dir = tempDir(t);
   for (const size of [0, 1, 16385, 1_000_003]) {
     const file = join(dir, `file-${size}`);
     writeRandom(file, size);
-    const { stdout } = await run(example('blobs.sh'), [file, `n${size}`],
-      at(node));
+    const { stdout } = await run(example('blobs.sh'), [file, `n${size}`], at(here));
     assert.match(stdout, /^[0-9a-f]{64}\n$/);
   }
 });
 
 test('progress.sh follows a transfer to its end', async (t) => {
-  const [a, b] = await Promise.all([Firnd.start(t), Firnd.start(t)]);
   const file = join(tempDir(t), 'file');
   writeRandom(file, 5_000_000);
-  const { hash } = await a.addFile(file);
-  const ticket = await a.ticket(hash);
+  const { hash } = await here.addFile(file);
+  const ticket = await here.ticket(hash);
 
-  const { stdout } = await run(example('progress.sh'), [ticket], at(b));
+  const { stdout } = await run(example('progress.sh'), [ticket], at(there));
   const lines = stdout.trim().split('\n');
   assert.match(lines.at(-1), /^completed \{.*"bytes_done": ?5000000/);
   assert.equal(lines.filter((l) => /^(completed|failed|cancelled) /.test(l))
@@ -60,13 +76,17 @@ test('progress.sh fails when the transfer does', async (t) => {
     (e) => e.code === 1 && /^failed /m.test(e.stdout));
 });
 
-test('docs.sh writes on one node and reads on another', async (t) => {
-  const [a, b] = await Promise.all([1, 2].map(() =>
-    Firnd.start(t, { cluster: 'examples' })));
-  await b.connect(a.peer);
-  const args = [`http://${b.http}`, 'site/motd', 'be kind'];
-  const { stdout } = await run(example('docs.sh'), args, at(a));
+test('docs.sh writes on one node and reads on another', async () => {
+  const args = [there.url(''), 'site/motd', 'be kind'];
+  const { stdout } = await run(example('docs.sh'), args, at(here));
   assert.equal(stdout, 'be kind\n');
+});
+
+test('discovery.sh finds a node through the address of another', async (t) => {
+  const [node, hub, far] = await startNodes(t, ['node', 'hub', 'far'], { discovery: ['exchange'] });
+  await far.connect(hub.peer);
+  const { stdout } = await run(example('discovery.sh'), ['far', hub.peer], at(node));
+  assert.match(stdout, /^source lan: off\n[^]*^source exchange: running\nfound by: (exchange|inbound)\n$/m);
 });
 
 test('a second implementation verifies the recorded streams', async () => {
@@ -132,3 +152,62 @@ for (const [protocol, address, ...patterns] of [
     });
   });
 }
+
+const api = (node, method, path) => node.api(method, path,
+  { headers: tokens.has(node) ? { authorization: `Bearer ${tokens.get(node)}` } : {} });
+
+const inventory = () => Promise.all(members.flatMap((node) =>
+  ['blobs', 'tags', 'docs', 'images', 'shares', 'tokens', 'cluster/kv?consistency=local&prefix=acceptance']
+    .map(async (list) => (await api(node, 'GET', `/${list}`)).items
+      .map((item) => item.name ?? item.key ?? item.hash ?? item.id))));
+
+/** Run `work`, which must leave the members and the temporary folder as they were. */
+async function leavesNothing(work) {
+  const earlier = [await inventory(), readdirSync(home)];
+  await work();
+  assert.deepEqual([await inventory(), readdirSync(home)], earlier);
+}
+
+/** Run an acceptance script. Returns { code, stdout }, also after a failure. */
+const accept = (script, args, env) => run(example(`acceptance/${script}.sh`), args, at(here, env))
+  .then(({ stdout }) => ({ code: 0, stdout }), (error) => error);
+
+test('access.sh admits a non-member by a share and by the rule', () => leavesNothing(async () => {
+  const { stdout } = await run(example('access.sh'), [outsider.url('')], at(here));
+  assert.deepEqual(stdout.split('\n'), ['with a share: downloaded', 'after its revocation: refused',
+    'with its id in the rule: downloaded', 'with the rule "members": refused', '']);
+}));
+
+test('without a password, security.sh skips the checks of logins', () => leavesNothing(async () => {
+  const { code, stdout } = await accept('security', [there.url('')]);
+  assert.match(stdout, /^skip +A non-member [^]*^skip +Logins/m);
+  assert.equal(code, 0);
+}));
+
+test('the acceptance scripts on a cluster with logins', { skip: noHost }, async (t) => {
+  for (const node of [here, there]) tokens.set(node, await node.newToken('tester', 'admin'));
+  await Promise.all([here, there].map((node) => setPassword(node)));
+  await there.succeed(['remote', 'enable', '--listen', `${HOST}:8420`], { env: { FIRN_DATA_DIR: there.dir } });
+  // One script uses TLS, which makes each command several times as expensive.
+  const scripts = [['documents', there.url(''), /FAIL +A node that joins a document/],
+    ['transfer', there.url(''), /FAIL +Each node has found the other/],
+    ['images', there.url(''), /FAIL +An image .* is listed on the other/],
+    ['security', `https://${HOST}:8420`, /FAIL .* no member is offline/]];
+  const runAll = (env, check) => leavesNothing(async () => {
+    const results = await Promise.all(scripts.map(([script, url]) => accept(script, [url, outsider.url('')],
+      { FIRN_TOKEN: tokens.get(here), OTHER_TOKEN: tokens.get(there), ...env })));
+    results.forEach((result, i) => check(result, scripts[i][2]));
+  });
+
+  await t.test('all checks pass', () => runAll({ WAIT: '45' }, ({ code, stdout }) => {
+    assert.match(stdout, /^(ok {4}.*\n){8,}$/);
+    assert.equal(code, 0);
+  }));
+
+  await api(there, 'POST', '/p2p/stop');
+  await t.test('each script fails if a node is cut off', () => runAll({ WAIT: '0' }, ({ code, stdout }, failure) => {
+    assert.match(stdout, /^ok .*\nFAIL .*\n( {6}.*\n)+$/);
+    assert.match(stdout, failure);
+    assert.equal(code, 1);
+  }));
+});

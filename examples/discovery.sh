@@ -1,0 +1,30 @@
+#!/bin/sh
+# Wait until the node is connected to the peer NAME, and print how it found that peer.
+#
+#   discovery.sh NAME [ID@IP:PORT]
+#
+# Nodes on one local network need no address. Elsewhere, give the address of any node that knows
+# NAME; `firn node` prints it there. That node forwards the addresses of its peers.
+set -eu
+name=$1
+tab=$(printf '\t')
+
+[ $# -lt 2 ] || firn connect --quiet "$2" >/dev/null
+
+# Each discovery source is one method of finding nodes. In a pipe, fields are separated by tabs.
+firn discovery | while IFS=$tab read -r kind source state _; do
+    [ "$kind" != source ] || echo "source $source: $state"
+done
+
+tries=0
+until firn peers --state connected | cut -f 1 | grep -qxF -- "$name"; do
+    tries=$((tries + 1))
+    if [ "$tries" -gt 300 ]; then
+        echo "$name was not found. Run \`firn doctor\` on both nodes." >&2
+        exit 1
+    fi
+    sleep 0.1
+done
+
+# "inbound" means that the peer found this node first.
+firn peer --json -- "$name" | sed -n 's/.*"discovered_by": *"\([^"]*\)".*/found by: \1/p'
