@@ -11,7 +11,7 @@ endif()
 # A subject is a folder of tests/node. Each of these two lists names a test of every subject:
 # the one for scripts/test --quick, and those that .ci/run repeats under ASan.
 set(quick auth/audit blobs/folders browser/proxy cli/status cluster/kv_leaders configs/publish
-  docs/values http/socket images/formats import/origin_resume network/seven_steps
+  docs/values http/socket images/formats import/origin_resume network/identity
   programs/process services/registry status/daily_jobs uploads/protocol)
 set(sanitized_in_ci auth/audit blobs/hostile blobs/interop browser/uploads cli/many_files
   cluster/kv_leaders configs/publish docs/contract docs/hostile http/contract http/malformed

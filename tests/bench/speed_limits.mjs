@@ -107,7 +107,7 @@ export const LIMITS = {
     'dial without a route fails, ms': ['<', 5000],
     'direct path through NATs, ms': ['<', 5000],
   },
-  'node/network/seven_steps': {
+  'node/cluster/kv_transfers': {
     'pings during a transfer': ['>=', 5],
     'ping during a transfer, p99, ms': ['<=', 50],
     'heartbeats during a transfer': ['>', 0],

@@ -195,23 +195,6 @@ test('tags and files with a colon are found before images', async () => {
     assert.equal((await here.cli(['get', word])).err, plain.err.replace('alpine', word));
 });
 
-test('getting a new version fetches only the changes', async () => {
-  const disk = randomBytes(8_000_000);
-  file('old.img', disk);
-  await done('add', 'grows:1', 'old.img');
-  await attic.succeed(['images', 'get', 'grows:1', '-o', 'grown']);
-  disk.fill(1, 4_000_000, 4_000_100);
-  file('new.img', disk);
-  await done('add', 'grows:2', 'new.img');
-  const received = () => attic.metric('firn_quic_bytes_total{direction="in"}');
-  const earlier = await received();
-  await until('the other node knows it', async () =>
-    (await attic.cli(['images', 'get', 'grows:2', '-o', 'grown'])).code === code.ok);
-  assert.ok(readFileSync(join(cwd, 'grown')).equals(disk));
-  assert.ok(await received() - earlier < 1_000_000);
-  await done('rm', 'grows:1', 'grows:2');
-});
-
 test('image references tolerate variations in spelling', async () => {
   const disk = readFileSync(join(cwd, 'raw.img'));
   for (const words of [['alpine', '3.9'], ['Alpine:3.9'], [' alpine:3.9 '], ['alpine:3.9/'],

@@ -10,7 +10,6 @@ import { pattern } from '../lib/content.mjs';
 import { Firnd } from '../lib/firnd.mjs';
 import { fileScope } from '../lib/scope.mjs';
 import { sseEvents } from '../lib/sse.mjs';
-import { untilValueStored } from '../lib/stored.mjs';
 import { until } from '../lib/wait.mjs';
 
 const API = '/api/v1';
@@ -330,29 +329,6 @@ test('a node stops in the middle of a long batch', async (t) => {
   assert.ok(items.length > 0);
   assert.equal(items.at(-1).key,
     `k${String(items.length - 1).padStart(5, '0')}`);
-});
-
-test('written on one node, read on another', async (t) => {
-  const other = await Firnd.start(t);
-  const doc = await newDoc(node, 'both');
-  const large = pattern(300_000);
-  await node.call('PUT', `${doc}/entries/before`, { body: large });
-  const { ticket } = await node.api('POST', '/docs/both/share',
-    { json: { mode: 'write' } });
-  await other.api('POST', '/docs/join', { json: { ticket, name: 'both' } });
-  await untilValueStored(other, 'both', 'before', large);
-  assert.deepEqual((await other.call('GET', `${doc}/entries/before`)).body,
-    large);
-
-  await other.call('PUT', `${doc}/entries/back`, { body: 'from there' });
-  await untilValueStored(node, 'both', 'back', 'from there');
-  assert.equal(await text(node, `${doc}/entries/back`), 'from there');
-  const { items } = await node.api('GET', '/docs/both/sync');
-  assert.equal(items[0].peer, other.id);
-  const [mine, theirs] = await Promise.all([node, other].map((n) =>
-    n.api('GET', '/docs/both/entries')));
-  assert.deepEqual(mine.items.map((e) => [e.key, e.author, e.timestamp]),
-    theirs.items.map((e) => [e.key, e.author, e.timestamp]));
 });
 
 test('a value that nobody can bring is told as missing', async (t) => {

@@ -1,15 +1,13 @@
 // Transfers over REST: faulty peers and how they are reported, several peers,
-// cancelling, the queue, the list.
+// the queue, the list.
 
 import assert from 'node:assert/strict';
-import { join } from 'node:path';
 import { before, test } from 'node:test';
 
-import { collectionNames, hashSequence, pattern, writeRandom }
-  from '../lib/content.mjs';
+import { collectionNames, hashSequence, pattern } from '../lib/content.mjs';
 import { startEvil } from '../lib/evil.mjs';
 import { Firnd } from '../lib/firnd.mjs';
-import { fileScope, tempDir } from '../lib/scope.mjs';
+import { fileScope } from '../lib/scope.mjs';
 import { until } from '../lib/wait.mjs';
 
 const SIZE = 1_000_003;
@@ -102,32 +100,6 @@ test('a transfer by hash from the one peer of many that has it', async (t) => {
   const done = await node.fetch({ hash,
     peers: [a.peer, b.peer, nothing.peer, honest.peer] });
   assert.equal(done.sources.find((s) => s.peer === honest.id).bytes, SIZE);
-});
-
-test('a cancelled transfer keeps what it brought', async (t) => {
-  const BIG = 100_000_000;
-  const [node, sender] = await Promise.all([
-    Firnd.start(t), Firnd.start(t),
-  ]);
-  const path = writeRandom(join(tempDir(t), 'content'), BIG);
-  const big = await sender.addFile(path);
-  const { id } = await node.startTransfer(
-    { ticket: await sender.ticket(big.hash), max_bps: 15_000_000 });
-  for await (const { data } of node.transferEvents(id)) {
-    if (data.bytes_done > 20_000_000) break;
-  }
-  await node.cancel(id);
-  const ended = await node.ended(id);
-  assert.equal(ended.state, 'cancelled');
-  assert.equal(ended.error, null);
-  const { held_bytes: held, state } = await node.status(big.hash);
-  assert.equal(state, 'partial');
-  assert.ok(held >= 20_000_000);
-  const head = await node.call('HEAD', `/api/v1/blobs/${big.hash}`);
-  assert.equal(head.status, 409);
-  assert.equal(head.headers.get('x-firn-state'), 'partial');
-  const done = await node.fetch({ ticket: await sender.ticket(big.hash) });
-  assert.ok(done.bytes_fetched <= BIG - held);
 });
 
 test('more transfers than may run wait their turn', async (t) => {

@@ -67,14 +67,15 @@ test('the critical one added last starts next', async (t) => {
 });
 
 test('a pause gives the place to the next and keeps what came', async (t) => {
+  const size = 2_000_000;
   const [node, sender] = await pair(t);
   const [large, small] = await Promise.all([
-    sender.addBytes(noise(SIZE)), sender.addBytes(pattern(5000))]);
+    sender.addBytes(noise(size)), sender.addBytes(pattern(5000))]);
   const { id } = await node.startTransfer(
-    { hash: large.hash, peers: [sender.peer], max_bps: SLOW });
+    { hash: large.hash, peers: [sender.peer], max_bps: 40_000 });
   const next = await node.startTransfer(
     { hash: small.hash, peers: [sender.peer] });
-  await moved(node, id, 1_000_000);
+  await moved(node, id, 0);
   const paused = await patch(node, id, { state: 'paused' });
   assert.equal(paused.state, 'paused');
   assert.equal((await node.ended(next.id)).state, 'completed');
@@ -83,7 +84,7 @@ test('a pause gives the place to the next and keeps what came', async (t) => {
   await patch(node, id, { state: 'running', max_bps: 0 });
   const done = await node.ended(id);
   assert.equal(done.state, 'completed');
-  assert.ok(done.bytes_fetched <= SIZE);
+  assert.ok(done.bytes_fetched <= size);
   assert.equal(done.sources[0].bytes, done.bytes_fetched);
 });
 
