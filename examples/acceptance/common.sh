@@ -31,6 +31,7 @@ skip() {
 }
 
 # undo COMMAND...: run the command at the end, also after a failure; the latest one runs first.
+# These commands run in a trap, where `return` needs an explicit status.
 undo() {
     undo_list="$*
 $undo_list"
@@ -125,7 +126,7 @@ fail() {
 prints() {
     wanted=$1
     shift
-    got=$("$@") && [ "$got" = "$wanted" ] && return
+    got=$("$@") && [ "$got" = "$wanted" ] && return 0
     fail "Expected \"$wanted\", but got \"$got\" from: $*"
 }
 
@@ -133,7 +134,7 @@ prints() {
 shows() {
     wanted=$1
     shift
-    "$@" >output && grep -Eq -- "$wanted" output && return
+    "$@" >output && grep -Eq -- "$wanted" output && return 0
     tail -n 4 output
     fail "Expected a line that matches /$wanted/ from: $*"
 }
@@ -143,7 +144,7 @@ exits() {
     wanted=$1 pattern=$2 got=0
     shift 2
     "$@" >output 2>&1 || got=$?
-    [ "$got" = "$wanted" ] && grep -Eq -- "$pattern" output && return
+    [ "$got" = "$wanted" ] && grep -Eq -- "$pattern" output && return 0
     tail -n 4 output
     fail "Expected exit code $wanted and /$pattern/, but got exit code $got from: $*"
 }
@@ -160,7 +161,7 @@ eventually() {
         if [ "$(date +%s)" -ge "$deadline" ]; then
             cat attempt
             fail "The script waited $wait_s s."
-            return
+            return 1
         fi
         sleep 0.2
     done

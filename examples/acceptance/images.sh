@@ -22,17 +22,19 @@ has_replicas() {
 
 # remove VERSION: delete the version, and then the cached files that it leaves.
 remove() {
-    here images rm "$name:$1" || [ $? = 4 ] || return
+    here images rm "$name:$1" || [ $? = 4 ] || return 1
     [ -s "$1.hash" ] || return 0
     for node in here there; do
-        eventually prints 404 status "$node" "$image/$1" || return
-        on "$node" rm -f "$(cat "$1.hash")" || [ $? = 4 ] || return
+        eventually prints 404 status "$node" "$image/$1" || return 1
+        on "$node" rm -f "$(cat "$1.hash")" || [ $? = 4 ] || return 1
     done
     # Access to other members needs a login. Without one, they evict the file when they need space.
-    [ -n "$token" ] || return 0
-    grep -sv -e "$here_id" -e "$there_id" holders | while read -r holder; do
-        eventually prints 404 status here "/api/v1/nodes/$holder$image/$1" || exit
-        here --node "$holder" rm -f "$(cat "$1.hash")" || [ $? = 4 ] || exit
+    [ -n "$token" ] && [ -s holders ] || return 0
+    ids=$(grep -wFf holders members | grep -Eo '[0-9a-f]{64}')
+    for holder in $ids; do
+        case $holder in "$here_id" | "$there_id") continue ;; esac
+        eventually prints 404 status here "/api/v1/nodes/$holder$image/$1" || return 1
+        here --node "$holder" rm -f "$(cat "$1.hash")" || [ $? = 4 ] || return 1
     done
 }
 
