@@ -178,10 +178,9 @@ async function countFrames(page) {
 
 /** The responses are simulated, but the page is the one that `node` has built in. */
 async function frameRate(scope, browser, node, address) {
-  const fake = await fakeCluster(scope, { nodes: SIMULATED });
+  const fake = await fakeCluster(scope, { nodes: SIMULATED },
+    { readPage: async (pathname) => (await node.call('GET', pathname)).body });
   const context = await browser.newContext({ viewport: { width: 1440, height: 900 } });
-  await context.route(({ pathname }) => pathname === '/' || pathname.startsWith('/assets/'), async (route) =>
-    route.fulfill({ response: await route.fetch({ url: node.url(new URL(route.request().url()).pathname) }) }));
   const page = await openPage(context, `${fake.url}/#${address}`);
   const changes = setInterval(() => { fake.cluster.step += 1; }, 1000);
   scope.after(() => clearInterval(changes));

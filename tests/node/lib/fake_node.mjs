@@ -11,7 +11,7 @@
 // none, or undefined when it has answered itself.
 //
 // The page's files are served from web/dist under the policy that the daemon
-// sets.
+// sets. `readPage(pathname)` may supply their bytes instead.
 import { createServer } from 'node:http';
 import { readFile } from 'node:fs/promises';
 import path from 'node:path';
@@ -57,11 +57,12 @@ function answer(response,
   response.end(body);
 }
 
-async function servePage(pathname, response) {
-  const file = path.join(dist, pathname === '/' ? 'index.html' : pathname);
-  const bytes = await readFile(file);
+const readDist = (pathname) => readFile(path.join(dist, pathname === '/' ? 'index.html' : pathname));
+
+async function servePage(pathname, response, read = readDist) {
+  const bytes = await read(pathname);
   response.writeHead(200, {
-    'Content-Type': types[path.extname(file)],
+    'Content-Type': types[path.extname(pathname) || '.html'],
     'Content-Security-Policy': policy,
     'X-Content-Type-Options': 'nosniff',
   });
@@ -113,7 +114,7 @@ export async function fakeNode(scope, routes = {}) {
     if (typeof route === 'function') return route(request, response, url);
     if (route) return answer(response, route);
     if (url.pathname === '/' || url.pathname.startsWith('/assets/'))
-      return servePage(url.pathname, response);
+      return servePage(url.pathname, response, routes.readPage);
     const other = routes.other ? await routes.other(request, response, url) : null;
     if (other !== null) return other && answer(response, other);
     // What the page asks for on its own.
