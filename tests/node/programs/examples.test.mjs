@@ -36,8 +36,8 @@ before(async () => {
 });
 
 function at(node, env) {
-  return { env: { PATH: `${dirname(process.env.FIRN)}:${process.env.PATH}`, HOME: home, TMPDIR: home,
-    FIRN_URL: node.url(''), ...env } };
+  return { env: { ...process.env, PATH: `${dirname(process.env.FIRN)}:${process.env.PATH}`,
+    HOME: home, TMPDIR: home, FIRN_URL: node.url(''), ...env } };
 }
 
 test('blobs.sh puts a file in and reads it back', async (t) => {
