@@ -4707,6 +4707,10 @@ paths:
         Without `since`, the response contains the latest `limit` lines. With `since`, it
         contains the first `limit` lines after that point. To follow the log, pass `next` as
         `since` in the next request.
+
+        With `all=true`, the response merges the lines of all members by time. Pass `next_cursor`
+        or `previous_cursor` as `cursor` to read the adjacent page. The request takes at most 15
+        seconds. Members that fail are listed in `missing_nodes`, and do not fail the request.
       parameters:
         - name: level
           in: query
@@ -4720,14 +4724,34 @@ paths:
             Only lines with a larger `seq`. A `seq` is approximately the Unix time in
             milliseconds, so a time in either form also works.
           schema: {$ref: "#/components/schemas/Moment"}
-        - {$ref: "#/components/parameters/FeedCursor"}
+        - name: before
+          in: query
+          description: Only the latest `limit` lines with a smaller `seq`. Not allowed with `since` or `wait`.
+          schema: {$ref: "#/components/schemas/Moment"}
+        - name: cursor
+          in: query
+          description: |
+            `next` of the previous response; with `all`, its `next_cursor` or `previous_cursor`. It
+            takes precedence over `since`, `before` and `tail`. The log has no last page: `Link` is
+            present while newer lines are ready.
+          schema: {type: string}
         - {$ref: "#/components/parameters/Limit"}
         - name: wait
           in: query
-          description: If no line matches, wait this many seconds for one. Not allowed with `node`.
+          description: If no line matches, wait this many seconds for one. Not allowed with `node` or `all`.
           schema: {type: number, minimum: 0, maximum: 600}
           example: 30
         - {$ref: "#/components/parameters/ShippedNode"}
+        - name: all
+          in: query
+          description: |
+            Merge the lines of all members. Reading other members needs a login, as for
+            `/api/v1/nodes/NODE/`. Not allowed with `node`.
+          schema: {type: boolean, default: false}
+        - name: tail
+          in: query
+          description: With `all`, start this many lines before the end of each member's log, and read forwards. Not allowed with `since` or `before`.
+          schema: {type: integer, minimum: 1, maximum: 1000}
       responses:
         "200":
           description: The lines, oldest first.
@@ -7906,18 +7930,34 @@ components:
         subject: {$ref: "#/components/schemas/LogSubject"}
         text: {type: string}
         request_id: {type: [string, "null"], description: "`X-Request-Id` of the request that the line refers to."}
+        node: {type: string, description: "With `all`: the name of the node that logged the line."}
+        node_id: {$ref: "#/components/schemas/NodeId"}
     LogLines:
       type: object
       required: [items, next, lost]
       properties:
         items: {type: array, items: {$ref: "#/components/schemas/LogLine"}}
-        next: {type: integer, minimum: 0, description: The `since` of the next request.}
+        next: {type: integer, minimum: 0, description: "The `since` of the next request. With `all`, use `next_cursor`, because one number cannot describe several clocks."}
         lost: {type: boolean, description: Lines after `since` are no longer available.}
         shipped: {$ref: "#/components/schemas/Shipped"}
+        next_cursor: {type: string, description: "With `all`: the `cursor` of the lines after this page."}
+        previous_cursor: {type: [string, "null"], description: "With `all`: the `cursor` of the lines before this page; null if no member that was read has older lines."}
+        shipped_nodes: {type: array, items: {$ref: "#/components/schemas/Shipped"}, description: "With `all`: the members of which the page has only shipped lines."}
+        missing_nodes:
+          type: array
+          description: "With `all`: the members whose lines could not be read, or only in part. The cursors do not pass their unread lines."
+          items:
+            type: object
+            required: [id, name, code, detail]
+            properties:
+              id: {$ref: "#/components/schemas/NodeId"}
+              name: {type: string}
+              code: {$ref: "#/components/schemas/ProblemCode"}
+              detail: {type: string}
         subjects: {type: array, items: {$ref: "#/components/schemas/LogSubject"}, description: All subjects that the node has. An older node omits this field and does not accept the parameter `text`.}
     Shipped:
       type: object
-      description: The origin of the lines, if the request has the parameter `node`.
+      description: The origin of shipped lines.
       required: [id, name, last_line, holders]
       properties:
         id: {$ref: "#/components/schemas/NodeId"}

@@ -36,7 +36,8 @@ struct daemon {
     struct own_log *log;
     struct log_exchanges *log_exchanges;
     struct shipper *shipper;
-    unsigned log_searches; /* running; see api/status/shipping.h */
+    unsigned log_searches;  /* running; see api/status/shipping.h */
+    atomic_uint log_merges; /* calls of GET /logs?all=true; any thread */
     struct diag *diag;
     struct history *history;
     struct presence *presence;

@@ -3,7 +3,6 @@
 
 #include <inttypes.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <time.h>
 
@@ -20,6 +19,7 @@ enum {
     CLOCK_SKEW_MS = 5000
 };
 #define WAIT_S "30"
+#define UNREACHABLE "the node cannot be reached; "
 
 /* ---- firn logs ----------------------------------------------------------*/
 
@@ -45,11 +45,11 @@ static enum err print_log(const struct cli *c, const json_t *items)
     return output_flush();
 }
 
-void logs_note_shipped(const struct cli *c, const json_t *response,
-                       const char *state)
+static void note_shipped(const struct cli *c, const json_t *about,
+                         const char *state)
 {
-    const json_t *about = json_object_get(response, "shipped"), *holder;
     const char *name = api_str(about, "name");
+    const json_t *holder;
     char holders[512] = "", age[HUMAN_SIZE];
     uint64_t last_ms, now_ms = clock_wall_ms();
     size_t i;
@@ -76,6 +76,19 @@ void logs_note_shipped(const struct cli *c, const json_t *response,
     human_age(now_ms > last_ms ? (now_ms - last_ms) / 1000 : 0, age);
     cli_note(c, "%s: %sits last shipped line is %s old (held by %s)", name,
              state, age, holders);
+}
+
+void logs_note_shipped(const struct cli *c, const json_t *response,
+                       const char *state)
+{
+    note_shipped(c, json_object_get(response, "shipped"), state);
+}
+
+static void note_lost(const struct cli *c, const json_t *response)
+{
+    if (json_is_true(json_object_get(response, "lost")))
+        cli_note(c, "some lines are missing, because the node logged faster "
+                    "than they were read");
 }
 
 /* Reads the lines after `*since`, or the latest `lines` lines if `*since` is
@@ -107,11 +120,9 @@ static enum err request_log(struct cli *c, const struct opts *o, unsigned lines,
         e = ERR_NOT_FOUND;
     if (e == ERR_OK) {
         *since = api_u64(doc, "next", *since);
-        if (json_is_true(json_object_get(doc, "lost")))
-            cli_note(c, "some lines are missing, because the node logged "
-                        "faster than they were read");
+        note_lost(c, doc);
         if (lost_node != NULL)
-            logs_note_shipped(c, doc, "the node cannot be reached; ");
+            logs_note_shipped(c, doc, UNREACHABLE);
         *items = json_incref(json_object_get(doc, "items"));
     }
     json_decref(doc);
@@ -182,119 +193,101 @@ static enum err follow_log(struct cli *c, const struct opts *o, uint64_t since,
 
 /* ---- firn logs --all ------------------------------------------------------*/
 
-/* Reads the lines of `node`, an item of GET /nodes. A call to an offline node would only wait for
- * its timeout. */
-static enum err request_node_log(struct cli *c, const struct opts *o,
-                                 const json_t *node, unsigned lines,
-                                 uint64_t *since, json_t **items,
-                                 struct errmsg *em)
+/* Returns true unless the previous response, whose nodes are in `noted`, had this node too. */
+static bool is_news(const json_t *node, const json_t *noted, json_t *current)
 {
-    enum err e = ERR_OK;
+    json_object_set_new(current, api_str(node, "id"), json_true());
+    return json_object_get(noted, api_str(node, "id")) == NULL;
+}
 
-    if (strcmp(api_str(node, "state"), "offline") == 0) {
-        err_set(em,
-                "the node is offline, and no shipped lines of it were found");
-        return ERR_UNREACHABLE;
+/* Names the nodes whose lines are missing or only shipped, once for each outage. */
+static void note_nodes(const struct cli *c, const json_t *doc, json_t **noted)
+{
+    json_t *current = json_object();
+    const json_t *node;
+    size_t i;
+
+    json_array_foreach(json_object_get(doc, "shipped_nodes"), i, node)
+    {
+        if (is_news(node, *noted, current))
+            note_shipped(c, node, UNREACHABLE);
     }
-    if (!json_is_true(json_object_get(node, "self")))
-        e = http_choose_node(c->http, api_str(node, "id"));
-    if (e == ERR_OK)
-        e = request_log(c, o, lines, NULL, NULL, since, items, em);
-    (void)!http_choose_node(c->http, NULL);
+    json_array_foreach(json_object_get(doc, "missing_nodes"), i, node)
+    {
+        if (is_news(node, *noted, current))
+            cli_note(c, "%s: %s", api_str(node, "name"),
+                     api_str(node, "detail"));
+    }
+    json_decref(*noted);
+    *noted = current;
+}
+
+/* Replaces `*doc` by the page that follows it. The first page starts with the latest `lines` lines
+ * of each node. */
+static enum err request_all(struct cli *c, const struct opts *o, unsigned lines,
+                            json_t **doc, struct errmsg *em)
+{
+    json_t *page = NULL;
+    char limit[16], tail[16];
+    struct path p;
+    enum err e;
+
+    snprintf(limit, sizeof limit, "%d", LINES_MAX);
+    snprintf(tail, sizeof tail, "%u", lines);
+    path_start(&p, "/api/v1/logs");
+    path_query(&p, "all", "true");
+    path_query(&p, "limit", limit);
+    path_query(&p, "level", opts_value(o, "level"));
+    if (*doc == NULL)
+        path_query(&p, "tail", tail);
+    else
+        path_query(&p, "cursor", api_str(*doc, "next_cursor"));
+    e = api_call(c, "GET", path_text(&p), NULL, &page, em);
+    path_clear(&p);
+    if (e == ERR_OK) {
+        json_decref(*doc);
+        *doc = page;
+    }
     return e;
 }
 
-/* Adds the new lines of one node. `cursors` maps the id of each node to its position in the log. An
- * unreachable node is reported only once, with the lines that it has shipped. */
-static void add_log(struct cli *c, const struct opts *o, const json_t *node,
-                    unsigned lines, json_t *cursors, json_t *all)
-{
-    const json_t *cursor = json_object_get(cursors, api_str(node, "id"));
-    uint64_t since = api_u64(cursor, "since", 0);
-    struct errmsg em = {0}, ignored = {0};
-    json_t *items = NULL, *line;
-    enum err e = request_node_log(c, o, node, since > 0 ? LINES_MAX : lines,
-                                  &since, &items, &em);
-    size_t i;
-
-    if (e != ERR_OK && !json_is_true(json_object_get(cursor, "failed")) &&
-        ((e != ERR_UNREACHABLE && !is_node_lost(c)) ||
-         request_log(c, o, since > 0 ? LINES_MAX : lines, api_str(node, "id"),
-                     NULL, &since, &items, &ignored) != ERR_OK))
-        cli_note(c, "%s: %s", api_str(node, "name"),
-                 em.text[0] != '\0' ? em.text : err_text(e));
-    json_object_set_new(cursors, api_str(node, "id"),
-                        json_pack("{s:I, s:b}", "since", (json_int_t)since,
-                                  "failed", (int)(e != ERR_OK)));
-    json_array_foreach(items, i, line)
-    {
-        json_object_set(line, "node", json_object_get(node, "name"));
-        json_array_append(all, line);
-    }
-    json_decref(items);
-}
-
-static int compare_lines(const void *a, const void *b)
-{
-    json_t *const *x = a, *const *y = b;
-
-    return strcmp(api_str(*x, "time"), api_str(*y, "time"));
-}
-
-/* The times are in UTC and have a fixed length, so they sort as strings. */
-static json_t *sort_lines(const json_t *all)
-{
-    size_t len = json_array_size(all);
-    json_t **at = calloc(len + 1, sizeof(json_t *)), *sorted = json_array();
-
-    for (size_t i = 0; i < len && at != NULL; i++)
-        at[i] = json_array_get(all, i);
-    if (at != NULL)
-        qsort(at, len, sizeof(json_t *), compare_lines);
-    for (size_t i = 0; i < len && at != NULL; i++)
-        json_array_append(sorted, at[i]);
-    free(at);
-    return sorted;
-}
-
-/* With --follow, members join, fail and return. The former list stays if the request fails. */
-static void refresh_nodes(struct cli *c, json_t **doc)
-{
-    struct errmsg ignored = {0};
-    json_t *fresh = NULL;
-
-    if (api_call(c, "GET", "/api/v1/nodes", NULL, &fresh, &ignored) != ERR_OK)
-        return;
-    json_decref(*doc);
-    *doc = fresh;
-}
-
-/* Prints the lines of all members in chronological order. The members are called one at a time. */
+/* Prints the lines of all members, which the node merges by time. With --follow, a node that
+ * restarts or is busy is retried. */
 static enum err read_all(struct cli *c, const struct opts *o, unsigned lines,
                          struct errmsg *em)
 {
     const struct timespec pause = {.tv_sec = 1};
-    json_t *doc = NULL, *cursors = json_object(), *node;
-    enum err e = api_call(c, "GET", "/api/v1/nodes", NULL, &doc, em);
-    size_t i;
+    bool follows = opts_has(o, "follow");
+    json_t *doc = NULL, *noted = NULL;
+    uint64_t seen_ms = 0;
+    enum err e = http_choose_node(c->http, NULL);
 
     while (e == ERR_OK && !interrupt_seen()) {
-        json_t *all = json_array(), *sorted;
+        bool has_more = false;
 
-        json_array_foreach(json_object_get(doc, "items"), i, node)
-            add_log(c, o, node, lines, cursors, all);
-        sorted = sort_lines(all);
-        e = print_log(c, sorted);
-        json_decref(sorted);
-        json_decref(all);
-        if (!opts_has(o, "follow"))
+        e = request_all(c, o, lines, &doc, em);
+        if (e == ERR_OK) {
+            const json_t *items = json_object_get(doc, "items");
+
+            seen_ms = clock_mono_ms();
+            has_more = json_array_size(items) == LINES_MAX;
+            note_lost(c, doc);
+            note_nodes(c, doc, &noted);
+            e = print_log(c, items);
+        } else if (follows && doc != NULL &&
+                   clock_mono_ms() - seen_ms < GIVE_UP_MS) {
+            *em = (struct errmsg){0};
+            e = ERR_OK;
+        }
+        if (has_more)
+            continue;
+        if (!follows || e != ERR_OK)
             break;
         nanosleep(&pause, NULL);
-        refresh_nodes(c, &doc);
     }
-    json_decref(cursors);
+    json_decref(noted);
     json_decref(doc);
-    return e;
+    return follows && interrupt_seen() ? ERR_OK : e;
 }
 
 static enum err cmd_logs(struct cli *c, const struct opts *o, struct errmsg *em)

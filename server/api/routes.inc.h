@@ -145,8 +145,8 @@ ROUTE("GET", V1 "/topology", "getTopology", "", BODY_NONE, SCOPE_NODE_READ,
       handle_topology)
 
 ROUTE("GET", V1 "/logs", "getLogs",
-      "level subject text since cursor limit wait node", BODY_NONE,
-      SCOPE_NODE_READ, handle_logs)
+      "level subject text since before cursor limit wait node all tail",
+      BODY_NONE, SCOPE_NODE_READ, handle_logs)
 ROUTE("GET", V1 "/log-shipping", "getLogShipping", "", BODY_NONE,
       SCOPE_NODE_READ, handle_log_shipping)
 ROUTE("GET", V1 "/diag", "getDiag", "download", BODY_NONE, SCOPE_NODE_READ,

@@ -504,7 +504,7 @@ void reply_bad_cursor(struct call *c)
         "the cursor must be the `next` value from a previous response");
 }
 
-static enum err add_escaped(struct buf *b, const char *s)
+enum err buf_add_query_value(struct buf *b, const char *s)
 {
     enum err e = ERR_OK;
 
@@ -520,9 +520,8 @@ static enum err add_escaped(struct buf *b, const char *s)
     return e;
 }
 
-/* Add a link to the same request with the next cursor. The link is relative, because a
- * proxy may have changed the path. */
-static void add_link(struct call *c, const char *next)
+/* The link is relative, because a proxy may have changed the path. */
+void reply_next_link(struct call *c, const char *next)
 {
     struct buf link;
     enum err e;
@@ -530,13 +529,13 @@ static void add_link(struct call *c, const char *next)
     buf_init(&link, LINK_MAX);
     e = buf_printf(&link, "<?cursor=");
     if (e == ERR_OK)
-        e = add_escaped(&link, next);
+        e = buf_add_query_value(&link, next);
     for (size_t i = 0; i < c->uri.params_len && e == ERR_OK; i++) {
         if (strcmp(c->uri.params[i].name, "cursor") == 0)
             continue;
         e = buf_printf(&link, "&%s=", c->uri.params[i].name);
         if (e == ERR_OK)
-            e = add_escaped(&link, c->uri.params[i].value);
+            e = buf_add_query_value(&link, c->uri.params[i].value);
     }
     if (e == ERR_OK)
         e = buf_printf(&link, ">; rel=\"next\"");
@@ -558,7 +557,7 @@ void reply_page_object(struct call *c, json_t *object, const char *next)
                json_put(object, "next",
                         next != NULL ? json_string(next) : json_null()));
     if (next != NULL && c->status == 200)
-        add_link(c, next);
+        reply_next_link(c, next);
 }
 
 void reply_feed(struct call *c, json_t *object, uint64_t next, bool has_more)
@@ -568,7 +567,7 @@ void reply_feed(struct call *c, json_t *object, uint64_t next, bool has_more)
     snprintf(cursor, sizeof cursor, "%" PRIu64, next);
     reply_json(c, 200, json_put(object, "next", json_u64(next)));
     if (has_more && c->status == 200)
-        add_link(c, cursor);
+        reply_next_link(c, cursor);
 }
 
 void reply_page_text(struct call *c, const struct buf *text, const char *next)
@@ -576,7 +575,7 @@ void reply_page_text(struct call *c, const struct buf *text, const char *next)
     reply_text(c, 200, "application/json", (const char *)text->ptr, text->len);
     reply_header(c, "Cache-Control", "no-store");
     if (next != NULL && c->status == 200)
-        add_link(c, next);
+        reply_next_link(c, next);
 }
 
 bool read_enum(struct call *c, const char *name, const char *const *words,

@@ -147,6 +147,9 @@ bool read_tag_param(struct call *c, char *out);
 bool read_enum(struct call *c, const char *name, const char *const *words,
                size_t len, int *out);
 
+/* [any] Append `s` with percent-encoding. Errors as for buf_add(). */
+ERR_RESULT enum err buf_add_query_value(struct buf *b, const char *s);
+
 /* ---- replies of lists -----------------------------------------------------*/
 
 /* items.h pages a list that is complete in memory. */
@@ -158,5 +161,7 @@ void reply_page_object(struct call *c, json_t *object, const char *next);
 /* Reply with one part of a feed, which has no last page: `next` is always a number. The Link
  * is added only if more items are ready. Takes ownership of `object`. */
 void reply_feed(struct call *c, json_t *object, uint64_t next, bool has_more);
+/* Add a Link to the reply, for the same request with the cursor `next`. */
+void reply_next_link(struct call *c, const char *next);
 /* Reply with a serialized page, which already contains `next`. */
 void reply_page_text(struct call *c, const struct buf *text, const char *next);

@@ -82,12 +82,12 @@ void reply_ambiguous(struct call *c, const char *to, const struct node_id *at,
                        "%zu nodes have the name %.255s", len, to);
 }
 
-void reply_forward_end(struct call *c, const char *to, enum forward_end end,
-                       const char *why, const struct node_id *at, size_t len)
+enum problem forward_problem(enum forward_end end)
 {
     static const enum problem problems[] = {
         [FORWARD_DONE] = PROBLEM_NODE_UNREACHABLE,
         [FORWARD_NOT_FOUND] = PROBLEM_NODE_NOT_FOUND,
+        [FORWARD_AMBIGUOUS] = PROBLEM_NODE_AMBIGUOUS,
         [FORWARD_SELF] = PROBLEM_PEER_IS_SELF,
         [FORWARD_NO_CLUSTER] = PROBLEM_NO_CLUSTER,
         [FORWARD_UNREACHABLE] = PROBLEM_NODE_UNREACHABLE,
@@ -97,10 +97,16 @@ void reply_forward_end(struct call *c, const char *to, enum forward_end end,
         [FORWARD_CLOSED] = PROBLEM_SHUTTING_DOWN,
     };
 
+    return problems[end];
+}
+
+void reply_forward_end(struct call *c, const char *to, enum forward_end end,
+                       const char *why, const struct node_id *at, size_t len)
+{
     if (end == FORWARD_AMBIGUOUS)
         reply_ambiguous(c, to, at, len);
     else
-        reply_problem(c, problems[end], "%.255s: %s", to, why);
+        reply_problem(c, forward_problem(end), "%.255s: %s", to, why);
 }
 
 /* Every problem except outcome_unknown promises that the service has received nothing. */
@@ -636,22 +642,29 @@ static void end(struct call *c)
     } while (c->response == NULL && !waits(c, f));
 }
 
-/* Forward `r` with the caller's name and those of its scopes that are in `mask`. On failure, replies
- * and leaves c->state NULL. */
-static void start_forward(struct call *c, const struct forward_to *to,
-                          struct forward_request r, unsigned mask)
+enum err forward_as_caller(struct call *c, const struct forward_to *to,
+                           struct forward_request r, unsigned mask,
+                           struct forward **out)
 {
-    struct forward *f;
     char scopes[SCOPES_SIZE];
-    enum err e;
 
-    if (!has_login(c))
-        return;
     write_scopes(c->caller.scopes & mask, scopes, sizeof scopes);
     r.caller = slice_of_string(forwarded_name(&c->caller));
     r.scopes = slice_of_string(scopes);
     r.fields.at[FORWARD_REQUEST_ID] = slice_of_string(c->id);
-    e = forward_new(c->daemon->forwards, c, to, &r, &f);
+    return forward_new(c->daemon->forwards, c, to, &r, out);
+}
+
+/* On failure, replies and leaves c->state NULL. */
+static void start_forward(struct call *c, const struct forward_to *to,
+                          struct forward_request r, unsigned mask)
+{
+    struct forward *f;
+    enum err e;
+
+    if (!has_login(c))
+        return;
+    e = forward_as_caller(c, to, r, mask, &f);
     if (e == ERR_INVALID) {
         reply_problem(c, PROBLEM_BAD_REQUEST,
                       "the path or a header field cannot be forwarded");

@@ -4,6 +4,17 @@
 #pragma once
 
 #include "server/forward/forward.h"
+#include "server/http/problem.h"
+
+/* As forward_new(), with the caller's name and those of its scopes that are in `mask`. The caller
+ * must have passed call_find_forwarder() and call_check_route(). */
+ERR_RESULT enum err forward_as_caller(struct call *c,
+                                      const struct forward_to *to,
+                                      struct forward_request r, unsigned mask,
+                                      struct forward **out);
+
+/* The problem of a request to the API of a member that ended without a response. */
+enum problem forward_problem(enum forward_end end);
 
 /* Reply with the error of a call to `to` that ended without a response; `at`
  * and `len` are as above. */

@@ -30,7 +30,8 @@ struct collect_job {
     char name[LOG_TEXT_SIZE];
     call_fn *finish;
     /* ---- */
-    enum forward_end end; /* FORWARD_RUNNING: `lines` is the result */
+    atomic_bool has_ended; /* only for search_shipped() */
+    enum forward_end end;  /* FORWARD_RUNNING: `lines` is the result */
     const char *why;
     struct node_id matches[FORWARD_MATCHES_MAX];
     size_t matches_len;
@@ -125,21 +126,30 @@ static bool read_time(uint64_t id, struct slice line, void *arg)
     return false;
 }
 
+/* [http] */
+static enum err sort_lines(struct collect_job *j)
+{
+    enum err e = shipped_sort(j->lines);
+    uint64_t last_ms = 0;
+
+    if (e != ERR_OK)
+        return e;
+    shipped_walk(j->lines, LINES_NEWEST_FIRST, read_time, &last_ms);
+    j->about = json_put(j->about, "last_line", json_time(last_ms));
+    return ERR_OK;
+}
+
 static void collect_reply(struct call *c)
 {
     struct collect_job *j = c->job;
-    uint64_t last_ms = 0;
 
-    if (j->end != FORWARD_RUNNING) {
+    if (j->end != FORWARD_RUNNING)
         reply_forward_end(c, j->name, j->end, j->why, j->matches,
                           j->matches_len);
-    } else if (shipped_sort(j->lines) != ERR_OK) {
+    else if (sort_lines(j) != ERR_OK)
         reply_err(c, ERR_NOMEM, SUBJECT_NODE, NULL);
-    } else {
-        shipped_walk(j->lines, LINES_NEWEST_FIRST, read_time, &last_ms);
-        j->about = json_put(j->about, "last_line", json_time(last_ms));
+    else
         j->finish(c);
-    }
 }
 
 void call_collect(struct call *c, enum log_kind kind, call_fn *finish)
@@ -182,6 +192,46 @@ json_t *json_put_shipped(json_t *response, const struct call *c)
     if (call_shipped(c) == NULL)
         return response;
     return json_put(response, "shipped", json_incref(j->about));
+}
+
+static void on_search_done(void *arg)
+{
+    atomic_store(&((struct collect_job *)arg)->has_ended, true);
+}
+
+struct http_job *search_shipped(struct daemon *d, const struct node_id *id)
+{
+    struct collect_job *j = job_new(sizeof *j, collect_run, collect_release);
+
+    if (j == NULL)
+        return NULL;
+    j->kind = LOG_KIND_LOG;
+    j->job.done = on_search_done;
+    node_id_hex(id, j->name);
+    daemon_post(d, &j->job);
+    return &j->job;
+}
+
+enum err search_get_lines(struct http_job *search,
+                          const struct shipped_lines **lines, json_t **about)
+{
+    struct collect_job *j = LIST_ENTRY(search, struct collect_job, job);
+    enum err e;
+
+    if (!atomic_load(&j->has_ended))
+        return ERR_AGAIN;
+    if (search->err != ERR_OK)
+        return search->err;
+    if (j->end == FORWARD_TOO_MANY)
+        return ERR_LIMIT;
+    if (j->end != FORWARD_RUNNING || j->lines->holders_len == 0)
+        return ERR_NOT_FOUND;
+    e = sort_lines(j);
+    if (e == ERR_OK) {
+        *lines = j->lines;
+        *about = j->about;
+    }
+    return e;
 }
 
 /* ---- GET /log-shipping --------------------------------------------------*/

@@ -94,6 +94,11 @@ describe('consumers', { concurrency: true }, () => {
       await until(`the member has ${prefix}`, async () => (await entries()).some((text) => text.startsWith(prefix)));
     await until('the consumer has shipped its log', async () =>
       (await a.api('GET', `/logs?node=${worker.id}`, owner)).items.length);
+    const merged = (node) =>
+      node.api('GET', '/logs?all=true&tail=1', { headers: { authorization: `Bearer ${node.ownerToken()}` } });
+    assert.ok((await merged(a)).items.some(({ node }) => node === 'worker'));
+    const { items, missing_nodes: missing } = await merged(worker);
+    assert.deepEqual([items.map(({ node }) => node), missing[0].code], [['worker'], 'node_refused']);
 
     await worker.quiet('cluster', 'leave');
     await untilKeys(2);

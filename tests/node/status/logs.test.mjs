@@ -1,11 +1,11 @@
-// The log on disk, and lines that outlive their node at its log holders.
+// The log on disk, lines that outlive their node at its log holders, and the merged log.
 
 import assert from 'node:assert/strict';
 import { appendFileSync, readFileSync, readdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 
-import { code, lines } from '../lib/cli.mjs';
+import { code, lines, start as startClient } from '../lib/cli.mjs';
 import { formCluster, startNode } from '../lib/cluster.mjs';
 import { Contract } from '../lib/contract.mjs';
 import { Firnd } from '../lib/firnd.mjs';
@@ -19,6 +19,7 @@ import { until } from '../lib/wait.mjs';
 const WARNING = /transfer \d+ of \w+: failed/;
 const FAST_DETECTION = ['--peers.ping_interval=500ms', '--peers.dead_after=4s'];
 const released = releasedPrograms('0.2.0');
+const lastRelease = releasedPrograms('0.3.0');
 
 const bearer = (token) => ({ headers: { authorization: `Bearer ${token}` } });
 const owner = (node) => bearer(node.ownerToken());
@@ -241,6 +242,16 @@ test('lines outlive their node', async (t) => {
     assert.equal((await node.cli(['--node', 'grove', 'logs', '--level=error'])).out, '');
   });
 
+  await t.test('the merged log has the shipped lines of an offline node', async () => {
+    const [node] = members();
+    const page = await node.api('GET', '/logs?all=true&level=warn&limit=1000', owner(node));
+    assert.equal(page.items.filter((line) => line.node === 'grove' && WARNING.test(line.text)).length, 1);
+    assert.deepEqual(page.shipped_nodes.map(({ id }) => id).sort(),
+      nodes.filter((it) => !members().includes(it)).map(({ id }) => id).sort());
+    const later = await node.api('GET', `/logs?all=true&cursor=${page.next_cursor}`, owner(node));
+    assert.deepEqual(later.items.filter((line) => line.node === 'grove'), []);
+  });
+
   await t.test('shipped lines need a login, and shipped audit lines need admin', async () => {
     const [node, other] = members();
     const [viewer, operator, admin] = await Promise.all(['viewer', 'operator', 'admin'].map(async (role) =>
@@ -341,4 +352,117 @@ test('shipping passes over released and refusing members, and drops a flood', { 
   await sender.call('DELETE', '/api/v1/tags/last-request');
   await sender.stop();
   await until('the holder has the line from just before the stop', () => stored(holder, sender.id).includes('last-request'));
+});
+
+test('one request merges the logs of all nodes', { skip: lastRelease.skip }, async (t) => {
+  const start = (name, { args = [], ...options } = {}) =>
+    startNamed(t, name, { args: [...FAST_DETECTION, '--log.level=debug', ...args], ...options });
+  const env = { LD_PRELOAD: process.env.AHEAD_CLOCK, CLOCK_AHEAD: '-60',
+    ASAN_OPTIONS: `${process.env.ASAN_OPTIONS ?? ''}:verify_asan_link_order=0` };
+  const nodes = await Promise.all([start('entry'), start('all', { env, args: ['--log.ship_level=off'] }),
+    start('old', { program: lastRelease.firnd }), start('closed', { args: ['--access.calls=none'] })]);
+  const [entry, behind, old] = nodes;
+  const readable = [entry, behind, old];
+  await formCluster([old, ...nodes.filter((node) => node !== old)]);
+  await until('all are online', async () =>
+    (await entry.api('GET', '/nodes')).items.filter(({ state }) => state === 'online').length === nodes.length);
+
+  const contract = new Contract();
+  async function merged(query, login = owner(entry)) {
+    const response = await entry.call('GET', `/api/v1/logs?all=true&${query}`, login);
+    assert.equal(response.status, 200, JSON.stringify(response.body));
+    contract.check('getLogs', response);
+    return response.body;
+  }
+  const missing = (page) => Object.fromEntries(page.missing_nodes.map((it) => [it.name, it.code]));
+  const sources = (page) => [...new Set(page.items.map(({ node }) => node))].sort();
+  /** Logs one line with `text` on each node, and waits for it. */
+  const mark = (text, on = readable) => Promise.all(on.map(async (node) => {
+    await node.call('GET', `/livez?${text}`);
+    await until('the line is logged', () => node.log.includes(text));
+  }));
+
+  await t.test('paging in both directions returns each line once', async () => {
+    // A node needs two queries for this many lines.
+    await Promise.all(readable.map(async (node) => {
+      for (let i = 0; i < 200; i++) await node.call('GET', `/livez?paged-${i}`);
+    }));
+    await mark('paged-last', nodes);
+    const all = (await merged('text=paged-&limit=1000')).items;
+    assert.equal(all.length, 3 * 201);
+    assert.deepEqual(all.map(({ time }) => time), all.map(({ time }) => time).sort());
+    for (const node of readable) {
+      const { id, name } = node;
+      const own = (await node.api('GET', '/logs?text=paged-&limit=1000')).items;
+      assert.deepEqual(all.filter((line) => line.node_id === id), own.map((line) => ({ ...line, node: name, node_id: id })));
+    }
+
+    let page = await merged('text=paged-&limit=70');
+    const backwards = page.items;
+    while (page.previous_cursor !== null) {
+      page = await merged(`text=paged-&limit=70&cursor=${page.previous_cursor}`);
+      backwards.unshift(...page.items);
+    }
+    assert.deepEqual(backwards, all);
+    const forwards = [];
+    for (let link = '?all=true&text=paged-&limit=70&since=1'; link;) {
+      const { body, headers } = await entry.call('GET', `/api/v1/logs${link}`, owner(entry));
+      forwards.push(...body.items);
+      link = headers.get('link')?.match(/<(.*)>/)[1];
+    }
+    assert.deepEqual(forwards, all);
+
+    const { seq } = all[450];
+    assert.deepEqual((await merged(`text=paged-&limit=1000&before=${seq}`)).items, all.filter((line) => line.seq < seq));
+    assert.deepEqual((await merged('text=paged-&tail=1')).items, all.filter(({ text }) => text.includes('paged-last')));
+    for (const filter of ['level=info', 'subject=store'])
+      assert.deepEqual((await merged(`text=paged-&${filter}`)).items, []);
+  });
+
+  await t.test('the merged log grants no more than a request to each node', async () => {
+    const token = async (name, ...scopes) =>
+      bearer((await entry.api('POST', '/tokens', { json: { name, scopes }, ...owner(entry) })).token);
+    const viewed = await merged('text=paged-last', await token('viewer', 'viewer'));
+    assert.deepEqual([sources(viewed), missing(viewed)], [['all', 'entry', 'old'], { closed: 'node_refused' }]);
+    const status = await token('status', 'node:read');
+    assert.deepEqual(sources(await merged('text=paged-last', status)), []);
+    assert.deepEqual(sources(await merged('text=serving+on', status)), ['all', 'entry', 'old']);
+    assert.equal((await entry.call('GET', '/api/v1/logs?all=true', await token('blobs', 'blobs:read'))).status, 403);
+
+    const local = await merged('text=paged-last', {});
+    assert.deepEqual([sources(local), Object.values(missing(local))], [['entry'], Array(3).fill('login_ends_here')]);
+    const forwarded = await entry.api('GET', `/nodes/${behind.id}/api/v1/logs?all=true`, owner(entry));
+    assert.deepEqual([sources(forwarded), Object.keys(missing(forwarded)).length], [['all'], 3]);
+    assert.deepEqual((await merged('text=createToken')).items, [], 'the audit log is not merged');
+  });
+
+  await t.test('invalid requests are refused, and `node=all` names a node', async () => {
+    for (const query of ['all=true&node=old', 'all=true&wait=1', 'all=true&cursor=1763633472345', 'all=true&cursor=',
+      'tail=1', 'all=true&tail=0', 'all=true&tail=1&since=1', 'before=2&since=1', 'all=yes'])
+      assert.equal((await entry.call('GET', `/api/v1/logs?${query}`, owner(entry))).status, 400, query);
+    assert.equal((await entry.api('GET', '/logs?node=all', owner(entry))).shipped.id, behind.id);
+    assert.match((await old.cli(['logs', '--all'])).err, /upgrade/i);
+  });
+
+  await t.test('following loses no line of a node whose clock is behind, or that was offline', async () => {
+    const follower = startClient(['logs', '--all', '--follow', '-n', '1'], { url: entry.url(''), ...entry.cliOptions });
+    t.after(() => follower.kill());
+    let printed = '';
+    follower.stdout.on('data', (bytes) => { printed += bytes; });
+    await until('the client prints lines', () => /^all /m.test(printed));
+    await mark('followed-1');
+    const first = await merged('text=followed-&limit=1');
+    await mark('followed-2');
+    await behind.stop();
+    const during = await merged(`text=followed-&cursor=${first.next_cursor}`);
+    assert.deepEqual([sources(during), missing(during).all], [['entry', 'old'], 'node_unreachable']);
+    await behind.restart({ samePort: true });
+    const after = await until('the node is read again', async () => {
+      const page = await merged(`text=followed-&cursor=${during.next_cursor}`);
+      return !missing(page).all && page;
+    });
+    assert.deepEqual(after.items.map(({ node, text }) => [node, text.match(/followed-\d/)[0]]), [['all', 'followed-2']]);
+    await until('the client prints each line once', () => printed.match(/followed-\d/g)?.length === 6);
+    assert.doesNotMatch(printed, /^closed /m);
+  });
 });

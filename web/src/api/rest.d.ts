@@ -88,8 +88,8 @@ declare namespace Rest {
   type TopologyLink = { "from": NodeId; "to": NodeId; "rtt_ms": number | null; "loss": number; "rx_bps": number; "tx_bps": number; "path": PathKind; "since": Time };
   type Topology = { "nodes": (TopologyNode)[]; "links": (TopologyLink)[]; "generated_at": Time };
   type LogSubject = "base" | "crypto" | "store" | "quic" | "discovery" | "peers" | "blobs" | "gossip" | "docs" | "cluster" | "images" | "node" | "http";
-  type LogLine = { "seq": number; "time": Time; "level": "debug" | "info" | "warn" | "error"; "subject": LogSubject; "text": string; "request_id": string | null };
-  type LogLines = { "items": (LogLine)[]; "next": number; "lost": boolean; "shipped"?: Shipped; "subjects"?: (LogSubject)[] };
+  type LogLine = { "seq": number; "time": Time; "level": "debug" | "info" | "warn" | "error"; "subject": LogSubject; "text": string; "request_id": string | null; "node"?: string; "node_id"?: NodeId };
+  type LogLines = { "items": (LogLine)[]; "next": number; "lost": boolean; "shipped"?: Shipped; "next_cursor"?: string; "previous_cursor"?: string | null; "shipped_nodes"?: (Shipped)[]; "missing_nodes"?: ({ "id": NodeId; "name": string; "code": ProblemCode; "detail": string })[]; "subjects"?: (LogSubject)[] };
   type Shipped = { "id": NodeId; "name": string; "last_line": string | null; "holders": ({ "id": NodeId; "name": string })[] };
   type LogShipping = { "ship_level": "info" | "warn" | "error" | "off"; "holders": ({ "id": NodeId; "name": string; "current": boolean })[]; "shipped_lines": number; "dropped_lines": number; "error": string | null; "disk_error": string | null };
   type DiagReport = { "generated_at": Time; "system": DiagSystem; "version"?: Version; "node"?: Node; "health"?: (string)[]; "config"?: Settings; "limits"?: Limits; "storage"?: Storage; "transfers"?: TransferStats; "cluster"?: Cluster; "peers"?: { "items": (Peer)[]; "next": Next }; "discovery"?: { "sources": (DiscoverySource)[] }; "tasks"?: { "items": (DiagTask)[]; "next"?: Next }; "errors"?: { "total": number; "items": (DiagError)[]; "next"?: Next }; "log"?: LogLines; "metrics"?: (string)[]; "failed": Record<string, string> };
