@@ -379,7 +379,8 @@ static bool is_node_too_old(const json_t *doc)
 
     return strcmp(api_str(doc, "code"), "invalid_request") == 0 &&
            (strstr(detail, "there is no such field") != NULL ||
-            strstr(detail, "there is no such query parameter") != NULL);
+            strstr(detail, "there is no such query parameter") != NULL ||
+            strstr(detail, "the query parameter is unknown") != NULL);
 }
 
 static void write_request(const char *id, struct errmsg *em)
