@@ -91,6 +91,9 @@ const storage = {
     .map((why) => [why, { blobs: 1, bytes: 6e8 }])),
 };
 
+const figures = { blobs: 1, bytes: 6e8, allocated: 6e8, hits: 9, misses: 1, evictions: 0 };
+const cache = { ...figures, policy: 'lru', cluster: { ...figures, reporting: 1, not_reporting: 0 }, nodes: [] };
+
 const none = { upload_bytes_per_s: 0, download_bytes_per_s: 0 };
 const points = (step) => ({ from: '2026-11-20T10:11:12.345Z', step_s: step, in: [], out: [] });
 /** A node without limits that has moved nothing. */
@@ -122,6 +125,7 @@ export async function fakeNode(scope, routes = {}) {
     if (url.pathname === '/api/v1/session') return answer(response, { json: session });
     if (url.pathname === '/api/v1/topology') return answer(response, { json: { nodes: [], links: [] } });
     if (url.pathname === '/api/v1/storage') return answer(response, { json: storage });
+    if (url.pathname === '/api/v1/cache') return answer(response, { json: cache });
     if (['/api/v1/nodes', '/api/v1/providers'].includes(url.pathname))
       return answer(response, { json: { items: [] } });
     if (request.method === 'GET' && ['/api/v1/transfers', '/api/v1/peers', '/api/v1/docs',
