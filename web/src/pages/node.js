@@ -186,7 +186,7 @@ function CacheFacts() {
   const absent = c.nodes.filter((n) => !n.cache).map((n) => visible(n.name || n.id.slice(0, 10)));
   return html`
     <${Fact} name="Cache">${size(c.allocated)}${' '}
-      <span class="muted">evicted by ${c.policy.toUpperCase()} when space is needed</span>
+      <span class="muted">(policy ${c.policy.toUpperCase()})</span>
       <div>${cacheText(c)}</div></${Fact}>
     ${c.nodes.length > 1 && html`
       <${Fact} name="Cluster cache">${size(c.cluster.allocated)}${' '}
