@@ -212,7 +212,8 @@ async function clusterCost(browser, nodes, address) {
 /** An older build shows its plain topology at the address of an image. */
 export async function measureTopology() {
   return scoped(async (scope) => {
-    const fleet = await Fleet.create(scope);
+    // On loopback, probes of 65,000 bytes would outweigh all other traffic.
+    const fleet = await Fleet.create(scope, { args: ['--p2p.max_udp_payload=1452'] });
     const browser = await openBrowser(scope);
     const rows = [];
     note(`page: ${SIMULATED} simulated nodes`);
