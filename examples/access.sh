@@ -4,7 +4,8 @@
 #
 #   access.sh OUTSIDER_URL
 #
-# The node must have the rule "members", which the script restores.
+# The node must have the rule "members", which the script restores. The restored rule is stored,
+# so it overrides a later change of the setting access.peers.
 set -eu
 outsider=$1
 

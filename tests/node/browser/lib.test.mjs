@@ -13,6 +13,7 @@ import { foldersAbove, foldersOf, fromBase64, hexLines, indented, isSameKey, key
 import { eventTexts } from '../../../web/src/lib/event_texts.js';
 import { ago, clock, duration, milliseconds, percent, rate, roundRateUp, share, size, visible }
   from '../../../web/src/lib/format.js';
+import { bundlesBetween, bundlesToDraw, isSlowSite, problemOf } from '../../../web/src/lib/bundles.js';
 import { expireGraph, fullness, ghostMs, isLost, newGraph, updateGraph, withMembers }
   from '../../../web/src/lib/graph.js';
 import { layOut } from '../../../web/src/lib/graph_layout.js';
@@ -24,6 +25,7 @@ import { daysText, hoursText, isSetAtRunTime, parseSpeed, settingText, speedText
   from '../../../web/src/lib/limits.js';
 import { isSystemEvent, titleOf, withEvent, withPeerNames } from '../../../web/src/lib/names.js';
 import { languages, operationsOf, pathOf } from '../../../web/src/lib/openapi.js';
+import { configStatus, imageStatus } from '../../../web/src/lib/node_status.js';
 import { describeProblem } from '../../../web/src/lib/problems.js';
 import { coloured, faultOf, syntaxOf } from '../../../web/src/lib/syntax.js';
 import { summaryOf, issuesOf, nodeCounts } from '../../../web/src/lib/verdict.js';
@@ -144,6 +146,45 @@ test('a new node is placed within its site', () => {
   const { groups: [berlin, oslo], places: at } = layOut([...graph.nodes.values()], 1100);
   assert.deepEqual([berlin.name, oslo.name], ['berlin', 'oslo']);
   assert.ok(at.get(nodeId(4)).x < berlin.x + berlin.width && berlin.x + berlin.width < oslo.x);
+});
+
+test('a link between sites names its worst problem, and hides no poor link of two nodes', () => {
+  const draw = (valuesOf) => {
+    const graph = newGraph();
+    const nodes = Array.from({ length: 15 }, (_, n) => topologyNode(n, { site: `s${n % 5}` }));
+    updateGraph(graph, { nodes, links: nodes.flatMap((_, a) => nodes.slice(0, a).map((__, b) =>
+      topologyLink(a, b, { rtt_ms: 2, loss: 0, rx_bps: 0, ...valuesOf(a, b) }))) }, 0);
+    const { groups, places: at, connect } = layOut([...graph.nodes.values()], 1100);
+    const bundles = bundlesBetween(groups);
+    const { between, single } = bundlesToDraw(groups, bundles, [...graph.links.values()]);
+    return {
+      slow: groups.filter((site) => isSlowSite(site, bundles)).map((site) => site.name),
+      problems: [...connect(between, (it) => [it.from, it.to]),
+        ...connect(single, (it) => [it.from, it.to].map((end) => at.get(end.members[0].id)))].map(problemOf).filter(Boolean),
+    };
+  };
+  assert.deepEqual(draw((a, b) => a === 5 && b === 0 && { loss: 0.3 }), { slow: [], problems: ['30 % loss'] });
+  assert.deepEqual(draw((a, b) => (a % 5 === 1) !== (b % 5 === 1) && { rtt_ms: 90 }),
+    { slow: ['s1'], problems: Array(4).fill('slow') });
+  assert.deepEqual(draw(() => ({ rtt_ms: 90, loss: 0.3 })).slow, [], 'no site is slower than the others');
+  assert.equal(draw(() => ({ rtt_ms: 90, loss: 0.3 })).problems[0], '30 % loss');
+});
+
+test('the map calls only a replica or a pinned copy complete', () => {
+  const stateOf = (place) => imageStatus({ size: 10 }, { items: [
+    { node: 'origin', name: 'origin', state: 'none', pinned: true, connected: true, reason: '' },
+    ...place ? [{ node: 'n', name: 'n', state: 'wanted', connected: true, reason: '', ...place }] : []] }, String)('n', false).text;
+  assert.equal(stateOf({ progress: { state: 'failed', error: 'disk', bytes_done: 10 } }), 'failed, will retry');
+  assert.equal(stateOf({ progress: { state: 'running', bytes_done: 4, sources: ['origin'] } }), '40 % from origin');
+  assert.equal(stateOf({ progress: { state: 'paused', bytes_done: 4 } }), '40 %, paused');
+  assert.equal(stateOf({ state: 'none', pinned: true }), 'complete');
+  assert.equal(stateOf(null), 'no replica');
+});
+
+test('the most urgent follower of a node decides its state on the map', () => {
+  const wordOf = (error) => configStatus([{ node: 'n', state: 'applied' }, { node: 'n', state: 'failed', error }])('n', false).word;
+  assert.equal(wordOf('The follower refuses it, because it is not signed.'), 'refused');
+  assert.equal(wordOf('The check failed: connection refused'), 'failed');
 });
 
 test('a link is lost as soon as the member list says so, before the link records do', () => {

@@ -117,7 +117,7 @@ test('the frame and the overview', { skip: missing }, async (t) => {
     await until('the refusal is known', async () =>
       (await atlas.api('GET', '/images/guarded/1/placement')).items.some((it) => it.refused));
     await page.reload(); // the page would notice within ten seconds
-    const link = card(`The rollout of guarded:1 has failed on ${HOSTILE}.`).getByRole('link');
+    const link = card(`The rollout of guarded:1 is refused by ${HOSTILE}.`).getByRole('link');
     await link.waitFor();
     assert.equal(await page.getByRole('link', { name: 'Watch guarded:1' }).getAttribute('href'),
       '#/nodes/image/guarded/1');

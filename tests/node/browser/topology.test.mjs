@@ -55,7 +55,7 @@ test('the map', { skip: missing }, async (t) => {
     const page = await open(tt, fake, ROLLOUT);
     for (const [member, state] of [[members[0], /complete/], [special.inUse, /in use/],
       [members[6], /\d+ % from berlin-01/], [special.full, /missing, no space/], [special.refusing, /refused/],
-      [special.failing, /failed/], [special.dead, /offline, no copy/]]) {
+      [special.failing, /failed/], [special.draining, /no replica/], [special.dead, /offline, no replica/]]) {
       assert.match(await textOf(tile(page, member)), state);
       assert.match(await textOf(row(page, member)), state);
     }

@@ -19,7 +19,7 @@ import { Badge, Icon } from './controls.js';
 /** @import { Box, Group, Place } from '../lib/graph_layout.js' */
 
 /** @type {Record<string, import('./controls.js').IconName>} by the kind of a node's state */
-const icons = { offline: 'close', failed: 'warn', refused: 'lock', missing: 'minus', arriving: 'download', used: 'play', complete: 'check' };
+const icons = { offline: 'close', failed: 'warn', refused: 'lock', missing: 'warn', none: 'minus', arriving: 'download', used: 'play', complete: 'check' };
 
 /** @type {(box: Box) => Record<string, string>} */
 const styleOf = ({ x, y, width, height }) =>
@@ -128,7 +128,7 @@ export function TopologyPicture({ search = '' }) {
               <path d=${path} />${isMoving && html`<path class="map-flow" d=${path} />`}</g>`)}</svg>
           ${drawn.map(linkLabel)}
           ${!drawn.length && links.value.length > 0 && html`
-            <p class="map-idle" style=${styleOf(channel)}>${count(links.value.length, 'link')}, all idle and good</p>`}
+            <p class="map-idle" style=${styleOf(channel)}>${count(links.value.length, 'link')}. Point at a node to see its own.</p>`}
           <svg class="map-near">${[...near].map(([other, link]) => html`
             <path class=${`map-link ${linkLook(link)}`} d=${`M${centreOf(places.get(focus?.id ?? ''))} ${centreOf(places.get(other.id))}`} />`)}</svg>
           ${all.map((node) => {

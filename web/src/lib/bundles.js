@@ -26,7 +26,7 @@ const [mostProblems, mostFlows] = [3, 4]; // where there are too many links to d
 /** @type {(values: (number | null)[]) => number | null} */
 function median(values) {
   const known = values.filter((it) => it != null).sort((a, b) => a - b);
-  return known[known.length - 1 >> 1] ?? null;
+  return known[known.length >> 1] ?? null;
 }
 
 /** @type {<Of extends End>(a: Of, b: Of, all: GraphLink[]) => Bundle<Of>} */
@@ -114,7 +114,7 @@ const isSlow = (rtt) => quality({ rtt_ms: rtt, loss: 0 }) !== 'good';
 
 /** "slow", "2.1 % loss" or "lost"; '' for a good bundle. @type {(it: Bundle) => string} */
 export const problemOf = (it) => (it.look === 'lost' ? 'lost' : !severityOf(it) ? ''
-  : isSlow(it.rtt_ms) ? 'slow' : `${share(it.loss)} loss`);
+  : quality({ rtt_ms: 0, loss: it.loss }) === it.look ? `${share(it.loss)} loss` : 'slow');
 
 /** The rate and the delay. @type {(it: Bundle, inBits: boolean) => string[]} */
 export const figuresOf = (it, inBits) =>

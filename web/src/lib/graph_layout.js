@@ -106,7 +106,7 @@ export function layOut(nodes, width) {
   while (sides > 1 && split > 1 && heightAt(split - 1) <= heightAt(split)) split--;
   const pairs = groups.length * (groups.length - 1) / 2;
   const slotPitch = label.height + 8;
-  const height = Math.max(heightAt(split), slotPitch * (pairs > mostPairs ? 7 : Math.max(4, pairs + Number(hasSites && pairs < mostPairs))));
+  const height = Math.max(heightAt(split), slotPitch * (pairs > mostPairs ? 7 : Math.max(4, pairs + Number(hasSites))));
 
   /** @type {Map<string, Place>} */
   const places = new Map();

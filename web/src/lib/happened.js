@@ -78,7 +78,7 @@ function ofChannel({ n, at, data: { name, channel, version, previous } }, images
   const versions = images.filter((it) => it.name === name).map((it) => it.version);
   return {
     key: `${n}`, at, tone: '', who: `${name}:${channel}`, href: `#/images/${name}`,
-    text: version ? `was ${versions.indexOf(previous) > versions.indexOf(version) ? 'rolled back' : 'moved'} to ${version}`
+    text: version ? `was ${versions.includes(version) && versions.indexOf(previous) > versions.indexOf(version) ? 'rolled back' : 'moved'} to ${version}`
       : 'was deleted',
   };
 }

@@ -78,7 +78,7 @@ export const missingOf = ({ replicas: it }) =>
   (it?.short ? Math.max(0, (it.wanted ?? 1) - it.online - it.fetching) : 0);
 
 /** @type {(place: Place) => boolean} */
-const isHolder = ({ state }) => state === 'kept' || state === 'surplus';
+export const isHolder = ({ state }) => state === 'kept' || state === 'surplus';
 
 /**
  * One cell of the grid for each node. `tone` is '' for a node that needs no replica, and 'bad' for
@@ -87,7 +87,7 @@ const isHolder = ({ state }) => state === 'kept' || state === 'surplus';
  * @param {number} size of the image
  */
 export function cellsOf({ items, warning }, size) {
-  const hasSource = items.some((it) => isHolder(it) && it.connected);
+  const hasSource = items.some((it) => (isHolder(it) || it.pinned) && it.connected);
   /** @type {(it: Place, done: number) => [string, string, string?]} tone, words and reason */
   const describe = (it, done) => {
     if (it.state === 'none') {

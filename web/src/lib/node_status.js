@@ -2,11 +2,11 @@
 // version or a configuration.
 import { byUrgency } from './configs.js';
 import { byName, visible } from './format.js';
-import { cellsOf, someOf } from './images.js';
+import { cellsOf, isHolder, someOf } from './images.js';
 
 /** The tone of each kind of state, in the order of the legend. */
 export const statusTones = /** @type {const} */ ({
-  offline: 'bad', failed: 'bad', refused: 'warn', missing: '', arriving: 'busy', used: 'good', complete: 'good',
+  offline: 'bad', failed: 'bad', refused: 'warn', missing: 'warn', arriving: 'busy', used: 'good', complete: 'good', none: '',
 });
 
 /**
@@ -32,14 +32,15 @@ export function imageStatus(im, placement, nameOf) {
   return (id, isOffline) => {
     const it = cells.get(id);
     const reason = visible(it?.reason);
-    const hasCopy = it?.done === 100 || it?.pinned;
+    const hasCopy = it && (isHolder(it) || it.pinned);
     const use = users.has(id) ? 'in use' : '';
-    if (isOffline) return statusOf('offline', 'offline', hasCopy ? 'has a copy' : 'no copy', reason);
+    if (isOffline) return statusOf('offline', 'offline', hasCopy ? 'has a copy' : 'no replica', reason);
     if (hasCopy) return statusOf(use ? 'used' : 'complete', use || 'complete', use && 'complete', reason);
     if (it?.refused) return statusOf('refused', 'refused', 'not trusted', reason);
     if (it?.words === 'failed') return statusOf('failed', 'failed', 'will retry', reason);
-    if (it?.state !== 'wanted' || it.tone === 'bad')
-      return statusOf('missing', 'missing', use || (it?.full ? 'no space' : it?.tone ? 'no source' : 'not assigned'), reason);
+    if (it?.tone === 'bad') return statusOf('missing', 'missing', use || (it.full ? 'no space' : 'no source'), reason);
+    // The placement omits consumers and nodes without the required labels. They may have a cached copy.
+    if (it?.state !== 'wanted') return statusOf('none', 'no replica', use, reason || 'this node is not eligible for a replica');
     const sources = it.progress?.sources?.map(nameOf) ?? [];
     return { kind: 'arriving', word: 'arriving', done: it.done,
       reason: [sources.length > 1 && `also from ${someOf(sources.slice(1))}`, use].filter(Boolean).join(', '),
@@ -58,7 +59,7 @@ export function configStatus(followers) {
     const has = it && (it.revision ? `revision ${it.revision}` : 'no revision');
     const reason = visible([it?.path, it?.error].filter(Boolean).join(': '));
     if (isOffline) return statusOf('offline', 'offline', has, reason);
-    if (!it) return statusOf('missing', 'no follower');
+    if (!it) return statusOf('none', 'no follower');
     if (it.state === 'applied') return statusOf('complete', 'applied', has, reason);
     // A follower reports a refusal as a failure; only its message differs.
     const kind = it.state !== 'failed' ? 'arriving' : /^The (node|follower) refuses /.test(it.error ?? '') ? 'refused' : 'failed';

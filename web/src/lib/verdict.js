@@ -25,6 +25,7 @@ import { titleOf } from './names.js';
  * @property {Rest.Image[] | null} [images]
  * @property {Rollout[] | null} [rollouts]
  * @property {{ id: string, name: string }[]} [blocked] the members whose drain cannot finish
+ * @property {string[]} [full] the ids of the nodes that the map marks as full
  * @property {Rest.Configuration[] | null} [configs]
  * @property {Rest.Transfer[] | null} transfers
  * @property {(Rest.File | Rest.Blob)[] | null} [files] at least those of the failed transfers
@@ -196,14 +197,15 @@ function ofImages({ parts, images }) {
 }
 
 /** A node that has failed or refuses the version still counts as fetching. @type {(known: Known) => Issue[]} */
-function ofRollouts({ rollouts }) {
+const ofRollouts = ({ rollouts }) => [false, true].flatMap((isRefused) => {
   /** @param {Rollout} it */
-  const failed = (it) => it.items.filter((place) => place.state === 'wanted' && place.connected && place.progress?.error);
+  const failed = (it) => it.items.filter((place) =>
+    place.state === 'wanted' && place.connected && place.progress?.error && Boolean(place.refused) === isRefused);
   const names = new Set(rollouts?.flatMap(failed).map(nodeName));
   return aboutImages(rollouts?.filter((it) => failed(it).length),
-    (refs) => `The rollout of ${refs} has failed on ${listed([...names])}.`,
-    'Read the reason. The nodes try again automatically.');
-}
+    (refs) => `The rollout of ${refs} ${isRefused ? 'is refused by' : 'has failed on'} ${listed([...names])}.`,
+    isRefused ? 'Sign the version with a key that each node trusts.' : 'Read the reason. The nodes try again automatically.');
+});
 
 /** The list has both contents of a conflict. @type {(known: Known) => Issue[]} */
 const ofConflicts = ({ images }) => aboutImages(
@@ -241,8 +243,8 @@ const ofOffline = ({ machines }) => aboutNodes(
   { command: 'sudo systemctl start firnd' });
 
 /** @type {(known: Known) => Issue[]} */
-const ofFullNodes = ({ machines, node }) => aboutNodes(
-  machines?.filter((m) => m.connected && m.id !== node.id && (m.free_bytes ?? Infinity) < leastFree),
+const ofFullNodes = ({ machines, node, full }) => aboutNodes(
+  machines?.filter((m) => m.connected && m.id !== node.id && (full?.includes(m.id) || (m.free_bytes ?? Infinity) < leastFree)),
   (names) => `Storage is almost full on ${names}.`, 'Delete files or old images there, or add disk space.');
 
 /** @type {(known: Known) => Issue[]} */

@@ -179,10 +179,11 @@ const cacheText = ({ hits, misses, evictions }) =>
   `${count(hits, 'hit')}${hits ? ` (${percent(hits, hits + misses)} %)` : ''}, ${
     count(misses, 'miss', 'misses')}, ${count(evictions, 'eviction')}`;
 
-function CacheFacts() {
+/** An older node reports only the size. @param {{ bytes: number }} props */
+function CacheFacts({ bytes }) {
   useEffect(watchCache, []);
   const c = cache.value;
-  if (!c) return null;
+  if (!c) return html`<${Fact} name="Cache">${size(bytes)}</${Fact}>`;
   const absent = c.nodes.filter((n) => !n.cache).map((n) => visible(n.name || n.id.slice(0, 10)));
   return html`
     <${Fact} name="Cache">${size(c.allocated)}${' '}
@@ -219,7 +220,7 @@ function StorageCard() {
         <${Fact} name="Used"><span title=${exact(used)}>${size(used)}</span>${' '}
           <span class="muted">in ${count(s.blobs.blobs, 'file or value', 'files and values')}</span></${Fact}>
         ${s.quota > 0 && html`<${Fact} name="Quota">${size(s.quota)}</${Fact}>`}
-        <${CacheFacts} />
+        <${CacheFacts} bytes=${storageUsage(s).cache} />
       </dl>
       ${isFull && html`<p><span class="state warn">Almost full</span> Delete files${
         s.quota > 0 ? ', or raise the setting store.quota' : ''}.</p>`}

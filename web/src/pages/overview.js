@@ -162,6 +162,7 @@ export function Overview() {
     node: node.value, parts: parts.value, storage: storage.value, machines: expected.value, images, configs,
     transfers: transfers.value, files: failedFiles, dismissed: dismissed.value, now: now.value,
     host: location.hostname, rollouts, blocked: rows.value.filter((row) => row.state === 'blocked'),
+    full: rows.value.filter((row) => row.marks.includes('disk full')).map((row) => row.id),
   };
   const issues = known && !lostAt.value ? issuesOf(known) : [];
   const isAlone = expected.value?.length === 1 && !peers.value?.length;
@@ -173,7 +174,7 @@ export function Overview() {
       <${UploadList} />
       ${issues.length > 0 && html`<ul class="card troubles" aria-label="Problems">
         ${issues.map((issue, i) => html`
-          <${IssueRow} key=${issue.remedy} issue=${issue} isOpen=${!i || issues.length <= mostOpen} />`)}</ul>`}
+          <${IssueRow} key=${[issue.href, issue.remedy, issue.details].join()} issue=${issue} isOpen=${!i || issues.length <= mostOpen} />`)}</ul>`}
       <${Tiles} images=${images} total=${files?.total} />
       <div class=${`overview-row ${(expected.value?.length ?? 0) > mostBeside ? 'large' : ''}`}>
         ${isAlone ? html`<${FirstSteps} hasImages=${images?.length} hasFiles=${files?.items.length} />`

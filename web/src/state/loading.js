@@ -32,7 +32,7 @@ export function onEvents(types, run) {
 /**
  * Calls `load` every `everyMs` while a page uses it. Does nothing in a hidden tab.
  * @param {() => Promise<void>} load
- * @param {number} everyMs
+ * @param {number | (() => number)} everyMs
  */
 export function poll(load, everyMs) {
   let users = 0;
@@ -41,6 +41,7 @@ export function poll(load, everyMs) {
   let isStale = false;
   let lastRun = 0;
 
+  const periodMs = () => (typeof everyMs === 'number' ? everyMs : everyMs());
   /** @param {number} ms */
   const plan = (ms) => {
     clearTimeout(timer);
@@ -54,7 +55,7 @@ export function poll(load, everyMs) {
     lastRun = Date.now();
     await load();
     isReading = false;
-    plan(isStale ? changedMs : everyMs);
+    plan(isStale ? changedMs : periodMs());
   }
 
   const start = () => {
@@ -85,7 +86,7 @@ export function poll(load, everyMs) {
     /** watch() for a list that has just been read. */
     watchLater() {
       start();
-      plan(everyMs);
+      plan(periodMs());
       return stop;
     },
   };

@@ -2,8 +2,6 @@
 // the optional tab or selected node:
 //
 //     #/nodes/image/debian/13  #/nodes/links/configuration/nginx  #/nodes/ID/image/debian/13
-//
-// The serving node answers all these requests from its own data.
 import { computed, effect, signal } from '@preact/signals';
 import { asProblem, call, callAll } from '../api/client.js';
 import { routes } from '../api/routes.js';
@@ -44,16 +42,22 @@ async function read(path) {
   return imageStatus(im, await call('GET', routes.placement(name, im.version)), (id) => rowOf(id)?.name ?? id.slice(0, 10));
 }
 
+/** The serving node knows the state of an image, but reads followers through the Raft leader. */
+const everyMs = () => (subject.value.startsWith('image') ? 4000 : 10_000);
+
 const polled = poll(async () => {
   const path = subject.value;
   if (!path || (isPaused.value && shown.value.statusOf)) return;
   // Old states would look current, so a failure removes them.
   loaded.value = await read(path).then((statusOf) => ({ path, statusOf }), (error) => ({ path, problem: asProblem(error) }));
-}, 4000);
+}, everyMs);
 
 export const loadSubject = polled.now;
 export const watchSubject = polled.watch;
-onEvents(['replicas', 'image', 'channel', 'refusal', 'config'], polled.changed);
+onEvents(['replicas', 'image', 'channel', 'refusal', 'config'], (_, type) => {
+  if (type === 'reset' || (type === 'config') !== subject.value.startsWith('image')) polled.changed();
+});
 effect(() => {
-  if (subject.value && !isPaused.value) polled.changed();
+  void isPaused.value; // resuming reads at once
+  if (subject.value) polled.changed();
 });

@@ -6,6 +6,9 @@ import { routes } from '../../api/routes.js';
 import { inTurn } from '../../state/images.js';
 import { useLoad } from '../../state/loading.js';
 
+const mostVersions = 20; // each needs a request
+const unknown = 'The space that deleting frees is unknown.';
+
 /** @param {{ name: string, versions: string[] }} props */
 export function Freed({ name, versions }) {
   const { data, problem } = useLoad(() => inTurn(async () => {
@@ -14,9 +17,11 @@ export function Freed({ name, versions }) {
     const doomed = all.filter((im) => im.name === name && versions.includes(im.version));
     /** @type {Record<string, Rest.Placement['items']>} */
     const places = {};
-    for (const im of all.filter(({ hash }) => doomed.some((it) => it.hash === hash)))
+    const alike = all.filter(({ hash }) => doomed.some((it) => it.hash === hash));
+    if (alike.length > mostVersions) return unknown;
+    for (const im of alike)
       places[refOf(im)] = (await call('GET', routes.placement(im.name, im.version))).items;
     return freedText(doomed, all, places);
-  }), { on: ['image', 'replicas'], keys: [`${name}:${versions}`] });
-  return html`<span>${problem ? 'The space that deleting frees is unknown.' : data ?? 'Loading…'}</span>`;
+  }), { on: ['image', 'replicas'], everyMs: 60_000, keys: [`${name}:${versions}`] });
+  return html`<span>${problem ? unknown : data ?? 'Loading…'}</span>`;
 }
