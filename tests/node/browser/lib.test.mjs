@@ -492,8 +492,8 @@ test('every component that is not ready has a remedy, with a link', () => {
 
 test('a full member is a problem, and an ephemeral member that is offline is none', () => {
   const [self, barn] = well.machines;
-  const troubles = (it) => issuesOf({ ...well, machines: [self, { ...barn, ...it }] }).map(({ text }) => text);
-  assert.deepEqual(troubles({ free_bytes: 0 }), ['Storage is almost full on barn.']);
+  const troubles = (it, full) => issuesOf({ ...well, full, machines: [self, { ...barn, ...it }] }).map(({ text }) => text);
+  assert.deepEqual(troubles({}, [barn.id]), ['Storage is almost full on barn.']);
   assert.deepEqual(troubles({ connected: false, role: 'ephemeral' }), []);
 });
 

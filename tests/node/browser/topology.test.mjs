@@ -66,7 +66,6 @@ test('the map', { skip: missing }, async (t) => {
       assert.match(await textOf(row(page, member)), inTable);
     }
     assert.doesNotMatch(await textOf(tile(page, members[0])), /old version|disk full|consumer|drain/);
-    assert.match(await textOf(page.locator('.map-summary')), /^debian:13 is complete on \d of 12 nodes\.$/);
     for (const colorScheme of ['light', 'dark']) {
       await page.emulateMedia({ colorScheme });
       assert.deepEqual(await poorContrast(page), []);
@@ -79,6 +78,8 @@ test('the map', { skip: missing }, async (t) => {
     await page.evaluate(() => document.dispatchEvent(new Event('visibilitychange')));
     await shows(tile(page, members[6]), /complete/);
     await shows(tile(page, members[2]), /offline, has a copy/);
+    // The full, draining, refusing and failing nodes lack the image, and two nodes are offline.
+    assert.equal(await textOf(page.locator('.map-summary')), 'debian:13 is complete on 6 of 12 nodes.');
     assert.deepEqual(await positions(page), before);
     assertCalm(page);
   });

@@ -44,7 +44,7 @@ function planNodes(count) {
   const fast = plans.filter((it) => it.site !== slowSite);
   for (const [i, plan] of plans.filter((it) => it.site === slowSite).entries())
     Object.assign(plan, { isSlow: true, share: 0.08 + 0.05 * (i % 3) });
-  for (const [i, plan] of fast.entries()) plan.share = i === 0 || i % 3 === 1 ? 1 : 0.3 + 0.1 * ((i * 7) % 5);
+  for (const [i, plan] of fast.entries()) plan.share = i < 2 || i % 3 === 0 ? 1 : 0.3 + 0.1 * ((i * 7) % 5);
   Object.assign(fast.at(-1), { kind: 'dead', share: 0.3 });
   fast[fast.length > 2 ? 1 : 0].kind = 'inUse';
   if (count >= 12)

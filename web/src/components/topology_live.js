@@ -5,6 +5,7 @@ import { callAll } from '../api/client.js';
 import { routes } from '../api/routes.js';
 import { count, visible } from '../lib/format.js';
 import { isOffline } from '../lib/graph.js';
+import { statusTones } from '../lib/node_status.js';
 import { useLoad } from '../state/loading.js';
 import { whyNot } from '../state/login.js';
 import { isOlderNode, node } from '../state/node.js';
@@ -48,7 +49,7 @@ export function MapTools() {
             <option value=${it}>${visible(titleOf(it))}</option>`)}</optgroup>`)}
       </select>
       <p class="map-summary">${statusOf && html`<a href=${hrefOf(`${kind}s`, ...names)}>${visible(titleOf(path))}</a>${
-        ` is ${kind === 'image' ? 'complete' : 'applied'} on ${found.filter((it) => /complete|used/.test(it.kind)).length} of ${
+        ` is ${kind === 'image' ? 'complete' : 'applied'} on ${found.filter((it) => statusTones[it.kind] === 'good').length} of ${
           count(found.length, 'node')}.`}`}</p>
       <${Button} kind="small" icon=${isPaused.value ? 'play' : 'pause'}
         onClick=${() => setPaused(!isPaused.value)}>${isPaused.value ? 'Resume' : 'Pause'}</${Button}>

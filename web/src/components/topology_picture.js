@@ -25,13 +25,13 @@ const icons = { offline: 'close', failed: 'warn', refused: 'lock', missing: 'war
 const styleOf = ({ x, y, width, height }) =>
   ({ left: `${x}px`, top: `${y}px`, width: `${width}px`, height: `${height}px` });
 
-/** "↓ 2 MiB/s": the transfers of a node in their main direction. @type {(node: GraphNode) => string} */
+/** "↓ 2 MiB/s": the downloads of a node, or else its uploads. @type {(node: GraphNode) => string} */
 function trafficOf(node) {
   const [rx, tx] = /** @type {const} */ (['rx', 'tx']).map((way) => node.links.reduce((sum, link) => {
     const bps = seenFrom(link, node)[way];
     return bps < movingBps || isLost(link) ? sum : sum + bps;
   }, 0));
-  return rx + tx ? `${rx < tx ? '↑' : '↓'} ${rate(Math.max(rx, tx), units.value === 'bits')}` : '';
+  return rx + tx ? `${rx ? '↓' : '↑'} ${rate(rx || tx, units.value === 'bits')}` : '';
 }
 
 /**

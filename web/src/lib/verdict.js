@@ -37,7 +37,6 @@ import { titleOf } from './names.js';
 /** @typedef {Partial<Rest.ClusterNode> & { id: string }} Member */
 /** @typedef {Rest.Image & Pick<Rest.Placement, 'items'>} Rollout a version that nodes are fetching */
 
-const leastFree = 16 * 2 ** 20; // bytes; other nodes report no capacity
 const fullShare = 0.95;
 const recentMs = 3600_000;
 const mostNames = 3;
@@ -244,7 +243,7 @@ const ofOffline = ({ machines }) => aboutNodes(
 
 /** @type {(known: Known) => Issue[]} */
 const ofFullNodes = ({ machines, node, full }) => aboutNodes(
-  machines?.filter((m) => m.connected && m.id !== node.id && (full?.includes(m.id) || (m.free_bytes ?? Infinity) < leastFree)),
+  machines?.filter((m) => m.connected && m.id !== node.id && full?.includes(m.id)),
   (names) => `Storage is almost full on ${names}.`, 'Delete files or old images there, or add disk space.');
 
 /** @type {(known: Known) => Issue[]} */

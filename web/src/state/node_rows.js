@@ -91,6 +91,7 @@ function stateOf(member, peer, drawn, drain) {
   return member?.state ?? peer?.state ?? (drawn?.state === 'lost' ? 'offline' : 'online');
 }
 
+const leastFree = 16 * 2 ** 20; // bytes; an older node does not report its usage
 const newest = computed(() => newestOf((machines.value ?? []).map((it) => it.version)));
 
 /** @type {(id: string, member?: Rest.ClusterNode, peer?: Rest.Peer) => NodeRow} */
@@ -112,7 +113,8 @@ function newRow(id, member, peer) {
     labels: Object.entries(labels).map((pair) => visible(pair.join('='))),
     free: member?.free_bytes ?? drawn?.free,
   };
-  return { ...row, marks: marksOf({ ...row, isFull: (fullness(drawn) ?? 0) > 95 }, peer?.kind === 'iroh' ? '' : newest.value) };
+  const isFull = (fullness(drawn) ?? 0) > 95 || (row.free ?? Infinity) < leastFree;
+  return { ...row, marks: marksOf({ ...row, isFull }, peer?.kind === 'iroh' ? '' : newest.value) };
 }
 
 /** This node, the members and the peers. */
