@@ -3,10 +3,12 @@
 
 #include <inttypes.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <time.h>
 
 #include "base/clock.h"
+#include "cli/client/problems.h"
 #include "cli/cmd/cmd.h"
 #include "cli/util/output.h"
 #include "cli/util/table.h"
@@ -191,10 +193,100 @@ static enum err follow_log(struct cli *c, const struct opts *o, uint64_t since,
     return interrupt_seen() ? ERR_OK : e;
 }
 
+/* ---- firn logs --all at a node of 0.3.0 or older ---------------------------
+ *
+ * Such a node cannot merge the logs, so the client queries one member after the other. */
+
+/* Appends the new lines of `node`, an item of GET /nodes. `cursors` maps the id of each node to its
+ * position in the log. An unreachable node is reported only once, with its shipped lines. */
+static void add_log(struct cli *c, const struct opts *o, const json_t *node,
+                    unsigned lines, json_t *cursors, json_t *all)
+{
+    const char *id = api_str(node, "id");
+    const json_t *cursor = json_object_get(cursors, id);
+    bool is_self = json_is_true(json_object_get(node, "self"));
+    uint64_t since = api_u64(cursor, "since", 0);
+    unsigned limit = since > 0 ? LINES_MAX : lines;
+    struct errmsg em = {0};
+    json_t *items = NULL, *line;
+    enum err e = ERR_UNREACHABLE;
+    size_t i;
+
+    if (strcmp(api_str(node, "state"), "offline") == 0)
+        err_set(&em,
+                "the node is offline, and no shipped lines of it were found");
+    else
+        e = http_choose_node(c->http, is_self ? NULL : id);
+    if (e == ERR_OK)
+        e = request_log(c, o, limit, NULL, NULL, &since, &items, &em);
+    (void)!http_choose_node(c->http, NULL);
+    if (e != ERR_OK && !json_is_true(json_object_get(cursor, "failed")) &&
+        ((e != ERR_UNREACHABLE && !is_node_lost(c)) ||
+         request_log(c, o, limit, id, NULL, &since, &items, NULL) != ERR_OK))
+        cli_note(c, "%s: %s", api_str(node, "name"),
+                 em.text[0] != '\0' ? em.text : err_text(e));
+    json_object_set_new(cursors, id,
+                        json_pack("{s:I, s:b}", "since", (json_int_t)since,
+                                  "failed", (int)(e != ERR_OK)));
+    json_array_foreach(items, i, line)
+    {
+        json_object_set(line, "node", json_object_get(node, "name"));
+        json_array_append(all, line);
+    }
+    json_decref(items);
+}
+
+/* The times are in UTC and have a fixed length, so they sort as strings. */
+static int compare_lines(const void *a, const void *b)
+{
+    json_t *const *x = a, *const *y = b;
+
+    return strcmp(api_str(*x, "time"), api_str(*y, "time"));
+}
+
+/* Returns NULL if memory runs out. */
+static json_t *sort_lines(const json_t *all)
+{
+    size_t len = json_array_size(all);
+    json_t **at = calloc(len + 1, sizeof(json_t *)), *sorted;
+
+    if (at == NULL)
+        return NULL;
+    for (size_t i = 0; i < len; i++)
+        at[i] = json_array_get(all, i);
+    qsort(at, len, sizeof(json_t *), compare_lines);
+    sorted = json_array();
+    for (size_t i = 0; i < len; i++)
+        json_array_append(sorted, at[i]);
+    free(at);
+    return sorted;
+}
+
+/* Replaces `*doc` by a page whose `items` are the lines after `cursors`. */
+static enum err merge_logs(struct cli *c, const struct opts *o, unsigned lines,
+                           json_t *cursors, json_t **doc, struct errmsg *em)
+{
+    json_t *nodes = NULL, *all, *node;
+    enum err e = api_call(c, "GET", "/api/v1/nodes", NULL, &nodes, em);
+    size_t i;
+
+    if (e != ERR_OK)
+        return e;
+    all = json_array();
+    json_array_foreach(json_object_get(nodes, "items"), i, node)
+        add_log(c, o, node, lines, cursors, all);
+    json_decref(*doc);
+    *doc = json_pack("{s:o}", "items", sort_lines(all));
+    json_decref(all);
+    json_decref(nodes);
+    return *doc != NULL ? ERR_OK : ERR_NOMEM;
+}
+
 /* ---- firn logs --all ------------------------------------------------------*/
 
-/* Returns true unless the previous response, whose nodes are in `noted`, had this node too. */
-static bool is_news(const json_t *node, const json_t *noted, json_t *current)
+/* Adds the node to `current`. Returns false if the previous response, whose nodes are in `noted`,
+ * had this node too. */
+static bool needs_note(const json_t *node, const json_t *noted, json_t *current)
 {
     json_object_set_new(current, api_str(node, "id"), json_true());
     return json_object_get(noted, api_str(node, "id")) == NULL;
@@ -209,12 +301,12 @@ static void note_nodes(const struct cli *c, const json_t *doc, json_t **noted)
 
     json_array_foreach(json_object_get(doc, "shipped_nodes"), i, node)
     {
-        if (is_news(node, *noted, current))
+        if (needs_note(node, *noted, current))
             note_shipped(c, node, UNREACHABLE);
     }
     json_array_foreach(json_object_get(doc, "missing_nodes"), i, node)
     {
-        if (is_news(node, *noted, current))
+        if (needs_note(node, *noted, current))
             cli_note(c, "%s: %s", api_str(node, "name"),
                      api_str(node, "detail"));
     }
@@ -251,7 +343,7 @@ static enum err request_all(struct cli *c, const struct opts *o, unsigned lines,
     return e;
 }
 
-/* Prints the lines of all members, which the node merges by time. With --follow, a node that
+/* Prints the lines of all members, merged by time. With --follow, a node that
  * restarts or is busy is retried. */
 static enum err read_all(struct cli *c, const struct opts *o, unsigned lines,
                          struct errmsg *em)
@@ -259,18 +351,27 @@ static enum err read_all(struct cli *c, const struct opts *o, unsigned lines,
     const struct timespec pause = {.tv_sec = 1};
     bool follows = opts_has(o, "follow");
     json_t *doc = NULL, *noted = NULL;
+    json_t *cursors = NULL; /* only if the node cannot merge */
     uint64_t seen_ms = 0;
     enum err e = http_choose_node(c->http, NULL);
 
     while (e == ERR_OK && !interrupt_seen()) {
         bool has_more = false;
 
-        e = request_all(c, o, lines, &doc, em);
+        e = cursors != NULL ? merge_logs(c, o, lines, cursors, &doc, em)
+                            : request_all(c, o, lines, &doc, em);
+        if (e != ERR_OK && doc == NULL && cursors == NULL &&
+            problem_is_too_old(em)) {
+            *em = (struct errmsg){0};
+            cursors = json_object();
+            e = cursors != NULL ? ERR_OK : ERR_NOMEM;
+            continue;
+        }
         if (e == ERR_OK) {
             const json_t *items = json_object_get(doc, "items");
 
             seen_ms = clock_mono_ms();
-            has_more = json_array_size(items) == LINES_MAX;
+            has_more = cursors == NULL && json_array_size(items) == LINES_MAX;
             note_lost(c, doc);
             note_nodes(c, doc, &noted);
             e = print_log(c, items);
@@ -285,6 +386,7 @@ static enum err read_all(struct cli *c, const struct opts *o, unsigned lines,
             break;
         nanosleep(&pause, NULL);
     }
+    json_decref(cursors);
     json_decref(noted);
     json_decref(doc);
     return follows && interrupt_seen() ? ERR_OK : e;

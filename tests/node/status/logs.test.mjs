@@ -441,7 +441,24 @@ test('one request merges the logs of all nodes', { skip: lastRelease.skip }, asy
       'tail=1', 'all=true&tail=0', 'all=true&tail=1&since=1', 'before=2&since=1', 'all=yes'])
       assert.equal((await entry.call('GET', `/api/v1/logs?${query}`, owner(entry))).status, 400, query);
     assert.equal((await entry.api('GET', '/logs?node=all', owner(entry))).shipped.id, behind.id);
-    assert.match((await old.cli(['logs', '--all'])).err, /upgrade/i);
+  });
+
+  await t.test('the client merges the logs itself at a released node', async () => {
+    await mark('merged-1');
+    const { out, err } = await old.succeed(['logs', '--all']);
+    const times = out.trim().split('\n').map((line) => line.split(' ')[1]);
+    assert.deepEqual(times, times.toSorted());
+    assert.deepEqual(out.match(/^\w+(?= .*merged-1)/gm).sort(), ['all', 'entry', 'old']);
+    assert.match(err, /closed: /);
+
+    const follower = startClient(['logs', '--all', '--follow', '-n', '1'], { url: old.url(''), ...old.cliOptions });
+    t.after(() => follower.kill());
+    let followed = '';
+    follower.stdout.on('data', (bytes) => { followed += bytes; });
+    await until('the client prints lines', () => /^all /m.test(followed));
+    await mark('merged-2');
+    await until('the client prints each new line once', () => followed.match(/merged-2/g)?.length === 3);
+    follower.kill();
   });
 
   await t.test('following loses no line of a node whose clock is behind, or that was offline', async () => {
