@@ -269,7 +269,7 @@ static const struct advice {
     {"storage_failed", SHOW, "Check the disk that holds data_dir."},
 };
 
-static bool is_verbose;
+static bool is_verbose, has_user_fields;
 
 void problem_set_verbose(bool is_on)
 {
@@ -371,15 +371,22 @@ static void write_advice(const struct http_reply *r, const struct advice *a,
                        "removes it.");
 }
 
-/* This program, not the user, chooses the names of fields and parameters. The texts are those of
- * the released nodes. */
+void problem_expect_user_fields(void)
+{
+    has_user_fields = true;
+}
+
+/* This program usually chooses the names of fields and parameters, so only an older node rejects
+ * them. The first two strings are those of 0.2.0, and the others those of later versions. */
 static bool is_node_too_old(const json_t *doc)
 {
     const char *detail = api_str(doc, "detail");
 
-    return strcmp(api_str(doc, "code"), "invalid_request") == 0 &&
+    return !has_user_fields &&
+           strcmp(api_str(doc, "code"), "invalid_request") == 0 &&
            (strstr(detail, "there is no such field") != NULL ||
             strstr(detail, "there is no such query parameter") != NULL ||
+            strstr(detail, "the field is unknown") != NULL ||
             strstr(detail, "the query parameter is unknown") != NULL);
 }
 

@@ -14,6 +14,10 @@ struct http_reply;
 /* --verbose. Main calls this once, before it starts other threads. */
 void problem_set_verbose(bool is_on);
 
+/* The user has written the body of the request, so an unknown field does not mean that the node
+ * is too old. Call this before other threads start. */
+void problem_expect_user_fields(void);
+
 /* With --verbose, appends a line with addresses, protocol names or attempts to
  * the message. `em` may be NULL. */
 void problem_add_details(struct errmsg *em, const char *details);

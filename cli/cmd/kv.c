@@ -366,6 +366,7 @@ static enum err cmd_kv_txn(struct cli *c, const struct opts *o,
         e = read_txn(&f, &txn, em);
         infile_close(&f);
     }
+    problem_expect_user_fields();
     if (e == ERR_OK)
         e = transact(c, "POST", TXN_PATH, txn, em);
     json_decref(txn);

@@ -131,6 +131,7 @@ test('the client applies transactions and deletes by prefix', async (t) => {
   assert.match((await follower.cli(['kv', 'txn', file])).err, /Wrote 3 keys and deleted 0\./);
   await follower.fails(['kv', 'txn'], 1, /"c\/1" exists, at revision \d+/, { input: text });
   assert.match((await follower.cli(['kv', 'txn'], { input: '{' })).err, /line 1 is not valid JSON/);
+  assert.match((await follower.cli(['kv', 'txn'], { input: '{"writs":[]}' })).err, /the field is unknown; the known fields/);
 
   const removed = await follower.cli(['kv', 'rm', '--prefix', 'c/', '--json']);
   assert.equal(JSON.parse(removed.out).deleted, 2);

@@ -443,6 +443,10 @@ test('one request merges the logs of all nodes', { skip: lastRelease.skip }, asy
     assert.equal((await entry.api('GET', '/logs?node=all', owner(entry))).shipped.id, behind.id);
   });
 
+  await t.test('a node of 0.3.0 that rejects a field is reported as too old', async () => {
+    assert.match((await old.cli(['cluster', 'invite', '--consumer'])).err, /too old for --consumer/);
+  });
+
   await t.test('the client merges the logs itself at a released node', async () => {
     await mark('merged-1');
     const { out, err } = await old.succeed(['logs', '--all']);
