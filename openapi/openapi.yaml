@@ -3404,8 +3404,8 @@ paths:
       tags: [docs]
       summary: Delete a document from this node
       description: |
-        Deletes the entries, the name and write access on this node. Other nodes keep the
-        document. Documents of the cluster cannot be deleted (`409`, `doc_shared`).
+        Deletes the entries, the name, the share and write access on this node. Other nodes keep
+        the document. Documents of the cluster cannot be deleted (`409`, `doc_shared`).
       responses:
         "204": {$ref: "#/components/responses/Done"}
         "404": {$ref: "#/components/responses/Problem"}

@@ -293,6 +293,15 @@ enum err node_access_revoke(struct node *n, const struct hash *id)
     return save_access(n);
 }
 
+void node_access_end_doc_share(struct node *n, const struct hash *id)
+{
+    const struct access_ticket *t = find_ticket(&n->access, id);
+
+    /* A full disk must not prevent the deletion that frees space. */
+    if (t != NULL && t->is_doc)
+        (void)!node_access_revoke(n, id);
+}
+
 /* A share that outlived its blob would apply again when the same content is added. */
 static void end_share(const struct hash *h, void *arg)
 {

@@ -225,6 +225,9 @@ ERR_RESULT enum err node_access_add_ticket(struct node *n,
                                            const struct access_ticket *t);
 /* Revoke the ticket for `id`. Returns ERR_NOT_FOUND if there is none. */
 ERR_RESULT enum err node_access_revoke(struct node *n, const struct hash *id);
+/* Revoke the share of a document that is about to be deleted, if there is one. The share would
+ * otherwise apply again when the node joins the document again. */
+void node_access_end_doc_share(struct node *n, const struct hash *id);
 
 /* Access checks for the peer protocols. Each one calls acl_check(). `arg` is the node. */
 

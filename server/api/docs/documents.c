@@ -270,11 +270,19 @@ static void delete_run(void *arg)
 {
     struct doc_job *del = arg;
     struct doc *doc = doc_ref_find(&del->job, &del->ref, ACL_CALL);
+    struct doc_info info;
+    struct hash id;
 
-    if (doc == NULL)
+    if (doc == NULL) {
         job_finish(&del->job, ERR_NOT_FOUND);
-    else
-        docs_delete(del->job.node->docs, doc, job_done, del);
+        return;
+    }
+    doc_get_info(doc, &info);
+    memcpy(id.b, info.id.b, sizeof id.b);
+    /* A document of the cluster cannot be deleted. */
+    if (!info.is_shared)
+        node_access_end_doc_share(del->job.node, &id);
+    docs_delete(del->job.node->docs, doc, job_done, del);
 }
 
 static void make_summed(enum err e, const struct doc_sum *sum, void *arg)

@@ -123,6 +123,18 @@ test('send, ticket and docs share say who can download, and how to revoke it', a
   assert.equal((await node.succeed(['ticket', hash, '-q'])).err, '');
 });
 
+test('deleting a document revokes its share, and no other', async (t) => {
+  const node = await startFounder(t);
+  for (const name of ['kept', 'notes']) {
+    await node.succeed(['docs', 'new', name]);
+    await node.succeed(['docs', 'share', name]);
+  }
+  await node.succeed(['docs', 'rm', '--forget', 'notes']);
+  await node.stop();
+  await node.restart();
+  assert.deepEqual((await node.api('GET', '/shares')).items.map(({ name }) => name), ['kept']);
+});
+
 test('cluster leave warns that the node opens, or keeps it closed', async (t) => {
   const [node, neighbour] = await Promise.all([startFounder(t), start(t)]);
   const hash = await addFile(node);
