@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/list.h"
 #include "server/kv/follow.h"
 #include "server/kv/histories.h"
 #include "server/kv/kv.h"
@@ -20,7 +21,8 @@ struct node_channels {
     struct node_kv *kv;
     struct catalogue *catalogue;
     struct kv_follow *keys;
-    json_t *signatures; /* see read_key() */
+    json_t *signatures;  /* see read_key() */
+    struct list changes; /* struct channel_change, in progress */
 };
 
 /* ---- from the keys into the catalogue -------------------------------------*/
@@ -141,6 +143,7 @@ enum err node_channels_new(struct node_kv *kv, struct catalogue *c,
     if (ch != NULL) {
         *ch = (struct node_channels){
             .kv = kv, .catalogue = c, .signatures = json_object()};
+        list_init(&ch->changes);
         if (ch->signatures != NULL)
             e = kv_follow_new(&keys, &ch->keys);
     }
@@ -156,6 +159,9 @@ void node_channels_free(struct node_channels *ch)
 {
     if (ch == NULL)
         return;
+    /* The changes end later, with the Raft process. */
+    while (list_pop_front(&ch->changes) != NULL)
+        continue;
     kv_follow_free(ch->keys);
     json_decref(ch->signatures);
     free(ch);
@@ -301,6 +307,8 @@ struct channel_change {
     struct channel_target target;
     bool is_recorded; /* is `history` written? */
     struct history_update history;
+    struct list node;      /* in node_channels.changes */
+    bool is_image_deleted; /* since the change began */
     /* These are NULL for node_channels_drop(), whose caller updates the catalogue. */
     uint64_t *revision;
     catalogue_done_fn *done;
@@ -309,6 +317,10 @@ struct channel_change {
 
 static void end_change(struct channel_change *x, enum err e)
 {
+    list_remove(&x->node);
+    /* The deletion of the image may have missed the key that this change has written. */
+    if (x->is_image_deleted && e != ERR_CLOSED)
+        histories_delete(x->consensus, x->name);
     /* Translate the error, because the caller expects the catalogue's error codes. */
     if (e == ERR_RANGE || e == ERR_PARSE)
         e = ERR_TIMEOUT;
@@ -388,9 +400,7 @@ static void on_agreed(enum err e, const struct consensus_result *r,
     if (*x->target.signature != '\0' || *x->target.version == '\0')
         delete_older_signatures(x);
     if (x->done == NULL) {
-        if (x->is_recorded)
-            history_write(x->consensus, &x->history, NULL, NULL);
-        free(x);
+        on_entry(ERR_OK, x);
         return;
     }
     *x->revision = x->target.revision;
@@ -445,7 +455,7 @@ static void write_signature(struct channel_change *x)
 }
 
 /* A change that deletes the channel, or NULL. */
-static struct channel_change *new_change(const struct node_channels *ch,
+static struct channel_change *new_change(struct node_channels *ch,
                                          const char *name, const char *channel)
 {
     struct channel_change *x = calloc(1, sizeof *x);
@@ -456,6 +466,7 @@ static struct channel_change *new_change(const struct node_channels *ch,
     x->catalogue = ch->catalogue;
     snprintf(x->name, sizeof x->name, "%s", name);
     snprintf(x->channel, sizeof x->channel, "%s", channel);
+    list_push_back(&ch->changes, &x->node);
     return x;
 }
 
@@ -541,6 +552,16 @@ static bool is_only_version(struct catalogue *c, const char *name,
     return is_found;
 }
 
+static void delete_histories(struct node_channels *ch, const char *name)
+{
+    LIST_FOREACH (it, tmp, &ch->changes) {
+        struct channel_change *x = LIST_ENTRY(it, struct channel_change, node);
+
+        x->is_image_deleted |= x->is_recorded && strcmp(x->name, name) == 0;
+    }
+    histories_delete(node_kv_consensus(ch->kv), name);
+}
+
 void node_channels_drop(struct node_channels *ch, const char *name,
                         const char *version, const struct channel_mover *by)
 {
@@ -562,5 +583,5 @@ void node_channels_drop(struct node_channels *ch, const char *name,
         write_channel(x);
     }
     if (is_last)
-        histories_delete(node_kv_consensus(ch->kv), name);
+        delete_histories(ch, name);
 }

@@ -84,6 +84,21 @@ describe('the history of channels', { concurrency: 3 }, () => {
       (await a.api('GET', '/cluster/kv?prefix=firn/history/', asOwner(a))).items.length === 0);
   });
 
+  test('deleting all versions in one command leaves no history', async (t) => {
+    const [leader, node] = await startCluster(t, 2);
+    for (let round = 0; round < 3; round++) {
+      await addVersions([node], 2);
+      await move(node, 1);
+      await node.succeed(['images', 'rm', 'os:1', 'os:2']);
+      await until('the channel is cleared', async () =>
+        !(await leader.api('GET', '/cluster/kv?prefix=firn/channels/', asOwner(leader))).items[0].value);
+      // This write follows the record of the deletion, if the node writes one.
+      for (const value of ['1', '2']) await node.succeed(['kv', 'set', 'later', value]);
+      await until('the history is deleted', async () =>
+        (await leader.api('GET', '/cluster/kv?prefix=firn/history/', asOwner(leader))).items.length === 0);
+    }
+  });
+
   test('a node without a cluster keeps its history across a restart, and brings it into a new cluster', async (t) => {
     const node = await startNode(t);
     await addVersions([node], 4);
