@@ -175,7 +175,7 @@ struct status {
     json_t *node, *problems, *storage, *stats;
     json_t *
         files; /* GET /files; only for a terminal, and NULL from an older node */
-    json_t *cache;   /* GET /cache; NULL from an older node */
+    json_t *cache;   /* GET /cache; as `files`, and for --json */
     json_t *rollout; /* see take_rollout(); only for a terminal */
     json_t *members; /* GET /nodes; NULL without a member list */
     struct activity activity;
@@ -192,7 +192,7 @@ static enum err read_status(struct cli *c, struct status *s, struct errmsg *em)
         s->rollout = take_rollout(c, s->problems);
     if (e == ERR_OK)
         e = api_call(c, "GET", "/api/v1/storage", NULL, &s->storage, em);
-    if (e == ERR_OK && (c->json || !c->quiet))
+    if (e == ERR_OK && (c->json || (term_is_tty(stdout) && !c->quiet)))
         (void)!api_call(c, "GET", "/api/v1/cache", NULL, &s->cache, NULL);
     if (e == ERR_OK && term_is_tty(stdout) && !c->json && !c->quiet)
         (void)!api_call(c, "GET", "/api/v1/files?sort=hash&limit=1", NULL,
@@ -661,9 +661,9 @@ const struct cmd status_commands[] = {
      .synopsis = "",
      .summary = "show a summary of the node",
      .help =
-         "Show the health, storage, cache, peers and transfers of the node, "
-         "and\n"
-         "the members of its cluster that are offline.\n"
+         "Show the health, storage, peers and transfers of the node, and the\n"
+         "members of its cluster that are offline. On a terminal, also show\n"
+         "the hits and misses of the cache.\n"
          "\n"
          "With --all, print one line for each node that shares settings with\n"
          "this node, with its state and the figures that it last reported. In "

@@ -98,7 +98,8 @@ test('hits and misses', async (t) => {
       `${figuresOf((await cacheOf(atlas)).nodes[1].cache)}` === `${figuresOf(own)}`);
     const [{ cache: { cluster } }] = lines(await atlas.output(['status', '--json']));
     assert.deepEqual(figuresOf(cluster), figuresOf({ ...own, hits: own.hits + 1 }));
-    const out = await atlas.output(['status']);
+    assert.doesNotMatch(await atlas.output(['status']), /cache |cluster:/, 'the output in a pipe is as released');
+    const out = (await atlas.terminal(['status'])).screen;
     assert.match(out, /^cache {6}0 B, 1 hit, 0 misses, 0 evictions; policy lru$/m);
     assert.match(out, new RegExp(`^ +cluster: \\S+ MiB, ${cluster.hits} hits, ` +
       `${own.misses} misses, 0 evictions \\(from 2 of 2 nodes\\)$`, 'm'));
