@@ -85,9 +85,9 @@ static void on_tick(struct timer *t, void *arg)
     fleet_events_tick(d->fleet_events);
     if (d->ticks % (FAILED_CALLS_PERIOD_S * TICKS_PER_SECOND) == 0)
         failed_calls_end_period(d);
+    /* The link record publishes the result. */
     if (d->ticks % TICKS_PER_CACHE_MEASURE == TICKS_PER_SECOND)
-        store_measure_cache(d->node->store, NULL,
-                            NULL); /* for the link record */
+        store_measure_cache(d->node->store, NULL, NULL);
     redirects_expire(d);
     transfers_tick(d->node->transfers);
     collection_cache_sweep(d->collections);

@@ -426,7 +426,7 @@ static enum err plan_batches(struct copier *k, struct cli *c)
     return ERR_OK;
 }
 
-/* If so, a transfer counts as the miss, and the downloads of the files must not count as hits. */
+/* A transfer counts as the miss, so the downloads of its files must not count as hits. */
 static bool starts_transfer(const struct copy_config *config)
 {
     for (size_t i = 0; i < config->len; i++)

@@ -25,7 +25,7 @@ struct device_job {
     const struct get_file *file;
     const char *path;
     struct device_writer writer;
-    bool has_transfer; /* the node has been asked to fetch the image */
+    bool has_transfer; /* a transfer of the image was requested */
     struct progress bar;
     uint64_t size; /* bytes of the current download or copy */
     atomic_uint_fast64_t done;

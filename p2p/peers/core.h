@@ -146,7 +146,7 @@ enum core_action_kind {
                         to see which process answers; no event on failure */
     CORE_DO_RESOLVE, /* `id`: ask discovery for its addresses */
     CORE_DO_LOOK,    /* `is_looking`: turn the search of discovery on or off */
-    CORE_DO_HAVE,    /* `conn`, `request`, `hashes`: look, and answer by
+    CORE_DO_HAVE,    /* `conn`, `request`, `hashes`: check, and respond with
                          node_write_have() */
     CORE_DO_HEARD, /* `id`, `request`, `haves`: the answer of a peer. `conn` is 0 if
                          another member forwarded it */
@@ -157,8 +157,8 @@ enum core_action_kind {
     CORE_DO_LOOKED, /* `request`, `bytes`: an array of struct lookup_missing */
     CORE_DO_HOLDS,  /* `id`, `haves`: an announcement of a peer */
     CORE_DO_PONG,   /* `conn`, `token` */
-    CORE_DO_FIND,   /* `conn`, `request`, `file_name`: a member asks; look, and
-                         answer by node_write_found() */
+    CORE_DO_FIND, /* `conn`, `request`, `file_name`: a member's query; search, and
+                         respond with node_write_found() */
     CORE_DO_FOUND /* `conn`, `id`, `request`, `matches`: the answer of a peer */
 };
 

@@ -297,9 +297,8 @@ void core_drop_requests(struct core *c)
 
 /* ---- which member has a blob of this name -------------------------------*/
 
-/* Names say more about a node than hashes do: whoever knows a hash has seen the
- * blob. So only members are asked, and only members get an answer that is not
- * empty. */
+/* Names reveal more about a node than hashes do, because a peer that knows a hash has seen the
+ * blob. Therefore only members are queried, and only members get a non-empty response. */
 static enum err read_find(struct core *c, struct core_conn *conn,
                           const struct node_frame *f)
 {

@@ -4,7 +4,7 @@
  *
  * When less than some headroom is left, cached blobs are evicted in the order of
  * store_config.policy, a few at a time, so that other requests of the store have their turn.
- * Blobs that are in use or safe for a while stay.
+ * Blobs that are in use or temporarily protected stay.
  *
  * Thread: as each function says. */
 #pragma once

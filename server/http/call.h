@@ -127,7 +127,7 @@ struct call {
     char audit_object[256]; /* see call_name_object() */
     char audit_change[128]; /* see call_name_change() */
     bool is_audited;
-    bool is_counted; /* an earlier request has counted as its hit or miss */
+    bool is_counted; /* an earlier request has counted the cache hit or miss */
     bool is_failure_reported;
     bool closes; /* the end of the request is uncertain */
 };

@@ -31,8 +31,7 @@ struct presence_entry {
     uint64_t free_bytes; /* as store_room() */
     bool has_cache; /* false for an older version; the cache is not saved */
     struct cache_stats cache;
-    uint64_t
-        cache_ms; /* when the member published `cache`; this node's wall clock */
+    uint64_t cache_ms; /* when `cache` was published; local wall clock */
 };
 
 /* Read the file. `n` is borrowed. ERR_NOMEM */

@@ -67,8 +67,8 @@ struct blob_open_job {
     bool has_base;
     struct hash base; /* as transfer_request.base */
     /* ---- */
-    bool is_hit,
-        is_miss; /* the blob was complete, or was not; neither after an error */
+    bool is_hit;             /* the blob was complete */
+    bool is_miss;            /* the blob was absent or partial */
     bool is_pulled;          /* peers were needed; an error is one of pull.h */
     bool is_off;             /* ERR_UNREACHABLE because p2p is off */
     struct blob *blob;       /* the job's reference; NULL: none */

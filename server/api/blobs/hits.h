@@ -11,7 +11,7 @@
 
 struct call;
 
-/* The content that was requested lately, to recognize the later steps of a request. */
+/* The recently requested content, which identifies the later steps of a request. */
 struct hits;
 
 ERR_RESULT enum err hits_new(struct hits **out); /* ERR_NOMEM */

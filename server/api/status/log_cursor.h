@@ -1,7 +1,7 @@
 /* A position in the logs of all nodes, and a direction.
  *
  * The cursor has one line number for each node: the lines up to that number are before the
- * position. A single time would not do, because a node whose clock is behind, or that returns from
+ * position. A single time is insufficient, because a node whose clock is behind, or that returns from
  * an outage, adds lines before it.
  *
  * Encoding, in base64: a byte for the direction; `base` as a varint; for each node the first bytes

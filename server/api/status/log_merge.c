@@ -148,8 +148,8 @@ static bool read_item(const json_t *item, struct log_entry *out)
            out->wall_ms <= LOG_NUMBER_MAX;
 }
 
-static bool answers_query(const struct log_query *q, const json_t *items,
-                          uint64_t next)
+static bool is_valid_response(const struct log_query *q, const json_t *items,
+                              uint64_t next)
 {
     struct log_entry entry;
     uint64_t last = 0;
@@ -228,7 +228,7 @@ enum err log_merge_add(struct log_merge *m, struct log_source *s,
         (uint64_t)json_integer_value(json_object_get(response, "next"));
     size_t len = json_array_size(items);
 
-    if (!answers_query(q, items, next))
+    if (!is_valid_response(q, items, next))
         return ERR_PROTO;
     s->has_response = true;
     /* The lines of a source that was cut in the meantime all belong to the adjacent page. */
