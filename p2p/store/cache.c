@@ -471,7 +471,7 @@ static void lot_found(struct job *j)
 
     job_end(j);
     if (e != ERR_OK)
-        log_warn(LOG_STORE, "store: by-products: %s", err_text(e));
+        log_warn(LOG_STORE, "by-products: %s", err_text(e));
     if (e != ERR_OK || c->lot_len == 0)
         end_run(c, true);
     else
@@ -598,7 +598,7 @@ void cache_save(struct store *s)
     if (e == ERR_OK)
         e = db_commit(&s->db);
     if (e != ERR_OK)
-        log_warn(LOG_STORE, "store: cannot record the use of cached files: %s",
+        log_warn(LOG_STORE, "cannot record the use of cached files: %s",
                  err_text(e));
 }
 

@@ -68,12 +68,12 @@ enum err db_log_check(struct db *db, struct errmsg *em)
 
     if (!has_log(db) || !is_copy(db))
         return ERR_OK;
-    log_info(LOG_STORE, "store: checking the database, because it was copied "
+    log_info(LOG_STORE, "checking the database, because it was copied "
                         "together with its write-ahead log");
     if (query_first(db, "PRAGMA quick_check(1)", &number, text, sizeof text) &&
         strcmp(text, "ok") == 0)
         return ERR_OK;
-    log_error(LOG_STORE, "store: the copied database is damaged: %s", text);
+    log_error(LOG_STORE, "the copied database is damaged: %s", text);
     return ERR_CORRUPT;
 }
 
@@ -141,7 +141,7 @@ static void pages_checked(struct job *j)
     if (in->fault[0] != '\0') {
         atomic_store(&j->store->is_db_damaged, true);
         log_error(LOG_STORE,
-                  "store: firn.db is damaged: %s; lists may be incomplete. "
+                  "firn.db is damaged: %s; lists may be incomplete. "
                   "Check the disk and restore firn.db from a backup",
                   in->fault);
     }

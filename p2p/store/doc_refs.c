@@ -537,8 +537,7 @@ static void lot_found(struct job *j)
     }
     job_end(j);
     if (e != ERR_OK) {
-        log_warn(LOG_STORE,
-                 "store: cannot clean up the contents of documents: %s",
+        log_warn(LOG_STORE, "cannot clean up the contents of documents: %s",
                  err_text(e));
         f->has_left = true;
     }

@@ -132,7 +132,7 @@ void reader_start(struct store *s)
         return;
     }
     log_warn(LOG_STORE,
-             "store: cannot open a separate database connection for reads, so "
+             "cannot open a separate database connection for reads, so "
              "reads will wait for writes: %s",
              err_text(e));
     if (r != NULL)

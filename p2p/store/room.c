@@ -122,6 +122,13 @@ bool room_has_margin(const struct room *r)
     return !atomic_load(&r->is_spent) && free_bytes(r->blobs) >= r->margin;
 }
 
+/* Content may take all space up to the margin, and the database then uses a part of the margin. */
+bool room_is_low(const struct room *r)
+{
+    return free_bytes(r->blobs) < r->margin / 2 ||
+           free_bytes(r->root) < r->reserve_bytes / 2;
+}
+
 void room_promise(struct room *r, int64_t bytes)
 {
     atomic_fetch_add(&r->promised, bytes);

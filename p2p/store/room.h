@@ -59,6 +59,9 @@ ERR_RESULT enum err room_check(const struct room *r, uint64_t bytes);
 /* May values of documents be written? */
 bool room_has_margin(const struct room *r);
 
+/* Is so little space free that a disk that was full still counts as full? */
+bool room_is_low(const struct room *r);
+
 /* Promise more bytes; a negative number takes back. */
 void room_promise(struct room *r, int64_t bytes);
 

@@ -523,7 +523,7 @@ static void next_blob_found(struct job *j)
         if (j->err == ERR_NOT_FOUND && pass_age_ms(sc) >= sc->interval_ms)
             end_pass(sc);
         else if (j->err != ERR_OK && j->err != ERR_NOT_FOUND)
-            log_warn(LOG_STORE, "store: the scrub cannot list blobs: %s",
+            log_warn(LOG_STORE, "the scrub cannot list blobs: %s",
                      err_text(j->err));
         end_step(sc, wait_ms(sc));
     }
@@ -603,7 +603,7 @@ void scrub_save(struct store *s)
     if (e == ERR_OK)
         e = db_commit(&s->db);
     if (e != ERR_OK)
-        log_warn(LOG_STORE, "store: cannot save the position of the scrub: %s",
+        log_warn(LOG_STORE, "cannot save the position of the scrub: %s",
                  err_text(e));
 }
 

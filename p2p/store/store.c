@@ -50,10 +50,11 @@
 
 /* ---- health: errors of the disk --------------------------------------------------
  *
- *     no space, read-only, locked
- *                       -> reported until the next write succeeds. Clients do not
+ *     read-only, locked -> reported until the next write succeeds. Clients do not
  *                          write to a node that is not ready, so the store tries a
  *                          write of its own once a second
+ *     no space          -> reported until that probe finds free space. Other writes
+ *                          prove nothing: SQLite reuses its log on a full disk
  *     no space at a flush (quota, NFS, btrfs)
  *                       -> the same; the unflushed content is not trusted
  *     another error of a flush
@@ -70,12 +71,12 @@ enum err store_may_write(struct store *s)
 static void log_health(enum err e)
 {
     if (e == ERR_IO)
-        log_error(LOG_STORE, "store: a flush to disk failed, so writing stops "
+        log_error(LOG_STORE, "a flush to disk failed, so writing stops "
                              "until restart; check the disk");
     else if (e != ERR_OK)
-        log_error(LOG_STORE, "store: cannot write: %s", err_text(e));
+        log_error(LOG_STORE, "cannot write: %s", err_text(e));
     else
-        log_info(LOG_STORE, "store: writing works again");
+        log_info(LOG_STORE, "writing works again");
 }
 
 static void start_probing(struct store *s)
@@ -84,25 +85,29 @@ static void start_probing(struct store *s)
         store_post(s, &s->trouble);
 }
 
+/* Does nothing if another thread has changed the health since it was `old`. */
+static void change_health(struct store *s, int old, enum err e)
+{
+    if (old == ERR_IO || old == (int)e ||
+        !atomic_compare_exchange_strong(&s->health, &old, (int)e))
+        return;
+    log_health(e);
+    if (e != ERR_OK && e != ERR_IO)
+        start_probing(s);
+}
+
 void store_note_write(struct store *s, enum err e, bool is_flush)
 {
-    int old = atomic_load(&s->health), new = old;
+    int old = atomic_load(&s->health);
 
     /* SQLite uses its reserve. */
-    if (e == ERR_OK && atomic_load(&s->room.is_spent))
+    if (e == ERR_OK && (old == ERR_NO_SPACE || atomic_load(&s->room.is_spent)))
         e = ERR_NO_SPACE;
-    if (e == ERR_OK || e == ERR_NO_SPACE)
-        new = (int)e;
-    else if (is_flush)
-        new = ERR_IO;
-    else if (e == ERR_READ_ONLY || e == ERR_LOCKED)
-        new = (int)e;
-    if (old == ERR_IO || new == old ||
-        !atomic_compare_exchange_strong(&s->health, &old, new))
-        return;
-    log_health((enum err) new);
-    if (new != ERR_OK &&new != ERR_IO)
-        start_probing(s);
+    if (is_flush && e != ERR_OK && e != ERR_NO_SPACE)
+        change_health(s, old, ERR_IO);
+    else if (e == ERR_OK || e == ERR_NO_SPACE || e == ERR_READ_ONLY ||
+             e == ERR_LOCKED)
+        change_health(s, old, e);
 }
 
 static void write_probed(struct job *j)
@@ -118,14 +123,17 @@ static void write_probed(struct job *j)
         return;
     }
     atomic_store(&s->is_probing, false);
-    store_note_write(s, ERR_OK, false);
+    change_health(s, atomic_load(&s->health), ERR_OK);
 }
 
 static enum err probe_write(struct job *j)
 {
     struct store *s = j->store;
 
-    return room_restore(&s->room) ? files_probe(&s->files) : ERR_NO_SPACE;
+    if (!room_restore(&s->room) ||
+        (atomic_load(&s->health) == ERR_NO_SPACE && room_is_low(&s->room)))
+        return ERR_NO_SPACE;
+    return files_probe(&s->files);
 }
 
 static void on_probe_timer(struct timer *t, void *arg)
@@ -579,7 +587,7 @@ static enum err recover(struct store *s, struct errmsg *em)
     s->was_killed = clean == 0;
     if (clean == 0)
         log_info(LOG_STORE,
-                 "store: the last shutdown was not clean; blobs to scan: %llu",
+                 "the last shutdown was not clean; blobs to scan: %llu",
                  (unsigned long long)s->scans_waiting);
     return ERR_OK;
 }
@@ -820,8 +828,7 @@ static void mark_clean(struct store *s)
     if (e == ERR_OK)
         e = db_commit(&s->db);
     if (e != ERR_OK)
-        log_warn(LOG_STORE, "store: cannot record a clean shutdown: %s",
-                 err_text(e));
+        log_warn(LOG_STORE, "cannot record a clean shutdown: %s", err_text(e));
 }
 
 void store_close(struct store *s)

@@ -255,11 +255,11 @@ static void log_found(const struct sweep *sw)
     if (n[ADOPT_WHOLE] + n[ADOPT_PART] + n[ADOPT_DAMAGED] == 0)
         return;
     log_warn(LOG_STORE,
-             "store: recovered blobs from blobs/ that were missing in firn.db: "
+             "recovered blobs from blobs/ that were missing in firn.db: "
              "%" PRIu64 " complete (%" PRIu64 " bytes), %" PRIu64
              " partial; skipped as damaged: %" PRIu64,
              n[ADOPT_WHOLE], sw->found_bytes, n[ADOPT_PART], n[ADOPT_DAMAGED]);
-    log_warn(LOG_STORE, "store: tags, documents and blobs of at most 16 KiB "
+    log_warn(LOG_STORE, "tags, documents and blobs of at most 16 KiB "
                         "are stored only in firn.db; if that file was lost or "
                         "replaced, restore them from a backup or from peers");
 }
@@ -300,7 +300,7 @@ static void lot_found(struct job *j)
     struct sweep *sw = to_sweep(j);
 
     if (j->err != ERR_OK)
-        log_warn(LOG_STORE, "store: cannot check the files in blobs/: %s",
+        log_warn(LOG_STORE, "cannot check the files in blobs/: %s",
                  err_text(j->err));
     job_end(j);
     if (sw->fan == FANS && sw->to_open.len == 0)

@@ -94,8 +94,7 @@ static void end_round(struct job *j)
     bool has_moved = j->err == ERR_OK && r->round->len > 0;
 
     if (has_failed && j->err != r->last_err && !atomic_load(&s->is_closing))
-        log_warn(LOG_STORE,
-                 "store: cannot reclaim the space of deleted blobs: %s",
+        log_warn(LOG_STORE, "cannot reclaim the space of deleted blobs: %s",
                  err_text(j->err));
     r->last_err = j->err;
     free(r->round);

@@ -246,7 +246,7 @@ static void pack_finished(struct job *j)
 
     pack_name(r->packs[r->at++].id, PACK_RECORDS, name);
     if (j->err != ERR_OK)
-        log_warn(LOG_STORE, "store: cannot recover blobs/%s: %s", name,
+        log_warn(LOG_STORE, "cannot recover blobs/%s: %s", name,
                  err_text(j->err));
     for (size_t i = 0; i < r->records_len && j->err == ERR_OK; i++)
         announce_record(j->store, &r->records[i]);
@@ -274,7 +274,7 @@ static void end_recovery(struct job *j)
     for (size_t i = 0; i < r->damaged_len && j->err == ERR_OK; i++)
         j->err = reclaim_salvage(s, r->damaged[i]);
     if (j->err != ERR_OK)
-        log_warn(LOG_STORE, "store: cannot check the files in blobs/packs/: %s",
+        log_warn(LOG_STORE, "cannot check the files in blobs/packs/: %s",
                  err_text(j->err));
     s->recovery = NULL;
     reclaim_wake(s);

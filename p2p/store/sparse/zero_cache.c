@@ -50,7 +50,7 @@ void zero_cache_load(struct store *s)
     e = import_file(fd);
     close(fd);
     if (e != ERR_OK)
-        log_info(LOG_STORE, "store: ignoring " FILE_NAME ": %s", err_text(e));
+        log_info(LOG_STORE, "ignoring " FILE_NAME ": %s", err_text(e));
 }
 
 static enum err write_file(const struct store *s, const struct buf *content)
@@ -86,8 +86,7 @@ static enum err export_file(struct job *j)
 static void on_exported(struct job *j)
 {
     if (j->err != ERR_OK)
-        log_debug(LOG_STORE, "store: write " FILE_NAME ": %s",
-                  err_text(j->err));
+        log_debug(LOG_STORE, "write " FILE_NAME ": %s", err_text(j->err));
     job_end(j);
     free(j);
     atomic_store(&is_saving, false);

@@ -25,6 +25,28 @@ test('nothing is lost and nothing stuck on a full disk', (t) =>
     await all.check();
   }));
 
+test('a disk that stays full is logged once, and so is its recovery', (t) =>
+  scoped(async (scope) => {
+    const disk = SmallDisk.create(scope, 64 << 20);
+    if (!disk) {
+      t.skip('no file system can be mounted here; root may');
+      return;
+    }
+    const node = await Firnd.start(scope, { dir: `${disk.dir}/data` });
+    const { hash } = await node.addBytes(noise(100));
+    const changes = () => node.log.match(/(store: )+(cannot write:|writing works again)/g);
+    disk.fill();
+    // Some of these writes succeed, because SQLite reuses its log.
+    for (let i = 0; i < 200; i++) {
+      await node.call('PUT', `/api/v1/tags/t${i % 2}`, { json: { hash } });
+      await node.call('POST', '/api/v1/blobs', { body: noise(1000 + i) });
+    }
+    assert.deepEqual(changes(), ['store: cannot write:']);
+    disk.clear();
+    await until('the recovery is logged', () => changes().length > 1);
+    assert.deepEqual(changes(), ['store: cannot write:', 'store: writing works again']);
+  }));
+
 const SIZE = 24 << 20;
 const MISSING = /\d+ of \d+ bytes remain to be fetched, but the free space is only \d+/;
 
