@@ -12,12 +12,16 @@ tab=$(printf '\t')
 [ $# -lt 2 ] || firn connect --quiet "$2" >/dev/null
 
 # Each discovery source is one method of finding nodes. In a pipe, fields are separated by tabs.
-firn discovery | while IFS=$tab read -r kind source state _; do
+# A pipeline would hide a failure of firn, so the script stores the output first.
+sources=$(firn discovery)
+printf '%s\n' "$sources" | while IFS=$tab read -r kind source state _; do
     [ "$kind" != source ] || echo "source $source: $state"
 done
 
 tries=0
-until firn peers --state connected | cut -f 1 | grep -qxF -- "$name"; do
+while :; do
+    peers=$(firn peers --state connected)
+    if printf '%s\n' "$peers" | cut -f 1 | grep -qxF -- "$name"; then break; fi
     tries=$((tries + 1))
     if [ "$tries" -gt 300 ]; then
         echo "$name was not found. Run \`firn doctor\` on both nodes." >&2
@@ -27,4 +31,5 @@ until firn peers --state connected | cut -f 1 | grep -qxF -- "$name"; do
 done
 
 # "inbound" means that the peer found this node first.
-firn peer --json -- "$name" | sed -n 's/.*"discovered_by": *"\([^"]*\)".*/found by: \1/p'
+peer=$(firn peer --json -- "$name")
+printf '%s\n' "$peer" | sed -n 's/.*"discovered_by": *"\([^"]*\)".*/found by: \1/p'

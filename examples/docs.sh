@@ -18,8 +18,11 @@ curl -sS --fail-with-body -o /dev/null -X PUT --data-binary "$value" \
 tries=0
 until [ "$(curl -s "$there/entries/$key")" = "$value" ]; do
     tries=$((tries + 1))
-    [ "$tries" -le 20 ] || exit 1
-    curl -s -o /dev/null "$there/events?wait=1"
+    if [ "$tries" -gt 20 ]; then
+        echo "The value has not arrived at $1." >&2
+        exit 1
+    fi
+    curl -sS --fail -o /dev/null "$there/events?wait=1"
 done
 curl -sS --fail-with-body "$there/entries/$key"
 echo

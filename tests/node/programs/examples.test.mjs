@@ -2,7 +2,9 @@
 // as in the tutorial. The last test gives it logins, and then a fault.
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
+import { once } from 'node:events';
 import { readdirSync, writeFileSync } from 'node:fs';
+import { createServer } from 'node:http';
 import { dirname, join } from 'node:path';
 import { before, test } from 'node:test';
 import { fileURLToPath } from 'node:url';
@@ -176,6 +178,26 @@ test('access.sh admits a non-member by a share and by the rule', () => leavesNot
   const { stdout } = await run(example('access.sh'), [outsider.url('')], at(here));
   assert.deepEqual(stdout.split('\n'), ['with a share: downloaded', 'after its revocation: refused',
     'with its id in the rule: downloaded', 'with the rule "members": refused', '']);
+}));
+
+test('access.sh sends only OUTSIDER_TOKEN to the outsider, and stops at an error', (t) => leavesNothing(async () => {
+  const [own, other] = await Promise.all([here, outsider].map((node) => node.newToken('example', 'admin')));
+  const file = join(tempDir(t), 'token');
+  writeFileSync(file, own, { mode: 0o600 });
+  const received = new Set();
+  // This outsider reports its id, and fails every other request.
+  const server = createServer((request, response) => {
+    received.add(request.headers.authorization);
+    response.writeHead(request.url === '/api/v1/node' ? 200 : 500, { 'content-type': 'application/json' });
+    response.end(JSON.stringify({ id: outsider.id }));
+  });
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  t.after(() => server.close());
+  for (const env of [{ FIRN_TOKEN: own }, { FIRN_TOKEN_FILE: file }, { FIRN_TOKEN: own, OUTSIDER_TOKEN: other }])
+    await assert.rejects(run(example('access.sh'), [`http://127.0.0.1:${server.address().port}`], at(here, env)),
+      { code: 1, stdout: '', stderr: /^with a share: the download failed\n./ });
+  assert.deepEqual([...received].filter(Boolean), [`Bearer ${other.split('.')[0]}`]);
+  for (const node of [here, outsider]) await node.succeed(['token', 'rm', 'example'], { env: { FIRN_DATA_DIR: node.dir } });
 }));
 
 test('without a password, security.sh skips the checks of logins', () => leavesNothing(async () => {
