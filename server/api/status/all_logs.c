@@ -465,7 +465,9 @@ static bool read_start(struct call *c, struct line_range range,
             min_u64(range.is_forward ? range.id : max_u64(range.id, 1) - 1,
                     LOG_NUMBER_MAX);
     } else if (!log_cursor_parse(cursor, &m->start)) {
-        reply_bad_cursor(c);
+        reply_invalid(c, "?cursor",
+                      "the cursor must be the `next_cursor` or "
+                      "`previous_cursor` value from a previous response");
         return false;
     }
     return true;

@@ -440,6 +440,8 @@ test('one request merges the logs of all nodes', { skip: lastRelease.skip }, asy
     for (const query of ['all=true&node=old', 'all=true&wait=1', 'all=true&cursor=1763633472345', 'all=true&cursor=',
       'tail=1', 'all=true&tail=0', 'all=true&tail=1&since=1', 'before=2&since=1', 'all=yes'])
       assert.equal((await entry.call('GET', `/api/v1/logs?${query}`, owner(entry))).status, 400, query);
+    assert.match(JSON.stringify((await entry.call('GET', '/api/v1/logs?all=true&cursor=zz', owner(entry))).body),
+      /`next_cursor` or `previous_cursor`/);
     assert.equal((await entry.api('GET', '/logs?node=all', owner(entry))).shipped.id, behind.id);
   });
 
