@@ -8940,7 +8940,8 @@ components:
           properties:
             wanted: {type: [integer, "null"], description: "`null`: there is no policy."}
             online: {type: integer, description: As in `Placement`.}
-            fetching: {type: integer, description: Online nodes that are assigned a replica and have a source for it.}
+            fetching: {type: integer, description: Online nodes that are assigned a replica and have a source for it. Nodes in `refused` are not counted.}
+            refused: {type: integer, description: "Online nodes that are assigned a replica, but trust no signature of the version."}
             short: {type: boolean, description: Too few replicas are online.}
             unreadable: {type: boolean, description: "No replica or pinned copy is online. Without a policy, this can be true while `short` is false."}
         readers:
@@ -9432,7 +9433,7 @@ components:
         name: {type: [string, "null"], description: Name of the file.}
         peer: {$ref: "#/components/schemas/NodeId"}
         state: {type: string, enum: [running, completed], description: "`completed`: the peer has requested nothing for five seconds."}
-        bytes: {$ref: "#/components/schemas/Bytes", description: Number of content bytes sent.}
+        bytes: {$ref: "#/components/schemas/Bytes", description: "Number of content bytes sent, including holes and before compression."}
         rate_bps: {type: integer, minimum: 0, description: Bytes per second.}
         started: {$ref: "#/components/schemas/Time"}
         ended: {type: [string, "null"], format: date-time}

@@ -10,6 +10,7 @@
 #include "images/copies.h"
 #include "images/leases.h"
 #include "images/overlays.h"
+#include "images/progress.h"
 #include "images/usage.h"
 #include "peers/peers.h"
 #include "server/api/auth/consumer_routes.h"
@@ -284,16 +285,34 @@ static bool matches_filter(const struct image_filter *f, const struct image *im)
             strcasestr(im->description, f->text) != NULL);
 }
 
+/* Count the selected online nodes that report a refusal. Call this after survey_image(). */
+static size_t count_refusing(const struct survey *s, const struct image *im)
+{
+    size_t count = 0;
+
+    for (size_t i = 0; i < s->roster.len; i++) {
+        const struct progress_report *r;
+
+        if (s->states[i] != COPY_WANTED || !s->roster.status[i].is_online)
+            continue;
+        r = progress_find(s->catalogue, &s->roster.nodes[i].id, &im->hash);
+        count += r != NULL && r->state == PROGRESS_REFUSED;
+    }
+    return count;
+}
+
 static json_t *json_replicas(struct copies *k, const struct image *im)
 {
     struct assignment a = survey_image(copies_survey(k), im);
+    size_t refusing = count_refusing(copies_survey(k), im);
 
     return json_pack(
-        "{s:o, s:o, s:o, s:b, s:b}", "wanted",
+        "{s:o, s:o, s:o, s:o, s:b, s:b}", "wanted",
         a.count.has_policy ? json_u64(a.count.wanted) : json_null(), "online",
         json_u64(a.count.online), "fetching",
-        json_u64(a.sources > 0 ? a.fetching : 0), "short",
-        (int)a.count.is_short, "unreadable", (int)a.count.is_unreadable);
+        json_u64(a.sources > 0 ? a.fetching - refusing : 0), "refused",
+        json_u64(refusing), "short", (int)a.count.is_short, "unreadable",
+        (int)a.count.is_unreadable);
 }
 
 static enum err add_item(struct image_list_job *list, const struct image *im)

@@ -39,7 +39,9 @@ test('deleting frees only the replicas that nothing else keeps', () => {
   assert.equal(freed([version('a'), version('b')]), 'Deleting frees up to 200 B in total on 2 nodes.');
   assert.equal(freed([version('a')], version('b')), 'Deleting frees up to 100 B in total on 1 node. a:1 has the same content as b:1.');
   assert.equal(freed([version('b')], version('a')), 'Deleting frees nothing. b:1 has the same content as a:1.');
-  assert.equal(freed([version('a')], version('b', { overlays: [{ node: 'z' }] })), 'Deleting frees nothing. VMs or overlays keep a:1.');
+  assert.equal(freed([version('a')], version('b', { overlays: [{ node: 'z' }] })),
+    'Deleting frees nothing. a:1 has the same content as b:1, which VMs or overlays use.');
+  assert.equal(freed([version('a', { overlays: [{ node: 'z' }] })]), 'Deleting frees nothing. VMs or overlays keep a:1.');
   assert.equal(freed([version('pinned')]), 'Deleting frees nothing. pinned:1 is pinned on 1 node.');
   assert.match(freed([version('a', { conflict: true })]), /unknown/);
 });
@@ -69,6 +71,13 @@ test('a replica that will not arrive is flagged', () => {
   assert.equal(cell({ progress: { state: 'failed', error: 'no disk' } }), 'bad: failed');
   assert.equal(cell({}, false), 'bad: missing');
   assert.equal(cell({ state: 'none', full: true }), 'bad: no space');
+  assert.equal(cell({ refused: true, progress: { state: 'failed', error: 'not trusted' } }), 'bad: refused');
+});
+
+test('during a shortage, a replica is marked as surplus only if the policy does not count it', () => {
+  const items = ['kept', 'surplus'].map((state) => ({ name: state, state, connected: true }));
+  const words = (online) => cellsOf({ warning: 'too few', online, items }, 1).map((it) => it.words);
+  assert.deepEqual([words(1), words(2)], [['complete', 'surplus'], ['complete', 'complete']]);
 });
 
 test('the page Images', { skip: missing }, async (t) => {

@@ -453,6 +453,8 @@ test('a rollout is no problem, but replicas that no node fetches are one', () =>
   assert.deepEqual(troubles({ wanted: 3, online: 1, fetching: 2, short: true }), []);
   assert.deepEqual(troubles({ wanted: 3, online: 1, fetching: 0, short: true }),
     [['x:1 has 1 of 3 replicas.', '#/images/x/1']]);
+  assert.deepEqual(troubles({ wanted: 3, online: 2, fetching: 0, refused: 1, short: true }), []);
+  assert.equal(troubles({ wanted: 3, online: 1, fetching: 0, refused: 1, short: true }).length, 1);
   assert.deepEqual(troubles({ wanted: null, online: 0, fetching: 0, short: false, unreadable: true }),
     [['No replica of x:1 is online.', '#/images/x/1']]);
 });
@@ -522,7 +524,7 @@ test('what happened is told once, the latest first', () => {
   }, 9).map((it) => `${it.who} ${it.text}`);
   assert.deepEqual(told,
     ['barn went offline', 'a.iso was fetched, 2.00 KiB',
-      'garage downloaded 1.00 KiB of b.iso from this node', '3.bin was added']);
+      'garage read 1.00 KiB of b.iso from this node (content size, including holes)', '3.bin was added']);
 });
 
 test('recent events include the publications and rollbacks of configurations', () => {

@@ -116,13 +116,17 @@ test('the frame and the overview', { skip: missing }, async (t) => {
     await atlas.api('PUT', '/images/guarded/1/placement', { json: { replicas: 3 } });
     await until('the refusal is known', async () =>
       (await atlas.api('GET', '/images/guarded/1/placement')).items.some((it) => it.refused));
+    const { replicas } = await until('no node is fetching', async () =>
+      (await atlas.api('GET', '/images?name=guarded')).items.find((it) => it.replicas.fetching === 0));
+    assert.equal(replicas.refused, 1);
     await page.reload(); // the page would notice within ten seconds
     const link = card(`The rollout of guarded:1 is refused by ${HOSTILE}.`).getByRole('link');
     await link.waitFor();
-    assert.equal(await page.getByRole('link', { name: 'Watch guarded:1' }).getAttribute('href'),
-      '#/nodes/image/guarded/1');
+    assert.equal(await page.getByRole('link', { name: 'Watch guarded:1' }).count(), 0);
     await link.press('Enter');
     await page.locator('.problem', { hasText: 'refuses the version' }).waitFor();
+    await page.getByRole('region', { name: 'Versions' }).getByText(/^\d of 3, 1 refused/).waitFor();
+    await page.locator('.image-grid').getByText('refused', { exact: true }).waitFor();
     await goTo(page, 'Overview');
   });
 

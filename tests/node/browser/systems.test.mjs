@@ -114,7 +114,7 @@ test('configurations, services, shipped logs and the DHT', { skip: missing }, as
     chmodSync(join(site, 'mode'), 0o644);
     await atlas.succeed(['publish', 'site', site], options);
     writeFiles(site, { [hostile]: Buffer.concat([Buffer.from(`\ufeffa\nb\r\n${evil}\u202e\n`), Buffer.from('\xff\nc', 'latin1')]),
-      binary: '\0b', large: 'x'.repeat(600_000), ...Object.fromEntries([1, 2, 3, 4, 5].map((i) => [`new${i}`, ''])) });
+      binary: '\0b', large: 'x'.repeat(600_000), ...Object.fromEntries([1, 2, 3, 4, '5 '].map((i) => [`new${i}`, ''])) });
     chmodSync(join(site, 'mode'), 0o755);
     symlinkSync('same', join(site, 'link'));
     await atlas.succeed(['publish', 'site', site, '--exclude', 'gone', '--message', evil], options);
@@ -140,7 +140,8 @@ test('configurations, services, shipped logs and the DHT', { skip: missing }, as
     assert.equal(await overflow(reader), 0);
     await assertAccessible(reader);
     await button('Next', reader).press('Enter');
-    await card('new5').waitFor();
+    await card('new5\\u{20}').waitFor();
+    await reader.getByText('Page 2 of 2').waitFor();
     assert.equal(await reader.locator('.diff').count(), 1);
 
     await reader.goto(atlas.url('/#/configurations/site-motd/diff'));
@@ -216,6 +217,12 @@ test('configurations, services, shipped logs and the DHT', { skip: missing }, as
     await row('Audit log', 'admin registered the service vm').waitFor();
   });
 
+  await t.test('with a password, the command to boot an image mentions the token', async () => {
+    await atlas.api('PUT', '/images/os/1', { headers, body: Buffer.alloc(4096, 1) });
+    await page.goto(atlas.url('/#/images/os'));
+    await page.getByRole('region', { name: 'Boot os:1' }).getByText('--token-file').waitFor();
+  });
+
   await t.test('the DHT is listed as a discovery source', async () => {
     await page.goto(atlas.url('/#/nodes/discovery'));
     await page.locator('.source', { hasText: 'BitTorrent DHT' }).getByText('disabled by discovery.dht.enabled').waitFor();
@@ -248,9 +255,18 @@ test('configurations, services, shipped logs and the DHT', { skip: missing }, as
     const held = async (path) => JSON.stringify((await atlas.api('GET', `${path}?node=birch`, { headers })).items);
     await until('atlas holds the lines', async () =>
       (await held('/logs')).includes('last-words') && (await held('/audit')).includes('last-token'));
+    const { revision } = await atlas.api('GET', '/configs/nginx', { headers });
+    await until('the follower on birch has applied the current revision', async () => {
+      await report(birch, { revision });
+      return (await atlas.api('GET', '/configs/nginx/followers', { headers })).items
+        .some((it) => it.node === birch.id && it.state === 'applied');
+    });
     await birch.stop();
     await page.goto(atlas.url('/#/services'));
     await row('Services', 'vm 1 of 2 online birch (offline) atlas').waitFor({ timeout: 60_000 });
+    await page.goto(atlas.url('/#/configurations/nginx'));
+    await row('Followers', /birch.*applied node offline/).waitFor();
+    await page.goto(atlas.url('/#/services'));
 
     const lastWords = page.locator('.log li', { hasText: 'last-words' }).first().getByText('birch', { exact: true });
     await page.goto(atlas.url(`/#/nodes/${birch.id}`));

@@ -43,7 +43,7 @@ test('a member shows the rollout on a member to which it has no link', async (t)
     assert.deepEqual((await untilFar('far has paused', '1', (it) => it.state === 'paused')).sources, []);
     await until('near has its replica', async () => (await near.api('GET', '/images')).items[0].replicas.online === 2);
     assert.deepEqual((await near.api('GET', '/images')).items[0].replicas,
-      { wanted: 3, online: 2, fetching: 1, short: true, unreadable: false });
+      { wanted: 3, online: 2, fetching: 1, refused: 0, short: true, unreadable: false });
     assert.match((await near.succeed(['images', 'show', 'os:1'])).out, /^replicas\t2 of 3\nfetching\tfar: \d+ %, paused$/m);
     await until('status in a pipe reports the shortage', async () =>
       /^near is degraded: .*os:1 has 2 of 3/.test((await near.succeed(['status'])).out));

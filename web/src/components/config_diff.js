@@ -40,8 +40,11 @@ async function compare(name, change, revisions) {
     : 'The difference is too large to show completely. Download both revisions to compare them.' };
 }
 
+/** HTML would hide a space that is repeated, or at either end of a name. @type {typeof keyText} */
+const pathText = (path) => keyText(path).replace(/(?<![^/ ]) | (?![^/])/g, '\\u{20}');
+
 /** @param {Rest.CollectionEntry} it */
-const entryText = (it) => (it.kind === 'link' ? `link to ${keyText({ key: it.target, key_b64: it.target_b64 })}`
+const entryText = (it) => (it.kind === 'link' ? `link to ${pathText({ key: it.target, key_b64: it.target_b64 })}`
   : `${it.kind} ${it.mode}${it.hash ? `, ${size(it.size)}` : ''}`);
 
 /** @type {Record<string, string>} the element of a row, by its sign */
@@ -51,7 +54,7 @@ const rowTags = { '+': 'ins', '-': 'del', ' ': 'span' };
 function FileChange({ name, path, before, after, rows, note }) {
   const { path: key, path_b64: encoded } = { ...before, ...after };
   return html`
-    <${Card} className="diff" title=${path === '.' ? name : keyText({ key, key_b64: encoded })} actions=${html`
+    <${Card} className="diff" title=${path === '.' ? name : pathText({ key, key_b64: encoded })} actions=${html`
       <span class="muted">${[...new Set([before, after].flatMap((it) => (it ? entryText(it) : [])))].join(' → ')}</span>
       <${Badge} tone=${before ? after ? 'busy' : 'bad' : 'good'}>${!before ? 'added' : !after ? 'removed'
         : contentOf(before) === contentOf(after) ? 'mode changed' : 'changed'}<//>`}>
@@ -96,7 +99,7 @@ export function ConfigDiff({ name, revisions, numbers }) {
       ${!isKnown ? html`<${Empty} title="No revision has this number.">It may have been deleted.<//>`
         : read.changes && items && !problem ? html`<p role="status">${count(read.changes.length, 'path differs', 'paths differ')}.</p>`
           : html`<${Pending} of=${{ problem, reload: list.load }} what="the content" />`}
-      <${Pager} list=${list} label="Changed paths" />
+      <${Pager} list=${list} label="Changed paths" pages=${Math.ceil((read.changes?.length ?? 0) / pageLength)} />
     <//>
     ${!problem && items?.map((it) => html`<${FileChange} key=${it.path} name=${name} ...${it} />`)}`;
 }

@@ -88,6 +88,7 @@ const forget = (name, follower) => ask({
 /** @param {Rest.Follower} it */
 const stateOf = (it) => html`
   <${Badge} tone=${followerTones[it.state]}>${it.state}<//>
+  ${!it.online && it.state !== 'offline' && html` <${Badge} tone="warn">node offline<//>`}
   ${it.once && html` <span class="tag" title="This follower applies a revision only when it is run again.">--once</span>`}
   ${it.error && html`<pre class="follower-error" tabindex="0">Revision ${it.failed_revision}: ${
     it.error.trim().split('\n').map((line) => visible(line.replaceAll('\t', ' '))).join('\n')}</pre>`}`;

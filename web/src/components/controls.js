@@ -450,14 +450,14 @@ export const FormErrorText = ({ error, id }) => error && html`
 
 /**
  * The buttons between the pages of a list (pager() in state/loading.js).
- * @param {{ list: PagedList<any>, label: string }} props
+ * @param {{ list: PagedList<any>, label: string, pages?: number }} props
  */
-export const Pager = ({ list, label }) =>
+export const Pager = ({ list, label, pages }) =>
   (list.hasNext.value || list.hasPrevious.value) && html`
     <nav class="pager" aria-label=${label}>
       <${Button} kind="small" why=${!list.hasPrevious.value && 'This is the first page.'}
         onClick=${list.previousPage}>Previous</${Button}>
-      <span class="muted">Page ${list.number.value}</span>
+      <span class="muted">Page ${list.number.value}${pages ? ` of ${pages}` : ''}</span>
       <${Button} kind="small" why=${!list.hasNext.value && 'This is the last page.'}
         onClick=${list.nextPage}>Next</${Button}>
     </nav>`;

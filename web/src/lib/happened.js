@@ -28,12 +28,14 @@ function ofTransfer(t) {
 }
 
 /**
- * The peer may fetch the rest from other nodes, so the text states only what this node has sent.
+ * The peer may fetch the rest from other nodes, so the text states only this node's part.
+ * The traffic can be much smaller than `bytes`.
  * @type {(u: Rest.Upload, nameOf: (id: string) => string) => Happening}
  */
 const ofUpload = (u, nameOf) => ({
   key: u.id, at: ms(u.ended), tone: '', who: visible(nameOf(u.peer)) || shortHash(u.peer),
-  text: `downloaded ${size(u.bytes)} of ${titleOf(u)} from this node`, href: `#/nodes/${u.peer}`,
+  text: `read ${size(u.bytes)} of ${titleOf(u)} from this node (content size, including holes)`,
+  href: `#/nodes/${u.peer}`,
 });
 
 /**

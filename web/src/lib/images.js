@@ -86,8 +86,10 @@ export const isHolder = ({ state }) => state === 'kept' || state === 'surplus';
  * @param {Rest.Placement} placement
  * @param {number} size of the image
  */
-export function cellsOf({ items, warning }, size) {
+export function cellsOf({ items, warning, online = Infinity }, size) {
   const hasSource = items.some((it) => (isHolder(it) || it.pinned) && it.connected);
+  // During a shortage, a surplus replica is still needed, unless the policy does not count it.
+  const showsSurplus = !warning || items.filter((it) => isHolder(it) && it.connected).length > online;
   /** @type {(it: Place, done: number) => [string, string, string?]} tone, words and reason */
   const describe = (it, done) => {
     if (it.state === 'none') {
@@ -95,7 +97,8 @@ export function cellsOf({ items, warning }, size) {
       return ['', it.connected ? 'none' : 'offline'];
     }
     if (!it.connected) return [warning ? 'bad' : 'warn', 'offline'];
-    if (isHolder(it)) return ['good', it.state === 'surplus' && !warning ? 'surplus' : 'complete'];
+    if (isHolder(it)) return ['good', it.state === 'surplus' && showsSurplus ? 'surplus' : 'complete'];
+    if (it.refused) return ['bad', 'refused'];
     if (!hasSource) return ['bad', 'missing'];
     if (it.progress?.error) return ['bad', 'failed', it.progress.error];
     if (it.progress?.state === 'paused') return ['warn', 'paused', 'the transfer is paused on this node'];
@@ -155,8 +158,10 @@ export function freedText(doomed, all, places) {
     const others = same.filter((it) => !doomed.includes(it));
     const pinned = nodesOf(same, (it) => it.pinned);
     const kept = nodesOf(others, isHolder);
-    if (same.some((it) => usersOf(it).length)) {
-      reasons.push(`VMs or overlays keep ${refOf(im)}.`);
+    const used = same.filter((it) => usersOf(it).length);
+    if (used.length) {
+      reasons.push(used.includes(im) ? `VMs or overlays keep ${refOf(im)}.`
+        : `${refOf(im)} has the same content as ${someOf(used.map(refOf))}, which VMs or overlays use.`);
       continue;
     }
     if (others.length) reasons.push(`${refOf(im)} has the same content as ${someOf(others.map(refOf))}.`);

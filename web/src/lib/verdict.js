@@ -185,7 +185,9 @@ function ofImages({ parts, images }) {
   if (images && !images.some((it) => it.replicas))
     return (parts ?? []).filter(({ name, state }) => name === 'images' && state !== 'well').map((part) =>
       ({ tone: 'warn', text: `Images: ${visible(part.text)}.`, remedy: moreReplicas, ...view('images') }));
-  const short = images?.filter(({ replicas: it }) => it?.short && !it.fetching && !it.unreadable);
+  // ofRollouts() reports the replicas that nodes refuse.
+  const short = images?.filter(({ replicas: it }) => it?.short && !it.fetching && !it.unreadable &&
+    !(it.refused && it.online + it.refused >= (it.wanted ?? 1)));
   return [
     ...aboutImages(images?.filter((it) => it.replicas?.unreadable), (names) => `No replica of ${names} is online.`,
       'Start the offline nodes, or add the files again.', { tone: 'bad' }),
@@ -195,7 +197,7 @@ function ofImages({ parts, images }) {
   ];
 }
 
-/** A node that has failed or refuses the version still counts as fetching. @type {(known: Known) => Issue[]} */
+/** A node that has failed still counts as fetching, because it tries again. @type {(known: Known) => Issue[]} */
 const ofRollouts = ({ rollouts }) => [false, true].flatMap((isRefused) => {
   /** @param {Rollout} it */
   const failed = (it) => it.items.filter((place) =>

@@ -149,7 +149,7 @@ export function Overview() {
   for (const watch of [watchHealth, watchNode, watchStorage, watchMachines, watchPeers, drainPoll.watch])
     useEffect(watch, []);
   const { data: images } = useLoad(readImages, { on: ['peer', 'tag', 'image', 'replicas'] });
-  const running = images?.filter((it) => it.replicas?.fetching).slice(0, mostRollouts) ?? [];
+  const running = images?.filter((it) => it.replicas?.fetching || it.replicas?.refused).slice(0, mostRollouts) ?? [];
   const { data: rollouts } = useLoad(() => readRollouts(running), { keys: [running.map(refOf).join()] });
   const { data: configs } = useLoad(readConfigs, { on: ['config'], keys: [!node.value] });
   const { data: files } = useLoad(readNewestFiles,

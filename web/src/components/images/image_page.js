@@ -8,7 +8,7 @@ import { call } from '../../api/client.js';
 import { routes } from '../../api/routes.js';
 import { imageChanges, inTurn } from '../../state/images.js';
 import { useLoad } from '../../state/loading.js';
-import { whyNotForward } from '../../state/login.js';
+import { session, whyNotForward } from '../../state/login.js';
 import { now } from '../../state/node.js';
 import { complain, hrefOf, route } from '../../state/page.js';
 import { Badge, Button, Command, Copied, copy, Fact, Menu } from '../controls.js';
@@ -27,12 +27,13 @@ const scope = 'images:write';
 /** The replicas that are present and wanted. A released node does not list them. @param {Rest.Image} im */
 export function replicaBadge(im) {
   if (!im.replicas) return 'unknown';
-  const { wanted, online, fetching } = im.replicas;
+  const { wanted, online, fetching, refused = 0 } = im.replicas;
   if (im.replicas.unreadable) return html`<${Badge} tone="bad">unreadable<//>`;
   const missing = missingOf(im);
   return html`<${Badge} tone=${missing ? 'bad' : fetching ? 'busy' : wanted ? 'good' : ''}>${[
     wanted == null ? `${online}` : online > wanted ? `${online} (${wanted} wanted)` : `${online} of ${wanted}`,
-    fetching && `${fetching} fetching`, missing && `${missing} missing`].filter(Boolean).join(', ')}<//>`;
+    fetching && `${fetching} fetching`, refused && `${refused} refused`,
+    missing > refused && `${missing - refused} missing`].filter(Boolean).join(', ')}<//>`;
 }
 
 /** @param {Rest.Image[]} versions */
@@ -128,7 +129,11 @@ const Boot = ({ im }) => html`
     ? html`<p class="problem">A VM cannot start from this ${visible(im.archive)} archive. Unpack the file, and add it as a new version.</p>`
     : html`<p class="muted">Run this on any node. The VM starts before the download is complete.</p>
       <${Command} text=${im.format === 'iso' ? `qemu-system-x86_64 -m 2G -cdrom "$(firn images url ${refOf(im)})"`
-        : `firn images overlay ${refOf(im)} vm.qcow2 &&\nqemu-system-x86_64 -m 2G -drive file=vm.qcow2,format=qcow2,if=virtio,rerror=stop,werror=stop`} />`}
+        : `firn images overlay ${refOf(im)} vm.qcow2 &&\nqemu-system-x86_64 -m 2G -drive file=vm.qcow2,format=qcow2,if=virtio,rerror=stop,werror=stop`} />
+      ${session.value?.login === 'password' && html`<p class="muted">On a node with a password, ${im.format === 'iso'
+        ? html`the VM cannot read this address. Enable NBD, and add <code>--nbd</code> to <code>firn images url</code>.`
+        : html`the VM needs a token unless it uses NBD. Create one with <code>firn token new vm --scope images:read</code>,
+          and pass it with <code>--token-file</code>.`}</p>`}`}
   <//>`;
 
 /** @param {{ im: Rest.Image, versions: Rest.Image[] }} props */

@@ -58,11 +58,14 @@ export function Rollout({ im, of }) {
   const chosen = cells.filter((it) => it.tone);
   const shown = cells.length > fewNodes ? chosen : cells;
   const [complete, fetching] = ['good', 'busy'].map((tone) => cells.filter((it) => it.tone === tone).length);
+  // A policy does not count a replica on a node without its labels, and "all" omits draining nodes.
+  const uncounted = Math.max(0, complete - (of.online ?? complete));
   const nameLength = Math.min(24, Math.max(8, ...shown.map((it) => it.name.length)));
   return html`
     <${Card} title=${`${fetching ? 'Rollout' : 'Replicas'} of ${refOf(im)}`} className="image-wide" actions=${html`
       <${Button} scope="images:write" onClick=${() => changePlacement(im, of)}>Change placement<//>`}>
-      <p><strong>${count(complete, 'replica')} present${fetching > 0 && `, ${fetching} being fetched`}.</strong>
+      <p><strong>${count(complete - uncounted, 'replica')} present${uncounted > 0 && `, plus ${uncounted} surplus`}${
+        fetching > 0 && `, ${fetching} being fetched`}.</strong>
         ${' '}<span class="muted">${policyText(of)}</span></p>
       ${im.replicas?.unreadable && html`<p class="problem">This version is unreadable, because no replica is online.</p>`}
       <${Missing} of=${of} cells=${cells} />
