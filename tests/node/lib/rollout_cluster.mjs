@@ -8,7 +8,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 
 import { keysOf } from './cluster.mjs';
 import { nameNodes } from './fake_cluster.mjs';
-import { mapLimited, untilEach } from './fleet.mjs';
+import { cpuOf, mapLimited, untilEach } from './fleet.mjs';
 import { NbdClient, startWithNbd } from './nbd.mjs';
 import { Netns } from './netns.mjs';
 import { tempDir } from './scope.mjs';
@@ -19,15 +19,17 @@ export const IMAGE = '/images/debian/13';
 
 const MIB = 2 ** 20;
 const STEP_MS = 240_000;
-const CALM_MS = 90_000;
+const BATCH = 14;
+const MAX_LINKS = 12; // fewer links let two cores run 100 nodes and their wide area network
+const CALM_MS = 180_000;
 // The links from a site to the router, as options of wan_link.
 const FAST = { delay: 1.5 };
-const SLOW = { delay: 58, rate: 8, buffer: 30 };
+const slowLink = (nodes) => ({ delay: 58, rate: 4 * nodes, buffer: 20 * nodes });
 // A download reaches its share of the image in REACH_S. It then continues at a rate at which the
 // complete image would take CRAWL_S, so that the states last while pictures are taken.
 const REACH_S = 20;
 const CRAWL_S = 800;
-const FULL_BYTES = MIB;
+const FULL_BYTES = 16 * MIB;
 
 const NAMES = {
   3: { berlin: ['atlas'], lisbon: ['faro'], oslo: ['larch'] },
@@ -62,31 +64,48 @@ async function connectToRouter(scope, plans) {
     if (sites.has(site)) continue;
     const ns = await Netns.create(scope, site);
     sites.set(site, ns);
-    await Netns.wan(router, ns, { subnet: sites.size, ...isSlow ? SLOW : FAST });
+    await Netns.wan(router, ns, { subnet: sites.size, ...isSlow ? slowLink(plans.filter((it) => it.isSlow).length) : FAST });
     await ns.ip('route', 'add', 'default', 'via', `10.77.${sites.size}.1`);
   }
   return sites;
 }
 
-async function startNodes(scope, plans) {
-  const sites = await connectToRouter(scope, plans);
-  return mapLimited(plans, 4, async (plan) => Object.assign(await startWithNbd(scope, {
-    ns: sites.get(plan.site), cluster: '', discovery: ['exchange'],
-    args: [`--node.name=${plan.name}`, `--node.labels=site=${plan.site}`,
-      `--store.quota=${plan.kind === 'full' ? FULL_BYTES : '1GiB'}`,
-      ...plan.kind === 'refusing' ? [`--trust.publishers=${newPublisher(scope).entry('debian')}`] : []],
-  }), { name: plan.name, plan }));
+/** Waits until the nodes together use less than one core. */
+function untilQuiet(nodes) {
+  const cpu = () => nodes.reduce((sum, node) => sum + cpuOf(node), 0);
+  return until('the nodes are quiet', async () => {
+    const before = cpu();
+    await sleep(2000);
+    return cpu() - before < 2;
+  }, STEP_MS);
 }
 
-async function formCluster([founder, ...others]) {
-  const invite = async (json) => (await founder.api('POST', '/cluster/invitations', { json })).code;
-  const admit = (node, code) => node.api('POST', '/cluster/join', { json: { code } });
+/** Each change of the members causes work on all nodes, so most nodes join in batches. */
+async function formCluster(scope, plans) {
+  const sites = await connectToRouter(scope, plans);
+  const nodes = [];
+  const start = async (plan, env) => Object.assign(await startWithNbd(scope, {
+    ns: sites.get(plan.site), cluster: '', discovery: ['exchange'], env,
+    args: [`--node.name=${plan.name}`, `--node.labels=site=${plan.site}`, `--peers.max_links=${MAX_LINKS}`,
+      `--store.quota=${plan.kind === 'full' ? FULL_BYTES : '1GiB'}`,
+      ...plan.kind === 'refusing' ? [`--trust.publishers=${newPublisher(scope).entry('debian')}`] : []],
+  }), { name: plan.name, plan });
+  const founder = await start(plans[0]);
   await founder.api('POST', '/cluster', { json: { name: 'production' } });
+  const invite = async (json) => (await founder.api('POST', '/cluster/invitations', { json })).code;
   const code = await invite({ reusable: true });
-  for (const node of others.slice(0, 2)) await admit(node, code);
-  await until('there are three voters', async () => (await keysOf(founder)).voters.length === 3, STEP_MS);
-  await mapLimited(others.slice(2), 4,
-    async (node) => admit(node, node.plan.kind === 'consumer' ? await invite({ consumer: true }) : code));
+  nodes.push(founder);
+  // The first three nodes become the voters.
+  for (let size = 2; nodes.length < plans.length; size = BATCH) {
+    nodes.push(...await Promise.all(plans.slice(nodes.length, nodes.length + size).map(async (plan) =>
+      start(plan, { FIRN_CLUSTER_JOIN: plan.kind === 'consumer' ? await invite({ consumer: true }) : code }))));
+    await untilQuiet(nodes);
+    await untilEach(nodes, 'every node has all members', async (node) =>
+      (await node.api('GET', '/cluster')).members?.length === nodes.length, STEP_MS);
+    await until('there are three voters', async () => (await keysOf(founder)).voters.length >= 3, STEP_MS);
+    console.error(`${nodes.length} nodes have joined`);
+  }
+  return nodes;
 }
 
 /** The second revision fails on one node, and is pending in the slow site. */
@@ -96,7 +115,7 @@ async function addConfiguration(scope, nodes) {
     writeFileSync(join(dir, 'site.conf'), message);
     await nodes[0].quiet('publish', 'nginx', dir, '--message', message);
   }
-  await untilEach(nodes.filter((it) => it.plan.kind !== 'draining'), 'the followers have reported', async (node) => {
+  await untilEach(nodes.filter(({ plan }, i) => plan.kind !== 'draining' && (i < 12 || plan.kind)), 'the followers have reported', async (node) => {
     const state = node.plan.kind === 'full' ? { revision: 1, failed_revision: 2, error: 'No space left on device' }
       : { revision: node.plan.isSlow || node.plan.kind === 'dead' ? 1 : 2 };
     return (await node.call('POST', '/api/v1/configs/nginx/followers',
@@ -150,14 +169,12 @@ async function untilLinksAreCalm(nodes) {
  */
 export async function startRollout(scope, count, size) {
   console.error(`starting ${count} nodes`);
-  const nodes = await startNodes(scope, planNodes(count));
+  const nodes = await formCluster(scope, planNodes(count));
   const [origin] = nodes;
   const { dead, inUse, full, draining } = Object.fromEntries(nodes.map((node) => [node.plan.kind, node]));
-  console.error('forming the cluster');
-  await formCluster(nodes);
   console.error('publishing a configuration');
   await addConfiguration(scope, nodes);
-  await full?.addBytes(randomBytes(FULL_BYTES - 64 * 1024), { tag: 'backup.tar' });
+  await full?.addBytes(randomBytes(FULL_BYTES - MIB / 2), { tag: 'backup.tar' });
   if (draining) await origin.api('PUT', `/cluster/members/${draining.id}/drain`);
   console.error('rolling out the image');
   await rollOut(nodes, dead, size);

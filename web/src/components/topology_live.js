@@ -24,8 +24,9 @@ const mostVersions = 5; // of one image, beside those with a channel or a runnin
 async function readSubjects() {
   const [images, configs] = await Promise.all([whyNot('images:read') ? [] : callAll(routes.images),
     !node.value || isOlderNode() || whyNot('configs:read') ? [] : callAll(routes.knownConfigurations)]);
-  return [...images.filter((im, i) => im.channels.length || im.replicas?.fetching || images[i + mostVersions]?.name !== im.name)
-    .map((im) => `image/${im.name}/${im.version}`), ...configs.map((it) => `configuration/${it.name}`)];
+  return [...images.filter((im, i) => im.channels.length || im.replicas?.fetching || im.replicas?.refused ||
+    images[i + mostVersions]?.name !== im.name)
+    .flatMap((im) => [im.version, ...im.channels].map((word) => `image/${im.name}/${word}`)), ...configs.map((it) => `configuration/${it.name}`)];
 }
 
 /** Selects the image version or configuration that the map shows, and sums up its state. */

@@ -76,8 +76,10 @@ function plan(width) {
   const { groups, places, connect } = layout;
   const bundles = bundlesBetween(groups);
   const { between, single } = bundlesToDraw(groups, bundles, layout.hasSites ? links.value : []);
-  return { ...layout, bundles, drawn: [...connect(between, ({ from, to }) => [from, to]),
-    ...connect(single, ({ from, to }) => [from, to].map((end) => /** @type {Place} */ (places.get(end.members[0].id))))] };
+  /** @param {GraphNode} node */
+  const placeOf = (node) => /** @type {Place} */ (places.get(node.id));
+  return { ...layout, placeOf, bundles, drawn: [...connect(between, ({ from, to }) => [from, to]),
+    ...connect(single, ({ from, to }) => [from, to].map((end) => placeOf(end.members[0])))] };
 }
 
 /** @type {(it: Bundle & { box: Box }) => unknown} */
@@ -89,9 +91,6 @@ function linkLabel(it) {
       <p><span>${from}</span>${!it.isMoving ? '–' : it.isMutual ? '⇄' : '→'}<span>${to}</span></p>
       <p><b>${figures[0]}</b><span>${figures[1]}</span>${problem && html`<b>${problem}</b>`}</p></div>`;
 }
-
-/** @type {(place?: Place) => string} */
-const centreOf = (place) => (place ? `${place.x + place.width / 2} ${place.y + place.height / 2}` : '');
 
 /** Nodes that do not match `search` are dimmed. @param {{ search?: string }} props */
 export function TopologyPicture({ search = '' }) {
@@ -109,7 +108,7 @@ export function TopologyPicture({ search = '' }) {
   }, []);
 
   const all = nodes.value;
-  const { groups, places, hasSites, isNarrow, height, channel, bundles, drawn } = useMemo(() => plan(width), [all, width]);
+  const { groups, placeOf, pathOf, hasSites, isNarrow, height, channel, bundles, drawn } = useMemo(() => plan(width), [all, width]);
   const focus = graph.nodes.get(hovered || idOn('nodes'));
   /** @type {Map<GraphNode, GraphLink>} */
   const near = new Map(focus?.links.map((link) => [otherEnd(link, focus), link]));
@@ -130,10 +129,10 @@ export function TopologyPicture({ search = '' }) {
           ${!drawn.length && links.value.length > 0 && html`
             <p class="map-idle" style=${styleOf(channel)}>${count(links.value.length, 'link')}. Point at a node to see its own.</p>`}
           <svg class="map-near">${[...near].map(([other, link]) => html`
-            <path class=${`map-link ${linkLook(link)}`} d=${`M${centreOf(places.get(focus?.id ?? ''))} ${centreOf(places.get(other.id))}`} />`)}</svg>
+            <path class=${`map-link ${linkLook(link)}`} d=${pathOf(placeOf(otherEnd(link, other)), placeOf(other))} />`)}</svg>
           ${all.map((node) => {
             const link = near.get(node);
-            return mapNode(node, /** @type {Place} */ (places.get(node.id)),
+            return mapNode(node, placeOf(node),
               node === focus ? 'near chosen' : !matches(node.data, search) ? 'dimmed' : link ? 'near' : '',
               link && figuresOf(bundleOfLink(link, node), units.value === 'bits').join(' · '));
           })}

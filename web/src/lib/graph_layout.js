@@ -146,9 +146,18 @@ export function layOut(nodes, width) {
       .map((point) => point.map((n) => n.toFixed(1)).join(' '));
   }
 
+  const centre = { ...label, x: channel, y: (height - label.height) / 2 };
   return {
     /** @type {Group[]} */
-    groups, places, hasSites, isNarrow, height, channel: { ...label, x: channel, y: (height - label.height) / 2 },
+    groups, places, hasSites, isNarrow, height, channel: centre,
+    /** The SVG path of an unlabelled link. Tiles are connected through the channel, and cells directly.
+     * @type {(a: Place, b: Place) => string} */
+    pathOf(a, b) {
+      if (!a.isTile || !b.isTile) return `M${[a, b].map((it) => [it.x + it.width / 2, middleOf(it)])}`;
+      const [p, q] = [a, b].map((end) => pointsOf(end, centre, 0).slice(0, 3));
+      const bends = [p, q].map(([, , edge]) => `${channel + label.width / 2} ${edge.split(' ')[1]}`);
+      return `M${p}C${bends},${q[2]}L${q[1]},${q[0]}`;
+    },
     /**
      * Gives links the free slots that are nearest to the middle between their ends. Each result has
      * the label's box and the SVG path from the first end to the second. The last links are

@@ -57,7 +57,7 @@ export function configStatus(followers) {
   return (id, isOffline) => {
     const it = worst.get(id);
     const has = it && (it.revision ? `revision ${it.revision}` : 'no revision');
-    const reason = visible([it?.path, it?.error].filter(Boolean).join(': '));
+    const reason = visible([it?.path, it?.error].filter(Boolean).join(': ').replaceAll('\n', ' '));
     if (isOffline) return statusOf('offline', 'offline', has, reason);
     if (!it) return statusOf('none', 'no follower');
     if (it.state === 'applied') return statusOf('complete', 'applied', has, reason);

@@ -113,7 +113,7 @@ function newRow(id, member, peer) {
     labels: Object.entries(labels).map((pair) => visible(pair.join('='))),
     free: member?.free_bytes ?? drawn?.free,
   };
-  const isFull = (fullness(drawn) ?? 0) > 95 || (row.free ?? Infinity) < leastFree;
+  const isFull = (fullness(drawn) ?? ((row.free ?? Infinity) < leastFree ? 100 : 0)) > 95;
   return { ...row, marks: marksOf({ ...row, isFull }, peer?.kind === 'iroh' ? '' : newest.value) };
 }
 
