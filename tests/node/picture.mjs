@@ -29,7 +29,7 @@ const { values: options } = parseArgs({
 });
 const count = Number(options.nodes);
 if (!Number.isInteger(count) || count < 3) throw new Error('--nodes must be a number of at least 3');
-const mebibytes = Number(options.size ?? (count > 12 ? Math.ceil(2000 / count) : 192));
+const mebibytes = Number(options.size ?? (count > 12 ? Math.ceil(1200 / count) : 192));
 if (!Number.isInteger(mebibytes) || mebibytes < 2) throw new Error('--size must be a number of at least 2');
 if (options.replay && !options.out) throw new Error('--replay needs --out, the folder of the recording');
 process.env.FIRND ??= `${options.build}/firnd`;

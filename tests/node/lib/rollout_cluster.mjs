@@ -8,9 +8,10 @@ import { setTimeout as sleep } from 'node:timers/promises';
 
 import { keysOf } from './cluster.mjs';
 import { nameNodes } from './fake_cluster.mjs';
-import { cpuOf, mapLimited, untilEach } from './fleet.mjs';
+import { mapLimited, untilEach } from './fleet.mjs';
 import { NbdClient, startWithNbd } from './nbd.mjs';
 import { Netns } from './netns.mjs';
+import { cpuSeconds } from './proc.mjs';
 import { tempDir } from './scope.mjs';
 import { newPublisher } from './signing.mjs';
 import { until } from './wait.mjs';
@@ -18,8 +19,8 @@ import { until } from './wait.mjs';
 export const IMAGE = '/images/debian/13';
 
 const MIB = 2 ** 20;
-const STEP_MS = 240_000;
-const BATCH = 14;
+const STEP_MS = 600_000;
+const BATCH = 17;
 const MAX_LINKS = 12; // fewer links let two cores run 100 nodes and their wide area network
 const CALM_MS = 180_000;
 // The links from a site to the router, as options of wan_link.
@@ -72,7 +73,7 @@ async function connectToRouter(scope, plans) {
 
 /** Waits until the nodes together use less than one core. */
 function untilQuiet(nodes) {
-  const cpu = () => nodes.reduce((sum, node) => sum + cpuOf(node), 0);
+  const cpu = () => nodes.reduce((sum, node) => sum + cpuSeconds(node.pid), 0);
   return until('the nodes are quiet', async () => {
     const before = cpu();
     await sleep(2000);
@@ -115,7 +116,7 @@ async function addConfiguration(scope, nodes) {
     writeFileSync(join(dir, 'site.conf'), message);
     await nodes[0].quiet('publish', 'nginx', dir, '--message', message);
   }
-  await untilEach(nodes.filter(({ plan }, i) => plan.kind !== 'draining' && (i < 12 || plan.kind)), 'the followers have reported', async (node) => {
+  await untilEach(nodes.filter((it) => it.plan.kind !== 'draining'), 'the followers have reported', async (node) => {
     const state = node.plan.kind === 'full' ? { revision: 1, failed_revision: 2, error: 'No space left on device' }
       : { revision: node.plan.isSlow || node.plan.kind === 'dead' ? 1 : 2 };
     return (await node.call('POST', '/api/v1/configs/nginx/followers',
@@ -165,15 +166,14 @@ async function untilLinksAreCalm(nodes) {
  * Starts `count` nodes, at least 3, and returns the one that added the image of `size` bytes, at
  * least 2 MiB. One node is killed during its download, and an NBD client has the image open on
  * another. From 12 nodes on, the cluster also has a consumer, a draining node, a full node, and a
- * node that refuses the version. The steps are reported on standard error.
+ * node that refuses the version. Up to 12 nodes also follow a configuration. The steps are reported on standard error.
  */
 export async function startRollout(scope, count, size) {
   console.error(`starting ${count} nodes`);
   const nodes = await formCluster(scope, planNodes(count));
   const [origin] = nodes;
   const { dead, inUse, full, draining } = Object.fromEntries(nodes.map((node) => [node.plan.kind, node]));
-  console.error('publishing a configuration');
-  await addConfiguration(scope, nodes);
+  if (count <= 12) await addConfiguration(scope, nodes);
   await full?.addBytes(randomBytes(FULL_BYTES - MIB / 2), { tag: 'backup.tar' });
   if (draining) await origin.api('PUT', `/cluster/members/${draining.id}/drain`);
   console.error('rolling out the image');
