@@ -101,7 +101,7 @@ test('the map', { skip: missing }, async (t) => {
     assert.equal(await own.count(), 10);
     await page.getByRole('link', { name: /^Links/ }).click();
     await shows(page.getByRole('table', { name: 'Links between sites' }), /berlin – lisbon slow 24 1\d\d ms \d+ KiB\/s/);
-    assert.equal(await own.count(), 0);
+    await until('the links of the node have disappeared', async () => await own.count() === 0);
     assertCalm(page);
   });
 

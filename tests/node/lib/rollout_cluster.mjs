@@ -1,5 +1,5 @@
-// A cluster of real nodes in the middle of the rollout of debian:13. Each site is a network
-// namespace, and the second site is behind a slow link. Needs root and $WAN_LINK.
+// A cluster of real nodes in the middle of the rollout of debian:13. In a small cluster, each
+// site is a network namespace, and the second site is behind a slow link; that needs root and $WAN_LINK.
 
 import { randomBytes } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
@@ -19,10 +19,10 @@ import { until } from './wait.mjs';
 export const IMAGE = '/images/debian/13';
 
 const MIB = 2 ** 20;
-const STEP_MS = 600_000;
+const STEP_MS = 300_000;
 const BATCH = 17;
-const MAX_LINKS = 12; // fewer links let two cores run 100 nodes and their wide area network
-const CALM_MS = 180_000;
+const MOST_DELAYED = 30; // two cores cannot delay the packets of more nodes, so these use loopback
+const CALM_MS = 60_000;
 // The links from a site to the router, as options of wan_link.
 const FAST = { delay: 1.5 };
 const slowLink = (nodes) => ({ delay: 58, rate: 4 * nodes, buffer: 20 * nodes });
@@ -83,11 +83,12 @@ function untilQuiet(nodes) {
 
 /** Each change of the members causes work on all nodes, so most nodes join in batches. */
 async function formCluster(scope, plans) {
-  const sites = await connectToRouter(scope, plans);
+  const sites = plans.length <= MOST_DELAYED && await connectToRouter(scope, plans);
   const nodes = [];
   const start = async (plan, env) => Object.assign(await startWithNbd(scope, {
-    ns: sites.get(plan.site), cluster: '', discovery: ['exchange'], env,
-    args: [`--node.name=${plan.name}`, `--node.labels=site=${plan.site}`, `--peers.max_links=${MAX_LINKS}`,
+    ...sites ? { ns: sites.get(plan.site) } : { listen: `127.0.1.${plans.indexOf(plan) + 1}:0` },
+    cluster: '', discovery: ['exchange'], env,
+    args: [`--node.name=${plan.name}`, `--node.labels=site=${plan.site}`, '--p2p.max_udp_payload=1452',
       `--store.quota=${plan.kind === 'full' ? FULL_BYTES : '1GiB'}`,
       ...plan.kind === 'refusing' ? [`--trust.publishers=${newPublisher(scope).entry('debian')}`] : []],
   }), { name: plan.name, plan });

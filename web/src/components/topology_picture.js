@@ -21,6 +21,8 @@ import { Badge, Icon } from './controls.js';
 /** @type {Record<string, import('./controls.js').IconName>} by the kind of a node's state */
 const icons = { offline: 'close', failed: 'warn', refused: 'lock', missing: 'warn', none: 'minus', arriving: 'download', used: 'play', complete: 'check' };
 
+const restMs = 150; // a pointer that only crosses the map must not make it flicker
+
 /** @type {(box: Box) => Record<string, string>} */
 const styleOf = ({ x, y, width, height }) =>
   ({ left: `${x}px`, top: `${y}px`, width: `${width}px`, height: `${height}px` });
@@ -92,11 +94,39 @@ function linkLabel(it) {
       <p><b>${figures[0]}</b><span>${figures[1]}</span>${problem && html`<b>${problem}</b>`}</p></div>`;
 }
 
+/**
+ * The nodes, and the links of the node in focus. `plain` has the element of each node without a focus.
+ * Preact skips an element that it has already rendered, so the pointer changes only a node's neighbours.
+ * @param {{ of: ReturnType<typeof plan>, plain: Map<GraphNode, unknown> }} props
+ */
+function Nodes({ of: { placeOf, pathOf }, plain }) {
+  const [hovered, setHovered] = useState('');
+  const timer = useRef(0);
+  const focus = graph.nodes.get(hovered || idOn('nodes'));
+  /** @type {Map<GraphNode, GraphLink>} */
+  const near = new Map(focus?.links.map((link) => [otherEnd(link, focus), link]));
+  /** @param {PointerEvent} event */
+  const point = ({ target, type }) => {
+    const id = type === 'pointerover' && /** @type {Element} */ (target).closest('a')?.dataset.id || '';
+    clearTimeout(timer.current);
+    timer.current = setTimeout(setHovered, restMs, id);
+  };
+  return html`
+    <div class="map-nodes" onPointerOver=${point} onPointerLeave=${point}>
+      <svg class="map-near">${[...near].map(([other, link]) => html`
+        <path class=${`map-link ${linkLook(link)}`} d=${pathOf(placeOf(otherEnd(link, other)), placeOf(other))} />`)}</svg>
+      ${[...plain].map(([node, element]) => {
+        const link = near.get(node);
+        return link || node === focus ? mapNode(node, placeOf(node), link ? 'near' : 'near chosen',
+          link && figuresOf(bundleOfLink(link, node), units.value === 'bits').join(' · ')) : element;
+      })}
+    </div>`;
+}
+
 /** Nodes that do not match `search` are dimmed. @param {{ search?: string }} props */
 export function TopologyPicture({ search = '' }) {
   const box = useRef(/** @type {HTMLElement | null} */ (null));
   const [width, setWidth] = useState(0);
-  const [hovered, setHovered] = useState('');
   useLayoutEffect(() => {
     const element = /** @type {HTMLElement} */ (box.current);
     const measure = () => setWidth(element.clientWidth);
@@ -108,34 +138,24 @@ export function TopologyPicture({ search = '' }) {
   }, []);
 
   const all = nodes.value;
-  const { groups, placeOf, pathOf, hasSites, isNarrow, height, channel, bundles, drawn } = useMemo(() => plan(width), [all, width]);
-  const focus = graph.nodes.get(hovered || idOn('nodes'));
-  /** @type {Map<GraphNode, GraphLink>} */
-  const near = new Map(focus?.links.map((link) => [otherEnd(link, focus), link]));
-  /** @param {PointerEvent} event */
-  const point = ({ target, type }) =>
-    setHovered(type === 'pointerover' && /** @type {Element} */ (target).closest('a')?.dataset.id || '');
+  const planned = useMemo(() => plan(width), [all, width]);
+  const { groups, placeOf, hasSites, isNarrow, height, channel, bundles, drawn } = planned;
   return html`
-    <figure class=${`map ${isPaused.value ? 'paused' : ''} ${near.size ? 'has-focus' : ''}`} ref=${box}
-      style=${{ height: `${height}px` }} onPointerOver=${point} onPointerLeave=${point}
+    <figure class=${`map ${all.every((node) => placeOf(node).isTile) ? 'only-tiles' : ''} ${isPaused.value ? 'paused' : ''}`}
+      ref=${box} style=${{ height: `${height}px` }}
       aria-label=${`${count(all.length, 'node')}, ${count(graph.links.size, 'link')}; ${all.filter(isOffline).length} offline`}>
       ${width > 0 && html`
         <div aria-hidden="true">
           ${hasSites && groups.map((site) => mapSite(site, bundles, groups.length === 1))}
           <svg class="map-links">${drawn.map(({ path, look, isMoving, bps }) => html`
-            <g class=${`map-link ${look}`} stroke-width=${isMoving ? (isNarrow ? 0.4 : 0.7) * thickness(bps) : 1.25}>
+            <g class=${`map-link ${look} ${isMoving ? 'moving' : ''}`}
+              stroke-width=${isMoving ? (isNarrow ? 0.4 : 0.7) * thickness(bps) : 1.25}>
               <path d=${path} />${isMoving && html`<path class="map-flow" d=${path} />`}</g>`)}</svg>
           ${drawn.map(linkLabel)}
           ${!drawn.length && links.value.length > 0 && html`
             <p class="map-idle" style=${styleOf(channel)}>${count(links.value.length, 'link')}. Point at a node to see its own.</p>`}
-          <svg class="map-near">${[...near].map(([other, link]) => html`
-            <path class=${`map-link ${linkLook(link)}`} d=${pathOf(placeOf(otherEnd(link, other)), placeOf(other))} />`)}</svg>
-          ${all.map((node) => {
-            const link = near.get(node);
-            return mapNode(node, placeOf(node),
-              node === focus ? 'near chosen' : !matches(node.data, search) ? 'dimmed' : link ? 'near' : '',
-              link && figuresOf(bundleOfLink(link, node), units.value === 'bits').join(' · '));
-          })}
+          <${Nodes} of=${planned} plain=${new Map(all.map((node) =>
+            [node, mapNode(node, placeOf(node), matches(node.data, search) ? '' : 'dimmed')]))} />
         </div>`}
     </figure>`;
 }
