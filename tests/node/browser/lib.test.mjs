@@ -163,11 +163,11 @@ test('a link between sites names its worst problem, and hides no poor link of tw
         ...connect(single, (it) => [it.from, it.to].map((end) => at.get(end.members[0].id)))].map(problemOf).filter(Boolean),
     };
   };
-  assert.deepEqual(draw((a, b) => a === 5 && b === 0 && { loss: 0.3 }), { slow: [], problems: ['30 % loss'] });
+  assert.deepEqual(draw((a, b) => a === 5 && b === 0 && { loss: 0.3 }), { slow: [], problems: ['lossy'] });
   assert.deepEqual(draw((a, b) => (a % 5 === 1) !== (b % 5 === 1) && { rtt_ms: 90 }),
     { slow: ['s1'], problems: Array(4).fill('slow') });
   assert.deepEqual(draw(() => ({ rtt_ms: 90, loss: 0.3 })).slow, [], 'no site is slower than the others');
-  assert.equal(draw(() => ({ rtt_ms: 90, loss: 0.3 })).problems[0], '30 % loss');
+  assert.equal(draw(() => ({ rtt_ms: 90, loss: 0.3 })).problems[0], 'lossy');
 });
 
 test('the map calls only a replica or a pinned copy complete', () => {

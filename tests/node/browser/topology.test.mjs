@@ -78,8 +78,8 @@ test('the map', { skip: missing }, async (t) => {
     await page.evaluate(() => document.dispatchEvent(new Event('visibilitychange')));
     await shows(tile(page, members[6]), /complete/);
     await shows(tile(page, members[2]), /offline, has a copy/);
-    // The full, draining, refusing and failing nodes lack the image, and two nodes are offline.
-    assert.equal(await textOf(page.locator('.map-summary')), 'debian:13 is complete on 6 of 12 nodes.');
+    // The full, draining, refusing and failing nodes and the consumer have no replica, and two nodes are offline.
+    assert.equal(await textOf(page.locator('.map-summary')), 'debian:13 is complete on 5 of 12 nodes.');
     assert.deepEqual(await positions(page), before);
     assertCalm(page);
   });
@@ -100,7 +100,7 @@ test('the map', { skip: missing }, async (t) => {
     await shows(tile(page, members[6]), /KiB\/s · 1\d\d ms/);
     assert.equal(await own.count(), 10);
     await page.getByRole('link', { name: /^Links/ }).click();
-    await shows(page.getByRole('table', { name: 'Links between sites' }), /berlin – lisbon slow 24 1\d\d ms \d+ KiB\/s/);
+    await shows(page.getByRole('table', { name: 'Links between sites' }), /berlin – lisbon slow 24 1\d\d ms 0 % \d+ KiB\/s/);
     await until('the links of the node have disappeared', async () => await own.count() === 0);
     assertCalm(page);
   });
@@ -160,6 +160,10 @@ test('the map', { skip: missing }, async (t) => {
   for (const [nodes, sites] of [[3, 0], [12, 0], [12, 3], [30, 0], [60, 12], [100, 5], [300, 5]])
     await t.test(`no label overlaps with ${nodes} nodes in ${sites} sites`, async (tt) => {
       const fake = await fakeCluster(tt, { nodes, sites });
+      // Lossy links have the longest labels.
+      const topology = fake.cluster.topology();
+      for (const [i, link] of topology.links.entries()) link.loss = link.rtt_ms > 50 || i % 9 === 0 ? 0.125 : 0;
+      fake.cluster.topology = () => topology;
       const page = await open(tt, fake, ROLLOUT);
       assert.equal(await page.locator('.map .map-node').count(), nodes);
       assert.ok((await textOf(page.locator('.legend'))).includes(`1 offline: ${fake.cluster.special.dead.name}`));

@@ -69,6 +69,7 @@ export function SiteLinks() {
     { title: 'Link', cell: (it) => problemOf(it) || it.look },
     { title: 'Links', className: 'num', cell: (it) => it.links },
     { title: 'RTT', className: 'num', cell: (it) => milliseconds(it.rtt_ms) },
+    { title: 'Loss', className: 'num', cell: (it) => share(it.loss) },
     { title: 'Rate', className: 'num', cell: (it) => rateOr(it.bps, units.value === 'bits') },
   ];
   return few.length > 0 && html`<${Table} label="Links between sites" rows=${few} keyOf=${endsOf} columns=${columns} />${toggle}`;

@@ -1,5 +1,5 @@
 // The links that the map draws. A bundle combines all links between two groups of nodes.
-import { milliseconds, rate, share } from './format.js';
+import { milliseconds, rate } from './format.js';
 import { isLost, isOffline, nodeName, seenFrom } from './graph.js';
 import { mostPairs } from './graph_layout.js';
 import { quality } from './health.js';
@@ -112,9 +112,9 @@ export function isSlowSite(site, bundles) {
 /** @type {(rtt: number | null) => boolean} */
 const isSlow = (rtt) => quality({ rtt_ms: rtt, loss: 0 }) !== 'good';
 
-/** "slow", "2.1 % loss" or "lost"; '' for a good bundle. @type {(it: Bundle) => string} */
+/** "slow", "lossy" or "lost"; '' for a good bundle. @type {(it: Bundle) => string} */
 export const problemOf = (it) => (it.look === 'lost' ? 'lost' : !severityOf(it) ? ''
-  : quality({ rtt_ms: 0, loss: it.loss }) === it.look ? `${share(it.loss)} loss` : 'slow');
+  : quality({ rtt_ms: it.rtt_ms, loss: 0 }) === it.look ? 'slow' : 'lossy');
 
 /** The rate and the delay. @type {(it: Bundle, inBits: boolean) => string[]} */
 export const figuresOf = (it, inBits) =>

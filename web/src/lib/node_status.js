@@ -35,8 +35,8 @@ export function imageStatus(im, placement, nameOf) {
     const hasCopy = it && (isHolder(it) || it.pinned);
     const use = users.has(id) ? 'in use' : '';
     if (isOffline) return statusOf('offline', 'offline', hasCopy ? 'has a copy' : 'no replica', reason);
-    if (hasCopy) return statusOf(use ? 'used' : 'complete', use || 'complete', use && 'complete', reason);
-    if (it?.refused) return statusOf('refused', 'refused', 'not trusted', reason);
+    if (hasCopy) return statusOf(use ? 'used' : 'complete', use ? 'complete, in use' : 'complete', '', reason);
+    if (it?.refused) return statusOf('refused', 'refused', 'untrusted image', reason);
     if (it?.words === 'failed') return statusOf('failed', 'failed', 'will retry', reason);
     if (it?.tone === 'bad') return statusOf('missing', 'missing', use || (it.full ? 'no space' : 'no source'), reason);
     // The placement omits consumers and nodes without the required labels. They may have a cached copy.
