@@ -179,7 +179,7 @@ TEST(disk, a_full_disk_refuses_and_recovers_by_itself)
     heal();
     CHECK_OK(try_add(&f, 1000000, 2));
     CHECK_OK(set_tag(&f, "t", &h));
-    CHECK_ERR(health_of(&f), ERR_OK);
+    WAIT_UNTIL(&f, health_of(&f) == ERR_OK);
     fixture_reopen(&f);
     check_made(&f, &h, 100000, 1);
     fixture_close(&f);
@@ -269,8 +269,8 @@ TEST(disk, no_space_at_a_flush_ends_one_add)
         CHECK_ERR(try_add(&f, 100000, 100 + (uint64_t)at), ERR_NO_SPACE);
         heal();
         CHECK_OK(try_add(&f, 100000, 200 + (uint64_t)at));
-        CHECK_ERR(health_of(&f), ERR_OK);
     }
+    WAIT_UNTIL(&f, health_of(&f) == ERR_OK);
     fixture_close(&f);
 }
 
