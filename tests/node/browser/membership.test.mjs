@@ -46,7 +46,7 @@ test('a cluster on the Nodes page', { skip: missing }, async (t) => {
     await shows(other.locator('.page-head'), 'Cluster lab: 2 nodes');
     await press(page, 'Close');
     await shows(row(page, birch), /birch\s*Online\s*127\.0\.0\.1:\d+\s*\d+\.\d+.*site=oslo.*free/);
-    await shows(page.locator('.map-site').first(), 'oslo');
+    await shows(page.locator('.map-site'), 'oslo');
   });
 
   await t.test('loading an address creates no invitation', async () => {
@@ -135,7 +135,7 @@ test('a cluster on the Nodes page', { skip: missing }, async (t) => {
     await page.goto(atlas.url('/#/nodes'));
     await shows(row(page, birch), /Offline\s*last seen .*127\.0\.0\.1:\d+\s*\d+\.\d+.*site=oslo.*free/);
     await shows(page.locator('.map .offline'), 'birch');
-    await shows(page.locator('.map-site').first(), 'oslo');
+    await shows(page.locator('.map-site'), 'oslo');
     await page.locator('.map-link.lost').waitFor({ state: 'attached' });
   });
 
