@@ -407,6 +407,8 @@ TEST(cache, fifo_evicts_in_the_order_of_arrival_despite_reads)
     open_with_policy(&f, QUOTA, STORE_FIFO);
     for (unsigned i = 0; i < 4; i++)
         h[i] = add_cached(&f, 2 * MIB, 10 + i);
+    /* The latest add also counts as used space for a moment, which would evict a second blob. */
+    WAIT_UNTIL(&f, store_used(f.store) == 0);
     for (unsigned i = 3; i-- > 0;)
         read_blob(&f, &h[i]);
     CHECK_OK(make_room(&f, 3 * MIB));
