@@ -471,7 +471,7 @@ static void lot_found(struct job *j)
 
     job_end(j);
     if (e != ERR_OK)
-        log_warn(LOG_STORE, "by-products: %s", err_text(e));
+        log_warn(LOG_STORE, "cannot list the cached files: %s", err_text(e));
     if (e != ERR_OK || c->lot_len == 0)
         end_run(c, true);
     else
