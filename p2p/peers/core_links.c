@@ -100,8 +100,13 @@ static void on_connected(struct core *c, struct core_peer *cp)
 
 static void on_left(struct core *c, struct core_peer *cp)
 {
+    /* A request that was dialled while the link proved membership can arrive after either end has
+     * closed that link as unwanted. */
+    if (cp->has_proof && !cp->has_left && !cp->is_failed)
+        cp->proof_end_ms = c->now + c->cfg.dial_ms;
+    else
+        cp->proof = (struct hash){{0}};
     cp->has_proof = false;
-    cp->proof = (struct hash){{0}};
     cp->p.is_member = false;
     /* A peer that disconnects soon keeps its long waits. */
     if (c->now - cp->connected_ms >= CORE_STEADY_MS)
@@ -402,6 +407,8 @@ static void set_present(struct core_peer *cp, const struct core_conn *conn)
     cp->p.was_dialled = conn->was_dialled;
 }
 
+static void check_proof(struct core *c, struct core_peer *cp);
+
 void core_on_up(struct core *c, const struct core_event *e)
 {
     struct core_peer *cp;
@@ -437,6 +444,9 @@ void core_on_up(struct core *c, const struct core_event *e)
     if (cp->p.conn == 0 || cp->p.conn == conn->number)
         set_present(cp, conn);
     core_update_state(c, cp);
+    /* A new link carries a proof of its own. */
+    if (!conn->is_node && cp->p.conn == 0 && c->now < cp->proof_end_ms)
+        check_proof(c, cp);
 }
 
 /* ---- members of the cluster ---------------------------------------------*/

@@ -57,6 +57,32 @@ TEST(core_member, one_that_knows_the_secret_is_told_of_until_it_leaves)
     rig_clear(&r);
 }
 
+/* Whether a request that arrives `ms` after the link was closed with `code` comes from a member. */
+static bool is_member_after(enum node_close code, uint64_t ms, bool is_node)
+{
+    struct rig r;
+    bool is_member;
+
+    start(&r, "ours");
+    prove(&r, LOWER, "ours");
+    rig_closed(&r, CONN, code);
+    CHECK(!rig_peer(&r, LOWER)->is_member);
+    rig_tick(&r, ms);
+    rig_up(&r, LOWER, CONN + 1, false, is_node);
+    is_member = rig_peer(&r, LOWER)->is_member;
+    rig_clear(&r);
+    return is_member;
+}
+
+TEST(core_member, the_proof_covers_a_dial_that_crosses_the_end_of_the_link)
+{
+    CHECK(is_member_after(NODE_CLOSE_UNWANTED, 100, false));
+    CHECK(!is_member_after(NODE_CLOSE_UNWANTED, 60000, false));
+    CHECK(!is_member_after(NODE_CLOSE_UNWANTED, 100, true));
+    CHECK(!is_member_after(NODE_CLOSE_BYE, 100, false));
+    CHECK(!is_member_after(NODE_CLOSE_DEAD, 100, false));
+}
+
 TEST(core_member, one_with_another_secret_is_a_peer_like_any)
 {
     struct rig r;
